@@ -339,12 +339,12 @@
       <arg name="limit" type="u" direction="in"/>
       <arg name="leases" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Returns the cached software: the environments of hosted jobs, then this node's unpacked
-         images, each most recently used first. An entry is the view "cache entry". -->
+    <!-- Returns the cached software environments, inputs and unpacked images, most recently used
+         first. An entry is the view "cache entry". -->
     <method name="ListCache">
       <arg name="entries" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Removes the cached software that is not in use. KEPT counts the remaining entries. -->
+    <!-- Removes the cache entries that are not in use. KEPT counts the remaining entries. -->
     <method name="ClearCache">
       <arg name="freed_bytes" type="t" direction="out"/>
       <arg name="kept" type="u" direction="out"/>

@@ -20,10 +20,11 @@ inf_storage_open (const char *state_dir, GError **error)
 
   self->state_dir = g_strdup (state_dir);
   if (!(self->store = inf_store_new (objects, error))
-      || !(self->software_cache = inf_software_cache_new (software, error))
+      || !(self->software_cache = inf_software_cache_new (software, self->store, error))
       || !(self->job_store = inf_job_store_open (jobs, error)))
     return NULL;
-  self->software_finder = inf_software_finder_new (local_software);
+  inf_store_defer_removal (self->store);
+  self->software_finder = inf_software_finder_new (local_software, self->software_cache);
   self->results = inf_results_new (results);
   /* Create the result writer first, so that it protects the stored files that it still needs.
    * Loading the owner's files removes unused files from the store. */
@@ -31,6 +32,7 @@ inf_storage_open (const char *state_dir, GError **error)
   self->traffic = inf_traffic_new (traffic);
   self->folders = inf_shared_folders_new (state_dir, self->store);
   self->owner_files = inf_owner_files_new (files, self->store);
+  inf_software_cache_start (self->software_cache);
   inf_shared_folders_start (self->folders, self->owner_files);
   self->transfers = inf_transfer_queue_new (self->store, self->owner_files);
   self->copies = inf_copy_tracker_new ();

@@ -10,7 +10,7 @@
 
 static const InfColumn columns[] = {
   { "id", "ID", INF_CELL_ID },
-  { "description", "SOFTWARE", INF_CELL_TEXT },
+  { "description", "NAME", INF_CELL_TEXT },
   { "kind", "KIND", INF_CELL_TEXT },
   { "origin", "FROM", INF_CELL_TEXT },
   { "files", "FILES", INF_CELL_NUMBER },
@@ -38,7 +38,7 @@ run_cache (char **arguments, GError **error)
 
   if (!host || !inf_dbus_host1_call_list_cache_sync (host, &entries, NULL, error))
     return INF_EXIT_FAILURE;
-  return inf_list_print (columns, "id", entries, "The software cache is empty.", error);
+  return inf_list_print (columns, "id", entries, "The cache is empty.", error);
 }
 
 static int
@@ -66,13 +66,14 @@ static const GOptionEntry options[] = {
 
 const InfCommand inf_commands_cache[] = {
   { .name = "cache",
-    .summary = "List the software that this node has cached",
-    .details = "A host keeps the software of its jobs within its disk limit, and evicts the least "
+    .summary = "List the software and inputs that this node has cached",
+    .details = "A node keeps the files of jobs within its disk limit, and evicts the least "
                "recently used. The size of an entry includes files that it shares with others. "
                "KIND is one of:\n"
                "\n"
                "  layer    the files that a job needs in addition to this machine's /usr\n"
                "  root     a job's whole root file system\n"
+               "  inputs   a job's input files, kept for a day after their last use\n"
                "  partial  an unfinished download\n"
                "  image    an image that you used with --image, unpacked",
     .examples = "infinity cache\n"
@@ -81,7 +82,7 @@ const InfCommand inf_commands_cache[] = {
     .columns = columns,
     .run = run_cache },
   { .name = "cache clear",
-    .summary = "Remove the cached software that no job is using",
+    .summary = "Remove the cached files that no job is using",
     .details = "Also forgets the software that retries have added to your programs.",
     .examples = "infinity cache clear",
     .run = run_clear },

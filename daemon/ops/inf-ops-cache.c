@@ -1,27 +1,16 @@
 #include "daemon/ops/inf-ops.h"
 
 #include "grid/software/detect/inf-learned-software.h"
-#include "grid/software/inf-image.h"
 
-/* Listing and clearing the software cache read the disk, so they run in a thread. */
-
-typedef struct
-{
-  GArray *environments; /* InfSoftwareCacheItem */
-  GPtrArray *images;    /* InfUnpackedImage */
-} Request;
+/* Listing and clearing the cache read the disk, so they run in a thread. */
 
 static gboolean
 list_in_thread (InfOp *op, GError **error)
 {
-  const InfStorage *storage = inf_node_get_storage (op->node);
-  Request request
-      = { inf_software_cache_list (storage->software_cache),
-          inf_image_cache_list (inf_software_finder_get_cache_dir (storage->software_finder)) };
+  GArray *items = inf_software_cache_list (inf_node_get_storage (op->node)->software_cache);
 
-  inf_op_own (op, request.environments, (GDestroyNotify)g_array_unref);
-  inf_op_own (op, request.images, (GDestroyNotify)g_ptr_array_unref);
-  inf_op_set_data (op, &request, sizeof request);
+  inf_op_own (op, items, (GDestroyNotify)g_array_unref);
+  inf_op_set_data (op, &items, sizeof items);
   return TRUE;
 }
 
@@ -30,14 +19,11 @@ clear_in_thread (InfOp *op, GError **error)
 {
   const InfStorage *storage = inf_node_get_storage (op->node);
   const char *finder_dir = inf_software_finder_get_cache_dir (storage->software_finder);
-  guint64 freed_bytes
-      = inf_software_cache_trim (storage->software_cache, 0) + inf_image_cache_clear (finder_dir);
+  guint64 freed_bytes = inf_software_cache_trim (storage->software_cache, 0);
+  g_autoptr (GArray) left = inf_software_cache_list (storage->software_cache);
 
   inf_learned_software_clear (finder_dir);
-  list_in_thread (op, error);
-  const Request *left = op->data;
-  return inf_op_set_value (
-      op, g_variant_new ("(tu)", freed_bytes, left->environments->len + left->images->len));
+  return inf_op_set_value (op, g_variant_new ("(tu)", freed_bytes, left->len));
 }
 
 static int
@@ -50,43 +36,26 @@ compare_last_use (gconstpointer a, gconstpointer b)
 }
 
 static GVariant *
-describe_entries (InfNode *node, Request *request)
+describe_entries (InfNode *node, GArray *items)
 {
+  static const char *const kinds[] = { "root", "layer", "inputs", "image" };
   GVariantBuilder rows = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
-  g_array_sort (request->environments, compare_last_use);
-  for (guint i = 0; i < request->environments->len; i++)
+  g_array_sort (items, compare_last_use);
+  for (guint i = 0; i < items->len; i++)
     {
-      const InfSoftwareCacheItem *item
-          = &g_array_index (request->environments, InfSoftwareCacheItem, i);
+      const InfSoftwareCacheItem *item = &g_array_index (items, InfSoftwareCacheItem, i);
       g_autofree char *id = inf_sha256_to_hex (item->id);
-      g_autofree char *submitter = inf_view_get_peer_name (node, &item->submitter);
-      const char *kind = item->is_layer ? "layer" : "root";
+      g_autofree char *origin = item->archive ? g_filename_display_name (item->archive)
+                                              : inf_view_get_peer_name (node, &item->submitter);
       const InfCacheEntryView view = { id,
                                        item->description,
-                                       item->is_complete ? kind : "partial",
-                                       submitter,
+                                       item->is_complete ? kinds[item->kind] : "partial",
+                                       origin,
                                        item->n_files,
                                        item->size_bytes,
                                        item->used_unix_us,
                                        item->is_in_use };
-
-      g_variant_builder_add_value (&rows,
-                                   inf_record_to_variant (&inf_cache_entry_view_type, &view));
-    }
-  for (guint i = 0; i < request->images->len; i++)
-    {
-      const InfUnpackedImage *image = request->images->pdata[i];
-      g_autofree char *path = g_filename_display_name (image->path);
-      g_autofree char *name = g_path_get_basename (path);
-      const InfCacheEntryView view = { image->key,
-                                       name,
-                                       "image",
-                                       path,
-                                       image->n_files,
-                                       image->size_bytes,
-                                       image->used_unix_us,
-                                       image->is_in_use };
 
       g_variant_builder_add_value (&rows,
                                    inf_record_to_variant (&inf_cache_entry_view_type, &view));
@@ -97,7 +66,7 @@ describe_entries (InfNode *node, Request *request)
 static gboolean
 return_entries (InfOp *op, GError **error)
 {
-  inf_op_return (op, describe_entries (op->node, op->data), NULL);
+  inf_op_return (op, describe_entries (op->node, *(GArray **)op->data), NULL);
   return TRUE;
 }
 

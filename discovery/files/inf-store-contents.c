@@ -16,15 +16,6 @@
 #define PARTIAL_MAX_AGE_S (7 * 24 * 3600)
 #define HEX_LENGTH (2 * INF_SHA256_SIZE_BYTES)
 
-static guint
-count_pins (InfStore *store, const InfObjectId *id)
-{
-  g_mutex_lock (&store->lock);
-  guint n = GPOINTER_TO_UINT (g_hash_table_lookup (store->pins, id));
-  g_mutex_unlock (&store->lock);
-  return n;
-}
-
 /**
  * inf_store_stat:
  * @ret_object: (out): unchanged if the object is missing
@@ -35,15 +26,17 @@ gboolean
 inf_store_stat (InfStore *store, const InfObjectId *id, InfStoreObject *ret_object)
 {
   g_autofree char *path = inf_store_get_path (store, id);
+  InfObjectState state = inf_store_get_state (store, id);
   struct stat info;
 
-  if (stat (path, &info) != 0 || !inf_store_is_current (path, &info))
+  if (state.visibility == INF_OBJECT_HIDDEN || stat (path, &info) != 0
+      || !inf_store_is_current (path, &info))
     return FALSE;
   ret_object->id = *id;
   ret_object->size_bytes = (guint64)info.st_size;
   ret_object->added_unix_us
       = (gint64)info.st_mtim.tv_sec * G_USEC_PER_SEC + info.st_mtim.tv_nsec / 1000;
-  ret_object->n_pins = count_pins (store, id);
+  ret_object->n_pins = state.n_pins;
   return TRUE;
 }
 
@@ -72,16 +65,32 @@ list_ids (InfStore *store)
   return ids;
 }
 
+/* Unlike list_ids(), this doesn't read the directories, which the cache can make very large. */
+static GArray *
+list_known_ids (InfStore *store)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+  GArray *ids = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
+  GHashTableIter iter;
+  InfObjectState *state;
+
+  g_hash_table_iter_init (&iter, store->states);
+  while (g_hash_table_iter_next (&iter, (gpointer *)&state, NULL))
+    if (state->visibility == INF_OBJECT_LISTED)
+      g_array_append_val (ids, state->id);
+  return ids;
+}
+
 /**
  * inf_store_list:
  *
- * Returns: (transfer full) (element-type InfStoreObject): all objects, unsorted
+ * Returns: (transfer full) (element-type InfStoreObject): all objects but the cache's, unsorted
  */
 GArray *
 inf_store_list (InfStore *store)
 {
   GArray *objects = g_array_new (FALSE, FALSE, sizeof (InfStoreObject));
-  g_autoptr (GArray) ids = list_ids (store);
+  g_autoptr (GArray) ids = store->is_swept ? list_known_ids (store) : list_ids (store);
   InfStoreObject object;
 
   for (guint i = 0; i < ids->len; i++)
@@ -100,21 +109,14 @@ gboolean
 inf_store_remove_unneeded (InfStore *store, const InfObjectId *id, GError **error)
 {
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
-  char *detached = NULL;
-  gboolean is_pinned;
+  gboolean was_present = inf_store_has (store, id);
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
 
-  g_mutex_lock (&store->lock);
-  is_pinned = g_hash_table_contains (store->pins, id);
-  if (!is_pinned)
-    detached = inf_store_detach_locked (store, id);
-  g_mutex_unlock (&store->lock);
-  if (is_pinned)
-    g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "file %.12s… is in use", hex);
-  else if (!detached)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "file %.12s… is not on this node", hex);
-  gboolean is_gone = detached != NULL;
-  inf_store_delete_detached (detached);
-  return is_gone;
+  if (inf_store_get_state_locked (store, id).n_pins > 0)
+    return inf_error_set (error, INF_ERROR_REFUSED, "file %.12s… is in use", hex);
+  inf_store_delete_detached (inf_store_release_locked (store, id));
+  return was_present
+         || inf_error_set (error, INF_ERROR_NOT_FOUND, "file %.12s… is not on this node", hex);
 }
 
 /* Returns: (transfer full): the path of the object's resumable partial download */
@@ -128,6 +130,38 @@ inf_store_get_partial_path (InfStore *store, const InfObject *object)
   return g_strdup_printf ("%s/%s-%" G_GUINT64_FORMAT, dir, hex, object->size_bytes);
 }
 
+static void
+remove_leftovers (InfStore *store)
+{
+  g_autoptr (GArray) ids = list_ids (store);
+
+  for (guint i = 0; i < ids->len; i++)
+    {
+      const InfObjectId *id = &g_array_index (ids, InfObjectId, i);
+      g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+
+      if (inf_store_get_state_locked (store, id).visibility == INF_OBJECT_HIDDEN)
+        inf_store_delete_detached (inf_store_release_locked (store, id));
+    }
+}
+
+/* Makes a new store hide objects instead of deleting them, until the cache has marked its own. */
+void
+inf_store_defer_removal (InfStore *store)
+{
+  store->defers_removal = TRUE;
+}
+
+/* Ends inf_store_defer_removal(), and completes inf_store_sweep() if that was called. Blocks. */
+void
+inf_store_resume_removal (InfStore *store)
+{
+  g_mutex_lock (&store->lock);
+  store->defers_removal = FALSE;
+  g_mutex_unlock (&store->lock);
+  remove_leftovers (store);
+}
+
 /**
  * inf_store_sweep:
  * @store: a store to which nothing has been added in this run
@@ -138,16 +172,9 @@ inf_store_get_partial_path (InfStore *store, const InfObject *object)
 void
 inf_store_sweep (InfStore *store)
 {
-  g_autoptr (GArray) ids = list_ids (store);
-
-  g_mutex_lock (&store->lock);
-  for (guint i = 0; i < ids->len; i++)
-    {
-      const InfObjectId *id = &g_array_index (ids, InfObjectId, i);
-      if (!g_hash_table_contains (store->pins, id))
-        inf_store_delete_detached (inf_store_detach_locked (store, id));
-    }
-  g_mutex_unlock (&store->lock);
+  store->is_swept = TRUE;
+  if (!store->defers_removal)
+    remove_leftovers (store);
   while (
       inf_store_evict_partial (store, g_get_real_time () / G_USEC_PER_SEC - PARTIAL_MAX_AGE_S, 0))
     ;
@@ -193,9 +220,11 @@ inf_store_end_sending (InfStore *store, const InfObjectId *id)
 }
 
 static gboolean
-has_one_pin_locked (InfStore *store, const InfObjectId *id)
+has_one_user_locked (InfStore *store, const InfObjectId *id)
 {
-  return GPOINTER_TO_UINT (g_hash_table_lookup (store->pins, id)) == 1;
+  InfObjectState state = inf_store_get_state_locked (store, id);
+
+  return state.n_pins == 1 && !state.is_cached && !store->defers_removal;
 }
 
 /**
@@ -217,10 +246,10 @@ inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gi
   struct stat info;
 
   while (g_ptr_array_find_with_equal_func (store->sending, id, inf_object_id_equal, NULL))
-    if (!has_one_pin_locked (store, id)
+    if (!has_one_user_locked (store, id)
         || !g_cond_wait_until (&store->sent, &store->lock, deadline_us))
       return FALSE;
-  if (!has_one_pin_locked (store, id) || !g_hash_table_contains (store->verified, id)
+  if (!has_one_user_locked (store, id) || !inf_store_get_state_locked (store, id).is_verified
       || lstat (stored, &info) != 0 || !S_ISREG (info.st_mode) || info.st_nlink != 1
       || !name_without_replacing (stored, path))
     return FALSE;

@@ -4,6 +4,23 @@
 
 #include <sys/stat.h>
 
+typedef enum
+{
+  INF_OBJECT_HIDDEN,   /* absent, only cached, or left over from an earlier run */
+  INF_OBJECT_RECALLED, /* taken from the cache for a job; not listed */
+  INF_OBJECT_LISTED,
+} InfObjectVisibility;
+
+typedef struct
+{
+  InfObjectId id;
+  guint n_pins;
+  InfObjectVisibility visibility;
+  gboolean is_cached;
+  gboolean is_verified;  /* since the store was opened */
+  struct timespec mtime; /* of the object when it was verified */
+} InfObjectState;
+
 struct _InfStore
 {
   gatomicrefcount ref_count;
@@ -11,17 +28,20 @@ struct _InfStore
   char *tmp_dir;
   gint next_tmp;
   GMutex lock;
-  GHashTable *pins;     /* InfObjectId → pin count */
-  GHashTable *verified; /* set of InfObjectId: verified since the store was opened */
-  GPtrArray *grants;    /* of InfStorePins that give peers access, borrowed */
-  GPtrArray *sending;   /* of InfObjectId, borrowed: one for each upload */
-  GCond sent;           /* signaled when an upload ends */
+  GHashTable *states; /* set of InfObjectState */
+  gboolean is_swept;  /* objects without a state are hidden */
+  gboolean defers_removal;
+  GPtrArray *grants;  /* of InfStorePins that give peers access, borrowed */
+  GPtrArray *sending; /* of InfObjectId, borrowed: one for each upload */
+  GCond sent;         /* signaled when an upload ends */
   InfStoreChanged changed;
   gpointer changed_data;
 };
 
 gboolean inf_store_is_current (const char *path, const struct stat *file);
 gboolean inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_bytes);
-char *inf_store_detach_locked (InfStore *store, const InfObjectId *id);
+InfObjectState inf_store_get_state (InfStore *store, const InfObjectId *id);
+InfObjectState inf_store_get_state_locked (InfStore *store, const InfObjectId *id);
+char *inf_store_release_locked (InfStore *store, const InfObjectId *id);
 void inf_store_delete_detached (char *path);
 void inf_store_notify (InfStore *store, const InfObjectId *id, gboolean is_present);

@@ -26,9 +26,13 @@
  * removed when its last pin is released. The store is thread-safe: objects are added and removed
  * only under its lock.
  *
+ * A cached object stays after its last pin, but is hidden: it is not listed and counts as missing,
+ * so that knowing its hash is not enough to get it. It reappears when it is added again, or when
+ * the cache recalls it for a peer that is known to have it.
+ *
  * After a power failure, a file's content may not match its name. The objects of jobs and
  * leases, which do not survive a restart, are therefore deleted at startup. The owner's files
- * are synced before they are listed, and verified before their first use in each run.
+ * are synced before they are listed. All objects are verified before their first use in each run.
  *
  * A large object has its list of chunk hashes in a file next to it.
  *
@@ -167,8 +171,7 @@ inf_store_new (const char *dir, GError **error)
   store->dir = g_strdup (dir);
   store->tmp_dir = g_steal_pointer (&tmp_dir);
   g_mutex_init (&store->lock);
-  store->pins = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
-  store->verified = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
+  store->states = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
   store->grants = g_ptr_array_new ();
   store->sending = g_ptr_array_new ();
   g_cond_init (&store->sent);
@@ -188,8 +191,7 @@ inf_store_unref (InfStore *store)
 {
   if (!store || !g_atomic_ref_count_dec (&store->ref_count))
     return;
-  g_hash_table_unref (store->pins);
-  g_hash_table_unref (store->verified);
+  g_hash_table_unref (store->states);
   g_ptr_array_unref (store->grants);
   g_ptr_array_unref (store->sending);
   g_cond_clear (&store->sent);
@@ -199,18 +201,57 @@ inf_store_unref (InfStore *store)
   g_free (store);
 }
 
-/**
- * inf_store_get_path:
- *
- * Returns: (transfer full): the object's path, whether or not the object exists
- */
+const char *
+inf_store_get_dir (InfStore *store)
+{
+  return store->dir;
+}
+
+/* Returns: (transfer full): the object's path in the store at @dir, whether or not it exists */
+char *
+inf_store_build_path (const char *dir, const InfObjectId *id)
+{
+  g_autofree char *hex = inf_sha256_to_hex (id->bytes);
+
+  return g_strdup_printf ("%s/%.2s/%s", dir, hex, hex + 2);
+}
+
 char *
 inf_store_get_path (InfStore *store, const InfObjectId *id)
 {
-  g_autofree char *hex = inf_sha256_to_hex (id->bytes);
-  g_autofree char *first = g_strndup (hex, 2);
+  return inf_store_build_path (store->dir, id);
+}
 
-  return g_build_filename (store->dir, first, hex + 2, NULL);
+InfObjectState
+inf_store_get_state_locked (InfStore *store, const InfObjectId *id)
+{
+  const InfObjectState *state = g_hash_table_lookup (store->states, id);
+
+  return state
+             ? *state
+             : (InfObjectState){ *id, 0, store->is_swept ? INF_OBJECT_HIDDEN : INF_OBJECT_LISTED };
+}
+
+InfObjectState
+inf_store_get_state (InfStore *store, const InfObjectId *id)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+
+  return inf_store_get_state_locked (store, id);
+}
+
+static InfObjectState *
+ensure_state_locked (InfStore *store, const InfObjectId *id)
+{
+  InfObjectState *state = g_hash_table_lookup (store->states, id);
+
+  if (!state)
+    {
+      state = g_new (InfObjectState, 1);
+      *state = inf_store_get_state_locked (store, id);
+      g_hash_table_add (store->states, state);
+    }
+  return state;
 }
 
 static char *
@@ -267,7 +308,7 @@ inf_store_has_space (InfStore *store, guint64 size_bytes, guint64 data_bytes, GE
 /**
  * inf_store_create_temporary:
  * @ret_path: (out) (transfer full): the file's path
- * @error: #INF_ERROR_FAILED
+ * @error: #INF_ERROR_TOO_LARGE if the disk is full, #INF_ERROR_FAILED
  *
  * Creates an empty file, to be passed to inf_store_adopt() or inf_store_discard().
  *
@@ -280,7 +321,7 @@ inf_store_create_temporary (InfStore *store, char **ret_path, GError **error)
   int fd = open (path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
 
   if (fd < 0)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+    inf_error_set_errno (error, inf_error_code_for_write (errno), "%s", path);
   else
     *ret_path = g_steal_pointer (&path);
   return fd;
@@ -354,12 +395,6 @@ inf_store_is_current (const char *path, const struct stat *file)
          && (!S_ISLNK (name.st_mode) || is_same_time (&name.st_mtim, &file->st_ctim));
 }
 
-typedef struct
-{
-  InfObjectId id;
-  struct timespec mtime; /* of the object when it was verified */
-} Verified;
-
 static void
 mark_verified_locked (InfStore *store, const InfObjectId *id)
 {
@@ -367,22 +402,60 @@ mark_verified_locked (InfStore *store, const InfObjectId *id)
   struct stat info = { 0 };
 
   stat (path, &info);
-  Verified verified = { *id, info.st_mtim };
-  g_hash_table_add (store->verified, g_memdup2 (&verified, sizeof verified));
+  InfObjectState *state = ensure_state_locked (store, id);
+  state->is_verified = TRUE;
+  state->mtime = info.st_mtim;
 }
 
 /* Returns: whether the object @id, open as @fd, was verified and has not been written since */
 gboolean
 inf_store_is_verified (InfStore *store, const InfObjectId *id, int fd)
 {
+  InfObjectState state = inf_store_get_state (store, id);
+  struct stat info;
+
+  return state.is_verified && fstat (fd, &info) == 0 && is_same_time (&state.mtime, &info.st_mtim);
+}
+
+static gboolean
+adopt (InfStore *store, char *path, const InfObjectId *id, gboolean is_for_cache, GError **error)
+{
+  g_autofree char *to = inf_store_get_path (store, id);
+  g_autofree char *to_dir = g_path_get_dirname (to);
   struct stat info;
 
   g_mutex_lock (&store->lock);
-  const Verified *verified = g_hash_table_lookup (store->verified, id);
-  gboolean is_verified
-      = verified && fstat (fd, &info) == 0 && is_same_time (&verified->mtime, &info.st_mtim);
+  InfObjectState *state = ensure_state_locked (store, id);
+  gboolean exists = stat (to, &info) == 0 && inf_store_is_current (to, &info);
+  gboolean was_listed = exists && state->visibility == INF_OBJECT_LISTED;
+  /* A symbolic link to a shared file never replaces a valid object. Nothing replaces an intact
+   * cached one, to which the cache's trees may have hard links. */
+  gboolean is_kept = exists
+                     && (g_file_test (path, G_FILE_TEST_IS_SYMLINK)
+                         || (state->is_cached && state->is_verified
+                             && is_same_time (&state->mtime, &info.st_mtim)));
+  gboolean is_stored
+      = is_kept || g_rename (path, to) == 0
+        || (errno == ENOENT && g_mkdir (to_dir, 0700) == 0 && g_rename (path, to) == 0)
+        || inf_error_set_errno (error, INF_ERROR_FAILED, "%s", to);
+  if (is_stored && !is_kept)
+    mark_verified_locked (store, id);
+  if (is_stored && is_for_cache)
+    {
+      state->is_cached = TRUE;
+      state->visibility = exists ? state->visibility : INF_OBJECT_HIDDEN;
+    }
+  else if (is_stored && !was_listed)
+    {
+      state->visibility = INF_OBJECT_LISTED;
+      inf_store_notify (store, id, TRUE);
+    }
   g_mutex_unlock (&store->lock);
-  return is_verified;
+  /* rename() leaves the source in place if both paths are hard links to the same file. */
+  if (exists || !is_stored)
+    g_unlink (path);
+  g_free (path);
+  return is_stored;
 }
 
 /**
@@ -397,43 +470,45 @@ inf_store_is_verified (InfStore *store, const InfObjectId *id, int fd)
 gboolean
 inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GBytes *list, GError **error)
 {
-  g_autofree char *from = path;
-  g_autofree char *to = inf_store_get_path (store, id);
-  g_autofree char *to_dir = g_path_get_dirname (to);
-  gboolean is_new, is_stored;
-
-  g_mutex_lock (&store->lock);
-  is_new = !inf_store_has (store, id);
-  /* A symbolic link to a shared file never replaces an object that is already valid. */
-  if (!is_new && g_file_test (from, G_FILE_TEST_IS_SYMLINK))
-    {
-      g_mutex_unlock (&store->lock);
-      g_unlink (from);
-      return TRUE;
-    }
-  is_stored = g_rename (from, to) == 0
-              || (errno == ENOENT && g_mkdir (to_dir, 0700) == 0 && g_rename (from, to) == 0);
-  if (is_stored)
-    mark_verified_locked (store, id);
-  else
-    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", to);
-  g_mutex_unlock (&store->lock);
-  /* rename() leaves the source in place if both paths are hard links to the same file. */
-  if (!is_new || !is_stored)
-    g_unlink (from);
-  if (is_stored)
-    write_list (store, id, list);
-  if (is_stored && is_new)
-    inf_store_notify (store, id, TRUE);
-  return is_stored;
+  if (!adopt (store, path, id, FALSE, error))
+    return FALSE;
+  write_list (store, id, list);
+  return TRUE;
 }
 
-static void
-pin_locked (InfStore *store, const InfObjectId *id)
+/* Like inf_store_adopt(), but the object is cached, and hidden if it is new. */
+gboolean
+inf_store_adopt_cached (InfStore *store, char *path, const InfObjectId *id, GError **error)
 {
-  guint n = GPOINTER_TO_UINT (g_hash_table_lookup (store->pins, id));
+  return adopt (store, path, id, TRUE, error);
+}
 
-  g_hash_table_insert (store->pins, g_memdup2 (id, sizeof *id), GUINT_TO_POINTER (n + 1));
+/* Marks an existing object as cached, or ends that and deletes it unless it is in use. Blocks. */
+void
+inf_store_set_cached (InfStore *store, const InfObjectId *id, gboolean is_cached)
+{
+  g_mutex_lock (&store->lock);
+  ensure_state_locked (store, id)->is_cached = is_cached;
+  g_autofree char *detached = inf_store_release_locked (store, id);
+  g_mutex_unlock (&store->lock);
+  if (detached)
+    g_unlink (detached);
+}
+
+/* Makes a cached object, which the caller has pinned, available until its last pin is released. */
+void
+inf_store_recall (InfStore *store, const InfObjectId *id)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+  InfObjectState *state = ensure_state_locked (store, id);
+
+  state->visibility = MAX (state->visibility, INF_OBJECT_RECALLED);
+}
+
+gboolean
+inf_store_is_pinned (InfStore *store, const InfObjectId *id)
+{
+  return inf_store_get_state (store, id).n_pins > 0;
 }
 
 /**
@@ -446,7 +521,7 @@ void
 inf_store_pin (InfStore *store, const InfObjectId *id)
 {
   g_mutex_lock (&store->lock);
-  pin_locked (store, id);
+  ensure_state_locked (store, id)->n_pins++;
   g_mutex_unlock (&store->lock);
 }
 
@@ -454,31 +529,52 @@ inf_store_pin (InfStore *store, const InfObjectId *id)
 static gboolean
 unpin_locked (InfStore *store, const InfObjectId *id)
 {
-  guint n = GPOINTER_TO_UINT (g_hash_table_lookup (store->pins, id));
+  InfObjectState *state = ensure_state_locked (store, id);
 
-  if (n > 1)
-    g_hash_table_insert (store->pins, g_memdup2 (id, sizeof *id), GUINT_TO_POINTER (n - 1));
-  else
-    g_hash_table_remove (store->pins, id);
-  return n <= 1;
+  return state->n_pins == 0 || --state->n_pins == 0;
+}
+
+static void
+hide_locked (InfStore *store, const InfObjectId *id, gboolean existed)
+{
+  InfObjectState *state = ensure_state_locked (store, id);
+
+  if (existed && state->visibility == INF_OBJECT_LISTED)
+    inf_store_notify (store, id, FALSE);
+  state->visibility = INF_OBJECT_HIDDEN;
+  if (state->n_pins == 0 && !state->is_cached)
+    g_hash_table_remove (store->states, id);
 }
 
 /* Moves an object to a temporary path and returns the path, or %NULL if the object is missing.
  * Renaming is fast, whereas deleting a large file can take seconds, so that is left to
  * inf_store_delete_detached(). */
-char *
-inf_store_detach_locked (InfStore *store, const InfObjectId *id)
+static char *
+detach_locked (InfStore *store, const InfObjectId *id)
 {
   g_autofree char *path = inf_store_get_path (store, id);
   g_autofree char *detached = make_temporary_path (store);
   g_autofree char *list_path = get_list_path (store, id);
 
-  g_hash_table_remove (store->verified, id);
+  ensure_state_locked (store, id)->is_verified = FALSE;
   g_unlink (list_path);
-  if (g_rename (path, detached) != 0)
+  gboolean existed = g_rename (path, detached) == 0;
+  hide_locked (store, id, existed);
+  return existed ? g_steal_pointer (&detached) : NULL;
+}
+
+/* Detaches an object unless it is pinned. Only hides it if it is cached, or may turn out to be. */
+char *
+inf_store_release_locked (InfStore *store, const InfObjectId *id)
+{
+  InfObjectState state = inf_store_get_state_locked (store, id);
+
+  if (state.n_pins > 0)
     return NULL;
-  inf_store_notify (store, id, FALSE);
-  return g_steal_pointer (&detached);
+  if (!state.is_cached && !store->defers_removal)
+    return detach_locked (store, id);
+  hide_locked (store, id, TRUE);
+  return NULL;
 }
 
 static InfThreadPool removers = { .name = "remove", .max_threads = 4 };
@@ -490,7 +586,7 @@ remove_in_thread (gpointer path)
   g_free (path);
 }
 
-/* @path: (transfer full) (nullable): from inf_store_detach_locked()
+/* @path: (transfer full) (nullable): from inf_store_release_locked()
  *
  * Deletes the file in a background thread. */
 void
@@ -512,7 +608,7 @@ inf_store_unpin (InfStore *store, const InfObjectId *id)
 
   g_mutex_lock (&store->lock);
   if (unpin_locked (store, id))
-    detached = inf_store_detach_locked (store, id);
+    detached = inf_store_release_locked (store, id);
   g_mutex_unlock (&store->lock);
   inf_store_delete_detached (detached);
 }
@@ -537,8 +633,7 @@ remove_unneeded_in_thread (gpointer data)
       g_autofree char *detached = NULL;
 
       g_mutex_lock (&store->lock);
-      if (!g_hash_table_contains (store->pins, id))
-        detached = inf_store_detach_locked (store, id);
+      detached = inf_store_release_locked (store, id);
       g_mutex_unlock (&store->lock);
       if (detached)
         g_unlink (detached);
@@ -748,7 +843,7 @@ inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectI
 /**
  * inf_store_has:
  *
- * Returns: whether the complete object is in the store
+ * Returns: whether the complete object is in the store and is not hidden
  */
 gboolean
 inf_store_has (InfStore *store, const InfObjectId *id)
@@ -756,7 +851,8 @@ inf_store_has (InfStore *store, const InfObjectId *id)
   g_autofree char *path = inf_store_get_path (store, id);
   struct stat info;
 
-  return stat (path, &info) == 0 && inf_store_is_current (path, &info);
+  return inf_store_get_state (store, id).visibility != INF_OBJECT_HIDDEN && stat (path, &info) == 0
+         && inf_store_is_current (path, &info);
 }
 
 /* Returns: whether the store has its own copy of the object, rather than a symbolic link to a
@@ -768,7 +864,8 @@ inf_store_owns (InfStore *store, const InfObjectId *id)
   g_autofree char *path = inf_store_get_path (store, id);
   struct stat info;
 
-  return lstat (path, &info) == 0 && S_ISREG (info.st_mode);
+  return inf_store_get_state (store, id).visibility != INF_OBJECT_HIDDEN && lstat (path, &info) == 0
+         && S_ISREG (info.st_mode);
 }
 
 /* Marks an object for verification before its next use. */
@@ -776,7 +873,7 @@ void
 inf_store_mark_unverified (InfStore *store, const InfObjectId *id)
 {
   g_mutex_lock (&store->lock);
-  g_hash_table_remove (store->verified, id);
+  ensure_state_locked (store, id)->is_verified = FALSE;
   g_mutex_unlock (&store->lock);
 }
 
@@ -789,10 +886,7 @@ verify (InfStore *store, const InfObjectId *id, int fd, InfCopy *copy, GError **
   char *detached = NULL;
   InfObject found;
 
-  g_mutex_lock (&store->lock);
-  gboolean is_verified = g_hash_table_contains (store->verified, id);
-  g_mutex_unlock (&store->lock);
-  if (is_verified)
+  if (inf_store_get_state (store, id).is_verified)
     return TRUE;
   if (!hash_file (fd, -1, copy, &found, &list, error))
     return FALSE;
@@ -802,8 +896,8 @@ verify (InfStore *store, const InfObjectId *id, int fd, InfCopy *copy, GError **
   g_mutex_lock (&store->lock);
   if (is_whole)
     mark_verified_locked (store, id);
-  else if (!g_hash_table_contains (store->verified, id))
-    detached = inf_store_detach_locked (store, id);
+  else if (!inf_store_get_state_locked (store, id).is_verified)
+    detached = detach_locked (store, id);
   g_mutex_unlock (&store->lock);
   inf_store_delete_detached (detached);
   lseek (fd, 0, SEEK_SET);

@@ -48,7 +48,16 @@ gboolean inf_store_sync (InfStore *store, const InfObjectId *id, GError **error)
 void inf_store_pin (InfStore *store, const InfObjectId *id);
 void inf_store_unpin (InfStore *store, const InfObjectId *id);
 void inf_store_unpin_all (InfStore *store, GArray *ids);
+gboolean inf_store_is_pinned (InfStore *store, const InfObjectId *id);
 void inf_store_sweep (InfStore *store);
+
+/* Used by the cache, which decides how long objects stay after their last pin. */
+void inf_store_defer_removal (InfStore *store);
+void inf_store_resume_removal (InfStore *store);
+void inf_store_set_cached (InfStore *store, const InfObjectId *id, gboolean is_cached);
+gboolean inf_store_adopt_cached (InfStore *store, char *path, const InfObjectId *id,
+                                 GError **error);
+void inf_store_recall (InfStore *store, const InfObjectId *id);
 
 /* Used by the code that writes downloads directly into the store: inf-download.c and
  * swarm/inf-partial.c. */
@@ -80,6 +89,8 @@ int inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *r
 gboolean inf_store_is_verified (InfStore *store, const InfObjectId *id, int fd);
 int inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
                            GError **error);
+const char *inf_store_get_dir (InfStore *store);
+char *inf_store_build_path (const char *dir, const InfObjectId *id);
 char *inf_store_get_path (InfStore *store, const InfObjectId *id);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStore, inf_store_unref)

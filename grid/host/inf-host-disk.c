@@ -78,6 +78,7 @@ inf_host_disk_set_limit (InfHostDisk *self, guint64 limit_bytes)
                           ? limit_bytes
                           : inf_settings_get_default_disk_bytes (
                               has_size ? (guint64)disk.f_blocks * disk.f_frsize : G_MAXINT64);
+  inf_software_cache_set_limit (self->context->software_cache, self->limit_bytes);
   if (previous_bytes > 0 && self->limit_bytes >= previous_bytes)
     return;
   self->trimmed_us = 0;

@@ -15,7 +15,6 @@
 
 #define DIRENT_BYTES 16
 #define MAX_INLINE_LINK_BYTES 59 /* in an ext4 inode */
-#define CANCEL_CHECK_US (100 * G_TIME_SPAN_MILLISECOND)
 
 typedef enum
 {
@@ -43,7 +42,7 @@ struct _InfCachedSoftware
   gboolean was_complete;
   /* Both are empty if the entry was complete, and don't change after opening. */
   GPtrArray *needs;         /* by index */
-  GHashTable *needs_by_key; /* InfContentKey → Need */
+  GHashTable *needs_by_key; /* InfObject → Need */
 };
 
 static const InfTreeEntry *
@@ -61,23 +60,19 @@ has_content (const InfTreeEntry *file)
 static Need *
 find_need (InfCachedSoftware *software, const InfTreeEntry *file)
 {
-  InfContentKey key = inf_content_key_of (file);
-
-  return has_content (file) ? g_hash_table_lookup (software->needs_by_key, &key) : NULL;
+  return has_content (file) ? g_hash_table_lookup (software->needs_by_key, &file->object) : NULL;
 }
 
 static gboolean
 can_link (const InfContent *content, const InfTreeEntry *file)
 {
-  return content->is_executable == inf_tree_entry_is_executable (file)
-         && content->mtime_unix_s == file->mtime_unix_ns / INF_NS_PER_S;
+  return content->mode == file->mode && content->mtime_unix_ns == file->mtime_unix_ns;
 }
 
 static gboolean
 is_owned (InfCachedSoftware *software, const InfContent *content)
 {
-  return content->state == INF_CONTENT_PRESENT
-         && g_slist_find (content->owners, software->entry->owner);
+  return content->is_present && g_slist_find (content->owners, software->entry->owner);
 }
 
 /* The name covers the plan, so a change in the host's /usr leads to another entry. */
@@ -110,11 +105,8 @@ plan_entry (InfCachedSoftware *software)
 {
   InfCacheEntry *entry = software->entry;
   guint64 tree_bytes = inf_content_file_get_disk_bytes (1);
+  guint n_old = entry->contents->len;
 
-  /* The new list includes the old one, which lacks absent content after a restart. */
-  for (guint i = 0; i < entry->contents->len; i++)
-    ((InfContent *)entry->contents->pdata[i])->n_entries--;
-  g_ptr_array_set_size (entry->contents, 0);
   entry->n_files = entry->n_tree_inodes = 0;
   for (guint i = 0; i < software->manifest->entries->len; i++)
     {
@@ -126,12 +118,10 @@ plan_entry (InfCachedSoftware *software)
       if (!need && has_content (file))
         {
           need = g_new0 (Need, 1);
-          need->content = inf_software_cache_ensure_content (software->cache, file);
-          need->content->n_entries++;
+          need->content = inf_software_cache_add_content (software->cache, entry, file);
           need->index = i;
-          g_ptr_array_add (entry->contents, need->content);
           g_ptr_array_add (software->needs, need);
-          g_hash_table_insert (software->needs_by_key, &need->content->key, need);
+          g_hash_table_insert (software->needs_by_key, &need->content->object, need);
         }
       entry->n_files += file->kind == INF_ENTRY_FILE ? 1 : 0;
       /* The blocks of a large directory can be half empty. */
@@ -143,7 +133,7 @@ plan_entry (InfCachedSoftware *software)
     }
   if (entry->state == INF_CACHE_ENTRY_INCOMPLETE)
     entry->tree_bytes = tree_bytes;
-  entry->is_layer = software->plan.is_layer;
+  inf_software_cache_drop_contents (software->cache, entry, n_old);
 }
 
 /* Reserves the space of an incomplete entry and saves it. Needs the lock. */
@@ -153,25 +143,17 @@ reserve_entry (InfCachedSoftware *software, GError **error)
   InfSoftwareCache *cache = software->cache;
   InfCacheEntry *entry = software->entry;
   g_autoptr (GBytes) manifest = inf_manifest_encode (software->manifest);
-  g_autofree char *path = g_build_filename (entry->dir, "manifest", NULL);
 
   plan_entry (software);
   entry->record_bytes
       = inf_content_file_get_disk_bytes (1)
         + inf_content_file_get_disk_bytes (g_bytes_get_size (manifest))
-        + inf_content_file_get_disk_bytes ((entry->contents->len + 5) * sizeof (InfContentKey));
-  if (g_mkdir_with_parents (cache->entries_dir, 0700) != 0)
-    return inf_content_file_set_error (error, errno);
-  if (!inf_software_cache_make_space (cache, software->space_bytes, error))
-    return FALSE;
-  if (g_mkdir_with_parents (entry->dir, 0700) != 0
-      || g_mkdir_with_parents (cache->content_dir, 0700) != 0
-      || g_mkdir_with_parents (cache->tmp_dir, 0700) != 0
-      || !g_file_set_contents_full (path, g_bytes_get_data (manifest, NULL),
-                                    (gssize)g_bytes_get_size (manifest), G_FILE_SET_CONTENTS_NONE,
-                                    0600, NULL))
-    return inf_content_file_set_error (error, errno);
-  return inf_software_cache_save_entry (entry, error);
+        + inf_content_file_get_disk_bytes ((entry->contents->len + 5) * sizeof (InfObject));
+  return inf_software_cache_make_space (cache, software->space_bytes, error)
+         && (g_mkdir_with_parents (cache->tmp_dir, 0700) == 0
+             || inf_content_file_set_error (error, errno))
+         && inf_cache_entry_write (entry, "manifest", manifest, error)
+         && inf_software_cache_save_entry (entry, error);
 }
 
 static gboolean
@@ -181,22 +163,17 @@ pin_entry (InfCachedSoftware *software, const guint8 *id, const InfPeerId *submi
   InfSoftwareCache *cache = software->cache;
   g_autofree char *name = dup_entry_name (software, id, submitter);
   g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
-  InfCacheEntry *entry = g_hash_table_lookup (cache->entries, name);
-  gboolean is_new = !entry;
+  gboolean is_new = !g_hash_table_contains (cache->entries, name);
+  InfCacheEntry *entry = inf_software_cache_use_entry (
+      cache, name, software->plan.is_layer ? INF_CACHE_LAYER : INF_CACHE_ROOT, submitter);
 
-  if (is_new)
-    entry = inf_software_cache_add_entry (cache, name, id, submitter);
-  g_atomic_int_inc (&entry->n_pins);
+  memcpy (entry->id.bytes, id, sizeof entry->id);
   software->entry = entry;
   software->tree = g_build_filename (entry->dir, "tree", NULL);
-  entry->used_unix_us = g_get_real_time ();
   if (entry->state >= INF_CACHE_ENTRY_BUILT && !g_file_test (software->tree, G_FILE_TEST_IS_DIR))
     entry->state = INF_CACHE_ENTRY_INCOMPLETE;
   if (entry->state >= INF_CACHE_ENTRY_BUILT)
     {
-      g_autofree char *manifest = g_build_filename (entry->dir, "manifest", NULL);
-
-      utimensat (AT_FDCWD, manifest, NULL, 0);
       software->was_complete = TRUE;
       return cache->used_bytes <= software->space_bytes
              || inf_software_cache_make_space (cache, software->space_bytes, error);
@@ -221,18 +198,23 @@ set_attributes (int fd, gboolean is_executable, guint32 mtime_unix_s, GError **e
 }
 
 static gboolean
-copy_verified (const InfTreeEntry *file, InfSoftwareReadFunc read, gpointer data, int to_fd,
-               InfCopy *copy, GError **error)
+check_hash (const InfTreeEntry *file, const InfObjectId *id, GError **error)
 {
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
-
-  if (!inf_content_file_copy (read, data, to_fd, file->object.size_bytes, sha256, copy, error))
-    return FALSE;
-  if (memcmp (sha256, file->object.id.bytes, sizeof sha256) == 0)
+  if (inf_object_id_equal (id, &file->object.id))
     return TRUE;
   g_autofree char *escaped = g_strescape (file->path, NULL);
   return inf_error_set (error, INF_ERROR_CORRUPT,
                         "'%.200s' does not match its hash in the software environment", escaped);
+}
+
+static gboolean
+read_verified (const InfTreeEntry *file, InfSoftwareReadFunc read, gpointer data, InfCopy *copy,
+               GError **error)
+{
+  InfObjectId id;
+
+  return inf_content_file_copy (read, data, -1, file->object.size_bytes, id.bytes, copy, error)
+         && check_hash (file, &id, error);
 }
 
 /* Reads and verifies the content of @need, which proves that the submitter has it. Stores it if the
@@ -243,35 +225,33 @@ receive (InfCachedSoftware *software, Need *need, InfSoftwareReadFunc read, gpoi
 {
   InfSoftwareCache *cache = software->cache;
   InfContent *content = need->content;
-  g_autofree char *temporary = g_strconcat (cache->tmp_dir, "/XXXXXX", NULL);
-  g_autofree char *path = inf_software_cache_dup_content_path (cache, content);
-  int fd = -1;
+  const InfTreeEntry *file = get_file (software, need->index);
+  char *path = NULL;
 
   g_mutex_lock (&cache->lock);
-  gboolean is_present = content->state == INF_CONTENT_PRESENT;
+  gboolean is_present = content->is_present;
+  InfTreeEntry stored = { .mode = content->mode,
+                          .object = content->object,
+                          .mtime_unix_ns = content->mtime_unix_ns };
   g_mutex_unlock (&cache->lock);
-  if (!is_present && (fd = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0600)) < 0)
-    return inf_content_file_set_error (error, errno);
   gboolean is_ok
-      = copy_verified (get_file (software, need->index), read, data, fd, copy, error)
-        && (fd < 0 || set_attributes (fd, content->is_executable, content->mtime_unix_s, error));
-  if (fd >= 0 && close (fd) != 0 && is_ok)
-    is_ok = inf_content_file_set_error (error, errno);
+      = is_present
+            ? read_verified (file, read, data, copy, error)
+            : (path = inf_content_file_write (cache->store, &stored, read, data, copy, error))
+                  && check_hash (file, &stored.object.id, error);
 
   g_mutex_lock (&cache->lock);
-  gboolean is_stored = is_ok && fd >= 0 && content->state != INF_CONTENT_PRESENT;
-  if (is_stored && g_rename (temporary, path) != 0)
-    is_stored = is_ok = inf_content_file_set_error (error, errno);
-  if (is_stored)
-    content->state = INF_CONTENT_PRESENT;
+  if (is_ok && path && !content->is_present)
+    is_ok = content->is_present
+        = inf_store_adopt_cached (cache->store, g_steal_pointer (&path), &file->object.id, error);
   if (is_ok)
     {
       inf_content_add_owner (content, software->entry->owner);
       g_atomic_int_set (&need->state, NEED_MET);
     }
   g_mutex_unlock (&cache->lock);
-  if (fd >= 0 && !is_stored)
-    g_unlink (temporary);
+  if (path)
+    inf_store_discard (cache->store, path);
   return is_ok;
 }
 
@@ -281,35 +261,20 @@ find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **
 {
   InfSoftwareCache *cache = software->cache;
   InfContent *content = need->content;
+  g_autoptr (GError) damage = NULL;
 
   g_mutex_lock (&cache->lock);
-  InfContentState state = content->state;
+  gboolean is_present = content->is_present;
+  NeedState state = is_owned (software, content) ? NEED_MET
+                    : content->is_input          ? NEED_MISSING
+                                                 : NEED_UNPROVEN;
   g_mutex_unlock (&cache->lock);
-  if (state == INF_CONTENT_ABSENT)
-    return TRUE;
-
-  g_autofree char *path = inf_software_cache_dup_content_path (cache, content);
-  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
-  if (fd < 0 && errno != ENOENT)
-    return inf_content_file_set_error (error, errno);
-  gboolean is_intact
-      = fd >= 0
-        && (state == INF_CONTENT_PRESENT
-            || copy_verified (get_file (software, need->index), inf_content_file_read_fd,
-                              GINT_TO_POINTER (fd), -1, copy, NULL));
-  if (!inf_copy_advance (copy, 0, error))
-    return FALSE;
-
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
-  if (content->state == state)
-    {
-      content->state = is_intact ? INF_CONTENT_PRESENT : INF_CONTENT_ABSENT;
-      if (!is_intact)
-        g_unlink (path);
-    }
-  if (content->state == INF_CONTENT_PRESENT)
-    need->state = is_owned (software, content) ? NEED_MET : NEED_UNPROVEN;
-  return TRUE;
+  if (is_present && inf_software_cache_check_content (cache, &content->object, copy, &damage))
+    need->state = state;
+  if (!damage || inf_error_is_not_found (damage))
+    return inf_copy_advance (copy, 0, error);
+  g_propagate_error (error, g_steal_pointer (&damage));
+  return FALSE;
 }
 
 /* Meets as many needs as possible without a download. */
@@ -365,7 +330,7 @@ inf_software_cache_open (InfSoftwareCache *cache, const guint8 id[INF_SHA256_SIZ
   software->manifest = inf_manifest_ref (manifest);
   software->space_bytes = space_bytes;
   software->needs = g_ptr_array_new_with_free_func (g_free);
-  software->needs_by_key = g_hash_table_new (inf_content_key_hash, inf_content_key_equal);
+  software->needs_by_key = g_hash_table_new (inf_content_key_hash, inf_object_equal);
   if (!inf_host_usr_plan (cache->usr, manifest, can_overlay, &software->plan, copy, error)
       || !pin_entry (software, id, submitter, error) || !find_locally (software, copy, error))
     return NULL;
@@ -400,7 +365,6 @@ void
 inf_cached_software_describe (InfCachedSoftware *software, const char *program_name)
 {
   GPtrArray *points = software->manifest->mount_points;
-  char *description = software->entry->description;
   g_autoptr (GString) text = g_string_new (program_name);
 
   for (guint i = 0; i < points->len && text->len < INF_SOFTWARE_DESCRIPTION_SIZE_BYTES; i++)
@@ -408,22 +372,10 @@ inf_cached_software_describe (InfCachedSoftware *software, const char *program_n
         == INF_ENTRY_DIRECTORY)
       g_string_append_printf (text, "%s%s", text->len > 0 ? ", " : "",
                               strrchr (points->pdata[i], '/') + 1);
-  g_autofree char *valid = g_utf8_make_valid (text->str, -1);
-  g_string_truncate (text, 0);
-  for (const char *at = valid; *at; at = g_utf8_next_char (at))
-    {
-      gunichar character = g_unichar_isprint (g_utf8_get_char (at)) ? g_utf8_get_char (at) : '?';
-
-      if (text->len + (gsize)g_unichar_to_utf8 (character, NULL)
-          >= INF_SOFTWARE_DESCRIPTION_SIZE_BYTES)
-        break;
-      g_string_append_unichar (text, character);
-    }
 
   g_autoptr (GMutexLocker) locker = inf_software_cache_lock (software->cache);
   /* The record is saved again when the tree has been synced. */
-  if (!*description)
-    g_strlcpy (description, text->str, INF_SOFTWARE_DESCRIPTION_SIZE_BYTES);
+  inf_cache_entry_describe (software->entry, text->str);
 }
 
 static GArray *
@@ -496,7 +448,7 @@ inf_cached_software_add (InfCachedSoftware *software, guint index, InfSoftwareRe
                           "entry %u of the software environment is not a file", index);
   Need *need = find_need (software, get_file (software, index));
   return need ? receive (software, need, read, data, NULL, error)
-              : copy_verified (get_file (software, index), read, data, -1, NULL, error);
+              : read_verified (get_file (software, index), read, data, NULL, error);
 }
 
 /**
@@ -525,7 +477,7 @@ inf_cached_software_open_content (InfCachedSoftware *software, guint index, GErr
       else if (!need) /* The tree is complete, and no entry of a manifest is below a link. */
         path = g_strconcat (software->tree, file->path, NULL);
       else if (g_atomic_int_get (&need->state) != NEED_MISSING)
-        path = inf_software_cache_dup_content_path (software->cache, need->content);
+        path = inf_store_get_path (software->cache->store, &file->object.id);
       if (path)
         fd = open (path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     }
@@ -567,6 +519,18 @@ reserve_copy (InfCachedSoftware *software, const InfTreeEntry *file, GError **er
          || inf_software_cache_make_space (cache, software->space_bytes, error);
 }
 
+/* Fails if the object has too many links, if the file system supports none, or if the store has
+ * replaced it with a file that has other attributes. */
+static gboolean
+link_object (const char *source, int tree_fd, const InfTreeEntry *file)
+{
+  struct stat info;
+
+  return lstat (source, &info) == 0 && info.st_mode == (S_IFREG | file->mode)
+         && inf_file_time_from_timespec (&info.st_mtim) == file->mtime_unix_ns
+         && linkat (AT_FDCWD, source, tree_fd, file->path + 1, 0) == 0;
+}
+
 static gboolean
 place_file (InfCachedSoftware *software, int tree_fd, const InfTreeEntry *file, InfCopy *copy,
             GError **error)
@@ -575,14 +539,11 @@ place_file (InfCachedSoftware *software, int tree_fd, const InfTreeEntry *file, 
 
   if (!need)
     return create_file (tree_fd, file, -1, copy, error);
-  g_autofree char *source = inf_software_cache_dup_content_path (software->cache, need->content);
+  g_autofree char *source = inf_store_get_path (software->cache->store, &file->object.id);
   if (can_link (need->content, file))
     {
-      if (linkat (AT_FDCWD, source, tree_fd, file->path + 1, 0) == 0)
+      if (link_object (source, tree_fd, file))
         return TRUE;
-      /* The file has too many links, or the file system supports none. */
-      if (errno != EMLINK && errno != EPERM)
-        return inf_content_file_set_error (error, errno);
       if (!reserve_copy (software, file, error))
         return FALSE;
     }
@@ -649,13 +610,8 @@ inf_cached_software_commit (InfCachedSoftware *software, InfCopy *copy, GError *
   InfCacheEntry *entry = software->entry;
   g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
 
-  while (entry->state == INF_CACHE_ENTRY_BUILDING)
-    {
-      if (!inf_copy_advance (copy, 0, error))
-        return FALSE;
-      g_cond_wait_until (&cache->has_changed, &cache->lock,
-                         g_get_monotonic_time () + CANCEL_CHECK_US);
-    }
+  if (!inf_software_cache_await_entry (cache, entry, copy, error))
+    return FALSE;
   if (entry->state != INF_CACHE_ENTRY_INCOMPLETE)
     return TRUE;
   for (guint i = 0; i < software->needs->len; i++)

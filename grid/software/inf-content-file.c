@@ -5,6 +5,7 @@
 #include "discovery/files/inf-store.h"
 
 #include <errno.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -102,4 +103,32 @@ inf_content_file_copy (InfSoftwareReadFunc read, gpointer data, int to_fd, guint
   if (hash)
     inf_sha256_finish (hash, ret_sha256);
   return TRUE;
+}
+
+/**
+ * inf_content_file_write:
+ * @file: supplies the size, mode and time, and receives the hash
+ *
+ * Returns: (transfer full) (nullable): a temporary file for inf_store_adopt_cached()
+ */
+char *
+inf_content_file_write (InfStore *store, InfTreeEntry *file, InfSoftwareReadFunc read,
+                        gpointer data, InfCopy *copy, GError **error)
+{
+  const struct timespec times[]
+      = { { .tv_nsec = UTIME_OMIT }, inf_file_time_to_timespec (file->mtime_unix_ns) };
+  char *path = NULL;
+  int fd = inf_store_create_temporary (store, &path, error);
+
+  if (fd < 0)
+    return NULL;
+  gboolean is_ok = inf_content_file_copy (read, data, fd, file->object.size_bytes,
+                                          file->object.id.bytes, copy, error)
+                   && ((fchmod (fd, file->mode) == 0 && futimens (fd, times) == 0)
+                       || inf_content_file_set_error (error, errno));
+  if (close (fd) != 0 && is_ok)
+    is_ok = inf_content_file_set_error (error, errno);
+  if (!is_ok)
+    inf_store_discard (store, g_steal_pointer (&path));
+  return path;
 }

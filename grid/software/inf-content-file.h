@@ -3,7 +3,7 @@
 #include "common/inf-copy.h"
 #include "grid/software/inf-software-cache.h"
 
-/* Reads and writes the files of caches that are addressed by content. All functions block. */
+/* Reads and writes the files of the cache. All functions block. */
 
 /**
  * InfFreeSpace:
@@ -24,4 +24,6 @@ gboolean inf_content_file_read_fd (void *buffer, gsize size_bytes, gpointer fd, 
 gboolean inf_content_file_copy (InfSoftwareReadFunc read, gpointer data, int to_fd,
                                 guint64 size_bytes, guint8 *ret_sha256, InfCopy *copy,
                                 GError **error);
+char *inf_content_file_write (InfStore *store, InfTreeEntry *file, InfSoftwareReadFunc read,
+                              gpointer data, InfCopy *copy, GError **error);
 gboolean inf_content_file_set_error (GError **error, int code);

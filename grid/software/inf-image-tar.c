@@ -9,8 +9,6 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <glib/gstdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -145,9 +143,7 @@ read_file_data (void *buffer, gsize size_bytes, gpointer data, GError **error)
 char *
 inf_image_unpacker_dup_path (const InfImageUnpacker *unpacker, const InfTreeEntry *file)
 {
-  g_autofree char *name = inf_sha256_to_hex (file->object.id.bytes);
-
-  return g_build_filename (unpacker->content_dir, name, NULL);
+  return inf_store_get_path (unpacker->cache->store, &file->object.id);
 }
 
 /* Stores the current entry's data, and sets the hash of @file. */
@@ -155,28 +151,22 @@ static gboolean
 store_file (Reader *reader, InfTreeEntry *file, GError **error)
 {
   InfImageUnpacker *unpacker = reader->unpacker;
-  g_autofree char *temporary = g_build_filename (unpacker->content_dir, "incoming", NULL);
-  InfFreeSpace space = inf_free_space_measure (unpacker->content_dir);
+  InfStore *store = unpacker->cache->store;
+  InfFreeSpace space = inf_free_space_measure (inf_store_get_dir (store));
 
   if (!charge (unpacker, &unpacker->file_bytes, file->object.size_bytes, error))
     return FALSE;
   if (space.n_bytes < (gint64)inf_content_file_get_disk_bytes (file->object.size_bytes)
       || space.n_inodes < 1)
     return inf_content_file_set_error (error, ENOSPC);
-  int fd = open (temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd < 0)
-    return inf_content_file_set_error (error, errno);
-  gboolean is_ok = inf_content_file_copy (read_file_data, reader, fd, file->object.size_bytes,
-                                          file->object.id.bytes, unpacker->copy, error);
-  if (close (fd) != 0 && is_ok)
-    return inf_content_file_set_error (error, errno);
-  if (!is_ok)
+  char *path = inf_content_file_write (store, file, read_file_data, reader, unpacker->copy, error);
+  if (!path)
     return FALSE;
-  g_autofree char *path = inf_image_unpacker_dup_path (unpacker, file);
-  return (g_file_test (path, G_FILE_TEST_EXISTS) ? g_unlink (temporary)
-                                                 : g_rename (temporary, path))
-             == 0
-         || inf_content_file_set_error (error, errno);
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (unpacker->cache);
+  if (!inf_store_adopt_cached (store, path, &file->object.id, error))
+    return FALSE;
+  inf_software_cache_add_content (unpacker->cache, unpacker->entry, file)->is_present = TRUE;
+  return TRUE;
 }
 
 /* Owners, extended attributes and all mode bits but "executable" are dropped. */
@@ -203,7 +193,7 @@ add_entry (Reader *reader, struct archive_entry *header, InfImageTree *tree, gbo
       break;
     case AE_IFREG:
       entry.kind = INF_ENTRY_FILE;
-      entry.mode = archive_entry_perm (header) & 0777;
+      entry.mode = archive_entry_perm (header) & 0111 ? 0755 : 0644;
       entry.mtime_unix_ns
           = INF_NS_PER_S * CLAMP ((gint64)archive_entry_mtime (header), 0, G_MAXUINT32);
       entry.object.size_bytes = (guint64)archive_entry_size (header);

@@ -1,11 +1,11 @@
 #pragma once
 
-#include "common/inf-copy.h"
 #include "grid/software/inf-image-tree.h"
+#include "grid/software/inf-software-cache-private.h"
 
 /**
  * InfImageUnpacker:
- * @content_dir: receives each file under its SHA-256 in hexadecimal
+ * @entry: receives each file
  * @copy: (nullable): advances by the bytes that are read from archives
  * @max_bytes: the limit for each of @stream_bytes and @file_bytes
  * @stream_bytes: the size of all tar archives so far, after decompression
@@ -15,7 +15,8 @@
  */
 typedef struct
 {
-  const char *content_dir;
+  InfSoftwareCache *cache;
+  InfCacheEntry *entry;
   InfCopy *copy;
   guint64 max_bytes;
   guint64 stream_bytes;

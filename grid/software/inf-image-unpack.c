@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glib/gstdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -82,30 +81,6 @@ detect_arch (const InfImageUnpacker *unpacker, InfManifest *manifest, GError **e
   return TRUE;
 }
 
-/* Removes the layers' archives, and the files that later layers have replaced. */
-static void
-remove_unused_content (const char *content_dir, const InfManifest *manifest)
-{
-  g_autoptr (GHashTable) used = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GDir) dir = g_dir_open (content_dir, 0, NULL);
-  const char *name;
-
-  for (guint i = 0; i < manifest->entries->len; i++)
-    {
-      const InfTreeEntry *entry = manifest->entries->pdata[i];
-
-      if (entry->kind == INF_ENTRY_FILE)
-        g_hash_table_add (used, inf_sha256_to_hex (entry->object.id.bytes));
-    }
-  while (dir && (name = g_dir_read_name (dir)))
-    if (!g_hash_table_contains (used, name))
-      {
-        g_autofree char *path = g_build_filename (content_dir, name, NULL);
-
-        g_unlink (path);
-      }
-}
-
 /* HOME is left out because a job has the submitter's. */
 static void
 set_env (InfSoftware *software, char **image_env)
@@ -155,17 +130,18 @@ find_launcher (InfSoftware *software)
 /**
  * inf_image_unpack:
  * @fd: the archive, of @size_bytes
- * @content_dir: an empty directory, which receives the files. The caller removes it on failure
+ * @entry: a pinned entry, which receives all files, including the layers
  * @error: as for inf_image_read()
  *
  * Returns: (transfer full) (nullable): the environment, without parts or a content directory
  */
 InfSoftware *
-inf_image_unpack (int fd, guint64 size_bytes, const char *content_dir, InfCopy *copy,
-                  GError **error)
+inf_image_unpack (int fd, guint64 size_bytes, InfSoftwareCache *cache, InfCacheEntry *entry,
+                  InfCopy *copy, GError **error)
 {
   InfImageUnpacker unpacker = {
-    .content_dir = content_dir,
+    .cache = cache,
+    .entry = entry,
     .copy = copy,
     .max_bytes = CLAMP (MIN (size_bytes, INF_MANIFEST_MAX_CONTENT_BYTES) * MAX_EXPANSION,
                         MIN_LIMIT_BYTES, INF_MANIFEST_MAX_CONTENT_BYTES),
@@ -185,7 +161,6 @@ inf_image_unpack (int fd, guint64 size_bytes, const char *content_dir, InfCopy *
     return NULL;
   if (!(layout && layout->arch) && !detect_arch (&unpacker, manifest, error))
     return NULL;
-  remove_unused_content (content_dir, manifest);
 
   InfSoftware *software = inf_software_new (manifest);
   set_env (software, layout ? layout->env : NULL);

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "common/inf-copy.h"
+#include "grid/software/inf-software-cache-private.h"
 #include "grid/software/inf-software.h"
 
 const InfTreeEntry *inf_image_find_program (const InfManifest *manifest, const char *dir,
                                             const char *name);
-InfSoftware *inf_image_unpack (int fd, guint64 size_bytes, const char *content_dir, InfCopy *copy,
-                               GError **error);
+InfSoftware *inf_image_unpack (int fd, guint64 size_bytes, InfSoftwareCache *cache,
+                               InfCacheEntry *entry, InfCopy *copy, GError **error);

@@ -3,35 +3,24 @@
 #include "grid/software/inf-host-usr.h"
 #include "grid/software/inf-software-cache.h"
 
-/* The size is part of the key because a manifest can lie about it. */
-typedef struct
-{
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
-  guint64 size_bytes;
-} InfContentKey;
-
-typedef enum
-{
-  INF_CONTENT_ABSENT,
-  INF_CONTENT_UNVERIFIED, /* written before a restart and perhaps not synced */
-  INF_CONTENT_PRESENT,
-} InfContentState;
-
 /**
  * InfContent:
+ * @object: the key. It includes the size because a manifest can lie about it
  * @owners: the interned ids of the submitters that are known to have this content
- * @is_executable: with @mtime_unix_s, the attributes of the file and of its hard links. They never
- *   change
+ * @is_present: whether the store has it as a cached object
+ * @is_input: whether other submitters must not learn that it is here
+ * @mode: with @mtime_unix_ns, the attributes of the file and of its hard links; 0 until it is known
  *
- * A file in content/. It exists as long as an entry refers to it. Empty files have none.
+ * An object that at least one entry refers to.
  */
 typedef struct
 {
-  InfContentKey key;
+  InfObject object;
   GSList *owners;
-  InfContentState state;
-  gboolean is_executable;
-  guint32 mtime_unix_s;
+  gboolean is_present;
+  gboolean is_input;
+  guint mode;
+  gint64 mtime_unix_ns;
   guint n_entries;
   guint last_count; /* the last measurement that has counted it */
 } InfContent;
@@ -47,7 +36,8 @@ typedef enum
 
 /**
  * InfCacheEntry:
- * @name: a hash of the manifest's id, the submitter and the #InfTreePlan
+ * @name: a hash of the manifest's id, the submitter and the #InfTreePlan; of the submitter and
+ *   its inputs; or of the inode, size and times of an image's archive
  * @contents: (element-type InfContent): the distinct contents of the tree's files
  * @record_bytes: the disk space of the manifest and the record
  * @tree_bytes: the disk space of the finished tree, without the content that it links to
@@ -57,11 +47,12 @@ typedef struct
 {
   char *name;
   char *dir;
-  guint8 id[INF_SHA256_SIZE_BYTES];
+  InfObjectId id;
   InfPeerId submitter;
   const char *owner;
   char description[INF_SOFTWARE_DESCRIPTION_SIZE_BYTES];
-  gboolean is_layer;
+  InfCacheKind kind;
+  const char *archive;
   InfCacheEntryState state;
   GPtrArray *contents;
   guint n_files;
@@ -75,11 +66,12 @@ typedef struct
 struct _InfSoftwareCache
 {
   gatomicrefcount ref_count;
-  char *content_dir;
+  InfStore *store;
   char *entries_dir;
   char *tmp_dir;
   InfHostUsr *usr;
   _Atomic guint64 used_bytes; /* an upper bound */
+  _Atomic guint64 limit_bytes;
 
   GMutex lock; /* guards the fields below, and all entries and contents */
   GCond has_changed;
@@ -87,25 +79,33 @@ struct _InfSoftwareCache
   GHashTable *entries;  /* name → InfCacheEntry */
   GHashTable *contents; /* a set of InfContent */
   guint n_counts;
-  GThread *sync_thread;
+  GThread *thread;
   gint64 sync_due_us; /* monotonic; 0 if everything is synced */
   gboolean is_closing;
 };
 
 guint inf_content_key_hash (gconstpointer key);
-gboolean inf_content_key_equal (gconstpointer a, gconstpointer b);
-InfContentKey inf_content_key_of (const InfTreeEntry *file);
 void inf_content_add_owner (InfContent *content, const char *owner);
 
-char *inf_software_cache_dup_content_path (InfSoftwareCache *cache, const InfContent *content);
 GMutexLocker *inf_software_cache_lock (InfSoftwareCache *cache);
+gboolean inf_software_cache_check_content (InfSoftwareCache *cache, const InfObject *object,
+                                           InfCopy *copy, GError **error);
+gboolean inf_cache_entry_write (InfCacheEntry *entry, const char *name, GBytes *bytes,
+                                GError **error);
 
 /* These need the lock. */
-InfCacheEntry *inf_software_cache_add_entry (InfSoftwareCache *cache, const char *name,
-                                             const guint8 *id, const InfPeerId *submitter);
-InfContent *inf_software_cache_ensure_content (InfSoftwareCache *cache, const InfTreeEntry *file);
+InfCacheEntry *inf_software_cache_use_entry (InfSoftwareCache *cache, const char *name,
+                                             InfCacheKind kind, const InfPeerId *submitter);
+gboolean inf_software_cache_await_entry (InfSoftwareCache *cache, InfCacheEntry *entry,
+                                         InfCopy *copy, GError **error);
+void inf_cache_entry_describe (InfCacheEntry *entry, const char *description);
+InfContent *inf_software_cache_add_content (InfSoftwareCache *cache, InfCacheEntry *entry,
+                                            const InfTreeEntry *file);
+guint64 inf_software_cache_drop_contents (InfSoftwareCache *cache, InfCacheEntry *entry,
+                                          guint n_first);
 gboolean inf_software_cache_save_entry (InfCacheEntry *entry, GError **error);
 guint64 inf_software_cache_remove_entry (InfSoftwareCache *cache, InfCacheEntry *entry);
+void inf_software_cache_remove_replaced (InfSoftwareCache *cache, const InfCacheEntry *entry);
 void inf_software_cache_count (InfSoftwareCache *cache);
 gboolean inf_software_cache_make_space (InfSoftwareCache *cache, guint64 space_bytes,
                                         GError **error);

@@ -1,18 +1,21 @@
-/* The index of the cache, its records on disk, and eviction.
+/* The index of the cache, its records on disk, and eviction. The content is in the store.
  *
- *   content/SHA256          a verified file
- *   entries/NAME/manifest   its modification time is the entry's last use
+ *   entries/NAME            its modification time is the entry's last use
  *   entries/NAME/record     see RecordHeader
- *   entries/NAME/tree       built in tmp/ and then renamed
+ *   entries/NAME/manifest   of software or an image
+ *   entries/NAME/tree       of software; built in tmp/ and then renamed
+ *   entries/NAME/archive    of an image: its path
+ *   entries/NAME/software   of an image: an InfSoftware
  *   tmp/                    emptied when the cache is loaded
  *
  * Jobs don't wait for the disk. A thread syncs it some time after a tree was built, and only then
- * marks the record as complete. After a restart, any other tree is removed, and its content is
- * hashed again before it is used. */
+ * marks the record as complete. After a restart, any other tree is removed, and all content is
+ * hashed again before it goes into a new tree or a job's folder. */
 
 #include "grid/software/inf-software-cache-private.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "grid/software/inf-content-file.h"
 
@@ -27,18 +30,24 @@
 /* These bound the memory and the time that the index takes. */
 #define MAX_ENTRIES 256
 #define MAX_CONTENTS 500000
+#define REVIEW_INTERVAL_US (5 * G_TIME_SPAN_MINUTE)
+#define CANCEL_CHECK_US (100 * G_TIME_SPAN_MILLISECOND)
+#define INPUTS_MAX_AGE_US G_TIME_SPAN_DAY
+/* Without these, a parameter sweep or one large job would evict everyone's software. */
+#define MAX_INPUTS_PER_SUBMITTER 16
+#define INPUTS_FREE_SPACE_DIVISOR 10
 
-/* A record is this header and an array of InfContentKey, in this machine's byte order. */
+/* A record is this header and an array of InfObject, in this machine's byte order. */
 typedef struct
 {
   guint8 checksum[INF_SHA256_SIZE_BYTES]; /* of the rest of the record */
-  guint8 id[INF_SHA256_SIZE_BYTES];
+  InfObjectId id;
   InfPeerId submitter;
   char description[INF_SOFTWARE_DESCRIPTION_SIZE_BYTES];
   guint64 record_bytes;
   guint64 tree_bytes;
   guint32 n_files;
-  guint16 is_layer;
+  guint16 kind;
   guint16 is_complete;
 } RecordHeader;
 
@@ -55,7 +64,7 @@ guint
 inf_content_key_hash (gconstpointer key)
 {
   static gsize seed;
-  guint64 words[sizeof (InfContentKey) / sizeof (guint64)];
+  guint64 words[sizeof (InfObject) / sizeof (guint64)];
 
   if (g_once_init_enter (&seed))
     g_once_init_leave (&seed, g_random_int () | 1);
@@ -67,21 +76,6 @@ inf_content_key_hash (gconstpointer key)
       hash ^= hash >> 32;
     }
   return (guint)hash;
-}
-
-gboolean
-inf_content_key_equal (gconstpointer a, gconstpointer b)
-{
-  return memcmp (a, b, sizeof (InfContentKey)) == 0;
-}
-
-InfContentKey
-inf_content_key_of (const InfTreeEntry *file)
-{
-  InfContentKey key = { .size_bytes = file->object.size_bytes };
-
-  memcpy (key.sha256, file->object.id.bytes, sizeof key.sha256);
-  return key;
 }
 
 void
@@ -119,8 +113,8 @@ entry_free (gpointer data)
  * Like inf_software_cache_new(), for tests.
  */
 InfSoftwareCache *
-inf_software_cache_new_for_system (const char *dir, const char *usr_dir, const char *release,
-                                   GError **error)
+inf_software_cache_new_for_system (const char *dir, InfStore *store, const char *usr_dir,
+                                   const char *release, GError **error)
 {
   /* The files in the trees are world-readable, so this directory keeps other users out. */
   if (g_mkdir_with_parents (dir, 0700) != 0)
@@ -130,7 +124,8 @@ inf_software_cache_new_for_system (const char *dir, const char *usr_dir, const c
     }
   InfSoftwareCache *cache = g_new0 (InfSoftwareCache, 1);
   g_atomic_ref_count_init (&cache->ref_count);
-  cache->content_dir = g_build_filename (dir, "content", NULL);
+  cache->store = inf_store_ref (store);
+  cache->limit_bytes = G_MAXUINT64;
   cache->entries_dir = g_build_filename (dir, "entries", NULL);
   cache->tmp_dir = g_build_filename (dir, "tmp", NULL);
   cache->usr = inf_host_usr_new (usr_dir, release);
@@ -138,7 +133,7 @@ inf_software_cache_new_for_system (const char *dir, const char *usr_dir, const c
   g_cond_init (&cache->has_changed);
   cache->entries = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, entry_free);
   cache->contents
-      = g_hash_table_new_full (inf_content_key_hash, inf_content_key_equal, content_free, NULL);
+      = g_hash_table_new_full (inf_content_key_hash, inf_object_equal, content_free, NULL);
   return cache;
 }
 
@@ -150,11 +145,11 @@ inf_software_cache_new_for_system (const char *dir, const char *usr_dir, const c
  * Doesn't block: the directory is read when the cache is first used.
  */
 InfSoftwareCache *
-inf_software_cache_new (const char *dir, GError **error)
+inf_software_cache_new (const char *dir, InfStore *store, GError **error)
 {
   g_autofree char *release = inf_manifest_dup_local_release ();
 
-  return inf_software_cache_new_for_system (dir, "/usr", release, error);
+  return inf_software_cache_new_for_system (dir, store, "/usr", release, error);
 }
 
 InfSoftwareCache *
@@ -173,110 +168,268 @@ inf_software_cache_unref (InfSoftwareCache *cache)
   cache->is_closing = TRUE;
   g_cond_broadcast (&cache->has_changed);
   g_mutex_unlock (&cache->lock);
-  g_clear_pointer (&cache->sync_thread, g_thread_join);
+  g_clear_pointer (&cache->thread, g_thread_join);
   g_hash_table_unref (cache->entries);
   g_hash_table_unref (cache->contents);
   g_cond_clear (&cache->has_changed);
   g_mutex_clear (&cache->lock);
   inf_host_usr_free (cache->usr);
-  g_free (cache->content_dir);
+  inf_store_unref (cache->store);
   g_free (cache->entries_dir);
   g_free (cache->tmp_dir);
   g_free (cache);
 }
 
-char *
-inf_software_cache_dup_content_path (InfSoftwareCache *cache, const InfContent *content)
-{
-  g_autofree char *name = inf_sha256_to_hex (content->key.sha256);
-
-  return g_strconcat (cache->content_dir, "/", name, NULL);
-}
-
 /* Returns: (transfer none): the content of @file. New content gets the attributes of @file. */
 InfContent *
-inf_software_cache_ensure_content (InfSoftwareCache *cache, const InfTreeEntry *file)
+inf_software_cache_add_content (InfSoftwareCache *cache, InfCacheEntry *entry,
+                                const InfTreeEntry *file)
 {
-  InfContentKey key = inf_content_key_of (file);
-  InfContent *content = g_hash_table_lookup (cache->contents, &key);
+  InfContent *content = g_hash_table_lookup (cache->contents, &file->object);
 
-  if (content)
-    return content;
-  content = g_new0 (InfContent, 1);
-  content->key = key;
-  content->is_executable = inf_tree_entry_is_executable (file);
-  content->mtime_unix_s = file->mtime_unix_ns / INF_NS_PER_S;
-  g_hash_table_add (cache->contents, content);
+  if (!content)
+    {
+      content = g_new0 (InfContent, 1);
+      content->object = file->object;
+      g_hash_table_add (cache->contents, content);
+    }
+  if (!content->is_present && content->mode == 0)
+    {
+      content->mode = file->mode;
+      content->mtime_unix_ns = file->mtime_unix_ns;
+    }
+  content->is_input |= entry->kind == INF_CACHE_INPUTS;
+  content->n_entries++;
+  g_ptr_array_add (entry->contents, content);
   return content;
 }
 
-/* Returns: (transfer none): a new entry, which is only in memory */
-InfCacheEntry *
-inf_software_cache_add_entry (InfSoftwareCache *cache, const char *name, const guint8 *id,
-                              const InfPeerId *submitter)
+/* Removes the first @n_first contents from @entry. Returns: the disk space that was freed */
+guint64
+inf_software_cache_drop_contents (InfSoftwareCache *cache, InfCacheEntry *entry, guint n_first)
+{
+  guint64 freed_bytes = 0;
+
+  for (guint i = 0; i < n_first; i++)
+    {
+      InfContent *content = entry->contents->pdata[i];
+
+      if (--content->n_entries > 0)
+        continue;
+      if (content->is_present)
+        {
+          inf_store_set_cached (cache->store, &content->object.id, FALSE);
+          freed_bytes += inf_content_file_get_disk_bytes (content->object.size_bytes);
+        }
+      g_hash_table_remove (cache->contents, content);
+    }
+  g_ptr_array_remove_range (entry->contents, 0, n_first);
+  return freed_bytes;
+}
+
+/* Returns: whether the store has its own file for @object, hidden or not */
+static gboolean
+stat_object (InfSoftwareCache *cache, const InfObject *object, struct stat *ret_info)
+{
+  g_autofree char *path = inf_store_get_path (cache->store, &object->id);
+
+  return lstat (path, ret_info) == 0 && S_ISREG (ret_info->st_mode)
+         && (guint64)ret_info->st_size == object->size_bytes;
+}
+
+/* Adds objects that should be in the store already. */
+static void
+add_stored (InfSoftwareCache *cache, InfCacheEntry *entry, const InfObject *objects,
+            gsize n_objects)
+{
+  for (gsize i = 0; i < n_objects; i++)
+    {
+      InfContent *content
+          = inf_software_cache_add_content (cache, entry, &(InfTreeEntry){ .object = objects[i] });
+      struct stat info;
+
+      if (!content->is_present && stat_object (cache, &objects[i], &info))
+        {
+          inf_store_set_cached (cache->store, &objects[i].id, TRUE);
+          content->is_present = TRUE;
+          content->mode = info.st_mode & 07777;
+          content->mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
+        }
+      if (entry->state == INF_CACHE_ENTRY_SYNCED)
+        inf_content_add_owner (content, entry->owner);
+    }
+}
+
+/**
+ * inf_software_cache_check_content:
+ * @error: #INF_ERROR_NOT_FOUND if the content is lost, which makes it absent; #INF_ERROR_CANCELLED;
+ *   #INF_ERROR_FAILED
+ *
+ * Checks present content, and hashes it unless the store has done so. Call this without the lock.
+ */
+gboolean
+inf_software_cache_check_content (InfSoftwareCache *cache, const InfObject *object, InfCopy *copy,
+                                  GError **error)
+{
+  g_autoptr (GError) damage = NULL;
+  guint64 size_bytes;
+  inf_autofd int fd = inf_store_open_unchecked (cache->store, &object->id, &size_bytes, &damage);
+  struct stat info;
+
+  if (fd >= 0 && !inf_store_is_verified (cache->store, &object->id, fd))
+    inf_store_check (cache->store, &object->id, copy, &damage);
+  if (damage && !inf_error_is_not_found (damage)
+      && !g_error_matches (damage, INF_ERROR, INF_ERROR_CORRUPT))
+    {
+      g_propagate_error (error, g_steal_pointer (&damage));
+      return FALSE;
+    }
+  /* The store has removed a corrupt file, but another thread may have replaced it. */
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  InfContent *content = g_hash_table_lookup (cache->contents, object);
+  if (stat_object (cache, object, &info))
+    return TRUE;
+  if (content && content->is_present)
+    {
+      content->is_present = FALSE;
+      inf_store_set_cached (cache->store, &object->id, FALSE);
+    }
+  return inf_error_set (error, INF_ERROR_NOT_FOUND, "a cached file was lost");
+}
+
+static const char *
+intern_owner (const InfPeerId *submitter)
+{
+  g_autofree char *text = inf_peer_id_to_text (submitter);
+
+  return g_intern_string (text);
+}
+
+static InfCacheEntry *
+add_entry (InfSoftwareCache *cache, const char *name, InfCacheKind kind, const InfPeerId *submitter)
 {
   InfCacheEntry *entry = g_new0 (InfCacheEntry, 1);
-  g_autofree char *owner = inf_peer_id_to_text (submitter);
 
   entry->name = g_strdup (name);
   entry->dir = g_build_filename (cache->entries_dir, name, NULL);
-  memcpy (entry->id, id, sizeof entry->id);
+  entry->kind = kind;
   entry->submitter = *submitter;
-  entry->owner = g_intern_string (owner);
+  entry->owner = intern_owner (submitter);
   entry->contents = g_ptr_array_new ();
   g_hash_table_insert (cache->entries, entry->name, entry);
   return entry;
 }
 
+/* Returns: (transfer none): the entry, with one more pin. A new one is only in memory */
+InfCacheEntry *
+inf_software_cache_use_entry (InfSoftwareCache *cache, const char *name, InfCacheKind kind,
+                              const InfPeerId *submitter)
+{
+  InfCacheEntry *entry
+      = g_hash_table_lookup (cache->entries, name) ?: add_entry (cache, name, kind, submitter);
+
+  g_atomic_int_inc (&entry->n_pins);
+  entry->used_unix_us = g_get_real_time ();
+  utimensat (AT_FDCWD, entry->dir, NULL, 0);
+  return entry;
+}
+
+/* Waits until no other thread is building the pinned @entry, or @copy is cancelled. */
+gboolean
+inf_software_cache_await_entry (InfSoftwareCache *cache, InfCacheEntry *entry, InfCopy *copy,
+                                GError **error)
+{
+  while (entry->state == INF_CACHE_ENTRY_BUILDING)
+    {
+      if (!inf_copy_advance (copy, 0, error))
+        return FALSE;
+      g_cond_wait_until (&cache->has_changed, &cache->lock,
+                         g_get_monotonic_time () + CANCEL_CHECK_US);
+    }
+  return TRUE;
+}
+
+/* Sets the untrusted @description, unless the entry has one. */
+void
+inf_cache_entry_describe (InfCacheEntry *entry, const char *description)
+{
+  g_autofree char *valid = g_utf8_make_valid (*entry->description ? "" : description, -1);
+  gsize length = 0;
+
+  for (const char *at = valid; *at; at = g_utf8_next_char (at))
+    {
+      gunichar character = g_unichar_isprint (g_utf8_get_char (at)) ? g_utf8_get_char (at) : '?';
+
+      if (length + (gsize)g_unichar_to_utf8 (character, NULL) >= sizeof entry->description)
+        break;
+      length += (gsize)g_unichar_to_utf8 (character, entry->description + length);
+      entry->description[length] = '\0';
+    }
+}
+
+gboolean
+inf_cache_entry_write (InfCacheEntry *entry, const char *name, GBytes *bytes, GError **error)
+{
+  g_autofree char *path = g_build_filename (entry->dir, name, NULL);
+
+  return (g_mkdir_with_parents (entry->dir, 0700) == 0
+          && g_file_set_contents_full (path, g_bytes_get_data (bytes, NULL),
+                                       (gssize)g_bytes_get_size (bytes), G_FILE_SET_CONTENTS_NONE,
+                                       0600, NULL))
+         || inf_content_file_set_error (error, errno);
+}
+
 gboolean
 inf_software_cache_save_entry (InfCacheEntry *entry, GError **error)
 {
-  gsize size_bytes = sizeof (RecordHeader) + entry->contents->len * sizeof (InfContentKey);
+  gsize size_bytes = sizeof (RecordHeader) + entry->contents->len * sizeof (InfObject);
   g_autofree RecordHeader *header = g_malloc (size_bytes);
-  g_autofree char *path = g_build_filename (entry->dir, "record", NULL);
-  InfContentKey *keys = (InfContentKey *)(header + 1);
+  InfObject *keys = (InfObject *)(header + 1);
 
   *header = (RecordHeader){
+    .id = entry->id,
     .submitter = entry->submitter,
     .record_bytes = entry->record_bytes,
     .tree_bytes = entry->tree_bytes,
     .n_files = entry->n_files,
-    .is_layer = (guint16)entry->is_layer,
+    .kind = (guint16)entry->kind,
     .is_complete = entry->state == INF_CACHE_ENTRY_SYNCED,
   };
-  memcpy (header->id, entry->id, sizeof header->id);
   memcpy (header->description, entry->description, sizeof header->description);
   for (guint i = 0; i < entry->contents->len; i++)
-    keys[i] = ((InfContent *)entry->contents->pdata[i])->key;
+    keys[i] = ((InfContent *)entry->contents->pdata[i])->object;
   inf_sha256_of_data ((guint8 *)header + sizeof header->checksum,
                       size_bytes - sizeof header->checksum, header->checksum);
-  return g_file_set_contents_full (path, (const char *)header, (gssize)size_bytes,
-                                   G_FILE_SET_CONTENTS_NONE, 0600, NULL)
-         || inf_content_file_set_error (error, errno);
+  g_autoptr (GBytes) bytes = g_bytes_new_static (header, size_bytes);
+  return inf_cache_entry_write (entry, "record", bytes, error);
 }
 
 static gboolean
-load_entry (InfSoftwareCache *cache, const char *name)
+load_entry (InfSoftwareCache *cache, const char *name, const char *dir)
 {
-  g_autofree char *path = g_build_filename (cache->entries_dir, name, "record", NULL);
-  g_autofree char *manifest = g_build_filename (cache->entries_dir, name, "manifest", NULL);
-  g_autofree char *tree = g_build_filename (cache->entries_dir, name, "tree", NULL);
+  g_autofree char *path = g_build_filename (dir, "record", NULL);
+  g_autofree char *archive_path = g_build_filename (dir, "archive", NULL);
+  g_autofree char *archive = NULL;
+  g_autofree char *tree = g_build_filename (dir, "tree", NULL);
   g_autofree RecordHeader *header = NULL;
   guint8 checksum[INF_SHA256_SIZE_BYTES];
   gsize size_bytes;
   struct stat info;
 
   if (!g_file_get_contents (path, (char **)&header, &size_bytes, NULL)
-      || size_bytes < sizeof *header || stat (manifest, &info) != 0)
+      || size_bytes < sizeof *header || stat (dir, &info) != 0)
     return FALSE;
   inf_sha256_of_data ((guint8 *)header + sizeof checksum, size_bytes - sizeof checksum, checksum);
-  if (memcmp (checksum, header->checksum, sizeof checksum) != 0
+  if (memcmp (checksum, header->checksum, sizeof checksum) != 0 || header->kind > INF_CACHE_IMAGE
+      || (header->kind == INF_CACHE_IMAGE
+          && !g_file_get_contents (archive_path, &archive, NULL, NULL))
       || (!header->is_complete && !inf_tree_remove (tree, NULL)))
     return FALSE;
 
-  InfCacheEntry *entry = inf_software_cache_add_entry (cache, name, header->id, &header->submitter);
+  InfCacheEntry *entry = add_entry (cache, name, header->kind, &header->submitter);
   entry->state = header->is_complete ? INF_CACHE_ENTRY_SYNCED : INF_CACHE_ENTRY_INCOMPLETE;
-  entry->is_layer = header->is_layer;
+  entry->id = header->id;
+  entry->archive = g_intern_string (archive);
   memcpy (entry->description, header->description, sizeof entry->description - 1);
   if (!g_utf8_validate (entry->description, -1, NULL))
     *entry->description = '\0';
@@ -284,64 +437,17 @@ load_entry (InfSoftwareCache *cache, const char *name)
   entry->record_bytes = header->record_bytes;
   entry->tree_bytes = header->tree_bytes;
   entry->used_unix_us = info.st_mtime * G_USEC_PER_SEC + info.st_mtim.tv_nsec / 1000;
-  const InfContentKey *keys = (const InfContentKey *)(header + 1);
-  for (gsize i = 0; i < (size_bytes - sizeof *header) / sizeof *keys; i++)
-    {
-      InfContent *content = g_hash_table_lookup (cache->contents, &keys[i]);
-
-      if (!content)
-        continue;
-      g_ptr_array_add (entry->contents, content);
-      content->n_entries++;
-      if (header->is_complete)
-        {
-          content->state = INF_CONTENT_PRESENT;
-          inf_content_add_owner (content, entry->owner);
-        }
-    }
+  add_stored (cache, entry, (const InfObject *)(header + 1),
+              (size_bytes - sizeof *header) / sizeof (InfObject));
   return TRUE;
 }
 
-static void
-load_content (InfSoftwareCache *cache, const char *name)
-{
-  g_autofree char *path = g_build_filename (cache->content_dir, name, NULL);
-  InfTreeEntry file = { 0 };
-  struct stat info;
-
-  if (!inf_sha256_from_hex (name, file.object.id.bytes) || lstat (path, &info) != 0)
-    return;
-  file.object.size_bytes = (guint64)info.st_size;
-  file.mode = info.st_mode & 0777;
-  file.mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
-  inf_software_cache_ensure_content (cache, &file)->state = INF_CONTENT_UNVERIFIED;
-}
-
-/* Returns: the disk space that was freed */
-static guint64
-unlink_content (InfSoftwareCache *cache, const InfContent *content)
-{
-  if (content->state == INF_CONTENT_ABSENT)
-    return 0;
-  g_autofree char *path = inf_software_cache_dup_content_path (cache, content);
-  g_unlink (path);
-  return inf_content_file_get_disk_bytes (content->key.size_bytes);
-}
-
+/* Jobs pin their manifest in the store, also across restarts, and this keeps their image. */
 static gboolean
-unlink_if_unused (gpointer key, gpointer value, gpointer cache)
+is_pinned (InfSoftwareCache *cache, InfCacheEntry *entry)
 {
-  const InfContent *content = key;
-
-  if (content->n_entries == 0)
-    unlink_content (cache, content);
-  return content->n_entries == 0;
-}
-
-static gboolean
-is_pinned (InfCacheEntry *entry)
-{
-  return g_atomic_int_get (&entry->n_pins) > 0;
+  return g_atomic_int_get (&entry->n_pins) > 0
+         || (entry->kind == INF_CACHE_IMAGE && inf_store_is_pinned (cache->store, &entry->id));
 }
 
 static gboolean
@@ -366,11 +472,11 @@ count_entry (InfSoftwareCache *cache, const InfCacheEntry *entry, gboolean count
   for (guint i = 0; i < entry->contents->len; i++)
     {
       InfContent *content = entry->contents->pdata[i];
-      gboolean is_absent = content->state == INF_CONTENT_ABSENT;
+      gboolean is_absent = !content->is_present;
 
       if (content->last_count == cache->n_counts || (is_absent && !counts_unwritten))
         continue;
-      guint64 disk_bytes = inf_content_file_get_disk_bytes (content->key.size_bytes);
+      guint64 disk_bytes = inf_content_file_get_disk_bytes (content->object.size_bytes);
       content->last_count = cache->n_counts;
       usage->used_bytes += disk_bytes;
       usage->unwritten_bytes += is_absent ? disk_bytes : 0;
@@ -392,17 +498,22 @@ static GPtrArray *
 measure (InfSoftwareCache *cache, Usage *ret_usage)
 {
   GPtrArray *unpinned = g_ptr_array_new ();
-  Usage usage = { 0 };
+  g_autoptr (GPtrArray) pinned = g_ptr_array_new ();
+  Usage usage = { 0 }, exempt = { 0 };
   GHashTableIter iter;
-  gpointer entry;
+  InfCacheEntry *entry;
 
   cache->n_counts++;
   g_hash_table_iter_init (&iter, cache->entries);
-  while (g_hash_table_iter_next (&iter, NULL, &entry))
-    if (is_pinned (entry))
-      count_entry (cache, entry, TRUE, &usage);
-    else
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&entry))
+    if (!is_pinned (cache, entry))
       g_ptr_array_add (unpinned, entry);
+    else if (entry->kind != INF_CACHE_IMAGE)
+      g_ptr_array_add (pinned, entry);
+    else /* The files that the owner submits don't take space from hosted jobs. */
+      count_entry (cache, entry, FALSE, &exempt);
+  for (guint i = 0; i < pinned->len; i++)
+    count_entry (cache, pinned->pdata[i], TRUE, &usage);
   usage.pinned_bytes = usage.used_bytes;
   for (guint i = 0; i < unpinned->len; i++)
     count_entry (cache, unpinned->pdata[i], FALSE, &usage);
@@ -424,21 +535,17 @@ inf_software_cache_count (InfSoftwareCache *cache)
 static void
 load (InfSoftwareCache *cache)
 {
-  g_autoptr (GDir) contents = g_dir_open (cache->content_dir, 0, NULL);
   g_autoptr (GDir) entries = g_dir_open (cache->entries_dir, 0, NULL);
   const char *name;
 
   inf_tree_remove (cache->tmp_dir, NULL);
-  while (contents && (name = g_dir_read_name (contents)))
-    load_content (cache, name);
   while (entries && (name = g_dir_read_name (entries)))
-    if (!load_entry (cache, name))
-      {
-        g_autofree char *dir = g_build_filename (cache->entries_dir, name, NULL);
+    {
+      g_autofree char *dir = g_build_filename (cache->entries_dir, name, NULL);
 
+      if (!load_entry (cache, name, dir))
         inf_tree_remove (dir, NULL);
-      }
-  g_hash_table_foreach_remove (cache->contents, unlink_if_unused, cache);
+    }
   inf_software_cache_count (cache);
   cache->is_loaded = TRUE;
 }
@@ -471,15 +578,7 @@ inf_software_cache_remove_entry (InfSoftwareCache *cache, InfCacheEntry *entry)
   g_unlink (record);
   if (!inf_tree_remove (entry->dir, &error))
     g_message ("%s", error->message);
-  for (guint i = 0; i < entry->contents->len; i++)
-    {
-      InfContent *content = entry->contents->pdata[i];
-
-      if (--content->n_entries > 0)
-        continue;
-      freed_bytes += unlink_content (cache, content);
-      g_hash_table_remove (cache->contents, content);
-    }
+  freed_bytes += inf_software_cache_drop_contents (cache, entry, entry->contents->len);
   g_hash_table_remove (cache->entries, entry->name);
   return freed_bytes;
 }
@@ -487,7 +586,7 @@ inf_software_cache_remove_entry (InfSoftwareCache *cache, InfCacheEntry *entry)
 static gboolean
 fits_on_disk (InfSoftwareCache *cache, const Usage *usage)
 {
-  InfFreeSpace space = inf_free_space_measure (cache->entries_dir);
+  InfFreeSpace space = inf_free_space_measure (inf_store_get_dir (cache->store));
 
   return space.n_bytes >= (gint64)usage->unwritten_bytes
          && space.n_inodes >= (gint64)usage->n_unwritten_inodes;
@@ -503,8 +602,18 @@ is_too_full (InfSoftwareCache *cache, guint64 space_bytes, const Usage *usage)
 static void
 evict (InfSoftwareCache *cache, GPtrArray *unpinned, guint64 space_bytes, Usage *usage)
 {
-  for (guint i = 0; i < unpinned->len && is_too_full (cache, space_bytes, usage); i++)
-    usage->used_bytes -= inf_software_cache_remove_entry (cache, unpinned->pdata[i]);
+  gboolean is_full = TRUE;
+
+  for (guint i = 0; i < unpinned->len; i++)
+    {
+      InfCacheEntry *entry = unpinned->pdata[i];
+
+      is_full = is_full && is_too_full (cache, space_bytes, usage);
+      if (is_full
+          || (entry->kind == INF_CACHE_INPUTS
+              && ABS (g_get_real_time () - entry->used_unix_us) > INPUTS_MAX_AGE_US))
+        usage->used_bytes -= inf_software_cache_remove_entry (cache, entry);
+    }
   cache->used_bytes = usage->used_bytes;
 }
 
@@ -532,7 +641,7 @@ inf_software_cache_make_space (InfSoftwareCache *cache, guint64 space_bytes, GEr
 {
   Usage usage;
   g_autoptr (GPtrArray) unpinned = measure (cache, &usage);
-  gint64 available_bytes = inf_free_space_measure (cache->entries_dir).n_bytes
+  gint64 available_bytes = inf_free_space_measure (inf_store_get_dir (cache->store)).n_bytes
                            + (gint64)(usage.used_bytes - usage.pinned_bytes);
 
   if (usage.pinned_bytes > space_bytes)
@@ -550,7 +659,7 @@ inf_software_cache_make_space (InfSoftwareCache *cache, guint64 space_bytes, GEr
  * @space_bytes: the disk space that the cache may use; 0 clears it
  *
  * Evicts the least recently used entries until the cache fits into @space_bytes and the node's
- * reserve of disk space is free. Pinned entries stay.
+ * reserve of disk space is free, and inputs that have expired. Pinned entries stay.
  *
  * Returns: the disk space that was freed
  */
@@ -598,14 +707,15 @@ inf_software_cache_list (InfSoftwareCache *cache)
       count_entry (cache, entry, FALSE, &usage);
       InfSoftwareCacheItem item = {
         .submitter = entry->submitter,
-        .is_layer = entry->is_layer,
+        .kind = entry->kind,
+        .archive = entry->archive,
         .is_complete = has_tree (entry),
-        .is_in_use = is_pinned (entry),
+        .is_in_use = is_pinned (cache, entry),
         .n_files = entry->n_files,
         .size_bytes = usage.used_bytes,
         .used_unix_us = entry->used_unix_us,
       };
-      memcpy (item.id, entry->id, sizeof item.id);
+      memcpy (item.id, entry->id.bytes, sizeof item.id);
       memcpy (item.description, entry->description, sizeof item.description);
       g_array_append_val (items, item);
     }
@@ -615,7 +725,7 @@ inf_software_cache_list (InfSoftwareCache *cache)
 static gboolean
 is_entry_of (const InfCacheEntry *entry, const guint8 *id, const InfPeerId *submitter)
 {
-  return memcmp (entry->id, id, sizeof entry->id) == 0
+  return entry->kind <= INF_CACHE_LAYER && memcmp (entry->id.bytes, id, sizeof entry->id) == 0
          && inf_peer_id_equal (&entry->submitter, submitter);
 }
 
@@ -666,9 +776,8 @@ change_states (InfSoftwareCache *cache, InfCacheEntryState from, InfCacheEntrySt
     if (entry->state == from)
       {
         entry->state = to;
-        /* If this fails, the entry is only lost at the next restart. */
-        if (to == INF_CACHE_ENTRY_SYNCED)
-          inf_software_cache_save_entry (entry, NULL);
+        if (to == INF_CACHE_ENTRY_SYNCED && !inf_software_cache_save_entry (entry, NULL))
+          entry->state = INF_CACHE_ENTRY_BUILT;
       }
 }
 
@@ -689,40 +798,160 @@ inf_software_cache_sync (InfSoftwareCache *cache)
 }
 
 static gpointer
-run_sync_thread (gpointer data)
+run_thread (gpointer data)
 {
   InfSoftwareCache *cache = data;
+  gint64 review_due_us = 0;
 
+  g_mutex_locker_free (inf_software_cache_lock (cache));
+  inf_store_resume_removal (cache->store);
   g_mutex_lock (&cache->lock);
   while (!cache->is_closing)
-    if (cache->sync_due_us == 0)
-      g_cond_wait (&cache->has_changed, &cache->lock);
-    else if (!g_cond_wait_until (&cache->has_changed, &cache->lock, cache->sync_due_us))
+    if (!g_cond_wait_until (&cache->has_changed, &cache->lock, cache->sync_due_us ?: review_due_us))
       {
+        gboolean must_sync = cache->sync_due_us != 0;
+
         cache->sync_due_us = 0;
         g_mutex_unlock (&cache->lock);
-        inf_software_cache_sync (cache);
+        if (must_sync)
+          inf_software_cache_sync (cache);
+        inf_software_cache_trim (cache, cache->limit_bytes);
+        review_due_us = g_get_monotonic_time () + REVIEW_INTERVAL_US;
         g_mutex_lock (&cache->lock);
       }
   g_mutex_unlock (&cache->lock);
   return NULL;
 }
 
-/* Records that the tree of @entry is in place, and removes the trees that were made for the same
- * environment before the host's /usr changed. */
+/* Starts the thread that loads, syncs and trims the cache, and ends inf_store_defer_removal(). Call
+ * this when the objects of earlier jobs are pinned. Doesn't block. */
+void
+inf_software_cache_start (InfSoftwareCache *cache)
+{
+  cache->thread = g_thread_new ("cache", run_thread, cache);
+}
+
+/* Sets the owner's disk limit, which applies even if the node hosts no jobs. Doesn't block. */
+void
+inf_software_cache_set_limit (InfSoftwareCache *cache, guint64 limit_bytes)
+{
+  cache->limit_bytes = limit_bytes;
+}
+
+/* Removes the unused entries that the pinned @entry replaces: its trees from before the host's /usr
+ * changed, older versions of its archive, or its submitter's oldest inputs. */
+void
+inf_software_cache_remove_replaced (InfSoftwareCache *cache, const InfCacheEntry *entry)
+{
+  Usage usage;
+  g_autoptr (GPtrArray) unpinned = measure (cache, &usage);
+  guint n_inputs = 1;
+
+  for (guint i = unpinned->len; i-- > 0;)
+    {
+      InfCacheEntry *old = unpinned->pdata[i];
+      gboolean is_replaced;
+
+      if (entry->kind == INF_CACHE_INPUTS)
+        is_replaced = old->kind == entry->kind && old->owner == entry->owner
+                      && ++n_inputs > MAX_INPUTS_PER_SUBMITTER;
+      else if (entry->kind == INF_CACHE_IMAGE)
+        is_replaced = old->archive == entry->archive;
+      else
+        is_replaced = is_entry_of (old, entry->id.bytes, &entry->submitter);
+      if (is_replaced)
+        cache->used_bytes -= inf_software_cache_remove_entry (cache, old);
+    }
+}
+
+/* Records that the tree of @entry is in place. */
 void
 inf_software_cache_finish_entry (InfSoftwareCache *cache, InfCacheEntry *entry)
 {
-  g_autoptr (GList) entries = g_hash_table_get_values (cache->entries);
-
   entry->state = INF_CACHE_ENTRY_BUILT;
   for (guint i = 0; i < entry->contents->len; i++)
     inf_content_add_owner (entry->contents->pdata[i], entry->owner);
-  for (GList *link = entries; link; link = link->next)
-    if (is_entry_of (link->data, entry->id, &entry->submitter) && !is_pinned (link->data))
-      cache->used_bytes -= inf_software_cache_remove_entry (cache, link->data);
+  inf_software_cache_remove_replaced (cache, entry);
   if (cache->sync_due_us == 0)
     cache->sync_due_us = g_get_monotonic_time () + SYNC_DELAY_US;
-  if (!cache->sync_thread)
-    cache->sync_thread = g_thread_new ("software-sync", run_sync_thread, cache);
+}
+
+/**
+ * inf_software_cache_holds:
+ * @pins: keeps the object available in the store, if it is found
+ *
+ * Returns: whether @object is cached and intact, and @submitter is known to have it
+ */
+gboolean
+inf_software_cache_holds (InfSoftwareCache *cache, const InfObject *object,
+                          const InfPeerId *submitter, InfStorePins *pins)
+{
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  const InfContent *content = g_hash_table_lookup (cache->contents, object);
+
+  if (!content || !content->is_present || !g_slist_find (content->owners, intern_owner (submitter)))
+    return FALSE;
+  inf_store_pins_add (pins, &object->id);
+  g_clear_pointer (&locker, g_mutex_locker_free);
+  if (!inf_software_cache_check_content (cache, object, NULL, NULL))
+    return FALSE;
+  inf_store_recall (cache->store, &object->id);
+  return TRUE;
+}
+
+/**
+ * inf_software_cache_keep_inputs:
+ * @objects: pinned objects in the store, which @submitter has proven to have
+ * @description: (nullable): untrusted
+ * @space_bytes: the disk space that the whole cache may use, if that is less than its limit
+ *
+ * Caches @objects until they have not been used for a day, unless they are too large.
+ */
+void
+inf_software_cache_keep_inputs (InfSoftwareCache *cache, const InfObject *objects, guint n_objects,
+                                const InfPeerId *submitter, const char *description,
+                                guint64 space_bytes)
+{
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+  guint64 disk_bytes = 0;
+  InfObjectId id;
+
+  for (guint i = 0; i < n_objects; i++)
+    disk_bytes += inf_content_file_get_disk_bytes (objects[i].size_bytes);
+  if (n_objects == 0
+      || (gint64)disk_bytes > inf_free_space_measure (inf_store_get_dir (cache->store)).n_bytes
+                                  / INPUTS_FREE_SPACE_DIVISOR)
+    return;
+  inf_sha256_update (hash, submitter->bytes, sizeof submitter->bytes);
+  inf_sha256_update (hash, objects, n_objects * sizeof *objects);
+  inf_sha256_finish (hash, id.bytes);
+
+  g_autofree char *hex = inf_sha256_to_hex (id.bytes);
+  g_autofree char *name = g_strconcat ("inputs-", hex, NULL);
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  InfCacheEntry *entry = inf_software_cache_use_entry (cache, name, INF_CACHE_INPUTS, submitter);
+  guint n_old = entry->contents->len;
+
+  entry->id = id;
+  /* There is no tree to sync. */
+  entry->state = INF_CACHE_ENTRY_SYNCED;
+  entry->n_files = n_objects;
+  entry->record_bytes
+      = inf_content_file_get_disk_bytes (1)
+        + inf_content_file_get_disk_bytes (sizeof (RecordHeader) + n_objects * sizeof *objects);
+  inf_cache_entry_describe (entry, description ?: "");
+  /* An existing entry gets back the content that it has lost. */
+  add_stored (cache, entry, objects, n_objects);
+  inf_software_cache_drop_contents (cache, entry, n_old);
+  if (n_old == 0)
+    inf_software_cache_remove_replaced (cache, entry);
+  space_bytes = MIN (space_bytes, cache->limit_bytes);
+  gboolean is_kept = (n_old > 0 && cache->used_bytes <= space_bytes)
+                     || (inf_software_cache_make_space (cache, space_bytes, NULL)
+                         && inf_software_cache_save_entry (entry, NULL));
+  g_atomic_int_add (&entry->n_pins, -1);
+  if (is_kept)
+    return;
+  inf_software_cache_remove_entry (cache, entry);
+  inf_software_cache_count (cache);
 }

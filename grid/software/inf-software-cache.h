@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "discovery/identity/inf-peer-id.h"
+#include "discovery/files/inf-store-pins.h"
 #include "grid/software/inf-manifest.h"
 
 #define INF_SOFTWARE_DESCRIPTION_SIZE_BYTES 48
@@ -9,8 +9,9 @@
 /**
  * InfSoftwareCache:
  *
- * A host's cache of software environments: files by content, and one tree for each environment and
- * submitter. All functions are thread-safe. They block unless their documentation says otherwise.
+ * Decides which objects stay in the store when no job needs them: software environments, each with
+ * a read-only tree, as well as inputs and unpacked images. All functions are thread-safe. They
+ * block unless their documentation says otherwise.
  */
 typedef struct _InfSoftwareCache InfSoftwareCache;
 
@@ -25,9 +26,18 @@ typedef struct _InfCachedSoftware InfCachedSoftware;
 typedef gboolean (*InfSoftwareReadFunc) (void *buffer, gsize size_bytes, gpointer data,
                                          GError **error);
 
+typedef enum
+{
+  INF_CACHE_ROOT,
+  INF_CACHE_LAYER,
+  INF_CACHE_INPUTS,
+  INF_CACHE_IMAGE,
+} InfCacheKind;
+
 /**
  * InfSoftwareCacheItem:
- * @id: the hash of the manifest
+ * @id: the hash of the manifest, or of the list of inputs
+ * @archive: (nullable): the file that an image was unpacked from; interned
  * @description: printable UTF-8 that the submitter has chosen; see inf_cached_software_describe()
  * @n_files: the number of files in the tree
  * @size_bytes: the disk space of the entry, including content that it shares with others
@@ -37,7 +47,8 @@ typedef struct
   guint8 id[INF_SHA256_SIZE_BYTES];
   InfPeerId submitter;
   char description[INF_SOFTWARE_DESCRIPTION_SIZE_BYTES];
-  gboolean is_layer;
+  InfCacheKind kind;
+  const char *archive;
   gboolean is_complete;
   gboolean is_in_use;
   guint n_files;
@@ -45,11 +56,20 @@ typedef struct
   gint64 used_unix_us;
 } InfSoftwareCacheItem;
 
-InfSoftwareCache *inf_software_cache_new (const char *dir, GError **error);
-InfSoftwareCache *inf_software_cache_new_for_system (const char *dir, const char *usr_dir,
-                                                     const char *release, GError **error);
+InfSoftwareCache *inf_software_cache_new (const char *dir, InfStore *store, GError **error);
+InfSoftwareCache *inf_software_cache_new_for_system (const char *dir, InfStore *store,
+                                                     const char *usr_dir, const char *release,
+                                                     GError **error);
 InfSoftwareCache *inf_software_cache_ref (InfSoftwareCache *cache);
 void inf_software_cache_unref (InfSoftwareCache *cache);
+void inf_software_cache_start (InfSoftwareCache *cache);
+void inf_software_cache_set_limit (InfSoftwareCache *cache, guint64 limit_bytes);
+
+gboolean inf_software_cache_holds (InfSoftwareCache *cache, const InfObject *object,
+                                   const InfPeerId *submitter, InfStorePins *pins);
+void inf_software_cache_keep_inputs (InfSoftwareCache *cache, const InfObject *objects,
+                                     guint n_objects, const InfPeerId *submitter,
+                                     const char *description, guint64 space_bytes);
 
 InfManifest *inf_software_cache_lookup_manifest (InfSoftwareCache *cache,
                                                  const guint8 id[INF_SHA256_SIZE_BYTES],

@@ -20,7 +20,7 @@ clear_software (gpointer record)
   InfSoftware *software = record;
 
   inf_manifest_unref (software->manifest);
-  inf_image_pin_free (software->pin);
+  inf_store_pins_free (software->pins);
 }
 
 static const InfField software_fields[] = {
@@ -63,22 +63,6 @@ inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind, const ch
 }
 
 /**
- * inf_software_set_content_dir:
- * @software: an environment without a content directory
- *
- * Sets the content directory, and pins it in the image cache.
- *
- * Returns: whether the directory exists
- */
-gboolean
-inf_software_set_content_dir (InfSoftware *software, const char *dir)
-{
-  software->content_dir = g_strdup (dir);
-  software->pin = inf_image_pin_new (dir);
-  return software->pin != NULL;
-}
-
-/**
  * inf_software_dup_source:
  * @entry: a file in the environment's manifest
  *
@@ -88,10 +72,8 @@ inf_software_set_content_dir (InfSoftware *software, const char *dir)
 char *
 inf_software_dup_source (const InfSoftware *software, const InfTreeEntry *entry)
 {
-  if (!software->content_dir)
-    return g_strdup (entry->path);
-  g_autofree char *name = inf_sha256_to_hex (entry->object.id.bytes);
-  return g_build_filename (software->content_dir, name, NULL);
+  return software->content_dir ? inf_store_build_path (software->content_dir, &entry->object.id)
+                               : g_strdup (entry->path);
 }
 
 /* Returns: (transfer full): a phrase such as "conda environment /opt/sim and 85 packages" */
@@ -161,7 +143,7 @@ inf_software_summarize (const InfSoftware *software)
  * @bytes: a message of #inf_software_type
  * @error: as for inf_message_decode()
  *
- * Returns: (transfer full) (nullable): the environment, with its image pinned
+ * Returns: (transfer full) (nullable): the environment
  */
 InfSoftware *
 inf_software_decode (GBytes *bytes, InfManifest *manifest, GError **error)
@@ -171,22 +153,7 @@ inf_software_decode (GBytes *bytes, InfManifest *manifest, GError **error)
   if (!software)
     return NULL;
   software->manifest = inf_manifest_ref (manifest);
-  software->pin = software->content_dir ? inf_image_pin_new (software->content_dir) : NULL;
   return software;
-}
-
-/**
- * inf_software_pin_encoded_image:
- * @bytes: a message of #inf_software_type
- *
- * Returns: (transfer full) (nullable): a pin, if the environment is an unpacked image
- */
-InfImagePin *
-inf_software_pin_encoded_image (GBytes *bytes)
-{
-  g_autoptr (InfSoftware) software = inf_message_decode (&inf_software_type, bytes, NULL);
-
-  return software && software->content_dir ? inf_image_pin_new (software->content_dir) : NULL;
 }
 
 /* Returns whether the launcher is MPICH's. */

@@ -2,7 +2,7 @@
 
 #include "common/record/inf-message.h"
 #include "common/views/inf-software-view.h"
-#include "grid/software/inf-image-pin.h"
+#include "discovery/files/inf-store-pins.h"
 #include "grid/software/inf-manifest.h"
 
 /**
@@ -27,8 +27,8 @@ typedef struct
  * InfSoftware:
  * @manifest: the finished manifest
  * @parts: (element-type InfSoftwarePart): where the files come from
- * @content_dir: (nullable): for an image, the directory that holds each file under its SHA-256 in
- *   hexadecimal. %NULL if each file is at its own path
+ * @content_dir: (nullable): for an image, the directory of the store that holds its files. %NULL if
+ *   each file is at its own path
  * @env: (array zero-terminated=1): NAME=VALUE entries that activate the environment in the job
  * @functions: (nullable): a shell script that defines the job's `conda` and `module`
  * @activated_env: (array zero-terminated=1): the NAME=VALUE entries that those functions set
@@ -50,7 +50,7 @@ typedef struct
   char **warnings;
 
   /*< private >*/
-  InfImagePin *pin;
+  InfStorePins *pins;
 } InfSoftware;
 
 extern const InfRecordType inf_software_type;
@@ -59,12 +59,10 @@ InfSoftware *inf_software_new (InfManifest *manifest);
 
 InfSoftwarePart *inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind,
                                         const char *name, const char *version);
-gboolean inf_software_set_content_dir (InfSoftware *software, const char *dir);
 char *inf_software_dup_source (const InfSoftware *software, const InfTreeEntry *entry);
 gboolean inf_software_has_hydra (const InfSoftware *software);
 
 GVariant *inf_software_summarize (const InfSoftware *software);
 InfSoftware *inf_software_decode (GBytes *bytes, InfManifest *manifest, GError **error);
-InfImagePin *inf_software_pin_encoded_image (GBytes *bytes);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftware, inf_record_unref)

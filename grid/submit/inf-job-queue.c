@@ -354,7 +354,6 @@ typedef struct
   InfCopy *copy;
   InfJobContext *context;
   InfStorePins *pins;
-  InfImagePin *image; /* until the runner has its own */
   GBytes *snapshot;
   GPtrArray *skipped;
   InfJob *job;
@@ -370,7 +369,6 @@ submission_free (gpointer data)
   inf_copy_unref (submission->copy);
   inf_job_context_unref (submission->context);
   inf_store_pins_free (submission->pins);
-  inf_image_pin_free (submission->image);
   g_clear_pointer (&submission->snapshot, g_bytes_unref);
   g_clear_pointer (&submission->skipped, g_ptr_array_unref);
   g_clear_pointer (&submission->job, inf_record_unref);
@@ -404,8 +402,6 @@ take_snapshot (Submission *submission, GError **error)
   spec->object = *(InfObject *)snapshot->programs->pdata[0];
   g_clear_pointer (&spec->software, g_variant_unref);
   spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;
-  if (software && software->content_dir)
-    submission->image = inf_image_pin_new (software->content_dir);
   submission->snapshot = inf_job_snapshot_encode (snapshot);
   return TRUE;
 }

@@ -23,7 +23,6 @@ inf_job_runner_finalize (GObject *object)
     inf_job_runner_suspend (self);
   stop_staging (self);
   inf_job_program_reset (self->program);
-  inf_image_pin_free (self->image);
   g_object_unref (self->extender);
   g_object_unref (self->program);
   g_object_unref (self->leaser);
@@ -212,19 +211,6 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
     g_clear_pointer (&self->search, inf_copy_watch_free);
 }
 
-/* A queued job needs its image as it was, even if the user replaces the archive. A damaged snapshot
- * is reported when leasing starts. */
-static InfImagePin *
-pin_image (InfJobContext *context, InfJob *job)
-{
-  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (context->job_store, job->id_text, NULL);
-  g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, NULL) : NULL;
-
-  return snapshot && snapshot->software_fields
-             ? inf_software_pin_encoded_image (snapshot->software_fields)
-             : NULL;
-}
-
 /**
  * inf_job_runner_new:
  * @job: must be in the job store
@@ -247,7 +233,6 @@ inf_job_runner_new (InfJobContext *context, InfJob *job, InfJobStdin *in,
   self->extender = inf_job_extender_new (self->hosts, self->program);
   self->result_store = *result_store;
   self->checkpoints = inf_job_checkpoints_new (self->driver, result_store);
-  self->image = job->spec->image ? pin_image (context, job) : NULL;
   g_signal_connect_object (self->driver, "action", G_CALLBACK (on_action), self, 0);
   g_signal_connect_object (self->driver, "handled", G_CALLBACK (on_handled), self, 0);
   return self;

@@ -33,7 +33,6 @@ struct _InfJobRunner
 
   /*< private >*/
   InfJobResultStore result_store;
-  InfImagePin *image;   /* NULL unless the job has an image */
   InfCopyWatch *search; /* exists while this node searches for missing software */
 };
 

@@ -66,8 +66,9 @@ def content_is_downloaded_once(lab):
     for submitter in (SUBMITTER, "elm"):
         assert checksum(directory) in type_on(lab, submitter, f"infinity run --host ash {job}")
     assert count_received(lab, "ash") - first < 5 * MB
+    # Cached software has a second link, in its tree.
     wait_until("the packs are removed", lambda: not any(
-        type_on(lab, host, "find $INFINITY_HOME/objects -type f -size +1M") for host in lab.hosts))
+        type_on(lab, host, "find $INFINITY_HOME/objects -type f -links 1 -size +1M") for host in lab.hosts))
 
 
 def hosts_serve_packs(lab):
@@ -99,6 +100,8 @@ def disk_limit_is_kept(lab):
         assert checksum(directory) in type_on(lab, SUBMITTER, f"infinity run --host elm {job}")
     type_on(lab, SUBMITTER, "head -c 20M /dev/urandom >input; infinity run --host elm --input input /bin/true")
     assert int(type_on(lab, "elm", "du -sk $INFINITY_HOME/software").split()[0]) < 5 * 1024
+    wait_until("the store is within the limit",
+               lambda: int(type_on(lab, "elm", "du -sk $INFINITY_HOME/objects; true").split()[0]) < 25 * 1024)
     type_on(lab, "elm", "infinity host set --disk 1G")
 
 

@@ -2,7 +2,8 @@
 
 #include "common/inf-copy.h"
 #include "common/inf-job-spec.h"
+#include "grid/software/inf-software-cache.h"
 #include "grid/software/inf-software.h"
 
 InfSoftware *inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs,
-                                     const char *cache_dir, InfCopy *copy, GError **error);
+                                     InfSoftwareCache *cache, InfCopy *copy, GError **error);

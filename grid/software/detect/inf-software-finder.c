@@ -21,6 +21,7 @@
 struct _InfSoftwareFinder
 {
   char *cache_dir;
+  InfSoftwareCache *images;
   char *admin_dir;
   GMutex lock;   /* guards @dpkg */
   InfDpkg *dpkg; /* NULL until the first search */
@@ -67,17 +68,19 @@ static const char *const paths_without_dpkg[] = {
 
 /**
  * inf_software_finder_new:
- * @cache_dir: where to save hashes and unpacked images; created when it is needed
+ * @cache_dir: where to save hashes; created when it is needed
+ * @images: (nullable): where to unpack images; required for jobs that have one
  *
  * Does no I/O. Like dpkg's own tools, the finder honors `DPKG_ADMINDIR`.
  */
 InfSoftwareFinder *
-inf_software_finder_new (const char *cache_dir)
+inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images)
 {
   InfSoftwareFinder *self = g_atomic_rc_box_new0 (InfSoftwareFinder);
   const char *admin_dir = g_getenv ("DPKG_ADMINDIR");
 
   self->cache_dir = g_strdup (cache_dir);
+  self->images = images ? inf_software_cache_ref (images) : NULL;
   self->admin_dir = g_strdup (admin_dir ? admin_dir : "/var/lib/dpkg");
   g_mutex_init (&self->lock);
   return self;
@@ -95,6 +98,7 @@ clear (gpointer data)
   InfSoftwareFinder *self = data;
 
   g_free (self->cache_dir);
+  inf_software_cache_unref (self->images);
   g_free (self->admin_dir);
   g_mutex_clear (&self->lock);
   inf_dpkg_unref (self->dpkg);
@@ -662,7 +666,7 @@ inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
                           GError **error)
 {
   InfSoftware *software
-      = spec->image ? inf_image_find_for_job (spec, programs, self->cache_dir, progress, error)
+      = spec->image ? inf_image_find_for_job (spec, programs, self->images, progress, error)
                     : find_installed (self, spec, programs, extra, progress, error);
 
   /* A search allocates many small blocks, which glibc would keep. */

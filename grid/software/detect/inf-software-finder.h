@@ -3,6 +3,7 @@
 #include "common/inf-copy.h"
 #include "common/inf-job-spec.h"
 #include "grid/software/detect/inf-dpkg.h"
+#include "grid/software/inf-software-cache.h"
 #include "grid/software/inf-software.h"
 
 /**
@@ -13,7 +14,7 @@
  */
 typedef struct _InfSoftwareFinder InfSoftwareFinder;
 
-InfSoftwareFinder *inf_software_finder_new (const char *cache_dir);
+InfSoftwareFinder *inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images);
 InfSoftwareFinder *inf_software_finder_ref (InfSoftwareFinder *self);
 void inf_software_finder_unref (InfSoftwareFinder *self);
 const char *inf_software_finder_get_cache_dir (InfSoftwareFinder *self);

@@ -106,7 +106,7 @@ set_up (Fixture *f, gconstpointer data)
   f->context->links = f->host->links;
   f->context->store = inf_store_new (received, NULL);
   f->context->files = inf_files_new (f->host->links, f->context->store, NULL);
-  f->context->software_cache = inf_software_cache_new (cache, NULL);
+  f->context->software_cache = inf_software_cache_new (cache, f->context->store, NULL);
   inf_store_pins_grant (f->pins, inf_keypair_get_peer_id (f->host->keypair));
 }
 

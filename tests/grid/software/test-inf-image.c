@@ -7,6 +7,7 @@
 #include <archive_entry.h>
 #include <elf.h>
 #include <glib/gstdio.h>
+#include <glob.h>
 #include <signal.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
@@ -31,6 +32,8 @@ typedef struct
   }
 
 static char *dir, *cache_dir, *image_path;
+static InfStore *store;
+static InfSoftwareCache *cache;
 static GPtrArray *buffers; /* freed after each test */
 static guint64 free_blocks;
 static guint n_checks_until_kill;
@@ -250,9 +253,32 @@ must_read (GBytes *archive)
 
   if (archive)
     save (image_path, archive);
-  InfSoftware *software = inf_image_read (image_path, cache_dir, NULL, &error);
+  InfSoftware *software = inf_image_read (image_path, cache, NULL, &error);
   g_assert_no_error (error);
   return software;
+}
+
+static void
+restart (void)
+{
+  g_autofree char *objects = g_build_filename (dir, "objects", NULL);
+
+  inf_software_cache_unref (cache);
+  inf_store_unref (store);
+  store = inf_store_new (objects, NULL);
+  cache = inf_software_cache_new (cache_dir, store, NULL);
+}
+
+static guint
+count_objects (void)
+{
+  g_autofree char *pattern = g_strconcat (inf_store_get_dir (store), "/*/*", NULL);
+  glob_t found = { 0 };
+
+  glob (pattern, 0, NULL, &found);
+  guint n_objects = (guint)found.gl_pathc;
+  globfree (&found);
+  return n_objects;
 }
 
 static guint
@@ -273,11 +299,11 @@ assert_refused (GBytes *archive, int code, const char *message)
   g_autoptr (GError) error = NULL;
 
   save (image_path, archive);
-  g_assert_null (inf_image_read (image_path, cache_dir, NULL, &error));
+  g_assert_null (inf_image_read (image_path, cache, NULL, &error));
   g_assert_error (error, INF_ERROR, code);
   if (!strstr (error->message, message))
     g_error ("'%s' lacks '%s'", error->message, message);
-  g_assert_cmpuint (count_names (cache_dir, "images"), ==, 0);
+  g_assert_cmpuint (count_names (cache_dir, "entries") + count_objects (), ==, 0);
 }
 
 /* Compares the files (with their content) and links, except for /bin/sh. */
@@ -351,7 +377,7 @@ test_layers (void)
 
   assert_tree (software, "/a/sub/new=8 /b/kept=4 /c=9 /d/x=10 /e/y=12 /f=13 /g=7 /lib>usr/lib "
                          "/usr/lib/l=11");
-  g_assert_cmpuint (count_names (software->content_dir, NULL), ==, 8);
+  g_assert_cmpuint (count_objects (), ==, 8);
   g_assert_cmpstr (software->manifest->arch, ==, "aarch64");
   g_assert_cmpstrv (software->env, ((const char *[]){ "PATH=/opt/bin:/bin", "A=it's=[", NULL }));
   g_assert_null (software->launcher);
@@ -444,7 +470,7 @@ test_special_files_are_dropped (void)
 
   assert_tree (software, "/su=2");
   g_assert_no_errno (stat (source, &info));
-  g_assert_cmpuint (info.st_mode, ==, S_IFREG | 0600);
+  g_assert_cmpuint (info.st_mode, ==, S_IFREG | 0755);
 }
 
 static GBytes *
@@ -521,18 +547,19 @@ test_kill (void)
   pid_t child = fork ();
   if (child == 0)
     {
-      n_checks_until_kill = 3;
+      n_checks_until_kill = 4;
       must_read (NULL);
       _exit (0);
     }
   waitpid (child, &status, 0);
   g_assert_true (WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL);
-  g_autoptr (GPtrArray) images = inf_image_cache_list (cache_dir);
+  restart ();
+  g_autoptr (GArray) images = inf_software_cache_list (cache);
   g_assert_cmpuint (images->len, ==, 0);
 
   g_autoptr (InfSoftware) software = must_read (NULL);
   assert_tree (software, "/a=1 /b=2");
-  g_assert_cmpuint (count_names (cache_dir, "images"), ==, 1);
+  g_assert_cmpuint (count_names (cache_dir, "entries"), ==, 1);
 }
 
 static void
@@ -543,15 +570,16 @@ test_second_read_is_cached (void)
 
   inf_copy_cancel (cancelled);
   inf_record_unref (must_read (make_docker (LAYERS (TAR ({ '-', "a", "1" })))));
-  InfSoftware *software = inf_image_read (image_path, cache_dir, cancelled, NULL);
+  restart ();
+  InfSoftware *software = inf_image_read (image_path, cache, cancelled, NULL);
   assert_tree (software, "/a=1");
   g_assert_cmpstr (g_environ_getenv (software->env, "PATH"), ==, "/opt/bin:/bin");
   inf_record_unref (software);
 
   save (image_path, make_docker (LAYERS (TAR ({ '-', "a", "2" }))));
-  g_assert_null (inf_image_read (image_path, cache_dir, cancelled, &error));
+  g_assert_null (inf_image_read (image_path, cache, cancelled, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
-  g_assert_cmpuint (count_names (cache_dir, "images"), ==, 0);
+  g_assert_cmpuint (count_names (cache_dir, "entries") + count_objects (), ==, 0);
 }
 
 static void
@@ -560,25 +588,25 @@ test_images_in_use_are_kept (void)
   InfSoftware *first = must_read (TAR (SHELL, { '-', "a", "1" }));
   g_autoptr (GBytes) saved = inf_message_encode (&inf_software_type, first);
   g_autoptr (InfManifest) manifest = inf_manifest_ref (first->manifest);
-  InfImagePin *pin = inf_software_pin_encoded_image (saved);
+  g_autoptr (GBytes) encoded = inf_manifest_encode (manifest);
+  const char *other = keep_text (g_build_filename (dir, "other.tar", NULL));
+  InfObjectId id;
 
+  save (other, TAR (SHELL));
+  inf_record_unref (inf_image_read (other, cache, NULL, NULL));
+  g_assert_cmpuint (inf_software_cache_trim (cache, 0), >, 0);
+  g_assert_cmpuint (inf_software_cache_get_used_bytes (cache), ==, 0);
   inf_record_unref (first);
-  for (guint i = 0; i < 12; i++)
-    {
-      const char *path = keep_text (g_strdup_printf ("%s/%u.tar", dir, i));
-
-      save (path, TAR (SHELL));
-      inf_record_unref (inf_image_read (path, cache_dir, NULL, NULL));
-    }
-  g_assert_cmpuint (count_names (cache_dir, "images"), ==, 9);
-  g_assert_cmpuint (inf_image_cache_clear (cache_dir), >, 0);
-  InfSoftware *restored = inf_software_decode (saved, manifest, NULL);
-  inf_image_pin_free (pin);
-  inf_image_cache_clear (cache_dir);
+  /* A queued job has only pinned the manifest. */
+  restart ();
+  inf_sha256_of_data (g_bytes_get_data (encoded, NULL), g_bytes_get_size (encoded), id.bytes);
+  inf_store_pin (store, &id);
+  inf_software_cache_trim (cache, 0);
+  g_autoptr (InfSoftware) restored = inf_software_decode (saved, manifest, NULL);
   assert_tree (restored, "/a=1");
-  inf_record_unref (restored);
-  inf_image_cache_clear (cache_dir);
-  g_assert_cmpuint (count_names (cache_dir, "images"), ==, 0);
+  inf_store_unpin (store, &id);
+  inf_software_cache_trim (cache, 0);
+  g_assert_cmpuint (count_names (cache_dir, "entries") + count_objects (), ==, 0);
 }
 
 static void
@@ -589,8 +617,8 @@ assert_job (const char *program, guint n_ranks, const char *local_program, const
 
   spec->image = g_strdup (image_path);
   spec->ranks = n_ranks;
-  inf_record_unref (inf_image_find_for_job (spec, (const char *[]){ local_program, NULL },
-                                            cache_dir, NULL, &error));
+  inf_record_unref (
+      inf_image_find_for_job (spec, (const char *[]){ local_program, NULL }, cache, NULL, &error));
   if (message)
     g_assert_nonnull (strstr (error->message, message));
   else
@@ -621,7 +649,10 @@ run_test (gconstpointer func)
   image_path = g_build_filename (dir, "image.tar", NULL);
   buffers = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
   free_blocks = 1 << 30;
+  restart ();
   ((GTestFunc)func) ();
+  g_clear_pointer (&cache, inf_software_cache_unref);
+  g_clear_pointer (&store, inf_store_unref);
   g_assert_true (inf_tree_remove (dir, NULL));
   g_ptr_array_unref (buffers);
   g_free (image_path);

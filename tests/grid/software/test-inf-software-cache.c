@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <glib/gstdio.h>
+#include <glob.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
@@ -32,6 +33,7 @@ typedef struct
 
 static const InfPeerId alice = { { 1 } }, bob = { { 2 } };
 static char *dir;
+static InfStore *store;
 static InfSoftwareCache *cache;
 static char large[3][400 * KIB];
 static struct statvfs disk;
@@ -65,9 +67,12 @@ restart (void)
 {
   g_autofree char *cache_dir = g_build_filename (dir, "cache", NULL);
   g_autofree char *usr_dir = g_build_filename (dir, "usr", NULL);
+  g_autofree char *objects = g_build_filename (dir, "objects", NULL);
 
   inf_software_cache_unref (cache);
-  cache = inf_software_cache_new_for_system (cache_dir, usr_dir, RELEASE, NULL);
+  inf_store_unref (store);
+  store = inf_store_new (objects, NULL);
+  cache = inf_software_cache_new_for_system (cache_dir, store, usr_dir, RELEASE, NULL);
 }
 
 /* Creates files on the host. */
@@ -236,6 +241,18 @@ assert_content (InfCachedSoftware *software, const char *path, const char *expec
 }
 
 static guint
+count_objects (void)
+{
+  g_autofree char *pattern = g_strconcat (inf_store_get_dir (store), "/*/*", NULL);
+  glob_t found = { 0 };
+
+  glob (pattern, 0, NULL, &found);
+  guint n_objects = (guint)found.gl_pathc;
+  globfree (&found);
+  return n_objects;
+}
+
+static guint
 count_names (const char *subdir)
 {
   g_autofree char *path = g_build_filename (dir, "cache", subdir, NULL);
@@ -284,7 +301,7 @@ test_wrong_content_is_refused (void)
   g_assert_false (add (software, manifest, "/d", "", NULL));
   g_assert_false (inf_cached_software_add (software, 2, read_text, NULL, NULL));
   g_assert_false (inf_cached_software_commit (software, NULL, NULL));
-  g_assert_cmpuint (count_names ("content") + count_names ("tmp"), ==, 0);
+  g_assert_cmpuint (count_objects () + count_names ("tmp"), ==, 0);
 }
 
 static void
@@ -439,7 +456,7 @@ test_least_recently_used_is_evicted (void)
   /* Shared content counts once. */
   g_autoptr (InfCachedSoftware) c
       = stage (FILES ({ '-', "/c", large[2] }, { '-', "/d", large[2] }), 1000 * KIB);
-  g_assert_cmpuint (count_names ("content"), ==, 2);
+  g_assert_cmpuint (count_objects (), ==, 2);
   InfCachedSoftware *kept = must_open (manifest_a, &alice);
   assert_missing (kept, manifest_a, "");
 
@@ -448,7 +465,7 @@ test_least_recently_used_is_evicted (void)
   g_assert_cmpuint (inf_software_cache_trim (cache, 0), ==, 0);
   inf_cached_software_free (kept);
   g_assert_cmpuint (inf_software_cache_trim (cache, 0), >, 400 * KIB);
-  g_assert_cmpuint (count_names ("content"), ==, 1);
+  g_assert_cmpuint (count_objects (), ==, 1);
   g_assert_cmpuint (inf_software_cache_get_used_bytes (cache), <, 450 * KIB);
   assert_content (c, "/c", large[2]);
 }
@@ -566,6 +583,7 @@ test_kill_keeps_verified_content (void)
     }
   waitpid (child, &status, 0);
   g_assert_true (WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL);
+  restart ();
   g_autoptr (InfCachedSoftware) software = must_open (manifest, &alice);
   g_assert_cmpuint (stat_in (software, "").st_mode + count_names ("tmp"), ==, 0);
   assert_missing (software, manifest, "");
@@ -628,6 +646,135 @@ test_removed_directory_is_refilled (void)
   assert_content (software, "/a", "1");
 }
 
+static InfObject
+store_text (const char *text)
+{
+  g_autoptr (GBytes) bytes = g_bytes_new_static (text, strlen (text));
+  InfObject object = { .size_bytes = strlen (text) };
+
+  g_assert_true (inf_store_add_bytes (store, bytes, &object.id, NULL));
+  return object;
+}
+
+static InfObject
+keep_input (const char *text, guint64 space_bytes)
+{
+  InfObject object = store_text (text);
+
+  inf_software_cache_keep_inputs (cache, &object, 1, &alice, "solver", space_bytes);
+  inf_store_unpin (store, &object.id);
+  return object;
+}
+
+static gboolean
+holds (const InfObject *object, const InfPeerId *submitter)
+{
+  InfStorePins *pins = inf_store_pins_new (store);
+  gboolean is_held = inf_software_cache_holds (cache, object, submitter, pins);
+
+  g_assert_cmpint (inf_store_owns (store, &object->id), ==, is_held);
+  /* Unlike inf_store_pins_free(), this is synchronous. */
+  inf_store_pins_abandon (pins);
+  inf_store_unpin (store, &object->id);
+  return is_held;
+}
+
+static void
+start_node (void)
+{
+  restart ();
+  inf_store_defer_removal (store);
+  inf_store_sweep (store);
+  inf_software_cache_start (cache);
+}
+
+static void
+test_inputs_are_private (void)
+{
+  g_autoptr (InfManifest) manifest = make_manifest ("", FILES ({ '-', "/a", "secret" }));
+  InfObject input = keep_input ("secret", UNLIMITED);
+
+  for (guint i = 0; i < 2; i++)
+    {
+      g_autoptr (GArray) listed = inf_store_list (store);
+      InfCachedSoftware *software = must_open (manifest, &bob);
+
+      g_assert_cmpuint (listed->len, ==, 0);
+      assert_missing (software, manifest, "/a");
+      inf_cached_software_free (software);
+      g_assert_true (holds (&input, &alice));
+      g_assert_false (holds (&input, &bob));
+      start_node ();
+    }
+}
+
+static void
+test_inputs_expire_across_restarts (void)
+{
+  InfObject old = keep_input ("old", UNLIMITED);
+  g_autofree char *entries = g_build_filename (dir, "cache", "entries", NULL);
+
+  inf_cached_software_free (stage (FILES ({ '-', "/a", "software" }), UNLIMITED));
+  inf_software_cache_sync (cache);
+  keep_input ("reused", UNLIMITED);
+  g_autoptr (GDir) names = g_dir_open (entries, 0, NULL);
+  for (const char *name; (name = g_dir_read_name (names));)
+    {
+      g_autofree char *path = g_build_filename (entries, name, NULL);
+
+      g_assert_true (
+          inf_file_time_set (AT_FDCWD, path, (g_get_real_time () - 25 * G_TIME_SPAN_HOUR) * 1000));
+    }
+  InfObject reused = keep_input ("reused", UNLIMITED);
+  store_text ("left by a job");
+  start_node ();
+  while (count_objects () != 2)
+    g_usleep (1000);
+  g_assert_false (holds (&old, &alice));
+  g_assert_true (holds (&reused, &alice));
+  g_assert_cmpuint (count_names ("entries"), ==, 2);
+}
+
+static void
+test_damaged_inputs_are_replaced (void)
+{
+  InfObject input = keep_input ("good", UNLIMITED);
+  g_autofree char *path = inf_store_get_path (store, &input.id);
+
+  g_assert_true (
+      g_file_set_contents_full (path, "evil", -1, G_FILE_SET_CONTENTS_CONSISTENT, 0400, NULL));
+  restart ();
+  g_assert_false (holds (&input, &alice));
+  keep_input ("good", UNLIMITED);
+  g_assert_true (holds (&input, &alice));
+}
+
+static void
+test_inputs_share_the_limit (void)
+{
+  InfObject first = keep_input (large[0], 600 * KIB), refused = keep_input (large[1], 300 * KIB);
+
+  g_assert_true (holds (&first, &alice));
+  g_assert_false (holds (&refused, &alice));
+  inf_cached_software_free (stage (FILES ({ '-', "/a", large[2] }), 600 * KIB));
+  g_assert_false (holds (&first, &alice));
+  for (guint i = 0; i < 20; i++)
+    keep_input (large[0] + 399 * KIB + i, UNLIMITED);
+  g_assert_cmpuint (count_names ("entries"), ==, 1 + 16);
+}
+
+static void
+test_eviction_keeps_pinned_objects (void)
+{
+  InfCachedSoftware *software = stage (FILES ({ '-', "/a", "1" }), UNLIMITED);
+  InfObject object = store_text ("1");
+
+  g_assert_cmpuint (stat_in (software, "/a").st_nlink, ==, 2);
+  inf_cached_software_free (software);
+  inf_software_cache_trim (cache, 0);
+  g_assert_true (inf_store_has (store, &object.id));
+}
+
 static gpointer
 stage_repeatedly (gpointer data)
 {
@@ -655,7 +802,7 @@ test_concurrent_use (void)
     g_thread_join (threads[i]);
   inf_software_cache_trim (cache, 0);
   g_assert_cmpuint (inf_software_cache_get_used_bytes (cache), ==, 0);
-  g_assert_cmpuint (count_names ("content") + count_names ("entries") + count_names ("tmp"), ==, 0);
+  g_assert_cmpuint (count_objects () + count_names ("entries") + count_names ("tmp"), ==, 0);
 }
 
 static void
@@ -677,6 +824,7 @@ run_test (gconstpointer func)
   restart ();
   ((GTestFunc)func) ();
   g_clear_pointer (&cache, inf_software_cache_unref);
+  g_clear_pointer (&store, inf_store_unref);
   g_assert_true (inf_tree_remove (dir, NULL));
   g_free (dir);
 }
@@ -709,6 +857,11 @@ main (int argc, char **argv)
   ADD ("unsynced-content-is-verified", test_unsynced_content_is_verified);
   ADD ("synced-entry-survives-a-restart", test_synced_entry_survives_a_restart);
   ADD ("removed-directory-is-refilled", test_removed_directory_is_refilled);
+  ADD ("inputs-are-private", test_inputs_are_private);
+  ADD ("inputs-expire-across-restarts", test_inputs_expire_across_restarts);
+  ADD ("damaged-inputs-are-replaced", test_damaged_inputs_are_replaced);
+  ADD ("inputs-share-the-limit", test_inputs_share_the_limit);
+  ADD ("eviction-keeps-pinned-objects", test_eviction_keeps_pinned_objects);
   ADD ("concurrent-use", test_concurrent_use);
   ADD ("module-dirs", test_module_dirs);
   return g_test_run ();
