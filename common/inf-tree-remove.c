@@ -46,7 +46,7 @@ remove_entry (Removal *removal, int dir_fd, const char *name, guint depth)
   if (errno != EISDIR && errno != EPERM && errno != ENOTEMPTY)
     return FALSE;
   /* chmod fails on another user's directory, but removing the directory may still succeed. */
-  if (fchmodat (dir_fd, name, 0700, 0) != 0 && errno == ENOENT)
+  if (fchmodat (dir_fd, name, 0700, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
     return TRUE;
   if (unlinkat (dir_fd, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
     return TRUE;

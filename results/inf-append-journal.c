@@ -103,8 +103,7 @@ inf_append_journal_has (const InfAppendJournal *journal, const char *directory, 
       if (g_str_equal (entry->path, path)
           && (g_str_equal (entry->directory, directory)
               || (entry->inode == read_inode (directory)
-                  && inf_result_file_extends (fd, entry->content.id.bytes,
-                                              entry->content.size_bytes))))
+                  && inf_result_file_extends (fd, &entry->content))))
         return TRUE;
     }
   return FALSE;

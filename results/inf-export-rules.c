@@ -145,7 +145,7 @@ inf_export_decide (const InfExportFacts *facts)
 {
   const InfResultManifest *manifest = facts->manifest;
   const char *path = facts->path;
-  const InfResultManifestInput *input = inf_result_manifest_find_input (manifest, path);
+  const InfTreeEntry *input = inf_tree_lookup (manifest->inputs, path);
   gboolean is_link = facts->kind == INF_ENTRY_LINK;
   gboolean is_directory = facts->kind == INF_ENTRY_DIRECTORY;
   gboolean is_named
@@ -167,7 +167,7 @@ inf_export_decide (const InfExportFacts *facts)
                            && !facts->is_executable && facts->local != INF_LOCAL_SENT
                            && !inf_job_patterns_match (manifest->checkpoint_patterns, path);
   gboolean has_new_part
-      = is_appendable && !facts->was_appended && facts->size_bytes > input->size_bytes;
+      = is_appendable && !facts->was_appended && facts->size_bytes > input->object.size_bytes;
   gboolean may_execute
       = is_named || (facts->local == INF_LOCAL_NOTHING && !facts->is_in_search_path);
   InfExportDecision write = {

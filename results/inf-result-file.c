@@ -3,10 +3,8 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"
-#include "common/inf-job-name.h"
 #include "common/inf-quantity.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -16,38 +14,16 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define MAX_TREE_DEPTH 64
 #define MAX_SYNCED_ALONE 16
 #define BLOCK_BYTES 4096
 #define BUFFER_BYTES 65536
-
-/* Opens the parent directory of @path. Creates missing directories if @make is set. */
-static int
-open_parent (int dir_fd, const char *path, gboolean make, const char **ret_base)
-{
-  int fd = fcntl (dir_fd, F_DUPFD_CLOEXEC, 0);
-  const char *slash;
-
-  while (fd >= 0 && (slash = strchr (path, '/')))
-    {
-      g_autofree char *name = g_strndup (path, (gsize)(slash - path));
-      inf_autofd int parent = fd;
-
-      if (make && mkdirat (parent, name, 0777) != 0 && errno != EEXIST)
-        return -1;
-      fd = openat (parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-      path = slash + 1;
-    }
-  *ret_base = path;
-  return fd;
-}
 
 /* Opens a regular file for reading. Any other file type, such as a link, counts as missing. */
 int
 inf_result_file_open (int dir_fd, const char *path, GError **error)
 {
   const char *base;
-  inf_autofd int parent = open_parent (dir_fd, path, FALSE, &base);
+  inf_autofd int parent = inf_tree_open_parent (dir_fd, path, 0, &base);
   /* O_NONBLOCK prevents a FIFO at this path from blocking the open. */
   inf_autofd int fd
       = parent >= 0 ? openat (parent, base, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
@@ -61,140 +37,6 @@ inf_result_file_open (int dir_fd, const char *path, GError **error)
   return -1;
 }
 
-/* Sets @ret_status to that of @path itself, or to all zero if there is no such file.
- * Returns: FALSE if a parent of @path is a link, a file, or unreadable */
-gboolean
-inf_result_file_stat (int dir_fd, const char *path, struct stat *ret_status)
-{
-  const char *base;
-  inf_autofd int parent = open_parent (dir_fd, path, FALSE, &base);
-  gboolean exists = parent >= 0 && fstatat (parent, base, ret_status, AT_SYMLINK_NOFOLLOW) == 0;
-  gboolean is_reachable = exists || errno == ENOENT;
-
-  if (!exists)
-    *ret_status = (struct stat){ 0 };
-  return is_reachable;
-}
-
-static gboolean
-copy_verified (int from_fd, int to_fd, const InfResultManifestOutput *output, InfCopy *copy,
-               GError **error)
-{
-  const char *path = output->path;
-  guint64 size_bytes = output->size_bytes;
-  guint8 found[INF_SHA256_SIZE_BYTES];
-  guint64 found_size;
-
-  if (!inf_sparse_copy (from_fd, to_fd, size_bytes, copy, found, &found_size, error))
-    {
-      g_prefix_error (error, "%s: ", path);
-      return FALSE;
-    }
-  if (found_size != size_bytes || memcmp (found, output->sha256, sizeof found) != 0)
-    {
-      g_autofree char *found_hex = inf_sha256_to_hex (found);
-      if (found_size > size_bytes)
-        g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                     "'%s' is longer than the expected %" G_GUINT64_FORMAT " bytes", path,
-                     size_bytes);
-      else
-        g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                     "checksum mismatch in '%s': read %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
-                     " bytes with hash %s",
-                     path, found_size, size_bytes, found_hex);
-      return FALSE;
-    }
-  return inf_copy_advance (copy, 0, error);
-}
-
-/* Returns: the ctime of @fd, or -1 */
-gint64
-inf_result_file_get_ctime_ns (int fd)
-{
-  struct stat status;
-
-  return fstat (fd, &status) == 0 ? inf_file_time_from_timespec (&status.st_ctim) : -1;
-}
-
-/* Hashes the content unless @from_fd is unchanged since it was verified. */
-static gboolean
-copy_content (const InfResultManifestOutput *output, int from_fd, int to_fd, InfCopy *copy,
-              GError **error)
-{
-  guint64 size_bytes;
-
-  if (!output->verified_ctime_ns
-      || output->verified_ctime_ns != inf_result_file_get_ctime_ns (from_fd))
-    return copy_verified (from_fd, to_fd, output, copy, error);
-  if (!inf_sparse_copy (from_fd, to_fd, output->size_bytes, copy, NULL, &size_bytes, error))
-    {
-      g_prefix_error (error, "%s: ", output->path);
-      return FALSE;
-    }
-  /* The source may have changed during the copy. */
-  return (size_bytes == output->size_bytes
-          && output->verified_ctime_ns == inf_result_file_get_ctime_ns (from_fd))
-         || copy_verified (to_fd, -1, output, NULL, error);
-}
-
-/* Writes and verifies the content under a temporary name, which the caller renames on success. */
-static gboolean
-put_file (const InfResultManifestOutput *output, int from_fd, int parent, const char *temporary,
-          InfCopy *copy, GError **error)
-{
-  int fd = openat (parent, temporary, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
-                   output->is_executable ? 0777 : 0666);
-
-  if (fd < 0)
-    return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'",
-                                output->path);
-  gboolean ok = copy_content (output, from_fd, fd, copy, error);
-  if (close (fd) != 0 && ok)
-    ok = inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'",
-                              output->path);
-  return ok;
-}
-
-/* Writes @output under @dir_fd, replacing any existing file. A regular file is copied from
- * @from_fd, and @copy (nullable) receives the progress. Does not sync; call
- * inf_result_file_sync() afterwards for all outputs. */
-gboolean
-inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir_fd, InfCopy *copy,
-                     GError **error)
-{
-  static gint counter = 0;
-  gboolean is_directory = output->kind == INF_ENTRY_DIRECTORY;
-  g_autofree char *path = g_strconcat (output->path, is_directory ? "/" : NULL, NULL);
-  const char *base;
-  inf_autofd int parent = open_parent (dir_fd, path, TRUE, &base);
-
-  if (parent < 0)
-    return inf_error_set_errno (error, inf_error_code_for_read (errno),
-                                "cannot create the parent directories of '%s'", output->path);
-  if (is_directory)
-    {
-      inf_file_time_set (parent, ".", output->mtime_unix_ns);
-      return TRUE;
-    }
-  g_autofree char *temporary = g_strdup_printf (INF_JOB_PATH_OWN_PREFIX "%d-%d", (int)getpid (),
-                                                g_atomic_int_add (&counter, 1));
-  gboolean ok
-      = output->kind == INF_ENTRY_FILE
-            ? put_file (output, from_fd, parent, temporary, copy, error)
-            : symlinkat (output->target, parent, temporary) == 0
-                  || inf_error_set_errno (error, inf_error_code_for_read (errno),
-                                          "cannot create the symbolic link '%s'", output->path);
-  /* Some network file systems refuse to set times, so a failure is only logged. */
-  if (ok && !inf_file_time_set (parent, temporary, output->mtime_unix_ns))
-    g_message ("cannot set the modification time of '%s': %s", output->path, g_strerror (errno));
-  if (ok && renameat (parent, temporary, parent, base) != 0)
-    ok = inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'",
-                              output->path);
-  if (!ok)
-    unlinkat (parent, temporary, 0);
-  return ok;
-}
-
 /* Replaces the file @path under @dir_fd, not atomically, with the content of @first_fd followed by
  * that of @second_fd from @offset on. */
 gboolean
@@ -202,7 +44,7 @@ inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int di
                              const char *path, GError **error)
 {
   const char *base;
-  inf_autofd int parent = open_parent (dir_fd, path, FALSE, &base);
+  inf_autofd int parent = inf_tree_open_parent (dir_fd, path, 0, &base);
   inf_autofd int fd = parent >= 0 && unlinkat (parent, base, 0) == 0
                           ? openat (parent, base, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)
                           : -1;
@@ -220,14 +62,14 @@ inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int di
                                  path);
 }
 
-/* Returns: whether @fd starts with the non-empty content that has @sha256 and @size_bytes, and
+/* Returns: whether @fd starts with the non-empty content @start, and
  *   both that start and the whole file are text that ends in a newline */
 gboolean
-inf_result_file_extends (int fd, const guint8 *sha256, guint64 size_bytes)
+inf_result_file_extends (int fd, const InfObject *start)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   guint8 buffer[BUFFER_BYTES], found[INF_SHA256_SIZE_BYTES], last = 0;
-  guint64 offset = 0;
+  guint64 size_bytes = start->size_bytes, offset = 0;
   gssize n = -1;
 
   while (size_bytes > 0)
@@ -245,7 +87,7 @@ inf_result_file_extends (int fd, const guint8 *sha256, guint64 size_bytes)
       if (offset != size_bytes)
         continue;
       inf_sha256_finish (hash, found);
-      if (last != '\n' || memcmp (found, sha256, sizeof found) != 0)
+      if (last != '\n' || memcmp (found, start->id.bytes, sizeof found) != 0)
         break;
     }
   return n == 0 && offset >= size_bytes && last == '\n';
@@ -274,48 +116,45 @@ inf_result_file_check_space (const char *directory, guint64 needed_bytes, GError
                         available);
 }
 
-/* Sets the modification time of the directory @path. Does nothing if @path is not a directory,
- * or leads through a symbolic link. */
-void
-inf_result_file_set_directory_time (int dir_fd, const char *path, gint64 mtime_unix_ns)
-{
-  g_autofree char *inside = g_strconcat (path, "/", NULL);
-  const char *base;
-  int fd = open_parent (dir_fd, inside, FALSE, &base);
-
-  if (fd < 0)
-    return;
-  inf_file_time_set (fd, ".", mtime_unix_ns);
-  close (fd);
-}
-
-/* Checks that the link or directory @output exists unchanged under @dir_fd. */
+/* Compares @entry with the file, link or directory at its path. @copy (nullable) receives the
+ * progress. */
 InfResultCheck
-inf_result_file_check_special (const InfResultManifestOutput *output, int dir_fd)
+inf_result_file_check (int dir_fd, const InfTreeEntry *entry, InfCopy *copy)
 {
-  gboolean is_directory = output->kind == INF_ENTRY_DIRECTORY;
-  g_autofree char *path = g_strconcat (output->path, is_directory ? "/" : NULL, NULL);
-  char target[PATH_MAX];
-  const char *base;
-  int parent = open_parent (dir_fd, path, FALSE, &base);
+  struct stat info;
+  InfObject found;
 
-  if (parent < 0)
+  if (entry->kind == INF_ENTRY_DIRECTORY)
+    return inf_tree_stat (dir_fd, entry->path, &info) && S_ISDIR (info.st_mode)
+               ? INF_RESULT_VERIFIED
+               : INF_RESULT_MISSING;
+  if (entry->kind == INF_ENTRY_LINK)
+    {
+      char target[PATH_MAX] = "";
+      const char *base;
+      inf_autofd int parent = inf_tree_open_parent (dir_fd, entry->path, 0, &base);
+
+      if (parent < 0
+          || (readlinkat (parent, base, target, sizeof target - 1) < 0 && errno != EINVAL))
+        return INF_RESULT_MISSING;
+      return g_str_equal (target, entry->target) ? INF_RESULT_VERIFIED : INF_RESULT_CHANGED;
+    }
+  inf_autofd int fd = inf_result_file_open (dir_fd, entry->path, NULL);
+  if (fd < 0)
     return INF_RESULT_MISSING;
-  gssize length = is_directory ? 0 : readlinkat (parent, base, target, sizeof target - 1);
-  int saved = errno;
-  close (parent);
-  if (is_directory)
-    return INF_RESULT_VERIFIED;
-  if (length < 0)
-    return saved == EINVAL ? INF_RESULT_CHANGED : INF_RESULT_MISSING;
-  target[length] = '\0';
-  return g_str_equal (target, output->target) ? INF_RESULT_VERIFIED : INF_RESULT_CHANGED;
+  if ((guint64)lseek (fd, 0, SEEK_END) != entry->object.size_bytes)
+    return INF_RESULT_CHANGED;
+  inf_copy_expect (copy, entry->object.size_bytes);
+  gboolean is_read = inf_sparse_copy (fd, -1, entry->object.size_bytes, copy, found.id.bytes,
+                                      &found.size_bytes, NULL);
+  return is_read && inf_object_equal (&found, &entry->object) ? INF_RESULT_VERIFIED
+                                                              : INF_RESULT_CHANGED;
 }
 
-/* Syncs @outputs (of InfResultManifestOutput) under @dir_fd to disk. Each fsync() waits for the
+/* Syncs @outputs under @dir_fd to disk. Each fsync() waits for the
  * disk, so a single syncfs() is used if there are many files. */
 gboolean
-inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
+inf_result_file_sync (int dir_fd, InfTree *outputs, GError **error)
 {
   gboolean ok = TRUE;
 
@@ -327,7 +166,7 @@ inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
     }
   for (guint i = 0; i < outputs->len && ok; i++)
     {
-      const InfResultManifestOutput *output = outputs->pdata[i];
+      const InfTreeEntry *output = outputs->pdata[i];
       if (output->kind != INF_ENTRY_FILE)
         continue;
       int fd = inf_result_file_open (dir_fd, output->path, error);
@@ -366,41 +205,10 @@ inf_result_file_move (int from_fd, const char *from_path, int to_fd, const char 
                       GError **error)
 {
   const char *from_base, *base;
-  inf_autofd int from = open_parent (from_fd, from_path, FALSE, &from_base);
-  inf_autofd int to = open_parent (to_fd, path, TRUE, &base);
+  inf_autofd int from = inf_tree_open_parent (from_fd, from_path, 0, &from_base);
+  inf_autofd int to = inf_tree_open_parent (to_fd, path, 0777, &base);
 
   return (from >= 0 && to >= 0 && keep_permissions (from, to, base)
           && renameat (from, from_base, to, base) == 0)
          || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'", path);
-}
-
-static gboolean
-remove_entry (int dir_fd, const char *name, guint depth)
-{
-  if (unlinkat (dir_fd, name, 0) == 0)
-    return TRUE;
-  if (errno != EISDIR && errno != EPERM)
-    return FALSE;
-  int fd = openat (dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-  DIR *dir = fd >= 0 && depth < MAX_TREE_DEPTH ? fdopendir (fd) : NULL;
-  struct dirent *entry;
-  gboolean ok = dir != NULL;
-
-  if (!dir && fd >= 0)
-    close (fd);
-  while (ok && (entry = readdir (dir)))
-    if (!g_str_equal (entry->d_name, ".") && !g_str_equal (entry->d_name, ".."))
-      ok = remove_entry (dirfd (dir), entry->d_name, depth + 1);
-  if (dir)
-    closedir (dir);
-  return ok && unlinkat (dir_fd, name, AT_REMOVEDIR) == 0;
-}
-
-/* Removes @name recursively, without following links. */
-gboolean
-inf_result_file_remove_tree (int dir_fd, const char *name, GError **error)
-{
-  if (remove_entry (dir_fd, name, 0))
-    return TRUE;
-  return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot remove '%s'", name);
 }

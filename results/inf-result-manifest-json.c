@@ -51,7 +51,7 @@ static void
 write_record (GString *json, const InfRecordType *type, gconstpointer record, guint depth)
 {
   if (type == inf_result_output_types)
-    type += ((const InfResultManifestOutput *)record)->kind;
+    type += ((const InfResultManifestOutput *)record)->entry.kind;
   for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
     {
       gconstpointer member = G_STRUCT_MEMBER_P (record, field->offset);

@@ -10,7 +10,7 @@
 
 typedef InfResultManifest Manifest;
 typedef InfResultManifestHost Host;
-typedef InfResultManifestInput Input;
+typedef InfTreeEntry Input;
 typedef InfResultManifestOutput Output;
 typedef InfResultManifestMissing Missing;
 
@@ -81,6 +81,20 @@ unpack_directory (const InfField *field, gpointer member, GVariant *value, GErro
   return TRUE;
 }
 
+static GVariant *
+pack_executable (const InfField *field, gconstpointer member)
+{
+  return g_variant_new_boolean ((*(const guint *)member & 0111) != 0);
+}
+
+static gboolean
+unpack_executable (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  *(guint *)member = g_variant_get_boolean (value) ? 0111 : 0;
+  return TRUE;
+}
+
+static const InfFieldType executable_field = { "b", pack_executable, unpack_executable };
 static const InfFieldType sha256_field = { "s", pack_sha256, unpack_sha256 };
 static const InfFieldType peer_field = { "s", pack_peer, unpack_peer };
 static const InfFieldType base64_field = { "s", pack_base64, unpack_base64, clear_base64 };
@@ -97,59 +111,60 @@ static const InfField host_fields[] = {
 };
 static const InfRecordType host_type = { "host", INF_FIELDS (Host, host_fields) };
 
+static gboolean
+set_kind (gpointer record, GError **error)
+{
+  InfTreeEntry *entry = record;
+
+  entry->kind = entry->target ? INF_ENTRY_LINK : INF_ENTRY_FILE;
+  return TRUE;
+}
+
 static const InfField input_fields[] = {
   { "path", INF_STRING (Input, path), .is_valid = inf_job_path_is_safe },
-  { "size-bytes", INF_UINT64 (Input, size_bytes) },
-  { "sha256", INF_MEMBER (Input, sha256, sha256_field, TRUE) },
+  { "size-bytes", INF_UINT64 (Input, object.size_bytes) },
+  { "sha256", INF_MEMBER (Input, object.id, sha256_field, TRUE) },
   { "link", INF_STRING (Input, target), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
-static const InfRecordType input_type = { "input file", INF_FIELDS (Input, input_fields) };
+static const InfRecordType input_type
+    = { "input file", INF_FIELDS (Input, input_fields), .check = set_kind };
 
 static const InfField file_fields[] = {
-  { "path", INF_STRING (Output, path), .is_valid = inf_job_path_is_safe },
-  { "size-bytes", INF_UINT64 (Output, size_bytes) },
-  { "sha256", INF_MEMBER (Output, sha256, sha256_field, TRUE) },
-  { "executable", INF_BOOLEAN (Output, is_executable), .flags = INF_FIELD_OPTIONAL },
-  { "modified-unix-ns", INF_INT64 (Output, mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
+  { "path", INF_STRING (Output, entry.path), .is_valid = inf_job_path_is_safe },
+  { "size-bytes", INF_UINT64 (Output, entry.object.size_bytes) },
+  { "sha256", INF_MEMBER (Output, entry.object.id, sha256_field, TRUE) },
+  { "executable", INF_MEMBER (Output, entry.mode, executable_field, TRUE),
+    .flags = INF_FIELD_OPTIONAL },
+  { "modified-unix-ns", INF_INT64 (Output, entry.mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
   { "host", PEER (Output, host) },
 };
 
 static const InfField directory_fields[] = {
-  { "path", INF_STRING (Output, path), .is_valid = inf_job_path_is_safe },
-  { "directory", INF_MEMBER (Output, kind, directory_field, TRUE) },
-  { "modified-unix-ns", INF_INT64 (Output, mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
+  { "path", INF_STRING (Output, entry.path), .is_valid = inf_job_path_is_safe },
+  { "directory", INF_MEMBER (Output, entry.kind, directory_field, TRUE) },
+  { "modified-unix-ns", INF_INT64 (Output, entry.mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
   { "host", PEER (Output, host) },
 };
 
 static const InfField link_fields[] = {
-  { "path", INF_STRING (Output, path), .is_valid = inf_job_path_is_safe },
-  { "link", INF_STRING (Output, target) },
-  { "modified-unix-ns", INF_INT64 (Output, mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
+  { "path", INF_STRING (Output, entry.path), .is_valid = inf_job_path_is_safe },
+  { "link", INF_STRING (Output, entry.target) },
+  { "modified-unix-ns", INF_INT64 (Output, entry.mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
   { "host", PEER (Output, host) },
 };
-
-static gboolean
-check_link (gpointer record, GError **error)
-{
-  Output *output = record;
-
-  output->kind = INF_ENTRY_LINK;
-  return inf_link_target_is_safe (output->path, output->target)
-         || inf_field_reject (error, "'link' must stay within the result");
-}
 
 /* The owner of an output may turn it into a link. */
 static void
 clear_target (gpointer record)
 {
-  g_free (((Output *)record)->target);
+  g_free ((char *)((Output *)record)->entry.target);
 }
 
 const InfRecordType inf_result_output_types[] = {
   [INF_ENTRY_FILE] = { "output", INF_FIELDS (Output, file_fields), .clear = clear_target },
   [INF_ENTRY_DIRECTORY]
   = { "output", INF_FIELDS (Output, directory_fields), .clear = clear_target },
-  [INF_ENTRY_LINK] = { "output", INF_FIELDS (Output, link_fields), .check = check_link },
+  [INF_ENTRY_LINK] = { "output", INF_FIELDS (Output, link_fields), .check = set_kind },
 };
 
 static const InfField missing_fields[] = {
@@ -160,33 +175,10 @@ static const InfField missing_fields[] = {
 static const InfRecordType missing_type
     = { "missing result file", INF_FIELDS (Missing, missing_fields) };
 
-G_STATIC_ASSERT (G_STRUCT_OFFSET (Input, path) == 0);
-G_STATIC_ASSERT (G_STRUCT_OFFSET (Output, path) == 0);
+static const InfTreeRules rules
+    = { INF_FILE_LIST_MAX_FILES, inf_job_path_is_safe, inf_link_target_is_safe };
 
-static int
-compare_paths (gconstpointer a, gconstpointer b)
-{
-  return strcmp (**(char **const *)a, **(char **const *)b);
-}
-
-static gboolean
-is_ascending (const GPtrArray *files)
-{
-  for (guint i = 1; i < files->len; i++)
-    if (compare_paths (&files->pdata[i - 1], &files->pdata[i]) >= 0)
-      return FALSE;
-  return TRUE;
-}
-
-/* Sorts the inputs or outputs. Returns whether their paths are unique. */
-static gboolean
-sort_files (GPtrArray *files)
-{
-  if (is_ascending (files))
-    return TRUE;
-  g_ptr_array_sort (files, compare_paths);
-  return is_ascending (files);
-}
+G_STATIC_ASSERT (G_STRUCT_OFFSET (Output, entry) == 0);
 
 static gboolean
 check_manifest (gpointer record, GError **error)
@@ -195,8 +187,10 @@ check_manifest (gpointer record, GError **error)
 
   manifest->n_missing = MAX (manifest->n_missing, manifest->missing->len);
   manifest->n_scratch = MIN (manifest->n_scratch, manifest->n_missing);
-  return (sort_files (manifest->inputs) && sort_files (manifest->outputs))
-         || inf_field_reject (error, "a file is listed twice");
+  inf_tree_sort (manifest->inputs);
+  inf_tree_sort (manifest->outputs);
+  return inf_tree_validate (manifest->inputs, &rules, error)
+         && inf_tree_validate (manifest->outputs, &rules, error);
 }
 
 static const InfField manifest_fields[] = {
@@ -273,68 +267,25 @@ inf_result_manifest_add_host (InfResultManifest *manifest, const InfPeerId *peer
   return host;
 }
 
-/* Binary search in the inputs or outputs. Returns the index of @path, or where to insert it. */
-static guint
-find_index (const GPtrArray *files, const char *path, gboolean *ret_exists)
+/* Adds a record that starts with a copy of @entry. It replaces the one with the same path. */
+static gpointer
+insert (InfTree *tree, const InfRecordType *type, const InfTreeEntry *entry)
 {
-  guint low = 0, high = files->len;
+  guint index = inf_tree_search (tree, entry->path);
+  InfTreeEntry *added = inf_record_new (type);
 
-  while (low < high)
-    {
-      guint middle = low + (high - low) / 2;
-      int order = strcmp (*(char **)files->pdata[middle], path);
-      if (order == 0)
-        {
-          *ret_exists = TRUE;
-          return middle;
-        }
-      if (order < 0)
-        low = middle + 1;
-      else
-        high = middle;
-    }
-  *ret_exists = FALSE;
-  return low;
+  set_string ((char **)&added->path, entry->path);
+  inf_tree_entry_assign (added, entry);
+  if (inf_tree_lookup (tree, entry->path))
+    g_ptr_array_remove_index (tree, index);
+  g_ptr_array_insert (tree, (int)index, added);
+  return added;
 }
 
-/**
- * inf_result_manifest_add_input:
- * @path: relative to the job's folder
- *
- * Keeps the inputs sorted. An input with the same path is replaced.
- *
- * Returns: (transfer none): the new entry
- */
-InfResultManifestInput *
-inf_result_manifest_add_input (InfResultManifest *manifest, const char *path,
-                               const guint8 sha256[32], guint64 size_bytes)
+void
+inf_result_manifest_add_input (InfResultManifest *manifest, const InfTreeEntry *entry)
 {
-  gboolean exists;
-  guint index = find_index (manifest->inputs, path, &exists);
-  InfResultManifestInput *input = inf_record_new (&input_type);
-
-  set_string (&input->path, path);
-  memcpy (input->sha256, sha256, sizeof input->sha256);
-  input->size_bytes = size_bytes;
-  if (exists)
-    g_ptr_array_remove_index (manifest->inputs, index);
-  g_ptr_array_insert (manifest->inputs, (int)index, input);
-  return input;
-}
-
-/**
- * inf_result_manifest_find_input:
- * @path: relative to the job's folder
- *
- * Returns: (transfer none) (nullable): the input with that path
- */
-const InfResultManifestInput *
-inf_result_manifest_find_input (const InfResultManifest *manifest, const char *path)
-{
-  gboolean exists;
-  guint index = find_index (manifest->inputs, path, &exists);
-
-  return exists ? manifest->inputs->pdata[index] : NULL;
+  insert (manifest->inputs, &input_type, entry);
 }
 
 /**
@@ -346,10 +297,7 @@ inf_result_manifest_find_input (const InfResultManifest *manifest, const char *p
 const InfResultManifestOutput *
 inf_result_manifest_find_output (const InfResultManifest *manifest, const char *path)
 {
-  gboolean exists;
-  guint index = find_index (manifest->outputs, path, &exists);
-
-  return exists ? manifest->outputs->pdata[index] : NULL;
+  return (const Output *)inf_tree_lookup (manifest->outputs, path);
 }
 
 /**
@@ -362,42 +310,20 @@ gboolean
 inf_result_manifest_has_below (const InfResultManifest *manifest, const char *path)
 {
   g_autofree char *first = g_strconcat (path, "/", NULL);
-  gboolean exists;
-  guint index = find_index (manifest->outputs, first, &exists);
+  guint index = inf_tree_search (manifest->outputs, first);
 
   return index < manifest->outputs->len
-         && g_str_has_prefix (((InfResultManifestOutput *)manifest->outputs->pdata[index])->path,
-                              first);
+         && g_str_has_prefix (inf_tree_get (manifest->outputs, index)->path, first);
 }
 
-/**
- * inf_result_manifest_add_output:
- * @path: relative to the result's folder
- *
- * Adds an output and keeps the list sorted. An output with the same path is replaced.
- *
- * Returns: (transfer none): the entry; a new entry describes a regular file until the caller
- *   changes its kind
- */
+/* Returns: (transfer none): the new output, which replaces the one with the same path */
 InfResultManifestOutput *
-inf_result_manifest_add_output (InfResultManifest *manifest, const char *path,
-                                const InfPeerId *host, const guint8 sha256[32], guint64 size_bytes)
+inf_result_manifest_add_output (InfResultManifest *manifest, const InfTreeEntry *entry,
+                                const InfPeerId *host)
 {
-  gboolean exists;
-  guint index = find_index (manifest->outputs, path, &exists);
-  InfResultManifestOutput *output;
+  Output *output = insert (manifest->outputs, &inf_result_output_types[INF_ENTRY_FILE], entry);
 
-  if (exists)
-    output = manifest->outputs->pdata[index];
-  else
-    {
-      output = inf_record_new (&inf_result_output_types[INF_ENTRY_FILE]);
-      set_string (&output->path, path);
-      g_ptr_array_insert (manifest->outputs, (int)index, output);
-    }
   output->host = *host;
-  memcpy (output->sha256, sha256, sizeof output->sha256);
-  output->size_bytes = size_bytes;
   return output;
 }
 

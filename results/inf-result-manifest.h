@@ -26,41 +26,16 @@ typedef struct
 } InfResultManifestHost;
 
 /**
- * InfResultManifestInput:
- * @path: relative to the job's folder
- * @sha256: the hash of the submitted content
- * @target: (nullable): the target of a symbolic link, whose hash and size are zero
- *
- * A regular file or link that was in the job's folder before the first attempt started.
- */
-typedef struct
-{
-  char *path;
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
-  guint64 size_bytes;
-  char *target;
-} InfResultManifestInput;
-
-/**
  * InfResultManifestOutput:
- * @path: relative to the result's folder
+ * @entry: its path is relative to the result's folder. Of its mode, only executability is saved
  * @host: the host that produced the output and reported its hash and size
- * @sha256: the expected hash of a regular file
- * @target: (nullable): the target of a symbolic link
- * @mtime_unix_ns: the modification time on the host, 0 to %INF_FILE_TIME_MAX_UNIX_NS
- * @verified_ctime_ns: the ctime at which the file was known to match @sha256; 0 if unknown. It is
+ * @verified_ctime_ns: the ctime at which the file was known to match @entry; 0 if unknown. It is
  *   not saved, because a disk can damage a file later without changing its ctime
  */
 typedef struct
 {
-  char *path;
+  InfTreeEntry entry;
   InfPeerId host;
-  InfEntryKind kind;
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
-  guint64 size_bytes;
-  gboolean is_executable;
-  char *target;
-  gint64 mtime_unix_ns;
   gint64 verified_ctime_ns;
 } InfResultManifestOutput;
 
@@ -102,7 +77,8 @@ typedef struct
  * @started_unix_us: 0 if the program never started
  * @spent_ucredits: the total of all attempts
  * @hosts: (element-type InfResultManifestHost): the host of rank 0 comes first
- * @inputs: (element-type InfResultManifestInput): sorted by path; excludes the program
+ * @inputs: the files and links that were in the job's folder before the first attempt, without the
+ *   program; sorted by path
  * @outputs: (element-type InfResultManifestOutput): sorted by path
  * @missing: (element-type InfResultManifestMissing): files that could not be retrieved, up to
  *   %INF_RESULT_MANIFEST_MAX_MISSING
@@ -137,8 +113,8 @@ typedef struct
   gint64 ended_unix_us;
   guint64 spent_ucredits;
   GPtrArray *hosts;
-  GPtrArray *inputs;
-  GPtrArray *outputs;
+  InfTree *inputs;
+  InfTree *outputs;
   GPtrArray *missing;
   guint64 n_missing;
   guint64 n_scratch;
@@ -152,15 +128,10 @@ InfResultManifest *inf_result_manifest_new (const char *job_id, const char *job_
 
 InfResultManifestHost *inf_result_manifest_add_host (InfResultManifest *manifest,
                                                      const InfPeerId *peer_id, const char *name);
-InfResultManifestInput *inf_result_manifest_add_input (InfResultManifest *manifest,
-                                                       const char *path, const guint8 sha256[32],
-                                                       guint64 size_bytes);
-const InfResultManifestInput *inf_result_manifest_find_input (const InfResultManifest *manifest,
-                                                              const char *path);
+void inf_result_manifest_add_input (InfResultManifest *manifest, const InfTreeEntry *entry);
 InfResultManifestOutput *inf_result_manifest_add_output (InfResultManifest *manifest,
-                                                         const char *path, const InfPeerId *host,
-                                                         const guint8 sha256[32],
-                                                         guint64 size_bytes);
+                                                         const InfTreeEntry *entry,
+                                                         const InfPeerId *host);
 const InfResultManifestOutput *inf_result_manifest_find_output (const InfResultManifest *manifest,
                                                                 const char *path);
 gboolean inf_result_manifest_has_below (const InfResultManifest *manifest, const char *path);

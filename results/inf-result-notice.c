@@ -88,9 +88,9 @@ inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifes
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
 
-      if (output->kind != INF_ENTRY_DIRECTORY
-          && inf_job_path_is_outside (inf_result_path_get_job_path (output->path)))
-        g_ptr_array_add (paths, output->path);
+      if (output->entry.kind != INF_ENTRY_DIRECTORY
+          && inf_job_path_is_outside (inf_result_path_get_job_path (output->entry.path)))
+        g_ptr_array_add (paths, (char *)output->entry.path);
     }
   if (paths->len > 0)
     add_outside (notice, manifest->job_name, paths);
@@ -117,8 +117,8 @@ has_match (const InfResultManifest *manifest, const char *pattern)
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
 
-      if (output->kind != INF_ENTRY_DIRECTORY
-          && inf_job_pattern_matches (pattern, inf_result_path_get_job_path (output->path)))
+      if (output->entry.kind != INF_ENTRY_DIRECTORY
+          && inf_job_pattern_matches (pattern, inf_result_path_get_job_path (output->entry.path)))
         return TRUE;
     }
   return FALSE;

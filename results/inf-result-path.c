@@ -39,7 +39,7 @@ is_free (const InfResultManifest *manifest, const char *path)
     {
       *slash = '\0';
       const InfResultManifestOutput *output = inf_result_manifest_find_output (manifest, above);
-      if (output && output->kind != INF_ENTRY_DIRECTORY)
+      if (output && output->entry.kind != INF_ENTRY_DIRECTORY)
         return FALSE;
     }
   return TRUE;
@@ -226,19 +226,13 @@ static int
 compare_reserved (gconstpointer a, gconstpointer b, gpointer manifest)
 {
   const InfResultManifestOutput *left = *(gconstpointer *)a, *right = *(gconstpointer *)b;
-  const char *one = get_reserved_path (left->path), *other = get_reserved_path (right->path);
+  const char *one = get_reserved_path (left->entry.path),
+             *other = get_reserved_path (right->entry.path);
 
   return (int)strlen (one) - (int)strlen (other)
              ?: strcmp (one, other)
              ?: (int)get_host_index (manifest, &left->host)
                     - (int)get_host_index (manifest, &right->host);
-}
-
-static void
-add_placed (InfResultManifest *placed, const InfResultManifestOutput *output)
-{
-  inf_result_manifest_add_output (placed, output->path, &output->host, output->sha256, 0)->kind
-      = output->kind;
 }
 
 /* Adjusts @link, which was at @old_path, if it or its destination has moved. */
@@ -247,17 +241,17 @@ restore_target (const InfResultManifest *manifest, const InfResultManifest *plac
                 InfResultManifestOutput *link, const char *old_path)
 {
   const InfResultManifestHost host = { .peer_id = link->host };
-  g_autofree char *absolute = inf_link_get_destination (old_path, link->target);
+  g_autofree char *absolute = inf_link_get_destination (old_path, link->entry.target);
   const char *destination = absolute + 1;
   gboolean has_moved = get_reserved_path (destination)
                        && leads_to_output (manifest, &host, destination)
                        && !leads_to_output (placed, &host, destination);
 
-  if (!has_moved && g_str_equal (link->path, old_path))
+  if (!has_moved && g_str_equal (link->entry.path, old_path))
     return;
-  g_free (link->target);
-  link->target = inf_path_make_relative (link->path,
-                                         has_moved ? get_reserved_path (destination) : destination);
+  g_free ((char *)link->entry.target);
+  link->entry.target = inf_path_make_relative (
+      link->entry.path, has_moved ? get_reserved_path (destination) : destination);
 }
 
 /**
@@ -275,24 +269,28 @@ inf_result_path_restore (const InfResultManifest *manifest, GPtrArray *outputs)
   g_autoptr (GPtrArray) reserved = g_ptr_array_new ();
 
   for (guint i = 0; i < outputs->len; i++)
-    if (get_reserved_path (((InfResultManifestOutput *)outputs->pdata[i])->path))
-      g_ptr_array_add (reserved, outputs->pdata[i]);
-    else
-      add_placed (placed, outputs->pdata[i]);
+    {
+      InfResultManifestOutput *output = outputs->pdata[i];
+
+      if (get_reserved_path (output->entry.path))
+        g_ptr_array_add (reserved, output);
+      else
+        inf_result_manifest_add_output (placed, &output->entry, &output->host);
+    }
   g_ptr_array_sort_with_data (reserved, compare_reserved, (gpointer)manifest);
   for (guint i = 0; i < reserved->len; i++)
     {
       InfResultManifestOutput *output = reserved->pdata[i];
 
-      if (is_free (placed, get_reserved_path (output->path)))
-        output->path = (char *)get_reserved_path (output->path);
-      add_placed (placed, output);
+      if (is_free (placed, get_reserved_path (output->entry.path)))
+        output->entry.path = get_reserved_path (output->entry.path);
+      inf_result_manifest_add_output (placed, &output->entry, &output->host);
     }
   for (guint i = 0; i < outputs->len; i++)
     {
       const InfResultManifestOutput *stored = manifest->outputs->pdata[i];
 
-      if (stored->kind == INF_ENTRY_LINK)
-        restore_target (manifest, placed, outputs->pdata[i], stored->path);
+      if (stored->entry.kind == INF_ENTRY_LINK)
+        restore_target (manifest, placed, outputs->pdata[i], stored->entry.path);
     }
 }

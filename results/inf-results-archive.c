@@ -69,7 +69,7 @@ set_archive_error (Archiving *archiving, GError **error)
 }
 
 static gboolean
-begin_output (Archiving *archiving, const InfResultManifestOutput *output, GError **error)
+begin_output (Archiving *archiving, const InfTreeEntry *output, GError **error)
 {
   static const mode_t types[] = {
     [INF_ENTRY_FILE] = AE_IFREG,
@@ -78,14 +78,14 @@ begin_output (Archiving *archiving, const InfResultManifestOutput *output, GErro
   };
   struct archive_entry *entry = archive_entry_new ();
   g_autofree char *name = g_build_filename (archiving->manifest->job_name, output->path, NULL);
-  gboolean is_plain = output->kind == INF_ENTRY_FILE && !output->is_executable;
+  gboolean is_plain = output->kind == INF_ENTRY_FILE && !inf_tree_entry_is_executable (output);
   struct timespec mtime = inf_file_time_to_timespec (output->mtime_unix_ns);
   int status;
 
   archive_entry_set_pathname (entry, name);
   archive_entry_set_filetype (entry, types[output->kind]);
   archive_entry_set_perm (entry, is_plain ? 0644 : 0755);
-  archive_entry_set_size (entry, (la_int64_t)output->size_bytes);
+  archive_entry_set_size (entry, (la_int64_t)output->object.size_bytes);
   if (output->target)
     archive_entry_set_symlink (entry, output->target);
   archive_entry_set_mtime (entry, mtime.tv_sec, mtime.tv_nsec);
@@ -98,9 +98,9 @@ begin_output (Archiving *archiving, const InfResultManifestOutput *output, GErro
 static gboolean
 begin_entry (Archiving *archiving, const char *path, guint64 size_bytes, GError **error)
 {
-  const InfResultManifestOutput own
+  const InfTreeEntry own
       = { .path = (char *)path,
-          .size_bytes = size_bytes,
+          .object.size_bytes = size_bytes,
           .mtime_unix_ns
           = MIN (archiving->manifest->ended_unix_us, INF_FILE_TIME_MAX_UNIX_NS / 1000) * 1000 };
 
@@ -118,7 +118,7 @@ write_data (Archiving *archiving, const void *data, gsize size_bytes, GError **e
 /* Hashes the file while writing it to the archive. Never writes more than the size in the
  * manifest. */
 static gboolean
-write_content (Archiving *archiving, int fd, const InfResultManifestOutput *output, GError **error)
+write_content (Archiving *archiving, int fd, const InfTreeEntry *output, GError **error)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
@@ -133,7 +133,7 @@ write_content (Archiving *archiving, int fd, const InfResultManifestOutput *outp
       if (n < 0)
         return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read '%s'", output->path);
       total += (guint64)n;
-      if (total > output->size_bytes)
+      if (total > output->object.size_bytes)
         break;
       inf_sha256_update (hash, buffer, (gsize)n);
       if (!write_data (archiving, buffer, (gsize)n, error)
@@ -141,7 +141,8 @@ write_content (Archiving *archiving, int fd, const InfResultManifestOutput *outp
         return FALSE;
     }
   inf_sha256_finish (hash, sha256);
-  if (total == output->size_bytes && memcmp (sha256, output->sha256, sizeof sha256) == 0)
+  if (total == output->object.size_bytes
+      && memcmp (sha256, output->object.id.bytes, sizeof sha256) == 0)
     return TRUE;
   return inf_error_set (error, INF_ERROR_CORRUPT,
                         "'%s' was changed after the job ended; the archive was not written",
@@ -156,7 +157,7 @@ add_parents (Archiving *archiving, const char *path, const char *previous, GErro
   for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
     {
       g_autofree char *parent = g_strndup (path, (gsize)(slash - path));
-      InfResultManifestOutput directory = { .path = parent, .kind = INF_ENTRY_DIRECTORY };
+      InfTreeEntry directory = { .path = parent, .kind = INF_ENTRY_DIRECTORY };
       struct stat info;
 
       if (strncmp (path, previous, strlen (parent) + 1) == 0
@@ -179,7 +180,7 @@ add_outputs (Archiving *archiving, GError **error)
 
   for (guint i = 0; ok && i < outputs->len; i++)
     {
-      const InfResultManifestOutput *output = outputs->pdata[i];
+      const InfTreeEntry *output = outputs->pdata[i];
       if (!add_parents (archiving, output->path, previous, error))
         return FALSE;
       previous = output->path;
@@ -309,8 +310,8 @@ expect (Archiving *archiving)
 
   for (guint i = 0; i < archiving->manifest->outputs->len; i++)
     {
-      const InfResultManifestOutput *output = archiving->manifest->outputs->pdata[i];
-      total_bytes += output->size_bytes;
+      const InfTreeEntry *output = archiving->manifest->outputs->pdata[i];
+      total_bytes += output->object.size_bytes;
     }
   if (fstatat (archiving->from_fd, INF_RESULTS_LOG, &log, AT_SYMLINK_NOFOLLOW) == 0)
     total_bytes += (guint64)log.st_size;

@@ -4,7 +4,6 @@
 #include "common/inf-fd.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-job-name.h"
-#include "common/inf-sparse.h"
 #include "results/inf-append-journal.h"
 #include "results/inf-export-rules.h"
 #include "results/inf-result-file.h"
@@ -27,14 +26,14 @@
 #define DESTINATION_LOCK_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
 #define RESULT_LOCK_TIMEOUT_US G_TIME_SPAN_HOUR
 
-/* An output to export. output.path is its path in the destination directory. The paths belong
+/* An output to export. Its entry has the path in the destination directory. The paths belong
  * to the manifest. */
 typedef struct
 {
   InfResultManifestOutput output;
   const char *result_path;
-  const InfResultManifestInput *input; /* with the same path, or NULL */
-  struct stat existing;                /* file at the destination; st_mode is 0 if none */
+  const InfTreeEntry *input; /* with the same path, or NULL */
+  struct stat existing;      /* file at the destination; st_mode is 0 if none */
   InfExportFacts facts;
   InfExportDecision decision;
 } Item;
@@ -75,43 +74,12 @@ lock_directory (int fd, gint64 timeout_us, InfCopy *copy)
   return TRUE;
 }
 
+/* Returns: whether the destination has @entry, under the name @path */
 static gboolean
-has_content (int fd, const guint8 *sha256, guint64 size_bytes, InfCopy *copy)
+is_identical (Export *export, InfTreeEntry entry, const char *path, InfCopy *copy)
 {
-  guint8 found[INF_SHA256_SIZE_BYTES];
-  guint64 found_bytes;
-
-  if (fd < 0 || (guint64)lseek (fd, 0, SEEK_END) != size_bytes)
-    return FALSE;
-  inf_copy_expect (copy, size_bytes);
-  return inf_sparse_copy (fd, -1, size_bytes, copy, found, &found_bytes, NULL)
-         && found_bytes == size_bytes && memcmp (found, sha256, sizeof found) == 0;
-}
-
-/* Returns: whether the destination has @output, under the name @path */
-static gboolean
-is_identical (Export *export, InfResultManifestOutput output, const char *path, InfCopy *copy)
-{
-  output.path = (char *)path;
-  if (output.kind != INF_ENTRY_FILE)
-    return inf_result_file_check_special (&output, export->to_fd) == INF_RESULT_VERIFIED;
-  inf_autofd int fd = inf_result_file_open (export->to_fd, path, NULL);
-  return has_content (fd, output.sha256, output.size_bytes, copy);
-}
-
-/* @fd: the local file, or -1 */
-static gboolean
-is_as_sent (Export *export, const Item *item, int fd, InfCopy *copy)
-{
-  const InfResultManifestInput *input = item->input;
-
-  if (!input || item->output.kind != (input->target ? INF_ENTRY_LINK : INF_ENTRY_FILE))
-    return FALSE;
-  if (!input->target)
-    return has_content (fd, input->sha256, input->size_bytes, copy);
-  return is_identical (export,
-                       (InfResultManifestOutput){ .kind = INF_ENTRY_LINK, .target = input->target },
-                       input->path, copy);
+  entry.path = path;
+  return inf_result_file_check (export->to_fd, &entry, copy) == INF_RESULT_VERIFIED;
 }
 
 static void
@@ -126,28 +94,30 @@ static void
 decide (Export *export, Item *item, InfCopy *copy)
 {
   InfExportFacts *facts = &item->facts;
-  const InfResultManifestInput *input = item->input;
-  gboolean is_reachable = inf_result_file_stat (export->to_fd, facts->path, &item->existing);
+  const InfTreeEntry *input = item->input;
+  gboolean is_reachable = inf_tree_stat (export->to_fd, facts->path, &item->existing);
   mode_t mode = item->existing.st_mode;
   inf_autofd int fd = S_ISREG (mode) ? inf_result_file_open (export->to_fd, facts->path, NULL) : -1;
 
   if (mode == 0)
     facts->local = is_reachable ? INF_LOCAL_NOTHING : INF_LOCAL_BLOCKED;
-  else if (is_identical (export, item->output, facts->path, copy))
+  else if (is_identical (export, item->output.entry, facts->path, copy))
     facts->local = INF_LOCAL_SAME;
   else if (facts->kind == INF_ENTRY_DIRECTORY || !(S_ISREG (mode) || S_ISLNK (mode)))
     facts->local = INF_LOCAL_BLOCKED;
+  else if (input && input->kind == facts->kind && is_identical (export, *input, input->path, copy))
+    facts->local = INF_LOCAL_SENT;
   else
-    facts->local = is_as_sent (export, item, fd, copy) ? INF_LOCAL_SENT : INF_LOCAL_DIFFERENT;
+    facts->local = INF_LOCAL_DIFFERENT;
   read_magic (fd, facts->local_magic);
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
-  facts->local_extends_input = facts->extends_input && fd >= 0
-                               && inf_result_file_extends (fd, input->sha256, input->size_bytes);
+  facts->local_extends_input
+      = facts->extends_input && fd >= 0 && inf_result_file_extends (fd, &input->object);
   facts->was_appended
       = facts->local_extends_input
         && inf_append_journal_has (export->journal, export->real_directory, facts->path, fd);
   item->decision = inf_export_decide (facts);
-  item->output.is_executable = item->decision.is_executable;
+  item->output.entry.mode = item->decision.is_executable ? 0111 : 0;
 }
 
 static gboolean
@@ -169,9 +139,9 @@ is_in_search_path (Export *export, const char *path)
 static guint64
 examine_output (Export *export, Item *item)
 {
-  const InfResultManifestOutput *output = &item->output;
-  const InfResultManifestInput *input = item->input
-      = inf_result_manifest_find_input (export->manifest, output->path);
+  const InfTreeEntry *output = &item->output.entry;
+  const InfTreeEntry *input = item->input
+      = inf_tree_lookup (export->manifest->inputs, output->path);
   InfExportFacts *facts = &item->facts;
   inf_autofd int fd = inf_result_file_open (export->from_fd, item->result_path, NULL);
 
@@ -182,11 +152,11 @@ examine_output (Export *export, Item *item)
   facts->path = output->path;
   facts->job_path = inf_result_path_get_job_path (item->result_path);
   facts->kind = output->kind;
-  facts->size_bytes = output->size_bytes;
-  facts->is_executable = output->is_executable;
+  facts->size_bytes = output->object.size_bytes;
+  facts->is_executable = inf_tree_entry_is_executable (output);
   facts->is_in_search_path = is_in_search_path (export, output->path);
-  facts->extends_input = input && fd >= 0 && output->size_bytes >= input->size_bytes
-                         && inf_result_file_extends (fd, input->sha256, input->size_bytes);
+  facts->extends_input = input && fd >= 0 && output->object.size_bytes >= input->object.size_bytes
+                         && inf_result_file_extends (fd, &input->object);
   read_magic (fd, facts->magic);
   return inf_result_file_count_space (fd);
 }
@@ -211,12 +181,12 @@ static gboolean
 copy_file (const InfResultManifestOutput *output, int from_dir_fd, const char *from_path,
            int to_dir_fd, InfCopy *copy, GError **error)
 {
-  if (output->kind != INF_ENTRY_FILE)
-    return inf_result_file_put (output, -1, to_dir_fd, copy, error);
-  inf_autofd int fd = inf_result_file_open (from_dir_fd, from_path, error);
-  if (fd < 0)
-    return FALSE;
-  return inf_result_file_put (output, fd, to_dir_fd, copy, error);
+  gboolean is_file = output->entry.kind == INF_ENTRY_FILE;
+  inf_autofd int fd = is_file ? inf_result_file_open (from_dir_fd, from_path, error) : -1;
+  const InfTreeSource source = { fd, copy, output->verified_ctime_ns };
+
+  return (!is_file || fd >= 0)
+         && inf_tree_write (to_dir_fd, INF_TREE_RESULT, &output->entry, &source, error);
 }
 
 static gboolean
@@ -240,7 +210,7 @@ has_changed (Export *export, const Item *item)
   const struct stat *before = &item->existing;
   struct stat now;
 
-  inf_result_file_stat (export->to_fd, item->output.path, &now);
+  inf_tree_stat (export->to_fd, item->output.entry.path, &now);
   return now.st_mode != before->st_mode || now.st_ino != before->st_ino
          || now.st_size != before->st_size || now.st_mtim.tv_sec != before->st_mtim.tv_sec
          || now.st_mtim.tv_nsec != before->st_mtim.tv_nsec;
@@ -251,8 +221,7 @@ has_changed (Export *export, const Item *item)
 static gboolean
 back_up_inputs (Export *export, GPtrArray *items, GError **error)
 {
-  g_autoptr (GPtrArray) paths = g_ptr_array_new_with_free_func (g_free);
-  g_autoptr (GPtrArray) backups = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (InfTree) backups = inf_tree_new ();
 
   for (guint i = 0; i < items->len; i++)
     {
@@ -261,16 +230,13 @@ back_up_inputs (Export *export, GPtrArray *items, GError **error)
 
       if (item->decision.note != INF_EXPORT_REPLACED)
         continue;
-      InfResultManifestOutput *backup = g_new0 (InfResultManifestOutput, 1);
-      backup->path = g_build_filename (INF_RESULTS_BACKUP, item->output.path, NULL);
-      backup->size_bytes = item->input->size_bytes;
+      g_autofree char *path = g_build_filename (INF_RESULTS_BACKUP, item->output.entry.path, NULL);
+      InfTreeEntry *backup = inf_tree_add (backups, &(InfTreeEntry){ .path = path });
+      backup->object = item->input->object;
       backup->mtime_unix_ns = inf_file_time_from_timespec (&item->existing.st_mtim);
-      memcpy (backup->sha256, item->input->sha256, sizeof backup->sha256);
-      g_ptr_array_add (paths, backup->path);
-      g_ptr_array_add (backups, backup);
-      inf_copy_expect (export->copy, backup->size_bytes);
-      if (copy_file (backup, export->to_fd, item->output.path, export->from_fd, export->copy,
-                     &local))
+      inf_copy_expect (export->copy, backup->object.size_bytes);
+      if (copy_file (&(InfResultManifestOutput){ *backup }, export->to_fd, item->output.entry.path,
+                     export->from_fd, export->copy, &local))
         continue;
       if (!has_changed (export, item))
         {
@@ -289,13 +255,13 @@ back_up_inputs (Export *export, GPtrArray *items, GError **error)
 static gboolean
 stage_appended (Export *export, const Item *item, int staging_fd, GError **error)
 {
-  const char *path = item->output.path;
+  const char *path = item->output.entry.path;
   inf_autofd int output_fd = inf_result_file_open (staging_fd, path, error);
   inf_autofd int local_fd = output_fd >= 0 ? inf_result_file_open (export->to_fd, path, error) : -1;
 
   return local_fd >= 0
-         && inf_result_file_concatenate (local_fd, output_fd, item->input->size_bytes, staging_fd,
-                                         path, error);
+         && inf_result_file_concatenate (local_fd, output_fd, item->input->object.size_bytes,
+                                         staging_fd, path, error);
 }
 
 /* Brings the decision and the staged file up to date. Returns whether @item is in the journal. */
@@ -317,11 +283,11 @@ prepare_move (Export *export, Item *item, int staging_fd)
   if (!appends && !(item->facts.extends_input && item->decision.action == INF_EXPORT_ACTION_WRITE))
     return FALSE;
   inf_autofd int fd = !appends || stage_appended (export, item, staging_fd, &error)
-                          ? inf_result_file_open (staging_fd, item->output.path, &error)
+                          ? inf_result_file_open (staging_fd, item->output.entry.path, &error)
                           : -1;
   if (fd >= 0
-      && inf_append_journal_add (export->journal, export->real_directory, item->output.path, fd,
-                                 &error))
+      && inf_append_journal_add (export->journal, export->real_directory, item->output.entry.path,
+                                 fd, &error))
     return TRUE;
   fail (export, item, error);
   return FALSE;
@@ -332,7 +298,7 @@ prepare_move (Export *export, Item *item, int staging_fd)
 static char *
 choose_path_beside (Export *export, const Item *item)
 {
-  const char *path = item->output.path, *slash = strrchr (path, '/');
+  const char *path = item->output.entry.path, *slash = strrchr (path, '/');
   const char *suffix = strrchr ((slash ? slash + 1 : path) + 1, '.') ?: path + strlen (path);
   struct stat info;
 
@@ -342,9 +308,9 @@ choose_path_beside (Export *export, const Item *item)
       g_autofree char *beside = g_strdup_printf ("%.*s.%s%s%s", (int)(suffix - path), path,
                                                  export->report->name, number, suffix);
 
-      inf_result_file_stat (export->to_fd, beside, &info);
+      inf_tree_stat (export->to_fd, beside, &info);
       if (!inf_result_manifest_find_output (export->manifest, beside)
-          && (info.st_mode == 0 || is_identical (export, item->output, beside, NULL)))
+          && (info.st_mode == 0 || is_identical (export, item->output.entry, beside, NULL)))
         return g_steal_pointer (&beside);
     }
 }
@@ -353,7 +319,7 @@ choose_path_beside (Export *export, const Item *item)
 static void
 move_into_place (Export *export, Item *item, int staging_fd)
 {
-  InfResultManifestOutput output = item->output;
+  InfTreeEntry output = item->output.entry;
   InfExportAction action = item->decision.action;
   g_autofree char *beside
       = action == INF_EXPORT_ACTION_WRITE_BESIDE ? choose_path_beside (export, item) : NULL;
@@ -363,11 +329,11 @@ move_into_place (Export *export, Item *item, int staging_fd)
     return;
   output.path = beside ?: output.path;
   if (output.kind != INF_ENTRY_FILE)
-    inf_result_file_put (&output, -1, export->to_fd, NULL, &error);
+    inf_tree_write (export->to_fd, INF_TREE_RESULT, &output, NULL, &error);
   else if (!beside && has_changed (export, item))
     inf_error_set (&error, INF_ERROR_FAILED, "'%s' is being changed", output.path);
   else
-    inf_result_file_move (staging_fd, item->output.path, export->to_fd, output.path, &error);
+    inf_result_file_move (staging_fd, item->output.entry.path, export->to_fd, output.path, &error);
   if (error)
     fail (export, item, error);
   else if (action == INF_EXPORT_ACTION_WRITE && output.kind != INF_ENTRY_LINK)
@@ -379,7 +345,7 @@ move_into_place (Export *export, Item *item, int staging_fd)
 /* Returns: (transfer full) (nullable): the path that @link resolves to, if this export created it
  */
 static char *
-resolve_link (Export *export, const InfResultManifestOutput *link)
+resolve_link (Export *export, const InfTreeEntry *link)
 {
   g_autofree char *destination = inf_link_get_destination (link->path, link->target);
   g_auto (GStrv) names = g_strsplit (destination + 1, "/", -1);
@@ -409,14 +375,14 @@ write_links (Export *export, GPtrArray *items)
           Item *item = items->pdata[i];
           g_autofree char *target = NULL;
 
-          if (item->output.kind != INF_ENTRY_LINK || item->facts.has_new_target
-              || !(target = resolve_link (export, &item->output)))
+          if (item->output.entry.kind != INF_ENTRY_LINK || item->facts.has_new_target
+              || !(target = resolve_link (export, &item->output.entry)))
             continue;
           has_new = item->facts.has_new_target = TRUE;
           decide (export, item, NULL);
           move_into_place (export, item, -1);
           if (item->decision.action == INF_EXPORT_ACTION_WRITE)
-            g_hash_table_insert (export->created, g_strdup (item->output.path),
+            g_hash_table_insert (export->created, g_strdup (item->output.entry.path),
                                  g_steal_pointer (&target));
         }
     }
@@ -431,7 +397,7 @@ list_new_directories (Export *export, GPtrArray *items)
 
   for (guint i = 0; i < items->len; i++)
     {
-      const char *path = ((const Item *)items->pdata[i])->output.path;
+      const char *path = ((const Item *)items->pdata[i])->output.entry.path;
 
       for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
         {
@@ -457,13 +423,14 @@ set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directori
     {
       const Item *item = items->pdata[i];
       if (item->decision.action == INF_EXPORT_ACTION_SET_TIME && !has_changed (export, item))
-        inf_file_time_set (export->to_fd, item->output.path, item->output.mtime_unix_ns);
+        inf_file_time_set (export->to_fd, item->output.entry.path,
+                           item->output.entry.mtime_unix_ns);
     }
   g_hash_table_iter_init (&iter, new_directories);
   while (g_hash_table_iter_next (&iter, &path, NULL))
     if (fstatat (export->from_fd, path, &info, AT_SYMLINK_NOFOLLOW) == 0)
-      inf_result_file_set_directory_time (export->to_fd, path,
-                                          inf_file_time_from_timespec (&info.st_mtim));
+      inf_tree_set_directory_time (export->to_fd, path,
+                                   inf_file_time_from_timespec (&info.st_mtim));
 }
 
 /* Moves the staged @items into the destination, with no other export running. */
@@ -483,6 +450,15 @@ commit (Export *export, GPtrArray *items, int staging_fd, GError **error)
   /* The renames must reach the disk before the journal confirms them. */
   inf_result_file_sync (export->to_fd, journaled, NULL);
   return TRUE;
+}
+
+static void
+remove_staging (Export *export)
+{
+  g_autofree char *path = g_build_filename (export->real_directory, export->staging_name, NULL);
+
+  if (unlink (path) != 0)
+    inf_tree_remove (path, NULL);
 }
 
 /* Copies the outputs into a temporary directory inside the destination, and then renames them
@@ -509,7 +485,7 @@ write_items (Export *export, GPtrArray *items, GError **error)
   G_UNLOCK (moving);
   flock (export->to_fd, LOCK_UN);
   if (inf_append_journal_settle (export->journal, NULL) || !ok)
-    inf_result_file_remove_tree (export->to_fd, staging, NULL);
+    remove_staging (export);
   return ok;
 }
 
@@ -518,7 +494,7 @@ item_free (gpointer data)
 {
   g_autofree Item *item = data;
 
-  g_free (item->output.target);
+  g_free ((char *)item->output.entry.target);
 }
 
 /* Returns: (transfer full) (element-type Item): one for each output */
@@ -530,9 +506,9 @@ list_items (const InfResultManifest *manifest)
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
-      Item item = { .output = *output, .result_path = output->path };
+      Item item = { .output = *output, .result_path = output->entry.path };
 
-      item.output.target = g_strdup (output->target);
+      item.output.entry.target = g_strdup (output->entry.target);
       g_ptr_array_add (items, g_memdup2 (&item, sizeof item));
     }
   inf_result_path_restore (manifest, items);
@@ -553,7 +529,7 @@ select_directory (GPtrArray *items, const char *directory)
     {
       Item *item = items->pdata[i];
 
-      if (g_str_has_prefix (item->output.path, prefix)
+      if (g_str_has_prefix (item->output.entry.path, prefix)
           || g_str_has_prefix (item->result_path, prefix))
         is_found = item->facts.is_selected = TRUE;
     }
@@ -577,7 +553,7 @@ mark_requested (GPtrArray *items, const char *result, const char *const *names, 
   for (guint i = 0; i < items->len; i++)
     {
       Item *item = items->pdata[i];
-      g_hash_table_insert (by_path, item->output.path, item);
+      g_hash_table_insert (by_path, (char *)item->output.entry.path, item);
       /* One output's path in the result can be another's destination, which takes precedence. */
       if (!g_hash_table_contains (by_path, item->result_path))
         g_hash_table_insert (by_path, (char *)item->result_path, item);
@@ -646,7 +622,7 @@ export_items (Export *export, GPtrArray *items, GError **error)
   struct stat info;
 
   /* An export that was killed leaves its staging folder behind. */
-  inf_result_file_remove_tree (export->to_fd, export->staging_name, NULL);
+  remove_staging (export);
   list_search_path (export);
   for (guint i = 0; i < items->len; i++)
     {
@@ -657,7 +633,7 @@ export_items (Export *export, GPtrArray *items, GError **error)
       if (!is_to_be_written (item))
         continue;
       g_ptr_array_add (to_write, item);
-      inf_copy_expect (export->copy, item->output.size_bytes);
+      inf_copy_expect (export->copy, item->output.entry.object.size_bytes);
       needed_bytes += space_bytes;
       if (item->decision.action == INF_EXPORT_ACTION_APPEND)
         needed_bytes += (guint64)item->existing.st_size + space_bytes;
@@ -671,7 +647,7 @@ export_items (Export *export, GPtrArray *items, GError **error)
     return FALSE;
   g_hash_table_iter_init (&iter, new_directories);
   while (g_hash_table_iter_next (&iter, &path, NULL))
-    if (inf_result_file_stat (export->to_fd, path, &info) && S_ISDIR (info.st_mode))
+    if (inf_tree_stat (export->to_fd, path, &info) && S_ISDIR (info.st_mode))
       g_hash_table_insert (export->created, g_strdup (path), g_strdup (path));
   G_LOCK (moving);
   write_links (export, items);
@@ -703,7 +679,7 @@ run_export (Export *export, GError **error)
   for (guint i = 0; i < items->len; i++)
     {
       const Item *item = items->pdata[i];
-      g_ptr_array_add (report->paths[item->decision.note], g_strdup (item->output.path));
+      g_ptr_array_add (report->paths[item->decision.note], g_strdup (item->output.entry.path));
     }
   return TRUE;
 }

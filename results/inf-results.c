@@ -2,7 +2,6 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-sparse.h"
 #include "common/inf-tree.h"
 #include "common/inf-job-name.h"
 #include "results/inf-result-file.h"
@@ -131,14 +130,6 @@ inf_results_prepare (InfResults *results, const char *name, GError **error)
   return g_steal_pointer (&path);
 }
 
-static gboolean
-is_same (const InfResultManifestOutput *output, const InfTreeEntry *file, const char *target)
-{
-  return output->kind == file->kind && output->size_bytes == file->object.size_bytes
-         && memcmp (output->sha256, file->object.id.bytes, sizeof output->sha256) == 0
-         && g_strcmp0 (output->target, target) == 0;
-}
-
 /* Returns: (transfer full) (nullable): the target that the symbolic link @file needs when stored
  *   at @result_path, or %NULL if @file is not a link */
 static char *
@@ -154,10 +145,11 @@ static gboolean
 has_already (const InfResultManifest *manifest, const InfResultManifestHost *host,
              const InfTreeEntry *file)
 {
-  const InfResultManifestOutput *output = inf_result_manifest_find_output (manifest, file->path);
+  const InfTreeEntry *output = inf_tree_lookup (manifest->outputs, file->path);
   g_autofree char *target = dup_target (manifest, host, file, file->path);
 
-  return (output && is_same (output, file, target))
+  return (output && output->kind == file->kind && inf_object_equal (&output->object, &file->object)
+          && g_strcmp0 (output->target, target) == 0)
          || (file->kind == INF_ENTRY_DIRECTORY
              && inf_result_manifest_has_below (manifest, file->path));
 }
@@ -190,34 +182,22 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
       || (target && !inf_link_target_is_safe (result_path, target)))
     return inf_error_set (error, INF_ERROR_INVALID, "output '%s' from %s has an unsafe path",
                           file->path, host->name);
-  InfResultManifestOutput output = {
-    .path = result_path,
-    .kind = file->kind,
-    .size_bytes = file->object.size_bytes,
-    .is_executable = (file->mode & 0111) != 0,
-    .target = target,
-    .mtime_unix_ns = file->mtime_unix_ns,
-    .verified_ctime_ns = is_verified ? inf_result_file_get_ctime_ns (fd) : 0,
-  };
-  memcpy (output.sha256, file->object.id.bytes, sizeof output.sha256);
+  const InfTreeSource source = { fd, NULL, is_verified ? inf_fd_get_ctime_ns (fd) : 0 };
+  InfTreeEntry entry = *file;
+  entry.path = result_path;
+  entry.target = target;
   inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
   if (dir_fd < 0)
     return FALSE;
-  gboolean ok = inf_result_file_put (&output, fd, dir_fd, NULL, error);
-  struct stat written = { 0 }; /* a ctime of 0 means unverified */
-  inf_result_file_stat (dir_fd, result_path, &written);
-  if (!ok)
+  if (!inf_tree_write (dir_fd, INF_TREE_RESULT, &entry, &source, error))
     {
       g_prefix_error (error, "output from %s: ", host->name);
       return FALSE;
     }
-  InfResultManifestOutput *added = inf_result_manifest_add_output (
-      manifest, result_path, &host->peer_id, output.sha256, output.size_bytes);
-  added->kind = output.kind;
-  added->mtime_unix_ns = output.mtime_unix_ns;
-  added->verified_ctime_ns = inf_file_time_from_timespec (&written.st_ctim);
-  added->is_executable = output.is_executable;
-  added->target = g_strdup (output.target);
+  struct stat written; /* a ctime of 0 means unverified */
+  inf_tree_stat (dir_fd, result_path, &written);
+  inf_result_manifest_add_output (manifest, &entry, &host->peer_id)->verified_ctime_ns
+      = inf_file_time_from_timespec (&written.st_ctim);
   return TRUE;
 }
 
@@ -239,7 +219,7 @@ inf_results_set_parent_times (InfResults *results, const char *name, const InfFi
     return;
   g_hash_table_iter_init (&iter, outputs->parent_times);
   while (g_hash_table_iter_next (&iter, &path, &mtime_unix_ns))
-    inf_result_file_set_directory_time (dir_fd, path, *(gint64 *)mtime_unix_ns);
+    inf_tree_set_directory_time (dir_fd, path, *(gint64 *)mtime_unix_ns);
   close (dir_fd);
 }
 
@@ -393,23 +373,6 @@ inf_results_load (InfResults *results, const char *name, GError **error)
   return manifest;
 }
 
-static InfResultCheck
-check_output (int dir_fd, const InfResultManifestOutput *output)
-{
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
-  guint64 size_bytes;
-
-  if (output->kind != INF_ENTRY_FILE)
-    return inf_result_file_check_special (output, dir_fd);
-  inf_autofd int fd = inf_result_file_open (dir_fd, output->path, NULL);
-  if (fd < 0)
-    return INF_RESULT_MISSING;
-  gboolean ok = inf_sparse_copy (fd, -1, output->size_bytes, NULL, sha256, &size_bytes, NULL);
-  if (ok && size_bytes == output->size_bytes && memcmp (sha256, output->sha256, 32) == 0)
-    return INF_RESULT_VERIFIED;
-  return INF_RESULT_CHANGED;
-}
-
 /**
  * inf_results_verify:
  * @error: as for inf_results_load()
@@ -431,11 +394,11 @@ inf_results_verify (InfResults *results, const char *name, GError **error)
     files = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_result_file_free);
   for (guint i = 0; manifest && i < manifest->outputs->len; i++)
     {
-      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
+      const InfTreeEntry *output = manifest->outputs->pdata[i];
       InfResultFile *file = g_new0 (InfResultFile, 1);
       file->path = g_strdup (output->path);
-      file->size_bytes = output->size_bytes;
-      file->check = check_output (dir_fd, output);
+      file->size_bytes = output->object.size_bytes;
+      file->check = inf_result_file_check (dir_fd, output, NULL);
       g_ptr_array_add (files, file);
     }
   return files;
@@ -511,16 +474,11 @@ inf_results_open_output (InfResults *results, const char *name, const char *path
                          guint64 *ret_size_bytes, GError **error)
 {
   g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
-  gboolean is_output = FALSE;
   struct stat status;
 
   if (!manifest)
     return -1;
-  for (guint i = 0; i < manifest->outputs->len; i++)
-    is_output
-        = is_output
-          || g_str_equal (((InfResultManifestOutput *)manifest->outputs->pdata[i])->path, path);
-  if (!is_output)
+  if (!inf_tree_lookup (manifest->outputs, path))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "result '%s' has no file '%s'", name,
                    path);

@@ -462,10 +462,7 @@ add_inputs (Writing *writing)
       const InfTreeEntry *file = snapshot->files->files->pdata[i];
 
       if (file->kind != INF_ENTRY_DIRECTORY)
-        inf_result_manifest_add_input (writing->manifest, file->path, file->object.id.bytes,
-                                       file->object.size_bytes)
-            ->target
-            = g_strdup (file->target);
+        inf_result_manifest_add_input (writing->manifest, file);
     }
 }
 
@@ -654,7 +651,7 @@ report_removed_inputs (Writing *writing)
   list_removed (writing, writing->earlier, removed);
   for (guint i = 0; i < manifest->inputs->len; i++)
     {
-      char *path = ((InfResultManifestInput *)manifest->inputs->pdata[i])->path;
+      char *path = (char *)inf_tree_get (manifest->inputs, i)->path;
 
       if (!g_hash_table_contains (removed, path)
           || inf_result_manifest_find_output (manifest, path))

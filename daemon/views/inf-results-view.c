@@ -40,12 +40,14 @@ list_outputs (const InfResultManifest *manifest)
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
-      gboolean is_file = output->kind == INF_ENTRY_FILE;
-      g_autofree char *hex = is_file ? inf_sha256_to_hex (output->sha256) : g_strdup ("");
+      gboolean is_file = output->entry.kind == INF_ENTRY_FILE;
+      g_autofree char *hex
+          = is_file ? inf_sha256_to_hex (output->entry.object.id.bytes) : g_strdup ("");
       g_autofree char *host = name_host (manifest, &output->host);
-      if (output->kind != INF_ENTRY_DIRECTORY)
-        inf_record_list_add (list, &inf_output_file_view_type,
-                             &(InfOutputFileView){ output->path, output->size_bytes, hex, host });
+      if (output->entry.kind != INF_ENTRY_DIRECTORY)
+        inf_record_list_add (
+            list, &inf_output_file_view_type,
+            &(InfOutputFileView){ output->entry.path, output->entry.object.size_bytes, hex, host });
     }
   return list;
 }

@@ -4,7 +4,7 @@
 #include "common/inf-fd.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-sparse.h"
-#include "common/inf-tree.h"
+#include "common/inf-tree-writer.h"
 #include "common/record/inf-message.h"
 #include "discovery/files/inf-chunk-list.h"
 #include "grid/folder/inf-placeholder.h"
@@ -191,29 +191,32 @@ inf_lease_dir_get_program_path (const InfLeaseDir *dir)
   return dir->program_path;
 }
 
-static gboolean
-place_object (InfStore *store, const InfObject *object, const char *path, mode_t mode,
-              InfCopy *copy, GError **error)
+/* The state of inf_lease_dir_fill(). */
+typedef struct
 {
-  gint64 timeout_us = (gint64)MIN (object->size_bytes / COPIED_BYTES_PER_US, MAX_MOVE_WAIT_US);
-  guint64 size;
+  InfLeaseDir *dir;
+  int job_fd;
+  InfStore *store;
+  InfCopy *copy;
+} Fill;
+
+static gboolean
+write_entry (const Fill *fill, int top_fd, const InfTreeEntry *entry, GError **error)
+{
+  guint64 size_bytes = entry->object.size_bytes;
+  gint64 timeout_us = (gint64)MIN (size_bytes / COPIED_BYTES_PER_US, MAX_MOVE_WAIT_US);
+  g_autofree char *moved = g_build_filename (fill->dir->path, "moved", NULL);
+  inf_autofd int fd = -1;
 
   /* Executables are copied, never moved, because exec() fails while a download thread has the
    * file open for writing. */
-  if (inf_object_is_chunked (object->size_bytes) && !(mode & 0111)
-      && inf_store_move_out (store, &object->id, path, timeout_us))
-    {
-      if (chmod (path, mode) == 0)
-        return inf_copy_advance (copy, object->size_bytes, error);
-      return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
-    }
-  inf_autofd int from = inf_store_open_object (store, &object->id, &size, error);
-  if (from < 0)
+  gboolean is_moved = inf_object_is_chunked (size_bytes) && !inf_tree_entry_is_executable (entry)
+                      && inf_store_move_out (fill->store, &entry->object.id, moved, timeout_us);
+  if (entry->kind == INF_ENTRY_FILE && !is_moved
+      && (fd = inf_store_open_object (fill->store, &entry->object.id, &size_bytes, error)) < 0)
     return FALSE;
-  inf_autofd int to = open (path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, mode);
-  if (to < 0 || fchmod (to, mode) != 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
-  return inf_sparse_copy (from, to, G_MAXUINT64, copy, NULL, NULL, error);
+  const InfTreeSource source = { fd, fill->copy, .path = is_moved ? moved : NULL };
+  return inf_tree_write (top_fd, INF_TREE_WRITABLE, entry, &source, error);
 }
 
 /* Returns: (transfer full): the path on this host of the file with the job path @job_path */
@@ -234,40 +237,25 @@ is_shared (const InfLeaseDir *dir, const char *place)
   return FALSE;
 }
 
-/* A second name for a file would defeat the file list's check that no entry is below a link. */
+/* Creates one input file, directory or link in the job directory. */
 static gboolean
-check_canonical (const InfLeaseDir *dir, const char *job_path, GError **error)
+place_file (const Fill *fill, const InfTreeEntry *file, GError **error)
 {
-  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
+  InfLeaseDir *dir = fill->dir;
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, file->path);
   g_autofree char *canonical = inf_job_path_from_absolute (dir->working_dir, place);
-
-  if (place[1] && g_str_equal (canonical, job_path))
-    return TRUE;
-  return inf_error_set (error, INF_ERROR_INVALID, "invalid input path '%s'", job_path);
-}
-
-/* Creates one input file, directory or link in the job directory. No path can lead through a
- * symbolic link, because the job is not running yet and links are created last. */
-static gboolean
-place_file (InfLeaseDir *dir, InfStore *store, const InfTreeEntry *file, InfCopy *copy,
-            GError **error)
-{
-  g_autofree char *path = locate (dir, file->path);
-  g_autofree char *parent = g_path_get_dirname (path);
   g_autofree char *target
       = file->target ? inf_link_target_from_list (dir->working_dir, file) : NULL;
+  const InfTreeEntry entry
+      = { place, target, file->kind, file->mode | 0400, file->object, file->mtime_unix_ns };
   struct stat info;
 
-  if (!check_canonical (dir, file->path, error))
+  /* A second name for a file would defeat the file list's check for conflicting paths. */
+  if (!place[1] || !g_str_equal (canonical, file->path))
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid input path '%s'", file->path);
+  if (!write_entry (fill, fill->job_fd, &entry, error))
     return FALSE;
-  if (g_mkdir_with_parents (file->kind == INF_ENTRY_DIRECTORY ? path : parent, 0755) != 0
-      || (file->kind == INF_ENTRY_LINK && symlink (target, path) != 0))
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", file->path);
-  if (file->kind == INF_ENTRY_FILE
-      && !place_object (store, &file->object, path, file->mode | 0400, copy, error))
-    return FALSE;
-  /* Each path has its own inode, so files with the same content can have different times. */
-  if (!inf_file_time_set (AT_FDCWD, path, file->mtime_unix_ns) || lstat (path, &info) != 0)
+  if (fstatat (fill->job_fd, place + 1, &info, AT_SYMLINK_NOFOLLOW) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", file->path);
   const Staged staged
       = { file, inf_file_time_from_timespec (&info.st_mtim), g_steal_pointer (&target) };
@@ -278,7 +266,7 @@ place_file (InfLeaseDir *dir, InfStore *store, const InfTreeEntry *file, InfCopy
 /* Sets the modification times of the inputs' parent directories. This must run last, because
  * creating an entry changes the time of its directory. */
 static void
-set_parent_times (InfLeaseDir *dir)
+set_parent_times (InfLeaseDir *dir, int job_fd)
 {
   GHashTableIter iter;
   gpointer parent, mtime_unix_ns;
@@ -286,64 +274,56 @@ set_parent_times (InfLeaseDir *dir)
   g_hash_table_iter_init (&iter, dir->files->parent_times);
   while (g_hash_table_iter_next (&iter, &parent, &mtime_unix_ns))
     {
-      g_autofree char *path = locate (dir, parent);
-      const Staged *staged = g_hash_table_lookup (dir->staged, parent);
+      g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, parent);
 
-      /* A checkpoint file may have replaced the directory. */
-      if (!staged || staged->file->kind == INF_ENTRY_DIRECTORY)
-        inf_file_time_set (AT_FDCWD, path, *(gint64 *)mtime_unix_ns);
+      inf_tree_set_directory_time (job_fd, place, *(gint64 *)mtime_unix_ns);
     }
 }
 
 static gboolean
-place_files (InfLeaseDir *dir, InfStore *store, gboolean are_links, InfCopy *copy, GError **error)
+place_files (const Fill *fill, gboolean are_links, GError **error)
 {
-  for (guint i = 0; i < dir->files->files->len; i++)
-    {
-      const InfTreeEntry *file = dir->files->files->pdata[i];
-      if ((file->kind == INF_ENTRY_LINK) == are_links
-          && !place_file (dir, store, file, copy, error))
-        return FALSE;
-    }
+  const InfTree *files = fill->dir->files->files;
+
+  for (guint i = 0; i < files->len; i++)
+    if ((inf_tree_get (files, i)->kind == INF_ENTRY_LINK) == are_links
+        && !place_file (fill, files->pdata[i], error))
+      return FALSE;
   return TRUE;
 }
 
 static gboolean
-place_program (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare, InfCopy *copy,
-               GError **error)
+place_program (const Fill *fill, const InfLeasePrepare *prepare, GError **error)
 {
+  InfLeaseDir *dir = fill->dir;
   gboolean is_own = prepare->program_kind == INF_PROGRAM_OWN;
-  g_autofree char *path
-      = is_own ? locate (dir, prepare->program_path)
-               : g_build_filename (dir->path, "program", prepare->program_name, NULL);
+  g_autofree char *task_dir = g_build_filename (dir->path, "program", NULL);
+  inf_autofd int task_fd = open (task_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  const InfTreeEntry file = { .path = is_own ? prepare->program_path : prepare->program_name,
+                              .mode = is_own ? 0755 : 0555,
+                              .object = prepare->program,
+                              .mtime_unix_ns = prepare->program_mtime_unix_ns };
 
-  if (is_own)
-    {
-      InfTreeEntry *file = inf_file_list_add (dir->program, prepare->program_path, INF_ENTRY_FILE);
-      file->mode = 0755;
-      file->object = prepare->program;
-      file->mtime_unix_ns = prepare->program_mtime_unix_ns;
-      if (!place_file (dir, store, file, copy, error))
-        return FALSE;
-    }
-  else if (!place_object (store, &prepare->program, path, 0555, copy, error))
+  if (is_own ? !place_file (fill, inf_tree_add (dir->program->files, &file), error)
+             : !write_entry (fill, task_fd, &file, error))
     return FALSE;
-  dir->program_path = g_steal_pointer (&path);
+  dir->program_path
+      = is_own ? locate (dir, file.path) : g_build_filename (task_dir, file.path, NULL);
   return TRUE;
 }
 
 /* Creates a directory at @place in the sandbox, unless an input file is there. */
 static gboolean
-make_directory (InfLeaseDir *dir, const char *place, GError **error)
+make_directory (const Fill *fill, const char *place, GError **error)
 {
-  g_autofree char *path = g_strconcat (dir->job_path, place, NULL);
+  const InfTreeEntry entry
+      = { .path = place, .kind = INF_ENTRY_DIRECTORY, .mtime_unix_ns = g_get_real_time () * 1000 };
+  struct stat info;
 
-  if (g_file_test (path, G_FILE_TEST_EXISTS))
+  if (!place[1] || (inf_tree_stat (fill->job_fd, place, &info) && info.st_mode))
     return TRUE;
-  g_hash_table_add (dir->made, g_strdup (place));
-  if (g_mkdir_with_parents (path, 0755) == 0)
-    return TRUE;
-  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", place);
+  g_hash_table_add (fill->dir->made, g_strdup (place));
+  return write_entry (fill, fill->job_fd, &entry, error);
 }
 
 /* Returns whether @place is in one of the links among the inputs, or is outside the job folder. */
@@ -364,18 +344,19 @@ is_elsewhere (const InfLeaseDir *dir, const char *place)
 
 /* Runs before the links are created, so that no shared path can be a link or lead through one. */
 static gboolean
-make_shared_paths (InfLeaseDir *dir, const InfLeasePrepare *prepare, GError **error)
+make_shared_paths (const Fill *fill, const InfLeasePrepare *prepare, GError **error)
 {
+  const InfLeaseDir *dir = fill->dir;
   g_autofree char *scratch = g_build_filename (INF_JOB_FOLDER_SCRATCH, prepare->user, NULL);
   const char *home_dir = prepare->home_dir;
 
   for (char **path = dir->shared_paths; *path; path++)
-    if (!make_directory (dir, *path, error))
+    if (!make_directory (fill, *path, error))
       return FALSE;
   /* Scripts expect /scratch/$USER to exist. This fails if an input file is at /scratch. */
   if (!is_elsewhere (dir, scratch))
-    make_directory (dir, scratch, NULL);
-  return !home_dir || is_elsewhere (dir, home_dir) || make_directory (dir, home_dir, error);
+    make_directory (fill, scratch, NULL);
+  return !home_dir || is_elsewhere (dir, home_dir) || make_directory (fill, home_dir, error);
 }
 
 static GBytes *
@@ -457,7 +438,7 @@ load_inputs (const InfLeaseDir *restored, GError **error)
  *   path that it has in the job; large files that nothing else uses are moved out of @store instead
  *   of copied
  * @copy: (nullable): receives progress updates
- * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_FAILED
+ * @error: #INF_ERROR_NOT_FOUND, or as for inf_tree_write()
  *
  * Puts the program and the input files into @dir, and creates the working directory, the home
  * directory and the shared paths.
@@ -466,17 +447,21 @@ gboolean
 inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare,
                     InfCopy *copy, GError **error)
 {
+  inf_autofd int job_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  const Fill fill = { dir, job_fd, store, copy };
+
+  if (job_fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open '%s'", dir->job_path);
   inf_file_list_unref (dir->files);
   dir->files = inf_file_list_ref (prepare->files);
   inf_set_string (&dir->working_dir, g_strdup (prepare->working_dir));
   inf_set_strv (&dir->shared_paths, g_strdupv (prepare->shared_paths));
-  if (!make_directory (dir, dir->working_dir, error)
-      || (inf_object_is_known (&prepare->program)
-          && !place_program (dir, store, prepare, copy, error))
-      || !place_files (dir, store, FALSE, copy, error) || !make_shared_paths (dir, prepare, error)
-      || !place_files (dir, store, TRUE, copy, error))
+  if (!make_directory (&fill, dir->working_dir, error)
+      || (inf_object_is_known (&prepare->program) && !place_program (&fill, prepare, error))
+      || !place_files (&fill, FALSE, error) || !make_shared_paths (&fill, prepare, error)
+      || !place_files (&fill, TRUE, error))
     return FALSE;
-  set_parent_times (dir);
+  set_parent_times (dir, job_fd);
   return save_inputs (dir, error);
 }
 
@@ -524,9 +509,7 @@ is_as_staged (const InfLeaseDir *dir, const InfTreeEntry *file)
   const Staged *staged = g_hash_table_lookup (dir->staged, file->path);
 
   return staged && staged->file->kind == file->kind && staged->mtime_unix_ns == file->mtime_unix_ns
-         && memcmp (staged->file->object.id.bytes, file->object.id.bytes,
-                    sizeof file->object.id.bytes)
-                == 0;
+         && inf_object_id_equal (&staged->file->object.id, &file->object.id);
 }
 
 static void

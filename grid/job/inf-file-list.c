@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-sanitize.h"
+#include "common/inf-tree-writer.h"
 #include "common/inf-wire.h"
 #include "common/record/inf-message.h"
 #include "common/inf-job-name.h"
@@ -168,29 +169,17 @@ inf_missing_reason_to_text (InfMissingReason reason)
   return texts[reason];
 }
 
-/**
- * inf_link_target_is_safe:
- * @path: the link's path, relative to the job folder
- * @target: the link's untrusted target
- *
- * A target may contain ".." only at its start. A component in the middle may itself be a link, and
- * a following ".." would be resolved from that link's target.
- *
- * Returns: whether the link stays inside the folder, provided that all other links there do
- */
+/* Returns: whether the link at the job path @path stays inside the job folder, and its untrusted
+ *   @target has only safe names */
 gboolean
 inf_link_target_is_safe (const char *path, const char *target)
 {
-  guint depth = 0;
+  const char *rest = target;
 
-  for (const char *c = path; *c; c++)
-    depth += *c == '/';
-  for (; g_str_has_prefix (target, "../"); target += strlen ("../"))
-    if (depth-- == 0)
-      return FALSE;
-  if (g_str_equal (target, ".."))
-    return depth > 0;
-  return g_str_equal (target, ".") || inf_job_path_is_safe (target);
+  while (g_str_has_prefix (rest, "../"))
+    rest += strlen ("../");
+  return inf_link_stays_inside (path, target)
+         && (g_str_equal (rest, "..") || g_str_equal (rest, ".") || inf_job_path_is_safe (rest));
 }
 
 /* Returns: (transfer full): @target without empty and "." components */

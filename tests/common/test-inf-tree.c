@@ -1,7 +1,9 @@
-#include "common/inf-tree.h"
+#include "common/inf-tree-writer.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 
+#include <fcntl.h>
 #include <glib/gstdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -102,6 +104,57 @@ test_missing_tree_is_not_an_error (Fixture *fixture, gconstpointer data)
   remove_it (fixture);
 }
 
+static gboolean
+write_entry (Fixture *fixture, InfTreeUse use, InfTreeEntry entry, const char *from)
+{
+  inf_autofd int fd = open (fixture->tree, O_RDONLY | O_CLOEXEC);
+
+  inf_sha256_of_data ("", 0, entry.object.id.bytes);
+  return inf_tree_write (fd, use, &entry, &(InfTreeSource){ -1, .path = from }, NULL);
+}
+
+/* tear_down() fails if anything was created outside the tree. */
+static void
+test_writer_stays_inside (Fixture *fixture, gconstpointer data)
+{
+  static const char *const paths[] = { "up/x", "up/new/x", "../x", "d/../../x", "..", "//x", "" };
+  static const char *const targets[] = { "/etc", "../..", "../../x", "a/../b" };
+
+  g_assert_true (write_entry (fixture, INF_TREE_READ_ONLY,
+                              (InfTreeEntry){ "up", "..", INF_ENTRY_LINK }, NULL));
+  g_assert_true (write_entry (fixture, INF_TREE_READ_ONLY,
+                              (InfTreeEntry){ "x", "../x", INF_ENTRY_LINK }, NULL));
+  for (InfTreeUse use = 0; use <= INF_TREE_RESULT; use++)
+    {
+      for (InfEntryKind kind = 0; kind <= INF_ENTRY_LINK; kind++)
+        for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
+          g_assert_false (write_entry (fixture, use, (InfTreeEntry){ paths[i], "a", kind }, NULL));
+      for (guint i = 0; use != INF_TREE_READ_ONLY && i < G_N_ELEMENTS (targets); i++)
+        g_assert_false (write_entry (
+            fixture, use, (InfTreeEntry){ "/d/link", targets[i], INF_ENTRY_LINK }, NULL));
+      g_assert_false (
+          write_entry (fixture, use, (InfTreeEntry){ "up", NULL, INF_ENTRY_DIRECTORY }, NULL));
+      g_assert_cmpint (write_entry (fixture, use, (InfTreeEntry){ "x" }, NULL), ==,
+                       use == INF_TREE_RESULT);
+    }
+  remove_it (fixture);
+}
+
+static void
+test_only_read_only_trees_share_files (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *from = g_build_filename (fixture->dir, "stored", NULL);
+  struct stat info;
+
+  g_assert_true (g_file_set_contents (from, "", 0, NULL));
+  g_assert_true (write_entry (fixture, INF_TREE_READ_ONLY, (InfTreeEntry){ "a" }, from));
+  g_assert_true (stat (from, &info) == 0 && info.st_nlink == 2);
+  g_assert_false (write_entry (fixture, INF_TREE_WRITABLE, (InfTreeEntry){ "a" }, from));
+  g_assert_true (write_entry (fixture, INF_TREE_WRITABLE, (InfTreeEntry){ "b" }, from));
+  g_assert_false (g_file_test (from, G_FILE_TEST_EXISTS));
+  remove_it (fixture);
+}
+
 #define ADD(path, function) g_test_add ("/tree/" path, Fixture, NULL, set_up, function, tear_down)
 
 static gpointer
@@ -136,6 +189,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
+  ADD ("writer-stays-inside", test_writer_stays_inside);
+  ADD ("only-read-only-trees-share-files", test_only_read_only_trees_share_files);
   ADD ("links-are-not-followed", test_links_are_not_followed);
   ADD ("rejects-symlink-root", test_rejects_symlink_root);
   ADD ("removes-deep-tree", test_removes_deep_tree);

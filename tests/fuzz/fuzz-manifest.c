@@ -13,8 +13,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   if (!manifest)
     return 0;
   for (guint i = 0; i < manifest->outputs->len; i++)
-    g_assert_true (
-        inf_job_path_is_safe (((InfResultManifestOutput *)manifest->outputs->pdata[i])->path));
+    g_assert_true (inf_job_path_is_safe (
+        ((InfResultManifestOutput *)manifest->outputs->pdata[i])->entry.path));
   g_autofree char *json = inf_result_manifest_to_json (manifest);
   g_autoptr (InfResultManifest) round_trip = inf_result_manifest_from_json (json, -1, NULL);
   g_assert_nonnull (round_trip);

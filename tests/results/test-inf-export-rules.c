@@ -101,7 +101,8 @@ test_rules (void)
   g_autoptr (InfResultManifest) manifest = inf_result_manifest_new ("id", "job", "done", "solver");
 
   for (guint i = 0; i < G_N_ELEMENTS (inputs); i++)
-    inf_result_manifest_add_input (manifest, inputs[i], (guint8[32]){ 0 }, 4);
+    inf_result_manifest_add_input (manifest,
+                                   &(InfTreeEntry){ inputs[i], .object = { { { 0 } }, 4 } });
   inf_set_strv (&manifest->output_patterns, g_strsplit ("* .asked ./out .git", " ", -1));
   inf_set_strv (&manifest->checkpoint_patterns, g_strsplit ("restart", " ", -1));
   inf_set_strv (&manifest->log_patterns, g_strsplit ("logs/*.out", " ", -1));

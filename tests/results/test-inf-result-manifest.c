@@ -8,7 +8,7 @@ sample (void)
 {
   InfResultManifest *manifest
       = inf_result_manifest_new ("abc", "job-1", "failed", "/home/me/a.out");
-  const guint8 sha256[32] = { 1, 2, 3 };
+  const InfObjectId id = { { 1, 2, 3 } };
   InfPeerId oak = { { 9 } };
 
   manifest->reason = g_strdup ("“quoted”\nand \\ more");
@@ -18,10 +18,11 @@ sample (void)
   manifest->spent_ucredits = G_MAXINT64;
   inf_result_manifest_add_host (manifest, &oak, "oak")->slots = 2;
   manifest->program_path = g_strdup ("a.out");
-  inf_result_manifest_add_input (manifest, "mesh/z", (const guint8[32]){ 0xff }, 7);
-  inf_result_manifest_add_input (manifest, "in", sha256, 1);
-  inf_result_manifest_add_output (manifest, "b", &oak, sha256, 5);
-  inf_result_manifest_add_output (manifest, "a", &oak, sha256, 0);
+  inf_result_manifest_add_input (manifest,
+                                 &(InfTreeEntry){ "mesh/z", .object = { { { 0xff } }, 7 } });
+  inf_result_manifest_add_input (manifest, &(InfTreeEntry){ "in", .object = { id, 1 } });
+  inf_result_manifest_add_output (manifest, &(InfTreeEntry){ "b", .object = { id, 5 } }, &oak);
+  inf_result_manifest_add_output (manifest, &(InfTreeEntry){ "a", .object = { id, 0 } }, &oak);
   return manifest;
 }
 
@@ -38,11 +39,11 @@ test_round_trip (void)
   g_assert_cmpstr (json, ==, again);
   g_assert_cmpstr (copy->reason, ==, manifest->reason);
   g_assert_cmpuint (copy->spent_ucredits, ==, G_MAXINT64);
-  g_assert_cmpstr (((InfResultManifestOutput *)copy->outputs->pdata[0])->path, ==, "a");
+  g_assert_cmpstr (((InfResultManifestOutput *)copy->outputs->pdata[0])->entry.path, ==, "a");
   g_assert_cmpstr (copy->program_path, ==, "a.out");
-  g_assert_cmpuint (inf_result_manifest_find_input (copy, "mesh/z")->sha256[0], ==, 0xff);
-  g_assert_cmpuint (inf_result_manifest_find_input (copy, "in")->size_bytes, ==, 1);
-  g_assert_null (inf_result_manifest_find_input (copy, "a"));
+  g_assert_cmpuint (inf_tree_lookup (copy->inputs, "mesh/z")->object.id.bytes[0], ==, 0xff);
+  g_assert_cmpuint (inf_tree_lookup (copy->inputs, "in")->object.size_bytes, ==, 1);
+  g_assert_null (inf_tree_lookup (copy->inputs, "a"));
 }
 
 static void
@@ -51,16 +52,17 @@ test_each_kind_of_output_has_its_keys (void)
   g_autoptr (InfResultManifest) manifest = sample ();
   InfResultManifestOutput *link = manifest->outputs->pdata[0], *dir = manifest->outputs->pdata[1];
 
-  link->kind = INF_ENTRY_LINK;
-  link->target = g_strdup ("b");
-  dir->kind = INF_ENTRY_DIRECTORY;
+  link->entry.kind = INF_ENTRY_LINK;
+  link->entry.target = g_strdup ("b");
+  dir->entry.kind = INF_ENTRY_DIRECTORY;
   g_autofree char *json = inf_result_manifest_to_json (manifest);
   g_assert_nonnull (strstr (json, "\"path\" : \"a\",\n      \"link\" : \"b\",\n      \"modified"));
   g_assert_nonnull (strstr (json, "\"directory\" : true,\n      \"modified"));
   g_assert_nonnull (strstr (json, "\n  \"summary\" : null,\n"));
   g_autoptr (InfResultManifest) copy = inf_result_manifest_from_json (json, -1, NULL);
-  g_assert_cmpint (inf_result_manifest_find_output (copy, "a")->kind, ==, INF_ENTRY_LINK);
-  g_assert_cmpint (inf_result_manifest_find_output (copy, "b")->kind, ==, INF_ENTRY_DIRECTORY);
+  g_assert_cmpint (inf_result_manifest_find_output (copy, "a")->entry.kind, ==, INF_ENTRY_LINK);
+  g_assert_cmpint (inf_result_manifest_find_output (copy, "b")->entry.kind, ==,
+                   INF_ENTRY_DIRECTORY);
 
   g_autoptr (GString) escaping = g_string_new (json);
   g_string_replace (escaping, "\"link\" : \"b\"", "\"link\" : \"../b\"", 1);
@@ -71,11 +73,13 @@ static void
 test_adding_a_path_again_replaces_it (void)
 {
   g_autoptr (InfResultManifest) manifest = sample ();
-  const guint8 sha256[32] = { 7 };
+  const InfObjectId id = { { 7 } };
 
-  inf_result_manifest_add_output (manifest, "b", &(InfPeerId){ { 1 } }, sha256, 6);
+  inf_result_manifest_add_output (manifest, &(InfTreeEntry){ "b", .object = { id, 6 } },
+                                  &(InfPeerId){ { 1 } });
   g_assert_cmpuint (manifest->outputs->len, ==, 2);
-  g_assert_cmpuint (inf_result_manifest_find_output (manifest, "b")->size_bytes, ==, 6);
+  g_assert_cmpuint (inf_result_manifest_find_output (manifest, "b")->entry.object.size_bytes, ==,
+                    6);
   g_assert_null (inf_result_manifest_find_output (manifest, "c"));
 }
 

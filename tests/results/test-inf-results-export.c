@@ -87,10 +87,11 @@ write_local (const char *path, const char *content, int mode)
 static void
 add_changed_input (Fixture *f, const char *path, const char *content, int mode)
 {
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
+  InfObjectId id;
 
-  inf_sha256_of_data (content, strlen (content), sha256);
-  inf_result_manifest_add_input (f->manifest, path, sha256, strlen (content));
+  inf_sha256_of_data (content, strlen (content), id.bytes);
+  inf_result_manifest_add_input (f->manifest,
+                                 &(InfTreeEntry){ path, .object = { id, strlen (content) } });
   write_local (path, content, mode);
   add_output (f, path, 0644);
 }
@@ -414,10 +415,11 @@ test_conflict_is_written_once (Fixture *f, gconstpointer data)
 static void
 add_extended (Fixture *f, const char *path, const char *sent, const char *returned)
 {
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
+  InfObjectId id;
 
-  inf_sha256_of_data (sent, strlen (sent), sha256);
-  inf_result_manifest_add_input (f->manifest, path, sha256, strlen (sent));
+  inf_sha256_of_data (sent, strlen (sent), id.bytes);
+  inf_result_manifest_add_input (f->manifest,
+                                 &(InfTreeEntry){ path, .object = { id, strlen (sent) } });
   add_text (f, path, 0644, returned);
 }
 

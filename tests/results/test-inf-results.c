@@ -359,7 +359,7 @@ test_changed_new_output_is_not_exported (Fixture *f, gconstpointer data)
   /* Repeat until the file system's clock has advanced. */
   do
     g_assert_cmpint (pwrite (fd, "ONE", 3, 0), ==, 3);
-  while (inf_result_file_get_ctime_ns (fd) == output->verified_ctime_ns);
+  while (inf_fd_get_ctime_ns (fd) == output->verified_ctime_ns);
   close (fd);
   g_assert_null (inf_results_export_new (f->results, f->manifest, to, FALSE, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
