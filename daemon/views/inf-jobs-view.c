@@ -183,10 +183,11 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .host_costs = costs,
     .worst_case = inf_job_get_worst_case_ucredits (job),
     .time_limit_us = spec->time_limit_us,
-    .is_near_time_limit = inf_job_is_near_time_limit (job, g_get_real_time ()),
+    .is_near_time_limit = inf_job_is_near_time_limit (job),
     .can_extend = inf_job_can_extend (job),
-    .prepaid_us
-    = inf_job_uses_leases (job) && !is_on_node (job, node) ? (guint64)job->prepaid_us : 0,
+    .prepaid_us = !spec->is_attached && inf_job_uses_leases (job) && !is_on_node (job, node)
+                      ? (guint64)job->funded_us
+                      : 0,
     .software = software ? *software : (InfSoftwareView){ 0 },
     .has_software = software != NULL,
     .submitted_unix = job->submitted_unix_us,

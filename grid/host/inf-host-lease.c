@@ -54,7 +54,7 @@ struct _InfHostLease
   char **discarded;          /* of a restored lease; see inf_host_lease_get_discarded() */
   guint sync_timer;
   gboolean has_exited;
-  gboolean is_paid_time_over; /* the program of a prepaid lease was told to end */
+  gboolean is_paid_time_over; /* the program was told to end */
   guint timer;                /* fires at the next payment deadline or at expiry */
   guint notice_timer;         /* ends the lease after another host's stop notice */
   guint grace_timer;          /* runs from SIGTERM until the forced stop */
@@ -694,29 +694,28 @@ expiry_us (InfHostLease *self)
                                                : g_get_monotonic_time () + count_left_us (self);
 }
 
-/* Returns when this host must next act to end a prepaid program, or G_MAXINT64. The first host
- * sends SIGTERM on all hosts, early enough for the program to exit within the paid time. */
+/* Returns when this host must next act to end the program, or G_MAXINT64. The first host
+ * sends SIGTERM on all hosts, early enough for the program to exit within the funded time. */
 static gint64
-get_prepaid_deadline_us (InfHostLease *self, gint64 now_us)
+get_program_deadline_us (InfHostLease *self, gint64 now_us)
 {
   InfMeterHost *meter = self->parts.meter;
-  gint64 end_us = now_us + inf_meter_host_get_paid_for_us (meter, now_us);
+  gint64 end_us = now_us + inf_meter_host_get_funded_for_us (meter, now_us);
 
-  if (!inf_lease_get_terms (self->lease)->is_prepaid || self->state != INF_HOST_LEASE_RUNNING
-      || !inf_meter_host_is_started (meter))
+  if (self->state != INF_HOST_LEASE_RUNNING || !inf_meter_host_is_started (meter))
     return G_MAXINT64;
   if (self->has_exited)
     return now_us;
   if (self->is_paid_time_over
       || inf_lease_files_get_prepare (self->parts.files)->own_index != INF_SANDBOX_FIRST_HOST_INDEX)
     return end_us;
-  return end_us - inf_job_grace_us ((gint64)inf_meter_host_get_paid_ms (meter) * 1000);
+  return end_us - inf_job_grace_us ((gint64)inf_meter_host_get_funded_ms (meter) * 1000);
 }
 
 static void on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer user_data);
 
 static void
-end_prepaid_program (InfHostLease *self, gint64 now_us)
+end_program (InfHostLease *self, gint64 now_us)
 {
   gboolean is_first
       = inf_lease_files_get_prepare (self->parts.files)->own_index == INF_SANDBOX_FIRST_HOST_INDEX;
@@ -729,7 +728,7 @@ end_prepaid_program (InfHostLease *self, gint64 now_us)
       self->is_paid_time_over = TRUE;
       inf_lease_spool_note_paid_time_over (self->parts.spool);
     }
-  if (self->has_exited || inf_meter_host_get_paid_for_us (self->parts.meter, now_us) == 0)
+  if (self->has_exited || inf_meter_host_get_funded_for_us (self->parts.meter, now_us) == 0)
     {
       inf_host_lease_end_async (self, NULL, NULL, NULL);
       return;
@@ -757,8 +756,8 @@ on_timer (gpointer user_data)
     inf_host_lease_update_deadline (self);
   else if (self->state == INF_HOST_LEASE_STOPPED)
     inf_host_lease_set_state (self, INF_HOST_LEASE_CLOSED);
-  else if (now_us >= get_prepaid_deadline_us (self, now_us))
-    end_prepaid_program (self, now_us);
+  else if (now_us >= get_program_deadline_us (self, now_us))
+    end_program (self, now_us);
   else if (count_left_us (self) <= 0)
     inf_host_lease_end_async (self, "the lease expired", NULL, NULL);
   else if (inf_meter_host_poll (self->parts.meter, now_us) == INF_METER_HOST_STOP_UNPAID)
@@ -783,7 +782,7 @@ inf_host_lease_update_deadline (InfHostLease *lease)
     return;
   if (lease->state < INF_HOST_LEASE_STOPPED)
     deadline_us = MIN (deadline_us, inf_meter_host_get_deadline_us (lease->parts.meter));
-  deadline_us = MIN (deadline_us, get_prepaid_deadline_us (lease, g_get_monotonic_time ()));
+  deadline_us = MIN (deadline_us, get_program_deadline_us (lease, g_get_monotonic_time ()));
   gint64 left_us = deadline_us - g_get_monotonic_time ();
   gint64 wait_ms = (MAX (left_us, 0) + 999) / 1000;
   lease->timer = g_timeout_add ((guint)MIN (wait_ms, G_MAXINT32), on_timer, lease);
@@ -903,9 +902,8 @@ stop_sandbox (InfHostLease *self)
   inf_sandbox_stop_async (get_sandbox (self), NULL, on_sandbox_stopped, g_object_ref (self));
 }
 
-/* Stops the meter after the program's exit, and with it everything in the sandbox. The lease stays
- * open, because the last output and vouchers may still be in transit. A prepaid lease
- * stops by itself once it has its voucher. */
+/* Stops the meter after the program's exit, and with it everything in the sandbox. The lease stops
+ * by itself once it has its first voucher. */
 void
 inf_host_lease_note_exit (InfHostLease *lease)
 {
@@ -1022,7 +1020,7 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
   inf_host_payments_stop_clock (lease->parts.payments);
   inf_lease_files_cancel (lease->parts.files);
   inf_lease_checkpoints_stop (lease->parts.checkpoints);
-  inf_lease_sandbox_disconnect (lease->parts.sandbox, reason != NULL);
+  inf_lease_sandbox_disconnect (lease->parts.sandbox);
   if (get_sandbox (lease))
     stop_sandbox (lease);
   else

@@ -265,26 +265,23 @@ inf_lease_serve_exec (InfHostLease *lease, InfLinkIncoming *incoming)
   g_object_ref (lease); /* for on_program_exited() */
   inf_lease_checkpoints_start (parts->checkpoints);
   inf_meter_host_launched (parts->meter, g_get_monotonic_time ());
-  if (inf_lease_get_terms (inf_host_lease_get_lease (lease))->is_prepaid)
-    inf_lease_heartbeat_start (parts->heartbeat);
+  inf_lease_heartbeat_start (parts->heartbeat);
   inf_host_lease_set_state (lease, INF_HOST_LEASE_RUNNING);
 }
 
 void
 inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call)
 {
-  const InfLeasePayload *voucher = inf_rpc_get_request (call);
   const char *reason = inf_host_lease_get_end_reason (lease);
   g_autoptr (GError) error = NULL;
-  InfLeasePaid paid;
 
   if (!inf_host_lease_holds_slots (lease) || (*reason && inf_host_lease_is_stopping (lease)))
     inf_error_set (&error, INF_ERROR_REFUSED, "the lease has ended: %s",
                    *reason ? reason : "it was stopped");
   else if (inf_host_payments_accept_voucher (inf_host_lease_get_parts (lease)->payments,
-                                             voucher->payload, &paid, &error))
+                                             inf_rpc_get_request (call), &error))
     inf_host_lease_note_paid (lease);
-  reply_or_fail (call, &paid, error);
+  reply_or_fail (call, NULL, error);
 }
 
 /* A `lease.follow` that waits for output or for the end of the lease. */
@@ -316,7 +313,6 @@ on_spool_read (GObject *source, GAsyncResult *result, gpointer user_data)
     .reason = (char *)inf_host_lease_get_end_reason (lease),
     .fault = *inf_host_lease_get_fault (lease),
     .served_ms = inf_meter_host_get_served_ms (parts->meter, g_get_monotonic_time ()),
-    .paid_ms = inf_meter_host_get_paid_ms (parts->meter),
   };
 
   reply_or_fail (follow->call, &reply, error);

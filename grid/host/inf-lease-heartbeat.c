@@ -125,7 +125,7 @@ note_heard (InfLeaseHeartbeat *self, guint index)
 
   get_other (self, index)->is_cut_off = FALSE;
   get_other (self, index)->deadline_us
-      = g_get_monotonic_time () + TICK_MS * 1000 + terms->step_us + terms->grace_us;
+      = g_get_monotonic_time () + TICK_MS * 1000 + INF_LEASE_STEP_US + terms->grace_us;
 }
 
 static void

@@ -22,9 +22,8 @@ struct _InfLeaseSandbox
   InfLeaseInternet *internet; /* NULL without internet access */
   InfSandbox *sandbox;
   InfJobNetMember *net_member;
-  GSList *holds;           /* InfLinkHold: keeps links to the job's nodes open */
-  InfLinkChannel *channel; /* to the submitter, while a program without a spool runs */
-  InfLeaseSpool *spool;    /* set while the program of a prepaid lease runs */
+  GSList *holds;        /* InfLinkHold: keeps links to the job's nodes open */
+  InfLeaseSpool *spool; /* set while the program runs */
   gboolean withholds_status;
   GCancellable *cancellable;
 };
@@ -36,7 +35,7 @@ inf_lease_sandbox_finalize (GObject *object)
 {
   InfLeaseSandbox *self = INF_LEASE_SANDBOX (object);
 
-  inf_lease_sandbox_disconnect (self, FALSE);
+  inf_lease_sandbox_disconnect (self);
   g_clear_object (&self->sandbox);
   g_object_unref (self->cancellable);
   inf_lease_log_free (self->log);
@@ -202,28 +201,14 @@ on_step_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   InfLeaseSandbox *self = g_task_get_source_object (task);
-  g_autoptr (InfLinkChannel) channel = g_steal_pointer (&self->channel);
   g_autoptr (InfLeaseSpool) spool = g_steal_pointer (&self->spool);
   int wait_status = 0;
   gboolean has_status = inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, NULL)
                         && !self->withholds_status;
 
-  if (spool && has_status)
+  if (has_status)
     inf_lease_spool_set_exit_status (spool, (guint8)exit_status_of (wait_status));
-  else if (has_status)
-    inf_link_channel_set_exit_status (channel, exit_status_of (wait_status));
-  else if (channel)
-    inf_link_channel_close (channel);
-  if (channel)
-    g_signal_handlers_disconnect_by_data (channel, self);
   g_task_return_boolean (task, TRUE);
-}
-
-/* The submitter closed the channel, so there is no reason to keep the job running. */
-static void
-on_channel_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
-{
-  g_signal_emit_by_name (user_data, "ended", NULL);
 }
 
 static gboolean
@@ -255,18 +240,20 @@ hold_links (InfLeaseSandbox *self)
     {
       const InfLeaseParticipant *other = participants->pdata[i];
 
-      if (terms->is_prepaid && other->index == INF_SANDBOX_SUBMITTER_INDEX)
+      /* A submitter whose first voucher covers the whole lease may leave. */
+      if (other->index == INF_SANDBOX_SUBMITTER_INDEX
+          && terms->step_us >= inf_lease_get_time_limit_us (self->lease))
         continue;
       self->holds
           = g_slist_prepend (self->holds, inf_links_hold (self->context->links, &other->peer_id,
-                                                          terms->step_us + terms->grace_us));
+                                                          INF_LEASE_STEP_US + terms->grace_us));
     }
 }
 
 /**
  * inf_lease_sandbox_exec:
- * @incoming: the submitter's channel for the standard streams; consumed on success
- * @spool: receives the output and exit status instead of @incoming, if the lease is prepaid
+ * @incoming: the submitter's channel; consumed on success
+ * @spool: receives the output and exit status
  * @on_exit: called when the program has exited, if this succeeds
  *
  * Starts `infinity-step`, which reads the job's command from the channel. This node does not parse
@@ -276,25 +263,16 @@ gboolean
 inf_lease_sandbox_exec (InfLeaseSandbox *self, InfLinkIncoming *incoming, InfLeaseSpool *spool,
                         GAsyncReadyCallback on_exit, gpointer user_data, GError **error)
 {
-  gboolean is_prepaid = inf_lease_get_terms (self->lease)->is_prepaid;
   int pipes[3][2];
 
   if (!make_pipes (pipes, error))
     return FALSE;
   const int fds[3] = { pipes[0][0], pipes[1][1], pipes[2][1] };
-  InfSplice splice = { .in_fd = pipes[1][0], .out_fd = pipes[0][1], .err_fd = pipes[2][0] };
+  const InfSplice splice = { .in_fd = -1, .out_fd = pipes[0][1], .err_fd = -1 };
 
-  if (is_prepaid)
-    {
-      self->spool = g_object_ref (spool);
-      inf_lease_spool_capture (spool, g_steal_fd (&splice.in_fd), g_steal_fd (&splice.err_fd));
-      g_object_unref (inf_link_incoming_accept (incoming, &splice));
-    }
-  else
-    {
-      self->channel = inf_link_incoming_accept (incoming, &splice);
-      g_signal_connect (self->channel, "closed", G_CALLBACK (on_channel_closed), self);
-    }
+  self->spool = g_object_ref (spool);
+  inf_lease_spool_capture (spool, pipes[1][0], pipes[2][0]);
+  g_object_unref (inf_link_incoming_accept (incoming, &splice));
   inf_sandbox_exec_async (self->sandbox, (const char *[]){ INF_STEP_PATH, NULL }, NULL, "/", fds,
                           NULL, on_step_ended, g_task_new (self, NULL, on_exit, user_data));
   for (guint i = 0; i < 3; i++)
@@ -344,7 +322,7 @@ inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, GAsyncReadyCallbac
   inf_sandbox_terminate_async (self->sandbox, on_host_saved, g_object_ref (task));
 }
 
-/* Makes the channel close without the program's exit status. That shows the submitter that the host
+/* Makes the spool end without the program's exit status. That shows the submitter that the host
  * ended the job. */
 void
 inf_lease_sandbox_withhold_status (InfLeaseSandbox *self)
@@ -354,14 +332,12 @@ inf_lease_sandbox_withhold_status (InfLeaseSandbox *self)
 
 /* Cuts the sandbox off from the job's nodes and the internet. Its processes keep running. */
 void
-inf_lease_sandbox_disconnect (InfLeaseSandbox *self, gboolean closes_channel)
+inf_lease_sandbox_disconnect (InfLeaseSandbox *self)
 {
   g_cancellable_cancel (self->cancellable);
   g_clear_pointer (&self->net_member, inf_job_net_member_leave);
   g_clear_slist (&self->holds, (GDestroyNotify)inf_link_hold_release);
   g_clear_pointer (&self->internet, inf_lease_internet_free);
-  if (closes_channel && self->channel)
-    inf_link_channel_close (self->channel);
 }
 
 /* Returns: (transfer none) (nullable): %NULL before inf_lease_sandbox_create() */
@@ -387,5 +363,5 @@ inf_lease_sandbox_get_log (InfLeaseSandbox *self)
 gboolean
 inf_lease_sandbox_is_running_program (InfLeaseSandbox *self)
 {
-  return self->channel || self->spool;
+  return self->spool != NULL;
 }

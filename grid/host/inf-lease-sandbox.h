@@ -11,11 +11,10 @@ G_DECLARE_FINAL_TYPE (InfLeaseSandbox, inf_lease_sandbox, INF, LEASE_SANDBOX, GO
  * InfLeaseSandbox:
  *
  * A lease's sandbox with its connections: the job's network, the internet proxy, the log, and the
- * submitter's channel to the program.
+ * spool.
  *
  * Signals:
- * `ended` (char *reason): the lease must end, because the sandbox has failed or, if the reason is
- * %NULL, because the submitter has closed the channel
+ * `ended` (char *reason): the lease must end, because the sandbox has failed
  */
 
 InfLeaseSandbox *inf_lease_sandbox_new (InfJobContext *context, InfLease *lease,
@@ -30,7 +29,7 @@ gboolean inf_lease_sandbox_exec (InfLeaseSandbox *sandbox, InfLinkIncoming *inco
 void inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *sandbox, GAsyncReadyCallback callback,
                                             gpointer user_data);
 void inf_lease_sandbox_withhold_status (InfLeaseSandbox *sandbox);
-void inf_lease_sandbox_disconnect (InfLeaseSandbox *sandbox, gboolean closes_channel);
+void inf_lease_sandbox_disconnect (InfLeaseSandbox *sandbox);
 
 InfSandbox *inf_lease_sandbox_get_sandbox (InfLeaseSandbox *sandbox);
 GCancellable *inf_lease_sandbox_get_cancellable (InfLeaseSandbox *sandbox);

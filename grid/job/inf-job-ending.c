@@ -246,8 +246,7 @@ inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcom
 
   job->outcome = outcome;
   inf_job_set_cause (job, code, cause);
-  job->deadline_us = MIN (transition->now_us + GRACE_US,
-                          job->deadline_us + inf_job_grace_us ((gint64)job->spec->time_limit_us));
+  job->deadline_us = transition->now_us + GRACE_US;
   inf_job_transition_act_on_held (transition, INF_JOB_ACTION_TERMINATE);
 }
 

@@ -92,8 +92,7 @@ typedef enum
   INF_JOB_EVENT_USAGE,             /* host, usage */
   INF_JOB_EVENT_SPENT,             /* host, spent */
   INF_JOB_EVENT_HOST_LOST,         /* host, loss */
-  INF_JOB_EVENT_CREDITS_LOW,       /* the reserved credits only cover a grace period */
-  INF_JOB_EVENT_PAID_TIME_OVER,    /* the hosts ended a prepaid program; PROGRAM_EXITED follows */
+  INF_JOB_EVENT_PAID_TIME_OVER,    /* the hosts ended the program; PROGRAM_EXITED follows */
   INF_JOB_EVENT_OUT_OF_CREDITS,    /* reason */
 
   /* Replies to actions. */
@@ -183,7 +182,7 @@ typedef struct
     {
       GPtrArray *hosts; /* of InfJobHost, starting with that of rank 0 */
       guint64 worst_case_ucredits;
-      gint64 prepaid_us;
+      gint64 funded_us;
     } plan;
     struct
     {

@@ -24,22 +24,14 @@ inf_job_can_extend (const InfJob *job)
 
 /* Returns whether the user should be warned of the time limit, and can still raise it. */
 gboolean
-inf_job_is_near_time_limit (const InfJob *job, gint64 unix_us)
+inf_job_is_near_time_limit (const InfJob *job)
 {
   if (job->state != INF_JOB_RUNNING || !inf_job_can_extend (job))
     return FALSE;
-  /* A prepaid program may have ended while this node was away. */
-  return inf_time_limit_is_near (job->spec->time_limit_us,
-                                 job->prepaid_us > 0 && job->hosts->len > 0
-                                     ? ((InfJobHost *)job->hosts->pdata[0])->served_us
-                                     : unix_us - job->steps[INF_JOB_RUNNING].began_unix_us);
-}
-
-/* Returns the running time at which the program receives SIGTERM. */
-static gint64
-compute_terminate_us (guint64 limit_us)
-{
-  return (gint64)limit_us - inf_job_grace_us ((gint64)limit_us);
+  /* The program may have ended while this node was away. */
+  return job->hosts->len > 0
+         && inf_time_limit_is_near (job->spec->time_limit_us,
+                                    ((InfJobHost *)job->hosts->pdata[0])->served_us);
 }
 
 void
@@ -52,10 +44,10 @@ inf_job_transition_extend (InfJobTransition *transition, guint64 limit_us)
   if (limit_us <= old_us || !inf_job_can_extend (job))
     return;
   job->spec->time_limit_us = limit_us;
-  if (job->prepaid_us > 0 && inf_job_uses_leases (job))
-    job->prepaid_us = (gint64)limit_us;
+  if (inf_job_uses_leases (job))
+    job->funded_us = (gint64)limit_us;
   job->worst_case_ucredits = (guint64)MIN (
       ((Wide)job->worst_case_ucredits * limit_us + old_us - 1) / old_us, G_MAXINT64);
   if (job->state == INF_JOB_RUNNING && job->deadline_us < G_MAXINT64)
-    job->deadline_us += compute_terminate_us (limit_us) - compute_terminate_us (old_us);
+    job->deadline_us += (gint64)(limit_us - old_us);
 }

@@ -80,7 +80,7 @@ static const InfField fields[] = {
   { "answer-label", INF_STRING (InfJob, answer_label), .flags = UNSET },
   { "log-path", INF_STRING (InfJob, log_path), .flags = UNSET },
   { "log-start", INF_UINT64 (InfJob, log_start_bytes) },
-  { "prepaid-us", INF_INT64 (InfJob, prepaid_us) },
+  { "funded-us", INF_INT64 (InfJob, funded_us) },
   { "checkpoint-unix", INF_INT64 (InfJob, checkpoint_unix_us) },
   { "checkpoint-warning", INF_STRING (InfJob, checkpoint_warning), .flags = UNSET },
   { "software-retries", INF_UINT32 (InfJob, n_software_retries) },

@@ -33,7 +33,7 @@ typedef enum
  * @slots: the number of slots leased
  * @price_ucredits: the host's price, in micro-credits per second
  * @lease_id: the id of the lease; all zero until %INF_JOB_LEASE_HELD
- * @signed_lease: (nullable): set if the lease is prepaid
+ * @signed_lease: (nullable): set once the lease is held
  * @is_lost: whether the host died or became unreachable in this attempt
  * @is_dead: whether the host is known to be down, so that no requests are sent to it
  * @spent_ucredits: the amount paid to the host
@@ -43,7 +43,7 @@ typedef enum
  * @address: (nullable): the host's IP address when it was chosen
  * @cores: the number of cores of the machine
  * @run_us: how long the program ran; 0 until it has ended
- * @served_us: the running time that the host of a prepaid lease has reported; not saved
+ * @served_us: the running time that the host has reported; not saved
  * @cpu_milli: the number of cores that the job uses, times 1000; -1 if unknown; not saved
  * @memory_used_bytes: the memory that the job uses; -1 if unknown; not saved
  * @busy_us: the time of the last report of processor use, or of the first report; not saved

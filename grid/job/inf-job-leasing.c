@@ -62,7 +62,7 @@ planned (InfJobTransition *transition, const InfJobEvent *event)
       return;
     }
   job->worst_case_ucredits = event->plan.worst_case_ucredits;
-  job->prepaid_us = event->plan.prepaid_us;
+  job->funded_us = event->plan.funded_us;
   inf_job_transition_enter (transition, INF_JOB_LEASING, LEASE_TIMEOUT_US);
   for (guint i = 0; i < job->hosts->len; i++)
     inf_job_transition_act_on (transition, INF_JOB_ACTION_LEASE, job->round, job->hosts->pdata[i]);

@@ -20,7 +20,7 @@ inf_job_is_finished (const InfJob *job)
 gboolean
 inf_job_is_detached (const InfJob *job)
 {
-  return job->prepaid_us > 0 && job->state == INF_JOB_RUNNING
+  return !job->spec->is_attached && job->state == INF_JOB_RUNNING
          && job->outcome == INF_JOB_OUTCOME_NONE;
 }
 
@@ -29,7 +29,7 @@ inf_job_is_detached (const InfJob *job)
 gboolean
 inf_job_waits_for_outputs (const InfJob *job)
 {
-  return job->prepaid_us > 0 && job->state == INF_JOB_COLLECTING && !job->is_stopping
+  return !job->spec->is_attached && job->state == INF_JOB_COLLECTING && !job->is_stopping
          && (job->outcome == INF_JOB_OUTCOME_DONE
              || (job->outcome == INF_JOB_OUTCOME_FAILED && job->cause
                  && (job->cause->code == INF_CAUSE_TIME_LIMIT

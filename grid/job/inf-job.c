@@ -29,10 +29,10 @@
  *    downloaded output files, so that saving can be retried.
  *  - Every failure from LEASING on goes through SETTLING. Each lease that a host holds, or may hold
  *    because its reply is missing, is settled, released or abandoned before the job continues.
- *  - A program first receives SIGTERM if it is cancelled, is near the end of its time limit or its
- *    credits, or this node shuts down. The job stays RUNNING, and keeps paying, during the grace
- *    period.
- *  - The hosts end a prepaid program by themselves. It stays RUNNING across restarts of this node.
+ *  - A program first receives SIGTERM if it is cancelled or this node shuts down. The job stays
+ *    RUNNING, and keeps paying, during the grace period.
+ *  - The hosts end the program at its time limit, or when its credits are used up.
+ *  - A prepaid job stays RUNNING across restarts of this node.
  *  - COLLECTING starts by stopping the program, unless it has already exited.
  *  - SETTLING ends with a search if the program reported missing software, which can start a new
  *    attempt.
@@ -42,6 +42,7 @@
 
 #define CHECK_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define LAUNCH_TIMEOUT_US (60 * G_USEC_PER_SEC)
+#define END_REPORT_TIMEOUT_US (10 * G_USEC_PER_SEC)
 /* How many times in a row a job may choose new hosts before launch without using up one of its
  * retries. */
 #define MAX_FREE_ROUNDS 8
@@ -78,13 +79,12 @@ begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
   inf_job_transition_act_on_held (transition, type);
 }
 
+/* The first host enforces the time limit. This is for a host that does not report the end. */
 static gint64
 get_run_timeout_us (const InfJob *job)
 {
-  gint64 limit_us = (gint64)job->spec->time_limit_us;
-
-  return job->prepaid_us > 0 ? limit_us + INF_JOB_RESULT_TIMEOUT_US
-                             : limit_us - inf_job_grace_us (limit_us);
+  return (gint64)job->spec->time_limit_us
+         + (job->spec->is_attached ? END_REPORT_TIMEOUT_US : INF_JOB_RESULT_TIMEOUT_US);
 }
 
 static void
@@ -388,22 +388,12 @@ out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
 }
 
 static void
-credits_low (InfJobTransition *transition)
-{
-  if (transition->job->state == INF_JOB_RUNNING && transition->job->outcome == INF_JOB_OUTCOME_NONE)
-    inf_job_transition_terminate (
-        transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_CREDITS,
-        &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
-                     .detail = "the credits reserved for the job are used up" });
-}
-
-static void
 paid_time_over (InfJob *job)
 {
-  if (!inf_job_is_detached (job))
+  if (job->state != INF_JOB_RUNNING || job->outcome != INF_JOB_OUTCOME_NONE)
     return;
   job->outcome = INF_JOB_OUTCOME_FAILED;
-  if (job->prepaid_us < (gint64)job->spec->time_limit_us)
+  if (job->funded_us < (gint64)job->spec->time_limit_us)
     inf_job_set_cause (job, INF_ERROR_NO_CREDITS,
                        &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
                                     .detail = "the credits reserved for the job are used up" });
@@ -559,9 +549,6 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       return;
     case INF_JOB_EVENT_NODE_STOPPING:
       node_stopping (transition, event->reason ? event->reason : "this node was stopped");
-      return;
-    case INF_JOB_EVENT_CREDITS_LOW:
-      credits_low (transition);
       return;
     case INF_JOB_EVENT_PAID_TIME_OVER:
       paid_time_over (job);

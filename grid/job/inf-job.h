@@ -83,7 +83,7 @@ typedef struct _InfJob
   char *answer_label;
   char *log_path;
   guint64 log_start_bytes;   /* where this attempt's output starts in the log */
-  gint64 prepaid_us;         /* the running time that this attempt pays in advance, or 0 */
+  gint64 funded_us;          /* the running time that this attempt has credits for */
   gboolean is_log_truncated; /* the log lacks some output; not saved */
 
   gint64 checkpoint_unix_us; /* when the latest downloaded checkpoint was copied, or 0 */
@@ -137,7 +137,7 @@ void inf_job_shift_times (InfJob *job, gint64 step_us);
 
 gboolean inf_job_uses_leases (const InfJob *job);
 gboolean inf_job_can_extend (const InfJob *job);
-gboolean inf_job_is_near_time_limit (const InfJob *job, gint64 unix_us);
+gboolean inf_job_is_near_time_limit (const InfJob *job);
 
 gboolean inf_job_can_add_software (const InfJob *job);
 

@@ -3,6 +3,7 @@
 #include "common/inf-job-folder.h"
 #include "common/inf-job-name.h"
 #include "grid/job/inf-progress-line.h"
+#include "grid/lease/inf-price.h"
 
 #define MAX_REASON_BYTES 1024
 #define MAX_DATA_BYTES (4 * 1024 * 1024) /* the limit of a link */
@@ -38,16 +39,10 @@ const InfRecordType inf_lease_checked_type
 static const InfField pay_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeasePayload, lease_id) },
   { "payload", INF_BYTES (InfLeasePayload, payload) },
+  { "funded-ms", INF_UINT64 (InfLeasePayload, funded_ms), .max = INF_SERVED_MS_MAX },
 };
 const InfRecordType inf_lease_pay_type
     = { "lease payment", INF_FIELDS (InfLeasePayload, pay_fields) };
-
-static const InfField paid_fields[] = {
-  { "accepted-ucredits", INF_UINT64 (InfLeasePaid, accepted_ucredits), .max = G_MAXINT64 },
-  { "paid-for-us", INF_INT64 (InfLeasePaid, paid_for_us), .min = 0, .max = G_MAXINT64 },
-};
-const InfRecordType inf_lease_paid_type
-    = { "lease payment reply", INF_FIELDS (InfLeasePaid, paid_fields) };
 
 static const InfField fault_fields[] = {
   { "host-index", INF_UINT32 (InfHostFault, host_index) },
@@ -81,7 +76,6 @@ static const InfField followed_fields[] = {
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
   { "fault", INF_RECORD (InfLeaseFollowed, fault, inf_host_fault_type) },
   { "served-ms", INF_UINT64 (InfLeaseFollowed, served_ms) },
-  { "paid-ms", INF_UINT64 (InfLeaseFollowed, paid_ms) },
 };
 const InfRecordType inf_lease_followed_type
     = { "lease follow reply", INF_FIELDS (InfLeaseFollowed, followed_fields),

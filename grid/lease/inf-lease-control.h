@@ -40,6 +40,7 @@ typedef struct
 /**
  * InfLeasePayload:
  * @payload: a signed voucher; see inf-voucher.h
+ * @funded_ms: the running time that the time limit and the reserved credits allow
  *
  * The body of `lease.pay`.
  */
@@ -47,21 +48,8 @@ typedef struct
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   GBytes *payload;
+  guint64 funded_ms;
 } InfLeasePayload;
-
-/**
- * InfLeasePaid:
- * @accepted_ucredits: the highest total amount for which the host has a valid signed promise to pay
- *   (voucher)
- * @paid_for_us: the remaining paid time by the host's clock, or 0
- *
- * The reply to `lease.pay`.
- */
-typedef struct
-{
-  guint64 accepted_ucredits;
-  gint64 paid_for_us;
-} InfLeasePaid;
 
 /**
  * InfLeaseStop:
@@ -189,7 +177,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHeartbeat, inf_record_unref)
 /* How long a host delays its reply to `lease.follow` if there is nothing new. */
 #define INF_LEASE_FOLLOW_WAIT_MS 1000
 
-/* A request for the frames of a prepaid lease's spool, from @offset on. */
+/* A request for the frames of a lease's spool, from @offset on. */
 typedef struct
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
@@ -204,7 +192,6 @@ typedef struct
  * @reason: (nullable): why the host ended the lease
  * @fault: the other host whose failure is the cause of @reason, if any
  * @served_ms: the running time so far
- * @paid_ms: the running time that the host has a voucher for
  *
  * The reply to `lease.follow`.
  */
@@ -216,20 +203,18 @@ typedef struct
   char *reason;
   InfHostFault fault;
   guint64 served_ms;
-  guint64 paid_ms;
 } InfLeaseFollowed;
 
 extern const InfRecordType inf_lease_follow_type, inf_lease_followed_type;
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseFollowed, inf_record_unref)
 
 extern const InfRecordType inf_lease_ref_type, inf_job_ref_type, inf_lease_data_type,
-    inf_lease_checked_type, inf_lease_pay_type, inf_lease_paid_type, inf_lease_stop_type,
-    inf_lease_stopped_type, inf_lease_progress_type, inf_lease_status_type, inf_lease_usage_type,
-    inf_lease_browse_type, inf_lease_put_type;
+    inf_lease_checked_type, inf_lease_pay_type, inf_lease_stop_type, inf_lease_stopped_type,
+    inf_lease_progress_type, inf_lease_status_type, inf_lease_usage_type, inf_lease_browse_type,
+    inf_lease_put_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseData, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseChecked, inf_record_unref)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeasePaid, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseStopped, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseProgress, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseUsage, inf_record_unref)

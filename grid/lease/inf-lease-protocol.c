@@ -43,9 +43,9 @@ const InfRpcMethod inf_method_lease_check
 
 /* A voucher is sent again after a timeout, because the host's disk may have been full. */
 const InfRpcMethod inf_method_lease_pay
-    = { "lease.pay", &inf_lease_pay_type, &inf_lease_paid_type, 5000, INF_RPC_DURABLE };
+    = { "lease.pay", &inf_lease_pay_type, NULL, 5000, INF_RPC_DURABLE };
 
-/* The reply holds the next output of a prepaid lease. It is delayed briefly if there is none. */
+/* The reply holds the next output of a lease. It is delayed briefly if there is none. */
 const InfRpcMethod inf_method_lease_follow
     = { "lease.follow", &inf_lease_follow_type, &inf_lease_followed_type, 10000, INF_RPC_BULK };
 
@@ -115,7 +115,6 @@ const InfRpcMethod inf_method_host_ping
 const InfRpcMethod inf_method_lease_notice
     = { "lease.notice", &inf_job_ref_type, NULL, 0, INF_RPC_DURABLE };
 
-/* From the other hosts of a prepaid job to its first host. inf-lease-heartbeat.c has the timeout.
- */
+/* From the other hosts of a job to its first host. inf-lease-heartbeat.c has the timeout. */
 const InfRpcMethod inf_method_lease_heartbeat
     = { "lease.heartbeat", &inf_heartbeat_type, &inf_heartbeat_type, 0 };

@@ -27,5 +27,5 @@ extern const InfRpcMethod inf_method_checkpoint_request, inf_method_checkpoint_c
 #define INF_LEASE_GOSSIP_TIMEOUT_MS 5000
 
 /* The services for which a byte stream (channel) can be opened to a host, and their headers. */
-#define INF_SERVICE_EXEC "infinity-exec" /* InfLeaseRef; ends with an exit status */
+#define INF_SERVICE_EXEC "infinity-exec" /* InfLeaseRef; carries the command */
 #define INF_SERVICE_NET "infinity-net"   /* InfNetHeader */

@@ -26,7 +26,6 @@ static const InfField request_fields[] = {
     .max = INF_LEASE_MAX_DURATION_US },
   { "step-us", INF_INT64 (InfLeaseRequest, step_us), .min = INF_LEASE_MIN_STEP_US,
     .max = INF_LEASE_MAX_STEP_US },
-  { "prepaid", INF_BOOLEAN (InfLeaseRequest, is_prepaid) },
   { "program", INF_STRING (InfLeaseRequest, program), .max = MAX_WORD_BYTES,
     .is_valid = is_plain_word, .flags = INF_FIELD_NULLABLE },
   { "arch", INF_STRING (InfLeaseRequest, arch), .max = MAX_WORD_BYTES, .is_valid = is_plain_word,

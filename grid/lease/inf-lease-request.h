@@ -8,11 +8,11 @@
 /* A lease lasts this much longer than the program, to allow time for sending the inputs,
  * retrieving the outputs and making the final payment. */
 #define INF_LEASE_MARGIN_US ((gint64)30 * 60 * G_USEC_PER_SEC)
-/* How far in advance this node pays, and the range that hosts accept. A host records every payment,
- * so a shorter step would keep its disk busy. */
+/* How far in advance `infinity run` pays, and the range that hosts accept. Other jobs use the
+ * longest step. A host records every payment, so a shorter step would keep its disk busy. */
 #define INF_LEASE_STEP_US (2 * G_TIME_SPAN_SECOND)
 #define INF_LEASE_MIN_STEP_US (100 * G_TIME_SPAN_MILLISECOND)
-#define INF_LEASE_MAX_STEP_US (10 * G_TIME_SPAN_SECOND)
+#define INF_LEASE_MAX_STEP_US INF_LEASE_MAX_DURATION_US
 
 /**
  * InfLeaseRequest:
@@ -21,7 +21,6 @@
  * @max_price_ucredits: the highest acceptable price per second
  * @duration_us: how long the program may run, above 0; the lease lasts %INF_LEASE_MARGIN_US longer
  * @step_us: how far in advance the submitter pays, which is the most that it can lose
- * @is_prepaid: see #InfLeaseTerms
  * @program: (nullable): an installed program that the host must offer; %NULL if the program is
  *   staged
  * @arch: (nullable): the required architecture, such as "x86_64"
@@ -41,7 +40,6 @@ typedef struct
   guint64 max_price_ucredits;
   gint64 duration_us;
   gint64 step_us;
-  gboolean is_prepaid;
   char *program;
   char *arch;
   char *open_mpi_series;

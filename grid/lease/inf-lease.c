@@ -36,7 +36,6 @@ static const InfField terms_fields[] = {
   { "grace-us", INF_INT64 (InfLeaseTerms, grace_us), .min = 0, .max = MAX_GRACE_US },
   { "signed-unix-us", INF_INT64 (InfLeaseTerms, signed_unix_us), .min = 0, .max = MAX_UNIX_US },
   { "expires-unix-us", INF_INT64 (InfLeaseTerms, expires_unix_us), .min = 0, .max = MAX_UNIX_US },
-  { "prepaid", INF_BOOLEAN (InfLeaseTerms, is_prepaid) },
 };
 static const InfRecordType terms_type = { "lease", INF_FIELDS (InfLeaseTerms, terms_fields),
                                           .max_size_bytes = 1024, .check = check_terms };
@@ -153,8 +152,6 @@ find_deviation (const InfLeaseTerms *terms, const InfLeaseRequest *request)
     return "a longer duration";
   if (terms->step_us != request->step_us)
     return "a different payment step";
-  if (terms->is_prepaid != request->is_prepaid)
-    return "a different kind of payment";
   return NULL;
 }
 

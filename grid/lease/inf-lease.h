@@ -18,8 +18,6 @@
  * @grace_us: how long the job keeps running after the paid time has ended
  * @signed_unix_us: the time of signing, by the host's clock
  * @expires_unix_us: @signed_unix_us plus the maximum duration; only the difference is used
- * @is_prepaid: whether the submitter pays in advance and may be away while the program runs. The
- *   host then saves the program's output, and ends it when the paid time ends
  */
 typedef struct
 {
@@ -35,7 +33,6 @@ typedef struct
   gint64 grace_us;
   gint64 signed_unix_us;
   gint64 expires_unix_us;
-  gboolean is_prepaid;
 } InfLeaseTerms;
 
 typedef struct _InfLease InfLease;

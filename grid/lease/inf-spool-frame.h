@@ -21,7 +21,7 @@ typedef enum
   INF_SPOOL_EXIT,
 } InfSpoolFrameType;
 
-/* One record in a spool, the file in which a host saves what a prepaid job prints. */
+/* One record in a spool, the file in which a host saves what a job prints. */
 typedef struct
 {
   guint8 type;

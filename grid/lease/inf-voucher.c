@@ -8,8 +8,7 @@
 
 static const InfField voucher_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfVoucher, lease_id) },
-  { "sequence", INF_UINT64 (InfVoucher, sequence), .min = 1 },
-  { "covers-ms", INF_UINT64 (InfVoucher, covers_ms), .max = INF_SERVED_MS_MAX },
+  { "covers-ms", INF_UINT64 (InfVoucher, covers_ms), .min = 1, .max = INF_SERVED_MS_MAX },
   { "cumulative-ucredits", INF_UINT64 (InfVoucher, cumulative_ucredits) },
 };
 static const InfRecordType voucher_type
@@ -47,6 +46,51 @@ check_statement (const InfRecordType *type, GBytes *bytes, const InfLease *lease
   else
     return TRUE;
   return FALSE;
+}
+
+/* Returns: the monotonic time at which half a step remains, or %G_MAXINT64 if no voucher is due.
+ * Only one is in flight at a time, so a lost host is overpaid by at most one step */
+gint64
+inf_voucher_schedule_get_due_us (const InfVoucherSchedule *schedule)
+{
+  if (schedule->is_unacknowledged || schedule->covers_ms >= schedule->funded_ms)
+    return G_MAXINT64;
+  return schedule->start_us + MAX ((gint64)schedule->covers_ms * 1000 - schedule->step_us / 2, 0);
+}
+
+/**
+ * inf_voucher_schedule_renew:
+ *
+ * A voucher covers the running time so far, rounded down to half a step, plus one step. All hosts
+ * of a job are therefore paid at the same moments, and their vouchers are written to disk together.
+ *
+ * Returns: whether a voucher was due, so that `covers_ms` has grown
+ */
+gboolean
+inf_voucher_schedule_renew (InfVoucherSchedule *schedule, gint64 now_us)
+{
+  gint64 half_step_us = schedule->step_us / 2;
+
+  if (now_us < inf_voucher_schedule_get_due_us (schedule))
+    return FALSE;
+  /* Time that was not paid for is an outage, which the host does not count either. */
+  if (schedule->covers_ms > 0)
+    schedule->start_us = MAX (schedule->start_us, now_us - (gint64)schedule->covers_ms * 1000);
+  gint64 ran_us = (now_us - schedule->start_us) / half_step_us * half_step_us;
+  schedule->covers_ms = MIN (inf_price_served_ms (ran_us + schedule->step_us), schedule->funded_ms);
+  schedule->is_unacknowledged = TRUE;
+  return TRUE;
+}
+
+InfVoucher
+inf_voucher_make (const InfLease *lease, guint64 covers_ms)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (lease);
+  InfVoucher voucher = { .covers_ms = covers_ms,
+                         .cumulative_ucredits = inf_price_cost (terms->price_ucredits, covers_ms) };
+
+  memcpy (voucher.lease_id, terms->lease_id, sizeof voucher.lease_id);
+  return voucher;
 }
 
 GBytes *
@@ -105,4 +149,18 @@ inf_bill_verify (InfBill *bill, GBytes *bytes, const InfLease *lease, GError **e
     return FALSE;
   *bill = *read;
   return TRUE;
+}
+
+/**
+ * inf_bill_get_payable_ucredits:
+ * @bill: (nullable): the host's verified bill
+ * @signed_ucredits: the amount of the highest voucher
+ *
+ * Returns: the final payment. Without a bill it is @signed_ucredits, because the host may hold that
+ *   voucher, and would otherwise earn credits that were never paid
+ */
+guint64
+inf_bill_get_payable_ucredits (const InfBill *bill, guint64 signed_ucredits)
+{
+  return bill ? MIN (bill->amount_ucredits, signed_ucredits) : signed_ucredits;
 }

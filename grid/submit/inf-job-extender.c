@@ -142,9 +142,7 @@ commit (const Extension *extension, GError **error)
     return FALSE;
   raise_limit (extension);
   for (guint i = 0; i < extension->clients->len; i++)
-    inf_lease_client_extend_payment (extension->clients->pdata[i],
-                                     compute_cost (extension, extension->clients->pdata[i]),
-                                     (gint64)extension->limit_us);
+    inf_lease_client_extend_payment (extension->clients->pdata[i], (gint64)extension->limit_us);
   return TRUE;
 }
 
@@ -318,7 +316,7 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobExtender *self
   const InfJob *job = driver->job;
 
   if ((self->warned_round == job->round && self->warned_limit_us == job->spec->time_limit_us)
-      || !inf_job_is_near_time_limit (job, g_get_real_time ()))
+      || !inf_job_is_near_time_limit (job))
     return;
   self->warned_round = job->round;
   self->warned_limit_us = job->spec->time_limit_us;

@@ -74,10 +74,9 @@ on_status_timer (gpointer user_data)
           continue;
         }
       inf_lease_client_send_status (client, self->driver->job->progress, text);
-      /* Payments are less frequent, so update the cost between them. */
       inf_job_hosts_report_spent (self, host);
     }
-  if (self->driver->job->prepaid_us > 0 && self->driver->job->state == INF_JOB_RUNNING)
+  if (self->driver->job->state == INF_JOB_RUNNING)
     inf_job_hosts_check_outages (self);
   return G_SOURCE_CONTINUE;
 }
@@ -140,7 +139,8 @@ inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean
     .loss = { is_dead ? INF_JOB_LOSS_DEAD : INF_JOB_LOSS_UNREACHABLE, detail },
   };
 
-  /* This node may be the one that is offline. The launcher or the collector decides. */
+  /* This node may be the one that is offline. The launcher or the collector decides. A job
+   * with a terminal cannot outlive its link, which carries the standard input. */
   if (inf_job_is_detached (self->driver->job) || inf_job_waits_for_outputs (self->driver->job))
     return;
   if (!inf_job_driver_is_waiting (self->driver) && inf_job_get_host (self->driver->job, peer_id))
@@ -148,8 +148,7 @@ inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean
 }
 
 /* Reports which host is unresponsive, and marks hosts as dead when waiting for them is
- * pointless. The job waits for the lease's grace period, unless the host is known to have restarted
- * or the job is terminating anyway. */
+ * pointless. The job waits for the lease's grace period, unless it is terminating anyway. */
 void
 inf_job_hosts_check_outages (InfJobHosts *self)
 {
@@ -166,11 +165,8 @@ inf_job_hosts_check_outages (InfJobHosts *self)
         continue;
       g_autoptr (InfPeerInfo) info
           = inf_gossip_lookup (self->driver->context->gossip, &host->peer_id);
-      if (info && self->driver->job->prepaid_us == 0
-          && info->session != inf_lease_client_get_session (client))
-        inf_job_hosts_report_loss (self, &host->peer_id, TRUE, "it restarted");
-      else if (!inf_job_driver_tolerates_outage (self->driver)
-               && (!info || info->state > INF_PEER_SUSPECT))
+      if (!inf_job_driver_tolerates_outage (self->driver)
+          && (!info || info->state > INF_PEER_SUSPECT))
         inf_job_hosts_report_loss (self, &host->peer_id, TRUE, NULL);
       else if (!text)
         text = g_strdup_printf ("%s has not responded for %d s", host->name,
@@ -252,38 +248,10 @@ inf_job_hosts_report_progress (InfJobHosts *self, const char *local_text)
 }
 
 static void
-on_ended (InfLeaseClient *client, int code, const char *reason, InfJobHosts *self)
+on_payment_failed (InfLeaseClient *client, const char *reason, InfJobHosts *self)
 {
-  InfJobEvent event = {
-    .type = INF_JOB_EVENT_HOST_LOST,
-    .host = inf_lease_client_get_host_id (client),
-    .loss = { INF_JOB_LOSS_UNREACHABLE, reason },
-  };
-
-  /* Ignore a payment (voucher) that the host refuses after the program has ended. A full local
-   * disk can delay the action that stops payments, so this is not an error. */
-  if (code == INF_ERROR_REFUSED && self->driver->job->state > INF_JOB_RUNNING)
-    return;
-  if (code == INF_ERROR_NO_CREDITS)
-    event = (InfJobEvent){ INF_JOB_EVENT_OUT_OF_CREDITS, .reason = reason };
-  else if (code == INF_ERROR_FAILED)
-    event = (InfJobEvent){ INF_JOB_EVENT_NODE_FAILED, .reason = reason };
-  else if (code != INF_ERROR_UNREACHABLE)
-    event.loss.kind = INF_JOB_LOSS_STOPPED;
-  inf_job_hosts_report (self, &event);
-}
-
-static void
-on_spent (InfLeaseClient *client, guint64 ucredits, InfJobHosts *self)
-{
-  InfJobEvent event = {
-    .type = INF_JOB_EVENT_SPENT,
-    .host = inf_lease_client_get_host_id (client),
-    .spent.ucredits = ucredits,
-  };
-
-  inf_job_driver_handle (self->driver, &event);
-  inf_job_hosts_check_outages (self);
+  inf_job_driver_handle (self->driver,
+                         &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_FAILED, .reason = reason });
 }
 
 static void
@@ -312,12 +280,6 @@ on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfJobHosts *self)
 }
 
 static void
-on_credits_low (InfLeaseClient *client, InfJobHosts *self)
-{
-  inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_CREDITS_LOW });
-}
-
-static void
 on_progress (InfLeaseClient *client, InfJobHosts *self)
 {
   inf_job_hosts_report_progress (self, NULL);
@@ -327,11 +289,9 @@ on_progress (InfLeaseClient *client, InfJobHosts *self)
 void
 inf_job_hosts_add (InfJobHosts *self, InfLeaseClient *client)
 {
-  g_signal_connect_object (client, "ended", G_CALLBACK (on_ended), self, 0);
-  g_signal_connect_object (client, "spent", G_CALLBACK (on_spent), self, 0);
+  g_signal_connect_object (client, "payment-failed", G_CALLBACK (on_payment_failed), self, 0);
   g_signal_connect_object (client, "approval-needed", G_CALLBACK (on_approval_needed), self, 0);
   g_signal_connect_object (client, "usage", G_CALLBACK (on_usage), self, 0);
-  g_signal_connect_object (client, "credits-low", G_CALLBACK (on_credits_low), self, 0);
   g_signal_connect_object (client, "progress", G_CALLBACK (on_progress), self, 0);
   g_hash_table_replace (self->clients, inf_peer_id_copy (inf_lease_client_get_host_id (client)),
                         client);
@@ -365,8 +325,7 @@ is_lease_of (InfJobHosts *self, const InfJobHost *host, const InfLedgerEscrow *h
 }
 
 /* Recreates a lease client after a node restart. The ledger stores every lease that has reserved
- * credits, and the lease contains the host's key. The job stores prepaid leases, which may be free.
- */
+ * credits, and the lease contains the host's key. The job also stores free leases. */
 static InfLeaseClient *
 restore_client (InfJobHosts *self, const InfJobHost *host)
 {

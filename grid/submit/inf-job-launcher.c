@@ -6,16 +6,9 @@
 #include "grid/submit/inf-job-command.h"
 #include "grid/submit/inf-lease-follower.h"
 
-#include <fcntl.h>
-#include <gio/gunixinputstream.h>
-#include <glib-unix.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
-/* The most program output that is read and parsed per main loop iteration. */
-#define READ_SIZE_BYTES 65536
-/* The exit status of a channel that was closed before its process exited. */
 #define NO_EXIT_STATUS (-1)
 #define LOST_HOST_WAIT_STATUS W_EXITCODE (1, 0)
 #define MAX_STEP_ERROR_BYTES 4096
@@ -31,15 +24,12 @@ struct _InfJobLauncher
   guint round;
 
   GTask *run;                /* NULL unless the program is running */
-  GCancellable *cancellable; /* cancelled when the run ends, which closes all channels */
-  GInputStream *errors;      /* the read end of the program's standard error */
+  GCancellable *cancellable; /* cancelled when the run ends */
   InfMpiexecOutput *filter;
   guint n_starting; /* hosts that have not accepted their channel yet */
-  guint n_open;     /* output pipes that are not at their end yet */
   int wait_status;
   gboolean has_lost_host;
 
-  /* For a prepaid job. */
   GPtrArray *clients;
   GPtrArray *followers;    /* an InfLeaseFollower for each host, once all have started */
   GByteArray *step_errors; /* from the other hosts; shown last, so that the log can be replayed */
@@ -65,7 +55,6 @@ inf_job_launcher_finalize (GObject *object)
 {
   InfJobLauncher *self = INF_JOB_LAUNCHER (object);
 
-  g_clear_object (&self->errors);
   g_clear_pointer (&self->clients, g_ptr_array_unref);
   g_ptr_array_unref (self->followers);
   g_byte_array_unref (self->step_errors);
@@ -93,6 +82,7 @@ inf_job_launcher_init (InfJobLauncher *self)
 {
   self->cancellable = g_cancellable_new ();
   self->filter = inf_mpiexec_output_new ();
+  self->clients = g_ptr_array_new_with_free_func (g_object_unref);
   self->followers = g_ptr_array_new_with_free_func (g_object_unref);
   self->step_errors = g_byte_array_new ();
   self->exit_status = NO_EXIT_STATUS;
@@ -126,25 +116,17 @@ has_ended (InfJobLauncher *self)
   return g_cancellable_is_cancelled (self->cancellable);
 }
 
-/* A run is complete when it has ended and all its output has been read. */
-static void
-complete_if_done (InfJobLauncher *self)
-{
-  if (!self->run || !has_ended (self) || self->n_open > 0)
-    return;
-  g_autoptr (GTask) task = g_steal_pointer (&self->run);
-  g_task_return_int (task, self->wait_status);
-}
-
 static void
 complete_later (gpointer user_data)
 {
   g_autoptr (InfJobLauncher) self = user_data;
+  g_autoptr (GTask) task = g_steal_pointer (&self->run);
 
-  complete_if_done (self);
+  if (task)
+    g_task_return_int (task, self->wait_status);
 }
 
-/* Ends the job on all hosts. Only the first call has an effect. */
+/* Stops following the hosts. Only the first call has an effect. */
 static void
 end_run (InfJobLauncher *self, int wait_status)
 {
@@ -156,42 +138,6 @@ end_run (InfJobLauncher *self, int wait_status)
     inf_lease_follower_stop (self->followers->pdata[i]);
   /* Don't re-enter the caller of inf_job_launcher_stop(). */
   g_timeout_add_once (0, complete_later, g_object_ref (self));
-}
-
-static void read_output (InfJobLauncher *self, GInputStream *stream);
-
-static void
-on_output (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfJobLauncher) self = user_data;
-  g_autoptr (GBytes) shown = NULL;
-  g_autoptr (GBytes) data
-      = g_input_stream_read_bytes_finish (G_INPUT_STREAM (source), result, NULL);
-  gboolean is_error = G_INPUT_STREAM (source) == self->errors;
-  gboolean is_end = !data || g_bytes_get_size (data) == 0;
-
-  if (!is_error)
-    shown = g_steal_pointer (&data);
-  else if (is_end)
-    shown = inf_mpiexec_output_finish (self->filter);
-  else
-    shown = inf_mpiexec_output_feed (self->filter, data);
-  if (shown && g_bytes_get_size (shown) > 0)
-    g_signal_emit (self, signals[SIGNAL_OUTPUT], 0, shown, is_error);
-  if (!is_end)
-    {
-      read_output (self, G_INPUT_STREAM (source));
-      return;
-    }
-  self->n_open--;
-  complete_if_done (self);
-}
-
-static void
-read_output (InfJobLauncher *self, GInputStream *stream)
-{
-  g_input_stream_read_bytes_async (stream, READ_SIZE_BYTES, G_PRIORITY_DEFAULT, NULL, on_output,
-                                   g_object_ref (self));
 }
 
 /* @data: (transfer full) (nullable) */
@@ -323,155 +269,51 @@ follow (InfJobLauncher *self, GPtrArray *clients, gboolean was_away)
 typedef struct
 {
   InfJobLauncher *launcher;
-  InfLeaseClient *client;
   InfPeerId host;
-  gboolean is_first;
-  InfLinkChannel *channel;
 } Step;
-
-static void
-step_free (Step *step)
-{
-  if (step->channel)
-    g_signal_handlers_disconnect_by_data (step->channel, step);
-  g_clear_object (&step->channel);
-  g_object_unref (step->client);
-  g_object_unref (step->launcher);
-  g_free (step);
-}
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (Step, step_free)
-
-static void
-report_failure (Step *step, InfJobEvent event)
-{
-  event.round = step->launcher->round;
-  event.host = &step->host;
-  g_signal_emit (step->launcher, signals[SIGNAL_EVENT], 0, &event);
-  end_run (step->launcher, LOST_HOST_WAIT_STATUS);
-}
-
-static void
-on_end_explained (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (Step) step = user_data;
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_lease_client_stop_finish (step->client, result, &error))
-    {
-      report_failure (step, (InfJobEvent){ INF_JOB_EVENT_HOST_LOST,
-                                           .loss = { INF_JOB_LOSS_UNREACHABLE, error->message } });
-      return;
-    }
-  const char *reason = inf_lease_client_get_end_reason (step->client);
-  report_failure (
-      step, (InfJobEvent){ INF_JOB_EVENT_HOST_LOST,
-                           .loss = { INF_JOB_LOSS_STOPPED, reason ? reason : "no reason given" } });
-}
-
-static void
-on_step_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
-{
-  g_autoptr (Step) step = user_data;
-  InfJobLauncher *self = step->launcher;
-
-  if (has_ended (self))
-    return;
-  if (exit_status == NO_EXIT_STATUS)
-    {
-      /* The host has either ended the job or become unreachable, so ask it what happened. */
-      self->has_lost_host = TRUE;
-      inf_lease_client_stop_async (step->client, "the connection to the program was closed", 0,
-                                   on_end_explained, step);
-      step = NULL;
-    }
-  else if (step->is_first)
-    end_run (self, W_EXITCODE (exit_status & 0xff, 0));
-  else /* A step server exits only if it cannot start, or if the program kills it. */
-    end_run (self, LOST_HOST_WAIT_STATUS);
-}
 
 static void
 on_step_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Step *step = user_data;
-  InfJobLauncher *self = step->launcher;
+  g_autofree Step *step = user_data;
+  g_autoptr (InfJobLauncher) self = step->launcher;
   g_autoptr (GError) error = NULL;
-  InfLinkChannel *channel = inf_links_open_channel_finish (INF_LINKS (source), result, &error);
+  g_autoptr (InfLinkChannel) channel
+      = inf_links_open_channel_finish (INF_LINKS (source), result, &error);
 
+  if (has_ended (self))
+    return;
   if (!channel)
     {
-      if (!has_ended (self))
-        report_failure (
-            step, (InfJobEvent){ INF_JOB_EVENT_LAUNCH_FAILED,
-                                 .failure = { inf_job_event_code_for (error), error->message } });
-      step_free (step);
-      return;
+      const InfJobEvent event = { .type = INF_JOB_EVENT_LAUNCH_FAILED,
+                                  .round = self->round,
+                                  .host = &step->host,
+                                  .failure = { inf_job_event_code_for (error), error->message } };
+
+      g_signal_emit (self, signals[SIGNAL_EVENT], 0, &event);
+      end_run (self, LOST_HOST_WAIT_STATUS);
     }
-  step->channel = channel;
-  if (self->clients)
+  else if (--self->n_starting == 0)
     {
-      if (!has_ended (self) && --self->n_starting == 0)
-        {
-          g_signal_emit (self, signals[SIGNAL_EVENT], 0,
-                         &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED, .round = self->round });
-          follow (self, self->clients, FALSE);
-        }
-      step_free (step);
-      return;
+      g_signal_emit (self, signals[SIGNAL_EVENT], 0,
+                     &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED, .round = self->round });
+      follow (self, self->clients, FALSE);
     }
-  /* A program that has already exited normally also counts as launched. */
-  if (!has_ended (self)
-      && !(inf_link_channel_is_closed (channel)
-           && inf_link_channel_get_exit_status (channel) == NO_EXIT_STATUS)
-      && --self->n_starting == 0)
-    g_signal_emit (self, signals[SIGNAL_EVENT], 0,
-                   &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED, .round = self->round });
-  g_signal_connect (channel, "closed", G_CALLBACK (on_step_closed), step);
-  g_signal_connect_object (self->cancellable, "cancelled", G_CALLBACK (inf_link_channel_close),
-                           channel, G_CONNECT_SWAPPED);
-  if (inf_link_channel_is_closed (channel))
-    on_step_closed (channel, inf_link_channel_get_exit_status (channel), step);
-  else if (has_ended (self))
-    inf_link_channel_close (channel);
 }
 
-/* @splice: (transfer full): the standard streams of the host's `infinity-step` */
+/* @setup_fd: (transfer full): the standard input of the host's `infinity-step` */
 static void
-start_step (InfJobLauncher *self, guint position, InfLeaseClient *client, const InfSplice *splice)
+start_step (InfJobLauncher *self, const InfJobHost *host, InfLeaseClient *client, int setup_fd)
 {
-  const InfJobHost *host = self->job->hosts->pdata[position];
   g_autoptr (GBytes) header = inf_message_encode (&inf_lease_ref_type, host->lease_id);
+  const InfSplice splice = { .in_fd = setup_fd, .out_fd = -1, .err_fd = -1 };
   Step *step = g_new (Step, 1);
 
-  *step = (Step){ g_object_ref (self), g_object_ref (client), host->peer_id, position == 0 };
+  *step = (Step){ g_object_ref (self), host->peer_id };
+  g_ptr_array_add (self->clients, g_object_ref (client));
   inf_links_open_channel_async (self->context->links, inf_lease_client_get_endpoint (client),
-                                INF_SERVICE_EXEC, header, splice, self->cancellable, on_step_opened,
-                                step);
-}
-
-static GInputStream *
-open_output (int *ret_write_fd, GError **error)
-{
-  int fds[2];
-
-  if (!g_unix_open_pipe (fds, FD_CLOEXEC, error))
-    return NULL;
-  *ret_write_fd = fds[1];
-  return g_unix_input_stream_new (fds[0], TRUE);
-}
-
-static void
-start_prepaid (InfJobLauncher *self, GPtrArray *clients, GArray *setups)
-{
-  self->clients = g_ptr_array_new_with_free_func (g_object_unref);
-  self->n_starting = clients->len;
-  for (guint i = 0; i < clients->len; i++)
-    {
-      g_ptr_array_add (self->clients, g_object_ref (clients->pdata[i]));
-      start_step (self, i, clients->pdata[i],
-                  &(InfSplice){ g_steal_fd (&g_array_index (setups, int, i)), -1, -1 });
-    }
+                                INF_SERVICE_EXEC, header, &splice, self->cancellable,
+                                on_step_opened, step);
 }
 
 /**
@@ -492,37 +334,18 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, GPtrArray *clients, gboole
   const InfJobCommandOptions options
       = { launcher->software, own->open_mpi_version, launcher->needs_mpi, has_stdin };
   GError *error = NULL;
-  int out_fd = -1, err_fd = -1;
   g_autoptr (GArray) setups = inf_job_command_open_setups (launcher->job, &options, &error);
 
-  if (setups && launcher->job->prepaid_us > 0)
+  if (!setups)
     {
-      launcher->run = g_steal_pointer (&task);
-      start_prepaid (launcher, clients, setups);
-      return;
-    }
-  g_autoptr (GInputStream) output = setups ? open_output (&out_fd, &error) : NULL;
-  launcher->errors = output ? open_output (&err_fd, &error) : NULL;
-  if (!launcher->errors)
-    {
-      if (out_fd >= 0)
-        close (out_fd);
       g_task_return_error (task, error);
       return;
     }
   launcher->run = g_steal_pointer (&task);
   launcher->n_starting = clients->len;
-  launcher->n_open = 2;
   for (guint i = 0; i < clients->len; i++)
-    {
-      /* Only the first host has standard output. Step servers print nothing but errors. */
-      const InfSplice splice = { g_steal_fd (&g_array_index (setups, int, i)), g_steal_fd (&out_fd),
-                                 fcntl (err_fd, F_DUPFD_CLOEXEC, 3) };
-      start_step (launcher, i, clients->pdata[i], &splice);
-    }
-  close (err_fd);
-  read_output (launcher, output);
-  read_output (launcher, launcher->errors);
+    start_step (launcher, launcher->job->hosts->pdata[i], clients->pdata[i],
+                g_steal_fd (&g_array_index (setups, int, i)));
 }
 
 /* Like inf_job_launcher_run_async(), for a prepaid program that was launched before this node
@@ -558,8 +381,8 @@ inf_job_launcher_has_lost_host (InfJobLauncher *launcher)
   return launcher->has_lost_host;
 }
 
-/* Kills the program on all hosts, in any state. A run completes later, from the main loop. For a
- * prepaid job the caller must stop the leases, and the run lasts until the output has been read. */
+/* Call this before stopping the leases, in any state. A run completes later, from the main loop,
+ * when the output has been read. */
 void
 inf_job_launcher_stop (InfJobLauncher *launcher)
 {
@@ -570,7 +393,7 @@ inf_job_launcher_stop (InfJobLauncher *launcher)
     end_run (launcher, SIGKILL);
 }
 
-/* Ends the run on this node. Only a prepaid program keeps running. */
+/* Ends the run on this node. The program keeps running while it is paid for. */
 void
 inf_job_launcher_detach (InfJobLauncher *launcher)
 {

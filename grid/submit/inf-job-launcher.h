@@ -13,8 +13,8 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
  * InfJobLauncher:
  *
  * Runs one attempt of a job: the job's command on the first host, and a step server on each of the
- * others. It has one channel to each host, and closing a channel ends the job there. The channels
- * of a prepaid job only deliver the command, and its output comes from the hosts' spools.
+ * others. A channel to each host delivers the command. The output and the exit status come from the
+ * hosts' spools.
  *
  * Signals:
  *

@@ -133,7 +133,7 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
     .round = self->driver->job->round,
     .plan.hosts = hosts,
     .plan.worst_case_ucredits = plan->worst_case_ucredits,
-    .plan.prepaid_us = self->driver->job->spec->is_attached ? 0 : plan->funded_us,
+    .plan.funded_us = plan->funded_us,
   };
   for (guint i = 0; i < plan->hosts->len; i++)
     g_ptr_array_add (hosts, make_job_host (self, plan->hosts->pdata[i]));
@@ -182,8 +182,7 @@ accept_grant (gpointer user_data)
       InfLease *lease = inf_lease_client_get_lease (call->client);
 
       event.lease.id = inf_lease_get_terms (lease)->lease_id;
-      if (inf_lease_get_terms (lease)->is_prepaid)
-        event.lease.signed_lease = inf_lease_get_bytes (lease);
+      event.lease.signed_lease = inf_lease_get_bytes (lease);
       inf_job_driver_handle (self->driver, &event);
       return G_SOURCE_REMOVE;
     }
@@ -289,36 +288,16 @@ request_leases (InfJobLeaser *self, const InfJobAction *action)
 }
 
 static void
-prepay (InfJobLeaser *self, const InfJobAction *action)
-{
-  for (guint i = 0; i < action->hosts->len; i++)
-    {
-      InfLeaseClient *client = inf_job_hosts_need_client (self->hosts, action->hosts->pdata[i]);
-
-      if (client)
-        inf_lease_client_prepay (client, self->driver->job->prepaid_us);
-    }
-}
-
-static void
 start_meter (InfJobLeaser *self, const InfJobAction *action)
 {
   gint64 now_us = g_get_monotonic_time ();
 
   for (guint i = 0; i < action->hosts->len; i++)
     {
-      const InfJobHost *host = action->hosts->pdata[i];
-      const InfPlanHost *planned = planned_host (self, &host->peer_id);
-      g_autoptr (GError) error = NULL;
+      InfLeaseClient *client = inf_job_hosts_need_client (self->hosts, action->hosts->pdata[i]);
 
-      if (!inf_lease_client_start_paying (
-              inf_job_hosts_get_client (self->hosts, host), planned ? planned->escrow_ucredits : 0,
-              (gint64)self->driver->job->spec->time_limit_us, now_us, &error))
-        {
-          InfJobEvent event = { .type = INF_JOB_EVENT_OUT_OF_CREDITS, .reason = error->message };
-          inf_job_driver_handle (self->driver, &event);
-          return;
-        }
+      if (client)
+        inf_lease_client_start_paying (client, self->driver->job->funded_us, now_us);
     }
 }
 
@@ -405,7 +384,7 @@ note_open_prepayment (InfJob *job, const InfJobHost *host, InfLeaseClient *clien
 
   inf_lease_client_stop_paying (client);
   inf_job_add_missing_bill (job, host,
-                            inf_price_cost (price_ucredits, inf_price_served_ms (job->prepaid_us)));
+                            inf_price_cost (price_ucredits, inf_price_served_ms (job->funded_us)));
 }
 
 static void
@@ -443,10 +422,7 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobLeaser *self)
       request_leases (self, action);
       break;
     case INF_JOB_ACTION_START_METER:
-      if (driver->job->prepaid_us > 0)
-        prepay (self, action);
-      else
-        start_meter (self, action);
+      start_meter (self, action);
       break;
     case INF_JOB_ACTION_STOP_METER:
       stop_meter (self, action);

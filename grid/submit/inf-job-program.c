@@ -142,8 +142,7 @@ inf_job_program_announce (InfJobProgram *self, const char *message)
   inf_job_log_announce (self->log, message);
   /* The line must not count as the program's output when that is replayed. */
   self->job->log_start_bytes += inf_job_log_get_size_bytes (self->log) - before_bytes;
-  if (self->job->prepaid_us > 0)
-    inf_job_store_put (self->driver->context->job_store, self->job, NULL);
+  inf_job_store_put (self->driver->context->job_store, self->job, NULL);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
 }
 
@@ -298,7 +297,7 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   };
 
   flush_lines (self);
-  for (guint i = 0; self->job->prepaid_us > 0 && i < self->job->hosts->len; i++)
+  for (guint i = 0; i < self->job->hosts->len; i++)
     inf_job_hosts_report_spent (self->hosts, self->job->hosts->pdata[i]);
   if (missing && round == self->job->round && self->job->state <= INF_JOB_RUNNING)
     inf_software_repair_learn (self->driver->context, self->job, event.exit.missing);
@@ -542,7 +541,7 @@ inf_job_program_stop (InfJobProgram *self)
 /**
  * inf_job_program_reset:
  *
- * Closes the channels to the hosts and leaves the job's network at the end of a round. Late replies
+ * Stops following the hosts and leaves the job's network at the end of a round. Late replies
  * to a stop request are ignored.
  */
 void

@@ -4,9 +4,6 @@
 #include "common/inf-error.h"
 #include "grid/lease/inf-voucher.h"
 #include "grid/submit/plan/inf-job-planner.h"
-#include "grid/submit/inf-meter-client.h"
-
-#include <string.h>
 
 /* Closes a lease on the submitter's side: determines the final amount, records it in the ledger,
  * and notifies the host. */
@@ -27,49 +24,31 @@ read_bill (InfLeaseClient *self, InfBill *ret_bill)
   return FALSE;
 }
 
-/* Determines the final payment for a lease that this node has not timed. A valid bill is
- * paid, up to the highest amount that this node promised. Without a valid bill, that whole
- * amount is paid, because the host may hold the signed promise (voucher). */
-static void
-settle_restored (InfLeaseClient *self, const InfBill *bill, InfSettlement *settlement)
-{
-  g_autoptr (InfMeterClient) meter = inf_meter_client_restore (self->lease, self->signed_ucredits);
-  g_autoptr (GError) error = NULL;
-
-  if (bill && inf_meter_client_settle_bill (meter, bill, settlement, &error))
-    return;
-  if (error)
-    g_warning ("%s: %s", self->host_name, error->message);
-  inf_meter_client_settle_without_bill (meter, settlement);
-}
-
-static void
-decide_settlement (InfLeaseClient *self, InfSettlement *settlement)
+static guint64
+decide_amount (InfLeaseClient *self)
 {
   InfBill bill;
-  gboolean has_bill = read_bill (self, &bill);
 
-  memset (settlement, 0, sizeof *settlement);
-  memcpy (settlement->lease_id, inf_lease_client_get_lease_id (self), sizeof settlement->lease_id);
-  /* A host that has stopped without a bill never got the voucher, and accepts none now. If it
-   * lies, its record corrects the ledger. */
-  if (inf_lease_client_is_prepaid (self) && self->is_stopped && !self->bill)
-    return;
-  if (self->is_restored || self->prepaid_ms > 0)
-    settle_restored (self, has_bill ? &bill : NULL, settlement);
-  else if (self->payer && inf_lease_payer_is_started (self->payer))
-    inf_lease_payer_settle (self->payer, has_bill ? &bill : NULL, settlement);
+  /* A host that has stopped without a bill never got a voucher, and accepts none now. If it lies,
+   * its record corrects the ledger. */
+  if (self->is_stopped && !self->bill)
+    return 0;
+  return inf_bill_get_payable_ucredits (read_bill (self, &bill) ? &bill : NULL,
+                                        self->signed_ucredits);
 }
 
 /* A free lease, such as one on the submitter's own machine, is not recorded. */
 static gboolean
-record_settlement (InfLeaseClient *self, InfSettlement *settlement, GError **error)
+record_settlement (InfLeaseClient *self, guint64 *ret_paid_ucredits, GError **error)
 {
-  decide_settlement (self, settlement);
-  if (inf_lease_get_terms (self->lease)->price_ucredits == 0)
-    return TRUE;
-  return inf_ledger_settle_paid (self->context->ledger, inf_lease_client_get_lease_id (self),
-                                 settlement->amount_ucredits, g_get_real_time (), error);
+  guint64 amount_ucredits = decide_amount (self);
+
+  if (inf_lease_get_terms (self->lease)->price_ucredits > 0
+      && !inf_ledger_settle_paid (self->context->ledger, inf_lease_client_get_lease_id (self),
+                                  amount_ucredits, g_get_real_time (), error))
+    return FALSE;
+  *ret_paid_ucredits = amount_ucredits;
+  return TRUE;
 }
 
 static void
@@ -111,10 +90,9 @@ settle (GTask *task)
 {
   InfLeaseClient *self = g_task_get_source_object (task);
   guint64 *amount = g_task_get_task_data (task);
-  InfSettlement settlement;
   GError *error = NULL;
 
-  if (!record_settlement (self, &settlement, &error))
+  if (!record_settlement (self, amount, &error))
     {
       if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE) && inf_db_is_disk_full ())
         {
@@ -125,8 +103,8 @@ settle (GTask *task)
         g_task_return_error (task, error);
       return;
     }
-  *amount = settlement.amount_ucredits;
-  send_close (self->context, self->endpoint, settlement.lease_id, on_closed, g_object_ref (task));
+  send_close (self->context, self->endpoint, inf_lease_client_get_lease_id (self), on_closed,
+              g_object_ref (task));
 }
 
 static void
@@ -155,7 +133,7 @@ inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback callba
   g_autoptr (GTask) task = g_task_new (client, NULL, callback, user_data);
 
   g_task_set_task_data (task, g_new0 (guint64, 1), g_free);
-  if (client->bill || !(client->payer || client->is_restored || client->prepaid_ms > 0))
+  if (client->bill || !(client->is_restored || client->payments.schedule.covers_ms > 0))
     settle (task);
   else
     inf_lease_client_stop_async (client, "the job has finished", 0, on_stopped_to_close,
@@ -189,13 +167,8 @@ inf_lease_client_close_finish (InfLeaseClient *client, GAsyncResult *result,
 gboolean
 inf_lease_client_close_locally (InfLeaseClient *client, guint64 *ret_paid_ucredits, GError **error)
 {
-  InfSettlement settlement;
-
   inf_lease_client_stop_paying (client);
-  if (!record_settlement (client, &settlement, error))
-    return FALSE;
-  *ret_paid_ucredits = settlement.amount_ucredits;
-  return TRUE;
+  return record_settlement (client, ret_paid_ucredits, error);
 }
 
 /**

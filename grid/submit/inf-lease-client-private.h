@@ -1,8 +1,22 @@
 #pragma once
 
 #include "grid/lease/inf-lease-protocol.h"
+#include "grid/lease/inf-voucher.h"
 #include "grid/submit/inf-lease-client.h"
-#include "grid/submit/inf-lease-payer.h"
+
+/* The state of inf-lease-client-pay.c. */
+typedef struct
+{
+  InfVoucherSchedule schedule; /* all zero until the program is launched */
+  guint timer;
+  gboolean is_sending;
+  gboolean is_stopped;
+  guint64 sent_funded_ms;
+  gint64 acknowledged_us; /* when the host last accepted a voucher, or payments started */
+  guint64 served_ms;      /* as reported by the host */
+  gint64 reported_us;     /* the time of @served_ms, or 0 if it is unknown */
+  gboolean has_ended;     /* the host has sent its last report */
+} InfLeasePayments;
 
 struct _InfLeaseClient
 {
@@ -12,10 +26,8 @@ struct _InfLeaseClient
   InfEndpoint *endpoint;
   InfPublicKey host_key;
   char *host_name;
-  guint64 session; /* host's session number; changes if the host restarts */
   InfLeaseRequest *request;
   InfLease *lease;            /* the signed lease; NULL until granted */
-  InfLeasePayer *payer;       /* sends the payments; NULL until they start */
   GBytes *bill;               /* the host's signed bill; NULL until stopped */
   char *end_reason;           /* why the host ended the lease, or NULL */
   GBytes *statement;          /* the host's signed list of outputs, once received */
@@ -30,16 +42,8 @@ struct _InfLeaseClient
   gboolean is_sending_status; /* a status request is pending */
   gboolean is_restored;       /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
-  guint64 extended_ucredits;   /* the credits reserved by the last extension, or 0 */
   InfEndpoint *first_endpoint; /* NULL unless @endpoint was replaced */
-
-  /* For a prepaid lease. */
-  guint64 prepaid_ms; /* 0 until the program is launched */
-  guint64 served_ms;  /* as reported by the host */
-  gint64 followed_us; /* when the host last reported */
-  gboolean is_prepaying;
-  gboolean has_ended; /* the host has reported the end of the program */
-  gboolean has_stopped_paying;
+  InfLeasePayments payments;
 };
 
 const guint8 *inf_lease_client_get_lease_id (InfLeaseClient *client);
@@ -47,6 +51,5 @@ void inf_lease_client_call (GTask *task, const InfRpcMethod *method, gconstpoint
                             GAsyncReadyCallback callback);
 gboolean inf_lease_client_take_reply (GTask *task, GAsyncResult *result, gpointer ret_reply);
 void inf_lease_client_set_progress (InfLeaseClient *client, const InfLeaseProgress *progress);
-void inf_lease_client_accrue_prepaid (InfLeaseClient *client, gboolean is_running);
 void inf_lease_client_start_polling (InfLeaseClient *client);
 void inf_lease_client_stop_polling (InfLeaseClient *client);

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-owned-id.h"
-#include "grid/lease/inf-price.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 #include <string.h>
 
@@ -14,11 +14,9 @@ G_DEFINE_FINAL_TYPE (InfLeaseClient, inf_lease_client, G_TYPE_OBJECT)
 enum
 {
   SIGNAL_APPROVAL_NEEDED,
-  SIGNAL_SPENT,
   SIGNAL_PROGRESS,
   SIGNAL_USAGE,
-  SIGNAL_CREDITS_LOW,
-  SIGNAL_ENDED,
+  SIGNAL_PAYMENT_FAILED,
   N_SIGNALS
 };
 
@@ -30,9 +28,7 @@ inf_lease_client_finalize (GObject *object)
   InfLeaseClient *self = INF_LEASE_CLIENT (object);
 
   g_clear_handle_id (&self->poll_timer, g_source_remove);
-  if (self->payer)
-    g_signal_handlers_disconnect_by_data (self->payer, self);
-  g_clear_object (&self->payer);
+  g_clear_handle_id (&self->payments.timer, g_source_remove);
   g_clear_pointer (&self->lease, inf_lease_unref);
   g_clear_pointer (&self->endpoint, inf_endpoint_unref);
   g_clear_pointer (&self->first_endpoint, inf_endpoint_unref);
@@ -52,18 +48,13 @@ inf_lease_client_class_init (InfLeaseClientClass *klass)
   signals[SIGNAL_APPROVAL_NEEDED]
       = g_signal_new ("approval-needed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL,
                       NULL, NULL, G_TYPE_NONE, 0);
-  signals[SIGNAL_SPENT] = g_signal_new ("spent", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
-                                        NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_UINT64);
   signals[SIGNAL_PROGRESS] = g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
                                            0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_USAGE] = g_signal_new ("usage", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
                                         NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
-  signals[SIGNAL_CREDITS_LOW]
-      = g_signal_new ("credits-low", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                      NULL, G_TYPE_NONE, 0);
-  signals[SIGNAL_ENDED]
-      = g_signal_new ("ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_NONE, 2, G_TYPE_INT, G_TYPE_STRING);
+  signals[SIGNAL_PAYMENT_FAILED]
+      = g_signal_new ("payment-failed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                      NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
 }
 
 static void
@@ -97,8 +88,7 @@ inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint, const InfPu
  * @signed_ucredits: the highest amount that this node may have promised to the host before the
  *   restart
  *
- * Returns: (transfer full): a client that can stop the job, download its outputs and close the
- *   lease, but cannot pay for more running time
+ * Returns: (transfer full): a client that holds @lease
  */
 InfLeaseClient *
 inf_lease_client_new_held (InfJobContext *context, InfEndpoint *endpoint,
@@ -117,6 +107,23 @@ InfEndpoint *
 inf_lease_client_get_endpoint (InfLeaseClient *client)
 {
   return client->endpoint;
+}
+
+/* Takes the host's current addresses from gossip, which may not have known them earlier. */
+void
+inf_lease_client_refresh_endpoint (InfLeaseClient *client)
+{
+  InfEndpoint *endpoint
+      = inf_job_planner_endpoint (client->context, inf_lease_client_get_host_id (client), NULL);
+
+  if (!endpoint)
+    return;
+  /* Callers may still use the peer id in the first endpoint. */
+  if (client->first_endpoint)
+    inf_endpoint_unref (client->endpoint);
+  else
+    client->first_endpoint = client->endpoint;
+  client->endpoint = endpoint;
 }
 
 const InfPeerId *
@@ -414,19 +421,6 @@ inf_lease_client_set_duration_finish (InfLeaseClient *client, GAsyncResult *resu
   return g_task_propagate_boolean (G_TASK (result), error);
 }
 
-/* Pays until the new @time_limit_us, from a total of @escrowed_ucredits. Payments need not have
- * started. */
-void
-inf_lease_client_extend_payment (InfLeaseClient *client, guint64 escrowed_ucredits,
-                                 gint64 time_limit_us)
-{
-  client->extended_ucredits = escrowed_ucredits;
-  if (client->payer)
-    inf_lease_payer_extend (client->payer, escrowed_ucredits, time_limit_us);
-  else if (client->prepaid_ms > 0)
-    inf_lease_client_prepay (client, time_limit_us);
-}
-
 static void
 on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -505,89 +499,6 @@ gboolean
 inf_lease_client_terminate_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_boolean (G_TASK (result), error);
-}
-
-static void
-on_spent (InfLeasePayer *payer, guint64 ucredits, gpointer user_data)
-{
-  g_signal_emit (user_data, signals[SIGNAL_SPENT], 0, ucredits);
-}
-
-static void
-on_credits_low (InfLeasePayer *payer, gpointer user_data)
-{
-  g_signal_emit (user_data, signals[SIGNAL_CREDITS_LOW], 0);
-}
-
-static void
-on_ended (InfLeasePayer *payer, int code, const char *reason, gpointer user_data)
-{
-  g_signal_emit (user_data, signals[SIGNAL_ENDED], 0, code, reason);
-}
-
-/**
- * inf_lease_client_start_paying:
- * @escrowed_ucredits: the credits reserved for this lease
- * @now_us: the monotonic start time, which must be the same for all hosts of a job
- * @error: set if the reserved credits do not cover the first payment
- *
- * Starts paying the host at regular intervals.
- */
-gboolean
-inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits,
-                               gint64 time_limit_us, gint64 now_us, GError **error)
-{
-  g_autoptr (InfPeerInfo) info
-      = inf_gossip_lookup (client->context->gossip, inf_endpoint_get_peer_id (client->endpoint));
-
-  client->session = info ? info->session : 0;
-  escrowed_ucredits = MAX (escrowed_ucredits, client->extended_ucredits);
-  client->payer = inf_lease_payer_new (client->context, client->endpoint, client->host_name,
-                                       client->lease, escrowed_ucredits, time_limit_us);
-  g_signal_connect (client->payer, "spent", G_CALLBACK (on_spent), client);
-  g_signal_connect (client->payer, "credits-low", G_CALLBACK (on_credits_low), client);
-  g_signal_connect (client->payer, "ended", G_CALLBACK (on_ended), client);
-  return inf_lease_payer_start (client->payer, now_us, error);
-}
-
-/* Returns the session number that the host announced through gossip when payments started. A
- * different number later means that the host has restarted. */
-guint64
-inf_lease_client_get_session (InfLeaseClient *client)
-{
-  return client->session;
-}
-
-/* Returns how long the host has left a payment or a request for output unanswered, or 0. */
-gint64
-inf_lease_client_get_outage_us (InfLeaseClient *client)
-{
-  gint64 due_us = client->followed_us + 3 * INF_LEASE_FOLLOW_WAIT_MS * G_TIME_SPAN_MILLISECOND / 2;
-
-  if (client->prepaid_ms > 0 && !client->has_ended)
-    return MAX (g_get_monotonic_time () - due_us, 0);
-  return client->payer ? inf_lease_payer_get_outage_us (client->payer) : 0;
-}
-
-void
-inf_lease_client_stop_paying (InfLeaseClient *client)
-{
-  if (client->payer)
-    inf_lease_payer_finish (client->payer);
-  if (client->prepaid_ms > 0 && !client->has_stopped_paying)
-    inf_lease_client_accrue_prepaid (client, FALSE);
-  client->has_stopped_paying = TRUE;
-}
-
-/* Returns the cost of the running time so far. */
-guint64
-inf_lease_client_get_spent_ucredits (InfLeaseClient *client)
-{
-  if (client->prepaid_ms > 0)
-    return inf_price_cost (inf_lease_get_terms (client->lease)->price_ucredits, client->served_ms);
-  return client->payer && inf_lease_payer_is_started (client->payer)
-             ? inf_lease_payer_get_spent_ucredits (client->payer)
-             : 0;
 }
 
 static void

@@ -17,13 +17,10 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
  *
  * Signals:
  * `approval-needed`: the lease request now waits for the host's owner
- * `spent` (guint64 ucredits): the cost so far has grown
  * `progress`: a file transfer has advanced; see inf_lease_client_get_progress()
  * `usage` (const InfLeaseUsage *usage): the host replied to inf_lease_client_send_status(), or
  * the call failed and the values are unknown
- * `credits-low`: the reserved credits only cover the program's grace period; emitted once
- * `ended` (InfError code, char *reason): the host stopped serving, is unreachable, or the credits
- * are used up. The caller must stop and close the lease. Emitted once
+ * `payment-failed` (char *reason): a voucher cannot be recorded, so the job must end
  */
 
 InfLeaseClient *inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint,
@@ -52,8 +49,6 @@ void inf_lease_client_set_duration_async (InfLeaseClient *client, gint64 duratio
                                           gpointer user_data);
 gboolean inf_lease_client_set_duration_finish (InfLeaseClient *client, GAsyncResult *result,
                                                GError **error);
-void inf_lease_client_extend_payment (InfLeaseClient *client, guint64 escrowed_ucredits,
-                                      gint64 time_limit_us);
 
 void inf_lease_client_prepare_async (InfLeaseClient *client, const InfLeasePrepare *prepare,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
@@ -71,9 +66,8 @@ void inf_lease_client_terminate_async (InfLeaseClient *client, GCancellable *can
 gboolean inf_lease_client_terminate_finish (InfLeaseClient *client, GAsyncResult *result,
                                             GError **error);
 
-gboolean inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits,
-                                        gint64 time_limit_us, gint64 now_us, GError **error);
-void inf_lease_client_prepay (InfLeaseClient *client, gint64 prepaid_us);
+void inf_lease_client_start_paying (InfLeaseClient *client, gint64 funded_us, gint64 now_us);
+void inf_lease_client_extend_payment (InfLeaseClient *client, gint64 funded_us);
 void inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *reply);
 gint64 inf_lease_client_get_served_us (InfLeaseClient *client);
 gboolean inf_lease_client_is_prepaid (InfLeaseClient *client);
@@ -87,7 +81,6 @@ void inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
                                   gpointer user_data);
 void inf_lease_client_send_keepalive (InfLeaseClient *client);
 gint64 inf_lease_client_get_outage_us (InfLeaseClient *client);
-guint64 inf_lease_client_get_session (InfLeaseClient *client);
 gboolean inf_lease_client_is_stopped (InfLeaseClient *client);
 const char *inf_lease_client_get_end_reason (InfLeaseClient *client);
 gboolean inf_lease_client_stop_finish (InfLeaseClient *client, GAsyncResult *result,

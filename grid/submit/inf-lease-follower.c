@@ -4,7 +4,8 @@
 
 /* A silent host has either failed, or finished the job and been switched off, or this node is the
  * one that is offline. The host counts as lost only if this node has been online since its last
- * reply, which the datagrams of other peers prove. */
+ * reply, which the datagrams of other peers prove, or if it must have ended the job for lack of
+ * vouchers. */
 
 #define TICK_MS 1000
 /* This node is online if another peer's datagram is at most this old. */
@@ -65,7 +66,7 @@ take_reply (InfLeaseFollower *self, const InfLeaseFollowed *reply, gint64 asked_
   InfSpoolFrame frame;
 
   self->was_away = self->is_unreachable = self->is_lost = FALSE;
-  self->silent_s = 0;
+  self->silent_s = self->unanswered_s = 0;
   self->online_boottime_us = inf_clock_get_boottime_us ();
   while (
       done_bytes < size_bytes && !is_stopped (self)
@@ -164,6 +165,7 @@ judge_silence (InfLeaseFollower *self)
   gboolean is_dead = self->is_disconnected && (!host || host->state > INF_PEER_SUSPECT);
   self->is_lost = self->is_unreachable && !self->was_away
                   && (is_dead || self->silent_s * G_TIME_SPAN_SECOND > terms->grace_us);
+  self->is_lost |= ++self->unanswered_s * G_TIME_SPAN_SECOND >= terms->step_us + terms->grace_us;
 }
 
 static gboolean
@@ -173,7 +175,11 @@ on_timer (gpointer user_data)
 
   self->n_empty_replies = 0;
   if (self->asked_us != 0 && inf_lease_client_get_outage_us (self->client) == 0)
-    return G_SOURCE_CONTINUE;
+    {
+      /* On a slow link, a host accepts vouchers while a long reply is still arriving. */
+      self->silent_s = self->unanswered_s = 0;
+      return G_SOURCE_CONTINUE;
+    }
   judge_silence (self);
   inf_lease_client_refresh_endpoint (self->client);
   ask (self);
@@ -183,7 +189,7 @@ on_timer (gpointer user_data)
 
 /**
  * inf_lease_follower_new:
- * @client: holds a prepaid lease whose program was launched
+ * @client: holds a lease whose program was launched
  * @was_away: whether this node has restarted since the launch
  *
  * Returns: (transfer full): a running follower. Call inf_lease_follower_stop() before releasing it
@@ -199,7 +205,7 @@ inf_lease_follower_new (InfJobContext *context, InfLeaseClient *client, gboolean
   self->was_away = was_away;
   self->online_boottime_us = inf_clock_get_boottime_us ();
   self->hold = inf_links_hold (context->links, inf_lease_client_get_host_id (client),
-                               2 * terms->step_us + terms->grace_us);
+                               2 * INF_LEASE_STEP_US + terms->grace_us);
   self->timer = g_timeout_add (TICK_MS, on_timer, self);
   ask (self);
   return self;

@@ -14,9 +14,10 @@ G_DECLARE_FINAL_TYPE (InfLeaseFollower, inf_lease_follower, INF, LEASE_FOLLOWER,
  * @fault: untrusted; the other host whose failure is the cause of @end_reason, if any
  * @current_us: a monotonic time such that all earlier frames were read
  * @is_unreachable: the host has been silent for some seconds, although other nodes respond
- * @is_lost: the host failed while this node was watching, so it cannot have a result
+ * @is_lost: the host failed while this node was watching, so it cannot have a result; or it has
+ *   been silent for longer than its voucher and its grace period last
  *
- * Reads the spool of one prepaid lease from its start, over whatever link there is, and never gives
+ * Reads the spool of one lease from its start, over whatever link there is, and never gives
  * up by itself. The fields are read-only.
  *
  * Signals:
@@ -47,7 +48,8 @@ struct _InfLeaseFollower
   gboolean is_disconnected;
   gboolean was_away;
   gint64 online_boottime_us; /* when this node last knew that it was online */
-  guint silent_s;            /* how long the host has been silent while this node was online */
+  guint unanswered_s;        /* how long the host has been silent */
+  guint silent_s;            /* the same, while this node was online */
 };
 
 InfLeaseFollower *inf_lease_follower_new (InfJobContext *context, InfLeaseClient *client,

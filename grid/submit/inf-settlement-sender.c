@@ -233,7 +233,7 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
         continue;
       g_autoptr (InfLease) lease = inf_lease_from_bytes (held->lease, NULL);
       const InfLeaseTerms *terms = lease ? inf_lease_get_terms (lease) : NULL;
-      if (!terms || !terms->is_prepaid)
+      if (!terms)
         continue;
       if (terms->expires_unix_us < g_get_real_time () - INF_PAIR_BILL_TIMEOUT_US)
         {
@@ -291,12 +291,12 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 }
 
 static gboolean
-has_lost_prepaid_host (const InfJob *job)
+has_lost_host (const InfJob *job)
 {
-  for (guint i = 0; job->prepaid_us > 0 && i < job->hosts->len; i++)
+  for (guint i = 0; i < job->hosts->len; i++)
     if (((InfJobHost *)job->hosts->pdata[i])->is_lost)
       return TRUE;
-  return job->prepaid_us > 0 && inf_job_is_finished (job) && job->notice;
+  return inf_job_is_finished (job) && job->notice;
 }
 
 static void
@@ -306,7 +306,7 @@ on_job_changed (InfJobQueue *jobs, InfJob *job, InfSettlementSender *self)
       = inf_job_is_finished (job) ? inf_ledger_list_settlements (self->context->ledger, NULL)
                                   : NULL;
 
-  if ((settlements && settlements->len > 0) || has_lost_prepaid_host (job))
+  if ((settlements && settlements->len > 0) || has_lost_host (job))
     deliver_later (self);
 }
 

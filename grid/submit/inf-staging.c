@@ -140,6 +140,7 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
   prepare.checkpoint_files = spec->checkpoint_files;
   prepare.checkpoint_interval_us = spec->checkpoint_interval_us;
   prepare.time_limit_us = spec->time_limit_us;
+  prepare.streams_output = spec->is_attached;
   prepare.shares_folder = !spec->separate_folders && self->driver->job->hosts->len > 1;
   inf_lease_client_prepare_async (client, &prepare, self->driver->cancellable, on_staged,
                                   g_object_ref (self));

@@ -29,13 +29,13 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   static const InfRecordType *const types[] = {
     &inf_object_type,           &inf_job_ref_type,          &inf_lease_browse_type,
     &inf_lease_checked_type,    &inf_lease_data_type,       &inf_lease_outputs_type,
-    &inf_lease_paid_type,       &inf_lease_pay_type,        &inf_lease_prepare_type,
-    &inf_lease_prepared_type,   &inf_lease_progress_type,   &inf_lease_ref_type,
-    &inf_lease_extension_type,  &inf_lease_request_type,    &inf_lease_status_type,
-    &inf_lease_stop_type,       &inf_lease_stopped_type,    &inf_lease_usage_type,
-    &inf_net_header_type,       &inf_slot_offer_type,       &inf_slot_reservation_type,
-    &inf_software_request_type, &inf_lease_follow_type,     &inf_lease_followed_type,
-    &inf_checkpoint_type,       &inf_checkpoint_offer_type, &inf_lease_put_type,
+    &inf_lease_pay_type,        &inf_lease_prepare_type,    &inf_lease_prepared_type,
+    &inf_lease_progress_type,   &inf_lease_ref_type,        &inf_lease_extension_type,
+    &inf_lease_request_type,    &inf_lease_status_type,     &inf_lease_stop_type,
+    &inf_lease_stopped_type,    &inf_lease_usage_type,      &inf_net_header_type,
+    &inf_slot_offer_type,       &inf_slot_reservation_type, &inf_software_request_type,
+    &inf_lease_follow_type,     &inf_lease_followed_type,   &inf_checkpoint_type,
+    &inf_checkpoint_offer_type, &inf_lease_put_type,
   };
   g_autoptr (GBytes) bytes = g_bytes_new (data, size_bytes);
 

@@ -521,7 +521,7 @@ write_file_list (void)
 static void
 add_pair_lease (InfPairRecord *record, InfKeypair *payer, guint64 number, gboolean is_open)
 {
-  InfVoucher voucher = { { 0 }, 1, 2000, 666 };
+  InfVoucher voucher = { { 0 }, 2000, 666 };
 
   inf_pair_make_lease_id (&record->pair, number, voucher.lease_id);
   g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, payer);
@@ -551,7 +551,7 @@ write_lease (void)
   g_autoptr (InfKeypair) submitter = fixture_keypair (1), host = fixture_keypair (2);
   g_autoptr (InfLease) lease = fixture_lease (333), unpriced = fixture_lease (0);
   g_autoptr (InfLease) forged = inf_lease_sign (inf_lease_get_terms (lease), submitter);
-  InfVoucher voucher = { { 0 }, 1, 2000, inf_price_cost (333, 2000) };
+  InfVoucher voucher = { { 0 }, 2000, inf_price_cost (333, 2000) };
   InfBill bill = { { 0 }, 2000, voucher.cumulative_ucredits };
 
   write_seed ("lease", "signed", inf_lease_get_bytes (lease));
@@ -612,7 +612,6 @@ write_job_messages (void)
   write_job_message (&inf_lease_browse_type, &(InfLeaseBrowse){ { 1 }, text, 2 });
   write_job_message (&inf_lease_checked_type, &(InfLeaseChecked){ TRUE, { { 1 } }, text });
   write_job_message (&inf_lease_pay_type, &(InfLeasePayload){ { 1 }, data });
-  write_job_message (&inf_lease_paid_type, &(InfLeasePaid){ 1, 2 });
   write_job_message (&inf_lease_progress_type, &(InfLeaseProgress){ 1, 2, 3 });
   write_job_message (&inf_lease_ref_type, &(InfLeaseRef){ { 1 } });
   write_job_message (&inf_lease_status_type, &(InfLeaseStatus){ { 1 }, 0.5, text });

@@ -152,7 +152,7 @@ on_check_timer (gpointer user_data)
     inf_pair_sync_publish (self->context->pair_sync, &self->payer);
   InfBalanceVerdict verdict = inf_balance_checker_poll (self->context->balances, &self->payer,
                                                         price_ucredits, FALSE, &error);
-  if (verdict == INF_BALANCE_ACCEPTED && inf_lease_get_terms (self->lease)->is_prepaid)
+  if (verdict == INF_BALANCE_ACCEPTED)
     self->is_covered |= inf_balance_checker_has_answer (self->context->balances, &self->payer);
   /* Lookups may fail while the submitter is away. That must not end a job that is paid for. */
   if (verdict == INF_BALANCE_REFUSED
@@ -161,26 +161,23 @@ on_check_timer (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/**
- * inf_host_payments_accept_voucher:
- * @voucher: untrusted; the submitter's signed promise to pay for the running time so far
- * @ret_paid: (out): unchanged on failure
- */
+/* @payment: untrusted */
 gboolean
-inf_host_payments_accept_voucher (InfHostPayments *self, GBytes *voucher, InfLeasePaid *ret_paid,
+inf_host_payments_accept_voucher (InfHostPayments *self, const InfLeasePayload *payment,
                                   GError **error)
 {
   gint64 now_us = g_get_monotonic_time ();
   InfVoucher paid;
 
-  if (!inf_voucher_verify (&paid, voucher, self->lease, error)
+  if (!inf_voucher_verify (&paid, payment->payload, self->lease, error)
       || !inf_meter_host_pay (self->meter, &paid, now_us, error))
     return FALSE;
+  inf_meter_host_fund (self->meter, payment->funded_ms);
   if (paid.cumulative_ucredits > self->claim.prepaid_ucredits)
     {
       self->is_covered = FALSE;
       g_bytes_unref (self->claim.voucher);
-      self->claim.voucher = g_bytes_ref (voucher);
+      self->claim.voucher = g_bytes_ref (payment->payload);
       self->claim.prepaid_ucredits = paid.cumulative_ucredits;
     }
   if (!self->check_timer && !is_free (self))
@@ -188,8 +185,6 @@ inf_host_payments_accept_voucher (InfHostPayments *self, GBytes *voucher, InfLea
   if (!update_claim (self, error))
     return FALSE;
   inf_host_payments_accrue (self);
-  ret_paid->accepted_ucredits = inf_meter_host_get_prepaid_ucredits (self->meter);
-  ret_paid->paid_for_us = inf_meter_host_get_paid_for_us (self->meter, now_us);
   return TRUE;
 }
 

@@ -21,7 +21,7 @@ void inf_host_payments_set_program (InfHostPayments *payments, const char *name)
 void inf_host_payments_accrue (InfHostPayments *payments);
 void inf_host_payments_stop_clock (InfHostPayments *payments);
 
-gboolean inf_host_payments_accept_voucher (InfHostPayments *payments, GBytes *voucher,
-                                           InfLeasePaid *ret_paid, GError **error);
+gboolean inf_host_payments_accept_voucher (InfHostPayments *payments,
+                                           const InfLeasePayload *payment, GError **error);
 GBytes *inf_host_payments_make_bill (InfHostPayments *payments);
 gboolean inf_host_payments_collect (InfHostPayments *payments, GError **error);

@@ -46,8 +46,8 @@ struct _InfMeterHost
   guint64 final_ms;
   InfUsedTime taken;
 
-  guint64 sequence;
   guint64 covers_ms;
+  guint64 funded_ms;
 };
 
 static const InfLeaseTerms *
@@ -128,8 +128,7 @@ inf_meter_host_launched (InfMeterHost *meter, gint64 now_us)
  * inf_meter_host_pay:
  * @voucher: a signed partial payment, already verified by inf_voucher_verify()
  * @now_us: the current monotonic time
- * @error: #INF_ERROR_EXPIRED if the job has ended; #INF_ERROR_INVALID if @voucher covers less than
- *   the previous voucher
+ * @error: #INF_ERROR_EXPIRED if the job has ended
  *
  * Extends the job's paid time to the time that @voucher covers. Duplicate and out-of-order vouchers
  * are ignored without an error.
@@ -140,13 +139,8 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
   if (meter->is_finished)
     return inf_error_set (error, INF_ERROR_EXPIRED,
                           "cannot accept a voucher: the job has already ended on this host");
-  if (voucher->sequence <= meter->sequence)
+  if (voucher->covers_ms <= meter->covers_ms)
     return TRUE;
-  if (voucher->covers_ms < meter->covers_ms)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "voucher for %" G_GUINT64_FORMAT
-                          " ms covers less than the previous voucher for %" G_GUINT64_FORMAT " ms",
-                          voucher->covers_ms, meter->covers_ms);
   if (!meter->is_started)
     {
       meter->is_started = TRUE;
@@ -160,7 +154,6 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
       meter->start_us += unpaid_us;
       meter->outage_us += unpaid_us;
     }
-  meter->sequence = voucher->sequence;
   meter->covers_ms = voucher->covers_ms;
   return TRUE;
 }
@@ -183,7 +176,7 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
 
       /* Vouchers cost nothing once the clock has stopped, so they must not extend the lease. */
       if (meter->is_clock_stopped)
-        paid_us = MIN (paid_us, meter->stopped_us - meter->start_us + terms_of (meter)->step_us);
+        paid_us = MIN (paid_us, meter->stopped_us - meter->start_us + INF_LEASE_STEP_US);
       return meter->start_us + paid_us + CLAMP (left_us, 0, grace_us);
     }
   if (meter->is_launched)
@@ -333,17 +326,14 @@ inf_meter_host_is_started (const InfMeterHost *meter)
   return meter->is_started;
 }
 
-/**
- * inf_meter_host_get_paid_for_us:
- *
- * Returns: the remaining paid time without the grace period, or 0 if there is none
- */
+/* Returns: the remaining funded time, or 0. It also passes during outages, so that it ends at the
+ * same moment on all hosts of a job */
 gint64
-inf_meter_host_get_paid_for_us (const InfMeterHost *meter, gint64 now_us)
+inf_meter_host_get_funded_for_us (const InfMeterHost *meter, gint64 now_us)
 {
   if (!meter->is_started || meter->is_finished)
     return 0;
-  return MAX (meter->start_us + (gint64)meter->covers_ms * 1000 - now_us, 0);
+  return MAX (meter->start_us - meter->outage_us + (gint64)meter->funded_ms * 1000 - now_us, 0);
 }
 
 /**
@@ -377,9 +367,16 @@ inf_meter_host_get_prepaid_ucredits (const InfMeterHost *meter)
   return inf_price_cost (terms_of (meter)->price_ucredits, meter->covers_ms);
 }
 
-/* Returns the total running time that vouchers cover. */
-guint64
-inf_meter_host_get_paid_ms (const InfMeterHost *meter)
+/* Raises the running time after which the program is ended. The submitter still has to pay for
+ * it. */
+void
+inf_meter_host_fund (InfMeterHost *meter, guint64 funded_ms)
 {
-  return meter->covers_ms;
+  meter->funded_ms = MAX (meter->funded_ms, funded_ms);
+}
+
+guint64
+inf_meter_host_get_funded_ms (const InfMeterHost *meter)
+{
+  return meter->funded_ms;
 }

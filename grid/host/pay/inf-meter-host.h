@@ -28,6 +28,7 @@ void inf_meter_host_note_progress (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_launched (InfMeterHost *meter, gint64 now_us);
 gboolean inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_us,
                              GError **error);
+void inf_meter_host_fund (InfMeterHost *meter, guint64 funded_ms);
 InfMeterHostAction inf_meter_host_poll (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_finish (InfMeterHost *meter, gint64 now_us);
@@ -40,9 +41,9 @@ gboolean inf_meter_host_is_started (const InfMeterHost *meter);
 gint64 inf_meter_host_get_deadline_us (const InfMeterHost *meter);
 gint64 inf_meter_host_get_retention_us (const InfMeterHost *meter);
 InfUsedTime inf_meter_host_take_used_time (InfMeterHost *meter, gint64 now_us);
-gint64 inf_meter_host_get_paid_for_us (const InfMeterHost *meter, gint64 now_us);
+gint64 inf_meter_host_get_funded_for_us (const InfMeterHost *meter, gint64 now_us);
 guint64 inf_meter_host_get_served_ms (const InfMeterHost *meter, gint64 now_us);
-guint64 inf_meter_host_get_paid_ms (const InfMeterHost *meter);
+guint64 inf_meter_host_get_funded_ms (const InfMeterHost *meter);
 guint64 inf_meter_host_get_earned_ucredits (const InfMeterHost *meter, gint64 now_us);
 guint64 inf_meter_host_get_prepaid_ucredits (const InfMeterHost *meter);
 

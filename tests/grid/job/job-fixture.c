@@ -23,6 +23,7 @@ job_fixture_init (JobFixture *fixture, guint nodes, guint retries, gboolean wait
   spec->nodes = nodes;
   spec->retries = retries;
   spec->wait_for_hosts = wait_for_hosts;
+  spec->is_attached = TRUE;
   *fixture = (JobFixture){ .now_us = 1000 };
   fixture->job = inf_job_new (id, "taskadd-1", spec, START_UNIX_US);
 }

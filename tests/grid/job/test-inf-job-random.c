@@ -362,7 +362,7 @@ static const InfJobEvent faults[] = {
   { INF_JOB_EVENT_SETTLE_FAILED, .failure = { INF_ERROR_UNREACHABLE, "a fault" } },
   { INF_JOB_EVENT_RESTARTED },
   { INF_JOB_EVENT_NODE_STOPPING, .reason = "a fault" },
-  { INF_JOB_EVENT_CREDITS_LOW },
+  { INF_JOB_EVENT_PAID_TIME_OVER },
   { INF_JOB_EVENT_APPROVAL_NEEDED },
 };
 
@@ -466,6 +466,7 @@ live_one_life (guint32 seed)
   spec->nodes = (guint)g_rand_int_range (rand, 1, 5);
   spec->retries = (guint)g_rand_int_range (rand, 0, 3);
   spec->wait_for_hosts = g_rand_boolean (rand);
+  spec->is_attached = TRUE;
   world.job = inf_job_new (id, "job-1", spec, 1);
   send (&world, &(InfJobEvent){ .type = INF_JOB_EVENT_SUBMITTED });
   for (guint i = 0; !inf_job_is_finished (world.job); i++)

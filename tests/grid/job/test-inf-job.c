@@ -224,6 +224,7 @@ test_bad_input_has_its_own_code (void)
                       "{'code': <'io-error'>, 'status': <74>, 'detail': <''>}");
 }
 
+/* The first host should have ended the program, but has not. */
 static void
 test_time_limit_stops_the_program (void)
 {
@@ -232,9 +233,9 @@ test_time_limit_stops_the_program (void)
   job_fixture_init (&f, 2, 0, FALSE);
   f.job->spec->time_limit_us = 1500000;
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 1350000);
+  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 1500000 + 10 * G_USEC_PER_SEC);
   assert_actions (job_fixture_expire (&f), "terminate oak ash");
-  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 150000);
+  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 30 * G_USEC_PER_SEC);
   assert_actions (job_fixture_expire (&f), "stop-meter oak ash, stop-program");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "collect oak ash");
   job_fixture_advance (&f, INF_JOB_FAILED);

@@ -223,7 +223,6 @@ test_control_round_trips (void)
 {
   g_autoptr (GBytes) voucher = g_bytes_new_static ("voucher", 7);
   InfLeasePayload pay = { .lease_id = { 1, 2, 3 }, .payload = voucher };
-  InfLeasePaid paid = { .accepted_ucredits = 77, .paid_for_us = 2000000 };
   InfLeaseStop stop = { .lease_id = { 4 }, .reason = (char *)"cancelled" };
 
   g_autoptr (GBytes) bytes = inf_message_encode (&inf_lease_pay_type, &pay);
@@ -231,12 +230,8 @@ test_control_round_trips (void)
   g_assert_cmpmem (got_pay->lease_id, 16, pay.lease_id, 16);
   g_assert_true (g_bytes_equal (got_pay->payload, voucher));
   g_assert_null (inf_message_decode (&inf_lease_ref_type, bytes, NULL));
-
-  g_autoptr (InfLeasePaid) got_paid = round_trip (&inf_lease_paid_type, &paid, NULL);
-  g_assert_cmpuint (got_paid->accepted_ucredits, ==, 77);
-  g_assert_cmpint (got_paid->paid_for_us, ==, 2000000);
-  assert_invalid (&inf_lease_paid_type, &(InfLeasePaid){ G_MAXUINT64, 0 });
-  assert_invalid (&inf_lease_paid_type, &(InfLeasePaid){ 0, -1 });
+  pay.funded_ms = G_MAXUINT64;
+  assert_invalid (&inf_lease_pay_type, &pay);
 
   g_autoptr (InfLeaseStop) got_stop = round_trip (&inf_lease_stop_type, &stop, NULL);
   g_assert_cmpstr (got_stop->reason, ==, "cancelled");

@@ -7,11 +7,10 @@
 #define PRICE 333
 
 static InfVoucher
-voucher_of (guint64 sequence, guint64 covers_ms)
+voucher_of (guint64 covers_ms)
 {
-  InfVoucher voucher = { .sequence = sequence,
-                         .covers_ms = covers_ms,
-                         .cumulative_ucredits = inf_price_cost (PRICE, covers_ms) };
+  InfVoucher voucher
+      = { .covers_ms = covers_ms, .cumulative_ucredits = inf_price_cost (PRICE, covers_ms) };
 
   memset (voucher.lease_id, 0x11, sizeof voucher.lease_id);
   return voucher;
@@ -24,11 +23,11 @@ assert_voucher_fails (const InfVoucher *voucher, guint8 signer_fill, InfError co
   g_autoptr (InfKeypair) signer = fixture_keypair (signer_fill);
   g_autoptr (GBytes) bytes = inf_voucher_sign (voucher, signer);
   g_autoptr (GError) error = NULL;
-  InfVoucher read = { .sequence = 99 };
+  InfVoucher read = { .covers_ms = 99 };
 
   g_assert_false (inf_voucher_verify (&read, bytes, lease, &error));
   g_assert_error (error, INF_ERROR, (int)code);
-  g_assert_cmpuint (read.sequence, ==, 99);
+  g_assert_cmpuint (read.covers_ms, ==, 99);
 }
 
 static void
@@ -36,13 +35,12 @@ test_voucher_round_trips (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (PRICE);
   g_autoptr (InfKeypair) submitter = fixture_keypair (1);
-  InfVoucher voucher = voucher_of (3, 4321), read;
+  InfVoucher voucher = voucher_of (4321), read;
   g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, submitter);
   g_autoptr (GError) error = NULL;
 
   g_assert_true (inf_voucher_verify (&read, bytes, lease, &error));
   g_assert_no_error (error);
-  g_assert_cmpuint (read.sequence, ==, 3);
   g_assert_cmpuint (read.covers_ms, ==, 4321);
   g_assert_cmpuint (read.cumulative_ucredits, ==, 1439);
 }
@@ -50,7 +48,7 @@ test_voucher_round_trips (void)
 static void
 test_voucher_with_wrong_signer_is_corrupt (void)
 {
-  InfVoucher voucher = voucher_of (1, 2000);
+  InfVoucher voucher = voucher_of (2000);
 
   assert_voucher_fails (&voucher, 2, INF_ERROR_CORRUPT);
 }
@@ -58,16 +56,16 @@ test_voucher_with_wrong_signer_is_corrupt (void)
 static void
 test_voucher_that_does_not_fit_is_invalid (void)
 {
-  InfVoucher other_lease = voucher_of (1, 2000);
-  InfVoucher other_price = voucher_of (1, 2000);
-  InfVoucher no_sequence = voucher_of (0, 2000);
-  InfVoucher endless = voucher_of (1, G_MAXUINT64);
+  InfVoucher other_lease = voucher_of (2000);
+  InfVoucher other_price = voucher_of (2000);
+  InfVoucher empty = voucher_of (0);
+  InfVoucher endless = voucher_of (G_MAXUINT64);
 
   other_lease.lease_id[15] ^= 1;
   other_price.cumulative_ucredits++;
   assert_voucher_fails (&other_lease, 1, INF_ERROR_INVALID);
   assert_voucher_fails (&other_price, 1, INF_ERROR_INVALID);
-  assert_voucher_fails (&no_sequence, 1, INF_ERROR_INVALID);
+  assert_voucher_fails (&empty, 1, INF_ERROR_INVALID);
   assert_voucher_fails (&endless, 1, INF_ERROR_INVALID);
 }
 
@@ -95,7 +93,7 @@ test_kinds_are_not_interchangeable (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (PRICE);
   g_autoptr (InfKeypair) host = fixture_keypair (2);
-  InfVoucher voucher = voucher_of (1, 2000);
+  InfVoucher voucher = voucher_of (2000);
   g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, host);
   InfBill bill;
 

@@ -44,7 +44,7 @@ static void
 deal_free (Deal *deal)
 {
   inf_lease_unref (deal->lease);
-  inf_meter_client_free (deal->paying);
+  g_free (deal->paying);
   inf_meter_host_free (deal->serving);
   g_free (deal);
 }
@@ -166,8 +166,11 @@ world_begin_deal (World *world)
     amount = amount * (guint64)g_rand_int_range (world->random, 0, 100) / 100;
   if (!set_aside (world, deal, amount))
     return;
-  deal->paying = inf_meter_client_new (deal->lease, amount, limit_us);
-  inf_meter_client_start (deal->paying, world->now_us, NULL);
+  deal->paying = g_new (InfVoucherSchedule, 1);
+  *deal->paying = (InfVoucherSchedule){ terms.step_us,
+                                        MIN (inf_price_affordable_ms (terms.price_ucredits, amount),
+                                             (guint64)limit_us / 1000),
+                                        world->now_us };
 }
 
 /* The host's answer to a voucher: whether it was acknowledged. */
@@ -209,7 +212,7 @@ pay (World *world, Deal *deal, const InfVoucher *voucher)
     }
   travel (world);
   if (!is_lost (world) && deal->paying)
-    inf_meter_client_acknowledged (deal->paying, voucher->cumulative_ucredits, world->now_us);
+    deal->paying->is_unacknowledged = FALSE;
 }
 
 static void
@@ -229,26 +232,19 @@ end_service (World *world, Deal *deal)
 void
 world_poll (World *world, Deal *deal)
 {
-  InfVoucher voucher;
-
   if (deal->serving
       && inf_meter_host_poll (deal->serving, world->now_us) == INF_METER_HOST_STOP_UNPAID)
     end_service (world, deal);
   if (!deal->paying)
     return;
-  switch (inf_meter_client_poll (deal->paying, world->now_us, &voucher))
+  if (inf_voucher_schedule_renew (deal->paying, world->now_us))
     {
-    case INF_METER_CLIENT_PAY:
+      const InfVoucher voucher = inf_voucher_make (deal->lease, deal->paying->covers_ms);
+
       pay (world, deal, &voucher);
-      break;
-    case INF_METER_CLIENT_WAIT:
-      break;
-    case INF_METER_CLIENT_STOP_CREDITS:
-    case INF_METER_CLIENT_STOP_TIME_LIMIT:
-    case INF_METER_CLIENT_STOP_UNSERVED:
-    default:
-      deal->wants_end = TRUE;
     }
+  else if (world->now_us >= deal->paying->start_us + (gint64)deal->paying->covers_ms * 1000)
+    deal->wants_end = TRUE;
 }
 
 /* The host asks for a running total. The client may also read the record in the DHT. */
@@ -276,14 +272,16 @@ exchange_total (World *world, Peer *client, Peer *host)
 }
 
 static void
-book_settlement (World *world, Deal *deal, const InfSettlement *settlement)
+book_settlement (World *world, Deal *deal, const InfBill *bill)
 {
+  const InfVoucher last = inf_voucher_make (deal->lease, deal->paying->covers_ms);
   g_autoptr (GError) error = NULL;
 
   inf_ledger_settle_paid (client_ledger (world, deal), lease_id_of (deal),
-                          settlement->amount_ucredits, world->now_us, &error);
+                          inf_bill_get_payable_ucredits (bill, last.cumulative_ucredits),
+                          world->now_us, &error);
   g_assert_no_error (error);
-  g_clear_pointer (&deal->paying, inf_meter_client_free);
+  g_clear_pointer (&deal->paying, g_free);
 }
 
 /* The program has ended: the client asks for the bill and settles it, if the network lets it. */
@@ -291,7 +289,6 @@ void
 world_settle (World *world, Deal *deal)
 {
   InfBill bill, read;
-  InfSettlement settlement;
   g_autoptr (GError) error = NULL;
 
   if (!deal->serving)
@@ -306,23 +303,16 @@ world_settle (World *world, Deal *deal)
   if (is_lost (world))
     return;
   g_assert_true (inf_bill_verify (&read, bytes, deal->lease, &error));
-  inf_meter_client_finish (deal->paying, world->now_us);
-  inf_meter_client_settle_bill (deal->paying, &read, &settlement, &error);
-  g_assert_no_error (error);
-  book_settlement (world, deal, &settlement);
+  g_assert_cmpuint (read.served_ms, <=, deal->paying->covers_ms);
+  book_settlement (world, deal, &read);
 }
 
 /* The host can't be asked. */
 void
 world_settle_alone (World *world, Deal *deal)
 {
-  InfSettlement settlement;
-
-  if (!deal->paying)
-    return;
-  inf_meter_client_finish (deal->paying, world->now_us);
-  inf_meter_client_settle_without_bill (deal->paying, &settlement);
-  book_settlement (world, deal, &settlement);
+  if (deal->paying)
+    book_settlement (world, deal, NULL);
 }
 
 static Deal *
@@ -372,7 +362,11 @@ recover_client (World *world, guint peer)
       const InfLedgerEscrow *open = g_ptr_array_index (escrows, i);
       Deal *deal = find_deal (world, open->lease_id);
       g_autoptr (InfLease) lease = inf_lease_from_bytes (open->lease, NULL);
-      deal->paying = inf_meter_client_restore (lease, open->signed_ucredits);
+      deal->paying = g_new0 (InfVoucherSchedule, 1);
+      deal->paying->covers_ms
+          = MIN (inf_price_affordable_ms (inf_lease_get_terms (lease)->price_ucredits,
+                                          open->signed_ucredits),
+                 INF_SERVED_MS_MAX);
       deal->wants_end = TRUE;
     }
 }
@@ -385,7 +379,7 @@ world_kill (World *world, guint peer)
     {
       Deal *deal = g_ptr_array_index (world->deals, i);
       if (deal->client == peer)
-        g_clear_pointer (&deal->paying, inf_meter_client_free);
+        g_clear_pointer (&deal->paying, g_free);
       if (deal->host == peer)
         g_clear_pointer (&deal->serving, inf_meter_host_free);
     }

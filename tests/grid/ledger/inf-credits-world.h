@@ -2,7 +2,6 @@
 
 #include "grid/host/pay/inf-meter-host.h"
 #include "grid/ledger/inf-ledger.h"
-#include "grid/submit/inf-meter-client.h"
 
 #include <glib.h>
 
@@ -25,7 +24,7 @@ typedef struct
  * @lease: what was agreed
  * @client: the index of the peer that pays
  * @host: the index of the peer that serves
- * @paying: (nullable): the client's meter; %NULL: it was settled
+ * @paying: (nullable): the client's vouchers; %NULL: it was settled
  * @serving: (nullable): the host's meter; %NULL: the host restarted
  * @wants_end: whether the program has ended
  */
@@ -34,7 +33,7 @@ typedef struct
   InfLease *lease;
   guint client;
   guint host;
-  InfMeterClient *paying;
+  InfVoucherSchedule *paying;
   InfMeterHost *serving;
   gboolean wants_end;
 } Deal;

@@ -99,7 +99,7 @@ static inline void
 fixture_pay (InfLedger *ledger, const InfLeaseTerms *terms, guint64 prepaid, guint64 served)
 {
   g_autoptr (InfKeypair) payer = fixture_keypair (FIXTURE_PAYER);
-  InfVoucher voucher = { .sequence = 1, .cumulative_ucredits = prepaid };
+  InfVoucher voucher = { .covers_ms = 1, .cumulative_ucredits = prepaid };
 
   memcpy (voucher.lease_id, terms->lease_id, sizeof voucher.lease_id);
   g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, payer);

@@ -106,7 +106,7 @@ test_empty_replies_are_errors (Fixture *f, gconstpointer data)
 static void
 test_replies_of_another_kind_are_errors (Fixture *f, gconstpointer data)
 {
-  f->reply = inf_message_encode (&inf_lease_paid_type, &(InfLeasePaid){ 0 });
+  f->reply = inf_message_encode (&inf_lease_usage_type, &(InfLeaseUsage){ 0 });
   assert_every_request_fails (f);
 }
 

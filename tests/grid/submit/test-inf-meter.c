@@ -1,25 +1,17 @@
 #include "common/inf-error.h"
 #include "grid/host/pay/inf-meter-host.h"
 #include "grid/lease/inf-price.h"
-#include "grid/submit/inf-meter-client.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
 #define SECOND ((gint64)G_USEC_PER_SEC)
 #define PRICE 1000 /* one micro-credit per millisecond */
-#define MUCH (3600 * 1000 * (guint64)PRICE)
 #define HOUR (3600 * SECOND)
 #define T0 (100 * SECOND)
 
-static InfMeterClient *
-started_client (guint64 escrowed_ucredits, gint64 time_limit_us)
+static InfVoucherSchedule
+make_schedule (gint64 funded_us)
 {
-  g_autoptr (InfLease) lease = fixture_lease (PRICE);
-  InfMeterClient *client = inf_meter_client_new (lease, escrowed_ucredits, time_limit_us);
-  g_autoptr (GError) error = NULL;
-
-  g_assert_true (inf_meter_client_start (client, T0, &error));
-  g_assert_no_error (error);
-  return client;
+  return (InfVoucherSchedule){ 2 * SECOND, (guint64)funded_us / 1000, T0 };
 }
 
 static InfMeterHost *
@@ -30,82 +22,60 @@ new_host (void)
   return inf_meter_host_new (lease);
 }
 
-static InfVoucher
-expect_payment (InfMeterClient *client, gint64 now_us)
-{
-  InfVoucher voucher;
-
-  g_assert_cmpint (inf_meter_client_poll (client, now_us, &voucher), ==, INF_METER_CLIENT_PAY);
-  return voucher;
-}
-
 static void
-expect_action (InfMeterClient *client, gint64 now_us, InfMeterClientAction action)
+deliver (InfVoucherSchedule *schedule, InfMeterHost *host, gint64 now_us)
 {
-  InfVoucher voucher;
-
-  g_assert_cmpint (inf_meter_client_poll (client, now_us, &voucher), ==, action);
+  schedule->is_unacknowledged = FALSE;
+  if (!host)
+    return;
+  g_assert_true (
+      inf_meter_host_pay (host, &(InfVoucher){ .covers_ms = schedule->covers_ms }, now_us, NULL));
+  inf_meter_host_fund (host, schedule->funded_ms);
 }
 
-/* Passes vouchers from CLIENT to HOST (nullable) and acknowledges each immediately, until the
- * client returns another action or UNTIL_US is reached. Returns that time. */
-static gint64
-run (InfMeterClient *client, InfMeterHost *host, gint64 until_us, InfMeterClientAction *ret_action)
+/* Delivers the vouchers that are due until @until_us. @host may be %NULL. */
+static void
+run (InfVoucherSchedule *schedule, InfMeterHost *host, gint64 until_us)
 {
   gint64 now_us;
-  InfVoucher voucher;
 
-  while ((now_us = inf_meter_client_get_deadline_us (client)) <= until_us)
+  while ((now_us = inf_voucher_schedule_get_due_us (schedule)) <= until_us)
     {
-      *ret_action = inf_meter_client_poll (client, now_us, &voucher);
-      if (*ret_action != INF_METER_CLIENT_PAY)
-        return now_us;
-      if (host)
-        g_assert_true (inf_meter_host_pay (host, &voucher, now_us, NULL));
-      inf_meter_client_acknowledged (client, voucher.cumulative_ucredits, now_us);
+      g_assert_true (inf_voucher_schedule_renew (schedule, now_us));
+      deliver (schedule, host, now_us);
     }
-  *ret_action = INF_METER_CLIENT_WAIT;
-  return until_us;
 }
 
 static void
 test_first_step_is_paid_in_advance (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
+  InfVoucherSchedule schedule = make_schedule (HOUR);
 
-  g_assert_cmpint (inf_meter_client_get_deadline_us (client), ==, T0);
-  InfVoucher voucher = expect_payment (client, T0);
-  g_assert_cmpuint (voucher.sequence, ==, 1);
-  g_assert_cmpuint (voucher.covers_ms, ==, 2000);
-  g_assert_cmpuint (voucher.cumulative_ucredits, ==, 2000);
-  g_assert_cmpuint (inf_meter_client_get_spent_ucredits (client, T0), ==, 0);
+  g_assert_true (inf_voucher_schedule_renew (&schedule, T0));
+  g_assert_cmpuint (schedule.covers_ms, ==, 2000);
 }
 
 static void
 test_next_step_is_paid_when_half_is_left (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
+  InfVoucherSchedule schedule = make_schedule (HOUR);
 
-  expect_payment (client, T0);
-  inf_meter_client_acknowledged (client, 2000, T0 + 1);
-  g_assert_cmpint (inf_meter_client_get_deadline_us (client), ==, T0 + SECOND);
-  expect_action (client, T0 + SECOND - 1, INF_METER_CLIENT_WAIT);
-  InfVoucher voucher = expect_payment (client, T0 + SECOND);
-  g_assert_cmpuint (voucher.sequence, ==, 2);
-  g_assert_cmpuint (voucher.covers_ms, ==, 3000);
+  run (&schedule, NULL, T0);
+  g_assert_false (inf_voucher_schedule_renew (&schedule, T0 + SECOND - 1));
+  g_assert_true (inf_voucher_schedule_renew (&schedule, T0 + SECOND));
+  g_assert_cmpuint (schedule.covers_ms, ==, 3000);
 }
 
 static void
 test_exposure_is_one_step (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
-  InfMeterClientAction action;
+  InfVoucherSchedule schedule = make_schedule (HOUR);
 
   for (gint64 now_us = T0; now_us < T0 + 60 * SECOND; now_us += SECOND / 7)
     {
-      run (client, NULL, now_us, &action);
+      run (&schedule, NULL, now_us);
       guint64 elapsed_ms = inf_price_served_ms (now_us - T0);
-      guint64 signed_ms = inf_meter_client_get_signed_ucredits (client);
+      guint64 signed_ms = schedule.covers_ms;
       g_assert_cmpuint (signed_ms, <=, elapsed_ms + 2000);
       g_assert_cmpuint (signed_ms + 1, >=, elapsed_ms + 1000);
     }
@@ -114,80 +84,45 @@ test_exposure_is_one_step (void)
 static void
 test_no_payment_without_acknowledgement (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
+  InfVoucherSchedule schedule = make_schedule (HOUR);
 
-  expect_payment (client, T0);
-  g_assert_cmpint (inf_meter_client_get_deadline_us (client), ==, T0 + 4 * SECOND);
-  expect_action (client, T0 + 4 * SECOND - 1, INF_METER_CLIENT_WAIT);
-  expect_action (client, T0 + 4 * SECOND, INF_METER_CLIENT_STOP_UNSERVED);
-  g_assert_cmpuint (inf_meter_client_get_signed_ucredits (client), ==, 2000);
+  g_assert_true (inf_voucher_schedule_renew (&schedule, T0));
+  g_assert_false (inf_voucher_schedule_renew (&schedule, T0 + HOUR));
+  g_assert_cmpuint (schedule.covers_ms, ==, 2000);
 }
 
 static void
-test_stale_acknowledgement_is_ignored (void)
+test_payments_end_with_the_funded_time (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
-
-  expect_payment (client, T0);
-  inf_meter_client_acknowledged (client, 2000, T0);
-  expect_payment (client, T0 + SECOND);
-  inf_meter_client_acknowledged (client, 2000, T0 + SECOND);
-  expect_action (client, T0 + 2 * SECOND, INF_METER_CLIENT_WAIT);
-}
-
-static void
-test_job_stops_before_credits_are_used_up (void)
-{
-  g_autoptr (InfMeterClient) client = started_client (10000, HOUR);
+  InfVoucherSchedule schedule = make_schedule (10 * SECOND);
   g_autoptr (InfMeterHost) host = new_host ();
-  InfMeterClientAction action;
-  gint64 stopped_us = run (client, host, T0 + HOUR, &action);
 
-  g_assert_cmpint (action, ==, INF_METER_CLIENT_STOP_CREDITS);
-  g_assert_cmpint (stopped_us, ==, T0 + 9 * SECOND);
-  g_assert_cmpuint (inf_meter_client_get_signed_ucredits (client), ==, 10000);
-  g_assert_cmpint (inf_meter_host_get_paid_for_us (host, stopped_us), ==, SECOND);
+  run (&schedule, host, T0 + HOUR);
+  g_assert_cmpuint (schedule.covers_ms, ==, 10000);
+  g_assert_cmpint (inf_meter_host_get_funded_for_us (host, T0 + 9 * SECOND), ==, SECOND);
 }
 
 static void
-test_time_limit_is_used_to_the_end (void)
+test_long_step_pays_all_at_once (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (10000, 10 * SECOND);
-  InfMeterClientAction action;
-  gint64 stopped_us = run (client, NULL, T0 + HOUR, &action);
+  InfVoucherSchedule schedule = { INF_LEASE_MAX_STEP_US, 60000, T0 };
 
-  g_assert_cmpint (action, ==, INF_METER_CLIENT_STOP_TIME_LIMIT);
-  g_assert_cmpint (stopped_us, ==, T0 + 10 * SECOND);
-  g_assert_cmpuint (inf_meter_client_get_signed_ucredits (client), ==, 10000);
-}
-
-static void
-test_start_needs_one_step (void)
-{
-  g_autoptr (InfLease) lease = fixture_lease (PRICE);
-  g_autoptr (InfMeterClient) poor = inf_meter_client_new (lease, 1999, HOUR);
-  g_autoptr (InfMeterClient) brief = inf_meter_client_new (lease, 1999, SECOND);
-  g_autoptr (GError) error = NULL;
-
-  g_assert_false (inf_meter_client_start (poor, T0, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_NO_CREDITS);
-  g_assert_cmpstr (
-      error->message, ==,
-      "not enough credits: the first payment is 0.002, but only 0.001999 are reserved");
-  g_assert_true (inf_meter_client_start (brief, T0, NULL));
+  run (&schedule, NULL, T0);
+  g_assert_cmpuint (schedule.covers_ms, ==, 60000);
+  g_assert_false (inf_voucher_schedule_renew (&schedule, T0 + 50 * SECOND));
+  schedule.funded_ms = 90000;
+  g_assert_true (inf_voucher_schedule_renew (&schedule, T0 + 50 * SECOND));
+  g_assert_cmpuint (schedule.covers_ms, ==, 90000);
 }
 
 static void
 test_free_lease_is_kept_alive_by_vouchers (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (0);
-  g_autoptr (InfMeterClient) client = inf_meter_client_new (lease, 0, HOUR);
+  InfVoucherSchedule schedule = make_schedule (HOUR);
   g_autoptr (InfMeterHost) host = inf_meter_host_new (lease);
-  InfMeterClientAction action;
 
-  g_assert_true (inf_meter_client_start (client, T0, NULL));
-  run (client, host, T0 + 60 * SECOND, &action);
-  g_assert_cmpint (action, ==, INF_METER_CLIENT_WAIT);
+  run (&schedule, host, T0 + 60 * SECOND);
   g_assert_cmpint (inf_meter_host_poll (host, T0 + 62 * SECOND), ==, INF_METER_HOST_WAIT);
   g_assert_cmpint (inf_meter_host_poll (host, T0 + 64 * SECOND), ==, INF_METER_HOST_STOP_UNPAID);
   g_assert_cmpuint (inf_meter_host_get_earned_ucredits (host, T0 + 62 * SECOND), ==, 0);
@@ -196,9 +131,8 @@ test_free_lease_is_kept_alive_by_vouchers (void)
 static void
 test_host_stops_when_pay_and_grace_are_over (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
   g_autoptr (InfMeterHost) host = new_host ();
-  InfVoucher voucher = expect_payment (client, T0);
+  InfVoucher voucher = { .covers_ms = 2000 };
 
   g_assert_true (inf_meter_host_pay (host, &voucher, T0 + 5, NULL));
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 5 + 4 * SECOND);
@@ -226,27 +160,24 @@ test_host_stops_an_unpaid_launch (void)
 static void
 test_same_voucher_twice_counts_once (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
   g_autoptr (InfMeterHost) host = new_host ();
-  InfVoucher voucher = expect_payment (client, T0);
+  InfVoucher voucher = { .covers_ms = 2000 };
 
   g_assert_true (inf_meter_host_pay (host, &voucher, T0, NULL));
   g_assert_true (inf_meter_host_pay (host, &voucher, T0 + SECOND, NULL));
   g_assert_cmpuint (inf_meter_host_get_prepaid_ucredits (host), ==, 2000);
-  g_assert_cmpint (inf_meter_host_get_paid_for_us (host, T0 + SECOND), ==, SECOND);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 4 * SECOND);
 }
 
 static void
 test_voucher_never_lowers_the_amount (void)
 {
   g_autoptr (InfMeterHost) host = new_host ();
-  InfVoucher more = { .sequence = 1, .covers_ms = 3000 };
-  InfVoucher less = { .sequence = 2, .covers_ms = 2999 };
-  g_autoptr (GError) error = NULL;
+  InfVoucher more = { .covers_ms = 3000 };
+  InfVoucher less = { .covers_ms = 2999 };
 
   g_assert_true (inf_meter_host_pay (host, &more, T0, NULL));
-  g_assert_false (inf_meter_host_pay (host, &less, T0, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+  g_assert_true (inf_meter_host_pay (host, &less, T0, NULL));
   g_assert_cmpuint (inf_meter_host_get_prepaid_ucredits (host), ==, 3000);
 }
 
@@ -254,7 +185,7 @@ static void
 test_voucher_after_the_end_is_rejected (void)
 {
   g_autoptr (InfMeterHost) host = new_host ();
-  InfVoucher voucher = { .sequence = 1, .covers_ms = 3000 };
+  InfVoucher voucher = { .covers_ms = 3000 };
   g_autoptr (GError) error = NULL;
 
   inf_meter_host_finish (host, T0);
@@ -266,25 +197,20 @@ static void
 test_both_sides_agree_to_the_micro_credit (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (777);
-  g_autoptr (InfMeterClient) client = inf_meter_client_new (lease, MUCH, HOUR);
+  InfVoucherSchedule schedule = make_schedule (HOUR);
   g_autoptr (InfMeterHost) host = inf_meter_host_new (lease);
-  InfMeterClientAction action;
   InfBill bill;
-  InfSettlement settlement;
-  g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_meter_client_start (client, T0, NULL));
-  run (client, host, T0 + 7 * SECOND, &action);
+  run (&schedule, host, T0 + 7 * SECOND);
   inf_meter_host_finish (host, T0 + 7654321);
   inf_meter_host_finish (host, T0 + 9 * SECOND);
-  inf_meter_client_finish (client, T0 + 7700000);
   g_assert_true (inf_meter_host_get_bill (host, &bill));
   g_assert_cmpuint (bill.served_ms, ==, 7655);
   g_assert_cmpuint (bill.amount_ucredits, ==, (7655 * 777 + 999) / 1000);
-  g_assert_true (inf_meter_client_settle_bill (client, &bill, &settlement, &error));
-  g_assert_no_error (error);
-  g_assert_cmpuint (settlement.amount_ucredits, ==, bill.amount_ucredits);
-  g_assert_cmpuint (settlement.amount_ucredits, <, inf_meter_client_get_signed_ucredits (client));
+  guint64 signed_ucredits = inf_voucher_make (lease, schedule.covers_ms).cumulative_ucredits;
+  g_assert_cmpuint (bill.amount_ucredits, <, signed_ucredits);
+  g_assert_cmpuint (inf_bill_get_payable_ucredits (&bill, signed_ucredits), ==,
+                    bill.amount_ucredits);
 }
 
 /* A submitter that never starts its program holds the slots only for a limited time, which still
@@ -318,8 +244,7 @@ test_clock_starts_at_the_launch (void)
 
   inf_meter_host_launched (host, T0);
   inf_meter_host_stop_clock (host, T0 + SECOND);
-  inf_meter_host_pay (host, &(InfVoucher){ .sequence = 1, .covers_ms = 2000 }, T0 + 9 * SECOND,
-                      NULL);
+  inf_meter_host_pay (host, &(InfVoucher){ .covers_ms = 2000 }, T0 + 9 * SECOND, NULL);
   g_assert_cmpuint (inf_meter_host_get_served_ms (host, T0 + 9 * SECOND), ==, 1000);
 }
 
@@ -330,8 +255,7 @@ test_all_time_is_accounted_for (void)
 
   inf_meter_host_expect (host, T0, 3000000);
   inf_meter_host_launched (host, T0 + 10 * SECOND);
-  inf_meter_host_pay (host, &(InfVoucher){ .sequence = 1, .covers_ms = 2000 }, T0 + 15 * SECOND,
-                      NULL);
+  inf_meter_host_pay (host, &(InfVoucher){ .covers_ms = 2000 }, T0 + 15 * SECOND, NULL);
   inf_meter_host_stop_clock (host, T0 + 16 * SECOND);
   inf_meter_host_finish (host, T0 + 17 * SECOND);
   InfUsedTime used = inf_meter_host_take_used_time (host, T0 + 30 * SECOND);
@@ -371,26 +295,23 @@ test_both_meters_pause_in_an_outage (void)
 {
   g_autoptr (InfLease) lease = patient_lease ();
   g_autoptr (InfMeterHost) host = inf_meter_host_new (lease);
-  g_autoptr (InfMeterClient) client = inf_meter_client_new (lease, MUCH, HOUR);
+  InfVoucherSchedule schedule = make_schedule (HOUR);
   const gint64 back_us = T0 + 65 * SECOND, end_us = back_us + 10 * SECOND;
-  InfMeterClientAction action;
-  InfSettlement settlement;
   InfBill bill;
 
-  inf_meter_client_start (client, T0, NULL);
-  run (client, host, T0 + 9 * SECOND, &action);
-  InfVoucher late = expect_payment (client, T0 + 10 * SECOND);
-  expect_action (client, back_us, INF_METER_CLIENT_WAIT);
+  run (&schedule, host, T0 + 9 * SECOND);
+  g_assert_true (inf_voucher_schedule_renew (&schedule, T0 + 10 * SECOND));
+  g_assert_false (inf_voucher_schedule_renew (&schedule, back_us));
   g_assert_cmpint (inf_meter_host_poll (host, back_us), ==, INF_METER_HOST_WAIT);
-  inf_meter_host_pay (host, &late, back_us, NULL);
-  inf_meter_client_acknowledged (client, late.cumulative_ucredits, back_us);
-  run (client, host, end_us, &action);
+  deliver (&schedule, host, back_us);
+  g_assert_true (inf_voucher_schedule_renew (&schedule, back_us));
+  deliver (&schedule, host, back_us);
+  g_assert_cmpint (inf_meter_host_get_funded_for_us (host, back_us), ==, T0 + HOUR - back_us);
+  run (&schedule, host, end_us);
   inf_meter_host_finish (host, end_us);
-  inf_meter_client_finish (client, end_us);
   inf_meter_host_get_bill (host, &bill);
-  g_assert_true (inf_meter_client_settle_bill (client, &bill, &settlement, NULL));
-  g_assert_cmpuint (settlement.served_ms, ==, 21000);
-  g_assert_cmpuint (inf_meter_client_get_signed_ucredits (client), ==, 24000);
+  g_assert_cmpuint (bill.served_ms, ==, 21000);
+  g_assert_cmpuint (schedule.covers_ms, ==, 24000);
 }
 
 static void
@@ -402,8 +323,7 @@ test_feigned_outages_are_bounded (void)
 
   for (guint i = 1; i <= 100; i++)
     {
-      inf_meter_host_pay (host, &(InfVoucher){ .sequence = i, .covers_ms = i * 1000 }, now_us,
-                          NULL);
+      inf_meter_host_pay (host, &(InfVoucher){ .covers_ms = i * 1000 }, now_us, NULL);
       now_us = inf_meter_host_get_deadline_us (host);
     }
   g_assert_cmpint (now_us - T0, ==, (100 + 2 * 60 + 10) * SECOND);
@@ -415,8 +335,8 @@ static void
 test_late_voucher_does_not_add_to_the_bill (void)
 {
   g_autoptr (InfMeterHost) host = new_host ();
-  InfVoucher first = { .sequence = 1, .covers_ms = 2000 };
-  InfVoucher late = { .sequence = 2, .covers_ms = 3000 };
+  InfVoucher first = { .covers_ms = 2000 };
+  InfVoucher late = { .covers_ms = 3000 };
   InfBill bill;
 
   g_assert_true (inf_meter_host_pay (host, &first, T0, NULL));
@@ -433,70 +353,26 @@ test_late_voucher_does_not_add_to_the_bill (void)
 static void
 test_excessive_bill_is_rejected (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
-  InfMeterClientAction action;
-  InfBill bill = { .served_ms = 9001, .amount_ucredits = 9001 };
-  InfSettlement settlement = { .served_ms = 1234 };
-  g_autoptr (GError) error = NULL;
-
-  memset (bill.lease_id, 0x11, sizeof bill.lease_id);
-  run (client, NULL, T0 + 7 * SECOND, &action);
-  inf_meter_client_finish (client, T0 + 7 * SECOND);
-  g_assert_cmpuint (inf_meter_client_get_signed_ucredits (client), ==, 9000);
-  g_assert_false (inf_meter_client_settle_bill (client, &bill, &settlement, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
-  g_assert_cmpuint (settlement.served_ms, ==, 1234);
-  bill.served_ms = 9000;
-  g_assert_true (inf_meter_client_settle_bill (client, &bill, &settlement, NULL));
+  g_assert_cmpuint (inf_bill_get_payable_ucredits (&(InfBill){ .amount_ucredits = 9001 }, 9000), ==,
+                    9000);
 }
 
 static void
 test_lost_host_is_paid_the_last_voucher (void)
 {
-  g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
-  InfMeterClientAction action;
-  InfSettlement settlement;
-
-  run (client, NULL, T0 + 7 * SECOND, &action);
-  inf_meter_client_finish (client, T0 + 7 * SECOND);
-  inf_meter_client_settle_without_bill (client, &settlement);
-  g_assert_cmpuint (settlement.amount_ucredits, ==, 9000);
+  g_assert_cmpuint (inf_bill_get_payable_ucredits (NULL, 9000), ==, 9000);
 }
 
 static void
 test_unused_lease_costs_nothing (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (PRICE);
-  g_autoptr (InfMeterClient) client = inf_meter_client_new (lease, MUCH, HOUR);
   g_autoptr (InfMeterHost) host = inf_meter_host_new (lease);
-  InfSettlement settlement;
   InfBill bill;
 
-  inf_meter_client_finish (client, T0);
-  inf_meter_client_settle_without_bill (client, &settlement);
-  g_assert_cmpuint (settlement.amount_ucredits, ==, 0);
   inf_meter_host_finish (host, T0);
   g_assert_true (inf_meter_host_get_bill (host, &bill));
   g_assert_cmpuint (bill.amount_ucredits, ==, 0);
-}
-
-static void
-test_both_sides_agree_after_restarts (void)
-{
-  g_autoptr (InfLease) lease = fixture_lease (777);
-  InfVoucher last
-      = { .sequence = 5, .covers_ms = 4321, .cumulative_ucredits = inf_price_cost (777, 4321) };
-  g_autoptr (InfMeterClient) client = inf_meter_client_restore (lease, last.cumulative_ucredits);
-  InfBill bill = { .served_ms = 3000, .amount_ucredits = inf_price_cost (777, 3000) };
-  InfSettlement billed, alone;
-  g_autoptr (GError) error = NULL;
-
-  memcpy (bill.lease_id, inf_lease_get_terms (lease)->lease_id, sizeof bill.lease_id);
-  g_assert_true (inf_meter_client_settle_bill (client, &bill, &billed, &error));
-  g_assert_no_error (error);
-  g_assert_cmpuint (billed.amount_ucredits, ==, bill.amount_ucredits);
-  inf_meter_client_settle_without_bill (client, &alone);
-  g_assert_cmpuint (alone.amount_ucredits, ==, last.cumulative_ucredits);
 }
 
 #define ADD(name, func) g_test_add_func ("/meter/" name, func)
@@ -516,10 +392,8 @@ main (int argc, char **argv)
   ADD ("next-step-is-paid-when-half-is-left", test_next_step_is_paid_when_half_is_left);
   ADD ("exposure-is-one-step", test_exposure_is_one_step);
   ADD ("no-payment-without-acknowledgement", test_no_payment_without_acknowledgement);
-  ADD ("stale-acknowledgement-is-ignored", test_stale_acknowledgement_is_ignored);
-  ADD ("job-stops-before-credits-are-used-up", test_job_stops_before_credits_are_used_up);
-  ADD ("time-limit-is-used-to-the-end", test_time_limit_is_used_to_the_end);
-  ADD ("start-needs-one-step", test_start_needs_one_step);
+  ADD ("payments-end-with-the-funded-time", test_payments_end_with_the_funded_time);
+  ADD ("long-step-pays-all-at-once", test_long_step_pays_all_at_once);
   ADD ("free-lease-is-kept-alive-by-vouchers", test_free_lease_is_kept_alive_by_vouchers);
   ADD ("host-stops-when-pay-and-grace-are-over", test_host_stops_when_pay_and_grace_are_over);
   ADD ("host-stops-an-unpaid-launch", test_host_stops_an_unpaid_launch);
@@ -530,6 +404,5 @@ main (int argc, char **argv)
   ADD ("excessive-bill-is-rejected", test_excessive_bill_is_rejected);
   ADD ("lost-host-is-paid-the-last-voucher", test_lost_host_is_paid_the_last_voucher);
   ADD ("unused-lease-costs-nothing", test_unused_lease_costs_nothing);
-  ADD ("both-sides-agree-after-restarts", test_both_sides_agree_after_restarts);
   return g_test_run ();
 }
