@@ -43,7 +43,7 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
 {
   struct sockaddr_in address = loopback (GPOINTER_TO_UINT (user_data));
   int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  InfSplice splice = { fd, fd, -1 };
+  InfSplice splice = { fd, fd };
 
   if (connect (fd, (struct sockaddr *)&address, sizeof address) != 0)
     g_warning ("connect: %s", g_strerror (errno));
@@ -85,7 +85,7 @@ on_connection (GSocket *socket, GIOCondition condition, gpointer user_data)
 {
   Dialer *dialer = user_data;
   int fd = accept4 (g_socket_get_fd (socket), NULL, NULL, SOCK_CLOEXEC);
-  InfSplice splice = { fd, fd, -1 };
+  InfSplice splice = { fd, fd };
 
   set_no_delay (fd);
   inf_links_open_channel_async (dialer->links, dialer->endpoint, SERVICE, NULL, &splice, NULL,

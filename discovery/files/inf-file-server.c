@@ -114,7 +114,7 @@ serve_objects (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 {
   g_autoptr (GArray) ids = inf_file_request_decode (inf_link_incoming_get_header (incoming), error);
   g_autofree Served *served = ids ? admit_peer (self, incoming, error) : NULL;
-  InfSplice splice = { .in_fd = -1, .out_fd = -1, .err_fd = -1 };
+  InfSplice splice = { .in_fd = -1, .out_fd = -1 };
   gboolean obeys_monthly_limit = FALSE;
 
   if (!served)

@@ -319,7 +319,7 @@ static void
 begin_request (InfFiles *self, const InfFetchAction *action)
 {
   Request *request = g_new0 (Request, 1);
-  InfSplice splice = { .in_fd = -1, .out_fd = -1, .err_fd = -1 };
+  InfSplice splice = { .in_fd = -1, .out_fd = -1 };
   g_autoptr (GError) error = NULL;
 
   request->download

@@ -5,7 +5,6 @@
 /**
  * InfLinkChannelEnd:
  * @attach: attaches descriptors to a channel that was opened without any
- * @exit: reports that the program connected to the channel has exited
  * @close: aborts the channel
  * @get_sent_bytes: returns the number of bytes read from the local descriptors
  * @get_received_bytes: returns the number of bytes received from the other end
@@ -16,7 +15,6 @@
 typedef struct
 {
   void (*attach) (gpointer end, const InfSplice *splice);
-  void (*exit) (gpointer end, int exit_status);
   void (*close) (gpointer end);
   guint64 (*get_sent_bytes) (gpointer end);
   guint64 (*get_received_bytes) (gpointer end);
@@ -24,4 +22,4 @@ typedef struct
 } InfLinkChannelEnd;
 
 InfLinkChannel *inf_link_channel_new (const InfLinkChannelEnd *funcs, gpointer end);
-void inf_link_channel_emit_closed (InfLinkChannel *channel, int exit_status);
+void inf_link_channel_emit_closed (InfLinkChannel *channel);

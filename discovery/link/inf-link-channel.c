@@ -7,7 +7,6 @@ struct _InfLinkChannel
   const InfLinkChannelEnd *funcs;
   gpointer end;
   gboolean is_closed;
-  int exit_status;
 };
 
 G_DEFINE_FINAL_TYPE (InfLinkChannel, inf_link_channel, G_TYPE_OBJECT)
@@ -35,7 +34,7 @@ inf_link_channel_class_init (InfLinkChannelClass *class)
   G_OBJECT_CLASS (class)->finalize = inf_link_channel_finalize;
 
   signals[CLOSED] = g_signal_new ("closed", G_TYPE_FROM_CLASS (class), G_SIGNAL_RUN_LAST, 0, NULL,
-                                  NULL, NULL, G_TYPE_NONE, 1, G_TYPE_INT);
+                                  NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -62,13 +61,12 @@ inf_link_channel_new (const InfLinkChannelEnd *funcs, gpointer end)
 }
 
 void
-inf_link_channel_emit_closed (InfLinkChannel *channel, int exit_status)
+inf_link_channel_emit_closed (InfLinkChannel *channel)
 {
   if (channel->is_closed)
     return;
   channel->is_closed = TRUE;
-  channel->exit_status = exit_status;
-  g_signal_emit (channel, signals[CLOSED], 0, exit_status);
+  g_signal_emit (channel, signals[CLOSED], 0);
   g_object_unref (channel);
 }
 
@@ -84,34 +82,6 @@ void
 inf_link_channel_attach (InfLinkChannel *channel, const InfSplice *splice)
 {
   channel->funcs->attach (channel->end, splice);
-}
-
-/**
- * inf_link_channel_get_exit_status:
- * @channel: a closed channel
- *
- * Returns: the exit status that `closed` reported. A short program can exit before the opener has
- *   connected to that signal.
- */
-int
-inf_link_channel_get_exit_status (InfLinkChannel *channel)
-{
-  return channel->exit_status;
-}
-
-/**
- * inf_link_channel_set_exit_status:
- * @channel: a channel that this node accepted and connected to a program's standard streams
- * @exit_status: 0 to 255
- *
- * Reports that the program has exited. The channel sends the output that remains in the pipes, then
- * the exit status, and then closes. Call this only once. It does nothing on a closed channel.
- */
-void
-inf_link_channel_set_exit_status (InfLinkChannel *channel, int exit_status)
-{
-  if (!channel->is_closed)
-    channel->funcs->exit (channel->end, exit_status);
 }
 
 /**

@@ -14,13 +14,10 @@ G_DECLARE_FINAL_TYPE (InfLinkChannel, inf_link_channel, INF, LINK_CHANNEL, GObje
  * the last reference does not close it. It stays open until both directions have ended,
  * inf_link_channel_close() is called, or the connection to the peer goes down.
  *
- * The signal `closed` (int exit_status) is emitted once. The exit status is -1 if the other end
- * sent none or the connection failed.
+ * The signal `closed` is emitted once.
  */
 
 void inf_link_channel_attach (InfLinkChannel *channel, const InfSplice *splice);
-int inf_link_channel_get_exit_status (InfLinkChannel *channel);
-void inf_link_channel_set_exit_status (InfLinkChannel *channel, int exit_status);
 void inf_link_channel_close (InfLinkChannel *channel);
 gboolean inf_link_channel_is_closed (InfLinkChannel *channel);
 guint64 inf_link_channel_get_sent_bytes (InfLinkChannel *channel);

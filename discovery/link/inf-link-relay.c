@@ -13,7 +13,7 @@
 /* A channel from this node to itself. A thread copies between the descriptors of both ends, with
  * the same shutdown rules as a channel over a link (see inf-link-port-stream.c).
  *
- *   opening in ─▶ serving out      serving in ─▶ opening out      serving err ─▶ opening err */
+ *   opening in ─▶ serving out      serving in ─▶ opening out */
 
 #define BUFFER_BYTES 65536
 #define MAX_EVENTS 8
@@ -31,7 +31,6 @@ typedef struct
 {
   InfLinkPump *from;
   InfLinkPump *to;
-  gboolean is_error;
   gboolean is_input_ended;
   gboolean is_output_ended;
   gint64 *sent_bytes;
@@ -49,8 +48,6 @@ typedef struct
 
   GMutex lock;
   gboolean is_closing;
-  gboolean is_exiting;
-  int exit_status;
 
   /* Used only in the main context */
   InfLinkChannel *channels[2];
@@ -58,8 +55,7 @@ typedef struct
 
   /* Used only in the relay thread */
   InfLinkPump pumps[2];
-  Direction directions[3];
-  gboolean is_program;
+  Direction directions[2];
   int epoll_fd;
   guint8 *buffer;
 } Relay;
@@ -120,21 +116,6 @@ end_attach (gpointer data, const InfSplice *splice)
 }
 
 static void
-end_exit (gpointer data, int exit_status)
-{
-  RelayEnd *end = data;
-
-  g_mutex_lock (&end->relay->lock);
-  if (!end->relay->is_exiting && end->side == SERVING)
-    {
-      end->relay->is_exiting = TRUE;
-      end->relay->exit_status = exit_status;
-    }
-  g_mutex_unlock (&end->relay->lock);
-  wake (end->relay);
-}
-
-static void
 end_close (gpointer data)
 {
   RelayEnd *end = data;
@@ -173,7 +154,6 @@ end_free (gpointer data)
 
 static const InfLinkChannelEnd end_funcs = {
   .attach = end_attach,
-  .exit = end_exit,
   .close = end_close,
   .get_sent_bytes = end_get_sent_bytes,
   .get_received_bytes = end_get_received_bytes,
@@ -186,55 +166,44 @@ notify_closed (gpointer data)
   Relay *relay = data;
 
   for (int side = OPENING; side <= SERVING; side++)
-    inf_link_channel_emit_closed (relay->channels[side], relay->exit_status);
+    inf_link_channel_emit_closed (relay->channels[side]);
   return G_SOURCE_REMOVE;
 }
 
 static gboolean
 is_pending (const Direction *direction)
 {
-  return inf_byte_queue_get_size (&direction->to->pending[direction->is_error]) > 0;
+  return inf_byte_queue_get_size (&direction->to->pending) > 0;
 }
 
 static void
 end_input (Direction *direction)
 {
   direction->is_input_ended = TRUE;
-  inf_link_pump_stop_input (direction->from, direction->is_error);
-}
-
-static const InfLinkDescriptor *
-get_input (const Direction *direction)
-{
-  return direction->is_error ? &direction->from->err : &direction->from->in;
+  inf_link_pump_stop_input (direction->from);
 }
 
 static gboolean
 can_read (const Direction *direction)
 {
-  const InfLinkDescriptor *from = get_input (direction);
+  const InfLinkDescriptor *from = &direction->from->in;
 
   return !direction->is_input_ended && from->fd >= 0 && from->is_ready && !is_pending (direction);
 }
 
 /* Copies one buffer. Returns FALSE if the channel has failed. */
 static gboolean
-copy_some (Relay *relay, Direction *direction, gboolean is_exiting)
+copy_some (Relay *relay, Direction *direction)
 {
   gsize n = 0, consumed;
 
-  switch (
-      inf_link_pump_read (direction->from, direction->is_error, relay->buffer, BUFFER_BYTES, &n))
+  switch (inf_link_pump_read (direction->from, relay->buffer, BUFFER_BYTES, &n))
     {
     case INF_LINK_READ_BYTES:
       __atomic_fetch_add (direction->sent_bytes, n, __ATOMIC_RELAXED);
       __atomic_fetch_add (direction->received_bytes, n, __ATOMIC_RELAXED);
-      if (is_exiting && !get_input (direction)->is_ready)
-        end_input (direction);
-      return inf_link_pump_write (direction->to, direction->is_error, relay->buffer, n, &consumed);
+      return inf_link_pump_write (direction->to, relay->buffer, n, &consumed);
     case INF_LINK_READ_AGAIN:
-      if (is_exiting)
-        end_input (direction);
       return TRUE;
     case INF_LINK_READ_END:
       end_input (direction);
@@ -246,19 +215,19 @@ copy_some (Relay *relay, Direction *direction, gboolean is_exiting)
 }
 
 static gboolean
-move_data (Relay *relay, Direction *direction, gboolean is_exiting)
+move_data (Relay *relay, Direction *direction)
 {
   gsize consumed;
 
-  if (!inf_link_pump_flush (direction->to, direction->is_error, &consumed))
+  if (!inf_link_pump_flush (direction->to, &consumed))
     return FALSE;
   for (guint i = 0; i < MAX_COPIES && can_read (direction); i++)
-    if (!copy_some (relay, direction, is_exiting))
+    if (!copy_some (relay, direction))
       return FALSE;
   if (direction->is_input_ended && !is_pending (direction) && !direction->is_output_ended)
     {
       direction->is_output_ended = TRUE;
-      inf_link_pump_end_output (direction->to, direction->is_error);
+      inf_link_pump_end_output (direction->to);
     }
   return TRUE;
 }
@@ -273,16 +242,13 @@ can_make_progress (const Relay *relay)
 }
 
 static gboolean
-is_complete (const Relay *relay, gboolean is_exiting)
+is_complete (const Relay *relay)
 {
-  const Direction *to_server = &relay->directions[0], *to_opener = &relay->directions[1],
-                  *errors = &relay->directions[2];
+  const Direction *to_server = &relay->directions[0], *to_opener = &relay->directions[1];
 
   if ((to_server->from->is_socket_closed && to_server->is_output_ended)
       || (to_opener->from->is_socket_closed && to_opener->is_output_ended))
     return TRUE;
-  if (relay->is_program || is_exiting)
-    return is_exiting && to_opener->is_output_ended && errors->is_output_ended;
   return to_server->is_output_ended && to_opener->is_output_ended;
 }
 
@@ -306,37 +272,22 @@ handle_event (Relay *relay, const struct epoll_event *event)
     pump->out.is_ready = TRUE;
 }
 
-/* The exit can be reported before epoll reports the last output, so mark the descriptors as
- * ready to read them once more. */
-static void
-handle_exit (Relay *relay)
-{
-  InfLinkPump *serving = &relay->pumps[SERVING];
-
-  serving->in.is_ready = serving->in.fd >= 0;
-  serving->err.is_ready = serving->err.fd >= 0;
-}
-
 static gboolean
 run_relay (Relay *relay)
 {
   struct epoll_event events[MAX_EVENTS];
-  gboolean was_exiting = FALSE;
 
   while (TRUE)
     {
       g_mutex_lock (&relay->lock);
-      gboolean is_closing = relay->is_closing, is_exiting = relay->is_exiting;
+      gboolean is_closing = relay->is_closing;
       g_mutex_unlock (&relay->lock);
       if (is_closing)
         return FALSE;
-      if (is_exiting && !was_exiting)
-        handle_exit (relay);
-      was_exiting = is_exiting;
       for (guint i = 0; i < G_N_ELEMENTS (relay->directions); i++)
-        if (!move_data (relay, &relay->directions[i], is_exiting))
+        if (!move_data (relay, &relay->directions[i]))
           return FALSE;
-      if (is_complete (relay, is_exiting))
+      if (is_complete (relay))
         return TRUE;
       int n = epoll_wait (relay->epoll_fd, events, MAX_EVENTS, can_make_progress (relay) ? 0 : -1);
       for (int i = 0; i < n; i++)
@@ -345,14 +296,13 @@ run_relay (Relay *relay)
 }
 
 static void
-set_direction (Relay *relay, Direction *direction, int from, gboolean is_error)
+set_direction (Relay *relay, Direction *direction, int from)
 {
   direction->from = &relay->pumps[from];
   direction->to = &relay->pumps[1 - from];
-  direction->is_error = is_error;
   direction->sent_bytes = &relay->sent_bytes[from];
   direction->received_bytes = &relay->received_bytes[1 - from];
-  direction->is_input_ended = get_input (direction)->fd < 0;
+  direction->is_input_ended = direction->from->in.fd < 0;
 }
 
 static void
@@ -365,15 +315,13 @@ relay_thread (gpointer data)
   relay->epoll_fd = epoll_create1 (EPOLL_CLOEXEC);
   relay->buffer = g_malloc (BUFFER_BYTES);
   epoll_ctl (relay->epoll_fd, EPOLL_CTL_ADD, relay->wake_fd, &wake_event);
-  relay->is_program = relay->splices[SERVING].err_fd >= 0;
   for (int side = OPENING; side <= SERVING; side++)
     {
-      inf_link_pump_init (&relay->pumps[side], side == SERVING);
+      inf_link_pump_init (&relay->pumps[side]);
       inf_link_pump_attach (&relay->pumps[side], &relay->splices[side], relay->epoll_fd);
     }
-  set_direction (relay, &relay->directions[0], OPENING, FALSE);
-  set_direction (relay, &relay->directions[1], SERVING, FALSE);
-  set_direction (relay, &relay->directions[2], SERVING, TRUE);
+  set_direction (relay, &relay->directions[0], OPENING);
+  set_direction (relay, &relay->directions[1], SERVING);
 
   gboolean is_complete = run_relay (relay);
   for (int side = OPENING; side <= SERVING; side++)
@@ -415,9 +363,8 @@ inf_link_relay_start (const InfSplice *opening, const InfSplice *serving,
   g_atomic_ref_count_init (&relay->ref_count);
   g_mutex_init (&relay->lock);
   relay->context = g_main_context_ref_thread_default ();
-  relay->splices[OPENING] = opening ? *opening : (InfSplice){ -1, -1, -1 };
+  relay->splices[OPENING] = opening ? *opening : (InfSplice){ -1, -1 };
   relay->splices[SERVING] = *serving;
-  relay->exit_status = -1;
   relay->wake_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
   *ret_opening = new_channel (relay, OPENING);
   *ret_serving = new_channel (relay, SERVING);

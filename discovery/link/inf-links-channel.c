@@ -37,15 +37,6 @@ link_end_attach (gpointer data, const InfSplice *splice)
 }
 
 static void
-link_end_exit (gpointer data, int exit_status)
-{
-  LinkEnd *end = data;
-
-  if (end->port->is_serving)
-    inf_link_session_exit_port (end->session, end->port, exit_status);
-}
-
-static void
 link_end_close (gpointer data)
 {
   LinkEnd *end = data;
@@ -81,7 +72,6 @@ link_end_free (gpointer data)
 
 static const InfLinkChannelEnd link_end_funcs = {
   .attach = link_end_attach,
-  .exit = link_end_exit,
   .close = link_end_close,
   .get_sent_bytes = link_end_get_sent_bytes,
   .get_received_bytes = link_end_get_received_bytes,
@@ -89,9 +79,9 @@ static const InfLinkChannelEnd link_end_funcs = {
 };
 
 static void
-on_port_closed (InfLinkPort *port, int exit_status, gpointer user_data)
+on_port_closed (InfLinkPort *port, gpointer user_data)
 {
-  inf_link_channel_emit_closed (user_data, exit_status);
+  inf_link_channel_emit_closed (user_data);
 }
 
 static const InfLinkPortFuncs channel_port_funcs = { NULL, on_port_closed };
@@ -199,8 +189,7 @@ accept_local (InfLinksOp *op, const InfSplice *splice)
  * @incoming: (transfer full): the channel request
  * @splice: (transfer full): the descriptors to connect
  *
- * Accepts a channel. If @splice has an err_fd, the channel belongs to a program and ends with
- * inf_link_channel_set_exit_status(). Otherwise it ends when both directions have ended.
+ * Accepts a channel. It ends when both directions have ended.
  *
  * Returns: (transfer full): this node's end of the channel, which closes soon if the opener has
  *   already disconnected

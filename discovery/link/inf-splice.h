@@ -4,8 +4,6 @@
  * InfSplice:
  * @in_fd: the source of the data to send, or -1 to send nothing
  * @out_fd: the destination of received data, or -1 to discard it; may equal @in_fd
- * @err_fd: a program's standard error, or -1. The side that accepted the channel reads from it, and
- *   the side that opened the channel writes to it.
  *
  * The descriptors at one end of a channel. A function that receives an #InfSplice takes ownership
  * of the descriptors, even if it fails.
@@ -14,7 +12,6 @@ typedef struct
 {
   int in_fd;
   int out_fd;
-  int err_fd;
 } InfSplice;
 
 void inf_splice_close (const InfSplice *splice);

@@ -224,7 +224,7 @@ inf_chat_rank_steal_splice (InfChatRank *rank)
 {
   int fd = g_steal_fd (&rank->launcher_fds[OUTSIDE]);
 
-  return (InfSplice){ fd, fd, -1 };
+  return (InfSplice){ fd, fd };
 }
 
 static void

@@ -616,7 +616,7 @@ connect_to (InfChatSession *self, InfEndpoint *server, gboolean resumes)
       end_with_reason (self, "cannot enter the room: this node has too many open connections");
       return;
     }
-  const InfSplice splice = { fds[1], fds[1], -1 };
+  const InfSplice splice = { fds[1], fds[1] };
   self->connection = connection_new (self, fds[0], INF_CHAT_BY_LINK, server);
   if (!resumes)
     self->last_entry = 0;

@@ -403,7 +403,7 @@ on_guest (InfLinkIncoming *incoming, gpointer user_data)
       inf_link_incoming_reject (incoming, error);
       return;
     }
-  const InfSplice splice = { fds[1], fds[1], -1 };
+  const InfSplice splice = { fds[1], fds[1] };
   g_object_unref (inf_link_incoming_accept (incoming, &splice));
   inf_chat_server_admit (server, fds[0], &peer, INF_CHAT_BY_LINK);
 }

@@ -268,7 +268,7 @@ inf_lease_sandbox_exec (InfLeaseSandbox *self, InfLinkIncoming *incoming, InfLea
   if (!make_pipes (pipes, error))
     return FALSE;
   const int fds[3] = { pipes[0][0], pipes[1][1], pipes[2][1] };
-  const InfSplice splice = { .in_fd = -1, .out_fd = pipes[0][1], .err_fd = -1 };
+  const InfSplice splice = { .in_fd = -1, .out_fd = pipes[0][1] };
 
   self->spool = g_object_ref (spool);
   inf_lease_spool_capture (spool, pipes[1][0], pipes[2][0]);

@@ -105,7 +105,7 @@ find_member (InfJobNet *net, const guint8 *job_id, guint index)
 }
 
 static void
-on_closed (InfLinkChannel *channel, int exit_status, InfStreamPermit *permit)
+on_closed (InfLinkChannel *channel, InfStreamPermit *permit)
 {
   g_signal_handlers_disconnect_by_data (channel, permit); /* This frees the permit. */
 }
@@ -210,7 +210,7 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
       close (ends[1]);
     }
   if (fd >= 0)
-    inf_link_channel_attach (request->channel, &(InfSplice){ fd, fd, -1 });
+    inf_link_channel_attach (request->channel, &(InfSplice){ fd, fd });
   else
     inf_link_channel_close (request->channel);
 }
@@ -340,7 +340,7 @@ deliver (Delivery *taken, int in_fd, int out_fd, const GError *error)
       return;
     }
   g_autoptr (InfLinkChannel) channel
-      = inf_link_incoming_accept (delivery->incoming, &(InfSplice){ in_fd, out_fd, -1 });
+      = inf_link_incoming_accept (delivery->incoming, &(InfSplice){ in_fd, out_fd });
   hold_until_closed (delivery->permit, channel, cancellable);
 }
 

@@ -306,7 +306,7 @@ static void
 start_step (InfJobLauncher *self, const InfJobHost *host, InfLeaseClient *client, int setup_fd)
 {
   g_autoptr (GBytes) header = inf_message_encode (&inf_lease_ref_type, host->lease_id);
-  const InfSplice splice = { .in_fd = setup_fd, .out_fd = -1, .err_fd = -1 };
+  const InfSplice splice = { .in_fd = setup_fd, .out_fd = -1 };
   Step *step = g_new (Step, 1);
 
   *step = (Step){ g_object_ref (self), host->peer_id };

@@ -41,8 +41,7 @@ on_accepted (InfLinkStream *stream, gpointer user_data)
 }
 
 static void
-on_data (InfLinkStream *stream, gboolean is_error, const guint8 *data, gsize size_bytes,
-         gpointer user_data)
+on_data (InfLinkStream *stream, const guint8 *data, gsize size_bytes, gpointer user_data)
 {
   Driver *driver = user_data;
 
@@ -52,11 +51,11 @@ on_data (InfLinkStream *stream, gboolean is_error, const guint8 *data, gsize siz
 }
 
 static void
-on_ended (InfLinkStream *stream, gboolean is_error, gpointer user_data)
+on_ended (InfLinkStream *stream, gpointer user_data)
 {
   Driver *driver = user_data;
 
-  inf_link_mux_end (driver->mux, stream, is_error);
+  inf_link_mux_end (driver->mux, stream);
 }
 
 static void
@@ -66,13 +65,8 @@ on_credited (InfLinkStream *stream, gpointer user_data)
   guint8 header[INF_LINK_FRAME_HEADER_BYTES];
 
   if (!stream->is_ended)
-    inf_link_mux_write_data_header (driver->mux, stream, FALSE,
-                                    MIN (stream->send_credit_bytes, 65536), header);
-}
-
-static void
-on_exited (InfLinkStream *stream, int exit_status, gpointer user_data)
-{
+    inf_link_mux_write_data_header (driver->mux, stream, MIN (stream->send_credit_bytes, 65536),
+                                    header);
 }
 
 static void
@@ -83,7 +77,7 @@ on_closed (InfLinkStream *stream, const GError *error, gpointer user_data)
 }
 
 static const InfLinkMuxFuncs funcs
-    = { on_opened, on_accepted, on_data, on_ended, on_credited, on_exited, on_closed };
+    = { on_opened, on_accepted, on_data, on_ended, on_credited, on_closed };
 
 static void
 count_stream (gpointer stream, gpointer user_data)

@@ -281,7 +281,7 @@ inf_guest_download_async (InfLinks *links, InfStore *store, InfTraffic *traffic,
   self->fd = fds[0];
   setsockopt (self->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   inf_links_open_channel_async (links, source->relay, INF_SERVICE_GUEST_FILE, header,
-                                &(InfSplice){ -1, fds[1], -1 }, cancellable, on_opened, self);
+                                &(InfSplice){ -1, fds[1] }, cancellable, on_opened, self);
 }
 
 /**

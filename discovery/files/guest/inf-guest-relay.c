@@ -183,7 +183,7 @@ start_stream (Relay *relay, InfLinkIncoming *incoming, const InfGuestRequest *re
       stream_free (stream);
       return FALSE;
     }
-  stream->channel = inf_link_incoming_accept (incoming, &(InfSplice){ fds[1], -1, -1 });
+  stream->channel = inf_link_incoming_accept (incoming, &(InfSplice){ fds[1], -1 });
   g_signal_connect_object (stream->channel, "closed", G_CALLBACK (g_cancellable_cancel),
                            stream->cancellable, G_CONNECT_SWAPPED);
   return TRUE;

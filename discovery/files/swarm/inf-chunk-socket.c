@@ -27,7 +27,7 @@ inf_chunk_socket_open (InfSplice *ret_splice, GError **error)
    * CPU. */
   for (guint i = 0; i < G_N_ELEMENTS (fds); i++)
     setsockopt (fds[i], SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes);
-  *ret_splice = (InfSplice){ .in_fd = fds[1], .out_fd = fds[1], .err_fd = -1 };
+  *ret_splice = (InfSplice){ .in_fd = fds[1], .out_fd = fds[1] };
   return fds[0];
 }
 

@@ -222,7 +222,7 @@ InfChunkUpload *
 inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChunkUploadSpec *spec, GError **error)
 {
   InfChunkUpload *self = g_atomic_rc_box_new0 (InfChunkUpload);
-  InfSplice splice = { .in_fd = -1, .out_fd = -1, .err_fd = -1 };
+  InfSplice splice = { .in_fd = -1, .out_fd = -1 };
   gboolean is_running = FALSE;
 
   self->spec = *spec;

@@ -48,12 +48,6 @@ inf_link_frame_parser_free (InfLinkFrameParser *parser)
   g_free (parser);
 }
 
-static gboolean
-is_data (InfLinkFrameType type)
-{
-  return type == INF_LINK_FRAME_DATA || type == INF_LINK_FRAME_ERROR_DATA;
-}
-
 /* Returns the required body length for @type, or -1 if the length is variable. */
 static int
 fixed_body_bytes (InfLinkFrameType type)
@@ -64,11 +58,9 @@ fixed_body_bytes (InfLinkFrameType type)
     case INF_LINK_FRAME_CLOSE:
     case INF_LINK_FRAME_PING:
     case INF_LINK_FRAME_PONG:
-      return 0;
     case INF_LINK_FRAME_END:
-      return 1;
+      return 0;
     case INF_LINK_FRAME_CREDIT:
-    case INF_LINK_FRAME_EXIT:
       return 4;
     case INF_LINK_FRAME_ACK:
       return 8;
@@ -119,7 +111,7 @@ read_body (InfLinkFrameParser *parser, const guint8 **data, gsize *size_bytes, G
   *data += n;
   *size_bytes -= n;
   parser->body_left -= n;
-  if (is_data (parser->header.type))
+  if (parser->header.type == INF_LINK_FRAME_DATA)
     return n == 0 || parser->func (&parser->header, piece, n, parser->user_data, error);
   if (parser->body_left == 0 && n == parser->header.body_bytes)
     return parser->func (&parser->header, piece, n, parser->user_data, error);

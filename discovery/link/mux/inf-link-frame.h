@@ -11,10 +11,8 @@
  * @INF_LINK_FRAME_ACCEPT: accepts a stream; no body
  * @INF_LINK_FRAME_REFUSE: ends a stream with the error in the body
  * @INF_LINK_FRAME_DATA: carries stream data
- * @INF_LINK_FRAME_ERROR_DATA: carries standard error
- * @INF_LINK_FRAME_END: marks end of file; the body is one byte, 0 for data or 1 for standard error
+ * @INF_LINK_FRAME_END: marks end of file; no body
  * @INF_LINK_FRAME_CREDIT: grants flow-control credit; the body is a 32-bit byte count
- * @INF_LINK_FRAME_EXIT: reports that the program exited; the body is the 32-bit exit status
  * @INF_LINK_FRAME_CLOSE: closes a stream in both directions; no body
  * @INF_LINK_FRAME_PING: a keepalive request on stream 0; no body
  * @INF_LINK_FRAME_PONG: a keepalive reply on stream 0; no body
@@ -29,10 +27,8 @@ typedef enum
   INF_LINK_FRAME_ACCEPT,
   INF_LINK_FRAME_REFUSE,
   INF_LINK_FRAME_DATA,
-  INF_LINK_FRAME_ERROR_DATA,
   INF_LINK_FRAME_END,
   INF_LINK_FRAME_CREDIT,
-  INF_LINK_FRAME_EXIT,
   INF_LINK_FRAME_CLOSE,
   INF_LINK_FRAME_PING,
   INF_LINK_FRAME_PONG,
@@ -49,7 +45,7 @@ typedef struct
 
 /**
  * InfLinkFrameFunc:
- * @body: (array length=size_bytes): the whole body, or the next piece of a DATA or ERROR_DATA body
+ * @body: (array length=size_bytes): the whole body, or the next piece of a DATA body
  * @error: describes the protocol violation
  *
  * Returns: %TRUE to continue parsing

@@ -14,7 +14,7 @@
  *            OPEN sent or received
  *                   │
  *                 OPEN ── ACCEPT (channels only; data may flow before it)
- *                   │     DATA, ERROR_DATA within the receiver's credit; END; EXIT
+ *                   │     DATA within the receiver's credit; END
  *        CLOSE or   │      │
  *    REFUSE received│      │ CLOSE or REFUSE sent
  *                   │      ▼
@@ -233,7 +233,6 @@ inf_link_mux_refuse (InfLinkMux *mux, InfLinkStream *stream, const GError *error
 /**
  * inf_link_mux_write_data_header:
  * @stream: a stream that has not ended or closed
- * @is_error: whether the data is standard error
  * @size_bytes: the length of the data; at most the stream's send credit and
  *   %INF_LINK_FRAME_MAX_BODY_BYTES
  * @ret_header: (out): the frame header
@@ -242,11 +241,10 @@ inf_link_mux_refuse (InfLinkMux *mux, InfLinkStream *stream, const GError *error
  * The caller must send inf_link_mux_get_output() first, then @ret_header, then the data.
  */
 void
-inf_link_mux_write_data_header (InfLinkMux *mux, InfLinkStream *stream, gboolean is_error,
-                                gsize size_bytes, guint8 ret_header[INF_LINK_FRAME_HEADER_BYTES])
+inf_link_mux_write_data_header (InfLinkMux *mux, InfLinkStream *stream, gsize size_bytes,
+                                guint8 ret_header[INF_LINK_FRAME_HEADER_BYTES])
 {
-  const InfLinkFrameHeader header
-      = { is_error ? INF_LINK_FRAME_ERROR_DATA : INF_LINK_FRAME_DATA, stream->id, size_bytes };
+  const InfLinkFrameHeader header = { INF_LINK_FRAME_DATA, stream->id, size_bytes };
 
   g_assert (size_bytes <= stream->send_credit_bytes);
   stream->send_credit_bytes -= size_bytes;
@@ -254,22 +252,12 @@ inf_link_mux_write_data_header (InfLinkMux *mux, InfLinkStream *stream, gboolean
 }
 
 void
-inf_link_mux_end (InfLinkMux *mux, InfLinkStream *stream, gboolean is_error)
+inf_link_mux_end (InfLinkMux *mux, InfLinkStream *stream)
 {
-  gboolean *is_ended = is_error ? &stream->is_error_ended : &stream->is_ended;
-  guint8 which = is_error ? 1 : 0;
-
-  if (stream->is_closing || *is_ended)
+  if (stream->is_closing || stream->is_ended)
     return;
-  *is_ended = TRUE;
-  put_frame (mux, INF_LINK_FRAME_END, stream->id, &which, 1);
-}
-
-void
-inf_link_mux_exit (InfLinkMux *mux, InfLinkStream *stream, int exit_status)
-{
-  if (!stream->is_closing)
-    put_u32_frame (mux, INF_LINK_FRAME_EXIT, stream->id, (guint32)exit_status);
+  stream->is_ended = TRUE;
+  put_frame (mux, INF_LINK_FRAME_END, stream->id, NULL, 0);
 }
 
 /**
@@ -386,30 +374,28 @@ handle_open (InfLinkMux *mux, guint32 id, GBytes *body, GError **error)
 }
 
 static gboolean
-handle_data (InfLinkMux *mux, InfLinkStream *stream, const InfLinkFrameHeader *header,
-             const guint8 *data, gsize size_bytes, GError **error)
+handle_data (InfLinkMux *mux, InfLinkStream *stream, const guint8 *data, gsize size_bytes,
+             GError **error)
 {
-  gboolean is_error = header->type == INF_LINK_FRAME_ERROR_DATA;
-
   if (stream->is_closing)
     return TRUE;
   if (size_bytes > stream->receive_credit_bytes)
     return protocol_violation (error, "data exceeds the flow-control credit", stream->id);
-  if (stream->is_remote_ended[is_error ? 1 : 0])
+  if (stream->is_remote_ended)
     return protocol_violation (error, "data after END", stream->id);
   stream->receive_credit_bytes -= size_bytes;
-  mux->funcs.data (stream, is_error, data, size_bytes, mux->user_data);
+  mux->funcs.data (stream, data, size_bytes, mux->user_data);
   return TRUE;
 }
 
 static gboolean
-handle_end (InfLinkMux *mux, InfLinkStream *stream, guint8 which, GError **error)
+handle_end (InfLinkMux *mux, InfLinkStream *stream, GError **error)
 {
-  if (which > 1 || stream->is_remote_ended[which])
-    return protocol_violation (error, "invalid or duplicate END", stream->id);
-  stream->is_remote_ended[which] = TRUE;
+  if (stream->is_remote_ended)
+    return protocol_violation (error, "duplicate END", stream->id);
+  stream->is_remote_ended = TRUE;
   if (!stream->is_closing)
-    mux->funcs.ended (stream, which == 1, mux->user_data);
+    mux->funcs.ended (stream, mux->user_data);
   return TRUE;
 }
 
@@ -451,13 +437,9 @@ handle_control (InfLinkMux *mux, InfLinkStream *stream, const InfLinkFrameHeader
         mux->funcs.accepted (stream, mux->user_data);
       return TRUE;
     case INF_LINK_FRAME_END:
-      return handle_end (mux, stream, body[0], error);
+      return handle_end (mux, stream, error);
     case INF_LINK_FRAME_CREDIT:
       return handle_credit (mux, stream, inf_le_read (body, 4), error);
-    case INF_LINK_FRAME_EXIT:
-      if (!stream->is_closing)
-        mux->funcs.exited (stream, (int)inf_le_read (body, 4), mux->user_data);
-      return TRUE;
     case INF_LINK_FRAME_CLOSE:
       handle_close (mux, stream, NULL);
       return TRUE;
@@ -492,8 +474,8 @@ on_frame (const InfLinkFrameHeader *header, const guint8 *body, gsize size_bytes
   InfLinkStream *stream = g_hash_table_lookup (mux->streams, GUINT_TO_POINTER (header->stream_id));
   if (!stream)
     return protocol_violation (error, "frame for a stream that is not open", header->stream_id);
-  if (header->type == INF_LINK_FRAME_DATA || header->type == INF_LINK_FRAME_ERROR_DATA)
-    return handle_data (mux, stream, header, body, size_bytes, error);
+  if (header->type == INF_LINK_FRAME_DATA)
+    return handle_data (mux, stream, body, size_bytes, error);
   if (header->type == INF_LINK_FRAME_REFUSE)
     {
       g_autoptr (GBytes) bytes = g_bytes_new (body, size_bytes);

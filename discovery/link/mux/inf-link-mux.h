@@ -22,7 +22,6 @@ typedef struct _InfLinkMux InfLinkMux;
  * @window_bytes: the level to which @receive_credit_bytes is replenished
  * @unreturned_bytes: bytes consumed here but not yet returned as credit
  * @is_ended: this side has sent END for its data
- * @is_error_ended: this side has sent END for its standard error
  * @is_closing: this side has closed the stream and is waiting for the peer's CLOSE
  * @owner: a pointer for the multiplexer's user, initially %NULL
  *
@@ -38,9 +37,8 @@ typedef struct
   gsize window_bytes;
   gsize unreturned_bytes;
   gboolean is_ended;
-  gboolean is_error_ended;
   gboolean is_closing;
-  gboolean is_remote_ended[2];
+  gboolean is_remote_ended;
   gpointer owner;
 } InfLinkStream;
 
@@ -48,10 +46,9 @@ typedef struct
  * InfLinkMuxFuncs:
  * @opened: the peer opened a stream; accept, refuse or close it, now or later
  * @accepted: the peer accepted a stream that this side opened
- * @data: data or standard error arrived; call inf_link_mux_consumed() to return the credit
- * @ended: the peer sent END for its data or standard error
+ * @data: data arrived; call inf_link_mux_consumed() to return the credit
+ * @ended: the peer sent END for its data
  * @credited: the peer granted more credit
- * @exited: the remote program exited
  * @closed: the peer closed the stream, or refused it if @error is set; the stream is freed after
  *   this returns. It is not called if this side closed first.
  *
@@ -61,11 +58,9 @@ typedef struct
 {
   void (*opened) (InfLinkStream *stream, const InfLinkOpen *open, gpointer user_data);
   void (*accepted) (InfLinkStream *stream, gpointer user_data);
-  void (*data) (InfLinkStream *stream, gboolean is_error, const guint8 *data, gsize size_bytes,
-                gpointer user_data);
-  void (*ended) (InfLinkStream *stream, gboolean is_error, gpointer user_data);
+  void (*data) (InfLinkStream *stream, const guint8 *data, gsize size_bytes, gpointer user_data);
+  void (*ended) (InfLinkStream *stream, gpointer user_data);
   void (*credited) (InfLinkStream *stream, gpointer user_data);
-  void (*exited) (InfLinkStream *stream, int exit_status, gpointer user_data);
   void (*closed) (InfLinkStream *stream, const GError *error, gpointer user_data);
 } InfLinkMuxFuncs;
 
@@ -81,11 +76,9 @@ void inf_link_mux_foreach (InfLinkMux *mux, GFunc func, gpointer user_data);
 InfLinkStream *inf_link_mux_open (InfLinkMux *mux, const InfLinkOpen *open);
 void inf_link_mux_accept (InfLinkMux *mux, InfLinkStream *stream);
 void inf_link_mux_refuse (InfLinkMux *mux, InfLinkStream *stream, const GError *error);
-void inf_link_mux_write_data_header (InfLinkMux *mux, InfLinkStream *stream, gboolean is_error,
-                                     gsize size_bytes,
+void inf_link_mux_write_data_header (InfLinkMux *mux, InfLinkStream *stream, gsize size_bytes,
                                      guint8 ret_header[INF_LINK_FRAME_HEADER_BYTES]);
-void inf_link_mux_end (InfLinkMux *mux, InfLinkStream *stream, gboolean is_error);
-void inf_link_mux_exit (InfLinkMux *mux, InfLinkStream *stream, int exit_status);
+void inf_link_mux_end (InfLinkMux *mux, InfLinkStream *stream);
 void inf_link_mux_close (InfLinkMux *mux, InfLinkStream *stream);
 void inf_link_mux_consumed (InfLinkMux *mux, InfLinkStream *stream, gsize size_bytes);
 void inf_link_mux_widen (InfLinkMux *mux, InfLinkStream *stream, gsize window_bytes);

@@ -386,13 +386,13 @@ inf_link_exchange_fill (InfLinkSession *session, InfLinkExchange *exchange, guin
   n = MIN (n, stream->send_credit_bytes);
   if (n > 0)
     {
-      inf_link_mux_write_data_header (session->mux, stream, FALSE, n, buffer);
+      inf_link_mux_write_data_header (session->mux, stream, n, buffer);
       memcpy (buffer + INF_LINK_FRAME_HEADER_BYTES, data + exchange->n_out_sent, n);
       exchange->n_out_sent += n;
     }
   if (exchange->n_out_sent == size)
     {
-      inf_link_mux_end (session->mux, stream, FALSE);
+      inf_link_mux_end (session->mux, stream);
       if (!exchange->is_own)
         {
           inf_link_mux_close (session->mux, stream);

@@ -94,21 +94,20 @@ on_accepted (InfLinkStream *stream, gpointer user_data)
 }
 
 static void
-on_data (InfLinkStream *stream, gboolean is_error, const guint8 *data, gsize size_bytes,
-         gpointer user_data)
+on_data (InfLinkStream *stream, const guint8 *data, gsize size_bytes, gpointer user_data)
 {
   if (stream->kind == INF_LINK_STREAM_CHANNEL)
-    inf_link_port_data (user_data, stream->owner, is_error, data, size_bytes);
+    inf_link_port_data (user_data, stream->owner, data, size_bytes);
   else
     inf_link_exchange_data (user_data, stream->owner, data, size_bytes);
 }
 
 static void
-on_ended (InfLinkStream *stream, gboolean is_error, gpointer user_data)
+on_ended (InfLinkStream *stream, gpointer user_data)
 {
   if (stream->kind == INF_LINK_STREAM_CHANNEL)
-    inf_link_port_ended (user_data, stream->owner, is_error);
-  else if (!is_error)
+    inf_link_port_ended (user_data, stream->owner);
+  else
     inf_link_exchange_ended (user_data, stream->owner);
 }
 
@@ -117,13 +116,6 @@ on_credited (InfLinkStream *stream, gpointer user_data)
 {
   if (stream->owner)
     inf_link_session_schedule (user_data, stream->owner);
-}
-
-static void
-on_exited (InfLinkStream *stream, int exit_status, gpointer user_data)
-{
-  if (stream->kind == INF_LINK_STREAM_CHANNEL)
-    inf_link_port_exited (user_data, stream->owner, exit_status);
 }
 
 static void
@@ -141,7 +133,6 @@ static const InfLinkMuxFuncs mux_funcs = {
   .data = on_data,
   .ended = on_ended,
   .credited = on_credited,
-  .exited = on_exited,
   .closed = on_closed,
 };
 
@@ -557,9 +548,7 @@ run_round (InfLinkSession *session)
 {
   struct epoll_event events[MAX_EVENTS];
 
-  if (session->resume_us && g_get_monotonic_time () >= session->resume_us)
-    inf_link_port_resume_all (session);
-  int timeout_ms = is_busy (session) ? 0 : session->resume_us ? INF_LINK_PAUSE_MS : -1;
+  int timeout_ms = is_busy (session) ? 0 : -1;
   g_mutex_unlock (&session->loop_lock);
   int n = epoll_wait (session->epoll_fd, events, MAX_EVENTS, timeout_ms);
   int wait_errno = errno;

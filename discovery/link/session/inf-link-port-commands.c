@@ -12,7 +12,6 @@ typedef struct
   gboolean has_splice;
   InfSplice splice;
   GError *error;
-  int exit_status;
 } PortCommand;
 
 static PortCommand *
@@ -22,7 +21,7 @@ command_new (InfLinkPort *port, const InfSplice *splice)
 
   command->port = inf_link_port_ref (port);
   command->has_splice = splice != NULL;
-  command->splice = splice ? *splice : (InfSplice){ -1, -1, -1 };
+  command->splice = splice ? *splice : (InfSplice){ -1, -1 };
   return command;
 }
 
@@ -89,7 +88,7 @@ static void
 attach_late (InfLinkSession *session, PortCommand *command)
 {
   inf_link_port_attach (session, command->port, &command->splice);
-  inf_link_port_flush (session, command->port, FALSE);
+  inf_link_port_flush (session, command->port);
   inf_link_port_check_finished (session, command->port);
 }
 
@@ -171,36 +170,6 @@ inf_link_session_refuse_port (InfLinkSession *session, InfLinkPort *port, const 
 
   command->error = g_error_copy (error);
   inf_link_session_run (session, refuse_command, command);
-}
-
-/* Handles the exit of the program that is connected to a channel. All of its output is already
- * in the pipes. The next EAGAIN therefore counts as end of file, because a leftover child
- * process may keep the pipes open. */
-static void
-exit_command (InfLinkSession *session, gpointer data, gboolean is_alive)
-{
-  PortCommand *command = data;
-  InfLinkPort *port = command->port;
-
-  if (is_alive && !port->is_finished && !port->is_draining && !port->is_exiting)
-    {
-      port->is_exiting = TRUE;
-      port->exit_status = command->exit_status;
-      port->pump.in.is_ready = port->pump.in.fd >= 0;
-      port->pump.err.is_ready = port->pump.err.fd >= 0;
-      inf_link_session_schedule (session, &port->end);
-      inf_link_port_check_finished (session, port);
-    }
-  command_free (command);
-}
-
-void
-inf_link_session_exit_port (InfLinkSession *session, InfLinkPort *port, int exit_status)
-{
-  PortCommand *command = command_new (port, NULL);
-
-  command->exit_status = exit_status;
-  inf_link_session_run (session, exit_command, command);
 }
 
 static void

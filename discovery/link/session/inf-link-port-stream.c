@@ -11,17 +11,13 @@
  *   open(splice) ── OPEN ──────────────────▶ the service accepts(splice) or refuses
  *   opened ◀─────── ACCEPT or REFUSE ─────── │
  *            ◀───── DATA, END both ways ───▶ │
- *            ◀───── ERROR_DATA ───────────── the program's standard error
- *            ◀───── EXIT ─────────────────── after set_exit_status()
  *   closed   ◀───── CLOSE ────────────────── after all data is sent and written
  *            ────── CLOSE ─────────────────▶ closed
  *
- * The serving end initiates the close. It closes a data channel when both directions have ended,
- * and a program channel (a splice with an err_fd) when the exit status is set. A CLOSE without a
- * preceding END is an abort, which resets the sockets at both ends. */
+ * The serving end closes the channel when both directions have ended. A CLOSE without a preceding
+ * END is an abort, which resets the sockets at both ends. */
 
 #define WINDOW_BYTES (1024 * 1024)
-#define BULK_READ_BYTES 2048
 
 /* An event about a channel, posted from the session thread to the main context. */
 typedef struct
@@ -56,7 +52,7 @@ notify_closed (InfLinkSession *session, gpointer data)
   InfLinkPort *port = event->port;
 
   if (port->funcs.closed)
-    port->funcs.closed (port, port->exit_status, port->user_data);
+    port->funcs.closed (port, port->user_data);
   event_free (event);
 }
 
@@ -156,15 +152,6 @@ close_cleanly (InfLinkSession *session, InfLinkPort *port)
   inf_link_port_finish (session, port, FALSE, NULL);
 }
 
-static void
-end_program (InfLinkSession *session, InfLinkPort *port)
-{
-  if (!port->is_exiting || !port->is_input_ended[0] || !port->is_input_ended[1])
-    return;
-  inf_link_mux_exit (session->mux, port->end.stream, port->exit_status);
-  close_cleanly (session, port);
-}
-
 /* Finishes a channel if no data remains to be transferred. The side that accepted the channel
  * starts the close. The side that opened it does so only if its socket is closed. */
 void
@@ -180,67 +167,55 @@ inf_link_port_check_finished (InfLinkSession *session, InfLinkPort *port)
     }
   if (!port->is_accepted || !port->end.stream)
     return;
-  if (port->pump.is_socket_closed && port->is_input_ended[0])
+  if (port->pump.is_socket_closed && port->is_input_ended)
     close_cleanly (session, port);
-  else if (!port->is_serving)
-    return;
-  else if (port->is_program || port->is_exiting)
-    end_program (session, port);
-  else if (port->is_input_ended[0] && port->is_output_ended[0])
+  else if (port->is_serving && port->is_input_ended && port->is_output_ended)
     close_cleanly (session, port);
 }
 
 static void
-end_input (InfLinkSession *session, InfLinkPort *port, gboolean is_error)
+end_input (InfLinkSession *session, InfLinkPort *port)
 {
-  int which = is_error ? 1 : 0;
-
-  if (port->is_input_ended[which])
+  if (port->is_input_ended)
     return;
-  port->is_input_ended[which] = TRUE;
-  if (!is_error || port->is_serving)
-    inf_link_pump_stop_input (&port->pump, is_error);
-  if (port->end.stream && !(is_error && !port->is_program))
-    inf_link_mux_end (session->mux, port->end.stream, is_error);
+  port->is_input_ended = TRUE;
+  inf_link_pump_stop_input (&port->pump);
+  if (port->end.stream)
+    inf_link_mux_end (session->mux, port->end.stream);
 }
 
 static void
-check_output_ended (InfLinkPort *port, gboolean is_error)
+check_output_ended (InfLinkPort *port)
 {
-  int which = is_error ? 1 : 0;
-
-  if (!port->is_attached || !port->is_remote_ended[which] || port->is_output_ended[which]
-      || inf_byte_queue_get_size (&port->pump.pending[which]) > 0)
+  if (!port->is_attached || !port->is_remote_ended || port->is_output_ended
+      || inf_byte_queue_get_size (&port->pump.pending) > 0)
     return;
-  port->is_output_ended[which] = TRUE;
-  inf_link_pump_end_output (&port->pump, is_error);
+  port->is_output_ended = TRUE;
+  inf_link_pump_end_output (&port->pump);
 }
 
 void
-inf_link_port_flush (InfLinkSession *session, InfLinkPort *port, gboolean is_error)
+inf_link_port_flush (InfLinkSession *session, InfLinkPort *port)
 {
   gsize consumed;
 
-  if (!inf_link_pump_flush (&port->pump, is_error, &consumed))
+  if (!inf_link_pump_flush (&port->pump, &consumed))
     {
       inf_link_port_abort (session, port, NULL);
       return;
     }
   if (port->end.stream && consumed > 0)
     inf_link_mux_consumed (session->mux, port->end.stream, consumed);
-  check_output_ended (port, is_error);
+  check_output_ended (port);
 }
 
 void
 inf_link_port_attach (InfLinkSession *session, InfLinkPort *port, const InfSplice *splice)
 {
   port->is_attached = TRUE;
-  port->is_program = port->is_serving && splice->err_fd >= 0;
   inf_link_pump_attach (&port->pump, splice, session->epoll_fd);
   if (splice->in_fd < 0)
-    end_input (session, port, FALSE);
-  if (!port->is_program)
-    end_input (session, port, TRUE);
+    end_input (session, port);
   inf_link_session_schedule (session, &port->end);
 }
 
@@ -270,20 +245,15 @@ inf_link_port_opened (InfLinkSession *session, InfLinkStream *stream, const InfL
 }
 
 void
-inf_link_port_data (InfLinkSession *session, InfLinkPort *port, gboolean is_error,
-                    const guint8 *data, gsize size_bytes)
+inf_link_port_data (InfLinkSession *session, InfLinkPort *port, const guint8 *data,
+                    gsize size_bytes)
 {
   gsize consumed;
 
   if (!port)
     return;
-  if (is_error && port->is_serving)
-    {
-      inf_link_mux_consumed (session->mux, port->end.stream, size_bytes);
-      return;
-    }
   __atomic_fetch_add (&port->received_bytes, size_bytes, __ATOMIC_RELAXED);
-  if (!inf_link_pump_write (&port->pump, is_error, data, size_bytes, &consumed))
+  if (!inf_link_pump_write (&port->pump, data, size_bytes, &consumed))
     inf_link_port_abort (session, port, NULL);
   else if (consumed > 0)
     inf_link_mux_consumed (session->mux, port->end.stream, consumed);
@@ -291,20 +261,13 @@ inf_link_port_data (InfLinkSession *session, InfLinkPort *port, gboolean is_erro
 }
 
 void
-inf_link_port_ended (InfLinkSession *session, InfLinkPort *port, gboolean is_error)
+inf_link_port_ended (InfLinkSession *session, InfLinkPort *port)
 {
   if (!port)
     return;
-  port->is_remote_ended[is_error ? 1 : 0] = TRUE;
-  check_output_ended (port, is_error);
+  port->is_remote_ended = TRUE;
+  check_output_ended (port);
   inf_link_port_check_finished (session, port);
-}
-
-void
-inf_link_port_exited (InfLinkSession *session, InfLinkPort *port, int exit_status)
-{
-  if (port && !port->is_serving)
-    port->exit_status = exit_status;
 }
 
 void
@@ -321,15 +284,14 @@ inf_link_port_closed (InfLinkSession *session, InfLinkPort *port, const GError *
       inf_link_port_finish (session, held, TRUE, error ? error : vanished);
       return;
     }
-  gboolean is_abort = error || !held->is_remote_ended[0];
+  gboolean is_abort = error || !held->is_remote_ended;
   if (is_abort || (held->is_attached && !inf_link_pump_has_pending (&held->pump)))
     {
       inf_link_port_finish (session, held, is_abort, NULL);
       return;
     }
   held->is_draining = TRUE;
-  end_input (session, held, FALSE);
-  end_input (session, held, TRUE);
+  end_input (session, held);
 }
 
 /**
@@ -354,71 +316,37 @@ inf_link_port_ready (InfLinkSession *session, InfLinkDescriptor *descriptor, gui
       pump->in.is_ready |= (events & ~EPOLLOUT) != 0;
       pump->out.is_ready |= (events & (EPOLLOUT | EPOLLERR | EPOLLHUP)) != 0;
     }
-  if (descriptor == &pump->in || (descriptor == &pump->err && port->is_serving))
+  if (descriptor == &pump->in)
     inf_link_session_schedule (session, &port->end);
-  inf_link_port_flush (session, port, FALSE);
-  if (!port->is_finished && !port->is_serving)
-    inf_link_port_flush (session, port, TRUE);
+  inf_link_port_flush (session, port);
   inf_link_port_check_finished (session, port);
 }
 
 static gboolean
-can_read (const InfLinkPort *port, gboolean is_error)
+can_read (const InfLinkPort *port)
 {
-  const InfLinkDescriptor *from = is_error ? &port->pump.err : &port->pump.in;
+  const InfLinkDescriptor *from = &port->pump.in;
 
-  return port->is_attached && !port->is_draining && !port->is_input_ended[is_error ? 1 : 0]
-         && from->fd >= 0 && from->is_ready && port->end.stream->send_credit_bytes > 0;
-}
-
-/* mpiexec writes at most 4 KiB at a time. Sending each write at once would wake three threads on
- * two nodes, and cost more than mpiexec itself. */
-static void
-pause_output (InfLinkSession *session, InfLinkPort *port, gboolean is_error)
-{
-  inf_link_pump_set_paused (&port->pump, is_error, TRUE);
-  if (!session->resume_us)
-    session->resume_us = g_get_monotonic_time () + INF_LINK_PAUSE_MS * G_TIME_SPAN_MILLISECOND;
-}
-
-void
-inf_link_port_resume_all (InfLinkSession *session)
-{
-  session->resume_us = 0;
-  for (GList *link = session->ports.head; link; link = link->next)
-    {
-      InfLinkPort *port = link->data;
-
-      inf_link_pump_set_paused (&port->pump, FALSE, FALSE);
-      inf_link_pump_set_paused (&port->pump, TRUE, FALSE);
-    }
+  return port->is_attached && !port->is_draining && !port->is_input_ended && from->fd >= 0
+         && from->is_ready && port->end.stream->send_credit_bytes > 0;
 }
 
 static gsize
-fill_from (InfLinkSession *session, InfLinkPort *port, gboolean is_error, guint8 *buffer,
-           gsize capacity)
+fill_from (InfLinkSession *session, InfLinkPort *port, guint8 *buffer, gsize capacity)
 {
-  const InfLinkDescriptor *from = is_error ? &port->pump.err : &port->pump.in;
   gsize limit = MIN (capacity - INF_LINK_FRAME_HEADER_BYTES, port->end.stream->send_credit_bytes);
   gsize n = 0;
 
-  switch (
-      inf_link_pump_read (&port->pump, is_error, buffer + INF_LINK_FRAME_HEADER_BYTES, limit, &n))
+  switch (inf_link_pump_read (&port->pump, buffer + INF_LINK_FRAME_HEADER_BYTES, limit, &n))
     {
     case INF_LINK_READ_BYTES:
-      inf_link_mux_write_data_header (session->mux, port->end.stream, is_error, n, buffer);
+      inf_link_mux_write_data_header (session->mux, port->end.stream, n, buffer);
       __atomic_fetch_add (&port->sent_bytes, n, __ATOMIC_RELAXED);
-      if (port->is_exiting && !from->is_ready)
-        end_input (session, port, is_error);
-      else if (port->is_serving && port->is_program && !from->is_ready && n >= BULK_READ_BYTES)
-        pause_output (session, port, is_error);
       return INF_LINK_FRAME_HEADER_BYTES + n;
     case INF_LINK_READ_AGAIN:
-      if (port->is_exiting)
-        end_input (session, port, is_error);
       return 0;
     case INF_LINK_READ_END:
-      end_input (session, port, is_error);
+      end_input (session, port);
       return 0;
     case INF_LINK_READ_BROKEN:
     default:
@@ -438,13 +366,12 @@ fill_from (InfLinkSession *session, InfLinkPort *port, gboolean is_error, guint8
 gsize
 inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer, gsize capacity)
 {
-  for (int is_error = 1; is_error >= 0; is_error--)
-    while (port->end.stream && can_read (port, is_error))
-      {
-        gsize n = fill_from (session, port, is_error, buffer, capacity);
-        if (n > 0)
-          return n;
-      }
+  while (port->end.stream && can_read (port))
+    {
+      gsize n = fill_from (session, port, buffer, capacity);
+      if (n > 0)
+        return n;
+    }
   inf_link_port_check_finished (session, port);
   return 0;
 }

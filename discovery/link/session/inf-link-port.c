@@ -14,8 +14,7 @@ inf_link_port_new (const char *service, gboolean is_serving)
   port->end.kind = INF_LINK_STREAM_CHANNEL;
   port->service = g_strdup (service);
   port->is_serving = is_serving;
-  port->exit_status = -1;
-  inf_link_pump_init (&port->pump, is_serving);
+  inf_link_pump_init (&port->pump);
   return port;
 }
 

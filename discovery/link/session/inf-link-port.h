@@ -18,16 +18,15 @@ typedef struct _InfLinkPort InfLinkPort;
 typedef struct
 {
   void (*opened) (InfLinkPort *port, const GError *error, gpointer user_data);
-  void (*closed) (InfLinkPort *port, int exit_status, gpointer user_data);
+  void (*closed) (InfLinkPort *port, gpointer user_data);
 } InfLinkPortFuncs;
 
 /**
  * InfLinkPort:
  * @header: (nullable): for an incoming port, the opener's header
  * @is_accepted: the service has accepted the channel
- * @is_input_ended: local input has ended; index 0 is data and index 1 is standard error
+ * @is_input_ended: local input has ended
  * @is_output_ended: the peer has sent END and all received data has been written
- * @is_exiting: the program has exited with @exit_status, and its remaining output is being sent
  * @is_draining: the peer has closed the channel, and the received data is still being written
  * @sent_bytes: bytes read from the local descriptors (atomic)
  * @received_bytes: bytes received from the peer (atomic)
@@ -45,15 +44,12 @@ struct _InfLinkPort
   gboolean is_serving;
   gboolean is_accepted;
   gboolean is_attached;
-  gboolean is_input_ended[2];
-  gboolean is_remote_ended[2];
-  gboolean is_output_ended[2];
-  gboolean is_program;
-  gboolean is_exiting;
+  gboolean is_input_ended;
+  gboolean is_remote_ended;
+  gboolean is_output_ended;
   gboolean is_draining;
   gboolean is_finished;
   gboolean is_widened;
-  int exit_status;
   gint64 sent_bytes;
   gint64 received_bytes;
   InfLinkPortFuncs funcs;

@@ -8,8 +8,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PAUSED_PIPE_BYTES (256 * 1024)
-
 /* Reopens a pipe or terminal in non-blocking mode. Setting O_NONBLOCK on the original would
  * affect every process that shares it, such as those that share a job launcher's standard
  * streams. Sockets do not need this because they support MSG_DONTWAIT. */
@@ -64,12 +62,11 @@ is_shared (const InfLinkPump *pump)
 }
 
 void
-inf_link_pump_init (InfLinkPump *pump, gboolean is_serving)
+inf_link_pump_init (InfLinkPump *pump)
 {
-  pump->is_serving = is_serving;
   pump->epoll_fd = -1;
-  pump->in.pump = pump->out.pump = pump->err.pump = pump;
-  pump->in.fd = pump->out.fd = pump->err.fd = -1;
+  pump->in.pump = pump->out.pump = pump;
+  pump->in.fd = pump->out.fd = -1;
 }
 
 /**
@@ -90,11 +87,8 @@ inf_link_pump_attach (InfLinkPump *pump, const InfSplice *splice, int epoll_fd)
     set_fd (&pump->out, fcntl (pump->in.fd, F_DUPFD_CLOEXEC, 3), O_WRONLY);
   else
     set_fd (&pump->out, splice->out_fd, O_WRONLY);
-  set_fd (&pump->err, splice->err_fd, pump->is_serving ? O_RDONLY : O_WRONLY);
 
   watch (&pump->in, EPOLLIN | EPOLLRDHUP | (is_shared (pump) ? EPOLLOUT : 0));
-  if (pump->is_serving)
-    watch (&pump->err, EPOLLIN | EPOLLRDHUP);
 }
 
 static void
@@ -135,9 +129,7 @@ inf_link_pump_close (InfLinkPump *pump, gboolean is_abort)
     pump->out.fd = -1;
   close_descriptor (&pump->in);
   close_descriptor (&pump->out);
-  close_descriptor (&pump->err);
-  inf_byte_queue_clear (&pump->pending[0]);
-  inf_byte_queue_clear (&pump->pending[1]);
+  inf_byte_queue_clear (&pump->pending);
 }
 
 void
@@ -147,8 +139,6 @@ inf_splice_close (const InfSplice *splice)
     close (splice->in_fd);
   if (splice->out_fd >= 0 && splice->out_fd != splice->in_fd)
     close (splice->out_fd);
-  if (splice->err_fd >= 0)
-    close (splice->err_fd);
 }
 
 /**
@@ -168,7 +158,6 @@ inf_splice_reset (const InfSplice *splice)
 
 /**
  * inf_link_pump_read:
- * @is_error: whether to read standard error (only on the side that accepted the channel)
  * @data: (out): the buffer
  * @size_bytes: the size of the buffer, greater than 0
  * @ret_size_bytes: (out): the number of bytes read, set for %INF_LINK_READ_BYTES
@@ -177,10 +166,9 @@ inf_splice_reset (const InfSplice *splice)
  * which saves a system call that would return EAGAIN.
  */
 InfLinkRead
-inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data, gsize size_bytes,
-                    gsize *ret_size_bytes)
+inf_link_pump_read (InfLinkPump *pump, guint8 *data, gsize size_bytes, gsize *ret_size_bytes)
 {
-  InfLinkDescriptor *from = is_error ? &pump->err : &pump->in;
+  InfLinkDescriptor *from = &pump->in;
   gssize n;
 
   do
@@ -205,21 +193,6 @@ inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data, gsize si
   return errno == EIO && from->is_device ? INF_LINK_READ_END : INF_LINK_READ_BROKEN;
 }
 
-/* Stops or resumes the events of an input pipe, so that data can accumulate in it. */
-void
-inf_link_pump_set_paused (InfLinkPump *pump, gboolean is_error, gboolean is_paused)
-{
-  InfLinkDescriptor *from = is_error ? &pump->err : &pump->in;
-  struct epoll_event event = { .events = (is_paused ? 0 : EPOLLIN) | EPOLLET, .data.ptr = from };
-
-  if (!from->is_watched || from->is_socket || from->is_paused == is_paused)
-    return;
-  if (is_paused)
-    fcntl (from->fd, F_SETPIPE_SZ, PAUSED_PIPE_BYTES);
-  from->is_paused = is_paused;
-  epoll_ctl (pump->epoll_fd, EPOLL_CTL_MOD, from->fd, &event);
-}
-
 static gssize
 write_some (InfLinkDescriptor *to, const guint8 *data, gsize size_bytes)
 {
@@ -238,18 +211,18 @@ write_some (InfLinkDescriptor *to, const guint8 *data, gsize size_bytes)
  * open after EPIPE, because it may hold unread data. Returns FALSE for its other errors: a reset is
  * reported only once, so a later read would mistake it for end of file. */
 static gboolean
-discard_output (InfLinkPump *pump, gboolean is_error, gsize size_bytes, gsize *ret_consumed_bytes)
+discard_output (InfLinkPump *pump, gsize size_bytes, gsize *ret_consumed_bytes)
 {
-  InfLinkDescriptor *to = is_error ? &pump->err : &pump->out;
+  InfLinkDescriptor *to = &pump->out;
 
-  if (is_error || !is_shared (pump))
+  if (!is_shared (pump))
     close_descriptor (to);
   else if (errno == EPIPE)
     pump->is_socket_closed = TRUE;
   else
     return FALSE;
-  *ret_consumed_bytes = inf_byte_queue_get_size (&pump->pending[is_error]) + size_bytes;
-  inf_byte_queue_clear (&pump->pending[is_error]);
+  *ret_consumed_bytes = inf_byte_queue_get_size (&pump->pending) + size_bytes;
+  inf_byte_queue_clear (&pump->pending);
   return TRUE;
 }
 
@@ -257,13 +230,12 @@ static void
 wait_until_writable (InfLinkPump *pump, InfLinkDescriptor *to)
 {
   to->is_ready = FALSE;
-  if (!(to == &pump->out && is_shared (pump)))
+  if (!is_shared (pump))
     watch (to, EPOLLOUT);
 }
 
 /**
  * inf_link_pump_write:
- * @is_error: whether @data is standard error, which the side that accepted the channel discards
  * @data: (array length=size_bytes): the received bytes
  * @ret_consumed_bytes: (out): the number of bytes written or discarded, including bytes that were
  *   queued earlier
@@ -274,34 +246,33 @@ wait_until_writable (InfLinkPump *pump, InfLinkDescriptor *to)
  * Returns: %FALSE if the socket has failed and the channel must be aborted
  */
 gboolean
-inf_link_pump_write (InfLinkPump *pump, gboolean is_error, const guint8 *data, gsize size_bytes,
+inf_link_pump_write (InfLinkPump *pump, const guint8 *data, gsize size_bytes,
                      gsize *ret_consumed_bytes)
 {
-  InfLinkDescriptor *to = is_error ? &pump->err : &pump->out;
+  InfLinkDescriptor *to = &pump->out;
   gssize n = 0;
 
   *ret_consumed_bytes = 0;
-  if (pump->epoll_fd >= 0 && (to->fd < 0 || (is_error && pump->is_serving)))
+  if (pump->epoll_fd >= 0 && to->fd < 0)
     {
       *ret_consumed_bytes = size_bytes;
       return TRUE;
     }
-  if (to->is_ready && inf_byte_queue_get_size (&pump->pending[is_error]) == 0)
+  if (to->is_ready && inf_byte_queue_get_size (&pump->pending) == 0)
     {
       n = write_some (to, data, size_bytes);
       if (n < 0)
-        return discard_output (pump, is_error, size_bytes, ret_consumed_bytes);
+        return discard_output (pump, size_bytes, ret_consumed_bytes);
       if ((gsize)n < size_bytes)
         wait_until_writable (pump, to);
     }
-  inf_byte_queue_add (&pump->pending[is_error], data + n, size_bytes - n);
+  inf_byte_queue_add (&pump->pending, data + n, size_bytes - n);
   *ret_consumed_bytes = n;
   return TRUE;
 }
 
 /**
  * inf_link_pump_flush:
- * @is_error: whether to flush standard error instead of data
  * @ret_consumed_bytes: (out): the number of bytes written or discarded
  *
  * Writes queued data to the channel's local output descriptor, which must already be attached.
@@ -309,22 +280,22 @@ inf_link_pump_write (InfLinkPump *pump, gboolean is_error, const guint8 *data, g
  * Returns: %FALSE if the socket has failed and the channel must be aborted
  */
 gboolean
-inf_link_pump_flush (InfLinkPump *pump, gboolean is_error, gsize *ret_consumed_bytes)
+inf_link_pump_flush (InfLinkPump *pump, gsize *ret_consumed_bytes)
 {
-  InfLinkDescriptor *to = is_error ? &pump->err : &pump->out;
-  InfByteQueue *pending = &pump->pending[is_error];
+  InfLinkDescriptor *to = &pump->out;
+  InfByteQueue *pending = &pump->pending;
   gsize size = inf_byte_queue_get_size (pending);
 
   *ret_consumed_bytes = 0;
   if (size == 0)
     return TRUE;
   if (to->fd < 0)
-    return discard_output (pump, is_error, 0, ret_consumed_bytes);
+    return discard_output (pump, 0, ret_consumed_bytes);
   if (!to->is_ready)
     return TRUE;
   gssize n = write_some (to, inf_byte_queue_peek (pending), size);
   if (n < 0)
-    return discard_output (pump, is_error, 0, ret_consumed_bytes);
+    return discard_output (pump, 0, ret_consumed_bytes);
   inf_byte_queue_drop (pending, n);
   if ((gsize)n < size)
     wait_until_writable (pump, to);
@@ -338,11 +309,11 @@ inf_link_pump_flush (InfLinkPump *pump, gboolean is_error, gsize *ret_consumed_b
  * Signals end of file to the reader of an output. No data may be pending for that output.
  */
 void
-inf_link_pump_end_output (InfLinkPump *pump, gboolean is_error)
+inf_link_pump_end_output (InfLinkPump *pump)
 {
-  InfLinkDescriptor *to = is_error ? &pump->err : &pump->out;
+  InfLinkDescriptor *to = &pump->out;
 
-  if (to->fd < 0 || (is_error && pump->is_serving))
+  if (to->fd < 0)
     return;
   if (to->is_socket)
     shutdown (to->fd, SHUT_WR);
@@ -357,11 +328,11 @@ inf_link_pump_end_output (InfLinkPump *pump, gboolean is_error)
  * forever.
  */
 void
-inf_link_pump_stop_input (InfLinkPump *pump, gboolean is_error)
+inf_link_pump_stop_input (InfLinkPump *pump)
 {
-  InfLinkDescriptor *from = is_error ? &pump->err : &pump->in;
+  InfLinkDescriptor *from = &pump->in;
 
-  if (is_error || !is_shared (pump))
+  if (!is_shared (pump))
     close_descriptor (from);
   else
     shutdown (from->fd, SHUT_RD);
@@ -371,6 +342,5 @@ inf_link_pump_stop_input (InfLinkPump *pump, gboolean is_error)
 gboolean
 inf_link_pump_has_pending (const InfLinkPump *pump)
 {
-  return inf_byte_queue_get_size (&pump->pending[0]) > 0
-         || inf_byte_queue_get_size (&pump->pending[1]) > 0;
+  return inf_byte_queue_get_size (&pump->pending) > 0;
 }

@@ -11,7 +11,6 @@ typedef struct _InfLinkPump InfLinkPump;
  * InfLinkDescriptor:
  * @fd: the descriptor, or -1 if it is absent or closed
  * @is_ready: whether a read or write may succeed; cleared on EAGAIN
- * @is_paused: whether new input causes no event
  * @has_hung_up: the other end has closed, so read until end of file
  *
  * One of the local descriptors of a channel; see #InfLinkPump. It is watched in edge-triggered
@@ -25,7 +24,6 @@ typedef struct
   gboolean is_device;
   gboolean is_watched;
   gboolean is_ready;
-  gboolean is_paused;
   gboolean has_hung_up;
 } InfLinkDescriptor;
 
@@ -43,35 +41,30 @@ typedef enum
  *   must close after it has forwarded the remaining input.
  * @in: the source of the data to send; has the same fd as @out if both are one socket
  * @out: the destination of received data
- * @err: standard error; read on the side that accepted the channel, and written on the side that
- *   opened it
- * @pending: received bytes that are not yet written; index 0 is data and index 1 is standard error
+ * @pending: received bytes that are not yet written
  *
  * A pump does the non-blocking reads and writes on the descriptors at one end of a channel. Only
  * one thread may use a pump at a time.
  */
 struct _InfLinkPump
 {
-  gboolean is_serving;
   gboolean is_socket_closed;
   int epoll_fd;
   InfLinkDescriptor in;
   InfLinkDescriptor out;
-  InfLinkDescriptor err;
-  InfByteQueue pending[2];
+  InfByteQueue pending;
 };
 
-void inf_link_pump_init (InfLinkPump *pump, gboolean is_serving);
+void inf_link_pump_init (InfLinkPump *pump);
 void inf_link_pump_attach (InfLinkPump *pump, const InfSplice *splice, int epoll_fd);
 void inf_link_pump_close (InfLinkPump *pump, gboolean is_abort);
 void inf_splice_reset (const InfSplice *splice);
 
-InfLinkRead inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data,
-                                gsize size_bytes, gsize *ret_size_bytes);
-void inf_link_pump_set_paused (InfLinkPump *pump, gboolean is_error, gboolean is_paused);
-gboolean inf_link_pump_write (InfLinkPump *pump, gboolean is_error, const guint8 *data,
-                              gsize size_bytes, gsize *ret_consumed_bytes);
-gboolean inf_link_pump_flush (InfLinkPump *pump, gboolean is_error, gsize *ret_consumed_bytes);
-void inf_link_pump_end_output (InfLinkPump *pump, gboolean is_error);
-void inf_link_pump_stop_input (InfLinkPump *pump, gboolean is_error);
+InfLinkRead inf_link_pump_read (InfLinkPump *pump, guint8 *data, gsize size_bytes,
+                                gsize *ret_size_bytes);
+gboolean inf_link_pump_write (InfLinkPump *pump, const guint8 *data, gsize size_bytes,
+                              gsize *ret_consumed_bytes);
+gboolean inf_link_pump_flush (InfLinkPump *pump, gsize *ret_consumed_bytes);
+void inf_link_pump_end_output (InfLinkPump *pump);
+void inf_link_pump_stop_input (InfLinkPump *pump);
 gboolean inf_link_pump_has_pending (const InfLinkPump *pump);

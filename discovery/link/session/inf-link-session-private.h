@@ -5,8 +5,6 @@
 #include <libssh/callbacks.h>
 #include <libssh/libssh.h>
 
-/* How long a program's bulk output accumulates before it is read again. */
-#define INF_LINK_PAUSE_MS 2
 #define INF_LINK_HANDSHAKE_MS 10000
 
 /**
@@ -100,7 +98,6 @@ struct _InfLinkSession
   GPtrArray *released;   /* finished channels, freed after this loop iteration */
   InfLinkBudget *budget; /* owned by @source */
   gsize window_budget_bytes;
-  gint64 resume_us; /* when paused channels are read again; 0 if there are none */
   int tick_fd;
   guint n_silent_ticks;
   int previous_hold_timeout_ms; /* at the last tick */
@@ -163,7 +160,7 @@ void inf_link_exchange_fail_all (InfLinkSession *session, const GError *error);
 void inf_link_port_hold (InfLinkSession *session, InfLinkPort *port, InfLinkStream *stream);
 void inf_link_port_attach (InfLinkSession *session, InfLinkPort *port, const InfSplice *splice);
 void inf_link_port_widen (InfLinkSession *session, InfLinkPort *port);
-void inf_link_port_flush (InfLinkSession *session, InfLinkPort *port, gboolean is_error);
+void inf_link_port_flush (InfLinkSession *session, InfLinkPort *port);
 void inf_link_port_check_finished (InfLinkSession *session, InfLinkPort *port);
 void inf_link_port_finish (InfLinkSession *session, InfLinkPort *port, gboolean is_abort,
                            const GError *error);
@@ -175,13 +172,11 @@ void inf_link_port_post_closed (InfLinkSession *session, InfLinkPort *port);
 void inf_link_port_opened (InfLinkSession *session, InfLinkStream *stream, const InfLinkOpen *open,
                            GError **error);
 void inf_link_port_accepted (InfLinkSession *session, InfLinkPort *port);
-void inf_link_port_data (InfLinkSession *session, InfLinkPort *port, gboolean is_error,
-                         const guint8 *data, gsize size_bytes);
-void inf_link_port_ended (InfLinkSession *session, InfLinkPort *port, gboolean is_error);
-void inf_link_port_exited (InfLinkSession *session, InfLinkPort *port, int exit_status);
+void inf_link_port_data (InfLinkSession *session, InfLinkPort *port, const guint8 *data,
+                         gsize size_bytes);
+void inf_link_port_ended (InfLinkSession *session, InfLinkPort *port);
 void inf_link_port_closed (InfLinkSession *session, InfLinkPort *port, const GError *error);
 void inf_link_port_ready (InfLinkSession *session, InfLinkDescriptor *descriptor, guint32 events);
 gsize inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer,
                           gsize capacity);
-void inf_link_port_resume_all (InfLinkSession *session);
 void inf_link_port_fail_all (InfLinkSession *session, const GError *error);

@@ -112,7 +112,6 @@ void inf_link_session_attach_port (InfLinkSession *session, InfLinkPort *port,
 void inf_link_session_accept_port (InfLinkSession *session, InfLinkPort *port,
                                    const InfSplice *splice);
 void inf_link_session_refuse_port (InfLinkSession *session, InfLinkPort *port, const GError *error);
-void inf_link_session_exit_port (InfLinkSession *session, InfLinkPort *port, int exit_status);
 void inf_link_session_close_port (InfLinkSession *session, InfLinkPort *port);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkSession, inf_link_session_unref)

@@ -101,7 +101,7 @@ serve_manually (Fixture *fixture)
 static void
 reply_with_fd (Fixture *fixture, guint number, int fd)
 {
-  InfSplice splice = { .in_fd = fd, .out_fd = -1, .err_fd = -1 };
+  InfSplice splice = { .in_fd = fd, .out_fd = -1 };
 
   g_object_unref (inf_link_incoming_accept (fixture->requests->pdata[number], &splice));
 }

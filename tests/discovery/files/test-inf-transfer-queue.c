@@ -275,7 +275,7 @@ on_fetch_lie (InfLinkIncoming *incoming, gpointer user_data)
   g_assert_true (g_unix_open_pipe (fds, FD_CLOEXEC, NULL));
   g_assert_cmpint (write (fds[1], lie, strlen (lie)), ==, (gssize)strlen (lie));
   close (fds[1]);
-  InfSplice splice = { .in_fd = fds[0], .out_fd = -1, .err_fd = -1 };
+  InfSplice splice = { .in_fd = fds[0], .out_fd = -1 };
   g_object_unref (inf_link_incoming_accept (incoming, &splice));
 }
 

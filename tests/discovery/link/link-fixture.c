@@ -124,7 +124,7 @@ open_channel (Node *from, Node *to, const char *service, const char *header, int
 {
   g_autoptr (GBytes) bytes = g_bytes_new (header, strlen (header));
   g_autoptr (GAsyncResult) result = NULL;
-  InfSplice splice = { fd, fd, -1 };
+  InfSplice splice = { fd, fd };
 
   inf_links_open_channel_async (from->links, to->endpoint, service, bytes, &splice, NULL, on_result,
                                 &result);

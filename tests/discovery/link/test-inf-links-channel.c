@@ -20,14 +20,12 @@ typedef struct
   InfLinkIncoming *pending;
   GBytes *header;
   guint n_closed;
-  int exit_status;
 } Service;
 
 static void
-on_closed (InfLinkChannel *channel, int exit_status, Service *service)
+on_closed (InfLinkChannel *channel, Service *service)
 {
   service->n_closed++;
-  service->exit_status = exit_status;
 }
 
 static void
@@ -61,7 +59,7 @@ connect_pair (Node *client, Node *server, Service *service, int ret_fds[2])
 
   stream_pair (opening);
   stream_pair (serving);
-  service->splice = (InfSplice){ serving[0], serving[0], -1 };
+  service->splice = (InfSplice){ serving[0], serving[0] };
   InfLinkChannel *channel = open_channel (client, server, "net", "head", opening[0], &error);
   g_assert_no_error (error);
   ret_fds[0] = opening[1];
@@ -111,7 +109,6 @@ run_echo_and_half_close (Node *client, Node *server)
   assert_end (fds[0]);
   close (fds[0]);
   wait_until (service.n_closed == 1 && opener.n_closed == 1);
-  g_assert_cmpint (opener.exit_status, ==, -1);
   g_assert_cmpuint (inf_link_channel_get_sent_bytes (channel), ==, 400);
   g_assert_cmpuint (inf_link_channel_get_received_bytes (channel), ==, 419);
 }
@@ -342,7 +339,6 @@ typedef struct
 {
   int in[2];
   int out[2];
-  int err[2];
 } Streams;
 
 static Streams
@@ -352,7 +348,6 @@ make_streams (void)
 
   g_assert_true (g_unix_open_pipe (streams.in, FD_CLOEXEC, NULL));
   g_assert_true (g_unix_open_pipe (streams.out, FD_CLOEXEC, NULL));
-  g_assert_true (g_unix_open_pipe (streams.err, FD_CLOEXEC, NULL));
   return streams;
 }
 
@@ -382,12 +377,12 @@ run_program (Node *client, Node *server)
   g_auto (Service) service = { 0 };
   Service opener = { 0 };
   Streams ours = make_streams (), program = make_streams ();
-  InfSplice splice = { ours.in[0], ours.out[1], ours.err[1] };
+  InfSplice splice = { ours.in[0], ours.out[1] };
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GError) error = NULL;
   char text[5];
 
-  service.splice = (InfSplice){ program.out[0], program.in[1], program.err[0] };
+  service.splice = (InfSplice){ program.out[0], program.in[1] };
   inf_links_add_service (server->links, "exec", serve, &service, NULL);
   inf_links_open_channel_async (client->links, server->endpoint, "exec", NULL, &splice, NULL,
                                 on_result, &result);
@@ -404,15 +399,9 @@ run_program (Node *client, Node *server)
   assert_end (program.in[0]);
   close (program.in[0]);
   write_text (program.out[1], "result");
-  write_text (program.err[1], "warning");
-  /* Leave the output pipes open, as a leftover child process would. */
-  inf_link_channel_set_exit_status (service.channel, 65);
-  wait_until (opener.n_closed == 1 && service.n_closed == 1);
-  g_assert_cmpint (opener.exit_status, ==, 65);
-  assert_reads_all (ours.out[0], "result");
-  assert_reads_all (ours.err[0], "warning");
   close (program.out[1]);
-  close (program.err[1]);
+  wait_until (opener.n_closed == 1 && service.n_closed == 1);
+  assert_reads_all (ours.out[0], "result");
 }
 
 static void
@@ -423,33 +412,6 @@ test_program (void)
 
   run_program (client, server);
   run_program (server, client);
-}
-
-/* Bulk output pauses the pipe. Later output must arrive without an exit or more data. */
-static void
-test_program_output_resumes (void)
-{
-  g_autoptr (Node) client = node_new ();
-  g_autoptr (Node) server = node_new ();
-  g_auto (Service) service = { 0 };
-  char data[4096] = "";
-  int opening[2], out[2], err[2];
-
-  stream_pair (opening);
-  g_assert_cmpint (pipe (out) | pipe (err), ==, 0);
-  service.splice = (InfSplice){ out[0], -1, err[0] };
-  inf_links_add_service (server->links, "exec", serve, &service, NULL);
-  g_autoptr (InfLinkChannel) channel = open_channel (client, server, "exec", "", opening[0], NULL);
-  for (guint i = 0; i < 20; i++)
-    {
-      gssize size = i % 2 ? 1 : sizeof data;
-
-      g_assert_cmpint (write (out[1], data, size), ==, size);
-      g_assert_cmpint (recv (opening[1], data, size, MSG_WAITALL), ==, size);
-    }
-  close (out[1]);
-  close (err[1]);
-  close (opening[1]);
 }
 
 static void
@@ -537,7 +499,7 @@ run_cancelled_opening (Node *client, Node *server)
   inf_links_add_service (server->links, "slow", store_incoming, &service, NULL);
   stream_pair (opening);
   stream_pair (serving);
-  InfSplice splice = { opening[0], opening[0], -1 };
+  InfSplice splice = { opening[0], opening[0] };
   inf_links_open_channel_async (client->links, server->endpoint, "slow", NULL, &splice, cancellable,
                                 on_result, &result);
   wait_until (service.pending);
@@ -546,7 +508,7 @@ run_cancelled_opening (Node *client, Node *server)
   g_assert_null (inf_links_open_channel_finish (client->links, result, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
 
-  service.splice = (InfSplice){ serving[0], serving[0], -1 };
+  service.splice = (InfSplice){ serving[0], serving[0] };
   serve (service.pending, &service);
   wait_until (service.n_closed == 1);
   assert_end (serving[1]);
@@ -677,7 +639,7 @@ open_bare (Node *client, Node *server, Service *service, int *ret_serving)
   int serving[2];
 
   stream_pair (serving);
-  service->splice = (InfSplice){ serving[0], serving[0], -1 };
+  service->splice = (InfSplice){ serving[0], serving[0] };
   inf_links_add_service (server->links, "net", serve, service, NULL);
   inf_links_open_channel_async (client->links, server->endpoint, "net", NULL, NULL, NULL, on_result,
                                 &result);
@@ -694,7 +656,7 @@ attach_stream (InfLinkChannel *channel)
   int fds[2];
 
   stream_pair (fds);
-  inf_link_channel_attach (channel, &(InfSplice){ fds[0], fds[0], -1 });
+  inf_link_channel_attach (channel, &(InfSplice){ fds[0], fds[0] });
   return fds[1];
 }
 
@@ -719,7 +681,7 @@ run_attached_late (Node *client, Node *server)
   wait_until (service.n_closed == 1 && opener.n_closed == 1);
 }
 
-/* Data that was sent before the channel closed must all be delivered after a late attach. */
+/* Data that was sent before the end of file must all be delivered after a late attach. */
 static void
 run_ended_before_attached (Node *client, Node *server)
 {
@@ -729,9 +691,9 @@ run_ended_before_attached (Node *client, Node *server)
   g_autoptr (InfLinkChannel) channel = open_bare (client, server, &service, &serving);
   write_text (serving, "bye");
   close (serving);
-  inf_link_channel_set_exit_status (service.channel, 0);
   if (client != server) /* a local relay does not start before the attach */
-    wait_until (service.n_closed == 1);
+    while (inf_link_channel_get_received_bytes (channel) < 3)
+      g_usleep (1000);
   assert_reads_all (attach_stream (channel), "bye");
   wait_until (inf_link_channel_is_closed (channel) && service.n_closed == 1);
 }
@@ -810,7 +772,7 @@ test_regular_file (void)
   g_assert_cmpint (write (file, content, MIB), ==, MIB);
   lseek (file, 0, SEEK_SET);
   stream_pair (fds);
-  service.splice = (InfSplice){ file, -1, -1 };
+  service.splice = (InfSplice){ file, -1 };
   inf_links_add_service (server->links, "file", serve, &service, NULL);
   g_autoptr (InfLinkChannel) channel = open_channel (client, server, "file", "", fds[0], &error);
   g_assert_no_error (error);
@@ -836,7 +798,6 @@ main (int argc, char **argv)
                    test_stalled_reader_does_not_block_others);
   g_test_add_func ("/links/channel/hundred-channels", test_hundred_channels);
   g_test_add_func ("/links/channel/program", test_program);
-  g_test_add_func ("/links/channel/program-output-resumes", test_program_output_resumes);
   g_test_add_func ("/links/channel/program-of-this-node", test_program_of_this_node);
   g_test_add_func ("/links/channel/rejection", test_rejection);
   g_test_add_func ("/links/channel/unreachable-closes-descriptors",

@@ -263,7 +263,7 @@ connect_in (Fixture *fixture, Job *job, int *ret_fd, GError **error)
   g_assert_cmpint (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds), ==, 0);
   *ret_fd = fds[0];
   inf_links_open_channel_async (fixture->links, fixture->self, INF_SERVICE_NET, bytes,
-                                &(InfSplice){ fds[1], fds[1], -1 }, NULL, on_result, &result);
+                                &(InfSplice){ fds[1], fds[1] }, NULL, on_result, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   return inf_links_open_channel_finish (fixture->links, result, error);

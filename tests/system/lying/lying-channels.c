@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Lies about channels. The sites are "open SERVICE" (the header), "accept SERVICE", "exit status",
+/* Lies about channels. The sites are "open SERVICE" (the header), "accept SERVICE",
  * and the data that this node sends as the "client SERVICE" or the "server SERVICE". */
 
 #define N_FLOODED_BLOCKS 16
@@ -18,7 +18,6 @@
 LYING_WRAP (inf_links_open_channel_async);
 LYING_WRAP (inf_links_add_service);
 LYING_WRAP (inf_link_incoming_accept);
-LYING_WRAP (inf_link_channel_set_exit_status);
 
 static const char *const stream_lies[]
     = { "empty", "truncate", "corrupt", "corrupt-header", "drop", "replay", "flood", "stall" };
@@ -101,7 +100,7 @@ intercept (const char *side, const char *service, const InfSplice *splice, InfSp
       = splice->in_fd == splice->out_fd ? fcntl (splice->in_fd, F_DUPFD_CLOEXEC, 0) : splice->in_fd;
   relay.to_fd = fds[1];
   g_thread_unref (g_thread_new ("lying relay", relay_in_thread, g_memdup2 (&relay, sizeof relay)));
-  *buffer = (InfSplice){ fds[0], splice->out_fd, splice->err_fd };
+  *buffer = (InfSplice){ fds[0], splice->out_fd };
   return buffer;
 }
 
@@ -120,8 +119,8 @@ __wrap_inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, con
                                        intercept ("client", service, splice, &buffer), cancellable,
                                        callback, user_data);
   if (is_covered && !changed && lying_plan_take (site, "repeat"))
-    __real_inf_links_open_channel_async (links, endpoint, service, header,
-                                         &(InfSplice){ -1, -1, -1 }, NULL, NULL, NULL);
+    __real_inf_links_open_channel_async (links, endpoint, service, header, &(InfSplice){ -1, -1 },
+                                         NULL, NULL, NULL);
 }
 
 static void
@@ -164,15 +163,4 @@ __wrap_inf_link_incoming_accept (InfLinkIncoming *incoming, const InfSplice *spl
   InfSplice buffer;
 
   return __real_inf_link_incoming_accept (incoming, intercept ("server", service, splice, &buffer));
-}
-
-void
-__wrap_inf_link_channel_set_exit_status (InfLinkChannel *channel, int status)
-{
-  const char *site = "exit status";
-  g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new_int32 (status));
-  g_autoptr (GVariant) changed
-      = lying_plan_covers (site) ? lying_message_mutate_variant (site, value) : NULL;
-
-  __real_inf_link_channel_set_exit_status (channel, g_variant_get_int32 (changed ?: value));
 }

@@ -1,6 +1,6 @@
 lying_link_args = []
 foreach function : ['inf_chat_wire_send', 'inf_dht_item_sign', 'inf_link_call_return',
-  'inf_link_channel_set_exit_status', 'inf_link_incoming_accept', 'inf_links_add_method',
+  'inf_link_incoming_accept', 'inf_links_add_method',
   'inf_links_add_service', 'inf_links_call_async', 'inf_links_call_bulk_async',
   'inf_links_open_channel_async', 'inf_manifest_encode', 'inf_message_encode', 'inf_signed_encode',
   'inf_wire_encode']

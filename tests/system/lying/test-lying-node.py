@@ -12,7 +12,7 @@ CLOCK_TOLERANCE_S = 0.5
 UCREDITS_PER_S = 1000000
 RUN = "infinity run --quiet --no-software --time-limit 20s --memory 256M --max-price 1"
 SUBMIT = RUN.replace("infinity run", "infinity submit")
-LEASE_METHODS = "lease.request lease.prepare lease.check lease.pay lease.stop lease.outputs lease.close"
+LEASE_METHODS = "lease.request lease.prepare lease.check lease.pay lease.follow lease.stop lease.outputs lease.close"
 # The other roles cover the sites that this excludes.
 JOB_SITES = r"(?!datagram|value|.* (dht\.|registry\.|grid\.|account\.|chat|gossip))"
 
@@ -107,7 +107,7 @@ def get_balance(grid):
 
 def host(grid):
     jobs, balance = Jobs(grid, "oak", LIAR), get_balance(grid)
-    jobs.sweep(["server infinity-exec", "server infinity-objects", "exit status"])
+    jobs.sweep(["server infinity-objects"])
     if grid.options.slow:
         for site in calls("reply", LEASE_METHODS) + calls("accept", "infinity-exec infinity-objects"):
             for code in ("Cancelled", "TooLarge", "Unreachable", "Refused"):

@@ -33,20 +33,19 @@ on_accepted (InfLinkStream *stream, gpointer user_data)
 }
 
 static void
-on_data (InfLinkStream *stream, gboolean is_error, const guint8 *data, gsize size_bytes,
-         gpointer user_data)
+on_data (InfLinkStream *stream, const guint8 *data, gsize size_bytes, gpointer user_data)
 {
   Side *side = user_data;
 
-  g_string_append_printf (side->log, "%s:%.*s ", is_error ? "err" : "data", (int)size_bytes, data);
+  g_string_append_printf (side->log, "data:%.*s ", (int)size_bytes, data);
 }
 
 static void
-on_ended (InfLinkStream *stream, gboolean is_error, gpointer user_data)
+on_ended (InfLinkStream *stream, gpointer user_data)
 {
   Side *side = user_data;
 
-  g_string_append (side->log, is_error ? "err-end " : "end ");
+  g_string_append (side->log, "end ");
 }
 
 static void
@@ -58,14 +57,6 @@ on_credited (InfLinkStream *stream, gpointer user_data)
 }
 
 static void
-on_exited (InfLinkStream *stream, int exit_status, gpointer user_data)
-{
-  Side *side = user_data;
-
-  g_string_append_printf (side->log, "exit:%d ", exit_status);
-}
-
-static void
 on_closed (InfLinkStream *stream, const GError *error, gpointer user_data)
 {
   Side *side = user_data;
@@ -74,7 +65,7 @@ on_closed (InfLinkStream *stream, const GError *error, gpointer user_data)
 }
 
 static const InfLinkMuxFuncs funcs
-    = { on_opened, on_accepted, on_data, on_ended, on_credited, on_exited, on_closed };
+    = { on_opened, on_accepted, on_data, on_ended, on_credited, on_closed };
 
 typedef struct
 {
@@ -138,12 +129,12 @@ exchange (Fixture *fixture)
 
 /* Appends a data frame after the pending output, as the driver does. */
 static void
-send_data (Side *side, InfLinkStream *stream, gboolean is_error, const char *text)
+send_data (Side *side, InfLinkStream *stream, const char *text)
 {
   GByteArray *output = inf_link_mux_get_output (side->mux);
   guint8 header[INF_LINK_FRAME_HEADER_BYTES];
 
-  inf_link_mux_write_data_header (side->mux, stream, is_error, strlen (text), header);
+  inf_link_mux_write_data_header (side->mux, stream, strlen (text), header);
   g_byte_array_append (output, header, sizeof header);
   g_byte_array_append (output, (const guint8 *)text, strlen (text));
 }
@@ -180,20 +171,16 @@ test_channel_lifecycle (Fixture *fixture, gconstpointer data)
   Side *opener = &fixture->dialer, *server = &fixture->acceptor;
   InfLinkStream *stream = open_channel (opener, "exec");
 
-  send_data (opener, stream, FALSE, "in");
-  inf_link_mux_end (opener->mux, stream, FALSE);
+  send_data (opener, stream, "in");
+  inf_link_mux_end (opener->mux, stream);
   exchange (fixture);
-  send_data (server, server->last, FALSE, "out");
-  send_data (server, server->last, TRUE, "warning");
-  inf_link_mux_end (server->mux, server->last, FALSE);
-  inf_link_mux_end (server->mux, server->last, TRUE);
-  inf_link_mux_exit (server->mux, server->last, 65);
+  send_data (server, server->last, "out");
+  inf_link_mux_end (server->mux, server->last);
   inf_link_mux_close (server->mux, server->last);
   exchange (fixture);
   /* Data toward the opener was delivered one byte at a time. */
   assert_log (server, "open:exec:4 data:in end ");
-  assert_log (opener, "accepted data:o data:u data:t err:w err:a err:r err:n err:i err:n err:g end "
-                      "err-end exit:65 closed: ");
+  assert_log (opener, "accepted data:o data:u data:t end closed: ");
   g_assert_cmpuint (count (opener), ==, 0);
   g_assert_cmpuint (count (server), ==, 0);
 }
@@ -221,7 +208,7 @@ test_both_close_at_once (Fixture *fixture, gconstpointer data)
 
   exchange (fixture);
   inf_link_mux_close (fixture->dialer.mux, stream);
-  send_data (&fixture->acceptor, fixture->acceptor.last, FALSE, "on its way");
+  send_data (&fixture->acceptor, fixture->acceptor.last, "on its way");
   inf_link_mux_close (fixture->acceptor.mux, fixture->acceptor.last);
   exchange (fixture);
   assert_log (&fixture->dialer, "accepted ");
@@ -236,7 +223,7 @@ test_credit_is_returned_per_half_window (Fixture *fixture, gconstpointer data)
   InfLinkStream *stream = open_channel (opener, "net");
 
   g_assert_cmpuint (stream->send_credit_bytes, ==, INF_LINK_INITIAL_CREDIT_BYTES);
-  send_data (opener, stream, FALSE, "some");
+  send_data (opener, stream, "some");
   exchange (fixture);
   g_assert_cmpuint (stream->send_credit_bytes, ==, INF_LINK_INITIAL_CREDIT_BYTES - 4);
   inf_link_mux_consumed (server->mux, server->last, 4);
@@ -338,7 +325,7 @@ test_data_without_credit_is_rejected (Fixture *fixture, gconstpointer data)
   exchange (fixture);
   feed_frame (&fixture->acceptor, INF_LINK_FRAME_DATA, 1, zeros, sizeof zeros, &error);
   g_assert_no_error (error);
-  assert_violation (&fixture->acceptor, INF_LINK_FRAME_ERROR_DATA, 1, zeros, 1);
+  assert_violation (&fixture->acceptor, INF_LINK_FRAME_DATA, 1, zeros, 1);
 }
 
 static void
@@ -346,7 +333,7 @@ test_data_after_end_is_rejected (Fixture *fixture, gconstpointer data)
 {
   InfLinkStream *stream = open_channel (&fixture->dialer, "net");
 
-  inf_link_mux_end (fixture->dialer.mux, stream, FALSE);
+  inf_link_mux_end (fixture->dialer.mux, stream);
   exchange (fixture);
   assert_violation (&fixture->acceptor, INF_LINK_FRAME_DATA, 1, "x", 1);
 }
