@@ -8,7 +8,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseSpool, inf_lease_spool, INF, LEASE_SPOOL, GObject)
 /**
  * InfLeaseSpool:
  *
- * Saves the output and exit status of a prepaid lease's program in the lease's directory, so that
+ * Saves the output and exit status of a lease's program in the lease's directory, so that
  * the submitter can read them at any time. See inf-spool-frame.h for the format.
  *
  * Signals:

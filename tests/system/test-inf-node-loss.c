@@ -210,6 +210,21 @@ test_the_submitter_stops_paying (void)
   grid_await_clean (grid);
 }
 
+/* No other node shows oak which side is offline, but the vouchers have run out either way. */
+static void
+test_run_ends_without_a_network (void)
+{
+  g_autoptr (InfLabProcess) run = run_on_elm_and_ash ("offline");
+
+  g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
+  g_assert_cmpint (grid_await_exit (run), ==, JOB_FAILED);
+  expect_failure ("offline-1", "host-died link-lost", NULL);
+  g_assert_cmpint (grid_credits (grid, "oak", "escrowed"), ==, 0);
+  await_nothing_runs_on ("elm", "ash");
+  g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
+  grid_await_clean (grid);
+}
+
 static void
 add_tests (void)
 {
@@ -225,6 +240,7 @@ add_tests (void)
   g_test_add_func ("/node-loss/an-owner-stops-the-lease", test_an_owner_stops_the_lease);
   g_test_add_func ("/node-loss/submitter-daemon-is-killed", test_submitter_daemon_is_killed);
   g_test_add_func ("/node-loss/the-submitter-stops-paying", test_the_submitter_stops_paying);
+  g_test_add_func ("/node-loss/run-ends-without-a-network", test_run_ends_without_a_network);
 }
 
 int
