@@ -129,7 +129,7 @@ static void
 on_heartbeat (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
-  const InfHeartbeat *heartbeat = request;
+  const InfJobHeartbeat *heartbeat = request;
 
   for (guint i = self->leases->all->len; i-- > 0;)
     {

@@ -33,7 +33,7 @@ struct _InfLeaseHeartbeat
   InfJobEndedFunc on_ended;
   gpointer user_data;
   GArray *others; /* Other, by index in the job's network */
-  InfHeartbeat own;
+  InfJobHeartbeat own;
   GCancellable *calling; /* NULL between calls */
   guint n_replies;       /* since the last tick */
   guint timer;           /* runs while the job does */
@@ -146,7 +146,7 @@ static void
 on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfLeaseHeartbeat *self = user_data;
-  g_autoptr (InfHeartbeat) reply = NULL;
+  g_autoptr (InfJobHeartbeat) reply = NULL;
   g_autoptr (GError) error = NULL;
 
   inf_rpc_call_finish (result, &reply, &error);
@@ -271,7 +271,7 @@ inf_lease_heartbeat_is_end_confirmed (InfLeaseHeartbeat *self)
 void
 inf_lease_heartbeat_serve (InfLeaseHeartbeat *self, InfRpcCall *call)
 {
-  const InfHeartbeat *request = inf_rpc_get_request (call);
+  const InfJobHeartbeat *request = inf_rpc_get_request (call);
   guint index = is_first (self) ? find_host (self, inf_rpc_get_peer_id (call)) : 0;
 
   if (index <= INF_SANDBOX_FIRST_HOST_INDEX)

@@ -53,13 +53,13 @@ static const InfField fault_fields[] = {
 const InfRecordType inf_host_fault_type = { "host fault", INF_FIELDS (InfHostFault, fault_fields) };
 
 static const InfField heartbeat_fields[] = {
-  { "job-id", INF_FIXED_BYTES (InfHeartbeat, job_id) },
-  { "submitter", INF_FIXED_BYTES (InfHeartbeat, submitter) },
-  { "ended", INF_BOOLEAN (InfHeartbeat, has_ended) },
-  { "fault", INF_RECORD (InfHeartbeat, fault, inf_host_fault_type) },
+  { "job-id", INF_FIXED_BYTES (InfJobHeartbeat, job_id) },
+  { "submitter", INF_FIXED_BYTES (InfJobHeartbeat, submitter) },
+  { "ended", INF_BOOLEAN (InfJobHeartbeat, has_ended) },
+  { "fault", INF_RECORD (InfJobHeartbeat, fault, inf_host_fault_type) },
 };
 const InfRecordType inf_heartbeat_type
-    = { "job heartbeat", INF_FIELDS (InfHeartbeat, heartbeat_fields) };
+    = { "job heartbeat", INF_FIELDS (InfJobHeartbeat, heartbeat_fields) };
 
 static const InfField follow_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseFollow, lease_id) },

@@ -168,10 +168,10 @@ typedef struct
   InfPeerId submitter;
   gboolean has_ended;
   InfHostFault fault;
-} InfHeartbeat;
+} InfJobHeartbeat;
 
 extern const InfRecordType inf_host_fault_type, inf_heartbeat_type;
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHeartbeat, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobHeartbeat, inf_record_unref)
 
 #define INF_LEASE_FOLLOW_MAX_BYTES (512 * 1024)
 /* How long a host delays its reply to `lease.follow` if there is nothing new. */
