@@ -216,12 +216,11 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
         return fail (error);
       return inf_copy_advance (source->copy, entry->object.size_bytes, error);
     }
-  if (linkat (AT_FDCWD, source->path, parent, name, 0) == 0)
-    return TRUE;
-  /* The file has too many links, or the file system supports none. */
-  if (errno == EMLINK || errno == EPERM || errno == EXDEV)
-    return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot create a hard link");
-  return fail (error);
+  struct stat info;
+  if (lstat (source->path, &info) != 0 || info.st_mode != (S_IFREG | entry->mode)
+      || inf_file_time_from_timespec (&info.st_mtim) != entry->mtime_unix_ns)
+    return inf_error_set (error, INF_ERROR_FAILED, "a hard link would have the wrong mode or time");
+  return linkat (AT_FDCWD, source->path, parent, name, 0) == 0 || fail (error);
 }
 
 static gboolean
@@ -240,8 +239,7 @@ set_time (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entr
  * inf_tree_write:
  * @source: (nullable): needed for a regular file
  * @error: #INF_ERROR_INVALID for an unsafe link; #INF_ERROR_CORRUPT for wrong content;
- *   #INF_ERROR_UNSUPPORTED if a hard link is impossible; #INF_ERROR_TOO_LARGE for a full disk;
- *   #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
+ *   #INF_ERROR_TOO_LARGE for a full disk; #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
  *
  * Creates @entry and its missing parents. Entries are safe to write in any order. Blocks, but does
  * not sync.

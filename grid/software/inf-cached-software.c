@@ -4,7 +4,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-tree.h"
+#include "common/inf-tree-writer.h"
 #include "grid/software/inf-content-file.h"
 
 #include <errno.h>
@@ -186,15 +186,6 @@ pin_entry (InfCachedSoftware *software, const guint8 *id, const InfPeerId *submi
     inf_software_cache_remove_entry (cache, entry);
   inf_software_cache_count (cache);
   return FALSE;
-}
-
-static gboolean
-set_attributes (int fd, gboolean is_executable, guint32 mtime_unix_s, GError **error)
-{
-  const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, { .tv_sec = mtime_unix_s } };
-
-  return (fchmod (fd, is_executable ? 0755 : 0644) == 0 && futimens (fd, times) == 0)
-         || inf_content_file_set_error (error, errno);
 }
 
 static gboolean
@@ -486,23 +477,6 @@ inf_cached_software_open_content (InfCachedSoftware *software, guint index, GErr
   return fd;
 }
 
-/* Creates @file as a copy of @source_fd, which is -1 for an empty file. */
-static gboolean
-create_file (int tree_fd, const InfTreeEntry *file, int source_fd, InfCopy *copy, GError **error)
-{
-  int fd = openat (tree_fd, file->path + 1, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-
-  if (fd < 0)
-    return inf_content_file_set_error (error, errno);
-  gboolean is_ok = inf_content_file_copy (inf_content_file_read_fd, GINT_TO_POINTER (source_fd), fd,
-                                          file->object.size_bytes, NULL, copy, error)
-                   && set_attributes (fd, inf_tree_entry_is_executable (file),
-                                      file->mtime_unix_ns / INF_NS_PER_S, error);
-  if (close (fd) != 0 && is_ok)
-    return inf_content_file_set_error (error, errno);
-  return is_ok;
-}
-
 static gboolean
 reserve_copy (InfCachedSoftware *software, const InfTreeEntry *file, GError **error)
 {
@@ -519,18 +493,6 @@ reserve_copy (InfCachedSoftware *software, const InfTreeEntry *file, GError **er
          || inf_software_cache_make_space (cache, software->space_bytes, error);
 }
 
-/* Fails if the object has too many links, if the file system supports none, or if the store has
- * replaced it with a file that has other attributes. */
-static gboolean
-link_object (const char *source, int tree_fd, const InfTreeEntry *file)
-{
-  struct stat info;
-
-  return lstat (source, &info) == 0 && info.st_mode == (S_IFREG | file->mode)
-         && inf_file_time_from_timespec (&info.st_mtim) == file->mtime_unix_ns
-         && linkat (AT_FDCWD, source, tree_fd, file->path + 1, 0) == 0;
-}
-
 static gboolean
 place_file (InfCachedSoftware *software, int tree_fd, const InfTreeEntry *file, InfCopy *copy,
             GError **error)
@@ -538,11 +500,14 @@ place_file (InfCachedSoftware *software, int tree_fd, const InfTreeEntry *file, 
   Need *need = find_need (software, file);
 
   if (!need)
-    return create_file (tree_fd, file, -1, copy, error);
+    return inf_tree_write (tree_fd, INF_TREE_READ_ONLY, file, &(InfTreeSource){ -1 }, error);
   g_autofree char *source = inf_store_get_path (software->cache->store, &file->object.id);
   if (can_link (need->content, file))
     {
-      if (link_object (source, tree_fd, file))
+      /* This fails if the object has too many links, if the file system supports none, or if the
+       * store has replaced it with a file that has other attributes. */
+      if (inf_tree_write (tree_fd, INF_TREE_READ_ONLY, file, &(InfTreeSource){ .path = source },
+                          NULL))
         return TRUE;
       if (!reserve_copy (software, file, error))
         return FALSE;
@@ -550,31 +515,20 @@ place_file (InfCachedSoftware *software, int tree_fd, const InfTreeEntry *file, 
   inf_autofd int fd = open (source, O_RDONLY | O_CLOEXEC);
   if (fd < 0)
     return inf_content_file_set_error (error, errno);
-  return create_file (tree_fd, file, fd, copy, error);
+  inf_copy_expect (copy, file->object.size_bytes);
+  return inf_tree_write (tree_fd, INF_TREE_READ_ONLY, file, &(InfTreeSource){ fd, copy }, error);
 }
 
-/* Every entry is created exclusively and after its parent directory, so no link is followed. */
 static gboolean
 fill_tree (InfCachedSoftware *software, int tree_fd, InfCopy *copy, GError **error)
 {
   if (fchmod (tree_fd, 0755) != 0)
     return inf_content_file_set_error (error, errno);
   for (guint i = 0; i < software->manifest->entries->len; i++)
-    {
-      const InfTreeEntry *file = get_file (software, i);
-      const char *path = file->path + 1;
-
-      if (!software->plan.is_included[i])
-        continue;
-      if (!inf_copy_advance (copy, 0, error))
-        return FALSE;
-      if (file->kind == INF_ENTRY_FILE && !place_file (software, tree_fd, file, copy, error))
-        return FALSE;
-      if ((file->kind == INF_ENTRY_LINK && symlinkat (file->target, tree_fd, path) != 0)
-          || (file->kind == INF_ENTRY_DIRECTORY
-              && (mkdirat (tree_fd, path, 0755) != 0 || fchmodat (tree_fd, path, 0755, 0) != 0)))
-        return inf_content_file_set_error (error, errno);
-    }
+    if (software->plan.is_included[i]
+        && (!inf_copy_advance (copy, 0, error)
+            || !place_file (software, tree_fd, get_file (software, i), copy, error)))
+      return FALSE;
   return TRUE;
 }
 

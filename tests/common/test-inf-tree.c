@@ -147,7 +147,11 @@ test_only_read_only_trees_share_files (Fixture *fixture, gconstpointer data)
   struct stat info;
 
   g_assert_true (g_file_set_contents (from, "", 0, NULL));
-  g_assert_true (write_entry (fixture, INF_TREE_READ_ONLY, (InfTreeEntry){ "a" }, from));
+  g_assert_true (chmod (from, 0644) == 0 && inf_file_time_set (AT_FDCWD, from, 0));
+  g_assert_false (
+      write_entry (fixture, INF_TREE_READ_ONLY, (InfTreeEntry){ "a", .mode = 0755 }, from));
+  g_assert_true (
+      write_entry (fixture, INF_TREE_READ_ONLY, (InfTreeEntry){ "a", .mode = 0644 }, from));
   g_assert_true (stat (from, &info) == 0 && info.st_nlink == 2);
   g_assert_false (write_entry (fixture, INF_TREE_WRITABLE, (InfTreeEntry){ "a" }, from));
   g_assert_true (write_entry (fixture, INF_TREE_WRITABLE, (InfTreeEntry){ "b" }, from));
