@@ -26,6 +26,7 @@
 #include "grid/chat/inf-chat-message.h"
 #include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-listing.h"
+#include "grid/software/inf-manifest.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
 #include <stdio.h>
@@ -519,6 +520,21 @@ write_file_list (void)
 }
 
 static void
+write_software_manifest (void)
+{
+  g_autoptr (InfManifest) manifest = inf_manifest_new ("x86_64", "debian-12");
+
+  inf_manifest_add (manifest, &(InfTreeEntry){ "/bin", "usr/bin", INF_ENTRY_LINK });
+  inf_manifest_add (manifest, &(InfTreeEntry){ "/opt/sh", "../bin/dash", INF_ENTRY_LINK });
+  inf_manifest_add (manifest,
+                    &(InfTreeEntry){ "/usr/bin/dash", .mode = 0755, .object.size_bytes = 3 });
+  inf_manifest_add_mount_point (manifest, "/opt/sh");
+  g_assert_true (inf_manifest_finish (manifest, NULL));
+  g_autoptr (GBytes) bytes = inf_manifest_encode (manifest);
+  write_seed ("software-manifest", "links", bytes);
+}
+
+static void
 add_pair_lease (InfPairRecord *record, InfKeypair *payer, guint64 number, gboolean is_open)
 {
   InfVoucher voucher = { { 0 }, 2000, 666 };
@@ -653,6 +669,7 @@ main (int argc, char **argv)
   write_files ();
   write_registry ();
   write_file_list ();
+  write_software_manifest ();
   write_pair_record ();
   write_lease ();
   write_job_messages ();
