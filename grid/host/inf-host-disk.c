@@ -4,8 +4,6 @@
 
 #include <sys/statvfs.h>
 
-/* Cached inputs use at most a tenth of the free disk space, and are evicted as the disk fills. */
-#define CACHE_SHARE 10
 #define CACHE_REVIEW_S 3
 /* The space that preemptible leases must leave for a new job's software, whose size is not known
  * yet. It is at most half of the limit. */
@@ -18,8 +16,6 @@ struct _InfHostDisk
   InfJobContext *context;
   GPtrArray *leases;
   guint64 limit_bytes;
-  InfInputCache *cache;
-  guint cache_timer;       /* runs while the cache is not empty */
   gboolean is_trimming;    /* a thread is evicting software */
   guint64 trim_bytes;      /* the space that it leaves for the software */
   guint64 untrimmed_bytes; /* the size of the software before that */
@@ -33,8 +29,6 @@ inf_host_disk_finalize (GObject *object)
 {
   InfHostDisk *self = INF_HOST_DISK (object);
 
-  g_clear_handle_id (&self->cache_timer, g_source_remove);
-  inf_input_cache_free (self->cache);
   g_ptr_array_unref (self->leases);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_host_disk_parent_class)->finalize (object);
@@ -62,7 +56,6 @@ inf_host_disk_new (InfJobContext *context, GPtrArray *leases)
 
   self->context = inf_job_context_ref (context);
   self->leases = g_ptr_array_ref (leases);
-  self->cache = inf_input_cache_new (context->store);
   return self;
 }
 
@@ -99,41 +92,6 @@ count_disk_bytes (InfHostDisk *self)
   for (guint i = 0; i < self->leases->len; i++)
     used_bytes += inf_host_lease_get_disk_bytes (self->leases->pdata[i]);
   return used_bytes;
-}
-
-static guint64
-get_cache_limit (InfHostDisk *self)
-{
-  guint64 limit_bytes = self->limit_bytes,
-          used_bytes = count_disk_bytes (self)
-                       + inf_software_cache_get_used_bytes (self->context->software_cache);
-  struct statvfs disk;
-
-  if (statvfs (self->context->state_dir, &disk) != 0)
-    return 0;
-  guint64 space_bytes = (guint64)disk.f_bavail * disk.f_frsize / CACHE_SHARE;
-  return MIN (space_bytes, limit_bytes - MIN (used_bytes, limit_bytes));
-}
-
-static void
-review_cache (gpointer user_data)
-{
-  InfHostDisk *self = user_data;
-  gint64 now_us = g_get_monotonic_time ();
-
-  g_clear_handle_id (&self->cache_timer, g_source_remove);
-  for (guint i = 0; i < self->leases->len; i++)
-    inf_input_cache_touch (self->cache, inf_host_lease_get_submitter (self->leases->pdata[i]),
-                           now_us);
-  if (inf_input_cache_trim (self->cache, get_cache_limit (self), now_us))
-    self->cache_timer = g_timeout_add_once (CACHE_REVIEW_S * 1000, review_cache, self);
-}
-
-void
-inf_host_disk_cache_inputs (InfHostDisk *self, const InfFetchedInputs *inputs)
-{
-  inf_input_cache_offer (self->cache, inputs, get_cache_limit (self), g_get_monotonic_time ());
-  review_cache (self);
 }
 
 static gboolean

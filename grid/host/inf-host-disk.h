@@ -11,7 +11,6 @@ InfHostDisk *inf_host_disk_new (InfJobContext *context, GPtrArray *leases);
 void inf_host_disk_set_limit (InfHostDisk *disk, guint64 limit_bytes);
 guint64 inf_host_disk_get_limit (InfHostDisk *disk);
 gboolean inf_host_disk_reclaim (InfHostDisk *disk, InfHostLease *requester);
-void inf_host_disk_cache_inputs (InfHostDisk *disk, const InfFetchedInputs *inputs);
 gboolean inf_host_disk_make_space (InfHostDisk *disk, InfHostLease *lease, guint64 needed_bytes,
                                    GError **error);
 guint64 inf_host_disk_get_software_space (GObject *disk);

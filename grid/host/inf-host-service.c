@@ -35,17 +35,15 @@ on_ping (InfRpcCall *call, gpointer request, gpointer user_data)
 }
 
 /* Returns: (transfer none) (nullable): another lease's download of the same software */
-static InfSoftwareDownload *
+static InfLeaseFiles *
 find_leader (InfHostService *self, InfHostLease *lease, const InfLeasePrepare *prepare)
 {
   for (guint i = 0; i < self->leases->all->len; i++)
     {
-      InfSoftwareDownload *other = inf_lease_files_get_download (
-          inf_host_lease_get_parts (self->leases->all->pdata[i])->files);
+      InfLeaseFiles *other = inf_host_lease_get_parts (self->leases->all->pdata[i])->files;
 
-      if (other
-          && inf_software_download_is_leading (other, inf_host_lease_get_submitter (lease),
-                                               &prepare->manifest))
+      if (inf_lease_files_is_leading (other, inf_host_lease_get_submitter (lease),
+                                      &prepare->manifest))
         return other;
     }
   return NULL;

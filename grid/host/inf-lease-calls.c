@@ -104,10 +104,10 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
   reply_or_fail (pending->call, NULL, error);
 }
 
-/* @leader: (nullable): see inf_software_download_run_async() */
+/* @leader: (nullable): see inf_lease_files_stage_async() */
 void
 inf_lease_serve_prepare (InfHostLease *lease, InfRpcCall *call, const InfSoftwareLimits *limits,
-                         InfSoftwareDownload *leader)
+                         InfLeaseFiles *leader)
 {
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
   InfLeasePrepare *prepare = inf_rpc_get_request (call);

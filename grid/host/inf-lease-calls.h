@@ -7,7 +7,7 @@
  * takes ownership of @call or @incoming, and replies to it. */
 
 void inf_lease_serve_prepare (InfHostLease *lease, InfRpcCall *call,
-                              const InfSoftwareLimits *limits, InfSoftwareDownload *leader);
+                              const InfSoftwareLimits *limits, InfLeaseFiles *leader);
 void inf_lease_serve_progress (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_check (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call);

@@ -533,13 +533,28 @@ open_entry (const Walk *walk, int dir_fd, const char *name)
   return fd;
 }
 
+/* Spares unchanged inputs the way through the store. A job can restore a file's timestamps, so the
+ * content decides. */
+static gboolean
+is_unchanged_input (Walk *walk, int fd, const char *path, const struct stat *info)
+{
+  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  InfObjectId id;
+
+  return staged && staged->file->kind == INF_ENTRY_FILE
+         && staged->file->object.size_bytes == (guint64)info->st_size
+         && staged->mtime_unix_ns == inf_file_time_from_timespec (&info->st_mtim)
+         && inf_sparse_copy (fd, -1, G_MAXUINT64, walk->copy, id.bytes, NULL, NULL)
+         && inf_object_id_equal (&id, &staged->file->object.id);
+}
+
 static gboolean
 collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const struct stat *info,
               GError **error)
 {
   InfObjectId id;
   guint64 size_bytes;
-  int fd = open_entry (walk, dir_fd, name);
+  inf_autofd int fd = open_entry (walk, dir_fd, name);
 
   if (fd < 0)
     {
@@ -547,12 +562,13 @@ collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const 
       return TRUE;
     }
   inf_copy_expect (walk->copy, (guint64)info->st_size);
+  if (is_unchanged_input (walk, fd, path, info))
+    return TRUE;
   /* Check the free space even though the file is not copied. This rejects a huge sparse file,
    * which would take too long to hash. */
   gboolean is_added
       = inf_store_has_space (walk->store, (guint64)info->st_size, 0, error)
         && inf_store_add_linked (walk->store, fd, walk->copy, &id, &size_bytes, error);
-  close (fd);
   if (!is_added)
     {
       g_prefix_error (error, "%s: ", path);

@@ -1,17 +1,41 @@
 #include "grid/host/inf-lease-files.h"
 
 #include "common/inf-error.h"
+#include "discovery/files/inf-chunk-list.h"
 #include "grid/host/inf-disk-usage.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/lease/inf-tree-download.h"
 
-#include <string.h>
+/* Staging waits for the leader, if there is one. Each step then runs in a thread, after the
+ * download of what it needs and the cache lacks:
+ *
+ *   open_software ─▶ commit_software ─▶ plan_inputs ─▶ fill
+ *   (the manifest)   (packs and proofs)  (a stored list)  (packs and large files) */
 
-/* The steps of staging:
- *
- *   get the software ─▶ download and read the file list ─▶ download the files ─▶ fill the directory
- *                       (only if the list is stored)
- *
- * The worker tasks hold no reference, so the object is never finalized in a worker thread. */
+/* A decoded manifest and its cache entry need about this multiple of its encoded size. */
+#define MANIFEST_MEMORY_FACTOR 4
+#define MIN_MEMORY_BYTES (64 * 1024 * 1024)
+/* A large file must be copied into the job folder if it is cached, and is otherwise moved. Such
+ * files are cached if they total at most this size, or if the download was far slower than a disk.
+ */
+#define MAX_COPIED_BYTES (64 * 1024 * 1024)
+#define SLOW_BYTES_PER_US 50
+
+/* While a step runs, only its thread uses these fields. */
+typedef struct
+{
+  guint64 space_bytes;        /* for the cache and the packs, when the run was started */
+  guint64 largest_pack_bytes; /* of the next run */
+  gboolean has_manifest;      /* it was added to the download */
+  gboolean has_list;          /* likewise, for a stored list of inputs */
+  InfFileList *list;
+  InfTree *packable;
+  InfStorePins *pins; /* the inputs that are cached or arrive in packs */
+  GArray *objects;    /* InfObject of each input, the large ones last */
+  guint n_small;
+  guint64 large_bytes; /* the large inputs that are not cached */
+  gint64 planned_us;
+} Plan;
 
 struct _InfLeaseFiles
 {
@@ -23,8 +47,8 @@ struct _InfLeaseFiles
   InfLeasePrepare *prepare;
   GBytes *request; /* @prepare as it arrived, or NULL */
   InfLeaseDir *dir;
-  guint64 disk_bytes; /* current or expected disk usage */
-  InfSoftwareDownload *download;
+  guint64 disk_bytes;        /* current or expected disk usage */
+  InfTreeDownload *download; /* after staging, it holds packs for the job's other hosts */
   InfCachedSoftware *software;
   InfManifest *manifest;
   GCancellable *cancellable; /* cancelled when the lease stops */
@@ -32,14 +56,15 @@ struct _InfLeaseFiles
   gboolean is_staged;
 
   /* These are set only during staging. */
-  GTask *task; /* keeps this object alive */
-  InfFiles *transfers;
-  InfStorePins *pins; /* keeps the inputs in the store until they are in the directory */
-  GArray *objects;    /* InfObject of each file to download */
-  InfCopy *copy;      /* progress of the copy to the directory, or NULL */
-  InfFetchProgress progress;
-  guint64 noted_bytes; /* bytes downloaded at the last progress check */
-  gint64 began_us, inputs_began_us;
+  GTask *task;              /* keeps this object alive */
+  InfSoftwareLimits limits; /* its service is a weak pointer */
+  InfLeaseFiles *leader;    /* the lease whose software this one is waiting for */
+  gboolean needs_software;
+  Plan plan;
+  guint64 reserved_bytes; /* for the largest pack */
+  guint64 software_bytes; /* the size of the software, once it is present */
+  guint64 noted_bytes;    /* bytes downloaded at the last progress check */
+  gint64 began_us;
 };
 
 G_DEFINE_FINAL_TYPE (InfLeaseFiles, inf_lease_files, G_TYPE_OBJECT)
@@ -64,7 +89,6 @@ inf_lease_files_finalize (GObject *object)
       g_task_set_task_data (task, self->dir, NULL);
       g_task_run_in_thread (task, remove_in_thread);
     }
-  g_clear_pointer (&self->pins, inf_store_pins_free);
   g_object_unref (self->cancellable);
   g_bytes_unref (self->request);
   inf_record_unref (self->prepare);
@@ -77,8 +101,8 @@ static void
 inf_lease_files_class_init (InfLeaseFilesClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_files_finalize;
-  g_signal_new ("inputs-fetched", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_NONE, 1, G_TYPE_POINTER);
+  g_signal_new ("software-ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static void
@@ -133,8 +157,14 @@ inf_lease_files_restore (InfLeaseFiles *self, const char *path, InfLeasePrepare 
 static void
 note_present (InfLeaseFiles *self, guint64 input_bytes)
 {
-  inf_meter_host_expect (self->meter, g_get_monotonic_time (),
-                         input_bytes + (self->manifest ? self->manifest->content_bytes : 0));
+  inf_meter_host_expect (self->meter, g_get_monotonic_time (), input_bytes + self->software_bytes);
+}
+
+static void
+end_software (InfLeaseFiles *self)
+{
+  self->needs_software = FALSE;
+  g_signal_emit_by_name (self, "software-ended");
 }
 
 /* @error: (transfer full) (nullable) */
@@ -145,22 +175,32 @@ end_staging (InfLeaseFiles *self, GError *error)
 
   self->staging_us = g_get_monotonic_time () - self->began_us;
   self->is_staged = !error;
-  self->progress = (InfFetchProgress){ 0 };
-  g_clear_pointer (&self->copy, inf_copy_unref);
-  g_clear_pointer (&self->objects, g_array_unref);
-  g_clear_object (&self->transfers);
+  self->reserved_bytes = 0;
+  g_clear_weak_pointer (&self->limits.service);
+  g_clear_pointer (&self->plan.list, inf_file_list_unref);
+  g_clear_pointer (&self->plan.packable, g_ptr_array_unref);
+  g_clear_pointer (&self->plan.objects, g_array_unref);
+  g_clear_pointer (&self->plan.pins, inf_store_pins_free);
+  inf_store_pins_free (inf_tree_download_steal_pins (self->download));
+  if (error)
+    inf_lease_files_release_software (self);
+  /* This code lets the job try other hosts. */
+  if (self->needs_software && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
+    error->code = INF_ERROR_REFUSED;
+  end_software (self);
   if (error)
     g_task_return_error (task, error);
   else
     g_task_return_boolean (task, TRUE);
 }
 
-/* Ends staging if a step failed with @error (transfer full) or the lease was stopped. Returns
- * whether staging continues. */
+/* Ends staging if a run failed or the lease was stopped. Returns whether staging continues. */
 static gboolean
-end_step (InfLeaseFiles *self, GError *error)
+end_run (InfLeaseFiles *self, GAsyncResult *result)
 {
-  if (!error
+  GError *error = NULL;
+
+  if (inf_tree_download_run_finish (result, &error)
       && (g_cancellable_is_cancelled (self->cancellable)
           || g_cancellable_is_cancelled (g_task_get_cancellable (self->task))))
     error = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the lease was stopped");
@@ -170,80 +210,179 @@ end_step (InfLeaseFiles *self, GError *error)
   return FALSE;
 }
 
-static void
-run_in_thread (InfLeaseFiles *self, GTaskThreadFunc func, GAsyncReadyCallback callback)
+static guint64
+get_pack_bytes (InfLeaseFiles *self)
 {
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, self);
+  return self->download
+             ? MAX (inf_tree_download_get_pack_bytes (self->download), self->reserved_bytes)
+             : 0;
+}
 
-  g_task_set_task_data (task, self, NULL);
-  g_task_run_in_thread (task, func);
+/* Returns: the disk space for the whole cache and this lease's packs. Other leases change it. */
+static guint64
+get_space (InfLeaseFiles *self)
+{
+  guint64 space_bytes
+      = self->limits.service ? self->limits.get_space_bytes (self->limits.service) : G_MAXUINT64;
+
+  return space_bytes + MIN (get_pack_bytes (self), G_MAXUINT64 - space_bytes);
+}
+
+static guint64
+get_pack_space (gpointer data)
+{
+  InfLeaseFiles *self = data;
+  guint64 space_bytes = get_space (self);
+  guint64 used_bytes = inf_software_cache_get_used_bytes (self->context->software_cache);
+
+  return space_bytes - MIN (used_bytes, space_bytes);
 }
 
 static void
-fill_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+run (InfLeaseFiles *self, InfTreeDownloadStep step, GAsyncReadyCallback callback)
 {
-  InfLeaseFiles *self = task_data;
-  GError *error = NULL;
+  self->plan.space_bytes = get_space (self);
+  inf_tree_download_run_async (self->download, step, self->cancellable, callback, self);
+}
 
-  if (inf_lease_dir_fill (self->dir, self->context->store, self->prepare, self->copy, &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
+/* Evicts cache entries until the inputs and a pack of @needed_bytes fit beside the cache. */
+static gboolean
+make_space (InfLeaseFiles *self, guint64 needed_bytes, GError **error)
+{
+  InfSoftwareCache *cache = self->context->software_cache;
+  guint64 space_bytes = self->plan.space_bytes;
+  guint64 disk_bytes = self->limits.input_bytes + needed_bytes;
+  guint64 used_bytes = inf_software_cache_get_used_bytes (cache);
+
+  /* The size is 0 until the cache is loaded. */
+  if (used_bytes == 0 || used_bytes + needed_bytes > space_bytes)
+    inf_software_cache_trim (cache, space_bytes - MIN (needed_bytes, space_bytes));
+  used_bytes = inf_software_cache_get_used_bytes (cache);
+  if (!inf_store_has_space (self->context->store, 0, disk_bytes, NULL))
+    inf_software_cache_trim (cache, used_bytes - MIN (disk_bytes, used_bytes));
+  used_bytes = inf_software_cache_get_used_bytes (cache);
+  if (used_bytes + needed_bytes <= space_bytes)
+    return TRUE;
+  g_autofree char *missing = g_format_size (used_bytes + needed_bytes - space_bytes);
+  return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                        "not enough disk space: the job's files and software would exceed the "
+                        "host's disk limit by %s",
+                        missing);
+}
+
+static gboolean
+fill (gpointer data, InfCopy *copy, GError **error)
+{
+  InfLeaseFiles *self = data;
+  const Plan *plan = &self->plan;
+  guint64 took_us = (guint64)(g_get_monotonic_time () - plan->planned_us);
+  gboolean keeps_large = plan->large_bytes <= MAX (MAX_COPIED_BYTES, took_us * SLOW_BYTES_PER_US)
+                         && self->limits.input_bytes <= plan->space_bytes;
+  guint n_kept = keeps_large ? plan->objects->len : plan->n_small;
+
+  if (n_kept > 0 && self->limits.input_bytes >= INF_PACK_MIN_INPUT_BYTES)
+    inf_software_cache_keep_inputs (
+        self->context->software_cache, (const InfObject *)plan->objects->data, n_kept,
+        inf_endpoint_get_peer_id (self->submitter), self->prepare->program_name,
+        plan->space_bytes - MIN (get_pack_bytes (self), plan->space_bytes));
+  inf_copy_expect (copy, self->limits.input_bytes);
+  return inf_lease_dir_fill (self->dir, self->context->store, self->prepare, copy, error);
 }
 
 static void
 on_filled (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfLeaseFiles *self = user_data;
-  GError *error = NULL;
 
-  /* Let the store delete the input files, because the job directory has its own copies now. */
-  g_clear_pointer (&self->pins, inf_store_pins_free);
-  g_task_propagate_boolean (G_TASK (result), &error);
-  if (end_step (self, error))
-    end_staging (self, NULL);
-}
-
-static void
-on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  InfLeaseFiles *self = user_data;
-  GError *error = NULL;
-
-  inf_files_fetch_finish (INF_FILES (source), result, &error);
-  if (!end_step (self, error))
+  if (!end_run (self, result))
     return;
-  const InfFetchedInputs inputs = {
-    .submitter = inf_endpoint_get_peer_id (self->submitter),
-    .objects = self->objects,
-    .fetched_bytes = self->progress.size_bytes,
-    .took_us = g_get_monotonic_time () - self->inputs_began_us,
-  };
-  g_signal_emit_by_name (self, "inputs-fetched", &inputs);
-  note_present (self, inf_lease_prepare_count_bytes (self->prepare));
-  self->copy = inf_copy_new ();
-  inf_copy_expect (self->copy, inf_lease_prepare_count_bytes (self->prepare));
-  run_in_thread (self, fill_in_thread, on_filled);
+  note_present (self, self->limits.input_bytes);
+  end_staging (self, NULL);
+}
+
+/* Notes @object as an input. Returns whether the cache has it, and pins it if so. Only the
+ * submitter's own inputs count: even a request for a proof would reveal those of others. */
+static gboolean
+find_input (InfLeaseFiles *self, const InfObject *object)
+{
+  g_array_append_val (self->plan.objects, *object);
+  return inf_software_cache_holds (self->context->software_cache, object,
+                                   inf_endpoint_get_peer_id (self->submitter), self->plan.pins);
 }
 
 static void
-on_progress (const InfFetchProgress *progress, gpointer user_data)
+plan_small_inputs (InfLeaseFiles *self)
 {
-  INF_LEASE_FILES (user_data)->progress = *progress;
+  InfStore *store = self->context->store;
+  InfTree *tree = inf_pack_list_inputs (self->plan.list->files, &self->prepare->program);
+  g_autoptr (GArray) missing = g_array_new (FALSE, FALSE, sizeof (guint32));
+
+  self->plan.packable = tree;
+  for (guint32 i = 0; i < tree->len; i++)
+    if (!find_input (self, &inf_tree_get (tree, i)->object))
+      g_array_append_val (missing, i);
+  self->plan.n_small = self->plan.objects->len;
+  guint64 content_bytes = inf_pack_count_content (tree, missing);
+  guint64 pack_bytes = inf_pack_get_largest_size (tree, missing);
+  /* Packs must not make a job fail that fits without them. This node's own jobs need none. */
+  gboolean uses_packs
+      = content_bytes >= INF_PACK_MIN_INPUT_BYTES && pack_bytes <= self->plan.space_bytes / 2
+        && !inf_peer_id_equal (inf_endpoint_get_peer_id (self->submitter),
+                               inf_keypair_get_peer_id (self->context->keypair))
+        && inf_store_has_space (store, 0, self->limits.input_bytes + 2 * content_bytes, NULL)
+        && make_space (self, pack_bytes, NULL);
+  for (guint i = 0; i < missing->len; i++)
+    if (uses_packs)
+      inf_store_pins_add (self->plan.pins, &inf_pack_get_entry (tree, missing, i)->object.id);
+    else
+      inf_tree_download_add (self->download, &inf_pack_get_entry (tree, missing, i)->object);
+  if (uses_packs)
+    inf_tree_download_add_packs (self->download, INF_PACK_INPUTS, &(InfPackFiles){ tree, store },
+                                 missing);
+  self->plan.largest_pack_bytes = uses_packs ? pack_bytes : 0;
 }
 
 static void
-add_object (InfLeaseFiles *self, const InfObject *object)
+plan_large_input (InfLeaseFiles *self, const InfObject *object)
 {
-  inf_store_pins_add (self->pins, &object->id);
-  g_array_append_val (self->objects, *object);
+  if (object->size_bytes < INF_CHUNKED_MIN_BYTES || find_input (self, object))
+    return;
+  inf_tree_download_add (self->download, object);
+  self->plan.large_bytes += object->size_bytes;
 }
 
-static void
-fetch_objects (InfLeaseFiles *self, GAsyncReadyCallback callback)
+/* Succeeds without a list if that must be downloaded first. */
+static gboolean
+plan_inputs (gpointer data, InfCopy *copy, GError **error)
 {
-  inf_files_fetch_async (self->transfers, self->submitter, (const InfObject *)self->objects->data,
-                         self->objects->len, self->cancellable, on_progress, self, callback, self);
+  InfLeaseFiles *self = data;
+  const InfLeasePrepare *prepare = self->prepare;
+  gboolean is_stored = inf_object_is_known (&prepare->list);
+  Plan *plan = &self->plan;
+
+  if (is_stored && !plan->has_list && !find_input (self, &prepare->list))
+    {
+      inf_tree_download_add (self->download, &prepare->list);
+      plan->has_list = TRUE;
+      return TRUE;
+    }
+  plan->list = is_stored ? inf_stored_list_get (self->context->store, &prepare->list, error)
+                         : inf_file_list_ref (prepare->files);
+  if (!plan->list)
+    return FALSE;
+  const InfTree *files = plan->list->files;
+  /* The disk limit was checked against the declared size. */
+  if (is_stored && inf_tree_count_bytes (files) > prepare->list_content_bytes)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the job's files are larger than the submitter declared");
+  plan_small_inputs (self);
+  if (inf_object_is_known (&prepare->program))
+    plan_large_input (self, &prepare->program);
+  for (guint i = 0; i < files->len; i++)
+    if (inf_tree_get (files, i)->kind == INF_ENTRY_FILE)
+      plan_large_input (self, &inf_tree_get (files, i)->object);
+  plan->planned_us = g_get_monotonic_time ();
+  return TRUE;
 }
 
 /* Adds the space for directories and small files, which the declared size leaves out. */
@@ -252,7 +391,7 @@ reserve_overhead (InfLeaseFiles *self, GError **error)
 {
   guint64 overhead_bytes = inf_disk_usage_predict_overhead (self->prepare);
 
-  if (overhead_bytes > inf_software_download_get_space (self->download))
+  if (overhead_bytes > get_space (self))
     {
       g_autofree char *needed = g_format_size (self->disk_bytes + overhead_bytes);
 
@@ -266,99 +405,151 @@ reserve_overhead (InfLeaseFiles *self, GError **error)
 }
 
 static void
-fetch_inputs (InfLeaseFiles *self)
-{
-  const GPtrArray *files = self->prepare->files->files;
-  GError *error = NULL;
-
-  if (!reserve_overhead (self, &error))
-    {
-      end_staging (self, error);
-      return;
-    }
-  g_array_set_size (self->objects, 0);
-  if (inf_object_is_known (&self->prepare->program))
-    add_object (self, &self->prepare->program);
-  for (guint i = 0; i < files->len; i++)
-    {
-      const InfTreeEntry *file = files->pdata[i];
-      if (file->kind == INF_ENTRY_FILE)
-        add_object (self, &file->object);
-    }
-  fetch_objects (self, on_fetched);
-}
-
-static void
-read_list_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
-{
-  const InfLeaseFiles *self = task_data;
-  GError *error = NULL;
-  InfFileList *files = inf_stored_list_get (self->context->store, &self->prepare->list, &error);
-
-  if (files)
-    g_task_return_pointer (task, files, (GDestroyNotify)inf_file_list_unref);
-  else
-    g_task_return_error (task, error);
-}
-
-/* Rejects a file list whose files are larger in total than the submitter declared, because the
- * disk limit was checked against the declared size. */
-static void
-on_list_read (GObject *source, GAsyncResult *result, gpointer user_data)
+on_inputs_planned (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfLeaseFiles *self = user_data;
   GError *error = NULL;
-  g_autoptr (InfFileList) files = g_task_propagate_pointer (G_TASK (result), &error);
 
-  if (files && inf_tree_count_bytes (files->files) > self->prepare->list_content_bytes)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
-                         "the job's files are larger than the submitter declared");
-  if (!end_step (self, error))
+  if (!end_run (self, result))
     return;
+  if (!self->plan.list)
+    {
+      run (self, plan_inputs, on_inputs_planned);
+      return;
+    }
   inf_file_list_unref (self->prepare->files);
-  self->prepare->files = g_steal_pointer (&files);
-  fetch_inputs (self);
+  self->prepare->files = g_steal_pointer (&self->plan.list);
+  self->reserved_bytes = self->plan.largest_pack_bytes;
+  if (reserve_overhead (self, &error))
+    run (self, fill, on_filled);
+  else
+    end_staging (self, error);
 }
 
-static void
-on_list_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
+static gboolean
+commit_software (gpointer data, InfCopy *copy, GError **error)
 {
-  GError *error = NULL;
+  InfLeaseFiles *self = data;
 
-  inf_files_fetch_finish (INF_FILES (source), result, &error);
-  if (end_step (user_data, error))
-    run_in_thread (user_data, read_list_in_thread, on_list_read);
+  return !self->software || inf_cached_software_commit (self->software, copy, error);
 }
 
 static void
-on_software_ready (GObject *source, GAsyncResult *result, gpointer user_data)
+on_software_committed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfLeaseFiles *self = user_data;
-  g_autoptr (InfCachedSoftware) software = NULL;
-  g_autoptr (InfManifest) manifest = NULL;
-  GError *error = NULL;
 
-  if (!inf_software_download_run_finish (INF_SOFTWARE_DOWNLOAD (source), result, &manifest,
-                                         &software, &error))
-    g_clear_object (&self->download);
-  if (!end_step (self, error))
+  if (!end_run (self, result))
     return;
-  self->software = g_steal_pointer (&software);
-  self->manifest = g_steal_pointer (&manifest);
-  self->inputs_began_us = g_get_monotonic_time ();
+  self->software_bytes = self->manifest ? self->manifest->content_bytes : 0;
   note_present (self, 0);
-  if (!inf_object_is_known (&self->prepare->list))
+  end_software (self);
+  run (self, plan_inputs, on_inputs_planned);
+}
+
+static gboolean
+add_manifest (InfLeaseFiles *self, GError **error)
+{
+  const InfObject *object = &self->prepare->manifest;
+
+  if (object->size_bytes > self->plan.space_bytes
+      || object->size_bytes
+             > MAX (self->limits.memory_bytes, MIN_MEMORY_BYTES) / MANIFEST_MEMORY_FACTOR)
+    return inf_error_set (
+        error, INF_ERROR_TOO_LARGE,
+        "the job's software has too many files for the lease's memory or the host's disk limit");
+  inf_tree_download_add (self->download, object);
+  self->plan.has_manifest = TRUE;
+  return TRUE;
+}
+
+/* Succeeds without opening the cache entry if the manifest must be downloaded first. */
+static gboolean
+open_software (gpointer data, InfCopy *copy, GError **error)
+{
+  InfLeaseFiles *self = data;
+  InfSoftwareCache *cache = self->context->software_cache;
+  const InfPeerId *submitter = inf_endpoint_get_peer_id (self->submitter);
+  const InfObject *object = &self->prepare->manifest;
+
+  if (!inf_object_is_known (object) || self->software)
+    return make_space (self, self->plan.largest_pack_bytes, error);
+  self->manifest = self->plan.has_manifest
+                       ? inf_stored_manifest_get (self->context->store, object, error)
+                       : inf_software_cache_lookup_manifest (cache, object->id.bytes, submitter);
+  if (!self->manifest)
+    return !self->plan.has_manifest && add_manifest (self, error);
+  self->software
+      = inf_software_cache_open (cache, object->id.bytes, self->manifest, submitter,
+                                 self->limits.can_overlay, self->plan.space_bytes, copy, error);
+  if (!self->software)
+    return FALSE;
+  inf_cached_software_describe (self->software, self->prepare->program_name);
+  g_autoptr (GArray) missing = inf_cached_software_list_missing (self->software);
+  self->plan.largest_pack_bytes = inf_pack_get_largest_size (self->manifest->entries, missing);
+  return make_space (self, self->plan.largest_pack_bytes, error);
+}
+
+static void
+on_software_opened (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfLeaseFiles *self = user_data;
+  guint64 used_bytes = inf_software_cache_get_used_bytes (self->context->software_cache);
+
+  if (!end_run (self, result))
+    return;
+  /* Another lease may have taken the space while the thread ran. */
+  if ((self->plan.has_manifest && !self->software)
+      || used_bytes + self->plan.largest_pack_bytes > get_space (self))
     {
-      fetch_inputs (self);
+      run (self, open_software, on_software_opened);
       return;
     }
-  add_object (self, &self->prepare->list);
-  fetch_objects (self, on_list_fetched);
+  if (self->software)
+    {
+      const InfPackFiles files
+          = { self->manifest->entries, self->context->store, .cached = self->software };
+      g_autoptr (GArray) missing = inf_cached_software_list_missing (self->software);
+      g_autoptr (GArray) unproven = inf_cached_software_list_unproven (self->software);
+
+      inf_tree_download_add_packs (self->download, INF_PACK_SOFTWARE, &files, missing);
+      inf_tree_download_add_packs (self->download, INF_PACK_PROOF, &files, unproven);
+    }
+  self->reserved_bytes = self->plan.largest_pack_bytes;
+  run (self, commit_software, on_software_committed);
+}
+
+static void
+stop_waiting (InfLeaseFiles *self)
+{
+  g_signal_handlers_disconnect_by_data (self->leader, self);
+  g_clear_object (&self->leader);
+  run (self, open_software, on_software_opened);
+}
+
+/* Returns: (transfer full) (element-type InfEndpoint): starting with the host after this one */
+static GPtrArray *
+list_other_hosts (InfLeaseFiles *self)
+{
+  GPtrArray *hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_endpoint_unref);
+  const GPtrArray *all = self->prepare->participants;
+
+  for (guint i = 0; i < all->len; i++)
+    {
+      const InfLeaseParticipant *other = all->pdata[(self->prepare->own_index + i) % all->len];
+      g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &other->peer_id);
+
+      if (info && !info->is_self
+          && !inf_peer_id_equal (&info->id, inf_endpoint_get_peer_id (self->submitter)))
+        g_ptr_array_add (hosts, inf_endpoint_new (&info->id, (const char *const *)info->addresses));
+    }
+  return hosts;
 }
 
 /**
  * inf_lease_files_stage_async:
- * @leader: (nullable): see inf_software_download_run_async()
+ * @leader: (nullable): a lease to wait for, so that no software is downloaded twice; see
+ *   inf_lease_files_is_leading()
  * @cancellable: (nullable): takes effect between two steps
  *
  * Puts the program and the input files into the directory, and the software into the cache. Call
@@ -366,19 +557,27 @@ on_software_ready (GObject *source, GAsyncResult *result, gpointer user_data)
  */
 void
 inf_lease_files_stage_async (InfLeaseFiles *self, const InfSoftwareLimits *limits,
-                             InfSoftwareDownload *leader, GCancellable *cancellable,
+                             InfLeaseFiles *leader, GCancellable *cancellable,
                              GAsyncReadyCallback callback, gpointer user_data)
 {
+  const InfPackSwarm swarm
+      = { self->context->links, self->prepare->job_id, list_other_hosts (self), get_pack_space };
+
   self->task = g_task_new (self, cancellable, callback, user_data);
   g_task_set_check_cancellable (self->task, FALSE);
-  self->transfers
-      = inf_files_ref_for_peer (self->context->files, inf_endpoint_get_peer_id (self->submitter));
-  self->pins = inf_store_pins_new (self->context->store);
-  self->objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  self->limits = *limits;
+  if (limits->service)
+    g_object_add_weak_pointer (limits->service, (gpointer *)&self->limits.service);
+  self->plan.pins = inf_store_pins_new (self->context->store);
+  self->plan.objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
   self->began_us = g_get_monotonic_time ();
-  self->download
-      = inf_software_download_new (self->context, self->submitter, self->prepare, limits);
-  inf_software_download_run_async (self->download, leader, on_software_ready, self);
+  self->needs_software = TRUE;
+  self->download = inf_tree_download_new (self->context->files, self->context->store,
+                                          self->submitter, &swarm, self);
+  if (g_set_object (&self->leader, leader))
+    g_signal_connect_swapped (leader, "software-ended", G_CALLBACK (stop_waiting), self);
+  else
+    run (self, open_software, on_software_opened);
 }
 
 gboolean
@@ -391,41 +590,43 @@ inf_lease_files_stage_finish (GAsyncResult *result, GError **error)
 void
 inf_lease_files_note_progress (InfLeaseFiles *self)
 {
-  InfFetchProgress software;
+  InfFetchProgress progress;
 
-  /* The submitter may need a long time to pack software, so only the total wait limits this step.
-   */
-  if (self->download && inf_software_download_is_running (self->download))
-    {
-      inf_software_download_get_progress (self->download, &software);
-      inf_meter_host_expect (self->meter, g_get_monotonic_time (), software.got_bytes);
-    }
-  if (self->copy || self->progress.got_bytes != self->noted_bytes)
-    note_present (self, self->progress.got_bytes);
-  self->noted_bytes = self->progress.got_bytes;
+  if (!self->task)
+    return;
+  gboolean is_local = inf_tree_download_get_progress ((self->leader ?: self)->download, &progress);
+  /* The submitter may need a long time to pack software, so only the total wait limits that. */
+  if (self->needs_software || is_local || progress.got_bytes != self->noted_bytes)
+    note_present (self, progress.got_bytes);
+  self->noted_bytes = progress.got_bytes;
 }
 
 void
 inf_lease_files_cancel (InfLeaseFiles *self)
 {
   g_cancellable_cancel (self->cancellable);
-  if (self->copy)
-    inf_copy_cancel (self->copy);
-  if (self->download)
-    inf_software_download_cancel (self->download);
+  if (self->leader)
+    stop_waiting (self);
 }
 
-/* Drops the packs of software that were kept for the job's other hosts. */
+/* Drops the packs that were kept for the job's other hosts. */
 void
 inf_lease_files_release_packs (InfLeaseFiles *self)
 {
-  g_clear_object (&self->download);
+  if (!self->task)
+    g_clear_object (&self->download);
 }
 
 /* Lets the cache evict the software. No process of the lease may be left. */
 void
 inf_lease_files_release_software (InfLeaseFiles *self)
 {
+  /* Staging releases the software when it fails. */
+  if (self->task)
+    {
+      inf_lease_files_cancel (self);
+      return;
+    }
   g_clear_object (&self->download);
   g_clear_pointer (&self->software, inf_cached_software_free);
   g_clear_pointer (&self->manifest, inf_manifest_unref);
@@ -460,11 +661,15 @@ inf_lease_files_is_staged (InfLeaseFiles *self)
   return self->is_staged;
 }
 
-/* Returns: (transfer none) (nullable): %NULL before staging, and once its packs are released */
-InfSoftwareDownload *
-inf_lease_files_get_download (InfLeaseFiles *self)
+/* Returns: whether @self is getting this software from @submitter, and is not waiting for another
+ *   lease itself */
+gboolean
+inf_lease_files_is_leading (InfLeaseFiles *self, const InfPeerId *submitter,
+                            const InfObject *manifest)
 {
-  return self->download;
+  return self->needs_software && !self->leader && inf_object_is_known (manifest)
+         && inf_peer_id_equal (inf_endpoint_get_peer_id (self->submitter), submitter)
+         && inf_object_equal (&self->prepare->manifest, manifest);
 }
 
 /* Returns: (transfer none) (nullable): the job's software environment, if it has one */
@@ -479,14 +684,11 @@ inf_lease_files_get_software (InfLeaseFiles *self, InfManifest **ret_manifest)
 InfLeaseProgress
 inf_lease_files_get_progress (InfLeaseFiles *self)
 {
-  InfFetchProgress fetch = self->progress;
+  InfFetchProgress fetch = { 0 };
 
-  if (self->download && inf_software_download_is_running (self->download))
-    inf_software_download_get_progress (self->download, &fetch);
-  InfLeaseProgress progress = { fetch.got_bytes, fetch.size_bytes, fetch.rate };
-  if (self->copy)
-    inf_copy_get_progress (self->copy, &progress.done_bytes, &progress.size_bytes);
-  return progress;
+  if (self->task)
+    inf_tree_download_get_progress ((self->leader ?: self)->download, &fetch);
+  return (InfLeaseProgress){ fetch.got_bytes, fetch.size_bytes, fetch.rate };
 }
 
 gint64
@@ -503,8 +705,7 @@ inf_lease_files_get_staging_us (InfLeaseFiles *self)
 guint64
 inf_lease_files_get_disk_bytes (InfLeaseFiles *self)
 {
-  return self->disk_bytes
-         + (self->download ? inf_software_download_get_disk_bytes (self->download) : 0);
+  return self->disk_bytes + get_pack_bytes (self);
 }
 
 void

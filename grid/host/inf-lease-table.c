@@ -243,8 +243,6 @@ inf_lease_table_add (InfLeaseTable *self, InfHostLease *lease)
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
 
   g_signal_connect_object (lease, "changed", G_CALLBACK (on_lease_changed), self, 0);
-  g_signal_connect_object (parts->files, "inputs-fetched", G_CALLBACK (inf_host_disk_cache_inputs),
-                           self->disk, G_CONNECT_SWAPPED);
   g_signal_connect_object (parts->checkpoints, "make-space", G_CALLBACK (make_checkpoint_space),
                            self, G_CONNECT_SWAPPED);
   g_ptr_array_add (self->all, lease);

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/lease/inf-tree-download.h"
 
 #include <string.h>
 
@@ -89,15 +90,11 @@ inf_checkpoint_files_free (InfCheckpointFiles *files)
 /* The steps: download the list ─▶ read it ─▶ download the files ─▶ sync them. */
 typedef struct
 {
-  InfFiles *transfers;
+  InfTreeDownload *download;
   InfStore *store;
-  InfEndpoint *source;
+  InfPeerId source;
   char **patterns;
-  InfFilesProgressFunc progress;
-  gpointer user_data;
-  GArray *objects; /* InfObject of each file of the next download */
   InfCheckpointFiles *files;
-  guint step;
 } Fetch;
 
 static void
@@ -106,24 +103,16 @@ fetch_free (gpointer data)
   Fetch *fetch = data;
 
   inf_checkpoint_files_free (fetch->files);
-  g_array_unref (fetch->objects);
   g_strfreev (fetch->patterns);
-  inf_endpoint_unref (fetch->source);
   inf_store_unref (fetch->store);
-  g_object_unref (fetch->transfers);
+  g_object_unref (fetch->download);
   g_free (fetch);
 }
 
-static void
-add_object (Fetch *fetch, const InfObject *object)
-{
-  inf_store_pins_add (fetch->files->pins, &object->id);
-  g_array_append_val (fetch->objects, *object);
-}
-
 static gboolean
-read_list (Fetch *fetch, GError **error)
+read_list (gpointer data, InfCopy *copy, GError **error)
 {
+  Fetch *fetch = data;
   const InfCheckpoint *checkpoint = fetch->files->checkpoint;
   InfFileList *list = inf_stored_list_get (fetch->store, &checkpoint->list, error);
   gboolean is_wanted = TRUE;
@@ -133,82 +122,42 @@ read_list (Fetch *fetch, GError **error)
     return FALSE;
   if (inf_checkpoint_count_bytes (list) > checkpoint->disk_bytes)
     return inf_error_set (error, INF_ERROR_INVALID, "the checkpoint is larger than declared");
-  g_array_set_size (fetch->objects, 0);
   for (guint i = 0; i < list->removed->len; i++)
     is_wanted &= inf_job_patterns_match (fetch->patterns, list->removed->pdata[i]);
   for (guint i = 0; i < list->files->len; i++)
-    {
-      const InfTreeEntry *file = list->files->pdata[i];
-
-      is_wanted &= inf_job_patterns_match (fetch->patterns, file->path);
-      if (file->kind == INF_ENTRY_FILE)
-        add_object (fetch, &file->object);
-    }
+    is_wanted &= inf_job_patterns_match (fetch->patterns, inf_tree_get (list->files, i)->path);
+  inf_tree_download_add_tree (fetch->download, list->files);
   return (is_wanted && list->n_missing == 0)
          || inf_error_set (error, INF_ERROR_INVALID, "the checkpoint lists other files");
 }
 
-static void
-work_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+static gboolean
+sync_files (gpointer data, InfCopy *copy, GError **error)
 {
-  Fetch *fetch = task_data;
-  GError *error = NULL;
+  Fetch *fetch = data;
 
-  if (fetch->step == 0 ? read_list (fetch, &error)
-                       : inf_store_pins_sync (fetch->files->pins, &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
-}
-
-static void download (GTask *task);
-
-static void
-on_worked (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  Fetch *fetch = g_task_get_task_data (task);
-  GError *error = NULL;
-
-  if (!g_task_propagate_boolean (G_TASK (result), &error))
-    g_task_return_error (task, error);
-  else if (fetch->step++ == 0)
-    download (g_steal_pointer (&task));
-  else
-    {
-      /* A peer must send every object that it could not download, so this spares it the files
-       * that are unchanged in the next generation. */
-      inf_store_pins_grant (fetch->files->pins, inf_endpoint_get_peer_id (fetch->source));
-      g_task_return_pointer (task, g_steal_pointer (&fetch->files),
-                             (GDestroyNotify)inf_checkpoint_files_free);
-    }
+  fetch->files->pins = inf_tree_download_steal_pins (fetch->download);
+  /* A peer must send every object that it could not download, so this spares it the files that are
+   * unchanged in the next generation. */
+  inf_store_pins_grant (fetch->files->pins, &fetch->source);
+  return inf_store_pins_sync (fetch->files->pins, error);
 }
 
 static void
 on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
+  Fetch *fetch = g_task_get_task_data (task);
   GError *error = NULL;
 
-  if (!inf_files_fetch_finish (INF_FILES (source), result, &error))
-    {
-      g_task_return_error (task, error);
-      return;
-    }
-  g_autoptr (GTask) worker = g_task_new (NULL, NULL, on_worked, g_object_ref (task));
-  g_task_set_task_data (worker, g_task_get_task_data (task), NULL);
-  g_task_run_in_thread (worker, work_in_thread);
-}
-
-/* Takes ownership of @task. */
-static void
-download (GTask *task)
-{
-  Fetch *fetch = g_task_get_task_data (task);
-
-  inf_files_fetch_async (fetch->transfers, fetch->source, (const InfObject *)fetch->objects->data,
-                         fetch->objects->len, g_task_get_cancellable (task), fetch->progress,
-                         fetch->user_data, on_downloaded, task);
+  if (!inf_tree_download_run_finish (result, &error))
+    g_task_return_error (task, error);
+  else if (!fetch->files->pins)
+    inf_tree_download_run_async (fetch->download, sync_files, g_task_get_cancellable (task),
+                                 on_downloaded, g_object_ref (task));
+  else
+    g_task_return_pointer (task, g_steal_pointer (&fetch->files),
+                           (GDestroyNotify)inf_checkpoint_files_free);
 }
 
 /**
@@ -230,17 +179,13 @@ inf_checkpoint_fetch_async (InfFiles *files, InfStore *store, InfEndpoint *sourc
   Fetch *fetch = g_new0 (Fetch, 1);
   GError *error = NULL;
 
-  fetch->transfers = inf_files_ref_for_peer (files, inf_endpoint_get_peer_id (source));
+  fetch->download = inf_tree_download_new (files, store, source, NULL, fetch);
   fetch->store = inf_store_ref (store);
-  fetch->source = inf_endpoint_ref (source);
+  fetch->source = *inf_endpoint_get_peer_id (source);
   fetch->patterns = g_strdupv (patterns);
-  fetch->progress = progress;
-  fetch->user_data = user_data;
-  fetch->objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
   fetch->files = g_new0 (InfCheckpointFiles, 1);
   fetch->files->statement = g_bytes_ref (statement);
   fetch->files->checkpoint = inf_record_ref (checkpoint);
-  fetch->files->pins = inf_store_pins_new (store);
   g_task_set_task_data (task, fetch, fetch_free);
   if (!inf_store_has_space (store, 0, 2 * checkpoint->disk_bytes + checkpoint->list.size_bytes,
                             &error))
@@ -248,8 +193,10 @@ inf_checkpoint_fetch_async (InfFiles *files, InfStore *store, InfEndpoint *sourc
       g_task_return_error (task, error);
       return;
     }
-  add_object (fetch, &checkpoint->list);
-  download (g_steal_pointer (&task));
+  inf_tree_download_watch (fetch->download, progress, user_data);
+  inf_tree_download_add (fetch->download, &checkpoint->list);
+  inf_tree_download_run_async (fetch->download, read_list, cancellable, on_downloaded,
+                               g_steal_pointer (&task));
 }
 
 /**

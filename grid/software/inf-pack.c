@@ -2,6 +2,8 @@
 
 #include "common/inf-fd.h"
 #include "common/inf-error.h"
+#include "common/inf-sparse.h"
+#include "discovery/files/inf-chunk-list.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,31 +18,51 @@
 /* Limits the memory that a hostile pack can make the reader allocate to 4 MiB. */
 #define MAX_WINDOW_LOG 22
 
-static const InfTreeEntry *
-get_entry (const InfManifest *manifest, const GArray *indexes, guint position)
+/**
+ * inf_pack_list_inputs:
+ * @files: a job's inputs, sorted
+ * @program: its program, or all zero
+ *
+ * Returns: (transfer full): one entry for each distinct content that can travel in packs. Files
+ * that are large enough for the swarm don't, because they would be written and hashed twice
+ */
+InfTree *
+inf_pack_list_inputs (const InfTree *files, const InfObject *program)
 {
-  return manifest->entries->pdata[g_array_index (indexes, guint32, position)];
+  g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_id_hash, inf_object_equal);
+  const InfTreeEntry last = { .path = "program", .object = *program };
+  InfTree *tree = inf_tree_new ();
+
+  for (guint i = 0; i < files->len + inf_object_is_known (program); i++)
+    {
+      const InfTreeEntry *entry = i < files->len ? inf_tree_get (files, i) : &last;
+
+      if (entry->kind == INF_ENTRY_FILE && entry->object.size_bytes < INF_CHUNKED_MIN_BYTES
+          && g_hash_table_add (seen, (gpointer)&entry->object))
+        inf_tree_add (tree, entry);
+    }
+  return tree;
 }
 
 /**
  * inf_pack_split:
  * @indexes: ascending
  *
- * Divides files among packs. The manifest is cut into groups that depend on nothing else, and a
+ * Divides files among packs. The tree is cut into groups that depend on nothing else, and a
  * pack ends where a group ends. So hosts that lack nearly the same files share most packs.
  *
  * Returns: (transfer full) (element-type GArray): the indexes of each pack
  */
 GPtrArray *
-inf_pack_split (const InfManifest *manifest, const GArray *indexes)
+inf_pack_split (const InfTree *tree, const GArray *indexes)
 {
   GPtrArray *packs = g_ptr_array_new_with_free_func ((GDestroyNotify)g_array_unref);
   guint64 group_bytes = 0, pack_bytes = 0;
   GArray *pack = NULL;
 
-  for (guint32 index = 0, next = 0; next < indexes->len && index < manifest->entries->len; index++)
+  for (guint32 index = 0, next = 0; next < indexes->len && index < tree->len; index++)
     {
-      guint64 size_bytes = inf_tree_get (manifest->entries, index)->object.size_bytes;
+      guint64 size_bytes = inf_tree_get (tree, index)->object.size_bytes;
 
       if (index == g_array_index (indexes, guint32, next))
         {
@@ -74,12 +96,12 @@ inf_pack_split (const InfManifest *manifest, const GArray *indexes)
 
 /* Returns: the total size of the files, in bytes */
 guint64
-inf_pack_count_content (const InfManifest *manifest, const GArray *indexes)
+inf_pack_count_content (const InfTree *tree, const GArray *indexes)
 {
   guint64 size_bytes = 0;
 
   for (guint i = 0; i < indexes->len; i++)
-    size_bytes += get_entry (manifest, indexes, i)->object.size_bytes;
+    size_bytes += inf_pack_get_entry (tree, indexes, i)->object.size_bytes;
   return size_bytes;
 }
 
@@ -88,6 +110,18 @@ guint64
 inf_pack_get_max_size (guint64 content_bytes)
 {
   return content_bytes + content_bytes / 128 + 1024;
+}
+
+/* Returns: the disk space that the largest pack of inf_pack_split() can need */
+guint64
+inf_pack_get_largest_size (const InfTree *tree, const GArray *indexes)
+{
+  g_autoptr (GPtrArray) packs = inf_pack_split (tree, indexes);
+  guint64 largest_bytes = 0;
+
+  for (guint i = 0; i < packs->len; i++)
+    largest_bytes = MAX (largest_bytes, inf_pack_count_content (tree, packs->pdata[i]));
+  return packs->len > 0 ? inf_pack_get_max_size (largest_bytes) : 0;
 }
 
 typedef gboolean (*ConsumeFunc) (gpointer consumer, const void *data, gsize size_bytes,
@@ -109,9 +143,10 @@ refuse_source (const InfTreeEntry *entry, int error_number, GError **error)
   return FALSE;
 }
 
+/* @can_change: whether the file is the user's own, and must be verified */
 static gboolean
-read_verified (int fd, const InfTreeEntry *entry, guint8 *buffer, ConsumeFunc consume,
-               gpointer consumer, InfCopy *copy, GError **error)
+read_source (int fd, const InfTreeEntry *entry, gboolean can_change, guint8 *buffer,
+             ConsumeFunc consume, gpointer consumer, InfCopy *copy, GError **error)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   guint8 digest[INF_SHA256_SIZE_BYTES];
@@ -127,35 +162,50 @@ read_verified (int fd, const InfTreeEntry *entry, guint8 *buffer, ConsumeFunc co
 
       if (n <= 0)
         return refuse_source (entry, n < 0 ? errno : 0, error);
-      inf_sha256_update (hash, buffer, (gsize)n);
+      if (can_change)
+        inf_sha256_update (hash, buffer, (gsize)n);
       if (!consume (consumer, buffer, (gsize)n, error)
           || !inf_copy_advance (copy, (guint64)n, error))
         return FALSE;
       left_bytes -= (guint64)n;
     }
   inf_sha256_finish (hash, digest);
-  return memcmp (digest, entry->object.id.bytes, sizeof digest) == 0
+  return !can_change || memcmp (digest, entry->object.id.bytes, sizeof digest) == 0
          || refuse_source (entry, 0, error);
+}
+
+static int
+open_source (const InfPackFiles *files, guint index, GError **error)
+{
+  const InfTreeEntry *entry = inf_tree_get (files->tree, index);
+  guint64 size_bytes;
+
+  if (files->cached)
+    return inf_cached_software_open_content (files->cached, index, error);
+  if (!files->software)
+    return inf_store_open_object (files->store, &entry->object.id, &size_bytes, error);
+  g_autofree char *source = inf_software_dup_source (files->software, entry);
+  int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+  if (fd < 0)
+    refuse_source (entry, errno, error);
+  return fd;
 }
 
 /* Passes the contents of the files to @consume, whose result is valid only on success. */
 static gboolean
-read_sources (const InfSoftware *software, const GArray *indexes, ConsumeFunc consume,
+read_sources (const InfPackFiles *files, const GArray *indexes, ConsumeFunc consume,
               gpointer consumer, InfCopy *copy, GError **error)
 {
   g_autofree guint8 *buffer = g_malloc (BUFFER_BYTES);
 
   for (guint i = 0; i < indexes->len; i++)
     {
-      const InfTreeEntry *entry = get_entry (software->manifest, indexes, i);
-      g_autofree char *source = inf_software_dup_source (software, entry);
-      int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+      const InfTreeEntry *entry = inf_pack_get_entry (files->tree, indexes, i);
+      inf_autofd int fd = open_source (files, g_array_index (indexes, guint32, i), error);
 
-      if (fd < 0)
-        return refuse_source (entry, errno, error);
-      gboolean is_read = read_verified (fd, entry, buffer, consume, consumer, copy, error);
-      close (fd);
-      if (!is_read)
+      if (fd < 0
+          || !read_source (fd, entry, files->software != NULL, buffer, consume, consumer, copy,
+                           error))
         return FALSE;
     }
   return TRUE;
@@ -183,11 +233,11 @@ compress (gpointer consumer, const void *data, gsize size_bytes, GError **error)
       result
           = ZSTD_compressStream2 (writer->context, &out, &in, data ? ZSTD_e_continue : ZSTD_e_end);
       if (ZSTD_isError (result))
-        return inf_error_set (error, INF_ERROR_FAILED, "cannot pack the job's software: %s",
+        return inf_error_set (error, INF_ERROR_FAILED, "cannot pack the job's files: %s",
                               ZSTD_getErrorName (result));
       if (!inf_fd_write_all (writer->fd, writer->buffer, out.pos))
         return inf_error_set_errno (error, inf_error_code_for_write (errno),
-                                    "cannot pack the job's software");
+                                    "cannot pack the job's files");
     }
   while (data ? in.pos < in.size : result > 0);
   return TRUE;
@@ -203,7 +253,7 @@ compress (gpointer consumer, const void *data, gsize size_bytes, GError **error)
  * Reads files from their sources, verifies and compresses them. Blocks.
  */
 gboolean
-inf_pack_write (const InfSoftware *software, const GArray *indexes, int fd, InfCopy *copy,
+inf_pack_write (const InfPackFiles *files, const GArray *indexes, int fd, InfCopy *copy,
                 GError **error)
 {
   g_autofree Writer *writer = g_new (Writer, 1);
@@ -213,7 +263,7 @@ inf_pack_write (const InfSoftware *software, const GArray *indexes, int fd, InfC
   if (!writer->context)
     g_error ("cannot allocate a compression context");
   ZSTD_CCtx_setParameter (writer->context, ZSTD_c_compressionLevel, COMPRESSION_LEVEL);
-  gboolean is_written = read_sources (software, indexes, compress, writer, copy, error)
+  gboolean is_written = read_sources (files, indexes, compress, writer, copy, error)
                         && compress (writer, NULL, 0, error);
   ZSTD_freeCCtx (writer->context);
   return is_written;
@@ -234,14 +284,14 @@ update_hash (gpointer hash, const void *data, gsize size_bytes, GError **error)
  * Proves to a host that this node has the files, and not just their hashes. Blocks.
  */
 gboolean
-inf_proof_compute (const InfSoftware *software, const GArray *indexes,
+inf_proof_compute (const InfPackFiles *files, const GArray *indexes,
                    const guint8 nonce[INF_PROOF_NONCE_BYTES], InfCopy *copy,
                    guint8 ret_proof[INF_SHA256_SIZE_BYTES], GError **error)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
 
   inf_sha256_update (hash, nonce, INF_PROOF_NONCE_BYTES);
-  if (!read_sources (software, indexes, update_hash, hash, copy, error))
+  if (!read_sources (files, indexes, update_hash, hash, copy, error))
     return FALSE;
   inf_sha256_finish (hash, ret_proof);
   return TRUE;
@@ -304,7 +354,7 @@ inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes, GEr
       gsize result = ZSTD_decompressStream (reader->context, &out, &reader->in);
 
       if (ZSTD_isError (result))
-        return inf_error_set (error, INF_ERROR_CORRUPT, "cannot unpack the job's software: %s",
+        return inf_error_set (error, INF_ERROR_CORRUPT, "cannot unpack the job's files: %s",
                               ZSTD_getErrorName (result));
       if (!inf_copy_advance (reader->copy, out.pos - before, error))
         return FALSE;
@@ -313,9 +363,69 @@ inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes, GEr
       gssize n = TEMP_FAILURE_RETRY (read (reader->fd, reader->buffer, sizeof reader->buffer));
       if (n <= 0)
         return inf_error_set (error, n < 0 ? INF_ERROR_FAILED : INF_ERROR_CORRUPT,
-                              "cannot unpack the job's software: %s",
+                              "cannot unpack the job's files: %s",
                               n < 0 ? g_strerror (errno) : "the data is incomplete");
       reader->in = (ZSTD_inBuffer){ reader->buffer, (gsize)n, 0 };
+    }
+  return TRUE;
+}
+
+static gboolean
+read_pack (void *buffer, gsize size_bytes, gpointer reader, GError **error)
+{
+  return inf_pack_reader_read (reader, buffer, size_bytes, error);
+}
+
+/* @object: from inf_pack_list_inputs(), so it fits into memory */
+static gboolean
+extract_input (InfStore *store, InfPackReader *reader, const InfObject *object, GError **error)
+{
+  g_autofree guint8 *content = g_malloc (object->size_bytes + 1);
+  InfObjectId id;
+  char *path;
+
+  if (!inf_pack_reader_read (reader, content, object->size_bytes, error))
+    return FALSE;
+  inf_sha256_of_data (content, object->size_bytes, id.bytes);
+  if (!inf_object_id_equal (&id, &object->id))
+    return inf_error_set (error, INF_ERROR_CORRUPT, "an input does not match its hash");
+  inf_autofd int fd = inf_store_create_temporary (store, &path, error);
+  if (fd < 0)
+    return FALSE;
+  if (ftruncate (fd, (off_t)object->size_bytes) != 0)
+    inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot unpack the job's files");
+  else if (inf_store_has_space (store, 0, object->size_bytes, error)
+           && inf_sparse_write (fd, content, object->size_bytes, 0, error))
+    return inf_store_adopt (store, path, &id, NULL, error);
+  inf_store_discard (store, path);
+  return FALSE;
+}
+
+/**
+ * inf_pack_extract:
+ * @pack: an untrusted object
+ * @error: as for inf_pack_reader_read(); #INF_ERROR_TOO_LARGE if the disk is full
+ *
+ * Verifies and stores the files of a pack. Blocks.
+ */
+gboolean
+inf_pack_extract (const InfPackFiles *files, const GArray *indexes, const InfObjectId *pack,
+                  InfCopy *copy, GError **error)
+{
+  guint64 size_bytes;
+  int fd = inf_store_open_object (files->store, pack, &size_bytes, error);
+
+  if (fd < 0)
+    return FALSE;
+  g_autoptr (InfPackReader) reader = inf_pack_reader_new (fd, copy);
+  for (guint i = 0; i < indexes->len; i++)
+    {
+      guint index = g_array_index (indexes, guint32, i);
+
+      if (files->cached ? !inf_cached_software_add (files->cached, index, read_pack, reader, error)
+                        : !extract_input (files->store, reader,
+                                          &inf_tree_get (files->tree, index)->object, error))
+        return FALSE;
     }
   return TRUE;
 }

@@ -1,26 +1,53 @@
 #pragma once
 
 #include "common/inf-copy.h"
+#include "discovery/files/inf-store.h"
+#include "grid/software/inf-software-cache.h"
 #include "grid/software/inf-software.h"
 
-/* A pack is one Zstandard frame with the contents of some of a manifest's files, back to back. It
+/* A pack is one Zstandard frame with the contents of some of a tree's files, back to back. It
  * has no headers, because both sides know the files and their sizes. The same files always give
  * the same pack, so hosts that need the same files can download it from each other.
  *
- * Each `indexes` argument is an array of guint32: positions of files in the manifest's entries. */
+ * Each `indexes` argument is an array of guint32: positions of files in the tree. */
 
 #define INF_PACK_MAX_FILES 16384
 /* inf_pack_split() puts at least this much content into a pack, unless it is the only one or
  * %INF_PACK_MAX_FILES forbids it. Compressed, that is normally enough for the swarm. */
 #define INF_PACK_MIN_CONTENT_BYTES (24 * 1024 * 1024)
+/* Fewer inputs are worth neither the request for a pack nor caching. */
+#define INF_PACK_MIN_INPUT_BYTES (256 * 1024)
 #define INF_PROOF_NONCE_BYTES 32
 
-GPtrArray *inf_pack_split (const InfManifest *manifest, const GArray *indexes);
-guint64 inf_pack_count_content (const InfManifest *manifest, const GArray *indexes);
-guint64 inf_pack_get_max_size (guint64 content_bytes);
+/**
+ * InfPackFiles:
+ * @store: holds the packs, and the files unless they are software
+ * @software: (nullable): locates the files on the submitter
+ * @cached: (nullable): holds the files on a host
+ *
+ * A tree, and where the contents of its files are on this node.
+ */
+typedef struct
+{
+  InfTree *tree;
+  InfStore *store;
+  InfSoftware *software;
+  InfCachedSoftware *cached;
+} InfPackFiles;
 
-gboolean inf_pack_write (const InfSoftware *software, const GArray *indexes, int fd, InfCopy *copy,
+#define inf_pack_get_entry(tree, indexes, position)                                                \
+  inf_tree_get (tree, g_array_index (indexes, guint32, position))
+
+InfTree *inf_pack_list_inputs (const InfTree *files, const InfObject *program);
+GPtrArray *inf_pack_split (const InfTree *tree, const GArray *indexes);
+guint64 inf_pack_count_content (const InfTree *tree, const GArray *indexes);
+guint64 inf_pack_get_max_size (guint64 content_bytes);
+guint64 inf_pack_get_largest_size (const InfTree *tree, const GArray *indexes);
+
+gboolean inf_pack_write (const InfPackFiles *files, const GArray *indexes, int fd, InfCopy *copy,
                          GError **error);
+gboolean inf_pack_extract (const InfPackFiles *files, const GArray *indexes,
+                           const InfObjectId *pack, InfCopy *copy, GError **error);
 
 typedef struct _InfPackReader InfPackReader;
 
@@ -29,7 +56,7 @@ void inf_pack_reader_free (InfPackReader *reader);
 gboolean inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes,
                                GError **error);
 
-gboolean inf_proof_compute (const InfSoftware *software, const GArray *indexes,
+gboolean inf_proof_compute (const InfPackFiles *files, const GArray *indexes,
                             const guint8 nonce[INF_PROOF_NONCE_BYTES], InfCopy *copy,
                             guint8 ret_proof[INF_SHA256_SIZE_BYTES], GError **error);
 

@@ -91,13 +91,13 @@ inf_job_queue_find_active (InfJobQueue *self, const guint8 *job_id)
 }
 
 static void
-on_software_requested (InfRpcCall *call, gpointer data, gpointer user_data)
+on_pack_requested (InfRpcCall *call, gpointer data, gpointer user_data)
 {
-  const InfSoftwareRequest *request = data;
+  const InfPackRequest *request = data;
   g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
   InfJobRunner *runner = self ? inf_job_queue_find_active (self, request->job_id) : NULL;
 
-  inf_staging_serve_software (runner ? runner->staging : NULL, call, request);
+  inf_staging_serve_pack (runner ? runner->staging : NULL, call, request);
 }
 
 static void
@@ -143,8 +143,8 @@ inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store
   self->dispatcher = inf_dispatcher_new (context);
   inf_rpc_add_handler (context->links, &inf_method_checkpoint_submit, on_checkpoint_offered,
                        weak_ref_new (self), weak_ref_free);
-  inf_rpc_add_handler (context->links, &inf_method_software_files, on_software_requested,
-                       weak_ref_new (self), weak_ref_free);
+  inf_rpc_add_handler (context->links, &inf_method_job_pack, on_pack_requested, weak_ref_new (self),
+                       weak_ref_free);
   return self;
 }
 
@@ -392,7 +392,7 @@ take_snapshot (Submission *submission, GError **error)
         return FALSE;
     }
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
-      spec, software ? software->manifest : NULL, context->store, submission->pins,
+      spec, software ? software->manifest : NULL, context, submission->pins,
       INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, &submission->skipped, error);
   if (!snapshot
       || (software

@@ -8,6 +8,8 @@
 #include "common/record/inf-message.h"
 #include "grid/job/inf-output-filter.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/software/detect/inf-hash-cache.h"
+#include "grid/software/inf-pack.h"
 #include "grid/submit/inf-input-scan.h"
 
 #include <errno.h>
@@ -70,12 +72,53 @@ find_large_file (const InfJobSnapshot *snapshot, const char *path)
   return NULL;
 }
 
-/* @store: (nullable): receives a copy of the file, which @pins keeps there; if %NULL, the file
- *   is only hashed
+typedef struct
+{
+  const InfJobContext *context;
+  InfStorePins *pins;
+  InfCopy *copy;
+  InfHashCache *hashes; /* NULL if every file is read */
+  GArray *copied;       /* InfObject of each file to cache */
+} Reader;
+
+/* Sets @object if the file need not be read, because an earlier snapshot has this version. */
+static gboolean
+find_unchanged (Reader *reader, const struct stat *info, gboolean is_copied, InfObject *object)
+{
+  const InfJobContext *context = reader->context;
+  const InfFileVersion version = inf_file_version_from_stat (info);
+
+  object->size_bytes = version.size_bytes;
+  return reader->hashes && inf_hash_cache_lookup (reader->hashes, &version, object->id.bytes)
+         && (!is_copied
+             || inf_software_cache_holds (context->software_cache, object,
+                                          inf_keypair_get_peer_id (context->keypair),
+                                          reader->pins));
+}
+
+static gboolean
+hash_file (Reader *reader, int fd, const struct stat *info, gboolean is_copied, InfObject *object,
+           GError **error)
+{
+  const InfFileVersion version = inf_file_version_from_stat (info);
+
+  if (is_copied ? !inf_store_add_fd (reader->context->store, fd, reader->copy, &object->id,
+                                     &object->size_bytes, error)
+                : !inf_sparse_copy (fd, -1, G_MAXUINT64, reader->copy, object->id.bytes,
+                                    &object->size_bytes, error))
+    return FALSE;
+  if (is_copied)
+    inf_store_pins_take (reader->pins, &object->id);
+  if (reader->hashes && object->size_bytes == version.size_bytes)
+    inf_hash_cache_add (reader->hashes, &version, object->id.bytes);
+  return TRUE;
+}
+
+/* @is_copied: whether the store receives a pinned copy; otherwise the file is only hashed
  * @file: receives the file's hash, size and modification time */
 static gboolean
-read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *copy,
-           InfTreeEntry *file, GError **error)
+read_file (Reader *reader, const char *source, gboolean is_copied, InfTreeEntry *file,
+           GError **error)
 {
   inf_autofd int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   InfObject *object = &file->object;
@@ -86,34 +129,32 @@ read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *cop
     g_set_error_literal (error, INF_ERROR, inf_error_code_for_read (errno), g_strerror (errno));
   else if (!S_ISREG (info.st_mode))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not a regular file");
-  else if (store)
-    is_read = inf_store_add_fd (store, fd, copy, &object->id, &object->size_bytes, error);
+  else if (find_unchanged (reader, &info, is_copied, object))
+    is_read = inf_copy_advance (reader->copy, object->size_bytes, error);
   else
-    is_read
-        = inf_sparse_copy (fd, -1, G_MAXUINT64, copy, object->id.bytes, &object->size_bytes, error);
+    is_read = hash_file (reader, fd, &info, is_copied, object, error);
   if (!is_read)
     {
-      if (inf_copy_advance (copy, 0, NULL))
+      if (inf_copy_advance (reader->copy, 0, NULL))
         g_prefix_error (error, "cannot copy '%s' for the job: ", source);
       return FALSE;
     }
   file->mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
-  if (store)
-    inf_store_pins_take (pins, &object->id);
+  if (is_copied && reader->hashes)
+    g_array_append_val (reader->copied, *object);
   return TRUE;
 }
 
 /* Copies the programs that belong in the job folder. */
 static gboolean
-add_programs (InfJobSnapshot *snapshot, const InfInputScan *scan, InfStore *store,
-              InfStorePins *pins, InfCopy *copy, GError **error)
+add_programs (InfJobSnapshot *snapshot, const InfInputScan *scan, Reader *reader, GError **error)
 {
   for (guint i = 0; i < scan->program_paths->len; i++)
     {
       const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
       InfTreeEntry program = { 0 };
 
-      if (source && !read_file (source, store, pins, copy, &program, error))
+      if (source && !read_file (reader, source, TRUE, &program, error))
         return FALSE;
       g_ptr_array_add (snapshot->programs, inf_record_copy (&inf_object_type, &program.object));
       if (i == 0)
@@ -122,19 +163,20 @@ add_programs (InfJobSnapshot *snapshot, const InfInputScan *scan, InfStore *stor
   return TRUE;
 }
 
-static void
-expect_bytes (const InfInputScan *scan, InfCopy *copy)
+static guint64
+count_bytes (const InfInputScan *scan)
 {
+  guint64 size_bytes = inf_tree_count_bytes (scan->files->files);
   struct stat info;
 
-  inf_copy_expect (copy, inf_tree_count_bytes (scan->files->files));
   for (guint i = 0; i < scan->program_paths->len; i++)
     {
       const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
 
       if (source && stat (source, &info) == 0)
-        inf_copy_expect (copy, (guint64)info.st_size);
+        size_bytes += (guint64)info.st_size;
     }
+  return size_bytes;
 }
 
 /* Searches the arguments, and the program or else the script that it interprets. */
@@ -172,14 +214,15 @@ list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan)
  *   #InfInputScan
  * @error: as inf_input_scan_run(); #INF_ERROR_TOO_LARGE if the disk is full
  *
- * Copies the job's programs and inputs to @store. Blocks until the copies are on disk.
+ * Copies the job's programs and inputs to the store, and caches them for later snapshots. Blocks
+ * until the copies are on disk.
  *
  * Returns: (transfer full) (nullable): the snapshot
  */
 InfJobSnapshot *
-inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest, InfStore *store,
-                       InfStorePins *pins, guint64 max_copy_bytes, InfCopy *copy,
-                       GPtrArray **ret_skipped, GError **error)
+inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
+                       const InfJobContext *context, InfStorePins *pins, guint64 max_copy_bytes,
+                       InfCopy *copy, GPtrArray **ret_skipped, GError **error)
 {
   g_autoptr (InfInputScan) scan = inf_input_scan_run (spec, manifest, copy, error);
 
@@ -196,7 +239,17 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest, InfS
   inf_set_strv (&snapshot->shell_scripts, inf_batch_script_list_shell_scripts (spec));
   if (scan->skipped_folders->len > 0)
     inf_set_strv (&snapshot->skipped_folders, g_strdupv ((char **)scan->skipped_folders->pdata));
-  expect_bytes (scan, copy);
+
+  guint64 size_bytes = count_bytes (scan);
+  g_autofree char *hashes_path
+      = size_bytes >= INF_PACK_MIN_INPUT_BYTES && context->software_finder
+            ? inf_software_finder_dup_hashes_path (context->software_finder)
+            : NULL;
+  g_autoptr (InfHashCache) hashes
+      = hashes_path ? inf_hash_cache_open (hashes_path, g_get_real_time ()) : NULL;
+  g_autoptr (GArray) copied = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  Reader reader = { context, pins, copy, hashes, copied };
+  inf_copy_expect (copy, size_bytes);
   for (guint i = 0; i < scan->files->files->len; i++)
     {
       InfTreeEntry *file = scan->files->files->pdata[i];
@@ -205,16 +258,21 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest, InfS
 
       if (file->kind != INF_ENTRY_FILE)
         continue;
-      if (!read_file (source, is_large ? NULL : store, pins, copy, file, error))
+      if (!read_file (&reader, source, !is_large, file, error))
         return NULL;
       if (is_large)
         g_ptr_array_add (
             snapshot->large_files,
             inf_record_copy (&large_file_type, &(LargeFile){ (char *)file->path, (char *)source }));
     }
-  if (!add_programs (snapshot, scan, store, pins, copy, error) || !inf_store_pins_sync (pins, error)
+  if (!add_programs (snapshot, scan, &reader, error) || !inf_store_pins_sync (pins, error)
       || !inf_copy_advance (copy, 0, error))
     return NULL;
+  g_autofree char *name = g_path_get_basename (spec->program);
+  if (copied->len > 0)
+    inf_software_cache_keep_inputs (context->software_cache, (const InfObject *)copied->data,
+                                    copied->len, inf_keypair_get_peer_id (context->keypair), name,
+                                    G_MAXUINT64);
   *ret_skipped = g_ptr_array_ref (scan->skipped);
   return g_steal_pointer (&snapshot);
 }
@@ -316,7 +374,8 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
       if (inf_store_owns (store, &file->object.id))
         continue;
       inf_copy_expect (copy, file->object.size_bytes);
-      if (!read_file (source, store, pins, copy, &current, error))
+      if (!read_file (&(Reader){ &(InfJobContext){ .store = store }, pins, copy }, source, TRUE,
+                      &current, error))
         return FALSE;
       if (inf_object_id_equal (&current.object.id, &file->object.id))
         continue;

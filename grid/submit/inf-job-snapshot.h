@@ -2,6 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "discovery/files/inf-store-pins.h"
+#include "grid/inf-job-context.h"
 #include "grid/job/inf-file-list.h"
 #include "grid/software/inf-software.h"
 
@@ -46,8 +47,9 @@ typedef struct
 } InfJobSnapshot;
 
 InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
-                                       InfStore *store, InfStorePins *pins, guint64 max_copy_bytes,
-                                       InfCopy *copy, GPtrArray **ret_skipped, GError **error);
+                                       const InfJobContext *context, InfStorePins *pins,
+                                       guint64 max_copy_bytes, InfCopy *copy,
+                                       GPtrArray **ret_skipped, GError **error);
 
 gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software,
                                         InfStore *store, InfStorePins *pins, GError **error);

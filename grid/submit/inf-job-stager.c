@@ -3,6 +3,7 @@
 #include "common/inf-paths.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/job/inf-job-store.h"
+#include "grid/software/inf-pack.h"
 #include "grid/submit/inf-job-snapshot.h"
 
 #include <string.h>
@@ -29,6 +30,7 @@ inf_staged_files_free (InfStagedFiles *staged)
     return;
   inf_store_pins_free (staged->pins);
   inf_file_list_unref (staged->files);
+  g_clear_pointer (&staged->packable, g_ptr_array_unref);
   g_free (staged->program_path);
   g_strfreev (staged->shared_paths);
   g_free (staged);
@@ -149,6 +151,9 @@ hash_all (Hashing *hashing, GError **error)
   staged->shared_paths = g_strdupv (snapshot->shared_paths);
   if (hashing->earlier && !apply_earlier_attempts (hashing, error))
     return FALSE;
+  inf_tree_sort (staged->files->files);
+  staged->packable = inf_pack_list_inputs (
+      staged->files->files, hashing->task_path ? &hashing->task : snapshot->programs->pdata[0]);
   return inf_file_list_fits_message (staged->files)
          || inf_stored_list_put (hashing->store, staged->pins, staged->files, &staged->list, error);
 }

@@ -10,6 +10,7 @@
  * InfStagedFiles:
  * @pins: keeps all the files in the store
  * @files: the contents of the job folder, except the first program
+ * @packable: the result of inf_pack_list_inputs()
  * @list: the stored form of @files if it is too large for a message, otherwise all zero
  * @program_mtime_unix_ns: the modification time of the user's program
  * @program_path: the job path of the first program, or "" if it is not in the job folder
@@ -20,6 +21,7 @@ typedef struct
 {
   InfStorePins *pins;
   InfFileList *files;
+  InfTree *packable;
   InfObject list;
   gint64 program_mtime_unix_ns;
   InfObject manifest;

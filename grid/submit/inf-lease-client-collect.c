@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "grid/job/inf-output-filter.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/lease/inf-tree-download.h"
 
 #include <string.h>
 
@@ -20,7 +21,7 @@
 typedef struct
 {
   InfStore *store;
-  InfFiles *files;
+  InfTreeDownload *download;
   InfJobSpec *spec;
   InfLeaseOutputs *outputs; /* the host's reply */
   GPtrArray *all_clients;   /* InfLeaseClient for each of the job's hosts */
@@ -28,7 +29,6 @@ typedef struct
   gboolean has_match;
   InfFileList *wanted;    /* files to download; NULL until chosen */
   InfFileList *unmatched; /* files to download if no host has a match, or NULL */
-  InfStorePins *pins;
 } Collect;
 
 static void
@@ -39,8 +39,7 @@ collect_free (Collect *collect)
   g_ptr_array_unref (collect->all_clients);
   inf_file_list_unref (collect->wanted);
   inf_file_list_unref (collect->unmatched);
-  inf_store_pins_free (collect->pins);
-  g_object_unref (collect->files);
+  g_object_unref (collect->download);
   inf_store_unref (collect->store);
   g_free (collect);
 }
@@ -52,7 +51,7 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   Collect *collect = g_task_get_task_data (task);
   g_autoptr (GError) error = NULL;
 
-  if (inf_files_fetch_finish (INF_FILES (source), result, &error))
+  if (inf_tree_download_run_finish (result, &error))
     {
       g_task_return_pointer (task, g_steal_pointer (&collect->wanted),
                              (GDestroyNotify)inf_file_list_unref);
@@ -69,45 +68,21 @@ on_progress (const InfFetchProgress *movement, gpointer user_data)
   inf_lease_client_set_progress (g_task_get_source_object (user_data), &progress);
 }
 
-static void
-add_object (GArray *objects, InfStorePins *pins, const InfObject *object)
-{
-  inf_store_pins_add (pins, &object->id);
-  g_array_append_val (objects, *object);
-}
-
-static void
-fetch_wanted (GTask *task)
-{
-  InfLeaseClient *self = g_task_get_source_object (task);
-  Collect *collect = g_task_get_task_data (task);
-  g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
-
-  for (guint i = 0; i < collect->wanted->files->len; i++)
-    {
-      const InfTreeEntry *file = collect->wanted->files->pdata[i];
-      if (file->kind == INF_ENTRY_FILE)
-        add_object (objects, collect->pins, &file->object);
-    }
-  inf_files_fetch_async (collect->files, self->endpoint, (const InfObject *)objects->data,
-                         objects->len, g_task_get_cancellable (task), on_progress, task, on_fetched,
-                         g_object_ref (task));
-}
-
 /* Doesn't report an oversized list as TOO_LARGE. The caller would take that to mean a full local
  * disk, and wait for space. */
-static void
-return_list_error (GTask *task, GError *error)
+static GError *
+as_list_error (GError *error)
 {
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     error->code = INF_ERROR_INVALID;
-  g_task_return_error (task, error);
+  return error;
 }
 
-static void
-choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+/* Selects the output files to download. */
+static gboolean
+choose (gpointer data, InfCopy *copy, GError **ret_error)
 {
-  Collect *collect = task_data;
+  Collect *collect = data;
   GError *error = NULL;
   g_autoptr (InfFileList) all
       = inf_object_is_known (&collect->outputs->list)
@@ -116,8 +91,8 @@ choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
 
   if (!all)
     {
-      return_list_error (task, error);
-      return;
+      g_propagate_error (ret_error, as_list_error (error));
+      return FALSE;
     }
   collect->has_match = inf_output_filter_has_match (collect->spec, all);
   collect->wanted = inf_output_filter_apply (collect->spec, all, TRUE);
@@ -125,7 +100,7 @@ choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
       && (collect->wanted->files->len < all->files->len
           || collect->wanted->n_missing < all->n_missing))
     collect->unmatched = inf_output_filter_apply (collect->spec, all, FALSE);
-  g_task_return_boolean (task, TRUE);
+  return TRUE;
 }
 
 static gboolean
@@ -150,7 +125,10 @@ fetch_when_decided (gpointer user_data)
       inf_file_list_unref (collect->wanted);
       collect->wanted = g_steal_pointer (&collect->unmatched);
     }
-  fetch_wanted (task);
+  inf_tree_download_watch (collect->download, on_progress, task);
+  inf_tree_download_add_tree (collect->download, collect->wanted->files);
+  inf_tree_download_run_async (collect->download, NULL, g_task_get_cancellable (task), on_fetched,
+                               g_object_ref (task));
   return G_SOURCE_REMOVE;
 }
 
@@ -165,47 +143,11 @@ on_chosen (GObject *source, GAsyncResult *result, gpointer user_data)
   self->has_listed = TRUE;
   self->has_match = collect->has_match;
   collect->deadline_us = g_get_monotonic_time () + OTHER_LISTS_TIMEOUT_US;
-  if (!g_task_propagate_boolean (G_TASK (result), &error))
+  if (!inf_tree_download_run_finish (result, &error))
     g_task_return_error (task, error);
   else if (fetch_when_decided (task) == G_SOURCE_CONTINUE)
     g_timeout_add_full (G_PRIORITY_DEFAULT, OTHER_LISTS_POLL_MS, fetch_when_decided,
                         g_steal_pointer (&task), g_object_unref);
-}
-
-/* Selects the output files to download. This runs in a thread, because the list may have 100,000
- * entries. Takes ownership of @task. */
-static void
-choose (GTask *task)
-{
-  g_autoptr (GTask) choosing = g_task_new (NULL, NULL, on_chosen, task);
-
-  g_task_set_task_data (choosing, g_task_get_task_data (task), NULL);
-  g_task_run_in_thread (choosing, choose_in_thread);
-}
-
-static void
-on_list_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  GError *error = NULL;
-
-  if (inf_files_fetch_finish (INF_FILES (source), result, &error))
-    choose (g_steal_pointer (&task));
-  else
-    g_task_return_error (task, error);
-}
-
-/* Downloads a list of output files that was too large for the reply. Takes ownership of @task. */
-static void
-fetch_list (GTask *task)
-{
-  InfLeaseClient *self = g_task_get_source_object (task);
-  Collect *collect = g_task_get_task_data (task);
-  g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
-
-  add_object (objects, collect->pins, &collect->outputs->list);
-  inf_files_fetch_async (collect->files, self->endpoint, (const InfObject *)objects->data, 1,
-                         g_task_get_cancellable (task), NULL, NULL, on_list_fetched, task);
 }
 
 static void
@@ -223,15 +165,15 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
   collect->outputs = inf_lease_outputs_verify (reply->data, &self->host_key, &error);
   if (!collect->outputs)
     {
-      return_list_error (task, error);
+      g_task_return_error (task, as_list_error (error));
       return;
     }
   g_clear_pointer (&self->statement, g_bytes_unref);
   self->statement = g_bytes_ref (reply->data);
   if (inf_object_is_known (&collect->outputs->list))
-    fetch_list (g_steal_pointer (&task));
-  else
-    choose (g_steal_pointer (&task));
+    inf_tree_download_add (collect->download, &collect->outputs->list);
+  inf_tree_download_run_async (collect->download, choose, g_task_get_cancellable (task), on_chosen,
+                               g_object_ref (task));
 }
 
 /**
@@ -253,9 +195,8 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
   Collect *collect = g_new0 (Collect, 1);
 
   collect->store = inf_store_ref (client->context->store);
-  collect->files = inf_files_ref_for_peer (client->context->files,
-                                           inf_endpoint_get_peer_id (client->endpoint));
-  collect->pins = inf_store_pins_new (collect->store);
+  collect->download = inf_tree_download_new (client->context->files, collect->store,
+                                             client->endpoint, NULL, collect);
   collect->spec = inf_record_ref (spec);
   collect->all_clients = g_ptr_array_ref (all_clients);
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);

@@ -2,7 +2,7 @@
 
 #include "grid/submit/inf-copy-watch.h"
 #include "grid/submit/inf-job-stager.h"
-#include "grid/submit/inf-software-upload.h"
+#include "grid/submit/inf-tree-upload.h"
 
 #include <string.h>
 
@@ -18,10 +18,11 @@ struct _InfStaging
   InfJobDriver *driver;
   InfJobHosts *hosts;
   guint round;
-  InfSoftware *software;     /* NULL if the job has none */
-  InfCopyWatch *watch;       /* exists while this node hashes or packs files */
-  InfStagedFiles *staged;    /* the files for hosts to download; NULL until hashed */
-  InfSoftwareUpload *upload; /* exists while hosts are staging @software */
+  InfSoftware *software;          /* NULL if the job has none */
+  InfCopyWatch *watch;            /* exists while this node hashes or packs files */
+  InfStagedFiles *staged;         /* the files for hosts to download; NULL until hashed */
+  InfTreeUpload *input_upload;    /* exists while hosts are staging */
+  InfTreeUpload *software_upload; /* likewise, if there is @software */
 };
 
 G_DEFINE_FINAL_TYPE (InfStaging, inf_staging, G_TYPE_OBJECT)
@@ -55,42 +56,46 @@ void
 inf_staging_stop_sending (InfStaging *self)
 {
   g_clear_pointer (&self->watch, inf_copy_watch_free);
-  g_clear_object (&self->upload);
+  g_clear_object (&self->input_upload);
+  g_clear_object (&self->software_upload);
 }
 
 /* No host is at fault, and another attempt would fail in the same way. */
 static void
-on_upload_failed (InfSoftwareUpload *upload, const GError *error, InfStaging *self)
+on_upload_failed (InfTreeUpload *upload, const GError *error, InfStaging *self)
 {
-  if (upload == self->upload)
+  if (self->input_upload)
     inf_job_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->round, NULL, error);
 }
 
 static void
-on_software_served (GObject *source, GAsyncResult *result, gpointer call)
+on_served (GObject *source, GAsyncResult *result, gpointer call)
 {
   g_autoptr (GError) error = NULL;
   InfObject object;
 
-  if (inf_software_upload_serve_finish (result, &object, &error))
+  if (inf_tree_upload_serve_finish (result, &object, &error))
     inf_rpc_return (call, &object);
   else
     inf_rpc_return_error (call, error);
 }
 
 /**
- * inf_staging_serve_software:
+ * inf_staging_serve_pack:
  * @self: (nullable): the staging of the job that @request names
- * @call: (transfer full): a `software.files` call from any peer
+ * @call: (transfer full): a `job.pack` call from any peer
  */
 void
-inf_staging_serve_software (InfStaging *self, InfRpcCall *call, const InfSoftwareRequest *request)
+inf_staging_serve_pack (InfStaging *self, InfRpcCall *call, const InfPackRequest *request)
 {
-  if (self && self->upload)
-    inf_software_upload_serve_async (self->upload, inf_rpc_get_peer_id (call), request,
-                                     on_software_served, call);
+  InfTreeUpload *upload = NULL;
+
+  if (self)
+    upload = request->kind == INF_PACK_INPUTS ? self->input_upload : self->software_upload;
+  if (upload)
+    inf_tree_upload_serve_async (upload, inf_rpc_get_peer_id (call), request, on_served, call);
   else
-    inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the job is not sending its software");
+    inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the job is not sending its files");
 }
 
 static void
@@ -115,8 +120,6 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
   InfLeasePrepare prepare;
 
   inf_store_pins_grant (self->staged->pins, &host->peer_id);
-  if (self->upload)
-    inf_software_upload_add_host (self->upload, &host->peer_id);
   /* All fields are borrowed, so this struct must not be cleared. */
   memset (&prepare, 0, sizeof prepare);
   memcpy (prepare.lease_id, host->lease_id, sizeof prepare.lease_id);
@@ -146,19 +149,29 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
                                   g_object_ref (self));
 }
 
+static InfTreeUpload *
+start_upload (InfStaging *self, InfTree *tree, InfSoftware *software)
+{
+  const InfPackFiles files = { tree, self->driver->context->store, software };
+  InfTreeUpload *upload = inf_tree_upload_new (&files, self->watch->copy);
+  const GPtrArray *hosts = self->driver->job->hosts;
+
+  g_signal_connect_object (upload, "failed", G_CALLBACK (on_upload_failed), self, 0);
+  for (guint i = 0; i < hosts->len; i++)
+    inf_tree_upload_add_host (upload, &((InfJobHost *)hosts->pdata[i])->peer_id);
+  return upload;
+}
+
 static void
 send_files (InfStaging *self)
 {
   g_autoptr (GPtrArray) participants = inf_job_hosts_list_participants (self->hosts);
   GPtrArray *hosts = self->driver->job->hosts;
 
+  self->watch = inf_copy_watch_new (self->hosts, "packing files");
+  self->input_upload = start_upload (self, self->staged->packable, NULL);
   if (self->software)
-    {
-      self->watch = inf_copy_watch_new (self->hosts, "packing software");
-      self->upload = inf_software_upload_new (self->driver->context->store, self->software,
-                                              self->watch->copy);
-      g_signal_connect_object (self->upload, "failed", G_CALLBACK (on_upload_failed), self, 0);
-    }
+    self->software_upload = start_upload (self, self->software->manifest->entries, self->software);
   for (guint i = 0; i < hosts->len; i++)
     stage_one (self, participants, hosts->pdata[i]);
 }

@@ -17,5 +17,4 @@ G_DECLARE_FINAL_TYPE (InfStaging, inf_staging, INF, STAGING, GObject)
 InfStaging *inf_staging_start (InfJobHosts *hosts, guint round, InfSoftware *software);
 void inf_staging_stop_sending (InfStaging *self);
 void inf_staging_check (InfStaging *self, const InfJobAction *action);
-void inf_staging_serve_software (InfStaging *self, InfRpcCall *call,
-                                 const InfSoftwareRequest *request);
+void inf_staging_serve_pack (InfStaging *self, InfRpcCall *call, const InfPackRequest *request);

@@ -109,11 +109,13 @@ test_three_minutes_each_way (void)
 }
 
 static gboolean
-has_no_files (gpointer grid)
+has_no_files (gpointer data)
 {
-  g_autoptr (JsonNode) files = grid_json (grid, "elm", "files", NULL);
+  const Grid *grid = data;
 
-  return json_array_get_length (json_node_get_array (files)) == 0;
+  return lab_fixture_sh (grid->lab, "elm", "! find $INFINITY_HOME/objects -size +5M | grep -q .",
+                         NULL)
+         == 0;
 }
 
 /* The second job would need ten minutes to download its input. It must use the cached copy,

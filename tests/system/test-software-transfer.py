@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks how a job's software gets into the hosts' caches. The hosts share the submitter's /usr, so
-only the directories that the jobs add with --with travel.
+"""Checks how a job's software and inputs get into the hosts' caches. The hosts share the submitter's
+/usr, so of the software only the directories that the jobs add with --with travel.
 
 usage: test-software-transfer.py BUILD-DIR"""
 
@@ -87,6 +87,33 @@ def hosts_serve_packs(lab):
     assert "sh, swarm" in type_on(lab, hosts[0], "infinity cache --json")
 
 
+def inputs_are_sent_once(lab):
+    """They are compressed, and cached for their submitter only. Each job overwrites one of them."""
+    directory = pathlib.Path(lab.directory, "inputs")
+    directory.mkdir()
+    for number in range(1000):
+        (directory / f"{number:03}").write_bytes(os.urandom(10000) + bytes(10000))
+
+    def count_job_bytes(submitter):
+        before, expected = count_received(lab, "ash"), checksum(directory)
+        assert expected in type_on(lab, submitter, f"cd {directory}; infinity run --host ash --input . "
+                                                   "/bin/sh -c 'cat * | sha256sum; echo changed 1<>000'")
+        assert checksum(directory) == expected
+        return count_received(lab, "ash") - before
+
+    wait_until("the hashes can be saved", lambda: time.time() > (directory / "999").stat().st_ctime + 2)
+    assert 10 * MB < (received := count_job_bytes(SUBMITTER)) < 15 * MB, received
+    assert (received := count_job_bytes(SUBMITTER)) < 20 * MB // 100, received
+    print(f"# the host received {received} bytes for the repeated job")
+    edited = directory / "500"
+    old = edited.stat()
+    edited.write_bytes(os.urandom(old.st_size))
+    os.utime(edited, ns=(old.st_atime_ns, old.st_mtime_ns))
+    assert (received := count_job_bytes(SUBMITTER)) < MB, received
+    type_on(lab, "elm", f"! infinity files get {hashlib.sha256(edited.read_bytes()).hexdigest()} 2>&1")
+    assert (received := count_job_bytes("elm")) > 10 * MB, received
+
+
 def disk_limit_is_kept(lab):
     type_on(lab, "elm", "infinity host set --disk 25M")
     directory, job = make_software(lab, "large", 30 * MB)
@@ -126,7 +153,8 @@ def queued_jobs_survive_a_restart(lab):
 
 
 def main():
-    cases = [content_is_downloaded_once, hosts_serve_packs, disk_limit_is_kept, queued_jobs_survive_a_restart]
+    cases = [content_is_downloaded_once, hosts_serve_packs, inputs_are_sent_once, disk_limit_is_kept,
+             queued_jobs_survive_a_restart]
     print(f"1..{len(cases)}")
     with LabGrid(sys.argv[1], n_hosts=3, policy=["--slots", "2"]) as lab:
         for number, case in enumerate(cases, 1):

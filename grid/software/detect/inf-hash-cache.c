@@ -28,6 +28,15 @@ typedef struct
   guint32 checksum; /* the file is not synced, so a power cut can damage it */
 } Record;
 
+struct _InfHashCache
+{
+  char *path;
+  GMappedFile *mapped;
+  GArray *added; /* of Record */
+  gint64 now_unix_us;
+  guint32 today;
+};
+
 typedef struct
 {
   GPtrArray *files;
@@ -65,28 +74,47 @@ get_records (GMappedFile *mapped, gsize *ret_n_records)
   return *ret_n_records > 0 ? (const Record *)g_mapped_file_get_contents (mapped) : NULL;
 }
 
-static const Record *
-lookup (GMappedFile *mapped, const InfFileVersion *version)
+/* @now_unix_us: a time before any of the files is read */
+InfHashCache *
+inf_hash_cache_open (const char *path, gint64 now_unix_us)
+{
+  const InfHashCache self = { g_strdup (path), g_mapped_file_new (path, FALSE, NULL),
+                              g_array_new (FALSE, FALSE, sizeof (Record)), now_unix_us,
+                              (guint32)(now_unix_us / G_TIME_SPAN_DAY) };
+
+  return g_memdup2 (&self, sizeof self);
+}
+
+gboolean
+inf_hash_cache_lookup (InfHashCache *self, const InfFileVersion *version,
+                       guint8 ret_sha256[INF_SHA256_SIZE_BYTES])
 {
   gsize n_records;
-  const Record *records = get_records (mapped, &n_records);
+  const Record *records = get_records (self->mapped, &n_records);
   const Record *record
       = records ? bsearch (version, records, n_records, sizeof *records, compare_records) : NULL;
 
-  return record && memcmp (&record->version, version, sizeof *version) == 0
-                 && record->checksum == compute_checksum (record)
-             ? record
-             : NULL;
+  if (!record || memcmp (&record->version, version, sizeof *version) != 0
+      || record->checksum != compute_checksum (record))
+    return FALSE;
+  memcpy (ret_sha256, record->sha256, sizeof record->sha256);
+  if (record->used_unix_day + REFRESH_AFTER_DAYS < self->today)
+    inf_hash_cache_add (self, version, ret_sha256);
+  return TRUE;
 }
 
-static void
-append_record (GArray *records, const InfFile *file, guint32 today)
+/* @version: from before the file was read, so that it never matches a file that changed meanwhile
+ */
+void
+inf_hash_cache_add (InfHashCache *self, const InfFileVersion *version,
+                    const guint8 sha256[INF_SHA256_SIZE_BYTES])
 {
-  Record record = { .version = file->version, .used_unix_day = today };
+  Record record = { .version = *version, .used_unix_day = self->today };
 
-  memcpy (record.sha256, file->sha256, sizeof record.sha256);
+  memcpy (record.sha256, sha256, sizeof record.sha256);
   record.checksum = compute_checksum (&record);
-  g_array_append_val (records, record);
+  if (version->ctime_unix_ns / 1000 < self->now_unix_us - SETTLE_TIME_US)
+    g_array_append_val (self->added, record);
 }
 
 /* Merges @records with the current file, which another search may have replaced meanwhile. */
@@ -115,7 +143,19 @@ save (const char *path, GArray *records, guint32 today)
   if (!g_file_set_contents_full (path, records->data, (gssize)(n_kept * sizeof *all),
                                  G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_ONLY_EXISTING,
                                  0600, &error))
-    g_message ("cannot save the hashes of software files: %s", error->message);
+    g_message ("cannot save the hashes of files: %s", error->message);
+}
+
+/* Saves the added hashes, and frees @self. */
+void
+inf_hash_cache_close (InfHashCache *self)
+{
+  if (self->added->len > 0)
+    save (self->path, self->added, self->today);
+  g_clear_pointer (&self->mapped, g_mapped_file_unref);
+  g_array_unref (self->added);
+  g_free (self->path);
+  g_free (self);
 }
 
 static gboolean
@@ -223,27 +263,17 @@ gboolean
 inf_hash_cache_hash (const char *cache_path, GPtrArray *files, gint64 now_unix_us,
                      InfCopy *progress, GError **error)
 {
-  g_autoptr (GMappedFile) mapped = g_mapped_file_new (cache_path, FALSE, NULL);
-  g_autoptr (GArray) records = g_array_new (FALSE, FALSE, sizeof (Record));
+  g_autoptr (InfHashCache) cache = inf_hash_cache_open (cache_path, now_unix_us);
   g_autoptr (GPtrArray) unknown = g_ptr_array_new ();
-  guint32 today = (guint32)(now_unix_us / G_TIME_SPAN_DAY);
 
   for (guint i = 0; i < files->len; i++)
     {
       InfFile *file = files->pdata[i];
 
-      if (!S_ISREG (file->mode))
+      if (!S_ISREG (file->mode) || inf_hash_cache_lookup (cache, &file->version, file->sha256))
         continue;
-      const Record *record = lookup (mapped, &file->version);
-      if (!record)
-        {
-          g_ptr_array_add (unknown, file);
-          inf_copy_expect (progress, file->version.size_bytes);
-          continue;
-        }
-      memcpy (file->sha256, record->sha256, sizeof file->sha256);
-      if (record->used_unix_day + REFRESH_AFTER_DAYS < today)
-        append_record (records, file, today);
+      g_ptr_array_add (unknown, file);
+      inf_copy_expect (progress, file->version.size_bytes);
     }
   if (!hash_in_parallel (unknown, progress, error))
     return FALSE;
@@ -251,10 +281,7 @@ inf_hash_cache_hash (const char *cache_path, GPtrArray *files, gint64 now_unix_u
     {
       const InfFile *file = unknown->pdata[i];
 
-      if (file->version.ctime_unix_ns / 1000 < now_unix_us - SETTLE_TIME_US)
-        append_record (records, file, today);
+      inf_hash_cache_add (cache, &file->version, file->sha256);
     }
-  if (records->len > 0)
-    save (cache_path, records, today);
   return TRUE;
 }

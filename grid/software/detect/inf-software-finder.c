@@ -86,6 +86,13 @@ inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images)
   return self;
 }
 
+/* Returns: (transfer full): the file of the node's #InfHashCache */
+char *
+inf_software_finder_dup_hashes_path (InfSoftwareFinder *self)
+{
+  return g_build_filename (self->cache_dir, "hashes", NULL);
+}
+
 InfSoftwareFinder *
 inf_software_finder_ref (InfSoftwareFinder *self)
 {
@@ -606,7 +613,7 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
     return NULL;
   uname (&machine);
   g_autofree char *release = inf_manifest_dup_local_release ();
-  g_autofree char *hashes_path = g_build_filename (self->cache_dir, "hashes", NULL);
+  g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
   g_autoptr (InfManifest) manifest = inf_manifest_new (machine.machine, release);
   g_autoptr (InfSoftware) software = inf_software_new (manifest);
   g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (self);

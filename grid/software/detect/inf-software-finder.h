@@ -17,6 +17,7 @@ typedef struct _InfSoftwareFinder InfSoftwareFinder;
 InfSoftwareFinder *inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images);
 InfSoftwareFinder *inf_software_finder_ref (InfSoftwareFinder *self);
 void inf_software_finder_unref (InfSoftwareFinder *self);
+char *inf_software_finder_dup_hashes_path (InfSoftwareFinder *self);
 const char *inf_software_finder_get_cache_dir (InfSoftwareFinder *self);
 
 InfSoftware *inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,

@@ -1,11 +1,11 @@
-foreach name : ['inf-allowances', 'inf-host-policy', 'inf-input-cache', 'inf-lease-dir', 'inf-lease-log', 'inf-lease-spool', 'inf-waitlist']
+foreach name : ['inf-allowances', 'inf-host-policy', 'inf-lease-dir', 'inf-lease-log', 'inf-lease-spool', 'inf-waitlist']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_host_dep),
     suite: ['unit', name == 'inf-lease-dir' ? 'root' : []], protocol: 'tap', env: test_env)
 endforeach
 
-test('inf-software-download',
-  executable('test-inf-software-download', 'test-inf-software-download.c', link_with: link_fixture,
+test('inf-lease-files',
+  executable('test-inf-lease-files', 'test-inf-lease-files.c', link_with: link_fixture,
     dependencies: [grid_host_dep, grid_submit_dep, ssh_dep]),
   suite: 'unit', protocol: 'tap', env: test_env)
 

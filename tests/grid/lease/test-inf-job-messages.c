@@ -387,17 +387,17 @@ test_status_and_usage_are_bounded (void)
 }
 
 static void
-test_software_request_needs_ascending_indexes (void)
+test_pack_request_needs_ascending_indexes (void)
 {
   g_autoptr (GArray) indexes = g_array_new (FALSE, TRUE, sizeof (guint32));
-  InfSoftwareRequest request = { .indexes = indexes };
+  InfPackRequest request = { .indexes = indexes };
 
-  assert_invalid (&inf_software_request_type, &request);
+  assert_invalid (&inf_pack_request_type, &request);
   g_array_set_size (indexes, INF_PACK_MAX_FILES);
-  assert_invalid (&inf_software_request_type, &request);
+  assert_invalid (&inf_pack_request_type, &request);
   for (guint32 i = 0; i < indexes->len; i++)
     g_array_index (indexes, guint32, i) = i;
-  InfSoftwareRequest *got = round_trip (&inf_software_request_type, &request, NULL);
+  InfPackRequest *got = round_trip (&inf_pack_request_type, &request, NULL);
   g_assert_cmpuint (got->indexes->len, ==, INF_PACK_MAX_FILES);
   inf_record_unref (got);
 }
@@ -419,6 +419,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-messages/channels", test_channel_headers_round_trip);
   g_test_add_func ("/job-messages/channels/ends", test_channel_headers_reject_invalid_endpoints);
   g_test_add_func ("/job-messages/status-and-usage-are-bounded", test_status_and_usage_are_bounded);
-  g_test_add_func ("/job-messages/software", test_software_request_needs_ascending_indexes);
+  g_test_add_func ("/job-messages/software", test_pack_request_needs_ascending_indexes);
   return g_test_run ();
 }

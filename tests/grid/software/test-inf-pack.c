@@ -25,7 +25,7 @@ assert_split (const char *pattern, const char *expected)
         g_array_append_val (indexes, i);
     }
   g_assert_true (inf_manifest_finish (manifest, NULL));
-  g_autoptr (GPtrArray) packs = inf_pack_split (manifest, indexes);
+  g_autoptr (GPtrArray) packs = inf_pack_split (manifest->entries, indexes);
   for (guint i = 0; i < packs->len; i++)
     {
       GArray *pack = packs->pdata[i];
@@ -61,7 +61,7 @@ test_pack_has_a_file_limit (void)
       g_array_append_val (indexes, i);
     }
   g_assert_true (inf_manifest_finish (manifest, NULL));
-  g_autoptr (GPtrArray) packs = inf_pack_split (manifest, indexes);
+  g_autoptr (GPtrArray) packs = inf_pack_split (manifest->entries, indexes);
   g_assert_cmpuint (packs->len, ==, 2);
   g_assert_cmpuint (((GArray *)packs->pdata[1])->len, ==, 1);
 }

@@ -1,4 +1,4 @@
-foreach path : ['inf-ignore-file', 'inf-job-log', 'inf-job-snapshot', 'inf-job-stdin', 'inf-software-upload',
+foreach path : ['inf-ignore-file', 'inf-job-log', 'inf-job-snapshot', 'inf-job-stdin', 'inf-tree-upload',
     'plan/inf-plan', 'plan/inf-schedule']
   name = fs.name(path)
   test(name,

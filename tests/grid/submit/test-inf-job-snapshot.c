@@ -86,9 +86,9 @@ static GBytes *
 take (Fixture *fixture, GError **error)
 {
   g_clear_pointer (&fixture->skipped, g_ptr_array_unref);
-  g_autoptr (InfJobSnapshot) snapshot
-      = inf_job_snapshot_take (fixture->spec, fixture->manifest, fixture->store, fixture->pins,
-                               MAX_COPY_BYTES, fixture->copy, &fixture->skipped, error);
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
+      fixture->spec, fixture->manifest, &(InfJobContext){ .store = fixture->store }, fixture->pins,
+      MAX_COPY_BYTES, fixture->copy, &fixture->skipped, error);
 
   return snapshot ? inf_job_snapshot_encode (snapshot) : NULL;
 }

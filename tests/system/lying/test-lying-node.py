@@ -67,8 +67,8 @@ class Jobs:
         self._run(f"{RUN} --host elm,{self.host} /bin/sh -c 'echo {number} >>a'")
 
     def with_software(self, number):
-        self._run(f"mkdir lib; echo {number} >lib/a\n"
-                  f"{RUN.replace('--no-software', '--with lib')} --host {self.host} /bin/true")
+        self._run(f"mkdir lib; echo {number} >lib/a; seq {number} 99999 >packed\n"
+                  f"{RUN.replace('--no-software', '--with lib')} --input packed --host {self.host} /bin/true")
 
     def sweep(self, channels):
         self.grid.sweep(self.short, channels + calls(self.direction, LEASE_METHODS),
@@ -81,7 +81,7 @@ class Jobs:
         if self.grid.options.slow:
             self.grid.sweep(self.on_two_hosts, [], JOB_SITES, is_costly=True)
             self.grid.sweep(self.checkpointed, [], ".*checkpoint", is_costly=True)
-            self.grid.sweep(self.with_software, [], ".*software", is_costly=True)
+            self.grid.sweep(self.with_software, [], ".*(software|job.pack)", is_costly=True)
 
     def await_end(self, should_cancel):
         def have_ended():

@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "discovery/files/inf-store-pins.h"
-#include "grid/submit/inf-software-upload.h"
+#include "grid/submit/inf-tree-upload.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -15,7 +15,7 @@ typedef struct
   InfStore *store;
   InfSoftware *software;
   InfCopy *copy;
-  InfSoftwareUpload *upload;
+  InfTreeUpload *upload;
   guint32 first; /* the index of the first file; the entry before it is a directory */
   char *failure;
 } Fixture;
@@ -27,7 +27,7 @@ get_file (Fixture *fixture, guint number)
 }
 
 static void
-on_failed (InfSoftwareUpload *upload, const GError *error, gpointer user_data)
+on_failed (InfTreeUpload *upload, const GError *error, gpointer user_data)
 {
   Fixture *fixture = user_data;
 
@@ -57,10 +57,11 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->store = inf_store_new (objects, NULL);
   fixture->software = inf_software_new (manifest);
   fixture->copy = inf_copy_new ();
-  fixture->upload = inf_software_upload_new (fixture->store, fixture->software, fixture->copy);
+  fixture->upload = inf_tree_upload_new (
+      &(InfPackFiles){ manifest->entries, fixture->store, fixture->software }, fixture->copy);
   g_signal_connect (fixture->upload, "failed", G_CALLBACK (on_failed), fixture);
-  inf_software_upload_add_host (fixture->upload, &elm);
-  inf_software_upload_add_host (fixture->upload, &ash);
+  inf_tree_upload_add_host (fixture->upload, &elm);
+  inf_tree_upload_add_host (fixture->upload, &ash);
 }
 
 static guint
@@ -102,17 +103,18 @@ serve (Fixture *fixture, const InfPeerId *host, int start, guint n_files, guint8
        GError **error)
 {
   g_autoptr (GArray) indexes = g_array_new (FALSE, FALSE, sizeof (guint32));
-  InfSoftwareRequest request
-      = { .indexes = indexes, .wants_proof = nonce != 0, .nonce = { nonce } };
+  InfPackRequest request = { .indexes = indexes,
+                             .kind = nonce ? INF_PACK_PROOF : INF_PACK_SOFTWARE,
+                             .nonce = { nonce } };
   g_autoptr (GAsyncResult) result = NULL;
   InfObject reply = { 0 };
 
   for (guint32 index = fixture->first + start; request.indexes->len < n_files; index++)
     g_array_append_val (request.indexes, index);
-  inf_software_upload_serve_async (fixture->upload, host, &request, on_served, &result);
+  inf_tree_upload_serve_async (fixture->upload, host, &request, on_served, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
-  inf_software_upload_serve_finish (result, &reply, error);
+  inf_tree_upload_serve_finish (result, &reply, error);
   return reply;
 }
 
@@ -203,7 +205,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(name, data, func)                                                                      \
-  g_test_add ("/software-upload/" name, Fixture, data, set_up, func, tear_down)
+  g_test_add ("/tree-upload/" name, Fixture, data, set_up, func, tear_down)
   ADD ("hosts-share-a-pack", NULL, test_hosts_share_a_pack);
   ADD ("proof-covers-nonce-and-content", NULL, test_proof_covers_nonce_and_content);
   ADD ("invalid-requests-are-denied", NULL, test_invalid_requests_are_denied);

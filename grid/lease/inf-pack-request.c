@@ -1,4 +1,4 @@
-#include "grid/lease/inf-software-request.h"
+#include "grid/lease/inf-pack-request.h"
 
 static GVariant *
 pack_indexes (const InfField *field, gconstpointer member)
@@ -31,13 +31,13 @@ clear_indexes (const InfField *field, gpointer member)
 
 static const InfFieldType indexes_type = { "au", pack_indexes, unpack_indexes, clear_indexes };
 
-static const InfField software_request_fields[] = {
-  { "job-id", INF_FIXED_BYTES (InfSoftwareRequest, job_id) },
-  { "indexes", INF_MEMBER (InfSoftwareRequest, indexes, indexes_type, TRUE), .min = 1,
+static const InfField pack_request_fields[] = {
+  { "job-id", INF_FIXED_BYTES (InfPackRequest, job_id) },
+  { "indexes", INF_MEMBER (InfPackRequest, indexes, indexes_type, TRUE), .min = 1,
     .max = INF_PACK_MAX_FILES },
-  { "wants-proof", INF_BOOLEAN (InfSoftwareRequest, wants_proof) },
-  { "nonce", INF_FIXED_BYTES (InfSoftwareRequest, nonce) },
+  { "kind", INF_UINT32 (InfPackRequest, kind), .max = INF_PACK_INPUTS },
+  { "nonce", INF_FIXED_BYTES (InfPackRequest, nonce) },
 };
-const InfRecordType inf_software_request_type
-    = { "software request", INF_FIELDS (InfSoftwareRequest, software_request_fields),
+const InfRecordType inf_pack_request_type
+    = { "pack request", INF_FIELDS (InfPackRequest, pack_request_fields),
         .max_size_bytes = INF_PACK_MAX_FILES * sizeof (guint32) + 256 };

@@ -1,4 +1,4 @@
-#include "grid/submit/inf-software-upload.h"
+#include "grid/submit/inf-tree-upload.h"
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-store-pins.h"
@@ -16,7 +16,7 @@
 /* One pack or proof. */
 typedef struct
 {
-  InfSoftwareRequest request;
+  InfPackRequest request;
   GPtrArray *waiters; /* of GTask, with the host's InfPeerId as their data */
   InfStorePins *pins; /* holds the pack; only its thread may use this until @is_done */
   InfObject reply;
@@ -26,17 +26,17 @@ typedef struct
 
 typedef struct
 {
-  guint8 *is_requested; /* one byte per manifest entry; NULL until the first request */
+  guint8 *is_requested; /* one byte per entry; NULL until the first request */
   guint n_requests;
-  Item *window[INF_SOFTWARE_REQUEST_WINDOW]; /* its latest requests, as a ring */
+  Item *window[INF_PACK_REQUEST_WINDOW]; /* its latest requests, as a ring */
 } Host;
 
-struct _InfSoftwareUpload
+struct _InfTreeUpload
 {
   GObject parent;
 
-  InfStore *store;
-  InfSoftware *software;
+  InfPackFiles files;
+  guint64 max_requests; /* for each host */
   InfCopy *copy;
   GHashTable *hosts; /* InfPeerId → Host */
   GPtrArray *items;  /* of Item, oldest first */
@@ -46,7 +46,7 @@ struct _InfSoftwareUpload
   GError *failure; /* once set, all requests fail */
 };
 
-G_DEFINE_FINAL_TYPE (InfSoftwareUpload, inf_software_upload, G_TYPE_OBJECT)
+G_DEFINE_FINAL_TYPE (InfTreeUpload, inf_tree_upload, G_TYPE_OBJECT)
 
 static void
 item_free (gpointer data)
@@ -69,80 +69,89 @@ host_free (gpointer data)
 }
 
 static void
-inf_software_upload_finalize (GObject *object)
+inf_tree_upload_finalize (GObject *object)
 {
-  InfSoftwareUpload *self = INF_SOFTWARE_UPLOAD (object);
+  InfTreeUpload *self = INF_TREE_UPLOAD (object);
 
   g_hash_table_unref (self->hosts);
   g_ptr_array_unref (self->items);
   g_clear_error (&self->failure);
   inf_copy_unref (self->copy);
-  inf_record_unref (self->software);
-  inf_store_unref (self->store);
-  G_OBJECT_CLASS (inf_software_upload_parent_class)->finalize (object);
+  g_ptr_array_unref (self->files.tree);
+  inf_record_unref (self->files.software);
+  inf_store_unref (self->files.store);
+  G_OBJECT_CLASS (inf_tree_upload_parent_class)->finalize (object);
 }
 
 static void
-inf_software_upload_class_init (InfSoftwareUploadClass *klass)
+inf_tree_upload_class_init (InfTreeUploadClass *klass)
 {
-  G_OBJECT_CLASS (klass)->finalize = inf_software_upload_finalize;
+  G_OBJECT_CLASS (klass)->finalize = inf_tree_upload_finalize;
   g_signal_new ("failed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 1, G_TYPE_POINTER);
 }
 
 static void
-inf_software_upload_init (InfSoftwareUpload *self)
+inf_tree_upload_init (InfTreeUpload *self)
 {
   self->hosts = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, host_free);
   self->items = g_ptr_array_new_with_free_func (item_free);
 }
 
 /**
- * inf_software_upload_new:
+ * inf_tree_upload_new:
  * @copy: advances as files are read. Cancelling it makes all unfinished requests fail
  *
  * Returns: (transfer full): an upload without hosts
  */
-InfSoftwareUpload *
-inf_software_upload_new (InfStore *store, InfSoftware *software, InfCopy *copy)
+InfTreeUpload *
+inf_tree_upload_new (const InfPackFiles *files, InfCopy *copy)
 {
-  InfSoftwareUpload *self = g_object_new (INF_TYPE_SOFTWARE_UPLOAD, NULL);
+  InfTreeUpload *self = g_object_new (INF_TYPE_TREE_UPLOAD, NULL);
 
-  self->store = inf_store_ref (store);
-  self->software = inf_record_ref (software);
+  self->files.tree = g_ptr_array_ref (files->tree);
+  self->files.store = inf_store_ref (files->store);
+  self->files.software = files->software ? inf_record_ref (files->software) : NULL;
+  /* The list of packs and the list of proofs can each end with a small request. */
+  self->max_requests = inf_tree_count_bytes (files->tree) / INF_PACK_MIN_CONTENT_BYTES
+                       + files->tree->len / INF_PACK_MAX_FILES + 2;
   self->copy = inf_copy_ref (copy);
   return self;
 }
 
 /* Accepts requests from @host. */
 void
-inf_software_upload_add_host (InfSoftwareUpload *upload, const InfPeerId *host)
+inf_tree_upload_add_host (InfTreeUpload *upload, const InfPeerId *host)
 {
   if (!g_hash_table_contains (upload->hosts, host))
     g_hash_table_insert (upload->hosts, inf_peer_id_copy (host), g_new0 (Host, 1));
 }
 
 static gboolean
-store_pack (InfSoftwareUpload *self, Item *item, GError **error)
+store_pack (InfTreeUpload *self, Item *item, GError **error)
 {
   const GArray *indexes = item->request.indexes;
-  guint64 content_bytes = inf_pack_count_content (self->software->manifest, indexes);
+  guint64 content_bytes = inf_pack_count_content (self->files.tree, indexes);
   InfObjectId *id = &item->reply.id;
   char *path;
 
-  if (!inf_store_has_space (self->store, 0, content_bytes, error))
+  /* Inputs are in the store already, so they can do without a pack. */
+  if (!self->files.software
+      && !inf_store_has_space (self->files.store, 0, MAX_THREADS * content_bytes, NULL))
+    return TRUE;
+  if (!inf_store_has_space (self->files.store, 0, content_bytes, error))
     {
       g_prefix_error (error, "cannot pack the job's software: ");
       return FALSE;
     }
-  int fd = inf_store_create_temporary (self->store, &path, error);
+  int fd = inf_store_create_temporary (self->files.store, &path, error);
   if (fd < 0)
     return FALSE;
-  gboolean is_stored
-      = inf_pack_write (self->software, indexes, fd, self->copy, error)
-        && inf_store_add_linked (self->store, fd, self->copy, id, &item->reply.size_bytes, error);
+  gboolean is_stored = inf_pack_write (&self->files, indexes, fd, self->copy, error)
+                       && inf_store_add_linked (self->files.store, fd, self->copy, id,
+                                                &item->reply.size_bytes, error);
   close (fd);
-  inf_store_discard (self->store, path);
+  inf_store_discard (self->files.store, path);
   if (is_stored)
     inf_store_pins_take (item->pins, id);
   return is_stored;
@@ -151,13 +160,13 @@ store_pack (InfSoftwareUpload *self, Item *item, GError **error)
 static void
 build_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  InfSoftwareUpload *self = source;
+  InfTreeUpload *self = source;
   Item *item = task_data;
   GError *error = NULL;
 
-  if (item->request.wants_proof
-          ? inf_proof_compute (self->software, item->request.indexes, item->request.nonce,
-                               self->copy, item->reply.id.bytes, &error)
+  if (item->request.kind == INF_PACK_PROOF
+          ? inf_proof_compute (&self->files, item->request.indexes, item->request.nonce, self->copy,
+                               item->reply.id.bytes, &error)
           : store_pack (self, item, &error))
     g_task_return_boolean (task, TRUE);
   else
@@ -166,7 +175,7 @@ build_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
 
 /* The reason for a failure is not sent to hosts, because it describes this node's files. */
 static void
-reply_to_waiters (InfSoftwareUpload *self, Item *item)
+reply_to_waiters (InfTreeUpload *self, Item *item)
 {
   while (item->waiters->len > 0)
     {
@@ -175,7 +184,7 @@ reply_to_waiters (InfSoftwareUpload *self, Item *item)
       if (self->failure)
         {
           g_task_return_new_error (waiter, INF_ERROR, INF_ERROR_FAILED,
-                                   "the submitter cannot send the job's software");
+                                   "the submitter cannot send the job's files");
           continue;
         }
       inf_store_pins_grant (item->pins, g_task_get_task_data (waiter));
@@ -184,7 +193,7 @@ reply_to_waiters (InfSoftwareUpload *self, Item *item)
 }
 
 static void
-evict_packs (InfSoftwareUpload *self)
+evict_packs (InfTreeUpload *self)
 {
   for (guint i = 0; i < self->items->len && self->stored_bytes > MAX_STORED_BYTES;)
     {
@@ -200,12 +209,12 @@ evict_packs (InfSoftwareUpload *self)
     }
 }
 
-static void start_threads (InfSoftwareUpload *self);
+static void start_threads (InfTreeUpload *self);
 
 static void
 on_built (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfSoftwareUpload *self = INF_SOFTWARE_UPLOAD (source);
+  InfTreeUpload *self = INF_TREE_UPLOAD (source);
   Item *item = user_data;
   g_autoptr (GError) error = NULL;
 
@@ -224,7 +233,7 @@ on_built (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-start_threads (InfSoftwareUpload *self)
+start_threads (InfTreeUpload *self)
 {
   while (self->failure && self->pending.length > 0)
     reply_to_waiters (self, g_queue_pop_head (&self->pending));
@@ -241,23 +250,20 @@ start_threads (InfSoftwareUpload *self)
 
 /* Records @request for @host, unless it is invalid or exceeds the host's quota. */
 static gboolean
-admit_request (InfSoftwareUpload *self, Host *host, const InfSoftwareRequest *request)
+admit_request (InfTreeUpload *self, Host *host, const InfPackRequest *request)
 {
-  const InfManifest *manifest = self->software->manifest;
-  /* The list of packs and the list of proofs can each end with a small request. */
-  guint64 max_requests = manifest->content_bytes / INF_PACK_MIN_CONTENT_BYTES
-                         + manifest->entries->len / INF_PACK_MAX_FILES + 2;
+  const InfTree *tree = self->files.tree;
 
-  if (!host || host->n_requests >= max_requests)
+  if (!host || host->n_requests >= self->max_requests)
     return FALSE;
   if (!host->is_requested)
-    host->is_requested = g_malloc0 (manifest->entries->len);
+    host->is_requested = g_malloc0 (tree->len);
   for (guint i = 0; i < request->indexes->len; i++)
     {
       guint32 index = g_array_index (request->indexes, guint32, i);
 
-      if (index >= manifest->entries->len || host->is_requested[index]
-          || inf_tree_get (manifest->entries, index)->kind != INF_ENTRY_FILE)
+      if (index >= tree->len || host->is_requested[index]
+          || inf_tree_get (tree, index)->kind != INF_ENTRY_FILE)
         return FALSE;
       host->is_requested[index] = TRUE;
     }
@@ -266,16 +272,16 @@ admit_request (InfSoftwareUpload *self, Host *host, const InfSoftwareRequest *re
 
 /* Returns: (transfer none): the item for @request. Hosts that need the same files share a pack */
 static Item *
-ensure_item (InfSoftwareUpload *self, const InfSoftwareRequest *request)
+ensure_item (InfTreeUpload *self, const InfPackRequest *request)
 {
   const GArray *indexes = request->indexes;
 
-  for (guint i = 0; !request->wants_proof && i < self->items->len; i++)
+  for (guint i = 0; request->kind != INF_PACK_PROOF && i < self->items->len; i++)
     {
       Item *item = self->items->pdata[i];
       const GArray *other = item->request.indexes;
 
-      if (!item->request.wants_proof && other->len == indexes->len
+      if (item->request.kind != INF_PACK_PROOF && other->len == indexes->len
           && memcmp (other->data, indexes->data, indexes->len * sizeof (guint32)) == 0)
         return item;
     }
@@ -283,23 +289,23 @@ ensure_item (InfSoftwareUpload *self, const InfSoftwareRequest *request)
   item->request = *request;
   g_array_ref (item->request.indexes);
   item->waiters = g_ptr_array_new ();
-  item->pins = inf_store_pins_new (self->store);
+  item->pins = inf_store_pins_new (self->files.store);
   g_ptr_array_add (self->items, item);
   g_queue_push_tail (&self->pending, item);
   return item;
 }
 
 /**
- * inf_software_upload_serve_async:
+ * inf_tree_upload_serve_async:
  * @host: the sender of @request, as authenticated by the link
  * @request: already validated by its field table
  *
  * Builds a pack and lets @host download it, or computes a proof.
  */
 void
-inf_software_upload_serve_async (InfSoftwareUpload *upload, const InfPeerId *host,
-                                 const InfSoftwareRequest *request, GAsyncReadyCallback callback,
-                                 gpointer user_data)
+inf_tree_upload_serve_async (InfTreeUpload *upload, const InfPeerId *host,
+                             const InfPackRequest *request, GAsyncReadyCallback callback,
+                             gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (upload, NULL, callback, user_data);
   Host *known = g_hash_table_lookup (upload->hosts, host);
@@ -307,7 +313,7 @@ inf_software_upload_serve_async (InfSoftwareUpload *upload, const InfPeerId *hos
   if (!admit_request (upload, known, request))
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_DENIED,
-                               "the submitter refused a request for the job's software");
+                               "the submitter refused a request for the job's files");
       return;
     }
   Item *item = ensure_item (upload, request);
@@ -324,12 +330,12 @@ inf_software_upload_serve_async (InfSoftwareUpload *upload, const InfPeerId *hos
 }
 
 /**
- * inf_software_upload_serve_finish:
- * @ret_reply: (out): see #InfSoftwareRequest
+ * inf_tree_upload_serve_finish:
+ * @ret_reply: (out): see #InfPackRequest
  * @error: #INF_ERROR_DENIED or #INF_ERROR_FAILED, to be sent to the host
  */
 gboolean
-inf_software_upload_serve_finish (GAsyncResult *result, InfObject *ret_reply, GError **error)
+inf_tree_upload_serve_finish (GAsyncResult *result, InfObject *ret_reply, GError **error)
 {
   g_autofree InfObject *reply = g_task_propagate_pointer (G_TASK (result), error);
 
