@@ -788,6 +788,18 @@ inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_i
                          error);
 }
 
+static gboolean
+has_intact_copy (InfStore *store, const InfObjectId *id, const char *data, gsize size_bytes)
+{
+  g_autofree char *path = inf_store_get_path (store, id), *stored = NULL;
+  gsize stored_bytes;
+
+  return inf_store_get_state (store, id).visibility == INF_OBJECT_LISTED
+         && inf_store_owns (store, id) && g_file_get_contents (path, &stored, &stored_bytes, NULL)
+         && stored_bytes == size_bytes
+         && (size_bytes == 0 || memcmp (stored, data, size_bytes) == 0);
+}
+
 /**
  * inf_store_add_bytes:
  * @bytes: the content to store; should be small, because it is hashed synchronously
@@ -803,11 +815,17 @@ inf_store_add_bytes (InfStore *store, GBytes *bytes, InfObjectId *ret_id, GError
   const char *data = g_bytes_get_data (bytes, &size);
   InfObjectId id;
 
-  if (!g_file_set_contents_full (path, data, (gssize)size, G_FILE_SET_CONTENTS_NONE, 0400, error))
-    return FALSE;
   inf_sha256_of_data (data, size, id.bytes);
-  if (!adopt_pinned (store, g_steal_pointer (&path), &id, NULL, error))
-    return FALSE;
+  inf_store_pin (store, &id);
+  /* An existing copy may be synced already, which a new one would have to be again. */
+  if (!has_intact_copy (store, &id, data, size)
+      && (!g_file_set_contents_full (path, data, (gssize)size, G_FILE_SET_CONTENTS_NONE, 0400,
+                                     error)
+          || !inf_store_adopt (store, g_steal_pointer (&path), &id, NULL, error)))
+    {
+      inf_store_unpin (store, &id);
+      return FALSE;
+    }
   *ret_id = id;
   return TRUE;
 }
