@@ -308,7 +308,7 @@ describe_job (InfJob *job)
       job->id_text, job->name, inf_job_state_to_text (state), spec->program);
 
   manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (job->reason);
-  manifest->summary = g_strdup (job->summary);
+  manifest->summary = g_strdup (job->run.summary);
   if (inf_object_is_known (&spec->object))
     manifest->program_sha256 = inf_sha256_to_hex (spec->object.id.bytes);
   g_strfreev (manifest->args);
@@ -869,7 +869,7 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
   writing->log = g_strdup (job->log_path);
   writing->to = parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
   writing->spec = inf_record_ref (job->spec);
-  writing->notice = g_string_new (job->notice);
+  writing->notice = g_string_new (job->run.notice);
   report_abandoned_outputs (job, writing);
   if (earlier->len > 0)
     inf_result_notice_add (writing->notice,

@@ -39,7 +39,7 @@ list_costs (InfJob *job)
 static int
 exit_status (InfJob *job)
 {
-  int status = job->exit_status;
+  int status = job->run.exit_status;
 
   if (status < 0)
     return -1;
@@ -72,9 +72,9 @@ list_usage (InfJob *job)
         .cores = host->cores,
         .price = host->price_ucredits,
         .spent = inf_job_get_spent_on_ucredits (job, &host->peer_id),
-        .cpu_milli = host->cpu_milli,
-        .is_idle = is_running && host->is_idle,
-        .memory_used_bytes = host->memory_used_bytes,
+        .cpu_milli = host->in_state.cpu_milli,
+        .is_idle = host->in_state.is_idle,
+        .memory_used_bytes = host->in_state.memory_used_bytes,
         .run_us = is_running ? MAX (running_us, 0) : host->run_us,
       };
 
@@ -127,7 +127,7 @@ inf_view_list_skipped (GPtrArray *skipped)
 static char *
 join_notices (const InfJob *job)
 {
-  const char *parts[] = { job->notice, job->export_notice, job->export_errors };
+  const char *parts[] = { job->run.notice, job->export_notice, job->export_errors };
   GString *text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
@@ -166,14 +166,14 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .reason = job->reason,
     .cause = job->cause,
     .failure = failed ? inf_error_code_name (job->error_code) : "",
-    .progress = job->progress,
+    .progress = job->run.progress,
     .progress_text = inf_job_get_progress_text (job),
     .transfer_progress = inf_job_get_transfer_progress (job),
     .is_blocked = inf_job_is_blocked (job),
     .unusable_hosts = unusable,
-    .summary = job->summary,
-    .answer = job->answer,
-    .answer_label = job->answer_label,
+    .summary = job->run.summary,
+    .answer = job->run.answer,
+    .answer_label = job->run.answer_label,
     .exit_status = exit_status (job),
     .n_nodes = spec->nodes > 0 ? spec->nodes : job->hosts->len,
     .hosts = hosts,
@@ -196,7 +196,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .steps = steps,
     .attempt = job->attempt,
     .checkpoint_unix = job->checkpoint_unix_us,
-    .checkpoint_warning = job->checkpoint_warning,
+    .checkpoint_warning = job->run.checkpoint_warning,
     .result = result,
     .save_error = job->save_error,
     .to = spec->to,

@@ -51,7 +51,7 @@ finish_round (InfJobTransition *transition)
 
   if (inf_job_transition_find_software (transition))
     return;
-  switch (job->outcome)
+  switch (job->run.outcome)
     {
     case INF_JOB_OUTCOME_RETRY:
       inf_job_set_problem (job, job->error_code, job->cause);
@@ -83,7 +83,7 @@ save_failed (InfJobTransition *transition, const InfJobEvent *event)
 
   inf_job_set_save_error (job, event->failure.message ? event->failure.message
                                                       : "cannot save the result");
-  if (job->outcome == INF_JOB_OUTCOME_DONE)
+  if (job->run.outcome == INF_JOB_OUTCOME_DONE)
     inf_job_set_cause (job, event->failure.code,
                        &(InfCause){ INF_CAUSE_SAVING_FAILED, .detail = job->save_error });
   finish_job (transition);
@@ -96,7 +96,7 @@ inf_job_transition_in_saving (InfJobTransition *transition, const InfJobEvent *e
     {
     case INF_JOB_EVENT_SAVED:
       inf_job_set_save_error (transition->job, NULL);
-      if (transition->job->outcome == INF_JOB_OUTCOME_DONE)
+      if (transition->job->run.outcome == INF_JOB_OUTCOME_DONE)
         inf_job_set_cause (transition->job, INF_ERROR_FAILED, NULL);
       finish_job (transition);
       return;
@@ -139,7 +139,7 @@ void
 inf_job_transition_settle (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
-  InfJobActionType type = job->is_metered ? INF_JOB_ACTION_SETTLE : INF_JOB_ACTION_RELEASE;
+  InfJobActionType type = job->run.is_metered ? INF_JOB_ACTION_SETTLE : INF_JOB_ACTION_RELEASE;
   gboolean any_open = FALSE;
 
   for (guint i = 0; i < job->hosts->len; i++)
@@ -149,7 +149,7 @@ inf_job_transition_settle (InfJobTransition *transition)
   for (guint i = 0; i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
-      if (is_open (host) && host->is_dead)
+      if (is_open (host) && host->contact == INF_JOB_CONTACT_DEAD)
         abandon (transition, host);
     }
   for (guint i = 0; i < job->hosts->len; i++)
@@ -166,7 +166,8 @@ inf_job_transition_settle (InfJobTransition *transition)
 static gboolean
 is_collected (const InfJobHost *host)
 {
-  return host->is_ready || host->is_lost || host->lease != INF_JOB_LEASE_HELD;
+  return host->in_state.reply == INF_JOB_REPLY_RECEIVED || host->contact != INF_JOB_CONTACT_OK
+         || host->lease != INF_JOB_LEASE_HELD;
 }
 
 /* Returns whether to download this attempt's output files. They are not needed if the job will
@@ -174,7 +175,7 @@ is_collected (const InfJobHost *host)
 static gboolean
 wants_outputs (const InfJob *job)
 {
-  return job->outcome != INF_JOB_OUTCOME_RETRY || job->spec->checkpoint_files[0];
+  return job->run.outcome != INF_JOB_OUTCOME_RETRY || job->spec->checkpoint_files[0];
 }
 
 static void
@@ -192,7 +193,6 @@ settle_when_collected (InfJobTransition *transition)
 void
 inf_job_transition_collect (InfJobTransition *transition)
 {
-  transition->job->is_stopping = FALSE;
   inf_job_transition_enter (transition, INF_JOB_COLLECTING, COLLECT_IDLE_TIMEOUT_US);
   if (wants_outputs (transition->job))
     inf_job_transition_act_on_held (transition, INF_JOB_ACTION_COLLECT);
@@ -205,7 +205,7 @@ stop_meter (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
 
-  for (guint i = 0; job->is_metered && i < job->hosts->len; i++)
+  for (guint i = 0; job->run.is_metered && i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_HELD)
@@ -217,8 +217,8 @@ stop_meter (InfJobTransition *transition)
 void
 inf_job_transition_stop_program (InfJobTransition *transition)
 {
-  transition->job->is_stopping = TRUE;
   inf_job_transition_enter (transition, INF_JOB_COLLECTING, STOP_TIMEOUT_US);
+  transition->job->in_state.phase = INF_JOB_PHASE_STOPPING;
   stop_meter (transition);
   inf_job_transition_act (transition, INF_JOB_ACTION_STOP_PROGRAM);
 }
@@ -244,7 +244,7 @@ inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcom
 {
   InfJob *job = transition->job;
 
-  job->outcome = outcome;
+  job->run.outcome = outcome;
   inf_job_set_cause (job, code, cause);
   job->deadline_us = transition->now_us + GRACE_US;
   inf_job_transition_act_on_held (transition, INF_JOB_ACTION_TERMINATE);
@@ -261,15 +261,14 @@ inf_job_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
   switch (event->type)
     {
     case INF_JOB_EVENT_PROGRAM_EXITED:
-      job->exit_status = event->exit.wait_status;
+      job->run.exit_status = event->exit.wait_status;
       stop_meter (transition);
       inf_job_transition_collect (transition);
       return;
     case INF_JOB_EVENT_HOST_LOST:
       if (!host)
         return;
-      host->is_lost = event->loss.kind != INF_JOB_LOSS_STOPPED;
-      host->is_dead = host->is_dead || event->loss.kind == INF_JOB_LOSS_DEAD;
+      inf_job_host_note_loss (host, event->loss.kind);
       inf_job_transition_stop_program (transition);
       return;
     case INF_JOB_EVENT_TERMINATED:
@@ -289,7 +288,7 @@ inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, Inf
 {
   InfJob *job = transition->job;
 
-  job->outcome = outcome;
+  job->run.outcome = outcome;
   inf_job_set_cause (job, code, cause);
   switch (job->state)
     {
@@ -298,7 +297,7 @@ inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, Inf
       inf_job_transition_stop_program (transition);
       break;
     case INF_JOB_COLLECTING:
-      if (!job->is_stopping)
+      if (job->in_state.phase != INF_JOB_PHASE_STOPPING)
         settle_when_collected (transition);
       break;
     case INF_JOB_SETTLING:
@@ -339,7 +338,7 @@ inf_job_transition_interrupt (InfJobTransition *transition, const InfCause *caus
       inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, cause);
       return;
     }
-  if (job->outcome == INF_JOB_OUTCOME_NONE)
+  if (job->run.outcome == INF_JOB_OUTCOME_NONE)
     inf_job_transition_terminate (transition, outcome_of_failure (job, NULL), INF_ERROR_JOB_FAILED,
                                   cause);
   job->deadline_us = MIN (job->deadline_us, transition->now_us + SHUTDOWN_GRACE_US);
@@ -368,13 +367,13 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
   InfJob *job = transition->job;
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
-  job->exit_status = event->exit.wait_status;
+  job->run.exit_status = event->exit.wait_status;
   if (event->exit.missing && inf_job_spec_can_add_software (job->spec))
     inf_job_set_missing (job, event->exit.missing);
   if (event->exit.wait_status == 0)
     {
-      job->outcome = INF_JOB_OUTCOME_DONE;
-      job->progress = 1;
+      job->run.outcome = INF_JOB_OUTCOME_DONE;
+      job->run.progress = 1;
       if (event->exit.is_aborted)
         {
           g_autofree char *notice = g_strconcat ("Warning: ", event->exit.detail, NULL);
@@ -383,7 +382,7 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
     }
   else if (host)
     {
-      job->outcome = outcome_of_failure (job, host);
+      job->run.outcome = outcome_of_failure (job, host);
       inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
                          &(InfCause){ INF_CAUSE_HOST_ABORTED, .host = host->name,
                                       .detail = event->exit.detail, .missing = job->missing });
@@ -393,9 +392,9 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
       InfCause cause = describe_exit (&event->exit);
 
       cause.missing = job->missing;
-      job->outcome = INF_JOB_OUTCOME_FAILED;
-      job->has_failed_exit = cause.code == INF_CAUSE_EXITED || cause.code == INF_CAUSE_KILLED;
-      inf_job_set_cause (job, job->has_failed_exit ? INF_ERROR_JOB_FAILED : INF_ERROR_BAD_DATA,
+      job->run.outcome = INF_JOB_OUTCOME_FAILED;
+      job->run.has_failed_exit = cause.code == INF_CAUSE_EXITED || cause.code == INF_CAUSE_KILLED;
+      inf_job_set_cause (job, job->run.has_failed_exit ? INF_ERROR_JOB_FAILED : INF_ERROR_BAD_DATA,
                          &cause);
     }
   stop_meter (transition);
@@ -409,16 +408,16 @@ blame (InfJobTransition *transition, InfJobHost *host, InfCause cause)
 {
   InfJob *job = transition->job;
 
-  if (job->outcome == INF_JOB_OUTCOME_FAILED && job->has_failed_exit)
+  if (job->run.outcome == INF_JOB_OUTCOME_FAILED && job->run.has_failed_exit)
     {
       /* If a host stopped the job, the exit status only shows how Open MPI reacted. */
       if (cause.code != INF_CAUSE_HOST_STOPPED)
         cause.then = job->cause;
-      job->has_failed_exit = FALSE;
+      job->run.has_failed_exit = FALSE;
     }
-  else if (job->outcome != INF_JOB_OUTCOME_DONE || job->state != INF_JOB_COLLECTING)
+  else if (job->run.outcome != INF_JOB_OUTCOME_DONE || job->state != INF_JOB_COLLECTING)
     return;
-  job->outcome = outcome_of_failure (job, host);
+  job->run.outcome = outcome_of_failure (job, host);
   inf_job_set_cause (job, INF_ERROR_JOB_FAILED, &cause);
 }
 
@@ -429,12 +428,12 @@ collect_failed (InfJobTransition *transition, InfJobHost *host, InfError code, c
   InfJob *job = transition->job;
   const InfCause cause = { INF_CAUSE_COLLECTING_FAILED, .host = host->name, .detail = text };
 
-  host->is_ready = TRUE;
+  host->in_state.reply = INF_JOB_REPLY_RECEIVED;
   if (is_contact_lost (code))
     blame (transition, host, cause);
-  else if (job->outcome == INF_JOB_OUTCOME_DONE)
+  else if (job->run.outcome == INF_JOB_OUTCOME_DONE)
     {
-      job->outcome = is_host_fault ? outcome_of_failure (job, host) : INF_JOB_OUTCOME_FAILED;
+      job->run.outcome = is_host_fault ? outcome_of_failure (job, host) : INF_JOB_OUTCOME_FAILED;
       inf_job_set_cause (job, code, &cause);
     }
 }
@@ -444,7 +443,7 @@ collecting_deadline (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
 
-  if (job->is_stopping)
+  if (job->in_state.phase == INF_JOB_PHASE_STOPPING)
     {
       inf_job_transition_collect (transition);
       return;
@@ -460,12 +459,10 @@ lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJob
 {
   gboolean was_collected = is_collected (host);
 
-  /* A host that stopped the job can still send the output files, so don't mark it as lost. */
-  host->is_lost = host->is_lost || loss->kind != INF_JOB_LOSS_STOPPED;
-  host->is_dead = host->is_dead || loss->kind == INF_JOB_LOSS_DEAD;
-  if (transition->job->is_stopping)
+  inf_job_host_note_loss (host, loss->kind);
+  if (transition->job->in_state.phase == INF_JOB_PHASE_STOPPING)
     return;
-  if (!was_collected || transition->job->has_failed_exit)
+  if (!was_collected || transition->job->run.has_failed_exit)
     blame (transition, host, inf_job_describe_loss (transition->job, host, loss));
   settle_when_collected (transition);
 }
@@ -479,18 +476,18 @@ inf_job_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
   switch (event->type)
     {
     case INF_JOB_EVENT_PROGRAM_EXITED:
-      if (!job->is_stopping)
+      if (job->in_state.phase != INF_JOB_PHASE_STOPPING)
         return;
-      job->exit_status = event->exit.wait_status;
+      job->run.exit_status = event->exit.wait_status;
       inf_job_transition_collect (transition);
       return;
     case INF_JOB_EVENT_COLLECTED:
     case INF_JOB_EVENT_LISTING_FAILED:
     case INF_JOB_EVENT_COLLECT_FAILED:
-      if (!host || job->is_stopping || is_collected (host))
+      if (!host || job->in_state.phase == INF_JOB_PHASE_STOPPING || is_collected (host))
         return;
       if (event->type == INF_JOB_EVENT_COLLECTED)
-        host->is_ready = TRUE;
+        host->in_state.reply = INF_JOB_REPLY_RECEIVED;
       else
         collect_failed (transition, host, event->failure.code, event->failure.message,
                         event->type == INF_JOB_EVENT_LISTING_FAILED);
@@ -498,11 +495,11 @@ inf_job_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
       settle_when_collected (transition);
       return;
     case INF_JOB_EVENT_HOST_LOST:
-      if (host && !host->is_dead)
+      if (host && host->contact != INF_JOB_CONTACT_DEAD)
         lost_in_collecting (transition, host, &event->loss);
       return;
     case INF_JOB_EVENT_TRANSFER_PROGRESS:
-      if (!job->is_stopping)
+      if (job->in_state.phase != INF_JOB_PHASE_STOPPING)
         inf_job_transition_note_progress (transition, event, COLLECT_IDLE_TIMEOUT_US);
       return;
     case INF_JOB_EVENT_TICK:
@@ -516,12 +513,9 @@ inf_job_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
 static void
 lost_in_settling (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
 {
-  host->is_lost = TRUE;
+  inf_job_host_note_loss (host, loss->kind);
   blame (transition, host, inf_job_describe_loss (transition->job, host, loss));
-  if (loss->kind != INF_JOB_LOSS_DEAD)
-    return;
-  host->is_dead = TRUE;
-  if (host->lease == INF_JOB_LEASE_CLOSING)
+  if (loss->kind == INF_JOB_LOSS_DEAD && host->lease == INF_JOB_LEASE_CLOSING)
     abandon (transition, host);
 }
 
@@ -549,7 +543,7 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
   if (event->type == INF_JOB_EVENT_SETTLED)
     {
       host->lease = INF_JOB_LEASE_CLOSED;
-      if (transition->job->is_metered)
+      if (transition->job->run.is_metered)
         host->spent_ucredits = event->paid_ucredits;
       /* The host's last report can be seconds old, but its bill covers the whole run. A bill for
        * more time than has passed must stay visible as such. */
@@ -566,7 +560,7 @@ void
 inf_job_transition_in_settling (InfJobTransition *transition, InfJobHost *host,
                                 const InfJobEvent *event)
 {
-  if (transition->job->is_finding_software)
+  if (transition->job->in_state.phase == INF_JOB_PHASE_FINDING_SOFTWARE)
     {
       if (inf_job_transition_in_finding_software (transition, event))
         finish_round (transition);
@@ -581,7 +575,7 @@ inf_job_transition_in_settling (InfJobTransition *transition, InfJobHost *host,
         handle_lease_reply (transition, host, event);
       break;
     case INF_JOB_EVENT_HOST_LOST:
-      if (host && !host->is_dead && event->loss.kind != INF_JOB_LOSS_STOPPED)
+      if (host && host->contact != INF_JOB_CONTACT_DEAD && event->loss.kind != INF_JOB_LOSS_STOPPED)
         lost_in_settling (transition, host, &event->loss);
       break;
     case INF_JOB_EVENT_TICK:
@@ -599,7 +593,7 @@ void
 inf_job_transition_cancel (InfJobTransition *transition, const char *text)
 {
   InfJob *job = transition->job;
-  InfJobOutcome outcome = job->outcome;
+  InfJobOutcome outcome = job->run.outcome;
   /* Missing software can still turn either outcome into a retry. */
   gboolean is_decided
       = outcome == INF_JOB_OUTCOME_CANCELLED
@@ -614,18 +608,18 @@ inf_job_transition_cancel (InfJobTransition *transition, const char *text)
   else if (job->state == INF_JOB_RUNNING && outcome == INF_JOB_OUTCOME_NONE)
     inf_job_transition_terminate (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED,
                                   &cause);
-  else if (job->state == INF_JOB_COLLECTING && !job->is_stopping)
+  else if (job->state == INF_JOB_COLLECTING && job->in_state.phase != INF_JOB_PHASE_STOPPING)
     {
       if (!is_decided)
         {
           cause.phase = inf_job_state_to_text (job->state);
-          job->outcome = INF_JOB_OUTCOME_CANCELLED;
+          job->run.outcome = INF_JOB_OUTCOME_CANCELLED;
           inf_job_set_cause (job, INF_ERROR_CANCELLED, &cause);
         }
       inf_job_transition_settle (transition);
     }
   else if (!is_decided)
     inf_job_transition_end (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, &cause);
-  if (job->is_finding_software)
+  if (job->in_state.phase == INF_JOB_PHASE_FINDING_SOFTWARE)
     finish_round (transition);
 }

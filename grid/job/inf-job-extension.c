@@ -16,10 +16,10 @@ gboolean
 inf_job_can_extend (const InfJob *job)
 {
   if (job->state <= INF_JOB_RUNNING)
-    return job->state < INF_JOB_RUNNING || job->outcome == INF_JOB_OUTCOME_NONE;
+    return job->state < INF_JOB_RUNNING || job->run.outcome == INF_JOB_OUTCOME_NONE;
   return job->state < INF_JOB_SAVING
-         && (job->outcome == INF_JOB_OUTCOME_RETRY || job->outcome == INF_JOB_OUTCOME_REPLAN
-             || job->outcome == INF_JOB_OUTCOME_QUEUE);
+         && (job->run.outcome == INF_JOB_OUTCOME_RETRY || job->run.outcome == INF_JOB_OUTCOME_REPLAN
+             || job->run.outcome == INF_JOB_OUTCOME_QUEUE);
 }
 
 /* Returns whether the user should be warned of the time limit, and can still raise it. */

@@ -48,6 +48,22 @@ clear_peers (const InfField *field, gpointer member)
 
 static const InfFieldType peers_type = { "ay", pack_peers, unpack_peers, clear_peers, init_peers };
 
+static const InfField run_fields[] = {
+  { "outcome", INF_UINT32 (InfJobRun, outcome), .max = INF_JOB_OUTCOME_QUEUE },
+  { "metered", INF_BOOLEAN (InfJobRun, is_metered) },
+  { "failed-exit", INF_BOOLEAN (InfJobRun, has_failed_exit) },
+  { "exit-status", INF_INT32 (InfJobRun, exit_status), .initial = -1 },
+  { "progress", INF_DOUBLE (InfJobRun, progress), .initial = -1 },
+  { "progress-text", INF_STRING (InfJobRun, progress_text), .flags = UNSET },
+  { "summary", INF_STRING (InfJobRun, summary), .flags = UNSET },
+  { "answer", INF_STRING (InfJobRun, answer), .flags = UNSET },
+  { "answer-label", INF_STRING (InfJobRun, answer_label), .flags = UNSET },
+  { "checkpoint-warning", INF_STRING (InfJobRun, checkpoint_warning), .flags = UNSET },
+  { "notice", INF_STRING (InfJobRun, notice), .flags = UNSET },
+};
+
+const InfRecordType inf_job_run_type = { "job run", INF_FIELDS (InfJobRun, run_fields) };
+
 static const InfField fields[] = {
   { "id", INF_FIXED_BYTES (InfJob, id) },
   { "name", INF_STRING (InfJob, name) },
@@ -62,34 +78,24 @@ static const InfField fields[] = {
   { "hosts", INF_LIST (InfJob, hosts, inf_job_host_type) },
   { "past-hosts", INF_LIST (InfJob, past_hosts, inf_job_host_type) },
   { "excluded", INF_MEMBER (InfJob, excluded, peers_type, INF_IS (InfJob, excluded, GPtrArray *)) },
-  { "outcome", INF_UINT32 (InfJob, outcome), .max = INF_JOB_OUTCOME_QUEUE },
   { "error-code", INF_UINT32 (InfJob, error_code), .max = INF_N_ERRORS - 1 },
   { "cause", INF_CAUSE (InfJob, cause) },
   { "reason", INF_STRING (InfJob, reason), .flags = UNSET },
   { "problem-code", INF_UINT32 (InfJob, problem_code), .max = INF_N_ERRORS - 1 },
   { "problem", INF_CAUSE (InfJob, problem) },
-  { "stopping", INF_BOOLEAN (InfJob, is_stopping) },
-  { "metered", INF_BOOLEAN (InfJob, is_metered) },
-  { "failed-exit", INF_BOOLEAN (InfJob, has_failed_exit) },
-  { "exit-status", INF_INT32 (InfJob, exit_status), .initial = -1 },
+  { "phase", INF_UINT32 (InfJob, in_state.phase), .max = INF_JOB_PHASE_FINDING_SOFTWARE },
+  { "run", INF_RECORD (InfJob, run, inf_job_run_type) },
   { "worst-case", INF_UINT64 (InfJob, worst_case_ucredits) },
-  { "progress", INF_DOUBLE (InfJob, progress), .initial = -1 },
-  { "progress-text", INF_STRING (InfJob, progress_text), .flags = UNSET },
-  { "summary", INF_STRING (InfJob, summary), .flags = UNSET },
-  { "answer", INF_STRING (InfJob, answer), .flags = UNSET },
-  { "answer-label", INF_STRING (InfJob, answer_label), .flags = UNSET },
   { "log-path", INF_STRING (InfJob, log_path), .flags = UNSET },
   { "log-start", INF_UINT64 (InfJob, log_start_bytes) },
   { "funded-us", INF_INT64 (InfJob, funded_us) },
   { "checkpoint-unix", INF_INT64 (InfJob, checkpoint_unix_us) },
-  { "checkpoint-warning", INF_STRING (InfJob, checkpoint_warning), .flags = UNSET },
   { "software-retries", INF_UINT32 (InfJob, n_software_retries) },
   { "missing", INF_STRV (InfJob, missing) },
   { "added", INF_STRV (InfJob, added) },
   { "save-error", INF_STRING (InfJob, save_error), .flags = UNSET },
   { "copied-to", INF_STRING (InfJob, copied_to), .flags = UNSET },
   { "lost-outputs", INF_BOOLEAN (InfJob, has_lost_outputs) },
-  { "notice", INF_STRING (InfJob, notice), .flags = UNSET },
   { "export-notice", INF_STRING (InfJob, export_notice), .flags = UNSET },
   { "export-errors", INF_STRING (InfJob, export_errors), .flags = UNSET },
   { "undelivered", INF_STRV (InfJob, undelivered) },
@@ -101,6 +107,9 @@ check_job (gpointer record, GError **error)
 {
   const InfJob *job = record;
 
+  if ((job->in_state.phase == INF_JOB_PHASE_STOPPING && job->state != INF_JOB_COLLECTING)
+      || (job->in_state.phase == INF_JOB_PHASE_FINDING_SOFTWARE && job->state != INF_JOB_SETTLING))
+    return inf_field_reject (error, "'phase' does not match 'state'");
   return job->n_software_retries == 0 || job->n_software_retries < job->attempt
          || inf_field_reject (error, "'software-retries' must be less than 'attempt'");
 }
@@ -124,7 +133,7 @@ clear_unsaved (gpointer record)
   inf_record_unref (job->spec);
   g_clear_pointer (&job->busy_hosts, g_ptr_array_unref);
   g_clear_pointer (&job->decliners, g_ptr_array_unref);
-  g_free (job->step_status);
+  g_free (job->in_state.status);
 }
 
 const InfRecordType inf_job_type

@@ -9,8 +9,7 @@ static const InfField fields[] = {
   { "lease", INF_UINT32 (InfJobHost, lease), .max = INF_JOB_LEASE_CLOSED },
   { "lease-id", INF_FIXED_BYTES (InfJobHost, lease_id) },
   { "signed-lease", INF_BYTES (InfJobHost, signed_lease), .flags = INF_FIELD_NULLABLE },
-  { "lost", INF_BOOLEAN (InfJobHost, is_lost) },
-  { "dead", INF_BOOLEAN (InfJobHost, is_dead) },
+  { "contact", INF_UINT32 (InfJobHost, contact), .max = INF_JOB_CONTACT_DEAD },
   { "spent", INF_UINT64 (InfJobHost, spent_ucredits) },
   { "attempt", INF_UINT32 (InfJobHost, attempt) },
   { "round", INF_UINT32 (InfJobHost, round) },
@@ -19,12 +18,16 @@ static const InfField fields[] = {
   { "run-us", INF_INT64 (InfJobHost, run_us) },
 };
 
+void
+inf_job_host_reset_state (InfJobHost *host)
+{
+  host->in_state = (InfJobHostStateData){ .cpu_milli = -1, .memory_used_bytes = -1 };
+}
+
 static gboolean
 init_unsaved (gpointer record, GError **error)
 {
-  InfJobHost *host = record;
-
-  host->cpu_milli = host->memory_used_bytes = -1;
+  inf_job_host_reset_state (record);
   return TRUE;
 }
 
@@ -42,7 +45,7 @@ inf_job_host_new (const InfPeerId *peer_id, const char *name, guint slots, guint
 {
   InfJobHost *host = inf_record_new (&inf_job_host_type);
 
-  init_unsaved (host, NULL);
+  inf_job_host_reset_state (host);
   host->peer_id = *peer_id;
   inf_set_string (&host->name, g_strdup (name));
   host->slots = slots;

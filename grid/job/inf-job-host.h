@@ -26,6 +26,32 @@ typedef enum
   INF_JOB_LEASE_CLOSED,
 } InfJobLease;
 
+typedef enum
+{
+  INF_JOB_CONTACT_OK,
+  INF_JOB_CONTACT_LOST, /* the host became unreachable in this attempt */
+  INF_JOB_CONTACT_DEAD, /* it is known to be down, so no requests are sent to it */
+} InfJobContact;
+
+typedef enum
+{
+  INF_JOB_REPLY_PENDING,
+  INF_JOB_REPLY_NEEDS_APPROVAL, /* the lease request was passed to the host's owner */
+  INF_JOB_REPLY_RECEIVED,
+} InfJobReply;
+
+/* Reset whenever the job enters a state, and not saved. */
+typedef struct
+{
+  InfJobReply reply; /* to the request of that state */
+
+  /* Only reported in RUNNING. */
+  gint64 cpu_milli;         /* the cores that the job uses, times 1000; -1 if unknown */
+  gint64 memory_used_bytes; /* -1 if unknown */
+  gint64 busy_us;           /* the time of the last report of processor use, or of the first one */
+  gboolean is_idle;         /* the job has had almost no processor time for a minute */
+} InfJobHostStateData;
+
 /**
  * InfJobHost:
  * @index: the host's number in the job's virtual network, counted from 2 in the order in which the
@@ -34,8 +60,6 @@ typedef enum
  * @price_ucredits: the host's price, in micro-credits per second
  * @lease_id: the id of the lease; all zero until %INF_JOB_LEASE_HELD
  * @signed_lease: (nullable): set once the lease is held
- * @is_lost: whether the host died or became unreachable in this attempt
- * @is_dead: whether the host is known to be down, so that no requests are sent to it
  * @spent_ucredits: the amount paid to the host
  * @attempt: the number of the attempt that used the host
  * @round: the number of the plan that chose the host; a job gets a new plan after each refusal or
@@ -44,12 +68,6 @@ typedef enum
  * @cores: the number of cores of the machine
  * @run_us: how long the program ran; 0 until it has ended
  * @served_us: the running time that the host has reported; not saved
- * @cpu_milli: the number of cores that the job uses, times 1000; -1 if unknown; not saved
- * @memory_used_bytes: the memory that the job uses; -1 if unknown; not saved
- * @busy_us: the time of the last report of processor use, or of the first report; not saved
- * @is_idle: whether the job has had almost no processor time for a minute; not saved
- * @needs_approval: whether the lease request was passed to the host's owner; not saved
- * @is_ready: whether the host has replied in the job's current state; not saved
  *
  * A host in one attempt of a job. Only the state machine modifies it.
  */
@@ -63,8 +81,7 @@ typedef struct
   InfJobLease lease;
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   GBytes *signed_lease;
-  gboolean is_lost;
-  gboolean is_dead;
+  InfJobContact contact;
   guint64 spent_ucredits;
   guint attempt;
   guint round;
@@ -72,17 +89,13 @@ typedef struct
   guint cores;
   gint64 run_us;
   gint64 served_us;
-  gint64 cpu_milli;
-  gint64 memory_used_bytes;
-  gint64 busy_us;
-  gboolean is_idle;
-  gboolean needs_approval;
-  gboolean is_ready;
+  InfJobHostStateData in_state;
 } InfJobHost;
 
 extern const InfRecordType inf_job_host_type;
 
 InfJobHost *inf_job_host_new (const InfPeerId *peer_id, const char *name, guint slots,
                               guint64 price_ucredits);
+void inf_job_host_reset_state (InfJobHost *host);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobHost, inf_record_unref)

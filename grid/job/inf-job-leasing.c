@@ -100,7 +100,8 @@ finish_leasing (InfJobTransition *transition)
   for (guint i = 0; i < job->hosts->len; i++)
     {
       const InfJobHost *host = job->hosts->pdata[i];
-      all_held = all_held && host->lease == INF_JOB_LEASE_HELD && !host->is_lost;
+      all_held
+          = all_held && host->lease == INF_JOB_LEASE_HELD && host->contact == INF_JOB_CONTACT_OK;
       has_problem = has_problem || inf_job_is_excluded (job, &host->peer_id);
     }
   if (all_held)
@@ -132,11 +133,13 @@ is_clear_refusal (InfError code)
 static InfCause
 describe_refusal (const InfJobHost *host, InfError code, const char *text)
 {
+  gboolean was_owner_asked = host->in_state.reply == INF_JOB_REPLY_NEEDS_APPROVAL;
+
   /* A host that declines without asking its owner says why. */
   if (code == INF_ERROR_DECLINED)
     return (InfCause){ INF_CAUSE_APPROVAL_DECLINED, .host = host->name,
-                       .detail = host->needs_approval ? NULL : text };
-  if (code == INF_ERROR_EXPIRED && host->needs_approval)
+                       .detail = was_owner_asked ? NULL : text };
+  if (code == INF_ERROR_EXPIRED && was_owner_asked)
     return (InfCause){ INF_CAUSE_APPROVAL_EXPIRED, .host = host->name };
   return (InfCause){ INF_CAUSE_HOST_REFUSED, .host = host->name, .detail = text };
 }
@@ -151,8 +154,8 @@ refused (InfJobTransition *transition, InfJobHost *host, InfError code, const ch
   if (is_clear_refusal (code))
     host->lease = INF_JOB_LEASE_NONE;
   else
-    host->is_lost = TRUE;
-  host->is_ready = TRUE;
+    inf_job_host_note_loss (host, INF_JOB_LOSS_UNREACHABLE);
+  host->in_state.reply = INF_JOB_REPLY_RECEIVED;
   if (code == INF_ERROR_BUSY)
     {
       g_ptr_array_add (job->busy_hosts, inf_peer_id_copy (&host->peer_id));
@@ -176,7 +179,7 @@ leasing_deadline (InfJobTransition *transition)
   for (guint i = 0; i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
-      if (!host->is_ready)
+      if (host->in_state.reply != INF_JOB_REPLY_RECEIVED)
         refused (transition, host, INF_ERROR_TIMED_OUT, "timed out waiting for a lease");
     }
 }
@@ -194,11 +197,12 @@ review_replies (InfJobTransition *transition)
     {
       const InfJobHost *host = job->hosts->pdata[i];
 
-      if (!host->is_ready && !host->needs_approval)
+      if (host->in_state.reply == INF_JOB_REPLY_PENDING)
         return;
-      if (!host->is_ready)
+      if (host->in_state.reply != INF_JOB_REPLY_RECEIVED)
         g_ptr_array_add (waiting, host->name);
-      is_refused = is_refused || host->lease == INF_JOB_LEASE_NONE || host->is_lost;
+      is_refused
+          = is_refused || host->lease == INF_JOB_LEASE_NONE || host->contact != INF_JOB_CONTACT_OK;
     }
   inf_job_set_cause (job, INF_ERROR_FAILED, NULL);
   if (waiting->len == 0 || is_refused)
@@ -209,9 +213,9 @@ review_replies (InfJobTransition *transition)
   g_ptr_array_add (waiting, NULL);
   job->cause = inf_cause_copy (
       &(InfCause){ INF_CAUSE_AWAITING_APPROVAL, .hosts = (char **)waiting->pdata });
-  g_free (job->step_status);
-  job->step_status = inf_cause_explain (job->cause, INF_CAUSE_STYLE_MESSAGE);
-  job->is_blocked = TRUE;
+  g_free (job->in_state.status);
+  job->in_state.status = inf_cause_explain (job->cause, INF_CAUSE_STYLE_MESSAGE);
+  job->in_state.is_blocked = TRUE;
 }
 
 void
@@ -227,35 +231,34 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
           &(InfCause){ INF_CAUSE_INCOMPATIBLE_PROGRAM, .detail = event->failure.message });
       return;
     case INF_JOB_EVENT_APPROVAL_NEEDED:
-      if (!host || host->is_ready || host->needs_approval)
+      if (!host || host->in_state.reply != INF_JOB_REPLY_PENDING)
         return;
-      host->needs_approval = TRUE;
+      host->in_state.reply = INF_JOB_REPLY_NEEDS_APPROVAL;
       transition->job->deadline_us
           = transition->now_us + INF_JOB_APPROVAL_TIMEOUT_US + LEASE_TIMEOUT_US;
       break;
     case INF_JOB_EVENT_LEASED:
-      if (!host || host->is_ready || !event->lease.id)
+      if (!host || host->in_state.reply == INF_JOB_REPLY_RECEIVED || !event->lease.id)
         return;
       memcpy (host->lease_id, event->lease.id, sizeof host->lease_id);
       host->signed_lease
           = event->lease.signed_lease ? g_bytes_ref (event->lease.signed_lease) : NULL;
       host->lease = INF_JOB_LEASE_HELD;
-      host->is_ready = TRUE;
+      host->in_state.reply = INF_JOB_REPLY_RECEIVED;
       break;
     case INF_JOB_EVENT_LEASE_REFUSED:
-      if (!host || host->is_ready)
+      if (!host || host->in_state.reply == INF_JOB_REPLY_RECEIVED)
         return;
       refused (transition, host, event->failure.code, event->failure.message);
       break;
     case INF_JOB_EVENT_HOST_LOST:
       {
-        if (!host || host->is_lost)
+        if (!host || host->contact != INF_JOB_CONTACT_OK)
           return;
         const InfCause loss = inf_job_describe_loss (transition->job, host, &event->loss);
         g_autoptr (InfCause) copy = inf_cause_copy (&loss);
         g_autofree char *text = inf_cause_explain (copy, INF_CAUSE_STYLE_MESSAGE);
-        host->is_dead = event->loss.kind == INF_JOB_LOSS_DEAD;
-        host->is_lost = TRUE;
+        inf_job_host_note_loss (host, event->loss.kind);
         refused (transition, host, INF_ERROR_UNREACHABLE, text);
         break;
       }

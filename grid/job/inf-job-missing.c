@@ -30,15 +30,14 @@ inf_job_transition_find_software (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
 
-  job->is_finding_software
-      = job->missing[0]
-        && (job->outcome == INF_JOB_OUTCOME_DONE || job->outcome == INF_JOB_OUTCOME_FAILED);
-  if (!job->is_finding_software)
+  if (!job->missing[0]
+      || (job->run.outcome != INF_JOB_OUTCOME_DONE && job->run.outcome != INF_JOB_OUTCOME_FAILED))
     {
       inf_job_set_missing (job, NULL);
       return FALSE;
     }
   inf_job_transition_enter (transition, INF_JOB_SETTLING, SEARCH_IDLE_TIMEOUT_US);
+  job->in_state.phase = INF_JOB_PHASE_FINDING_SOFTWARE;
   inf_job_transition_act (transition, INF_JOB_ACTION_FIND_SOFTWARE);
   return TRUE;
 }
@@ -53,7 +52,7 @@ software_added (InfJob *job, const InfJobEvent *event)
     g_strv_builder_addv (added, (const char **)event->added.items);
   inf_set_strv (&job->added, g_strv_builder_end (added));
   job->n_software_retries++;
-  job->outcome = INF_JOB_OUTCOME_RETRY;
+  job->run.outcome = INF_JOB_OUTCOME_RETRY;
   inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
                      &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->added.description,
                                   .missing = job->missing });
@@ -64,7 +63,7 @@ software_added (InfJob *job, const InfJobEvent *event)
 static void
 software_not_added (InfJob *job, const char *advice, gboolean is_result_wrong)
 {
-  if (advice && job->outcome == INF_JOB_OUTCOME_FAILED && job->cause)
+  if (advice && job->run.outcome == INF_JOB_OUTCOME_FAILED && job->cause)
     {
       InfCause cause = *job->cause;
 
@@ -73,7 +72,7 @@ software_not_added (InfJob *job, const char *advice, gboolean is_result_wrong)
     }
   else if (advice && is_result_wrong)
     {
-      job->outcome = INF_JOB_OUTCOME_FAILED;
+      job->run.outcome = INF_JOB_OUTCOME_FAILED;
       inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
                          &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = advice });
     }

@@ -13,11 +13,14 @@ typedef struct
   GPtrArray *actions;
 } InfJobTransition;
 
+extern const InfRecordType inf_job_run_type;
+
 InfJob *inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec);
 
 void inf_job_exclude (InfJob *job, const InfPeerId *peer_id);
 
 /* Defined in inf-job-transition.c. */
+void inf_job_host_note_loss (InfJobHost *host, InfJobLossKind kind);
 void inf_job_set_cause (InfJob *job, InfError code, const InfCause *cause);
 void inf_job_set_wait_cause (InfJob *job, InfError code, const InfCause *cause);
 void inf_job_set_problem (InfJob *job, InfError code, const InfCause *cause);

@@ -21,7 +21,7 @@ gboolean
 inf_job_is_detached (const InfJob *job)
 {
   return !job->spec->is_attached && job->state == INF_JOB_RUNNING
-         && job->outcome == INF_JOB_OUTCOME_NONE;
+         && job->run.outcome == INF_JOB_OUTCOME_NONE;
 }
 
 /* Returns whether the hosts have the result of a prepaid program that succeeded or used up its
@@ -29,9 +29,10 @@ inf_job_is_detached (const InfJob *job)
 gboolean
 inf_job_waits_for_outputs (const InfJob *job)
 {
-  return !job->spec->is_attached && job->state == INF_JOB_COLLECTING && !job->is_stopping
-         && (job->outcome == INF_JOB_OUTCOME_DONE
-             || (job->outcome == INF_JOB_OUTCOME_FAILED && job->cause
+  return !job->spec->is_attached && job->state == INF_JOB_COLLECTING
+         && job->in_state.phase != INF_JOB_PHASE_STOPPING
+         && (job->run.outcome == INF_JOB_OUTCOME_DONE
+             || (job->run.outcome == INF_JOB_OUTCOME_FAILED && job->cause
                  && (job->cause->code == INF_CAUSE_TIME_LIMIT
                      || job->cause->code == INF_CAUSE_OUT_OF_CREDITS)));
 }
@@ -46,7 +47,7 @@ inf_job_waits_for_outputs (const InfJob *job)
 InfJobState
 inf_job_get_end_state (const InfJob *job)
 {
-  switch (job->outcome)
+  switch (job->run.outcome)
     {
     case INF_JOB_OUTCOME_DONE:
       return INF_JOB_DONE;
@@ -160,21 +161,23 @@ inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id)
 const char *
 inf_job_get_progress_text (const InfJob *job)
 {
-  return job->step_status ? job->step_status : job->progress_text;
+  return job->in_state.status ? job->in_state.status : job->run.progress_text;
 }
 
 /* Returns whether the progress text gives the reason why the job is blocked. */
 gboolean
 inf_job_is_blocked (const InfJob *job)
 {
-  return job->step_status && job->is_blocked;
+  return job->in_state.status && job->in_state.is_blocked;
 }
 
 /* Returns: the completed part of the current upload or download, up to 1; -1 if it is unknown */
 double
 inf_job_get_transfer_progress (const InfJob *job)
 {
-  return job->step_status && !job->is_blocked && job->transferred > 0 ? job->transferred : -1;
+  return job->in_state.status && !job->in_state.is_blocked && job->in_state.transferred > 0
+             ? job->in_state.transferred
+             : -1;
 }
 
 void
@@ -203,7 +206,7 @@ inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us)
 void
 inf_job_set_checkpoint_warning (InfJob *job, const char *text)
 {
-  inf_set_string (&job->checkpoint_warning,
+  inf_set_string (&job->run.checkpoint_warning,
                   text ? inf_sanitize_line (text, -1, MAX_WARNING_BYTES) : NULL);
 }
 
@@ -219,9 +222,9 @@ inf_job_mark_log_truncated (InfJob *job)
 void
 inf_job_set_result (InfJob *job, gboolean has_lost_outputs, const char *notice)
 {
-  g_free (job->notice);
+  g_free (job->run.notice);
   job->has_lost_outputs = has_lost_outputs;
-  job->notice = g_strdup (notice);
+  job->run.notice = g_strdup (notice);
 }
 
 /* Returns: (transfer full): the nine digits that a job script gets as SLURM_JOB_ID. They name
@@ -240,11 +243,12 @@ inf_job_add_missing_bill (InfJob *job, const InfJobHost *host, guint64 reserved_
 {
   g_autofree char *amount = inf_credits_format_exact ((gint64)reserved_ucredits);
 
-  inf_set_string (&job->notice,
+  inf_set_string (&job->run.notice,
                   g_strdup_printf ("%s%s" MISSING_BILL_FORMAT "%s %s will stay reserved until it "
                                    "does, or for a week after the time limit.",
-                                   job->notice ? job->notice : "", job->notice ? "\n" : "",
-                                   host->name, amount, inf_credits_get_unit (amount)));
+                                   job->run.notice ? job->run.notice : "",
+                                   job->run.notice ? "\n" : "", host->name, amount,
+                                   inf_credits_get_unit (amount)));
 }
 
 /* Undoes inf_job_add_missing_bill(). */
@@ -252,11 +256,11 @@ void
 inf_job_remove_missing_bill (InfJob *job, const InfJobHost *host)
 {
   g_autofree char *prefix = g_strdup_printf (MISSING_BILL_FORMAT, host->name);
-  g_auto (GStrv) lines = g_strsplit (job->notice ? job->notice : "", "\n", -1);
+  g_auto (GStrv) lines = g_strsplit (job->run.notice ? job->run.notice : "", "\n", -1);
   g_autoptr (GString) rest = g_string_new (NULL);
 
   for (char **line = lines; *line; line++)
     if (!g_str_has_prefix (*line, prefix))
       g_string_append_printf (rest, "%s%s", rest->len > 0 ? "\n" : "", *line);
-  inf_set_string (&job->notice, rest->len > 0 ? g_strdup (rest->str) : NULL);
+  inf_set_string (&job->run.notice, rest->len > 0 ? g_strdup (rest->str) : NULL);
 }

@@ -38,6 +38,16 @@ inf_job_set_problem (InfJob *job, InfError code, const InfCause *cause)
   job->problem_code = code;
 }
 
+/* A host that stopped the job can still send the output files, so it stays in contact. */
+void
+inf_job_host_note_loss (InfJobHost *host, InfJobLossKind kind)
+{
+  if (kind == INF_JOB_LOSS_DEAD)
+    host->contact = INF_JOB_CONTACT_DEAD;
+  else if (kind == INF_JOB_LOSS_UNREACHABLE && host->contact == INF_JOB_CONTACT_OK)
+    host->contact = INF_JOB_CONTACT_LOST;
+}
+
 /* Returns: a cause that borrows from the arguments */
 InfCause
 inf_job_describe_loss (const InfJob *job, const InfJobHost *host, const InfJobLoss *loss)
@@ -61,7 +71,6 @@ record_end_of_run (InfJob *job, gint64 unix_us)
       /* The program may have ended long before this node learned of it. */
       if (host->served_us > 0)
         host->run_us = MIN (host->run_us, host->served_us);
-      host->cpu_milli = host->memory_used_bytes = -1;
     }
 }
 
@@ -81,9 +90,10 @@ inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint6
   if (state >= INF_JOB_SAVING && job->ended_unix_us == 0)
     job->ended_unix_us = transition->unix_us;
   job->deadline_us = state < INF_JOB_SAVING ? transition->now_us + timeout_us : G_MAXINT64;
-  g_clear_pointer (&job->step_status, g_free);
+  g_free (job->in_state.status);
+  job->in_state = (InfJobStateData){ INF_JOB_PHASE_MAIN };
   for (guint i = 0; i < job->hosts->len; i++)
-    ((InfJobHost *)job->hosts->pdata[i])->is_ready = FALSE;
+    inf_job_host_reset_state (job->hosts->pdata[i]);
 }
 
 /* Records transfer progress and restarts the timeout of the job's current state. */
@@ -94,10 +104,10 @@ inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEven
   InfJob *job = transition->job;
 
   job->deadline_us = transition->now_us + timeout_us;
-  g_free (job->step_status);
-  job->transferred = event->transfer.fraction;
-  job->step_status = inf_sanitize_line (event->transfer.text, -1, MAX_STEP_STATUS_BYTES);
-  job->is_blocked = event->transfer.is_blocked;
+  g_free (job->in_state.status);
+  job->in_state.transferred = event->transfer.fraction;
+  job->in_state.status = inf_sanitize_line (event->transfer.text, -1, MAX_STEP_STATUS_BYTES);
+  job->in_state.is_blocked = event->transfer.is_blocked;
 }
 
 /* Returns whether every host has replied to the request sent in the job's current state. */
@@ -105,7 +115,7 @@ gboolean
 inf_job_are_hosts_ready (const InfJob *job)
 {
   for (guint i = 0; i < job->hosts->len; i++)
-    if (!((InfJobHost *)job->hosts->pdata[i])->is_ready)
+    if (((InfJobHost *)job->hosts->pdata[i])->in_state.reply != INF_JOB_REPLY_RECEIVED)
       return FALSE;
   return TRUE;
 }
@@ -144,7 +154,7 @@ inf_job_transition_act_on_held (InfJobTransition *transition, InfJobActionType t
   for (guint i = 0; i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
-      if (host->lease == INF_JOB_LEASE_HELD && !host->is_lost)
+      if (host->lease == INF_JOB_LEASE_HELD && host->contact == INF_JOB_CONTACT_OK)
         inf_job_transition_act_on (transition, type, job->round, host);
     }
 }
@@ -180,16 +190,8 @@ inf_job_transition_begin_round (InfJobTransition *transition)
 
   archive_hosts (job);
   job->round++;
-  job->outcome = INF_JOB_OUTCOME_NONE;
-  job->is_stopping = job->is_metered = job->has_failed_exit = FALSE;
-  job->exit_status = -1;
-  job->progress = -1;
-  g_clear_pointer (&job->progress_text, g_free);
-  g_clear_pointer (&job->summary, g_free);
-  g_clear_pointer (&job->answer, g_free);
-  g_clear_pointer (&job->answer_label, g_free);
-  g_clear_pointer (&job->notice, g_free);
-  g_clear_pointer (&job->checkpoint_warning, g_free);
+  inf_record_clear (&inf_job_run_type, &job->run);
+  inf_record_init (&inf_job_run_type, &job->run);
   inf_job_set_cause (job, INF_ERROR_FAILED, NULL);
   inf_job_transition_enter (transition, INF_JOB_PLANNING, PLAN_TIMEOUT_US);
   inf_job_transition_act (transition, INF_JOB_ACTION_PLAN);
@@ -234,7 +236,7 @@ inf_job_transition_queue (InfJobTransition *transition, InfError code, const Inf
       g_ptr_array_set_size (job->decliners, 0);
     }
   job->refusals = 0;
-  job->outcome = INF_JOB_OUTCOME_NONE;
+  job->run.outcome = INF_JOB_OUTCOME_NONE;
   inf_job_set_wait_cause (job, code, cause);
   inf_job_transition_enter (
       transition, INF_JOB_QUEUED,

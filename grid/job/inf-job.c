@@ -99,7 +99,7 @@ step_done (InfJobTransition *transition)
       begin_step (transition, INF_JOB_LAUNCHING, LAUNCH_TIMEOUT_US, INF_JOB_ACTION_LAUNCH);
       return;
     default:
-      transition->job->is_metered = TRUE;
+      transition->job->run.is_metered = TRUE;
       begin_step (transition, INF_JOB_RUNNING, get_run_timeout_us (transition->job),
                   INF_JOB_ACTION_START_METER);
       return;
@@ -111,7 +111,7 @@ host_ready (InfJobTransition *transition, InfJobHost *host)
 {
   if (!host)
     return;
-  host->is_ready = TRUE;
+  host->in_state.reply = INF_JOB_REPLY_RECEIVED;
   if (transition->job->state == INF_JOB_STAGING)
     transition->job->deadline_us = transition->now_us + INF_JOB_STAGE_IDLE_TIMEOUT_US;
   if (inf_job_are_hosts_ready (transition->job))
@@ -152,7 +152,7 @@ static InfJobHost *
 first_unready (const InfJob *job)
 {
   for (guint i = 0; i < job->hosts->len; i++)
-    if (!((InfJobHost *)job->hosts->pdata[i])->is_ready)
+    if (((InfJobHost *)job->hosts->pdata[i])->in_state.reply != INF_JOB_REPLY_RECEIVED)
       return job->hosts->pdata[i];
   return NULL;
 }
@@ -180,12 +180,10 @@ step_deadline (InfJobTransition *transition)
 static void
 host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
 {
-  if (!host || host->is_lost)
+  if (!host || host->contact != INF_JOB_CONTACT_OK)
     return;
   const InfCause cause = inf_job_describe_loss (transition->job, host, loss);
-  /* A host that stopped the job can still send the output files, so don't mark it as lost. */
-  host->is_lost = loss->kind != INF_JOB_LOSS_STOPPED;
-  host->is_dead = loss->kind == INF_JOB_LOSS_DEAD;
+  inf_job_host_note_loss (host, loss->kind);
   inf_job_transition_fail (transition, host, INF_ERROR_JOB_FAILED, &cause);
 }
 
@@ -242,7 +240,7 @@ in_step (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *even
 {
   InfJob *job = transition->job;
 
-  if (job->state == INF_JOB_RUNNING && job->outcome != INF_JOB_OUTCOME_NONE)
+  if (job->state == INF_JOB_RUNNING && job->run.outcome != INF_JOB_OUTCOME_NONE)
     {
       inf_job_transition_in_grace (transition, host, event);
       return;
@@ -320,7 +318,7 @@ restarted (InfJobTransition *transition)
       return;
     case INF_JOB_LAUNCHING:
     case INF_JOB_RUNNING:
-      if (job->outcome != INF_JOB_OUTCOME_NONE)
+      if (job->run.outcome != INF_JOB_OUTCOME_NONE)
         {
           inf_job_transition_stop_program (transition); /* SIGTERM was already sent */
           return;
@@ -335,7 +333,7 @@ restarted (InfJobTransition *transition)
       inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, &cause);
       return;
     case INF_JOB_COLLECTING:
-      if (job->is_stopping)
+      if (job->in_state.phase == INF_JOB_PHASE_STOPPING)
         inf_job_transition_stop_program (transition);
       else
         inf_job_transition_collect (transition);
@@ -379,7 +377,7 @@ out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
   /* Another job reserved the credits first. Choose hosts again, based on the remaining balance. */
   gboolean can_replan = job->state == INF_JOB_LEASING && job->refusals++ < MAX_FREE_ROUNDS;
 
-  if (job->state == INF_JOB_RUNNING && job->outcome != INF_JOB_OUTCOME_NONE)
+  if (job->state == INF_JOB_RUNNING && job->run.outcome != INF_JOB_OUTCOME_NONE)
     inf_job_transition_stop_program (transition);
   else if (job->state >= INF_JOB_PLANNING && job->state <= INF_JOB_RUNNING)
     inf_job_transition_end (
@@ -390,9 +388,9 @@ out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
 static void
 paid_time_over (InfJob *job)
 {
-  if (job->state != INF_JOB_RUNNING || job->outcome != INF_JOB_OUTCOME_NONE)
+  if (job->state != INF_JOB_RUNNING || job->run.outcome != INF_JOB_OUTCOME_NONE)
     return;
-  job->outcome = INF_JOB_OUTCOME_FAILED;
+  job->run.outcome = INF_JOB_OUTCOME_FAILED;
   if (job->funded_us < (gint64)job->spec->time_limit_us)
     inf_job_set_cause (job, INF_ERROR_NO_CREDITS,
                        &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
@@ -411,7 +409,8 @@ node_failed (InfJobTransition *transition, const char *text)
                        && transition->job->state < INF_JOB_LAUNCHING
                        && transition->job->refusals++ < MAX_FREE_ROUNDS;
 
-  if (transition->job->state == INF_JOB_RUNNING && transition->job->outcome != INF_JOB_OUTCOME_NONE)
+  if (transition->job->state == INF_JOB_RUNNING
+      && transition->job->run.outcome != INF_JOB_OUTCOME_NONE)
     inf_job_transition_stop_program (transition);
   else if (transition->job->state >= INF_JOB_PLANNING && transition->job->state <= INF_JOB_RUNNING)
     inf_job_transition_end (transition, can_retry ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
@@ -424,10 +423,10 @@ record_answer (InfJob *job, const char *text)
   g_autofree char *line = inf_sanitize_line (text, -1, MAX_PROGRESS_BYTES);
   const char *space = strchr (line, ' ');
 
-  g_free (job->answer);
-  g_free (job->answer_label);
-  job->answer = space ? g_strndup (line, (gsize)(space - line)) : g_strdup (line);
-  job->answer_label = space ? g_strchug (g_strdup (space)) : NULL;
+  g_free (job->run.answer);
+  g_free (job->run.answer_label);
+  job->run.answer = space ? g_strndup (line, (gsize)(space - line)) : g_strdup (line);
+  job->run.answer_label = space ? g_strchug (g_strdup (space)) : NULL;
 }
 
 static void
@@ -435,33 +434,33 @@ record_status (InfJob *job, const InfJobEvent *event, gint64 now_us)
 {
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
-  if (event->type == INF_JOB_EVENT_SPENT && host && job->is_metered)
+  if (event->type == INF_JOB_EVENT_SPENT && host && job->run.is_metered)
     {
       host->spent_ucredits = MAX (host->spent_ucredits, event->spent.ucredits);
       host->served_us = MAX (host->served_us, event->spent.served_us);
     }
   if (event->type == INF_JOB_EVENT_USAGE && host && job->state == INF_JOB_RUNNING)
     {
-      if (host->cpu_milli < 0 || event->usage.cpu_milli < 0
+      if (host->in_state.cpu_milli < 0 || event->usage.cpu_milli < 0
           || event->usage.cpu_milli >= MIN (host->slots * IDLE_MILLI_PER_SLOT, MAX_IDLE_MILLI))
-        host->busy_us = now_us;
-      host->is_idle = now_us - host->busy_us >= G_TIME_SPAN_MINUTE;
-      host->cpu_milli = event->usage.cpu_milli;
-      host->memory_used_bytes = event->usage.memory_bytes;
+        host->in_state.busy_us = now_us;
+      host->in_state.is_idle = now_us - host->in_state.busy_us >= G_TIME_SPAN_MINUTE;
+      host->in_state.cpu_milli = event->usage.cpu_milli;
+      host->in_state.memory_used_bytes = event->usage.memory_bytes;
     }
   if (event->type != INF_JOB_EVENT_REPORTED)
     return;
   if (event->report.answer)
     record_answer (job, event->report.answer);
   if (event->report.summary)
-    inf_set_string (&job->summary,
+    inf_set_string (&job->run.summary,
                     inf_sanitize_line (event->report.summary, -1, MAX_PROGRESS_BYTES));
   if (!event->report.step)
     return;
   if ((job->state == INF_JOB_LAUNCHING || job->state == INF_JOB_RUNNING)
       && event->report.fraction >= 0 && event->report.fraction <= 1)
-    job->progress = event->report.fraction;
-  inf_set_string (&job->progress_text,
+    job->run.progress = event->report.fraction;
+  inf_set_string (&job->run.progress_text,
                   inf_sanitize_line (event->report.step, -1, MAX_PROGRESS_BYTES));
 }
 
@@ -518,10 +517,10 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
    * state is not on disk yet. */
   if (event->type == INF_JOB_EVENT_BLOCKED)
     {
-      g_free (job->step_status);
-      job->step_status
+      g_free (job->in_state.status);
+      job->in_state.status
           = event->reason ? inf_sanitize_line (event->reason, -1, MAX_PROGRESS_BYTES) : NULL;
-      job->is_blocked = TRUE;
+      job->in_state.is_blocked = TRUE;
       return;
     }
   if (event->type == INF_JOB_EVENT_SAVE_REQUESTED)

@@ -43,6 +43,40 @@ typedef enum
   INF_JOB_OUTCOME_QUEUE,
 } InfJobOutcome;
 
+/* What has happened on the job's current hosts. Each round starts with an empty one. */
+typedef struct
+{
+  InfJobOutcome outcome;
+  gboolean is_metered;
+  /* Whether the program exited with an error. If a host then turns out to be dead, the dead host
+   * is reported as the reason instead. */
+  gboolean has_failed_exit;
+  int exit_status; /* the program's wait status, or -1 until it exits */
+  double progress; /* from 0 to 1, or -1 if the program has reported none */
+  char *progress_text;
+  char *summary;
+  char *answer; /* the short result that the program reported, such as a number */
+  char *answer_label;
+  char *checkpoint_warning; /* why the latest checkpoint is incomplete or out of date */
+  char *notice;             /* messages about the result, one per line */
+} InfJobRun;
+
+typedef enum
+{
+  INF_JOB_PHASE_MAIN,
+  INF_JOB_PHASE_STOPPING,         /* the start of COLLECTING, until the program has exited */
+  INF_JOB_PHASE_FINDING_SOFTWARE, /* the end of SETTLING */
+} InfJobPhase;
+
+/* Reset whenever the job enters a state. Only the phase is saved. */
+typedef struct
+{
+  InfJobPhase phase;
+  char *status;       /* transfer progress, or why the job is blocked */
+  double transferred; /* the completed part of that transfer, or 0 */
+  gboolean is_blocked;
+} InfJobStateData;
+
 /**
  * InfJob:
  *
@@ -56,6 +90,8 @@ typedef struct _InfJob
   InfJobSpec *spec;
 
   InfJobState state;
+  InfJobStateData in_state;
+  InfJobRun run;
   guint attempt;
   guint round; /* how often hosts were chosen; a retry or a refused lease starts a new round */
   gint64 submitted_unix_us;
@@ -76,24 +112,17 @@ typedef struct _InfJob
   char **missing; /* reported by the last attempt, and not searched for yet */
   char **added;   /* added by retries */
 
-  int exit_status; /* the wait status of this attempt's program, or -1 until it exits */
-  double progress; /* from 0 to 1, or -1 if the program has reported none */
-  char *summary;
-  char *answer; /* the short result that the program reported, such as a number */
-  char *answer_label;
   char *log_path;
   guint64 log_start_bytes;   /* where this attempt's output starts in the log */
   gint64 funded_us;          /* the running time that this attempt has credits for */
   gboolean is_log_truncated; /* the log lacks some output; not saved */
 
   gint64 checkpoint_unix_us; /* when the latest downloaded checkpoint was copied, or 0 */
-  char *checkpoint_warning;  /* why that is incomplete or out of date */
 
   /* These fields describe the job's downloaded output files. */
   char *copied_to;           /* a directory besides the result folder */
   gboolean has_lost_outputs; /* the job wrote data that is missing from its result */
-  char *notice;              /* messages about the result, one per line */
-  char *export_notice;       /* likewise, about the copy to the job's destination */
+  char *export_notice;       /* messages about the copy to the destination, one per line */
   char *export_errors;       /* likewise, about @undelivered */
   char **undelivered;        /* the outputs that the copy failed to deliver */
   char **withheld;           /* those that it left out for safety */
@@ -102,21 +131,10 @@ typedef struct _InfJob
   guint refusals;
   GPtrArray *decliners;  /* the excluded hosts whose owners declined the job; not saved */
   GPtrArray *busy_hosts; /* of InfPeerId: refused for now, but not excluded; not saved */
-  InfJobOutcome outcome;
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
   InfCause *problem;
-  gboolean is_stopping;
-  gboolean is_metered;
-  /* Whether the program exited with an error. If a host then turns out to be dead, the dead host
-   * is reported as the reason instead. */
-  gboolean has_failed_exit;
-  guint n_software_retries;     /* these are included in `attempt` */
-  gboolean is_finding_software; /* not saved; the search starts over after a restart */
-  char *progress_text;
-  char *step_status;   /* transfer progress, or why the job is blocked; not saved */
-  double transferred;  /* the completed part of the transfer in step_status, or 0 */
-  gboolean is_blocked; /* step_status says why the job is blocked */
+  guint n_software_retries; /* these are included in `attempt` */
   guint64 worst_case_ucredits;
 } InfJob;
 

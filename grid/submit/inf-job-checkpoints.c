@@ -147,7 +147,7 @@ receive (GTask *task, InfEndpoint *source, GBytes *statement, InfFilesProgressFu
 static void
 set_warning (InfJobCheckpoints *self, const char *warning)
 {
-  if (!get_first_host (self) || g_strcmp0 (warning, self->driver->job->checkpoint_warning) == 0)
+  if (!get_first_host (self) || g_strcmp0 (warning, self->driver->job->run.checkpoint_warning) == 0)
     return;
   inf_job_set_checkpoint_warning (self->driver->job, warning);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);

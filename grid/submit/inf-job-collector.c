@@ -198,7 +198,7 @@ list_clients (Collector *self)
       const InfJobHost *host = hosts->pdata[i];
       InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, host);
 
-      if (client && !host->is_lost)
+      if (client && host->contact == INF_JOB_CONTACT_OK)
         g_ptr_array_add (clients, g_object_ref (client));
     }
   return clients;

@@ -57,7 +57,9 @@ find_client (InfJobHosts *self, const InfJobHost *host)
 
   if (!self->driver->job->spec->separate_folders && host != self->driver->job->hosts->pdata[0])
     return NULL;
-  return client && inf_lease_client_get_lease (client) && !host->is_lost ? client : NULL;
+  return client && inf_lease_client_get_lease (client) && host->contact == INF_JOB_CONTACT_OK
+             ? client
+             : NULL;
 }
 
 static void

@@ -64,7 +64,7 @@ on_status_timer (gpointer user_data)
       const InfJobHost *host = hosts->pdata[i];
       InfLeaseClient *client = inf_job_hosts_get_client (self, host);
 
-      if (!client || host->is_lost || host->lease != INF_JOB_LEASE_HELD
+      if (!client || host->contact != INF_JOB_CONTACT_OK || host->lease != INF_JOB_LEASE_HELD
           || self->driver->is_suspended)
         continue;
       /* Keep the granted leases while other hosts wait for their owners. */
@@ -73,7 +73,7 @@ on_status_timer (gpointer user_data)
           inf_lease_client_send_keepalive (client);
           continue;
         }
-      inf_lease_client_send_status (client, self->driver->job->progress, text);
+      inf_lease_client_send_status (client, self->driver->job->run.progress, text);
       inf_job_hosts_report_spent (self, host);
     }
   if (self->driver->job->state == INF_JOB_RUNNING)
@@ -161,7 +161,7 @@ inf_job_hosts_check_outages (InfJobHosts *self)
       InfLeaseClient *client = inf_job_hosts_get_client (self, host);
       gint64 outage_us = client ? inf_lease_client_get_outage_us (client) : 0;
 
-      if (outage_us < MIN_REPORTED_OUTAGE_US || host->is_dead)
+      if (outage_us < MIN_REPORTED_OUTAGE_US || host->contact == INF_JOB_CONTACT_DEAD)
         continue;
       g_autoptr (InfPeerInfo) info
           = inf_gossip_lookup (self->driver->context->gossip, &host->peer_id);

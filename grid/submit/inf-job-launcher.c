@@ -389,7 +389,7 @@ inf_job_launcher_stop (InfJobLauncher *launcher)
   const InfJobHost *first = launcher->followers->len > 0 ? launcher->job->hosts->pdata[0] : NULL;
 
   launcher->is_stopping = TRUE;
-  if (!first || first->is_lost)
+  if (!first || first->contact != INF_JOB_CONTACT_OK)
     end_run (launcher, SIGKILL);
 }
 

@@ -529,7 +529,7 @@ inf_job_program_stop (InfJobProgram *self)
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      if (host->is_lost || host->lease != INF_JOB_LEASE_HELD)
+      if (host->contact != INF_JOB_CONTACT_OK || host->lease != INF_JOB_LEASE_HELD)
         continue;
       InfLeaseClient *client = inf_job_hosts_need_client (self->hosts, host);
       if (client && inf_lease_client_get_lease (client))

@@ -164,7 +164,7 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
                                  action->hosts->pdata[i]);
       break;
     case INF_JOB_ACTION_FIND_SOFTWARE:
-      if (!driver->job->is_finding_software)
+      if (driver->job->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
         break;
       self->search = inf_copy_watch_new (self->hosts, "reading files");
       inf_software_repair_async (driver->context, driver->job, check_retry (self),
@@ -193,7 +193,7 @@ log_failed_attempt (InfJobRunner *self)
   const InfJob *job = self->driver->job;
 
   if (job->spec->is_attached || job->state != INF_JOB_SETTLING
-      || job->outcome != INF_JOB_OUTCOME_RETRY || !job->reason || job->missing[0]
+      || job->run.outcome != INF_JOB_OUTCOME_RETRY || !job->reason || job->missing[0]
       || self->logged_attempt == job->attempt)
     return;
   g_autofree char *message = g_strdup_printf ("attempt %u failed: %s", job->attempt, job->reason);

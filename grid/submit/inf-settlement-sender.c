@@ -294,9 +294,9 @@ static gboolean
 has_lost_host (const InfJob *job)
 {
   for (guint i = 0; i < job->hosts->len; i++)
-    if (((InfJobHost *)job->hosts->pdata[i])->is_lost)
+    if (((InfJobHost *)job->hosts->pdata[i])->contact != INF_JOB_CONTACT_OK)
       return TRUE;
-  return inf_job_is_finished (job) && job->notice;
+  return inf_job_is_finished (job) && job->run.notice;
 }
 
 static void

@@ -119,11 +119,11 @@ test_reports_progress_and_summary (void)
   job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
                                        .report.fraction = 0.25,
                                        .report.step = "adding\033[2J\n" });
-  g_assert_cmpfloat (f.job->progress, ==, 0.25);
+  g_assert_cmpfloat (f.job->run.progress, ==, 0.25);
   g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, "adding [2J");
   job_fixture_send (&f,
                     (InfJobEvent){ INF_JOB_EVENT_REPORTED, .report.summary = "sum has 7 digits" });
-  g_assert_cmpstr (f.job->summary, ==, "sum has 7 digits");
+  g_assert_cmpstr (f.job->run.summary, ==, "sum has 7 digits");
 }
 
 static void
@@ -134,25 +134,25 @@ test_reports_answer_and_usage (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpfloat (f.job->progress, ==, -1);
+  g_assert_cmpfloat (f.job->run.progress, ==, -1);
   job_fixture_send (
       &f, (InfJobEvent){ .type = INF_JOB_EVENT_USAGE, .host = &oak, .usage.cpu_milli = 1900 });
-  g_assert_cmpint (inf_job_get_host (f.job, &oak)->cpu_milli, ==, 1900);
+  g_assert_cmpint (inf_job_get_host (f.job, &oak)->in_state.cpu_milli, ==, 1900);
   for (guint i = 1; i <= 2; i++)
     {
       f.now_us += G_TIME_SPAN_MINUTE / 2;
       job_fixture_emit (&f, INF_JOB_EVENT_USAGE, "oak");
-      g_assert_cmpint (inf_job_get_host (f.job, &oak)->is_idle, ==, i == 2);
+      g_assert_cmpint (inf_job_get_host (f.job, &oak)->in_state.is_idle, ==, i == 2);
     }
   job_fixture_send (
       &f, (InfJobEvent){ INF_JOB_EVENT_REPORTED, .report.answer = "5050 Sum of 100 integers" });
   f.now_us += G_USEC_PER_SEC;
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
-  g_assert_cmpint (inf_job_get_host (f.job, &oak)->cpu_milli, ==, -1);
+  g_assert_cmpint (inf_job_get_host (f.job, &oak)->in_state.cpu_milli, ==, -1);
 
   job_fixture_restart (&f);
-  g_assert_cmpstr (f.job->answer, ==, "5050");
-  g_assert_cmpstr (f.job->answer_label, ==, "Sum of 100 integers");
+  g_assert_cmpstr (f.job->run.answer, ==, "5050");
+  g_assert_cmpstr (f.job->run.answer_label, ==, "Sum of 100 integers");
   g_assert_cmpint (inf_job_get_host (f.job, &oak)->run_us, >=, G_USEC_PER_SEC);
 }
 
@@ -178,7 +178,7 @@ assert_exit_reason (int status, const char *words, InfError code, const char *re
   assert_reason (&f, reason);
   assert_cause (&f, cause);
   g_assert_cmpint (f.job->error_code, ==, (int)code);
-  g_assert_cmpint (f.job->exit_status, ==, status);
+  g_assert_cmpint (f.job->run.exit_status, ==, status);
 }
 
 static void
@@ -197,18 +197,18 @@ test_has_no_exit_status_until_the_program_exits (void)
   g_auto (JobFixture) f;
 
   job_fixture_init (&f, 2, 1, FALSE);
-  g_assert_cmpint (f.job->exit_status, ==, -1);
+  g_assert_cmpint (f.job->run.exit_status, ==, -1);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpint (f.job->exit_status, ==, -1);
+  g_assert_cmpint (f.job->run.exit_status, ==, -1);
 
   /* A retry discards the status of the failed attempt. */
   job_fixture_lose (&f, INF_JOB_LOSS_UNREACHABLE, "oak", NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
-  g_assert_cmpint (f.job->exit_status, ==, 0);
+  g_assert_cmpint (f.job->run.exit_status, ==, 0);
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
   assert_state (&f, "planning");
-  g_assert_cmpint (f.job->exit_status, ==, -1);
+  g_assert_cmpint (f.job->run.exit_status, ==, -1);
 }
 
 static void
