@@ -89,7 +89,7 @@ find_unchanged (Reader *reader, const struct stat *info, gboolean is_copied, Inf
   const InfFileVersion version = inf_file_version_from_stat (info);
 
   object->size_bytes = version.size_bytes;
-  return reader->hashes && inf_hash_cache_lookup (reader->hashes, &version, object->id.bytes)
+  return reader->hashes && inf_hash_cache_lookup (reader->hashes, &version, &object->id)
          && (!is_copied
              || inf_software_cache_holds (context->software_cache, object,
                                           inf_keypair_get_peer_id (context->keypair),
@@ -110,7 +110,7 @@ hash_file (Reader *reader, int fd, const struct stat *info, gboolean is_copied, 
   if (is_copied)
     inf_store_pins_take (reader->pins, &object->id);
   if (reader->hashes && object->size_bytes == version.size_bytes)
-    inf_hash_cache_add (reader->hashes, &version, object->id.bytes);
+    inf_hash_cache_add (reader->hashes, &version, &object->id);
   return TRUE;
 }
 

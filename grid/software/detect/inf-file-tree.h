@@ -27,7 +27,7 @@ typedef struct
  * @mode: as in `struct stat`
  * @is_public: whether every user can read it
  * @part: (nullable): the part of the environment that includes it; %NULL if it is not sent
- * @sha256: a regular file's hash, once inf_hash_cache_hash() has set it
+ * @id: a regular file's hash, once inf_hash_cache_hash() has set it
  *
  * A file, directory or symbolic link on this machine.
  */
@@ -42,7 +42,7 @@ struct _InfFile
   gboolean is_public;
   InfFileVersion version;
   InfSoftwarePart *part;
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
+  InfObjectId id;
 };
 
 /**

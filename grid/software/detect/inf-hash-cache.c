@@ -23,7 +23,7 @@
 typedef struct
 {
   InfFileVersion version;
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
+  InfObjectId id;
   guint32 used_unix_day;
   guint32 checksum; /* the file is not synced, so a power cut can damage it */
 } Record;
@@ -86,8 +86,7 @@ inf_hash_cache_open (const char *path, gint64 now_unix_us)
 }
 
 gboolean
-inf_hash_cache_lookup (InfHashCache *self, const InfFileVersion *version,
-                       guint8 ret_sha256[INF_SHA256_SIZE_BYTES])
+inf_hash_cache_lookup (InfHashCache *self, const InfFileVersion *version, InfObjectId *ret_id)
 {
   gsize n_records;
   const Record *records = get_records (self->mapped, &n_records);
@@ -97,21 +96,20 @@ inf_hash_cache_lookup (InfHashCache *self, const InfFileVersion *version,
   if (!record || memcmp (&record->version, version, sizeof *version) != 0
       || record->checksum != compute_checksum (record))
     return FALSE;
-  memcpy (ret_sha256, record->sha256, sizeof record->sha256);
+  *ret_id = record->id;
   if (record->used_unix_day + REFRESH_AFTER_DAYS < self->today)
-    inf_hash_cache_add (self, version, ret_sha256);
+    inf_hash_cache_add (self, version, ret_id);
   return TRUE;
 }
 
 /* @version: from before the file was read, so that it never matches a file that changed meanwhile
  */
 void
-inf_hash_cache_add (InfHashCache *self, const InfFileVersion *version,
-                    const guint8 sha256[INF_SHA256_SIZE_BYTES])
+inf_hash_cache_add (InfHashCache *self, const InfFileVersion *version, const InfObjectId *id)
 {
   Record record = { .version = *version, .used_unix_day = self->today };
 
-  memcpy (record.sha256, sha256, sizeof record.sha256);
+  record.id = *id;
   record.checksum = compute_checksum (&record);
   if (version->ctime_unix_ns / 1000 < self->now_unix_us - SETTLE_TIME_US)
     g_array_append_val (self->added, record);
@@ -190,7 +188,7 @@ hash_open_file (InfFile *file, int fd, guint8 *buffer, InfCopy *progress, GError
       InfFileVersion version = inf_file_version_from_stat (&info);
       if (n > 0 && memcmp (&version, &file->version, sizeof version) == 0)
         {
-          inf_sha256_finish (hash, file->sha256);
+          inf_sha256_finish (hash, file->id.bytes);
           return TRUE;
         }
       file->version = version;
@@ -270,7 +268,7 @@ inf_hash_cache_hash (const char *cache_path, GPtrArray *files, gint64 now_unix_u
     {
       InfFile *file = files->pdata[i];
 
-      if (!S_ISREG (file->mode) || inf_hash_cache_lookup (cache, &file->version, file->sha256))
+      if (!S_ISREG (file->mode) || inf_hash_cache_lookup (cache, &file->version, &file->id))
         continue;
       g_ptr_array_add (unknown, file);
       inf_copy_expect (progress, file->version.size_bytes);
@@ -281,7 +279,7 @@ inf_hash_cache_hash (const char *cache_path, GPtrArray *files, gint64 now_unix_u
     {
       const InfFile *file = unknown->pdata[i];
 
-      inf_hash_cache_add (cache, &file->version, file->sha256);
+      inf_hash_cache_add (cache, &file->version, &file->id);
     }
   return TRUE;
 }

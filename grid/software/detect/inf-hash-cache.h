@@ -8,9 +8,8 @@ typedef struct _InfHashCache InfHashCache;
 
 InfHashCache *inf_hash_cache_open (const char *path, gint64 now_unix_us);
 gboolean inf_hash_cache_lookup (InfHashCache *self, const InfFileVersion *version,
-                                guint8 ret_sha256[INF_SHA256_SIZE_BYTES]);
-void inf_hash_cache_add (InfHashCache *self, const InfFileVersion *version,
-                         const guint8 sha256[INF_SHA256_SIZE_BYTES]);
+                                InfObjectId *ret_id);
+void inf_hash_cache_add (InfHashCache *self, const InfFileVersion *version, const InfObjectId *id);
 void inf_hash_cache_close (InfHashCache *self);
 
 gboolean inf_hash_cache_hash (const char *cache_path, GPtrArray *files, gint64 now_unix_us,

@@ -105,13 +105,12 @@ inf_job_places_fill_manifest (const InfJobPlaces *self, InfFileTree *tree, InfMa
                                        : INF_ENTRY_FILE,
         .mode = file->mode,
         .mtime_unix_ns = file->version.mtime_unix_ns,
-        .object.size_bytes = S_ISREG (file->mode) ? file->version.size_bytes : 0,
+        .object = { file->id, S_ISREG (file->mode) ? file->version.size_bytes : 0 },
       };
 
       /* An input is writable, so it wins over a package that has the same file. */
       if (file->part->kind == INF_SOFTWARE_PART_PACKAGE && inf_job_places_is_input (self, file))
         continue;
-      memcpy (entry.object.id.bytes, file->sha256, sizeof entry.object.id.bytes);
       inf_manifest_add (manifest, &entry);
       if (is_mount_point (self, file))
         inf_manifest_add_mount_point (manifest, file->path);

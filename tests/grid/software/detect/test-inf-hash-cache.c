@@ -48,7 +48,7 @@ assert_hash_of (GPtrArray *files, const char *text, gint64 delay_us)
   g_assert_true (inf_hash_cache_hash (cache, files, file->version.ctime_unix_ns / 1000 + delay_us,
                                       progress, NULL));
   inf_sha256_of_data (text, strlen (text), expected);
-  g_assert_cmpmem (file->sha256, sizeof file->sha256, expected, sizeof expected);
+  g_assert_cmpmem (file->id.bytes, sizeof file->id, expected, sizeof expected);
   g_assert_cmpuint (file->version.size_bytes, ==, strlen (text));
   inf_copy_get_progress (progress, &done_bytes, &total_bytes);
   return done_bytes;
