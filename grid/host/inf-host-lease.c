@@ -1,32 +1,10 @@
 #include "grid/host/inf-host-lease.h"
 
 #include "common/inf-clock.h"
-#include "grid/host/inf-host-policy.h"
 #include "grid/host/inf-saved-lease.h"
-#include "grid/job/inf-job.h"
 
 #include <string.h>
 #include <sys/statvfs.h>
-
-/* The life cycle of a lease on the host:
- *
- *  SIGNED ──prepare──▶ STAGING ──files here──▶ READY ──check, exec──▶ RUNNING
- *    │                    │                      │                      │ stop, reclaim,
- *    │                    │                      │                      ▼ unpaid or expired
- *    └────────────────────┴──────────────────────┴───────────────▶ STOPPED ──close──▶ CLOSED
- *
- * A stopped lease retains its outputs and its bill until the submitter returns. A paid lease is
- * saved in its directory, and is STOPPED after a restart of this node.
- */
-
-/* A submitter counts as active for this long after it last downloaded a file. */
-#define FETCHING_US (60 * (gint64)G_USEC_PER_SEC)
-/* The time to start downloading the files of a job that has exceeded the disk limit. */
-#define OVER_LIMIT_RETENTION_US (10 * G_TIME_SPAN_MINUTE)
-/* The longest time by which a download delays the end of the retention. */
-#define MAX_DOWNLOAD_S (24 * 3600)
-/* Most leases are closed sooner than this, so their files need never be written to disk. */
-#define SYNC_DELAY_MS 3000
 
 struct _InfHostLease
 {
@@ -39,29 +17,13 @@ struct _InfHostLease
   double progress_fraction; /* as reported by the submitter; -1 if unknown */
   char *progress_text;      /* as reported by the submitter, or NULL */
 
-  InfHostLeaseState state;
-  char *end_reason;        /* why this host ended the lease, or NULL */
-  InfHostFault fault;      /* the other host that is the cause of @end_reason, if any */
-  GPtrArray *stop_waiters; /* GTasks that finish when all processes have ended */
-  gboolean is_stopping;
-  gboolean is_sandbox_stopping;
-  gboolean is_preemptible;
-  gboolean is_over_disk_limit;
-  gboolean is_discarded;
-  gboolean is_saved;
-  gboolean is_syncing;
-  gboolean is_end_confirmed; /* of a restored lease */
-  char **discarded;          /* of a restored lease; see inf_host_lease_get_discarded() */
-  guint sync_timer;
-  gboolean has_exited;
-  gboolean is_paid_time_over; /* the program was told to end */
-  guint timer;                /* fires at the next payment deadline or at expiry */
-  guint notice_timer;         /* ends the lease after another host's stop notice */
-  guint grace_timer;          /* runs from SIGTERM until the forced stop */
-  gint64 grace_end_us;
+  InfLeaseMachine machine;
+  guint timer;             /* fires at the machine's deadline */
+  GQueue stop_waiters;     /* GTasks that finish when the lease has stopped */
+  gboolean is_preemptible; /* as of the last charge */
+  InfSavedLease *restored; /* NULL unless the lease is from before a restart */
 
   gint64 granted_boottime_us;
-  gint64 stopped_us;    /* monotonic */
   gint64 boot_unix_us;  /* boot time, used to detect wall clock changes */
   gint64 since_unix_us; /* when the lease was granted */
   gint64 ended_unix_us; /* when all processes had ended, or 0 */
@@ -77,16 +39,17 @@ enum
 
 static guint signals[N_SIGNALS];
 
+static void update_timer (InfHostLease *self);
+static void handle (InfHostLease *lease, InfLeaseEvent event);
+static void carry_out (InfHostLease *self, InfLeaseActions actions);
+
 static void
 inf_host_lease_finalize (GObject *object)
 {
   InfHostLease *self = INF_HOST_LEASE (object);
 
   g_clear_handle_id (&self->timer, g_source_remove);
-  g_clear_handle_id (&self->grace_timer, g_source_remove);
-  g_clear_handle_id (&self->notice_timer, g_source_remove);
-  g_clear_handle_id (&self->sync_timer, g_source_remove);
-  g_strfreev (self->discarded);
+  inf_record_unref (self->restored);
   inf_lease_heartbeat_free (self->parts.heartbeat);
   inf_lease_log_set_func (inf_lease_sandbox_get_log (self->parts.sandbox), NULL, NULL);
   g_object_unref (self->parts.checkpoints);
@@ -95,11 +58,9 @@ inf_host_lease_finalize (GObject *object)
   inf_lease_collector_free (self->parts.collector);
   g_object_unref (self->parts.files);
   inf_host_payments_free (self->parts.payments);
-  g_ptr_array_unref (self->stop_waiters);
   inf_lease_unref (self->lease);
   g_free (self->submitter_name);
-  g_free (self->end_reason);
-  g_free (self->fault.reason);
+  inf_lease_machine_clear (&self->machine);
   g_free (self->progress_text);
   g_clear_pointer (&self->parts.context, inf_job_context_unref);
   G_OBJECT_CLASS (inf_host_lease_parent_class)->finalize (object);
@@ -117,17 +78,10 @@ static void
 inf_host_lease_init (InfHostLease *self)
 {
   self->progress_fraction = -1;
-  self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
 }
 
 static void
-on_sandbox_ended (InfLeaseSandbox *sandbox, const char *reason, gpointer user_data)
-{
-  inf_host_lease_end_async (user_data, reason, NULL, NULL);
-}
-
-static void
-on_spool_failed (InfHostLease *self, const char *reason)
+on_part_failed (InfHostLease *self, const char *reason)
 {
   inf_host_lease_end_async (self, reason, NULL, NULL);
 }
@@ -151,30 +105,26 @@ on_ended_elsewhere (const InfHostFault *fault, gpointer user_data)
       = fault->is_lost ? g_strdup_printf ("%s %s was lost", role, name)
                        : g_strdup_printf ("%s %s stopped the job: %s", role, name,
                                           fault->reason ? fault->reason : "no reason given");
-  if (!self->end_reason)
-    self->fault = (InfHostFault){ fault->host_index, fault->is_lost, g_strdup (fault->reason) };
-  inf_host_lease_end_async (self, reason, NULL, NULL);
+  handle (self, (InfLeaseEvent){ INF_LEASE_ON_END, reason, .fault = fault });
 }
 
 /* Tells the job's other hosts how it has ended here. */
 static void
 stop_heartbeat (InfHostLease *self)
 {
-  const InfHostFault own
-      = { inf_lease_files_get_prepare (self->parts.files)->own_index, .reason = self->end_reason };
+  const InfHostFault own = { inf_lease_files_get_prepare (self->parts.files)->own_index,
+                             .reason = self->machine.end_reason };
 
-  inf_lease_heartbeat_stop (self->parts.heartbeat, self->fault.host_index ? &self->fault
-                                                   : self->end_reason     ? &own
-                                                                          : NULL);
+  inf_lease_heartbeat_stop (self->parts.heartbeat, self->machine.fault.host_index
+                                                       ? &self->machine.fault
+                                                   : self->machine.end_reason ? &own
+                                                                              : NULL);
 }
 
 static void
 on_overdrawn (const char *reason, gpointer user_data)
 {
-  InfHostLease *self = user_data;
-
-  if (!self->is_stopping && !self->grace_timer)
-    inf_host_lease_withdraw_async (self, reason, INF_HOST_POLICY_MIN_NOTICE_S, NULL, NULL);
+  handle (user_data, (InfLeaseEvent){ INF_LEASE_ON_OVERDRAWN, reason });
 }
 
 /**
@@ -199,7 +149,7 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
   parts->files = inf_lease_files_new (context, submitter, parts->meter);
   parts->sandbox = inf_lease_sandbox_new (context, lease, parts->files);
   parts->spool = inf_lease_spool_new ();
-  g_signal_connect_object (parts->spool, "failed", G_CALLBACK (on_spool_failed), self,
+  g_signal_connect_object (parts->spool, "failed", G_CALLBACK (on_part_failed), self,
                            G_CONNECT_SWAPPED);
   parts->checkpoints = inf_lease_checkpoints_new (context, parts->files);
   inf_lease_log_set_func (inf_lease_sandbox_get_log (parts->sandbox), inf_lease_checkpoints_feed,
@@ -207,13 +157,14 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
   parts->collector = inf_lease_collector_new (context, lease, parts->files);
   parts->heartbeat
       = inf_lease_heartbeat_new (context, lease, parts->files, on_ended_elsewhere, self);
-  g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_sandbox_ended), self, 0);
+  g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_part_failed), self,
+                           G_CONNECT_SWAPPED);
   self->submitter = *inf_endpoint_get_peer_id (submitter);
   self->submitter_name = g_strdup (submitter_name);
   self->granted_boottime_us = inf_clock_get_boottime_us ();
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
   self->since_unix_us = inf_lease_get_terms (lease)->signed_unix_us;
-  inf_host_lease_update_deadline (self);
+  update_timer (self);
   return self;
 }
 
@@ -235,17 +186,6 @@ get_dir (InfHostLease *self)
   return inf_lease_files_get_dir (self->parts.files);
 }
 
-static void
-on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfHostLease) self = user_data;
-  g_autoptr (GError) error = NULL;
-
-  self->is_syncing = FALSE;
-  if (!inf_saved_lease_sync_finish (result, &error))
-    g_message ("the results of a job may not survive a reboot: %s", error->message);
-}
-
 static gboolean
 write_state (InfHostLease *self)
 {
@@ -256,9 +196,9 @@ write_state (InfHostLease *self)
     .since_unix_us = self->since_unix_us,
     .ended_unix_us = self->ended_unix_us,
     .served_ms = inf_meter_host_get_served_ms (self->parts.meter, g_get_monotonic_time ()),
-    .end_reason = self->end_reason,
-    .fault = self->fault,
-    .is_over_disk_limit = self->is_over_disk_limit,
+    .end_reason = self->machine.end_reason,
+    .fault = self->machine.fault,
+    .is_over_disk_limit = inf_host_lease_is_over_disk_limit (self),
     .is_end_confirmed = inf_host_lease_is_end_confirmed (self),
     .discarded = (char **)inf_host_lease_get_discarded (self),
   };
@@ -271,51 +211,6 @@ write_state (InfHostLease *self)
       return FALSE;
     }
   return TRUE;
-}
-
-static void
-on_sync_timer (gpointer user_data)
-{
-  InfHostLease *self = user_data;
-
-  self->sync_timer = 0;
-  self->is_syncing = TRUE;
-  /* The confirmations often arrive just after the lease has stopped. */
-  if (inf_lease_heartbeat_is_end_confirmed (self->parts.heartbeat))
-    write_state (self);
-  inf_saved_lease_sync_async (inf_lease_dir_get_path (get_dir (self)), on_synced,
-                              g_object_ref (self));
-}
-
-static gboolean
-save (InfHostLease *self)
-{
-  if (!write_state (self))
-    return FALSE;
-  if (self->ended_unix_us != 0)
-    self->sync_timer = g_timeout_add_once (SYNC_DELAY_MS, on_sync_timer, self);
-  return TRUE;
-}
-
-/* Call this after each voucher. From the first one on, the lease survives a restart. */
-void
-inf_host_lease_note_paid (InfHostLease *lease)
-{
-  if (!lease->is_saved && lease->state == INF_HOST_LEASE_RUNNING && save (lease))
-    {
-      lease->is_saved = TRUE;
-      inf_lease_dir_set_kept (get_dir (lease), TRUE);
-    }
-  inf_host_lease_update_deadline (lease);
-}
-
-static void
-forget (InfHostLease *self)
-{
-  self->is_saved = FALSE;
-  g_clear_handle_id (&self->sync_timer, g_source_remove);
-  inf_saved_lease_forget (inf_lease_dir_get_path (get_dir (self)));
-  inf_lease_dir_set_kept (get_dir (self), FALSE);
 }
 
 /**
@@ -336,30 +231,28 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
   const InfLeaseParticipant *submitter = saved->prepare->participants->pdata[0];
   g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&submitter->peer_id, NULL);
   InfHostLease *self = inf_host_lease_new (context, saved->lease, endpoint, saved->submitter_name);
-  self->state = INF_HOST_LEASE_STOPPED;
-  self->is_saved = TRUE;
-  self->is_over_disk_limit = saved->is_over_disk_limit;
-  self->is_end_confirmed = saved->is_end_confirmed;
-  self->end_reason = g_strdup (saved->end_reason);
-  self->fault = saved->fault;
-  self->fault.reason = g_strdup (saved->fault.reason);
-  self->discarded = g_strdupv (saved->discarded);
+  self->restored = inf_record_ref (saved);
   self->since_unix_us = saved->since_unix_us;
   self->ended_unix_us = saved->ended_unix_us ? saved->ended_unix_us : now_unix_us;
   gint64 age_us = MAX (now_unix_us - self->ended_unix_us, 0);
-  self->stopped_us = g_get_monotonic_time () - age_us;
+  self->machine = (InfLeaseMachine){
+    .phase = INF_LEASE_PHASE_STOPPED,
+    .stopped = { .since_us = g_get_monotonic_time () - age_us, .sync_us = G_MAXINT64 },
+    .storage = INF_LEASE_SAVED,
+    .retention = saved->is_over_disk_limit ? INF_LEASE_RETAIN_BRIEFLY : INF_LEASE_RETAIN_FULLY,
+    .end_reason = g_strdup (saved->end_reason),
+    .fault = { saved->fault.host_index, saved->fault.is_lost, g_strdup (saved->fault.reason) },
+  };
   inf_lease_files_restore (self->parts.files, path, saved->prepare);
   inf_lease_spool_restore (self->parts.spool, path);
   inf_lease_checkpoints_restore (self->parts.checkpoints, saved->is_interrupted);
   inf_host_payments_restore (self->parts.payments, saved->served_ms, age_us);
-  if (saved->is_interrupted)
-    inf_host_lease_set_end_reason (
-        self, saved->ended_unix_us ? "the host went down before the output files were on disk"
-                                   : INF_HOST_LEASE_WENT_DOWN);
+  if (saved->is_interrupted && !saved->end_reason)
+    self->machine.end_reason
+        = g_strdup (saved->ended_unix_us ? "the host went down before the output files were on disk"
+                                         : INF_HOST_LEASE_WENT_DOWN);
   stop_heartbeat (self);
-  if (!saved->is_synced)
-    save (self);
-  inf_host_lease_update_deadline (self);
+  carry_out (self, saved->is_synced ? 0 : INF_LEASE_DO_SAVE);
   return self;
 }
 
@@ -384,7 +277,7 @@ inf_host_lease_get_terms (InfHostLease *lease)
 InfHostLeaseState
 inf_host_lease_get_state (InfHostLease *lease)
 {
-  return lease->state;
+  return inf_lease_machine_get_state (&lease->machine);
 }
 
 const char *
@@ -461,21 +354,22 @@ inf_host_lease_get_earned_ucredits (InfHostLease *lease)
 const char *
 inf_host_lease_get_end_reason (InfHostLease *lease)
 {
-  return lease->end_reason ? lease->end_reason : "";
+  return lease->machine.end_reason ? lease->machine.end_reason : "";
 }
 
 /* Returns: (transfer none): the other host whose failure ended the lease; all zero if none */
 const InfHostFault *
 inf_host_lease_get_fault (InfHostLease *lease)
 {
-  return &lease->fault;
+  return &lease->machine.fault;
 }
 
 /* See inf_lease_heartbeat_is_end_confirmed(). The value is saved across restarts. */
 gboolean
 inf_host_lease_is_end_confirmed (InfHostLease *lease)
 {
-  return lease->is_end_confirmed || inf_lease_heartbeat_is_end_confirmed (lease->parts.heartbeat);
+  return lease->restored ? lease->restored->is_end_confirmed
+                         : inf_lease_heartbeat_is_end_confirmed (lease->parts.heartbeat);
 }
 
 gint64
@@ -497,8 +391,9 @@ inf_host_lease_get_since_unix_us (InfHostLease *lease)
 const char *const *
 inf_host_lease_get_discarded (InfHostLease *lease)
 {
-  return get_sandbox (lease) ? inf_sandbox_get_discarded (get_sandbox (lease))
-                             : (const char *const *)lease->discarded;
+  if (lease->restored)
+    return (const char *const *)lease->restored->discarded;
+  return get_sandbox (lease) ? inf_sandbox_get_discarded (get_sandbox (lease)) : NULL;
 }
 
 /**
@@ -515,7 +410,8 @@ inf_host_lease_dup_job_path (InfHostLease *lease)
 guint64
 inf_host_lease_get_disk_bytes (InfHostLease *lease)
 {
-  if (lease->is_discarded || lease->state == INF_HOST_LEASE_CLOSED)
+  if (lease->machine.retention == INF_LEASE_RETAIN_NOTHING
+      || lease->machine.phase == INF_LEASE_PHASE_CLOSED)
     return 0;
   return inf_lease_files_get_disk_bytes (lease->parts.files)
          + inf_lease_spool_get_disk_bytes (lease->parts.spool)
@@ -527,10 +423,10 @@ inf_host_lease_get_disk_bytes (InfHostLease *lease)
 void
 inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
 {
-  if (lease->state <= INF_HOST_LEASE_STAGING)
+  if (lease->machine.phase <= INF_LEASE_PHASE_STAGING)
     return;
   inf_lease_files_set_disk_bytes (lease->parts.files, disk_bytes);
-  if (lease->state == INF_HOST_LEASE_STOPPED)
+  if (lease->machine.phase == INF_LEASE_PHASE_STOPPED)
     g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
 }
 
@@ -549,7 +445,7 @@ inf_host_lease_get_pid (InfHostLease *lease)
 gboolean
 inf_host_lease_holds_slots (InfHostLease *lease)
 {
-  return lease->state < INF_HOST_LEASE_STOPPED;
+  return lease->machine.phase < INF_LEASE_PHASE_STOPPED;
 }
 
 /**
@@ -561,7 +457,8 @@ inf_host_lease_holds_slots (InfHostLease *lease)
 void
 inf_host_lease_submitter_gone (InfHostLease *lease)
 {
-  if (lease->state < INF_HOST_LEASE_STOPPED && !inf_meter_host_is_started (lease->parts.meter))
+  if (lease->machine.phase < INF_LEASE_PHASE_STOPPED
+      && !inf_meter_host_is_started (lease->parts.meter))
     inf_host_lease_end_async (lease, "the submitter is no longer in the grid", NULL, NULL);
 }
 
@@ -581,7 +478,7 @@ inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id, const InfPe
 {
   const InfLeasePrepare *prepare = inf_lease_files_get_prepare (lease->parts.files);
 
-  if (lease->state != INF_HOST_LEASE_RUNNING
+  if (inf_host_lease_get_state (lease) != INF_HOST_LEASE_RUNNING
       || memcmp (prepare->job_id, job_id, sizeof prepare->job_id) != 0)
     return FALSE;
   for (guint i = 0; i < prepare->participants->len; i++)
@@ -598,7 +495,7 @@ inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id, const InfPe
 gboolean
 inf_host_lease_is_stopping (InfHostLease *lease)
 {
-  return lease->is_stopping;
+  return lease->machine.phase == INF_LEASE_PHASE_STOPPING;
 }
 
 /* See inf_lease_log_read(). */
@@ -609,209 +506,79 @@ inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_bytes, g
                              ret_start);
 }
 
-/* Returns the time until the lease expires. The time spent downloading input files does not
- * count toward the lease's duration. A stalled download has its own timeout. */
-static gint64
-count_left_us (InfHostLease *self)
-{
-  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
-  gint64 elapsed_us = inf_clock_get_boottime_us () - self->granted_boottime_us;
-
-  if (self->state == INF_HOST_LEASE_STAGING)
-    return FETCHING_US;
-  return terms->expires_unix_us - terms->signed_unix_us
-         + inf_lease_files_get_staging_us (self->parts.files) - elapsed_us;
-}
-
-static gboolean
-is_being_fetched (InfHostLease *self)
-{
-  gint64 served_us = inf_lease_collector_get_served_us (self->parts.collector);
-
-  return served_us > 0 && g_get_monotonic_time () - served_us < FETCHING_US;
-}
-
 /* Returns whether the job is running or about to run, its outputs are being synced, or the
  * submitter has worked on retrieving them within the last minute. */
 gboolean
 inf_host_lease_is_in_use (InfHostLease *lease)
 {
   InfLeaseCollector *collector = lease->parts.collector;
-  gint64 offered_us = MAX (lease->stopped_us, inf_lease_collector_get_listed_us (collector));
+  gint64 used_us = inf_lease_collector_get_served_us (collector);
 
-  if (lease->state != INF_HOST_LEASE_STOPPED)
-    return lease->state < INF_HOST_LEASE_STOPPED;
-  return inf_lease_collector_is_running (collector) || is_being_fetched (lease) || lease->is_syncing
-         || (get_sandbox (lease) && g_get_monotonic_time () - offered_us < FETCHING_US);
+  if (lease->machine.phase != INF_LEASE_PHASE_STOPPED)
+    return lease->machine.phase < INF_LEASE_PHASE_STOPPED;
+  if (get_sandbox (lease))
+    used_us = MAX (MAX (used_us, lease->machine.stopped.since_us),
+                   inf_lease_collector_get_listed_us (collector));
+  return inf_lease_collector_is_running (collector) || lease->machine.storage == INF_LEASE_SYNCING
+         || (used_us > 0 && g_get_monotonic_time () - used_us < INF_LEASE_FETCHING_US);
 }
 
 /* Returns whether the lease survives a restart. */
 gboolean
 inf_host_lease_is_saved (InfHostLease *lease)
 {
-  return lease->is_saved;
+  return lease->machine.storage != INF_LEASE_UNSAVED;
 }
 
 /* Returns %FALSE if the lease is closed, or only keeps results for an absent submitter. */
 gboolean
 inf_host_lease_is_active (InfHostLease *lease)
 {
-  return lease->is_saved ? inf_host_lease_is_in_use (lease) : lease->state != INF_HOST_LEASE_CLOSED;
+  return inf_host_lease_is_saved (lease) ? inf_host_lease_is_in_use (lease)
+                                         : lease->machine.phase != INF_LEASE_PHASE_CLOSED;
 }
 
-/* Returns when a stopped lease is closed. A download delays that, but only for as long as a slow
- * link needs for the files. */
-static gint64
-get_retention_end_us (InfHostLease *self)
+static InfLeaseReadings
+take_readings (InfHostLease *self)
 {
-  gint64 end_us
-      = self->stopped_us
-        + (self->is_over_disk_limit ? OVER_LIMIT_RETENTION_US
-                                    : inf_meter_host_get_retention_us (self->parts.meter));
-  guint64 download_s
-      = MIN (inf_host_lease_get_disk_bytes (self) / INF_UNPAID_MIN_BYTES_PER_S, MAX_DOWNLOAD_S);
-  gint64 fetching_until_us
-      = inf_lease_collector_get_served_us (self->parts.collector) + FETCHING_US;
+  const InfHostLeaseParts *parts = &self->parts;
+  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+  gint64 now_us = g_get_monotonic_time ();
+  /* A suspend counts toward the lease's duration, but the download of input files does not. */
+  gint64 age_us = inf_clock_get_boottime_us () - self->granted_boottime_us
+                  - inf_lease_files_get_staging_us (parts->files);
 
-  if (!is_being_fetched (self))
-    return end_us;
-  return CLAMP (fetching_until_us, end_us, end_us + (gint64)download_s * G_USEC_PER_SEC);
+  return (InfLeaseReadings){
+    .now_us = now_us,
+    .expiry_us = now_us - age_us + (terms->expires_unix_us - terms->signed_unix_us),
+    .unpaid_us = inf_meter_host_get_deadline_us (parts->meter),
+    .has_voucher = inf_meter_host_is_started (parts->meter),
+    .is_first_host
+    = inf_lease_files_get_prepare (parts->files)->own_index == INF_SANDBOX_FIRST_HOST_INDEX,
+    .funded_us = (gint64)inf_meter_host_get_funded_ms (parts->meter) * 1000,
+    .funded_end_us = now_us + inf_meter_host_get_funded_for_us (parts->meter, now_us),
+    .retention_us = inf_meter_host_get_retention_us (parts->meter),
+    .fetched_us = inf_lease_collector_get_served_us (parts->collector),
+    .disk_bytes = inf_host_lease_get_disk_bytes (self),
+  };
 }
 
 /* Returns when the files of a stopped lease are deleted at the latest; 0 in other states. */
 gint64
 inf_host_lease_get_kept_until_unix_us (InfHostLease *lease)
 {
-  if (lease->state != INF_HOST_LEASE_STOPPED)
+  if (lease->machine.phase != INF_LEASE_PHASE_STOPPED)
     return 0;
-  return g_get_real_time () + get_retention_end_us (lease) - g_get_monotonic_time ();
-}
-
-static gint64
-expiry_us (InfHostLease *self)
-{
-  return self->state == INF_HOST_LEASE_STOPPED ? get_retention_end_us (self)
-                                               : g_get_monotonic_time () + count_left_us (self);
-}
-
-/* Returns when this host must next act to end the program, or G_MAXINT64. The first host
- * sends SIGTERM on all hosts, early enough for the program to exit within the funded time. */
-static gint64
-get_program_deadline_us (InfHostLease *self, gint64 now_us)
-{
-  InfMeterHost *meter = self->parts.meter;
-  gint64 end_us = now_us + inf_meter_host_get_funded_for_us (meter, now_us);
-
-  if (self->state != INF_HOST_LEASE_RUNNING || !inf_meter_host_is_started (meter))
-    return G_MAXINT64;
-  if (self->has_exited)
-    return now_us;
-  if (self->is_paid_time_over
-      || inf_lease_files_get_prepare (self->parts.files)->own_index != INF_SANDBOX_FIRST_HOST_INDEX)
-    return end_us;
-  return end_us - inf_job_grace_us ((gint64)inf_meter_host_get_funded_ms (meter) * 1000);
-}
-
-static void on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer user_data);
-
-static void
-end_program (InfHostLease *self, gint64 now_us)
-{
-  gboolean is_first
-      = inf_lease_files_get_prepare (self->parts.files)->own_index == INF_SANDBOX_FIRST_HOST_INDEX;
-
-  /* The first host was paid for longer, and must not take the loss of this one for success. */
-  if (!self->has_exited && !is_first && !self->notice_timer)
-    inf_host_lease_set_end_reason (self, "its paid time ended before that of the first host");
-  else if (!self->has_exited && !self->is_paid_time_over)
-    {
-      self->is_paid_time_over = TRUE;
-      inf_lease_spool_note_paid_time_over (self->parts.spool);
-    }
-  if (self->has_exited || inf_meter_host_get_funded_for_us (self->parts.meter, now_us) == 0)
-    {
-      inf_host_lease_end_async (self, NULL, NULL, NULL);
-      return;
-    }
-  inf_lease_checkpoints_note_sigterm (self->parts.checkpoints, NULL);
-  inf_lease_sandbox_terminate_all_async (self->parts.sandbox, on_all_hosts_saved,
-                                         g_object_ref (self));
-  inf_host_lease_update_deadline (self);
-}
-
-static gboolean
-on_timer (gpointer user_data)
-{
-  g_autoptr (InfHostLease) self = g_object_ref (user_data);
-  gint64 now_us = g_get_monotonic_time ();
-
-  self->timer = 0;
-  if (self->state == INF_HOST_LEASE_STAGING)
-    inf_lease_files_note_progress (self->parts.files);
-  /* Ignore deadlines while the lease is stopping. That can take seconds on a busy machine, and
-   * the submitter no longer pays meanwhile. */
-  if (self->is_stopping)
-    return G_SOURCE_REMOVE;
-  if (self->state == INF_HOST_LEASE_STOPPED && now_us < get_retention_end_us (self))
-    inf_host_lease_update_deadline (self);
-  else if (self->state == INF_HOST_LEASE_STOPPED)
-    inf_host_lease_set_state (self, INF_HOST_LEASE_CLOSED);
-  else if (now_us >= get_program_deadline_us (self, now_us))
-    end_program (self, now_us);
-  else if (count_left_us (self) <= 0)
-    inf_host_lease_end_async (self, "the lease expired", NULL, NULL);
-  else if (inf_meter_host_poll (self->parts.meter, now_us) == INF_METER_HOST_STOP_UNPAID)
-    inf_host_lease_end_async (self,
-                              self->state < INF_HOST_LEASE_RUNNING
-                                  ? "the submitter did not start the program in time"
-                                  : "the lease was not paid",
-                              NULL, NULL);
-  else
-    inf_host_lease_update_deadline (self);
-  return G_SOURCE_REMOVE;
-}
-
-/* Schedules the timer for the lease's next deadline. */
-void
-inf_host_lease_update_deadline (InfHostLease *lease)
-{
-  gint64 deadline_us = expiry_us (lease);
-
-  g_clear_handle_id (&lease->timer, g_source_remove);
-  if (lease->state == INF_HOST_LEASE_CLOSED)
-    return;
-  if (lease->state < INF_HOST_LEASE_STOPPED)
-    deadline_us = MIN (deadline_us, inf_meter_host_get_deadline_us (lease->parts.meter));
-  deadline_us = MIN (deadline_us, get_program_deadline_us (lease, g_get_monotonic_time ()));
-  gint64 left_us = deadline_us - g_get_monotonic_time ();
-  gint64 wait_ms = (MAX (left_us, 0) + 999) / 1000;
-  lease->timer = g_timeout_add ((guint)MIN (wait_ms, G_MAXINT32), on_timer, lease);
-}
-
-/* Use inf_host_lease_end_async() to reach %INF_HOST_LEASE_STOPPED. */
-void
-inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
-{
-  lease->state = state;
-  /* A failure is retried, and reported when the submitter closes the lease. */
-  if (state >= INF_HOST_LEASE_STOPPED)
-    inf_host_payments_collect (lease->parts.payments, NULL);
-  if (lease->is_saved && state == INF_HOST_LEASE_STOPPED)
-    save (lease);
-  else if (lease->is_saved && state == INF_HOST_LEASE_CLOSED)
-    forget (lease);
-  inf_host_payments_accrue (lease->parts.payments);
-  inf_meter_host_note_progress (lease->parts.meter, g_get_monotonic_time ());
-  inf_host_lease_update_deadline (lease);
-  g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
+  const InfLeaseReadings readings = take_readings (lease);
+  return g_get_real_time () + inf_lease_machine_get_retention_end_us (&lease->machine, &readings)
+         - readings.now_us;
 }
 
 /* Returns whether nothing has begun to end the lease. */
 gboolean
 inf_host_lease_can_extend (InfHostLease *lease)
 {
-  return lease->state < INF_HOST_LEASE_STOPPED && !lease->is_stopping && !lease->grace_timer
-         && !lease->notice_timer && !lease->is_paid_time_over;
+  return lease->machine.phase <= INF_LEASE_PHASE_RUNNING;
 }
 
 /* Signs the lease again with another time limit. */
@@ -822,18 +589,8 @@ inf_host_lease_extend (InfHostLease *lease, gint64 time_limit_us)
   g_autoptr (InfLease) extended = inf_lease_sign (&terms, lease->parts.context->keypair);
 
   inf_lease_extend (lease->lease, extended, time_limit_us, NULL);
-  inf_host_lease_update_deadline (lease);
+  update_timer (lease);
   g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
-}
-
-/* Records that this host, not the program or the submitter, ends the job. Only the first reason is
- * kept. */
-void
-inf_host_lease_set_end_reason (InfHostLease *lease, const char *reason)
-{
-  if (!lease->end_reason)
-    lease->end_reason = g_strdup (reason);
-  inf_lease_sandbox_withhold_status (lease->parts.sandbox);
 }
 
 /* Call this when the job ends. A full disk is the host's fault, not the program's, so the job may
@@ -843,63 +600,10 @@ inf_host_lease_check_free_space (InfHostLease *lease)
 {
   struct statvfs disk;
 
-  if (lease->state < INF_HOST_LEASE_STOPPED && get_dir (lease)
+  if (lease->machine.phase < INF_LEASE_PHASE_STOPPED && get_dir (lease)
       && statvfs (inf_lease_dir_get_job_path (get_dir (lease)), &disk) == 0 && disk.f_blocks > 0
       && disk.f_bavail == 0)
-    inf_host_lease_set_end_reason (lease, "its disk is full");
-}
-
-static void
-finish_stop (InfHostLease *self)
-{
-  g_autoptr (GPtrArray) waiters = g_steal_pointer (&self->stop_waiters);
-  self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
-  self->is_stopping = FALSE;
-  inf_lease_files_release_software (self->parts.files);
-  if (self->state < INF_HOST_LEASE_STOPPED)
-    self->stopped_us = g_get_monotonic_time ();
-  inf_meter_host_finish (self->parts.meter, g_get_monotonic_time ());
-  if (self->ended_unix_us == 0)
-    {
-      self->since_unix_us += inf_clock_take_step_us (&self->boot_unix_us);
-      self->ended_unix_us = g_get_real_time ();
-    }
-  if (self->state < INF_HOST_LEASE_STOPPED)
-    inf_host_lease_set_state (self, INF_HOST_LEASE_STOPPED);
-  else
-    inf_host_lease_update_deadline (self);
-  for (guint i = 0; i < waiters->len; i++)
-    g_task_return_boolean (waiters->pdata[i], TRUE);
-}
-
-static void
-on_spool_finished (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfHostLease) self = user_data;
-
-  finish_stop (self);
-}
-
-static void
-on_sandbox_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfHostLease) self = user_data;
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_sandbox_stop_finish (INF_SANDBOX (source), result, &error))
-    g_warning ("cannot stop the sandbox of a lease: %s", error->message);
-  self->is_sandbox_stopping = FALSE;
-  if (self->is_stopping)
-    inf_lease_spool_finish_async (self->parts.spool, on_spool_finished, g_object_ref (self));
-}
-
-static void
-stop_sandbox (InfHostLease *self)
-{
-  if (self->is_sandbox_stopping)
-    return;
-  self->is_sandbox_stopping = TRUE;
-  inf_sandbox_stop_async (get_sandbox (self), NULL, on_sandbox_stopped, g_object_ref (self));
+    handle (lease, (InfLeaseEvent){ INF_LEASE_ON_FAILURE, "its disk is full" });
 }
 
 /* Stops the meter after the program's exit, and with it everything in the sandbox. The lease stops
@@ -908,15 +612,9 @@ void
 inf_host_lease_note_exit (InfHostLease *lease)
 {
   inf_lease_heartbeat_check_links (lease->parts.heartbeat);
-  if (lease->is_stopping || lease->state != INF_HOST_LEASE_RUNNING)
-    return;
-  inf_host_lease_check_free_space (lease);
-  lease->has_exited = TRUE;
-  stop_heartbeat (lease);
-  inf_lease_checkpoints_note_exit (lease->parts.checkpoints);
-  inf_host_payments_stop_clock (lease->parts.payments);
-  stop_sandbox (lease);
-  inf_host_lease_update_deadline (lease);
+  if (lease->machine.phase < INF_LEASE_PHASE_EXITING)
+    inf_host_lease_check_free_space (lease);
+  inf_host_lease_handle (lease, INF_LEASE_ON_EXIT);
 }
 
 /**
@@ -932,12 +630,12 @@ inf_host_lease_charge (InfHostLease *lease, InfAllowances *allowances, gint64 no
 {
   gboolean was_preemptible = lease->is_preemptible;
 
-  if (lease->state == INF_HOST_LEASE_STAGING)
+  if (lease->machine.phase == INF_LEASE_PHASE_STAGING)
     inf_lease_files_note_progress (lease->parts.files);
   const InfUsedTime used = inf_meter_host_take_used_time (lease->parts.meter, now_us);
   inf_allowances_charge (allowances, &lease->submitter, &used, now_us);
-  if (lease->state >= INF_HOST_LEASE_STOPPED)
-    lease->is_preemptible = lease->is_over_disk_limit
+  if (lease->machine.phase >= INF_LEASE_PHASE_STOPPED)
+    lease->is_preemptible = inf_host_lease_is_over_disk_limit (lease)
                             || !inf_meter_host_is_started (lease->parts.meter)
                             || inf_allowances_get_blocked_us (allowances, &lease->submitter,
                                                               INF_UNPAID_STORING, now_us)
@@ -960,16 +658,9 @@ inf_host_lease_is_preemptible (InfHostLease *lease)
 void
 inf_host_lease_preempt (InfHostLease *lease)
 {
-  if (lease->state < INF_HOST_LEASE_RUNNING)
+  if (inf_host_lease_get_state (lease) < INF_HOST_LEASE_RUNNING)
     inf_host_lease_end_async (
         lease, "the job took too long to start, and another job needs the host", NULL, NULL);
-}
-
-static void
-on_stopped_to_discard (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  if (INF_HOST_LEASE (source)->state == INF_HOST_LEASE_STOPPED)
-    inf_host_lease_set_state (INF_HOST_LEASE (source), INF_HOST_LEASE_CLOSED);
 }
 
 /* Ends and closes the lease, which deletes its files. Its disk usage counts as 0 at once. */
@@ -977,8 +668,7 @@ void
 inf_host_lease_discard (InfHostLease *lease)
 {
   g_message ("deleting the files of a job of %s to free disk space", lease->submitter_name);
-  lease->is_discarded = TRUE;
-  inf_host_lease_end_async (lease, "another job needs the disk space", on_stopped_to_discard, NULL);
+  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_DISCARD, "another job needs the disk space" });
 }
 
 /* Ends the lease. Its files are retained briefly, and only while no other job needs the space. */
@@ -988,15 +678,14 @@ inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
   g_autofree char *limit = g_format_size_full (limit_bytes, G_FORMAT_SIZE_IEC_UNITS);
   g_autofree char *reason = g_strdup_printf ("exceeded the host's disk limit of %s", limit);
 
-  lease->is_over_disk_limit = TRUE;
-  lease->is_preemptible |= lease->state == INF_HOST_LEASE_STOPPED;
-  inf_host_lease_end_async (lease, reason, NULL, NULL);
+  lease->is_preemptible |= lease->machine.phase == INF_LEASE_PHASE_STOPPED;
+  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_OVER_DISK_LIMIT, reason });
 }
 
 gboolean
 inf_host_lease_is_over_disk_limit (InfHostLease *lease)
 {
-  return lease->is_over_disk_limit;
+  return lease->machine.retention != INF_LEASE_RETAIN_FULLY;
 }
 
 /**
@@ -1008,49 +697,8 @@ void
 inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCallback callback,
                           gpointer user_data)
 {
-  if (reason && lease->state < INF_HOST_LEASE_STOPPED)
-    inf_host_lease_set_end_reason (lease, reason);
-  g_ptr_array_add (lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
-  if (lease->is_stopping)
-    return;
-  lease->is_stopping = TRUE;
-  g_clear_handle_id (&lease->grace_timer, g_source_remove);
-  g_clear_handle_id (&lease->notice_timer, g_source_remove);
-  stop_heartbeat (lease);
-  inf_host_payments_stop_clock (lease->parts.payments);
-  inf_lease_files_cancel (lease->parts.files);
-  inf_lease_checkpoints_stop (lease->parts.checkpoints);
-  inf_lease_sandbox_disconnect (lease->parts.sandbox);
-  if (get_sandbox (lease))
-    stop_sandbox (lease);
-  else
-    finish_stop (lease);
-}
-
-static gboolean
-on_grace_over (gpointer user_data)
-{
-  InfHostLease *self = user_data;
-
-  self->grace_timer = 0;
-  inf_host_lease_end_async (self, self->end_reason, NULL, NULL);
-  return G_SOURCE_REMOVE;
-}
-
-static void
-on_checkpoint_inspected (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfHostLease) self = user_data;
-
-  if (!self->is_stopping && self->state < INF_HOST_LEASE_STOPPED)
-    inf_host_lease_end_async (self, self->end_reason, NULL, NULL);
-}
-
-static void
-on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  inf_lease_checkpoints_inspect_async (INF_HOST_LEASE (user_data)->parts.checkpoints,
-                                       on_checkpoint_inspected, user_data);
+  g_queue_push_tail (&lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
+  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_END, reason });
 }
 
 /**
@@ -1066,59 +714,185 @@ void
 inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
                                GAsyncReadyCallback callback, gpointer user_data)
 {
-  gint64 end_us = g_get_monotonic_time () + (gint64)notice_s * G_USEC_PER_SEC;
-
-  /* The program has already exited, so do not report a reason that would fail the attempt. */
-  if (lease->state == INF_HOST_LEASE_RUNNING
-      && !inf_lease_sandbox_is_running_program (lease->parts.sandbox))
-    {
-      inf_host_lease_end_async (lease, NULL, callback, user_data);
-      return;
-    }
-  if (!get_sandbox (lease) || lease->is_stopping || lease->state >= INF_HOST_LEASE_STOPPED)
-    {
-      inf_host_lease_end_async (lease, reason, callback, user_data);
-      return;
-    }
-  g_ptr_array_add (lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
-  inf_lease_checkpoints_note_sigterm (lease->parts.checkpoints, NULL);
-  if (lease->grace_timer == 0)
-    inf_lease_sandbox_terminate_all_async (lease->parts.sandbox, on_all_hosts_saved,
-                                           g_object_ref (lease));
-  else if (lease->grace_end_us <= end_us)
-    return;
-  inf_host_lease_set_end_reason (lease, reason);
-  g_clear_handle_id (&lease->grace_timer, g_source_remove);
-  lease->grace_timer = g_timeout_add (notice_s * 1000, on_grace_over, lease);
-  lease->grace_end_us = end_us;
+  g_queue_push_tail (&lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
+  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_WITHDRAW, reason, .notice_s = notice_s });
 }
 
-static gboolean
-on_notice_over (gpointer user_data)
-{
-  InfHostLease *self = user_data;
-
-  self->notice_timer = 0;
-  inf_host_lease_end_async (
-      self, "another host of the job announced that it would stop, but did not", NULL, NULL);
-  return G_SOURCE_REMOVE;
-}
-
-/**
- * inf_host_lease_note_notice:
- * @sender: another host of the job, whose owner is stopping the job there
- *
- * The notice sends SIGTERM to the program. From then on, infinity-tee (the wrapper around each
- * rank) hides the exit of this host's ranks from mpiexec. The job could therefore hang if the other
- * host does not stop, so this starts a timer that ends the lease.
- */
+/* @sender: another host of the job, whose owner is stopping the job there */
 void
 inf_host_lease_note_notice (InfHostLease *lease, const InfPeerId *sender)
 {
-  if (lease->notice_timer || lease->is_stopping)
-    return;
   g_autofree char *name = inf_links_dup_peer_name (lease->parts.context->links, sender);
-  g_message ("terminating a job because another of its hosts (%s) is stopping", name);
-  lease->notice_timer
-      = g_timeout_add_seconds (2 * INF_HOST_POLICY_MAX_NOTICE_S, on_notice_over, lease);
+
+  if (lease->machine.phase == INF_LEASE_PHASE_RUNNING)
+    g_message ("terminating a job because another of its hosts (%s) is stopping", name);
+  inf_host_lease_handle (lease, INF_LEASE_ON_NOTICE);
+}
+
+static void
+on_checkpoint_inspected (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostLease) self = user_data;
+
+  inf_host_lease_handle (self, INF_LEASE_ON_END);
+}
+
+static void
+on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  inf_lease_checkpoints_inspect_async (INF_HOST_LEASE (user_data)->parts.checkpoints,
+                                       on_checkpoint_inspected, user_data);
+}
+
+static void
+on_sandbox_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostLease) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_sandbox_stop_finish (INF_SANDBOX (source), result, &error))
+    g_warning ("cannot stop the sandbox of a lease: %s", error->message);
+  inf_host_lease_handle (self, INF_LEASE_ON_SANDBOX_STOPPED);
+}
+
+static void
+on_spool_finished (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostLease) self = user_data;
+
+  inf_host_lease_handle (self, INF_LEASE_ON_SPOOL_FINISHED);
+}
+
+static void
+on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostLease) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  inf_host_lease_handle (self, INF_LEASE_ON_SYNCED);
+  if (!inf_saved_lease_sync_finish (result, &error))
+    g_message ("the results of a job may not survive a reboot: %s", error->message);
+}
+
+static void
+on_timer (gpointer user_data)
+{
+  InfHostLease *self = user_data;
+
+  self->timer = 0;
+  if (self->machine.phase == INF_LEASE_PHASE_STAGING)
+    inf_lease_files_note_progress (self->parts.files);
+  inf_host_lease_handle (self, INF_LEASE_ON_TIMER);
+}
+
+static void
+update_timer (InfHostLease *self)
+{
+  const InfLeaseReadings readings = take_readings (self);
+  gint64 left_us = inf_lease_machine_get_deadline_us (&self->machine, &readings) - readings.now_us;
+
+  g_clear_handle_id (&self->timer, g_source_remove);
+  self->timer = g_timeout_add_once ((guint)((CLAMP (left_us, 0, G_TIME_SPAN_DAY) + 999) / 1000),
+                                    on_timer, self);
+}
+
+static void
+settle (InfHostLease *self)
+{
+  inf_lease_files_release_software (self->parts.files);
+  inf_meter_host_finish (self->parts.meter, g_get_monotonic_time ());
+  if (self->ended_unix_us == 0)
+    {
+      self->since_unix_us += inf_clock_take_step_us (&self->boot_unix_us);
+      self->ended_unix_us = g_get_real_time ();
+    }
+  /* A failure is retried, and reported when the submitter closes the lease. */
+  inf_host_payments_collect (self->parts.payments, NULL);
+}
+
+static void
+carry_out (InfHostLease *self, InfLeaseActions actions)
+{
+  const InfHostLeaseParts *parts = &self->parts;
+
+  if (self->machine.end_reason)
+    inf_lease_sandbox_withhold_status (parts->sandbox);
+  if (actions & INF_LEASE_DO_NOTE_TIME_OVER)
+    inf_lease_spool_note_paid_time_over (parts->spool);
+  if (actions & INF_LEASE_DO_TERMINATE)
+    {
+      inf_lease_checkpoints_note_sigterm (parts->checkpoints, NULL);
+      inf_lease_sandbox_terminate_all_async (parts->sandbox, on_all_hosts_saved,
+                                             g_object_ref (self));
+    }
+  if (actions & INF_LEASE_DO_STOP_CLOCK)
+    {
+      stop_heartbeat (self);
+      inf_host_payments_stop_clock (parts->payments);
+    }
+  if (actions & INF_LEASE_DO_NOTE_EXIT)
+    inf_lease_checkpoints_note_exit (parts->checkpoints);
+  if (actions & INF_LEASE_DO_DISCONNECT)
+    {
+      inf_lease_files_cancel (parts->files);
+      inf_lease_checkpoints_stop (parts->checkpoints);
+      inf_lease_sandbox_disconnect (parts->sandbox);
+    }
+  if ((actions & INF_LEASE_DO_STOP_SANDBOX) && get_sandbox (self))
+    inf_sandbox_stop_async (get_sandbox (self), NULL, on_sandbox_stopped, g_object_ref (self));
+  else if (actions & INF_LEASE_DO_STOP_SANDBOX)
+    inf_host_lease_handle (self, INF_LEASE_ON_SPOOL_FINISHED);
+  if (actions & INF_LEASE_DO_FINISH_SPOOL)
+    inf_lease_spool_finish_async (parts->spool, on_spool_finished, g_object_ref (self));
+  if (actions & INF_LEASE_DO_SETTLE)
+    settle (self);
+  if ((actions & INF_LEASE_DO_SAVE) && write_state (self))
+    {
+      inf_lease_dir_set_kept (get_dir (self), TRUE);
+      inf_host_lease_handle (self, INF_LEASE_ON_SAVED);
+    }
+  if (actions & INF_LEASE_DO_SYNC)
+    {
+      /* The confirmations often arrive just after the lease has stopped. */
+      if (inf_lease_heartbeat_is_end_confirmed (parts->heartbeat))
+        write_state (self);
+      inf_saved_lease_sync_async (inf_lease_dir_get_path (get_dir (self)), on_synced,
+                                  g_object_ref (self));
+    }
+  if (actions & INF_LEASE_DO_FORGET)
+    {
+      inf_saved_lease_forget (inf_lease_dir_get_path (get_dir (self)));
+      inf_lease_dir_set_kept (get_dir (self), FALSE);
+    }
+  if (actions & INF_LEASE_DO_REPORT_STATE)
+    {
+      inf_host_payments_accrue (parts->payments);
+      inf_meter_host_note_progress (parts->meter, g_get_monotonic_time ());
+      g_signal_emit (self, signals[SIGNAL_CHANGED], 0);
+    }
+  update_timer (self);
+}
+
+static void
+handle (InfHostLease *lease, InfLeaseEvent event)
+{
+  g_autoptr (InfHostLease) self = g_object_ref (lease);
+  const InfLeaseReadings readings = take_readings (self);
+
+  carry_out (self, inf_lease_machine_handle (&self->machine, &readings, &event));
+  /* A waiter may close the lease, so it must not run between saving and reporting the stop. */
+  while (event.type != INF_LEASE_ON_SAVED && !inf_host_lease_holds_slots (self)
+         && self->stop_waiters.length > 0)
+    {
+      g_autoptr (GTask) task = g_queue_pop_head (&self->stop_waiters);
+
+      g_task_return_boolean (task, TRUE);
+    }
+}
+
+/* @type: an event without data */
+void
+inf_host_lease_handle (InfHostLease *lease, InfLeaseEventType type)
+{
+  handle (lease, (InfLeaseEvent){ type });
 }

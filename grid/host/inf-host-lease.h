@@ -1,9 +1,9 @@
 #pragma once
 
-#include "common/views/inf-lease-view.h"
 #include "grid/host/inf-lease-checkpoints.h"
 #include "grid/host/inf-lease-collector.h"
 #include "grid/host/inf-lease-heartbeat.h"
+#include "grid/host/inf-lease-machine.h"
 #include "grid/host/inf-lease-sandbox.h"
 #include "grid/host/pay/inf-host-payments.h"
 #include "grid/lease/inf-lease-protocol.h"
@@ -17,7 +17,7 @@ G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
 /**
  * InfHostLease:
  *
- * The host's side of one lease: its state, its deadlines and the way it ends. Its parts do the
+ * The host's side of one lease. It carries out what its #InfLeaseMachine decides. Its parts do the
  * work, and don't know the lease. The submitter's requests are handled in inf-lease-calls.c.
  *
  * Signals:
@@ -85,13 +85,10 @@ gboolean inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer
 GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_bytes,
                                  guint64 *ret_start);
 
-void inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state);
-void inf_host_lease_set_end_reason (InfHostLease *lease, const char *reason);
+void inf_host_lease_handle (InfHostLease *lease, InfLeaseEventType type);
 gboolean inf_host_lease_can_extend (InfHostLease *lease);
 void inf_host_lease_extend (InfHostLease *lease, gint64 time_limit_us);
 void inf_host_lease_check_free_space (InfHostLease *lease);
-void inf_host_lease_note_paid (InfHostLease *lease);
-void inf_host_lease_update_deadline (InfHostLease *lease);
 void inf_host_lease_note_notice (InfHostLease *lease, const InfPeerId *sender);
 
 void inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,

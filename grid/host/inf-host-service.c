@@ -357,7 +357,7 @@ on_close_timeout (gpointer user_data)
   for (guint i = 0; i < leases->len; i++)
     if (inf_host_lease_get_state (leases->pdata[i]) == INF_HOST_LEASE_STOPPED
         && !inf_host_lease_is_saved (leases->pdata[i]))
-      inf_host_lease_set_state (leases->pdata[i], INF_HOST_LEASE_CLOSED);
+      inf_host_lease_handle (leases->pdata[i], INF_LEASE_ON_CLOSE);
   complete_shutdown (self);
   return G_SOURCE_REMOVE;
 }

@@ -99,8 +99,7 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!inf_lease_files_stage_finish (result, &error))
     check_not_ended (pending->lease, &error);
-  if (inf_host_lease_get_state (pending->lease) == INF_HOST_LEASE_STAGING)
-    inf_host_lease_set_state (pending->lease, error ? INF_HOST_LEASE_SIGNED : INF_HOST_LEASE_READY);
+  inf_host_lease_handle (pending->lease, error ? INF_LEASE_ON_STAGING_FAILED : INF_LEASE_ON_STAGED);
   reply_or_fail (pending->call, NULL, error);
 }
 
@@ -127,7 +126,7 @@ inf_lease_serve_prepare (InfHostLease *lease, InfRpcCall *call, const InfSoftwar
   inf_lease_spool_prepare (parts->spool, inf_lease_dir_get_path (get_dir (lease)),
                            prepare->streams_output);
   inf_host_payments_set_program (parts->payments, prepare->program_name);
-  inf_host_lease_set_state (lease, INF_HOST_LEASE_STAGING);
+  inf_host_lease_handle (lease, INF_LEASE_ON_PREPARE);
   inf_lease_files_stage_async (parts->files, limits, leader, inf_rpc_get_cancellable (call),
                                on_staged, pending_new (lease, call));
 }
@@ -266,7 +265,7 @@ inf_lease_serve_exec (InfHostLease *lease, InfLinkIncoming *incoming)
   inf_lease_checkpoints_start (parts->checkpoints);
   inf_meter_host_launched (parts->meter, g_get_monotonic_time ());
   inf_lease_heartbeat_start (parts->heartbeat);
-  inf_host_lease_set_state (lease, INF_HOST_LEASE_RUNNING);
+  inf_host_lease_handle (lease, INF_LEASE_ON_LAUNCH);
 }
 
 void
@@ -280,7 +279,7 @@ inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call)
                    *reason ? reason : "it was stopped");
   else if (inf_host_payments_accept_voucher (inf_host_lease_get_parts (lease)->payments,
                                              inf_rpc_get_request (call), &error))
-    inf_host_lease_note_paid (lease);
+    inf_host_lease_handle (lease, INF_LEASE_ON_VOUCHER);
   reply_or_fail (call, NULL, error);
 }
 
@@ -529,7 +528,7 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer call)
   inf_host_payments_collect (inf_host_lease_get_parts (lease)->payments, &error);
   reply_or_fail (call, NULL, error);
   if (!error)
-    inf_host_lease_set_state (lease, INF_HOST_LEASE_CLOSED);
+    inf_host_lease_handle (lease, INF_LEASE_ON_CLOSE);
 }
 
 void

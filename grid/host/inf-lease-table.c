@@ -224,7 +224,7 @@ inf_lease_table_make_room (InfLeaseTable *self, const InfPeerId *submitter)
         oldest = lease;
     }
   if (oldest)
-    inf_host_lease_set_state (oldest, INF_HOST_LEASE_CLOSED);
+    inf_host_lease_handle (oldest, INF_LEASE_ON_CLOSE);
   return oldest != NULL;
 }
 
@@ -254,7 +254,7 @@ inf_lease_table_add (InfLeaseTable *self, InfHostLease *lease)
 static void
 on_released (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  inf_host_lease_set_state (INF_HOST_LEASE (source), INF_HOST_LEASE_CLOSED);
+  inf_host_lease_handle (INF_HOST_LEASE (source), INF_LEASE_ON_CLOSE);
 }
 
 static gboolean

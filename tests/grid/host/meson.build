@@ -1,4 +1,4 @@
-foreach name : ['inf-allowances', 'inf-host-policy', 'inf-lease-dir', 'inf-lease-log', 'inf-lease-spool', 'inf-waitlist']
+foreach name : ['inf-allowances', 'inf-host-policy', 'inf-lease-dir', 'inf-lease-log', 'inf-lease-machine', 'inf-lease-spool', 'inf-waitlist']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_host_dep),
     suite: ['unit', name == 'inf-lease-dir' ? 'root' : []], protocol: 'tap', env: test_env)

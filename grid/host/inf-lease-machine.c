@@ -1,0 +1,312 @@
+#include "grid/host/inf-lease-machine.h"
+
+#include "grid/host/inf-host-policy.h"
+#include "grid/host/pay/inf-pay-deadlines.h"
+#include "grid/job/inf-job.h"
+
+/* The life cycle of a lease on the host:
+ *
+ *  SIGNED ──prepare──▶ STAGING ──staged──▶ READY ──launch──▶ RUNNING ──────exit──────┐
+ *    │  ▲────failed──────┘ │                 │                │  │ withdraw, notice  │
+ *    │                     │                 │                │  ▼ or time over      ▼
+ *    │                     │                 │                │ TERMINATING ─exit─▶ EXITING
+ *    │                     │                 │                │  │                  │ │ sandbox
+ *    │                     │                 │                │  │                  │ ▼ stopped
+ *    │ end, or a deadline  │                 │                │  │                  │ EXITED
+ *    ├─────────────────────┴─────────────────┴────────────────┴──┴──────────────────┴─┘
+ *    ▼
+ *  STOPPING ──sandbox stopped, spool finished──▶ STOPPED ──close, or retention over──▶ CLOSED
+ *
+ * A TERMINATING program has received SIGTERM. After an exit, the lease waits only for its first
+ * voucher. A stopped lease retains its outputs and its bill until the submitter returns. A paid
+ * lease is saved in its directory, and is STOPPED after a restart of this node.
+ */
+
+/* The time to start downloading the files of a job that has exceeded the disk limit. */
+#define OVER_LIMIT_RETENTION_US (10 * G_TIME_SPAN_MINUTE)
+/* The longest time by which a download delays the end of the retention. */
+#define MAX_DOWNLOAD_S (24 * 3600)
+/* Most leases are closed sooner than this, so their files need never be written to disk. */
+#define SYNC_DELAY_US (3 * G_TIME_SPAN_SECOND)
+/* After another host's notice, infinity-tee (the wrapper around each rank) hides the exit of this
+ * host's ranks from mpiexec. The job would therefore hang if the other host did not stop. */
+#define NOTICE_TIMEOUT_US (2 * INF_HOST_POLICY_MAX_NOTICE_S * G_TIME_SPAN_SECOND)
+
+void
+inf_lease_machine_clear (InfLeaseMachine *self)
+{
+  g_free (self->end_reason);
+  g_free (self->fault.reason);
+}
+
+/* Returns the coarser state that clients see. */
+InfHostLeaseState
+inf_lease_machine_get_state (const InfLeaseMachine *self)
+{
+  if (self->phase < INF_LEASE_PHASE_STOPPING)
+    return (InfHostLeaseState)MIN (self->phase, INF_LEASE_PHASE_RUNNING);
+  if (self->phase == INF_LEASE_PHASE_STOPPING)
+    return self->stopping.shown_state;
+  return self->phase == INF_LEASE_PHASE_STOPPED ? INF_HOST_LEASE_STOPPED : INF_HOST_LEASE_CLOSED;
+}
+
+static gboolean
+is_program_running (const InfLeaseMachine *self)
+{
+  return self->phase == INF_LEASE_PHASE_RUNNING || self->phase == INF_LEASE_PHASE_TERMINATING;
+}
+
+static gboolean
+has_exited (const InfLeaseMachine *self)
+{
+  return self->phase == INF_LEASE_PHASE_EXITING || self->phase == INF_LEASE_PHASE_EXITED;
+}
+
+/* Returns when a stopped lease is closed. A download delays that, but only for as long as a slow
+ * link needs for the files. */
+gint64
+inf_lease_machine_get_retention_end_us (const InfLeaseMachine *self,
+                                        const InfLeaseReadings *readings)
+{
+  gint64 end_us = self->stopped.since_us;
+  guint64 download_s = MIN (readings->disk_bytes / INF_UNPAID_MIN_BYTES_PER_S, MAX_DOWNLOAD_S);
+
+  if (self->retention == INF_LEASE_RETAIN_NOTHING)
+    return end_us;
+  end_us += self->retention == INF_LEASE_RETAIN_BRIEFLY ? OVER_LIMIT_RETENTION_US
+                                                        : readings->retention_us;
+  if (readings->fetched_us == 0)
+    return end_us;
+  return CLAMP (readings->fetched_us + INF_LEASE_FETCHING_US, end_us,
+                end_us + (gint64)download_s * G_USEC_PER_SEC);
+}
+
+/* Returns when this host must next act to end the program. The first host sends SIGTERM on all
+ * hosts, early enough for the program to exit within the funded time. */
+static gint64
+get_program_deadline_us (const InfLeaseMachine *self, const InfLeaseReadings *readings)
+{
+  if (self->phase < INF_LEASE_PHASE_RUNNING || !readings->has_voucher)
+    return G_MAXINT64;
+  if (has_exited (self))
+    return readings->now_us;
+  if (!readings->is_first_host
+      || (self->phase == INF_LEASE_PHASE_TERMINATING && self->terminating.is_time_over))
+    return readings->funded_end_us;
+  return readings->funded_end_us - inf_job_grace_us (readings->funded_us);
+}
+
+/* Returns when %INF_LEASE_ON_TIMER is due. */
+gint64
+inf_lease_machine_get_deadline_us (const InfLeaseMachine *self, const InfLeaseReadings *readings)
+{
+  gint64 deadline_us = MIN (readings->unpaid_us, readings->expiry_us);
+
+  /* A download does not count toward the lease's duration. The meter detects a stalled one. */
+  if (self->phase == INF_LEASE_PHASE_STAGING)
+    return readings->unpaid_us;
+  if (self->phase == INF_LEASE_PHASE_STOPPED)
+    return MIN (self->stopped.sync_us, inf_lease_machine_get_retention_end_us (self, readings));
+  /* Stopping can take seconds on a busy machine, and the submitter no longer pays meanwhile. */
+  if (self->phase >= INF_LEASE_PHASE_STOPPING)
+    return G_MAXINT64;
+  if (self->phase == INF_LEASE_PHASE_TERMINATING)
+    deadline_us
+        = MIN (deadline_us, MIN (self->terminating.grace_end_us, self->terminating.notice_end_us));
+  return MIN (deadline_us, get_program_deadline_us (self, readings));
+}
+
+/* Records that this host, not the program or the submitter, ends the job. Only the first reason is
+ * kept. */
+static void
+set_reason (InfLeaseMachine *self, const char *reason, const InfHostFault *fault)
+{
+  if (!reason || self->end_reason || self->phase >= INF_LEASE_PHASE_STOPPED)
+    return;
+  self->end_reason = g_strdup (reason);
+  if (fault)
+    self->fault = (InfHostFault){ fault->host_index, fault->is_lost, g_strdup (fault->reason) };
+}
+
+static InfLeaseActions
+advance (InfLeaseMachine *self, InfLeasePhase from, InfLeasePhase to)
+{
+  if (self->phase != from)
+    return 0;
+  self->phase = to;
+  return INF_LEASE_DO_REPORT_STATE;
+}
+
+static InfLeaseActions
+begin_stopping (InfLeaseMachine *self, const char *reason)
+{
+  InfLeasePhase from = self->phase;
+
+  set_reason (self, reason, NULL);
+  if (from >= INF_LEASE_PHASE_STOPPING)
+    return 0;
+  self->stopping.shown_state = inf_lease_machine_get_state (self);
+  self->phase = INF_LEASE_PHASE_STOPPING;
+  return INF_LEASE_DO_STOP_CLOCK | INF_LEASE_DO_DISCONNECT
+         | (from == INF_LEASE_PHASE_EXITING ? 0 : INF_LEASE_DO_STOP_SANDBOX);
+}
+
+static void
+begin_terminating (InfLeaseMachine *self)
+{
+  if (!advance (self, INF_LEASE_PHASE_RUNNING, INF_LEASE_PHASE_TERMINATING))
+    return;
+  self->terminating.grace_end_us = self->terminating.notice_end_us = G_MAXINT64;
+  self->terminating.is_time_over = FALSE;
+}
+
+static gboolean
+is_withdrawing (const InfLeaseMachine *self)
+{
+  return self->phase == INF_LEASE_PHASE_TERMINATING && self->terminating.grace_end_us < G_MAXINT64;
+}
+
+static InfLeaseActions
+withdraw (InfLeaseMachine *self, const char *reason, gint64 end_us)
+{
+  InfLeaseActions actions = is_withdrawing (self) ? 0 : INF_LEASE_DO_TERMINATE;
+
+  /* If the program has already ended, do not report a reason that would fail the attempt. */
+  if (!is_program_running (self))
+    return begin_stopping (self, self->phase < INF_LEASE_PHASE_RUNNING ? reason : NULL);
+  set_reason (self, reason, NULL);
+  begin_terminating (self);
+  self->terminating.grace_end_us = MIN (self->terminating.grace_end_us, end_us);
+  return actions;
+}
+
+static InfLeaseActions
+end_funded_time (InfLeaseMachine *self, const InfLeaseReadings *readings)
+{
+  begin_terminating (self);
+  /* The first host was paid for longer, and must not take the loss of this one for success. */
+  if (!readings->is_first_host && self->terminating.notice_end_us == G_MAXINT64)
+    return begin_stopping (self, "its paid time ended before that of the first host");
+  InfLeaseActions actions = self->terminating.is_time_over ? 0 : INF_LEASE_DO_NOTE_TIME_OVER;
+  self->terminating.is_time_over = TRUE;
+  if (readings->now_us < readings->funded_end_us)
+    return actions | INF_LEASE_DO_TERMINATE;
+  return actions | begin_stopping (self, NULL);
+}
+
+static InfLeaseActions
+close_lease (InfLeaseMachine *self)
+{
+  InfLeaseActions actions = self->storage == INF_LEASE_UNSAVED ? 0 : INF_LEASE_DO_FORGET;
+
+  if (!advance (self, INF_LEASE_PHASE_STOPPED, INF_LEASE_PHASE_CLOSED))
+    return 0;
+  self->storage = INF_LEASE_UNSAVED;
+  return actions | INF_LEASE_DO_SETTLE | INF_LEASE_DO_REPORT_STATE;
+}
+
+static InfLeaseActions
+handle_deadline (InfLeaseMachine *self, const InfLeaseReadings *readings)
+{
+  gint64 now_us = readings->now_us;
+
+  if (now_us < inf_lease_machine_get_deadline_us (self, readings))
+    return 0;
+  if (self->phase == INF_LEASE_PHASE_STOPPED)
+    {
+      if (now_us >= inf_lease_machine_get_retention_end_us (self, readings))
+        return close_lease (self);
+      self->stopped.sync_us = G_MAXINT64;
+      self->storage = INF_LEASE_SYNCING;
+      return INF_LEASE_DO_SYNC;
+    }
+  if (now_us >= get_program_deadline_us (self, readings))
+    return has_exited (self) ? begin_stopping (self, NULL) : end_funded_time (self, readings);
+  if (self->phase != INF_LEASE_PHASE_STAGING && now_us >= readings->expiry_us)
+    return begin_stopping (self, "the lease expired");
+  if (self->phase < INF_LEASE_PHASE_RUNNING)
+    return begin_stopping (self, "the submitter did not start the program in time");
+  if (now_us >= readings->unpaid_us)
+    return begin_stopping (self, "the lease was not paid");
+  if (now_us >= self->terminating.grace_end_us)
+    return begin_stopping (self, NULL);
+  return begin_stopping (self, "another host of the job announced that it would stop, but did not");
+}
+
+/* Ignores events that do not apply to the current phase. */
+InfLeaseActions
+inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *readings,
+                          const InfLeaseEvent *event)
+{
+  gint64 now_us = readings->now_us;
+
+  switch (event->type)
+    {
+    case INF_LEASE_ON_TIMER:
+      return handle_deadline (self, readings);
+    case INF_LEASE_ON_PREPARE:
+      return advance (self, INF_LEASE_PHASE_SIGNED, INF_LEASE_PHASE_STAGING);
+    case INF_LEASE_ON_STAGED:
+      return advance (self, INF_LEASE_PHASE_STAGING, INF_LEASE_PHASE_READY);
+    case INF_LEASE_ON_STAGING_FAILED:
+      return advance (self, INF_LEASE_PHASE_STAGING, INF_LEASE_PHASE_SIGNED);
+    case INF_LEASE_ON_LAUNCH:
+      return advance (self, INF_LEASE_PHASE_READY, INF_LEASE_PHASE_RUNNING);
+    case INF_LEASE_ON_VOUCHER:
+      if (inf_lease_machine_get_state (self) != INF_HOST_LEASE_RUNNING)
+        break;
+      return self->storage == INF_LEASE_UNSAVED ? INF_LEASE_DO_SAVE : 0;
+    case INF_LEASE_ON_WITHDRAW:
+      return withdraw (self, event->reason, now_us + event->notice_s * G_TIME_SPAN_SECOND);
+    case INF_LEASE_ON_OVERDRAWN:
+      if (is_withdrawing (self))
+        break;
+      return withdraw (self, event->reason,
+                       now_us + INF_HOST_POLICY_MIN_NOTICE_S * G_TIME_SPAN_SECOND);
+    case INF_LEASE_ON_NOTICE:
+      begin_terminating (self);
+      if (self->phase == INF_LEASE_PHASE_TERMINATING
+          && self->terminating.notice_end_us == G_MAXINT64)
+        self->terminating.notice_end_us = now_us + NOTICE_TIMEOUT_US;
+      break;
+    case INF_LEASE_ON_FAILURE:
+      set_reason (self, event->reason, NULL);
+      break;
+    case INF_LEASE_ON_EXIT:
+      if (!is_program_running (self))
+        break;
+      self->phase = INF_LEASE_PHASE_EXITING;
+      return INF_LEASE_DO_STOP_CLOCK | INF_LEASE_DO_NOTE_EXIT | INF_LEASE_DO_STOP_SANDBOX;
+    case INF_LEASE_ON_END:
+      set_reason (self, event->reason, event->fault);
+      return begin_stopping (self, NULL);
+    case INF_LEASE_ON_OVER_DISK_LIMIT:
+      self->retention = MAX (self->retention, INF_LEASE_RETAIN_BRIEFLY);
+      return begin_stopping (self, event->reason);
+    case INF_LEASE_ON_DISCARD:
+      self->retention = INF_LEASE_RETAIN_NOTHING;
+      return begin_stopping (self, event->reason);
+    case INF_LEASE_ON_SANDBOX_STOPPED:
+      advance (self, INF_LEASE_PHASE_EXITING, INF_LEASE_PHASE_EXITED);
+      return self->phase == INF_LEASE_PHASE_STOPPING ? INF_LEASE_DO_FINISH_SPOOL : 0;
+    case INF_LEASE_ON_SPOOL_FINISHED:
+      if (!advance (self, INF_LEASE_PHASE_STOPPING, INF_LEASE_PHASE_STOPPED))
+        break;
+      self->stopped.since_us = now_us;
+      self->stopped.sync_us = G_MAXINT64;
+      return INF_LEASE_DO_SETTLE | INF_LEASE_DO_REPORT_STATE
+             | (self->storage == INF_LEASE_SAVED ? INF_LEASE_DO_SAVE : 0);
+    case INF_LEASE_ON_SAVED:
+      self->storage = INF_LEASE_SAVED;
+      if (self->phase == INF_LEASE_PHASE_STOPPED)
+        self->stopped.sync_us = now_us + SYNC_DELAY_US;
+      break;
+    case INF_LEASE_ON_SYNCED:
+      if (self->storage == INF_LEASE_SYNCING)
+        self->storage = INF_LEASE_SAVED;
+      break;
+    case INF_LEASE_ON_CLOSE:
+      return close_lease (self);
+    }
+  return 0;
+}

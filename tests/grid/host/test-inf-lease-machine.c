@@ -1,0 +1,149 @@
+#include "grid/host/inf-host-policy.h"
+#include "grid/host/inf-lease-machine.h"
+#include "grid/host/pay/inf-pay-deadlines.h"
+#include "grid/job/inf-job.h"
+
+#define SECOND G_TIME_SPAN_SECOND
+#define STOP (INF_LEASE_DO_STOP_CLOCK | INF_LEASE_DO_DISCONNECT | INF_LEASE_DO_STOP_SANDBOX)
+#define SEND(...) inf_lease_machine_handle (&machine, &readings, &(InfLeaseEvent){ __VA_ARGS__ })
+#define EXPECT(actions, ...) g_assert_cmphex (SEND (__VA_ARGS__), ==, actions)
+
+static InfLeaseMachine machine;
+static InfLeaseReadings readings;
+
+static void
+prepare (void)
+{
+  inf_lease_machine_clear (&machine);
+  machine = (InfLeaseMachine){ 0 };
+  readings = (InfLeaseReadings){ .expiry_us = 9000 * SECOND,
+                                 .unpaid_us = 9900 * SECOND,
+                                 .has_voucher = TRUE,
+                                 .is_first_host = TRUE,
+                                 .funded_us = 8000 * SECOND,
+                                 .funded_end_us = 8000 * SECOND,
+                                 .retention_us = INF_RETENTION_US };
+  EXPECT (INF_LEASE_DO_REPORT_STATE, INF_LEASE_ON_PREPARE);
+}
+
+static void
+launch (void)
+{
+  prepare ();
+  SEND (INF_LEASE_ON_STAGED);
+  EXPECT (INF_LEASE_DO_REPORT_STATE, INF_LEASE_ON_LAUNCH);
+}
+
+static void
+expect_at (gint64 deadline_us, InfLeaseActions actions)
+{
+  g_assert_cmpint (inf_lease_machine_get_deadline_us (&machine, &readings), ==, deadline_us);
+  if (readings.now_us < deadline_us)
+    EXPECT (0, INF_LEASE_ON_TIMER);
+  readings.now_us = deadline_us;
+  EXPECT (actions, INF_LEASE_ON_TIMER);
+}
+
+static void
+test_exit_is_saved_then_synced (void)
+{
+  launch ();
+  readings.has_voucher = FALSE;
+  EXPECT (INF_LEASE_DO_STOP_CLOCK | INF_LEASE_DO_NOTE_EXIT | INF_LEASE_DO_STOP_SANDBOX,
+          INF_LEASE_ON_EXIT);
+  EXPECT (0, INF_LEASE_ON_TIMER);
+  readings.has_voucher = TRUE;
+  EXPECT (INF_LEASE_DO_SAVE, INF_LEASE_ON_VOUCHER);
+  SEND (INF_LEASE_ON_SAVED);
+  expect_at (0, STOP & ~INF_LEASE_DO_STOP_SANDBOX);
+  EXPECT (0, INF_LEASE_ON_WITHDRAW, "owner");
+  EXPECT (INF_LEASE_DO_FINISH_SPOOL, INF_LEASE_ON_SANDBOX_STOPPED);
+  g_assert_cmpint (inf_lease_machine_get_state (&machine), ==, INF_HOST_LEASE_RUNNING);
+  EXPECT (INF_LEASE_DO_SETTLE | INF_LEASE_DO_SAVE | INF_LEASE_DO_REPORT_STATE,
+          INF_LEASE_ON_SPOOL_FINISHED);
+  SEND (INF_LEASE_ON_SAVED);
+  EXPECT (0, INF_LEASE_ON_END, "too late");
+  expect_at (3 * SECOND, INF_LEASE_DO_SYNC);
+  expect_at (INF_RETENTION_US,
+             INF_LEASE_DO_SETTLE | INF_LEASE_DO_FORGET | INF_LEASE_DO_REPORT_STATE);
+  EXPECT (0, INF_LEASE_ON_CLOSE);
+  g_assert_null (machine.end_reason);
+}
+
+static void
+test_first_host_enforces_time_limit (void)
+{
+  launch ();
+  expect_at (readings.funded_end_us - inf_job_grace_us (readings.funded_us),
+             INF_LEASE_DO_NOTE_TIME_OVER | INF_LEASE_DO_TERMINATE);
+  expect_at (readings.funded_end_us, STOP);
+  g_assert_null (machine.end_reason);
+
+  launch ();
+  readings.is_first_host = FALSE;
+  expect_at (readings.funded_end_us, STOP);
+  g_assert_nonnull (machine.end_reason);
+}
+
+static void
+test_earliest_withdrawal_applies (void)
+{
+  launch ();
+  EXPECT (INF_LEASE_DO_TERMINATE, INF_LEASE_ON_WITHDRAW, "first", .notice_s = 60);
+  EXPECT (0, INF_LEASE_ON_WITHDRAW, "second", .notice_s = 30);
+  EXPECT (0, INF_LEASE_ON_WITHDRAW, "third", .notice_s = 90);
+  EXPECT (0, INF_LEASE_ON_OVERDRAWN, "fourth");
+  expect_at (30 * SECOND, STOP);
+  g_assert_cmpstr (machine.end_reason, ==, "first");
+}
+
+static void
+test_false_notice_ends_lease (void)
+{
+  launch ();
+  SEND (INF_LEASE_ON_NOTICE);
+  readings.now_us += SECOND;
+  SEND (INF_LEASE_ON_NOTICE);
+  expect_at (2 * INF_HOST_POLICY_MAX_NOTICE_S * SECOND, STOP);
+  g_assert_nonnull (machine.end_reason);
+}
+
+static void
+test_staging_does_not_expire (void)
+{
+  prepare ();
+  expect_at (readings.unpaid_us, STOP);
+  EXPECT (0, INF_LEASE_ON_STAGED);
+  EXPECT (0, INF_LEASE_ON_TIMER);
+
+  prepare ();
+  SEND (INF_LEASE_ON_STAGED);
+  expect_at (readings.expiry_us, STOP);
+}
+
+static void
+test_retention_is_bounded (void)
+{
+  launch ();
+  EXPECT (STOP, INF_LEASE_ON_OVER_DISK_LIMIT, "too large");
+  SEND (INF_LEASE_ON_SPOOL_FINISHED);
+  readings.fetched_us = 599 * SECOND;
+  readings.disk_bytes = 5 * INF_UNPAID_MIN_BYTES_PER_S;
+  g_assert_cmpint (inf_lease_machine_get_deadline_us (&machine, &readings), ==, 605 * SECOND);
+  EXPECT (0, INF_LEASE_ON_DISCARD, "no space");
+  expect_at (0, INF_LEASE_DO_SETTLE | INF_LEASE_DO_REPORT_STATE);
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/lease-machine/exit-is-saved-then-synced", test_exit_is_saved_then_synced);
+  g_test_add_func ("/lease-machine/first-host-enforces-time-limit",
+                   test_first_host_enforces_time_limit);
+  g_test_add_func ("/lease-machine/earliest-withdrawal-applies", test_earliest_withdrawal_applies);
+  g_test_add_func ("/lease-machine/false-notice-ends-lease", test_false_notice_ends_lease);
+  g_test_add_func ("/lease-machine/staging-does-not-expire", test_staging_does_not_expire);
+  g_test_add_func ("/lease-machine/retention-is-bounded", test_retention_is_bounded);
+  return g_test_run ();
+}
