@@ -169,14 +169,21 @@ inf_lease_client_get_outage_us (InfLeaseClient *client)
                                                        : 0;
 }
 
-/* Returns: the running time that the host last reported */
+/* Returns: the running time that the host last reported, plus the time since then until the next
+ *   report is due */
 gint64
 inf_lease_client_get_served_us (InfLeaseClient *client)
 {
-  return (gint64)client->payments.served_ms * 1000;
+  gint64 served_us = (gint64)client->payments.served_ms * 1000;
+
+  if (served_us == 0 || !is_paying (client))
+    return served_us;
+  return served_us
+         + MIN (g_get_monotonic_time () - client->payments.reported_us,
+                INF_LEASE_FOLLOW_WAIT_MS * G_TIME_SPAN_MILLISECOND);
 }
 
-/* Returns the cost of that time. */
+/* Returns the cost of the reported running time. */
 guint64
 inf_lease_client_get_spent_ucredits (InfLeaseClient *client)
 {
