@@ -15,7 +15,7 @@ from plain_mpi import remote_shell, write_agent
 
 SIZE_BYTES = 100_000_000
 LINE_BYTES = (8, 80)
-N_TIMED_LINES = 40
+N_TIMED_LINES = 20
 
 
 def seconds(command, size_bytes):
@@ -40,7 +40,8 @@ def throughput(launcher, line_bytes):
 
 def latencies_ms(launcher):
     """Returns the delay of each of a few lines. All hosts of a lab have the same clock."""
-    script = f"LC_ALL=C; for _ in $(seq {N_TIMED_LINES}); do sleep 0.037; echo $EPOCHREALTIME; done"
+    # infinityd reports new output at most every 100 ms, so the lines are further apart.
+    script = f"LC_ALL=C; for _ in $(seq {N_TIMED_LINES}); do sleep 0.137; echo $EPOCHREALTIME; done"
     with subprocess.Popen([*launcher, "/bin/bash", "-c", script], stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
         delays = [(time.time() - float(line)) * 1000 for line in process.stdout]
