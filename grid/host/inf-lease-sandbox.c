@@ -229,6 +229,25 @@ make_pipes (int pipes[3][2], GError **error)
   return TRUE;
 }
 
+/* A submitter whose first voucher covers the whole lease may leave. */
+static gboolean
+needs_submitter (InfLeaseSandbox *self)
+{
+  return inf_lease_get_terms (self->lease)->step_us < inf_lease_get_time_limit_us (self->lease);
+}
+
+/* A held link survives an outage. Once it has closed, the submitter sends no more vouchers. */
+static void
+on_link_down (InfLinks *links, const InfPeerId *peer_id, InfLeaseSandbox *self)
+{
+  const InfLeaseParticipant *submitter
+      = inf_lease_files_get_prepare (self->files)->participants->pdata[0];
+
+  if (self->holds && self->spool && needs_submitter (self)
+      && inf_peer_id_equal (peer_id, &submitter->peer_id))
+    g_signal_emit_by_name (self, "ended", "the connection to the submitter was lost");
+}
+
 /* Holds the links open during outages, because MPI cannot recover from a lost connection. */
 static void
 hold_links (InfLeaseSandbox *self)
@@ -240,9 +259,7 @@ hold_links (InfLeaseSandbox *self)
     {
       const InfLeaseParticipant *other = participants->pdata[i];
 
-      /* A submitter whose first voucher covers the whole lease may leave. */
-      if (other->index == INF_SANDBOX_SUBMITTER_INDEX
-          && terms->step_us >= inf_lease_get_time_limit_us (self->lease))
+      if (other->index == INF_SANDBOX_SUBMITTER_INDEX && !needs_submitter (self))
         continue;
       self->holds
           = g_slist_prepend (self->holds, inf_links_hold (self->context->links, &other->peer_id,
@@ -278,6 +295,7 @@ inf_lease_sandbox_exec (InfLeaseSandbox *self, InfLinkIncoming *incoming, InfLea
   for (guint i = 0; i < 3; i++)
     close (fds[i]);
   hold_links (self);
+  g_signal_connect_object (self->context->links, "link-down", G_CALLBACK (on_link_down), self, 0);
   return TRUE;
 }
 
