@@ -123,7 +123,7 @@ find_problem (const InfTreeEntry *entry, const InfTreeRules *rules)
 {
   if (!rules->path_is_valid (entry->path))
     return "is not a valid path";
-  if (entry->kind > INF_ENTRY_LINK || entry->mode > 0777 
+  if (entry->kind > INF_ENTRY_LINK || entry->mode > 0777
       || (entry->kind != INF_ENTRY_FILE
           && (entry->mode || entry->object.size_bytes || inf_object_is_known (&entry->object))))
     return "has an invalid type, mode or size";
@@ -163,8 +163,9 @@ inf_tree_validate (const InfTree *tree, const InfTreeRules *rules, GError **erro
 {
   if (tree->len > rules->max_entries)
     return inf_error_set (error, INF_ERROR_TOO_LARGE, "more than %u files", rules->max_entries);
-if (inf_tree_count_bytes (tree) > G_MAXINT64) return inf_error_set (error, INF_ERROR_TOO_LARGE, "the files are too large");
-for (guint i = 0; i < tree->len; i++)
+  if (inf_tree_count_bytes (tree) > G_MAXINT64)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, "the files are too large");
+  for (guint i = 0; i < tree->len; i++)
     {
       const char *problem = find_problem (tree->pdata[i], rules);
 
