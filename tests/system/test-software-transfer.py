@@ -5,6 +5,7 @@
 usage: test-software-transfer.py BUILD-DIR"""
 
 import hashlib
+import mmap
 import os
 import pathlib
 import sys
@@ -101,10 +102,15 @@ def inputs_are_sent_once(lab):
         assert checksum(directory) == expected
         return count_received(lab, "ash") - before
 
+    with open(directory / "999", "r+b") as file:
+        mapping = mmap.mmap(file.fileno(), 0)
+    mapping[-1] = 1
     wait_until("the hashes can be saved", lambda: time.time() > (directory / "999").stat().st_ctime + 2)
     assert 10 * MB < (received := count_job_bytes(SUBMITTER)) < 15 * MB, received
     assert (received := count_job_bytes(SUBMITTER)) < 20 * MB // 100, received
     print(f"# the host received {received} bytes for the repeated job")
+    mapping[-1] = 2  # The page is dirty already, so no timestamp changes.
+    mapping.close()
     edited = directory / "500"
     old = edited.stat()
     edited.write_bytes(os.urandom(old.st_size))
