@@ -275,6 +275,9 @@ inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *reading
     case INF_LEASE_ON_EXIT:
       if (!is_program_running (self))
         break;
+      /* The other hosts run a step server, which exits only if it fails or is killed. */
+      if (!readings->is_first_host && self->phase == INF_LEASE_PHASE_RUNNING)
+        set_reason (self, "the process that starts the job's ranks has exited", NULL);
       self->phase = INF_LEASE_PHASE_EXITING;
       return INF_LEASE_DO_STOP_CLOCK | INF_LEASE_DO_NOTE_EXIT | INF_LEASE_DO_STOP_SANDBOX;
     case INF_LEASE_ON_END:

@@ -86,6 +86,15 @@ test_first_host_enforces_time_limit (void)
 }
 
 static void
+test_step_server_exit_is_a_failure (void)
+{
+  launch ();
+  readings.is_first_host = FALSE;
+  SEND (INF_LEASE_ON_EXIT);
+  g_assert_nonnull (machine.end_reason);
+}
+
+static void
 test_earliest_withdrawal_applies (void)
 {
   launch ();
@@ -141,6 +150,8 @@ main (int argc, char **argv)
   g_test_add_func ("/lease-machine/exit-is-saved-then-synced", test_exit_is_saved_then_synced);
   g_test_add_func ("/lease-machine/first-host-enforces-time-limit",
                    test_first_host_enforces_time_limit);
+  g_test_add_func ("/lease-machine/step-server-exit-is-a-failure",
+                   test_step_server_exit_is_a_failure);
   g_test_add_func ("/lease-machine/earliest-withdrawal-applies", test_earliest_withdrawal_applies);
   g_test_add_func ("/lease-machine/false-notice-ends-lease", test_false_notice_ends_lease);
   g_test_add_func ("/lease-machine/staging-does-not-expire", test_staging_does_not_expire);
