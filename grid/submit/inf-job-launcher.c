@@ -171,6 +171,13 @@ on_frame (InfLeaseFollower *follower, const InfSpoolFrame *frame, InfJobLauncher
     self->exit_status = frame->data[0];
 }
 
+static void
+flush_errors (InfJobLauncher *self)
+{
+  emit_output (self, inf_mpiexec_output_finish (self->filter), TRUE);
+  emit_output (self, g_bytes_new (self->step_errors->data, self->step_errors->len), TRUE);
+}
+
 /* Fails the attempt because of the host of @follower, or the one whose failure it reports. */
 static void
 blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
@@ -201,6 +208,7 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
       event.loss.kind = INF_JOB_LOSS_STOPPED;
       event.loss.detail = follower->end_reason ? follower->end_reason : "no reason given";
     }
+  flush_errors (self);
   self->has_lost_host = TRUE;
   g_signal_emit (self, signals[SIGNAL_EVENT], 0, &event);
   end_run (self, LOST_HOST_WAIT_STATUS);
@@ -209,8 +217,7 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
 static void
 end_followed_run (InfJobLauncher *self)
 {
-  emit_output (self, inf_mpiexec_output_finish (self->filter), TRUE);
-  emit_output (self, g_bytes_new (self->step_errors->data, self->step_errors->len), TRUE);
+  flush_errors (self);
   if (self->is_paid_time_over)
     g_signal_emit (self, signals[SIGNAL_EVENT], 0,
                    &(InfJobEvent){ .type = INF_JOB_EVENT_PAID_TIME_OVER });

@@ -204,8 +204,7 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
 
   /* mpiexec blames firewalls or the network when its daemons are stopped, by this node or by a
    * host. Drop that, because the job reports the real cause. */
-  if (is_error
-      && (self->is_stopping || self->has_lost_daemon || inf_job_launcher_has_lost_host (launcher)))
+  if (is_error && (self->has_lost_daemon || inf_job_launcher_has_lost_host (launcher)))
     return;
   gsize size_bytes;
   const char *text = g_bytes_get_data (data, &size_bytes);
