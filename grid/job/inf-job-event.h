@@ -133,8 +133,8 @@ typedef enum
 typedef struct
 {
   InfJobLossKind kind;
-  const char *detail;     /* the host's reason, or how the loss was detected */
-  gboolean is_past_grace; /* the host has not responded for the lease's whole grace period */
+  const char *detail; /* the host's reason, or how the loss was detected */
+  gboolean is_unpaid; /* no voucher has reached the host for the lease's whole grace period */
 } InfJobLoss;
 
 typedef struct

@@ -351,7 +351,7 @@ is_fault_of_own_disk (InfJobDriver *self, const InfJobEvent *event)
   if (state < INF_JOB_RUNNING)
     return (inf_job_event_is_failure (event) && event->failure.code == INF_ERROR_TIMED_OUT)
            || event->type == INF_JOB_EVENT_TICK;
-  return event->type == INF_JOB_EVENT_HOST_LOST && event->loss.is_past_grace;
+  return event->type == INF_JOB_EVENT_HOST_LOST && event->loss.is_unpaid;
 }
 
 /**

@@ -109,7 +109,7 @@ inf_job_hosts_new (InfJobDriver *driver)
   return self;
 }
 
-/* Passes an event about a host to the job. Sets the flag of LINK_LOST and HOST_STOPPED. */
+/* Passes an event about a host to the job. Fills in whether a lost host was unpaid. */
 void
 inf_job_hosts_report (InfJobHosts *self, const InfJobEvent *event)
 {
@@ -118,8 +118,7 @@ inf_job_hosts_report (InfJobHosts *self, const InfJobEvent *event)
   InfJobEvent extended = *event;
 
   if (lease && event->type == INF_JOB_EVENT_HOST_LOST && event->loss.kind != INF_JOB_LOSS_DEAD)
-    extended.loss.is_past_grace
-        = inf_lease_client_get_outage_us (client) >= inf_lease_get_terms (lease)->grace_us;
+    extended.loss.is_unpaid = inf_lease_client_is_unpaid (client);
   inf_job_driver_handle (self->driver, &extended);
 }
 

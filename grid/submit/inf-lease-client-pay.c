@@ -158,6 +158,15 @@ inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *
     accrue (client);
 }
 
+/* Returns whether a voucher is due, and the host has accepted none for its whole grace period. */
+gboolean
+inf_lease_client_is_unpaid (InfLeaseClient *client)
+{
+  return client->payments.schedule.is_unacknowledged
+         && g_get_monotonic_time () - client->payments.acknowledged_us
+                >= inf_lease_get_terms (client->lease)->grace_us;
+}
+
 /* Returns how long a reply from the host of a launched program has been overdue, or 0. */
 gint64
 inf_lease_client_get_outage_us (InfLeaseClient *client)
