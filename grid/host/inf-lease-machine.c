@@ -276,8 +276,7 @@ inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *reading
       if (!is_program_running (self))
         break;
       /* The other hosts run a step server, which exits only if it fails or is killed. */
-      if (!readings->is_first_host && self->phase == INF_LEASE_PHASE_RUNNING)
-        set_reason (self, "the process that starts the job's ranks has exited", NULL);
+      self->is_exit_unexpected = !readings->is_first_host && self->phase == INF_LEASE_PHASE_RUNNING;
       self->phase = INF_LEASE_PHASE_EXITING;
       return INF_LEASE_DO_STOP_CLOCK | INF_LEASE_DO_NOTE_EXIT | INF_LEASE_DO_STOP_SANDBOX;
     case INF_LEASE_ON_END:
@@ -293,6 +292,9 @@ inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *reading
       advance (self, INF_LEASE_PHASE_EXITING, INF_LEASE_PHASE_EXITED);
       return self->phase == INF_LEASE_PHASE_STOPPING ? INF_LEASE_DO_FINISH_SPOOL : 0;
     case INF_LEASE_ON_SPOOL_FINISHED:
+      /* Until now, the sandbox could report a better reason, such as its memory limit. */
+      if (self->is_exit_unexpected)
+        set_reason (self, "the process that starts the job's ranks has exited", NULL);
       if (!advance (self, INF_LEASE_PHASE_STOPPING, INF_LEASE_PHASE_STOPPED))
         break;
       self->stopped.since_us = now_us;

@@ -56,6 +56,7 @@ typedef struct
     INF_LEASE_RETAIN_BRIEFLY,
     INF_LEASE_RETAIN_NOTHING,
   } retention;
+  gboolean is_exit_unexpected;
   char *end_reason;   /* why this host ended the lease, or NULL */
   InfHostFault fault; /* the other host that is the cause of @end_reason, if any */
 } InfLeaseMachine;

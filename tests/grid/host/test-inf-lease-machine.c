@@ -91,6 +91,10 @@ test_step_server_exit_is_a_failure (void)
   launch ();
   readings.is_first_host = FALSE;
   SEND (INF_LEASE_ON_EXIT);
+  SEND (INF_LEASE_ON_TIMER);
+  SEND (INF_LEASE_ON_SANDBOX_STOPPED);
+  g_assert_null (machine.end_reason);
+  SEND (INF_LEASE_ON_SPOOL_FINISHED);
   g_assert_nonnull (machine.end_reason);
 }
 
