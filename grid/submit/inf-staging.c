@@ -64,7 +64,7 @@ inf_staging_stop_sending (InfStaging *self)
 static void
 on_upload_failed (InfTreeUpload *upload, const GError *error, InfStaging *self)
 {
-  if (self->input_upload)
+  if (upload == self->input_upload || upload == self->software_upload)
     inf_job_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->round, NULL, error);
 }
 
