@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #define DIRECTORY_FLAGS (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
@@ -185,6 +186,19 @@ get_directory_mode (InfTreeUse use)
   return use == INF_TREE_RESULT ? 0777 : 0755;
 }
 
+/* An object may be a job's output file, with ACLs or overlayfs attributes of the job's choice. */
+static gboolean
+has_extended_attributes (const char *path)
+{
+  char names[256];
+  gssize size_bytes = llistxattr (path, names, sizeof names);
+
+  for (gssize i = 0; i < size_bytes; i += (gssize)strlen (names + i) + 1)
+    if (!g_str_equal (names + i, "security.selinux"))
+      return TRUE;
+  return size_bytes < 0 && errno != ENOTSUP;
+}
+
 /* Creates @entry as @name in @parent. Only a directory may exist already. */
 static gboolean
 create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
@@ -218,8 +232,9 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
     }
   struct stat info;
   if (lstat (source->path, &info) != 0 || info.st_mode != (S_IFREG | entry->mode)
-      || inf_file_time_from_timespec (&info.st_mtim) != entry->mtime_unix_ns)
-    return inf_error_set (error, INF_ERROR_FAILED, "a hard link would have the wrong mode or time");
+      || inf_file_time_from_timespec (&info.st_mtim) != entry->mtime_unix_ns
+      || info.st_uid != geteuid () || has_extended_attributes (source->path))
+    return inf_error_set (error, INF_ERROR_FAILED, "a hard link would have the wrong attributes");
   return linkat (AT_FDCWD, source->path, parent, name, 0) == 0 || fail (error);
 }
 

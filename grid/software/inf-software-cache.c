@@ -610,7 +610,7 @@ evict (InfSoftwareCache *cache, GPtrArray *unpinned, guint64 space_bytes, Usage 
 
       is_full = is_full && is_too_full (cache, space_bytes, usage);
       if (is_full
-          || (entry->kind == INF_CACHE_INPUTS
+          || ((entry->kind == INF_CACHE_INPUTS || entry->state == INF_CACHE_ENTRY_INCOMPLETE)
               && ABS (g_get_real_time () - entry->used_unix_us) > INPUTS_MAX_AGE_US))
         usage->used_bytes -= inf_software_cache_remove_entry (cache, entry);
     }
@@ -659,7 +659,7 @@ inf_software_cache_make_space (InfSoftwareCache *cache, guint64 space_bytes, GEr
  * @space_bytes: the disk space that the cache may use; 0 clears it
  *
  * Evicts the least recently used entries until the cache fits into @space_bytes and the node's
- * reserve of disk space is free, and inputs that have expired. Pinned entries stay.
+ * reserve of disk space is free, and expired inputs and incomplete entries. Pinned entries stay.
  *
  * Returns: the disk space that was freed
  */
