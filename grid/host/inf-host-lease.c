@@ -825,11 +825,11 @@ carry_out (InfHostLease *self, InfLeaseActions actions)
       inf_lease_sandbox_terminate_all_async (parts->sandbox, on_all_hosts_saved,
                                              g_object_ref (self));
     }
+  /* The reason for an unexpected exit is known only when the lease has stopped. */
+  if (actions & (self->machine.is_exit_unexpected ? INF_LEASE_DO_SETTLE : INF_LEASE_DO_STOP_CLOCK))
+    stop_heartbeat (self);
   if (actions & INF_LEASE_DO_STOP_CLOCK)
-    {
-      stop_heartbeat (self);
-      inf_host_payments_stop_clock (parts->payments);
-    }
+    inf_host_payments_stop_clock (parts->payments);
   if (actions & INF_LEASE_DO_NOTE_EXIT)
     inf_lease_checkpoints_note_exit (parts->checkpoints);
   if (actions & INF_LEASE_DO_DISCONNECT)
