@@ -93,7 +93,7 @@ on_ended_elsewhere (const InfHostFault *fault, gpointer user_data)
 
   if (!fault)
     {
-      inf_host_lease_note_exit (self);
+      inf_host_lease_note_exit (self, INF_LEASE_ON_FIRST_HOST_EXIT);
       return;
     }
   const InfLeaseParticipant *host
@@ -607,14 +607,15 @@ inf_host_lease_check_free_space (InfHostLease *lease)
 }
 
 /* Stops the meter after the program's exit, and with it everything in the sandbox. The lease stops
- * by itself once it has its first voucher. */
+ * by itself once it has its first voucher.
+ * @type: %INF_LEASE_ON_EXIT or %INF_LEASE_ON_FIRST_HOST_EXIT */
 void
-inf_host_lease_note_exit (InfHostLease *lease)
+inf_host_lease_note_exit (InfHostLease *lease, InfLeaseEventType type)
 {
   inf_lease_heartbeat_check_links (lease->parts.heartbeat);
   if (lease->machine.phase < INF_LEASE_PHASE_EXITING)
     inf_host_lease_check_free_space (lease);
-  inf_host_lease_handle (lease, INF_LEASE_ON_EXIT);
+  inf_host_lease_handle (lease, type);
 }
 
 /**

@@ -73,7 +73,7 @@ void inf_host_lease_preempt (InfHostLease *lease);
 void inf_host_lease_discard (InfHostLease *lease);
 void inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes);
 gboolean inf_host_lease_is_over_disk_limit (InfHostLease *lease);
-void inf_host_lease_note_exit (InfHostLease *lease);
+void inf_host_lease_note_exit (InfHostLease *lease, InfLeaseEventType type);
 gboolean inf_host_lease_is_stopping (InfHostLease *lease);
 gboolean inf_host_lease_is_in_use (InfHostLease *lease);
 gboolean inf_host_lease_is_saved (InfHostLease *lease);

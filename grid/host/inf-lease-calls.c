@@ -243,7 +243,7 @@ on_program_exited (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfHostLease) lease = user_data;
 
-  inf_host_lease_note_exit (lease);
+  inf_host_lease_note_exit (lease, INF_LEASE_ON_EXIT);
 }
 
 void

@@ -273,11 +273,12 @@ inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *reading
       set_reason (self, event->reason, NULL);
       break;
     case INF_LEASE_ON_EXIT:
+    case INF_LEASE_ON_FIRST_HOST_EXIT:
       if (!is_program_running (self))
         break;
       /* The other hosts run a step server, which exits only if it fails or is killed. */
-      self->is_exit_unexpected
-          = !readings->is_first_host && self->phase == INF_LEASE_PHASE_RUNNING && !self->end_reason;
+      self->is_exit_unexpected = event->type == INF_LEASE_ON_EXIT && !readings->is_first_host
+                                 && self->phase == INF_LEASE_PHASE_RUNNING && !self->end_reason;
       self->phase = INF_LEASE_PHASE_EXITING;
       return INF_LEASE_DO_STOP_CLOCK | INF_LEASE_DO_NOTE_EXIT | INF_LEASE_DO_STOP_SANDBOX;
     case INF_LEASE_ON_END:
