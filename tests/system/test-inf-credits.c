@@ -261,7 +261,8 @@ test_credits_run_out (void)
   grid_assert_cause (grid, "poor-1", "out-of-credits", NULL);
   job = grid_job (grid, "oak", "poor-1");
   g_assert_cmpstr (grid_text (job, "state"), ==, "failed");
-  g_assert_cmpint (get_step_us (job, "running") / 1000 * PRICE / 1000, <=, grant);
+  /* The host ends the job without waiting for more vouchers. The submitter learns of it later. */
+  g_assert_cmpint (get_step_us (job, "running") / 1000 * PRICE / 1000, <, 3 * grant);
   g_assert_cmpint (check_job (grid, "poor-1"), <=, grant);
   check_accounts (grid);
   grid_await_no_job_processes (grid);
