@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#define MPIEXEC_RULE "--------------------------------------------------------------------------\n"
 #define LINES_INTERVAL_MS 50
 
 typedef struct _Stop Stop;
@@ -209,11 +210,17 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
   gsize size_bytes;
   const char *text = g_bytes_get_data (data, &size_bytes);
   gssize loss = is_error ? inf_epilogue_find_lost_daemon (text, size_bytes) : -1;
+  /* A stop also provokes other messages from mpiexec, which all begin with a line of dashes. */
+  const char *rule = is_error && self->is_stopping
+                         ? g_strstr_len (text, (gssize)size_bytes, MPIEXEC_RULE)
+                         : NULL;
+  if (rule)
+    loss = rule - text;
   g_autoptr (GBytes) shown = loss < 0 ? g_bytes_ref (data) : g_bytes_new (text, (gsize)loss);
   self->has_lost_daemon |= loss >= 0;
   if (self->log && loss != 0)
     inf_job_log_add (self->log, shown, is_error);
-  if (self->log && loss >= 0)
+  if (self->log && loss >= 0 && !self->is_stopping)
     inf_job_log_get_epilogue (self->log)->has_lost_daemon = TRUE;
   if (!self->log || inf_job_log_is_truncated (self->log))
     inf_job_mark_log_truncated (self->job);
