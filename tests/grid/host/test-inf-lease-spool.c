@@ -1,6 +1,7 @@
 #include "common/inf-error.h"
 #include "grid/host/inf-lease-spool.h"
 #include "grid/lease/inf-spool-frame.h"
+#include "tests/isolated-dirs.h"
 
 #include <fcntl.h>
 #include <glib-unix.h>
@@ -161,10 +162,11 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
-  g_test_add_func ("/lease-spool/saved-output-needs-no-reader", test_saved_output_needs_no_reader);
-  g_test_add_func ("/lease-spool/streamed-output-waits-for-its-reader",
-                   test_streamed_output_waits_for_its_reader);
-  g_test_add_func ("/lease-spool/write-error-withholds-exit-status",
-                   test_write_error_withholds_exit_status);
+  isolated_dirs_add_test ("/lease-spool/saved-output-needs-no-reader",
+                          test_saved_output_needs_no_reader);
+  isolated_dirs_add_test ("/lease-spool/streamed-output-waits-for-its-reader",
+                          test_streamed_output_waits_for_its_reader);
+  isolated_dirs_add_test ("/lease-spool/write-error-withholds-exit-status",
+                          test_write_error_withholds_exit_status);
   return g_test_run ();
 }
