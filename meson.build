@@ -86,6 +86,8 @@ i18n = import('i18n')
 
 # Each folder builds a static library and may depend only on the folders listed before it.
 subdir('common')
+subdir('views')
+subdir('spec')
 subdir('assets')
 subdir('discovery')
 subdir('grid')

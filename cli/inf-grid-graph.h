@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-peer-view.h"
+#include "views/inf-peer-view.h"
 
 /**
  * InfGridGraph:

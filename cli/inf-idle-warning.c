@@ -1,7 +1,7 @@
 #include "cli/inf-idle-warning.h"
 
 #include "cli/inf-terminal.h"
-#include "common/host/inf-host-views.h"
+#include "views/host/inf-host-views.h"
 #include "libinfinity/inf-reply.h"
 
 #define POLL_US (100 * G_TIME_SPAN_MILLISECOND)

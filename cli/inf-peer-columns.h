@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/inf-table.h"
-#include "common/views/inf-peer-view.h"
+#include "views/inf-peer-view.h"
 
 /* The columns of `infinity peers` and `infinity peers show`. */
 extern const InfColumn inf_peer_list_columns[];

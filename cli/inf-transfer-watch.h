@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-file-view.h"
+#include "views/inf-file-view.h"
 #include "libinfinity/inf-client.h"
 
 InfTransferView *inf_transfer_watch (InfDBusFiles1 *files, const char *transfer,

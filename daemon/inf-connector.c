@@ -1,7 +1,7 @@
 #include "daemon/inf-connector.h"
 
 #include "common/inf-error.h"
-#include "common/views/inf-node-view.h"
+#include "views/inf-node-view.h"
 #include "daemon/inf-absence.h"
 #include "daemon/inf-connection.h"
 

@@ -1,7 +1,7 @@
 #include "daemon/inf-node-grid.h"
 
 #include "common/inf-error.h"
-#include "common/views/inf-dht-view.h"
+#include "views/inf-dht-view.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-node-name.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/host/inf-settings.h"
+#include "views/host/inf-settings.h"
 
 /* Stores the owner's settings as `settings.ini` in the state directory. */
 

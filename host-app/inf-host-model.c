@@ -1,6 +1,6 @@
 #include "host-app/inf-host-model.h"
 
-#include "common/host/inf-host-views.h"
+#include "views/host/inf-host-views.h"
 #include "host-app/inf-host-status.h"
 #include "host-app/inf-request-item.h"
 #include "host-app/jobs/inf-lease-item.h"

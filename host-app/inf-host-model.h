@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/host/inf-settings.h"
+#include "views/host/inf-settings.h"
 #include "libinfinity/inf-item.h"
 #include "libinfinity/inf-keyed-list.h"
 #include "libinfinity/inf-service.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/host/inf-host-views.h"
+#include "views/host/inf-host-views.h"
 #include "libinfinity/inf-item.h"
 
 #define INF_TYPE_REQUEST_ITEM (inf_request_item_get_type ())

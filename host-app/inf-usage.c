@@ -1,6 +1,6 @@
 #include "host-app/inf-usage.h"
 
-#include "common/host/inf-host-views.h"
+#include "views/host/inf-host-views.h"
 #include "libinfinity/inf-reply.h"
 
 #define LIVE_WINDOW_US (2 * G_TIME_SPAN_MINUTE)

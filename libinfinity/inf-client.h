@@ -1,8 +1,8 @@
 #pragma once
 
-#include "common/views/inf-credits-view.h"
-#include "common/views/inf-job-view.h"
-#include "common/views/inf-node-view.h"
+#include "views/inf-credits-view.h"
+#include "views/inf-job-view.h"
+#include "views/inf-node-view.h"
 #include "inf-dbus.h"
 
 #include <gio/gio.h>

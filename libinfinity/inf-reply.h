@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/host/inf-settings.h"
+#include "views/host/inf-settings.h"
 #include "common/record/inf-record.h"
 
 typedef void (*InfReplyErrorFunc) (const char *message);

@@ -1,4 +1,4 @@
-node_client_deps = [common_dep, dbus_dep, gio_dep]
+node_client_deps = [spec_dep, dbus_dep, gio_dep]
 node_client_lib = static_library('inf-node-client',
   'inf-client.c',
   'inf-contract.c',

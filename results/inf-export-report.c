@@ -1,6 +1,6 @@
 #include "results/inf-export-report.h"
 
-#include "common/views/inf-result-view.h"
+#include "views/inf-result-view.h"
 #include "results/inf-result-notice.h"
 
 #define MAX_PENDING 100

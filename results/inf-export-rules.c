@@ -1,8 +1,8 @@
 #include "results/inf-export-rules.h"
 
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 #include "grid/job/inf-output-filter.h"
-#include "common/inf-private-files.h"
+#include "spec/inf-private-files.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #include "results/inf-result-manifest.h"
 
-#include "common/inf-job-name.h"
+#include "spec/inf-job-name.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #include "results/inf-result-path.h"
 
-#include "common/inf-job-folder.h"
-#include "common/inf-job-name.h"
+#include "spec/inf-job-folder.h"
+#include "spec/inf-job-name.h"
 #include "results/inf-results.h"
 
 #include <string.h>

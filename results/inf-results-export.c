@@ -2,8 +2,8 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-job-folder.h"
-#include "common/inf-job-name.h"
+#include "spec/inf-job-folder.h"
+#include "spec/inf-job-name.h"
 #include "results/inf-append-journal.h"
 #include "results/inf-export-rules.h"
 #include "results/inf-result-file.h"

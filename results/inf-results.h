@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "common/views/inf-result-view.h"
+#include "views/inf-result-view.h"
 #include "results/inf-export-report.h"
 #include "results/inf-result-manifest.h"
 

@@ -17,6 +17,8 @@ test_env = environment({
 # Tests start in the order of their priority: 2 if they take half a minute, 1 for ten seconds.
 subdir('pch')
 subdir('common')
+subdir('views')
+subdir('spec')
 subdir('discovery')
 subdir('grid')
 subdir('results')

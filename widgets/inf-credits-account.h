@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-credits-view.h"
+#include "views/inf-credits-view.h"
 #include "libinfinity/inf-item.h"
 #include "libinfinity/inf-service.h"
 

@@ -5,7 +5,7 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
-#include "common/views/inf-node-view.h"
+#include "views/inf-node-view.h"
 
 #define PAGE_ENTRIES 1000
 

@@ -3,7 +3,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "common/views/inf-dht-bench-view.h"
+#include "views/inf-dht-bench-view.h"
 
 static InfRecordOptions bench_options = { &inf_dht_bench_request_type };
 

@@ -7,7 +7,7 @@
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "common/views/inf-dht-view.h"
+#include "views/inf-dht-view.h"
 #include "libinfinity/inf-reply.h"
 
 #include <errno.h>

@@ -7,7 +7,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
-#include "common/views/inf-identity-view.h"
+#include "views/inf-identity-view.h"
 
 static char *opt_node_name;
 static char *opt_grant;

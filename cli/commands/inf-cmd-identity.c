@@ -6,7 +6,7 @@
 #include "cli/inf-passphrase.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "common/views/inf-identity-view.h"
+#include "views/inf-identity-view.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -9,7 +9,7 @@
 #include "cli/job/inf-log-reader.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 #include "common/inf-quantity.h"
 
 #include <errno.h>

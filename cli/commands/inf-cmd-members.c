@@ -6,7 +6,7 @@
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
-#include "common/views/inf-member-view.h"
+#include "views/inf-member-view.h"
 #include "libinfinity/inf-client.h"
 
 static gboolean opt_recovery;

@@ -1,4 +1,4 @@
-#include "common/views/inf-result-view.h"
+#include "views/inf-result-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"

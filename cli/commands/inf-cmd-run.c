@@ -15,13 +15,13 @@
 #include "common/inf-base32.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
-#include "common/inf-batch-script.h"
+#include "spec/inf-batch-script.h"
 #include "common/inf-error.h"
-#include "common/inf-job-file.h"
-#include "common/inf-job-paths.h"
-#include "common/inf-project-folder.h"
-#include "common/inf-task.h"
-#include "common/views/inf-peer-view.h"
+#include "spec/inf-job-file.h"
+#include "spec/inf-job-paths.h"
+#include "spec/inf-project-folder.h"
+#include "spec/inf-task.h"
+#include "views/inf-peer-view.h"
 
 #include <string.h>
 

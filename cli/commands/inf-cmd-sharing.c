@@ -1,11 +1,11 @@
-#include "common/views/inf-lease-view.h"
+#include "views/inf-lease-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
-#include "common/host/inf-host-views.h"
+#include "views/host/inf-host-views.h"
 
 static gboolean opt_stop;
 static gboolean opt_finish;

@@ -1,4 +1,4 @@
-#include "common/host/inf-settings.h"
+#include "views/host/inf-settings.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-idle-warning.h"
@@ -8,8 +8,8 @@
 #include "common/inf-damaged-file.h"
 #include "libinfinity/inf-reply.h"
 #include "libinfinity/inf-warning.h"
-#include "common/views/inf-dht-view.h"
-#include "common/views/inf-file-view.h"
+#include "views/inf-dht-view.h"
+#include "views/inf-file-view.h"
 
 #include <string.h>
 

@@ -5,8 +5,8 @@
 #include "cli/job/inf-host-list.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
-#include "common/inf-activation.h"
-#include "common/inf-environment.h"
+#include "spec/inf-activation.h"
+#include "spec/inf-environment.h"
 #include "common/inf-quantity.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "common/inf-job-spec.h"
-#include "common/views/inf-plan-view.h"
+#include "spec/inf-job-spec.h"
+#include "views/inf-plan-view.h"
 #include "libinfinity/inf-client.h"
 
 InfPreviewView *inf_job_preview_fetch (const InfJobSpec *spec, GError **error);

@@ -1,7 +1,7 @@
 #include "cli/job/inf-job-report.h"
 
 #include "cli/inf-list.h"
-#include "common/inf-project-folder.h"
+#include "spec/inf-project-folder.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"

@@ -4,9 +4,9 @@
 #include "cli/inf-text.h"
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-software-request.h"
-#include "common/inf-activation.h"
+#include "spec/inf-activation.h"
 #include "common/inf-error.h"
-#include "common/inf-job-paths.h"
+#include "spec/inf-job-paths.h"
 
 #include <string.h>
 

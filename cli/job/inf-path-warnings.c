@@ -4,9 +4,9 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-job-preview.h"
-#include "common/inf-batch-script.h"
-#include "common/inf-job-folder.h"
-#include "common/inf-unsent-arguments.h"
+#include "spec/inf-batch-script.h"
+#include "spec/inf-job-folder.h"
+#include "spec/inf-unsent-arguments.h"
 
 #include <stdlib.h>
 

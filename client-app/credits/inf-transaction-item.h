@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-credits-view.h"
+#include "views/inf-credits-view.h"
 #include "libinfinity/inf-item.h"
 
 #define INF_TYPE_TRANSACTION_ITEM (inf_transaction_item_get_type ())

@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-client-log.h"
 
-#include "common/inf-report-filter.h"
+#include "views/inf-report-filter.h"
 #include "widgets/log/inf-log-lines.h"
 
 #include <gio/gunixfdlist.h>

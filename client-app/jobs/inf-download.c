@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-download.h"
 
 #include "common/inf-error.h"
-#include "common/views/inf-result-view.h"
+#include "views/inf-result-view.h"
 #include "libinfinity/inf-copy-op.h"
 #include "libinfinity/inf-reply.h"
 #include "widgets/inf-file-prompt.h"

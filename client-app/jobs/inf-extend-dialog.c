@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-extend-dialog.h"
 
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 #include "libinfinity/inf-reply.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"

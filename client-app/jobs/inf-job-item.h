@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-job-view.h"
+#include "views/inf-job-view.h"
 #include "libinfinity/inf-item.h"
 #include "libinfinity/inf-keyed-list.h"
 

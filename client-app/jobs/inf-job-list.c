@@ -1,8 +1,8 @@
 #include "client-app/jobs/inf-job-list.h"
 
-#include "common/inf-task.h"
+#include "spec/inf-task.h"
 #include "common/inf-error.h"
-#include "common/views/inf-result-view.h"
+#include "views/inf-result-view.h"
 #include "libinfinity/inf-reply.h"
 
 /* Jobs per call; more would stall the main loop. */

@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-live-file-group.h"
 
-#include "common/views/inf-job-view.h"
+#include "views/inf-job-view.h"
 #include "libinfinity/inf-reply.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-ui-format.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-result-view.h"
+#include "views/inf-result-view.h"
 #include "libinfinity/inf-item.h"
 
 #define INF_TYPE_OUTPUT_FILE (inf_output_file_get_type ())

@@ -1,13 +1,13 @@
 #include "client-app/submit/inf-job-draft.h"
 
 #include "client-app/submit/inf-job-field.h"
-#include "common/inf-activation.h"
-#include "common/inf-batch-script.h"
+#include "spec/inf-activation.h"
+#include "spec/inf-batch-script.h"
 #include "common/inf-error.h"
-#include "common/inf-host-slots.h"
-#include "common/inf-job-folder.h"
-#include "common/inf-job-name.h"
-#include "common/inf-project-folder.h"
+#include "spec/inf-host-slots.h"
+#include "spec/inf-job-folder.h"
+#include "spec/inf-job-name.h"
+#include "spec/inf-project-folder.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>

@@ -1,8 +1,8 @@
 #include "client-app/submit/inf-job-file-open.h"
 
-#include "common/inf-batch-script.h"
-#include "common/inf-job-file.h"
-#include "common/inf-job-paths.h"
+#include "spec/inf-batch-script.h"
+#include "spec/inf-job-file.h"
+#include "spec/inf-job-paths.h"
 #include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>

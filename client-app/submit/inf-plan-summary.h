@@ -1,7 +1,7 @@
 #pragma once
 
-#include "common/inf-job-spec.h"
-#include "common/views/inf-plan-view.h"
+#include "spec/inf-job-spec.h"
+#include "views/inf-plan-view.h"
 #include "libinfinity/inf-item.h"
 
 #define INF_TYPE_PLAN_SUMMARY (inf_plan_summary_get_type ())

@@ -1,5 +1,5 @@
 #include "client-app/submit/inf-planner.h"
-#include "common/views/inf-peer-view.h"
+#include "views/inf-peer-view.h"
 #include "libinfinity/inf-reply.h"
 
 #include <glib/gi18n.h>

@@ -2,8 +2,8 @@
 
 #include "client-app/inf-client-model.h"
 #include "client-app/submit/inf-plan-summary.h"
-#include "common/inf-task.h"
-#include "common/inf-job-spec.h"
+#include "spec/inf-task.h"
+#include "spec/inf-job-spec.h"
 
 #define INF_TYPE_PLANNER (inf_planner_get_type ())
 G_DECLARE_FINAL_TYPE (InfPlanner, inf_planner, INF, PLANNER, GObject)

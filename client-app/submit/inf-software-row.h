@@ -1,7 +1,7 @@
 #pragma once
 
-#include "common/inf-job-spec.h"
-#include "common/views/inf-plan-view.h"
+#include "spec/inf-job-spec.h"
+#include "views/inf-plan-view.h"
 #include "libinfinity/inf-service.h"
 
 #include <adwaita.h>

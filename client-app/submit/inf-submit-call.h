@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 #include "libinfinity/inf-copy-op.h"
 #include "client-app/inf-client-model.h"
 

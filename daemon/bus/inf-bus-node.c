@@ -3,7 +3,7 @@
 #include "config.h"
 #include "daemon/inf-node-grid.h"
 #include "daemon/session/inf-port-check.h"
-#include "common/views/inf-identity-view.h"
+#include "views/inf-identity-view.h"
 #include "discovery/identity/inf-recovery-key.h"
 
 static void

@@ -1,7 +1,7 @@
 #include "daemon/http/inf-guests.h"
 
 #include "common/inf-error.h"
-#include "common/views/inf-web-view.h"
+#include "views/inf-web-view.h"
 
 #include <libsoup/soup.h>
 #include <string.h>

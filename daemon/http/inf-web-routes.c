@@ -2,9 +2,9 @@
 #include "daemon/http/inf-web-private.h"
 #include "daemon/http/inf-web-upload.h"
 
-#include "common/inf-activation.h"
+#include "spec/inf-activation.h"
 #include "common/inf-error.h"
-#include "common/inf-job-file.h"
+#include "spec/inf-job-file.h"
 #include "daemon/inf-node-grid.h"
 #include "grid/job/inf-job-defaults.h"
 

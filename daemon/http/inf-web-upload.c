@@ -1,11 +1,11 @@
 #include "daemon/http/inf-web-upload.h"
 
-#include "common/inf-batch-script.h"
+#include "spec/inf-batch-script.h"
 #include "common/inf-error.h"
-#include "common/inf-job-name.h"
+#include "spec/inf-job-name.h"
 #include "common/inf-tree.h"
 #include "daemon/http/inf-http-body.h"
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 
 #include <libsoup/soup.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "daemon/ops/inf-ops.h"
 
 #include "common/inf-error.h"
-#include "common/views/inf-member-view.h"
+#include "views/inf-member-view.h"
 #include "daemon/inf-node-grid.h"
 #include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-administration.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/host/inf-settings.h"
+#include "views/host/inf-settings.h"
 #include "daemon/owner/inf-request-queue.h"
 #include "grid/host/inf-host-service.h"
 

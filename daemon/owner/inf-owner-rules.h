@@ -1,7 +1,7 @@
 #pragma once
 
-#include "common/host/inf-host-views.h"
-#include "common/host/inf-settings.h"
+#include "views/host/inf-host-views.h"
+#include "views/host/inf-settings.h"
 
 /**
  * InfOwnerSensors:

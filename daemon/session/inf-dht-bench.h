@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-dht-bench-view.h"
+#include "views/inf-dht-bench-view.h"
 #include "discovery/dht/inf-dht.h"
 #include "discovery/rpc/inf-rpc.h"
 

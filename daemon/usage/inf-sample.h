@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/host/inf-host-views.h"
+#include "views/host/inf-host-views.h"
 
 /**
  * InfSampleRing:

@@ -1,6 +1,6 @@
 #include "daemon/views/inf-views.h"
 
-#include "common/inf-unsent-arguments.h"
+#include "spec/inf-unsent-arguments.h"
 #include "grid/submit/inf-input-scan.h"
 #include "grid/submit/inf-job-needs.h"
 #include "grid/submit/inf-job-software.h"

@@ -1,19 +1,19 @@
 #pragma once
 
-#include "common/views/inf-file-view.h"
-#include "common/views/inf-job-view.h"
-#include "common/views/inf-node-view.h"
-#include "common/views/inf-peer-view.h"
-#include "common/views/inf-plan-view.h"
-#include "common/views/inf-dht-view.h"
-#include "common/views/inf-web-view.h"
+#include "views/inf-file-view.h"
+#include "views/inf-job-view.h"
+#include "views/inf-node-view.h"
+#include "views/inf-peer-view.h"
+#include "views/inf-plan-view.h"
+#include "views/inf-dht-view.h"
+#include "views/inf-web-view.h"
 #include "daemon/inf-node.h"
 
 #include <gio/gio.h>
 #include "grid/submit/inf-input-check.h"
 
 /* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are declared in
- * common/views. Every returned GVariant is floating; lists are `aa{sv}`. */
+ * views/. Every returned GVariant is floating; lists are `aa{sv}`. */
 
 GVariant *inf_view_describe_node (InfNode *node);
 GPtrArray *inf_view_list_capabilities (InfNode *node);

@@ -2,7 +2,7 @@
 
 #include "discovery/dht/inf-dht-coordinator.h"
 #include "discovery/dht/inf-dht-lister.h"
-#include "common/views/inf-dht-stats.h"
+#include "views/inf-dht-stats.h"
 #include "discovery/dht/inf-dht-sync.h"
 
 /**

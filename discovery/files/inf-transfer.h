@@ -2,7 +2,7 @@
 
 #include "discovery/files/inf-store.h"
 #include "discovery/link/inf-endpoint.h"
-#include "common/views/inf-file-view.h"
+#include "views/inf-file-view.h"
 
 /**
  * InfTransfer:

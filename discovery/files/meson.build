@@ -32,4 +32,4 @@ files_lib = static_library('inf-files',
 
 files_dep = declare_dependency(
   link_with: files_lib,
-  dependencies: rpc_dep)
+  dependencies: [rpc_dep, views_dep])

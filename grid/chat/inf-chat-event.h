@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-chat-view.h"
+#include "views/inf-chat-view.h"
 #include "grid/chat/inf-chat-roster.h"
 #include "grid/chat/inf-chat-room.h"
 

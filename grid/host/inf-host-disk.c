@@ -1,6 +1,6 @@
 #include "grid/host/inf-host-disk.h"
 
-#include "common/host/inf-settings.h"
+#include "views/host/inf-settings.h"
 
 #include <sys/statvfs.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/host/pay/inf-pay-deadlines.h"
-#include "common/host/inf-settings.h"
+#include "views/host/inf-settings.h"
 #include "grid/lease/inf-lease.h"
 
 #include <glib.h>

@@ -1,6 +1,6 @@
 #include "grid/host/inf-lease-checkpoints.h"
 
-#include "common/inf-report-filter.h"
+#include "views/inf-report-filter.h"
 #include "grid/host/inf-checkpoint-dir.h"
 #include "grid/host/inf-checkpoint-scan.h"
 #include "grid/host/inf-checkpoint-sender.h"

@@ -2,9 +2,9 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 #include "grid/folder/inf-placeholder.h"
-#include "common/inf-job-name.h"
+#include "spec/inf-job-name.h"
 #include "grid/lease/inf-lease-control.h"
 
 #include <dirent.h>

@@ -5,8 +5,8 @@ grid_internet_lib = static_library('inf-grid-internet',
   'inf-proxy.c',
   'inf-relay.c',
   'inf-route-query.c',
-  dependencies: [gossip_dep, mnl_dep])
+  dependencies: [gossip_dep, views_dep, mnl_dep])
 
 grid_internet_dep = declare_dependency(
   link_with: grid_internet_lib,
-  dependencies: [gossip_dep, mnl_dep])
+  dependencies: [gossip_dep, views_dep, mnl_dep])

@@ -1,12 +1,12 @@
 #include "grid/job/inf-file-list.h"
 
 #include "common/inf-error.h"
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 #include "common/inf-sanitize.h"
 #include "common/inf-tree-writer.h"
 #include "common/inf-wire.h"
 #include "common/record/inf-message.h"
-#include "common/inf-job-name.h"
+#include "spec/inf-job-name.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 #include "common/inf-tree.h"
 
 #define INF_FILE_LIST_MAX_FILES 250000
@@ -36,7 +36,7 @@ typedef struct
 
 /**
  * InfFileList:
- * @files: the entries, by job path (see common/inf-job-folder.h); encoding sorts them. Directories
+ * @files: the entries, by job path (see spec/inf-job-folder.h); encoding sorts them. Directories
  *   may be implied by their contents. Links are relative, and stay inside the job folder
  * @parent_times: (element-type utf8 gint64): the modification times of non-empty directories, which
  *   are not in @files, by path. It may name directories that don't exist

@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-defaults.h"
 
-#include "common/inf-activation.h"
+#include "spec/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-name-list.h"
 #include "grid/job/inf-executable.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 #include "grid/job/inf-task-catalog.h"
 
 gboolean inf_job_spec_wants_all_nodes (const InfJobSpec *spec, const InfTaskCatalog *tasks);

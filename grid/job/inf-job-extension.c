@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
-#include "common/inf-time-limit.h"
+#include "spec/inf-time-limit.h"
 
 /* Raises a job's time limit. */
 

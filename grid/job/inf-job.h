@@ -1,11 +1,11 @@
 #pragma once
 
-#include "common/inf-cause.h"
+#include "views/inf-cause.h"
 #include "common/inf-error.h"
-#include "common/inf-job-state.h"
+#include "views/inf-job-state.h"
 #include "grid/job/inf-job-event.h"
 #include "grid/job/inf-job-host.h"
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 
 #include <glib.h>
 

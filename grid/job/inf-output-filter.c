@@ -1,6 +1,6 @@
 #include "grid/job/inf-output-filter.h"
 
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #include "grid/job/inf-progress-line.h"
 
-#include "common/inf-report-filter.h"
+#include "views/inf-report-filter.h"
 #include "common/inf-sanitize.h"
 
 #include <math.h>

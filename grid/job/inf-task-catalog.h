@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/inf-task.h"
+#include "spec/inf-task.h"
 
 typedef struct _InfTaskCatalog InfTaskCatalog;
 

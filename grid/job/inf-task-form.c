@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/record/inf-record-key-file.h"
-#include "common/inf-job-name.h"
+#include "spec/inf-job-name.h"
 
 #include <string.h>
 

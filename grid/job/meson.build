@@ -20,8 +20,8 @@ grid_job_lib = static_library('inf-grid-job',
   'inf-task-catalog.c',
   'inf-task-form.c',
   c_pch: gio_pch,
-  dependencies: [identity_dep, db_dep, math_dep])
+  dependencies: [identity_dep, db_dep, spec_dep, math_dep])
 
 grid_job_dep = declare_dependency(
   link_with: grid_job_lib,
-  dependencies: [identity_dep, db_dep, math_dep])
+  dependencies: [identity_dep, db_dep, spec_dep, math_dep])

@@ -1,7 +1,7 @@
 #include "grid/lease/inf-lease-control.h"
 
-#include "common/inf-job-folder.h"
-#include "common/inf-job-name.h"
+#include "spec/inf-job-folder.h"
+#include "spec/inf-job-name.h"
 #include "grid/job/inf-progress-line.h"
 #include "grid/lease/inf-price.h"
 

@@ -3,7 +3,7 @@
 #include "discovery/identity/inf-peer-id.h"
 #include "grid/job/inf-file-list.h"
 #include "grid/job/inf-job-host.h"
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 #include "grid/job/inf-job.h"
 
 #define INF_LEASE_MAX_PARTICIPANTS (INF_JOB_SPEC_MAX_NODES + 1)

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-credits-view.h"
+#include "views/inf-credits-view.h"
 #include "grid/ledger/inf-pair-record.h"
 
 #include <glib.h>

@@ -1,6 +1,6 @@
 #include "grid/sandbox/inf-bubblewrap.h"
 
-#include "common/inf-confined.h"
+#include "grid/software/inf-confined.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/helper/inf-staging.h"
 

@@ -1,4 +1,4 @@
-grid_software_deps = [grid_job_dep, files_dep, archive_dep, json_dep, zstd_dep]
+grid_software_deps = [grid_job_dep, files_dep, archive_dep, json_dep, seccomp_dep, zstd_dep]
 
 # Debian's name for the architecture in library paths, such as x86_64-linux-gnu.
 multiarch = run_command(meson.get_compiler('c').cmd_array(), '-print-multiarch',
@@ -21,6 +21,7 @@ grid_software_lib = static_library('inf-grid-software', detect_resources,
   'detect/inf-script-scan-shell.c',
   'detect/inf-source-cache.c',
   'inf-cached-software.c',
+  'inf-confined.c',
   'inf-content-file.c',
   'inf-host-usr.c',
   'detect/inf-closure.c',

@@ -1,7 +1,7 @@
 #include "grid/submit/inf-input-check.h"
 
 #include "common/inf-fd.h"
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 
 #include <fcntl.h>
 #include <string.h>

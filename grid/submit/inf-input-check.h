@@ -1,8 +1,8 @@
 #pragma once
 
-#include "common/inf-cause.h"
-#include "common/inf-job-spec.h"
-#include "common/inf-task.h"
+#include "views/inf-cause.h"
+#include "spec/inf-job-spec.h"
+#include "spec/inf-task.h"
 
 /* What a plan reports about a job's inputs. */
 typedef struct

@@ -1,7 +1,7 @@
 #include "grid/submit/inf-input-filter.h"
 
 #include "common/inf-error.h"
-#include "common/inf-private-files.h"
+#include "spec/inf-private-files.h"
 #include "grid/submit/inf-ignore-file.h"
 
 #include <errno.h>

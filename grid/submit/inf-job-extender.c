@@ -1,6 +1,6 @@
 #include "grid/submit/inf-job-extender.h"
 
-#include "common/inf-time-limit.h"
+#include "spec/inf-time-limit.h"
 #include "common/inf-sanitize.h"
 #include "grid/lease/inf-price.h"
 

@@ -1,9 +1,9 @@
 #include "grid/submit/inf-job-files.h"
 
 #include "common/inf-error.h"
-#include "common/inf-job-folder.h"
-#include "common/views/inf-job-view.h"
-#include "common/inf-job-name.h"
+#include "spec/inf-job-folder.h"
+#include "views/inf-job-view.h"
+#include "spec/inf-job-name.h"
 
 /* Lists, reads and writes the job's files on the hosts while the program is running. */
 

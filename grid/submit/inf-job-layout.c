@@ -1,6 +1,6 @@
 #include "grid/submit/inf-job-layout.h"
 
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 #include "common/inf-symlink.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "grid/submit/inf-job-log.h"
 
 #include "common/inf-error.h"
-#include "common/inf-report-filter.h"
+#include "views/inf-report-filter.h"
 #include "common/inf-sanitize.h"
 
 #include <errno.h>

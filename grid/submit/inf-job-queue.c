@@ -1,6 +1,6 @@
 #include "grid/submit/inf-job-queue.h"
 
-#include "common/inf-batch-script.h"
+#include "spec/inf-batch-script.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-tree.h"

@@ -1,6 +1,6 @@
 #include "grid/submit/inf-job-snapshot.h"
 
-#include "common/inf-batch-script.h"
+#include "spec/inf-batch-script.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"

@@ -1,6 +1,6 @@
 #include "grid/submit/inf-software-repair.h"
 
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 #include "grid/software/detect/inf-learned-software.h"
 #include "grid/software/detect/inf-script-scan.h"
 #include "grid/submit/inf-job-snapshot.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-lease-view.h"
+#include "views/inf-lease-view.h"
 #include "libinfinity/inf-item.h"
 
 #define INF_TYPE_LEASE_ITEM (inf_lease_item_get_type ())

@@ -8,7 +8,7 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
-#include "common/views/inf-peer-view.h"
+#include "views/inf-peer-view.h"
 
 #include <glib/gi18n.h>
 #include <math.h>

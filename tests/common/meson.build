@@ -1,6 +1,6 @@
-foreach name : ['inf-activation', 'inf-backoff', 'inf-base32', 'inf-batch-script', 'inf-cause', 'inf-confined', 'inf-copy', 'inf-error', 'inf-fd', 'inf-hours-text', 'inf-job-file', 'inf-json', 'inf-message-body', 'inf-name-list', 'inf-paths', 'inf-protocols', 'inf-rate-limiter', 'inf-quantity', 'inf-record', 'inf-record-text', 'inf-report-filter', 'inf-sha256', 'inf-sparse', 'inf-state-dir', 'inf-thread-pool', 'inf-tree', 'inf-unsent-arguments', 'inf-wire']
+foreach name : ['inf-backoff', 'inf-base32', 'inf-copy', 'inf-error', 'inf-fd', 'inf-json', 'inf-message-body', 'inf-name-list', 'inf-paths', 'inf-protocols', 'inf-rate-limiter', 'inf-quantity', 'inf-record', 'inf-record-text', 'inf-sha256', 'inf-sparse', 'inf-state-dir', 'inf-thread-pool', 'inf-tree', 'inf-wire']
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: common_dep),
+    executable('test-' + name, 'test-' + name + '.c', dependencies: views_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 

@@ -1,24 +1,24 @@
 #include "cli/inf-cli.h"
-#include "common/host/inf-host-views.h"
-#include "common/host/inf-settings.h"
-#include "common/inf-job-spec.h"
-#include "common/inf-task.h"
+#include "views/host/inf-host-views.h"
+#include "views/host/inf-settings.h"
+#include "spec/inf-job-spec.h"
+#include "spec/inf-task.h"
 #include "common/record/inf-field-text.h"
-#include "common/views/inf-credits-view.h"
-#include "common/views/inf-dht-bench-view.h"
-#include "common/views/inf-dht-view.h"
-#include "common/views/inf-job-view.h"
-#include "common/views/inf-lease-view.h"
-#include "common/views/inf-node-view.h"
-#include "common/views/inf-peer-view.h"
-#include "common/views/inf-file-view.h"
-#include "common/views/inf-chat-view.h"
-#include "common/views/inf-web-view.h"
-#include "common/views/inf-identity-view.h"
-#include "common/views/inf-member-view.h"
-#include "common/views/inf-plan-view.h"
-#include "common/views/inf-result-view.h"
-#include "common/views/inf-software-view.h"
+#include "views/inf-credits-view.h"
+#include "views/inf-dht-bench-view.h"
+#include "views/inf-dht-view.h"
+#include "views/inf-job-view.h"
+#include "views/inf-lease-view.h"
+#include "views/inf-node-view.h"
+#include "views/inf-peer-view.h"
+#include "views/inf-file-view.h"
+#include "views/inf-chat-view.h"
+#include "views/inf-web-view.h"
+#include "views/inf-identity-view.h"
+#include "views/inf-member-view.h"
+#include "views/inf-plan-view.h"
+#include "views/inf-result-view.h"
+#include "views/inf-software-view.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -106,7 +106,7 @@ static const char *const paths[] = {
   "docs/reference/commands.md",
   "docs/reference/job-file.md",
   "docs/reference/settings.md",
-  "common/views/KEYS.md",
+  "views/KEYS.md",
 };
 
 static const InfRecordType *

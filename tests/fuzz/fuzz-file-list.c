@@ -1,5 +1,5 @@
 #include "grid/job/inf-file-list.h"
-#include "common/inf-job-name.h"
+#include "spec/inf-job-name.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 

@@ -1,4 +1,4 @@
-#include "common/inf-job-file.h"
+#include "spec/inf-job-file.h"
 
 #include <string.h>
 

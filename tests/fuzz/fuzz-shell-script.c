@@ -1,4 +1,4 @@
-#include "common/inf-shell-lexer.h"
+#include "spec/inf-shell-lexer.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 

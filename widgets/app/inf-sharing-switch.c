@@ -1,6 +1,6 @@
 #include "widgets/app/inf-sharing-switch.h"
 
-#include "common/host/inf-settings.h"
+#include "views/host/inf-settings.h"
 #include "libinfinity/inf-reply.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-toast.h"

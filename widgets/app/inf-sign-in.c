@@ -7,7 +7,7 @@
 #include "widgets/app/inf-recovery-dialog.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
-#include "common/views/inf-identity-view.h"
+#include "views/inf-identity-view.h"
 
 #include <glib/gi18n.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-chat-view.h"
+#include "views/inf-chat-view.h"
 
 #include <glib-object.h>
 

@@ -1,6 +1,6 @@
 #include "widgets/files/inf-file-browser.h"
 
-#include "common/views/inf-file-view.h"
+#include "views/inf-file-view.h"
 #include "libinfinity/inf-keyed-list.h"
 #include "libinfinity/inf-reply.h"
 #include "widgets/inf-ui-format.h"

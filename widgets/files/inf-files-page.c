@@ -1,6 +1,6 @@
 #include "widgets/files/inf-files-page.h"
 
-#include "common/views/inf-peer-view.h"
+#include "views/inf-peer-view.h"
 #include "libinfinity/inf-reply.h"
 #include "widgets/files/inf-file-browser.h"
 #include "widgets/files/inf-send-file.h"

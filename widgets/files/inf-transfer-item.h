@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-file-view.h"
+#include "views/inf-file-view.h"
 #include "libinfinity/inf-item.h"
 
 typedef enum

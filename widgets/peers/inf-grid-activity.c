@@ -1,8 +1,8 @@
 #include "widgets/peers/inf-grid-activity.h"
 
-#include "common/views/inf-file-view.h"
-#include "common/views/inf-job-view.h"
-#include "common/views/inf-lease-view.h"
+#include "views/inf-file-view.h"
+#include "views/inf-job-view.h"
+#include "views/inf-lease-view.h"
 #include "libinfinity/inf-reply.h"
 
 #define POLL_INTERVAL_MS 1000

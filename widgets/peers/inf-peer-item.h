@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/views/inf-peer-view.h"
+#include "views/inf-peer-view.h"
 #include "libinfinity/inf-item.h"
 
 #define INF_TYPE_PEER_ITEM (inf_peer_item_get_type ())

@@ -1,6 +1,6 @@
 #include "widgets/peers/inf-peer-window.h"
 
-#include "common/views/inf-member-view.h"
+#include "views/inf-member-view.h"
 #include "widgets/files/inf-send-file.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-property.h"

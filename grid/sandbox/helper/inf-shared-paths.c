@@ -1,7 +1,7 @@
 #include "grid/sandbox/helper/inf-shared-paths.h"
 
 #include "common/inf-error.h"
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 #include "grid/folder/inf-placeholder.h"
 #include "grid/sandbox/helper/inf-path-fd.h"
 #include "grid/sandbox/inf-sandbox-config.h"

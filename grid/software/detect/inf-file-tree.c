@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-file-tree.h"
 
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 
 #include <limits.h>
 #include <string.h>

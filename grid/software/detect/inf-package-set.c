@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-package-set.h"
 
-#include "common/inf-private-files.h"
+#include "spec/inf-private-files.h"
 
 #include <string.h>
 

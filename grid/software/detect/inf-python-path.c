@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-python-path.h"
 
-#include "common/inf-confined.h"
+#include "grid/software/inf-confined.h"
 #include "common/inf-error.h"
 
 #include <string.h>

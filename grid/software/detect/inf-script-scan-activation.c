@@ -1,7 +1,7 @@
-#include "common/inf-confined.h"
-#include "common/inf-environment.h"
+#include "grid/software/inf-confined.h"
+#include "spec/inf-environment.h"
 #include "common/inf-error.h"
-#include "common/inf-private-files.h"
+#include "spec/inf-private-files.h"
 #include "grid/mpi/inf-step-protocol.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 

@@ -1,4 +1,4 @@
-#include "common/inf-environment.h"
+#include "spec/inf-environment.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 
 #include <string.h>

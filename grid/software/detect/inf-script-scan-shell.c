@@ -1,5 +1,5 @@
-#include "common/inf-environment.h"
-#include "common/inf-shell-lexer.h"
+#include "spec/inf-environment.h"
+#include "spec/inf-shell-lexer.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 
 #include <string.h>

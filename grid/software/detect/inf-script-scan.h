@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 #include "grid/job/inf-missing.h"
 #include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/detect/inf-replay.h"

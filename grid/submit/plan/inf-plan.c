@@ -1,11 +1,11 @@
 #include "grid/submit/plan/inf-plan.h"
 
-#include "common/inf-host-slots.h"
+#include "spec/inf-host-slots.h"
 #include "common/inf-name-list.h"
 #include "discovery/identity/inf-node-name.h"
 #include "grid/lease/inf-lease-request.h"
 #include "grid/lease/inf-price.h"
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 
 #include <string.h>
 

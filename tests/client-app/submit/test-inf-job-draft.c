@@ -1,6 +1,6 @@
 #include "client-app/submit/inf-job-draft.h"
 
-#include "common/inf-job-file.h"
+#include "spec/inf-job-file.h"
 #include "common/inf-tree.h"
 
 #include <glib/gstdio.h>

@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-spec.h"
 #include "daemon/ops/inf-ops.h"
 #include "tests/daemon/node-fixture.h"
 

@@ -1,6 +1,6 @@
 #include "common/inf-error.h"
-#include "common/inf-job-name.h"
-#include "common/inf-job-spec.h"
+#include "spec/inf-job-name.h"
+#include "spec/inf-job-spec.h"
 #include "common/record/inf-message.h"
 #include "grid/job/inf-job-defaults.h"
 

@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "common/inf-job-folder.h"
+#include "spec/inf-job-folder.h"
 #include "common/inf-tree.h"
 #include "grid/submit/inf-job-snapshot.h"
 #include "grid/submit/inf-job-stager.h"

@@ -1,0 +1,283 @@
+#include "grid/software/inf-confined.h"
+
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "spec/inf-job-folder.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <gio/gunixinputstream.h>
+#include <poll.h>
+#include <seccomp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define MAX_OUTPUT_BYTES (16 << 20)
+#define MAX_MESSAGE_BYTES 400
+
+/* Bubblewrap's descriptors. */
+enum
+{
+  OPTIONS_FD = 3,
+  FILTER_FD,
+  STATUS_FD,
+};
+
+/* clang-format off */
+static const char *const isolation[] = {
+  "--unshare-all", "--unshare-user", "--die-with-parent", "--new-session", "--cap-drop", "ALL",
+  "--seccomp", "4", "--json-status-fd", "5",
+  "--ro-bind", "/", "/",
+  "--proc", "/proc", "--remount-ro", "/proc",
+  "--dev", "/dev", "--ro-bind-try", "/dev/shm", "/dev/shm", "--remount-ro", "/dev",
+  "--tmpfs", "/run", "--ro-bind-try", "/run/media", "/run/media",
+  "--size", "67108864", "--tmpfs", INF_CONFINED_TMPDIR, "--remount-ro", "/run",
+  "--clearenv",
+};
+/* clang-format on */
+
+static void
+add_option (GString *options, const char *word)
+{
+  g_string_append_len (options, word, strlen (word) + 1);
+}
+
+/* The environment is not bubblewrap's own, which LD_PRELOAD would affect, and is not on the command
+ * line, which other users can read. */
+static gboolean
+write_options (int fd, const char *const *environment, const char *working_dir,
+               const GString *mounts)
+{
+  g_autoptr (GString) options = g_string_new (NULL);
+  g_auto (GStrv) variables
+      = g_environ_setenv (g_strdupv ((char **)environment), "TMPDIR", INF_CONFINED_TMPDIR, TRUE);
+
+  for (guint i = 0; i < G_N_ELEMENTS (isolation); i++)
+    add_option (options, isolation[i]);
+  g_string_append_len (options, mounts->str, (gssize)mounts->len);
+  for (char **variable = variables; *variable; variable++)
+    {
+      char *equals = strchr (*variable, '=');
+
+      if (!equals || equals == *variable)
+        continue;
+      *equals = '\0';
+      add_option (options, "--setenv");
+      add_option (options, *variable);
+      add_option (options, equals + 1);
+    }
+  add_option (options, "--chdir");
+  add_option (options, working_dir);
+  return inf_fd_pwrite_all (fd, options->str, options->len, 0);
+}
+
+/* A read-only mount does not prevent connecting to a Unix socket on it, such as an SSH agent's in
+ * /tmp. A pair of datagram sockets can send to one too, and io_uring can create sockets. */
+static gboolean
+write_filter (int fd)
+{
+  const guint32 deny = SCMP_ACT_ERRNO (EACCES);
+  scmp_filter_ctx filter = seccomp_init (SCMP_ACT_ALLOW);
+  gboolean is_written = filter && seccomp_rule_add (filter, deny, SCMP_SYS (socket), 0) == 0
+                        && seccomp_rule_add (filter, deny, SCMP_SYS (io_uring_setup), 0) == 0
+                        && seccomp_rule_add (filter, deny, SCMP_SYS (keyctl), 0) == 0
+                        /* This bit is also set in SOCK_RAW, which means the same here. */
+                        && seccomp_rule_add (filter, deny, SCMP_SYS (socketpair), 1,
+                                             SCMP_A1 (SCMP_CMP_MASKED_EQ, SOCK_DGRAM, SOCK_DGRAM))
+                               == 0
+                        && seccomp_export_bpf (filter, fd) == 0 && lseek (fd, 0, SEEK_SET) == 0;
+
+  seccomp_release (filter);
+  return is_written;
+}
+
+static GSubprocess *
+spawn (const char *const *argv, const char *const *environment, const char *working_dir,
+       const GString *mounts, int status_fd, GError **error)
+{
+  g_autoptr (GSubprocessLauncher) launcher
+      = g_subprocess_launcher_new (G_SUBPROCESS_FLAGS_STDOUT_PIPE | G_SUBPROCESS_FLAGS_STDERR_PIPE);
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  inf_autofd int options_fd = memfd_create ("options", MFD_CLOEXEC);
+  inf_autofd int filter_fd = memfd_create ("filter", MFD_CLOEXEC);
+  inf_autofd int status_copy = fcntl (status_fd, F_DUPFD_CLOEXEC, 0);
+
+  if (status_copy < 0 || !write_options (options_fd, environment, working_dir, mounts)
+      || !write_filter (filter_fd))
+    {
+      inf_error_set_from_errno (error, INF_ERROR_FAILED, "cannot prepare the sandbox");
+      return NULL;
+    }
+  g_subprocess_launcher_take_fd (launcher, g_steal_fd (&options_fd), OPTIONS_FD);
+  g_subprocess_launcher_take_fd (launcher, g_steal_fd (&filter_fd), FILTER_FD);
+  g_subprocess_launcher_take_fd (launcher, g_steal_fd (&status_copy), STATUS_FD);
+  g_strv_builder_add_many (builder, INF_BUBBLEWRAP_PROGRAM, "--args", "3", "--", NULL);
+  g_strv_builder_addv (builder, (const char **)argv);
+  g_auto (GStrv) command = g_strv_builder_end (builder);
+  return g_subprocess_launcher_spawnv (launcher, (const char *const *)command, error);
+}
+
+static struct pollfd
+poll_entry (GInputStream *stream)
+{
+  return (struct pollfd){ g_unix_input_stream_get_fd (G_UNIX_INPUT_STREAM (stream)), POLLIN, 0 };
+}
+
+/* Reads until both pipes are closed. Bubblewrap holds them open until the program has exited. */
+static gboolean
+read_output (GSubprocess *process, guint timeout_ms, GString *output, GString *messages,
+             GError **error)
+{
+  gint64 deadline_us = g_get_monotonic_time () + timeout_ms * G_TIME_SPAN_MILLISECOND;
+  struct pollfd pipes[] = { poll_entry (g_subprocess_get_stdout_pipe (process)),
+                            poll_entry (g_subprocess_get_stderr_pipe (process)) };
+  GString *texts[] = { output, messages };
+
+  while (pipes[0].fd >= 0 || pipes[1].fd >= 0)
+    {
+      gint64 left_ms = (deadline_us - g_get_monotonic_time ()) / G_TIME_SPAN_MILLISECOND;
+
+      if (left_ms <= 0)
+        return inf_error_set (error, INF_ERROR_TIMED_OUT, "timed out");
+      if (poll (pipes, G_N_ELEMENTS (pipes), MIN (left_ms, G_MAXINT)) <= 0)
+        continue;
+      for (guint i = 0; i < G_N_ELEMENTS (pipes); i++)
+        if (pipes[i].revents)
+          {
+            char buffer[16384];
+            gssize n_read = read (pipes[i].fd, buffer, sizeof buffer);
+
+            if (n_read > 0)
+              g_string_append_len (texts[i], buffer, n_read);
+            else if (n_read == 0 || errno != EINTR)
+              pipes[i].fd = -1;
+          }
+      if (output->len > MAX_OUTPUT_BYTES)
+        return inf_error_set (error, INF_ERROR_TOO_LARGE, "too much output");
+      if (messages->len > MAX_MESSAGE_BYTES)
+        g_string_erase (messages, 0, messages->len - MAX_MESSAGE_BYTES);
+    }
+  return TRUE;
+}
+
+/* Bubblewrap reports an exit code only for a program that it has started. */
+static gboolean
+has_started (int status_fd)
+{
+  char status[1024] = "";
+
+  return pread (status_fd, status, sizeof status - 1, 0) > 0 && strstr (status, "\"exit-code\"");
+}
+
+static void
+set_failure (GError **error, InfError code, const char *reason)
+{
+  g_autofree char *line = g_utf8_make_valid (reason, -1);
+
+  for (char *c = line; *c; c++)
+    if (g_ascii_iscntrl (*c))
+      *c = ' ';
+  g_set_error (error, INF_ERROR, code, "%s%s",
+               code == INF_ERROR_UNSUPPORTED ? "cannot start it in a sandbox: " : "",
+               *g_strstrip (line) ? line : "it failed without a message");
+}
+
+/**
+ * inf_confined_run:
+ * @argv: the program, which is looked up in the PATH of @environment, and its arguments
+ * @environment: all of its NAME=VALUE entries. TMPDIR and PWD are replaced
+ *
+ * Runs a program that can read the user's files, but cannot change them, use the network or a Unix
+ * socket, or see other processes. None of its processes outlive the call. Blocks; any thread may
+ * call it.
+ *
+ * Errors give only the reason, in one line, so add a prefix. %INF_ERROR_FAILED means a nonzero exit
+ * status, and has the end of standard error. %INF_ERROR_UNSUPPORTED means that the program did not
+ * start, for example because user namespaces are disabled. Never run it unconfined instead.
+ *
+ * Returns: (transfer full) (nullable): standard output, followed by a NUL that is not counted
+ */
+GBytes *
+inf_confined_run (const char *const *argv, const char *const *environment, const char *working_dir,
+                  guint timeout_ms, GError **error)
+{
+  return inf_confined_run_hiding (argv, environment, working_dir, NULL, NULL, NULL, timeout_ms,
+                                  error);
+}
+
+/* Bubblewrap cannot mount on a path that has an absolute link in it. */
+static GString *
+list_mounts (const char *hidden_dir, const char *const *visible_paths)
+{
+  g_autofree char *hidden = hidden_dir ? realpath (hidden_dir, NULL) : NULL;
+  GString *mounts = g_string_new (NULL);
+
+  if (!hidden)
+    return mounts;
+  add_option (mounts, "--tmpfs");
+  add_option (mounts, hidden);
+  for (; *visible_paths; visible_paths++)
+    {
+      g_autofree char *path = realpath (*visible_paths, NULL);
+      const char *below = path ? inf_path_get_below (path, hidden) : NULL;
+
+      if (!below || !*below)
+        continue;
+      add_option (mounts, "--ro-bind");
+      add_option (mounts, path);
+      add_option (mounts, path);
+    }
+  add_option (mounts, "--remount-ro");
+  add_option (mounts, hidden);
+  return mounts;
+}
+
+static void
+add_mask (GString *mounts, const char *path)
+{
+  gboolean is_dir = g_file_test (path, G_FILE_TEST_IS_DIR);
+
+  add_option (mounts, is_dir ? "--tmpfs" : "--ro-bind");
+  add_option (mounts, is_dir ? path : "/dev/null");
+  if (is_dir)
+    add_option (mounts, "--remount-ro");
+  add_option (mounts, path);
+}
+
+/* Like inf_confined_run(), but the nullable @hidden_dir contains only the @visible_paths.
+ * The nullable @masked_paths, which have no links in them, lose their content. */
+GBytes *
+inf_confined_run_hiding (const char *const *argv, const char *const *environment,
+                         const char *working_dir, const char *hidden_dir,
+                         const char *const *visible_paths, const char *const *masked_paths,
+                         guint timeout_ms, GError **error)
+{
+  g_autoptr (GString) mounts = list_mounts (hidden_dir, visible_paths);
+  for (; masked_paths && *masked_paths; masked_paths++)
+    add_mask (mounts, *masked_paths);
+  inf_autofd int status_fd = memfd_create ("status", MFD_CLOEXEC);
+  g_autoptr (GError) spawn_error = NULL;
+  g_autoptr (GSubprocess) process
+      = spawn (argv, environment, working_dir, mounts, status_fd, &spawn_error);
+  g_autoptr (GString) output = g_string_new (NULL);
+  g_autoptr (GString) messages = g_string_new (NULL);
+
+  if (!process)
+    {
+      set_failure (error, INF_ERROR_UNSUPPORTED, spawn_error->message);
+      return NULL;
+    }
+  if (!read_output (process, timeout_ms, output, messages, error))
+    {
+      g_subprocess_force_exit (process);
+      return NULL;
+    }
+  if (g_subprocess_wait_check (process, NULL, NULL))
+    return g_string_free_to_bytes (g_steal_pointer (&output));
+  set_failure (error, has_started (status_fd) ? INF_ERROR_FAILED : INF_ERROR_UNSUPPORTED,
+               messages->str);
+  return NULL;
+}

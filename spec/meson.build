@@ -1,0 +1,26 @@
+spec_lib = static_library('inf-spec',
+  'inf-activation.c',
+  'inf-batch-directives.c',
+  'inf-batch-script.c',
+  'inf-environment.c',
+  'inf-host-slots.c',
+  'inf-job-file.c',
+  'inf-job-folder.c',
+  'inf-job-name.c',
+  'inf-job-paths.c',
+  'inf-job-spec.c',
+  'inf-job-spec-paths.c',
+  'inf-job-spec-validation.c',
+  'inf-private-files.c',
+  'inf-project-folder.c',
+  'inf-pyenv.c',
+  'inf-shell-lexer.c',
+  'inf-task.c',
+  'inf-time-limit.c',
+  'inf-unsent-arguments.c',
+  c_pch: gio_pch,
+  dependencies: views_dep)
+
+spec_dep = declare_dependency(
+  link_with: spec_lib,
+  dependencies: views_dep)

@@ -1,0 +1,5 @@
+foreach name : ['inf-cause', 'inf-hours-text', 'inf-report-filter']
+  test(name,
+    executable('test-' + name, 'test-' + name + '.c', dependencies: views_dep),
+    suite: 'unit', protocol: 'tap', env: test_env)
+endforeach

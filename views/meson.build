@@ -1,0 +1,28 @@
+views_lib = static_library('inf-views',
+  'inf-cause.c',
+  'inf-chat-view.c',
+  'inf-credits-view.c',
+  'inf-dht-bench-view.c',
+  'inf-dht-view.c',
+  'inf-file-view.c',
+  'inf-identity-view.c',
+  'inf-job-state.c',
+  'inf-job-view.c',
+  'inf-lease-view.c',
+  'inf-member-view.c',
+  'inf-node-view.c',
+  'inf-peer-view.c',
+  'inf-plan-view.c',
+  'inf-report-filter.c',
+  'inf-result-view.c',
+  'inf-software-view.c',
+  'inf-web-view.c',
+  'host/inf-host-views.c',
+  'host/inf-hours-text.c',
+  'host/inf-settings.c',
+  c_pch: gio_pch,
+  dependencies: common_dep)
+
+views_dep = declare_dependency(
+  link_with: views_lib,
+  dependencies: common_dep)
