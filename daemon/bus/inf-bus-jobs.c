@@ -1,7 +1,7 @@
 #include "daemon/bus/inf-bus-views.h"
 
 #include "common/inf-error.h"
-#include "grid/submit/inf-job-log.h"
+#include "grid/submit/run/inf-job-log.h"
 
 #include <gio/gunixfdlist.h>
 

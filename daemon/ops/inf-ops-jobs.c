@@ -10,8 +10,8 @@
 #include "daemon/inf-node-grid.h"
 #include "discovery/identity/inf-node-name.h"
 #include "grid/job/inf-job-defaults.h"
-#include "grid/submit/inf-input-scan.h"
-#include "grid/submit/inf-job-files.h"
+#include "grid/submit/stage/inf-input-scan.h"
+#include "grid/submit/collect/inf-job-files.h"
 
 #define MAX_LISTED 1000
 #define JOBS_PER_BATCH 20

@@ -7,7 +7,7 @@
 #include "discovery/identity/inf-signed.h"
 #include "grid/job/inf-output-filter.h"
 #include "grid/lease/inf-lease-outputs.h"
-#include "grid/submit/inf-job-snapshot.h"
+#include "grid/submit/stage/inf-job-snapshot.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"

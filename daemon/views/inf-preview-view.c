@@ -1,9 +1,9 @@
 #include "daemon/views/inf-views.h"
 
 #include "spec/inf-unsent-arguments.h"
-#include "grid/submit/inf-input-scan.h"
-#include "grid/submit/inf-job-needs.h"
-#include "grid/submit/inf-job-software.h"
+#include "grid/submit/stage/inf-input-scan.h"
+#include "grid/submit/stage/inf-job-needs.h"
+#include "grid/submit/stage/inf-job-software.h"
 
 #include <string.h>
 #include <sys/stat.h>

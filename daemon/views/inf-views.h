@@ -10,7 +10,7 @@
 #include "daemon/inf-node.h"
 
 #include <gio/gio.h>
-#include "grid/submit/inf-input-check.h"
+#include "grid/submit/stage/inf-input-check.h"
 
 /* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are declared in
  * views/. Every returned GVariant is floating; lists are `aa{sv}`. */

@@ -1,7 +1,7 @@
 #include "grid/host/inf-host-lease.h"
 
 #include "common/inf-clock.h"
-#include "grid/host/inf-saved-lease.h"
+#include "grid/host/lease/inf-saved-lease.h"
 
 #include <string.h>
 #include <sys/statvfs.h>

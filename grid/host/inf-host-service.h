@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/host/inf-host-admission.h"
+#include "grid/host/lease/inf-host-admission.h"
 
 #define INF_TYPE_HOST_SERVICE (inf_host_service_get_type ())
 G_DECLARE_FINAL_TYPE (InfHostService, inf_host_service, INF, HOST_SERVICE, GObject)

@@ -1,7 +1,7 @@
 #include "grid/host/inf-lease-calls.h"
 
-#include "grid/host/inf-live-files.h"
-#include "grid/host/inf-participants.h"
+#include "grid/host/collect/inf-live-files.h"
+#include "grid/host/run/inf-participants.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/host/inf-host-disk.h"
+#include "grid/host/stage/inf-host-disk.h"
 #include "grid/host/inf-host-lease.h"
 
 /* The handlers of a submitter's requests about one of its leases; see inf-lease-protocol.c. Each

@@ -1,7 +1,7 @@
 #include "grid/host/inf-lease-machine.h"
 
-#include "grid/host/inf-host-policy.h"
-#include "grid/host/pay/inf-pay-deadlines.h"
+#include "grid/host/lease/inf-host-policy.h"
+#include "grid/host/lease/inf-pay-deadlines.h"
 #include "grid/job/inf-job.h"
 
 /* The life cycle of a lease on the host:

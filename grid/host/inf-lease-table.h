@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/host/inf-disk-watch.h"
+#include "grid/host/run/inf-disk-watch.h"
 
 #define INF_TYPE_LEASE_TABLE (inf_lease_table_get_type ())
 G_DECLARE_FINAL_TYPE (InfLeaseTable, inf_lease_table, INF, LEASE_TABLE, GObject)

@@ -6,10 +6,10 @@
 #include "common/inf-tree.h"
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-lease-protocol.h"
-#include "grid/submit/inf-dispatcher.h"
-#include "grid/submit/inf-job-log.h"
-#include "grid/submit/inf-job-snapshot.h"
-#include "grid/submit/inf-job-software.h"
+#include "grid/submit/plan/inf-dispatcher.h"
+#include "grid/submit/run/inf-job-log.h"
+#include "grid/submit/stage/inf-job-snapshot.h"
+#include "grid/submit/stage/inf-job-software.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
 #include <glib/gstdio.h>

@@ -1,8 +1,8 @@
 #include "grid/submit/inf-job-runner.h"
 
-#include "grid/submit/inf-job-collector.h"
-#include "grid/submit/inf-job-snapshot.h"
-#include "grid/submit/inf-software-repair.h"
+#include "grid/submit/collect/inf-job-collector.h"
+#include "grid/submit/stage/inf-job-snapshot.h"
+#include "grid/submit/stage/inf-software-repair.h"
 
 G_DEFINE_FINAL_TYPE (InfJobRunner, inf_job_runner, G_TYPE_OBJECT)
 

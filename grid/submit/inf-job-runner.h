@@ -1,12 +1,12 @@
 #pragma once
 
-#include "grid/submit/inf-copy-watch.h"
-#include "grid/submit/inf-job-checkpoints.h"
-#include "grid/submit/inf-job-extender.h"
-#include "grid/submit/inf-job-leaser.h"
-#include "grid/submit/inf-job-program.h"
+#include "grid/submit/stage/inf-copy-watch.h"
+#include "grid/submit/collect/inf-job-checkpoints.h"
+#include "grid/submit/lease/inf-job-extender.h"
+#include "grid/submit/lease/inf-job-leaser.h"
+#include "grid/submit/run/inf-job-program.h"
 #include "grid/submit/inf-job-result-store.h"
-#include "grid/submit/inf-staging.h"
+#include "grid/submit/stage/inf-staging.h"
 
 #define INF_TYPE_JOB_RUNNER (inf_job_runner_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)

@@ -1,16 +1,18 @@
-foreach name : ['inf-allowances', 'inf-host-policy', 'inf-lease-dir', 'inf-lease-log', 'inf-lease-machine', 'inf-lease-spool', 'inf-waitlist']
+foreach path : ['lease/inf-allowances', 'lease/inf-host-policy', 'stage/inf-lease-dir',
+    'run/inf-lease-log', 'inf-lease-machine', 'run/inf-lease-spool', 'plan/inf-waitlist']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: grid_host_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: grid_host_dep),
     suite: ['unit', name == 'inf-lease-dir' ? 'root' : []], protocol: 'tap', env: test_env)
 endforeach
 
 test('inf-lease-files',
-  executable('test-inf-lease-files', 'test-inf-lease-files.c', link_with: link_fixture,
+  executable('test-inf-lease-files', 'stage/test-inf-lease-files.c', link_with: link_fixture,
     dependencies: [grid_host_dep, grid_submit_dep, ssh_dep]),
   suite: 'unit', protocol: 'tap', env: test_env)
 
-disk_hog = executable('disk-hog', 'disk-hog.c', dependencies: threads_dep,
+disk_hog = executable('disk-hog', 'run/disk-hog.c', dependencies: threads_dep,
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
 test('inf-disk-usage',
-  executable('test-inf-disk-usage', 'test-inf-disk-usage.c', dependencies: grid_host_dep),
+  executable('test-inf-disk-usage', 'run/test-inf-disk-usage.c', dependencies: grid_host_dep),
   suite: ['unit', 'root'], protocol: 'tap', env: test_env, depends: disk_hog)

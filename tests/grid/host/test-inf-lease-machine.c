@@ -1,6 +1,6 @@
-#include "grid/host/inf-host-policy.h"
+#include "grid/host/lease/inf-host-policy.h"
 #include "grid/host/inf-lease-machine.h"
-#include "grid/host/pay/inf-pay-deadlines.h"
+#include "grid/host/lease/inf-pay-deadlines.h"
 #include "grid/job/inf-job.h"
 
 #define SECOND G_TIME_SPAN_SECOND

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/host/pay/inf-meter-host.h"
+#include "grid/host/lease/inf-meter-host.h"
 #include "grid/ledger/inf-ledger.h"
 
 #include <glib.h>

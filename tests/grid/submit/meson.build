@@ -1,5 +1,5 @@
-foreach path : ['inf-ignore-file', 'inf-job-log', 'inf-job-snapshot', 'inf-job-stdin', 'inf-tree-upload',
-    'plan/inf-plan', 'plan/inf-schedule']
+foreach path : ['stage/inf-ignore-file', 'run/inf-job-log', 'stage/inf-job-snapshot',
+    'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: grid_submit_dep),
@@ -12,11 +12,11 @@ test('inf-job-runner',
   suite: 'unit', protocol: 'tap', env: test_env)
 
 test('inf-lease-client',
-  executable('test-inf-lease-client', 'test-inf-lease-client.c', link_with: link_fixture,
+  executable('test-inf-lease-client', 'lease/test-inf-lease-client.c', link_with: link_fixture,
     dependencies: [grid_submit_dep, ssh_dep]),
   suite: 'unit', protocol: 'tap', env: test_env)
 
 # The meters of both sides have to agree.
 test('inf-meter',
-  executable('test-inf-meter', 'test-inf-meter.c', dependencies: [grid_host_dep, grid_submit_dep]),
+  executable('test-inf-meter', 'lease/test-inf-meter.c', dependencies: [grid_host_dep, grid_submit_dep]),
   suite: 'unit', protocol: 'tap', env: test_env)

@@ -1,0 +1,166 @@
+#include "grid/host/collect/inf-lease-collector.h"
+
+#include "grid/host/collect/inf-checkpoint-dir.h"
+#include "grid/sandbox/inf-sandbox.h"
+
+#include <string.h>
+
+struct _InfLeaseCollector
+{
+  InfJobContext *context;
+  InfLease *lease;
+  InfLeaseFiles *files;
+  InfPeerId submitter;
+  InfStorePins *pins; /* the files of the last successful run, or NULL */
+  InfCopy *copy;      /* (nullable) (unowned): the progress of the latest run */
+  guint n_runs;       /* a submitter may repeat its request before the first run has ended */
+  gint64 listed_us;
+};
+
+typedef struct
+{
+  InfLeaseCollector *collector;
+  GTask *task;
+  InfLeaseOutputs *outputs;
+  InfStorePins *pins;
+  InfCopy *copy;
+} Run;
+
+/* The arguments must outlive the result. */
+InfLeaseCollector *
+inf_lease_collector_new (InfJobContext *context, InfLease *lease, InfLeaseFiles *files)
+{
+  InfLeaseCollector *self = g_new0 (InfLeaseCollector, 1);
+
+  self->context = context;
+  self->lease = lease;
+  self->files = files;
+  inf_peer_id_of_key (&inf_lease_get_terms (lease)->submitter, &self->submitter);
+  return self;
+}
+
+/* No run may be in progress. */
+void
+inf_lease_collector_free (InfLeaseCollector *self)
+{
+  g_clear_pointer (&self->pins, inf_store_pins_free);
+  g_free (self);
+}
+
+static void
+collect_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  Run *run = task_data;
+  InfLeaseCollector *self = run->collector;
+  const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
+  InfLeaseDir *dir = inf_lease_files_get_dir (self->files);
+  GError *error = NULL;
+  gboolean has_inputs_only
+      = prepare->shares_folder && prepare->own_index != INF_SANDBOX_FIRST_HOST_INDEX;
+
+  if (prepare->checkpoint_files[0])
+    {
+      run->outputs->is_interrupted
+          = !inf_checkpoint_dir_is_complete (dir, prepare->checkpoint_files);
+      if (run->outputs->is_interrupted)
+        run->outputs->checkpoint
+            = inf_checkpoint_dir_load (dir, self->context->store, run->pins, run->copy);
+    }
+  if (has_inputs_only
+      || inf_lease_dir_collect (dir, self->context->store, run->pins, run->copy, run->outputs,
+                                &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+static void
+on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Run *run = user_data;
+  g_autoptr (GTask) task = run->task;
+  g_autoptr (InfLeaseOutputs) outputs = run->outputs;
+  InfLeaseCollector *self = run->collector;
+  GError *error = NULL;
+
+  self->n_runs--;
+  self->listed_us = g_get_monotonic_time ();
+  if (self->copy == run->copy)
+    self->copy = NULL;
+  inf_copy_unref (run->copy);
+  if (!g_task_propagate_boolean (G_TASK (result), &error))
+    {
+      inf_store_pins_free (run->pins);
+      g_task_return_error (task, error);
+      return;
+    }
+  g_clear_pointer (&self->pins, inf_store_pins_free);
+  self->pins = run->pins;
+  inf_store_pins_grant (self->pins, &self->submitter);
+  g_task_return_pointer (task, inf_lease_outputs_sign (outputs, self->context->keypair),
+                         (GDestroyNotify)g_bytes_unref);
+}
+
+/**
+ * inf_lease_collector_run_async:
+ * @self: the collector of a lease whose files are staged
+ * @discarded: (nullable): the files that were lost with the sandbox's temporary directory
+ * @is_end_confirmed: see #InfLeaseOutputs
+ */
+void
+inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *discarded,
+                               gboolean is_end_confirmed, GAsyncReadyCallback callback,
+                               gpointer user_data)
+{
+  Run *run = g_new0 (Run, 1);
+  g_autoptr (GTask) worker = g_task_new (NULL, NULL, on_collected, run);
+
+  self->n_runs++;
+  run->collector = self;
+  run->task = g_task_new (NULL, NULL, callback, user_data);
+  run->pins = inf_store_pins_new (self->context->store);
+  run->copy = self->copy = inf_copy_new ();
+  run->outputs = inf_record_new (&inf_lease_outputs_type);
+  memcpy (run->outputs->lease_id, inf_lease_get_terms (self->lease)->lease_id,
+          INF_LEASE_ID_SIZE_BYTES);
+  run->outputs->is_end_confirmed = is_end_confirmed;
+  for (; discarded && *discarded; discarded++)
+    inf_file_list_add_missing (run->outputs->files, *discarded, INF_MISSING_TEMPORARY);
+  g_task_set_task_data (worker, run, NULL);
+  g_task_run_in_thread (worker, collect_in_thread);
+}
+
+/* Returns: (transfer full) (nullable): the signed #InfLeaseOutputs */
+GBytes *
+inf_lease_collector_run_finish (GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_pointer (G_TASK (result), error);
+}
+
+/* Overwrites the sizes in @progress while files are being hashed. */
+void
+inf_lease_collector_get_progress (InfLeaseCollector *self, InfLeaseProgress *progress)
+{
+  if (self->copy)
+    inf_copy_get_progress (self->copy, &progress->done_bytes, &progress->size_bytes);
+}
+
+gboolean
+inf_lease_collector_is_running (InfLeaseCollector *self)
+{
+  return self->n_runs > 0;
+}
+
+/* Returns: the monotonic time when the last run ended, or 0 */
+gint64
+inf_lease_collector_get_listed_us (InfLeaseCollector *self)
+{
+  return self->listed_us;
+}
+
+/* Returns: the monotonic time of the submitter's last download; 0 if there are no outputs yet */
+gint64
+inf_lease_collector_get_served_us (InfLeaseCollector *self)
+{
+  return self->pins ? inf_files_get_served_us (self->context->files, &self->submitter) : 0;
+}

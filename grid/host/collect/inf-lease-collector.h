@@ -1,0 +1,20 @@
+#pragma once
+
+#include "grid/host/stage/inf-lease-files.h"
+
+/* Hashes the output files of a stopped lease, and keeps them in the store for its submitter. */
+typedef struct _InfLeaseCollector InfLeaseCollector;
+
+InfLeaseCollector *inf_lease_collector_new (InfJobContext *context, InfLease *lease,
+                                            InfLeaseFiles *files);
+void inf_lease_collector_free (InfLeaseCollector *collector);
+
+void inf_lease_collector_run_async (InfLeaseCollector *collector, const char *const *discarded,
+                                    gboolean is_end_confirmed, GAsyncReadyCallback callback,
+                                    gpointer user_data);
+GBytes *inf_lease_collector_run_finish (GAsyncResult *result, GError **error);
+
+void inf_lease_collector_get_progress (InfLeaseCollector *collector, InfLeaseProgress *progress);
+gboolean inf_lease_collector_is_running (InfLeaseCollector *collector);
+gint64 inf_lease_collector_get_listed_us (InfLeaseCollector *collector);
+gint64 inf_lease_collector_get_served_us (InfLeaseCollector *collector);

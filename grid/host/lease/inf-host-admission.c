@@ -1,0 +1,466 @@
+#include "grid/host/lease/inf-host-admission.h"
+
+#include "common/inf-error.h"
+#include "discovery/identity/inf-owned-id.h"
+#include "grid/host/plan/inf-host-reservations.h"
+#include "grid/host/stage/inf-libraries.h"
+
+#include <string.h>
+
+struct _InfHostAdmission
+{
+  InfJobContext *context;
+  InfLeaseTable *leases;
+  InfHostReservations *reservations;
+  InfHostPolicy policy;
+  char *paused_reason;
+  char *arch;
+  char *open_mpi_version;
+  char **offers;
+  char *blocked_reason; /* NULL if jobs can be sandboxed */
+  gboolean can_overlay;
+  gboolean is_draining;
+  InfLeaseApprovalFunc approve; /* NULL if no approval is needed */
+  gpointer approve_data;
+};
+
+/* Returns whether the slots of @lease are unavailable to @submitter, or to everyone if it is NULL.
+ * A submitter that must yield its own slots cannot preempt a lease. */
+static gboolean
+withholds_slots (InfHostAdmission *self, InfHostLease *lease, const InfPeerId *submitter)
+{
+  return inf_host_lease_holds_slots (lease)
+         && (!inf_host_lease_is_preemptible (lease)
+             || (submitter
+                 && inf_allowances_must_yield (self->leases->allowances, submitter,
+                                               g_get_monotonic_time ())));
+}
+
+static guint
+count_slots_for (const InfPeerId *submitter, gpointer user_data)
+{
+  InfHostAdmission *self = user_data;
+  guint slots = self->policy.slots;
+
+  for (guint i = 0; i < self->leases->all->len; i++)
+    if (withholds_slots (self, self->leases->all->pdata[i], submitter)
+        && !(submitter && inf_host_lease_is_submitter (self->leases->all->pdata[i], submitter)))
+      slots -= MIN (slots, inf_host_lease_get_terms (self->leases->all->pdata[i])->slots);
+  return slots;
+}
+
+/* @submitter: (nullable): see withholds_slots() */
+static InfHostState
+current_state (InfHostAdmission *self, const InfPeerId *submitter)
+{
+  InfHostState state = {
+    .peer_id = *inf_keypair_get_peer_id (self->context->keypair),
+    .is_draining = self->is_draining,
+    .blocked_reason = self->blocked_reason,
+    .arch = self->arch,
+    .open_mpi_version = self->open_mpi_version,
+    .offers = (const char *const *)self->offers,
+  };
+
+  for (guint i = 0; i < self->leases->all->len; i++)
+    if (withholds_slots (self, self->leases->all->pdata[i], submitter))
+      {
+        const InfLeaseTerms *terms = inf_host_lease_get_terms (self->leases->all->pdata[i]);
+        state.slots_used += terms->slots;
+        state.memory_used_bytes += terms->memory_bytes;
+      }
+  return state;
+}
+
+static InfLease *
+sign_lease (InfHostAdmission *self, const InfLeaseRequest *request, const InfHostState *state,
+            const InfPublicKey *submitter, GError **error)
+{
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  InfLeaseTerms terms;
+
+  inf_owned_id_generate (&state->peer_id, lease_id);
+  inf_host_policy_make_terms (&self->policy, state, request,
+                              inf_keypair_get_public_key (self->context->keypair), submitter,
+                              lease_id, g_get_real_time (), &terms);
+  if (terms.price_ucredits > 0
+      && !inf_ledger_open_claim (self->context->ledger, &self->context->grid_id, &terms, error))
+    return NULL;
+  return inf_lease_sign (&terms, self->context->keypair);
+}
+
+/* Ends the preemptible leases that do not fit beside @request. Older leases have priority. */
+static void
+preempt_for (InfHostAdmission *self, const InfLeaseRequest *request)
+{
+  g_autoptr (GPtrArray) excess = g_ptr_array_new ();
+  InfHostState state = current_state (self, NULL);
+
+  state.slots_used += request->slots;
+  state.memory_used_bytes += request->memory_bytes;
+  for (guint i = 0; i < self->leases->all->len; i++)
+    {
+      InfHostLease *lease = self->leases->all->pdata[i];
+
+      if (!inf_host_lease_holds_slots (lease) || !inf_host_lease_is_preemptible (lease))
+        continue;
+      state.slots_used += inf_host_lease_get_terms (lease)->slots;
+      state.memory_used_bytes += inf_host_lease_get_terms (lease)->memory_bytes;
+      if (state.slots_used > self->policy.slots
+          || state.memory_used_bytes > self->policy.memory_bytes)
+        g_ptr_array_add (excess, lease);
+    }
+  for (guint i = 0; i < excess->len; i++)
+    inf_host_lease_preempt (excess->pdata[i]);
+}
+
+/* Fails if the programs of @submitter have run unpaid for too long. */
+gboolean
+inf_host_admission_check_pays (InfHostAdmission *self, const InfPeerId *submitter, GError **error)
+{
+  gint64 blocked_us = inf_allowances_get_blocked_us (self->leases->allowances, submitter,
+                                                     INF_UNPAID_RUNNING, g_get_monotonic_time ());
+
+  return blocked_us == 0
+         || inf_error_set (error, INF_ERROR_REFUSED,
+                           "lease refused: your jobs ran unpaid on this host for too long; "
+                           "try other hosts, or again in %d min",
+                           (int)(blocked_us / G_TIME_SPAN_MINUTE + 1));
+}
+
+static void
+add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *request,
+           const InfPeerId *submitter)
+{
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, submitter);
+  g_autofree char *shortened = inf_peer_id_to_short (submitter);
+  const char *const nowhere[] = { NULL };
+  g_autoptr (InfEndpoint) endpoint
+      = inf_endpoint_new (submitter, info ? (const char *const *)info->addresses : nowhere);
+  InfHostLease *held
+      = inf_host_lease_new (self->context, lease, endpoint, info ? info->name : shortened);
+  const InfHostLeaseParts *parts = inf_host_lease_get_parts (held);
+
+  if (request->internet)
+    inf_lease_sandbox_allow_internet (parts->sandbox, self->policy.internet, request->internet,
+                                      inf_host_lease_get_submitter_name (held));
+  inf_lease_table_add (self->leases, held);
+}
+
+/* The owner's own jobs never need approval. */
+static gboolean
+is_approved (InfHostAdmission *self, InfRpcCall *call, const InfLeaseRequest *request,
+             gboolean can_wait)
+{
+  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, submitter);
+  g_autofree char *shortened = inf_peer_id_to_short (submitter);
+
+  return !self->approve
+         || inf_peer_id_equal (submitter, inf_keypair_get_peer_id (self->context->keypair))
+         || self->approve (call, request, info ? info->name : shortened, can_wait,
+                           self->approve_data);
+}
+
+static void
+serve_request (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
+{
+  InfHostState state = current_state (self, inf_rpc_get_peer_id (call));
+  /* Fill in the defaults on a copy, because the policy may change while the request waits for
+   * approval. */
+  InfLeaseRequest request = *(InfLeaseRequest *)inf_rpc_get_request (call);
+  g_autoptr (GError) error = NULL;
+
+  state.slots_reserved
+      = inf_host_reservations_count_ahead (self->reservations, inf_rpc_get_peer_id (call));
+  inf_host_policy_complete_request (&self->policy, &request);
+  if (!inf_host_admission_check_pays (self, inf_rpc_get_peer_id (call), &error)
+      || !inf_host_policy_decide (&self->policy, &state, &request, inf_rpc_get_peer_id (call),
+                                  &error))
+    {
+      inf_rpc_return_error (call, error);
+      return;
+    }
+  const char *missing = inf_libraries_find_missing (request.libraries);
+  if (missing)
+    {
+      inf_rpc_return_new_error (call, INF_ERROR_REFUSED,
+                                "the program needs %s, which this host lacks; run it without "
+                                "--no-software",
+                                missing);
+      return;
+    }
+  if (!inf_lease_table_make_room (self->leases, inf_rpc_get_peer_id (call)))
+    {
+      inf_rpc_return_new_error (
+          call, INF_ERROR_BUSY,
+          "lease refused: too many open leases; wait for other jobs to finish");
+      return;
+    }
+  if (!is_approved (self, call, &request, can_wait))
+    return;
+  g_autoptr (InfLease) lease
+      = sign_lease (self, &request, &state, inf_rpc_get_public_key (call), &error);
+  if (!lease)
+    {
+      inf_rpc_return_error (call, error);
+      return;
+    }
+  preempt_for (self, &request);
+  /* Allow only one lease per job, so end any earlier unused lease. The submitter's lease.release
+   * for it may have been lost in a disconnect. */
+  inf_lease_table_release_unused (self->leases, inf_rpc_get_peer_id (call), request.job_id);
+  add_lease (self, lease, &request, inf_rpc_get_peer_id (call));
+  inf_rpc_return (call, &(InfLeaseData){ inf_lease_get_bytes (lease) });
+}
+
+static gboolean
+is_longer (InfHostLease *lease, const InfLeaseExtension *extension)
+{
+  return extension->duration_us > inf_lease_get_time_limit_us (inf_host_lease_get_lease (lease));
+}
+
+static void
+serve_extension (InfHostAdmission *self, InfRpcCall *call)
+{
+  const InfLeaseExtension *extension = inf_rpc_get_request (call);
+  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
+  InfHostLease *lease = inf_lease_table_find_for (self->leases, call, extension->lease_id);
+  InfHostState state = current_state (self, submitter);
+  g_autoptr (GError) error = NULL;
+
+  if (!lease)
+    return;
+  InfLeaseRequest request = {
+    .slots = inf_host_lease_get_terms (lease)->slots,
+    .memory_bytes = inf_host_lease_get_terms (lease)->memory_bytes,
+    .max_price_ucredits = inf_host_lease_get_terms (lease)->price_ucredits,
+    .duration_us = extension->duration_us,
+    .program = (char *)inf_host_lease_get_program (lease),
+    .is_extension = TRUE,
+  };
+  memcpy (request.job_id, inf_host_lease_get_terms (lease)->job_id, sizeof request.job_id);
+  if (!inf_host_lease_can_extend (lease))
+    inf_error_set (&error, INF_ERROR_REFUSED, "the job is already ending on this host");
+  else if (is_longer (lease, extension)
+           && inf_host_policy_decide_extension (&self->policy, &state, &request, submitter, &error)
+           && !is_approved (self, call, &request, extension->can_wait))
+    return;
+  if (error)
+    {
+      inf_rpc_return_error (call, error);
+      return;
+    }
+  inf_host_lease_extend (lease, extension->duration_us);
+  inf_rpc_return (call, &(InfLeaseData){ inf_lease_get_bytes (inf_host_lease_get_lease (lease)) });
+}
+
+static void
+serve (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
+{
+  if (inf_rpc_get_method (call) == &inf_method_lease_extend)
+    serve_extension (self, call);
+  else
+    serve_request (self, call, can_wait);
+}
+
+/* A lease request that waits for the submitter's balance. */
+typedef struct
+{
+  InfHostAdmission *admission;
+  InfRpcCall *call;
+  gboolean can_wait;
+} Unchecked;
+
+static void check_balance (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait);
+
+static void
+retry_balance_check (gpointer user_data)
+{
+  g_autofree Unchecked *unchecked = user_data;
+
+  if (g_cancellable_is_cancelled (inf_rpc_get_cancellable (unchecked->call)))
+    inf_rpc_return_new_error (unchecked->call, INF_ERROR_CANCELLED, "the request was withdrawn");
+  else
+    check_balance (unchecked->admission, unchecked->call, unchecked->can_wait);
+}
+
+static void
+check_balance (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
+{
+  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
+  const Unchecked unchecked = { self, call, can_wait };
+  InfHostState state = current_state (self, submitter);
+  guint64 price_ucredits = inf_host_policy_price_for (&self->policy, &state, submitter);
+  InfBalanceVerdict verdict = INF_BALANCE_ACCEPTED;
+  g_autoptr (GError) error = NULL;
+
+  /* The policy refuses other submitters, whatever their balance. */
+  if (inf_host_policy_admits (&self->policy, &state, submitter))
+    verdict = inf_balance_checker_poll (self->context->balances, submitter, price_ucredits, TRUE,
+                                        &error);
+  if (verdict == INF_BALANCE_ACCEPTED)
+    serve (self, call, can_wait);
+  else if (verdict == INF_BALANCE_PENDING)
+    inf_balance_checker_wait (self->context->balances, retry_balance_check,
+                              g_memdup2 (&unchecked, sizeof unchecked));
+  else
+    inf_rpc_return_error (call, error);
+}
+
+static void
+on_request (InfRpcCall *call, gpointer request, gpointer user_data)
+{
+  check_balance (user_data, call, FALSE);
+}
+
+static void
+on_ask_owner (InfRpcCall *call, gpointer request, gpointer user_data)
+{
+  check_balance (user_data, call, TRUE);
+}
+
+static void
+on_extend (InfRpcCall *call, gpointer request, gpointer user_data)
+{
+  InfHostAdmission *self = user_data;
+  const InfLeaseExtension *extension = request;
+  InfHostLease *lease = inf_lease_table_find_for (self->leases, call, extension->lease_id);
+
+  if (lease && is_longer (lease, extension))
+    check_balance (self, call, extension->can_wait);
+  else if (lease)
+    serve_extension (self, call);
+}
+
+static void
+on_wait (InfRpcCall *call, gpointer request, gpointer user_data)
+{
+  InfHostAdmission *self = user_data;
+  InfHostState state = current_state (self, NULL);
+  gboolean is_admitted = inf_host_policy_admits (&self->policy, &state, inf_rpc_get_peer_id (call));
+
+  inf_host_reservations_serve (self->reservations, call, is_admitted ? self->policy.slots : 0);
+}
+
+static void
+on_link_down (InfLinks *links, const InfPeerId *peer_id, InfHostAdmission *self)
+{
+  inf_host_reservations_forget (self->reservations, peer_id);
+}
+
+/* Refuses all jobs until inf_host_admission_set_policy() is called. The arguments must outlive the
+ * result. */
+InfHostAdmission *
+inf_host_admission_new (InfJobContext *context, InfLeaseTable *leases)
+{
+  InfHostAdmission *self = g_new (InfHostAdmission, 1);
+
+  *self = (InfHostAdmission){ context, leases };
+  self->reservations = inf_host_reservations_new (self->leases->allowances, count_slots_for, self);
+  g_signal_connect_swapped (leases, "capacity-changed", G_CALLBACK (inf_host_reservations_offer),
+                            self->reservations);
+  g_signal_connect (context->links, "link-down", G_CALLBACK (on_link_down), self);
+  inf_rpc_add_handler (context->links, &inf_method_lease_request, on_request, self, NULL);
+  inf_rpc_add_handler (context->links, &inf_method_lease_ask_owner, on_ask_owner, self, NULL);
+  inf_rpc_add_handler (context->links, &inf_method_lease_extend, on_extend, self, NULL);
+  inf_rpc_add_handler (context->links, &inf_method_slots_wait, on_wait, self, NULL);
+  return self;
+}
+
+void
+inf_host_admission_free (InfHostAdmission *self)
+{
+  g_signal_handlers_disconnect_by_data (self->context->links, self);
+  g_signal_handlers_disconnect_by_data (self->leases, self->reservations);
+  inf_host_reservations_free (self->reservations);
+  g_free (self->paused_reason);
+  g_free (self->arch);
+  g_free (self->open_mpi_version);
+  g_strfreev (self->offers);
+  g_free (self->blocked_reason);
+  g_free (self);
+}
+
+/**
+ * inf_host_admission_set_policy:
+ *
+ * Copies @policy. Its set of allowed submitters and its internet policy are borrowed and must
+ * outlive @self. Existing leases keep their terms.
+ */
+void
+inf_host_admission_set_policy (InfHostAdmission *self, const InfHostPolicy *policy)
+{
+  g_autofree char *old = g_steal_pointer (&self->paused_reason);
+
+  self->policy = *policy;
+  inf_host_disk_set_limit (self->leases->disk, policy->disk_bytes);
+  self->paused_reason = g_strdup (policy->paused_reason);
+  self->policy.paused_reason = self->paused_reason;
+}
+
+/**
+ * inf_host_admission_set_machine:
+ *
+ * Sets the machine's properties. All of them may be %NULL; see #InfHostState.
+ */
+void
+inf_host_admission_set_machine (InfHostAdmission *self, const char *arch,
+                                const char *open_mpi_version, const char *const *offers,
+                                gboolean can_overlay, const char *blocked_reason)
+{
+  inf_set_string (&self->arch, g_strdup (arch));
+  inf_set_string (&self->open_mpi_version, g_strdup (open_mpi_version));
+  inf_set_strv (&self->offers, g_strdupv ((char **)offers));
+  self->can_overlay = can_overlay;
+  inf_set_string (&self->blocked_reason, g_strdup (blocked_reason));
+}
+
+/**
+ * inf_host_admission_set_approval_func:
+ * @func: (nullable): called to approve each request that the policy accepts; %NULL approves all
+ */
+void
+inf_host_admission_set_approval_func (InfHostAdmission *self, InfLeaseApprovalFunc func,
+                                      gpointer user_data)
+{
+  self->approve = func;
+  self->approve_data = user_data;
+}
+
+/**
+ * inf_host_admission_serve_request:
+ * @call: (transfer full): a request for a lease or an extension that was held for approval
+ *
+ * Processes @call as if it had just arrived.
+ */
+void
+inf_host_admission_serve_request (InfHostAdmission *self, InfRpcCall *call)
+{
+  serve (self, call, TRUE);
+}
+
+void
+inf_host_admission_set_draining (InfHostAdmission *self, gboolean is_draining)
+{
+  self->is_draining = is_draining;
+}
+
+/* Returns the number of leased slots, without those that another job could preempt. */
+guint
+inf_host_admission_get_slots_used (InfHostAdmission *self)
+{
+  return current_state (self, NULL).slots_used;
+}
+
+const InfHostPolicy *
+inf_host_admission_get_policy (InfHostAdmission *self)
+{
+  return &self->policy;
+}
+
+gboolean
+inf_host_admission_can_overlay (InfHostAdmission *self)
+{
+  return self->can_overlay;
+}

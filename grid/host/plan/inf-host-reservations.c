@@ -1,0 +1,145 @@
+#include "grid/host/plan/inf-host-reservations.h"
+
+#include "grid/host/plan/inf-waitlist.h"
+#include "grid/lease/inf-slot-offer.h"
+
+/* Tells waiting submitters when this host has slots for them, by long polling. A submitter's
+ * request stays open until the number of slots available to it (its share) changes, so it learns
+ * of a free slot at once. Gossip would take a second or more. */
+
+#define TICK_S 2
+/* The longest time that a submitter's request is held open. The reply makes the submitter send a
+ * new request, which proves that it is still waiting. */
+#define REPLY_WITHIN_US (INF_WAITLIST_TIMEOUT_US / 3)
+
+typedef struct
+{
+  InfRpcCall *call;
+  InfSlotOffer offer;
+  gint64 due_us;
+} OpenCall;
+
+struct _InfHostReservations
+{
+  InfWaitlist *list;
+  GHashTable *calls; /* InfPeerId → OpenCall; removal sends the reply */
+  InfCountSlotsFunc count;
+  gpointer user_data;
+  guint timer;
+};
+
+static void
+reply_to_open_call (gpointer data)
+{
+  g_autofree OpenCall *open = data;
+
+  inf_rpc_return (open->call, &open->offer);
+}
+
+InfHostReservations *
+inf_host_reservations_new (InfAllowances *allowances, InfCountSlotsFunc count, gpointer user_data)
+{
+  InfHostReservations *self = g_new0 (InfHostReservations, 1);
+
+  self->list = inf_waitlist_new (allowances);
+  self->calls
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, reply_to_open_call);
+  self->count = count;
+  self->user_data = user_data;
+  return self;
+}
+
+void
+inf_host_reservations_free (InfHostReservations *reservations)
+{
+  if (!reservations)
+    return;
+  g_clear_handle_id (&reservations->timer, g_source_remove);
+  g_hash_table_unref (reservations->calls);
+  inf_waitlist_free (reservations->list);
+  g_free (reservations);
+}
+
+guint
+inf_host_reservations_count_ahead (InfHostReservations *reservations, const InfPeerId *submitter)
+{
+  return inf_waitlist_count_ahead (reservations->list, submitter);
+}
+
+static gboolean
+on_tick (gpointer user_data)
+{
+  InfHostReservations *self = user_data;
+
+  self->timer = 0;
+  inf_host_reservations_offer (self);
+  return G_SOURCE_REMOVE;
+}
+
+/**
+ * inf_host_reservations_offer:
+ *
+ * Replies to each waiting submitter for which the number of available slots has changed. Call this
+ * whenever slots or leases change.
+ */
+void
+inf_host_reservations_offer (InfHostReservations *reservations)
+{
+  gint64 now_us = g_get_monotonic_time ();
+  GHashTableIter iter;
+  gpointer submitter, value;
+
+  inf_waitlist_advance (reservations->list, reservations->count (NULL, reservations->user_data),
+                        now_us);
+  g_hash_table_iter_init (&iter, reservations->calls);
+  while (g_hash_table_iter_next (&iter, &submitter, &value))
+    {
+      OpenCall *open = value;
+      guint slots = reservations->count (submitter, reservations->user_data);
+      guint share = slots - MIN (slots, inf_waitlist_count_ahead (reservations->list, submitter));
+
+      if (share == open->offer.share && now_us < open->due_us)
+        continue;
+      open->offer = (InfSlotOffer){ inf_waitlist_get_last_ticket (reservations->list), share };
+      g_hash_table_iter_remove (&iter);
+    }
+  if (reservations->timer == 0
+      && (!inf_waitlist_is_empty (reservations->list)
+          || g_hash_table_size (reservations->calls) > 0))
+    reservations->timer = g_timeout_add_seconds (TICK_S, on_tick, reservations);
+}
+
+/**
+ * inf_host_reservations_serve:
+ * @call: (transfer full): carries an #InfSlotReservation, which replaces the caller's previous one
+ * @max_slots: the most slots that the host would grant to the caller
+ */
+void
+inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call, guint max_slots)
+{
+  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
+  gint64 now_us = g_get_monotonic_time ();
+  const InfSlotReservation *reservation = inf_rpc_get_request (call);
+  OpenCall *open = g_new0 (OpenCall, 1);
+
+  open->call = call;
+  open->offer.share = reservation->known_share;
+  open->due_us = now_us + REPLY_WITHIN_US;
+  g_hash_table_replace (reservations->calls, inf_peer_id_copy (submitter), open);
+  inf_waitlist_put (reservations->list, submitter, reservation->ticket,
+                    MIN (reservation->slots, max_slots), now_us);
+  inf_host_reservations_offer (reservations);
+}
+
+/**
+ * inf_host_reservations_forget:
+ *
+ * Cancels the reservation of a submitter that has disconnected.
+ */
+void
+inf_host_reservations_forget (InfHostReservations *reservations, const InfPeerId *submitter)
+{
+  g_hash_table_remove (reservations->calls, submitter);
+  inf_waitlist_put (reservations->list, submitter, 0, 0, g_get_monotonic_time ());
+  inf_host_reservations_offer (reservations);
+}

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "discovery/rpc/inf-rpc.h"
+#include "grid/host/lease/inf-allowances.h"
+
+typedef struct _InfHostReservations InfHostReservations;
+
+/**
+ * InfCountSlotsFunc:
+ * @submitter: (nullable): slots leased to this submitter are counted as free
+ *
+ * Returns: the number of free slots
+ */
+typedef guint (*InfCountSlotsFunc) (const InfPeerId *submitter, gpointer user_data);
+
+InfHostReservations *inf_host_reservations_new (InfAllowances *allowances, InfCountSlotsFunc count,
+                                                gpointer user_data);
+void inf_host_reservations_free (InfHostReservations *reservations);
+
+guint inf_host_reservations_count_ahead (InfHostReservations *reservations,
+                                         const InfPeerId *submitter);
+
+void inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call,
+                                  guint max_slots);
+void inf_host_reservations_forget (InfHostReservations *reservations, const InfPeerId *submitter);
+void inf_host_reservations_offer (InfHostReservations *reservations);

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "grid/host/stage/inf-lease-files.h"
+#include "grid/lease/inf-lease-protocol.h"
+
+/* Lets the hosts of a job notice its end, or the loss of one of them, without the submitter. */
+typedef struct _InfLeaseHeartbeat InfLeaseHeartbeat;
+
+/**
+ * InfJobEndedFunc:
+ * @fault: (nullable): the other host that failed; %NULL if the job has ended normally
+ */
+typedef void (*InfJobEndedFunc) (const InfHostFault *fault, gpointer user_data);
+
+InfLeaseHeartbeat *inf_lease_heartbeat_new (InfJobContext *context, InfLease *lease,
+                                            InfLeaseFiles *files, InfJobEndedFunc on_ended,
+                                            gpointer user_data);
+void inf_lease_heartbeat_free (InfLeaseHeartbeat *heartbeat);
+
+void inf_lease_heartbeat_start (InfLeaseHeartbeat *heartbeat);
+void inf_lease_heartbeat_check_links (InfLeaseHeartbeat *heartbeat);
+void inf_lease_heartbeat_stop (InfLeaseHeartbeat *heartbeat, const InfHostFault *fault);
+gboolean inf_lease_heartbeat_is_end_confirmed (InfLeaseHeartbeat *heartbeat);
+void inf_lease_heartbeat_serve (InfLeaseHeartbeat *heartbeat, InfRpcCall *call);

@@ -1,0 +1,385 @@
+#include "grid/host/run/inf-lease-sandbox.h"
+
+#include "grid/lease/inf-lease-protocol.h"
+#include "grid/mpi/inf-launch.h"
+#include "grid/mpi/inf-step-protocol.h"
+#include "grid/software/inf-software-cache.h"
+
+#include <fcntl.h>
+#include <glib-unix.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+struct _InfLeaseSandbox
+{
+  GObject parent;
+
+  InfJobContext *context;
+  InfLease *lease;
+  InfLeaseFiles *files;
+  InfLeaseLog *log;
+  InfLeaseInternet *internet; /* NULL without internet access */
+  InfSandbox *sandbox;
+  InfJobNetMember *net_member;
+  GSList *holds;        /* InfLinkHold: keeps links to the job's nodes open */
+  InfLeaseSpool *spool; /* set while the program runs */
+  gboolean withholds_status;
+  GCancellable *cancellable;
+};
+
+G_DEFINE_FINAL_TYPE (InfLeaseSandbox, inf_lease_sandbox, G_TYPE_OBJECT)
+
+static void
+inf_lease_sandbox_finalize (GObject *object)
+{
+  InfLeaseSandbox *self = INF_LEASE_SANDBOX (object);
+
+  inf_lease_sandbox_disconnect (self);
+  g_clear_object (&self->sandbox);
+  g_object_unref (self->cancellable);
+  inf_lease_log_free (self->log);
+  g_object_unref (self->files);
+  inf_lease_unref (self->lease);
+  inf_job_context_unref (self->context);
+  G_OBJECT_CLASS (inf_lease_sandbox_parent_class)->finalize (object);
+}
+
+static void
+inf_lease_sandbox_class_init (InfLeaseSandboxClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_lease_sandbox_finalize;
+  g_signal_new ("ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_STRING);
+}
+
+static void
+inf_lease_sandbox_init (InfLeaseSandbox *self)
+{
+  self->log = inf_lease_log_new ();
+  self->cancellable = g_cancellable_new ();
+}
+
+InfLeaseSandbox *
+inf_lease_sandbox_new (InfJobContext *context, InfLease *lease, InfLeaseFiles *files)
+{
+  InfLeaseSandbox *self = g_object_new (INF_TYPE_LEASE_SANDBOX, NULL);
+
+  self->context = inf_job_context_ref (context);
+  self->lease = inf_lease_ref (lease);
+  self->files = g_object_ref (files);
+  return self;
+}
+
+/* Call this before inf_lease_sandbox_create(). See inf_lease_internet_new(). */
+void
+inf_lease_sandbox_allow_internet (InfLeaseSandbox *self, const InfInternetPolicy *policy,
+                                  const char *names, const char *submitter_name)
+{
+  self->internet = inf_lease_internet_new (self->context->gossip, policy, names,
+                                           inf_lease_get_terms (self->lease)->slots, submitter_name,
+                                           self->log);
+}
+
+static void
+add_software (InfSandboxConfig *config, InfCachedSoftware *software, InfManifest *manifest)
+{
+  inf_sandbox_config_set_software (config, inf_cached_software_get_tree (software),
+                                   inf_cached_software_is_layer (software),
+                                   inf_cached_software_overlays_usr (software));
+  for (guint i = 0; i < manifest->mount_points->len; i++)
+    inf_sandbox_config_add_software_mount (config, manifest->mount_points->pdata[i]);
+}
+
+static InfSandbox *
+make_sandbox (InfLeaseSandbox *self)
+{
+  const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
+  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+  InfLeaseDir *dir = inf_lease_files_get_dir (self->files);
+  InfManifest *manifest;
+  InfCachedSoftware *software = inf_lease_files_get_software (self->files, &manifest);
+  InfSandboxConfig *config
+      = inf_sandbox_config_new (inf_lease_dir_get_job_path (dir), prepare->own_index);
+  const char *program = inf_lease_dir_get_program_path (dir);
+  InfSandboxLimits limits = { .memory_bytes = terms->memory_bytes, .lowest_priority = TRUE };
+  g_autoptr (GError) error = NULL;
+  g_autofree char *log = inf_lease_log_open_fifo (self->log, inf_lease_dir_get_path (dir), &error);
+  g_autoptr (InfPeerInfo) own
+      = inf_gossip_lookup (self->context->gossip, inf_keypair_get_peer_id (self->context->keypair));
+
+  for (guint i = 0; i < prepare->participants->len; i++)
+    {
+      const InfLeaseParticipant *participant = prepare->participants->pdata[i];
+      g_autoptr (InfPeerInfo) info
+          = inf_gossip_lookup (self->context->gossip, &participant->peer_id);
+
+      inf_sandbox_config_add_participant (config, participant->index);
+      /* The submitter's node may appear twice, as the submitter and as a host. Only the host entry
+       * gets the node's name. */
+      if (info && participant->index != INF_SANDBOX_SUBMITTER_INDEX)
+        inf_sandbox_config_set_name (config, participant->index, info->name);
+    }
+  for (char **path = prepare->shared_paths; *path; path++)
+    inf_sandbox_config_add_shared_path (config, *path);
+  inf_sandbox_config_set_home (config, prepare->home_dir);
+  inf_sandbox_config_set_env (config, "USER", prepare->user);
+  inf_sandbox_config_set_env (config, "LOGNAME", prepare->user);
+  if (prepare->program_kind == INF_PROGRAM_BUILTIN)
+    {
+      g_autofree char *inside = g_build_filename ("/app", prepare->program_name, NULL);
+      inf_sandbox_config_add_bind (config, program, inside);
+    }
+  /* The log is only for the owner, so the job can run without it. */
+  if (!log)
+    g_warning ("cannot capture a job's output for 'infinity host log': %s", error->message);
+  /* Pass the node's name in a variable, because it may contain characters that are invalid in a
+   * hostname. */
+  if (own)
+    inf_sandbox_config_set_env (config, "INFINITY_HOST", own->name);
+  if (prepare->shares_folder)
+    {
+      inf_sandbox_config_share_folder (config, terms->slots == 1);
+      /* Disable HDF5's file locking. The shared folder uses FUSE, which releases a flock() only
+       * after close() has returned, and HDF5 fails if it finds the file still locked. */
+      inf_sandbox_config_set_env (config, "HDF5_USE_FILE_LOCKING", "FALSE");
+    }
+  else if (prepare->participants->len > 2) /* the job has more than one host */
+    {
+      /* Prefer ROMIO to OMPIO for MPI-IO. If a file exists on only some hosts, MPI_File_open()
+       * hangs with OMPIO, whereas with ROMIO it fails on all ranks. */
+      inf_sandbox_config_set_env (config, "OMPI_MCA_io_ompio_priority", "1");
+    }
+  inf_launch_configure_sandbox (config, log);
+  if (software)
+    add_software (config, software, manifest);
+  inf_sandbox_config_set_limits (config, &limits);
+  InfSandbox *sandbox = inf_sandbox_new (config);
+  if (self->internet)
+    inf_lease_internet_attach (self->internet, sandbox, config, manifest);
+  return sandbox;
+}
+
+static void
+on_sandbox_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
+{
+  if (reason)
+    g_signal_emit_by_name (user_data, "ended", reason);
+}
+
+/**
+ * inf_lease_sandbox_create:
+ * @error: as for inf_job_net_join()
+ *
+ * Configures the sandbox for the staged files, and connects it to the job's network.
+ *
+ * Returns: (transfer none) (nullable): the sandbox, for the caller to start
+ */
+InfSandbox *
+inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
+{
+  const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
+  g_autoptr (InfSandbox) sandbox = make_sandbox (self);
+
+  self->net_member = inf_job_net_join (self->context->net, prepare->job_id, prepare->own_index,
+                                       prepare->participants, sandbox, error);
+  if (!self->net_member)
+    return NULL;
+  g_signal_connect_object (sandbox, "ended", G_CALLBACK (on_sandbox_ended), self, 0);
+  self->sandbox = g_steal_pointer (&sandbox);
+  return self->sandbox;
+}
+
+static int
+exit_status_of (int wait_status)
+{
+  return WIFEXITED (wait_status) ? WEXITSTATUS (wait_status) : 128 + WTERMSIG (wait_status);
+}
+
+static void
+on_step_ended (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfLeaseSandbox *self = g_task_get_source_object (task);
+  g_autoptr (InfLeaseSpool) spool = g_steal_pointer (&self->spool);
+  int wait_status = 0;
+  gboolean has_status = inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, NULL)
+                        && !self->withholds_status;
+
+  if (has_status)
+    inf_lease_spool_set_exit_status (spool, (guint8)exit_status_of (wait_status));
+  g_task_return_boolean (task, TRUE);
+}
+
+static gboolean
+make_pipes (int pipes[3][2], GError **error)
+{
+  for (guint i = 0; i < 3; i++)
+    pipes[i][0] = pipes[i][1] = -1;
+  for (guint i = 0; i < 3; i++)
+    if (!g_unix_open_pipe (pipes[i], FD_CLOEXEC, error))
+      {
+        for (guint k = 0; k < i; k++)
+          {
+            close (pipes[k][0]);
+            close (pipes[k][1]);
+          }
+        return FALSE;
+      }
+  return TRUE;
+}
+
+/* A submitter whose first voucher covers the whole lease may leave. */
+static gboolean
+needs_submitter (InfLeaseSandbox *self)
+{
+  return inf_lease_get_terms (self->lease)->step_us < inf_lease_get_time_limit_us (self->lease);
+}
+
+/* A held link survives an outage. Once it has closed, the submitter sends no more vouchers. */
+static void
+on_link_down (InfLinks *links, const InfPeerId *peer_id, InfLeaseSandbox *self)
+{
+  const InfLeaseParticipant *submitter
+      = inf_lease_files_get_prepare (self->files)->participants->pdata[0];
+
+  if (self->holds && self->spool && needs_submitter (self)
+      && inf_peer_id_equal (peer_id, &submitter->peer_id))
+    g_signal_emit_by_name (self, "ended", "the connection to the submitter was lost");
+}
+
+/* Holds the links open during outages, because MPI cannot recover from a lost connection. */
+static void
+hold_links (InfLeaseSandbox *self)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+  GPtrArray *participants = inf_lease_files_get_prepare (self->files)->participants;
+
+  for (guint i = 0; i < participants->len; i++)
+    {
+      const InfLeaseParticipant *other = participants->pdata[i];
+
+      if (other->index == INF_SANDBOX_SUBMITTER_INDEX && !needs_submitter (self))
+        continue;
+      self->holds
+          = g_slist_prepend (self->holds, inf_links_hold (self->context->links, &other->peer_id,
+                                                          INF_LEASE_STEP_US + terms->grace_us));
+    }
+}
+
+/**
+ * inf_lease_sandbox_exec:
+ * @incoming: the submitter's channel; consumed on success
+ * @spool: receives the output and exit status
+ * @on_exit: called when the program has exited, if this succeeds
+ *
+ * Starts `infinity-step`, which reads the job's command from the channel. This node does not parse
+ * the command, because the sandbox contains whatever it does.
+ */
+gboolean
+inf_lease_sandbox_exec (InfLeaseSandbox *self, InfLinkIncoming *incoming, InfLeaseSpool *spool,
+                        GAsyncReadyCallback on_exit, gpointer user_data, GError **error)
+{
+  int pipes[3][2];
+
+  if (!make_pipes (pipes, error))
+    return FALSE;
+  const int fds[3] = { pipes[0][0], pipes[1][1], pipes[2][1] };
+  const InfSplice splice = { .in_fd = -1, .out_fd = pipes[0][1] };
+
+  self->spool = g_object_ref (spool);
+  inf_lease_spool_capture (spool, pipes[1][0], pipes[2][0]);
+  g_object_unref (inf_link_incoming_accept (incoming, &splice));
+  inf_sandbox_exec_async (self->sandbox, (const char *[]){ INF_STEP_PATH, NULL }, NULL, "/", fds,
+                          NULL, on_step_ended, g_task_new (self, NULL, on_exit, user_data));
+  for (guint i = 0; i < 3; i++)
+    close (fds[i]);
+  hold_links (self);
+  g_signal_connect_object (self->context->links, "link-down", G_CALLBACK (on_link_down), self, 0);
+  return TRUE;
+}
+
+/* Called when one host has finished checkpointing. An error counts as finished too, because
+ * there is no point in waiting for an unreachable host. */
+static void
+on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  guint *n_saving = g_task_get_task_data (task);
+
+  if (--*n_saving == 0)
+    g_task_return_boolean (task, TRUE);
+}
+
+/* Sends SIGTERM to the job's ranks on this host, and asks the other hosts to do the same. The
+ * job cannot continue without this host, and all ranks must take part in a checkpoint. @callback is
+ * called when they have all exited. */
+void
+inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, GAsyncReadyCallback callback,
+                                       gpointer user_data)
+{
+  const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
+  g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
+  guint *n_saving = g_new (guint, 1);
+
+  *n_saving = 1;
+  g_task_set_task_data (task, n_saving, g_free);
+  for (guint i = 0; inf_lease_sandbox_is_running_program (self) && i < prepare->participants->len;
+       i++)
+    {
+      const InfLeaseParticipant *other = prepare->participants->pdata[i];
+
+      if (other->index == prepare->own_index || other->index == INF_SANDBOX_SUBMITTER_INDEX)
+        continue;
+      g_autoptr (InfEndpoint) endpoint
+          = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
+      ++*n_saving;
+      inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_notice, prepare->job_id,
+                          self->cancellable, on_host_saved, g_object_ref (task));
+    }
+  inf_sandbox_terminate_async (self->sandbox, on_host_saved, g_object_ref (task));
+}
+
+/* Makes the spool end without the program's exit status. That shows the submitter that the host
+ * ended the job. */
+void
+inf_lease_sandbox_withhold_status (InfLeaseSandbox *self)
+{
+  self->withholds_status = TRUE;
+}
+
+/* Cuts the sandbox off from the job's nodes and the internet. Its processes keep running. */
+void
+inf_lease_sandbox_disconnect (InfLeaseSandbox *self)
+{
+  g_cancellable_cancel (self->cancellable);
+  g_clear_pointer (&self->net_member, inf_job_net_member_leave);
+  g_clear_slist (&self->holds, (GDestroyNotify)inf_link_hold_release);
+  g_clear_pointer (&self->internet, inf_lease_internet_free);
+}
+
+/* Returns: (transfer none) (nullable): %NULL before inf_lease_sandbox_create() */
+InfSandbox *
+inf_lease_sandbox_get_sandbox (InfLeaseSandbox *self)
+{
+  return self->sandbox;
+}
+
+/* Returns: (transfer none): cancelled by inf_lease_sandbox_disconnect() */
+GCancellable *
+inf_lease_sandbox_get_cancellable (InfLeaseSandbox *self)
+{
+  return self->cancellable;
+}
+
+InfLeaseLog *
+inf_lease_sandbox_get_log (InfLeaseSandbox *self)
+{
+  return self->log;
+}
+
+gboolean
+inf_lease_sandbox_is_running_program (InfLeaseSandbox *self)
+{
+  return self->spool != NULL;
+}

@@ -1,0 +1,38 @@
+#pragma once
+
+#include "grid/host/stage/inf-lease-files.h"
+#include "grid/host/run/inf-lease-internet.h"
+#include "grid/host/run/inf-lease-spool.h"
+
+#define INF_TYPE_LEASE_SANDBOX (inf_lease_sandbox_get_type ())
+G_DECLARE_FINAL_TYPE (InfLeaseSandbox, inf_lease_sandbox, INF, LEASE_SANDBOX, GObject)
+
+/**
+ * InfLeaseSandbox:
+ *
+ * A lease's sandbox with its connections: the job's network, the internet proxy, the log, and the
+ * spool.
+ *
+ * Signals:
+ * `ended` (char *reason): the lease must end, because the sandbox has failed or a submitter that
+ * must renew its voucher is gone
+ */
+
+InfLeaseSandbox *inf_lease_sandbox_new (InfJobContext *context, InfLease *lease,
+                                        InfLeaseFiles *files);
+void inf_lease_sandbox_allow_internet (InfLeaseSandbox *sandbox, const InfInternetPolicy *policy,
+                                       const char *names, const char *submitter_name);
+
+InfSandbox *inf_lease_sandbox_create (InfLeaseSandbox *sandbox, GError **error);
+gboolean inf_lease_sandbox_exec (InfLeaseSandbox *sandbox, InfLinkIncoming *incoming,
+                                 InfLeaseSpool *spool, GAsyncReadyCallback on_exit,
+                                 gpointer user_data, GError **error);
+void inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *sandbox, GAsyncReadyCallback callback,
+                                            gpointer user_data);
+void inf_lease_sandbox_withhold_status (InfLeaseSandbox *sandbox);
+void inf_lease_sandbox_disconnect (InfLeaseSandbox *sandbox);
+
+InfSandbox *inf_lease_sandbox_get_sandbox (InfLeaseSandbox *sandbox);
+GCancellable *inf_lease_sandbox_get_cancellable (InfLeaseSandbox *sandbox);
+InfLeaseLog *inf_lease_sandbox_get_log (InfLeaseSandbox *sandbox);
+gboolean inf_lease_sandbox_is_running_program (InfLeaseSandbox *sandbox);

@@ -1,0 +1,149 @@
+#include "grid/host/run/inf-participants.h"
+
+/* Replaces the participants' addresses with those from gossip. The submitter is not trusted, so
+ * this host connects only to members, at the addresses that they announce themselves. */
+gboolean
+inf_participants_resolve (InfJobContext *context, GPtrArray *participants, GError **error)
+{
+  const InfPeerId *own = inf_keypair_get_peer_id (context->keypair);
+
+  for (guint i = 0; i < participants->len; i++)
+    {
+      InfLeaseParticipant *each = participants->pdata[i];
+      g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &each->peer_id);
+      g_autofree char *name = inf_peer_id_to_short (&each->peer_id);
+      if (inf_peer_id_equal (&each->peer_id, own))
+        continue;
+      if (!info)
+        return inf_error_set (
+            error, INF_ERROR_NOT_FOUND,
+            "participant %u of the job (%s) is not a grid member known to this host", each->index,
+            name);
+      inf_set_strv (&each->addresses, g_strdupv (info->addresses));
+    }
+  return TRUE;
+}
+
+/* Returns whether an address is known for every other node of the job. The first gossip record
+ * of a node that has just joined may not have an address yet. */
+gboolean
+inf_participants_have_addresses (InfJobContext *context, GPtrArray *participants)
+{
+  if (!inf_participants_resolve (context, participants, NULL))
+    return FALSE;
+  for (guint i = 0; i < participants->len; i++)
+    {
+      const InfLeaseParticipant *each = participants->pdata[i];
+
+      if (!inf_peer_id_equal (&each->peer_id, inf_keypair_get_peer_id (context->keypair))
+          && !each->addresses[0])
+        return FALSE;
+    }
+  return TRUE;
+}
+
+/* Returns: (transfer full) (nullable): the node's current endpoint, unless it is dead or has left
+ */
+InfEndpoint *
+inf_participants_locate (InfJobContext *context, const InfLeaseParticipant *participant)
+{
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &participant->peer_id);
+
+  if (!info || info->state > INF_PEER_SUSPECT)
+    return NULL;
+  return inf_endpoint_new (&participant->peer_id, (const char *const *)info->addresses);
+}
+
+typedef struct
+{
+  GTask *task; /* shared by all pings; its data is the number of those that are pending */
+  InfLeaseChecked *reply;
+  InfEndpoint *other;
+  gint64 deadline_us;
+  guint n_tries;
+} Ping;
+
+static void on_pinged (GObject *source, GAsyncResult *result, gpointer user_data);
+
+static void
+send_ping (Ping *ping, guint timeout_ms)
+{
+  ping->n_tries++;
+  inf_rpc_call_with_timeout_async (g_task_get_source_object (ping->task), ping->other,
+                                   &inf_method_host_ping, NULL, timeout_ms,
+                                   g_task_get_cancellable (ping->task), on_pinged, ping);
+}
+
+static void
+on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Ping *ping = user_data;
+  guint *n_pending = g_task_get_task_data (ping->task);
+  gint64 left_ms = (ping->deadline_us - g_get_monotonic_time ()) / 1000;
+  g_autoptr (GError) error = NULL;
+
+  inf_rpc_call_finish (result, NULL, &error);
+  /* Retry once: an old link can fail after an outage has ended, because of TCP's backoff. */
+  if (inf_error_is_unreachable (error) && ping->n_tries == 1 && left_ms > 0)
+    {
+      send_ping (ping, (guint)left_ms);
+      return;
+    }
+  if (error && !g_cancellable_is_cancelled (g_task_get_cancellable (ping->task)))
+    {
+      const InfPeerId *other = inf_endpoint_get_peer_id (ping->other);
+      g_autofree char *name = inf_links_dup_peer_name (INF_LINKS (source), other);
+
+      g_message ("cannot reach participant %s of a job: %s", name, error->message);
+      if (!ping->reply->has_unreachable)
+        {
+          g_free (ping->reply->reason);
+          *ping->reply = (InfLeaseChecked){ TRUE, *other, g_strdup (error->message) };
+        }
+    }
+  if (--*n_pending == 0)
+    g_task_return_pointer (ping->task, ping->reply, inf_record_unref);
+  g_object_unref (ping->task);
+  inf_endpoint_unref (ping->other);
+  g_free (ping);
+}
+
+/* Pings the nodes that come before this one in the job's list of nodes, which always include the
+ * submitter. An open link does not prove that a node is reachable, because a link stays open for
+ * ten seconds after the network fails. */
+void
+inf_participants_ping_async (InfLinks *links, const InfLeasePrepare *prepare,
+                             GCancellable *cancellable, GAsyncReadyCallback callback,
+                             gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (links, cancellable, callback, user_data);
+  InfLeaseChecked *reply = inf_record_new (&inf_lease_checked_type);
+  guint n_pings = prepare->own_index - 1, timeout_ms = inf_method_host_ping.timeout_ms;
+
+  g_task_set_task_data (task, g_memdup2 (&n_pings, sizeof n_pings), g_free);
+  for (guint i = 0; i < n_pings; i++)
+    {
+      const InfLeaseParticipant *other = prepare->participants->pdata[i];
+      Ping *ping = g_new0 (Ping, 1);
+
+      ping->task = g_object_ref (task);
+      ping->reply = reply;
+      ping->other = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
+      ping->deadline_us = g_get_monotonic_time () + (gint64)timeout_ms * 1000;
+      send_ping (ping, timeout_ms);
+    }
+}
+
+/**
+ * inf_participants_ping_finish:
+ *
+ * An unreachable node is not an error of this host. It is reported in the reply, and the submitter
+ * then avoids using these two hosts together.
+ *
+ * Returns: (transfer full) (nullable): the reply to `lease.check`; %NULL if cancelled
+ */
+InfLeaseChecked *
+inf_participants_ping_finish (GAsyncResult *result)
+{
+  return g_task_propagate_pointer (G_TASK (result), NULL);
+}

@@ -1,0 +1,902 @@
+#include "grid/host/stage/inf-lease-dir.h"
+
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "spec/inf-job-folder.h"
+#include "common/inf-sparse.h"
+#include "common/inf-tree-writer.h"
+#include "common/record/inf-message.h"
+#include "discovery/files/inf-chunk-list.h"
+#include "grid/folder/inf-placeholder.h"
+#include "spec/inf-job-name.h"
+#include "grid/lease/inf-stored-list.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glib/gstdio.h>
+#include <limits.h>
+#include <linux/openat2.h>
+#include <stdint.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* The layout of a lease's directory:
+ *
+ *   PATH/job/          the job folder, which mirrors "/": inputs, outputs and the user's program
+ *   PATH/program/NAME  a built-in task, mounted read-only at /app/NAME
+ *   PATH/log           a FIFO for the job's output, see inf-lease-log.c
+ *   PATH/inputs        the files that were staged, to tell them from outputs after a restart
+ *   PATH/put/HASH      an empty marker for each file that inf_lease_dir_put() has placed
+ *   PATH/started, …    the lease's state, see inf-saved-lease.c
+ *
+ * The files that a job leaves are untrusted. Collection checks their names, depth, number and
+ * types, and never follows symbolic links. */
+
+/* Before an input file is moved out of this node's object store, other hosts may still be
+ * downloading it from there. Wait for them, but no longer than copying the file at
+ * COPIED_BYTES_PER_US would take. The job cannot start without those hosts anyway. */
+#define COPIED_BYTES_PER_US 100
+#define MAX_MOVE_WAIT_US (5 * G_USEC_PER_SEC)
+/* Limits the markers in PATH/put, which disk scans don't count. */
+#define MAX_PUTS 10000
+
+typedef struct
+{
+  const InfTreeEntry *file;
+  gint64 mtime_unix_ns; /* modification time, as rounded by this file system */
+  char *target;         /* a link's target on disk */
+} Staged;
+
+static void
+staged_free (gpointer data)
+{
+  g_free (((Staged *)data)->target);
+  g_free (data);
+}
+
+struct _InfLeaseDir
+{
+  char *path;
+  char *job_path;
+  char *working_dir;
+  char **shared_paths;
+  GHashTable *made;     /* the sandbox paths of directories that are not inputs or outputs */
+  char *program_path;   /* NULL until copied, or if the program is not sent */
+  InfFileList *files;   /* the job's input files; NULL until copied */
+  InfFileList *program; /* the user's own program, if any */
+  GHashTable *staged;   /* path → Staged, for the inputs and the program */
+  gboolean is_restored; /* the lists of staged files are only on disk */
+  gboolean is_kept;
+  int n_puts; /* atomic */
+};
+
+/* The content of PATH/inputs. The lists are encoded, and have the times that are on disk. */
+typedef struct
+{
+  GBytes *files;
+  GBytes *program;
+  char **made;
+} SavedInputs;
+
+static const InfField saved_inputs_fields[] = {
+  { "files", INF_BYTES (SavedInputs, files) },
+  { "program", INF_BYTES (SavedInputs, program) },
+  { "made", INF_STRV (SavedInputs, made) },
+};
+static const InfRecordType saved_inputs_type
+    = { "saved inputs", INF_FIELDS (SavedInputs, saved_inputs_fields),
+        .max_size_bytes = 2 * INF_FILE_LIST_MAX_SIZE_BYTES };
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (SavedInputs, inf_record_unref)
+
+static InfLeaseDir *
+lease_dir_new (const char *path, const char *working_dir, char **shared_paths)
+{
+  InfLeaseDir *dir = g_new0 (InfLeaseDir, 1);
+
+  dir->path = g_strdup (path);
+  dir->job_path = g_build_filename (path, "job", NULL);
+  dir->working_dir = g_strdup (working_dir);
+  dir->shared_paths = g_strdupv (shared_paths);
+  dir->program = inf_file_list_new ();
+  dir->staged = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, staged_free);
+  dir->made = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  return dir;
+}
+
+/**
+ * inf_lease_dir_new:
+ * @path: the directory to create, which must not exist yet
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the directory; inf_lease_dir_free() deletes it recursively
+ */
+InfLeaseDir *
+inf_lease_dir_new (const char *path, GError **error)
+{
+  g_autofree char *job_path = g_build_filename (path, "job", NULL);
+  g_autofree char *program_dir = g_build_filename (path, "program", NULL);
+
+  if (g_mkdir_with_parents (job_path, 0700) != 0 || g_mkdir_with_parents (program_dir, 0700) != 0)
+    {
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+      return NULL;
+    }
+  return lease_dir_new (path, INF_JOB_FOLDER_DEFAULT_DIR, (char *[]){ NULL });
+}
+
+/* Returns: (transfer full): a directory that was filled for @prepare before a restart; it is kept
+ */
+InfLeaseDir *
+inf_lease_dir_restore (const char *path, const InfLeasePrepare *prepare)
+{
+  InfLeaseDir *dir = lease_dir_new (path, prepare->working_dir, prepare->shared_paths);
+
+  dir->is_restored = dir->is_kept = TRUE;
+  return dir;
+}
+
+/* Sets whether inf_lease_dir_free() leaves the directory on disk. */
+void
+inf_lease_dir_set_kept (InfLeaseDir *dir, gboolean is_kept)
+{
+  dir->is_kept = is_kept;
+}
+
+void
+inf_lease_dir_free (InfLeaseDir *dir)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (!dir)
+    return;
+  if (!dir->is_kept && !inf_tree_remove (dir->path, &error))
+    g_warning ("%s", error->message);
+  g_hash_table_unref (dir->staged);
+  inf_file_list_unref (dir->files);
+  inf_file_list_unref (dir->program);
+  g_hash_table_unref (dir->made);
+  g_strfreev (dir->shared_paths);
+  g_free (dir->working_dir);
+  g_free (dir->program_path);
+  g_free (dir->job_path);
+  g_free (dir->path);
+  g_free (dir);
+}
+
+const char *
+inf_lease_dir_get_path (const InfLeaseDir *dir)
+{
+  return dir->path;
+}
+
+const char *
+inf_lease_dir_get_job_path (const InfLeaseDir *dir)
+{
+  return dir->job_path;
+}
+
+/**
+ * inf_lease_dir_get_program_path:
+ *
+ * Returns: (transfer none) (nullable): the path of the staged program, or %NULL if the program is
+ *   installed or part of the job's software
+ */
+const char *
+inf_lease_dir_get_program_path (const InfLeaseDir *dir)
+{
+  return dir->program_path;
+}
+
+/* The state of inf_lease_dir_fill(). */
+typedef struct
+{
+  InfLeaseDir *dir;
+  int job_fd;
+  InfStore *store;
+  InfCopy *copy;
+} Fill;
+
+static gboolean
+write_entry (const Fill *fill, int top_fd, const InfTreeEntry *entry, GError **error)
+{
+  guint64 size_bytes = entry->object.size_bytes;
+  gint64 timeout_us = (gint64)MIN (size_bytes / COPIED_BYTES_PER_US, MAX_MOVE_WAIT_US);
+  g_autofree char *moved = g_build_filename (fill->dir->path, "moved", NULL);
+  inf_autofd int fd = -1;
+
+  /* Executables are copied, never moved, because exec() fails while a download thread has the
+   * file open for writing. */
+  gboolean is_moved = inf_object_is_chunked (size_bytes) && !inf_tree_entry_is_executable (entry)
+                      && inf_store_move_out (fill->store, &entry->object.id, moved, timeout_us);
+  if (entry->kind == INF_ENTRY_FILE && !is_moved
+      && (fd = inf_store_open_object (fill->store, &entry->object.id, &size_bytes, error)) < 0)
+    return FALSE;
+  const InfTreeSource source = { fd, fill->copy, .path = is_moved ? moved : NULL };
+  return inf_tree_write (top_fd, INF_TREE_WRITABLE, entry, &source, error);
+}
+
+/* Returns: (transfer full): the path on this host of the file with the job path @job_path */
+static char *
+locate (const InfLeaseDir *dir, const char *job_path)
+{
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
+
+  return g_strconcat (dir->job_path, place, NULL);
+}
+
+static gboolean
+is_shared (const InfLeaseDir *dir, const char *place)
+{
+  for (char **path = dir->shared_paths; *path; path++)
+    if (inf_path_get_below (place, *path))
+      return TRUE;
+  return FALSE;
+}
+
+/* Creates one input file, directory or link in the job directory. */
+static gboolean
+place_file (const Fill *fill, const InfTreeEntry *file, GError **error)
+{
+  InfLeaseDir *dir = fill->dir;
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, file->path);
+  g_autofree char *canonical = inf_job_path_from_absolute (dir->working_dir, place);
+  g_autofree char *target
+      = file->target ? inf_link_target_from_list (dir->working_dir, file) : NULL;
+  const InfTreeEntry entry
+      = { place, target, file->kind, file->mode | 0400, file->object, file->mtime_unix_ns };
+  struct stat info;
+
+  /* A second name for a file would defeat the file list's check for conflicting paths. */
+  if (!place[1] || !g_str_equal (canonical, file->path))
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid input path '%s'", file->path);
+  if (!write_entry (fill, fill->job_fd, &entry, error))
+    return FALSE;
+  if (fstatat (fill->job_fd, place + 1, &info, AT_SYMLINK_NOFOLLOW) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", file->path);
+  const Staged staged
+      = { file, inf_file_time_from_timespec (&info.st_mtim), g_steal_pointer (&target) };
+  g_hash_table_insert (dir->staged, (char *)file->path, g_memdup2 (&staged, sizeof staged));
+  return TRUE;
+}
+
+/* Sets the modification times of the inputs' parent directories. This must run last, because
+ * creating an entry changes the time of its directory. */
+static void
+set_parent_times (InfLeaseDir *dir, int job_fd)
+{
+  GHashTableIter iter;
+  gpointer parent, mtime_unix_ns;
+
+  g_hash_table_iter_init (&iter, dir->files->parent_times);
+  while (g_hash_table_iter_next (&iter, &parent, &mtime_unix_ns))
+    {
+      g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, parent);
+
+      inf_tree_set_directory_time (job_fd, place, *(gint64 *)mtime_unix_ns);
+    }
+}
+
+static gboolean
+place_files (const Fill *fill, gboolean are_links, GError **error)
+{
+  const InfTree *files = fill->dir->files->files;
+
+  for (guint i = 0; i < files->len; i++)
+    if ((inf_tree_get (files, i)->kind == INF_ENTRY_LINK) == are_links
+        && !place_file (fill, files->pdata[i], error))
+      return FALSE;
+  return TRUE;
+}
+
+static gboolean
+place_program (const Fill *fill, const InfLeasePrepare *prepare, GError **error)
+{
+  InfLeaseDir *dir = fill->dir;
+  gboolean is_own = prepare->program_kind == INF_PROGRAM_OWN;
+  g_autofree char *task_dir = g_build_filename (dir->path, "program", NULL);
+  inf_autofd int task_fd = open (task_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  const InfTreeEntry file = { .path = is_own ? prepare->program_path : prepare->program_name,
+                              .mode = is_own ? 0755 : 0555,
+                              .object = prepare->program,
+                              .mtime_unix_ns = prepare->program_mtime_unix_ns };
+
+  if (is_own ? !place_file (fill, inf_tree_add (dir->program->files, &file), error)
+             : !write_entry (fill, task_fd, &file, error))
+    return FALSE;
+  dir->program_path
+      = is_own ? locate (dir, file.path) : g_build_filename (task_dir, file.path, NULL);
+  return TRUE;
+}
+
+/* Creates a directory at @place in the sandbox, unless an input file is there. */
+static gboolean
+make_directory (const Fill *fill, const char *place, GError **error)
+{
+  const InfTreeEntry entry
+      = { .path = place, .kind = INF_ENTRY_DIRECTORY, .mtime_unix_ns = g_get_real_time () * 1000 };
+  struct stat info;
+
+  if (!place[1] || (inf_tree_stat (fill->job_fd, place, &info) && info.st_mode))
+    return TRUE;
+  g_hash_table_add (fill->dir->made, g_strdup (place));
+  return write_entry (fill, fill->job_fd, &entry, error);
+}
+
+/* Returns whether @place is in one of the links among the inputs, or is outside the job folder. */
+static gboolean
+is_elsewhere (const InfLeaseDir *dir, const char *place)
+{
+  g_autofree char *job_path = inf_job_path_from_absolute (dir->working_dir, place);
+
+  for (guint i = 0; i < dir->files->files->len; i++)
+    {
+      const InfTreeEntry *file = dir->files->files->pdata[i];
+
+      if (file->kind == INF_ENTRY_LINK && inf_path_get_below (job_path, file->path))
+        return TRUE;
+    }
+  return !is_shared (dir, place);
+}
+
+/* Runs before the links are created, so that no shared path can be a link or lead through one. */
+static gboolean
+make_shared_paths (const Fill *fill, const InfLeasePrepare *prepare, GError **error)
+{
+  const InfLeaseDir *dir = fill->dir;
+  g_autofree char *scratch = g_build_filename (INF_JOB_FOLDER_SCRATCH, prepare->user, NULL);
+  const char *home_dir = prepare->home_dir;
+
+  for (char **path = dir->shared_paths; *path; path++)
+    if (!make_directory (fill, *path, error))
+      return FALSE;
+  /* Scripts expect /scratch/$USER to exist. This fails if an input file is at /scratch. */
+  if (!is_elsewhere (dir, scratch))
+    make_directory (fill, scratch, NULL);
+  return !home_dir || is_elsewhere (dir, home_dir) || make_directory (fill, home_dir, error);
+}
+
+static GBytes *
+encode_as_staged (const InfLeaseDir *dir, const InfFileList *list)
+{
+  g_autoptr (InfFileList) copy = inf_file_list_new ();
+
+  for (guint i = 0; i < list->files->len; i++)
+    {
+      InfTreeEntry file = *(InfTreeEntry *)list->files->pdata[i];
+      const Staged *staged = g_hash_table_lookup (dir->staged, file.path);
+
+      file.mtime_unix_ns = staged->mtime_unix_ns;
+      inf_tree_add (copy->files, &file);
+    }
+  return inf_file_list_encode (copy);
+}
+
+static gboolean
+save_inputs (const InfLeaseDir *dir, GError **error)
+{
+  g_autofree char *path = g_build_filename (dir->path, "inputs", NULL);
+  g_autoptr (GBytes) files = encode_as_staged (dir, dir->files);
+  g_autoptr (GBytes) program = encode_as_staged (dir, dir->program);
+  g_autofree char **made = (char **)g_hash_table_get_keys_as_array (dir->made, NULL);
+  g_autoptr (GBytes) bytes
+      = inf_message_encode (&saved_inputs_type, &(SavedInputs){ files, program, made });
+  inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+  return (fd >= 0
+          && inf_fd_write_all (fd, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes)))
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+}
+
+static void
+note_staged (InfLeaseDir *dir, const InfFileList *list)
+{
+  for (guint i = 0; i < list->files->len; i++)
+    {
+      const InfTreeEntry *file = list->files->pdata[i];
+      const Staged staged
+          = { file, file->mtime_unix_ns,
+              file->target ? inf_link_target_from_list (dir->working_dir, file) : NULL };
+
+      g_hash_table_insert (dir->staged, (char *)file->path, g_memdup2 (&staged, sizeof staged));
+    }
+}
+
+/* Returns: (transfer full) (nullable): a copy of @restored that knows the staged files */
+static InfLeaseDir *
+load_inputs (const InfLeaseDir *restored, GError **error)
+{
+  g_autofree char *path = g_build_filename (restored->path, "inputs", NULL);
+  g_autoptr (GMappedFile) file = g_mapped_file_new (path, FALSE, error);
+  g_autoptr (GBytes) bytes = file ? g_mapped_file_get_bytes (file) : NULL;
+  g_autoptr (SavedInputs) saved
+      = bytes ? inf_message_decode (&saved_inputs_type, bytes, error) : NULL;
+  g_autoptr (InfFileList) files = saved ? inf_file_list_decode (saved->files, error) : NULL;
+  InfFileList *program = files ? inf_file_list_decode (saved->program, error) : NULL;
+
+  if (!program)
+    return NULL;
+  InfLeaseDir *dir = lease_dir_new (restored->path, restored->working_dir, restored->shared_paths);
+  dir->is_kept = TRUE;
+  dir->files = g_steal_pointer (&files);
+  inf_file_list_unref (dir->program);
+  dir->program = program;
+  note_staged (dir, dir->files);
+  note_staged (dir, dir->program);
+  for (char **place = saved->made; *place; place++)
+    g_hash_table_add (dir->made, g_strdup (*place));
+  return dir;
+}
+
+/**
+ * inf_lease_dir_fill:
+ * @dir: a new directory
+ * @store: holds the program and all inputs, each pinned (protected from deletion) once for every
+ *   path that it has in the job; large files that nothing else uses are moved out of @store instead
+ *   of copied
+ * @copy: (nullable): receives progress updates
+ * @error: #INF_ERROR_NOT_FOUND, or as for inf_tree_write()
+ *
+ * Puts the program and the input files into @dir, and creates the working directory, the home
+ * directory and the shared paths.
+ */
+gboolean
+inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare,
+                    InfCopy *copy, GError **error)
+{
+  inf_autofd int job_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  const Fill fill = { dir, job_fd, store, copy };
+
+  if (job_fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open '%s'", dir->job_path);
+  inf_file_list_unref (dir->files);
+  dir->files = inf_file_list_ref (prepare->files);
+  inf_set_string (&dir->working_dir, g_strdup (prepare->working_dir));
+  inf_set_strv (&dir->shared_paths, g_strdupv (prepare->shared_paths));
+  if (!make_directory (&fill, dir->working_dir, error)
+      || (inf_object_is_known (&prepare->program) && !place_program (&fill, prepare, error))
+      || !place_files (&fill, FALSE, error) || !make_shared_paths (&fill, prepare, error)
+      || !place_files (&fill, TRUE, error))
+    return FALSE;
+  set_parent_times (dir, job_fd);
+  return save_inputs (dir, error);
+}
+
+/* Returns: (transfer full): the path of the marker for this version of the file at @job_path */
+static char *
+locate_put_marker (const InfLeaseDir *dir, const char *job_path, const struct stat *info)
+{
+  g_autofree char *version
+      = g_strdup_printf ("%jd %jd.%ld %s", (intmax_t)info->st_size, (intmax_t)info->st_mtim.tv_sec,
+                         info->st_mtim.tv_nsec, job_path);
+  g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA256, version, -1);
+
+  return g_build_filename (dir->path, "put", hash, NULL);
+}
+
+static gboolean
+is_as_put (const InfLeaseDir *dir, const char *job_path, const struct stat *info)
+{
+  g_autofree char *marker = locate_put_marker (dir, job_path, info);
+
+  return access (marker, F_OK) == 0;
+}
+
+/* The state of a traversal of the job directory. */
+typedef struct
+{
+  InfLeaseDir *dir;
+  InfStore *store;
+  InfStorePins *pins;
+  InfCopy *copy;
+  InfFileList *files;
+  GHashTable *found;      /* InfTreeEntry of each input that still exists */
+  gboolean is_incomplete; /* some entries were not examined */
+  char **patterns;        /* selects the entries of a running job; otherwise NULL */
+} Walk;
+
+static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *place,
+                             GError **error);
+
+/* Returns whether @file is an unchanged input, which does not count as an output. A new
+ * modification time counts as a change. */
+static gboolean
+is_as_staged (const InfLeaseDir *dir, const InfTreeEntry *file)
+{
+  const Staged *staged = g_hash_table_lookup (dir->staged, file->path);
+
+  return staged && staged->file->kind == file->kind && staged->mtime_unix_ns == file->mtime_unix_ns
+         && inf_object_id_equal (&staged->file->object.id, &file->object.id);
+}
+
+static void
+list_file (Walk *walk, const InfTreeEntry *file)
+{
+  if (!is_as_staged (walk->dir, file))
+    inf_tree_add (walk->files->files, file);
+}
+
+/* Opens a file or directory that the job left, restoring permissions that the job removed. That
+ * works because this user owns the files. O_NONBLOCK prevents a FIFO from blocking the host. */
+static int
+open_entry (const Walk *walk, int dir_fd, const char *name)
+{
+  const int flags = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
+  int fd = openat (dir_fd, name, flags);
+
+  /* A running job could swap the entry for a link, which fchmodat() would follow. */
+  if (fd < 0 && errno == EACCES && !walk->patterns && fchmodat (dir_fd, name, 0700, 0) == 0)
+    fd = openat (dir_fd, name, flags);
+  return fd;
+}
+
+/* Spares unchanged inputs the way through the store. A job can restore a file's timestamps, so the
+ * content decides. */
+static gboolean
+is_unchanged_input (Walk *walk, int fd, const char *path, const struct stat *info)
+{
+  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  InfObjectId id;
+
+  return staged && staged->file->kind == INF_ENTRY_FILE
+         && staged->file->object.size_bytes == (guint64)info->st_size
+         && staged->mtime_unix_ns == inf_file_time_from_timespec (&info->st_mtim)
+         && inf_sparse_copy (fd, -1, G_MAXUINT64, walk->copy, id.bytes, NULL, NULL)
+         && inf_object_id_equal (&id, &staged->file->object.id);
+}
+
+static gboolean
+collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const struct stat *info,
+              GError **error)
+{
+  InfObjectId id;
+  guint64 size_bytes;
+  inf_autofd int fd = open_entry (walk, dir_fd, name);
+
+  if (fd < 0)
+    {
+      inf_file_list_add_missing (walk->files, path, INF_MISSING_UNREADABLE);
+      return TRUE;
+    }
+  inf_copy_expect (walk->copy, (guint64)info->st_size);
+  if (is_unchanged_input (walk, fd, path, info))
+    return TRUE;
+  /* Check the free space even though the file is not copied. This rejects a huge sparse file,
+   * which would take too long to hash. */
+  gboolean is_added
+      = inf_store_has_space (walk->store, (guint64)info->st_size, 0, error)
+        && inf_store_add_linked (walk->store, fd, walk->copy, &id, &size_bytes, error);
+  if (!is_added)
+    {
+      g_prefix_error (error, "%s: ", path);
+      return FALSE;
+    }
+  inf_store_pins_take (walk->pins, &id);
+  InfTreeEntry file = { .path = path, .mode = info->st_mode & 0777 };
+  file.object.id = id;
+  file.object.size_bytes = size_bytes;
+  file.mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim);
+  list_file (walk, &file);
+  return TRUE;
+}
+
+static void
+list_unhashed (Walk *walk, const char *path, const struct stat *info)
+{
+  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  const InfTreeEntry file = { .path = path,
+                              .mode = info->st_mode & 0777,
+                              .object.size_bytes = (guint64)info->st_size,
+                              .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
+
+  if (!staged || staged->mtime_unix_ns != file.mtime_unix_ns
+      || staged->file->object.size_bytes != file.object.size_bytes)
+    inf_tree_add (walk->files->files, &file);
+}
+
+static void
+collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const char *path,
+              const struct stat *info)
+{
+  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  InfTreeEntry file = { .path = path,
+                        .kind = INF_ENTRY_LINK,
+                        .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
+  char target[PATH_MAX];
+  gssize length = readlinkat (dir_fd, name, target, sizeof target - 1);
+
+  target[MAX (length, 0)] = '\0';
+  if (is_as_staged (walk->dir, &file) && g_str_equal (staged->target, target))
+    return;
+  g_autofree char *destination = inf_link_get_destination (place, target);
+  g_autofree char *listed = length > 0 && is_shared (walk->dir, destination)
+                                ? inf_link_target_to_list (walk->dir->working_dir, place, target)
+                                : NULL;
+  file.target = listed;
+  if (listed)
+    inf_tree_add (walk->files->files, &file);
+  else
+    inf_file_list_add_missing (walk->files, path, INF_MISSING_OUTSIDE);
+}
+
+/* Reads the status of a directory entry, and notes that the input with that path still exists.
+ * An input file that the job replaced with a directory is reported as removed, because the
+ * output list may have no entry for the directory itself. */
+static gboolean
+examine_entry (Walk *walk, int dir_fd, const char *name, const char *path, struct stat *ret_info)
+{
+  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+
+  if (fstatat (dir_fd, name, ret_info, AT_SYMLINK_NOFOLLOW) != 0)
+    return FALSE;
+  if (staged && (!S_ISDIR (ret_info->st_mode) || staged->file->kind == INF_ENTRY_DIRECTORY))
+    g_hash_table_add (walk->found, (gpointer)staged->file);
+  return TRUE;
+}
+
+static gboolean
+is_selected (const Walk *walk, const char *path)
+{
+  return !walk->patterns || inf_job_patterns_match (walk->patterns, path);
+}
+
+static gboolean
+may_hold_selected (const Walk *walk, int dir_fd, const char *name, const char *path)
+{
+  struct stat info;
+
+  return inf_job_patterns_may_match_below (walk->patterns, path)
+         && fstatat (dir_fd, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR (info.st_mode);
+}
+
+static gboolean
+collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GError **error)
+{
+  g_autofree char *place = g_strconcat (prefix, "/", name, NULL);
+  g_autofree char *path = inf_job_path_from_absolute (walk->dir->working_dir, place);
+  InfMissingReason reason = INF_MISSING_SPECIAL;
+  struct stat info;
+
+  if (inf_path_get_below (walk->dir->working_dir, place))
+    return collect_dir (walk, dir_fd, name, place, error);
+  if (!is_selected (walk, path) && !may_hold_selected (walk, dir_fd, name, path))
+    return TRUE;
+  if (!inf_job_path_is_safe (path))
+    reason = inf_job_path_is_safe (name) ? INF_MISSING_DEEP : INF_MISSING_NAME;
+  else if (walk->files->files->len >= INF_FILE_LIST_MAX_FILES)
+    reason = INF_MISSING_MANY;
+  else if (!examine_entry (walk, dir_fd, name, path, &info))
+    reason = INF_MISSING_UNREADABLE;
+  else if (!S_ISDIR (info.st_mode)
+           && (inf_is_placeholder (&info) || is_as_put (walk->dir, path, &info)))
+    return TRUE;
+  else if (S_ISREG (info.st_mode) && walk->patterns)
+    {
+      list_unhashed (walk, path, &info);
+      return TRUE;
+    }
+  else if (S_ISREG (info.st_mode))
+    return collect_file (walk, dir_fd, name, path, &info, error);
+  else if (S_ISDIR (info.st_mode))
+    return collect_dir (walk, dir_fd, name, place, error);
+  else if (S_ISLNK (info.st_mode))
+    {
+      collect_link (walk, dir_fd, name, place, path, &info);
+      return TRUE;
+    }
+  walk->is_incomplete |= reason == INF_MISSING_MANY || reason == INF_MISSING_UNREADABLE;
+  inf_file_list_add_missing (walk->files, path, reason);
+  return TRUE;
+}
+
+static gboolean
+is_entry (const struct dirent *entry)
+{
+  return !g_str_equal (entry->d_name, ".") && !g_str_equal (entry->d_name, "..");
+}
+
+/* @place is the directory's path in the sandbox, or "" for the job folder itself. */
+static gboolean
+collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GError **error)
+{
+  g_autofree char *path = inf_job_path_from_absolute (walk->dir->working_dir, *place ? place : "/");
+  gboolean holds_working_dir = inf_path_get_below (walk->dir->working_dir, place) != NULL;
+  int fd = open_entry (walk, parent_fd, name);
+  struct stat info;
+  DIR *stream = fd >= 0 && fstat (fd, &info) == 0 ? fdopendir (fd) : NULL;
+  gboolean collected = TRUE, is_empty = TRUE;
+  struct dirent *entry;
+
+  if (!stream)
+    {
+      if (fd >= 0)
+        close (fd);
+      walk->is_incomplete = TRUE;
+      inf_file_list_add_missing (walk->files, *path ? path : ".", INF_MISSING_UNREADABLE);
+      return TRUE;
+    }
+  while (collected && (entry = readdir (stream)))
+    if (is_entry (entry))
+      {
+        is_empty = FALSE;
+        collected = collect_entry (walk, dirfd (stream), entry->d_name, place, error);
+      }
+  closedir (stream);
+  const InfTreeEntry self = { .path = path,
+                              .kind = INF_ENTRY_DIRECTORY,
+                              .mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim) };
+  if (holds_working_dir || !is_selected (walk, path) || inf_is_placeholder (&info)
+      || (is_empty && g_hash_table_contains (walk->dir->made, place)))
+    return collected;
+  if (is_empty)
+    list_file (walk, &self);
+  else if (g_hash_table_size (walk->files->parent_times) < INF_FILE_LIST_MAX_FILES)
+    inf_file_list_set_parent_time (walk->files, path, self.mtime_unix_ns);
+  return collected;
+}
+
+static void
+list_removed (Walk *walk)
+{
+  const InfFileList *inputs = walk->dir->files;
+
+  for (guint i = 0; inputs && !walk->is_incomplete && i < inputs->files->len; i++)
+    {
+      const InfTreeEntry *file = inputs->files->pdata[i];
+
+      if (!g_hash_table_contains (walk->found, file) && is_selected (walk, file->path))
+        g_ptr_array_add (walk->files->removed, g_strdup (file->path));
+    }
+}
+
+/**
+ * inf_lease_dir_collect:
+ * @dir: no process may be running in it
+ * @pins: receives the objects that were added to @store, even on failure
+ * @copy: (nullable): receives progress updates
+ * @outputs: initialized by the caller; receives the new and changed files, including those that
+ *   cannot be retrieved, and the paths of removed inputs
+ * @error: #INF_ERROR_TOO_LARGE if a file exceeds the free disk space, or an error from the store
+ *
+ * Adds the output files to @store without copying them. Blocks while hashing.
+ */
+gboolean
+inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy,
+                       InfLeaseOutputs *outputs, GError **error)
+{
+  g_autoptr (GHashTable) found = g_hash_table_new (NULL, NULL);
+  g_autoptr (InfLeaseDir) loaded = dir->is_restored ? load_inputs (dir, error) : NULL;
+  Walk walk = { dir->is_restored ? loaded : dir, store, pins, copy, outputs->files, found, FALSE };
+
+  if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
+    return FALSE;
+  list_removed (&walk);
+  return inf_file_list_fits_message (outputs->files)
+         || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error);
+}
+
+/**
+ * inf_lease_dir_list:
+ * @dir: the job may be running in it
+ * @error: #INF_ERROR_FAILED
+ *
+ * Like inf_lease_dir_collect(), but neither reads nor changes any file. Blocks.
+ *
+ * Returns: (transfer full) (nullable): the entries that match @patterns, without hashes
+ */
+InfFileList *
+inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error)
+{
+  g_autoptr (InfFileList) files = inf_file_list_new ();
+  g_autoptr (GHashTable) found = g_hash_table_new (NULL, NULL);
+  g_autoptr (InfLeaseDir) loaded = dir->is_restored ? load_inputs (dir, error) : NULL;
+  Walk walk = {
+    .dir = dir->is_restored ? loaded : dir, .files = files, .found = found, .patterns = patterns
+  };
+
+  if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
+    return NULL;
+  if (walk.is_incomplete)
+    {
+      const InfMissingFile *last = files->missing->pdata[files->missing->len - 1];
+
+      inf_error_set (error, INF_ERROR_FAILED, "%s: %s", last->path,
+                     inf_missing_reason_to_text (last->reason));
+      return NULL;
+    }
+  list_removed (&walk);
+  g_ptr_array_set_size (files->missing, 0);
+  files->n_missing = 0;
+  return g_steal_pointer (&files);
+}
+
+/* Opens a file of a running job for reading, without following any link. Returns -1 and sets errno
+ * on failure. */
+int
+inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path)
+{
+  const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK,
+                                .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS };
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
+  int top_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+
+  if (top_fd < 0)
+    return -1;
+  int fd = (int)syscall (SYS_openat2, top_fd, place, &how, sizeof how), code = errno;
+  close (top_fd);
+  errno = code;
+  return fd;
+}
+
+/* Fills the new file @fd, and marks it as no output. Sets errno on failure. */
+static gboolean
+write_put_file (InfLeaseDir *dir, int fd, const char *job_path, GBytes *data, mode_t mode)
+{
+  struct timespec times[2] = { { .tv_nsec = UTIME_OMIT } };
+  struct stat top, info;
+
+  /* The kernel's own timestamps are so coarse that a change by the job could get the same one. */
+  clock_gettime (CLOCK_REALTIME, &times[1]);
+  /* If this node runs as root, the job's files belong to another user. */
+  if (!inf_fd_write_all (fd, g_bytes_get_data (data, NULL), g_bytes_get_size (data))
+      || fchmod (fd, mode) != 0 || futimens (fd, times) != 0 || stat (dir->job_path, &top) != 0
+      || (top.st_uid != geteuid () && fchown (fd, top.st_uid, top.st_gid) != 0)
+      || fstat (fd, &info) != 0)
+    return FALSE;
+  g_autofree char *marker = locate_put_marker (dir, job_path, &info);
+  inf_autofd int marker_fd = open (marker, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  return marker_fd >= 0;
+}
+
+/**
+ * inf_lease_dir_put:
+ * @dir: the job may be running in it
+ * @job_path: a safe path in a directory that exists
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED
+ *
+ * Atomically creates or replaces a file, without following any link. It becomes an output or a
+ * checkpoint file only if the job changes or renames it. Blocks.
+ */
+gboolean
+inf_lease_dir_put (InfLeaseDir *dir, const char *job_path, GBytes *data, GError **error)
+{
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
+  g_autofree char *parent = g_path_get_dirname (place), *name = g_path_get_basename (place);
+  g_autofree char *parent_path = inf_job_path_from_absolute (dir->working_dir, parent);
+  g_autofree char *canonical = inf_job_path_from_absolute (dir->working_dir, place);
+  g_autofree char *put_dir = g_build_filename (dir->path, "put", NULL);
+  g_autofree char *temporary = g_build_filename (put_dir, "XXXXXX", NULL);
+  struct stat parent_info, old;
+
+  if (!is_shared (dir, parent))
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not in the job's folder", parent);
+  inf_autofd int parent_fd = inf_lease_dir_open_file (dir, parent_path);
+  if (parent_fd < 0 && errno == ELOOP)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "'%s' leads through a symbolic link; use its real path", parent);
+  if (parent_fd < 0 || fstat (parent_fd, &parent_info) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open directory '%s'", parent);
+  gboolean exists = fstatat (parent_fd, name, &old, AT_SYMLINK_NOFOLLOW) == 0;
+  if (inf_is_placeholder (&parent_info) || (exists && inf_is_placeholder (&old)))
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is in the job's read-only software",
+                          place);
+  if (g_atomic_int_add (&dir->n_puts, 1) >= MAX_PUTS)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, "a job can receive at most %d files",
+                          MAX_PUTS);
+
+  /* The job cannot reach the file until it is complete. */
+  g_mkdir (put_dir, 0700);
+  inf_autofd int fd = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0600);
+  mode_t mode = exists && S_ISREG (old.st_mode) ? old.st_mode & 0777 : 0644;
+  gboolean is_written = fd >= 0 && write_put_file (dir, fd, canonical, data, mode);
+  /* A script cannot be started while it is open for writing. */
+  if (is_written && close (g_steal_fd (&fd)) == 0
+      && renameat (AT_FDCWD, temporary, parent_fd, name) == 0)
+    return TRUE;
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", place);
+  unlink (temporary);
+  return FALSE;
+}

@@ -1,0 +1,63 @@
+#pragma once
+
+#include "grid/host/stage/inf-lease-dir.h"
+#include "grid/host/lease/inf-meter-host.h"
+#include "grid/inf-job-context.h"
+#include "grid/lease/inf-lease-control.h"
+
+#define INF_TYPE_LEASE_FILES (inf_lease_files_get_type ())
+G_DECLARE_FINAL_TYPE (InfLeaseFiles, inf_lease_files, INF, LEASE_FILES, GObject)
+
+/**
+ * InfLeaseFiles:
+ *
+ * A lease's job description, directory and software. It downloads the software, the program and the
+ * input files, and removes the directory when it is finalized, unless that is kept.
+ *
+ * Signals:
+ * `software-ended`: getting the software has succeeded or failed
+ */
+
+/**
+ * InfSoftwareLimits:
+ * @can_overlay: whether sandboxes can use overlayfs
+ * @service: (nullable): the argument of @get_space_bytes, which is not called once it is gone
+ * @get_space_bytes: returns the disk space that the owner's limit leaves for the whole cache, after
+ *   the files and packs of all leases; %G_MAXUINT64 if there is no limit. Called in the main thread
+ * @input_bytes: the size of the job's inputs
+ * @memory_bytes: the lease's memory, which limits the size of the manifest
+ */
+typedef struct
+{
+  gboolean can_overlay;
+  GObject *service;
+  guint64 (*get_space_bytes) (GObject *service);
+  guint64 input_bytes;
+  guint64 memory_bytes;
+} InfSoftwareLimits;
+
+InfLeaseFiles *inf_lease_files_new (InfJobContext *context, InfEndpoint *submitter,
+                                    InfMeterHost *meter);
+
+gboolean inf_lease_files_open (InfLeaseFiles *files, InfLeasePrepare *prepare, GError **error);
+void inf_lease_files_restore (InfLeaseFiles *files, const char *path, InfLeasePrepare *prepare);
+void inf_lease_files_stage_async (InfLeaseFiles *files, const InfSoftwareLimits *limits,
+                                  InfLeaseFiles *leader, GCancellable *cancellable,
+                                  GAsyncReadyCallback callback, gpointer user_data);
+gboolean inf_lease_files_stage_finish (GAsyncResult *result, GError **error);
+void inf_lease_files_note_progress (InfLeaseFiles *files);
+void inf_lease_files_cancel (InfLeaseFiles *files);
+void inf_lease_files_release_packs (InfLeaseFiles *files);
+void inf_lease_files_release_software (InfLeaseFiles *files);
+
+InfLeasePrepare *inf_lease_files_get_prepare (InfLeaseFiles *files);
+GBytes *inf_lease_files_get_request (InfLeaseFiles *files);
+InfLeaseDir *inf_lease_files_get_dir (InfLeaseFiles *files);
+gboolean inf_lease_files_is_staged (InfLeaseFiles *files);
+gboolean inf_lease_files_is_leading (InfLeaseFiles *files, const InfPeerId *submitter,
+                                     const InfObject *manifest);
+InfCachedSoftware *inf_lease_files_get_software (InfLeaseFiles *files, InfManifest **ret_manifest);
+InfLeaseProgress inf_lease_files_get_progress (InfLeaseFiles *files);
+gint64 inf_lease_files_get_staging_us (InfLeaseFiles *files);
+guint64 inf_lease_files_get_disk_bytes (InfLeaseFiles *files);
+void inf_lease_files_set_disk_bytes (InfLeaseFiles *files, guint64 disk_bytes);

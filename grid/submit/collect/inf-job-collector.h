@@ -1,0 +1,7 @@
+#pragma once
+
+#include "grid/submit/collect/inf-job-checkpoints.h"
+
+void inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints,
+                              const InfJobResultStore *result_store, guint round,
+                              const InfJobHost *host);

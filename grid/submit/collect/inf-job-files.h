@@ -1,0 +1,12 @@
+#pragma once
+
+#include "grid/submit/lease/inf-job-hosts.h"
+
+void inf_job_files_list_async (InfJobHosts *self, GAsyncReadyCallback callback, gpointer user_data);
+GVariant *inf_job_files_list_finish (GAsyncResult *result, GError **error);
+void inf_job_files_read_async (InfJobHosts *self, const InfPeerId *host, const char *path,
+                               guint64 offset, GAsyncReadyCallback callback, gpointer user_data);
+GBytes *inf_job_files_read_finish (GAsyncResult *result, GError **error);
+void inf_job_files_put_async (InfJobHosts *self, const char *path, GBytes *data,
+                              GAsyncReadyCallback callback, gpointer user_data);
+gboolean inf_job_files_put_finish (GAsyncResult *result, GError **error);

@@ -1,7 +1,0 @@
-#pragma once
-
-#include "grid/submit/inf-job-checkpoints.h"
-
-void inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints,
-                              const InfJobResultStore *result_store, guint round,
-                              const InfJobHost *host);

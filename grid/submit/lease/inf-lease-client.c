@@ -1,0 +1,625 @@
+#include "grid/submit/lease/inf-lease-client-private.h"
+
+#include "common/inf-error.h"
+#include "discovery/identity/inf-owned-id.h"
+#include "grid/submit/plan/inf-job-planner.h"
+
+#include <string.h>
+
+#define POLL_INTERVAL_S 2
+#define KEEPALIVE_INTERVAL_US (10 * G_TIME_SPAN_SECOND)
+
+G_DEFINE_FINAL_TYPE (InfLeaseClient, inf_lease_client, G_TYPE_OBJECT)
+
+enum
+{
+  SIGNAL_APPROVAL_NEEDED,
+  SIGNAL_PROGRESS,
+  SIGNAL_USAGE,
+  SIGNAL_PAYMENT_FAILED,
+  N_SIGNALS
+};
+
+static guint signals[N_SIGNALS];
+
+static void
+inf_lease_client_finalize (GObject *object)
+{
+  InfLeaseClient *self = INF_LEASE_CLIENT (object);
+
+  g_clear_handle_id (&self->poll_timer, g_source_remove);
+  g_clear_handle_id (&self->payments.timer, g_source_remove);
+  g_clear_pointer (&self->lease, inf_lease_unref);
+  g_clear_pointer (&self->endpoint, inf_endpoint_unref);
+  g_clear_pointer (&self->first_endpoint, inf_endpoint_unref);
+  g_clear_pointer (&self->bill, g_bytes_unref);
+  g_clear_pointer (&self->statement, g_bytes_unref);
+  g_clear_pointer (&self->host_name, g_free);
+  g_clear_pointer (&self->end_reason, g_free);
+  inf_record_unref (self->request);
+  g_clear_pointer (&self->context, inf_job_context_unref);
+  G_OBJECT_CLASS (inf_lease_client_parent_class)->finalize (object);
+}
+
+static void
+inf_lease_client_class_init (InfLeaseClientClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_lease_client_finalize;
+  signals[SIGNAL_APPROVAL_NEEDED]
+      = g_signal_new ("approval-needed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL,
+                      NULL, NULL, G_TYPE_NONE, 0);
+  signals[SIGNAL_PROGRESS] = g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
+                                           0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  signals[SIGNAL_USAGE] = g_signal_new ("usage", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
+                                        NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
+  signals[SIGNAL_PAYMENT_FAILED]
+      = g_signal_new ("payment-failed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                      NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+}
+
+static void
+inf_lease_client_init (InfLeaseClient *self)
+{
+}
+
+/**
+ * inf_lease_client_new:
+ * @host_key: verifies the host's signatures
+ * @host_name: the host's name, for error messages
+ *
+ * Returns: (transfer full): a client without a lease
+ */
+InfLeaseClient *
+inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint, const InfPublicKey *host_key,
+                      const char *host_name)
+{
+  InfLeaseClient *self = g_object_new (INF_TYPE_LEASE_CLIENT, NULL);
+
+  self->context = inf_job_context_ref (context);
+  self->endpoint = inf_endpoint_ref (endpoint);
+  self->host_key = *host_key;
+  self->host_name = g_strdup (host_name);
+  return self;
+}
+
+/**
+ * inf_lease_client_new_held:
+ * @lease: a lease from before this node restarted
+ * @signed_ucredits: the highest amount that this node may have promised to the host before the
+ *   restart
+ *
+ * Returns: (transfer full): a client that holds @lease
+ */
+InfLeaseClient *
+inf_lease_client_new_held (InfJobContext *context, InfEndpoint *endpoint,
+                           const InfPublicKey *host_key, const char *host_name, InfLease *lease,
+                           guint64 signed_ucredits)
+{
+  InfLeaseClient *self = inf_lease_client_new (context, endpoint, host_key, host_name);
+
+  self->lease = inf_lease_ref (lease);
+  self->is_restored = TRUE;
+  self->signed_ucredits = signed_ucredits;
+  return self;
+}
+
+InfEndpoint *
+inf_lease_client_get_endpoint (InfLeaseClient *client)
+{
+  return client->endpoint;
+}
+
+/* Takes the host's current addresses from gossip, which may not have known them earlier. */
+void
+inf_lease_client_refresh_endpoint (InfLeaseClient *client)
+{
+  InfEndpoint *endpoint
+      = inf_job_planner_endpoint (client->context, inf_lease_client_get_host_id (client), NULL);
+
+  if (!endpoint)
+    return;
+  /* Callers may still use the peer id in the first endpoint. */
+  if (client->first_endpoint)
+    inf_endpoint_unref (client->endpoint);
+  else
+    client->first_endpoint = client->endpoint;
+  client->endpoint = endpoint;
+}
+
+const InfPeerId *
+inf_lease_client_get_host_id (InfLeaseClient *client)
+{
+  return inf_endpoint_get_peer_id (client->first_endpoint ? client->first_endpoint
+                                                          : client->endpoint);
+}
+
+const InfPublicKey *
+inf_lease_client_get_host_key (InfLeaseClient *client)
+{
+  return &client->host_key;
+}
+
+const char *
+inf_lease_client_get_host_name (InfLeaseClient *client)
+{
+  return client->host_name;
+}
+
+/**
+ * inf_lease_client_get_lease:
+ *
+ * Returns: (transfer none) (nullable): the signed lease, or %NULL until the host has granted it
+ */
+InfLease *
+inf_lease_client_get_lease (InfLeaseClient *client)
+{
+  return client->lease;
+}
+
+/**
+ * inf_lease_client_get_progress:
+ *
+ * Returns: (transfer none): the progress of the current upload or download; all zero before it
+ *   starts
+ */
+const InfLeaseProgress *
+inf_lease_client_get_progress (InfLeaseClient *client)
+{
+  return &client->progress;
+}
+
+/* Forgets a finished transfer, without emitting `progress`. */
+void
+inf_lease_client_reset_progress (InfLeaseClient *client)
+{
+  client->progress = (InfLeaseProgress){ 0 };
+}
+
+void
+inf_lease_client_set_progress (InfLeaseClient *self, const InfLeaseProgress *progress)
+{
+  self->progress = *progress;
+  g_signal_emit (self, signals[SIGNAL_PROGRESS], 0);
+}
+
+/* Returns: (transfer none): the id, which also serves as an #InfLeaseRef */
+const guint8 *
+inf_lease_client_get_lease_id (InfLeaseClient *self)
+{
+  return inf_lease_get_terms (self->lease)->lease_id;
+}
+
+/* Calls the host on behalf of @task, whose source is the client. @callback receives @task. */
+void
+inf_lease_client_call (GTask *task, const InfRpcMethod *method, gconstpointer request,
+                       GAsyncReadyCallback callback)
+{
+  InfLeaseClient *self = g_task_get_source_object (task);
+
+  inf_rpc_call_async (self->context->links, self->endpoint, method, request,
+                      g_task_get_cancellable (task), callback, task);
+}
+
+/* Like inf_rpc_call_finish(), but completes @task with the error if the call failed. */
+gboolean
+inf_lease_client_take_reply (GTask *task, GAsyncResult *result, gpointer ret_reply)
+{
+  GError *error = NULL;
+
+  if (inf_rpc_call_finish (result, ret_reply, &error))
+    return TRUE;
+  g_task_return_error (task, error);
+  return FALSE;
+}
+
+/* Completes a task, and stores the reply as its data. */
+static void
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  gpointer reply;
+
+  if (!inf_lease_client_take_reply (task, result, &reply))
+    return;
+  g_task_set_task_data (task, reply, inf_record_unref);
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_polled (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfLeaseClient) self = user_data;
+  g_autoptr (InfLeaseProgress) progress = NULL;
+  g_autoptr (GError) error = NULL;
+
+  self->is_polling = FALSE;
+  if (!inf_rpc_call_finish (result, &progress, &error))
+    g_info ("cannot get the transfer progress from %s: %s", self->host_name, error->message);
+  else if (self->poll_timer > 0 && progress->done_bytes != self->progress.done_bytes)
+    inf_lease_client_set_progress (self, progress);
+}
+
+static gboolean
+poll_progress (gpointer user_data)
+{
+  InfLeaseClient *self = user_data;
+
+  if (!self->is_polling)
+    inf_rpc_call_async (self->context->links, self->endpoint, &inf_method_lease_progress,
+                        inf_lease_client_get_lease_id (self), NULL, on_polled, g_object_ref (self));
+  self->is_polling = TRUE;
+  return G_SOURCE_CONTINUE;
+}
+
+/* Polls the host's progress during a call that has no timeout. The job's state machine times out if
+ * there is no progress. */
+void
+inf_lease_client_start_polling (InfLeaseClient *self)
+{
+  self->progress = (InfLeaseProgress){ 0 };
+  g_clear_handle_id (&self->poll_timer, g_source_remove);
+  self->poll_timer = g_timeout_add_seconds (POLL_INTERVAL_S, poll_progress, self);
+}
+
+void
+inf_lease_client_stop_polling (InfLeaseClient *self)
+{
+  g_clear_handle_id (&self->poll_timer, g_source_remove);
+  /* The last poll came before the end. */
+  self->progress.done_bytes = self->progress.size_bytes;
+}
+
+/**
+ * inf_lease_client_send_keepalive:
+ *
+ * Keeps the lease alive while the job's inputs are being hashed or sent to other hosts, or other
+ * hosts wait for their owners. A host drops a lease after a minute without activity.
+ */
+void
+inf_lease_client_send_keepalive (InfLeaseClient *client)
+{
+  gint64 now_us = g_get_monotonic_time ();
+
+  if (!client->lease || now_us < client->keepalive_us + KEEPALIVE_INTERVAL_US)
+    return;
+  client->keepalive_us = now_us;
+  poll_progress (client);
+}
+
+/* With another id, the vouchers could be redeemed by another host or in another grid, and a free
+ * lease could be mistaken for another host's lease in the ledger. */
+static gboolean
+check_lease_id (InfLeaseClient *self, const InfLeaseTerms *terms, GError **error)
+{
+  const InfPair pair = inf_pair_of_lease (&self->context->grid_id, terms);
+  guint8 id[INF_LEASE_ID_SIZE_BYTES];
+
+  if (terms->price_ucredits == 0)
+    return inf_owned_id_belongs_to (terms->lease_id, inf_lease_client_get_host_id (self))
+           || inf_error_set (error, INF_ERROR_INVALID, "the lease's id belongs to another node");
+  inf_pair_make_lease_id (&pair, terms->number, id);
+  return memcmp (id, terms->lease_id, sizeof id) == 0
+         || inf_error_set (error, INF_ERROR_INVALID, "the lease's id does not match its number");
+}
+
+static void
+on_requested (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfLeaseClient *self = g_task_get_source_object (task);
+  GError *error = NULL;
+  g_autoptr (InfLeaseData) reply = NULL;
+
+  inf_rpc_call_finish (result, &reply, &error);
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL) && !self->is_asking_owner
+      && !g_task_had_error (task))
+    {
+      g_error_free (error);
+      self->is_asking_owner = TRUE;
+      inf_lease_client_call (g_object_ref (task), &inf_method_lease_ask_owner, self->request,
+                             on_requested);
+      g_signal_emit (self, signals[SIGNAL_APPROVAL_NEEDED], 0);
+      return;
+    }
+  /* The host knows of payments that this node's ledger lacks. */
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_NO_CREDITS))
+    inf_pair_sync_refresh (self->context->pair_sync);
+  g_autoptr (InfLease) lease = reply ? inf_lease_from_bytes (reply->data, &error) : NULL;
+  gboolean valid = lease
+                   && inf_lease_verify (lease, &self->host_key,
+                                        inf_keypair_get_public_key (self->context->keypair),
+                                        self->request, &error)
+                   && check_lease_id (self, inf_lease_get_terms (lease), &error);
+  if (!valid)
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  self->lease = g_steal_pointer (&lease);
+  g_task_return_boolean (task, TRUE);
+}
+
+/**
+ * inf_lease_client_request_async:
+ * @request: from inf_record_new(); the client keeps a reference
+ * @cancellable: (nullable)
+ *
+ * Requests a lease. Succeeds if the host signs terms that match @request. If the host's owner must
+ * accept the request, waits for the decision; the error is then #INF_ERROR_DECLINED or
+ * #INF_ERROR_EXPIRED.
+ */
+void
+inf_lease_client_request_async (InfLeaseClient *client, InfLeaseRequest *request,
+                                GCancellable *cancellable, GAsyncReadyCallback callback,
+                                gpointer user_data)
+{
+  inf_record_unref (client->request);
+  client->request = inf_record_ref (request);
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_request, request, on_requested);
+}
+
+gboolean
+inf_lease_client_request_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+static void
+on_duration_set (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfLeaseClient *self = g_task_get_source_object (task);
+  InfLeaseExtension *extension = g_task_get_task_data (task);
+  g_autoptr (InfLeaseData) reply = NULL;
+  GError *error = NULL;
+
+  inf_rpc_call_finish (result, &reply, &error);
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL) && !extension->can_wait)
+    {
+      g_error_free (error);
+      extension->can_wait = TRUE;
+      inf_rpc_call_with_timeout_async (
+          self->context->links, self->endpoint, &inf_method_lease_extend, extension,
+          inf_method_lease_ask_owner.timeout_ms, g_task_get_cancellable (task), on_duration_set,
+          g_object_ref (task));
+      return;
+    }
+  g_autoptr (InfLease) extended = reply ? inf_lease_from_bytes (reply->data, &error) : NULL;
+  if (extended && inf_lease_extend (self->lease, extended, extension->duration_us, &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+/**
+ * inf_lease_client_set_duration_async:
+ * @client: a client that holds a lease
+ * @duration_us: how long the program may run in total
+ * @cancellable: (nullable)
+ *
+ * Asks the host to sign the lease with another duration, and waits for its owner if necessary.
+ * Payments are not affected; see inf_lease_client_extend_payment().
+ */
+void
+inf_lease_client_set_duration_async (InfLeaseClient *client, gint64 duration_us,
+                                     GCancellable *cancellable, GAsyncReadyCallback callback,
+                                     gpointer user_data)
+{
+  GTask *task = g_task_new (client, cancellable, callback, user_data);
+  InfLeaseExtension *extension = g_new0 (InfLeaseExtension, 1);
+
+  memcpy (extension->lease_id, inf_lease_client_get_lease_id (client), sizeof extension->lease_id);
+  extension->duration_us = duration_us;
+  g_task_set_task_data (task, extension, g_free);
+  inf_lease_client_call (task, &inf_method_lease_extend, extension, on_duration_set);
+}
+
+gboolean
+inf_lease_client_set_duration_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+static void
+on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  inf_lease_client_stop_polling (g_task_get_source_object (user_data));
+  on_reply (source, result, user_data);
+}
+
+/**
+ * inf_lease_client_prepare_async:
+ * @client: a client that holds a lease
+ * @prepare: has all files, even if their list is stored; its `list_content_bytes` is 0
+ * @cancellable: (nullable)
+ *
+ * Sends the job's file list, participants and limits. Completes when the host has every file.
+ */
+void
+inf_lease_client_prepare_async (InfLeaseClient *client, const InfLeasePrepare *prepare,
+                                GCancellable *cancellable, GAsyncReadyCallback callback,
+                                gpointer user_data)
+{
+  InfLeasePrepare sent = *prepare;
+
+  if (inf_object_is_known (&sent.list))
+    sent.list_content_bytes = inf_tree_count_bytes (g_steal_pointer (&sent.files)->files);
+  inf_lease_client_start_polling (client);
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_prepare, &sent, on_prepared);
+}
+
+gboolean
+inf_lease_client_prepare_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+/**
+ * inf_lease_client_check_async:
+ * @client: a client whose host has received the input files
+ * @cancellable: (nullable)
+ *
+ * Runs the pre-launch check, in which the host starts its sandbox and pings the job's other nodes.
+ */
+void
+inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancellable,
+                              GAsyncReadyCallback callback, gpointer user_data)
+{
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_check, inf_lease_client_get_lease_id (client), on_reply);
+}
+
+/* Returns: (transfer none) (nullable): the host's reply, valid as long as @result */
+const InfLeaseChecked *
+inf_lease_client_check_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error) ? g_task_get_task_data (G_TASK (result))
+                                                           : NULL;
+}
+
+/**
+ * inf_lease_client_terminate_async:
+ * @cancellable: (nullable)
+ *
+ * Asks the host to send SIGTERM to the running program. Completes when the program has exited
+ * there, or fails if the host is unreachable.
+ */
+void
+inf_lease_client_terminate_async (InfLeaseClient *client, GCancellable *cancellable,
+                                  GAsyncReadyCallback callback, gpointer user_data)
+{
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_terminate, inf_lease_client_get_lease_id (client),
+                         on_reply);
+}
+
+gboolean
+inf_lease_client_terminate_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+static void
+on_status_sent (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  static const InfLeaseUsage unknown = { .cpu_milli = -1, .memory_bytes = -1 };
+  g_autoptr (InfLeaseClient) self = user_data;
+  g_autoptr (InfLeaseUsage) usage = NULL;
+  g_autoptr (GError) error = NULL;
+
+  self->is_sending_status = FALSE;
+  if (!inf_rpc_call_finish (result, &usage, &error))
+    g_debug ("cannot get a job's resource use from %s: %s", self->host_name, error->message);
+  g_signal_emit (self, signals[SIGNAL_USAGE], 0, usage ? usage : &unknown);
+}
+
+/**
+ * inf_lease_client_send_status:
+ * @progress: 0 to 1, or -1 if unknown
+ * @text: (nullable): the program's progress message
+ *
+ * Sends the job's progress to the host, and emits `usage` with the reply. Does nothing while an
+ * earlier call is pending.
+ */
+void
+inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text)
+{
+  InfLeaseStatus status = { .progress = progress, .text = (char *)text };
+
+  if (client->is_sending_status)
+    return;
+  client->is_sending_status = TRUE;
+  memcpy (status.lease_id, inf_lease_client_get_lease_id (client), sizeof status.lease_id);
+  inf_rpc_call_async (client->context->links, client->endpoint, &inf_method_job_status, &status,
+                      NULL, on_status_sent, g_object_ref (client));
+}
+
+static void
+on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfLeaseClient *self = g_task_get_source_object (task);
+  g_autoptr (InfLeaseStopped) stopped = NULL;
+
+  if (!inf_lease_client_take_reply (task, result, &stopped))
+    return;
+  self->is_stopped = TRUE;
+  if (stopped->bill)
+    {
+      g_bytes_unref (self->bill);
+      self->bill = g_steal_pointer (&stopped->bill);
+    }
+  if (stopped->reason)
+    {
+      g_free (self->end_reason);
+      self->end_reason = g_steal_pointer (&stopped->reason);
+    }
+  g_task_return_boolean (task, TRUE);
+}
+
+/**
+ * inf_lease_client_stop_async:
+ * @client: a client that holds a lease
+ * @reason: a one-line message for the host's owner
+ * @extra_timeout_us: how much longer than usual to wait for the host
+ *
+ * Stops the job on the host. Completes when no process is left there and the bill has arrived.
+ */
+void
+inf_lease_client_stop_async (InfLeaseClient *client, const char *reason, gint64 extra_timeout_us,
+                             GAsyncReadyCallback callback, gpointer user_data)
+{
+  InfLeaseStop stop = { .reason = (char *)reason };
+
+  inf_lease_client_stop_paying (client);
+  memcpy (stop.lease_id, inf_lease_client_get_lease_id (client), sizeof stop.lease_id);
+  inf_rpc_call_with_timeout_async (client->context->links, client->endpoint, &inf_method_lease_stop,
+                                   &stop,
+                                   inf_method_lease_stop.timeout_ms + extra_timeout_us / 1000, NULL,
+                                   on_stopped, g_task_new (client, NULL, callback, user_data));
+}
+
+gboolean
+inf_lease_client_stop_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+gboolean
+inf_lease_client_is_stopped (InfLeaseClient *client)
+{
+  return client->is_stopped;
+}
+
+/**
+ * inf_lease_client_get_end_reason:
+ *
+ * Returns: (transfer none) (nullable): the reason from the host's stop reply if the host ended the
+ *   lease itself, otherwise %NULL
+ */
+const char *
+inf_lease_client_get_end_reason (InfLeaseClient *client)
+{
+  return client->end_reason;
+}
+
+/* Writes @data to the file with the job path @path, while the program is running. */
+void
+inf_lease_client_put_async (InfLeaseClient *client, const char *path, GBytes *data,
+                            GCancellable *cancellable, GAsyncReadyCallback callback,
+                            gpointer user_data)
+{
+  InfLeasePut request = { .path = (char *)path, .data = data };
+
+  memcpy (request.lease_id, inf_lease_client_get_lease_id (client), sizeof request.lease_id);
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_put, &request, on_reply);
+}
+
+gboolean
+inf_lease_client_put_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
+}

@@ -1,0 +1,362 @@
+#include "grid/submit/lease/inf-settlement-sender.h"
+
+#include "common/inf-backoff.h"
+#include "common/inf-base32.h"
+#include "common/inf-error.h"
+#include "grid/submit/lease/inf-lease-client.h"
+#include "grid/submit/plan/inf-job-planner.h"
+
+#include <string.h>
+
+#define OVERDUE_CHECK_INTERVAL_S 3600
+
+static const InfBackoff backoff
+    = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 2, .max_us = 30 * G_TIME_SPAN_SECOND };
+
+struct _InfSettlementSender
+{
+  GObject parent;
+
+  InfJobContext *context;
+  InfJobQueue *jobs; /* weak; NULL until its jobs have resumed */
+  guint retry_timer;
+  guint n_retries;
+  guint overdue_timer;
+};
+
+G_DEFINE_FINAL_TYPE (InfSettlementSender, inf_settlement_sender, G_TYPE_OBJECT)
+
+static void
+inf_settlement_sender_finalize (GObject *object)
+{
+  InfSettlementSender *self = INF_SETTLEMENT_SENDER (object);
+
+  g_clear_handle_id (&self->retry_timer, g_source_remove);
+  g_clear_handle_id (&self->overdue_timer, g_source_remove);
+  g_clear_weak_pointer (&self->jobs);
+  inf_job_context_unref (self->context);
+  G_OBJECT_CLASS (inf_settlement_sender_parent_class)->finalize (object);
+}
+
+static void
+inf_settlement_sender_class_init (InfSettlementSenderClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_settlement_sender_finalize;
+}
+
+static void
+inf_settlement_sender_init (InfSettlementSender *self)
+{
+}
+
+static void deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id);
+
+static gboolean
+on_retry_timer (gpointer user_data)
+{
+  InfSettlementSender *self = user_data;
+
+  self->retry_timer = 0;
+  deliver_all_to (self, NULL);
+  return G_SOURCE_REMOVE;
+}
+
+/* A timer is needed because a host may restart without gossip noticing, or be unreachable just
+ * after it rejoins. */
+static void
+deliver_later (InfSettlementSender *self)
+{
+  if (self->retry_timer > 0)
+    return;
+  self->retry_timer = inf_backoff_add_timeout (&backoff, &self->n_retries, on_retry_timer, self);
+}
+
+/* A settlement that is being resent. */
+typedef struct
+{
+  InfSettlementSender *sender;
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+} Delivery;
+
+static void
+on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Delivery *delivery = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_rpc_call_finish (result, NULL, &error)
+      || !inf_ledger_settlement_delivered (delivery->sender->context->ledger, delivery->lease_id,
+                                           &error))
+    {
+      g_debug ("cannot deliver a settlement: %s", error->message);
+      /* If the host refused for a reason other than a full disk, retry only when it reconnects. */
+      if (inf_error_is_unreachable (error)
+          || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT)
+          || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
+        deliver_later (delivery->sender);
+    }
+  g_object_unref (delivery->sender);
+  g_free (delivery);
+}
+
+static void
+deliver (InfSettlementSender *self, const InfLedgerSettlement *settlement)
+{
+  g_autoptr (InfEndpoint) endpoint
+      = inf_job_planner_endpoint (self->context, &settlement->host, NULL);
+  Delivery *delivery;
+
+  if (!endpoint)
+    return;
+  delivery = g_new0 (Delivery, 1);
+  delivery->sender = g_object_ref (self);
+  memcpy (delivery->lease_id, settlement->lease_id, sizeof delivery->lease_id);
+  inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_close, settlement->lease_id,
+                      NULL, on_delivered, delivery);
+}
+
+static gboolean
+is_peer_alive (InfSettlementSender *self, const InfPeerId *peer_id)
+{
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, peer_id);
+
+  return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
+}
+
+/* Returns: (nullable): the host of @job, in any attempt, that granted the lease with @terms */
+static const InfJobHost *
+find_host (const InfJob *job, const InfLeaseTerms *terms)
+{
+  for (guint i = 0; job && i < job->hosts->len + job->past_hosts->len; i++)
+    {
+      const InfJobHost *host = i < job->hosts->len ? job->hosts->pdata[i]
+                                                   : job->past_hosts->pdata[i - job->hosts->len];
+
+      if (memcmp (host->lease_id, terms->lease_id, sizeof host->lease_id) == 0)
+        return host;
+    }
+  return NULL;
+}
+
+/* Returns: (transfer full) (nullable) */
+static InfJob *
+get_job (InfSettlementSender *self, const InfLeaseTerms *terms)
+{
+  g_autofree char *id = inf_base32_encode (terms->job_id, sizeof terms->job_id);
+
+  return self->jobs ? inf_job_queue_get (self->jobs, id, NULL) : NULL;
+}
+
+/* Replaces the job's estimate with the amount that was booked. */
+static void
+record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guint64 paid_ucredits)
+{
+  g_autoptr (InfJob) job = get_job (self, terms);
+  const InfJobHost *host = find_host (job, terms);
+
+  if (!host)
+    return;
+  inf_job_remove_missing_bill (job, host);
+  inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
+  inf_job_store_put (self->context->job_store, job, NULL);
+}
+
+/* Pays the last cost that the host reported, and refunds the rest. If the host ever returns, its
+ * record corrects the ledger. */
+static void
+settle_overdue (InfSettlementSender *self, const InfLedgerEscrow *held, const InfLeaseTerms *terms)
+{
+  g_autoptr (InfJob) job = get_job (self, terms);
+  const InfJobHost *host = find_host (job, terms);
+  guint64 paid_ucredits = host ? MIN (host->spent_ucredits, held->signed_ucredits) : 0;
+  g_autoptr (GError) error = NULL;
+
+  if (inf_ledger_settle_paid (self->context->ledger, held->lease_id, paid_ucredits,
+                              g_get_real_time (), &error))
+    record_late_payment (self, terms, paid_ucredits);
+  else
+    g_warning ("cannot refund a prepayment: %s", error->message);
+}
+
+static void
+on_abandoned_closed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfSettlementSender) self = user_data;
+  g_autoptr (GError) error = NULL;
+  guint64 paid_ucredits;
+
+  if (inf_lease_client_close_finish (INF_LEASE_CLIENT (source), result, &paid_ucredits, &error))
+    {
+      record_late_payment (
+          self, inf_lease_get_terms (inf_lease_client_get_lease (INF_LEASE_CLIENT (source))),
+          paid_ucredits);
+      return;
+    }
+  /* The host has lost the lease. Its record in the DHT refunds the unused part. */
+  if (inf_error_is_not_found (error))
+    inf_lease_client_close_locally (INF_LEASE_CLIENT (source), &paid_ucredits, NULL);
+  deliver_later (self);
+}
+
+static gboolean
+is_abandoned (InfSettlementSender *self, const InfLedgerEscrow *held)
+{
+  InfJobRunner *runner = inf_job_queue_find_active (self->jobs, held->job_id);
+  const InfJobHost *host = runner ? inf_job_get_host (runner->driver->job, &held->host) : NULL;
+
+  if (!runner)
+    {
+      /* A job that is suspended for a shutdown has no runner either. */
+      g_autofree char *id = inf_base32_encode (held->job_id, sizeof held->job_id);
+      g_autoptr (GError) error = NULL;
+      g_autoptr (InfJob) job = inf_job_queue_get (self->jobs, id, &error);
+
+      return job ? inf_job_is_finished (job) : inf_error_is_not_found (error);
+    }
+  return !host || host->lease == INF_JOB_LEASE_CLOSED
+         || memcmp (host->lease_id, held->lease_id, sizeof held->lease_id) != 0;
+}
+
+/* Stops and settles the prepaid leases that their jobs gave up while the host was unreachable. */
+static void
+close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
+{
+  g_autoptr (GPtrArray) escrows
+      = self->jobs ? inf_ledger_list_escrows (self->context->ledger, NULL) : NULL;
+
+  for (guint i = 0; escrows && i < escrows->len; i++)
+    {
+      const InfLedgerEscrow *held = escrows->pdata[i];
+
+      if (!held->lease || held->signed_ucredits == 0
+          || (peer_id && !inf_peer_id_equal (&held->host, peer_id)) || !is_abandoned (self, held))
+        continue;
+      g_autoptr (InfLease) lease = inf_lease_from_bytes (held->lease, NULL);
+      const InfLeaseTerms *terms = lease ? inf_lease_get_terms (lease) : NULL;
+      if (!terms)
+        continue;
+      if (terms->expires_unix_us < g_get_real_time () - INF_PAIR_BILL_TIMEOUT_US)
+        {
+          settle_overdue (self, held, terms);
+          continue;
+        }
+      g_autoptr (InfEndpoint) endpoint
+          = inf_job_planner_endpoint (self->context, &held->host, NULL);
+      if (!endpoint || !(peer_id || is_peer_alive (self, &held->host)))
+        continue;
+      g_autoptr (InfLeaseClient) client = inf_lease_client_new_held (
+          self->context, endpoint, &terms->host, "a host", lease, held->signed_ucredits);
+      inf_lease_client_close_async (client, on_abandoned_closed, g_object_ref (self));
+    }
+}
+
+static gboolean
+on_overdue_timer (gpointer user_data)
+{
+  close_abandoned (user_data, NULL);
+  return G_SOURCE_CONTINUE;
+}
+
+/* Resends unconfirmed `lease.close` calls to @peer_id, or to all live hosts if @peer_id is NULL. */
+static void
+deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id)
+{
+  g_autoptr (GPtrArray) settlements = inf_ledger_list_settlements (self->context->ledger, NULL);
+
+  for (guint i = 0; settlements && i < settlements->len; i++)
+    {
+      const InfLedgerSettlement *settlement = settlements->pdata[i];
+      if (peer_id ? inf_peer_id_equal (&settlement->host, peer_id)
+                  : is_peer_alive (self, &settlement->host))
+        deliver (self, settlement);
+    }
+  close_abandoned (self, peer_id);
+}
+
+/* Resends unconfirmed `lease.close` calls when a host connects. A host that restarts within seconds
+ * is never declared dead, so the new connection is the only sign of the restart. */
+static void
+on_link_up (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
+{
+  deliver_all_to (user_data, peer_id);
+}
+
+static void
+on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
+{
+  InfSettlementSender *self = user_data;
+
+  self->n_retries = 0;
+  deliver_all_to (self, peer_id);
+}
+
+static gboolean
+has_lost_host (const InfJob *job)
+{
+  for (guint i = 0; i < job->hosts->len; i++)
+    if (((InfJobHost *)job->hosts->pdata[i])->contact != INF_JOB_CONTACT_OK)
+      return TRUE;
+  return inf_job_is_finished (job) && job->run.notice;
+}
+
+static void
+on_job_changed (InfJobQueue *jobs, InfJob *job, InfSettlementSender *self)
+{
+  g_autoptr (GPtrArray) settlements
+      = inf_job_is_finished (job) ? inf_ledger_list_settlements (self->context->ledger, NULL)
+                                  : NULL;
+
+  if ((settlements && settlements->len > 0) || has_lost_host (job))
+    deliver_later (self);
+}
+
+/**
+ * inf_settlement_sender_new:
+ * @jobs: the jobs whose leases may leave settlements unconfirmed
+ */
+InfSettlementSender *
+inf_settlement_sender_new (InfJobContext *context, InfJobQueue *jobs)
+{
+  InfSettlementSender *self = g_object_new (INF_TYPE_SETTLEMENT_SENDER, NULL);
+
+  self->context = inf_job_context_ref (context);
+  self->overdue_timer = g_timeout_add_seconds (OVERDUE_CHECK_INTERVAL_S, on_overdue_timer, self);
+  g_signal_connect_object (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), self, 0);
+  g_signal_connect_object (context->links, "link-up", G_CALLBACK (on_link_up), self, 0);
+  g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self, 0);
+  return self;
+}
+
+/**
+ * inf_settlement_sender_settle_orphans:
+ * @jobs: must have resumed its jobs
+ *
+ * Closes credit reservations (escrows) that belong to a finished or unknown job. They can remain
+ * after a power failure or file damage, because the ledger and the job store are separate files.
+ */
+void
+inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jobs)
+{
+  g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (self->context->ledger, NULL);
+
+  g_set_weak_pointer (&self->jobs, jobs);
+  for (guint i = 0; escrows && i < escrows->len; i++)
+    {
+      const InfLedgerEscrow *held = escrows->pdata[i];
+      g_autoptr (InfLease) lease = held->lease ? inf_lease_from_bytes (held->lease, NULL) : NULL;
+      g_autoptr (GError) error = NULL;
+      guint64 paid_ucredits;
+
+      if (!lease || inf_job_queue_find_active (jobs, held->job_id))
+        continue;
+      g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&held->host, (const char *[]){ NULL });
+      g_autoptr (InfLeaseClient) client
+          = inf_lease_client_new_held (self->context, endpoint, &inf_lease_get_terms (lease)->host,
+                                       "a host", lease, held->signed_ucredits);
+      if (inf_lease_client_is_prepaid (client)
+          || inf_lease_client_close_locally (client, &paid_ucredits, &error))
+        deliver_later (self);
+      else
+        g_warning ("cannot refund the credits reserved for a lost job: %s", error->message);
+    }
+}

@@ -1,0 +1,438 @@
+#include "grid/submit/plan/inf-dispatcher.h"
+
+#include "common/inf-backoff.h"
+#include "grid/submit/plan/inf-host-metrics.h"
+#include "grid/submit/plan/inf-host-offers.h"
+#include "grid/submit/plan/inf-job-planner.h"
+#include "grid/submit/plan/inf-schedule.h"
+
+/* Assigns hosts to this node's jobs by running the scheduler over the queue (a pass). A pass
+ * runs immediately when a job is added or slots are freed, and at most once a second for gossip
+ * updates. A job that keeps waiting causes no disk writes. */
+
+#define GOSSIP_PAUSE_US G_TIME_SPAN_SECOND
+/* The maximum time between scheduler runs. They must be periodic, because there is no
+ * notification when the credit balance grows. */
+#define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
+/* Scheduler runs over a long queue use at most 1/PAUSE_FACTOR of the main loop's time. */
+#define PAUSE_FACTOR 4
+#define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)
+#define N_HISTORY_JOBS 50
+#define UNREACHABLE_EXPIRY_US G_TIME_SPAN_HOUR
+/* The delay before asking a host again after it refused a job. It doubles each time. */
+static const InfBackoff refusal_backoff
+    = { .first_us = 250 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = MAX_PAUSE_US };
+/* How long a new job waits for hosts to say how many slots they have, before gossip is trusted. */
+#define OFFER_TIMEOUT_US (5 * G_TIME_SPAN_SECOND)
+
+typedef struct
+{
+  InfDispatcher *dispatcher;
+  InfJobRunner *runner;
+  InfJob *job;
+  InfScheduleJob scheduled;
+  guint64 ticket; /* number on hosts' waitlists; 0 until needed */
+  guint n_refusals;
+  gint64 refused_until_us;
+} Entry;
+
+typedef struct
+{
+  InfPeerId one, other;
+  gint64 until_us;
+} Pair;
+
+struct _InfDispatcher
+{
+  InfJobContext *context;
+  InfHostOffers *offers;
+  InfHostMetrics *metrics;
+  GPtrArray *entries;        /* one Entry per job, oldest first */
+  GHashTable *durations;     /* program → gint64: its last running time in microseconds */
+  GArray *unreachable_pairs; /* of Pair: hosts that could not reach each other */
+  guint timer;
+  gint64 due_us;
+  gint64 last_pass_us;
+  gint64 earliest_pass_us;
+};
+
+static gboolean on_pass_due (gpointer user_data);
+
+static void
+schedule_pass (InfDispatcher *self, gint64 due_us)
+{
+  due_us = MAX (due_us, self->earliest_pass_us);
+  if (self->timer > 0 && self->due_us <= due_us)
+    return;
+  gint64 left_us = due_us - g_get_monotonic_time ();
+  gint64 wait_us = MAX (left_us, 0);
+  g_clear_handle_id (&self->timer, g_source_remove);
+  self->due_us = due_us;
+  self->timer = g_timeout_add ((guint)((wait_us + 999) / 1000), on_pass_due, self);
+}
+
+static void
+pass_soon (gpointer dispatcher)
+{
+  schedule_pass (dispatcher, 0);
+}
+
+/* A larger offer means that a job has ended on @host, which also frees its memory. */
+static void
+on_offer_changed (const InfPeerId *host, gboolean has_grown, gpointer dispatcher)
+{
+  InfDispatcher *self = dispatcher;
+  gint64 soon_us = g_get_monotonic_time () + GOSSIP_PAUSE_US;
+
+  for (guint i = 0; has_grown && i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+      GHashTable *refusers = entry->scheduled.refusers;
+
+      if (refusers && GPOINTER_TO_INT (g_hash_table_lookup (refusers, host)) == INF_ERROR_BUSY)
+        entry->refused_until_us = MIN (entry->refused_until_us, soon_us);
+    }
+  pass_soon (self);
+}
+
+static void
+entry_free (gpointer data)
+{
+  g_autofree Entry *entry = data;
+
+  g_signal_handlers_disconnect_by_data (entry->runner->driver, entry->dispatcher);
+  g_clear_pointer (&entry->scheduled.refusers, g_hash_table_unref);
+  g_object_unref (entry->runner);
+}
+
+static void
+note_duration (InfDispatcher *self, InfJob *job)
+{
+  const InfJobStep *step = &job->steps[INF_JOB_RUNNING];
+  gint64 ran_us = step->ended_unix_us - step->began_unix_us;
+
+  if (job->state == INF_JOB_DONE && ran_us > 0)
+    g_hash_table_replace (self->durations, g_strdup (job->spec->program),
+                          g_memdup2 (&ran_us, sizeof ran_us));
+}
+
+static gint64
+expect_duration_us (InfDispatcher *self, const InfJobSpec *spec)
+{
+  if (spec->time_limit_us != INF_JOB_SPEC_DEFAULT_TIME_US)
+    return (gint64)spec->time_limit_us;
+  const gint64 *before_us = g_hash_table_lookup (self->durations, spec->program);
+  return before_us ? MIN (*before_us, (gint64)spec->time_limit_us) : DEFAULT_DURATION_US;
+}
+
+/**
+ * inf_dispatcher_new:
+ *
+ * Returns: (transfer full): a dispatcher without jobs. It loads the running times of recent jobs,
+ *   to estimate those of new ones
+ */
+InfDispatcher *
+inf_dispatcher_new (InfJobContext *context)
+{
+  InfDispatcher *self = g_new0 (InfDispatcher, 1);
+  g_autoptr (InfJobRows) done
+      = inf_job_store_select (context->job_store, "done", 0, N_HISTORY_JOBS, NULL, NULL);
+
+  self->context = inf_job_context_ref (context);
+  self->offers = inf_host_offers_new (context, on_offer_changed, self);
+  self->metrics = inf_host_metrics_new ();
+  self->entries = g_ptr_array_new_with_free_func (entry_free);
+  self->durations = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  self->unreachable_pairs = g_array_new (FALSE, FALSE, sizeof (Pair));
+  for (guint i = done ? inf_job_rows_get_n (done) : 0; i-- > 0;)
+    {
+      g_autoptr (InfJob) job = inf_job_rows_read (done, i);
+
+      if (job)
+        note_duration (self, job);
+    }
+  return self;
+}
+
+void
+inf_dispatcher_free (InfDispatcher *dispatcher)
+{
+  if (!dispatcher)
+    return;
+  g_clear_handle_id (&dispatcher->timer, g_source_remove);
+  g_ptr_array_unref (dispatcher->entries);
+  g_hash_table_unref (dispatcher->durations);
+  g_array_unref (dispatcher->unreachable_pairs);
+  inf_host_metrics_free (dispatcher->metrics);
+  inf_host_offers_free (dispatcher->offers);
+  inf_job_context_unref (dispatcher->context);
+  g_free (dispatcher);
+}
+
+static InfSchedule *
+begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
+{
+  gint64 now_us = g_get_monotonic_time ();
+  guint share;
+
+  inf_host_metrics_apply (self->metrics, planner->candidates, planner->n_candidates, now_us);
+  InfSchedule *schedule = inf_schedule_new (planner->candidates, planner->n_candidates);
+  for (guint i = 0; i < planner->n_candidates; i++)
+    if (inf_host_offers_get_share (self->offers, &planner->candidates[i].id, &share))
+      inf_schedule_set_share (schedule, &planner->candidates[i].id, share);
+
+  for (guint i = self->unreachable_pairs->len; i-- > 0;)
+    {
+      const Pair *pair = &g_array_index (self->unreachable_pairs, Pair, i);
+
+      if (now_us < pair->until_us)
+        inf_schedule_add_unreachable_pair (schedule, &pair->one, &pair->other);
+      else
+        g_array_remove_index (self->unreachable_pairs, i);
+    }
+
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+      InfJobSpec *spec = entry->job->spec;
+      InfJobState state = entry->job->state;
+      GPtrArray *hosts = entry->job->hosts;
+      gint64 left_us = state > INF_JOB_RUNNING ? 0 : expect_duration_us (self, spec);
+
+      if (state == INF_JOB_RUNNING)
+        left_us -= inf_job_driver_get_time_in_state_us (entry->runner->driver);
+      for (guint k = 0; k < hosts->len; k++)
+        {
+          const InfJobHost *host = hosts->pdata[k];
+
+          if (inf_job_hosts_holds_slots (entry->runner->hosts, host))
+            inf_schedule_add_lease (schedule, &host->peer_id, host->slots,
+                                    inf_job_spec_get_memory_bytes (spec, host->slots), left_us);
+        }
+    }
+  return schedule;
+}
+
+/* Remembers the hosts that refused a job, so that they are asked again only after an exponential
+ * backoff. The job forgets those hosts when it is queued, and would otherwise ask them again
+ * immediately. */
+static void
+track_refusers (InfDispatcher *self, Entry *entry)
+{
+  GPtrArray *excluded = entry->job->excluded, *busy = entry->job->busy_hosts;
+  GHashTable **refusers = &entry->scheduled.refusers;
+
+  if (self->last_pass_us >= entry->refused_until_us)
+    g_clear_pointer (refusers, g_hash_table_unref);
+  if (excluded->len + busy->len > 0 && !*refusers)
+    {
+      *refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+      entry->refused_until_us
+          = self->last_pass_us + inf_backoff_get_delay_us (&refusal_backoff, entry->n_refusals++);
+    }
+  for (guint i = 0; i < excluded->len; i++)
+    g_hash_table_insert (*refusers, inf_peer_id_copy (excluded->pdata[i]),
+                         GINT_TO_POINTER (inf_job_is_declined_by (entry->job, excluded->pdata[i])
+                                              ? INF_ERROR_DECLINED
+                                              : INF_ERROR_REFUSED));
+  for (guint i = 0; i < busy->len; i++)
+    g_hash_table_insert (*refusers, inf_peer_id_copy (busy->pdata[i]),
+                         GINT_TO_POINTER (INF_ERROR_BUSY));
+  if (*refusers)
+    schedule_pass (self, entry->refused_until_us);
+}
+
+static void
+update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule)
+{
+  g_autoptr (GHashTable) leasing_hosts = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
+
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      InfJob *job = ((Entry *)self->entries->pdata[i])->job;
+      GPtrArray *hosts = job->hosts;
+
+      for (guint k = 0; job->state == INF_JOB_LEASING && k < hosts->len; k++)
+        g_hash_table_add (leasing_hosts, &((InfJobHost *)hosts->pdata[k])->peer_id);
+    }
+  for (guint i = 0; i < planner->n_candidates; i++)
+    {
+      const InfPeerId *host = &planner->candidates[i].id;
+      guint slots;
+      const InfScheduleJob *waiter = inf_schedule_get_waiter (schedule, host, &slots);
+      Entry *entry = waiter ? waiter->user_data : NULL;
+
+      /* Keep this node's waitlist position at the host until the pending lease is granted. */
+      if (g_hash_table_contains (leasing_hosts, host))
+        continue;
+      if (entry && entry->ticket == 0)
+        entry->ticket = inf_host_offers_draw_ticket (self->offers);
+      inf_host_offers_request (self->offers, host, entry ? entry->ticket : 0, slots);
+    }
+}
+
+static InfPlan *
+place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
+           InfScheduleJob *job, const InfJobSpec *spec)
+{
+  job->request = inf_job_planner_make_request (planner, spec);
+  job->expected_us = expect_duration_us (self, spec);
+  return inf_schedule_place (schedule, job);
+}
+
+/* An outage of a few seconds marks a host as offline. That must not fail a job that has been
+ * waiting for it to become free. */
+static void
+follow_plan (Entry *entry, const InfJobPlanner *planner, InfPlan *plan)
+{
+  gboolean is_outage = plan->code == INF_ERROR_NO_HOSTS && entry->job->state == INF_JOB_QUEUED
+                       && !entry->scheduled.waits_for_hosts && entry->job->excluded->len == 0
+                       && inf_job_planner_fits_if_online (planner, &entry->scheduled.request);
+  g_autoptr (InfPlan) waiting = is_outage ? inf_plan_new_busy (plan->cause) : NULL;
+
+  inf_job_leaser_follow_plan (entry->runner->leaser, waiting ?: plan);
+}
+
+static void
+place_jobs (InfDispatcher *self)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  inf_job_planner_init (&planner, self->context);
+  g_autoptr (InfSchedule) schedule = begin_schedule (self, &planner);
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+
+      if (!inf_job_driver_wants_hosts (entry->runner->driver))
+        continue;
+      track_refusers (self, entry);
+      entry->scheduled.can_defer
+          = entry->job->state == INF_JOB_PLANNING
+            && inf_job_driver_get_time_in_state_us (entry->runner->driver) < OFFER_TIMEOUT_US;
+      g_autoptr (InfPlan) plan
+          = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
+      if (plan)
+        follow_plan (entry, &planner, plan);
+      else
+        schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
+    }
+  update_waitlists (self, &planner, schedule);
+}
+
+static gboolean
+on_pass_due (gpointer user_data)
+{
+  InfDispatcher *self = user_data;
+  gboolean is_needed = !inf_host_offers_is_empty (self->offers);
+
+  self->timer = 0;
+  self->last_pass_us = g_get_monotonic_time ();
+  for (guint i = self->entries->len; i-- > 0;)
+    {
+      Entry *entry = self->entries->pdata[i];
+
+      is_needed = is_needed || inf_job_driver_wants_hosts (entry->runner->driver);
+      if (!inf_job_is_finished (entry->job))
+        continue;
+      note_duration (self, entry->job);
+      g_ptr_array_remove_index (self->entries, i);
+    }
+  /* The job queue can still exist after this node has gone offline. Gossip then has no record of
+   * any node, not even of this one. */
+  g_autoptr (InfPeerInfo) own
+      = inf_gossip_lookup (self->context->gossip, inf_keypair_get_peer_id (self->context->keypair));
+  if (!is_needed || !own)
+    return G_SOURCE_REMOVE;
+  place_jobs (self);
+  gint64 took_us = g_get_monotonic_time () - self->last_pass_us;
+  self->earliest_pass_us = self->last_pass_us + MIN (PAUSE_FACTOR * took_us, GOSSIP_PAUSE_US);
+  schedule_pass (self, self->last_pass_us + MAX_PAUSE_US);
+  return G_SOURCE_REMOVE;
+}
+
+/* Remembers two hosts that cannot reach each other. */
+static void
+on_handled (InfJobDriver *driver, const InfJobEvent *event, InfDispatcher *self)
+{
+  if (event->type != INF_JOB_EVENT_HOSTS_PARTITIONED)
+    return;
+  Pair pair
+      = { *event->host, *event->partition.other, g_get_monotonic_time () + UNREACHABLE_EXPIRY_US };
+  g_array_append_val (self->unreachable_pairs, pair);
+}
+
+/**
+ * inf_dispatcher_add:
+ * @runner: the job's runner, which must not have been started
+ *
+ * Adds a job at the end of the queue. The dispatcher holds a reference until the job finishes.
+ */
+void
+inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
+{
+  Entry *entry = g_new0 (Entry, 1);
+
+  entry->dispatcher = dispatcher;
+  entry->runner = g_object_ref (runner);
+  entry->job = runner->driver->job;
+  entry->scheduled.waits_for_hosts = entry->job->spec->wait_for_hosts;
+  entry->scheduled.user_data = entry;
+  g_ptr_array_add (dispatcher->entries, entry);
+  g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
+  g_signal_connect (runner->driver, "handled", G_CALLBACK (on_handled), dispatcher);
+}
+
+/* Places @spec at the end of the queue, without starting any job. */
+static InfPlan *
+plan_next_job (InfDispatcher *self, const InfJobSpec *spec)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+  InfScheduleJob job = { .waits_for_hosts = spec->wait_for_hosts };
+
+  inf_job_planner_init (&planner, self->context);
+  g_autoptr (InfSchedule) schedule = begin_schedule (self, &planner);
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+
+      if (inf_job_driver_wants_hosts (entry->runner->driver))
+        inf_plan_unref (place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec));
+    }
+  return place_job (self, &planner, schedule, &job, spec);
+}
+
+/**
+ * inf_dispatcher_plan:
+ *
+ * Chooses hosts for @spec without reserving them. A job that is added next gets the same hosts,
+ * unless hosts come or go, or their prices or free slots change.
+ *
+ * Returns: (transfer full): the plan. If other jobs are in the way, it is an estimate that
+ *   ignores them. It is then possible, but has a cause that says why the job would wait
+ */
+InfPlan *
+inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec)
+{
+  inf_host_metrics_freeze (dispatcher->metrics, g_get_monotonic_time ());
+  g_autoptr (InfPlan) strict = plan_next_job (dispatcher, spec);
+  if (strict->code != INF_ERROR_BUSY)
+    return g_steal_pointer (&strict);
+
+  InfPlan *plan = inf_job_planner_plan (dispatcher->context, spec);
+  if (inf_plan_is_possible (plan))
+    plan->cause = inf_record_ref (strict->cause);
+  return plan;
+}
+
+/**
+ * inf_dispatcher_peers_changed:
+ *
+ * Runs the scheduler within a second, because gossip reported a change in the other nodes.
+ */
+void
+inf_dispatcher_peers_changed (InfDispatcher *dispatcher)
+{
+  if (dispatcher->entries->len > 0)
+    schedule_pass (dispatcher, dispatcher->last_pass_us + GOSSIP_PAUSE_US);
+}

@@ -1,0 +1,208 @@
+#include "grid/submit/run/inf-job-command.h"
+
+#include "common/inf-error.h"
+#include "grid/mpi/inf-launch.h"
+#include "grid/mpi/inf-step-protocol.h"
+#include "grid/mpi/inf-thread-count.h"
+#include "grid/net/inf-job-net.h"
+
+#include <unistd.h>
+
+/* Turns a job's description into the command and the environment that its hosts run. */
+
+/* Threaded libraries would use all of the host's cores, so the default is one thread per slot. */
+static guint
+choose_thread_count (const InfJobSpec *spec)
+{
+  guint n_threads = spec->cpus_per_rank;
+
+  if (n_threads == 0)
+    n_threads = inf_thread_count_find ((const char *const *)spec->args);
+  for (guint i = 0; n_threads == 0 && i < spec->commands->len; i++)
+    n_threads = inf_thread_count_find (
+        (const char *const *)((InfJobCommand *)spec->commands->pdata[i])->args);
+  return MAX (n_threads, 1);
+}
+
+static char **
+set_number (char **env, const char *name, guint64 number)
+{
+  g_autofree char *text = g_strdup_printf ("%" G_GUINT64_FORMAT, number);
+
+  return g_environ_setenv (env, name, text, TRUE);
+}
+
+/* As in Slurm, a script that has whole hosts but no number of tasks gets one task on each host, and
+ * its mpirun gets all slots. */
+static gboolean
+has_uncounted_tasks (const InfJobSpec *spec)
+{
+  return spec->is_exclusive && spec->all_slots;
+}
+
+/* Adds the variables of Slurm that do not depend on the hosts; see inf-step-script.c. */
+static char **
+add_slurm_env (char **env, InfJob *job)
+{
+  const InfJobSpec *spec = job->spec;
+  g_autofree char *script = g_path_get_basename (spec->program);
+  g_autofree char *id = inf_job_id_to_slurm (job->id_text);
+
+  env = g_environ_setenv (env, "SLURM_JOB_ID", id, TRUE);
+  env = g_environ_setenv (env, "SLURM_JOBID", id, TRUE);
+  if (job->attempt > job->n_software_retries + 1)
+    env = set_number (env, "SLURM_RESTART_COUNT", job->attempt - job->n_software_retries - 1);
+  if (spec->cpus_per_rank > 0)
+    env = set_number (env, "SLURM_CPUS_PER_TASK", spec->cpus_per_rank);
+  if (has_uncounted_tasks (spec))
+    env = g_environ_setenv (env, INF_STEP_ALL_SLOTS_VARIABLE, "1", TRUE);
+  if (spec->memory_bytes > 0)
+    env = set_number (env, "SLURM_MEM_PER_NODE", spec->memory_bytes >> 20);
+  if (spec->memory_per_slot_bytes > 0)
+    env = set_number (env, "SLURM_MEM_PER_CPU", spec->memory_per_slot_bytes >> 20);
+  env = g_environ_setenv (env, "SLURM_JOB_NAME", spec->name ? spec->name : script, TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_USER", g_get_user_name (), TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_ACCOUNT", g_get_user_name (), TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_PARTITION", "infinity", TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_QOS", "normal", TRUE);
+  env = g_environ_setenv (env, "SLURM_CLUSTER_NAME", "infinity", TRUE);
+  env = g_environ_setenv (env, "SLURM_SUBMIT_HOST", g_get_host_name (), TRUE);
+  return g_environ_setenv (env, "SLURM_SUBMIT_DIR", inf_job_spec_get_working_dir (spec), TRUE);
+}
+
+static char **
+make_rank_env (InfJob *job, gboolean has_stdin)
+{
+  const InfJobSpec *spec = job->spec;
+  g_autofree char *submitter = inf_sandbox_address_text (INF_SANDBOX_SUBMITTER_INDEX);
+  g_autofree char *dht_url = g_strdup_printf ("http://%s:%d/api/dht", submitter, INF_JOB_DHT_PORT);
+  g_autofree char *input = g_strdup_printf ("%s:%d", submitter, INF_JOB_STDIN_PORT);
+  g_autofree char *n_threads = g_strdup_printf ("%u", choose_thread_count (spec));
+  char **env = g_strdupv (spec->env);
+
+  env = g_environ_setenv (env, "INFINITY_JOB", job->id_text, FALSE);
+  env = g_environ_setenv (env, "INFINITY_DHT", dht_url, FALSE);
+  if (spec->is_batch && !g_environ_getenv (env, "OMP_NUM_THREADS")
+      && inf_thread_count_find ((const char *const *)spec->args) == 0)
+    env = g_environ_setenv (env, INF_STEP_THREADS_VARIABLE, n_threads, TRUE);
+  env = g_environ_setenv (env, "OMP_NUM_THREADS", n_threads, FALSE);
+  /* glibc gives threads only 2 MiB of stack instead of the usual 8 MiB when the stack size limit
+   * is unlimited. */
+  if (!g_environ_getenv (env, "GOMP_STACKSIZE")
+      && !g_environ_getenv (spec->software_env, "GOMP_STACKSIZE")
+      && !g_environ_getenv (spec->software_env, "OMP_STACKSIZE"))
+    env = g_environ_setenv (env, "OMP_STACKSIZE", "8M", FALSE);
+  if (spec->is_batch)
+    env = add_slurm_env (env, job);
+  return has_stdin ? g_environ_setenv (env, "INFINITY_STDIN", input, TRUE) : env;
+}
+
+/* Returns the environment's mpiexec, in the directory that also has its daemon. For MPICH,
+ * @ret_mpi is NULL. */
+static char *
+find_launcher (const InfSoftware *software, const InfOpenMpi **ret_mpi)
+{
+  const InfTreeEntry *file = inf_manifest_resolve (software->manifest, software->launcher);
+  g_autofree char *dir = g_path_get_dirname (file ? file->path : software->launcher);
+  g_autofree char *orted = g_build_filename (dir, inf_open_mpi_4.daemon, NULL);
+
+  *ret_mpi = inf_manifest_resolve (software->manifest, orted) ? &inf_open_mpi_4 : &inf_open_mpi_5;
+  if (inf_software_has_hydra (software))
+    *ret_mpi = NULL;
+  return g_strdup (file ? file->path : software->launcher);
+}
+
+static void
+close_setup (gpointer data)
+{
+  if (*(int *)data >= 0)
+    close (*(int *)data);
+}
+
+static GArray *
+open_setups (const InfLaunch *launch, GError **error)
+{
+  g_autoptr (GArray) fds = g_array_new (FALSE, FALSE, sizeof (int));
+
+  g_array_set_clear_func (fds, close_setup);
+  for (guint i = 0; i < launch->n_hosts; i++)
+    {
+      int fd = inf_launch_open_setup (launch, i, error);
+
+      if (fd < 0)
+        return NULL;
+      g_array_append_val (fds, fd);
+    }
+  return g_steal_pointer (&fds);
+}
+
+/**
+ * inf_job_command_open_setups:
+ * @job: must have hosts
+ * @error: #INF_ERROR_UNSUPPORTED without Open MPI, or an error of inf_launch_open_setup()
+ *
+ * Returns: (transfer full) (element-type int) (nullable): the standard input for each host's
+ *   `infinity-step`. The array closes the descriptors that are not set to -1
+ */
+GArray *
+inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, GError **error)
+{
+  const InfJobSpec *spec = job->spec;
+  const InfSoftware *software = options->software;
+  GPtrArray *job_hosts = job->hosts;
+  g_autofree InfLaunchHost *hosts = g_new (InfLaunchHost, job_hosts->len);
+  g_autofree InfLaunchCommand *commands = g_new (InfLaunchCommand, spec->commands->len + 1);
+  g_auto (GStrv) paths = g_new0 (char *, spec->commands->len + 2);
+  g_auto (GStrv) rank_env = make_rank_env (job, options->has_stdin);
+  guint capacity = 0;
+
+  for (guint i = 0; i < job_hosts->len; i++)
+    {
+      const InfJobHost *host = job_hosts->pdata[i];
+      guint task_slots = spec->is_exclusive && spec->slots > 0 ? spec->slots : host->slots;
+      guint n_ranks = has_uncounted_tasks (spec) ? 1 : inf_job_spec_fit_ranks (spec, task_slots);
+
+      hosts[i] = (InfLaunchHost){ host->index, n_ranks, host->slots };
+      capacity += hosts[i].n_ranks;
+    }
+  const InfJobCommand first = { spec->ranks ? spec->ranks : capacity, spec->program, spec->args };
+  for (guint i = 0; i <= spec->commands->len; i++)
+    {
+      const InfJobCommand *command = i == 0 ? &first : spec->commands->pdata[i - 1];
+      paths[i] = inf_job_spec_dup_sandbox_path (spec, command->program);
+      commands[i]
+          = (InfLaunchCommand){ command->ranks, paths[i], (const char *const *)command->args };
+    }
+
+  gboolean needs_launcher
+      = options->needs_mpi || first.ranks > 1 || spec->commands->len > 0 || spec->is_batch;
+  const InfOpenMpi *mpi = inf_open_mpi_find (options->open_mpi_version);
+  g_autofree char *launcher = NULL;
+  if (needs_launcher && software && software->launcher)
+    launcher = find_launcher (software, &mpi);
+  else if (needs_launcher && !software)
+    launcher = g_strdup ("mpiexec");
+  if (launcher && !software && !mpi)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                           "Open MPI is no longer installed on this node");
+      return NULL;
+    }
+  const InfLaunch launch = {
+    .hosts = hosts,
+    .n_hosts = job_hosts->len,
+    .commands = commands,
+    .n_commands = spec->commands->len + 1,
+    .working_dir = inf_job_spec_get_working_dir (spec),
+    .software_env = (const char *const *)(software ? software->env : spec->software_env),
+    .functions = software ? software->functions : NULL,
+    .rank_env = (const char *const *)rank_env,
+    .launcher = launcher,
+    .mpi = mpi,
+    .output_file = !spec->is_batch     ? NULL
+                   : spec->output_file ? spec->output_file
+                                       : "slurm-%j.out",
+    .error_file = spec->error_file,
+  };
+  return open_setups (&launch, error);
+}

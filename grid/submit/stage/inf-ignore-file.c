@@ -1,0 +1,145 @@
+#include "grid/submit/stage/inf-ignore-file.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define ANY_DEPTH "**"
+
+typedef struct
+{
+  char **components; /* each is ANY_DEPTH or a pattern for fnmatch() */
+  gboolean is_negated;
+  gboolean needs_directory;
+} Pattern;
+
+struct _InfIgnoreFile
+{
+  GArray *patterns; /* Pattern entries, in file order */
+};
+
+static void
+pattern_clear (gpointer data)
+{
+  g_strfreev (((Pattern *)data)->components);
+}
+
+/* Removes trailing spaces from @line, except for a space that is escaped with a backslash. */
+static void
+trim_end (char *line)
+{
+  char *end = line;
+
+  for (char *c = line; *c && !(*c == '\r' && !c[1]); c++)
+    if (*c == '\\' && c[1])
+      end = ++c + 1;
+    else if (*c != ' ')
+      end = c + 1;
+  *end = '\0';
+}
+
+static void
+add_line (InfIgnoreFile *file, char *line)
+{
+  Pattern pattern = { .is_negated = *line == '!' };
+
+  if (*line == '#')
+    return;
+  trim_end (line);
+  line += pattern.is_negated;
+  pattern.needs_directory = g_str_has_suffix (line, "/");
+  if (pattern.needs_directory)
+    line[strlen (line) - 1] = '\0';
+  if (!*line)
+    return;
+
+  /* Treat "./name" as "/name". In Git it matches nothing, but here that would send a file that
+   * the user meant to exclude. */
+  line += g_str_has_prefix (line, "./");
+  /* A pattern without a slash matches at any depth. A final "**" needs at least one component. */
+  g_autofree char *anchored
+      = g_strconcat (strchr (line, '/') ? "" : ANY_DEPTH "/", line + (*line == '/'),
+                     g_str_has_suffix (line, "/" ANY_DEPTH) ? "/*" : "", NULL);
+  pattern.components = g_strsplit (anchored, "/", -1);
+  g_array_append_val (file->patterns, pattern);
+}
+
+/**
+ * inf_ignore_file_parse:
+ * @text: any text; as in Git, a malformed pattern matches nothing
+ *
+ * Returns: (transfer full): the patterns
+ */
+InfIgnoreFile *
+inf_ignore_file_parse (const char *text)
+{
+  InfIgnoreFile *file = g_new0 (InfIgnoreFile, 1);
+  g_auto (GStrv) lines = g_strsplit (
+      g_str_has_prefix (text, BYTE_ORDER_MARK) ? text + strlen (BYTE_ORDER_MARK) : text, "\n", -1);
+
+  file->patterns = g_array_new (FALSE, FALSE, sizeof (Pattern));
+  g_array_set_clear_func (file->patterns, pattern_clear);
+  for (char **line = lines; *line; line++)
+    add_line (file, *line);
+  return file;
+}
+
+void
+inf_ignore_file_free (InfIgnoreFile *file)
+{
+  if (!file)
+    return;
+  g_array_unref (file->patterns);
+  g_free (file);
+}
+
+/* Matches the components of a path against those of a pattern. On a mismatch it backtracks only
+ * to the latest "**", which is enough and keeps the time quadratic. */
+static gboolean
+components_match (char **pattern, char **name)
+{
+  char **retry_pattern = NULL, **retry_name = NULL;
+
+  while (*name)
+    if (*pattern && g_str_equal (*pattern, ANY_DEPTH))
+      {
+        retry_pattern = ++pattern;
+        retry_name = name;
+      }
+    else if (*pattern && fnmatch (*pattern, *name, 0) == 0)
+      {
+        pattern++;
+        name++;
+      }
+    else if (retry_pattern)
+      {
+        pattern = retry_pattern;
+        name = ++retry_name;
+      }
+    else
+      return FALSE;
+  return *pattern == NULL;
+}
+
+/**
+ * inf_ignore_file_match:
+ * @path: relative to the directory that contains @file
+ *
+ * Matches @path against the patterns of @file. The parent directories of @path are not checked,
+ * because the caller never enters an excluded directory.
+ */
+InfIgnoreMatch
+inf_ignore_file_match (const InfIgnoreFile *file, const char *path, gboolean is_directory)
+{
+  g_auto (GStrv) names = g_strsplit (path, "/", -1);
+
+  for (guint i = file->patterns->len; i-- > 0;)
+    {
+      const Pattern *pattern = &g_array_index (file->patterns, Pattern, i);
+
+      if ((is_directory || !pattern->needs_directory)
+          && components_match (pattern->components, names))
+        return pattern->is_negated ? INF_IGNORE_INCLUDED : INF_IGNORE_EXCLUDED;
+    }
+  return INF_IGNORE_NO_MATCH;
+}

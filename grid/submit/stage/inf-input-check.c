@@ -1,0 +1,64 @@
+#include "grid/submit/stage/inf-input-check.h"
+
+#include "common/inf-fd.h"
+#include "spec/inf-job-folder.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define LARGE_RESULT_BYTES (G_GUINT64_CONSTANT (2) << 30)
+
+/* Returns: (transfer full) (nullable): the local path of the job's file @name */
+static char *
+find_local_path (const InfJobSpec *spec, const char *name)
+{
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+  g_autofree char *place = g_canonicalize_filename (name, working_dir);
+
+  for (guint i = spec->inputs->len; i-- > 0;)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      g_autofree char *top = g_canonicalize_filename (input->name, working_dir);
+
+      if (inf_path_is_within (place, top))
+        return g_build_filename (input->path, inf_path_get_below (place, top), NULL);
+    }
+  return NULL;
+}
+
+/* An unreadable file passes, because the submission reports it with the reason. */
+static gboolean
+starts_as_expected (const char *path, const char *pattern)
+{
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  char start[1024] = "";
+  gssize n_bytes = fd >= 0 ? read (fd, start, sizeof start - 1) : 0;
+  const char *text = start + (g_str_has_prefix (start, "\xef\xbb\xbf") ? 3 : 0);
+
+  return n_bytes <= 0
+         || (strlen (start) == (gsize)n_bytes
+             && g_regex_match_simple (pattern, text, G_REGEX_RAW | G_REGEX_ANCHORED, 0));
+}
+
+/* Checks the main input of @spec, a complete job of @task, and estimates its result. Blocks. */
+void
+inf_input_check_task (InfInputCheck *check, const InfJobSpec *spec, const InfTask *task)
+{
+  const char *name = NULL;
+  InfTaskSource source = inf_task_find_source (task, spec->args, &name);
+  g_autofree char *path
+      = source == INF_TASK_SOURCE_FILE && name ? find_local_path (spec, name) : NULL;
+  struct stat info = { 0 };
+
+  if (path && stat (path, &info) == 0
+      && !(S_ISREG (info.st_mode) && starts_as_expected (path, task->input->pattern)))
+    {
+      check->refusal = inf_cause_copy (&(InfCause){ INF_CAUSE_UNSUITABLE_INPUT, .other = name,
+                                                    .detail = task->input->description });
+      return;
+    }
+  guint64 result_bytes = inf_task_estimate_output (task, spec->args, (guint64)info.st_size);
+  check->large_result_bytes = result_bytes > LARGE_RESULT_BYTES ? result_bytes : 0;
+}

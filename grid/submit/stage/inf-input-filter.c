@@ -1,0 +1,260 @@
+#include "grid/submit/stage/inf-input-filter.h"
+
+#include "common/inf-error.h"
+#include "spec/inf-private-files.h"
+#include "grid/submit/stage/inf-ignore-file.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MAX_IGNORE_FILE_BYTES (1024 * 1024)
+#define MAX_LINK_HOPS 40 /* the limit on symbolic link chains in Linux */
+
+/* An ignore file cannot re-include these, because it may come from an untrusted project. */
+static gboolean
+is_skipped_name (const char *name)
+{
+  return inf_file_name_is_private (name) || g_str_equal (name, "__pycache__");
+}
+
+typedef struct
+{
+  InfIgnoreFile *file; /* the directory's ignore file, or NULL */
+  char *dir;           /* the directory's path, with a final slash */
+  char *real_dir;      /* @dir with symbolic links resolved */
+} Level;
+
+struct _InfInputFilter
+{
+  char *real_root;
+  /* One Level per directory: first the parents of the input directory with links resolved, then
+   * the directories from "/" down to the one being scanned. */
+  GArray *levels;
+};
+
+static void
+level_clear (gpointer data)
+{
+  Level *level = data;
+
+  inf_ignore_file_free (level->file);
+  g_free (level->dir);
+  g_free (level->real_dir);
+}
+
+/**
+ * inf_input_filter_enter:
+ * @dir: the input directory itself, or a child of the directory that was entered last
+ * @error: #INF_ERROR_FAILED if the ignore file of @dir can't be read; sending everything instead
+ *   could disclose files
+ *
+ * Descends into @dir and loads its ignore file, if it has one.
+ */
+gboolean
+inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error)
+{
+  g_autofree char *path = g_build_filename (dir, INF_IGNORE_FILE_NAME, NULL);
+  g_autofree char *real_dir = realpath (dir, NULL);
+  Level level = { 0 };
+  g_autoptr (GError) local = NULL;
+  g_autofree char *text = NULL;
+  const char *problem = NULL;
+  gsize size_bytes;
+  struct stat info;
+
+  if (lstat (path, &info) == 0)
+    {
+      if (stat (path, &info) != 0)
+        problem = g_strerror (errno);
+      else if (!S_ISREG (info.st_mode) || info.st_size > MAX_IGNORE_FILE_BYTES)
+        problem = "not a regular file of at most 1 MiB";
+      else if (!g_file_get_contents (path, &text, &size_bytes, &local))
+        problem = local->message;
+      else if (strlen (text) != size_bytes)
+        problem = "not a text file; save it as UTF-8";
+      else
+        level.file = inf_ignore_file_parse (text);
+    }
+  if (problem)
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot read '%s': %s", path, problem);
+  level.dir = g_build_filename (dir, "/", NULL);
+  level.real_dir = g_build_filename (real_dir ? real_dir : dir, "/", NULL);
+  g_array_append_val (filter->levels, level);
+  return TRUE;
+}
+
+void
+inf_input_filter_leave (InfInputFilter *filter)
+{
+  g_array_set_size (filter->levels, filter->levels->len - 1);
+}
+
+static gboolean
+enter_parents (InfInputFilter *filter, const char *root, GError **error)
+{
+  for (const char *slash = strchr (root, '/'); slash && slash[1]; slash = strchr (slash + 1, '/'))
+    {
+      g_autofree char *dir = g_strndup (root, (gsize)(slash - root) + 1);
+      struct stat info;
+
+      /* Skip shared directories such as /tmp, where any user could have created an ignore file. */
+      if (stat (dir, &info) == 0 && !(info.st_mode & S_ISVTX)
+          && !inf_input_filter_enter (filter, dir, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+/**
+ * inf_input_filter_new:
+ * @root: the canonical absolute path of a directory that the user named
+ * @error: as inf_input_filter_enter()
+ *
+ * Reads the ignore files in the parent directories of @root. The ignore file at the top of a
+ * project therefore also applies when only a subdirectory is sent, as with `--input data`.
+ *
+ * Returns: (transfer full) (nullable): a filter that has not entered @root yet
+ */
+InfInputFilter *
+inf_input_filter_new (const char *root, GError **error)
+{
+  g_autoptr (InfInputFilter) filter = g_new0 (InfInputFilter, 1);
+  g_autofree char *real_root = realpath (root, NULL);
+
+  filter->real_root = g_strdup (real_root ? real_root : root);
+  filter->levels = g_array_new (FALSE, FALSE, sizeof (Level));
+  g_array_set_clear_func (filter->levels, level_clear);
+  if ((!g_str_equal (root, filter->real_root) && !enter_parents (filter, filter->real_root, error))
+      || !enter_parents (filter, root, error))
+    return NULL;
+  return g_steal_pointer (&filter);
+}
+
+void
+inf_input_filter_free (InfInputFilter *filter)
+{
+  if (!filter)
+    return;
+  g_array_unref (filter->levels);
+  g_free (filter->real_root);
+  g_free (filter);
+}
+
+/* Returns whether a component of @path is a name that is never sent. The leading directories
+ * that @path shares with the input directory don't count, because the user named them. */
+static gboolean
+has_skipped_name (const InfInputFilter *filter, const char *path)
+{
+  g_auto (GStrv) names = g_strsplit (path, "/", -1);
+  g_auto (GStrv) root = g_strsplit (filter->real_root, "/", -1);
+  guint i = 0;
+
+  while (names[i] && root[i] && g_str_equal (names[i], root[i]))
+    i++;
+  for (; names[i]; i++)
+    if (is_skipped_name (names[i]))
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns whether @real_path is a file directly in a node's state directory. Subdirectories
+ * don't count, because they hold job results, which are valid inputs. */
+static gboolean
+is_state_file (const char *real_path)
+{
+  g_autofree char *dir = g_path_get_dirname (real_path);
+
+  return inf_dir_is_node_state (dir) && !g_file_test (real_path, G_FILE_TEST_IS_DIR);
+}
+
+/* Returns whether @link leads to a file that is never sent. Each link in the chain is checked,
+ * not only the final target, because ~/.ssh may itself be a link to a directory with another
+ * name. */
+static gboolean
+link_leads_to_skipped (const InfInputFilter *filter, const char *link)
+{
+  g_autofree char *real = realpath (link, NULL);
+  g_autofree char *path = g_strdup (link);
+
+  for (guint hop = 0; hop < MAX_LINK_HOPS; hop++)
+    {
+      g_autofree char *target = g_file_read_link (path, NULL);
+      g_autofree char *dir = g_path_get_dirname (path);
+      g_autofree char *real_dir = target ? realpath (dir, NULL) : NULL;
+
+      if (!real_dir)
+        break;
+      g_free (path);
+      path = g_canonicalize_filename (target, real_dir);
+      if (has_skipped_name (filter, path))
+        return TRUE;
+    }
+  return real && (has_skipped_name (filter, real) || is_state_file (real));
+}
+
+/* Matches @path against the ignore files of its parent directories, innermost first. @is_real
+ * says whether @path has its symbolic links resolved. */
+static InfIgnoreMatch
+match_levels (const InfInputFilter *filter, const char *path, gboolean is_real,
+              gboolean is_directory)
+{
+  InfIgnoreMatch match = INF_IGNORE_NO_MATCH;
+
+  for (guint i = filter->levels->len; match == INF_IGNORE_NO_MATCH && i-- > 0;)
+    {
+      const Level *level = &g_array_index (filter->levels, Level, i);
+      const char *dir = is_real ? level->real_dir : level->dir;
+
+      if (level->file && g_str_has_prefix (path, dir))
+        match = inf_ignore_file_match (level->file, path + strlen (dir), is_directory);
+    }
+  return match;
+}
+
+/* Returns whether an ignore file excludes the target of @link or a directory that contains the
+ * target. The input directory and its parents don't count. */
+static gboolean
+link_leads_to_ignored (const InfInputFilter *filter, const char *link, gboolean is_directory)
+{
+  g_autofree char *path = realpath (link, NULL);
+
+  for (; path && *path; *strrchr (path, '/') = '\0', is_directory = TRUE)
+    {
+      if (g_str_has_prefix (filter->real_root, path)
+          && strchr ("/", filter->real_root[strlen (path)]))
+        break;
+      if (match_levels (filter, path, TRUE, is_directory) == INF_IGNORE_EXCLUDED)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/**
+ * inf_input_filter_skips:
+ * @path: an entry of the directory that was entered last
+ * @info: the status of @path; for a symbolic link, the status of its target if that exists
+ * @is_link: whether @path is a symbolic link
+ *
+ * Returns: whether @path is left out of the job's inputs
+ */
+gboolean
+inf_input_filter_skips (const InfInputFilter *filter, const char *path, const struct stat *info,
+                        gboolean is_link)
+{
+  const Level *current = &g_array_index (filter->levels, Level, filter->levels->len - 1);
+  const char *name = strrchr (path, '/') + 1;
+  g_autofree char *real_path = g_strconcat (current->real_dir, name, NULL);
+  gboolean is_directory = S_ISDIR (info->st_mode);
+
+  if (is_skipped_name (name)
+      || (is_directory ? inf_dir_is_node_state (path) : is_state_file (real_path))
+      || (is_link && link_leads_to_skipped (filter, path)))
+    return TRUE;
+  InfIgnoreMatch match = match_levels (filter, path, FALSE, is_directory);
+  if (match == INF_IGNORE_NO_MATCH && !g_str_equal (path, real_path))
+    match = match_levels (filter, real_path, TRUE, is_directory);
+  if (match != INF_IGNORE_NO_MATCH)
+    return match == INF_IGNORE_EXCLUDED;
+  return is_link && link_leads_to_ignored (filter, path, is_directory);
+}

@@ -1,0 +1,596 @@
+#include "grid/submit/stage/inf-input-scan.h"
+
+#include "spec/inf-activation.h"
+#include "common/inf-error.h"
+#include "spec/inf-job-folder.h"
+#include "spec/inf-job-name.h"
+#include "spec/inf-project-folder.h"
+#include "common/inf-sanitize.h"
+#include "grid/mpi/inf-step-protocol.h"
+#include "grid/submit/stage/inf-input-filter.h"
+#include "grid/submit/stage/inf-job-layout.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Lists a job's inputs. Links within an input directory stay links. Other links would dangle on
+ * the host, so their targets are copied instead. Sockets, pipes and devices are left out.
+ *
+ * A @source is a path on this machine, and a @place is an absolute path in the sandbox. */
+
+#define MAX_SKIPPED_PATH_BYTES 256
+
+typedef struct
+{
+  InfInputScan *scan;
+  const InfJobSpec *spec;
+  InfCopy *copy;
+  const char *working_dir;
+  InfJobLayout *layout;
+  GHashTable *entries;    /* a place → InfTreeEntry */
+  GHashTable *skipped;    /* a place → whether it is a directory */
+  GHashTable *aliases;    /* the places of the links to the working and home directories */
+  InfInputFilter *filter; /* for the input directory being scanned, or NULL */
+  gboolean is_counting;   /* see inf_input_scan_count() */
+} Walk;
+
+void
+inf_input_scan_free (InfInputScan *scan)
+{
+  if (!scan)
+    return;
+  g_hash_table_unref (scan->sources);
+  g_ptr_array_unref (scan->program_paths);
+  g_strfreev (scan->shared_paths);
+  g_ptr_array_unref (scan->skipped);
+  g_ptr_array_unref (scan->skipped_folders);
+  inf_file_list_unref (scan->files);
+  g_free (scan);
+}
+
+static char *
+to_job_path (const Walk *walk, const char *place)
+{
+  return inf_job_path_from_absolute (walk->working_dir, place);
+}
+
+static gboolean
+is_valid_place (const Walk *walk, const char *place)
+{
+  g_autofree char *job_path = to_job_path (walk, place);
+
+  return !*job_path || inf_job_path_is_safe (job_path);
+}
+
+/* Returns: (transfer none): the list entry for @place, which is created if needed. If two inputs
+ *   have the same path, the later input replaces the earlier one. */
+static InfTreeEntry *
+put_entry (Walk *walk, const char *place, InfEntryKind kind, const struct stat *info)
+{
+  InfTreeEntry *file = g_hash_table_lookup (walk->entries, place);
+
+  if (!file)
+    {
+      g_autofree char *job_path = to_job_path (walk, place);
+
+      file = inf_file_list_add (walk->scan->files, job_path, kind);
+      g_hash_table_insert (walk->entries, g_strdup (place), file);
+    }
+  inf_job_layout_set_link (walk->layout, place, NULL);
+  inf_tree_entry_assign (file, &(InfTreeEntry){ .kind = kind });
+  file->mtime_unix_ns = info ? inf_file_time_from_timespec (&info->st_mtim) : 0;
+  return file;
+}
+
+/* Returns: whether a file list can describe the link */
+static gboolean
+put_link (Walk *walk, const char *place, const char *target, const struct stat *info)
+{
+  char *listed = is_valid_place (walk, place)
+                     ? inf_link_target_to_list (walk->working_dir, place, target)
+                     : NULL;
+
+  if (!listed)
+    return FALSE;
+  g_autofree char *destination = inf_link_get_destination (place, target);
+  put_entry (walk, place, INF_ENTRY_LINK, info)->target = listed;
+  inf_job_layout_set_link (walk->layout, place, destination);
+  return TRUE;
+}
+
+static void
+add_skipped_folder (Walk *walk, const char *place)
+{
+  if (is_valid_place (walk, place))
+    g_ptr_array_add (walk->scan->skipped_folders, to_job_path (walk, place));
+}
+
+/* Returns: whether @dir is a venv or conda environment that detection will send as software */
+static gboolean
+is_environment (const InfJobSpec *spec, const char *dir)
+{
+  const char *active = inf_activation_get_prefix ((const char *const *)spec->software_env);
+
+  if (!inf_activation_is_used (spec)
+      || (g_strcmp0 (active, dir) != 0 && !inf_path_is_within (spec->program, dir)))
+    return FALSE;
+  g_autofree char *venv = g_build_filename (dir, "pyvenv.cfg", NULL);
+  g_autofree char *conda = g_build_filename (dir, "conda-meta", NULL);
+  return g_file_test (venv, G_FILE_TEST_EXISTS) || g_file_test (conda, G_FILE_TEST_EXISTS);
+}
+
+static gboolean add_path (Walk *walk, const char *source, const char *place, const char *below,
+                          const struct stat *info, GError **error);
+
+/* Adds one entry of an input directory. @below is the path of @source relative to the top of the
+ * directory tree being copied. A symbolic link is sent as a link only if it stays inside that
+ * tree. */
+static gboolean
+add_child (Walk *walk, const char *source, const char *place, const char *below,
+           gboolean *ret_is_added, GError **error)
+{
+  struct stat own, info;
+
+  if (inf_job_layout_is_mount_point (walk->layout, place)
+      || (walk->is_counting && is_environment (walk->spec, source)))
+    {
+      add_skipped_folder (walk, place);
+      return TRUE;
+    }
+  /* A job's outputs may be arriving in a temporary folder. */
+  if (g_hash_table_contains (walk->aliases, place)
+      || g_str_has_prefix (strrchr (place, '/') + 1, INF_JOB_PATH_OWN_PREFIX))
+    return TRUE;
+  if (lstat (source, &own) != 0)
+    return errno == ENOENT
+           || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
+                                   source);
+  gboolean is_link = S_ISLNK (own.st_mode);
+  int stat_errno = is_link && stat (source, &info) != 0 ? errno : 0;
+  if (!is_link || stat_errno != 0)
+    info = own;
+  if (inf_input_filter_skips (walk->filter, source, &info, is_link)
+      || g_strcmp0 (source, walk->spec->image) == 0)
+    {
+      g_hash_table_insert (walk->skipped, g_strdup (place),
+                           GINT_TO_POINTER (S_ISDIR (info.st_mode)));
+      return TRUE;
+    }
+
+  g_autofree char *target = is_link ? g_file_read_link (source, NULL) : NULL;
+  g_autofree char *clean = target ? inf_link_target_clean (target) : NULL;
+  if (clean && inf_link_target_is_safe (below, clean) && put_link (walk, place, clean, &own))
+    {
+      *ret_is_added = TRUE;
+      return TRUE;
+    }
+  if (stat_errno == ENOENT)
+    {
+      g_hash_table_insert (walk->skipped, g_strdup (place), GINT_TO_POINTER (FALSE));
+      return TRUE;
+    }
+  errno = stat_errno;
+  if (stat_errno != 0)
+    return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
+                                source);
+  if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
+    return TRUE;
+  *ret_is_added = TRUE;
+  /* If @source is a link whose target is copied, treat the target as the top of a new directory
+   * tree. Links in it that lead upward must not be sent as links, because ".." of the target is
+   * not the same directory as ".." of its copy. */
+  return add_path (walk, source, place, is_link ? "" : below, &info, error);
+}
+
+static gboolean
+add_directory (Walk *walk, const char *source, const char *place, const char *below,
+               const struct stat *info, GError **error)
+{
+  g_autoptr (GDir) dir = g_dir_open (source, 0, error);
+  g_autofree char *job_path = to_job_path (walk, place);
+  gboolean has_children = FALSE;
+  const char *name;
+
+  if (!dir || !inf_input_filter_enter (walk->filter, source, error))
+    return FALSE;
+  while ((name = g_dir_read_name (dir)))
+    {
+      g_autofree char *child = g_build_filename (source, name, NULL);
+      g_autofree char *child_place = g_build_filename (place, name, NULL);
+      g_autofree char *child_below = g_build_filename (below, name, NULL);
+
+      if (!add_child (walk, child, child_place, child_below, &has_children, error))
+        return FALSE;
+    }
+  inf_input_filter_leave (walk->filter);
+  if (*job_path && has_children)
+    inf_file_list_set_parent_time (walk->scan->files, job_path,
+                                   inf_file_time_from_timespec (&info->st_mtim));
+  else if (!inf_path_get_below (walk->working_dir, place))
+    put_entry (walk, place, INF_ENTRY_DIRECTORY, info);
+  return TRUE;
+}
+
+/* Adds @source, which is a directory or a regular file with the status @info. */
+static gboolean
+add_path (Walk *walk, const char *source, const char *place, const char *below,
+          const struct stat *info, GError **error)
+{
+  if (!inf_copy_advance (walk->copy, 0, error)
+      || (walk->is_counting
+          && inf_project_folder_is_large (g_hash_table_size (walk->scan->sources), 0)))
+    return FALSE;
+  if (!is_valid_place (walk, place))
+    {
+      g_autofree char *shown = g_filename_display_name (source);
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "cannot send input '%s': its name is reserved or not printable UTF-8, "
+                            "or it is nested too deeply; rename it, or add it to .infinityignore",
+                            shown);
+    }
+  if (walk->scan->files->files->len >= INF_FILE_LIST_MAX_FILES
+      || g_hash_table_size (walk->scan->files->parent_times) >= INF_FILE_LIST_MAX_FILES)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "more than %d input files; pack some of them into an archive",
+                          INF_FILE_LIST_MAX_FILES);
+  if (S_ISDIR (info->st_mode))
+    return add_directory (walk, source, place, below, info, error);
+  if (inf_path_get_below (walk->working_dir, place))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "cannot send input '%s': the file would replace the working directory",
+                          source);
+
+  InfTreeEntry *file = put_entry (walk, place, INF_ENTRY_FILE, info);
+  file->mode = info->st_mode & 0777;
+  file->object.size_bytes = (guint64)info->st_size;
+  g_hash_table_insert (walk->scan->sources, g_strdup (file->path), g_strdup (source));
+  return TRUE;
+}
+
+/* Returns whether the software already provides the local file or directory at @place. An image
+ * never does, because its files are not this machine's. */
+static gboolean
+is_sent_as_software (const Walk *walk, const char *place)
+{
+  const InfTreeEntry *entry = inf_job_layout_find_software (walk->layout, place);
+
+  return entry && !walk->spec->image
+         && (entry->kind == INF_ENTRY_FILE
+             || inf_job_layout_is_mounted_software (walk->layout, place));
+}
+
+/* Adds a file or directory that the user named. It is never filtered out, but the contents of a
+ * directory are. */
+static gboolean
+add_named (Walk *walk, const char *source, const char *place, GError **error)
+{
+  g_autoptr (InfInputFilter) filter = NULL;
+  struct stat info;
+
+  if (stat (source, &info) != 0)
+    return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
+                                source);
+  if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "cannot read input '%s': not a regular file or directory", source);
+  if (S_ISDIR (info.st_mode) && !(filter = inf_input_filter_new (source, error)))
+    return FALSE;
+  if (S_ISDIR (info.st_mode) || !inf_job_layout_share_parent (walk->layout, place))
+    inf_job_layout_share (walk->layout, place);
+  walk->filter = filter;
+  gboolean is_added = add_path (walk, source, place, "", &info, error);
+  walk->filter = NULL;
+  return is_added;
+}
+
+static gboolean
+add_input (Walk *walk, const InfJobInput *input, GError **error)
+{
+  g_autofree char *wanted = g_canonicalize_filename (input->name, walk->working_dir);
+
+  if (g_str_equal (wanted, input->path))
+    {
+      g_autofree char *place = inf_job_layout_resolve (walk->layout, wanted);
+      return is_sent_as_software (walk, place) || add_named (walk, input->path, place, error);
+    }
+  /* A renamed input replaces a link of that name instead of following it. */
+  g_autofree char *parent = g_path_get_dirname (wanted), *name = g_path_get_basename (wanted);
+  g_autofree char *real_parent = inf_job_layout_resolve (walk->layout, parent);
+  g_autofree char *place = g_build_filename (real_parent, name, NULL);
+  return add_named (walk, input->path, place, error);
+}
+
+/* Where the local @path leads through symbolic links, adds a link that takes the job from @path to
+ * the same real path.
+ *
+ * Returns: (transfer full): the place that the job reaches through @path */
+static char *
+mirror_links (Walk *walk, const char *path)
+{
+  g_autofree char *place = inf_job_layout_resolve (walk->layout, path);
+  g_autofree char *real = realpath (path, NULL);
+
+  if (real && !g_str_equal (real, place) && inf_job_folder_can_hold (real)
+      && !inf_path_get_below (walk->working_dir, place)
+      && inf_job_layout_share_parent (walk->layout, place) && put_link (walk, place, real, NULL))
+    {
+      g_hash_table_add (walk->aliases, g_steal_pointer (&place));
+      return inf_job_layout_resolve (walk->layout, real);
+    }
+  return g_steal_pointer (&place);
+}
+
+/* Shares the working and home directories, and /scratch. The shell's name for the first two may be
+ * a symbolic link. */
+static void
+add_directories (Walk *walk)
+{
+  const char *shell_dir = g_environ_getenv (walk->spec->env, "PWD");
+  g_autofree char *real_shell_dir = shell_dir ? realpath (shell_dir, NULL) : NULL;
+
+  inf_job_layout_share (walk->layout, walk->working_dir);
+  if (walk->spec->home_dir)
+    {
+      g_autofree char *home = mirror_links (walk, walk->spec->home_dir);
+
+      inf_job_layout_share (walk->layout, home);
+      /* Hosts create only the directory that HOME names. */
+      if (!g_str_equal (home, walk->spec->home_dir)
+          && !inf_path_get_below (walk->working_dir, home))
+        put_entry (walk, home, INF_ENTRY_DIRECTORY, NULL);
+    }
+  if (g_strcmp0 (real_shell_dir, walk->working_dir) == 0 && inf_job_folder_can_hold (shell_dir))
+    g_free (mirror_links (walk, shell_dir));
+  inf_job_layout_share_scratch (walk->layout, walk->working_dir);
+}
+
+static gboolean
+is_same_file (const char *one, const char *other)
+{
+  struct stat a, b;
+
+  return stat (one, &a) == 0 && stat (other, &b) == 0 && a.st_dev == b.st_dev
+         && a.st_ino == b.st_ino;
+}
+
+static gboolean
+is_software_file (const Walk *walk, const char *place)
+{
+  const InfTreeEntry *entry = inf_job_layout_find_software (walk->layout, place);
+
+  return entry && entry->kind == INF_ENTRY_FILE;
+}
+
+/* Adds a program at its real path, where `$ORIGIN` finds its libraries.
+ *
+ * Returns: (transfer full) (nullable): its job path, or "" if it is not in the job folder */
+static char *
+add_program (Walk *walk, const char *program, GError **error)
+{
+  if (!inf_job_spec_is_local_program (walk->spec, program))
+    return g_strdup ("");
+  g_autofree char *started = inf_job_spec_dup_sandbox_path (walk->spec, program);
+  g_autofree char *place = inf_job_layout_resolve (walk->layout, started);
+  /* The job has its own conda. */
+  if (g_str_has_prefix (place, INF_STEP_ACTIVATION_DIR "/"))
+    return g_strdup ("");
+  if (!is_software_file (walk, place) && g_str_equal (started, program))
+    {
+      g_free (place);
+      place = mirror_links (walk, program);
+    }
+  if (is_software_file (walk, place))
+    return g_strdup ("");
+
+  const InfTreeEntry *listed = g_hash_table_lookup (walk->entries, place);
+  const char *source = listed ? g_hash_table_lookup (walk->scan->sources, listed->path) : NULL;
+  if (listed && !(source && is_same_file (source, program)))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "'%s' and another file would both be copied to '%s'; rename one of them",
+                   program, place);
+      return NULL;
+    }
+  if (g_file_test (program, G_FILE_TEST_IS_DIR))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "program '%s' is not a regular file",
+                   program);
+      return NULL;
+    }
+  return add_named (walk, program, place, error) ? to_job_path (walk, place) : NULL;
+}
+
+static gboolean
+add_all (Walk *walk, GError **error)
+{
+  const InfJobSpec *spec = walk->spec;
+
+  add_directories (walk);
+  for (guint i = 0; i < spec->inputs->len; i++)
+    if (!add_input (walk, spec->inputs->pdata[i], error))
+      return FALSE;
+  for (guint i = 0; i <= spec->commands->len; i++)
+    {
+      const char *program = inf_job_spec_get_program (spec, i);
+
+      /* Only detection can tell whether a program from another directory is software. */
+      if (walk->is_counting && strchr (inf_path_get_below (program, walk->working_dir) ?: "/", '/'))
+        continue;
+      char *job_path = add_program (walk, program, error);
+      if (!job_path)
+        return FALSE;
+      g_ptr_array_add (walk->scan->program_paths, job_path);
+    }
+  return TRUE;
+}
+
+/* The first program is sent apart from the file list. */
+static void
+remove_first_program (Walk *walk)
+{
+  const char *job_path = walk->scan->program_paths->pdata[0];
+  g_autofree char *place = inf_job_path_to_absolute (walk->working_dir, job_path);
+
+  if (*job_path)
+    g_ptr_array_remove (walk->scan->files->files, g_hash_table_lookup (walk->entries, place));
+  g_hash_table_remove (walk->entries, place);
+}
+
+static gboolean
+list_shared_paths (Walk *walk, GError **error)
+{
+  char **paths = walk->scan->shared_paths = inf_job_layout_list_shared (walk->layout);
+
+  if (g_strv_length (paths) > INF_JOB_FOLDER_MAX_SHARED_PATHS)
+    return inf_error_set (
+        error, INF_ERROR_TOO_LARGE,
+        "the inputs are in more than %d directories; send a directory that contains them",
+        INF_JOB_FOLDER_MAX_SHARED_PATHS);
+  for (; *paths; paths++)
+    if (!inf_job_folder_can_hold (*paths))
+      {
+        g_autofree char *shown = g_filename_display_name (*paths);
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "a job cannot have files in '%s'; move them to another directory",
+                              shown);
+      }
+  return TRUE;
+}
+
+/* Checks that no entry has a file or link as its parent. That can happen when one input replaces
+ * a directory of another input. */
+static gboolean
+check_parents (Walk *walk, GError **error)
+{
+  GHashTableIter iter;
+  gpointer place;
+
+  g_hash_table_iter_init (&iter, walk->entries);
+  while (g_hash_table_iter_next (&iter, &place, NULL))
+    {
+      g_autofree char *parent = g_strdup (place);
+
+      for (char *slash = strrchr (parent, '/'); slash; slash = strrchr (parent, '/'))
+        {
+          *slash = '\0';
+          const InfTreeEntry *file = g_hash_table_lookup (walk->entries, parent);
+          if (!file || file->kind == INF_ENTRY_DIRECTORY)
+            continue;
+          return inf_error_set (
+              error, INF_ERROR_INVALID,
+              "'%s' is a directory in one input and a file or link in another; rename one of them",
+              file->path);
+        }
+    }
+  return TRUE;
+}
+
+static guint
+count_parents (const char *path)
+{
+  guint n = 0;
+
+  for (const char *c = path; *c; c++)
+    n += *c == '/' && c[1];
+  return n;
+}
+
+static int
+compare_skipped (gconstpointer a, gconstpointer b)
+{
+  const char *one = *(const char *const *)a, *other = *(const char *const *)b;
+  int order = (int)count_parents (one) - (int)count_parents (other);
+
+  return order != 0 ? order : strcmp (one, other);
+}
+
+/* Builds the list of entries that were filtered out. Entries that the user also named as inputs
+ * are not listed, because they are sent after all. */
+static void
+list_skipped (Walk *walk)
+{
+  GHashTableIter iter;
+  gpointer place, is_directory;
+
+  for (guint i = 0; i < walk->spec->inputs->len; i++)
+    {
+      const InfJobInput *input = walk->spec->inputs->pdata[i];
+      g_autofree char *named = g_canonicalize_filename (input->name, walk->working_dir);
+
+      g_hash_table_remove (walk->skipped, named);
+    }
+  g_hash_table_iter_init (&iter, walk->skipped);
+  while (g_hash_table_iter_next (&iter, &place, &is_directory))
+    if (!g_hash_table_contains (walk->entries, place))
+      {
+        g_autofree char *job_path = to_job_path (walk, place);
+        g_autofree char *clean = inf_sanitize_line (job_path, -1, MAX_SKIPPED_PATH_BYTES);
+        g_ptr_array_add (walk->scan->skipped, g_strconcat (clean, is_directory ? "/" : "", NULL));
+        if (is_directory)
+          add_skipped_folder (walk, place);
+      }
+  g_ptr_array_sort (walk->scan->skipped, compare_skipped);
+}
+
+static InfInputScan *
+run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy, gboolean is_counting,
+          GError **error)
+{
+  g_autoptr (InfInputScan) scan = g_new0 (InfInputScan, 1);
+  g_autoptr (InfJobLayout) layout = inf_job_layout_new (manifest);
+  g_autoptr (GHashTable) entries = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) skipped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) aliases = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Walk walk
+      = { scan,    spec, copy,       inf_job_spec_get_working_dir (spec), layout, entries, skipped,
+          aliases, NULL, is_counting };
+
+  scan->files = inf_file_list_new ();
+  scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  scan->program_paths = g_ptr_array_new_with_free_func (g_free);
+  scan->skipped = g_ptr_array_new_with_free_func (g_free);
+  scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
+  gboolean is_added = add_all (&walk, error);
+  if (is_counting && !*error)
+    return g_steal_pointer (&scan);
+  if (!is_added || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
+    return NULL;
+  list_skipped (&walk);
+  remove_first_program (&walk);
+  return g_steal_pointer (&scan);
+}
+
+/**
+ * inf_input_scan_run:
+ * @spec: a valid job description
+ * @manifest: (nullable): the job's software, whose files are left out
+ * @copy: (nullable): cancels the scan
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CANCELLED,
+ *   #INF_ERROR_FAILED, or a #GFileError
+ *
+ * Lists the input files without reading them. This function blocks.
+ *
+ * Returns: (transfer full) (nullable): the inputs and the additional programs of @spec
+ */
+InfInputScan *
+inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy,
+                    GError **error)
+{
+  return run_scan (spec, manifest, copy, FALSE, error);
+}
+
+/* Counts the input files for a plan, without the cost of detecting the software. Stops as soon as
+ * their number is large for a project folder. @error must not be %NULL. Blocks. */
+gboolean
+inf_input_scan_count (const InfJobSpec *spec, guint *ret_n_files, guint64 *ret_size_bytes,
+                      GError **error)
+{
+  g_autoptr (InfInputScan) scan = run_scan (spec, NULL, NULL, TRUE, error);
+
+  if (!scan)
+    return FALSE;
+  *ret_n_files = g_hash_table_size (scan->sources);
+  *ret_size_bytes = inf_tree_count_bytes (scan->files->files);
+  return TRUE;
+}

@@ -1,0 +1,430 @@
+#include "grid/submit/stage/inf-job-snapshot.h"
+
+#include "spec/inf-batch-script.h"
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "common/inf-sparse.h"
+#include "common/record/inf-field-filename.h"
+#include "common/record/inf-message.h"
+#include "grid/job/inf-output-filter.h"
+#include "grid/lease/inf-stored-list.h"
+#include "grid/software/detect/inf-hash-cache.h"
+#include "grid/software/inf-pack.h"
+#include "grid/submit/stage/inf-input-scan.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#define MAX_SCRIPT_BYTES (256 * 1024)
+
+typedef struct
+{
+  char *path; /* in the job folder */
+  char *source;
+} LargeFile;
+
+static const InfField large_file_fields[] = {
+  { "path", INF_STRING (LargeFile, path) },
+  { "source", INF_FILENAME (LargeFile, source) },
+};
+
+static const InfRecordType large_file_type
+    = { "large file", INF_FIELDS (LargeFile, large_file_fields) };
+
+static void
+clear_software (gpointer record)
+{
+  inf_record_unref (((InfJobSnapshot *)record)->software);
+}
+
+static const InfField snapshot_fields[] = {
+  { "files", INF_MEMBER (InfJobSnapshot, files, inf_field_file_list, TRUE) },
+  { "programs", INF_LIST (InfJobSnapshot, programs, inf_object_type), .min = 1 },
+  { "program-mtime-unix-ns", INF_INT64 (InfJobSnapshot, program_mtime_unix_ns) },
+  { "program-path", INF_STRING (InfJobSnapshot, program_path) },
+  { "shared-paths", INF_STRV (InfJobSnapshot, shared_paths) },
+  { "skipped-folders", INF_STRV (InfJobSnapshot, skipped_folders) },
+  { "hidden-names", INF_STRV (InfJobSnapshot, hidden_names) },
+  { "shell-scripts", INF_STRV (InfJobSnapshot, shell_scripts) },
+  { "large-files", INF_LIST (InfJobSnapshot, large_files, large_file_type) },
+  { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_object_type) },
+  { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
+};
+
+static const InfRecordType snapshot_type
+    = { "job snapshot", INF_FIELDS (InfJobSnapshot, snapshot_fields),
+        .max_size_bytes = 2 * INF_FILE_LIST_MAX_SIZE_BYTES, .clear = clear_software };
+
+/* Returns: (nullable): the local path of the file at job path @path, if it was too large to copy */
+static const char *
+find_large_file (const InfJobSnapshot *snapshot, const char *path)
+{
+  for (guint i = 0; i < snapshot->large_files->len; i++)
+    {
+      const LargeFile *file = snapshot->large_files->pdata[i];
+
+      if (g_str_equal (file->path, path))
+        return file->source;
+    }
+  return NULL;
+}
+
+typedef struct
+{
+  const InfJobContext *context;
+  InfStorePins *pins;
+  InfCopy *copy;
+  InfHashCache *hashes; /* NULL if every file is read */
+  GArray *copied;       /* InfObject of each file to cache */
+} Reader;
+
+/* Sets @object if the file need not be read, because an earlier snapshot has this version. */
+static gboolean
+find_unchanged (Reader *reader, const struct stat *info, gboolean is_copied, InfObject *object)
+{
+  const InfJobContext *context = reader->context;
+  const InfFileVersion version = inf_file_version_from_stat (info);
+
+  object->size_bytes = version.size_bytes;
+  return reader->hashes && inf_hash_cache_lookup (reader->hashes, &version, &object->id)
+         && (!is_copied
+             || inf_software_cache_holds (context->software_cache, object,
+                                          inf_keypair_get_peer_id (context->keypair),
+                                          reader->pins));
+}
+
+/* Returns whether the file's next change will update its ctime. A write through an existing memory
+ * mapping need not, and on tmpfs neither need one through a new mapping. The kernel grants a read
+ * lease only if the file has no writer. SIGURG is ignored by default. */
+static gboolean
+has_reliable_ctime (int fd)
+{
+  struct statfs info;
+
+  return fstatfs (fd, &info) == 0 && info.f_type != TMPFS_MAGIC && fcntl (fd, F_SETSIG, SIGURG) == 0
+         && fcntl (fd, F_SETLEASE, F_RDLCK) == 0 && fcntl (fd, F_SETLEASE, F_UNLCK) == 0;
+}
+
+static gboolean
+hash_file (Reader *reader, int fd, const struct stat *info, gboolean is_copied, InfObject *object,
+           GError **error)
+{
+  const InfFileVersion version = inf_file_version_from_stat (info);
+  gboolean saves_hash = reader->hashes && has_reliable_ctime (fd);
+
+  if (is_copied ? !inf_store_add_fd (reader->context->store, fd, reader->copy, &object->id,
+                                     &object->size_bytes, error)
+                : !inf_sparse_copy (fd, -1, G_MAXUINT64, reader->copy, object->id.bytes,
+                                    &object->size_bytes, error))
+    return FALSE;
+  if (is_copied)
+    inf_store_pins_take (reader->pins, &object->id);
+  if (saves_hash && object->size_bytes == version.size_bytes)
+    inf_hash_cache_add (reader->hashes, &version, &object->id);
+  return TRUE;
+}
+
+/* @is_copied: whether the store receives a pinned copy; otherwise the file is only hashed
+ * @file: receives the file's hash, size and modification time */
+static gboolean
+read_file (Reader *reader, const char *source, gboolean is_copied, InfTreeEntry *file,
+           GError **error)
+{
+  inf_autofd int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  InfObject *object = &file->object;
+  gboolean is_read = FALSE;
+  struct stat info;
+
+  if (fd < 0 || fstat (fd, &info) != 0)
+    g_set_error_literal (error, INF_ERROR, inf_error_code_for_read (errno), g_strerror (errno));
+  else if (!S_ISREG (info.st_mode))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not a regular file");
+  else if (find_unchanged (reader, &info, is_copied, object))
+    is_read = inf_copy_advance (reader->copy, object->size_bytes, error);
+  else
+    is_read = hash_file (reader, fd, &info, is_copied, object, error);
+  if (!is_read)
+    {
+      if (inf_copy_advance (reader->copy, 0, NULL))
+        g_prefix_error (error, "cannot copy '%s' for the job: ", source);
+      return FALSE;
+    }
+  file->mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
+  if (is_copied && reader->hashes)
+    g_array_append_val (reader->copied, *object);
+  return TRUE;
+}
+
+/* Copies the programs that belong in the job folder. */
+static gboolean
+add_programs (InfJobSnapshot *snapshot, const InfInputScan *scan, Reader *reader, GError **error)
+{
+  for (guint i = 0; i < scan->program_paths->len; i++)
+    {
+      const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
+      InfTreeEntry program = { 0 };
+
+      if (source && !read_file (reader, source, TRUE, &program, error))
+        return FALSE;
+      g_ptr_array_add (snapshot->programs, inf_record_copy (&inf_object_type, &program.object));
+      if (i == 0)
+        snapshot->program_mtime_unix_ns = program.mtime_unix_ns;
+    }
+  return TRUE;
+}
+
+static guint64
+count_bytes (const InfInputScan *scan)
+{
+  guint64 size_bytes = inf_tree_count_bytes (scan->files->files);
+  struct stat info;
+
+  for (guint i = 0; i < scan->program_paths->len; i++)
+    {
+      const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
+
+      if (source && stat (source, &info) == 0)
+        size_bytes += (guint64)info.st_size;
+    }
+  return size_bytes;
+}
+
+/* Searches the arguments, and the program or else the script that it interprets. */
+static char **
+list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan)
+{
+  g_autoptr (GHashTable) names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  const char *script = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[0]);
+  g_autofree char *text = g_malloc0 (MAX_SCRIPT_BYTES + 1);
+
+  for (char **argument = spec->args; *argument; argument++)
+    {
+      g_autofree char *path = inf_job_spec_to_job_path (
+          spec, *argument + (g_str_has_prefix (*argument, "./") ? 2 : 0));
+
+      inf_output_filter_find_hidden_names (*argument, names);
+      script = script ?: g_hash_table_lookup (scan->sources, path);
+    }
+  /* The text of a compiled program ends within its header. */
+  inf_autofd int fd = script ? open (script, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+  if (fd >= 0 && read (fd, text, MAX_SCRIPT_BYTES) > 0)
+    inf_output_filter_find_hidden_names (text, names);
+  g_autofree gpointer *keys = g_hash_table_get_keys_as_array (names, NULL);
+  return g_strdupv ((char **)keys);
+}
+
+/**
+ * inf_job_snapshot_take:
+ * @spec: a valid job description
+ * @manifest: (nullable): the job's software, whose files are left out
+ * @pins: keeps the copies in the store; it gains entries even on failure
+ * @max_copy_bytes: the size of the largest input that is copied; programs are always copied
+ * @copy: (nullable): reports progress, and can cancel the operation
+ * @ret_skipped: (out) (transfer full) (element-type utf8): the inputs that were left out; see
+ *   #InfInputScan
+ * @error: as inf_input_scan_run(); #INF_ERROR_TOO_LARGE if the disk is full
+ *
+ * Copies the job's programs and inputs to the store, and caches them for later snapshots. Blocks
+ * until the copies are on disk.
+ *
+ * Returns: (transfer full) (nullable): the snapshot
+ */
+InfJobSnapshot *
+inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
+                       const InfJobContext *context, InfStorePins *pins, guint64 max_copy_bytes,
+                       InfCopy *copy, GPtrArray **ret_skipped, GError **error)
+{
+  g_autoptr (InfInputScan) scan = inf_input_scan_run (spec, manifest, copy, error);
+
+  if (!scan)
+    return NULL;
+  g_autoptr (InfJobSnapshot) snapshot = inf_record_new (&snapshot_type);
+  inf_file_list_unref (snapshot->files);
+  g_free (snapshot->program_path);
+  g_strfreev (snapshot->shared_paths);
+  snapshot->files = inf_file_list_ref (scan->files);
+  snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
+  snapshot->shared_paths = g_strdupv (scan->shared_paths);
+  inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec, scan));
+  inf_set_strv (&snapshot->shell_scripts, inf_batch_script_list_shell_scripts (spec));
+  if (scan->skipped_folders->len > 0)
+    inf_set_strv (&snapshot->skipped_folders, g_strdupv ((char **)scan->skipped_folders->pdata));
+
+  guint64 size_bytes = count_bytes (scan);
+  g_autofree char *hashes_path
+      = size_bytes >= INF_PACK_MIN_INPUT_BYTES && context->software_finder
+            ? inf_software_finder_dup_hashes_path (context->software_finder)
+            : NULL;
+  g_autoptr (InfHashCache) hashes
+      = hashes_path ? inf_hash_cache_open (hashes_path, g_get_real_time ()) : NULL;
+  g_autoptr (GArray) copied = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  Reader reader = { context, pins, copy, hashes, copied };
+  inf_copy_expect (copy, size_bytes);
+  for (guint i = 0; i < scan->files->files->len; i++)
+    {
+      InfTreeEntry *file = scan->files->files->pdata[i];
+      const char *source = g_hash_table_lookup (scan->sources, file->path);
+      gboolean is_large = file->object.size_bytes > max_copy_bytes;
+
+      if (file->kind != INF_ENTRY_FILE)
+        continue;
+      if (!read_file (&reader, source, !is_large, file, error))
+        return NULL;
+      if (is_large)
+        g_ptr_array_add (
+            snapshot->large_files,
+            inf_record_copy (&large_file_type, &(LargeFile){ (char *)file->path, (char *)source }));
+    }
+  if (!add_programs (snapshot, scan, &reader, error) || !inf_store_pins_sync (pins, error)
+      || !inf_copy_advance (copy, 0, error))
+    return NULL;
+  g_autofree char *name = g_path_get_basename (spec->program);
+  if (copied->len > 0)
+    inf_software_cache_keep_inputs (context->software_cache, (const InfObject *)copied->data,
+                                    copied->len, inf_keypair_get_peer_id (context->keypair), name,
+                                    G_MAXUINT64);
+  *ret_skipped = g_ptr_array_ref (scan->skipped);
+  return g_steal_pointer (&snapshot);
+}
+
+/**
+ * inf_job_snapshot_set_software:
+ * @pins: keeps the manifest in the store
+ * @error: an error from the store
+ *
+ * Sets or replaces the job's software environment. Blocks until its manifest is on disk.
+ */
+gboolean
+inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software, InfStore *store,
+                               InfStorePins *pins, GError **error)
+{
+  InfObject manifest;
+
+  if (!inf_stored_manifest_put (store, pins, software->manifest, &manifest, error)
+      || !inf_store_sync (store, &manifest.id, error))
+    return FALSE;
+  inf_record_ref (software);
+  inf_record_unref (snapshot->software);
+  g_bytes_unref (snapshot->software_fields);
+  snapshot->manifest = manifest;
+  snapshot->software = software;
+  snapshot->software_fields = inf_message_encode (&inf_software_type, software);
+  return TRUE;
+}
+
+/**
+ * inf_job_snapshot_load_software:
+ * @error: an error from the store or from inf_manifest_decode()
+ *
+ * Sets the `software` field of a decoded snapshot, if the job has a software environment. Blocks.
+ */
+gboolean
+inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GError **error)
+{
+  if (snapshot->software || !snapshot->software_fields)
+    return TRUE;
+  g_autoptr (InfManifest) manifest = inf_stored_manifest_get (store, &snapshot->manifest, error);
+  if (!manifest)
+    {
+      g_prefix_error (error, "cannot read the list of the job's software: ");
+      return FALSE;
+    }
+  snapshot->software = inf_software_decode (snapshot->software_fields, manifest, error);
+  return snapshot->software != NULL;
+}
+
+/**
+ * inf_job_snapshot_pin:
+ *
+ * Adds the snapshot's programs, input files and manifest to @pins, so that the store keeps them.
+ * Large files, which have not been copied yet, are left out.
+ */
+void
+inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
+{
+  if (inf_object_is_known (&snapshot->manifest))
+    inf_store_pins_add (pins, &snapshot->manifest.id);
+  for (guint i = 0; i < snapshot->programs->len; i++)
+    {
+      const InfObject *program = snapshot->programs->pdata[i];
+      if (inf_object_is_known (program))
+        inf_store_pins_add (pins, &program->id);
+    }
+  for (guint i = 0; i < snapshot->files->files->len; i++)
+    {
+      const InfTreeEntry *file = snapshot->files->files->pdata[i];
+      if (file->kind == INF_ENTRY_FILE && !find_large_file (snapshot, file->path))
+        inf_store_pins_add (pins, &file->object.id);
+    }
+}
+
+/**
+ * inf_job_snapshot_copy_large_files:
+ * @pins: keeps the copies in the store; it gains entries even on failure
+ * @copy: (nullable): reports progress, and can cancel the operation
+ * @error: #INF_ERROR_INVALID if a file has changed since the snapshot; #INF_ERROR_NOT_FOUND;
+ *   #INF_ERROR_TOO_LARGE if the disk is full; #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
+ *
+ * Copies the input files that were too large to copy at submission to @store. Blocks until done.
+ */
+gboolean
+inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *store,
+                                   InfStorePins *pins, InfCopy *copy, GError **error)
+{
+  for (guint i = 0; i < snapshot->files->files->len; i++)
+    {
+      const InfTreeEntry *file = snapshot->files->files->pdata[i];
+      const char *source = find_large_file (snapshot, file->path);
+      InfTreeEntry current = { 0 };
+
+      if (!source)
+        continue;
+      /* Skip the copy if the store already has this file from another job. */
+      inf_store_pins_add (pins, &file->object.id);
+      if (inf_store_owns (store, &file->object.id))
+        continue;
+      inf_copy_expect (copy, file->object.size_bytes);
+      if (!read_file (&(Reader){ &(InfJobContext){ .store = store }, pins, copy }, source, TRUE,
+                      &current, error))
+        return FALSE;
+      if (inf_object_id_equal (&current.object.id, &file->object.id))
+        continue;
+      return inf_error_set (
+          error, INF_ERROR_INVALID,
+          "input '%s' changed after the job was submitted (large inputs are copied only "
+          "when the job starts); submit the job again",
+          source);
+    }
+  return TRUE;
+}
+
+/* Returns: (transfer full): the snapshot for this node's job store; it contains local paths */
+GBytes *
+inf_job_snapshot_encode (const InfJobSnapshot *snapshot)
+{
+  return inf_message_encode (&snapshot_type, snapshot);
+}
+
+/**
+ * inf_job_snapshot_decode:
+ * @bytes: from inf_job_snapshot_encode(), possibly damaged
+ * @error: #INF_ERROR_CORRUPT
+ *
+ * Returns: (transfer full) (nullable): the snapshot, with at least one entry in its programs
+ */
+InfJobSnapshot *
+inf_job_snapshot_decode (GBytes *bytes, GError **error)
+{
+  InfJobSnapshot *snapshot = inf_message_decode (&snapshot_type, bytes, NULL);
+
+  if (!snapshot)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
+                         "the list of the job's inputs is damaged; submit the job again");
+  return snapshot;
+}

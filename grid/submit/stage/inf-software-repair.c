@@ -1,0 +1,319 @@
+#include "grid/submit/stage/inf-software-repair.h"
+
+#include "spec/inf-job-folder.h"
+#include "grid/software/detect/inf-learned-software.h"
+#include "grid/software/detect/inf-script-scan.h"
+#include "grid/submit/stage/inf-job-snapshot.h"
+#include "grid/submit/stage/inf-job-software.h"
+
+#include <string.h>
+
+/* Limits what a lying host can make this node upload in one retry. */
+#define MAX_ADDED_BYTES ((guint64)1000 * 1000 * 1000)
+
+typedef struct
+{
+  InfJobContext *context;
+  InfJobSpec *spec;
+  GBytes *snapshot;
+  char **missing;
+  char **added_earlier;
+  const char *no_retry_reason;
+  InfCopy *copy;
+} Query;
+
+/* Software that this node has and the job lacked. */
+typedef struct
+{
+  const char *item;
+  char *label;
+  char *path;
+  char *package; /* NULL if no package owns the path */
+} Found;
+
+static void
+query_free (gpointer data)
+{
+  Query *query = data;
+
+  inf_job_context_unref (query->context);
+  inf_record_unref (query->spec);
+  g_bytes_unref (query->snapshot);
+  g_strfreev (query->missing);
+  g_strfreev (query->added_earlier);
+  inf_copy_unref (query->copy);
+  g_free (query);
+}
+
+static void
+found_clear (gpointer data)
+{
+  Found *found = data;
+
+  g_free (found->label);
+  g_free (found->path);
+  g_free (found->package);
+}
+
+void
+inf_software_repair_free (InfSoftwareRepair *repair)
+{
+  if (!repair)
+    return;
+  g_clear_pointer (&repair->snapshot, g_bytes_unref);
+  g_clear_pointer (&repair->pins, inf_store_pins_free);
+  g_strfreev (repair->added);
+  g_free (repair->description);
+  g_free (repair->advice);
+  g_free (repair);
+}
+
+/* Appends to @list what this node has and did not send. Gives advice about the rest. */
+static gboolean
+search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRepair *repair,
+        GError **error)
+{
+  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (query->context->software_finder);
+
+  for (char **item = query->missing; *item; item++)
+    {
+      g_autofree char *path = NULL;
+      InfMissing missing;
+
+      if (!inf_missing_from_text (*item, &missing))
+        continue;
+      g_autoptr (GPtrArray) paths
+          = inf_script_scan_missing (query->spec, dpkg, &missing, &path, query->copy, error);
+      if (!paths)
+        return FALSE;
+
+      g_autofree char *label = inf_missing_describe (&missing);
+      if (path && !inf_manifest_resolve (sent, path) && !inf_script_is_input (query->spec, path))
+        {
+          char *package = inf_software_finder_dup_owner (query->context->software_finder, path);
+          Found found = { *item, g_steal_pointer (&label), g_steal_pointer (&path), package };
+
+          g_array_append_val (list, found);
+          continue;
+        }
+      /* The last message is the most likely cause of the failure. A script can change its search
+       * paths in ways that no scan sees, so the advice must not claim that something is absent. */
+      g_free (repair->advice);
+      repair->advice
+          = path
+                ? g_strdup_printf ("the %s was sent; if it needs more, add that with --with", label)
+                : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it; if it is "
+                                   "installed, add it with --with",
+                                   label);
+    }
+  return TRUE;
+}
+
+/* @reason: why it is not added automatically */
+static void
+advise (InfSoftwareRepair *repair, const Query *query, const Found *found, const char *reason)
+{
+  g_autofree char *path = g_filename_display_name (found->path);
+  gboolean is_own = !found->package && query->spec->working_dir
+                    && inf_path_is_within (found->path, query->spec->working_dir);
+
+  if (g_str_has_suffix (path, "/__init__.py"))
+    *strrchr (path, '/') = '\0';
+  g_free (repair->advice);
+  repair->advice = g_strdup_printf ("the %s was not sent, and %s; run the job again with '%s %s'",
+                                    found->label, reason, is_own ? "--input" : "--with",
+                                    found->package ? found->package : path);
+}
+
+static InfSoftware *
+find_software (const Query *query, GArray *list, GError **error)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_addv (builder, (const char **)query->added_earlier);
+  for (guint i = 0; i < list->len; i++)
+    g_strv_builder_add (builder, g_array_index (list, Found, i).item);
+
+  g_auto (GStrv) items = g_strv_builder_end (builder);
+  return inf_job_software_find (query->context->software_finder, query->spec,
+                                (const char *const *)items, query->copy, error);
+}
+
+/* Sets the fields of @repair that say which entries of @list are in @manifest.
+ *
+ * Returns: whether there is one */
+static gboolean
+describe_added (InfSoftwareRepair *repair, GArray *list, const InfManifest *manifest)
+{
+  g_autoptr (GStrvBuilder) added = g_strv_builder_new ();
+  GString *text = g_string_new (NULL);
+
+  for (guint i = 0; i < list->len; i++)
+    {
+      const Found *found = &g_array_index (list, Found, i);
+      g_autofree char *path = g_filename_display_name (found->path);
+
+      if (!inf_manifest_resolve (manifest, found->path))
+        continue;
+      g_strv_builder_add (added, found->item);
+      g_string_append_printf (text, "%s%s (%s)", text->len > 0 ? ", " : "", found->label,
+                              found->package ? found->package : path);
+    }
+  repair->added = g_strv_builder_end (added);
+  repair->description = g_string_free (text, FALSE);
+  return *repair->added != NULL;
+}
+
+static gboolean
+repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
+{
+  InfStore *store = query->context->store;
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (query->snapshot, error);
+  g_autoptr (GArray) list = g_array_new (FALSE, FALSE, sizeof (Found));
+
+  g_array_set_clear_func (list, found_clear);
+  if (!snapshot || !inf_job_snapshot_load_software (snapshot, store, error))
+    return FALSE;
+  if (snapshot->software && !search (query, snapshot->software->manifest, list, repair, error))
+    return FALSE;
+  if (list->len == 0)
+    return TRUE;
+
+  const Found *last = &g_array_index (list, Found, list->len - 1);
+  repair->is_installed = TRUE;
+  if (query->no_retry_reason)
+    {
+      advise (repair, query, last, query->no_retry_reason);
+      return TRUE;
+    }
+
+  g_autoptr (InfSoftware) software = find_software (query, list, error);
+  if (!software)
+    return FALSE;
+  if (!describe_added (repair, list, software->manifest))
+    advise (repair, query, last,
+            "only unmodified packages and the active environment are added automatically");
+  else if (software->manifest->content_bytes
+           > snapshot->software->manifest->content_bytes + MAX_ADDED_BYTES)
+    advise (repair, query, last, "at most 1 GB is added automatically");
+  else
+    {
+      /* The old manifest stays pinned, in case the new snapshot does not reach the disk. */
+      repair->pins = inf_store_pins_new (store);
+      inf_job_snapshot_pin (snapshot, repair->pins);
+      if (!inf_job_snapshot_set_software (snapshot, software, store, repair->pins, error))
+        return FALSE;
+      repair->snapshot = inf_job_snapshot_encode (snapshot);
+    }
+  return TRUE;
+}
+
+static void
+repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  g_autoptr (InfSoftwareRepair) repair = g_new0 (InfSoftwareRepair, 1);
+  GError *error = NULL;
+
+  if (repair_software (task_data, repair, &error))
+    g_task_return_pointer (task, g_steal_pointer (&repair),
+                           (GDestroyNotify)inf_software_repair_free);
+  else
+    g_task_return_error (task, error);
+}
+
+/**
+ * inf_software_repair_async:
+ * @no_retry_reason: (nullable): a static string. If set, nothing is added, and the advice includes
+ *   this reason
+ * @copy: counts the bytes that are hashed, and can cancel the search
+ *
+ * Searches this node for #InfJob.missing in a thread. Does not change the job.
+ */
+void
+inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_retry_reason,
+                           InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
+  GError *error = NULL;
+  GBytes *snapshot = inf_job_store_get_inputs (context->job_store, job->id_text, &error);
+
+  if (!snapshot)
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+
+  const Query query = {
+    .context = inf_job_context_ref (context),
+    .spec = inf_record_ref (job->spec),
+    .snapshot = snapshot,
+    .missing = g_strdupv ((char **)job->missing),
+    .added_earlier = g_strdupv ((char **)job->added),
+    .no_retry_reason = no_retry_reason,
+    .copy = inf_copy_ref (copy),
+  };
+  g_task_set_task_data (task, g_memdup2 (&query, sizeof query), query_free);
+  g_task_run_in_thread (task, repair_in_thread);
+}
+
+/**
+ * inf_software_repair_finish:
+ * @error: an error from the job store, the object store or inf_software_finder_find()
+ *
+ * Returns: (transfer full) (nullable): the result
+ */
+InfSoftwareRepair *
+inf_software_repair_finish (GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_pointer (G_TASK (result), error);
+}
+
+typedef struct
+{
+  char *cache_dir;
+  InfJobSpec *spec;
+  char **items;
+} Learning;
+
+static void
+learning_free (gpointer data)
+{
+  Learning *learning = data;
+
+  g_free (learning->cache_dir);
+  inf_record_unref (learning->spec);
+  g_strfreev (learning->items);
+  g_free (learning);
+}
+
+static void
+learn_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const Learning *learning = task_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_learned_software_add (learning->cache_dir, learning->spec,
+                                 (const char *const *)learning->items, &error))
+    g_warning ("cannot save the list of a program's software: %s", error->message);
+  g_task_return_boolean (task, TRUE);
+}
+
+/* Remembers the added software that helped: the program got past it, and no longer reports it. */
+void
+inf_software_repair_learn (InfJobContext *context, InfJob *job, const char *const *still_missing)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  for (char **item = job->added; *item; item++)
+    if (!g_strv_contains (still_missing, *item))
+      g_strv_builder_add (builder, *item);
+
+  g_auto (GStrv) items = g_strv_builder_end (builder);
+  if (!*items)
+    return;
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, NULL, NULL);
+  Learning learning = { g_strdup (inf_software_finder_get_cache_dir (context->software_finder)),
+                        inf_record_ref (job->spec), g_steal_pointer (&items) };
+  g_task_set_task_data (task, g_memdup2 (&learning, sizeof learning), learning_free);
+  g_task_run_in_thread (task, learn_in_thread);
+}

@@ -1,0 +1,297 @@
+#include "grid/submit/stage/inf-staging.h"
+
+#include "grid/submit/stage/inf-copy-watch.h"
+#include "grid/submit/stage/inf-job-stager.h"
+#include "grid/submit/stage/inf-tree-upload.h"
+
+#include <string.h>
+
+/* How often to retry copying the inputs while the local disk is full. Retries stop after
+ * MAX_DISK_WAIT_US, which is before the hosts would end their idle leases. */
+#define RETRY_MS 2000
+#define MAX_DISK_WAIT_US (45 * G_TIME_SPAN_SECOND)
+
+struct _InfStaging
+{
+  GObject parent;
+
+  InfJobDriver *driver;
+  InfJobHosts *hosts;
+  guint round;
+  InfSoftware *software;          /* NULL if the job has none */
+  InfCopyWatch *watch;            /* exists while this node hashes or packs files */
+  InfStagedFiles *staged;         /* the files for hosts to download; NULL until hashed */
+  InfTreeUpload *input_upload;    /* exists while hosts are staging */
+  InfTreeUpload *software_upload; /* likewise, if there is @software */
+};
+
+G_DEFINE_FINAL_TYPE (InfStaging, inf_staging, G_TYPE_OBJECT)
+
+static void
+inf_staging_finalize (GObject *object)
+{
+  InfStaging *self = INF_STAGING (object);
+
+  inf_staging_stop_sending (self);
+  g_clear_pointer (&self->staged, inf_staged_files_free);
+  inf_record_unref (self->software);
+  g_object_unref (self->hosts);
+  g_object_unref (self->driver);
+  G_OBJECT_CLASS (inf_staging_parent_class)->finalize (object);
+}
+
+static void
+inf_staging_class_init (InfStagingClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_staging_finalize;
+}
+
+static void
+inf_staging_init (InfStaging *self)
+{
+}
+
+/* Stops hashing and packing, and removes the packs. */
+void
+inf_staging_stop_sending (InfStaging *self)
+{
+  g_clear_pointer (&self->watch, inf_copy_watch_free);
+  g_clear_object (&self->input_upload);
+  g_clear_object (&self->software_upload);
+}
+
+/* No host is at fault, and another attempt would fail in the same way. */
+static void
+on_upload_failed (InfTreeUpload *upload, const GError *error, InfStaging *self)
+{
+  if (upload == self->input_upload || upload == self->software_upload)
+    inf_job_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->round, NULL, error);
+}
+
+static void
+on_served (GObject *source, GAsyncResult *result, gpointer call)
+{
+  g_autoptr (GError) error = NULL;
+  InfObject object;
+
+  if (inf_tree_upload_serve_finish (result, &object, &error))
+    inf_rpc_return (call, &object);
+  else
+    inf_rpc_return_error (call, error);
+}
+
+/**
+ * inf_staging_serve_pack:
+ * @self: (nullable): the staging of the job that @request names
+ * @call: (transfer full): a `job.pack` call from any peer
+ */
+void
+inf_staging_serve_pack (InfStaging *self, InfRpcCall *call, const InfPackRequest *request)
+{
+  InfTreeUpload *upload = NULL;
+
+  if (self)
+    upload = request->kind == INF_PACK_INPUTS ? self->input_upload : self->software_upload;
+  if (upload)
+    inf_tree_upload_serve_async (upload, inf_rpc_get_peer_id (call), request, on_served, call);
+  else
+    inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the job is not sending its files");
+}
+
+static void
+on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfStaging) self = user_data;
+  InfLeaseClient *client = INF_LEASE_CLIENT (source);
+  g_autoptr (GError) error = NULL;
+  gboolean is_staged = inf_lease_client_prepare_finish (client, result, &error);
+
+  inf_job_driver_reply (self->driver, is_staged ? INF_JOB_EVENT_STAGED : INF_JOB_EVENT_STAGE_FAILED,
+                        self->round, inf_lease_client_get_host_id (client), error);
+}
+
+static void
+stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
+{
+  InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, host);
+  InfJobSpec *spec = self->driver->job->spec;
+  const char *user
+      = g_environ_getenv (spec->env, "USER") ?: g_environ_getenv (spec->software_env, "USER");
+  InfLeasePrepare prepare;
+
+  inf_store_pins_grant (self->staged->pins, &host->peer_id);
+  /* All fields are borrowed, so this struct must not be cleared. */
+  memset (&prepare, 0, sizeof prepare);
+  memcpy (prepare.lease_id, host->lease_id, sizeof prepare.lease_id);
+  memcpy (prepare.job_id, self->driver->job->id, sizeof prepare.job_id);
+  g_autofree char *name = g_path_get_basename (spec->program);
+  prepare.participants = participants;
+  prepare.own_index = host->index;
+  prepare.program_kind = spec->kind;
+  prepare.program_name = name;
+  prepare.program_path = self->staged->program_path;
+  prepare.working_dir = (char *)inf_job_spec_get_working_dir (spec);
+  prepare.home_dir = spec->home_dir;
+  prepare.user = user && inf_lease_prepare_is_user_name (user) ? (char *)user : NULL;
+  prepare.shared_paths = self->staged->shared_paths;
+  prepare.program = spec->object;
+  prepare.program_mtime_unix_ns = self->staged->program_mtime_unix_ns;
+  prepare.files = self->staged->files;
+  prepare.list = self->staged->list;
+  prepare.manifest = self->staged->manifest;
+  prepare.memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
+  prepare.checkpoint_files = spec->checkpoint_files;
+  prepare.checkpoint_interval_us = spec->checkpoint_interval_us;
+  prepare.time_limit_us = spec->time_limit_us;
+  prepare.streams_output = spec->is_attached;
+  prepare.shares_folder = !spec->separate_folders && self->driver->job->hosts->len > 1;
+  inf_lease_client_prepare_async (client, &prepare, self->driver->cancellable, on_staged,
+                                  g_object_ref (self));
+}
+
+static InfTreeUpload *
+start_upload (InfStaging *self, InfTree *tree, InfSoftware *software)
+{
+  const InfPackFiles files = { tree, self->driver->context->store, software };
+  InfTreeUpload *upload = inf_tree_upload_new (&files, self->watch->copy);
+  const GPtrArray *hosts = self->driver->job->hosts;
+
+  g_signal_connect_object (upload, "failed", G_CALLBACK (on_upload_failed), self, 0);
+  for (guint i = 0; i < hosts->len; i++)
+    inf_tree_upload_add_host (upload, &((InfJobHost *)hosts->pdata[i])->peer_id);
+  return upload;
+}
+
+static void
+send_files (InfStaging *self)
+{
+  g_autoptr (GPtrArray) participants = inf_job_hosts_list_participants (self->hosts);
+  GPtrArray *hosts = self->driver->job->hosts;
+
+  self->watch = inf_copy_watch_new (self->hosts, "packing files");
+  self->input_upload = start_upload (self, self->staged->packable, NULL);
+  if (self->software)
+    self->software_upload = start_upload (self, self->software->manifest->entries, self->software);
+  for (guint i = 0; i < hosts->len; i++)
+    stage_one (self, participants, hosts->pdata[i]);
+}
+
+static void hash_files (InfStaging *self);
+
+static void
+retry_hashing (gpointer user_data)
+{
+  g_autoptr (InfStaging) self = user_data;
+
+  if (inf_job_driver_is_at (self->driver, self->round, INF_JOB_STAGING))
+    hash_files (self);
+}
+
+static void
+on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfStaging) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  g_clear_pointer (&self->watch, inf_copy_watch_free);
+  if (!inf_job_driver_is_at (self->driver, self->round, INF_JOB_STAGING))
+    return;
+  self->staged = inf_job_stager_hash_finish (result, &error);
+  if (self->staged)
+    send_files (self);
+  else if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
+           && self->driver->job->spec->wait_for_hosts
+           && inf_job_driver_get_time_in_state_us (self->driver) < MAX_DISK_WAIT_US)
+    {
+      g_autofree char *text = g_strdup_printf ("this node's disk is full: %s", error->message);
+
+      inf_job_driver_handle (self->driver,
+                             &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .reason = text });
+      g_timeout_add_once (RETRY_MS, retry_hashing, g_object_ref (self));
+    }
+  else
+    inf_job_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->round, NULL, error);
+}
+
+static void
+hash_files (InfStaging *self)
+{
+  InfJobContext *context = self->driver->context;
+  InfJob *job = self->driver->job;
+  GError *error = NULL;
+  g_autoptr (GBytes) snapshot = inf_job_store_get_inputs (context->job_store, job->id_text, &error);
+  g_autoptr (GPtrArray) earlier
+      = snapshot ? inf_job_store_list_earlier_parts (context->job_store, job, &error) : NULL;
+
+  if (!earlier)
+    {
+      inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->round, NULL,
+                                  error);
+      return;
+    }
+  self->watch = inf_copy_watch_new (self->hosts, "reading files");
+  inf_job_stager_hash_async (context->store, job->spec, snapshot, earlier, self->watch->copy,
+                             self->driver->cancellable, on_hashed, g_object_ref (self));
+}
+
+/**
+ * inf_staging_start:
+ * @software: (nullable): the job's environment
+ *
+ * Performs %INF_JOB_ACTION_STAGE.
+ */
+InfStaging *
+inf_staging_start (InfJobHosts *hosts, guint round, InfSoftware *software)
+{
+  InfStaging *self = g_object_new (INF_TYPE_STAGING, NULL);
+
+  self->driver = g_object_ref (hosts->driver);
+  self->hosts = g_object_ref (hosts);
+  self->round = round;
+  self->software = software ? inf_record_ref (software) : NULL;
+  hash_files (self);
+  return self;
+}
+
+static void
+report_unreachable (InfStaging *self, const InfPeerId *host, const InfLeaseChecked *checked)
+{
+  const InfJobHost *other = inf_peer_id_equal (&checked->unreachable, host)
+                                ? NULL
+                                : inf_job_get_host (self->driver->job, &checked->unreachable);
+  g_autofree char *text = g_strdup_printf ("cannot reach %s: %s",
+                                           other ? other->name : "the submitter", checked->reason);
+  InfJobEvent event = { INF_JOB_EVENT_CHECK_FAILED, self->round, host,
+                        .failure = { INF_ERROR_UNREACHABLE, text } };
+
+  if (other)
+    event = (InfJobEvent){ INF_JOB_EVENT_HOSTS_PARTITIONED, self->round, host,
+                           .partition = { &checked->unreachable, text } };
+  inf_job_driver_handle (self->driver, &event);
+}
+
+static void
+on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfStaging) self = user_data;
+  InfLeaseClient *client = INF_LEASE_CLIENT (source);
+  const InfPeerId *host = inf_lease_client_get_host_id (client);
+  g_autoptr (GError) error = NULL;
+  const InfLeaseChecked *checked = inf_lease_client_check_finish (client, result, &error);
+
+  if (checked && checked->has_unreachable)
+    report_unreachable (self, host, checked);
+  else
+    inf_job_driver_reply (self->driver,
+                          checked ? INF_JOB_EVENT_CHECKED : INF_JOB_EVENT_CHECK_FAILED, self->round,
+                          host, error);
+}
+
+/* Performs %INF_JOB_ACTION_CHECK. */
+void
+inf_staging_check (InfStaging *self, const InfJobAction *action)
+{
+  for (guint i = 0; i < action->hosts->len; i++)
+    inf_lease_client_check_async (inf_job_hosts_get_client (self->hosts, action->hosts->pdata[i]),
+                                  self->driver->cancellable, on_checked, g_object_ref (self));
+}
