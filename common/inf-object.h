@@ -25,6 +25,7 @@ typedef struct
 
 extern const InfRecordType inf_object_id_type, inf_object_type;
 
+guint inf_object_hash (gconstpointer object);
 guint inf_object_id_hash (gconstpointer key);
 gboolean inf_object_id_equal (gconstpointer a, gconstpointer b);
 gboolean inf_object_equal (gconstpointer a, gconstpointer b);

@@ -125,7 +125,7 @@ inf_fetch_plan_new (InfFetchNameFunc dup_name, gpointer user_data)
   plan->dup_name = dup_name;
   plan->user_data = user_data;
   /* The id is the first member of InfObject, so its hash function works here. */
-  plan->items = g_hash_table_new_full (inf_object_id_hash, inf_object_equal, NULL, item_unref);
+  plan->items = g_hash_table_new_full (inf_object_hash, inf_object_equal, NULL, item_unref);
   plan->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   plan->wants = g_ptr_array_new_with_free_func (want_free);
   plan->requests = g_ptr_array_new_with_free_func (request_free);

@@ -131,7 +131,7 @@ inf_files_init (InfFiles *self)
   self->fetches = g_hash_table_new (NULL, NULL);
   self->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
                                          (GDestroyNotify)inf_endpoint_unref);
-  self->swarms = g_hash_table_new_full (inf_object_id_hash, inf_object_equal, NULL,
+  self->swarms = g_hash_table_new_full (inf_object_hash, inf_object_equal, NULL,
                                         (GDestroyNotify)inf_swarm_free);
 }
 
@@ -611,7 +611,7 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
                        gpointer progress_data, GAsyncReadyCallback callback, gpointer user_data)
 {
   const InfPeerId *peer_id = inf_endpoint_get_peer_id (source);
-  g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_id_hash, inf_object_equal);
+  g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_hash, inf_object_equal);
   g_autoptr (GArray) small = g_array_new (FALSE, FALSE, sizeof (InfObject));
   Fetch *fetch = g_new0 (Fetch, 1);
   guint id = fetch->id = ++files->last_fetch;

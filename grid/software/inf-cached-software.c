@@ -324,7 +324,7 @@ inf_software_cache_open (InfSoftwareCache *cache, const guint8 id[INF_SHA256_SIZ
   software->manifest = inf_manifest_ref (manifest);
   software->space_bytes = space_bytes;
   software->needs = g_ptr_array_new_with_free_func (g_free);
-  software->needs_by_key = g_hash_table_new (inf_content_key_hash, inf_object_equal);
+  software->needs_by_key = g_hash_table_new (inf_object_hash, inf_object_equal);
   if (!inf_host_usr_plan (cache->usr, manifest, can_overlay, &software->plan, copy, error)
       || !pin_entry (software, id, submitter, error) || !find_locally (software, copy, error))
     return NULL;

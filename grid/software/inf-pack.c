@@ -29,7 +29,7 @@
 InfTree *
 inf_pack_list_inputs (const InfTree *files, const InfObject *program)
 {
-  g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_id_hash, inf_object_equal);
+  g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_hash, inf_object_equal);
   const InfTreeEntry last = { .path = "program", .object = *program };
   InfTree *tree = inf_tree_new ();
 

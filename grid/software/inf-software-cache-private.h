@@ -84,7 +84,6 @@ struct _InfSoftwareCache
   gboolean is_closing;
 };
 
-guint inf_content_key_hash (gconstpointer key);
 void inf_content_add_owner (InfContent *content, const char *owner);
 
 GMutexLocker *inf_software_cache_lock (InfSoftwareCache *cache);

@@ -59,25 +59,6 @@ typedef struct
   guint64 n_unwritten_inodes;
 } Usage;
 
-/* Submitters choose the keys, so all of a key's bytes count. */
-guint
-inf_content_key_hash (gconstpointer key)
-{
-  static gsize seed;
-  guint64 words[sizeof (InfObject) / sizeof (guint64)];
-
-  if (g_once_init_enter (&seed))
-    g_once_init_leave (&seed, g_random_int () | 1);
-  memcpy (words, key, sizeof words);
-  guint64 hash = seed;
-  for (guint i = 0; i < G_N_ELEMENTS (words); i++)
-    {
-      hash = (hash ^ words[i]) * 0x9e3779b97f4a7c15;
-      hash ^= hash >> 32;
-    }
-  return (guint)hash;
-}
-
 void
 inf_content_add_owner (InfContent *content, const char *owner)
 {
@@ -132,8 +113,7 @@ inf_software_cache_new_for_system (const char *dir, InfStore *store, const char 
   g_mutex_init (&cache->lock);
   g_cond_init (&cache->has_changed);
   cache->entries = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, entry_free);
-  cache->contents
-      = g_hash_table_new_full (inf_content_key_hash, inf_object_equal, content_free, NULL);
+  cache->contents = g_hash_table_new_full (inf_object_hash, inf_object_equal, content_free, NULL);
   return cache;
 }
 
