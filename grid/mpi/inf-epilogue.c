@@ -1,5 +1,6 @@
 #include "grid/mpi/inf-epilogue.h"
 
+#include "grid/mpi/inf-mpiexec-output.h"
 #include "grid/mpi/inf-step-protocol.h"
 
 #include <signal.h>
@@ -13,8 +14,6 @@
   "#\\d+ +0x|at .*:\\d+\\)?$|(.*\\. )?Backtrace( for this error)?:$|Could not print backtrace"     \
   "|(ERROR )?STOP[ \\d-]*$|Note: The following floating-point|Execution halted$"
 
-/* mpiexec frames its messages with lines of this many dashes. */
-#define N_DASHES 74
 /* mpiexec and shells exit with this value plus the number of the signal that killed a child. */
 #define SIGNAL_BASE 128
 
@@ -112,17 +111,14 @@ find_frame (const char *line)
 
   while (dashes > line && dashes[-1] == '-')
     dashes--;
-  return end - dashes == N_DASHES ? dashes : NULL;
+  return end - dashes == INF_MPIEXEC_N_DASHES ? dashes : NULL;
 }
 
 /* Returns FALSE if @text, the next lines of standard error, has no message of mpiexec. */
 gboolean
 inf_epilogue_may_be_from_mpiexec (const InfEpilogue *self, const char *text, gsize size_bytes)
 {
-  char frame[N_DASHES];
-
-  return self->is_framed
-         || memmem (text, size_bytes, memset (frame, '-', sizeof frame), sizeof frame);
+  return self->is_framed || memmem (text, size_bytes, INF_MPIEXEC_FRAME, INF_MPIEXEC_N_DASHES);
 }
 
 /**
@@ -237,8 +233,8 @@ inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes)
   while (start > text && start[-1] != '\n')
     start--;
   /* Without the dashes, the program itself printed these words. */
-  gssize offset = start - text - 1 - N_DASHES;
-  for (int i = 0; offset >= 0 && i < N_DASHES; i++)
+  gssize offset = start - text - 1 - INF_MPIEXEC_N_DASHES;
+  for (int i = 0; offset >= 0 && i < INF_MPIEXEC_N_DASHES; i++)
     if (text[offset + i] != '-')
       return -1;
   return MAX (offset, -1);

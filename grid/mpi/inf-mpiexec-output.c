@@ -14,14 +14,13 @@
   "\\[[^]\\s]+:\\d+\\] plm:[rs]sh: Warning: setpgid\\((\\d+),\\1\\) failed in parent with "        \
   "errno=Permission denied\\(13\\)\\n$"
 #define MAX_LINE_BYTES 256
-#define N_DASHES 74 /* the length of a frame line */
 
 struct _InfMpiexecOutput
 {
   GRegex *warning;
   GByteArray *line; /* held back while it may be the start of a warning */
   gboolean has_begun;
-  gsize n_frame; /* trailing dashes so far, at most N_DASHES; one more after their newline */
+  gsize n_frame; /* trailing dashes so far, up to a whole frame; one more after their newline */
 };
 
 InfMpiexecOutput *
@@ -64,12 +63,13 @@ is_decided (const GByteArray *line)
 static void
 follow_frame (InfMpiexecOutput *output, char c)
 {
-  gboolean has_ended = output->n_frame > N_DASHES;
+  gboolean has_ended = output->n_frame > INF_MPIEXEC_N_DASHES;
 
   if (c == '-')
-    output->n_frame = has_ended ? 1 : MIN (output->n_frame + 1, N_DASHES);
+    output->n_frame = has_ended ? 1 : MIN (output->n_frame + 1, INF_MPIEXEC_N_DASHES);
   else
-    output->n_frame = c == '\n' && output->n_frame == N_DASHES ? N_DASHES + 1 : 0;
+    output->n_frame
+        = c == '\n' && output->n_frame == INF_MPIEXEC_N_DASHES ? INF_MPIEXEC_N_DASHES + 1 : 0;
 }
 
 /* Removes the NULs that follow a frame line. */
@@ -83,14 +83,14 @@ pass_on (InfMpiexecOutput *output, GBytes *data)
 
   if (!has_nul)
     {
-      for (gsize i = size_bytes - MIN (size_bytes, N_DASHES + 1); i < size_bytes; i++)
+      for (gsize i = size_bytes - MIN (size_bytes, INF_MPIEXEC_N_DASHES + 1); i < size_bytes; i++)
         follow_frame (output, bytes[i]);
       return g_bytes_ref (data);
     }
   passed = g_byte_array_sized_new ((guint)size_bytes);
   for (gsize i = 0; i < size_bytes; i++)
     {
-      if (bytes[i] != '\0' || output->n_frame <= N_DASHES)
+      if (bytes[i] != '\0' || output->n_frame <= INF_MPIEXEC_N_DASHES)
         g_byte_array_append (passed, (const guint8 *)bytes + i, 1);
       follow_frame (output, bytes[i]);
     }

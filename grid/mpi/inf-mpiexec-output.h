@@ -2,6 +2,11 @@
 
 #include <glib.h>
 
+/* mpiexec prints this line before and after each of its messages. */
+#define INF_MPIEXEC_FRAME                                                                          \
+  "--------------------------------------------------------------------------"
+#define INF_MPIEXEC_N_DASHES ((int)sizeof INF_MPIEXEC_FRAME - 1)
+
 /**
  * InfMpiexecOutput:
  *

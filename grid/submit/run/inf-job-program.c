@@ -1,6 +1,7 @@
 #include "grid/submit/run/inf-job-program.h"
 
 #include "common/inf-error.h"
+#include "grid/mpi/inf-mpiexec-output.h"
 #include "grid/mpi/inf-step-protocol.h"
 #include "grid/net/inf-job-net.h"
 #include "grid/submit/run/inf-job-launcher.h"
@@ -12,7 +13,6 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#define MPIEXEC_RULE "--------------------------------------------------------------------------\n"
 #define LINES_INTERVAL_MS 50
 
 typedef struct _Stop Stop;
@@ -212,7 +212,7 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
   gssize loss = is_error ? inf_epilogue_find_lost_daemon (text, size_bytes) : -1;
   /* A stop also provokes other messages from mpiexec, which all begin with a line of dashes. */
   const char *rule = is_error && self->is_stopping
-                         ? g_strstr_len (text, (gssize)size_bytes, MPIEXEC_RULE)
+                         ? g_strstr_len (text, (gssize)size_bytes, INF_MPIEXEC_FRAME "\n")
                          : NULL;
   if (rule)
     loss = rule - text;
