@@ -4,8 +4,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 /* The cache is a file of records, sorted by device and inode. It is mapped for each search and
@@ -42,6 +45,7 @@ typedef struct
   GPtrArray *files;
   InfCopy *progress;
   GMutex lock; /* guards the fields below */
+  InfHashCache *cache;
   guint next;
   GError *error;
 } Batch;
@@ -72,6 +76,25 @@ get_records (GMappedFile *mapped, gsize *ret_n_records)
 {
   *ret_n_records = mapped ? g_mapped_file_get_length (mapped) / sizeof (Record) : 0;
   return *ret_n_records > 0 ? (const Record *)g_mapped_file_get_contents (mapped) : NULL;
+}
+
+/* Call this before reading the file. A write through an existing memory mapping need not update the
+ * ctime, and on tmpfs neither need one through a new mapping. The kernel grants a read lease only
+ * if the file has no writer; NFS and SMB also need the server's consent. SIGURG is ignored by
+ * default. */
+InfCtime
+inf_hash_cache_check_ctime (int fd)
+{
+  struct statfs info;
+
+  if (fstatfs (fd, &info) != 0 || fcntl (fd, F_SETSIG, SIGURG) != 0)
+    return INF_CTIME_UNKNOWN;
+  guint32 type = (guint32)info.f_type;
+  if (fcntl (fd, F_SETLEASE, F_RDLCK) == 0 && fcntl (fd, F_SETLEASE, F_UNLCK) == 0)
+    return type == TMPFS_MAGIC ? INF_CTIME_UNKNOWN : INF_CTIME_RELIABLE;
+  return errno == EAGAIN && type != NFS_SUPER_MAGIC && type != SMB2_SUPER_MAGIC
+             ? INF_CTIME_HAS_WRITER
+             : INF_CTIME_UNKNOWN;
 }
 
 /* @now_unix_us: a time before any of the files is read */
@@ -221,16 +244,23 @@ hash_batch (gpointer data)
         fail_to_read (file, g_strerror (errno), &error);
       else
         {
-          hash_open_file (file, fd, buffer, batch->progress, &error);
+          /* Most software belongs to root, and is too large to be read for every job. */
+          gboolean saves_hash = inf_hash_cache_check_ctime (fd) != INF_CTIME_HAS_WRITER;
+
+          if (hash_open_file (file, fd, buffer, batch->progress, &error) && saves_hash)
+            {
+              g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&batch->lock);
+              inf_hash_cache_add (batch->cache, &file->version, &file->id);
+            }
           close (fd);
         }
     }
 }
 
 static gboolean
-hash_in_parallel (GPtrArray *files, InfCopy *progress, GError **error)
+hash_in_parallel (InfHashCache *cache, GPtrArray *files, InfCopy *progress, GError **error)
 {
-  Batch batch = { .files = files, .progress = progress };
+  Batch batch = { .files = files, .progress = progress, .cache = cache };
   guint n_threads = MIN (MIN (g_get_num_processors (), MAX_THREADS), files->len);
   GThread *threads[MAX_THREADS];
 
@@ -273,13 +303,5 @@ inf_hash_cache_hash (const char *cache_path, GPtrArray *files, gint64 now_unix_u
       g_ptr_array_add (unknown, file);
       inf_copy_expect (progress, file->version.size_bytes);
     }
-  if (!hash_in_parallel (unknown, progress, error))
-    return FALSE;
-  for (guint i = 0; i < unknown->len; i++)
-    {
-      const InfFile *file = unknown->pdata[i];
-
-      inf_hash_cache_add (cache, &file->version, &file->id);
-    }
-  return TRUE;
+  return hash_in_parallel (cache, unknown, progress, error);
 }

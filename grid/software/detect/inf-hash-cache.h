@@ -6,6 +6,16 @@
 /* One thread's view of the saved hashes of software files and inputs. All functions block. */
 typedef struct _InfHashCache InfHashCache;
 
+/* Whether a file's next change will update its ctime. */
+typedef enum
+{
+  INF_CTIME_RELIABLE,
+  INF_CTIME_UNKNOWN, /* another user's file, tmpfs, or a network file system */
+  INF_CTIME_HAS_WRITER,
+} InfCtime;
+
+InfCtime inf_hash_cache_check_ctime (int fd);
+
 InfHashCache *inf_hash_cache_open (const char *path, gint64 now_unix_us);
 gboolean inf_hash_cache_lookup (InfHashCache *self, const InfFileVersion *version,
                                 InfObjectId *ret_id);

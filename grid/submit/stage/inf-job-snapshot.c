@@ -14,11 +14,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/magic.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #define MAX_SCRIPT_BYTES (256 * 1024)
@@ -99,24 +96,12 @@ find_unchanged (Reader *reader, const struct stat *info, gboolean is_copied, Inf
                                           reader->pins));
 }
 
-/* Returns whether the file's next change will update its ctime. A write through an existing memory
- * mapping need not, and on tmpfs neither need one through a new mapping. The kernel grants a read
- * lease only if the file has no writer. SIGURG is ignored by default. */
-static gboolean
-has_reliable_ctime (int fd)
-{
-  struct statfs info;
-
-  return fstatfs (fd, &info) == 0 && info.f_type != TMPFS_MAGIC && fcntl (fd, F_SETSIG, SIGURG) == 0
-         && fcntl (fd, F_SETLEASE, F_RDLCK) == 0 && fcntl (fd, F_SETLEASE, F_UNLCK) == 0;
-}
-
 static gboolean
 hash_file (Reader *reader, int fd, const struct stat *info, gboolean is_copied, InfObject *object,
            GError **error)
 {
   const InfFileVersion version = inf_file_version_from_stat (info);
-  gboolean saves_hash = reader->hashes && has_reliable_ctime (fd);
+  gboolean saves_hash = reader->hashes && inf_hash_cache_check_ctime (fd) == INF_CTIME_RELIABLE;
 
   if (is_copied ? !inf_store_add_fd (reader->context->store, fd, reader->copy, &object->id,
                                      &object->size_bytes, error)

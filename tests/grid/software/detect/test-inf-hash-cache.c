@@ -4,6 +4,8 @@
 
 #include <fcntl.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #define LATER_US G_TIME_SPAN_MINUTE
 
@@ -111,6 +113,22 @@ test_notices_an_edit_during_the_search (void)
 }
 
 static void
+test_notices_a_write_through_a_mapping (void)
+{
+  g_autofree char *path = dup_path ("file");
+
+  write_file ("one");
+  int fd = open (path, O_RDWR);
+  char *data = mmap (NULL, 3, PROT_WRITE, MAP_SHARED, fd, 0);
+  close (fd);
+  memcpy (data, "two", 3);
+  assert_hash ("two", LATER_US);
+  memcpy (data, "six", 3);
+  assert_hash ("six", LATER_US);
+  munmap (data, 3);
+}
+
+static void
 test_survives_damage (void)
 {
   g_autofree char *cache = dup_path ("hashes");
@@ -141,5 +159,7 @@ main (int argc, char **argv)
   isolated_dirs_add_test ("/hash-cache/notices-an-edit-during-the-search",
                           test_notices_an_edit_during_the_search);
   isolated_dirs_add_test ("/hash-cache/survives-damage", test_survives_damage);
+  isolated_dirs_add_test ("/hash-cache/notices-a-write-through-a-mapping",
+                          test_notices_a_write_through_a_mapping);
   return g_test_run ();
 }
