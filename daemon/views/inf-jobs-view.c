@@ -185,7 +185,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .time_limit_us = spec->time_limit_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job),
     .can_extend = inf_job_can_extend (job),
-    .prepaid_us = !spec->is_attached && inf_job_uses_leases (job) && !is_on_node (job, node)
+    .prepaid_us = inf_job_is_prepaid (job) && inf_job_uses_leases (job) && !is_on_node (job, node)
                       ? (guint64)job->funded_us
                       : 0,
     .software = software ? *software : (InfSoftwareView){ 0 },

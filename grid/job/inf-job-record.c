@@ -16,11 +16,25 @@ inf_job_is_finished (const InfJob *job)
   return job->state >= INF_JOB_DONE;
 }
 
+/* Returns how far in advance the job's vouchers pay. Its waits for hosts follow from this. */
+gint64
+inf_job_get_step_us (const InfJob *job)
+{
+  return job->spec->is_attached ? INF_LEASE_STEP_US : INF_LEASE_MAX_STEP_US;
+}
+
+/* Returns whether the vouchers outlast a lost link, so that an absent host may still deliver. */
+gboolean
+inf_job_is_prepaid (const InfJob *job)
+{
+  return inf_job_get_step_us (job) > INF_LEASE_STEP_US;
+}
+
 /* Returns whether the program is running on its hosts without needing this node. */
 gboolean
 inf_job_is_detached (const InfJob *job)
 {
-  return !job->spec->is_attached && job->state == INF_JOB_RUNNING
+  return inf_job_is_prepaid (job) && job->state == INF_JOB_RUNNING
          && job->run.outcome == INF_JOB_OUTCOME_NONE;
 }
 
@@ -29,7 +43,7 @@ inf_job_is_detached (const InfJob *job)
 gboolean
 inf_job_waits_for_outputs (const InfJob *job)
 {
-  return !job->spec->is_attached && job->state == INF_JOB_COLLECTING
+  return inf_job_is_prepaid (job) && job->state == INF_JOB_COLLECTING
          && job->in_state.phase != INF_JOB_PHASE_STOPPING
          && (job->run.outcome == INF_JOB_OUTCOME_DONE
              || (job->run.outcome == INF_JOB_OUTCOME_FAILED && job->cause

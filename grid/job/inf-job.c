@@ -42,7 +42,6 @@
 
 #define CHECK_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define LAUNCH_TIMEOUT_US (60 * G_USEC_PER_SEC)
-#define END_REPORT_TIMEOUT_US (10 * G_USEC_PER_SEC)
 /* How many times in a row a job may choose new hosts before launch without using up one of its
  * retries. */
 #define MAX_FREE_ROUNDS 8
@@ -79,12 +78,14 @@ begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
   inf_job_transition_act_on_held (transition, type);
 }
 
-/* The first host enforces the time limit. This is for a host that does not report the end. */
+/* The first host enforces the time limit. This is for a host that does not report the end. The
+ * exit status follows the output, which may be slow, so wait at least as long as the lease lasts.
+ */
 static gint64
 get_run_timeout_us (const InfJob *job)
 {
   return (gint64)job->spec->time_limit_us
-         + (job->spec->is_attached ? END_REPORT_TIMEOUT_US : INF_JOB_RESULT_TIMEOUT_US);
+         + CLAMP (inf_job_get_step_us (job), INF_LEASE_MARGIN_US, INF_JOB_RESULT_TIMEOUT_US);
 }
 
 static void

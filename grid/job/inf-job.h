@@ -5,6 +5,7 @@
 #include "views/inf-job-state.h"
 #include "grid/job/inf-job-event.h"
 #include "grid/job/inf-job-host.h"
+#include "grid/job/inf-lease-times.h"
 #include "spec/inf-job-spec.h"
 
 #include <glib.h>
@@ -144,6 +145,8 @@ InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, I
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
 gint64 inf_job_grace_us (gint64 limit_us);
 
+gint64 inf_job_get_step_us (const InfJob *job);
+gboolean inf_job_is_prepaid (const InfJob *job);
 gboolean inf_job_is_detached (const InfJob *job);
 gboolean inf_job_waits_for_outputs (const InfJob *job);
 

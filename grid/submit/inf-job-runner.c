@@ -185,8 +185,7 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
     }
 }
 
-/* Stops reading files when the job no longer needs them. */
-/* `infinity run` reports retries itself. */
+/* A job with a terminal shows its retries there. */
 static void
 log_failed_attempt (InfJobRunner *self)
 {
@@ -201,6 +200,7 @@ log_failed_attempt (InfJobRunner *self)
   inf_job_program_announce (self->program, message);
 }
 
+/* Stops reading files when the job no longer needs them. */
 static void
 on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
 {

@@ -1,0 +1,13 @@
+#pragma once
+
+#include <glib.h>
+
+#define INF_LEASE_MAX_DURATION_US ((gint64)31 * 24 * 3600 * G_USEC_PER_SEC)
+/* A lease lasts this much longer than the program, to allow time for sending the inputs,
+ * retrieving the outputs and making the final payment. */
+#define INF_LEASE_MARGIN_US ((gint64)30 * 60 * G_USEC_PER_SEC)
+/* How far in advance `infinity run` pays, and the range that hosts accept. Other jobs use the
+ * longest step. A host records every payment, so a shorter step would keep its disk busy. */
+#define INF_LEASE_STEP_US (2 * G_TIME_SPAN_SECOND)
+#define INF_LEASE_MIN_STEP_US (100 * G_TIME_SPAN_MILLISECOND)
+#define INF_LEASE_MAX_STEP_US INF_LEASE_MAX_DURATION_US
