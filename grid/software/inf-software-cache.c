@@ -384,13 +384,14 @@ inf_software_cache_save_entry (InfCacheEntry *entry, GError **error)
   return inf_cache_entry_write (entry, "record", bytes, error);
 }
 
+/* Refuses a submitter's incomplete entry. It lists objects without proof, which may be another
+ * job's files in the store. */
 static gboolean
 load_entry (InfSoftwareCache *cache, const char *name, const char *dir)
 {
   g_autofree char *path = g_build_filename (dir, "record", NULL);
   g_autofree char *archive_path = g_build_filename (dir, "archive", NULL);
   g_autofree char *archive = NULL;
-  g_autofree char *tree = g_build_filename (dir, "tree", NULL);
   g_autofree RecordHeader *header = NULL;
   guint8 checksum[INF_SHA256_SIZE_BYTES];
   gsize size_bytes;
@@ -403,7 +404,7 @@ load_entry (InfSoftwareCache *cache, const char *name, const char *dir)
   if (memcmp (checksum, header->checksum, sizeof checksum) != 0 || header->kind > INF_CACHE_IMAGE
       || (header->kind == INF_CACHE_IMAGE
           && !g_file_get_contents (archive_path, &archive, NULL, NULL))
-      || (!header->is_complete && !inf_tree_remove (tree, NULL)))
+      || (!header->is_complete && header->kind != INF_CACHE_IMAGE))
     return FALSE;
 
   InfCacheEntry *entry = add_entry (cache, name, header->kind, &header->submitter);
