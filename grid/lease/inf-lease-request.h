@@ -5,6 +5,7 @@
 #include "grid/job/inf-lease-times.h"
 
 #define INF_LEASE_MAX_SLOTS 65536
+
 /**
  * InfLeaseRequest:
  * @slots: the number of ranks, at least 1
