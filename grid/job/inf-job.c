@@ -42,6 +42,8 @@
 
 #define CHECK_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define LAUNCH_TIMEOUT_US (60 * G_USEC_PER_SEC)
+/* The exit status follows the output. This lets a host's full buffers drain at 16 kB/s. */
+#define DRAIN_TIMEOUT_US (120 * G_USEC_PER_SEC)
 /* How many times in a row a job may choose new hosts before launch without using up one of its
  * retries. */
 #define MAX_FREE_ROUNDS 8
@@ -78,14 +80,12 @@ begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
   inf_job_transition_act_on_held (transition, type);
 }
 
-/* The first host enforces the time limit. This is for a host that does not report the end. The
- * exit status follows the output, which may be slow, so wait at least as long as the lease lasts.
- */
+/* The first host enforces the time limit. This is for a host that does not report the end. */
 static gint64
 get_run_timeout_us (const InfJob *job)
 {
   return (gint64)job->spec->time_limit_us
-         + CLAMP (inf_job_get_step_us (job), INF_LEASE_MARGIN_US, INF_JOB_RESULT_TIMEOUT_US);
+         + CLAMP (inf_job_get_step_us (job), DRAIN_TIMEOUT_US, INF_JOB_RESULT_TIMEOUT_US);
 }
 
 static void

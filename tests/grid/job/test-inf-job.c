@@ -233,7 +233,7 @@ test_time_limit_stops_the_program (void)
   job_fixture_init (&f, 2, 0, FALSE);
   f.job->spec->time_limit_us = 1500000;
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 1500000 + 30 * G_TIME_SPAN_MINUTE);
+  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 1500000 + 2 * G_TIME_SPAN_MINUTE);
   assert_actions (job_fixture_expire (&f), "terminate oak ash");
   g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 30 * G_USEC_PER_SEC);
   assert_actions (job_fixture_expire (&f), "stop-meter oak ash, stop-program");
