@@ -256,8 +256,9 @@ find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **
 
   g_mutex_lock (&cache->lock);
   gboolean is_present = content->is_present;
-  /* Requesting a proof reveals that the file is here, so that is only for software. */
-  gboolean is_software = !content->is_input && content->owners;
+  /* Requesting a proof reveals that the file is here, so that is only for software. A restart loses
+   * the owners of unsynced software, but its mode differs from that of private objects. */
+  gboolean is_software = !content->is_input && (content->owners || content->mode & S_IROTH);
   NeedState state = is_owned (software, content) ? NEED_MET
                     : !is_software               ? NEED_MISSING
                                                  : NEED_UNPROVEN;

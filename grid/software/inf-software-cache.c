@@ -222,13 +222,18 @@ static void
 add_stored (InfSoftwareCache *cache, InfCacheEntry *entry, const InfObject *objects,
             gsize n_objects)
 {
+  /* Such an entry may name another job's output file, which is also linked in that job's folder. */
+  gboolean is_unproven = (entry->kind == INF_CACHE_ROOT || entry->kind == INF_CACHE_LAYER)
+                         && entry->state != INF_CACHE_ENTRY_SYNCED;
+
   for (gsize i = 0; i < n_objects; i++)
     {
       InfContent *content
           = inf_software_cache_add_content (cache, entry, &(InfTreeEntry){ .object = objects[i] });
       struct stat info;
 
-      if (!content->is_present && stat_object (cache, &objects[i], &info))
+      if (!content->is_present && stat_object (cache, &objects[i], &info)
+          && (!is_unproven || info.st_nlink == 1))
         {
           inf_store_set_cached (cache->store, &objects[i].id, TRUE);
           content->is_present = TRUE;
@@ -384,14 +389,13 @@ inf_software_cache_save_entry (InfCacheEntry *entry, GError **error)
   return inf_cache_entry_write (entry, "record", bytes, error);
 }
 
-/* Refuses a submitter's incomplete entry. It lists objects without proof, which may be another
- * job's files in the store. */
 static gboolean
 load_entry (InfSoftwareCache *cache, const char *name, const char *dir)
 {
   g_autofree char *path = g_build_filename (dir, "record", NULL);
   g_autofree char *archive_path = g_build_filename (dir, "archive", NULL);
   g_autofree char *archive = NULL;
+  g_autofree char *tree = g_build_filename (dir, "tree", NULL);
   g_autofree RecordHeader *header = NULL;
   guint8 checksum[INF_SHA256_SIZE_BYTES];
   gsize size_bytes;
@@ -404,7 +408,7 @@ load_entry (InfSoftwareCache *cache, const char *name, const char *dir)
   if (memcmp (checksum, header->checksum, sizeof checksum) != 0 || header->kind > INF_CACHE_IMAGE
       || (header->kind == INF_CACHE_IMAGE
           && !g_file_get_contents (archive_path, &archive, NULL, NULL))
-      || (!header->is_complete && header->kind != INF_CACHE_IMAGE))
+      || (!header->is_complete && !inf_tree_remove (tree, NULL)))
     return FALSE;
 
   InfCacheEntry *entry = add_entry (cache, name, header->kind, &header->submitter);

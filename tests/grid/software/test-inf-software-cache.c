@@ -568,7 +568,7 @@ test_failed_write_leaves_nothing (void)
 }
 
 static void
-test_kill_leaves_no_tree (void)
+test_kill_keeps_verified_content (void)
 {
   const File *files = FILES ({ '-', "/d/a", "1" }, { '-', "/d/b", "2" });
   g_autoptr (InfManifest) manifest = make_manifest (RELEASE, files);
@@ -586,12 +586,13 @@ test_kill_leaves_no_tree (void)
   restart ();
   g_autoptr (InfCachedSoftware) software = must_open (manifest, &alice);
   g_assert_cmpuint (stat_in (software, "").st_mode + count_names ("tmp"), ==, 0);
+  assert_missing (software, manifest, "");
   complete (software, manifest, files);
   assert_content (software, "/d/b", "2");
 }
 
 static void
-test_unsynced_content_is_replaced (void)
+test_unsynced_content_is_verified (void)
 {
   const File *files = FILES ({ '-', "/a", "1" }, { '-', "/b", "2" });
   g_autoptr (InfManifest) manifest = make_manifest (RELEASE, files);
@@ -605,6 +606,7 @@ test_unsynced_content_is_replaced (void)
   inf_cached_software_free (before);
   restart ();
   g_autoptr (InfCachedSoftware) after = must_open (manifest, &alice);
+  assert_missing (after, manifest, "/b");
   complete (after, manifest, files);
   assert_content (after, "/b", "2");
 }
@@ -692,14 +694,17 @@ test_restart_reveals_no_outputs (void)
   g_autoptr (InfManifest) manifest = make_manifest ("", FILES ({ '-', "/a", "secret" }));
   InfObject output = store_text ("secret");
   g_autofree char *path = inf_store_get_path (store, &output.id);
+  g_autofree char *in_job = g_build_filename (inf_store_get_dir (store), "..", "output", NULL);
 
   /* Outputs are linked into the store, with the mode that the job gave them. */
   g_assert_no_errno (chmod (path, 0644));
+  g_assert_no_errno (link (path, in_job));
   inf_cached_software_free (must_open (manifest, &bob));
   restart ();
   g_autoptr (InfCachedSoftware) software = must_open (manifest, &bob);
   assert_unproven (software, manifest, "");
   assert_missing (software, manifest, "/a");
+  g_assert_no_errno (unlink (in_job));
 }
 
 static void
@@ -867,8 +872,8 @@ main (int argc, char **argv)
   ADD ("abandoned-entries-are-bounded", test_abandoned_entries_are_bounded);
   ADD ("link-limit", test_link_limit);
   ADD ("failed-write-leaves-nothing", test_failed_write_leaves_nothing);
-  ADD ("kill-leaves-no-tree", test_kill_leaves_no_tree);
-  ADD ("unsynced-content-is-replaced", test_unsynced_content_is_replaced);
+  ADD ("kill-keeps-verified-content", test_kill_keeps_verified_content);
+  ADD ("unsynced-content-is-verified", test_unsynced_content_is_verified);
   ADD ("synced-entry-survives-a-restart", test_synced_entry_survives_a_restart);
   ADD ("removed-directory-is-refilled", test_removed_directory_is_refilled);
   ADD ("restart-reveals-no-outputs", test_restart_reveals_no_outputs);
