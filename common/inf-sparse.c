@@ -157,7 +157,7 @@ inf_sparse_copy_hashing (int from_fd, int to_fd, guint64 max_bytes, InfCopy *cop
                          guint64 *ret_size_bytes, GError **error)
 {
   g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
-  guint64 offset = 0, end;
+  guint64 offset = 0, written_end = 0, end;
   gboolean is_hole;
 
   while (offset <= max_bytes && inf_sparse_next (from_fd, offset, &end, &is_hole))
@@ -173,8 +173,9 @@ inf_sparse_copy_hashing (int from_fd, int to_fd, guint64 max_bytes, InfCopy *cop
         if (n == 0)
           break; /* the file was truncated meanwhile */
         offset += (guint64)n;
+        written_end = is_hole ? written_end : offset;
       }
-  if (to_fd >= 0 && ftruncate (to_fd, (off_t)offset) != 0)
+  if (to_fd >= 0 && written_end < offset && ftruncate (to_fd, (off_t)offset) != 0)
     return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot write the file");
   if (ret_size_bytes)
     *ret_size_bytes = offset;

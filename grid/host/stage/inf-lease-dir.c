@@ -42,6 +42,7 @@
 #define MAX_MOVE_WAIT_US (5 * G_USEC_PER_SEC)
 /* Limits the markers in PATH/put, which disk scans don't count. */
 #define MAX_PUTS 10000
+#define COMPARED_BYTES (32 * 1024)
 
 typedef struct
 {
@@ -533,6 +534,30 @@ open_entry (const Walk *walk, int dir_fd, const char *name)
   return fd;
 }
 
+/* Returns whether the store still has @object, and @fd starts with the same bytes. Comparing is
+ * several times faster than hashing. */
+static gboolean
+matches_stored (Walk *walk, int fd, const InfObject *object)
+{
+  guint8 found[COMPARED_BYTES], expected[COMPARED_BYTES];
+  guint64 size_bytes;
+  inf_autofd int stored = inf_store_open_unchecked (walk->store, &object->id, &size_bytes, NULL);
+
+  if (stored < 0 || size_bytes != object->size_bytes)
+    return FALSE;
+  for (guint64 offset = 0; offset < size_bytes; offset += COMPARED_BYTES)
+    {
+      gsize n_bytes = MIN (size_bytes - offset, COMPARED_BYTES);
+
+      if (pread (fd, found, n_bytes, (off_t)offset) != (gssize)n_bytes
+          || pread (stored, expected, n_bytes, (off_t)offset) != (gssize)n_bytes
+          || memcmp (found, expected, n_bytes) != 0
+          || !inf_copy_advance (walk->copy, n_bytes, NULL))
+        return FALSE;
+    }
+  return inf_store_is_verified (walk->store, &object->id, stored);
+}
+
 /* Spares unchanged inputs the way through the store. A job can restore a file's timestamps, so the
  * content decides. */
 static gboolean
@@ -544,8 +569,9 @@ is_unchanged_input (Walk *walk, int fd, const char *path, const struct stat *inf
   return staged && staged->file->kind == INF_ENTRY_FILE
          && staged->file->object.size_bytes == (guint64)info->st_size
          && staged->mtime_unix_ns == inf_file_time_from_timespec (&info->st_mtim)
-         && inf_sparse_copy (fd, -1, G_MAXUINT64, walk->copy, id.bytes, NULL, NULL)
-         && inf_object_id_equal (&id, &staged->file->object.id);
+         && (matches_stored (walk, fd, &staged->file->object)
+             || (inf_sparse_copy (fd, -1, G_MAXUINT64, walk->copy, id.bytes, NULL, NULL)
+                 && inf_object_id_equal (&id, &staged->file->object.id)));
 }
 
 static gboolean
