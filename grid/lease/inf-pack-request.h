@@ -23,7 +23,7 @@ typedef enum
  *
  * The body of `job.pack`, which a host sends to the submitter during `lease.prepare`. The reply is
  * an #InfObject: the pack, which the host may then download, or the proof with size 0. It is all
- * zero if the submitter has no space to pack inputs; the host then downloads them as they are.
+ * zero if the submitter does not pack these inputs; the host then downloads them as they are.
  */
 typedef struct
 {

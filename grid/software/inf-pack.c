@@ -15,6 +15,9 @@
 #define BUFFER_BYTES (128 * 1024)
 #define GROUP_BYTES (32 * 1024 * 1024)
 #define COMPRESSION_LEVEL 1
+#define N_SAMPLES 32
+#define SAMPLE_BYTES (8 * 1024)
+#define MIN_SAVED_PERCENT 10
 /* Limits the memory that a hostile pack can make the reader allocate to 4 MiB. */
 #define MAX_WINDOW_LOG 22
 
@@ -209,6 +212,37 @@ read_sources (const InfPackFiles *files, const GArray *indexes, ConsumeFunc cons
         return FALSE;
     }
   return TRUE;
+}
+
+/* Returns: whether evenly spaced samples of the files shrink enough to be worth a pack. Blocks */
+gboolean
+inf_pack_is_compressible (const InfPackFiles *files, const GArray *indexes)
+{
+  guint64 step_bytes
+      = MAX (inf_pack_count_content (files->tree, indexes) / N_SAMPLES, SAMPLE_BYTES);
+  g_autoptr (GByteArray) samples = g_byte_array_new ();
+  guint64 offset = 0;
+
+  for (guint i = 0; i < indexes->len; i++)
+    {
+      guint64 size_bytes = inf_pack_get_entry (files->tree, indexes, i)->object.size_bytes;
+
+      for (; offset < size_bytes; offset += step_bytes)
+        {
+          guint8 sample[SAMPLE_BYTES];
+          inf_autofd int fd = open_source (files, g_array_index (indexes, guint32, i), NULL);
+          gssize n = fd < 0 ? -1 : pread (fd, sample, sizeof sample, (off_t)offset);
+
+          if (n < 0)
+            return TRUE; /* inf_pack_write() reports the error */
+          g_byte_array_append (samples, sample, (guint)n);
+        }
+      offset -= size_bytes;
+    }
+  gsize max_bytes = ZSTD_compressBound (samples->len);
+  g_autofree guint8 *packed = g_malloc (max_bytes);
+  return ZSTD_compress (packed, max_bytes, samples->data, samples->len, COMPRESSION_LEVEL)
+         < samples->len * (100 - MIN_SAVED_PERCENT) / 100;
 }
 
 typedef struct

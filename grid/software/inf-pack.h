@@ -44,6 +44,7 @@ guint64 inf_pack_count_content (const InfTree *tree, const GArray *indexes);
 guint64 inf_pack_get_max_size (guint64 content_bytes);
 guint64 inf_pack_get_largest_size (const InfTree *tree, const GArray *indexes);
 
+gboolean inf_pack_is_compressible (const InfPackFiles *files, const GArray *indexes);
 gboolean inf_pack_write (const InfPackFiles *files, const GArray *indexes, int fd, InfCopy *copy,
                          GError **error);
 gboolean inf_pack_extract (const InfPackFiles *files, const GArray *indexes,

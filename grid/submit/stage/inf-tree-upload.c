@@ -20,6 +20,7 @@ typedef struct
   GPtrArray *waiters; /* of GTask, with the host's InfPeerId as their data */
   InfStorePins *pins; /* holds the pack; only its thread may use this until @is_done */
   InfObject reply;
+  gboolean can_swarm; /* the job has several hosts */
   gboolean is_done;
   guint n_holders; /* the number of hosts that have it in their window */
 } Item;
@@ -135,9 +136,11 @@ store_pack (InfTreeUpload *self, Item *item, GError **error)
   InfObjectId *id = &item->reply.id;
   char *path;
 
-  /* Inputs are in the store already, so they can do without a pack. */
+  /* Inputs are in the store already, so they can do without a pack. Both nodes must write and
+   * hash a pack too, which only pays if it saves traffic. */
   if (!self->files.software
-      && !inf_store_has_space (self->files.store, 0, MAX_THREADS * content_bytes, NULL))
+      && (!(item->can_swarm || inf_pack_is_compressible (&self->files, indexes))
+          || !inf_store_has_space (self->files.store, 0, MAX_THREADS * content_bytes, NULL)))
     return TRUE;
   if (!inf_store_has_space (self->files.store, 0, content_bytes, error))
     {
@@ -288,6 +291,7 @@ ensure_item (InfTreeUpload *self, const InfPackRequest *request)
   Item *item = g_new0 (Item, 1);
   item->request = *request;
   g_array_ref (item->request.indexes);
+  item->can_swarm = g_hash_table_size (self->hosts) > 1;
   item->waiters = g_ptr_array_new ();
   item->pins = inf_store_pins_new (self->files.store);
   g_ptr_array_add (self->items, item);
