@@ -322,6 +322,23 @@ test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer
   assert_missing (fixture, 0, 0);
 }
 
+static void
+test_an_edit_with_the_same_size_and_time_is_found (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
+  g_autofree char *path = in_job (fixture, "mesh"), *text = g_strnfill (100000, 'x');
+  InfTreeEntry *input = inf_file_list_add (prepare->files, "mesh", INF_ENTRY_FILE);
+
+  input->object = store_text (fixture, text);
+  input->mtime_unix_ns = 1000000000;
+  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
+  text[strlen (text) - 1] = 'y';
+  write_in_job (fixture, "mesh", text);
+  g_assert_true (inf_file_time_set (AT_FDCWD, path, input->mtime_unix_ns));
+  g_assert_true (collect (fixture, NULL));
+  assert_only_output (fixture, "mesh");
+}
+
 /* The working directory is /job, HOME is /home/me, and /data is shared as well. */
 static void
 init_with_home (InfLeasePrepare *prepare)
@@ -483,6 +500,8 @@ main (int argc, char **argv)
     { "a-file-longer-than-the-disk-is-refused", test_a_file_longer_than_the_disk_is_refused },
     { "an-input-is-an-output-only-when-it-changed",
       test_an_input_is_an_output_only_when_it_changed },
+    { "an-edit-with-the-same-size-and-time-is-found",
+      test_an_edit_with_the_same_size_and_time_is_found },
     { "large-data-moves-and-programs-are-copied", test_large_data_moves_and_programs_are_copied },
     { "the-folder-mirrors-the-root", test_the_folder_mirrors_the_root },
     { "hostile-paths-are-refused", test_hostile_paths_are_refused },
