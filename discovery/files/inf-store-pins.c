@@ -156,3 +156,11 @@ inf_store_is_granted (InfStore *store, const InfObjectId *id, const InfPeerId *p
     }
   return FALSE;
 }
+
+/* Calls inf_store_mark_unverified() for each object. */
+void
+inf_store_pins_mark_unverified (InfStorePins *pins)
+{
+  for (guint i = 0; i < pins->ids->len; i++)
+    inf_store_mark_unverified (pins->store, &g_array_index (pins->ids, InfObjectId, i));
+}

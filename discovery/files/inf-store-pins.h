@@ -19,6 +19,7 @@ void inf_store_pins_add (InfStorePins *pins, const InfObjectId *id);
 void inf_store_pins_take (InfStorePins *pins, const InfObjectId *id);
 gboolean inf_store_pins_sync (InfStorePins *pins, GError **error);
 
+void inf_store_pins_mark_unverified (InfStorePins *pins);
 void inf_store_pins_grant (InfStorePins *pins, const InfPeerId *peer_id);
 gboolean inf_store_is_granted (InfStore *store, const InfObjectId *id, const InfPeerId *peer_id);
 

@@ -120,6 +120,22 @@ def inputs_are_sent_once(lab):
     assert (received := count_job_bytes("elm")) > 10 * MB, received
 
 
+def damaged_inputs_are_replaced(lab):
+    """Like a disk fault, the damage leaves the size and the modification time unchanged."""
+    content = os.urandom(MB // 2)
+    digest = hashlib.sha256(content).hexdigest()
+    path = pathlib.Path(lab.directory, "mesh")
+    path.write_bytes(content)
+    job = f"--input {path}=mesh /bin/sh -c 'sha256sum mesh'"
+    damage = (f"f=$INFINITY_HOME/objects/{digest[:2]}/{digest[2:]}; touch -r $f time; "
+              "chmod u+w $f; echo damaged 1<>$f; touch -r time $f")
+    type_on(lab, SUBMITTER, f"infinity run --host ash {job}")
+    type_on(lab, "ash", damage)
+    assert digest in type_on(lab, SUBMITTER, f"infinity run --host ash {job}")
+    type_on(lab, SUBMITTER, damage)
+    assert digest in type_on(lab, SUBMITTER, f"infinity run --host elm {job} || infinity run --host elm {job}")
+
+
 def disk_limit_is_kept(lab):
     type_on(lab, "elm", "infinity host set --disk 25M")
     directory, job = make_software(lab, "large", 30 * MB)
@@ -159,8 +175,8 @@ def queued_jobs_survive_a_restart(lab):
 
 
 def main():
-    cases = [content_is_downloaded_once, hosts_serve_packs, inputs_are_sent_once, disk_limit_is_kept,
-             queued_jobs_survive_a_restart]
+    cases = [content_is_downloaded_once, hosts_serve_packs, inputs_are_sent_once, damaged_inputs_are_replaced,
+             disk_limit_is_kept, queued_jobs_survive_a_restart]
     print(f"1..{len(cases)}")
     with LabGrid(sys.argv[1], n_hosts=3, policy=["--slots", "2"]) as lab:
         for number, case in enumerate(cases, 1):

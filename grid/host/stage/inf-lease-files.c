@@ -301,17 +301,20 @@ on_filled (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /* Notes @object as an input. Returns whether the cache has it, and pins it if so. Only the
- * submitter's own inputs count: even a request for a proof would reveal those of others. */
+ * submitter's own inputs count: even a request for a proof would reveal those of others.
+ * A disk fault changes no timestamp, and nothing after this would notice it, so hash the file. */
 static gboolean
-find_input (InfLeaseFiles *self, const InfObject *object)
+find_input (InfLeaseFiles *self, const InfObject *object, InfCopy *copy)
 {
   g_array_append_val (self->plan.objects, *object);
+  inf_copy_expect (copy, object->size_bytes);
   return inf_software_cache_holds (self->context->software_cache, object,
-                                   inf_endpoint_get_peer_id (self->submitter), self->plan.pins);
+                                   inf_endpoint_get_peer_id (self->submitter), self->plan.pins)
+         && inf_store_check (self->context->store, &object->id, copy, NULL);
 }
 
 static void
-plan_small_inputs (InfLeaseFiles *self)
+plan_small_inputs (InfLeaseFiles *self, InfCopy *copy)
 {
   InfStore *store = self->context->store;
   InfTree *tree = inf_pack_list_inputs (self->plan.list->files, &self->prepare->program);
@@ -319,7 +322,7 @@ plan_small_inputs (InfLeaseFiles *self)
 
   self->plan.packable = tree;
   for (guint32 i = 0; i < tree->len; i++)
-    if (!find_input (self, &inf_tree_get (tree, i)->object))
+    if (!find_input (self, &inf_tree_get (tree, i)->object, copy))
       g_array_append_val (missing, i);
   self->plan.n_small = self->plan.objects->len;
   guint64 content_bytes = inf_pack_count_content (tree, missing);
@@ -343,9 +346,9 @@ plan_small_inputs (InfLeaseFiles *self)
 }
 
 static void
-plan_large_input (InfLeaseFiles *self, const InfObject *object)
+plan_large_input (InfLeaseFiles *self, const InfObject *object, InfCopy *copy)
 {
-  if (object->size_bytes < INF_CHUNKED_MIN_BYTES || find_input (self, object))
+  if (object->size_bytes < INF_CHUNKED_MIN_BYTES || find_input (self, object, copy))
     return;
   inf_tree_download_add (self->download, object);
   self->plan.large_bytes += object->size_bytes;
@@ -360,7 +363,7 @@ plan_inputs (gpointer data, InfCopy *copy, GError **error)
   gboolean is_stored = inf_object_is_known (&prepare->list);
   Plan *plan = &self->plan;
 
-  if (is_stored && !plan->has_list && !find_input (self, &prepare->list))
+  if (is_stored && !plan->has_list && !find_input (self, &prepare->list, copy))
     {
       inf_tree_download_add (self->download, &prepare->list);
       plan->has_list = TRUE;
@@ -375,12 +378,12 @@ plan_inputs (gpointer data, InfCopy *copy, GError **error)
   if (is_stored && inf_tree_count_bytes (files) > prepare->list_content_bytes)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "the job's files are larger than the submitter declared");
-  plan_small_inputs (self);
+  plan_small_inputs (self, copy);
   if (inf_object_is_known (&prepare->program))
-    plan_large_input (self, &prepare->program);
+    plan_large_input (self, &prepare->program, copy);
   for (guint i = 0; i < files->len; i++)
     if (inf_tree_get (files, i)->kind == INF_ENTRY_FILE)
-      plan_large_input (self, &inf_tree_get (files, i)->object);
+      plan_large_input (self, &inf_tree_get (files, i)->object, copy);
   plan->planned_us = g_get_monotonic_time ();
   return TRUE;
 }

@@ -1,5 +1,6 @@
 #include "grid/submit/stage/inf-staging.h"
 
+#include "common/inf-error.h"
 #include "grid/submit/stage/inf-copy-watch.h"
 #include "grid/submit/stage/inf-job-stager.h"
 #include "grid/submit/stage/inf-tree-upload.h"
@@ -106,6 +107,9 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   gboolean is_staged = inf_lease_client_prepare_finish (client, result, &error);
 
+  /* Later jobs would reuse a damaged copy in this node's cache, and fail too. */
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT) && self->staged)
+    inf_store_pins_mark_unverified (self->staged->pins);
   inf_job_driver_reply (self->driver, is_staged ? INF_JOB_EVENT_STAGED : INF_JOB_EVENT_STAGE_FAILED,
                         self->round, inf_lease_client_get_host_id (client), error);
 }
