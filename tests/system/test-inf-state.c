@@ -19,29 +19,16 @@ static void G_GNUC_PRINTF (2, 3) must_sh (const char *host, const char *format, 
   g_assert_cmpint (lab_fixture_sh (grid->lab, host, script, NULL), ==, 0);
 }
 
-static void
-set_clock_ahead (const char *host, int ahead_s)
-{
-  must_sh (host, "truncate -s %d /tmp/clock", ahead_s);
-}
-
-static void
-restart_with_settable_clock (const char *host)
-{
-  grid_must (grid, host, "daemon", "stop", NULL);
-  grid_start_node_with (grid, host, "grid-clock.so", "GRID_CLOCK_FILE=/tmp/clock");
-}
-
 /* The job outlasts a payment interval, so the host checks its lease after the step. */
 static void
-run_job_during_step (int host_ahead_s, int submitter_ahead_s)
+run_job_during_step (int host_step_s, int submitter_step_s)
 {
   g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "--time-limit", "5m", payload,
                                       "sleep", "3", NULL);
 
   grid_await_waiting (grid, job, 1);
-  set_clock_ahead ("elm", host_ahead_s);
-  set_clock_ahead ("oak", submitter_ahead_s);
+  grid_shift_clocks (grid, "elm", GRID_CLOCK_WALL, host_step_s);
+  grid_shift_clocks (grid, "oak", GRID_CLOCK_WALL, submitter_step_s);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
 
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
@@ -53,11 +40,11 @@ run_job_during_step (int host_ahead_s, int submitter_ahead_s)
 static void
 test_clock_steps (void)
 {
-  restart_with_settable_clock ("elm");
-  restart_with_settable_clock ("oak");
+  grid_restart_with_clocks (grid, "elm");
+  grid_restart_with_clocks (grid, "oak");
   grid_await_peers (grid);
   run_job_during_step (2 * HOUR_S, 4 * HOUR_S);
-  run_job_during_step (0, 0);
+  run_job_during_step (-2 * HOUR_S, -4 * HOUR_S);
   grid_await_clean (grid);
 }
 
