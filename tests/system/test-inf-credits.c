@@ -335,7 +335,7 @@ has_earned_for_5_s (gpointer grid)
   return grid_credits (grid, "elm", "earned") >= 5 * PRICE;
 }
 
-/* elm disconnects during its first minute, and is paid only after it has reconnected. */
+/* elm disconnects during its first minute, and oak settles only after elm has reconnected. */
 static void
 test_income_is_sampled_once (void)
 {
@@ -349,11 +349,11 @@ test_income_is_sampled_once (void)
   grid_signal_node (grid, "oak", SIGSTOP);
   grid_must (grid, "elm", "disconnect", "--stop", NULL);
   grid_assert_prints_on (grid, "elm", "await 'infinity status --json | grep -q offline'", "");
-  g_assert_cmpint (grid_credits (grid, "elm", "earned"), ==, 0);
   grid_poll (has_minute_sample, grid, 2 * GRID_TIMEOUT_MS, "elm has sampled a minute");
   g_autoptr (JsonNode) leases = grid_json (grid, "elm", "host", "history", NULL);
   double earned
       = (double)grid_number (json_array_get_element (json_node_get_array (leases), 0), "earned");
+  g_assert_cmpint (grid_credits (grid, "elm", "earned"), ==, (gint64)earned);
   g_assert_cmpfloat_with_epsilon (sum_income (grid, 60), earned, earned / 4);
 
   grid_must (grid, "elm", "connect", NULL);
