@@ -627,28 +627,27 @@ inf_host_lease_note_exit (InfHostLease *lease, InfLeaseEventType type)
  * Returns: whether inf_host_lease_is_preemptible() has changed
  */
 gboolean
-inf_host_lease_charge (InfHostLease *lease, InfAllowances *allowances, gint64 now_us)
+inf_host_lease_charge (InfHostLease *lease, InfQuotas *quotas, gint64 now_us)
 {
   gboolean was_preemptible = lease->is_preemptible;
 
   if (lease->machine.phase == INF_LEASE_PHASE_STAGING)
     inf_lease_files_note_progress (lease->parts.files);
   const InfUsedTime used = inf_meter_host_take_used_time (lease->parts.meter, now_us);
-  inf_allowances_charge (allowances, &lease->submitter, &used, now_us);
+  inf_quotas_charge (quotas, &lease->submitter, &used, now_us);
   if (lease->machine.phase >= INF_LEASE_PHASE_STOPPED)
-    lease->is_preemptible = inf_host_lease_is_over_disk_limit (lease)
-                            || !inf_meter_host_is_started (lease->parts.meter)
-                            || inf_allowances_get_blocked_us (allowances, &lease->submitter,
-                                                              INF_UNPAID_STORING, now_us)
-                                   > 0;
+    lease->is_preemptible
+        = inf_host_lease_is_over_disk_limit (lease)
+          || !inf_meter_host_is_started (lease->parts.meter)
+          || inf_quotas_get_blocked_us (quotas, &lease->submitter, INF_UNPAID_STORING, now_us) > 0;
   else
     lease->is_preemptible = !inf_lease_sandbox_is_running_program (lease->parts.sandbox)
-                            && inf_allowances_must_yield (allowances, &lease->submitter, now_us);
+                            && inf_quotas_must_yield (quotas, &lease->submitter, now_us);
   return lease->is_preemptible != was_preemptible;
 }
 
 /* Returns whether other jobs may take the lease's slots and disk space, because it runs no program
- * and its submitter has used up its allowance. */
+ * and its submitter has used up its quota. */
 gboolean
 inf_host_lease_is_preemptible (InfHostLease *lease)
 {

@@ -68,7 +68,7 @@ gint64 inf_host_lease_get_pid (InfHostLease *lease);
 gboolean inf_host_lease_holds_slots (InfHostLease *lease);
 void inf_host_lease_submitter_gone (InfHostLease *lease);
 gboolean inf_host_lease_is_preemptible (InfHostLease *lease);
-gboolean inf_host_lease_charge (InfHostLease *lease, InfAllowances *allowances, gint64 now_us);
+gboolean inf_host_lease_charge (InfHostLease *lease, InfQuotas *quotas, gint64 now_us);
 void inf_host_lease_preempt (InfHostLease *lease);
 void inf_host_lease_discard (InfHostLease *lease);
 void inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes);

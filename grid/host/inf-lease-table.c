@@ -29,7 +29,7 @@ inf_lease_table_finalize (GObject *object)
   inf_disk_watch_free (self->disk_watch);
   g_object_unref (self->disk);
   g_clear_handle_id (&self->charge_timer, g_source_remove);
-  inf_allowances_free (self->allowances);
+  inf_quotas_free (self->quotas);
   g_ptr_array_unref (self->all);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_lease_table_parent_class)->finalize (object);
@@ -76,7 +76,7 @@ charge_leases (InfLeaseTable *self)
   gboolean has_changed = FALSE;
 
   for (guint i = 0; i < self->all->len; i++)
-    has_changed |= inf_host_lease_charge (self->all->pdata[i], self->allowances, now_us);
+    has_changed |= inf_host_lease_charge (self->all->pdata[i], self->quotas, now_us);
   if (self->all->len > 0 && self->charge_timer == 0)
     self->charge_timer = g_timeout_add_seconds (CHARGE_INTERVAL_S, on_charge_timer, self);
   if (has_changed)
@@ -174,7 +174,7 @@ inf_lease_table_new (InfJobContext *context)
   InfLeaseTable *self = g_object_new (INF_TYPE_LEASE_TABLE, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->allowances = inf_allowances_new (inf_keypair_get_peer_id (context->keypair));
+  self->quotas = inf_quotas_new (inf_keypair_get_peer_id (context->keypair));
   self->disk = inf_host_disk_new (context, self->all);
   self->disk_watch = inf_disk_watch_new (context, self->disk);
   g_signal_connect_object (context->gossip, "peer-dead", G_CALLBACK (on_submitter_gone), self, 0);

@@ -20,7 +20,7 @@ struct _InfLeaseTable
   GObject parent;
 
   GPtrArray *all; /* of InfHostLease, in the order in which they were added; read-only */
-  InfAllowances *allowances;
+  InfQuotas *quotas;
   InfHostDisk *disk;
 
   /*< private >*/

@@ -158,7 +158,7 @@ endforeach
 
 # Hosts that inflate their terms, and submitters that avoid paying.
 grid_lease_cheat = executable('grid-lease-cheat', '../../daemon/infinityd.c', 'fixture/grid-lease-cheat.c',
-  link_args: ['-Wl,--wrap=inf_lease_sign,--wrap=inf_voucher_sign,--wrap=inf_allowances_charge',
+  link_args: ['-Wl,--wrap=inf_lease_sign,--wrap=inf_voucher_sign,--wrap=inf_quotas_charge',
     '-Wl,--wrap=inf_rpc_call_async,--wrap=inf_rpc_call_with_timeout_async'],
   dependencies: daemon_dep)
 test('grid-lease-cheats',

@@ -152,7 +152,7 @@ test_unused_slots_are_preempted (void)
   g_autoptr (Grid) grid = start_grid ();
 
   set_cheats (grid, "elm", "hurry");
-  /* The second lease gets no new allowance. */
+  /* The second lease gets no new quota. */
   for (guint i = 0; i < 2; i++)
     {
       set_cheats (grid, "oak", "lease.check");

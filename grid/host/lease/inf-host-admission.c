@@ -32,8 +32,8 @@ withholds_slots (InfHostAdmission *self, InfHostLease *lease, const InfPeerId *s
   return inf_host_lease_holds_slots (lease)
          && (!inf_host_lease_is_preemptible (lease)
              || (submitter
-                 && inf_allowances_must_yield (self->leases->allowances, submitter,
-                                               g_get_monotonic_time ())));
+                 && inf_quotas_must_yield (self->leases->quotas, submitter,
+                                           g_get_monotonic_time ())));
 }
 
 static guint
@@ -118,8 +118,8 @@ preempt_for (InfHostAdmission *self, const InfLeaseRequest *request)
 gboolean
 inf_host_admission_check_pays (InfHostAdmission *self, const InfPeerId *submitter, GError **error)
 {
-  gint64 blocked_us = inf_allowances_get_blocked_us (self->leases->allowances, submitter,
-                                                     INF_UNPAID_RUNNING, g_get_monotonic_time ());
+  gint64 blocked_us = inf_quotas_get_blocked_us (self->leases->quotas, submitter,
+                                                 INF_UNPAID_RUNNING, g_get_monotonic_time ());
 
   return blocked_us == 0
          || inf_error_set (error, INF_ERROR_REFUSED,
@@ -357,7 +357,7 @@ inf_host_admission_new (InfJobContext *context, InfLeaseTable *leases)
   InfHostAdmission *self = g_new (InfHostAdmission, 1);
 
   *self = (InfHostAdmission){ context, leases };
-  self->reservations = inf_host_reservations_new (self->leases->allowances, count_slots_for, self);
+  self->reservations = inf_host_reservations_new (self->leases->quotas, count_slots_for, self);
   g_signal_connect_swapped (leases, "capacity-changed", G_CALLBACK (inf_host_reservations_offer),
                             self->reservations);
   g_signal_connect (context->links, "link-down", G_CALLBACK (on_link_down), self);

@@ -234,7 +234,7 @@ inf_meter_host_finish (InfMeterHost *meter, gint64 now_us)
  * @age_us: the time since the lease stopped
  *
  * Finishes the meter of a lease from before a restart. Its storage is charged again, but no more
- * than uses up the allowance, just as if the host had kept running.
+ * than uses up the quota, just as if the host had kept running.
  */
 void
 inf_meter_host_restore (InfMeterHost *meter, guint64 served_ms, gint64 age_us, gint64 now_us)
@@ -243,7 +243,7 @@ inf_meter_host_restore (InfMeterHost *meter, guint64 served_ms, gint64 age_us, g
 
   meter->is_launched = meter->is_started = meter->is_clock_stopped = meter->is_finished = TRUE;
   meter->final_ms = meter->covers_ms = served_ms;
-  meter->finished_us = now_us - MIN (age_us, served_us + INF_ALLOWANCE_STORING_US);
+  meter->finished_us = now_us - MIN (age_us, served_us + INF_QUOTA_STORING_US);
   meter->stopped_us = meter->finished_us;
   meter->signed_us = meter->start_us = meter->finished_us - served_us;
 }
@@ -288,7 +288,7 @@ inf_meter_host_take_used_time (InfMeterHost *meter, gint64 now_us)
   if (meter->is_started || meter->is_finished)
     total_us[INF_UNPAID_RUNNING]
         = (ran_us - paid_us) * (INF_PAY_GRACE_US / G_USEC_PER_SEC) / grace_s;
-  /* The outputs of a long job can take longer to download than the allowance lasts. */
+  /* The outputs of a long job can take longer to download than the quota lasts. */
   total_us[INF_UNPAID_STORING] = now_us - end_us - paid_us;
   for (guint kind = 0; kind < INF_UNPAID_N_KINDS; kind++)
     used.unpaid_us[kind] = take (&taken_us[kind], total_us[kind]);

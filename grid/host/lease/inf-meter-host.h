@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/host/lease/inf-allowances.h"
+#include "grid/host/lease/inf-quotas.h"
 #include "grid/host/lease/inf-pay-deadlines.h"
 #include "grid/lease/inf-voucher.h"
 

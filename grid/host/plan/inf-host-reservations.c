@@ -37,11 +37,11 @@ reply_to_open_call (gpointer data)
 }
 
 InfHostReservations *
-inf_host_reservations_new (InfAllowances *allowances, InfCountSlotsFunc count, gpointer user_data)
+inf_host_reservations_new (InfQuotas *quotas, InfCountSlotsFunc count, gpointer user_data)
 {
   InfHostReservations *self = g_new0 (InfHostReservations, 1);
 
-  self->list = inf_waitlist_new (allowances);
+  self->list = inf_waitlist_new (quotas);
   self->calls
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, reply_to_open_call);
   self->count = count;

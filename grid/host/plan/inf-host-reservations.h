@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/rpc/inf-rpc.h"
-#include "grid/host/lease/inf-allowances.h"
+#include "grid/host/lease/inf-quotas.h"
 
 typedef struct _InfHostReservations InfHostReservations;
 
@@ -13,7 +13,7 @@ typedef struct _InfHostReservations InfHostReservations;
  */
 typedef guint (*InfCountSlotsFunc) (const InfPeerId *submitter, gpointer user_data);
 
-InfHostReservations *inf_host_reservations_new (InfAllowances *allowances, InfCountSlotsFunc count,
+InfHostReservations *inf_host_reservations_new (InfQuotas *quotas, InfCountSlotsFunc count,
                                                 gpointer user_data);
 void inf_host_reservations_free (InfHostReservations *reservations);
 

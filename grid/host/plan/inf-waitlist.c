@@ -9,7 +9,7 @@
  *   WAITING ──a slot is free──▶ RESERVED ──1 minute──▶ PASSED OVER ──1 minute──▶ WAITING
  *
  * Reservations expire because they are unpaid, and a job may wait days for its other hosts. A new
- * ticket starts a new reservation, so a submitter is also passed over while its allowance is used
+ * ticket starts a new reservation, so a submitter is also passed over while its quota is used
  * up. */
 
 typedef struct
@@ -25,18 +25,18 @@ typedef struct
 struct _InfWaitlist
 {
   GArray *entries; /* one Entry per submitter, in queue order */
-  InfAllowances *allowances;
+  InfQuotas *quotas;
   gint64 now_us;
 };
 
-/* @allowances must outlive the result. */
+/* @quotas must outlive the result. */
 InfWaitlist *
-inf_waitlist_new (InfAllowances *allowances)
+inf_waitlist_new (InfQuotas *quotas)
 {
   InfWaitlist *list = g_new0 (InfWaitlist, 1);
 
   list->entries = g_array_new (FALSE, FALSE, sizeof (Entry));
-  list->allowances = allowances;
+  list->quotas = quotas;
   return list;
 }
 
@@ -67,8 +67,8 @@ static gboolean
 is_passed_over (const InfWaitlist *list, const Entry *entry)
 {
   return (entry->reserved_until_us > 0 && list->now_us >= entry->reserved_until_us)
-         || inf_allowances_get_blocked_us (list->allowances, &entry->submitter,
-                                           INF_UNPAID_RESERVING, list->now_us)
+         || inf_quotas_get_blocked_us (list->quotas, &entry->submitter, INF_UNPAID_RESERVING,
+                                       list->now_us)
                 > 0;
 }
 
@@ -82,7 +82,7 @@ charge_until (InfWaitlist *list, gint64 now_us)
       const Entry *entry = &g_array_index (list->entries, Entry, i);
 
       if (entry->holds_free_slots)
-        inf_allowances_charge (list->allowances, &entry->submitter, &used, now_us);
+        inf_quotas_charge (list->quotas, &entry->submitter, &used, now_us);
     }
   list->now_us = now_us;
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/host/lease/inf-allowances.h"
+#include "grid/host/lease/inf-quotas.h"
 
 /* How long free slots stay reserved for a waiting submitter. Also how long a submitter stays on
  * the waitlist without renewing its request. */
@@ -8,7 +8,7 @@
 
 typedef struct _InfWaitlist InfWaitlist;
 
-InfWaitlist *inf_waitlist_new (InfAllowances *allowances);
+InfWaitlist *inf_waitlist_new (InfQuotas *quotas);
 void inf_waitlist_free (InfWaitlist *list);
 
 gboolean inf_waitlist_is_empty (const InfWaitlist *list);

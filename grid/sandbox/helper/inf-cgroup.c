@@ -32,7 +32,7 @@ write_number (const char *dir, const char *name, guint64 value)
   return inf_cgroup_write (dir, name, text);
 }
 
-/* Returns the job's process limit, plus an allowance for the sandbox's own processes. */
+/* Returns the job's process limit, plus a margin for the sandbox's own processes. */
 static guint
 max_processes (const InfSandboxLimits *limits)
 {

@@ -1,4 +1,4 @@
-foreach path : ['lease/inf-allowances', 'lease/inf-host-policy', 'stage/inf-lease-dir',
+foreach path : ['lease/inf-quotas', 'lease/inf-host-policy', 'stage/inf-lease-dir',
     'run/inf-lease-log', 'inf-lease-machine', 'run/inf-lease-spool', 'plan/inf-waitlist']
   name = fs.name(path)
   test(name,

@@ -7,8 +7,8 @@ static const InfPeerId oak = { { 1 } }, elm = { { 2 } }, ash = { { 3 } };
 static void
 test_ordered_by_ticket (void)
 {
-  g_autoptr (InfAllowances) allowances = inf_allowances_new (&ash);
-  g_autoptr (InfWaitlist) list = inf_waitlist_new (allowances);
+  g_autoptr (InfQuotas) quotas = inf_quotas_new (&ash);
+  g_autoptr (InfWaitlist) list = inf_waitlist_new (quotas);
 
   inf_waitlist_put (list, &oak, 8, 1, 0);
   inf_waitlist_put (list, &elm, 7, 2, 1);
@@ -32,8 +32,8 @@ test_free_slots_are_reserved_for_a_minute (void)
                 { 6 * MINUTE - 1, 1, 2 },
                 { 6 * MINUTE, 1, 0 },
                 { 7 * MINUTE, 0, 2 } };
-  g_autoptr (InfAllowances) allowances = inf_allowances_new (&ash);
-  g_autoptr (InfWaitlist) list = inf_waitlist_new (allowances);
+  g_autoptr (InfQuotas) quotas = inf_quotas_new (&ash);
+  g_autoptr (InfWaitlist) list = inf_waitlist_new (quotas);
 
   for (guint i = 0; i < G_N_ELEMENTS (steps); i++)
     {
@@ -46,8 +46,8 @@ test_free_slots_are_reserved_for_a_minute (void)
 static void
 test_entry_expires_unless_renewed (void)
 {
-  g_autoptr (InfAllowances) allowances = inf_allowances_new (&ash);
-  g_autoptr (InfWaitlist) list = inf_waitlist_new (allowances);
+  g_autoptr (InfQuotas) quotas = inf_quotas_new (&ash);
+  g_autoptr (InfWaitlist) list = inf_waitlist_new (quotas);
 
   inf_waitlist_put (list, &oak, 1, 2, 0);
   inf_waitlist_advance (list, 0, MINUTE - 1);
@@ -59,8 +59,8 @@ test_entry_expires_unless_renewed (void)
 static void
 test_new_tickets_do_not_renew_a_reservation (void)
 {
-  g_autoptr (InfAllowances) allowances = inf_allowances_new (&ash);
-  g_autoptr (InfWaitlist) list = inf_waitlist_new (allowances);
+  g_autoptr (InfQuotas) quotas = inf_quotas_new (&ash);
+  g_autoptr (InfWaitlist) list = inf_waitlist_new (quotas);
   guint reserved_s = 0;
 
   for (guint s = 0; s < 36000; s++)

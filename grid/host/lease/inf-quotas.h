@@ -13,7 +13,7 @@ typedef enum
   INF_UNPAID_N_KINDS
 } InfUnpaidKind;
 
-#define INF_ALLOWANCE_STORING_US G_TIME_SPAN_HOUR
+#define INF_QUOTA_STORING_US G_TIME_SPAN_HOUR
 
 typedef struct
 {
@@ -23,16 +23,15 @@ typedef struct
 
 /* Limits each submitter's unpaid time across all of its leases, because a new lease would reset a
  * limit per lease. It does no I/O. All times are monotonic. */
-typedef struct _InfAllowances InfAllowances;
+typedef struct _InfQuotas InfQuotas;
 
-InfAllowances *inf_allowances_new (const InfPeerId *own_id);
-void inf_allowances_free (InfAllowances *allowances);
+InfQuotas *inf_quotas_new (const InfPeerId *own_id);
+void inf_quotas_free (InfQuotas *quotas);
 
-void inf_allowances_charge (InfAllowances *allowances, const InfPeerId *submitter,
-                            const InfUsedTime *used, gint64 now_us);
-gint64 inf_allowances_get_blocked_us (const InfAllowances *allowances, const InfPeerId *submitter,
-                                      InfUnpaidKind kind, gint64 now_us);
-gboolean inf_allowances_must_yield (const InfAllowances *allowances, const InfPeerId *submitter,
-                                    gint64 now_us);
+void inf_quotas_charge (InfQuotas *quotas, const InfPeerId *submitter, const InfUsedTime *used,
+                        gint64 now_us);
+gint64 inf_quotas_get_blocked_us (const InfQuotas *quotas, const InfPeerId *submitter,
+                                  InfUnpaidKind kind, gint64 now_us);
+gboolean inf_quotas_must_yield (const InfQuotas *quotas, const InfPeerId *submitter, gint64 now_us);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfAllowances, inf_allowances_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfQuotas, inf_quotas_free)

@@ -1,6 +1,6 @@
-#include "grid/host/lease/inf-allowances.h"
+#include "grid/host/lease/inf-quotas.h"
 
-/* Each allowance is a leaky bucket. Unpaid time fills it; elapsed time and paid time drain it. A
+/* Each quota is a leaky bucket. Unpaid time fills it; elapsed time and paid time drain it. A
  * full bucket blocks until RESUME_US have drained, so that the next turn is long enough to use. */
 
 #define RESUME_US G_TIME_SPAN_MINUTE
@@ -15,7 +15,7 @@ static const struct
   [INF_UNPAID_TRANSFERRING] = { G_TIME_SPAN_HOUR, 20, 1 },
   [INF_UNPAID_WAITING] = { 3 * G_TIME_SPAN_MINUTE, 20, 1 },
   [INF_UNPAID_RUNNING] = { 5 * G_TIME_SPAN_MINUTE, 60, 10 },
-  [INF_UNPAID_STORING] = { INF_ALLOWANCE_STORING_US, 20, 1 },
+  [INF_UNPAID_STORING] = { INF_QUOTA_STORING_US, 20, 1 },
 };
 
 typedef struct
@@ -31,17 +31,17 @@ typedef struct
   Bucket buckets[INF_UNPAID_N_KINDS];
 } Account;
 
-struct _InfAllowances
+struct _InfQuotas
 {
   InfPeerId own_id;
   GHashTable *accounts; /* InfPeerId → Account; at most one for each member */
 };
 
 /* @own_id: this node, whose own jobs are not limited */
-InfAllowances *
-inf_allowances_new (const InfPeerId *own_id)
+InfQuotas *
+inf_quotas_new (const InfPeerId *own_id)
 {
-  InfAllowances *self = g_new (InfAllowances, 1);
+  InfQuotas *self = g_new (InfQuotas, 1);
 
   self->own_id = *own_id;
   self->accounts = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
@@ -49,21 +49,21 @@ inf_allowances_new (const InfPeerId *own_id)
 }
 
 void
-inf_allowances_free (InfAllowances *self)
+inf_quotas_free (InfQuotas *self)
 {
   g_hash_table_unref (self->accounts);
   g_free (self);
 }
 
 /**
- * inf_allowances_charge:
+ * inf_quotas_charge:
  * @used: the time that one lease or reservation has used since it was last charged
  *
  * Unpaid times that are charged with the same @now_us overlap, so only the longest one counts.
  */
 void
-inf_allowances_charge (InfAllowances *self, const InfPeerId *submitter, const InfUsedTime *used,
-                       gint64 now_us)
+inf_quotas_charge (InfQuotas *self, const InfPeerId *submitter, const InfUsedTime *used,
+                   gint64 now_us)
 {
   Account *account = g_hash_table_lookup (self->accounts, submitter);
 
@@ -93,10 +93,10 @@ inf_allowances_charge (InfAllowances *self, const InfPeerId *submitter, const In
   account->updated_us = now_us;
 }
 
-/* Returns: how long the allowance remains used up if nothing is paid; 0 if it is not used up */
+/* Returns: how long the quota remains used up if nothing is paid; 0 if it is not used up */
 gint64
-inf_allowances_get_blocked_us (const InfAllowances *self, const InfPeerId *submitter,
-                               InfUnpaidKind kind, gint64 now_us)
+inf_quotas_get_blocked_us (const InfQuotas *self, const InfPeerId *submitter, InfUnpaidKind kind,
+                           gint64 now_us)
 {
   const Account *account = g_hash_table_lookup (self->accounts, submitter);
 
@@ -108,8 +108,8 @@ inf_allowances_get_blocked_us (const InfAllowances *self, const InfPeerId *submi
 
 /* Returns: whether other submitters may take the slots that @submitter holds without a program */
 gboolean
-inf_allowances_must_yield (const InfAllowances *self, const InfPeerId *submitter, gint64 now_us)
+inf_quotas_must_yield (const InfQuotas *self, const InfPeerId *submitter, gint64 now_us)
 {
-  return inf_allowances_get_blocked_us (self, submitter, INF_UNPAID_WAITING, now_us) > 0
-         || inf_allowances_get_blocked_us (self, submitter, INF_UNPAID_TRANSFERRING, now_us) > 0;
+  return inf_quotas_get_blocked_us (self, submitter, INF_UNPAID_WAITING, now_us) > 0
+         || inf_quotas_get_blocked_us (self, submitter, INF_UNPAID_TRANSFERRING, now_us) > 0;
 }
