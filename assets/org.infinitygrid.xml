@@ -185,10 +185,11 @@
       <arg name="options" type="a{sv}" direction="in"/>
       <arg name="discarded" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Gives AMOUNT new micro-credits to MEMBER. RECOVERY_KEY may be "" on the founder, and on
-         administrators that the recovery key has appointed. -->
+    <!-- Gives AMOUNT new micro-credits to each of MEMBERS, or to every member if it is empty.
+         RECOVERY_KEY may be "" on the founder, and on administrators that the recovery key has
+         appointed. -->
     <method name="GrantCredits">
-      <arg name="member" type="s" direction="in"/>
+      <arg name="members" type="as" direction="in"/>
       <arg name="amount" type="t" direction="in"/>
       <arg name="recovery_key" type="s" direction="in"/>
     </method>
@@ -916,6 +917,8 @@
     <property name="Escrowed" type="x" access="read"/>
     <property name="Earned" type="x" access="read"/>
     <property name="Paid" type="x" access="read"/>
+    <property name="Allowance" type="x" access="read"/>
+    <property name="NextAllowanceUnix" type="x" access="read"/>
     <!-- Whether the ledger was lost, and the amounts may still lack payments from the DHT. -->
     <property name="Rebuilding" type="b" access="read"/>
     <!-- Computes the view "account" of every member from the payment records in the DHT. COMPLETE

@@ -133,8 +133,8 @@ main (int argc, char **argv)
   guint seconds = argc > 1 ? (guint)atoi (argv[1]) : 10;
   Node nodes[2] = { 0 };
   g_autoptr (InfKeypair) founder = inf_keypair_generate ();
-  InfMembership *founders
-      = inf_membership_create_grid (founder, NULL, "flood", "founder", 0, g_get_real_time (), NULL);
+  InfMembership *founders = inf_membership_create_grid (founder, NULL, "flood", "founder", NULL,
+                                                        g_get_real_time (), NULL);
   FILE *counter = tmpfile ();
   guint64 n_sent = 0;
 

@@ -61,7 +61,7 @@ make (const char *dir, guint n_members)
   const gint64 now_unix_us = g_get_real_time ();
   g_autoptr (InfKeypair) founder = inf_keypair_generate ();
   g_autoptr (InfMembership) founders
-      = inf_membership_create_grid (founder, NULL, "bench", "n1", 0, now_unix_us, NULL);
+      = inf_membership_create_grid (founder, NULL, "bench", "n1", NULL, now_unix_us, NULL);
 
   save_member (dir, 1, founders);
   for (guint i = 2; i <= n_members; i++)

@@ -2,6 +2,7 @@
 
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
+#include "grid/credits/inf-grant-source.h"
 
 /**
  * inf_account_open:
@@ -43,6 +44,7 @@ void
 inf_account_drop_membership (InfAccount *self)
 {
   inf_usage_monitor_set_ledger (self->resources, NULL);
+  g_clear_handle_id (&self->grant_source, g_source_remove);
   g_clear_pointer (&self->membership, inf_membership_unref);
   g_clear_pointer (&self->ledger, inf_ledger_close);
 }
@@ -64,6 +66,7 @@ adopt_membership (InfAccount *self, InfMembership *membership, gboolean has_just
   self->membership = inf_membership_ref (membership);
   inf_ledger_set_changed (self->ledger, self->ledger_changed, self->user_data);
   inf_usage_monitor_set_ledger (self->resources, self->ledger);
+  self->grant_source = inf_grant_source_add (self->ledger, membership);
   return TRUE;
 }
 

@@ -19,6 +19,7 @@ typedef struct
 
   /*< private >*/
   const char *state_dir;
+  guint grant_source;
   InfUsageMonitor *resources;
   void (*ledger_changed) (gpointer user_data);
   gpointer user_data;

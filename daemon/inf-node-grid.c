@@ -45,12 +45,11 @@ leave_if_alone (InfNode *self, GError **error)
  * @node: a node that is not in a grid, or is its only member
  * @node_name: this node's name in the grid; "" for the default
  * @recovery: (nullable): the public half of the recovery key
- * @grant_ucredits: the starting balance of every new member, in micro-credits
  * @error: #INF_ERROR_EXISTS, #INF_ERROR_INVALID; #INF_ERROR_DENIED while the identity is locked
  */
 gboolean
 inf_node_create_grid (InfNode *node, const InfPublicKey *recovery, const char *grid_name,
-                      const char *node_name, guint64 grant_ucredits, GError **error)
+                      const char *node_name, const InfGridCredits *credits, GError **error)
 {
   const InfAccount *account = inf_node_get_account (node);
   g_autofree char *name = *node_name ? g_strdup (node_name) : default_name (account->identity);
@@ -58,7 +57,7 @@ inf_node_create_grid (InfNode *node, const InfPublicKey *recovery, const char *g
     return FALSE;
   g_autoptr (InfMembership) membership
       = inf_membership_create_grid (inf_identity_get_keypair (account->identity), recovery,
-                                    grid_name, name, grant_ucredits, g_get_real_time (), error);
+                                    grid_name, name, credits, g_get_real_time (), error);
 
   return membership && leave_if_alone (node, error)
          && inf_node_enter_grid (node, membership, error);
@@ -73,12 +72,14 @@ inf_node_create_grid (InfNode *node, const InfPublicKey *recovery, const char *g
 gboolean
 inf_node_ensure_grid (InfNode *node, GError **error)
 {
+  const InfGridCredits credits
+      = { INF_NODE_DEFAULT_GRANT_UCREDITS, INF_NODE_DEFAULT_GRANT_UCREDITS };
   InfConnector *connector = inf_node_get_connector (node);
 
   if (inf_node_get_account (node)->membership)
     return inf_connector_require_session (connector, error)
            && inf_session_check_not_removed (inf_connector_get_session (connector), error);
-  return inf_node_create_grid (node, NULL, "solo", "", INF_NODE_DEFAULT_GRANT_UCREDITS, error);
+  return inf_node_create_grid (node, NULL, "solo", "", &credits, error);
 }
 
 static gboolean
@@ -231,7 +232,7 @@ typedef struct
   char *token;     /* NULL when creating */
   char *node_name;
   InfPublicKey recovery;
-  guint64 grant_ucredits;
+  InfGridCredits credits;
   gboolean is_forced;
 } Entry;
 
@@ -367,7 +368,7 @@ continue_entry (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (entry->token)
     start_join (task, entry->token, entry->node_name);
   else if (inf_node_create_grid (self, &entry->recovery, entry->grid_name, entry->node_name,
-                                 entry->grant_ucredits, &error))
+                                 &entry->credits, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -395,13 +396,13 @@ start_entry (InfNode *self, const Entry *entry, GAsyncReadyCallback callback, gp
  */
 void
 inf_node_create_grid_async (InfNode *node, const InfPublicKey *recovery, const char *grid_name,
-                            const char *node_name, guint64 grant_ucredits, gboolean is_forced,
-                            GAsyncReadyCallback callback, gpointer user_data)
+                            const char *node_name, const InfGridCredits *credits,
+                            gboolean is_forced, GAsyncReadyCallback callback, gpointer user_data)
 {
   const Entry entry = { .grid_name = g_strdup (grid_name),
                         .node_name = g_strdup (node_name),
                         .recovery = *recovery,
-                        .grant_ucredits = grant_ucredits,
+                        .credits = *credits,
                         .is_forced = is_forced };
 
   start_entry (node, &entry, callback, user_data);

@@ -7,10 +7,12 @@
 #define INF_NODE_DEFAULT_GRANT_UCREDITS G_GUINT64_CONSTANT (1000000000000)
 
 gboolean inf_node_create_grid (InfNode *node, const InfPublicKey *recovery, const char *grid_name,
-                               const char *node_name, guint64 grant_ucredits, GError **error);
+                               const char *node_name, const InfGridCredits *credits,
+                               GError **error);
 void inf_node_create_grid_async (InfNode *node, const InfPublicKey *recovery, const char *grid_name,
-                                 const char *node_name, guint64 grant_ucredits, gboolean is_forced,
-                                 GAsyncReadyCallback callback, gpointer user_data);
+                                 const char *node_name, const InfGridCredits *credits,
+                                 gboolean is_forced, GAsyncReadyCallback callback,
+                                 gpointer user_data);
 gboolean inf_node_ensure_grid (InfNode *node, GError **error);
 gboolean inf_node_leave_grid (InfNode *node, GError **error);
 void inf_node_leave_grid_async (InfNode *node, gboolean is_forced, GAsyncReadyCallback callback,

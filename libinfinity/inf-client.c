@@ -337,7 +337,8 @@ inf_client_read_credits (InfDBusCredits1 *credits)
   InfCreditsView view = { 0 };
 
   g_object_get (credits, "balance", &view.balance, "rate", &view.rate, "available", &view.available,
-                "escrowed", &view.escrowed, "earned", &view.earned, "paid", &view.paid, NULL);
+                "escrowed", &view.escrowed, "earned", &view.earned, "paid", &view.paid, "allowance",
+                &view.allowance, "next-allowance-unix", &view.next_allowance_unix, NULL);
   return view;
 }
 

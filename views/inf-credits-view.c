@@ -1,6 +1,7 @@
 #include "views/inf-credits-view.h"
 
-const char *const inf_transaction_kind_names[] = { "grant", "job", "hosted", "correction", NULL };
+const char *const inf_transaction_kind_names[]
+    = { "grant", "allowance", "job", "hosted", "correction", NULL };
 
 static const InfField credits_fields[] = {
   { "balance", INF_INT64 (InfCreditsView, balance), .unit = INF_UNIT_MICROCREDITS,
@@ -16,6 +17,10 @@ static const InfField credits_fields[] = {
     .help = "The total earned since the account was created" },
   { "paid", INF_INT64 (InfCreditsView, paid), .unit = INF_UNIT_MICROCREDITS,
     .help = "The total paid since the account was created" },
+  { "allowance", INF_INT64 (InfCreditsView, allowance), .unit = INF_UNIT_MICROCREDITS,
+    .help = "The credits that this node receives every day" },
+  { "next-allowance-unix", INF_INT64 (InfCreditsView, next_allowance_unix),
+    .unit = INF_UNIT_UNIX_MICROSECONDS, .help = "When it receives them next, or 0" },
 };
 const InfRecordType inf_credits_view_type
     = { "credits", INF_FIELDS (InfCreditsView, credits_fields), INF_RECORD_DICTIONARY };
@@ -23,7 +28,8 @@ const InfRecordType inf_credits_view_type
 static const InfField account_fields[] = {
   { "id", INF_STRING (InfAccountView, id) },
   { "name", INF_STRING (InfAccountView, name) },
-  { "granted", INF_INT64 (InfAccountView, granted), .unit = INF_UNIT_MICROCREDITS },
+  { "granted", INF_INT64 (InfAccountView, granted), .unit = INF_UNIT_MICROCREDITS,
+    .help = "Its grants and daily allowances" },
   { "earned", INF_INT64 (InfAccountView, earned), .unit = INF_UNIT_MICROCREDITS },
   { "paid", INF_INT64 (InfAccountView, paid), .unit = INF_UNIT_MICROCREDITS },
   { "reserved", INF_INT64 (InfAccountView, reserved), .unit = INF_UNIT_MICROCREDITS,
@@ -49,7 +55,8 @@ static const InfField transaction_fields[] = {
   { "number", INF_UINT64 (InfTransactionView, number),
     .help = "Its place in the history; it rises when the job is charged again" },
   { "kind", INF_ENUM (InfTransactionView, kind, inf_transaction_kind_names),
-    .help = "A grant, a submitted job, a hosted job, or a difference from the grid's records" },
+    .help
+    = "A grant, allowances, a submitted or hosted job, or a difference from the grid's records" },
   { "job", INF_STRING (InfTransactionView, job), .help = "The job id, or empty" },
   { "name", INF_STRING (InfTransactionView, name),
     .help = "The job's name, the program of a hosted job, or empty" },

@@ -5,6 +5,7 @@
 typedef enum
 {
   INF_TRANSACTION_GRANT,
+  INF_TRANSACTION_ALLOWANCE,
   INF_TRANSACTION_JOB,
   INF_TRANSACTION_HOSTED,
   INF_TRANSACTION_CORRECTION,
@@ -21,6 +22,8 @@ typedef struct
   gint64 escrowed;
   gint64 earned;
   gint64 paid;
+  gint64 allowance;
+  gint64 next_allowance_unix;
   gboolean is_changing; /* not a field: whether a lease is running, so that time changes them */
 } InfCreditsView;
 

@@ -4,6 +4,9 @@ static const InfField grid_options_fields[] = {
   { "grant", INF_UINT64 (InfGridOptions, grant_ucredits), .unit = INF_UNIT_MICROCREDITS,
     INF_PRESENCE (InfGridOptions, has_grant),
     .help = "The welcome grant for every member (default: 1,000,000 credits)" },
+  { "allowance", INF_UINT64 (InfGridOptions, allowance_ucredits), .unit = INF_UNIT_MICROCREDITS,
+    INF_PRESENCE (InfGridOptions, has_allowance),
+    .help = "What those members receive every day (default: the welcome grant)" },
   { "force", INF_BOOLEAN (InfGridOptions, is_forced), .flags = INF_FIELD_OPTIONAL,
     .help = "Replace a one-member grid even if its DHT has keys" },
 };

@@ -6,6 +6,8 @@ typedef struct
 {
   guint64 grant_ucredits;
   gboolean has_grant;
+  guint64 allowance_ucredits;
+  gboolean has_allowance;
   gboolean is_forced;
 } InfGridOptions;
 

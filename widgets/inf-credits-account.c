@@ -20,6 +20,19 @@ format_description (const char *balance, gint64 rate)
                           balance, price);
 }
 
+/* The date is absolute, because the text is not updated at midnight. */
+static char *
+format_allowance (const InfCreditsView *view)
+{
+  g_autofree char *amount = inf_ui_format_cost (view->allowance);
+  g_autoptr (GDateTime) next
+      = g_date_time_new_from_unix_local (view->next_allowance_unix / G_USEC_PER_SEC);
+  g_autofree char *time = next ? g_date_time_format (next, _ ("%A at %H:%M")) : g_strdup ("");
+
+  /* Translators: an amount such as “500 credits”, and a time such as “Monday at 06:00” */
+  return g_strdup_printf (_ ("Next daily allowance: %s on %s"), amount, time);
+}
+
 static void
 derive (gpointer item)
 {
@@ -32,6 +45,8 @@ derive (gpointer item)
   self->escrowed_text = inf_ui_format_balance (self->view.escrowed);
   self->earned_text = inf_ui_format_balance (self->view.earned);
   self->paid_text = inf_ui_format_balance (self->view.paid);
+  self->has_allowance = self->view.allowance > 0;
+  self->allowance_text = format_allowance (&self->view);
   self->has_rate = rate != 0;
   /* Translators: credits per second, in little space; %s is an amount such as “+3” */
   self->rate_text = g_strdup_printf (_ ("%s/s"), change);
@@ -47,6 +62,8 @@ static const InfField derived[] = {
   { "escrowed-text", INF_STRING (InfCreditsAccount, escrowed_text) },
   { "earned-text", INF_STRING (InfCreditsAccount, earned_text) },
   { "paid-text", INF_STRING (InfCreditsAccount, paid_text) },
+  { "has-allowance", INF_BOOLEAN (InfCreditsAccount, has_allowance) },
+  { "allowance-text", INF_STRING (InfCreditsAccount, allowance_text) },
   { "has-rate", INF_BOOLEAN (InfCreditsAccount, has_rate) },
   { "rate-text", INF_STRING (InfCreditsAccount, rate_text) },
   { "rate-classes", INF_STRV (InfCreditsAccount, rate_classes) },

@@ -26,6 +26,8 @@ struct _InfCreditsAccount
   char *escrowed_text;
   char *earned_text;
   char *paid_text;
+  gboolean has_allowance;
+  char *allowance_text;
   gboolean has_rate;
   char *rate_text;
   char **rate_classes;

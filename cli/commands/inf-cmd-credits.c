@@ -5,16 +5,32 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
 #include "views/inf-node-view.h"
 
 #define PAGE_ENTRIES 1000
 
 static int opt_limit = 50;
 
+static char *
+format_allowance (gconstpointer record)
+{
+  const InfCreditsView *credits = record;
+  g_autofree char *amount = inf_credits_format (credits->allowance);
+  g_autofree char *next = inf_quantity_format_time (credits->next_allowance_unix);
+
+  return credits->allowance ? g_strdup_printf ("%s per day, next on %s", amount, next)
+                            : g_strdup ("-");
+}
+
 static const InfColumn account_columns[] = {
-  { "balance", "Balance", INF_CELL_CREDITS },     { "rate", "Per second", INF_CELL_PRICE },
-  { "available", "Available", INF_CELL_CREDITS }, { "escrowed", "Reserved", INF_CELL_CREDITS },
-  { "earned", "Earned", INF_CELL_CREDITS },       { "paid", "Paid", INF_CELL_CREDITS },
+  { "balance", "Balance", INF_CELL_CREDITS },
+  { "rate", "Per second", INF_CELL_PRICE },
+  { "available", "Available", INF_CELL_CREDITS },
+  { "escrowed", "Reserved", INF_CELL_CREDITS },
+  { "earned", "Earned", INF_CELL_CREDITS },
+  { "paid", "Paid", INF_CELL_CREDITS },
+  { "allowance", "Allowance", INF_CELL_CREDITS, .format_record = format_allowance },
   { .row_type = &inf_credits_view_type },
 };
 

@@ -11,6 +11,7 @@
 
 static char *opt_node_name;
 static char *opt_grant;
+static char *opt_allowance;
 static char *opt_lifetime;
 static int opt_uses = 1;
 static gboolean opt_gives_grant;
@@ -59,6 +60,10 @@ run_create (char **arguments, GError **error)
 {
   grid_options.has_grant = opt_grant != NULL;
   if (opt_grant && !inf_quantity_parse_credits (opt_grant, &grid_options.grant_ucredits, error))
+    return INF_EXIT_USAGE;
+  grid_options.has_allowance = opt_allowance != NULL;
+  if (opt_allowance
+      && !inf_quantity_parse_credits (opt_allowance, &grid_options.allowance_ucredits, error))
     return INF_EXIT_USAGE;
   if (!change_grid (create_grid, arguments, error))
     return INF_EXIT_FAILURE;
@@ -206,6 +211,8 @@ static const GOptionEntry create_options[] = {
   FORCE_ENTRY,
   { "grant", 0, 0, G_OPTION_ARG_STRING, &opt_grant,
     "Starting credits for each member (default: 1000000)", "CREDITS" },
+  { "allowance", 0, 0, G_OPTION_ARG_STRING, &opt_allowance,
+    "Daily credits for each member, or 0 (default: the starting credits)", "CREDITS" },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry invite_options[] = {

@@ -11,6 +11,7 @@
 
 static gboolean opt_recovery;
 static gboolean opt_force;
+static gboolean opt_all;
 static char *opt_since;
 
 static const InfColumn member_columns[] = {
@@ -187,18 +188,28 @@ static int
 run_grant (char **arguments, GError **error)
 {
   g_autoptr (InfPassphrase) key = NULL;
+  guint n_members = g_strv_length (arguments) - 1;
+  g_auto (GStrv) members = g_strdupv (arguments);
+  g_autofree char *credits = g_steal_pointer (&members[n_members]);
   guint64 amount_ucredits;
 
-  if (!inf_quantity_parse_credits (arguments[1], &amount_ucredits, error))
+  if (opt_all == (n_members > 0))
+    {
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                           "give either members or --all, followed by the amount");
+      return INF_EXIT_USAGE;
+    }
+  if (!inf_quantity_parse_credits (credits, &amount_ucredits, error))
     return INF_EXIT_USAGE;
   InfDBusNode1 *node = open_node (opt_recovery, &key, error);
   if (!node
-      || !inf_dbus_node1_call_grant_credits_sync (node, arguments[0], amount_ucredits,
-                                                  key ? key : "", NULL, error))
+      || !inf_dbus_node1_call_grant_credits_sync (node, (const char *const *)members,
+                                                  amount_ucredits, key ? key : "", NULL, error))
     return INF_EXIT_FAILURE;
   g_autofree char *amount = inf_credits_format_exact ((gint64)amount_ucredits);
-  inf_terminal_message ("Granted %s %s to %s.", amount, inf_credits_get_unit (amount),
-                        arguments[0]);
+  g_autofree char *names = g_strjoinv (", ", members);
+  inf_terminal_message ("Granted %s %s to %s%s.", amount, inf_credits_get_unit (amount),
+                        n_members > 1 ? "each of " : "", opt_all ? "every member" : names);
   return finish_change (node);
 }
 
@@ -225,6 +236,11 @@ static const GOptionEntry remove_options[]
     = { RECOVERY_ENTRY, SINCE_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry dismiss_options[] = { SINCE_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry recovery_options[] = { RECOVERY_ENTRY, G_OPTION_ENTRY_NULL };
+static const GOptionEntry grant_options[] = {
+  { "all", 0, 0, G_OPTION_ARG_NONE, &opt_all, "Give CREDITS to every member", NULL },
+  RECOVERY_ENTRY,
+  G_OPTION_ENTRY_NULL,
+};
 
 const InfCommand inf_commands_members[] = {
   { .name = "grid members",
@@ -272,14 +288,15 @@ const InfCommand inf_commands_members[] = {
     .words = INF_WORDS_PEERS,
     .run = run_dismiss },
   { .name = "credits grant",
-    .arguments = "MEMBER CREDITS",
-    .summary = "Give new credits to a member",
+    .arguments = "[MEMBER…] CREDITS",
+    .summary = "Give new credits to members",
     .details = "Run this on the founder or on an administrator that was appointed with --recovery. "
                "On any other node, add --recovery.",
-    .examples = "infinity credits grant elm 5000",
-    .options = recovery_options,
-    .min_arguments = 2,
-    .max_arguments = 2,
+    .examples = "infinity credits grant elm ash 5000\n"
+                "infinity credits grant --all 5000",
+    .options = grant_options,
+    .min_arguments = 1,
+    .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_PEERS,
     .run = run_grant },
   { NULL },

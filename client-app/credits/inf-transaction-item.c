@@ -13,6 +13,8 @@ format_title (const InfTransactionView *transaction, const char *nodes)
 
   if (transaction->kind == INF_TRANSACTION_GRANT)
     return g_strdup (transaction->number > 1 ? _ ("Grant") : _ ("Welcome Grant"));
+  if (transaction->kind == INF_TRANSACTION_ALLOWANCE)
+    return g_strdup (_ ("Daily Allowance"));
   if (transaction->kind == INF_TRANSACTION_CORRECTION)
     return g_strdup (_ ("Correction"));
   if (transaction->kind == INF_TRANSACTION_JOB)

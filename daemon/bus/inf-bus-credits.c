@@ -29,7 +29,8 @@ export_properties (InfNode *node, InfDBusCredits1 *skeleton)
 
   g_object_set (skeleton, "balance", totals.balance, "rate", totals.rate, "available",
                 totals.available, "escrowed", totals.escrowed, "earned", totals.earned, "paid",
-                totals.paid, NULL);
+                totals.paid, "allowance", totals.allowance, "next-allowance-unix",
+                totals.next_allowance_unix, NULL);
   InfLedger *ledger = inf_node_get_account (node)->ledger;
   inf_dbus_credits1_set_rebuilding (skeleton, ledger && inf_ledger_is_rebuilding (ledger));
   if (!totals.is_changing)
@@ -63,6 +64,7 @@ inf_bus_credits_new (InfNode *node)
   g_object_set_data_full (G_OBJECT (skeleton), "credits", self, credits_free);
   inf_bus_add_methods (skeleton, methods, node, NULL);
   g_signal_connect_object (node, "credits-changed", G_CALLBACK (export_properties), skeleton, 0);
+  g_signal_connect_object (node, "membership-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_properties), skeleton, 0);
   export_properties (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

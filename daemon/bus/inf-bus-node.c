@@ -71,9 +71,11 @@ handle_create_grid (InfOp *op, const char *name, const char *node_name, GVariant
 
   if (!inf_record_update (&inf_grid_options_type, &read, options, error))
     return;
+  const InfGridCredits credits
+      = { read.grant_ucredits, read.has_allowance ? read.allowance_ucredits : read.grant_ucredits };
   op->data = inf_op_own (op, inf_keypair_generate (), (GDestroyNotify)inf_keypair_unref);
   inf_node_create_grid_async (op->node, inf_keypair_get_public_key (op->data), name, node_name,
-                              read.grant_ucredits, read.is_forced, on_grid_created, op);
+                              &credits, read.is_forced, on_grid_created, op);
 }
 
 static void

@@ -137,7 +137,8 @@ inf_ops_audit_credits (InfOp *op, GError **error)
 {
   if (!inf_view_require_grid (op->node, error))
     return;
-  g_autoptr (GPtrArray) members = inf_membership_list (inf_node_get_account (op->node)->membership);
+  const InfMembership *membership = inf_node_get_account (op->node)->membership;
+  g_autoptr (GPtrArray) members = inf_membership_list (membership);
   Audit *audit = op->data = inf_op_own (op, g_new0 (Audit, 1), audit_free);
 
   audit->accounts = inf_record_list_new ();
@@ -150,7 +151,8 @@ inf_ops_audit_credits (InfOp *op, GError **error)
 
       inf_set_string (&account->id, inf_peer_id_to_text (&member->id));
       inf_set_string (&account->name, g_strdup (member->name));
-      account->granted = (gint64)MIN (member->granted_ucredits, INF_UCREDITS_MAX);
+      account->granted
+          = (gint64)inf_membership_get_granted (membership, &member->id, g_get_real_time ());
       account->is_removed = member->is_removed;
       g_ptr_array_add (audit->accounts, account);
       g_hash_table_insert (audit->by_id, account->id, account);

@@ -98,7 +98,7 @@ change_clear (Change *change)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Change, change_clear)
 
-/* @recovery_key: "" to sign with this node's key */
+/* @member: (nullable); @recovery_key: "" to sign with this node's key */
 static gboolean
 change_init (Change *change, InfNode *node, const char *member, const char *recovery_key,
              GError **error)
@@ -116,7 +116,7 @@ change_init (Change *change, InfNode *node, const char *member, const char *reco
     change->recovery_key = inf_recovery_key_from_text (
         recovery_key, inf_membership_get_grid (change->membership), error);
   return (change->recovery_key || !*recovery_key)
-         && inf_node_name_resolve (change->membership, member, &change->id, error);
+         && (!member || inf_node_name_resolve (change->membership, member, &change->id, error));
 }
 
 gboolean
@@ -141,16 +141,42 @@ inf_ops_appoint (InfNode *node, const char *member, const char *recovery_key, GE
          && inf_membership_sync_publish (change.sync, error);
 }
 
+/* Returns: (transfer full) (nullable): the set of the ids of @names, or of all members without any
+ */
+static GHashTable *
+resolve_members (const InfMembership *membership, const char *const *names, GError **error)
+{
+  g_autoptr (GHashTable) ids
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  g_autoptr (GPtrArray) all = inf_membership_list (membership);
+  InfPeerId id;
+
+  for (guint i = 0; names[i]; i++)
+    {
+      if (!inf_node_name_resolve (membership, names[i], &id, error))
+        return NULL;
+      g_hash_table_add (ids, inf_peer_id_copy (&id));
+    }
+  for (guint i = 0; !names[0] && i < all->len; i++)
+    if (!((const InfMember *)all->pdata[i])->is_removed)
+      g_hash_table_add (ids, inf_peer_id_copy (&((const InfMember *)all->pdata[i])->id));
+  return g_steal_pointer (&ids);
+}
+
 gboolean
-inf_ops_grant_credits (InfNode *node, const char *member, guint64 amount_ucredits,
+inf_ops_grant_credits (InfNode *node, const char *const *members, guint64 amount_ucredits,
                        const char *recovery_key, GError **error)
 {
   g_auto (Change) change = { 0 };
 
-  return require_member_session (node, error)
-         && change_init (&change, node, member, recovery_key, error)
-         && inf_administration_grant (change.membership, change.recovery_key, &change.id,
-                                      amount_ucredits, g_get_real_time (), error)
+  if (!require_member_session (node, error)
+      || !change_init (&change, node, NULL, recovery_key, error))
+    return FALSE;
+  g_autoptr (GHashTable) ids = resolve_members (change.membership, members, error);
+  g_autoptr (GList) list = ids ? g_hash_table_get_keys (ids) : NULL;
+  return ids
+         && inf_administration_grant (change.membership, change.recovery_key, list, amount_ucredits,
+                                      g_get_real_time (), error)
          && inf_membership_sync_publish (change.sync, error);
 }
 

@@ -114,6 +114,6 @@ gboolean inf_ops_appoint (InfNode *node, const char *member, const char *recover
                           GError **error);
 void inf_ops_dismiss (InfOp *op, const char *member, const char *recovery_key, GVariant *options,
                       GError **error);
-gboolean inf_ops_grant_credits (InfNode *node, const char *member, guint64 amount_ucredits,
+gboolean inf_ops_grant_credits (InfNode *node, const char *const *members, guint64 amount_ucredits,
                                 const char *recovery_key, GError **error);
 GVariant *inf_ops_get_peer (InfNode *node, const char *text, GError **error);

@@ -34,7 +34,17 @@ inf_view_count_peers (InfNode *node)
 InfCreditsView
 inf_view_get_credits (InfNode *node)
 {
-  return inf_ledger_get_totals (inf_node_get_account (node)->ledger, g_get_monotonic_time ());
+  const InfAccount *account = inf_node_get_account (node);
+  const InfMember *member
+      = account->membership ? inf_membership_get_self (account->membership) : NULL;
+  InfCreditsView view = inf_ledger_get_totals (account->ledger, g_get_monotonic_time ());
+
+  if (member && !member->is_removed)
+    {
+      view.allowance = (gint64)member->allowance_ucredits;
+      view.next_allowance_unix = inf_member_get_next_allowance_unix_us (member, g_get_real_time ());
+    }
+  return view;
 }
 
 /* Returns: (transfer full): the other node's name for each chat relay on this node */

@@ -35,7 +35,7 @@ sign_and_add (InfMembership *membership, const InfKeypair *recovery_key, const I
   g_autoptr (InfStatement) statement = inf_statement_sign (
       draft, inf_membership_get_grid (membership), choose_signer (membership, recovery_key));
 
-  return inf_membership_add (membership, statement, now_unix_us, error);
+  return inf_membership_add (membership, &statement, 1, now_unix_us, error);
 }
 
 /* Revokes all certificates of @id. The node can be invited again, unless the recovery key removes
@@ -54,8 +54,8 @@ inf_administration_remove (InfMembership *membership, const InfKeypair *recovery
                           "'%s' is an administrator, which only the recovery key can remove; add "
                           "--recovery",
                           member->name);
-  const InfStatement draft
-      = { INF_STATEMENT_REMOVAL, .subject = member->key, .generation = member->next_generation };
+  const InfStatement draft = { INF_STATEMENT_REMOVAL, .subject = member->key,
+                               .generation = member->next_generation, .time_unix_us = now_unix_us };
   return sign_and_add (membership, recovery_key, &draft, now_unix_us, error);
 }
 
@@ -84,25 +84,41 @@ inf_administration_appoint (InfMembership *membership, const InfKeypair *recover
   return sign_and_add (membership, recovery_key, &draft, now_unix_us, error);
 }
 
-/* @error: also #INF_ERROR_INVALID if the amount is 0 or too large */
+/**
+ * inf_administration_grant:
+ * @ids: (element-type InfPeerId): distinct members
+ * @error: also #INF_ERROR_INVALID if the amount is 0 or too large
+ *
+ * Grants the amount to each of @ids or, on failure, to none.
+ */
 gboolean
 inf_administration_grant (InfMembership *membership, const InfKeypair *recovery_key,
-                          const InfPeerId *id, guint64 amount_ucredits, gint64 now_unix_us,
+                          const GList *ids, guint64 amount_ucredits, gint64 now_unix_us,
                           GError **error)
 {
-  const InfMember *member = find_subject (membership, recovery_key, INF_STATEMENT_GRANT, id, error);
+  g_autoptr (GPtrArray) grants = inf_record_list_new ();
 
-  if (!member)
-    return FALSE;
   if (amount_ucredits == 0)
     return inf_error_set (error, INF_ERROR_INVALID, "the amount must be greater than 0");
-  if (amount_ucredits > INF_MEMBER_MAX_GRANTED_UCREDITS - member->granted_ucredits)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "the amount is too large for the account of '%s'", member->name);
-  InfStatement draft
-      = { INF_STATEMENT_GRANT, .subject = member->key, .amount_ucredits = amount_ucredits };
-  randombytes_buf (&draft.generation, sizeof draft.generation);
-  return sign_and_add (membership, recovery_key, &draft, now_unix_us, error);
+  for (; ids; ids = ids->next)
+    {
+      const InfMember *member
+          = find_subject (membership, recovery_key, INF_STATEMENT_GRANT, ids->data, error);
+
+      if (!member)
+        return FALSE;
+      if (amount_ucredits > INF_MEMBER_MAX_GRANTED_UCREDITS
+                                - inf_membership_get_granted (membership, ids->data, now_unix_us))
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "the amount is too large for the account of '%s'", member->name);
+      InfStatement draft
+          = { INF_STATEMENT_GRANT, .subject = member->key, .amount_ucredits = amount_ucredits };
+      randombytes_buf (&draft.generation, sizeof draft.generation);
+      g_ptr_array_add (grants, inf_statement_sign (&draft, inf_membership_get_grid (membership),
+                                                   choose_signer (membership, recovery_key)));
+    }
+  return inf_membership_add (membership, (InfStatement **)grants->pdata, grants->len, now_unix_us,
+                             error);
 }
 
 /* Suggests the first whole second after @joined_unix_us. The client may use another time zone. */

@@ -12,7 +12,7 @@ gboolean inf_administration_remove (InfMembership *membership, const InfKeypair 
 gboolean inf_administration_appoint (InfMembership *membership, const InfKeypair *recovery_key,
                                      const InfPeerId *id, gint64 now_unix_us, GError **error);
 gboolean inf_administration_grant (InfMembership *membership, const InfKeypair *recovery_key,
-                                   const InfPeerId *id, guint64 amount_ucredits, gint64 now_unix_us,
+                                   const GList *ids, guint64 amount_ucredits, gint64 now_unix_us,
                                    GError **error);
 gboolean inf_administration_dismiss (InfMembership *membership, const InfKeypair *recovery_key,
                                      const InfPeerId *id, const gint64 *since_unix_us,

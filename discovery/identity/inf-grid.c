@@ -9,17 +9,19 @@
 
 G_STATIC_ASSERT (INF_GRID_ID_SIZE_BYTES == INF_SHA256_SIZE_BYTES);
 
-/* An invite contains the id, so its issuer cannot substitute other keys or another grant. */
+/* An invite contains the id, so its issuer cannot substitute other keys, amounts or dates. */
 static gboolean
 compute_id (gpointer record, GError **error)
 {
   InfGrid *grid = record;
   g_autoptr (InfSha256) hash = inf_sha256_new ();
-  guint64 grant = GUINT64_TO_LE (grid->grant_ucredits);
+  const guint64 numbers[]
+      = { GUINT64_TO_LE (grid->credits.grant_ucredits),
+          GUINT64_TO_LE (grid->credits.allowance_ucredits), GUINT64_TO_LE (grid->created_unix_us) };
 
   inf_sha256_update (hash, grid->founder.bytes, sizeof grid->founder.bytes);
   inf_sha256_update (hash, grid->recovery.bytes, sizeof grid->recovery.bytes);
-  inf_sha256_update (hash, &grant, sizeof grant);
+  inf_sha256_update (hash, numbers, sizeof numbers);
   inf_sha256_update (hash, grid->nonce, sizeof grid->nonce);
   inf_sha256_update (hash, grid->name, strlen (grid->name));
   inf_sha256_finish (hash, grid->id.bytes);
@@ -37,7 +39,9 @@ static const InfField grid_fields[] = {
   { "name", INF_STRING (InfGrid, name), .is_valid = inf_name_is_valid },
   { "founder", INF_FIXED_BYTES (InfGrid, founder) },
   { "recovery", INF_FIXED_BYTES (InfGrid, recovery) },
-  { "grant", INF_UINT64 (InfGrid, grant_ucredits) },
+  { "grant", INF_UINT64 (InfGrid, credits.grant_ucredits) },
+  { "allowance", INF_UINT64 (InfGrid, credits.allowance_ucredits) },
+  { "created", INF_INT64 (InfGrid, created_unix_us) },
   { "key", INF_FIXED_BYTES (InfGrid, key) },
 };
 const InfRecordType inf_grid_type
@@ -47,13 +51,14 @@ const InfRecordType inf_grid_type
  * inf_grid_create:
  * @founder: the key of the first administrator
  * @recovery: (nullable): the public half of the recovery key
+ * @credits: (nullable): %NULL for none
  * @error: #INF_ERROR_INVALID if @name fails inf_name_is_valid()
  *
  * Returns: (transfer full) (nullable): a new grid with a random id and key
  */
 InfGrid *
 inf_grid_create (const InfPublicKey *founder, const InfPublicKey *recovery, const char *name,
-                 guint64 grant_ucredits, GError **error)
+                 const InfGridCredits *credits, gint64 now_unix_us, GError **error)
 {
   if (!inf_name_check (name, "grid", error))
     return NULL;
@@ -63,7 +68,9 @@ inf_grid_create (const InfPublicKey *founder, const InfPublicKey *recovery, cons
   grid->founder = *founder;
   if (recovery)
     grid->recovery = *recovery;
-  grid->grant_ucredits = grant_ucredits;
+  if (credits)
+    grid->credits = *credits;
+  grid->created_unix_us = now_unix_us;
   randombytes_buf (grid->nonce, sizeof grid->nonce);
   randombytes_buf (grid->key, sizeof grid->key);
   compute_id (grid, NULL);

@@ -17,6 +17,13 @@ typedef struct
   guint8 bytes[INF_GRID_ID_SIZE_BYTES];
 } InfGridId;
 
+/* The credits that a member starts with (the welcome grant), and then receives every day. */
+typedef struct
+{
+  guint64 grant_ucredits;
+  guint64 allowance_ucredits;
+} InfGridCredits;
+
 /**
  * InfGrid:
  *
@@ -29,8 +36,9 @@ typedef struct
   InfGridId id; /* computed, not encoded */
   char *name;
   InfPublicKey founder;
-  InfPublicKey recovery;  /* zero if the grid has no recovery key */
-  guint64 grant_ucredits; /* the welcome grant */
+  InfPublicKey recovery; /* zero if the grid has no recovery key */
+  InfGridCredits credits;
+  gint64 created_unix_us;
   guint8 nonce[16];
   guint8 key[INF_GRID_KEY_SIZE_BYTES];
 } InfGrid;
@@ -40,7 +48,8 @@ typedef struct
 extern const InfRecordType inf_grid_type;
 
 InfGrid *inf_grid_create (const InfPublicKey *founder, const InfPublicKey *recovery,
-                          const char *name, guint64 grant_ucredits, GError **error);
+                          const char *name, const InfGridCredits *credits, gint64 now_unix_us,
+                          GError **error);
 gboolean inf_grid_has_recovery_key (const InfGrid *grid);
 
 gboolean inf_grid_id_equal (const InfGridId *a, const InfGridId *b);

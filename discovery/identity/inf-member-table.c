@@ -10,6 +10,8 @@
  * Everything else is independent of the order of the statements. */
 
 #define MAX_NUMERIC_SUFFIX 99
+/* Limits signed dates, so that adding days to them cannot overflow. */
+#define MAX_DATE_UNIX_US (G_MAXINT64 / 2)
 
 typedef struct
 {
@@ -101,6 +103,7 @@ ensure_row (InfMemberTable *table, const InfPublicKey *key)
   row = g_new0 (Row, 1);
   row->member.id = id;
   row->member.key = *key;
+  row->member.joined_unix_us = row->member.removed_unix_us = MAX_DATE_UNIX_US;
   g_hash_table_insert (table->rows, &row->member.id, row);
   return row;
 }
@@ -124,6 +127,9 @@ apply_statement (InfMemberTable *table, const InfStatement *statement, const Inf
       claim_name (table, row, terms->name, terms->issued_unix_us);
       member->next_generation = MAX (member->next_generation, (guint64)terms->generation + 1);
       row->has_welcome_grant |= terms->gives_grant;
+      /* Any administrator can sign any date. */
+      gint64 issued_unix_us = MAX (terms->issued_unix_us, grid->created_unix_us);
+      member->joined_unix_us = CLAMP (issued_unix_us, 0, member->joined_unix_us);
     }
   else if (statement->kind == INF_STATEMENT_REMOVAL)
     {
@@ -140,6 +146,23 @@ is_revoked (const InfMember *member, guint64 generation)
   return member->is_banned || (!member->is_administrator && generation < member->min_generation);
 }
 
+/* A member's allowance ends with the earliest removal that no newer certificate has undone. */
+static void
+date_removals (InfMemberTable *table, const InfStatementSet *set, const InfGrid *grid)
+{
+  for (guint i = 0; i < inf_statement_set_get_size (set); i++)
+    {
+      const InfStatement *removal = inf_statement_set_get (set, i);
+
+      if (removal->kind != INF_STATEMENT_REMOVAL || !inf_statement_set_is_in_force (set, removal))
+        continue;
+      InfMember *member = &ensure_row (table, &removal->subject)->member;
+      if (removal->generation >= member->next_generation
+          || inf_public_key_equal (&removal->signer, &grid->recovery))
+        member->removed_unix_us = MIN (member->removed_unix_us, removal->time_unix_us);
+    }
+}
+
 InfMemberTable *
 inf_member_table_new (const InfStatementSet *set, const InfGrid *grid)
 {
@@ -154,6 +177,7 @@ inf_member_table_new (const InfStatementSet *set, const InfGrid *grid)
   for (guint i = 0; i < inf_statement_set_get_size (set); i++)
     if (inf_statement_set_is_in_force (set, inf_statement_set_get (set, i)))
       apply_statement (table, inf_statement_set_get (set, i), grid);
+  date_removals (table, set, grid);
 
   g_hash_table_iter_init (&iter, table->rows);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&row))
@@ -163,7 +187,11 @@ inf_member_table_new (const InfStatementSet *set, const InfGrid *grid)
           = inf_statement_set_may_sign (set, &member->key, INF_STATEMENT_ADMISSION);
       member->is_removed = !member->name || is_revoked (member, member->next_generation - 1);
       if (row->has_welcome_grant)
-        add_grant (member, grid->grant_ucredits);
+        {
+          add_grant (member, grid->credits.grant_ucredits);
+          member->allowance_ucredits
+              = MIN (grid->credits.allowance_ucredits, INF_MEMBER_MAX_GRANTED_UCREDITS);
+        }
       /* An administrator without a certificate must be visible, so that it can be dismissed. */
       if (!member->name && member->is_administrator)
         {
@@ -214,4 +242,35 @@ inf_member_table_get_min_generation (const InfMemberTable *table, const InfPeerI
   const Row *row = g_hash_table_lookup (table->rows, id);
 
   return row ? row->member.min_generation : 0;
+}
+
+static gint64
+count_days (const InfMember *member, gint64 now_unix_us)
+{
+  gint64 end_unix_us
+      = MIN (now_unix_us, member->is_removed ? member->removed_unix_us : MAX_DATE_UNIX_US);
+
+  return (MAX (end_unix_us, member->joined_unix_us) - member->joined_unix_us) / G_TIME_SPAN_DAY;
+}
+
+/* Returns: the micro-credits of all daily allowances so far. Together with the member's grants,
+ *   they never exceed %INF_MEMBER_MAX_GRANTED_UCREDITS */
+guint64
+inf_member_sum_allowances (const InfMember *member, gint64 now_unix_us)
+{
+  guint64 most = INF_MEMBER_MAX_GRANTED_UCREDITS - member->granted_ucredits, sum;
+
+  if (!g_uint64_checked_mul (&sum, member->allowance_ucredits,
+                             (guint64)count_days (member, now_unix_us)))
+    return most;
+  return MIN (sum, most);
+}
+
+/* Returns: when @member receives its next allowance, or 0 for never */
+gint64
+inf_member_get_next_allowance_unix_us (const InfMember *member, gint64 now_unix_us)
+{
+  if (member->is_removed || member->allowance_ucredits == 0)
+    return 0;
+  return member->joined_unix_us + (count_days (member, now_unix_us) + 1) * G_TIME_SPAN_DAY;
 }

@@ -8,6 +8,9 @@
  * InfMember:
  * @name: unique in the grid
  * @granted_ucredits: the welcome grant plus all further grants
+ * @allowance_ucredits: per day; 0 without the welcome grant
+ * @joined_unix_us: the date of its first certificate, but not before the grid's creation
+ * @removed_unix_us: valid if @is_removed
  * @is_banned: whether the recovery key removed the node, which is permanent
  * @min_generation: the node's certificates below this generation are revoked
  * @next_generation: higher than that of all known certificates of the node
@@ -20,12 +23,18 @@ typedef struct
   InfPublicKey key;
   const char *name;
   guint64 granted_ucredits;
+  guint64 allowance_ucredits;
+  gint64 joined_unix_us;
+  gint64 removed_unix_us;
   gboolean is_removed;
   gboolean is_banned;
   gboolean is_administrator;
   guint64 min_generation;
   guint64 next_generation;
 } InfMember;
+
+guint64 inf_member_sum_allowances (const InfMember *member, gint64 now_unix_us);
+gint64 inf_member_get_next_allowance_unix_us (const InfMember *member, gint64 now_unix_us);
 
 /* The members that follow from the statements in force. It is immutable. */
 typedef struct _InfMemberTable InfMemberTable;

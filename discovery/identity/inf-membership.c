@@ -80,19 +80,18 @@ membership_new (InfKeypair *keypair, const InfGrid *grid)
  * inf_membership_create_grid:
  * @keypair: the founder's key pair
  * @recovery: (nullable): the public half of the recovery key
- * @grant_ucredits: the credits that each new member starts with (the welcome grant), including the
- *   founder
+ * @credits: (nullable): what members receive, including the founder; %NULL for nothing
  * @error: #INF_ERROR_INVALID if a name is invalid
  *
  * Returns: (transfer full) (nullable): the founder's membership in a new grid, not yet saved
  */
 InfMembership *
 inf_membership_create_grid (InfKeypair *keypair, const InfPublicKey *recovery,
-                            const char *grid_name, const char *node_name, guint64 grant_ucredits,
-                            gint64 now_unix_us, GError **error)
+                            const char *grid_name, const char *node_name,
+                            const InfGridCredits *credits, gint64 now_unix_us, GError **error)
 {
   g_autoptr (InfGrid) grid = inf_grid_create (inf_keypair_get_public_key (keypair), recovery,
-                                              grid_name, grant_ucredits, error);
+                                              grid_name, credits, now_unix_us, error);
   if (!grid)
     return NULL;
 
@@ -233,6 +232,13 @@ inf_membership_lookup (const InfMembership *membership, const InfPeerId *id)
   return inf_member_table_lookup (membership->members, id);
 }
 
+/* Returns: (nullable): inf_membership_lookup() for this node. A dismissal can void its admission */
+const InfMember *
+inf_membership_get_self (const InfMembership *membership)
+{
+  return inf_membership_lookup (membership, inf_keypair_get_peer_id (membership->keypair));
+}
+
 /* Returns: (transfer container) (element-type InfMember): all current and removed members, valid
  *   until the membership changes */
 GPtrArray *
@@ -241,13 +247,14 @@ inf_membership_list (const InfMembership *membership)
   return inf_member_table_list (membership->members);
 }
 
-/* Returns: all grants to @id in microcredits. A dismissal can lower the total. */
+/* Returns: all grants and allowances of @id in microcredits. A dismissal can lower the total. */
 guint64
-inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id)
+inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id,
+                            gint64 now_unix_us)
 {
   const InfMember *member = inf_membership_lookup (membership, id);
 
-  return member ? member->granted_ucredits : 0;
+  return member ? member->granted_ucredits + inf_member_sum_allowances (member, now_unix_us) : 0;
 }
 
 /* Returns: (nullable): the unique name of @id, valid until the membership changes */
@@ -379,28 +386,33 @@ inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, co
       return NULL;
     }
   g_autoptr (InfStatement) admission = inf_statement_from_bytes (certificate->bytes, NULL);
-  if (!inf_membership_add (membership, admission, now_unix_us, error))
+  if (!inf_membership_add (membership, &admission, 1, now_unix_us, error))
     return NULL;
   return g_steal_pointer (&certificate);
 }
 
 /**
  * inf_membership_add:
- * @statement: (transfer none): a statement that was signed on this node, with authority
- * @error: #INF_ERROR_TOO_LARGE
+ * @statements: (transfer none): one statement, or several new grants, that one key has signed on
+ *   this node with authority
+ * @error: #INF_ERROR_TOO_LARGE; none is added then
  */
 gboolean
-inf_membership_add (InfMembership *membership, InfStatement *statement, gint64 now_unix_us,
-                    GError **error)
+inf_membership_add (InfMembership *membership, InfStatement **statements, guint n_statements,
+                    gint64 now_unix_us, GError **error)
 {
-  if (inf_statement_set_contains (membership->statements, &statement->proof.id))
+  if (n_statements == 0
+      || inf_statement_set_contains (membership->statements, &statements[0]->proof.id))
     return TRUE;
-  if (!inf_statement_set_accepts (membership->statements, statement))
+  if (!inf_statement_set_accepts (membership->statements, statements[0])
+      || !inf_statement_set_has_space (membership->statements, &statements[0]->signer,
+                                       statements[0]->kind, n_statements))
     return inf_error_set (error, INF_ERROR_TOO_LARGE,
                           "this administrator has reached its limit of %d changes or %d "
                           "appointments; use another administrator or the recovery key",
                           INF_MAX_STATEMENTS_PER_SIGNER, INF_MAX_FOUNDER_APPOINTMENTS);
-  inf_statement_set_add (membership->statements, statement, now_unix_us);
+  for (guint i = 0; i < n_statements; i++)
+    inf_statement_set_add (membership->statements, statements[i], now_unix_us);
   update_members (membership);
   return TRUE;
 }

@@ -16,7 +16,7 @@ typedef struct _InfMembership InfMembership;
 
 InfMembership *inf_membership_create_grid (InfKeypair *keypair, const InfPublicKey *recovery,
                                            const char *grid_name, const char *node_name,
-                                           guint64 grant_ucredits, gint64 now_unix_us,
+                                           const InfGridCredits *credits, gint64 now_unix_us,
                                            GError **error);
 InfMembership *inf_membership_join (InfKeypair *keypair, const InfGrid *grid, GBytes *certificate,
                                     GBytes *batch, gint64 now_unix_us, GError **error);
@@ -33,8 +33,10 @@ gboolean inf_membership_check_authority (const InfMembership *membership, InfSta
                                          GError **error);
 
 const InfMember *inf_membership_lookup (const InfMembership *membership, const InfPeerId *id);
+const InfMember *inf_membership_get_self (const InfMembership *membership);
 GPtrArray *inf_membership_list (const InfMembership *membership);
-guint64 inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id);
+guint64 inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id,
+                                    gint64 now_unix_us);
 const char *inf_membership_get_name (const InfMembership *membership, const InfPeerId *id);
 gulong inf_membership_watch (InfMembership *membership, GHookFunc changed, gpointer user_data);
 void inf_membership_unwatch (InfMembership *membership, gulong watch_id);
@@ -55,8 +57,8 @@ gboolean inf_membership_is_revoked (const InfMembership *membership,
 InfCertificate *inf_membership_issue (InfMembership *membership, const InfPublicKey *subject,
                                       const char *node_name, gboolean gives_grant,
                                       gint64 now_unix_us, GError **error);
-gboolean inf_membership_add (InfMembership *membership, InfStatement *statement, gint64 now_unix_us,
-                             GError **error);
+gboolean inf_membership_add (InfMembership *membership, InfStatement **statements,
+                             guint n_statements, gint64 now_unix_us, GError **error);
 gboolean inf_membership_merge (InfMembership *membership, GBytes *batch, gint64 now_unix_us,
                                gboolean *ret_changed, GError **error);
 

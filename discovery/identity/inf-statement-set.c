@@ -140,18 +140,19 @@ inf_statement_set_is_in_force (const InfStatementSet *set, const InfStatement *s
          && !is_void (set, &statement->signer, &statement->proof.id);
 }
 
-/* A dismissed signer is limited by its dismissal instead, so that a flood cannot displace the
- * statements that were kept. */
-static gboolean
-is_within_limits (const InfStatementSet *set, const InfPublicKey *key, InfStatementKind kind)
+/* Returns whether @key may add @n_new statements. A dismissed signer is limited by its dismissal
+ * instead, so that a flood cannot displace the statements that were kept. */
+gboolean
+inf_statement_set_has_space (const InfStatementSet *set, const InfPublicKey *key,
+                             InfStatementKind kind, guint n_new)
 {
   const Signer *signer = get_signer (set, key);
 
   if (signer->dismissal || inf_public_key_equal (key, &set->grid->recovery))
     return TRUE;
-  return signer->n_statements < INF_MAX_STATEMENTS_PER_SIGNER
+  return signer->n_statements + n_new <= INF_MAX_STATEMENTS_PER_SIGNER
          && (kind != INF_STATEMENT_APPOINTMENT
-             || signer->n_appointments < INF_MAX_FOUNDER_APPOINTMENTS);
+             || signer->n_appointments + n_new <= INF_MAX_FOUNDER_APPOINTMENTS);
 }
 
 /**
@@ -168,7 +169,7 @@ inf_statement_set_trusts_issuer (const InfStatementSet *set, const InfCertificat
 
   if (is_void (set, issuer, &certificate->hash)
       || (!inf_statement_set_contains (set, &certificate->hash)
-          && !is_within_limits (set, issuer, INF_STATEMENT_ADMISSION)))
+          && !inf_statement_set_has_space (set, issuer, INF_STATEMENT_ADMISSION, 1)))
     return FALSE;
   return has_role_for (set, issuer, INF_STATEMENT_ADMISSION)
          || certificate->terms.is_endorsed_by_recovery
@@ -185,7 +186,7 @@ inf_statement_set_accepts (const InfStatementSet *set, const InfStatement *state
   return !inf_statement_set_contains (set, &statement->proof.id)
          && !inf_public_key_equal (&statement->subject, &set->grid->recovery)
          && inf_statement_set_is_in_force (set, statement)
-         && is_within_limits (set, &statement->signer, statement->kind);
+         && inf_statement_set_has_space (set, &statement->signer, statement->kind, 1);
 }
 
 static Signer *

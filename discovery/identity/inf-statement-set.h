@@ -18,6 +18,8 @@ InfStatementSet *inf_statement_set_new (const InfGrid *grid);
 void inf_statement_set_free (InfStatementSet *set);
 
 gboolean inf_statement_set_accepts (const InfStatementSet *set, const InfStatement *statement);
+gboolean inf_statement_set_has_space (const InfStatementSet *set, const InfPublicKey *key,
+                                      InfStatementKind kind, guint n_new);
 void inf_statement_set_add (InfStatementSet *set, InfStatement *statement, gint64 now_unix_us);
 
 guint inf_statement_set_get_size (const InfStatementSet *set);

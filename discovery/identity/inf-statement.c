@@ -39,6 +39,7 @@ static const InfField statement_fields[] = {
   { "subject", INF_FIXED_BYTES (InfStatement, subject) },
   { "generation", INF_UINT64 (InfStatement, generation) },
   { "amount", INF_UINT64 (InfStatement, amount_ucredits) },
+  { "time", INF_INT64 (InfStatement, time_unix_us) },
   { "endorsement", INF_BYTES (InfStatement, endorsement), .flags = INF_FIELD_NULLABLE,
     .max = INF_SIGNATURE_SIZE_BYTES },
   { "kept", INF_BYTES (InfStatement, kept) },

@@ -35,6 +35,7 @@ typedef struct
  * InfStatement:
  * @generation: of a removal, the lowest certificate generation that stays valid; of a dismissal,
  *   its rank among the subject's dismissals; of a grant, a random number that makes it unique
+ * @time_unix_us: of a removal, when the subject's allowance ends
  * @endorsement: (nullable): of an appointment; see inf_certificate_endorse()
  * @kept: of a dismissal, an array of #InfStatementId
  * @certificate: (nullable): of an admission, whose @proof has only the id
@@ -49,6 +50,7 @@ typedef struct
   InfPublicKey subject;
   guint64 generation;
   guint64 amount_ucredits;
+  gint64 time_unix_us;
   GBytes *endorsement;
   GBytes *kept;
 

@@ -2,6 +2,7 @@
 
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
+#include "discovery/dht/inf-dht-peers.h"
 #include "grid/lease/inf-price.h"
 
 /* How often new and running leases start a lookup, and how long its answer counts. */
@@ -125,7 +126,9 @@ sum_own_record (Account *account, InfPairSums *ret_sums, GError **error)
 static gint64
 compute_balance (Account *account, const InfLedgerCheck *check, const InfPairSums *own)
 {
-  guint64 granted = inf_membership_get_granted (account->checker->membership, &account->id);
+  /* By the submitter's clock, its next allowance may have arrived. */
+  guint64 granted = inf_membership_get_granted (account->checker->membership, &account->id,
+                                                g_get_real_time () + INF_DHT_MAX_CLOCK_SKEW_US);
 
   return inf_balance_add ((gint64)MIN (granted, INF_UCREDITS_MAX) - count_owed (own),
                           check->elsewhere_ucredits);

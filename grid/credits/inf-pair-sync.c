@@ -30,7 +30,6 @@ struct _InfPairSync
   InfGossip *gossip;
   InfPeerId own_id;
   GHashTable *peers; /* InfPeerId → Peer */
-  gulong watch_id;
   guint refresh_timer;
   guint n_refreshes;
 };
@@ -341,26 +340,12 @@ refresh_peer (InfPairSync *self, const InfPeerId *id)
   inf_dht_get_async (self->dht, key, on_expense_read, hold (peer));
 }
 
-static void
-follow_grants (gpointer user_data)
-{
-  InfPairSync *self = user_data;
-  const InfMember *member = inf_membership_lookup (self->membership, &self->own_id);
-  g_autoptr (GError) error = NULL;
-
-  if (member
-      && !inf_ledger_set_granted (self->ledger, member->granted_ucredits, g_get_real_time (),
-                                  &error))
-    g_message ("cannot record a grant, will retry: %s", error->message);
-}
-
 /* Compares all of this node's records with the DHT now, instead of within five minutes. */
 void
 inf_pair_sync_refresh (InfPairSync *self)
 {
   if (!self->dht)
     return;
-  follow_grants (self);
   g_autoptr (GPtrArray) members = inf_membership_list (self->membership);
   for (guint i = 0; i < members->len; i++)
     refresh_peer (self, &((const InfMember *)members->pdata[i])->id);
@@ -420,7 +405,6 @@ inf_pair_sync_new (InfLedger *ledger, InfMembership *membership, InfDht *dht, In
   *self = (InfPairSync){ ledger, membership, dht, links, gossip };
   self->own_id = *inf_keypair_get_peer_id (inf_membership_get_keypair (membership));
   self->peers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, peer_free);
-  self->watch_id = inf_membership_watch (membership, follow_grants, self);
   if (!inf_ledger_end_all_claims (ledger, g_get_real_time (), &error))
     g_message ("cannot record the earnings of interrupted leases: %s", error->message);
   inf_rpc_add_handler (links, &sign_method, on_sign, inf_pair_sync_ref (self),
@@ -465,7 +449,6 @@ inf_pair_sync_stop (InfPairSync *self)
   self->dht = NULL;
   g_hash_table_foreach (self->peers, stop_peer, NULL);
   g_clear_handle_id (&self->refresh_timer, g_source_remove);
-  inf_membership_unwatch (self->membership, self->watch_id);
   g_signal_handlers_disconnect_by_data (self->gossip, self);
   g_signal_handlers_disconnect_by_data (self->links, self);
   inf_pair_sync_unref (self);

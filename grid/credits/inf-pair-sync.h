@@ -6,7 +6,7 @@
 /**
  * InfPairSync:
  *
- * Keeps this node's ledger, its grants and the DHT in agreement. As a host, the node has its payers
+ * Keeps this node's ledger and the DHT in agreement. As a host, the node has its payers
  * sign running totals, and publishes its records. As a payer, it signs totals and reads the records
  * of its hosts. All of that happens in the background, and failures are retried.
  */

@@ -1,5 +1,6 @@
 grid_credits_lib = static_library('inf-grid-credits',
   'inf-balance-checker.c',
+  'inf-grant-source.c',
   'inf-pair-sync.c',
   dependencies: [grid_ledger_dep, dht_dep])
 

@@ -12,7 +12,8 @@
 gint64
 inf_ledger_get_settled_balance (InfLedger *ledger)
 {
-  return inf_balance_add (ledger->sums.granted, ledger->sums.earned - ledger->sums.paid);
+  return inf_balance_add (inf_balance_add (ledger->sums.granted, ledger->sums.allowances),
+                          ledger->sums.earned - ledger->sums.paid);
 }
 
 static guint64

@@ -7,6 +7,7 @@
 typedef struct
 {
   gint64 granted;
+  gint64 allowances;
   gint64 earned;
   gint64 paid;
   gint64 escrowed;

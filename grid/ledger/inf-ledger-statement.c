@@ -104,6 +104,7 @@ inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit, gint
           if (transaction->kind == INF_TRANSACTION_CORRECTION)
             add_share (transaction->shares, &(InfTransactionShare){ peer, row.amount_ucredits });
           else if (transaction->kind != INF_TRANSACTION_GRANT
+                   && transaction->kind != INF_TRANSACTION_ALLOWANCE
                    && !read_leases (ledger, transaction, now_us, error))
             return NULL;
         }
@@ -116,8 +117,11 @@ inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit, gint
 GArray *
 inf_ledger_list_earnings (InfLedger *ledger, gint64 since_unix_us, GError **error)
 {
+  /* Setting the clock back adds an allowance with an old date, which must not end the list. */
   g_auto (InfDbQuery) query = inf_db_query (
-      ledger->db, error, "SELECT kind, time, amount FROM transactions ORDER BY number DESC");
+      ledger->db, error,
+      "SELECT kind, time, amount FROM transactions WHERE kind != ?1 ORDER BY number DESC",
+      INF_DB_INT (INF_TRANSACTION_ALLOWANCE));
   g_autoptr (GArray) earnings = g_array_new (FALSE, FALSE, sizeof (InfEarning));
   InfTransactionKind kind;
   InfEarning row;

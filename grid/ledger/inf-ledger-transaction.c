@@ -22,6 +22,8 @@ inf_ledger_append (InfLedger *ledger, const InfLedgerEntry *entry, GError **erro
 
   if (entry->kind == INF_TRANSACTION_GRANT)
     sum = &ledger->sums.granted;
+  else if (entry->kind == INF_TRANSACTION_ALLOWANCE)
+    sum = &ledger->sums.allowances;
   if (change > G_MAXINT64 - *sum || change < -*sum)
     return inf_error_set (error, INF_ERROR_TOO_LARGE, "the amount exceeds the range of an account");
   *sum += change;

@@ -74,16 +74,19 @@ load_sums (InfLedger *ledger, GError **error)
 {
   g_auto (InfDbQuery) query = inf_db_query (
       ledger->db, error,
-      "SELECT sum (amount * (kind = ?1)), sum (amount * (kind != ?1 AND is_income)),"
+      "SELECT sum (amount * (kind = ?1)), sum (amount * (kind = ?2)),"
+      " sum (amount * (kind NOT IN (?1, ?2) AND is_income)),"
       " -sum (amount * (NOT is_income)), (SELECT sum (amount) FROM escrows WHERE paid IS NULL)"
       " FROM transactions",
-      INF_DB_INT (INF_TRANSACTION_GRANT));
+      INF_DB_INT (INF_TRANSACTION_GRANT), INF_DB_INT (INF_TRANSACTION_ALLOWANCE));
   InfLedgerSums *sums = &ledger->sums;
 
-  if (!inf_db_next (&query, INF_DB_INTO (sums->granted), INF_DB_INTO (sums->earned),
-                    INF_DB_INTO (sums->paid), INF_DB_INTO (sums->escrowed)))
+  if (!inf_db_next (&query, INF_DB_INTO (sums->granted), INF_DB_INTO (sums->allowances),
+                    INF_DB_INTO (sums->earned), INF_DB_INTO (sums->paid),
+                    INF_DB_INTO (sums->escrowed)))
     return FALSE;
-  return (sums->granted >= 0 && sums->earned >= 0 && sums->paid >= 0 && sums->escrowed >= 0)
+  return (sums->granted >= 0 && sums->allowances >= 0 && sums->earned >= 0 && sums->paid >= 0
+          && sums->escrowed >= 0)
          || inf_error_set (error, INF_ERROR_CORRUPT, "ledger '%s' has a negative total",
                            ledger->path);
 }
@@ -277,6 +280,21 @@ inf_ledger_get_paid (InfLedger *ledger)
   return (guint64)ledger->sums.paid;
 }
 
+static gboolean
+book_difference (InfLedger *ledger, InfTransactionKind kind, gint64 booked_ucredits,
+                 guint64 total_ucredits, gint64 now_unix_us, GError **error)
+{
+  gint64 change_ucredits = (gint64)MIN (total_ucredits, INF_UCREDITS_MAX) - booked_ucredits;
+  guint8 id[INF_JOB_ID_SIZE_BYTES];
+  const InfLedgerEntry entry = { kind, TRUE, id, change_ucredits, now_unix_us };
+
+  if (change_ucredits == 0)
+    return TRUE;
+  randombytes_buf (id, sizeof id);
+  return inf_ledger_begin (ledger, error)
+         && inf_ledger_end (ledger, inf_ledger_append (ledger, &entry, error), error);
+}
+
 /**
  * inf_ledger_set_granted:
  * @total_ucredits: all that this node was ever granted, according to the grid's membership
@@ -288,13 +306,15 @@ gboolean
 inf_ledger_set_granted (InfLedger *ledger, guint64 total_ucredits, gint64 now_unix_us,
                         GError **error)
 {
-  gint64 change_ucredits = (gint64)MIN (total_ucredits, INF_UCREDITS_MAX) - ledger->sums.granted;
-  guint8 id[INF_JOB_ID_SIZE_BYTES];
-  const InfLedgerEntry entry = { INF_TRANSACTION_GRANT, TRUE, id, change_ucredits, now_unix_us };
+  return book_difference (ledger, INF_TRANSACTION_GRANT, ledger->sums.granted, total_ucredits,
+                          now_unix_us, error);
+}
 
-  if (change_ucredits == 0)
-    return TRUE;
-  randombytes_buf (id, sizeof id);
-  return inf_ledger_begin (ledger, error)
-         && inf_ledger_end (ledger, inf_ledger_append (ledger, &entry, error), error);
+/* Like inf_ledger_set_granted(), for the sum of the daily allowances. */
+gboolean
+inf_ledger_set_allowances (InfLedger *ledger, guint64 total_ucredits, gint64 now_unix_us,
+                           GError **error)
+{
+  return book_difference (ledger, INF_TRANSACTION_ALLOWANCE, ledger->sums.allowances,
+                          total_ucredits, now_unix_us, error);
 }

@@ -165,6 +165,8 @@ GArray *inf_ledger_list_earnings (InfLedger *ledger, gint64 since_unix_us, GErro
 
 gboolean inf_ledger_set_granted (InfLedger *ledger, guint64 total_ucredits, gint64 now_unix_us,
                                  GError **error);
+gboolean inf_ledger_set_allowances (InfLedger *ledger, guint64 total_ucredits, gint64 now_unix_us,
+                                    GError **error);
 
 /* The client's side of a lease */
 gboolean inf_ledger_escrow (InfLedger *ledger, const InfLedgerEscrow *escrows, guint n_escrows,

@@ -85,6 +85,8 @@ test_calls (Fixture *fixture, gconstpointer data)
     { { "grid", "create", "wood" }, "CreateGrid ('wood', '', {})" },
     { { "grid", "create", "wood", "--node-name", "oak", "--grant=2.5" },
       "CreateGrid ('wood', 'oak', {'grant': <uint64 2500000>})" },
+    { { "grid", "create", "wood", "--allowance=0" },
+      "CreateGrid ('wood', '', {'allowance': <uint64 0>})" },
     { { "grid", "invite" }, "Invite 0 1 true" },
     { { "grid", "invite", "--lifetime", "1h" }, "Invite 3600 1 true" },
     { { "grid", "invite", "--uses", "30" }, "Invite 0 30 false" },

@@ -39,7 +39,7 @@ remove_one (InfSim *sim, Watch *watched, InfSimRow *row)
       = { INF_STATEMENT_REMOVAL, .subject = watched->removed->terms.subject, .generation = 1 };
   g_autoptr (InfStatement) removal = inf_statement_sign (&draft, inf_membership_get_grid (founder),
                                                          inf_membership_get_keypair (founder));
-  g_assert_true (inf_membership_add (founder, removal, INF_POPULATION_UNIX_US, NULL));
+  g_assert_true (inf_membership_add (founder, &removal, 1, INF_POPULATION_UNIX_US, NULL));
   inf_swim_membership_changed (inf_sim_get_swim (sim, 0), removal->bytes,
                                inf_sim_get_local_us (sim, 0));
   inf_sim_collect (sim, 0);

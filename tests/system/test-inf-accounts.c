@@ -158,7 +158,7 @@ test_overdrawn_account_is_refused (void)
 
   tamper (grid, "elm",
           "python3 -c 'import sqlite3, sys; db = sqlite3.connect(sys.argv[1]); db.execute("
-          "\"INSERT INTO transactions VALUES (9, zeroblob(16), 2, 1, 1, 1e12, zeroblob(32))\"); "
+          "\"INSERT INTO transactions VALUES (9, zeroblob(16), 3, 1, 1, 1e12, zeroblob(32))\"); "
           "db.commit(); db.close()' ledger-*.db");
   g_assert_cmpint (grid_credits (grid, "elm", "available"), >, 1000 * CREDIT);
   grid_refused (grid, 125, "not enough credits", "elm", "run", "--host", "ash", "sleep", "600",
@@ -250,11 +250,75 @@ test_removed_submitter_pays (void)
   await_payment (grid);
 }
 
+/* Members start with nothing, so ash must count the allowances too. */
+static void
+test_daily_allowance (void)
+{
+  g_autoptr (Grid) grid = grid_new (3);
+
+  for (guint i = 1; i <= 3; i++)
+    grid_restart_with_clocks (grid, grid_host (grid, i));
+  grid_must (grid, "oak", "grid", "create", "test", "--node-name", "oak", "--grant", "0",
+             "--allowance", "100", NULL);
+  grid_join (grid, "elm");
+  grid_join (grid, "ash");
+  grid_await_peers (grid);
+  gint64 next_unix_us = grid_credits (grid, "elm", "next-allowance-unix");
+  grid_assert_prints_on (grid, "elm", "infinity credits", "*Allowance: *100 per day, next on 2*");
+  grid_refused (grid, 125, "not enough credits", "elm", "run", "--host", "ash", "true", NULL);
+
+  /* Only elm's clock has reached the next day. */
+  for (guint i = 1; i <= 3; i++)
+    grid_must (grid, grid_host (grid, i), "daemon", "stop", NULL);
+  grid_shift_clocks (grid, NULL, GRID_CLOCK_WALL, 23 * 3600);
+  for (guint i = 1; i <= 3; i++)
+    grid_restart_with_clocks (grid, grid_host (grid, i));
+  g_assert_cmpint (grid_credits (grid, "elm", "balance"), ==, 0);
+  grid_shift_clocks (grid, "elm", GRID_CLOCK_WALL, 3600);
+  grid_poll (is_in_ledger,
+             &(Expected){ grid, "elm", "next-allowance-unix", next_unix_us + G_TIME_SPAN_DAY },
+             GRID_TIMEOUT_MS, "elm has its allowance");
+  grid_await_peers (grid);
+  grid_must (grid, "elm", "run", "--host", "ash", "-t", "20s", "sleep", "0.2", NULL);
+  gint64 paid = grid_credits (grid, "elm", "paid");
+  grid_shift_clocks (grid, "elm", GRID_CLOCK_WALL, -3600);
+  await_amount (grid, "elm", "balance", -paid);
+  grid_shift_clocks (grid, NULL, GRID_CLOCK_WALL, 3600);
+  await_amount (grid, "elm", "balance", 100 * CREDIT - paid);
+
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_assert_prints_on (grid, "elm", "rm $INFINITY_HOME/ledger-*", "");
+  grid_restart_with_clocks (grid, "elm");
+  await_amount (grid, "elm", "balance", 100 * CREDIT - paid);
+  grid_assert_prints_on (grid, "elm", "infinity credits history", "*allowance * 100 *");
+  g_assert_cmpint (grid_credits (grid, "elm", "earned"), ==, 0);
+}
+
+static void
+test_grant_to_several_members (void)
+{
+  g_autoptr (Grid) grid = start ("1");
+
+  grid_refused (grid, 2, "or --all", "oak", "credits", "grant", "5", NULL);
+  grid_refused (grid, 2, "or --all", "oak", "credits", "grant", "--all", "elm", "5", NULL);
+  grid_assert_prints (grid, "! infinity credits grant elm typo 5", "*typo*");
+  grid_must (grid, "oak", "credits", "grant", "elm", "ash", "elm", "10", NULL);
+  await_amount (grid, "ash", "balance", 11 * CREDIT);
+  grid_must (grid, "oak", "grid", "remove", "ash", NULL);
+  grid_assert_prints (grid, "! infinity credits grant oak elm ash 5", "*not a member*");
+  grid_must (grid, "oak", "credits", "grant", "--all", "100", NULL);
+  await_amount (grid, "elm", "balance", 111 * CREDIT);
+  await_amount (grid, "oak", "balance", 101 * CREDIT);
+  g_assert_cmpint (get_audited (grid, "ash", "balance"), ==, 11 * CREDIT);
+}
+
 #define ADD(name, func) g_test_add_func ("/system/accounts/" name, func)
 
 static void
 add_tests (void)
 {
+  ADD ("daily-allowance", test_daily_allowance);
+  ADD ("grant-to-several-members", test_grant_to_several_members);
   ADD ("lost-ledger-is-rebuilt", test_lost_ledger_is_rebuilt);
   ADD ("rebuild-is-reported", test_rebuild_is_reported);
   ADD ("clone-shares-the-balance", test_clone_shares_the_balance);

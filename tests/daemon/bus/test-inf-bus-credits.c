@@ -55,8 +55,8 @@ test_follows_the_ledger (NodeFixture *fixture, gconstpointer data)
   /* A round trip ensures that the client receives signals. */
   g_autoptr (GVariant) before = node_fixture_get (fixture, "Credits1.Balance");
   g_assert_cmpint (g_variant_get_int64 (before), ==, 0);
-  g_assert_true (
-      inf_node_create_grid (fixture->node, NULL, "wood", "oak", 5 * N_LEASES * ESCROW, &error));
+  g_assert_true (inf_node_create_grid (fixture->node, NULL, "wood", "oak",
+                                       &(InfGridCredits){ 5 * N_LEASES * ESCROW }, &error));
   g_assert_no_error (error);
   while (received.balance != 5 * N_LEASES * ESCROW)
     g_main_context_iteration (NULL, TRUE);
@@ -77,7 +77,8 @@ test_follows_the_grid (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_node_create_grid (fixture->node, NULL, "wood", "oak", 5000, &error));
+  g_assert_true (
+      inf_node_create_grid (fixture->node, NULL, "wood", "oak", &(InfGridCredits){ 5000 }, &error));
   g_assert_cmpint (inf_ledger_get_balance (inf_node_get_account (fixture->node)->ledger), ==, 5000);
   g_assert_true (inf_node_leave_grid (fixture->node, &error));
   g_assert_no_error (error);

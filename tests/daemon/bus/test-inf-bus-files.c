@@ -119,7 +119,8 @@ test_fetch_without_peers (NodeFixture *fixture, gconstpointer data)
 
   node_fixture_must_fail (fixture, "Files1.Fetch", g_variant_new ("(sss)", OTHER, "", ""),
                           INF_ERROR_NOT_FOUND);
-  g_assert_true (inf_node_create_grid (fixture->node, NULL, "wood", "oak", 1000, &error));
+  g_assert_true (
+      inf_node_create_grid (fixture->node, NULL, "wood", "oak", &(InfGridCredits){ 1000 }, &error));
   g_assert_no_error (error);
   node_fixture_must (fixture, "Files1.Fetch", g_variant_new ("(sss)", OTHER, "abc.txt", ""));
   for (const char *state = ""; !g_str_equal (state, "failed");)
@@ -152,7 +153,8 @@ test_search_finds_shared_files (NodeFixture *fixture, gconstpointer data)
   g_autoptr (GError) error = NULL;
   const char *nothing[] = { "", NULL };
 
-  g_assert_true (inf_node_create_grid (fixture->node, NULL, "wood", "oak", 1000, &error));
+  g_assert_true (
+      inf_node_create_grid (fixture->node, NULL, "wood", "oak", &(InfGridCredits){ 1000 }, &error));
   g_assert_no_error (error);
   g_autofree char *sha256 = add (fixture, "numbers.txt");
   g_autofree char *to = g_build_filename (fixture->dir, "again", NULL);

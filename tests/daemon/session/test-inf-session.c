@@ -45,7 +45,7 @@ make_parts (Fixture *fixture)
 
   parts->storage = fixture->storage = inf_storage_open (fixture->dir, NULL);
   parts->keypair = inf_keypair_generate ();
-  parts->membership = inf_membership_create_grid (parts->keypair, NULL, "solo", "oak", 0,
+  parts->membership = inf_membership_create_grid (parts->keypair, NULL, "solo", "oak", NULL,
                                                   g_get_real_time (), NULL);
   parts->machine = &fixture->machine;
   parts->settings = &fixture->settings;

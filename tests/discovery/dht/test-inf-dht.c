@@ -52,7 +52,7 @@ start_member (Member *member, InfMembership *founder)
       member->membership
           = founder ? inf_membership_join (keypair, inf_membership_get_grid (founder),
                                            certificate->bytes, NULL, g_get_real_time (), NULL)
-                    : inf_membership_create_grid (keypair, NULL, "wood", "oak", 0,
+                    : inf_membership_create_grid (keypair, NULL, "wood", "oak", NULL,
                                                   g_get_real_time (), NULL);
       member->gossip = inf_gossip_new (member->membership, inf_links_get_port (member->node->links),
                                        member->dir);

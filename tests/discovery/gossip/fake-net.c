@@ -50,7 +50,7 @@ fake_net_new (guint64 seed, guint loss_percent)
   net->rand = g_rand_new_with_seed ((guint32)seed);
   net->has_multicast = TRUE;
   net->founder = keypair_number (seed, 0);
-  net->founder_membership = inf_membership_create_grid (net->founder, NULL, "lab", "node 0", 0,
+  net->founder_membership = inf_membership_create_grid (net->founder, NULL, "lab", "node 0", NULL,
                                                         FAKE_NET_NOW_UNIX_US, NULL);
   net->flights = g_sequence_new (flight_free);
   return net;

@@ -46,7 +46,7 @@ fake_peers_new (guint n_peers)
   FakePeers *peers = g_new0 (FakePeers, 1);
   g_autoptr (InfKeypair) founder = keypair_number (G_MAXUINT16);
 
-  peers->founder = inf_membership_create_grid (founder, NULL, "lab", "founder", 0,
+  peers->founder = inf_membership_create_grid (founder, NULL, "lab", "founder", NULL,
                                                FAKE_PEERS_NOW_UNIX_US, NULL);
   peers->n_peers = n_peers;
   peers->keypairs = g_new0 (InfKeypair *, n_peers);

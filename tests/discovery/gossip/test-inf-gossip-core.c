@@ -136,7 +136,7 @@ test_outsider_gets_no_reply (Fixture *fixture, gconstpointer data)
   FakeNet *net = fixture->net;
   g_autoptr (InfKeypair) outsider = inf_keypair_generate ();
   g_autoptr (InfMembership) own_grid
-      = inf_membership_create_grid (outsider, NULL, "lab", "elm", 0, NOW_UNIX_US, NULL);
+      = inf_membership_create_grid (outsider, NULL, "lab", "elm", NULL, NOW_UNIX_US, NULL);
   GBytes *foreign = inf_membership_get_certificate (own_grid)->bytes;
   GBytes *stolen = inf_membership_get_certificate (net->nodes[1].membership)->bytes;
   InfCertificateTerms terms = inf_membership_get_certificate (net->nodes[1].membership)->terms;

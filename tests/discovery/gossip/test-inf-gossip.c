@@ -83,7 +83,7 @@ set_up (Fixture *fixture, gconstpointer data)
       Node *node = &fixture->nodes[i];
       node->dir = g_dir_make_tmp ("infinity-test-XXXXXX", NULL);
       node->membership = i == 0 ? inf_membership_create_grid (fixture->founder, NULL, "lab",
-                                                              "node 0", 0, NOW_UNIX_US, NULL)
+                                                              "node 0", NULL, NOW_UNIX_US, NULL)
                                 : new_member (fixture, i);
       start_node (fixture, i);
     }

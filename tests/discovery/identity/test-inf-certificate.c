@@ -18,7 +18,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->founder = inf_keypair_generate ();
   fixture->member = inf_keypair_generate ();
   fixture->grid
-      = inf_grid_create (inf_keypair_get_public_key (fixture->founder), NULL, "lab", 0, NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->founder), NULL, "lab", NULL, 0, NULL);
   g_assert_nonnull (fixture->grid);
 }
 
@@ -76,7 +76,7 @@ test_refuses_forged_expired_and_foreign (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCertificate) genuine = issue (fixture, fixture->founder, "oak");
   g_autoptr (InfCertificate) self_made = issue (fixture, fixture->member, "oak");
   g_autoptr (InfGrid) other
-      = inf_grid_create (inf_keypair_get_public_key (fixture->founder), NULL, "lab", 0, NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->founder), NULL, "lab", NULL, 0, NULL);
 
   assert_verify_fails (self_made, fixture->grid, NOW_US, INF_ERROR_CORRUPT);
   assert_verify_fails (genuine, fixture->grid, NOW_US + 100, INF_ERROR_EXPIRED);

@@ -36,8 +36,8 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->founder = inf_keypair_generate ();
   fixture->joiner = inf_keypair_generate ();
-  fixture->membership
-      = inf_membership_create_grid (fixture->founder, NULL, "lab", "founder", 1000, NOW_US, NULL);
+  fixture->membership = inf_membership_create_grid (fixture->founder, NULL, "lab", "founder",
+                                                    &(InfGridCredits){ 1000 }, NOW_US, NULL);
   fixture->store = inf_record_new (&inf_invite_store_type);
   g_assert_true (inf_invite_store_add (fixture->store, secret, NOW_US, &once, NULL));
   fixture->invite = invite_with_secret (fixture, secret);
@@ -88,8 +88,9 @@ test_token_makes_a_member (Fixture *fixture, gconstpointer data)
   g_autoptr (InfMembership) joined
       = inf_enrollment_accept (fixture->joiner, invite, reply, NOW_US, &error);
   g_assert_no_error (error);
-  g_assert_cmpuint (inf_membership_get_granted (joined, inf_keypair_get_peer_id (fixture->joiner)),
-                    ==, 1000);
+  g_assert_cmpuint (
+      inf_membership_get_granted (joined, inf_keypair_get_peer_id (fixture->joiner), NOW_US), ==,
+      1000);
   g_assert_false (inf_membership_is_founder (joined));
 
   InfCertificate *certificate = inf_membership_get_certificate (joined);
@@ -175,8 +176,8 @@ test_reply_about_another_grid_is_refused (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (InfKeypair) rogue = inf_keypair_generate ();
-  g_autoptr (InfMembership) rogue_grid
-      = inf_membership_create_grid (rogue, NULL, "lab", "rogue", 1, NOW_US, NULL);
+  g_autoptr (InfMembership) rogue_grid = inf_membership_create_grid (
+      rogue, NULL, "lab", "rogue", &(InfGridCredits){ 1 }, NOW_US, NULL);
   g_autoptr (InfInviteStore) rogue_store = inf_record_new (&inf_invite_store_type);
   inf_invite_store_add (rogue_store, secret, NOW_US, &once, NULL);
   const char *nowhere[] = { NULL };
@@ -201,7 +202,8 @@ join_and_read_grant (Fixture *fixture, const InfInvite *invite)
   g_assert_nonnull (reply);
   g_assert_true (g_bytes_equal (reply->certificate, second->certificate));
   g_autoptr (InfMembership) joined = inf_enrollment_accept (joiner, invite, reply, NOW_US, NULL);
-  return inf_membership_get_granted (joined, &inf_membership_get_certificate (joined)->peer_id);
+  return inf_membership_get_granted (joined, &inf_membership_get_certificate (joined)->peer_id,
+                                     NOW_US);
 }
 
 static void

@@ -10,6 +10,7 @@
 
 #define NOW_US G_GINT64_CONSTANT (1700000000000000)
 #define GRANT 1000
+#define DAY(n) (NOW_US + (n)*G_TIME_SPAN_DAY)
 
 /* oak is the founder, elm an administrator, and ash an ordinary member. */
 typedef struct
@@ -84,7 +85,7 @@ set_up (Fixture *f, gconstpointer data)
 
   f->recovery = inf_keypair_generate ();
   f->oak = inf_membership_create_grid (founder, inf_keypair_get_public_key (f->recovery), "lab",
-                                       "oak", GRANT, NOW_US, NULL);
+                                       "oak", &(InfGridCredits){ GRANT, 1 }, NOW_US, NULL);
   f->elm = admit (f->oak, "elm", NOW_US);
   g_assert_true (inf_administration_appoint (f->oak, NULL, id_of (f->elm), NOW_US, NULL));
   f->ash = admit (f->oak, "ash", NOW_US);
@@ -139,11 +140,51 @@ test_removed_member_may_return (Fixture *f, gconstpointer data)
   g_assert_true (inf_membership_check_certificate (f->elm, second, NOW_US, NULL));
   g_assert_false (accepts (f->oak, f->ash));
   g_assert_cmpstr (second->terms.name, ==, "ash");
-  g_assert_cmpuint (inf_membership_get_granted (f->oak, id_of (f->ash)), ==, GRANT);
+  g_assert_cmpuint (inf_membership_get_granted (f->oak, id_of (f->ash), NOW_US), ==, GRANT);
 
   g_assert_true (inf_administration_remove (f->elm, f->recovery, id_of (f->ash), NOW_US, NULL));
   g_assert_false (inf_membership_check_certificate (f->elm, second, NOW_US, NULL));
   g_assert_null (inf_membership_issue (f->elm, key_of (f->ash), "ash", TRUE, NOW_US, NULL));
+}
+
+static guint64
+count_allowances (Fixture *f, const InfMembership *node, gint64 now_unix_us)
+{
+  return inf_membership_get_granted (f->oak, id_of (node), now_unix_us) - GRANT;
+}
+
+static void
+test_allowance_counts_whole_days (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfMembership) late = admit (f->oak, "fir", DAY (2));
+  g_autoptr (InfMembership) backdated = admit (f->oak, "yew", DAY (-300));
+
+  g_assert_cmpuint (count_allowances (f, late, G_MININT64), ==, 0);
+  g_assert_cmpuint (count_allowances (f, late, DAY (3) - 1), ==, 0);
+  g_assert_cmpuint (count_allowances (f, late, DAY (3)), ==, 1);
+  g_assert_cmpuint (count_allowances (f, backdated, DAY (3)), ==, 3);
+
+  InfMember member = *inf_membership_get_self (late);
+  g_assert_cmpint (inf_member_get_next_allowance_unix_us (&member, DAY (3)), ==, DAY (4));
+  member.allowance_ucredits = G_GUINT64_CONSTANT (1) << 62;
+  g_assert_cmpuint (inf_member_sum_allowances (&member, DAY (6)), ==, G_MAXINT64 - GRANT);
+
+  InfGrid forged = *inf_membership_get_grid (f->oak);
+  forged.created_unix_us--;
+  g_assert_true (inf_grid_type.check (&forged, NULL));
+  g_assert_false (inf_grid_id_equal (&forged.id, &inf_membership_get_grid (f->oak)->id));
+}
+
+static void
+test_allowance_ends_with_removal (Fixture *f, gconstpointer data)
+{
+  g_assert_true (inf_administration_remove (f->oak, NULL, id_of (f->ash), DAY (2), NULL));
+  g_assert_cmpuint (count_allowances (f, f->ash, DAY (9)), ==, 2);
+  inf_record_unref (inf_membership_issue (f->oak, key_of (f->ash), "ash", TRUE, DAY (4), NULL));
+  g_assert_cmpuint (count_allowances (f, f->ash, DAY (9)), ==, 9);
+  g_assert_true (inf_administration_remove (f->oak, NULL, id_of (f->ash), DAY (6), NULL));
+  g_assert_true (inf_administration_remove (f->oak, f->recovery, id_of (f->ash), DAY (8), NULL));
+  g_assert_cmpuint (count_allowances (f, f->ash, DAY (9)), ==, 6);
 }
 
 static void
@@ -179,8 +220,9 @@ test_forgeries_are_rejected (Fixture *f, gconstpointer data)
       inf_membership_merge (f->elm, flipped, NOW_US, &has_changed, NULL);
       g_assert_false (has_changed);
     }
-  g_autoptr (InfMembership) other_grid = inf_membership_create_grid (
-      inf_membership_get_keypair (f->oak), NULL, "lab", "oak", GRANT, NOW_US, NULL);
+  g_autoptr (InfMembership) other_grid
+      = inf_membership_create_grid (inf_membership_get_keypair (f->oak), NULL, "lab", "oak",
+                                    &(InfGridCredits){ GRANT }, NOW_US, NULL);
   g_assert_false (inject (f->elm, other_grid, &draft));
 
   /* An endorsement is only valid for its own administrator, and a certificate for its own key. */
@@ -233,7 +275,8 @@ test_recovery_after_flood (Fixture *f, gconstpointer data)
   while (inject (f->elm, f->oak, &draft))
     g_assert_cmpuint (++draft.generation, <, INF_MAX_FOUNDER_APPOINTMENTS);
   draft = (InfStatement){ INF_STATEMENT_REMOVAL, .subject = *key_of (f->ash) };
-  g_assert_true (inf_administration_grant (f->oak, NULL, id_of (fir), 5, NOW_US, NULL));
+  g_assert_true (
+      inf_administration_grant (f->oak, NULL, &(GList){ (gpointer)id_of (fir) }, 5, NOW_US, NULL));
   pull (f->ash, f->oak, NOW_US);
   InfStatementSet *flooded = (InfStatementSet *)inf_membership_get_statements (thief);
   while (draft.generation++ < INF_MAX_STATEMENTS_PER_SIGNER)
@@ -250,7 +293,7 @@ test_recovery_after_flood (Fixture *f, gconstpointer data)
       inf_administration_dismiss (f->ash, f->recovery, id_of (f->oak), NULL, NOW_US, NULL));
   pull (f->elm, f->ash, NOW_US);
   g_assert_true (accepts (f->elm, f->ash));
-  g_assert_cmpuint (inf_membership_get_granted (f->elm, id_of (fir)), ==, GRANT + 5);
+  g_assert_cmpuint (inf_membership_get_granted (f->elm, id_of (fir), NOW_US), ==, GRANT + 5);
 }
 
 static void
@@ -340,6 +383,8 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   add ("/membership/file-round-trip", test_file_round_trip);
   add ("/membership/removed-member-may-return", test_removed_member_may_return);
+  add ("/membership/allowance-counts-whole-days", test_allowance_counts_whole_days);
+  add ("/membership/allowance-ends-with-removal", test_allowance_ends_with_removal);
   add ("/membership/receiver-checks-authority", test_receiver_checks_authority);
   add ("/membership/forgeries-are-rejected", test_forgeries_are_rejected);
   add ("/membership/backdating-does-not-help-a-thief", test_backdating_does_not_help_a_thief);

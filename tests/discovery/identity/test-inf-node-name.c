@@ -25,7 +25,7 @@ test_abbreviated_ids (void)
 {
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   g_autoptr (InfMembership) membership
-      = inf_membership_create_grid (keypair, NULL, "wood", "oak-1", 0, g_get_real_time (), NULL);
+      = inf_membership_create_grid (keypair, NULL, "wood", "oak-1", NULL, g_get_real_time (), NULL);
   g_autofree char *full = inf_peer_id_to_text (inf_keypair_get_peer_id (keypair));
   InfPeerId id;
 

@@ -8,7 +8,7 @@ chat_grid_new (void)
   g_autoptr (GError) error = NULL;
 
   grid->members[0]
-      = inf_membership_create_grid (founder, NULL, "home", "oak", 0, CHAT_NOW_UNIX_US, &error);
+      = inf_membership_create_grid (founder, NULL, "home", "oak", NULL, CHAT_NOW_UNIX_US, &error);
   g_assert_no_error (error);
   for (guint i = 1; i < CHAT_N_MEMBERS; i++)
     {

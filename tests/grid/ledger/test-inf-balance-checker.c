@@ -54,9 +54,10 @@ __wrap_inf_dht_get_async (InfDht *dht, const char *key, GAsyncReadyCallback call
 }
 
 guint64
-__wrap_inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id)
+__wrap_inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id,
+                                   gint64 now_unix_us)
 {
-  return members[PAYER].granted_ucredits;
+  return members[PAYER].granted_ucredits + inf_member_sum_allowances (&members[PAYER], now_unix_us);
 }
 
 InfKeypair *
@@ -176,6 +177,18 @@ test_counts_all_records (Fixture *f, gconstpointer data)
 }
 
 static void
+test_accepts_one_early_allowance (Fixture *f, gconstpointer data)
+{
+  members[PAYER].allowance_ucredits = 100;
+  members[PAYER].joined_unix_us = g_get_real_time () - 50 * G_TIME_SPAN_HOUR;
+  put (PAYER, OTHER, payment (1299, FALSE));
+  g_assert_cmpint (request_later (), ==, ACCEPTED);
+  put (PAYER, OTHER, payment (1300, FALSE));
+  g_assert_cmpint (request_later (), ==, INF_ERROR_NO_CREDITS);
+  members[PAYER].allowance_ucredits = 0;
+}
+
+static void
 put_prepayment (gint64 expired_us)
 {
   g_autoptr (InfPairRecord) record = inf_pair_record_new (&(InfPair){ 0 });
@@ -274,6 +287,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("counts-all-records", test_counts_all_records);
+  ADD ("early-allowance", test_accepts_one_early_allowance);
   ADD ("releases-overdue-prepayment", test_releases_overdue_prepayment);
   ADD ("avoids-lookups", test_avoids_lookups);
   ADD ("slow-lookup-does-not-stall", test_slow_lookup_does_not_stall);

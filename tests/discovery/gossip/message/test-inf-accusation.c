@@ -15,7 +15,7 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->accuser = inf_keypair_generate ();
   fixture->grid
-      = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), NULL, "lab", 0, NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), NULL, "lab", NULL, 0, NULL);
   inf_accusation_make (fixture->accuser, fixture->grid, 17, 3, &fixture->accusation);
 }
 
@@ -79,8 +79,8 @@ test_tampering_is_detected (Fixture *fixture, gconstpointer data)
 static void
 test_other_grid_is_refused (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfGrid) other
-      = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), NULL, "other", 0, NULL);
+  g_autoptr (InfGrid) other = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), NULL,
+                                               "other", NULL, 0, NULL);
 
   g_assert_false (inf_accusation_verify (&fixture->accusation, other,
                                          inf_keypair_get_public_key (fixture->accuser)));

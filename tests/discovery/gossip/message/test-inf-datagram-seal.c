@@ -35,8 +35,8 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   for (guint i = 0; i < 2; i++)
     fixture->keypairs[i] = inf_keypair_generate ();
-  fixture->grid
-      = inf_grid_create (inf_keypair_get_public_key (fixture->keypairs[0]), NULL, "lab", 0, NULL);
+  fixture->grid = inf_grid_create (inf_keypair_get_public_key (fixture->keypairs[0]), NULL, "lab",
+                                   NULL, 0, NULL);
   for (guint i = 0; i < 2; i++)
     start (fixture, i, 100);
 }
@@ -179,8 +179,8 @@ test_wrong_recipient_or_grid_fails (Fixture *fixture, gconstpointer data)
   g_autoptr (GBytes) datagram = seal_for (fixture, 1);
   g_autoptr (InfKeypair) third = inf_keypair_generate ();
   g_autoptr (InfSealer) member = inf_sealer_new (third, fixture->grid, 1);
-  g_autoptr (InfGrid) other_grid
-      = inf_grid_create (inf_keypair_get_public_key (fixture->keypairs[0]), NULL, "other", 0, NULL);
+  g_autoptr (InfGrid) other_grid = inf_grid_create (
+      inf_keypair_get_public_key (fixture->keypairs[0]), NULL, "other", NULL, 0, NULL);
   g_autoptr (InfSealer) elsewhere = inf_sealer_new (fixture->keypairs[1], other_grid, 1);
 
   g_assert_false (opens (fixture, member, datagram));

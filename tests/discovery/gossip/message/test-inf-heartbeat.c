@@ -15,7 +15,7 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->subject = inf_keypair_generate ();
   fixture->grid
-      = inf_grid_create (inf_keypair_get_public_key (fixture->subject), NULL, "lab", 0, NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->subject), NULL, "lab", NULL, 0, NULL);
   inf_heartbeat_make (fixture->subject, fixture->grid, 5, &fixture->heartbeat);
 }
 

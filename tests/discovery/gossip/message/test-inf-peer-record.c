@@ -18,7 +18,7 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->keypair = inf_keypair_generate ();
   fixture->grid
-      = inf_grid_create (inf_keypair_get_public_key (fixture->keypair), NULL, "lab", 0, NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->keypair), NULL, "lab", NULL, 0, NULL);
   fixture->capacity = inf_peer_info_new ();
 }
 
@@ -259,7 +259,7 @@ test_record_of_another_grid_is_refused (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfPeerRecord) record = record_with (fixture, 1, 1);
   g_autoptr (InfGrid) other
-      = inf_grid_create (inf_keypair_get_public_key (fixture->keypair), NULL, "lab", 0, NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->keypair), NULL, "lab", NULL, 0, NULL);
   g_autoptr (GError) error = NULL;
 
   g_assert_null (inf_peer_record_from_bytes (inf_peer_record_get_bytes (record), other, &error));
