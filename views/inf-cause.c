@@ -9,7 +9,7 @@
  * for another code, so each code uses a subset of one field table. Its text refers to those fields
  * as {name}. Only the apps select a text domain, so other programs get the English text. */
 
-#define MAX_DEPTH 4
+#define MAX_DEPTH 6
 #define MAX_NAMED_HOSTS 3
 
 static const char *const remedy_names[]
@@ -58,6 +58,7 @@ enum
   FIRST = 1 << 28,
   THEN = 1 << 29,
   ERROR_LINE = 1 << 30,
+  TIME = 1u << 31,
 
   SHORTAGE = FOUND | REQUESTED | UNUSABLE | MORE_UNUSABLE,
   LOSS = HOST | PHASE | DETAIL,
@@ -97,9 +98,10 @@ static const InfField fields[] = {
   { "first", INF_CAUSE (InfCause, first), .min = 1, .flags = INF_FIELD_NULLABLE },
   { "then", INF_CAUSE (InfCause, then), .min = 1, .flags = INF_FIELD_NULLABLE },
   { "error-line", INF_STRING (InfCause, error_line), .max = 300, .flags = INF_FIELD_SANITIZED },
+  { "time", INF_INT64 (InfCause, time_unix_us), .unit = INF_UNIT_UNIX_MICROSECONDS },
 };
 
-G_STATIC_ASSERT (ERROR_LINE == 1 << (G_N_ELEMENTS (fields) - 1));
+G_STATIC_ASSERT (TIME == 1u << (G_N_ELEMENTS (fields) - 1));
 
 static const InfRecordType cause_type = { "cause", INF_FIELDS (InfCause, fields) };
 
@@ -121,6 +123,14 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_TOO_FEW_CREDITS]
   = { "too-few-credits", FREE_CREDITS | NEEDED_CREDITS | PRICE,
       N_ ("not enough credits: {free} available, {needed} needed to start ({price} per second)") },
+  [INF_CAUSE_RESERVED_BY_JOB]
+  = { "reserved-by-job", OTHER | TIME,
+      N_ ("job {other} has reserved credits until it ends, by about {time}") },
+  [INF_CAUSE_RESERVED_FOR_HOST]
+  = { "reserved-for-host", HOST | OTHER | TIME,
+      N_ ("job {other} has reserved credits until its lost host {host} returns, or until {time}") },
+  [INF_CAUSE_NEXT_ALLOWANCE]
+  = { "next-allowance", TIME, N_ ("the next daily allowance is due by {time}") },
   [INF_CAUSE_HOSTS_BUSY]
   = { "hosts-busy", SHORTAGE, N_ ("other jobs are using the cores or memory that this job needs") },
   [INF_CAUSE_BEHIND_EARLIER_JOBS]
@@ -410,6 +420,20 @@ format_amount (InfUnit unit, guint64 amount)
   return g_strdup_printf ("%.1f s", (double)amount / G_TIME_SPAN_SECOND);
 }
 
+/* Returns: (transfer full): a local time, with its date unless that is today */
+static char *
+format_time (gint64 unix_us)
+{
+  g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (unix_us / G_USEC_PER_SEC);
+  g_autoptr (GDateTime) now = g_date_time_new_now_local ();
+
+  if (!time)
+    return g_strdup (_ ("unknown"));
+  gboolean is_today = g_date_time_get_year (time) == g_date_time_get_year (now)
+                      && g_date_time_get_day_of_year (time) == g_date_time_get_day_of_year (now);
+  return g_date_time_format (time, is_today ? "%R" : "%F %R");
+}
+
 static char *describe (const InfCause *cause, InfCauseStyle style);
 
 /* Returns: (transfer full): the text that replaces the name of field @index */
@@ -419,8 +443,10 @@ format_field (const InfCause *cause, guint index, InfCauseStyle style)
   g_autoptr (GVariant) value = inf_field_get (&fields[index], cause);
   const char *phase = describe_phase (cause);
 
-  switch (1 << index)
+  switch (1u << index)
     {
+    case TIME:
+      return format_time (cause->time_unix_us);
     case PHASE:
       return g_strdup (phase ? phase : _ ("before its output files were downloaded"));
     case SIGNAL:

@@ -11,6 +11,9 @@ typedef enum
   INF_CAUSE_TOO_FEW_HOSTS,
   INF_CAUSE_TOO_MANY_RANKS,
   INF_CAUSE_TOO_FEW_CREDITS,
+  INF_CAUSE_RESERVED_BY_JOB,
+  INF_CAUSE_RESERVED_FOR_HOST,
+  INF_CAUSE_NEXT_ALLOWANCE,
   INF_CAUSE_HOSTS_BUSY,
   INF_CAUSE_BEHIND_EARLIER_JOBS,
   INF_CAUSE_AWAITING_APPROVAL,
@@ -117,6 +120,7 @@ struct _InfCause
   gint32 status;
   gint32 signal;
   guint64 limit_us;
+  gint64 time_unix_us;
   char **missing;
   char **hosts;
 

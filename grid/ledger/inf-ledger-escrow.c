@@ -305,6 +305,7 @@ static void
 escrow_free (InfLedgerEscrow *escrow)
 {
   g_clear_pointer (&escrow->lease, g_bytes_unref);
+  g_free ((char *)escrow->name);
   g_free (escrow);
 }
 
@@ -320,15 +321,20 @@ inf_ledger_list_escrows (InfLedger *ledger, GError **error)
 {
   g_auto (InfDbQuery) query = inf_db_query (
       ledger->db, error,
-      "SELECT lease, job, host, amount, signed, lease_bytes FROM escrows WHERE paid IS NULL"
+      "SELECT lease, job, host, amount, signed, lease_bytes, name FROM escrows WHERE paid IS NULL"
       " ORDER BY lease");
   g_autoptr (GPtrArray) escrows = g_ptr_array_new_with_free_func ((GDestroyNotify)escrow_free);
   InfLedgerEscrow row = { 0 };
+  char *name;
 
   while (inf_db_next (&query, INF_DB_INTO_ID (row.lease_id), INF_DB_INTO_ID (row.job_id),
                       INF_DB_INTO_ID (row.host), INF_DB_INTO (row.amount_ucredits),
-                      INF_DB_INTO (row.signed_ucredits), INF_DB_INTO (row.lease)))
-    g_ptr_array_add (escrows, g_memdup2 (&row, sizeof row));
+                      INF_DB_INTO (row.signed_ucredits), INF_DB_INTO (row.lease),
+                      INF_DB_INTO (name)))
+    {
+      row.name = name;
+      g_ptr_array_add (escrows, g_memdup2 (&row, sizeof row));
+    }
   return query.has_failed ? NULL : g_steal_pointer (&escrows);
 }
 

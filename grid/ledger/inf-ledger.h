@@ -18,7 +18,7 @@ typedef struct _InfLedger InfLedger;
  * @amount_ucredits: set aside (asked for, or held now)
  * @signed_ucredits: the highest voucher that may have been sent; ignored by inf_ledger_escrow()
  * @lease: (nullable): the lease's bytes, kept for settling after a restart
- * @name: (nullable): the job's name, for the statement; %NULL in listings
+ * @name: (nullable): the job's name, for the statement
  *
  * Credits set aside for one lease, on the client's side.
  */

@@ -265,7 +265,8 @@ test_daily_allowance (void)
   grid_await_peers (grid);
   gint64 next_unix_us = grid_credits (grid, "elm", "next-allowance-unix");
   grid_assert_prints_on (grid, "elm", "infinity credits", "*Allowance: *100 per day, next on 2*");
-  grid_refused (grid, 125, "not enough credits", "elm", "run", "--host", "ash", "true", NULL);
+  grid_refused (grid, 125, "next daily allowance is due", "elm", "run", "--host", "ash", "true",
+                NULL);
 
   /* Only elm's clock has reached the next day. */
   for (guint i = 1; i <= 3; i++)

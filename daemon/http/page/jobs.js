@@ -94,11 +94,22 @@ function showUnusable(details, text) {
   setText(details.lastChild, text || "");
 }
 
+function explainCredits(cause) {
+  if (!cause)
+    return "";
+  const time = new Date(cause.time / 1000).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
+  return "\n" + {
+    "reserved-by-job": `Job ${cause.other} has reserved credits until it ends, by about ${time}`,
+    "reserved-for-host": `Job ${cause.other} has reserved credits until its lost host ${cause.host} returns, or until ${time}`,
+    "next-allowance": `Next daily allowance: ${time}`,
+  }[cause.code] + explainCredits(cause.then);
+}
+
 /* The node's own text for a shortage has advice for the command line. */
 function explain({ cause, reason }) {
   const unit = { "too-few-hosts": "nodes", "too-many-ranks": "cores" }[cause?.code];
   if (cause?.code === "too-few-credits")
-    return `Not enough credits: ${exactCredits(cause.free)} of ${exactCredits(cause.needed)} available`;
+    return `Not enough credits: ${exactCredits(cause.free)} of ${exactCredits(cause.needed)} available` + explainCredits(cause.then);
   return unit ? `Not enough ${unit}: ${cause.found} of ${cause.requested} available` : reason;
 }
 

@@ -48,6 +48,53 @@ launch_blocked_reason (const InfJobPlanner *planner, const InfJobSpec *spec)
   return NULL;
 }
 
+/* Prepends the largest of @escrows on a lost host, or on a live one, to the chain @cause. */
+static void
+prepend_reservation (const InfJobContext *context, GPtrArray *escrows, gboolean is_lost,
+                     InfCause **cause)
+{
+  const InfLedgerEscrow *largest = NULL;
+
+  for (guint i = 0; escrows && i < escrows->len; i++)
+    {
+      const InfLedgerEscrow *held = escrows->pdata[i];
+      if (!held->lease || held->amount_ucredits <= (largest ? largest->amount_ucredits : 0))
+        continue;
+      g_autoptr (InfPeerInfo) host = inf_gossip_lookup (context->gossip, &held->host);
+      if (is_lost != (host && (host->state == INF_PEER_ALIVE || host->state == INF_PEER_SUSPECT)))
+        largest = held;
+    }
+  g_autoptr (InfLease) lease = largest ? inf_lease_from_bytes (largest->lease, NULL) : NULL;
+  if (!lease)
+    return;
+  g_autoptr (InfCause) rest = *cause;
+  gint64 expires_unix_us = inf_lease_get_terms (lease)->expires_unix_us;
+  *cause = inf_cause_copy (&(InfCause){
+      is_lost ? INF_CAUSE_RESERVED_FOR_HOST : INF_CAUSE_RESERVED_BY_JOB,
+      .host = inf_membership_get_name (inf_gossip_get_membership (context->gossip), &largest->host),
+      .other = largest->name,
+      .time_unix_us = expires_unix_us + (is_lost ? INF_PAIR_BILL_TIMEOUT_US : -INF_LEASE_MARGIN_US),
+      .then = rest });
+}
+
+/* Returns: (transfer full) (nullable): a chain of causes that says when more credits become
+ * available */
+InfCause *
+inf_job_planner_forecast_credits (const InfJobContext *context)
+{
+  const InfMember *self = inf_membership_get_self (inf_gossip_get_membership (context->gossip));
+  const InfCause allowance
+      = { INF_CAUSE_NEXT_ALLOWANCE,
+          .time_unix_us
+          = self ? inf_member_get_next_allowance_unix_us (self, g_get_real_time ()) : 0 };
+  InfCause *cause = allowance.time_unix_us ? inf_cause_copy (&allowance) : NULL;
+  g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (context->ledger, NULL);
+
+  prepend_reservation (context, escrows, TRUE, &cause);
+  prepend_reservation (context, escrows, FALSE, &cause);
+  return cause;
+}
+
 /**
  * inf_job_planner_init:
  * @planner: (out caller-allocates): clear it with inf_job_planner_clear()
@@ -57,6 +104,7 @@ void
 inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context)
 {
   planner->context = context;
+  planner->credits_forecast = inf_job_planner_forecast_credits (context);
   planner->peers = inf_gossip_list (context->gossip);
   planner->self = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
   planner->series = open_mpi_series (planner->self->open_mpi_version);
@@ -72,6 +120,7 @@ inf_job_planner_clear (InfJobPlanner *planner)
 {
   g_clear_pointer (&planner->candidates, g_free);
   g_clear_pointer (&planner->series, g_free);
+  g_clear_pointer (&planner->credits_forecast, inf_record_unref);
   g_clear_pointer (&planner->self, inf_peer_info_unref);
   g_clear_pointer (&planner->peers, g_ptr_array_unref);
 }
@@ -126,6 +175,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .arch = get_required_arch (spec, planner->self),
     .open_mpi_series = inf_job_spec_uses_host_software (spec) ? planner->series : NULL,
     .internet = spec->internet,
+    .credits_forecast = planner->credits_forecast,
     .shares_folder = !spec->separate_folders,
     .is_prepaid = !spec->is_attached,
     .launch_blocked_reason = launch_blocked_reason (planner, spec),

@@ -19,10 +19,12 @@ typedef struct
   const InfJobContext *context;
   GPtrArray *peers;
   InfPeerInfo *self;
+  InfCause *credits_forecast;
   char *series;
   guint64 balance_ucredits;
 } InfJobPlanner;
 
+InfCause *inf_job_planner_forecast_credits (const InfJobContext *context);
 void inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context);
 void inf_job_planner_clear (InfJobPlanner *planner);
 InfPlanRequest inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec);

@@ -610,7 +610,7 @@ fund (InfPlan *plan, const InfPlanRequest *request)
     }
   if (funded_ms < least_ms)
     set_impossible (plan, INF_ERROR_NO_CREDITS,
-                    &(InfCause){ INF_CAUSE_TOO_FEW_CREDITS,
+                    &(InfCause){ INF_CAUSE_TOO_FEW_CREDITS, .then = request->credits_forecast,
                                  .free_ucredits = request->balance_ucredits,
                                  .needed_ucredits = cost_of_all (plan->hosts, least_ms),
                                  .price_ucredits = plan->price_per_second_ucredits });

@@ -115,6 +115,7 @@ typedef struct
   gboolean is_prepaid;
   const char *launch_blocked_reason;
   const InfMembership *membership;
+  InfCause *credits_forecast; /* nullable; follows the cause if credits are lacking */
 } InfPlanRequest;
 
 /**
