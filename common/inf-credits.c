@@ -56,6 +56,16 @@ inf_credits_format_exact (gint64 ucredits)
   return format (ucredits, 1);
 }
 
+/* Returns: the running time that costs @ucredits at @rate_ucredits per second, or 0 if it is free
+ */
+gint64
+inf_credits_get_paid_us (guint64 ucredits, guint64 rate_ucredits)
+{
+  double paid_us = rate_ucredits ? (double)ucredits * G_USEC_PER_SEC / (double)rate_ucredits : 0;
+
+  return (gint64)MIN (paid_us, (double)(G_MAXINT64 / 2));
+}
+
 /* Returns: the English word that follows the formatted @amount */
 const char *
 inf_credits_get_unit (const char *amount)

@@ -7,7 +7,7 @@ static const InfField usage_fields[] = {
   { "slots", INF_UINT32 (InfUsageView, slots), .help = "The number of slots leased" },
   { "cores", INF_UINT32 (InfUsageView, cores), .help = "The number of cores of the machine" },
   { "price", INF_UINT64 (InfUsageView, price), .unit = INF_UNIT_MICROCREDITS,
-    .help = "Its price per second" },
+    .help = "What the job pays it per second, averaged over all attempts" },
   { "spent", INF_UINT64 (InfUsageView, spent), .unit = INF_UNIT_MICROCREDITS,
     .help = "Its cost over all attempts" },
   { "cpu-milli", INF_INT64 (InfUsageView, cpu_milli), .initial = -1,
@@ -18,7 +18,9 @@ static const InfField usage_fields[] = {
     .unit = INF_UNIT_BYTES,
     .help = "The memory that the job uses there; -1 if unknown or not running" },
   { "run-us", INF_INT64 (InfUsageView, run_us), .unit = INF_UNIT_MICROSECONDS,
-    .help = "How long the program has run" },
+    .help = "How long the program has run in the last attempt" },
+  { "paid-us", INF_INT64 (InfUsageView, paid_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The running time that `spent` pays for" },
 };
 const InfRecordType inf_usage_view_type
     = { "job usage", INF_FIELDS (InfUsageView, usage_fields), INF_RECORD_DICTIONARY };

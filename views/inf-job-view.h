@@ -18,6 +18,7 @@ typedef struct
   gboolean is_idle;
   gint64 memory_used_bytes;
   gint64 run_us;
+  gint64 paid_us;
 } InfUsageView;
 
 typedef struct

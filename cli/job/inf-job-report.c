@@ -174,12 +174,24 @@ static const InfColumn step_columns[] = {
   { .row_type = &inf_step_view_type },
 };
 
+static char *
+format_charge (gconstpointer record)
+{
+  const InfUsageView *usage = record;
+  g_autofree char *rate = inf_credits_format_exact ((gint64)MIN (usage->price, G_MAXINT64));
+
+  return usage->paid_us > 0
+             ? g_strdup_printf ("%.1f s × %s", (double)usage->paid_us / G_USEC_PER_SEC, rate)
+             : g_strdup ("-");
+}
+
 static const InfColumn host_columns[] = {
   { "name", "HOST", INF_CELL_TEXT },
   { "address", "ADDRESS", INF_CELL_TEXT },
   { "slots", "SLOTS", INF_CELL_NUMBER, .format_record = format_slots },
   { "cpu-milli", "CORES USED", INF_CELL_MILLI },
   { "memory-used", "MEMORY USED", INF_CELL_SIZE },
+  { "paid-us", "CHARGED", INF_CELL_TEXT, .format_record = format_charge },
   { "spent", "SPENT", INF_CELL_CREDITS },
   { .row_type = &inf_usage_view_type },
 };

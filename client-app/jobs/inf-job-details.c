@@ -171,14 +171,15 @@ format_time (const InfJobView *job, double fraction, gint64 now_unix)
 static char *
 format_prepayment (const InfJobView *job)
 {
-  double ucredits = (double)job->price * (double)job->prepaid_us / G_USEC_PER_SEC;
-  g_autofree char *amount = inf_ui_format_cost ((gint64)MIN (ucredits, G_MAXINT64 / 2));
+
+  g_autofree char *amount = inf_ui_format_cost (MIN (job->worst_case, G_MAXINT64));
   g_autofree char *duration = inf_ui_format_duration ((gint64)MIN (job->prepaid_us, G_MAXINT64));
 
   if (job->prepaid_us == 0 || job->price == 0 || job->state != INF_JOB_RUNNING)
     return g_strdup ("");
   /* Translators: an amount of credits, and a duration */
-  return g_strdup_printf (_ ("%s reserved for %s. Unused credits are refunded."), amount, duration);
+  return g_strdup_printf (_ ("Costs at most %s. Prepaid for %s; unused time is refunded."), amount,
+                          duration);
 }
 
 /* "1 hour · 12 minutes left" */

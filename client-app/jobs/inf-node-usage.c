@@ -14,12 +14,12 @@ enum
 
 G_DEFINE_FINAL_TYPE (InfNodeUsage, inf_node_usage, INF_TYPE_ITEM)
 
-/* The processor use while the job is active, and the run time afterwards. */
+/* The processor use while the job is active, and afterwards the run time of all paid attempts. */
 static char *
 format_processor (const InfUsageView *usage, gboolean is_active)
 {
   if (!is_active)
-    return inf_ui_format_run_time (usage->run_us);
+    return inf_ui_format_run_time (usage->price > 0 ? usage->paid_us : usage->run_us);
   if (usage->cpu_milli < 0)
     return g_strdup_printf (ngettext ("%u core", "%u cores", usage->cores), usage->cores);
   return g_strdup_printf (ngettext ("%.1f of %u core", "%.1f of %u cores", usage->cores),

@@ -36,7 +36,8 @@ export_properties (InfNode *node, InfDBusCredits1 *skeleton)
   if (!totals.is_changing)
     g_clear_handle_id (&self->timer, g_source_remove);
   else if (!self->timer)
-    self->timer = g_timeout_add_seconds (1, on_timer, self);
+    /* The priority lets the jobs update their costs first. */
+    self->timer = g_timeout_add_seconds_full (G_PRIORITY_DEFAULT + 1, 1, on_timer, self, NULL);
 }
 
 static void

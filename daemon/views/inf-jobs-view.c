@@ -1,5 +1,6 @@
 #include "daemon/views/inf-views.h"
 
+#include "common/inf-credits.h"
 #include <sys/wait.h>
 
 #define MAX_SKIPPED 100
@@ -64,13 +65,13 @@ list_usage (InfJob *job)
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      const InfUsageView usage = {
+      InfUsageView usage = {
         .id = inf_peer_id_to_text (&host->peer_id),
         .name = host->name,
         .address = host->address,
         .slots = host->slots,
         .cores = host->cores,
-        .price = host->price_ucredits,
+        .price = inf_job_get_mean_rate_ucredits (job, host),
         .spent = inf_job_get_spent_on_ucredits (job, &host->peer_id),
         .cpu_milli = host->in_state.cpu_milli,
         .is_idle = host->in_state.is_idle,
@@ -78,6 +79,7 @@ list_usage (InfJob *job)
         .run_us = is_running ? MAX (running_us, 0) : host->run_us,
       };
 
+      usage.paid_us = inf_credits_get_paid_us (usage.spent, usage.price);
       g_ptr_array_add (list, g_memdup2 (&usage, sizeof usage));
     }
   return list;

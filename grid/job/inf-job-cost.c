@@ -76,6 +76,25 @@ inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id)
   return sum_spent_on (job->hosts, peer_id) + sum_spent_on (job->past_hosts, peer_id);
 }
 
+/* Returns the rate of @host, or its mean over the paid time if other attempts had other rates. */
+guint64
+inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host)
+{
+  double paid_s = 0;
+
+  for (guint i = 0; i < job->hosts->len + job->past_hosts->len; i++)
+    {
+      const InfJobHost *other = i < job->hosts->len ? job->hosts->pdata[i]
+                                                    : job->past_hosts->pdata[i - job->hosts->len];
+
+      if (other->price_ucredits > 0 && inf_peer_id_equal (&other->peer_id, &host->peer_id))
+        paid_s += (double)other->spent_ucredits / (double)other->price_ucredits;
+    }
+  if (paid_s <= 0)
+    return host->price_ucredits;
+  return (guint64)((double)inf_job_get_spent_on_ucredits (job, &host->peer_id) / paid_s + 0.5);
+}
+
 /**
  * inf_job_list_paid_hosts:
  *

@@ -255,7 +255,8 @@ inf_job_id_to_slurm (const char *id_text)
 void
 inf_job_add_missing_bill (InfJob *job, const InfJobHost *host, guint64 reserved_ucredits)
 {
-  g_autofree char *amount = inf_credits_format_exact ((gint64)reserved_ucredits);
+  g_autofree char *amount = inf_credits_format (
+      (gint64)(reserved_ucredits - MIN (host->spent_ucredits, reserved_ucredits)));
 
   inf_set_string (&job->run.notice,
                   g_strdup_printf ("%s%s" MISSING_BILL_FORMAT "%s %s will stay reserved until it "

@@ -173,6 +173,7 @@ const char *inf_job_get_progress_text (const InfJob *job);
 double inf_job_get_transfer_progress (const InfJob *job);
 gboolean inf_job_is_blocked (const InfJob *job);
 guint64 inf_job_get_spent_ucredits (const InfJob *job);
+guint64 inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host);
 guint64 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id);
 GPtrArray *inf_job_list_paid_hosts (const InfJob *job);
 guint64 inf_job_get_worst_case_ucredits (const InfJob *job);

@@ -23,6 +23,8 @@ get_amount (const InfLedgerAccrual *accrual, gint64 now_us)
                 / G_USEC_PER_SEC;
   guint64 limit = MAX (accrual->limit_ucredits, accrual->amount_ucredits);
 
+  if (!accrual->is_income)
+    return accrual->amount_ucredits;
   if (more >= (double)(limit - accrual->amount_ucredits))
     return limit;
   return accrual->amount_ucredits + (guint64)more;

@@ -87,7 +87,9 @@ typedef struct
  * @rate_ucredits: the price per second while the program runs, otherwise 0
  * @limit_ucredits: the amount that vouchers cover, at which the cost stops rising
  *
- * The cost so far of a lease that is not settled yet.
+ * The cost so far of a lease that is not settled yet. A host measures the time itself, so its
+ * income rises at the rate. An expense is what the job shows: it rises only with the host's
+ * reports.
  */
 typedef struct
 {

@@ -33,8 +33,10 @@ format_earned (InfLeaseWindow *self, guint64 ucredits, guint64 price)
   g_autofree char *number = inf_ui_format_balance ((gint64)ucredits);
   g_autofree char *amount = g_strdup_printf (_ ("%s credits"), number);
   g_autofree char *rate = inf_ui_format_price (price);
+  g_autofree char *time = inf_ui_format_run_time (inf_credits_get_paid_us (ucredits, price));
 
-  return g_strdup_printf ("%s · %s", amount, rate);
+  /* The job's duration also includes its transfers, which are free. */
+  return price > 0 ? g_strdup_printf ("%s · %s × %s", amount, time, rate) : g_steal_pointer (&rate);
 }
 
 static void

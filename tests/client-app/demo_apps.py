@@ -56,6 +56,12 @@ def bring_to_front(window):
     run("xdotool", "windowraise", window, "windowfocus", "--sync", window)
 
 
+def show_job(job_id):
+    """Opens a job's page in the client app, as a click on its notification does."""
+    run("gdbus", "call", "--session", "--dest", "org.infinitygrid.Client", "--object-path", "/org/infinitygrid/Client/window/1",
+        "--method", "org.gtk.Actions.Activate", "show-job", f"[<'{job_id}'>]", "{}")
+
+
 class LabApp(App):
     """An app on a lab node. `title` is the title of its window."""
 

@@ -23,9 +23,9 @@ make_usage (GVariantDict *job, gboolean is_running, gint64 run_us)
           &usage,
           "{'id': <%s>, 'name': <%s>, 'address': <%s>, 'slots': <@u 2>, 'cores': <@u 2>,"
           " 'price': <@t 1000000>, 'spent': <%t>, 'cpu-milli': <%x>, 'memory-used': <%x>,"
-          " 'run-us': <%x>}",
+          " 'run-us': <%x>, 'paid-us': <%x>}",
           hosts[i], hosts[i], address, spent / g_strv_length ((char **)hosts),
-          (gint64)(is_running ? 1900 : -1), (gint64)(is_running ? 412 << 20 : -1), run_us);
+          (gint64)(is_running ? 1900 : -1), (gint64)(is_running ? 412 << 20 : -1), run_us, run_us);
     }
   return g_variant_builder_end (&usage);
 }

@@ -8,7 +8,7 @@ import pathlib
 import subprocess
 import sys
 
-from demo_apps import SOURCE, bring_to_front, enter_session, find_window, get_folder, open_apps, run
+from demo_apps import SOURCE, bring_to_front, enter_session, find_window, get_folder, open_apps, run, show_job
 from desktop import TIMEOUT_S, Steps, wait_for
 
 GRANT = 1_000_000
@@ -30,12 +30,6 @@ int main (int argc, char **argv) {
   return MPI_Finalize ();
 }
 """
-
-
-def show_job(job_id):
-    """Opens a job's page in the client app, as a click on its notification does."""
-    run("gdbus", "call", "--session", "--dest", "org.infinitygrid.Client", "--object-path", "/org/infinitygrid/Client/window/1",
-        "--method", "org.gtk.Actions.Activate", "show-job", f"[<'{job_id}'>]", "{}")
 
 
 def wait_for_same_balance(lab, app, node):

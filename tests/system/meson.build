@@ -271,6 +271,9 @@ if has_apps and host_lab_test
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 480,
     depends: [system_depends, infinity_client, infinity_host, app_schemas],
     priority: 2)
+  test('figures', python_gi, args: [figures_test, meson.project_build_root()],
+    suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 300,
+    depends: [system_depends, infinity_client, infinity_host, app_schemas])
   # Sharing and sending files between the two apps.
   test('grid-files-apps', python_gi, args: files_apps_command,
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,

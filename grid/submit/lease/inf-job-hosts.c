@@ -6,7 +6,8 @@
 #include <string.h>
 
 #define MIN_REPORTED_OUTAGE_US (2 * G_TIME_SPAN_SECOND)
-#define STATUS_INTERVAL_MS 1000
+/* Timers in seconds fire together, so the costs of all jobs and the balance change at once. */
+#define STATUS_INTERVAL_S 1
 
 G_DEFINE_FINAL_TYPE (InfJobHosts, inf_job_hosts, G_TYPE_OBJECT)
 
@@ -34,20 +35,23 @@ inf_job_hosts_init (InfJobHosts *self)
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_object_unref);
 }
 
-/* Passes the cost and running time so far to the job. */
+/* Passes the cost and running time so far to the job, and the job's figure to the balance. */
 void
 inf_job_hosts_report_spent (InfJobHosts *self, const InfJobHost *host)
 {
   InfLeaseClient *client = inf_job_hosts_get_client (self, host);
 
-  if (client)
-    inf_job_driver_handle (self->driver,
-                           &(InfJobEvent){
-                               .type = INF_JOB_EVENT_SPENT,
-                               .host = &host->peer_id,
-                               .spent.ucredits = inf_lease_client_get_spent_ucredits (client),
-                               .spent.served_us = inf_lease_client_get_served_us (client),
-                           });
+  if (!client || host->lease != INF_JOB_LEASE_HELD || host->contact != INF_JOB_CONTACT_OK)
+    return;
+  guint64 spent_ucredits = MAX (host->spent_ucredits, inf_lease_client_get_spent_ucredits (client));
+  inf_lease_client_show_spent (client, spent_ucredits);
+  inf_job_driver_handle (self->driver,
+                         &(InfJobEvent){
+                             .type = INF_JOB_EVENT_SPENT,
+                             .host = &host->peer_id,
+                             .spent.ucredits = spent_ucredits,
+                             .spent.served_us = inf_lease_client_get_served_us (client),
+                         });
 }
 
 static gboolean
@@ -96,7 +100,7 @@ follow_state (InfJobHosts *self)
   if (state != INF_JOB_LEASING && state != INF_JOB_RUNNING)
     g_clear_handle_id (&self->status_timer, g_source_remove);
   else if (self->status_timer == 0)
-    self->status_timer = g_timeout_add (STATUS_INTERVAL_MS, on_status_timer, self);
+    self->status_timer = g_timeout_add_seconds (STATUS_INTERVAL_S, on_status_timer, self);
 }
 
 InfJobHosts *

@@ -180,7 +180,11 @@ accept_grant (gpointer user_data)
   if (call->round != self->driver->job->round || escrow (self, call->client, &error))
     {
       InfLease *lease = inf_lease_client_get_lease (call->client);
+      InfJobHost *host = inf_job_get_host (self->driver->job, event.host);
 
+      /* A host may sign a lower rate than it announced. */
+      if (host && host->round == call->round)
+        host->price_ucredits = inf_lease_get_terms (lease)->price_ucredits;
       event.lease.id = inf_lease_get_terms (lease)->lease_id;
       event.lease.signed_lease = inf_lease_get_bytes (lease);
       inf_job_driver_handle (self->driver, &event);
@@ -382,6 +386,7 @@ note_open_prepayment (InfJob *job, const InfJobHost *host, InfLeaseClient *clien
   guint64 price_ucredits
       = inf_lease_get_terms (inf_lease_client_get_lease (client))->price_ucredits;
 
+  inf_lease_client_show_spent (client, host->spent_ucredits);
   inf_lease_client_stop_paying (client);
   inf_job_add_missing_bill (job, host,
                             inf_price_cost (price_ucredits, inf_price_served_ms (job->funded_us)));

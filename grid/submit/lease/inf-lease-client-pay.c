@@ -22,15 +22,25 @@ accrue (InfLeaseClient *self)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
   InfLedgerAccrual accrual = {
-    .amount_ucredits = inf_lease_client_get_spent_ucredits (self),
-    .rate_ucredits = is_paying (self) ? terms->price_ucredits : 0,
+    .amount_ucredits = self->payments.shown_ucredits,
+    .rate_ucredits
+    = is_paying (self) && inf_lease_client_get_outage_us (self) == 0 ? terms->price_ucredits : 0,
     .limit_ucredits = self->signed_ucredits,
-    .time_us = self->payments.reported_us,
+
   };
 
   memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);
   if (terms->price_ucredits > 0)
     inf_ledger_accrue (self->context->ledger, &accrual);
+}
+
+/* Deducts @spent_ucredits from the balance until the lease, which must be open, is settled. */
+void
+inf_lease_client_show_spent (InfLeaseClient *client, guint64 spent_ucredits)
+{
+  client->payments.shown_ucredits = spent_ucredits;
+  if (client->lease)
+    accrue (client);
 }
 
 static void pay_if_due (gpointer client);
@@ -154,8 +164,6 @@ inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *
   payments->has_ended = reply->is_stopped && !reply->has_more;
   if (reply->is_stopped)
     inf_lease_client_stop_paying (client);
-  else if (is_paying (client))
-    accrue (client);
 }
 
 /* Returns whether a voucher is due, and the host has accepted none for its whole grace period. */

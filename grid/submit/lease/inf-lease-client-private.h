@@ -14,6 +14,7 @@ typedef struct
   guint64 sent_funded_ms;
   gint64 acknowledged_us; /* when the host last accepted a voucher, or payments started */
   guint64 served_ms;      /* as reported by the host */
+  guint64 shown_ucredits; /* the cost that the job and the balance show */
   gint64 reported_us;     /* the time of @served_ms, or 0 if it is unknown */
   gboolean has_ended;     /* the host has sent its last report */
 } InfLeasePayments;

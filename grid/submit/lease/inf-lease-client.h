@@ -73,6 +73,7 @@ gint64 inf_lease_client_get_served_us (InfLeaseClient *client);
 gboolean inf_lease_client_is_prepaid (InfLeaseClient *client);
 void inf_lease_client_refresh_endpoint (InfLeaseClient *client);
 void inf_lease_client_stop_paying (InfLeaseClient *client);
+void inf_lease_client_show_spent (InfLeaseClient *client, guint64 spent_ucredits);
 guint64 inf_lease_client_get_spent_ucredits (InfLeaseClient *client);
 void inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text);
 

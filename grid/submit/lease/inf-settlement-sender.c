@@ -159,19 +159,20 @@ record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guin
   inf_job_remove_missing_bill (job, host);
   inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
   inf_job_store_put (self->context->job_store, job, NULL);
+  g_signal_emit_by_name (self->jobs, "job-changed", job);
 }
 
 /* Pays the last cost that the host reported, and refunds the rest. If the host ever returns, its
  * record corrects the ledger. */
 static void
-settle_overdue (InfSettlementSender *self, const InfLedgerEscrow *held, const InfLeaseTerms *terms)
+settle_without_bill (InfSettlementSender *self, const InfLeaseTerms *terms)
 {
   g_autoptr (InfJob) job = get_job (self, terms);
   const InfJobHost *host = find_host (job, terms);
-  guint64 paid_ucredits = host ? MIN (host->spent_ucredits, held->signed_ucredits) : 0;
+  guint64 paid_ucredits = host ? host->spent_ucredits : 0;
   g_autoptr (GError) error = NULL;
 
-  if (inf_ledger_settle_paid (self->context->ledger, held->lease_id, paid_ucredits,
+  if (inf_ledger_settle_paid (self->context->ledger, terms->lease_id, paid_ucredits,
                               g_get_real_time (), &error))
     record_late_payment (self, terms, paid_ucredits);
   else
@@ -182,19 +183,19 @@ static void
 on_abandoned_closed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfSettlementSender) self = user_data;
+  const InfLeaseTerms *terms
+      = inf_lease_get_terms (inf_lease_client_get_lease (INF_LEASE_CLIENT (source)));
   g_autoptr (GError) error = NULL;
   guint64 paid_ucredits;
 
   if (inf_lease_client_close_finish (INF_LEASE_CLIENT (source), result, &paid_ucredits, &error))
     {
-      record_late_payment (
-          self, inf_lease_get_terms (inf_lease_client_get_lease (INF_LEASE_CLIENT (source))),
-          paid_ucredits);
+      record_late_payment (self, terms, paid_ucredits);
       return;
     }
-  /* The host has lost the lease. Its record in the DHT refunds the unused part. */
+  /* The host has lost the lease. */
   if (inf_error_is_not_found (error))
-    inf_lease_client_close_locally (INF_LEASE_CLIENT (source), &paid_ucredits, NULL);
+    settle_without_bill (self, terms);
   deliver_later (self);
 }
 
@@ -237,7 +238,7 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
         continue;
       if (terms->expires_unix_us < g_get_real_time () - INF_PAIR_BILL_TIMEOUT_US)
         {
-          settle_overdue (self, held, terms);
+          settle_without_bill (self, terms);
           continue;
         }
       g_autoptr (InfEndpoint) endpoint
@@ -327,6 +328,18 @@ inf_settlement_sender_new (InfJobContext *context, InfJobQueue *jobs)
   return self;
 }
 
+/* The ledger does not save the cost of an unsettled lease, but its job does. */
+static void
+restore_accrual (InfSettlementSender *self, const InfLeaseTerms *terms)
+{
+  g_autoptr (InfJob) job = get_job (self, terms);
+  const InfJobHost *host = find_host (job, terms);
+  InfLedgerAccrual accrual = { .amount_ucredits = host ? host->spent_ucredits : 0 };
+
+  memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);
+  inf_ledger_accrue (self->context->ledger, &accrual);
+}
+
 /**
  * inf_settlement_sender_settle_orphans:
  * @jobs: must have resumed its jobs
@@ -347,6 +360,8 @@ inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jo
       g_autoptr (GError) error = NULL;
       guint64 paid_ucredits;
 
+      if (lease)
+        restore_accrual (self, inf_lease_get_terms (lease));
       if (!lease || inf_job_queue_find_active (jobs, held->job_id))
         continue;
       g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&held->host, (const char *[]){ NULL });

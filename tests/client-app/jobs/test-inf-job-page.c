@@ -251,7 +251,7 @@ test_prepaid_job (InfClientFixture *fixture, gconstpointer data)
   open_job (fixture, RUNNING);
   g_assert_false (inf_gui_test_shows (fixture->root, "Continues While This Node Is Off"));
   inf_jobs_scenario_tell (fixture->node, RUNNING, "{'prepaid-us': <@t 3600000000>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "9 credits reserved for 1 hour"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "at most 9 credits. Prepaid for 1 hour"));
   inf_client_fixture_shoot (fixture, "job-prepaid");
 }
 

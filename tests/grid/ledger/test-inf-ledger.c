@@ -362,7 +362,9 @@ test_balance_does_not_jump (Fixture *f, gconstpointer data)
   assert_balance (f, 0, 1000, 0);
   accrue (f, LEASE (1), FALSE, 0, 10, 0);
   accrue (f, hosted.lease_id, TRUE, 0, 4, 0);
-  assert_balance (f, 2, 988, -6);
+  /* Only income rises without a report. */
+  assert_balance (f, 2, 1008, -6);
+  accrue (f, LEASE (1), FALSE, 50, 10, 5);
   /* Nothing is charged beyond the last voucher. */
   assert_balance (f, 100, 1000, 0);
   accrue (f, LEASE (1), FALSE, 30, 0, 3);
