@@ -279,7 +279,7 @@ read_excluded (Reader *reader, const char *value, GError **error)
 static gboolean
 read_requeue (Reader *reader, const char *value, GError **error)
 {
-  reader->wanted->retries = reader->wanted->retries ?: INF_JOB_SPEC_REQUEUE_RETRIES;
+  reader->wanted->retries = reader->wanted->retries ?: INF_JOB_SPEC_DEFAULT_RETRIES;
   reader->wanted->has_retries = TRUE;
   return TRUE;
 }

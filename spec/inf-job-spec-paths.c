@@ -213,12 +213,26 @@ inf_job_patterns_may_match_below (char **patterns, const char *dir)
  * inf_job_spec_is_checkpoint_file:
  * @path: a job path
  *
- * Returns: whether the file at @path is passed from one attempt to the next
+ * Returns: whether @path matches the job's checkpoint patterns
  */
 gboolean
 inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path)
 {
   return inf_job_patterns_match (spec->checkpoint_files, path);
+}
+
+/* Returns whether a retry gets any files from earlier attempts. */
+gboolean
+inf_job_spec_resumes (const InfJobSpec *spec)
+{
+  return spec->requeue || spec->checkpoint_files[0];
+}
+
+/* Returns whether the file with the job path @path is passed from one attempt to the next. */
+gboolean
+inf_job_spec_carries_over (const InfJobSpec *spec, const char *path)
+{
+  return spec->requeue || inf_job_spec_is_checkpoint_file (spec, path);
 }
 
 /* Returns: (transfer full): a glob for Slurm's file name @pattern, such as "%x-%4j.out" */
@@ -269,7 +283,13 @@ gboolean
 inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
 {
   return !spec->outputs[0] || inf_job_patterns_match (spec->outputs, path)
-         || inf_job_spec_is_checkpoint_file (spec, path)
-         || (spec->is_batch && matches_script_file (spec->output_file ?: "slurm-%j.out", path))
+         || inf_job_spec_is_checkpoint_file (spec, path) || inf_job_spec_is_script_log (spec, path);
+}
+
+/* Returns whether the job path @path is a job script's output or error file. */
+gboolean
+inf_job_spec_is_script_log (const InfJobSpec *spec, const char *path)
+{
+  return (spec->is_batch && matches_script_file (spec->output_file ?: "slurm-%j.out", path))
          || (spec->error_file && matches_script_file (spec->error_file, path));
 }

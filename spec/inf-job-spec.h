@@ -14,8 +14,8 @@
 #define INF_JOB_SPEC_MAX_SLOTS 1024
 #define INF_JOB_SPEC_MAX_RANKS (INF_JOB_SPEC_MAX_NODES * INF_JOB_SPEC_MAX_SLOTS)
 #define INF_JOB_SPEC_MAX_COMMANDS 16
-#define INF_JOB_SPEC_MAX_RETRIES 10
-#define INF_JOB_SPEC_REQUEUE_RETRIES 3
+#define INF_JOB_SPEC_MAX_RETRIES 1000
+#define INF_JOB_SPEC_DEFAULT_RETRIES 3
 #define INF_JOB_SPEC_DEFAULT_CHECKPOINT_INTERVAL_US (15 * G_TIME_SPAN_MINUTE)
 #define INF_JOB_SPEC_MAX_TIME_US ((guint64)30 * 24 * 3600 * G_USEC_PER_SEC)
 #define INF_JOB_SPEC_MAX_SIZE_BYTES (256 * 1024)
@@ -91,6 +91,7 @@ typedef struct
   gboolean wait_for_hosts;
   gboolean no_wait;
   guint retries;
+  gboolean requeue;
   char **puts;
   char **checkpoint_files;
   guint64 checkpoint_interval_us;
@@ -161,6 +162,9 @@ char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);
 gboolean inf_job_pattern_matches (const char *pattern, const char *path);
 gboolean inf_job_patterns_match (char **patterns, const char *path);
 gboolean inf_job_patterns_may_match_below (char **patterns, const char *dir);
+gboolean inf_job_spec_resumes (const InfJobSpec *spec);
+gboolean inf_job_spec_carries_over (const InfJobSpec *spec, const char *path);
+gboolean inf_job_spec_is_script_log (const InfJobSpec *spec, const char *path);
 gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);
 char **inf_job_spec_list_log_patterns (const InfJobSpec *spec);
 gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);

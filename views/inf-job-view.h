@@ -69,6 +69,7 @@ typedef struct
   GPtrArray *host_costs; /* of InfHostCostView */
   guint64 worst_case;
   guint64 time_limit_us;
+  gint64 kept_us;
   gboolean is_near_time_limit;
   gboolean can_extend;
   guint64 prepaid_us;

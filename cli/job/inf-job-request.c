@@ -167,7 +167,7 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
   if (options->requeues && spec->retries == 0
       && !inf_record_options_get (&options->fields, "retries"))
     {
-      spec->retries = INF_JOB_SPEC_REQUEUE_RETRIES;
+      spec->retries = INF_JOB_SPEC_DEFAULT_RETRIES;
       spec->has_retries = TRUE;
     }
   return TRUE;

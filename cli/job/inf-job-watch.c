@@ -144,8 +144,9 @@ static void
 warn_of_time_limit (InfJobWatch *watch)
 {
   g_autofree char *name = inf_text_make_safe (watch->job->name);
-  g_autofree char *warning = inf_time_limit_format_warning (
-      name, watch->job->time_limit_us, g_get_real_time () - watch->job->started_unix);
+  g_autofree char *warning = inf_time_limit_format_warning (name, watch->job->time_limit_us,
+                                                            watch->job->kept_us + g_get_real_time ()
+                                                                - watch->job->started_unix);
 
   prepare_message (watch);
   inf_terminal_message ("%s", warning);

@@ -187,7 +187,7 @@ static char *
 format_time_limit (const InfJobView *job, gint64 now_unix)
 {
   gint64 limit_us = (gint64)MIN (job->time_limit_us, G_MAXINT64 / 2);
-  gint64 left_us = limit_us - (now_unix - job->started_unix);
+  gint64 left_us = limit_us - job->kept_us - (now_unix - job->started_unix);
   g_autofree char *limit = inf_ui_format_duration (limit_us);
   g_autofree char *left = inf_ui_format_duration (
       left_us > 2 * G_TIME_SPAN_MINUTE ? left_us - left_us % G_TIME_SPAN_MINUTE : left_us);

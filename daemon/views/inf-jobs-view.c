@@ -185,6 +185,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .host_costs = costs,
     .worst_case = inf_job_get_worst_case_ucredits (job),
     .time_limit_us = spec->time_limit_us,
+    .kept_us = job->kept_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job),
     .can_extend = inf_job_can_extend (job),
     .prepaid_us = inf_job_is_prepaid (job) && inf_job_uses_leases (job) && !is_on_node (job, node)

@@ -51,6 +51,7 @@ finish_round (InfJobTransition *transition)
 
   if (inf_job_transition_find_software (transition))
     return;
+  inf_job_count_attempt (job);
   switch (job->run.outcome)
     {
     case INF_JOB_OUTCOME_RETRY:
@@ -68,7 +69,7 @@ finish_round (InfJobTransition *transition)
     default:
       /* A job without hosts has no result to save, unless earlier attempts left checkpoint
        * files. */
-      if (job->hosts->len > 0 || (job->attempt > 1 && job->spec->checkpoint_files[0]))
+      if (job->hosts->len > 0 || (job->attempt > 1 && inf_job_spec_resumes (job->spec)))
         inf_job_transition_save (transition);
       else
         finish_job (transition);
@@ -175,7 +176,7 @@ is_collected (const InfJobHost *host)
 static gboolean
 wants_outputs (const InfJob *job)
 {
-  return job->run.outcome != INF_JOB_OUTCOME_RETRY || job->spec->checkpoint_files[0];
+  return job->run.outcome != INF_JOB_OUTCOME_RETRY || inf_job_spec_resumes (job->spec);
 }
 
 static void
@@ -311,8 +312,12 @@ inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, Inf
 static InfJobOutcome
 outcome_of_failure (InfJob *job, const InfJobHost *host)
 {
-  if (job->attempt - job->n_software_retries > job->spec->retries)
+  /* The files that are still to be downloaded may reset the count. */
+  gboolean may_reset = job->spec->retries > 0 && inf_job_spec_resumes (job->spec);
+
+  if (!may_reset && !inf_job_has_retries_left (job))
     return INF_JOB_OUTCOME_FAILED;
+  job->run.uses_retry = TRUE;
   if (host)
     inf_job_exclude (job, &host->peer_id);
   return INF_JOB_OUTCOME_RETRY;

@@ -31,7 +31,7 @@ inf_job_is_near_time_limit (const InfJob *job)
   /* The program may have ended while this node was away. */
   return job->hosts->len > 0
          && inf_time_limit_is_near (job->spec->time_limit_us,
-                                    ((InfJobHost *)job->hosts->pdata[0])->served_us);
+                                    job->kept_us + ((InfJobHost *)job->hosts->pdata[0])->served_us);
 }
 
 void
@@ -45,7 +45,7 @@ inf_job_transition_extend (InfJobTransition *transition, guint64 limit_us)
     return;
   job->spec->time_limit_us = limit_us;
   if (inf_job_uses_leases (job))
-    job->funded_us = (gint64)limit_us;
+    job->funded_us = inf_job_get_time_left_us (job);
   job->worst_case_ucredits = (guint64)MIN (
       ((Wide)job->worst_case_ucredits * limit_us + old_us - 1) / old_us, G_MAXINT64);
   if (job->state == INF_JOB_RUNNING && job->deadline_us < G_MAXINT64)

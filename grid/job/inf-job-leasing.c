@@ -13,7 +13,8 @@ void
 inf_job_transition_lack_hosts (InfJobTransition *transition, InfError code, const InfCause *cause)
 {
   InfJob *job = transition->job;
-  gboolean can_wait = code == INF_ERROR_BUSY ? !job->spec->no_wait : job->spec->wait_for_hosts;
+  gboolean can_wait = inf_job_is_requeued (job)
+                      || (code == INF_ERROR_BUSY ? !job->spec->no_wait : job->spec->wait_for_hosts);
 
   if (can_wait && job->state == INF_JOB_QUEUED)
     inf_job_set_wait_cause (job, code, cause);
@@ -115,7 +116,7 @@ finish_leasing (InfJobTransition *transition)
                             &(InfCause){ INF_CAUSE_HOSTS_BUSY });
   else if (job->refusals++ < MAX_REFUSED_ROUNDS)
     inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, job->problem_code, job->problem);
-  else if (job->spec->wait_for_hosts)
+  else if (inf_job_waits_for_hosts (job))
     inf_job_transition_end (transition, INF_JOB_OUTCOME_QUEUE, job->problem_code, job->problem);
   else
     inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, job->problem_code, job->problem);

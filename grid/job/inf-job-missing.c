@@ -52,6 +52,7 @@ software_added (InfJob *job, const InfJobEvent *event)
     g_strv_builder_addv (added, (const char **)event->added.items);
   inf_set_strv (&job->added, g_strv_builder_end (added));
   job->n_software_retries++;
+  inf_job_set_newer_checkpoint (job, FALSE, 0); /* the attempt's files are discarded */
   job->run.outcome = INF_JOB_OUTCOME_RETRY;
   inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
                      &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->added.description,

@@ -37,6 +37,10 @@ void inf_job_transition_begin_round (InfJobTransition *transition);
 void inf_job_transition_queue (InfJobTransition *transition, InfError code, const InfCause *cause);
 void inf_job_transition_late_reply (InfJobTransition *transition, const InfJobEvent *event);
 
+/* Defined in inf-job-attempts.c. */
+gboolean inf_job_is_requeued (const InfJob *job);
+void inf_job_count_attempt (InfJob *job);
+
 /* Defined in inf-job-extension.c. */
 void inf_job_transition_extend (InfJobTransition *transition, guint64 limit_us);
 

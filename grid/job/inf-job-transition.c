@@ -9,9 +9,9 @@
 
 #define PLAN_TIMEOUT_US (15 * G_USEC_PER_SEC)
 #define MAX_QUEUED_US (7 * G_TIME_SPAN_DAY)
-/* The most previously chosen hosts that a job remembers. A queued job may choose hosts many
- * times in a week. */
-#define MAX_PAST_HOSTS 512
+/* The most hosts that a job remembers although it never ran on them. A queued job may choose hosts
+ * many times in a week. */
+#define MAX_UNUSED_HOSTS 512
 #define MAX_STEP_STATUS_BYTES 256
 #define MAX_REASON_BYTES 2500
 
@@ -162,13 +162,13 @@ inf_job_transition_act_on_held (InfJobTransition *transition, InfJobActionType t
 static void
 prune_past_hosts (InfJob *job)
 {
-  for (guint i = 0; i < job->past_hosts->len && job->past_hosts->len > MAX_PAST_HOSTS;)
+  guint n_unused = 0;
+
+  for (guint i = job->past_hosts->len; i-- > 0;)
     {
       const InfJobHost *host = job->past_hosts->pdata[i];
-      if (host->spent_ucredits == 0)
+      if (host->spent_ucredits == 0 && host->run_us == 0 && ++n_unused > MAX_UNUSED_HOSTS)
         g_ptr_array_remove_index (job->past_hosts, i);
-      else
-        i++;
     }
 }
 
@@ -230,7 +230,7 @@ inf_job_transition_queue (InfJobTransition *transition, InfError code, const Inf
 
   archive_hosts (job);
   g_ptr_array_set_size (job->busy_hosts, 0);
-  if (job->spec->wait_for_hosts)
+  if (inf_job_waits_for_hosts (job))
     {
       g_ptr_array_set_size (job->excluded, 0);
       g_ptr_array_set_size (job->decliners, 0);
@@ -238,9 +238,10 @@ inf_job_transition_queue (InfJobTransition *transition, InfError code, const Inf
   job->refusals = 0;
   job->run.outcome = INF_JOB_OUTCOME_NONE;
   inf_job_set_wait_cause (job, code, cause);
-  inf_job_transition_enter (
-      transition, INF_JOB_QUEUED,
-      MAX_QUEUED_US - CLAMP (transition->unix_us - job->submitted_unix_us, 0, MAX_QUEUED_US));
+  if (job->queue_deadline_us == 0)
+    job->queue_deadline_us = transition->now_us + MAX_QUEUED_US;
+  inf_job_transition_enter (transition, INF_JOB_QUEUED,
+                            MAX (job->queue_deadline_us - transition->now_us, 0));
 }
 
 static InfJobHost *

@@ -23,7 +23,8 @@
  *                                                      └──────┴── stop, exit ─ RUNNING
  *
  *  - Every state before SAVING has a deadline, after which missing replies count as failures.
- *    For QUEUED it is one week after submission. SAVING waits only for the local disk.
+ *    For QUEUED it is a week from when the attempt was first queued, or this node started. SAVING
+ *    waits only for the local disk.
  *  - LEASING lasts longer, and the job is blocked, while it waits for an owner's approval.
  *  - DONE means that the result is on disk. If it cannot be written, the job fails but retains the
  *    downloaded output files, so that saving can be retried.
@@ -84,7 +85,7 @@ begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
 static gint64
 get_run_timeout_us (const InfJob *job)
 {
-  return (gint64)job->spec->time_limit_us
+  return inf_job_get_time_left_us (job)
          + CLAMP (inf_job_get_step_us (job), DRAIN_TIMEOUT_US, INF_JOB_RESULT_TIMEOUT_US);
 }
 
@@ -392,7 +393,7 @@ paid_time_over (InfJob *job)
   if (job->state != INF_JOB_RUNNING || job->run.outcome != INF_JOB_OUTCOME_NONE)
     return;
   job->run.outcome = INF_JOB_OUTCOME_FAILED;
-  if (job->funded_us < (gint64)job->spec->time_limit_us)
+  if (job->funded_us < inf_job_get_time_left_us (job))
     inf_job_set_cause (job, INF_ERROR_NO_CREDITS,
                        &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
                                     .detail = "the credits reserved for the job are used up" });
@@ -406,7 +407,7 @@ node_failed (InfJobTransition *transition, const char *text)
 {
   /* Choosing hosts again is safe: the program has not run yet, and no new leases are requested
    * until the job can be saved to disk. */
-  gboolean can_retry = transition->job->spec->wait_for_hosts
+  gboolean can_retry = inf_job_waits_for_hosts (transition->job)
                        && transition->job->state < INF_JOB_LAUNCHING
                        && transition->job->refusals++ < MAX_FREE_ROUNDS;
 

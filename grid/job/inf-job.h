@@ -52,8 +52,11 @@ typedef struct
   /* Whether the program exited with an error. If a host then turns out to be dead, the dead host
    * is reported as the reason instead. */
   gboolean has_failed_exit;
-  int exit_status; /* the program's wait status, or -1 until it exits */
-  double progress; /* from 0 to 1, or -1 if the program has reported none */
+  gboolean uses_retry; /* the next attempt counts against the retries in the spec */
+  gboolean has_newer_checkpoint;
+  gint64 checkpoint_run_us; /* the running time that this checkpoint holds, or 0 if unknown */
+  int exit_status;          /* the program's wait status, or -1 until it exits */
+  double progress;          /* from 0 to 1, or -1 if the program has reported none */
   char *progress_text;
   char *summary;
   char *answer; /* the short result that the program reported, such as a number */
@@ -119,6 +122,7 @@ typedef struct _InfJob
   gboolean is_log_truncated; /* the log lacks some output; not saved */
 
   gint64 checkpoint_unix_us; /* when the latest downloaded checkpoint was copied, or 0 */
+  gint64 kept_us;            /* the running time in the checkpoint that this attempt starts from */
 
   /* These fields describe the job's downloaded output files. */
   char *copied_to;           /* a directory besides the result folder */
@@ -130,8 +134,10 @@ typedef struct _InfJob
 
   /*< private >*/
   guint refusals;
-  GPtrArray *decliners;  /* the excluded hosts whose owners declined the job; not saved */
-  GPtrArray *busy_hosts; /* of InfPeerId: refused for now, but not excluded; not saved */
+  guint n_failures;         /* the retries used since the last newer checkpoint */
+  gint64 queue_deadline_us; /* monotonic; 0 until this attempt is queued; not saved */
+  GPtrArray *decliners;     /* the excluded hosts whose owners declined the job; not saved */
+  GPtrArray *busy_hosts;    /* of InfPeerId: refused for now, but not excluded; not saved */
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
   InfCause *problem;
@@ -159,6 +165,11 @@ void inf_job_shift_times (InfJob *job, gint64 step_us);
 gboolean inf_job_uses_leases (const InfJob *job);
 gboolean inf_job_can_extend (const InfJob *job);
 gboolean inf_job_is_near_time_limit (const InfJob *job);
+
+gint64 inf_job_get_time_left_us (const InfJob *job);
+gboolean inf_job_has_retries_left (const InfJob *job);
+gboolean inf_job_waits_for_hosts (const InfJob *job);
+void inf_job_set_newer_checkpoint (InfJob *job, gboolean is_newer, gint64 run_us);
 
 gboolean inf_job_can_add_software (const InfJob *job);
 

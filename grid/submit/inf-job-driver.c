@@ -480,7 +480,7 @@ are_hosts_known (InfJobDriver *self)
   GPtrArray *hosts = self->job->hosts;
   InfJobSpec *spec = self->job->spec;
 
-  if (hosts->len == 0 && !spec->wait_for_hosts)
+  if (hosts->len == 0 && !inf_job_waits_for_hosts (self->job))
     {
       g_autoptr (InfPlan) plan = inf_job_planner_plan (self->context, spec);
       return inf_plan_is_possible (plan);

@@ -215,7 +215,7 @@ test_refusals (void)
     { "#SBATCH -D /scratch", "", "job.sh:2: --chdir: *" },
     { "#SBATCH -N 2 -n 9 --ntasks-per-node 4", "", "job.sh: 9 tasks need 3 nodes*" },
     { "#INFINITY --frob", "", "job.sh:2: *--frob*" },
-    { "#INFINITY --retries 99", "", "job.sh:2: --retries *" },
+    { "#INFINITY --retries 9999", "", "job.sh:2: --retries *" },
     { "#SBATCH -n 1", "'working-dir': <'/'>", "*home directory*--input" },
   };
 

@@ -92,11 +92,18 @@ get_terms (InfLeaseClient *client)
   return inf_lease_get_terms (inf_lease_client_get_lease (client));
 }
 
+/* Returns: how long the current attempt may run with the new limit */
+static gint64
+get_duration_us (const Extension *extension)
+{
+  return (gint64)extension->limit_us - extension->extender->driver->job->kept_us;
+}
+
 static guint64
 compute_cost (const Extension *extension, InfLeaseClient *client)
 {
   return inf_price_cost (get_terms (client)->price_ucredits,
-                         inf_price_served_ms ((gint64)extension->limit_us));
+                         inf_price_served_ms (get_duration_us (extension)));
 }
 
 /* Returns: (transfer full) (element-type InfLedgerEscrow): the credits that the paid leases need */
@@ -142,7 +149,7 @@ commit (const Extension *extension, GError **error)
     return FALSE;
   raise_limit (extension);
   for (guint i = 0; i < extension->clients->len; i++)
-    inf_lease_client_extend_payment (extension->clients->pdata[i], (gint64)extension->limit_us);
+    inf_lease_client_extend_payment (extension->clients->pdata[i], get_duration_us (extension));
   return TRUE;
 }
 
@@ -159,14 +166,14 @@ on_restored (GObject *source, GAsyncResult *result, gpointer task)
 }
 
 static void
-ask_hosts (GTask *task, guint64 limit_us, GCancellable *cancellable, GAsyncReadyCallback callback)
+ask_hosts (GTask *task, gint64 duration_us, GCancellable *cancellable, GAsyncReadyCallback callback)
 {
   Extension *extension = g_task_get_task_data (task);
 
   extension->n_pending = extension->clients->len;
   for (guint i = 0; i < extension->clients->len; i++)
-    inf_lease_client_set_duration_async (extension->clients->pdata[i], (gint64)limit_us,
-                                         cancellable, callback, task);
+    inf_lease_client_set_duration_async (extension->clients->pdata[i], duration_us, cancellable,
+                                         callback, task);
 }
 
 static void
@@ -194,7 +201,8 @@ on_reply (GObject *source, GAsyncResult *result, gpointer task)
       && commit (extension, &extension->error))
     complete (task);
   else
-    ask_hosts (task, extension->extender->driver->job->spec->time_limit_us, NULL, on_restored);
+    ask_hosts (task, inf_job_get_time_left_us (extension->extender->driver->job), NULL,
+               on_restored);
 }
 
 /* Finds the job's leases and checks the balance, so that no owner is asked in vain. */
@@ -247,7 +255,7 @@ advance (gpointer task)
       complete (task);
     }
   else if (prepare (extension, &extension->error))
-    ask_hosts (task, extension->limit_us, extension->cancellable, on_reply);
+    ask_hosts (task, get_duration_us (extension), extension->cancellable, on_reply);
   else
     complete (task);
   return G_SOURCE_CONTINUE; /* complete() removes the timer */
@@ -258,7 +266,7 @@ advance (gpointer task)
  * @extra_us: the time to add to the limit; untrusted
  * @cancellable: (nullable)
  *
- * Raises the time limit of this and all later attempts. A job that has hosts needs a longer lease
+ * Raises the job's time limit. A job that has hosts needs a longer lease
  * from each, and credits for the whole new limit. A host's owner may take two minutes to decide.
  */
 void
@@ -322,7 +330,7 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobExtender *self
   self->warned_limit_us = job->spec->time_limit_us;
   g_autofree char *warning = inf_time_limit_format_warning (
       job->name, job->spec->time_limit_us,
-      g_get_real_time () - job->steps[INF_JOB_RUNNING].began_unix_us);
+      job->kept_us + g_get_real_time () - job->steps[INF_JOB_RUNNING].began_unix_us);
   inf_job_program_announce (self->program, warning);
 }
 

@@ -199,6 +199,7 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
       GPtrArray *hosts = entry->job->hosts;
       gint64 left_us = state > INF_JOB_RUNNING ? 0 : expect_duration_us (self, spec);
 
+      left_us = MIN (left_us, inf_job_get_time_left_us (entry->job));
       if (state == INF_JOB_RUNNING)
         left_us -= inf_job_driver_get_time_in_state_us (entry->runner->driver);
       for (guint k = 0; k < hosts->len; k++)
@@ -275,8 +276,15 @@ static InfPlan *
 place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
            InfScheduleJob *job, const InfJobSpec *spec)
 {
+  const Entry *entry = job->user_data;
+
   job->request = inf_job_planner_make_request (planner, spec);
-  job->expected_us = expect_duration_us (self, spec);
+  if (entry)
+    {
+      job->request.time_limit_us = inf_job_get_time_left_us (entry->job);
+      job->waits_for_hosts = inf_job_waits_for_hosts (entry->job);
+    }
+  job->expected_us = MIN (expect_duration_us (self, spec), job->request.time_limit_us);
   return inf_schedule_place (schedule, job);
 }
 
@@ -376,7 +384,6 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
   entry->dispatcher = dispatcher;
   entry->runner = g_object_ref (runner);
   entry->job = runner->driver->job;
-  entry->scheduled.waits_for_hosts = entry->job->spec->wait_for_hosts;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);

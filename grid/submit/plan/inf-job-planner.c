@@ -250,7 +250,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
   request->slots = host->slots;
   request->memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
   request->max_price_ucredits = host->price_ucredits;
-  request->duration_us = MIN ((gint64)spec->time_limit_us, INF_LEASE_MAX_DURATION_US);
+  request->duration_us = MIN (inf_job_get_time_left_us (job), INF_LEASE_MAX_DURATION_US);
   request->step_us = inf_job_get_step_us (job);
   request->program = g_strdup (get_required_program (spec));
   request->task = g_strdup (spec->kind == INF_PROGRAM_BUILTIN ? spec->program : NULL);

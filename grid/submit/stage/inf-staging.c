@@ -146,7 +146,7 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
   prepare.memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
   prepare.checkpoint_files = spec->checkpoint_files;
   prepare.checkpoint_interval_us = spec->checkpoint_interval_us;
-  prepare.time_limit_us = spec->time_limit_us;
+  prepare.time_limit_us = (guint64)inf_job_get_time_left_us (self->driver->job);
   prepare.streams_output = spec->is_attached;
   prepare.shares_folder = !spec->separate_folders && self->driver->job->hosts->len > 1;
   inf_lease_client_prepare_async (client, &prepare, self->driver->cancellable, on_staged,
@@ -204,7 +204,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   if (self->staged)
     send_files (self);
   else if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
-           && self->driver->job->spec->wait_for_hosts
+           && inf_job_waits_for_hosts (self->driver->job)
            && inf_job_driver_get_time_in_state_us (self->driver) < MAX_DISK_WAIT_US)
     {
       g_autofree char *text = g_strdup_printf ("this node's disk is full: %s", error->message);

@@ -89,7 +89,8 @@ test_error_messages (void)
                   "tasks: taskadd, ");
   assert_refused ("{'program': <'taskadd'>, 'nodes': <uint32 0>}", INF_ERROR_INVALID, "nodes");
   assert_refused ("{'program': <'taskadd'>, 'nodes': <uint32 9999>}", INF_ERROR_INVALID, "nodes");
-  assert_refused ("{'program': <'taskadd'>, 'retries': <uint32 99>}", INF_ERROR_INVALID, "retries");
+  assert_refused ("{'program': <'taskadd'>, 'retries': <uint32 9999>}", INF_ERROR_INVALID,
+                  "retries");
   assert_refused ("{'program': <'taskadd'>, 'name': <'../x'>}", INF_ERROR_INVALID, "../x");
   assert_refused ("{'program': <'/a'>, 'name': <''>}", INF_ERROR_INVALID, "'name' cannot be empty");
   assert_refused ("{'program': <'/a'>, 'to': <''>}", INF_ERROR_INVALID, "'to' cannot be empty");
