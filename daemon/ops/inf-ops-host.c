@@ -151,9 +151,12 @@ inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error)
 {
   g_autoptr (InfHostLease) lease = find_lease (op->node, prefix, error);
 
-  if (lease)
-    inf_host_lease_withdraw_async (lease, "the owner stopped it",
-                                   inf_node_get_settings (op->node)->grace_s, inf_op_on_done, op);
+  if (!lease)
+    return;
+  inf_host_admission_refuse_job (inf_node_get_host_service (op->node)->admission,
+                                 inf_host_lease_get_terms (lease)->job_id);
+  inf_host_lease_withdraw_async (lease, "the owner stopped it",
+                                 inf_node_get_settings (op->node)->grace_s, inf_op_on_done, op);
 }
 
 GVariant *

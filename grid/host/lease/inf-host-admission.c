@@ -7,11 +7,20 @@
 
 #include <string.h>
 
+#define STOPPED_JOB_DELAY_US (10 * G_TIME_SPAN_MINUTE)
+
+typedef struct
+{
+  guint8 id[INF_JOB_ID_SIZE_BYTES];
+  gint64 until_us;
+} StoppedJob;
+
 struct _InfHostAdmission
 {
   InfJobContext *context;
   InfLeaseTable *leases;
   InfHostReservations *reservations;
+  GArray *stopped_jobs; /* of StoppedJob */
   InfHostPolicy policy;
   char *paused_reason;
   char *arch;
@@ -128,6 +137,34 @@ inf_host_admission_check_pays (InfHostAdmission *self, const InfPeerId *submitte
                            (int)(blocked_us / G_TIME_SPAN_MINUTE + 1));
 }
 
+/* Refuses a job that the owner has stopped for a while. Its retry would otherwise return at once.
+ */
+void
+inf_host_admission_refuse_job (InfHostAdmission *self, const guint8 *job_id)
+{
+  StoppedJob job = { .until_us = g_get_monotonic_time () + STOPPED_JOB_DELAY_US };
+
+  memcpy (job.id, job_id, sizeof job.id);
+  g_array_append_val (self->stopped_jobs, job);
+}
+
+static gboolean
+check_not_stopped (InfHostAdmission *self, const guint8 *job_id, GError **error)
+{
+  for (guint i = self->stopped_jobs->len; i-- > 0;)
+    {
+      const StoppedJob *job = &g_array_index (self->stopped_jobs, StoppedJob, i);
+
+      if (g_get_monotonic_time () >= job->until_us)
+        g_array_remove_index (self->stopped_jobs, i);
+      else if (memcmp (job->id, job_id, sizeof job->id) == 0)
+        return inf_error_set (
+            error, INF_ERROR_REFUSED,
+            "lease refused: the owner stopped this job less than ten minutes ago");
+    }
+  return TRUE;
+}
+
 static void
 add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *request,
            const InfPeerId *submitter)
@@ -175,6 +212,7 @@ serve_request (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
       = inf_host_reservations_count_ahead (self->reservations, inf_rpc_get_peer_id (call));
   inf_host_policy_complete_request (&self->policy, &request);
   if (!inf_host_admission_check_pays (self, inf_rpc_get_peer_id (call), &error)
+      || !check_not_stopped (self, request.job_id, &error)
       || !inf_host_policy_decide (&self->policy, &state, &request, inf_rpc_get_peer_id (call),
                                   &error))
     {
@@ -361,6 +399,7 @@ inf_host_admission_new (InfJobContext *context, InfLeaseTable *leases)
   g_signal_connect_swapped (leases, "capacity-changed", G_CALLBACK (inf_host_reservations_offer),
                             self->reservations);
   g_signal_connect (context->links, "link-down", G_CALLBACK (on_link_down), self);
+  self->stopped_jobs = g_array_new (FALSE, FALSE, sizeof (StoppedJob));
   inf_rpc_add_handler (context->links, &inf_method_lease_request, on_request, self, NULL);
   inf_rpc_add_handler (context->links, &inf_method_lease_ask_owner, on_ask_owner, self, NULL);
   inf_rpc_add_handler (context->links, &inf_method_lease_extend, on_extend, self, NULL);
@@ -374,6 +413,7 @@ inf_host_admission_free (InfHostAdmission *self)
   g_signal_handlers_disconnect_by_data (self->context->links, self);
   g_signal_handlers_disconnect_by_data (self->leases, self->reservations);
   inf_host_reservations_free (self->reservations);
+  g_array_unref (self->stopped_jobs);
   g_free (self->paused_reason);
   g_free (self->arch);
   g_free (self->open_mpi_version);

@@ -29,6 +29,7 @@ void inf_host_admission_set_machine (InfHostAdmission *admission, const char *ar
 void inf_host_admission_set_approval_func (InfHostAdmission *admission, InfLeaseApprovalFunc func,
                                            gpointer user_data);
 void inf_host_admission_serve_request (InfHostAdmission *admission, InfRpcCall *call);
+void inf_host_admission_refuse_job (InfHostAdmission *admission, const guint8 *job_id);
 void inf_host_admission_set_draining (InfHostAdmission *admission, gboolean is_draining);
 guint inf_host_admission_get_slots_used (InfHostAdmission *admission);
 const InfHostPolicy *inf_host_admission_get_policy (InfHostAdmission *admission);
