@@ -6,7 +6,7 @@
 
 #define FORMAT 1
 #define MAX_ARGS 65536
-#define MAX_HOSTS 4096 /* hosts in one manifest, counting all attempts */
+#define MAX_HOSTS 250000 /* hosts in one manifest, counting all attempts */
 
 typedef InfResultManifest Manifest;
 typedef InfResultManifestHost Host;

@@ -280,6 +280,7 @@ static gboolean
 read_requeue (Reader *reader, const char *value, GError **error)
 {
   reader->wanted->retries = reader->wanted->retries ?: INF_JOB_SPEC_DEFAULT_RETRIES;
+  reader->wanted->requeue = TRUE;
   reader->wanted->has_retries = TRUE;
   return TRUE;
 }
@@ -288,6 +289,7 @@ static gboolean
 read_no_requeue (Reader *reader, const char *value, GError **error)
 {
   reader->wanted->retries = 0;
+  reader->wanted->requeue = FALSE;
   reader->wanted->has_retries = TRUE;
   return TRUE;
 }

@@ -16,6 +16,7 @@ typedef struct
   char *export_list;
   char *partition; /* ignored */
   gboolean requeues;
+  gboolean never_requeues;
   gboolean internet;
   gboolean is_waiting;
 

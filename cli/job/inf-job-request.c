@@ -138,6 +138,28 @@ apply_script (InfJobSpec *spec, const char *working_dir, GError **error)
   return TRUE;
 }
 
+static gboolean
+apply_requeue (const InfJobOptions *options, InfJobSpec *spec, GError **error)
+{
+  gboolean has_count = inf_record_options_get (&options->fields, "retries") != NULL;
+
+  if (!options->requeues && !options->never_requeues)
+    return TRUE;
+  if (options->never_requeues && (options->requeues || (has_count && spec->retries > 0)))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "--no-requeue cannot be combined with --requeue or --retries");
+      return FALSE;
+    }
+  spec->requeue = options->requeues;
+  spec->has_retries = TRUE;
+  if (options->never_requeues)
+    spec->retries = 0;
+  else if (!has_count) /* This keeps a number from the script or the job file. */
+    spec->retries = spec->retries ?: INF_JOB_SPEC_DEFAULT_RETRIES;
+  return TRUE;
+}
+
 /**
  * inf_job_request_override:
  * @spec: from a job file
@@ -163,14 +185,7 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
     return FALSE;
   if (!is_task)
     set_working_dir (spec, working_dir);
-  /* This keeps a number from the script or the job file. */
-  if (options->requeues && spec->retries == 0
-      && !inf_record_options_get (&options->fields, "retries"))
-    {
-      spec->retries = INF_JOB_SPEC_DEFAULT_RETRIES;
-      spec->has_retries = TRUE;
-    }
-  return TRUE;
+  return apply_requeue (options, spec, error);
 }
 
 /**

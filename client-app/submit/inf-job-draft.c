@@ -86,6 +86,25 @@ activates_software (InfJobDraft *self)
          && !inf_job_field_is_on (inf_job_draft_get (self, "no-software"));
 }
 
+/* Returns whether repeating the built-in task could do harm, as with a POST request. */
+static gboolean
+has_side_effects (InfJobDraft *self)
+{
+  const InfTask *task = inf_job_draft_get_task (self);
+  g_auto (GStrv) args = NULL;
+
+  for (guint i = 0; task && i < task->parameters->len; i++)
+    {
+      const InfTaskParameter *parameter = task->parameters->pdata[i];
+      const char *text = inf_job_draft_get (self, parameter->id);
+
+      if (parameter->has_side_effects && !g_str_equal (text, parameter->initial))
+        return TRUE;
+    }
+  return task && g_shell_parse_argv (inf_job_draft_get (self, "args"), NULL, &args, NULL)
+         && inf_task_has_side_effects (task, args);
+}
+
 static guint
 count_inputs (InfJobDraft *self)
 {
@@ -593,6 +612,8 @@ inf_job_draft_get (InfJobDraft *self, const char *field)
     return inf_activation_get_prefix ((const char *const *)self->form->environment) ?: "";
   if (g_str_equal (field, "internet") && task && task->uses_internet)
     return "*";
+  if (g_str_equal (field, "retries") && !has_side_effects (self))
+    return G_STRINGIFY (INF_JOB_SPEC_DEFAULT_RETRIES);
   return g_str_equal (field, "time-limit-us") ? DEFAULT_MINUTES : "";
 }
 
@@ -931,6 +952,11 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
       if (task->uses_internet && spec->has_internet)
         set_value (self, "internet", spec->internet ?: "");
     }
+  /* Unlike in the spec, 0 is not the default in the form. */
+  if (spec->has_retries && spec->retries == 0)
+    set_value (self, "retries", "0");
+  else if (spec->retries == INF_JOB_SPEC_DEFAULT_RETRIES && !has_side_effects (self))
+    g_hash_table_remove (self->form->values, "retries");
   if (spec->needs_stdin)
     set_value (self, "needs-stdin", "true");
   update (self);

@@ -7,6 +7,7 @@
 #include "discovery/identity/inf-signed.h"
 #include "grid/job/inf-output-filter.h"
 #include "grid/lease/inf-lease-outputs.h"
+#include "grid/submit/collect/inf-job-parts.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-notice.h"
@@ -15,6 +16,10 @@
 #include <gio/gunixinputstream.h>
 #include <string.h>
 #include <unistd.h>
+
+/* The manifest has the signed lists of only this many hosts of earlier attempts, to limit its size.
+ */
+#define MAX_EARLIER_STATEMENTS 256
 
 /* Builds a job's result from the output files of its hosts. Each host's file list is saved in
  * the job store when it arrives, so a killed node can resume. When the job is otherwise
@@ -226,6 +231,46 @@ release_outputs (InfResultWriter *self, InfJob *job)
   g_hash_table_foreach_remove (self->copy_pins, is_of_job, job->id_text);
 }
 
+/* Moves the pins of @job from @table to @stolen. */
+static void
+steal_pins (GHashTable *table, const InfJob *job, GPtrArray *stolen)
+{
+  GHashTableIter iter;
+  gpointer key, pins;
+
+  g_hash_table_iter_init (&iter, table);
+  while (g_hash_table_iter_next (&iter, &key, &pins))
+    if (is_of_job (key, pins, job->id_text))
+      {
+        g_hash_table_iter_steal (&iter);
+        g_ptr_array_add (stolen, pins);
+        g_free (key);
+      }
+}
+
+static void
+prune_outputs (InfResultWriter *self, InfJob *job)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GPtrArray) old = g_ptr_array_new ();
+  g_autoptr (GPtrArray) parts
+      = inf_job_parts_prune (self->job_store, job, &error)
+            ? inf_job_store_list_parts (self->job_store, job->id_text, &error)
+            : NULL;
+
+  if (!parts)
+    {
+      g_message ("cannot free the old checkpoints of job %s: %s", job->name, error->message);
+      return;
+    }
+  steal_pins (self->pins, job, old);
+  steal_pins (self->copy_pins, job, old);
+  for (guint i = 0; i < parts->len; i++)
+    pin_earlier (self, parts->pdata[i]);
+  for (guint i = 0; i < old->len; i++)
+    inf_db_when_saved (free_when_saved, old->pdata[i]);
+}
+
 static gboolean
 has_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host)
 {
@@ -251,6 +296,10 @@ put_part (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfJobPart
   if (!inf_job_store_put_part (self->job_store, &part, error))
     return FALSE;
   pin (self, &part, outputs);
+  g_autoptr (GError) problem = NULL;
+  if (inf_job_spec_resumes (job->spec) && outputs->files->len > 0
+      && !inf_job_parts_review (self->job_store, job, &problem))
+    g_message ("cannot compare the checkpoints of job %s: %s", job->name, problem->message);
   return TRUE;
 }
 
@@ -478,6 +527,15 @@ has_match (const Writing *writing)
           && inf_output_filter_has_match (writing->spec, outputs))
         return TRUE;
     }
+  for (guint i = 0;
+       writing->spec->outputs[0] && writing->spec->requeue && i < writing->earlier->len; i++)
+    {
+      g_autoptr (InfFileList) outputs
+          = inf_job_part_decode (writing->earlier->pdata[i], writing->spec, NULL);
+
+      if (outputs && inf_output_filter_has_match (writing->spec, outputs))
+        return TRUE;
+    }
   return FALSE;
 }
 
@@ -634,7 +692,7 @@ list_removed (const Writing *writing, const GPtrArray *parts, GHashTable *remove
 
       for (guint k = 0; list && k < list->removed->len; k++)
         if (parts == writing->parts
-            || inf_job_spec_is_checkpoint_file (writing->spec, list->removed->pdata[k]))
+            || inf_job_spec_carries_over (writing->spec, list->removed->pdata[k]))
           g_hash_table_add (removed, g_strdup (list->removed->pdata[k]));
     }
 }
@@ -820,7 +878,7 @@ describe_earlier_host (InfJob *job, GPtrArray *parts, guint index, InfResultMani
 
   entry->slots = host ? host->slots : 0;
   entry->spent_ucredits = host && !is_repeated ? host->spent_ucredits : 0;
-  entry->statement = g_bytes_ref (part->statement);
+  entry->statement = index < MAX_EARLIER_STATEMENTS ? g_bytes_ref (part->statement) : NULL;
 }
 
 /* Reports the hosts whose output files were not downloaded, as after a cancellation. If a host is
@@ -871,7 +929,7 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
   writing->spec = inf_record_ref (job->spec);
   writing->notice = g_string_new (job->run.notice);
   report_abandoned_outputs (job, writing);
-  if (earlier->len > 0)
+  if (earlier->len > 0 && !job->spec->requeue)
     inf_result_notice_add (writing->notice,
                            "Warning: the job took %u attempts. Only checkpoint files were carried "
                            "over, so other files may lack the output of earlier attempts.",
@@ -915,6 +973,7 @@ inf_result_writer_get_store (InfResultWriter *writer)
                               .has_outputs = has_outputs,
                               .add_outputs = take_outputs,
                               .set_checkpoint = set_checkpoint,
+                              .prune_outputs = prune_outputs,
                               .release_outputs = release_outputs,
                               .save = save_result,
                               .has_result = has_result,

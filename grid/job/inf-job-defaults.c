@@ -9,10 +9,6 @@
 
 /* The defaults of a job spec that depend on its other fields, or on its built-in task. */
 
-/* The default number of retries for a job with checkpoint files. Such a job retries by default,
- * because only a retry can use its checkpoint. */
-#define RETRIES_WITH_CHECKPOINT_FILES 3
-
 static gboolean
 refuse_task (const char *program, const InfTaskCatalog *tasks, GError **error)
 {
@@ -207,9 +203,9 @@ inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **e
     spec->wait_for_hosts = FALSE;
   if (!spec->checkpoint_files[0] && task && task->checkpoint_files)
     inf_set_strv (&spec->checkpoint_files, g_strsplit (task->checkpoint_files, ";", 1));
-  if (!spec->has_retries && spec->checkpoint_files[0]
+  if (!spec->has_retries && (!spec->is_attached || inf_job_spec_resumes (spec))
       && !(task && inf_task_has_side_effects (task, spec->args)))
-    spec->retries = RETRIES_WITH_CHECKPOINT_FILES;
+    spec->retries = INF_JOB_SPEC_DEFAULT_RETRIES;
   spec->has_kind = spec->has_nodes = spec->has_slots = spec->has_retries = TRUE;
   spec->has_separate_folders = spec->separate_folders;
   if (!complete_internet (spec, task, error) || !inf_job_spec_check (spec, error)

@@ -487,6 +487,17 @@ inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **err
       INF_DB_INT (part->kind == INF_JOB_PART_COPY));
 }
 
+/* Undoes inf_job_store_put_part(). */
+gboolean
+inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **error)
+{
+  return inf_db_execute (
+      store->db, error,
+      "DELETE FROM parts WHERE job = ?1 AND host = ?2 AND round = ?3 AND is_copy = ?4",
+      INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->round),
+      INF_DB_INT (part->kind == INF_JOB_PART_COPY));
+}
+
 /**
  * inf_job_store_get_statement:
  * @job: must have hosts
@@ -592,10 +603,11 @@ choose_checkpoint (GPtrArray *parts, const InfJob *job, guint round, gboolean *h
   for (guint i = 0; i < parts->len; i++)
     {
       InfJobPart *part = parts->pdata[i];
-      const InfJobHost *host = inf_job_part_find_host (part, job->past_hosts);
 
       if (part->round != round || part->kind == INF_JOB_PART_PLAIN)
         continue;
+      const InfJobHost *host = inf_job_part_find_host (part, job->hosts)
+                                   ?: inf_job_part_find_host (part, job->past_hosts);
       if (part->kind == INF_JOB_PART_COPY)
         copy = part;
       else if (host && host->index == FIRST_HOST_INDEX)
@@ -630,22 +642,29 @@ compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
  *
  * Returns: (transfer full) (nullable) (element-type InfJobPart): each host's list of output files
  *   from the job's earlier attempts, latest attempt first and then in host order. The array is
- *   empty for a job without checkpoint files. Read the lists with inf_job_part_decode()
+ *   empty unless inf_job_spec_resumes(). Read the lists with inf_job_part_decode()
  */
 GPtrArray *
 inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error)
 {
-  if (!job->spec->checkpoint_files[0])
+  return inf_job_store_list_parts_before (store, job, job->round, error);
+}
+
+/* Like inf_job_store_list_earlier_parts(), for an attempt that starts in @round. */
+GPtrArray *
+inf_job_store_list_parts_before (InfJobStore *store, InfJob *job, guint round, GError **error)
+{
+  if (!inf_job_spec_resumes (job->spec))
     return g_ptr_array_new ();
   GPtrArray *parts = inf_job_store_list_parts (store, job->id_text, error);
   if (!parts)
     return NULL;
   g_ptr_array_sort_with_data (parts, compare_parts, job->past_hosts);
-  while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round == job->round)
+  while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round >= round)
     g_ptr_array_remove_index (parts, 0);
   gboolean has_complete = FALSE;
-  for (guint round = 0; round < job->round; round++)
-    choose_checkpoint (parts, job, round, &has_complete);
+  for (guint earlier = 0; earlier < round; earlier++)
+    choose_checkpoint (parts, job, earlier, &has_complete);
   return parts;
 }
 

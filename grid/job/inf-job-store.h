@@ -79,6 +79,9 @@ char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
 GBytes *inf_job_store_get_statement (InfJobStore *store, const InfJob *job, gboolean is_copy);
 gboolean inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error);
+gboolean inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **error);
+GPtrArray *inf_job_store_list_parts_before (InfJobStore *store, InfJob *job, guint round,
+                                            GError **error);
 GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error);
 GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);
 

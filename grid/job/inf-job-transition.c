@@ -176,7 +176,13 @@ static void
 archive_hosts (InfJob *job)
 {
   for (guint i = 0; i < job->hosts->len; i++)
-    g_ptr_array_add (job->past_hosts, inf_record_ref (job->hosts->pdata[i]));
+    {
+      InfJobHost *host = job->hosts->pdata[i];
+
+      /* Only a held lease is needed, and these would fill the record after many attempts. */
+      g_clear_pointer (&host->signed_lease, g_bytes_unref);
+      g_ptr_array_add (job->past_hosts, inf_record_ref (host));
+    }
   g_ptr_array_set_size (job->hosts, 0);
   prune_past_hosts (job);
 }

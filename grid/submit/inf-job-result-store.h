@@ -18,6 +18,7 @@ typedef struct _InfResultWriter InfResultWriter;
  * @add_outputs: records a host's output files, which are verified objects in the store, and its
  *   signed list of them. The host deletes its copy afterwards. Hosts are added in any order
  * @set_checkpoint: likewise records a copy of the checkpoint files, in place of the round's last
+ * @prune_outputs: frees the files of earlier attempts that later ones have replaced
  * @save: builds the result from the recorded outputs. The task (transfer full) returns %TRUE when
  *   the result is on disk, or an error
  * @release_outputs: deletes the output files of a job whose result was not saved
@@ -35,6 +36,7 @@ typedef struct
                            InfFileList *outputs, GBytes *statement, GError **error);
   gboolean (*set_checkpoint) (InfResultWriter *writer, InfJob *job, InfFileList *files,
                               GBytes *statement, GError **error);
+  void (*prune_outputs) (InfResultWriter *writer, InfJob *job);
   void (*save) (InfResultWriter *writer, InfJob *job, GTask *task);
   void (*release_outputs) (InfResultWriter *writer, InfJob *job);
   gboolean (*has_result) (InfResultWriter *writer, const char *name);

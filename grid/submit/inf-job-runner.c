@@ -136,6 +136,8 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       inf_job_hosts_clear (self->hosts);
       break;
     case INF_JOB_ACTION_STAGE:
+      if (driver->job->attempt > 1)
+        self->result_store.prune_outputs (self->result_store.writer, driver->job);
       self->staging = inf_staging_start (self->hosts, action->round, self->leaser->software);
       break;
     case INF_JOB_ACTION_CHECK:

@@ -69,7 +69,7 @@ def drive(infinity_host, infinity, payload):
             app.await_window()
         with steps.step("accepts a request from its notification"):
             lab.infinity_on("oak", "host", "set", "--submitters", "ask")
-            lab.infinity_on("elm", "submit", "--name", "visit", "--nodes", "1", "--input", payload,
+            lab.infinity_on("elm", "submit", "--no-requeue", "--name", "visit", "--nodes", "1", "--input", payload,
                             payload, "wait")
             notices.press(await_request(app, notices), "Accept")
         with steps.step("shows the job that arrives"):

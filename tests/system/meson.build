@@ -82,6 +82,7 @@ system_tests = {
   'inf-peers': [],
   'inf-queue': [],
   'inf-refusal': [],
+  'inf-requeue': [],
   'inf-retention': [],
   'inf-run': [],
   'inf-search': [],
@@ -107,6 +108,7 @@ longest = ['inf-accounts', 'inf-batch-steps', 'inf-chat', 'inf-cluster', 'inf-cr
   'inf-killed', 'inf-run', 'inf-search', 'inf-usage']
 # Tests that a plain ./dev test skips.
 long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
+  'inf-requeue',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-retention', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked', 'inf-address-change', 'inf-clone']

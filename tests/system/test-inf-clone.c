@@ -88,8 +88,8 @@ test_copy_yields_and_enrolls (void)
 
   clone_elm (grid);
   start_until (grid, "elm", "connected");
-  g_autofree char *job
-      = grid_submit (grid, "oak", "--host", "elm", "--no-software", "/bin/sleep", "1000", NULL);
+  g_autofree char *job = grid_submit (grid, "oak", "--no-requeue", "--host", "elm", "--no-software",
+                                      "/bin/sleep", "1000", NULL);
   grid_await_state (grid, "oak", job, "running");
   start_until (grid, "ash", "cloned");
   grid_refused (grid, 125, "copy of another node", "ash", "run", "/bin/true", NULL);
@@ -112,8 +112,8 @@ test_copy_starts_first (void)
   clone_elm (grid);
   start_until (grid, "ash", "connected");
   run_on (grid, "elm");
-  g_autofree char *job
-      = grid_submit (grid, "ash", "--host", "oak,elm", "--no-software", "/bin/sleep", "1000", NULL);
+  g_autofree char *job = grid_submit (grid, "ash", "--no-requeue", "--host", "oak,elm",
+                                      "--no-software", "/bin/sleep", "1000", NULL);
   grid_await_state (grid, "ash", job, "running");
   start_until (grid, "elm", "connected");
   start_until (grid, "ash", "cloned");

@@ -344,7 +344,7 @@ test_income_is_sampled_once (void)
 
   grid_assert_prints_on (grid, "elm", "\"$root\"/tests/system/grid-app sample >/dev/null 2>&1 &",
                          "");
-  g_autofree char *job = grid_submit (grid, "oak", payload, "wait", NULL);
+  g_autofree char *job = grid_submit (grid, "oak", "--no-requeue", payload, "wait", NULL);
   grid_poll (has_earned_for_5_s, grid, GRID_TIMEOUT_MS, "elm has earned credits");
   grid_signal_node (grid, "oak", SIGSTOP);
   grid_must (grid, "elm", "disconnect", "--stop", NULL);

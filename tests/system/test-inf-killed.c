@@ -184,8 +184,8 @@ test_host_reclaimed_after_exit (void)
 static void
 test_host_stopped_while_running (void)
 {
-  g_autofree char *job
-      = grid_submit (grid, "oak", "--host", "elm", "--to", "/tmp/saved", payload, "save", NULL);
+  g_autofree char *job = grid_submit (grid, "oak", "--no-requeue", "--host", "elm", "--to",
+                                      "/tmp/saved", payload, "save", NULL);
 
   grid_await_waiting (grid, job, 1);
   grid_must (grid, "elm", "daemon", "stop", NULL);

@@ -197,7 +197,8 @@ test_host_out_of_space (void)
 
   grid_must (grid, "elm", "host", "set", "--disk", "50M", NULL);
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "truncate -s 60M /tmp/input", NULL), ==, 0);
-  job = grid_submit (grid, "oak", "--input", "/tmp/input", payload, "output", "1", NULL);
+  job = grid_submit (grid, "oak", "--no-requeue", "--input", "/tmp/input", payload, "output", "1",
+                     NULL);
   g_assert_cmpint (await_end (grid, job), !=, 0);
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
   g_assert_nonnull (strstr (grid_text (shown, "reason"), "allowed for jobs"));

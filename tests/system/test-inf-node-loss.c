@@ -23,7 +23,7 @@ start_on_elm_and_ash (void)
 
   grid_set_hosting (grid, "fir", FALSE);
   paid_before = grid_credits (grid, "oak", "paid");
-  job = grid_submit (grid, "oak", "--nodes", "2", payload, "wait", NULL);
+  job = grid_submit (grid, "oak", "--no-requeue", "--nodes", "2", payload, "wait", NULL);
   grid_await_waiting (grid, job, 2);
   return job;
 }

@@ -12,7 +12,7 @@ static char *payload;
 static char *
 start_and_cut (const char *program, const char *verb)
 {
-  char *job = grid_submit (grid, "oak", "--host", "elm,ash", program, verb, NULL);
+  char *job = grid_submit (grid, "oak", "--no-requeue", "--host", "elm,ash", program, verb, NULL);
 
   grid_await_waiting (grid, job, 2);
   g_assert_true (inf_lab_cut (grid->lab, "ash", NULL));

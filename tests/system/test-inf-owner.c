@@ -13,7 +13,7 @@ static char *payload;
 static char *
 run_here (void)
 {
-  g_autofree char *job = grid_submit (grid, "oak", payload, "wait", NULL);
+  g_autofree char *job = grid_submit (grid, "oak", "--no-requeue", payload, "wait", NULL);
 
   grid_await_waiting (grid, job, 1);
   return g_steal_pointer (&job);
@@ -116,7 +116,8 @@ test_history_survives_a_crash (void)
 static void
 test_a_program_saves_before_it_is_stopped (void)
 {
-  g_autofree char *job = grid_submit (grid, "oak", "--to", "/tmp/saved", payload, "save", NULL);
+  g_autofree char *job
+      = grid_submit (grid, "oak", "--no-requeue", "--to", "/tmp/saved", payload, "save", NULL);
   g_autofree char *saved = NULL;
 
   grid_await_waiting (grid, job, 1);

@@ -171,7 +171,8 @@ test_interrupted_job_is_billed_for_its_time (void)
 {
   gint64 before_ucredits = grid_credits (grid, "oak", "balance");
   gint64 start_us = g_get_monotonic_time ();
-  g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", payload, "wait", NULL);
+  g_autofree char *job
+      = grid_submit (grid, "oak", "--no-requeue", "--host", "elm", payload, "wait", NULL);
 
   grid_await_waiting (grid, job, 1);
   grid_poll (has_earned, (gpointer) "elm", GRID_TIMEOUT_MS, "the host has recorded some time");
@@ -195,7 +196,8 @@ test_interrupted_job_is_billed_for_its_time (void)
 static void
 test_altered_state_is_rejected (void)
 {
-  g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", payload, "wait", NULL);
+  g_autofree char *job
+      = grid_submit (grid, "oak", "--no-requeue", "--host", "elm", payload, "wait", NULL);
 
   await_on_elm ("test -s */started");
   kill_node ("oak");
@@ -214,8 +216,8 @@ test_altered_state_is_rejected (void)
 static char *
 leave_evictable_results (void)
 {
-  char *job = grid_submit (grid, "ash", "--no-software", "--host", "elm", "/bin/sh", "-c",
-                           "head -c 4M /dev/urandom >kept; sleep 1000", NULL);
+  char *job = grid_submit (grid, "ash", "--no-requeue", "--no-software", "--host", "elm", "/bin/sh",
+                           "-c", "head -c 4M /dev/urandom >kept; sleep 1000", NULL);
 
   await_on_elm ("test -s */started");
   kill_node ("ash");
@@ -278,8 +280,9 @@ test_dht_is_unavailable (void)
 static char *
 submit_and_leave (void)
 {
-  char *job = grid_submit (grid, "oak", "--host", "elm,ash", "--to", "/tmp/both", "sh", "-c",
-                           "test $INFINITY_HOST = ash && exit\n" GATE "echo 42 >answer", NULL);
+  char *job
+      = grid_submit (grid, "oak", "--no-requeue", "--host", "elm,ash", "--to", "/tmp/both", "sh",
+                     "-c", "test $INFINITY_HOST = ash && exit\n" GATE "echo 42 >answer", NULL);
 
   grid_await_waiting (grid, job, 1);
   await_on_elm ("test -s */started");

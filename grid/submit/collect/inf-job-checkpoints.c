@@ -116,6 +116,8 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       inf_checkpoint_files_free (self->latest);
       self->latest = g_steal_pointer (&files);
+      if (self->driver->job->state == INF_JOB_COLLECTING)
+        inf_job_set_checkpoint_warning (self->driver->job, NULL);
     }
   if (error)
     g_task_return_error (task, error);
@@ -230,15 +232,18 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!g_task_propagate_boolean (G_TASK (result), &error))
-    warn_of_error (INF_JOB_CHECKPOINTS (source), error);
-  g_task_return_boolean (task, TRUE);
+  if (g_task_propagate_boolean (G_TASK (result), &error))
+    {
+      g_task_return_boolean (task, TRUE);
+      return;
+    }
+  warn_of_error (INF_JOB_CHECKPOINTS (source), error);
+  g_task_return_error (task, g_steal_pointer (&error));
 }
 
 /**
  * inf_job_checkpoints_collect_async:
  * @client: a client that has received its host's list of outputs
- * @callback: need not finish the result, because a failure only causes a warning
  *
  * Downloads the host's copy of the checkpoint, if the attempt has failed and the copy is new.
  */
@@ -262,4 +267,11 @@ inf_job_checkpoints_collect_async (InfJobCheckpoints *self, InfLeaseClient *clie
       = g_task_new (self, self->driver->cancellable, on_collected, g_steal_pointer (&task));
   g_task_set_task_data (receiving, g_new0 (guint64, 1), g_free);
   receive (receiving, inf_lease_client_get_endpoint (client), outputs->checkpoint, on_progress);
+}
+
+/* A failure has already been recorded as the job's checkpoint warning. */
+gboolean
+inf_job_checkpoints_collect_finish (GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
 }

@@ -13,3 +13,4 @@ InfJobCheckpoints *inf_job_checkpoints_new (InfJobDriver *driver,
 void inf_job_checkpoints_serve_offer (InfJobCheckpoints *self, InfRpcCall *call);
 void inf_job_checkpoints_collect_async (InfJobCheckpoints *self, InfLeaseClient *client,
                                         GAsyncReadyCallback callback, gpointer user_data);
+gboolean inf_job_checkpoints_collect_finish (GAsyncResult *result, GError **error);

@@ -10,6 +10,7 @@
 #define RETRY_MS 2000
 #define MAX_DISK_WAIT_US G_TIME_SPAN_HOUR
 #define MAX_HOST_RESTARTS 3
+#define MAX_CHECKPOINT_RETRIES 10
 
 typedef struct
 {
@@ -22,6 +23,7 @@ typedef struct
   InfFileList *outputs; /* NULL until downloaded */
   GAsyncResult *result; /* keeps the downloaded files in the store */
   guint n_host_restarts;
+  guint n_checkpoint_retries;
 } Collector;
 
 static void
@@ -79,6 +81,28 @@ is_result_complete (Collector *self)
   return outputs && outputs->is_end_confirmed;
 }
 
+/* The host deletes a failed attempt's checkpoint when the lease closes, so one error must not end
+ * the download. Returns: whether it will be repeated, which takes ownership of @self */
+static gboolean
+retry_checkpoint (Collector *self, const GError *error)
+{
+  const InfJob *job = self->driver->job;
+
+  if (!inf_job_driver_is_at (self->driver, self->round, INF_JOB_COLLECTING)
+      || !inf_job_spec_resumes (job->spec) || job->run.outcome != INF_JOB_OUTCOME_RETRY
+      || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID)
+      || (inf_error_is_not_found (error) && !inf_lease_client_get_statement (self->client))
+      || self->n_checkpoint_retries++ >= MAX_CHECKPOINT_RETRIES)
+    return FALSE;
+  /* A host that has restarted must list its files again. */
+  g_clear_pointer (&self->outputs, inf_file_list_unref);
+  inf_lease_client_refresh_endpoint (self->client);
+  retry_later (self,
+               g_strdup_printf ("cannot download the checkpoint from %s, retrying: %s",
+                                inf_lease_client_get_host_name (self->client), error->message));
+  return TRUE;
+}
+
 /* Handles a failed download, and takes ownership of @self. A timeout counts as an unreachable host,
  * even if the connection has not failed yet. */
 static void
@@ -116,6 +140,8 @@ collect_failed (Collector *self, const GError *error)
                                     inf_lease_client_get_host_name (self->client), error->message));
       return;
     }
+  if (retry_checkpoint (self, error))
+    return;
   inf_job_driver_handle (self->driver, &event);
   collector_free (self);
 }
@@ -145,7 +171,10 @@ record_outputs (Collector *self)
 static void
 on_checkpoint_collected (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  collect (user_data);
+  g_autoptr (GError) error = NULL;
+
+  if (inf_job_checkpoints_collect_finish (result, &error) || !retry_checkpoint (user_data, error))
+    collect (user_data);
 }
 
 static void
@@ -166,7 +195,7 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
       collect_failed (self, error);
       return;
     }
-  self->result = g_object_ref (result);
+  g_set_object (&self->result, result);
   inf_job_checkpoints_collect_async (self->checkpoints, self->client, on_checkpoint_collected,
                                      self);
 }

@@ -95,7 +95,8 @@ choose (gpointer data, InfCopy *copy, GError **ret_error)
       return FALSE;
     }
   collect->has_match = inf_output_filter_has_match (collect->spec, all);
-  collect->wanted = inf_output_filter_apply (collect->spec, all, TRUE);
+  /* Until all hosts have delivered, the job can still be requeued, and then needs every file. */
+  collect->wanted = inf_output_filter_apply (collect->spec, all, !collect->spec->requeue);
   if (collect->spec->outputs[0] && !collect->has_match
       && (collect->wanted->files->len < all->files->len
           || collect->wanted->n_missing < all->n_missing))

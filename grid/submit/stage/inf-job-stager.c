@@ -77,7 +77,7 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
       const InfTreeEntry *left = outputs->files->pdata[i];
       InfTreeEntry *file = g_hash_table_lookup (entries, left->path);
 
-      if (!inf_job_spec_is_checkpoint_file (hashing->spec, left->path)
+      if (!inf_job_spec_carries_over (hashing->spec, left->path)
           || g_str_equal (left->path, hashing->staged->program_path))
         continue;
       if (file)
@@ -102,7 +102,7 @@ drop_removed (const InfJobSpec *spec, InfFileList *list, guint round, GHashTable
       const char *path = ((InfTreeEntry *)list->files->pdata[i])->path;
 
       if (GPOINTER_TO_UINT (g_hash_table_lookup (removals, path)) > round
-          && inf_job_spec_is_checkpoint_file (spec, path))
+          && inf_job_spec_carries_over (spec, path))
         g_ptr_array_remove_index_fast (list->files, i);
     }
 }

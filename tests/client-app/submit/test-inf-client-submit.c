@@ -483,7 +483,7 @@ test_advanced_options (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (can_run (fixture));
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
                             "'max-price-ucredits': <uint64 3600000>"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "no retries · 3 other settings"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "3 retries · 3 other settings"));
 
   GtkWidget *row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Allowed Nodes");
   GtkMenuButton *select = GTK_MENU_BUTTON (inf_gui_test_find (row, GTK_TYPE_MENU_BUTTON, NULL));

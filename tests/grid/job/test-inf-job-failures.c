@@ -57,6 +57,48 @@ test_gives_up_waiting_after_a_week (void)
 }
 
 static void
+test_time_switched_off_is_not_waiting (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, TRUE);
+  job_fixture_advance (&f, INF_JOB_PLANNING);
+  impossible (&f);
+  inf_job_shift_times (f.job, -9 * G_TIME_SPAN_DAY);
+  job_fixture_restart (&f);
+  job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL);
+  impossible (&f);
+  job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL);
+  assert_state (&f, "queued");
+}
+
+/* The host claims a newer checkpoint, and a day of work, in every attempt. */
+static void
+test_invented_checkpoints_end (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 2, FALSE);
+  f.job->spec->requeue = TRUE;
+  f.job->spec->time_limit_us = INF_JOB_SPEC_MAX_TIME_US;
+  while (f.job->state < INF_JOB_SAVING && f.job->attempt < 2000)
+    {
+      job_fixture_advance (&f, INF_JOB_RUNNING);
+      f.now_us += G_TIME_SPAN_SECOND;
+      job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "ash", NULL);
+      job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+      inf_job_set_newer_checkpoint (f.job, TRUE, G_TIME_SPAN_DAY);
+      job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "oak");
+      job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
+    }
+  job_fixture_restart (&f);
+  g_assert_cmpuint (f.job->attempt, ==, 1002);
+  g_assert_cmpuint (f.job->past_hosts->len, ==, 2 * 1001);
+  g_assert_cmpint (f.job->kept_us, >=, 1002 * G_TIME_SPAN_SECOND);
+  g_assert_cmpint (f.job->kept_us, <, G_TIME_SPAN_HOUR);
+}
+
+static void
 test_refused_lease_releases_the_others_and_replans (void)
 {
   g_auto (JobFixture) f;
@@ -695,6 +737,8 @@ main (int argc, char **argv)
   g_test_add_func ("/job/host-stops-after-exit", test_host_stops_the_job_after_the_program_exited);
   g_test_add_func ("/job/waits-for-hosts", test_waits_for_hosts_when_asked_to);
   g_test_add_func ("/job/gives-up-waiting", test_gives_up_waiting_after_a_week);
+  g_test_add_func ("/job/switched-off", test_time_switched_off_is_not_waiting);
+  g_test_add_func ("/job/invented-checkpoints", test_invented_checkpoints_end);
   g_test_add_func ("/job/refused-lease", test_refused_lease_releases_the_others_and_replans);
   g_test_add_func ("/job/several-refusals", test_gives_up_after_a_few_refusals);
   g_test_add_func ("/job/unresponsive-host", test_unresponsive_host_is_released);

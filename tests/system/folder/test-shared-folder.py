@@ -58,7 +58,8 @@ class Trial:
         return self.infinity("run", "--wait", *self.options(n_hosts), *args)
 
     def submit(self, n_hosts, *args):
-        self.job = self.infinity("submit", *self.options(n_hosts), *args).strip()
+        retries = [] if "--checkpoint-files" in args else ["--no-requeue"]
+        self.job = self.infinity("submit", *retries, *self.options(n_hosts), *args).strip()
 
     def program(self, path):
         shutil.copy(path, self.folder)

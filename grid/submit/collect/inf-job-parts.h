@@ -1,0 +1,8 @@
+#pragma once
+
+#include "grid/job/inf-job-store.h"
+
+/* Compares the stored output lists (see #InfJobPart) of a job's attempts. */
+
+gboolean inf_job_parts_review (InfJobStore *store, InfJob *job, GError **error);
+gboolean inf_job_parts_prune (InfJobStore *store, InfJob *job, GError **error);
