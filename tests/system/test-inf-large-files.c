@@ -319,6 +319,17 @@ test_slow_source_is_bypassed (void)
   g_free (transfer.from);
 }
 
+/* Hashing gibibytes can take longer than the usual timeout of a command. */
+static void
+await_success (InfLabProcess *process)
+{
+  int status;
+
+  g_assert_true (inf_lab_process_wait (process, SLOW_TIMEOUT_MS, &status, NULL));
+  g_assert_cmpint (status, ==, 0);
+  inf_lab_process_free (process);
+}
+
 static void
 test_five_sparse_gibibytes (void)
 {
@@ -327,10 +338,12 @@ test_five_sparse_gibibytes (void)
   g_assert_cmpint (
       lab_fixture_sh (grid->lab, "oak", "truncate -s 5G /tmp/hole && echo end >> /tmp/hole", NULL),
       ==, 0);
-  g_autoptr (GridResult) added = grid_call (grid, "oak", "files", "add", "/tmp/hole", NULL);
-  g_autofree char *sha256 = g_strndup (added->out, 64);
+  await_success (grid_spawn (grid, "oak", "add", "files", "add", "/tmp/hole", NULL));
+  g_autofree char *added = grid_read (grid, "oak", "add.out");
+  g_autofree char *sha256 = g_strndup (added, 64);
   set_link (grid, "elm", 8, 0);
-  grid_must (grid, "elm", "files", "get", "--to", "/tmp/hole", sha256, NULL);
+  await_success (
+      grid_spawn (grid, "elm", "get", "files", "get", "--to", "/tmp/hole", sha256, NULL));
   g_assert_cmpint (
       lab_fixture_sh (grid->lab, "elm",
                       "test $(tail -c +5368709121 /tmp/hole) = end && "
