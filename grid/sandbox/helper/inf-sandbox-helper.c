@@ -34,6 +34,7 @@
  *   set up ──ready──▶ serving ──stop, control socket closed, limit exceeded──▶ exit */
 
 #define MAX_WAITING_MESSAGES 4096
+#define FOLDER_EXIT_TIMEOUT_MS 1000
 #define MAX_EVENTS 64
 #define DEFAULT_PROCESSES 1024
 #define MAX_WATCH_MS 500
@@ -379,6 +380,20 @@ note_folder_ended (Helper *helper, int wait_status)
     end_with_reason (helper, "the shared folder process failed");
 }
 
+/* A command fails to start if the shared folder process exits, and may be reaped before it. The
+ * exit status of that process gives the real reason. */
+static void
+await_folder_exit (Helper *helper)
+{
+  int status;
+
+  for (guint ms = 0; helper->folder_pid > 0 && ms < FOLDER_EXIT_TIMEOUT_MS; ms++)
+    if (waitpid (helper->folder_pid, &status, WNOHANG) > 0)
+      note_folder_ended (helper, status);
+    else
+      g_usleep (G_TIME_SPAN_MILLISECOND);
+}
+
 static void
 reap_all (Helper *helper)
 {
@@ -400,8 +415,12 @@ reap_all (Helper *helper)
         report_terminated_if_idle (helper);
       }
     else if (g_hash_table_steal_extended (helper->commands, GINT_TO_POINTER (pid), NULL, &id))
-      send_plain (helper, &inf_sandbox_reply_type,
-                  &(InfSandboxReply){ GPOINTER_TO_UINT (id), status });
+      {
+        if (WIFEXITED (status) && !inf_sandbox_root_is_ready (helper->root))
+          await_folder_exit (helper);
+        send_plain (helper, &inf_sandbox_reply_type,
+                    &(InfSandboxReply){ GPOINTER_TO_UINT (id), status });
+      }
 }
 
 /* Ends the sandbox if it exceeds a limit. Otherwise returns the delay until the next check, in

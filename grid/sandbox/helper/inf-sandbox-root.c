@@ -186,3 +186,9 @@ inf_sandbox_root_wait (InfSandboxRoot *root, GError **error)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, root->problem);
   return root->is_ready;
 }
+
+gboolean
+inf_sandbox_root_is_ready (InfSandboxRoot *root)
+{
+  return root->is_ready;
+}

@@ -12,3 +12,4 @@ typedef struct _InfSandboxRoot InfSandboxRoot;
 
 InfSandboxRoot *inf_sandbox_root_new (InfSandboxConfig *config, GError **error);
 gboolean inf_sandbox_root_wait (InfSandboxRoot *root, GError **error);
+gboolean inf_sandbox_root_is_ready (InfSandboxRoot *root);
