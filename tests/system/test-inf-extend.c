@@ -39,7 +39,8 @@ assert_hours (const char *job, gint64 hours)
 static char *
 start_on_both (void)
 {
-  char *job = grid_submit (grid, "oak", "-N", "2", "--name", "melt", payload, "wait", NULL);
+  char *job = grid_submit (grid, "oak", "--no-requeue", "-N", "2", "--name", "melt", payload,
+                           "wait", NULL);
 
   grid_await_waiting (grid, job, 2);
   return job;
