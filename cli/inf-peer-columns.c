@@ -154,7 +154,7 @@ const InfColumn inf_peer_record_columns[] = {
   { "load-milli", "Load", INF_CELL_MILLI },
   { "hosting", "Accepts jobs", INF_CELL_YES_NO },
   { "supernode", "Supernode", INF_CELL_YES_NO },
-  { "price", "Credits per second", INF_CELL_PRICE },
+  { "price", "Whole-node price", INF_CELL_PRICE },
   { "rtt-us", "Round-trip time", INF_CELL_RTT, .format_record = format_rtt },
   { "loss-permille", "Packet loss", INF_CELL_NUMBER, .format_record = format_loss },
   { "last-seen-ms", "Last seen", INF_CELL_TEXT, .format_record = format_last_seen_ago },

@@ -3,6 +3,8 @@
 #include <glib.h>
 
 #define INF_UCREDITS_PER_CREDIT G_GINT64_CONSTANT (1000000)
+/* The price per second of a node whose owner has not set one. */
+#define INF_DEFAULT_PRICE_UCREDITS INF_UCREDITS_PER_CREDIT
 
 char *inf_credits_format (gint64 ucredits);
 char *inf_credits_format_exact (gint64 ucredits);

@@ -87,7 +87,7 @@ typedef struct
   guint64 time_limit_us;
   guint64 memory_bytes;          /* 0 for a share in proportion to the slots */
   guint64 memory_per_slot_bytes; /* replaces that share */
-  guint64 max_price_ucredits;    /* 0 for no limit */
+  guint64 max_price_ucredits;    /* of a whole node; 0 for the default */
   gboolean wait_for_hosts;
   gboolean no_wait;
   guint retries;

@@ -146,6 +146,8 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_OFFLINE] = { "offline", 0, N_ ("offline") },
   [INF_CAUSE_NOT_HOSTING] = { "not-hosting", 0, N_ ("not accepting jobs") },
   [INF_CAUSE_EXCLUDED] = { "excluded", 0, N_ ("excluded") },
+  [INF_CAUSE_OWN_NODE]
+  = { "own-node", 0, N_ ("your own node, used only if you name it as a host") },
   [INF_CAUSE_UNKNOWN_HOST] = { "unknown-host", 0, N_ ("no node has this name") },
   [INF_CAUSE_FAILED_BEFORE] = { "failed-before", 0, N_ ("refused or failed this job earlier") },
   [INF_CAUSE_DECLINED] = { "declined", 0, N_ ("the owner declined the job") },
@@ -166,6 +168,8 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_NO_SHARED_FOLDER] = { "no-shared-folder", 0, N_ ("does not support a shared folder") },
   [INF_CAUSE_TOO_EXPENSIVE] = { "too-expensive", PRICE | MAX_PRICE,
                                 N_ ("costs {price} per second, your limit is {max-price}") },
+  [INF_CAUSE_OVERPRICED]
+  = { "overpriced", PRICE, N_ ("costs {price} per second, over ten times the usual price") },
   [INF_CAUSE_TOO_FEW_SLOTS] = { "too-few-slots", FREE_SLOTS | TOTAL_SLOTS | REQUESTED,
                                 N_ ("{free} of {total} cores free, {requested} needed") },
   [INF_CAUSE_TOO_LITTLE_MEMORY] = { "too-little-memory", MEMORY | REQUESTED_MEMORY,

@@ -53,7 +53,7 @@ static const InfField peer_fields[] = {
   { "slots-free", INF_UINT32 (InfPeerView, slots_free), .help = "The slots that are not in use" },
   { "load-milli", INF_UINT32 (InfPeerView, load_milli), .help = "The load average times 1000" },
   { "price", INF_UINT64 (InfPeerView, price), .unit = INF_UNIT_MICROCREDITS,
-    .help = "Its price per second" },
+    .help = "The price per second of the whole node" },
   { "hosting", INF_BOOLEAN (InfPeerView, is_hosting), .help = "Whether it accepts jobs now" },
   { "open-mpi", INF_STRING (InfPeerView, open_mpi),
     .help = "The Open MPI version; empty if not installed" },

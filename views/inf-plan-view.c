@@ -4,7 +4,7 @@ static const InfField plan_host_fields[] = {
   { "name", INF_STRING (InfPlanHostView, name) },
   { "slots", INF_UINT32 (InfPlanHostView, slots) },
   { "price", INF_UINT64 (InfPlanHostView, price), .unit = INF_UNIT_MICROCREDITS,
-    .help = "Its price per second" },
+    .help = "The price per second of the job's share of it" },
 };
 const InfRecordType inf_plan_host_view_type
     = { "planned host", INF_FIELDS (InfPlanHostView, plan_host_fields) };
@@ -32,6 +32,8 @@ static const InfField plan_fields[] = {
     .help = "Whether several hosts would each have their own folder; false for tasks" },
   { "on-submitter", INF_BOOLEAN (InfPlanView, is_on_submitter),
     .help = "Whether this node would be a host of a prepaid job, and so must stay on" },
+  { "overpriced", INF_STRV (InfPlanView, overpriced),
+    .help = "The hosts that are skipped because they charge over ten times the usual price" },
   { "input-files", INF_UINT32 (InfPlanView, n_input_files),
     .help = "The number of input files, counted up to 10,001; 0 for a built-in task" },
   { "input-bytes", INF_UINT64 (InfPlanView, input_bytes), .unit = INF_UNIT_BYTES,

@@ -139,7 +139,7 @@ const InfCommand inf_commands_peers[] = {
     .summary = "List the nodes of the grid and their resources",
     .details = "Columns:\n"
                "  FREE       free slots out of all shared slots\n"
-               "  PRICE      credits per second\n"
+               "  PRICE      credits per second for the whole node\n"
                "  RTT        round-trip time; '~' marks an estimate\n"
                "  LOSS       percentage of this node's probes that got no reply\n"
                "  LAST SEEN  time since the last contact\n"

@@ -457,13 +457,22 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStar
   if (!plan->is_possible && software)
     inf_terminal_message ("Software: %s.", safe);
   if (plan->is_busy)
-    inf_terminal_message (
-        "These hosts are busy, so the job waits and may get others, including this node.");
+    inf_terminal_message ("These hosts are busy, so the job waits and may get others.");
   if (plan->has_separate_folders)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
   if (plan->is_on_submitter)
-    inf_terminal_message ("This node is one of the hosts. Keep it on until the job ends.");
+    inf_terminal_message ("This node %s one of the hosts. Keep it on until the job ends.",
+                          plan->is_possible ? "is" : "may be");
+  if (plan->overpriced && plan->overpriced[0])
+    {
+      g_autofree char *names = g_strjoinv (", ", plan->overpriced);
+      g_autofree char *safe_names = inf_text_make_safe (names);
+
+      inf_terminal_message (
+          "Skipping %s: over ten times the usual price. Set --max-price to allow that.",
+          safe_names);
+    }
 }
 
 /**

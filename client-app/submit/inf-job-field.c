@@ -100,7 +100,7 @@ inf_job_field_parse (const InfField *field, const char *text, char **ret_error)
   if (field->unit == INF_UNIT_MICROCREDITS)
     return parse_price (text)
                ?: fail (ret_error,
-                        _ ("Enter a price greater than zero, or leave empty for no limit."));
+                        _ ("Enter a price greater than zero, or leave empty for the default."));
   if (field->offset == offsetof (InfJobSpec, time_limit_us))
     return g_variant_new_uint64 (g_ascii_strtoull (text, NULL, 10) * MINUTE_US);
   if (field->unit == INF_UNIT_BYTES)

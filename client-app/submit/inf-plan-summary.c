@@ -110,8 +110,19 @@ describe_warnings (const InfPlanView *plan)
         _ ("The nodes have separate folders: processes cannot read files written"
            " on other nodes or share a file with MPI-IO."));
   if (plan->is_on_submitter)
-    g_string_append_printf (text, "%s%s", text->len ? " " : "",
-                            _ ("This node is one of the hosts. Keep it on until the job ends."));
+    g_string_append_printf (
+        text, "%s%s", text->len ? " " : "",
+        plan->is_possible
+            ? _ ("This node is one of the hosts. Keep it on until the job ends.")
+            : _ ("This node may be one of the hosts. Keep it on until the job ends."));
+  if (plan->is_possible && plan->overpriced && plan->overpriced[0])
+    {
+      g_autofree char *names = g_strjoinv (", ", plan->overpriced);
+
+      g_string_append (text, text->len ? " " : "");
+      /* Translators: %s is a list of node names */
+      g_string_append_printf (text, _ ("Skipping %s: over ten times the usual price."), names);
+    }
   if (plan->large_result_bytes > 0)
     {
       g_autofree char *size = inf_ui_format_size (plan->large_result_bytes);

@@ -160,7 +160,7 @@ on_lease_requested (InfRpcCall *call, const InfLeaseRequest *lease, const char *
     .memory_bytes = lease->memory_bytes,
     .duration_us = lease->duration_us,
     .is_extension = lease->is_extension,
-    .price_ucredits = self->settings->price_ucredits,
+    .price_ucredits = lease->max_price_ucredits,
   };
 
   if (self->settings->submitters != INF_ADMIT_ASK

@@ -9,6 +9,7 @@
  * flap. */
 #define CALM_NUMERATOR 4
 #define CALM_DENOMINATOR 5
+#define MINUTES_PER_DAY (24 * 60)
 
 static gint64
 to_unix_us (GDateTime *time)
@@ -62,6 +63,28 @@ next_begin_unix_us (const InfOwnerRules *rules, GDateTime *now)
           next = MIN (next, begin);
       }
   return next == G_MAXINT64 ? 0 : next;
+}
+
+/* Ranges may overlap or continue on the next day, so not every end of a range stops sharing. */
+static gint64
+next_end_unix_us (const InfOwnerRules *rules, GDateTime *now)
+{
+  guint today = (guint)g_date_time_get_day_of_week (now), next = G_MAXUINT;
+
+  for (guint i = 0; i < rules->hours.n_ranges; i++)
+    {
+      /* In minutes since the start of today. */
+      guint end = (rules->hours.ranges[i].weekday + 7 - today) % 7 * MINUTES_PER_DAY
+                  + rules->hours.ranges[i].to;
+
+      if (end <= minute_of (now))
+        end += 7 * MINUTES_PER_DAY;
+      if (!is_within (rules, (today - 1 + end / MINUTES_PER_DAY) % 7 + 1, end % MINUTES_PER_DAY))
+        next = MIN (next, end);
+    }
+  return next == G_MAXUINT
+             ? 0
+             : minute_to_unix_us (now, (int)(next / MINUTES_PER_DAY), next % MINUTES_PER_DAY);
 }
 
 static InfOwnerVerdict
@@ -118,7 +141,7 @@ inf_owner_rules_evaluate (const InfOwnerRules *rules, const InfOwnerSensors *sen
     return make_verdict (INF_OWNER_TRAFFIC_LIMIT, 0);
   if (sensors->is_shared_by_other_node)
     return make_verdict (INF_OWNER_SHARED_BY_OTHER_NODE, 0);
-  return make_verdict (INF_OWNER_SHARING, 0);
+  return (InfOwnerVerdict){ INF_OWNER_SHARING, .hours_end_unix_us = next_end_unix_us (rules, now) };
 }
 
 /**

@@ -44,11 +44,13 @@ typedef enum
  * InfOwnerVerdict:
  * @reason: %INF_OWNER_SHARING, or the reason for the pause
  * @until_unix_us: when the pause is expected to end; 0 if unknown
+ * @hours_end_unix_us: when the current sharing hours end; 0 if they never do, or while paused
  */
 typedef struct
 {
   InfOwnerReason reason;
   gint64 until_unix_us;
+  gint64 hours_end_unix_us;
 } InfOwnerVerdict;
 
 InfOwnerVerdict inf_owner_rules_evaluate (const InfOwnerRules *rules,

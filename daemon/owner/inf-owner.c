@@ -71,6 +71,7 @@ evaluate (InfOwner *self)
   /* While the owner uses the machine, the expected end of the pause changes constantly. Do not
    * report those changes. */
   if (self->verdict.reason != before.reason
+      || self->verdict.hours_end_unix_us != before.hours_end_unix_us
       || (self->verdict.reason != INF_OWNER_IN_USE
           && self->verdict.until_unix_us != before.until_unix_us))
     self->funcs.changed (self->user_data);

@@ -18,7 +18,7 @@
  * @memory_bytes: the memory for all ranks together
  * @duration_us: the maximum duration
  * @is_extension: whether the job already has a lease, and asks for a longer one
- * @price_ucredits: the price per node and second
+ * @price_ucredits: the lease's rate per second
  * @requested_us: when the request arrived, in boot time
  * @expires_us: when it is declined automatically, in boot time
  *

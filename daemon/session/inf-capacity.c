@@ -18,6 +18,7 @@ struct _InfCapacity
   char **offers;
   GHashTable *allowed;       /* of InfPeerId: the allow list */
   const char *paused_reason; /* why sharing is paused; NULL if it is not */
+  gint64 hours_end_unix_us;
   gboolean is_draining;
 
   guint announced_load_milli;
@@ -53,6 +54,8 @@ publish (InfCapacity *self)
   info->price_ucredits = self->settings->price_ucredits;
   info->hosting = hosting && !is_paused;
   info->is_reclaimed = is_paused;
+  if (self->settings->when_paused == INF_PAUSE_STOP)
+    info->stops_jobs_unix_us = self->hours_end_unix_us;
   info->asks_owner = self->settings->submitters == INF_ADMIT_ASK;
   info->can_share_folder = machine->report->can_share_folder;
   info->internet = inf_name_list_has_all (self->settings->internet.names) ? INF_PEER_INTERNET_ALL
@@ -194,15 +197,18 @@ inf_capacity_apply (InfCapacity *capacity)
 /**
  * inf_capacity_set_paused:
  * @reason: (nullable): a static string that says why sharing is paused; %NULL to resume
+ * @hours_end_unix_us: when the next scheduled pause begins, or 0
  *
  * Existing leases are not affected.
  */
 void
-inf_capacity_set_paused (InfCapacity *capacity, const char *reason)
+inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gint64 hours_end_unix_us)
 {
-  if (g_strcmp0 (capacity->paused_reason, reason) == 0)
+  if (g_strcmp0 (capacity->paused_reason, reason) == 0
+      && capacity->hours_end_unix_us == hours_end_unix_us)
     return;
   capacity->paused_reason = reason;
+  capacity->hours_end_unix_us = hours_end_unix_us;
   apply_policy (capacity);
   publish_soon (capacity);
 }

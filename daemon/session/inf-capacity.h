@@ -26,5 +26,5 @@ InfCapacity *inf_capacity_new (const InfMachine *machine, const InfSettings *set
 void inf_capacity_free (InfCapacity *capacity);
 
 void inf_capacity_apply (InfCapacity *capacity);
-void inf_capacity_set_paused (InfCapacity *capacity, const char *reason);
+void inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gint64 hours_end_unix_us);
 void inf_capacity_set_draining (InfCapacity *capacity, gboolean is_draining);

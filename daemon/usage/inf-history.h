@@ -24,7 +24,7 @@ typedef struct _InfHistory InfHistory;
  * @end_reason: why this host ended the lease, or ""
  * @since_unix_us: when the lease was signed
  * @ended_unix_us: when the lease's last process exited
- * @price_ucredits: the price per node and second, in micro-credits
+ * @price_ucredits: the lease's rate per second, in micro-credits
  * @earned_ucredits: the total earned, in micro-credits
  * @is_running: whether the lease is still running, so that the record is only kept in case of a
  *   crash; see inf_history_put_lease()

@@ -243,7 +243,8 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .is_underfunded = inf_plan_is_possible (plan) && plan->is_underfunded,
     .has_separate_folders
     = spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN && may_span_hosts,
-    .is_on_submitter = inf_plan_is_possible (plan) && plan->uses_submitter && !spec->is_attached,
+    .is_on_submitter = plan->uses_submitter && !spec->is_attached,
+    .overpriced = plan->overpriced,
     .n_input_files = inputs->n_files,
     .input_bytes = inputs->size_bytes,
     .large_result_bytes = inputs->large_result_bytes,

@@ -74,6 +74,7 @@ static const InfField fields[] = {
   { "attempt", INF_UINT32 (InfJob, attempt), .initial = 1 },
   { "round", INF_UINT32 (InfJob, round) },
   { "refusals", INF_UINT32 (InfJob, refusals) },
+  { "avoids-submitter", INF_BOOLEAN (InfJob, avoids_submitter) },
   { "submitted-unix", INF_INT64 (InfJob, submitted_unix_us) },
   { "ended-unix", INF_INT64 (InfJob, ended_unix_us) },
   /* In this machine's byte order, because a stored job is never sent. */

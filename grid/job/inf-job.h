@@ -133,6 +133,7 @@ typedef struct _InfJob
   char **withheld;           /* those that it left out for safety */
 
   /*< private >*/
+  gboolean avoids_submitter; /* it fitted on other nodes when it was submitted */
   guint refusals;
   guint n_failures;         /* the retries used since the last newer checkpoint */
   gint64 queue_deadline_us; /* monotonic; 0 until this attempt is queued; not saved */

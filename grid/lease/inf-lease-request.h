@@ -10,7 +10,7 @@
  * InfLeaseRequest:
  * @slots: the number of ranks, at least 1
  * @memory_bytes: memory for all ranks; 0 requests the slots' share of the host's memory
- * @max_price_ucredits: the highest acceptable price per second
+ * @max_price_ucredits: the planned rate per second, which the lease may not exceed
  * @duration_us: how long the program may run, above 0; the lease lasts %INF_LEASE_MARGIN_US longer
  * @step_us: how far in advance the submitter pays, which is the most that it can lose
  * @program: (nullable): an installed program that the host must offer; %NULL if the program is

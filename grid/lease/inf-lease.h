@@ -13,7 +13,7 @@
  * @host: the node that signs the lease and runs the job
  * @slots: the number of ranks
  * @memory_bytes: the memory limit for all ranks together
- * @price_ucredits: the price per second for the whole lease, regardless of @slots
+ * @price_ucredits: the rate per second, from inf_price_rate()
  * @step_us: how far in advance the submitter pays
  * @grace_us: how long the job keeps running after the paid time has ended
  * @signed_unix_us: the time of signing, by the host's clock

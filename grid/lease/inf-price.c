@@ -11,6 +11,33 @@ saturate (Wide amount)
   return amount > INF_UCREDITS_MAX ? INF_UCREDITS_MAX : (guint64)amount;
 }
 
+static guint64
+prorate (guint64 price_ucredits, guint64 part, guint64 total)
+{
+  return saturate (part >= total ? price_ucredits
+                                 : ((Wide)price_ucredits * part + total - 1) / total);
+}
+
+/**
+ * inf_price_rate:
+ * @price_ucredits: the price per second of the whole node
+ * @memory_bytes: the leased memory; 0 for the default, which never exceeds the slots' share
+ * @memory_total_bytes: the memory that the node shares; 0 if unknown
+ *
+ * A lease pays for the larger of its shares of the slots and the memory, like Slurm's `MAX_TRES`.
+ *
+ * Returns: the lease's rate per second, rounded up to a micro-credit; at most @price_ucredits
+ */
+guint64
+inf_price_rate (guint64 price_ucredits, guint slots, guint slots_total, guint64 memory_bytes,
+                guint64 memory_total_bytes)
+{
+  guint64 for_slots = prorate (price_ucredits, slots, slots_total);
+  guint64 for_memory = prorate (price_ucredits, memory_bytes, memory_total_bytes);
+
+  return memory_total_bytes > 0 ? MAX (for_slots, for_memory) : for_slots;
+}
+
 /**
  * inf_price_served_ms:
  *

@@ -8,6 +8,8 @@
 /* The longest billable time: 100 years. */
 #define INF_SERVED_MS_MAX G_GUINT64_CONSTANT (3155760000000)
 
+guint64 inf_price_rate (guint64 price_ucredits, guint slots, guint slots_total,
+                        guint64 memory_bytes, guint64 memory_total_bytes);
 guint64 inf_price_served_ms (gint64 elapsed_us);
 guint64 inf_price_cost (guint64 price_ucredits, guint64 served_ms);
 guint64 inf_price_affordable_ms (guint64 price_ucredits, guint64 budget_ucredits);

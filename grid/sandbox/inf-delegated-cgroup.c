@@ -74,6 +74,7 @@ inf_delegated_cgroup_claim (void)
       && inf_cgroup_write (dir, "cgroup.subtree_control", "+memory"))
     {
       inf_cgroup_write (dir, "cgroup.subtree_control", "+pids");
+      inf_cgroup_write (dir, "cgroup.subtree_control", "+cpu");
       return;
     }
   inf_cgroup_write (dir, "cgroup.procs", "0");

@@ -59,6 +59,7 @@ static const InfField config_fields[] = {
     .initial = DEFAULT_MEMORY_BYTES },
   { "scratch-bytes", INF_UINT64 (InfSandboxConfig, limits.scratch_bytes) },
   { "processes", INF_UINT32 (InfSandboxConfig, limits.n_processes) },
+  { "cpus", INF_UINT32 (InfSandboxConfig, limits.n_cpus) },
   { "file-bytes", INF_UINT64 (InfSandboxConfig, limits.file_bytes) },
   { "lowest-priority", INF_BOOLEAN (InfSandboxConfig, limits.lowest_priority), .initial = TRUE },
   { "folder-program", INF_FILENAME (InfSandboxConfig, folder_program) },

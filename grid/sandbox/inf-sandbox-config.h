@@ -23,6 +23,7 @@
  * @scratch_bytes: the size of each of `/tmp` and `/dev/shm`, which count toward @memory_bytes; 0
  *   sets no separate limit
  * @n_processes: the limit for processes and threads; 0 means 1024
+ * @n_cpus: the limit for CPU time, in cores, if a cgroup can enforce it; 0 is unlimited
  * @file_bytes: the maximum file size; 0 is unlimited
  * @lowest_priority: whether the job gets only idle CPU time
  */
@@ -31,6 +32,7 @@ typedef struct
   guint64 memory_bytes;
   guint64 scratch_bytes;
   guint n_processes;
+  guint n_cpus;
   guint64 file_bytes;
   gboolean lowest_priority;
 } InfSandboxLimits;

@@ -448,6 +448,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   G_STATIC_ASSERT (sizeof id == INF_OWNED_ID_SIZE_BYTES);
   inf_owned_id_generate (inf_keypair_get_peer_id (self->context->keypair), id);
   InfJob *job = submission->job = inf_job_new (id, name, spec, g_get_real_time ());
+  job->avoids_submitter = inf_job_planner_should_avoid_submitter (self->context, spec);
   if (!inf_job_store_put_inputs (store, job->id_text, submission->snapshot, error)
       || !inf_job_store_put (store, job, error))
     return FALSE;

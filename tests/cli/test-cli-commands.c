@@ -339,7 +339,7 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Accepts jobs:         yes\n"
                    "Slots:                4\n"
                    "Memory:               75% of physical memory\n"
-                   "Credits per second:   0.002\n"
+                   "Whole-node price:     0.002\n"
                    "Maximum job time:     unlimited\n"
                    "Grace period (s):     30\n"
                    "Submitter timeout:    1m00s\n"

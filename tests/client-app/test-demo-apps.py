@@ -54,8 +54,8 @@ def add_numbers(lab, client, host, steps):
         client.press("Select")
         client.wait_shows("1,000,000 lines")
         client.set_number("Number of Nodes", 3)
-        # The fourth host costs more, so this price means that elm is back.
-        client.wait_shows("3 credits per second")
+        client.wait("a plan with elm and two other nodes",
+                    lambda: any(text.startswith("Runs on ") and "elm" in text and "," in text for text in client.texts()))
         client.press("Run")
     with steps.step("the job's page shows the sum and its nodes"):
         # Jobs have the lowest priority, so on a busy machine they can outlast a wait for the window.
@@ -171,7 +171,7 @@ def watch_a_running_job(lab, client, host, steps):
         client.wait_shows("the owner stopped it")
     with steps.step("a job that costs more than the balance cannot run"):
         for node in ("ash", "fir", "yew"):
-            lab.on(node, "host", "set", "--price", "500000")
+            lab.on(node, "host", "set", "--price", "500000", "--slots", "1")
         client.select("Pages", "New Job")
         client.wait_shows("Not enough credits: ")
         client.wait("a disabled Run button", lambda: client.is_disabled("Run"))

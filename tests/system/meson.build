@@ -80,6 +80,7 @@ system_tests = {
   'inf-owner': [],
   'inf-partition': [],
   'inf-peers': [],
+  'inf-planning': [],
   'inf-queue': [],
   'inf-refusal': [],
   'inf-requeue': [],
@@ -108,7 +109,7 @@ longest = ['inf-accounts', 'inf-batch-steps', 'inf-chat', 'inf-cluster', 'inf-cr
   'inf-killed', 'inf-run', 'inf-search', 'inf-usage']
 # Tests that a plain ./dev test skips.
 long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
-  'inf-requeue',
+  'inf-planning', 'inf-requeue',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-retention', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked', 'inf-address-change', 'inf-clone']

@@ -11,6 +11,7 @@ start (const char *grant)
 
   grid_create (grid, grant);
   grid_join (grid, "elm");
+  grid_must (grid, "ash", "host", "set", "--slots", "1", NULL);
   grid_join (grid, "ash");
   grid_await_peers (grid);
   return grid;
@@ -203,8 +204,8 @@ static InfLabProcess *
 start_long_job (Grid *grid, const char *command)
 {
   grid_must (grid, "ash", "host", "set", "--submitter-timeout", "5s", NULL);
-  InfLabProcess *process
-      = grid_spawn (grid, "elm", "long", command, "--host", "ash", "sleep", "600", NULL);
+  InfLabProcess *process = grid_spawn (grid, "elm", "long", command, "--host", "ash", "--exclusive",
+                                       "sleep", "600", NULL);
   grid_poll (has_served, grid, GRID_TIMEOUT_MS, "ash has served for a second");
   return process;
 }

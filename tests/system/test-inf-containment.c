@@ -227,6 +227,22 @@ has_all_processes (gpointer data)
   return text && g_pattern_match_simple ("* infinity-launch* infinity-launch*", text);
 }
 
+/* tests/vm checks cgroup v2, which needs systemd. */
+static void
+test_cpu_time_is_limited (void)
+{
+  if (lab_fixture_sh (grid->lab, "elm", "test -w /sys/fs/cgroup/cpu/cgroup.procs", NULL) != 0)
+    {
+      g_test_skip ("needs root and cgroup v1");
+      return;
+    }
+  grid_assert_prints_on (grid, "elm",
+                         "group=$(grep ':cpu[:,]' /proc/$(pidof -s grid-payload)/cgroup)\n"
+                         "cd /sys/fs/cgroup/cpu/\"${group##*:}\"\n"
+                         "cat cpu.cfs_quota_us cpu.cfs_period_us cpu.shares",
+                         "100000\n100000\n15\n");
+}
+
 static void
 add_tests (void)
 {
@@ -239,6 +255,7 @@ add_tests (void)
   grid_await_waiting (grid, other, 1);
   grid_poll (has_all_processes, NULL, GRID_TIMEOUT_MS, "the other job has all its processes");
   elm_pid = grid_node_pid (grid, "elm");
+  g_test_add_func ("/containment/cpu-time-is-limited", test_cpu_time_is_limited);
   g_test_add_func ("/containment/file-isolation", test_file_isolation);
   g_test_add_func ("/containment/network-isolation", test_network_isolation);
   g_test_add_func ("/containment/job-isolation", test_job_isolation);

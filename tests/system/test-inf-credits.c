@@ -186,7 +186,7 @@ start_expensive (guint n_hosts, const char *grant)
   grid_create (grid, grant);
   for (guint i = 2; i <= n_hosts; i++)
     {
-      grid_must (grid, grid_host (grid, i), "host", "set", "--price", "0.1", NULL);
+      grid_must (grid, grid_host (grid, i), "host", "set", "--price", "0.1", "--slots", "1", NULL);
       grid_join (grid, grid_host (grid, i));
     }
   grid_await_peers (grid);

@@ -185,6 +185,8 @@ add_tests (void)
   payload = grid_payload ();
   grid = grid_start (3);
   grid_set_hosting (grid, "oak", FALSE);
+  grid_set (grid, "elm", "--slots", "1", "slots-total", 1);
+  grid_set (grid, "ash", "--slots", "1", "slots-total", 1);
   g_test_add_func ("/extend/all-or-nothing", test_all_or_nothing);
   g_test_add_func ("/extend/running-program-gets-the-time", test_running_program_gets_the_time);
   g_test_add_func ("/extend/prepaid-job-and-restart", test_prepaid_job_and_restart);

@@ -6,7 +6,6 @@
 /* What hosts do on their own: they keep results across a restart, and answer for a submitter that
  * is away. oak submits; elm and ash are hosts. */
 
-#define PRICE_UCREDITS 1000000
 #define SLOW_MBIT 8
 /* Makes a script wait for open_gate(). */
 #define GATE "touch gate; echo waiting; while test -e gate; do sleep 0.1; done\n"
@@ -113,7 +112,7 @@ has_earned (gpointer host)
 {
   g_autoptr (JsonNode) lease = get_lease (host);
 
-  return grid_number (lease, "earned") > 3 * PRICE_UCREDITS;
+  return grid_number (lease, "earned") > 3 * grid_number (lease, "price");
 }
 
 /* The host restarts while the submitter, which was downloading the results, is down. */
@@ -186,7 +185,7 @@ test_interrupted_job_is_billed_for_its_time (void)
   g_assert_cmpstr (grid_text (lease, "end-reason"), ==,
                    "the host went down while the job was running");
   g_assert_cmpint (earned_ucredits, >, 0);
-  g_assert_cmpint (earned_ucredits, <, took_us * PRICE_UCREDITS / G_USEC_PER_SEC);
+  g_assert_cmpint (earned_ucredits, <, took_us * grid_number (lease, "price") / G_USEC_PER_SEC);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
   grid_await_clean (grid);
   g_assert_cmpint (before_ucredits - grid_credits (grid, "oak", "balance"), ==, earned_ucredits);

@@ -64,6 +64,7 @@ yields_to_owner() {
   ticks() { awk '{print $14 + $15}' "/proc/$rank/stat"; }
   job=$(infinity submit /usr/bin/md5sum /dev/zero 2>/dev/null) && wait_for 60 pgrep -x md5sum || return 1
   rank=$(pgrep -x md5sum)
+  grep -qx '100000 100000' "/sys/fs/cgroup$(cut -d: -f3 "/proc/$rank/cgroup")/cpu.max" || return 1
   has_run() { [ "$(ticks)" -ge 20 ]; }
   wait_for 30 has_run || return 1
   systemd-run --quiet --user --unit owner sha1sum /dev/zero && wait_for 30 pgrep -x sha1sum || return 1
@@ -81,5 +82,5 @@ check "the user's service starts" starts
 check "it restarts after a crash" restarts
 check "it has control groups for its jobs" has_control_groups
 check "the kernel enforces a job's memory limit" enforces_memory_limit
-check "a job yields the CPU to the owner's programs" yields_to_owner
+check "a job has a CPU limit, and yields the CPU to the owner's programs" yields_to_owner
 check "it keeps running after its user logs out" outlives_login

@@ -58,6 +58,13 @@ enforces_memory_limit() {
     prints 'oom_memcg=/system.slice/infinity.service/infinity-sandbox-' sudo dmesg
 }
 
+limits_cpu_time() {
+  local job
+  has_limit() { grep -qsx '100000 100000' "$group"/infinity-sandbox-*/cpu.max; }
+  job=$(infinity submit --quiet --host system sleep 600) && wait_for 60 has_limit &&
+    infinity job cancel "$job" >&2
+}
+
 has_no_job_groups() { ! compgen -G "$group/infinity-sandbox-*"; }
 
 runs_next_job() {
@@ -76,12 +83,13 @@ restarts() {
     wait_for 60 system_node peers && has_all_features && grep -q memory "$group/cgroup.subtree_control"
 }
 
-echo 1..7
+echo 1..8
 install_unit >&2
 check "the system node joins a grid" joins
 check "it has control groups, shared folders and overlays" has_all_features
 check "it has no privileges and a read-only system" is_hardened
 check "the kernel enforces a job's memory limit" enforces_memory_limit
 check "the node survives that, and removes its jobs' control groups" runs_next_job
+check "a job's CPU time is limited to its slots" limits_cpu_time
 check "it shares a file from a home directory" shares_files
 check "it has control groups again after a crash" restarts

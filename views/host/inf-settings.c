@@ -248,9 +248,9 @@ static const InfField fields[] = {
     .zero_help = "75% of physical memory", .help = "Limit the memory of all jobs to SIZE" },
   /* At the default price, a new member's 1,000,000 starting credits last 11 node-days. */
   { "price", INF_UINT64 (InfSettings, price_ucredits), .unit = INF_UNIT_MICROCREDITS,
-    .max = (gint64)1000000 * INF_UCREDITS_PER_CREDIT, .initial = INF_UCREDITS_PER_CREDIT,
-    .key = "host/price-ucredits", .option = "price", .label = "Credits per second",
-    .help = "Charge each job CREDITS per second" },
+    .max = (gint64)1000000 * INF_UCREDITS_PER_CREDIT, .initial = INF_DEFAULT_PRICE_UCREDITS,
+    .key = "host/price-ucredits", .option = "price", .label = "Whole-node price",
+    .help = "Charge CREDITS per second for the whole node; a job pays for its share" },
   { "max-seconds", INF_UINT32 (InfSettings, max_lease_s), .unit = INF_UNIT_SECONDS,
     .max = G_MAXINT32, .key = "host/max-seconds", .option = "max-time", .label = "Maximum job time",
     .zero_help = "unlimited", .help = "Limit each lease to DURATION" },

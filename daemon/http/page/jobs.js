@@ -121,6 +121,8 @@ function describePlan(plan) {
     plan.busy ? "The job will wait for other jobs to end. Estimated price:" : `${processes} on ${count(plan.hosts.length, "node", "nodes")}`,
     plan.price ? `${withUnit(exactCredits(plan.price))} per second, at most ${credits(plan["worst-case"])}` : "Free",
     "funded-us" in plan && "Your credits may run out before the time limit.",
+    plan["on-submitter"] && "This node is one of the hosts. Keep it on until the job ends.",
+    plan.overpriced?.length && `Skipping ${plan.overpriced.join(", ")}: over ten times the usual price.`,
     plan["large-result-bytes"] && `The result will need about ${size(plan["large-result-bytes"])} of disk space.`,
   ].filter(Boolean).join("\n");
 }

@@ -105,6 +105,7 @@ typedef struct
  * @price_ucredits: the price per node and second
  * @hosting: whether the peer accepts jobs
  * @is_reclaimed: whether hosting is paused because the owner is using the machine
+ * @stops_jobs_unix_us: when the end of its sharing hours will stop running jobs, or 0
  * @asks_owner: whether jobs may have to wait for the approval of the peer's owner
  * @can_share_folder: whether the peer supports a job folder that is shared between hosts
  * @offers: (array zero-terminated=1): the names of the peer's installed programs
@@ -149,6 +150,7 @@ typedef struct
   guint64 price_ucredits;
   gboolean hosting;
   gboolean is_reclaimed;
+  gint64 stops_jobs_unix_us;
   InfPeerInternet internet;
   gboolean asks_owner;
   gboolean can_share_folder;

@@ -88,6 +88,14 @@ add_extension (GVariantBuilder *builder, guint8 number, const void *data, gsize 
   g_variant_builder_add (builder, "(y@ay)", number, inf_wire_variant_from_data (data, size_bytes));
 }
 
+static void
+add_time (GVariantBuilder *builder, guint8 number, gint64 unix_us)
+{
+  guint32 unix_s = GUINT32_TO_LE ((guint32)(unix_us / G_USEC_PER_SEC));
+
+  add_extension (builder, number, &unix_s, sizeof unix_s);
+}
+
 static GVariant *
 extensions_to_variant (const InfPeerRecordDraft *draft)
 {
@@ -103,11 +111,11 @@ extensions_to_variant (const InfPeerRecordDraft *draft)
       guint8 supernode = (guint8)draft->supernode;
       add_extension (&builder, INF_PEER_RECORD_EXTENSION_SUPERNODE, &supernode, sizeof supernode);
     }
+  /* A node that is away takes no jobs, so its sharing hours would only waste space. */
   if (draft->away_until_unix_us > 0)
-    {
-      guint32 until_s = GUINT32_TO_LE ((guint32)(draft->away_until_unix_us / G_USEC_PER_SEC));
-      add_extension (&builder, INF_PEER_RECORD_EXTENSION_AWAY, &until_s, sizeof until_s);
-    }
+    add_time (&builder, INF_PEER_RECORD_EXTENSION_AWAY, draft->away_until_unix_us);
+  else if (draft->capacity->stops_jobs_unix_us > 0)
+    add_time (&builder, INF_PEER_RECORD_EXTENSION_STOPS_JOBS, draft->capacity->stops_jobs_unix_us);
   if (draft->coordinate && inf_coordinate_is_known (draft->coordinate))
     {
       guint8 data[INF_COORDINATE_SIZE_BYTES];

@@ -51,6 +51,7 @@ typedef enum
 #define INF_PEER_RECORD_EXTENSION_PROTOCOLS 4  /* as in inf_protocols_to_bytes() */
 #define INF_PEER_RECORD_EXTENSION_SUPERNODE 5  /* an #InfSupernode, 1 byte */
 #define INF_PEER_RECORD_EXTENSION_VERSION 6    /* the Infinity version, like "0.1.0" */
+#define INF_PEER_RECORD_EXTENSION_STOPS_JOBS 7 /* when sharing ends; Unix seconds, 4 bytes */
 
 /* A neighbor entry holds measurements of the path to another node. It is little-endian: that
  * node's 8-byte short ID, a 3-byte round-trip time in microseconds, and 1 byte of packet loss in

@@ -104,9 +104,9 @@ extension_data (GVariant *value, gsize *ret_size)
 }
 
 static guint32
-read_away_until_s (GVariant *body)
+read_unix_s (GVariant *body, guint8 extension)
 {
-  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_AWAY);
+  g_autoptr (GVariant) value = find_extension (body, extension);
   gsize size;
   const guint8 *data = extension_data (value, &size);
 
@@ -155,7 +155,7 @@ inf_peer_record_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
                            "the peer record belongs to another grid");
       return NULL;
     }
-  record->away_until_s = read_away_until_s (body);
+  record->away_until_s = read_unix_s (body, INF_PEER_RECORD_EXTENSION_AWAY);
   inf_peer_id_of_key (&record->subject, &record->peer_id);
   return g_steal_pointer (&record);
 }
@@ -452,6 +452,8 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->away_until_unix_us = inf_peer_record_get_away_until_unix_us (record);
   info->hosting = (record->flags & INF_PEER_RECORD_FLAG_HOSTING) != 0;
   info->is_reclaimed = (record->flags & INF_PEER_RECORD_FLAG_RECLAIMED) != 0;
+  info->stops_jobs_unix_us
+      = (gint64)read_unix_s (body, INF_PEER_RECORD_EXTENSION_STOPS_JOBS) * G_USEC_PER_SEC;
   info->asks_owner = (record->flags & INF_PEER_RECORD_FLAG_ASKS_OWNER) != 0;
   info->can_share_folder = (record->flags & INF_PEER_RECORD_FLAG_SHARED_FOLDER) != 0;
   info->internet = record->flags & INF_PEER_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL

@@ -235,6 +235,9 @@ serve_request (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
           "lease refused: too many open leases; wait for other jobs to finish");
       return;
     }
+  /* The owner must see what the lease earns, which may be less than the submitter offers. */
+  request.max_price_ucredits
+      = inf_host_policy_get_rate (&self->policy, &state, &request, inf_rpc_get_peer_id (call));
   if (!is_approved (self, call, &request, can_wait))
     return;
   g_autoptr (InfLease) lease
@@ -329,7 +332,8 @@ check_balance (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
   const InfPeerId *submitter = inf_rpc_get_peer_id (call);
   const Unchecked unchecked = { self, call, can_wait };
   InfHostState state = current_state (self, submitter);
-  guint64 price_ucredits = inf_host_policy_price_for (&self->policy, &state, submitter);
+  guint64 price_ucredits
+      = inf_peer_id_equal (submitter, &state.peer_id) ? 0 : self->policy.price_ucredits;
   InfBalanceVerdict verdict = INF_BALANCE_ACCEPTED;
   g_autoptr (GError) error = NULL;
 

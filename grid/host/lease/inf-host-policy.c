@@ -124,17 +124,17 @@ check_internet (const InfHostPolicy *policy, const InfHostState *state,
 }
 
 static char *
-check_price (const InfHostPolicy *policy, const InfHostState *state, const InfLeaseRequest *request,
-             const InfPeerId *submitter)
+check_rate (const InfHostPolicy *policy, const InfHostState *state, const InfLeaseRequest *request,
+            const InfPeerId *submitter)
 {
-  guint64 price_ucredits = inf_host_policy_price_for (policy, state, submitter);
+  guint64 rate_ucredits = inf_host_policy_get_rate (policy, state, request, submitter);
 
-  if (price_ucredits <= request->max_price_ucredits)
+  if (rate_ucredits <= request->max_price_ucredits)
     return NULL;
-  g_autofree char *price = inf_ucredits_to_text ((gint64)price_ucredits);
+  g_autofree char *rate = inf_ucredits_to_text ((gint64)rate_ucredits);
   g_autofree char *most = inf_ucredits_to_text ((gint64)request->max_price_ucredits);
-  return g_strdup_printf ("the price is %s per second, above your limit of %s; try --max-price %s",
-                          price, most, price);
+  return g_strdup_printf ("the job would now cost %s per second, but %s was planned; try again",
+                          rate, most);
 }
 
 static char *
@@ -174,8 +174,8 @@ check_memory (const InfHostPolicy *policy, const InfHostState *state,
 }
 
 static const Check checks[] = {
-  check_hosting, check_containment, check_paused, check_submitter, check_job_id, check_machine,
-  check_program, check_internet,    check_price,  check_duration,  check_slots,  check_memory,
+  check_hosting, check_containment, check_paused,   check_submitter, check_job_id, check_machine,
+  check_program, check_internet,    check_duration, check_slots,     check_memory, check_rate,
 };
 
 /**
@@ -217,10 +217,10 @@ inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
 
 /**
  * inf_host_policy_decide_extension:
- * @request: has the lease's price as its maximum, and the new total duration
+ * @request: has the lease's rate as its maximum, and the new total duration
  * @error: #INF_ERROR_REFUSED, with the first reason that applies
  *
- * Returns: whether to extend a lease, which keeps its slots, memory and price
+ * Returns: whether to extend a lease, which keeps its slots, memory and rate
  */
 gboolean
 inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostState *state,
@@ -236,7 +236,7 @@ inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostStat
                           "the host now accepts jobs only from listed submitters");
   if (policy->max_duration_us > 0 && request->duration_us > policy->max_duration_us)
     return inf_error_set (error, INF_ERROR_REFUSED, "the host limits jobs to %s in total", limit);
-  if (inf_host_policy_price_for (policy, state, submitter) > request->max_price_ucredits)
+  if (inf_host_policy_get_rate (policy, state, request, submitter) > request->max_price_ucredits)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "the host has raised its price since the job started");
   if (policy->paused_reason)
@@ -245,15 +245,18 @@ inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostStat
 }
 
 /**
- * inf_host_policy_price_for:
+ * inf_host_policy_get_rate:
  *
- * Returns: the price per second, which is 0 for the host's own jobs
+ * Returns: the cost per second of @request, which is 0 for the host's own jobs
  */
 guint64
-inf_host_policy_price_for (const InfHostPolicy *policy, const InfHostState *state,
-                           const InfPeerId *submitter)
+inf_host_policy_get_rate (const InfHostPolicy *policy, const InfHostState *state,
+                          const InfLeaseRequest *request, const InfPeerId *submitter)
 {
-  return inf_peer_id_equal (submitter, &state->peer_id) ? 0 : policy->price_ucredits;
+  if (inf_peer_id_equal (submitter, &state->peer_id))
+    return 0;
+  return inf_price_rate (policy->price_ucredits, request->slots, policy->slots,
+                         request->memory_bytes, policy->memory_bytes);
 }
 
 /**
@@ -282,7 +285,7 @@ inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *sta
   };
 
   inf_peer_id_of_key (submitter, &submitter_id);
-  terms.price_ucredits = inf_host_policy_price_for (policy, state, &submitter_id);
+  terms.price_ucredits = inf_host_policy_get_rate (policy, state, request, &submitter_id);
   memcpy (terms.lease_id, lease_id, sizeof terms.lease_id);
   memcpy (terms.job_id, request->job_id, sizeof terms.job_id);
   *ret_terms = terms;

@@ -13,7 +13,7 @@
  * @slots: the number of ranks for all leases together
  * @memory_bytes: the memory for all leases together
  * @disk_bytes: the disk space for all leases together; 0 means the default
- * @price_ucredits: the price per second of one lease
+ * @price_ucredits: the price per second of all @slots and @memory_bytes
  * @max_duration_us: the longest allowed running time; 0 is unlimited
  * @notice_s: how long a program has to exit when the owner reclaims the machine
  * @grace_us: how long an unpaid job keeps running; 0 means %INF_PAY_GRACE_US
@@ -73,8 +73,8 @@ gboolean inf_host_policy_decide_extension (const InfHostPolicy *policy, const In
                                            const InfPeerId *submitter, GError **error);
 gboolean inf_host_policy_admits (const InfHostPolicy *policy, const InfHostState *state,
                                  const InfPeerId *submitter);
-guint64 inf_host_policy_price_for (const InfHostPolicy *policy, const InfHostState *state,
-                                   const InfPeerId *submitter);
+guint64 inf_host_policy_get_rate (const InfHostPolicy *policy, const InfHostState *state,
+                                  const InfLeaseRequest *request, const InfPeerId *submitter);
 void inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *state,
                                  const InfLeaseRequest *request, const InfPublicKey *host,
                                  const InfPublicKey *submitter,

@@ -102,7 +102,8 @@ make_sandbox (InfLeaseSandbox *self)
   InfSandboxConfig *config
       = inf_sandbox_config_new (inf_lease_dir_get_job_path (dir), prepare->own_index);
   const char *program = inf_lease_dir_get_program_path (dir);
-  InfSandboxLimits limits = { .memory_bytes = terms->memory_bytes, .lowest_priority = TRUE };
+  InfSandboxLimits limits
+      = { .memory_bytes = terms->memory_bytes, .n_cpus = terms->slots, .lowest_priority = TRUE };
   g_autoptr (GError) error = NULL;
   g_autofree char *log = inf_lease_log_open_fifo (self->log, inf_lease_dir_get_path (dir), &error);
   g_autoptr (InfPeerInfo) own

@@ -13,14 +13,18 @@
 
 #define DEFAULT_PROCESSES 1024
 #define SWEEP_AGE_US G_TIME_SPAN_MINUTE
+/* The period of a new group's CPU quota. */
+#define CPU_PERIOD_US G_GUINT64_CONSTANT (100000)
+/* A group with a CPU controller competes by its own weight, whatever the priority of its processes.
+ * This is the weight of nice 19 in cgroup v1. */
+#define LOWEST_CPU_SHARES 15
 
 /* The cgroup of one sandbox. With cgroup v2 it is a child of the daemon's delegated group, or else
- * a systemd scope. With v1 it is a child of the daemon's group in the memory and pids hierarchies.
- */
+ * a systemd scope. With v1 it is a child of the daemon's group in each hierarchy. */
 struct _InfCgroup
 {
   gboolean is_unified; /* cgroup v2 */
-  char *dirs[2];       /* the directories to enter and remove; each may be NULL */
+  char *dirs[3];       /* the directories to enter and remove; each may be NULL */
   char *memory_dir;    /* the directory with the memory limit; NULL if there is none */
 };
 
@@ -84,6 +88,10 @@ try_delegated (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limi
     cgroup->memory_dir = g_strdup (dir);
   write_number (dir, "memory.swap.max", 0);
   write_number (dir, "pids.max", max_processes (limits));
+  if (limits->n_cpus > 0)
+    write_number (dir, "cpu.max", limits->n_cpus * CPU_PERIOD_US);
+  if (limits->lowest_priority && !write_number (dir, "cpu.idle", 1))
+    write_number (dir, "cpu.weight", 1);
   return TRUE;
 }
 
@@ -107,8 +115,10 @@ try_version_1 (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limi
 {
   g_autofree char *memory_parent = inf_cgroup_find_own_dir ("memory");
   g_autofree char *pids_parent = inf_cgroup_find_own_dir ("pids");
+  g_autofree char *cpu_parent = limits->n_cpus > 0 ? inf_cgroup_find_own_dir ("cpu") : NULL;
   char *memory = cgroup->dirs[0] = make_dir (memory_parent, name);
   char *pids = cgroup->dirs[1] = make_dir (pids_parent, name);
+  char *cpu = cgroup->dirs[2] = make_dir (cpu_parent, name);
 
   if (memory && write_number (memory, "memory.limit_in_bytes", limits->memory_bytes))
     {
@@ -118,7 +128,11 @@ try_version_1 (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limi
     }
   if (pids)
     write_number (pids, "pids.max", max_processes (limits));
-  return memory || pids;
+  if (cpu)
+    write_number (cpu, "cpu.cfs_quota_us", limits->n_cpus * CPU_PERIOD_US);
+  if (cpu && limits->lowest_priority)
+    write_number (cpu, "cpu.shares", LOWEST_CPU_SHARES);
+  return memory || pids || cpu;
 }
 
 /**
@@ -126,7 +140,7 @@ try_version_1 (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limi
  * @name: must be unique among the group's siblings
  * @error: #INF_ERROR_UNSUPPORTED if this process cannot create a group
  *
- * Creates a cgroup with the memory and process limits that its controllers support. The calling
+ * Creates a cgroup with the limits that its controllers support. The calling
  * process enters a systemd scope at once, and any other group in inf_cgroup_enter().
  *
  * Returns: (transfer full) (nullable): the group

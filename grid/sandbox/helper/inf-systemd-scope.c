@@ -78,6 +78,9 @@ append_properties (sd_bus_message *call, const InfSandboxLimits *limits, gboolea
   if (result >= 0)
     result = sd_bus_message_append (call, "(sv)(sv)", "MemoryMax", "t", limits->memory_bytes,
                                     "MemorySwapMax", "t", G_GUINT64_CONSTANT (0));
+  if (result >= 0 && limits->n_cpus > 0)
+    result = sd_bus_message_append (call, "(sv)", "CPUQuotaPerSecUSec", "t",
+                                    (guint64)limits->n_cpus * G_USEC_PER_SEC);
   return result;
 }
 
@@ -127,7 +130,7 @@ set_idle_weight (sd_bus *bus, sd_bus_error *ret_error)
 /**
  * inf_systemd_scope_enter:
  * @name: must be unique among the user's units
- * @limits: the memory and process limits
+ * @limits: the CPU, memory and process limits
  * @error: #INF_ERROR_UNSUPPORTED if the systemd user instance is unavailable
  *
  * Moves this process and its future children into a new scope of the systemd user instance. This

@@ -272,6 +272,21 @@ update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule
     }
 }
 
+/* Returns whether a host that failed @job is now offline. It may never return. */
+static gboolean
+has_lost_host (InfDispatcher *self, const InfJob *job)
+{
+  for (guint i = 0; i < job->excluded->len; i++)
+    {
+      g_autoptr (InfPeerInfo) info
+          = inf_gossip_lookup (self->context->gossip, job->excluded->pdata[i]);
+
+      if (!info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 static InfPlan *
 place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
            InfScheduleJob *job, const InfJobSpec *spec)
@@ -283,6 +298,8 @@ place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sched
     {
       job->request.time_limit_us = inf_job_get_time_left_us (entry->job);
       job->waits_for_hosts = inf_job_waits_for_hosts (entry->job);
+      job->request.avoids_submitter
+          = entry->job->avoids_submitter && !has_lost_host (self, entry->job);
     }
   job->expected_us = MIN (expect_duration_us (self, spec), job->request.time_limit_us);
   return inf_schedule_place (schedule, job);

@@ -13,7 +13,7 @@ open_mpi_series (const char *version)
 }
 
 static InfPlanCandidate
-candidate_of (const InfPeerInfo *info, const InfPeerInfo *self)
+candidate_of (const InfPeerInfo *info, const InfPeerInfo *self, gint64 now_unix_us)
 {
   return (InfPlanCandidate){
     .id = info->id,
@@ -31,6 +31,8 @@ candidate_of (const InfPeerInfo *info, const InfPeerInfo *self)
     .arch = info->arch,
     .open_mpi_version = info->open_mpi_version,
     .price_ucredits = info->price_ucredits,
+    .stops_jobs = info->stops_jobs_unix_us > 0,
+    .stops_in_us = MAX (info->stops_jobs_unix_us - now_unix_us, 0),
     .rtt_us = info->rtt_us > 0 ? (gint64)info->rtt_us : -1,
     .offers = (const char *const *)info->offers,
     .internet = info->internet,
@@ -103,6 +105,8 @@ inf_job_planner_forecast_credits (const InfJobContext *context)
 void
 inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context)
 {
+  gint64 now_unix_us = g_get_real_time ();
+
   planner->context = context;
   planner->credits_forecast = inf_job_planner_forecast_credits (context);
   planner->peers = inf_gossip_list (context->gossip);
@@ -112,7 +116,9 @@ inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context)
   planner->n_candidates = planner->peers->len;
   planner->candidates = g_new (InfPlanCandidate, planner->n_candidates);
   for (guint i = 0; i < planner->n_candidates; i++)
-    planner->candidates[i] = candidate_of (planner->peers->pdata[i], planner->self);
+    planner->candidates[i] = candidate_of (planner->peers->pdata[i], planner->self, now_unix_us);
+  planner->default_max_price_ucredits
+      = inf_plan_get_default_max_price (planner->candidates, planner->n_candidates);
 }
 
 void
@@ -170,6 +176,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .memory_per_slot_bytes = spec->memory_bytes > 0 ? 0 : spec->memory_per_slot_bytes,
     .time_limit_us = (gint64)spec->time_limit_us,
     .max_price_ucredits = spec->max_price_ucredits,
+    .default_max_price_ucredits = planner->default_max_price_ucredits,
     .balance_ucredits = planner->balance_ucredits,
     .program = get_required_program (spec),
     .arch = get_required_arch (spec, planner->self),
@@ -214,6 +221,22 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
   for (guint i = 0; i < planner.n_candidates; i++)
     planner.candidates[i].slots_free = planner.candidates[i].slots_total;
   return inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);
+}
+
+/* Returns: inf_plan_should_avoid_submitter() for @spec and the currently known nodes */
+gboolean
+inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJobSpec *spec)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+  g_autoptr (InfPeerInfo) self
+      = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
+
+  /* The node may have disconnected while it read the job's inputs. */
+  if (!self)
+    return FALSE;
+  inf_job_planner_init (&planner, context);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  return inf_plan_should_avoid_submitter (&request, planner.candidates, planner.n_candidates);
 }
 
 /* Returns: the number of nodes that could host @spec now. Nodes that are suspected to have failed

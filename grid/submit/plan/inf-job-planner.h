@@ -21,6 +21,7 @@ typedef struct
   InfPeerInfo *self;
   InfCause *credits_forecast;
   char *series;
+  guint64 default_max_price_ucredits;
   guint64 balance_ucredits;
 } InfJobPlanner;
 
@@ -32,6 +33,8 @@ gboolean inf_job_planner_fits_if_online (const InfJobPlanner *planner,
                                          const InfPlanRequest *request);
 
 InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec);
+gboolean inf_job_planner_should_avoid_submitter (const InfJobContext *context,
+                                                 const InfJobSpec *spec);
 guint inf_job_planner_count_hosts (const InfJobContext *context, const InfJobSpec *spec);
 void inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
                                    const InfJobHost *host, InfLeaseRequest *request);

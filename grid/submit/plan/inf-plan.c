@@ -11,6 +11,8 @@
 
 /* The most unusable nodes that a cause names. */
 #define MAX_NAMED 4
+/* Limits the search for better hosts in a grid with many different prices or sharing hours. */
+#define MAX_ALTERNATIVES 8
 
 static void
 host_free (gpointer data)
@@ -49,6 +51,14 @@ guint64
 inf_plan_request_get_memory_bytes (const InfPlanRequest *request, guint slots)
 {
   return request->memory_bytes + request->memory_per_slot_bytes * slots;
+}
+
+static guint64
+rate_of (const InfPlanRequest *request, const InfPlanCandidate *candidate, guint slots)
+{
+  return inf_price_rate (price_of (candidate), slots, candidate->slots_total,
+                         inf_plan_request_get_memory_bytes (request, slots),
+                         candidate->memory_bytes);
 }
 
 /* A full id never matches a name, which could imitate it. */
@@ -136,6 +146,9 @@ find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
   if (request->max_price_ucredits > 0 && price_of (candidate) > request->max_price_ucredits)
     return (InfCause){ INF_CAUSE_TOO_EXPENSIVE, .price_ucredits = price_of (candidate),
                        .max_price_ucredits = request->max_price_ucredits };
+  if (request->max_price_ucredits == 0 && request->default_max_price_ucredits > 0
+      && price_of (candidate) > request->default_max_price_ucredits)
+    return (InfCause){ INF_CAUSE_OVERPRICED, .price_ucredits = price_of (candidate) };
   if (request->is_exclusive)
     slots = MAX (slots, candidate->slots_total);
   if (candidate->slots_free < slots)
@@ -171,6 +184,8 @@ inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
     return (InfCause){ INF_CAUSE_OFFLINE, .detail = "has no network address yet" };
   if (!candidate->is_hosting)
     return (InfCause){ INF_CAUSE_NOT_HOSTING };
+  if (candidate->is_self && request->avoids_submitter)
+    return (InfCause){ INF_CAUSE_OWN_NODE };
   if (candidate->release_order < 0)
     return (InfCause){ INF_CAUSE_OLDER_RELEASE };
   if (candidate->release_order > 0)
@@ -192,19 +207,50 @@ load_share (const InfPlanCandidate *candidate)
   return (guint64)candidate->load_milli * 1000 / MAX (candidate->slots_total, 1);
 }
 
-/* Orders by lowest price, then no need for approval, most free slots, lowest load and lowest
- * latency. The id breaks ties, so that the same grid always gives the same plan. */
+/* Returns what the job would pay @candidate. If the number of slots depends on the host, this is
+ * the rate per slot, or a host would look cheap because it does little of the work. */
+static guint64
+comparable_rate (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+{
+  guint slots = get_wanted_slots (request, candidate), nodes = MAX (request->nodes, 1);
+  guint ranks = MIN (capacity_of (request, candidate), (request->ranks + nodes - 1) / nodes);
+
+  if (request->is_exclusive)
+    return price_of (candidate);
+  if (slots > 0 && !request->all_slots)
+    return rate_of (request, candidate, slots);
+  slots = slots ?: MAX (ranks, 1) * slots_per_rank (request);
+  return (rate_of (request, candidate, slots) + slots - 1) / slots;
+}
+
+/* Returns how much of @time_us lies after the end of @candidate's sharing hours. */
+static guint64
+count_missing_us (const InfPlanCandidate *candidate, gint64 time_us)
+{
+  return candidate->stops_jobs ? (guint64)MAX (time_us - candidate->stops_in_us, 0) : 0;
+}
+
+/* Orders by availability for the expected time, then lowest cost, no need for approval,
+ * availability for the time limit, most free slots, lowest load and lowest latency. The id breaks
+ * ties, so that the same grid always gives the same plan. */
 static int
-compare_candidates (gconstpointer a, gconstpointer b)
+compare_candidates (gconstpointer a, gconstpointer b, gpointer user_data)
 {
   const InfPlanCandidate *left = *(const InfPlanCandidate *const *)a;
   const InfPlanCandidate *right = *(const InfPlanCandidate *const *)b;
   guint64 left_rtt = left->is_self ? 0 : (guint64)left->rtt_us;
   guint64 right_rtt = right->is_self ? 0 : (guint64)right->rtt_us;
-  int order = compare_numbers (price_of (left), price_of (right));
+  const InfPlanRequest *request = user_data;
+  int order = compare_numbers (count_missing_us (left, request->expected_us),
+                               count_missing_us (right, request->expected_us));
 
   if (order == 0)
+    order = compare_numbers (comparable_rate (request, left), comparable_rate (request, right));
+  if (order == 0)
     order = left->asks_owner - right->asks_owner;
+  if (order == 0)
+    order = compare_numbers (count_missing_us (left, request->time_limit_us),
+                             count_missing_us (right, request->time_limit_us));
   if (order == 0)
     order = compare_numbers (right->slots_free, left->slots_free);
   if (order == 0)
@@ -226,7 +272,7 @@ filter_usable (const InfPlanRequest *request, const InfPlanCandidate *candidates
       for (guint i = 0; i < n_candidates; i++)
         if (inf_plan_can_use (request, &candidates[i]))
           g_ptr_array_add (usable, (gpointer)&candidates[i]);
-      g_ptr_array_sort (usable, compare_candidates);
+      g_ptr_array_sort_with_data (usable, compare_candidates, (gpointer)request);
       return usable;
     }
   for (const char *const *entry = request->hosts; *entry; entry++)
@@ -259,6 +305,13 @@ find_slots_that_satisfy (const InfPlanRequest *request, const InfPlanCandidate *
   return 0;
 }
 
+static int
+compare_prices (gconstpointer a, gconstpointer b)
+{
+  return compare_numbers (price_of (*(const InfPlanCandidate *const *)a),
+                          price_of (*(const InfPlanCandidate *const *)b));
+}
+
 /* Returns the lowest price limit that would give enough hosts, or 0 if none. */
 static guint64
 find_price_that_satisfies (const InfPlanRequest *request, const InfPlanCandidate *candidates,
@@ -266,9 +319,9 @@ find_price_that_satisfies (const InfPlanRequest *request, const InfPlanCandidate
 {
   InfPlanRequest relaxed = *request;
 
-  relaxed.max_price_ucredits = 0;
+  relaxed.max_price_ucredits = G_MAXUINT64;
   g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates);
-  g_ptr_array_sort (usable, compare_candidates);
+  g_ptr_array_sort (usable, compare_prices);
   return usable->len < request->nodes ? 0 : price_of (usable->pdata[request->nodes - 1]);
 }
 
@@ -476,14 +529,15 @@ explain_missing_hosts (InfPlan *plan, const InfPlanRequest *request,
 }
 
 static void
-add_host (InfPlan *plan, const InfPlanCandidate *candidate, guint slots)
+add_host (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandidate *candidate,
+          guint slots)
 {
   InfPlanHost *host = g_new0 (InfPlanHost, 1);
 
   host->id = candidate->id;
   host->name = g_strdup (candidate->name);
   host->slots = slots;
-  host->price_ucredits = price_of (candidate);
+  host->price_ucredits = rate_of (request, candidate, slots);
   g_ptr_array_add (plan->hosts, host);
   plan->uses_submitter |= candidate->is_self;
 }
@@ -505,59 +559,126 @@ capacity_of_first (const InfPlanRequest *request, GPtrArray *candidates, guint n
   return capacity;
 }
 
+/* One way to place a job's ranks. */
+typedef struct
+{
+  guint n_hosts;  /* 0 if the ranks don't fit */
+  guint capacity; /* the most ranks that would fit */
+  const InfPlanCandidate *hosts[INF_JOB_SPEC_MAX_NODES];
+  guint slots[INF_JOB_SPEC_MAX_NODES];
+  guint64 rate_ucredits;  /* of all hosts */
+  guint64 price_ucredits; /* the highest of any host */
+  guint64 missing_us;     /* the most of the expected time that any host is unavailable */
+} Spread;
+
 /* Spreads the ranks over as few hosts as possible. The largest hosts determine how many are
  * needed. Hosts are then taken in order of preference, skipping any that would leave too few
  * slots for the remaining ranks. */
-static void
-spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandidate *candidates,
-              guint n_candidates, GPtrArray *usable)
+static Spread
+spread_over (const InfPlanRequest *request, GPtrArray *usable)
 {
   g_autoptr (GPtrArray) largest = g_ptr_array_copy (usable, NULL, NULL);
-  g_autoptr (GPtrArray) chosen = g_ptr_array_new ();
-  guint nodes = request->nodes, capacity;
+  guint nodes = MAX (request->nodes, 1);
+  Spread spread = { 0 };
 
   g_ptr_array_sort_with_data (largest, compare_capacity, (gpointer)request);
-  capacity = capacity_of_first (request, largest, nodes > 0 ? nodes : INF_JOB_SPEC_MAX_NODES);
-  if (capacity < request->ranks)
-    {
-      const InfCause cause
-          = { INF_CAUSE_TOO_MANY_RANKS, .found = capacity * slots_per_rank (request),
-              .requested = request->ranks * slots_per_rank (request), .remedy = INF_REMEDY_RANKS,
-              .value = capacity };
-
-      set_shortage (plan, cause, request, candidates, n_candidates);
-      return;
-    }
+  spread.capacity = capacity_of_first (request, largest, request->nodes ?: INF_JOB_SPEC_MAX_NODES);
+  if (spread.capacity < request->ranks || nodes > MIN (usable->len, INF_JOB_SPEC_MAX_NODES))
+    return spread;
   while (capacity_of_first (request, largest, nodes) < request->ranks)
     nodes++;
 
-  capacity = 0;
-  for (guint i = 0; chosen->len < nodes; i++)
+  for (guint i = 0, capacity = 0; spread.n_hosts < nodes; i++)
     {
       InfPlanCandidate *candidate = usable->pdata[i];
 
       g_ptr_array_remove (largest, candidate);
       if (capacity + capacity_of (request, candidate)
-              + capacity_of_first (request, largest, nodes - chosen->len - 1)
+              + capacity_of_first (request, largest, nodes - spread.n_hosts - 1)
           < request->ranks)
         continue;
       capacity += capacity_of (request, candidate);
-      g_ptr_array_add (chosen, candidate);
-      add_host (plan, candidate, 0);
+      spread.hosts[spread.n_hosts++] = candidate;
     }
 
   for (guint i = 0, n_placed = 0; n_placed < request->ranks; i = (i + 1) % nodes)
+    if (spread.slots[i] < capacity_of (request, spread.hosts[i]) * slots_per_rank (request))
+      {
+        spread.slots[i] += slots_per_rank (request);
+        n_placed++;
+      }
+  for (guint i = 0; i < nodes; i++)
     {
-      InfPlanHost *host = plan->hosts->pdata[i];
+      const InfPlanCandidate *host = spread.hosts[i];
 
-      if (host->slots == capacity_of (request, chosen->pdata[i]) * slots_per_rank (request))
-        continue;
-      host->slots += slots_per_rank (request);
-      n_placed++;
+      if (request->is_exclusive)
+        spread.slots[i] = MIN (host->slots_total, INF_JOB_SPEC_MAX_SLOTS);
+      spread.rate_ucredits
+          = inf_ucredits_add (spread.rate_ucredits, rate_of (request, host, spread.slots[i]));
+      spread.price_ucredits = MAX (spread.price_ucredits, price_of (host));
+      spread.missing_us = MAX (spread.missing_us, count_missing_us (host, request->expected_us));
     }
-  for (guint i = 0; request->is_exclusive && i < nodes; i++)
-    ((InfPlanHost *)plan->hosts->pdata[i])->slots
-        = MIN (((InfPlanCandidate *)chosen->pdata[i])->slots_total, INF_JOB_SPEC_MAX_SLOTS);
+  return spread;
+}
+
+/* Like spread_over(), without the hosts that exceed either limit. */
+static Spread
+spread_within (const InfPlanRequest *request, GPtrArray *usable, guint64 missing_us,
+               guint64 price_ucredits)
+{
+  g_autoptr (GPtrArray) within = g_ptr_array_new ();
+
+  for (guint i = 0; i < usable->len; i++)
+    if (count_missing_us (usable->pdata[i], request->expected_us) <= missing_us
+        && price_of (usable->pdata[i]) <= price_ucredits)
+      g_ptr_array_add (within, usable->pdata[i]);
+  return spread_over (request, within);
+}
+
+/* Tries to do without the hosts of @best that stop first, and then without those with the highest
+ * price. That may take more hosts. Among hosts of one price, a job is never split further to save
+ * credits, because the network would slow it down. */
+static void
+improve_spread (Spread *best, const InfPlanRequest *request, GPtrArray *usable)
+{
+  Spread next;
+
+  for (guint i = 0; i < MAX_ALTERNATIVES && best->missing_us > 0; i++)
+    {
+      next = spread_within (request, usable, best->missing_us - 1, G_MAXUINT64);
+      if (next.n_hosts == 0)
+        break;
+      *best = next;
+    }
+  next = *best;
+  for (guint i = 0; i < MAX_ALTERNATIVES && next.price_ucredits > 0; i++)
+    {
+      next = spread_within (request, usable, best->missing_us, next.price_ucredits - 1);
+      if (next.n_hosts > 0 && next.rate_ucredits < best->rate_ucredits)
+        *best = next;
+    }
+}
+
+static void
+spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandidate *candidates,
+              guint n_candidates, GPtrArray *usable)
+{
+  Spread spread = spread_over (request, usable);
+
+  if (spread.n_hosts == 0)
+    {
+      const InfCause cause
+          = { INF_CAUSE_TOO_MANY_RANKS, .found = spread.capacity * slots_per_rank (request),
+              .requested = request->ranks * slots_per_rank (request), .remedy = INF_REMEDY_RANKS,
+              .value = spread.capacity };
+
+      set_shortage (plan, cause, request, candidates, n_candidates);
+      return;
+    }
+  if (!request->hosts || !request->hosts[0])
+    improve_spread (&spread, request, usable);
+  for (guint i = 0; i < spread.n_hosts; i++)
+    add_host (plan, request, spread.hosts[i], spread.slots[i]);
 }
 
 static guint64
@@ -636,10 +757,84 @@ make_plan (const InfPlanRequest *request, const InfPlanCandidate *candidates, gu
     spread_ranks (plan, request, candidates, n_candidates, usable);
   else
     for (guint i = 0; i < request->nodes; i++)
-      add_host (plan, usable->pdata[i], get_wanted_slots (request, usable->pdata[i]));
+      add_host (plan, request, usable->pdata[i], get_wanted_slots (request, usable->pdata[i]));
   if (inf_plan_is_possible (plan))
     fund (plan, request);
   return plan;
+}
+
+/**
+ * inf_plan_should_avoid_submitter:
+ *
+ * Returns: whether @request is prepaid, names no hosts, and would fit on the other nodes if they
+ *   were all online, idle and not paused. Only hosts that the job has lost don't count. Credits
+ *   don't matter, because the job can wait for them
+ */
+gboolean
+inf_plan_should_avoid_submitter (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                                 guint n_candidates)
+{
+  if (!request->is_prepaid || (request->hosts && request->hosts[0]))
+    return FALSE;
+  g_autofree InfPlanCandidate *nodes = g_memdup2 (candidates, n_candidates * sizeof *nodes);
+  for (guint i = 0; i < n_candidates; i++)
+    {
+      nodes[i].has_failed &= !nodes[i].is_alive;
+      nodes[i].has_declined = FALSE;
+      nodes[i].is_alive = !nodes[i].is_self;
+      nodes[i].lacks_address = FALSE;
+      nodes[i].is_hosting = nodes[i].slots_total > 0;
+      nodes[i].slots_free = nodes[i].slots_total;
+    }
+  g_autoptr (InfPlan) plan = make_plan (request, nodes, n_candidates);
+  return plan->hosts->len > 0;
+}
+
+static int
+compare_amounts (gconstpointer a, gconstpointer b)
+{
+  return compare_numbers (*(const guint64 *)a, *(const guint64 *)b);
+}
+
+/**
+ * inf_plan_get_default_max_price:
+ *
+ * The submitter's price counts even if it is not a host, and the lower of two middle prices is the
+ * median. A single host therefore never sets its own limit.
+ *
+ * Returns: ten times the median price of the hosts, or of the default price if that is higher
+ */
+guint64
+inf_plan_get_default_max_price (const InfPlanCandidate *candidates, guint n_candidates)
+{
+  g_autoptr (GArray) prices = g_array_new (FALSE, FALSE, sizeof (guint64));
+
+  for (guint i = 0; i < n_candidates; i++)
+    if (candidates[i].is_self || candidates[i].slots_total > 0)
+      g_array_append_val (prices, candidates[i].price_ucredits);
+  g_array_sort (prices, compare_amounts);
+  guint64 median = prices->len > 0 ? g_array_index (prices, guint64, (prices->len - 1) / 2) : 0;
+  return 10 * CLAMP (median, INF_DEFAULT_PRICE_UCREDITS, INF_UCREDITS_MAX / 10);
+}
+
+static char **
+list_overpriced (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                 guint n_candidates)
+{
+  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
+
+  for (guint i = 0; i < n_candidates; i++)
+    if (is_allowed (request, &candidates[i])
+        && inf_plan_find_mismatch (request, &candidates[i]).code == INF_CAUSE_OVERPRICED)
+      g_strv_builder_add (names, candidates[i].name);
+  return g_strv_builder_end (names);
+}
+
+/* Returns 2 if the credits cover all of @plan, 1 if they let it start, and otherwise 0. */
+static int
+grade_funding (const InfPlan *plan)
+{
+  return inf_plan_is_possible (plan) ? 2 - plan->is_underfunded : 0;
 }
 
 /**
@@ -654,18 +849,23 @@ make_plan (const InfPlanRequest *request, const InfPlanCandidate *candidates, gu
 InfPlan *
 inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates)
 {
-  g_autoptr (InfPlan) cheapest = make_plan (request, candidates, n_candidates);
+  InfPlanRequest chosen = *request;
 
-  if (!request->is_prepaid || !cheapest->uses_submitter || (request->hosts && request->hosts[0]))
-    return g_steal_pointer (&cheapest);
-  g_autofree InfPlanCandidate *others = g_new (InfPlanCandidate, n_candidates);
-  guint n_others = 0;
-  for (guint i = 0; i < n_candidates; i++)
-    if (!candidates[i].is_self)
-      others[n_others++] = candidates[i];
-  g_autoptr (InfPlan) remote = make_plan (request, others, n_others);
-  return inf_plan_ref (inf_plan_is_possible (remote) && !remote->is_underfunded ? remote
-                                                                                : cheapest);
+  if (!chosen.avoids_submitter)
+    chosen.avoids_submitter = inf_plan_should_avoid_submitter (request, candidates, n_candidates);
+  g_autoptr (InfPlan) lasting = make_plan (&chosen, candidates, n_candidates);
+  /* The hosts that stay available may cost more than the job can pay. */
+  chosen.expected_us = 0;
+  g_autoptr (InfPlan) cheapest = lasting->hosts->len > 0 && grade_funding (lasting) < 2
+                                     ? make_plan (&chosen, candidates, n_candidates)
+                                     : NULL;
+  InfPlan *plan
+      = cheapest && grade_funding (cheapest) > grade_funding (lasting) ? cheapest : lasting;
+
+  plan->overpriced = list_overpriced (request, candidates, n_candidates);
+  for (guint i = 0; plan->hosts->len == 0 && i < n_candidates; i++)
+    plan->uses_submitter |= candidates[i].is_self && inf_plan_can_use (&chosen, &candidates[i]);
+  return inf_plan_ref (plan);
 }
 
 /* Returns: (transfer full): a plan that is impossible until other jobs end */
@@ -690,9 +890,9 @@ inf_plan_new_estimate (const InfPlanRequest *request, const InfPlanCandidate *ca
   g_autoptr (InfPlan) costliest = g_rc_box_new0 (InfPlan);
 
   costliest->hosts = g_ptr_array_new_with_free_func (host_free);
-  g_ptr_array_sort (usable, compare_candidates);
+  g_ptr_array_sort (usable, compare_prices);
   for (guint i = 0; i < MIN (request->nodes ?: request->ranks, usable->len); i++)
-    add_host (costliest, usable->pdata[usable->len - 1 - i], 0);
+    add_host (costliest, request, usable->pdata[usable->len - 1 - i], INF_JOB_SPEC_MAX_SLOTS);
   fund (costliest, request);
   plan->funded_us = costliest->funded_us;
   plan->is_underfunded = costliest->is_underfunded;
@@ -711,6 +911,7 @@ plan_clear (gpointer data)
   InfPlan *plan = data;
 
   g_ptr_array_unref (plan->hosts);
+  g_strfreev (plan->overpriced);
   g_free (plan->reason);
   inf_record_unref (plan->cause);
 }
@@ -768,5 +969,6 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
          && g_strcmp0 (one->program, other->program) == 0 && g_strcmp0 (one->arch, other->arch) == 0
          && g_strcmp0 (one->open_mpi_series, other->open_mpi_series) == 0
          && g_strcmp0 (one->internet, other->internet) == 0
-         && one->shares_folder == other->shares_folder && one->is_prepaid == other->is_prepaid;
+         && one->shares_folder == other->shares_folder && one->is_prepaid == other->is_prepaid
+         && one->avoids_submitter == other->avoids_submitter;
 }

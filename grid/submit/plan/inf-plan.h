@@ -32,6 +32,8 @@
  * @open_mpi_version: (nullable): the node's Open MPI version, such as "4.1.4"; %NULL if not
  *   installed
  * @price_ucredits: the node's price, in micro-credits per second
+ * @stops_jobs: whether the node stops running jobs when its sharing hours end
+ * @stops_in_us: the time until then
  * @rtt_us: the round-trip time, or -1 if unknown
  * @offers: (nullable) (array zero-terminated=1): the installed programs that jobs may run
  * @internet: how much internet access the node allows jobs
@@ -59,6 +61,8 @@ typedef struct
   const char *arch;
   const char *open_mpi_version;
   guint64 price_ucredits;
+  gboolean stops_jobs;
+  gint64 stops_in_us;
   gint64 rtt_us;
   const char *const *offers;
   InfPeerInternet internet;
@@ -79,7 +83,9 @@ typedef struct
  * @memory_bytes: the memory needed on each host; 0 for any
  * @memory_per_slot_bytes: the memory needed for each slot; 0 if @memory_bytes is set
  * @time_limit_us: the maximum running time, greater than 0
- * @max_price_ucredits: the highest price per host and second; 0 for no limit
+ * @expected_us: how long the hosts should stay available, if there is a choice
+ * @max_price_ucredits: the highest price per second of a whole node; 0 for the default
+ * @default_max_price_ucredits: from inf_plan_get_default_max_price(); 0 for no limit
  * @balance_ucredits: the credits that the submitter can reserve
  * @program: (nullable): the installed program that hosts must offer
  * @arch: (nullable): the required architecture
@@ -88,7 +94,8 @@ typedef struct
  *   common/inf-name-list.c)
  * @shares_folder: whether the job needs a shared folder if it has several hosts
  * @is_prepaid: whether the job should not depend on the submitter. It then runs there only if
- * @hosts says so, or if other nodes have too few slots or cost more than the balance
+ *   @hosts says so, or if it could never fit on the other nodes
+ * @avoids_submitter: whether the job is known to fit on other nodes, even if they are now unknown
  * @launch_blocked_reason: (nullable): why the submitter cannot launch jobs
  * @membership: (nullable): tells offline @hosts from unknown ones
  */
@@ -105,7 +112,9 @@ typedef struct
   guint64 memory_bytes;
   guint64 memory_per_slot_bytes;
   gint64 time_limit_us;
+  gint64 expected_us;
   guint64 max_price_ucredits;
+  guint64 default_max_price_ucredits;
   guint64 balance_ucredits;
   const char *program;
   const char *arch;
@@ -113,6 +122,7 @@ typedef struct
   const char *internet;
   gboolean shares_folder;
   gboolean is_prepaid;
+  gboolean avoids_submitter;
   const char *launch_blocked_reason;
   const InfMembership *membership;
   InfCause *credits_forecast; /* nullable; follows the cause if credits are lacking */
@@ -120,7 +130,7 @@ typedef struct
 
 /**
  * InfPlanHost:
- * @price_ucredits: the host's price per second; 0 for the submitter itself
+ * @price_ucredits: the rate per second for the job's share; 0 for the submitter itself
  * @escrow_ucredits: the credits to reserve for this host: its cost for the `funded_us` of the
  *   #InfPlan
  */
@@ -141,7 +151,9 @@ typedef struct
  * @funded_us: how long the balance lasts, at most the time limit; credits are reserved for this
  *   long
  * @is_underfunded: whether @funded_us is less than the time limit
- * @uses_submitter: whether the submitter is one of @hosts
+ * @uses_submitter: whether the submitter is one of @hosts, or may be once there are enough
+ * @overpriced: (nullable): the names of the nodes that were skipped for exceeding the default
+ *   maximum price
  * @code: the error code, if the plan is impossible
  * @reason: (nullable): why the plan is impossible and what would help, or %NULL if it is possible
  * @cause: (nullable): the source of @reason. A possible plan has one
@@ -155,6 +167,7 @@ typedef struct
   gint64 funded_us;
   gboolean is_underfunded;
   gboolean uses_submitter;
+  char **overpriced;
   InfError code;
   char *reason;
   InfCause *cause;
@@ -169,6 +182,9 @@ InfPlan *inf_plan_ref (InfPlan *plan);
 void inf_plan_unref (InfPlan *plan);
 gboolean inf_plan_is_possible (const InfPlan *plan);
 
+gboolean inf_plan_should_avoid_submitter (const InfPlanRequest *request,
+                                          const InfPlanCandidate *candidates, guint n_candidates);
+guint64 inf_plan_get_default_max_price (const InfPlanCandidate *candidates, guint n_candidates);
 InfCause inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate);
 gboolean inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate *candidate);
 guint64 inf_plan_request_get_memory_bytes (const InfPlanRequest *request, guint slots);

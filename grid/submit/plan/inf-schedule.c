@@ -280,6 +280,7 @@ plan_with (InfSchedule *self, const InfScheduleJob *job, Slots which, gint64 tim
   g_autofree InfPlanCandidate *views = g_new (InfPlanCandidate, self->n_hosts);
   InfPlanRequest request = job->request;
 
+  request.expected_us = job->expected_us;
   request.balance_ucredits -= MIN (request.balance_ucredits, self->escrow_ucredits);
   for (guint i = 0; i < self->n_hosts; i++)
     views[i] = view_host (&self->hosts[i], job, which, time_us);

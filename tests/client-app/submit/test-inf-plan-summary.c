@@ -48,10 +48,11 @@ test_warnings (void)
   g_autoptr (InfPlanSummary) summary
       = summarize ("{'possible': <true>, 'hosts': <[('ash', @u 1, @t 500)]>,"
                    " 'funded-us': <@x 600000000>, 'separate-folders': <true>,"
-                   " 'on-submitter': <true>}",
+                   " 'on-submitter': <true>, 'overpriced': <['elm']>}",
                    FALSE);
 
-  assert_text (summary, warning, "*run out after 10 minutes*separate folders*Keep it on*");
+  assert_text (summary, warning,
+               "*run out after 10 minutes*separate folders*Keep it on*Skipping elm*");
 }
 
 static void

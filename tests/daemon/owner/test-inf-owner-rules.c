@@ -89,6 +89,28 @@ test_hours_begin_and_end (void)
   assert_verdict (&rules, calm, at (1, 18, 0), INF_OWNER_OUTSIDE_HOURS, unix_us_of (8, 9, 0));
 }
 
+static gint64
+get_hours_end (const InfOwnerRules *rules, GDateTime *time)
+{
+  return judge_after (rules, calm, time, INF_OWNER_SHARING).hours_end_unix_us;
+}
+
+static void
+test_adjacent_hours_have_one_end (void)
+{
+  InfOwnerRules rules = { .hours = { { { 7, SIX_PM, 1440 }, { 1, 0, NINE }, { 2, 0, 1440 } }, 3 } };
+
+  g_assert_cmpint (get_hours_end (&rules, at (7, 19, 0)), ==, unix_us_of (8, 9, 0));
+  g_assert_cmpint (get_hours_end (&rules, at (2, 0, 0)), ==, unix_us_of (3, 0, 0));
+  rules.hours.n_ranges = 7;
+  for (guint i = 0; i < 7; i++)
+    {
+      rules.hours.ranges[i] = rules.hours.ranges[2];
+      rules.hours.ranges[i].weekday = i + 1;
+    }
+  g_assert_cmpint (get_hours_end (&rules, at (2, 0, 0)), ==, 0);
+}
+
 static void
 test_the_nearest_hours_come_next (void)
 {
@@ -205,5 +227,6 @@ main (int argc, char **argv)
   ADD ("busy-limit-has-hysteresis", test_busy_limit_has_hysteresis);
   ADD ("manual-pause-takes-precedence", test_manual_pause_takes_precedence);
   ADD ("tomorrow-begins-at-six", test_tomorrow_begins_at_six);
+  g_test_add_func ("/owner-rules/adjacent-hours-have-one-end", test_adjacent_hours_have_one_end);
   return g_test_run ();
 }

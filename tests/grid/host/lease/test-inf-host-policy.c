@@ -251,10 +251,16 @@ test_refuses_prices_below_its_own (void)
   Case c = acceptable ();
 
   c.request.max_price_ucredits = 999;
-  assert_refused (&c, "0.000999; try --max-price 0.001");
-  /* The suggested value must be one that the option accepts. */
-  c.policy.price_ucredits = 2000000000;
-  assert_refused (&c, "try --max-price 2000");
+  assert_refused (&c, "0.001 per second, but 0.000999 was planned");
+  c.request.slots = 1;
+  c.request.max_price_ucredits = 250;
+  assert_refused (&c, "0.0005 per second");
+
+  /* The default memory costs no more than the slots, even if it doesn't divide evenly. */
+  c.policy.memory_bytes += 3;
+  c.request.memory_bytes = 0;
+  inf_host_policy_complete_request (&c.policy, &c.request);
+  g_assert_true (decide (&c, NULL));
 }
 
 static void
@@ -290,7 +296,8 @@ test_own_jobs_are_free (void)
   inf_owned_id_generate (&c.submitter, c.request.job_id);
   c.request.max_price_ucredits = 1;
   g_assert_true (decide (&c, NULL));
-  g_assert_cmpuint (inf_host_policy_price_for (&c.policy, &c.state, &c.submitter), ==, 0);
+  g_assert_cmpuint (inf_host_policy_get_rate (&c.policy, &c.state, &c.request, &c.submitter), ==,
+                    0);
 }
 
 static void

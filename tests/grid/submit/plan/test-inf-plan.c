@@ -60,6 +60,7 @@ test_price_is_of_all_hosts (void)
   InfPlanRequest request = request_for (2);
 
   peers[1].price_ucredits = 501;
+  request.slots_per_node = 4;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_true (inf_plan_is_possible (plan));
   g_assert_cmpuint (plan->price_per_second_ucredits, ==, 1501);
@@ -67,7 +68,7 @@ test_price_is_of_all_hosts (void)
   g_assert_cmpint (plan->funded_us, ==, 100 * G_USEC_PER_SEC);
   const InfPlanHost *cheapest = g_ptr_array_index (plan->hosts, 0);
   g_assert_cmpstr (cheapest->name, ==, "oak");
-  g_assert_cmpuint (cheapest->slots, ==, 2);
+  g_assert_cmpuint (cheapest->slots, ==, 4);
   g_assert_cmpuint (cheapest->escrow_ucredits, ==, 100 * 501);
 }
 
@@ -86,10 +87,12 @@ test_order_is_price_slots_load_distance_id (void)
   peers[2].rtt_us = 100;
   peers[3].load_milli = 0;
   peers[4].slots_free = peers[4].slots_total = 8;
+  peers[4].price_ucredits = 2000;
   peers[5].price_ucredits = 1;
   peers[6].rtt_us = -1;
   peers[7].asks_owner = TRUE;
   peers[7].slots_free = peers[7].slots_total = 16;
+  peers[7].price_ucredits = 4000;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, G_N_ELEMENTS (peers));
   g_autofree char *names = names_of (plan);
   g_assert_cmpstr (names, ==, "cheap roomy idle near id-low id-high unknown asking");
@@ -117,11 +120,96 @@ test_prepaid_job_avoids_submitter (void)
 
   InfPlanRequest named = request, poor = request, large = request;
   named.hosts = (const char *const[]){ "laptop", "ash", NULL };
-  poor.balance_ucredits = 99 * 1000;
+  poor.balance_ucredits = 99 * 500;
   large.nodes = 2;
   g_assert_true (uses_submitter (&named));
-  g_assert_true (uses_submitter (&poor));
+  g_assert_false (uses_submitter (&poor));
   g_assert_true (uses_submitter (&large));
+}
+
+static void
+assert_hosts (const InfPlanRequest *request, const InfPlanCandidate peers[3], const char *expected,
+              guint64 rate_ucredits)
+{
+  g_autoptr (InfPlan) plan = inf_plan_new (request, peers, 3);
+  g_autofree char *names = names_of (plan);
+
+  g_assert_cmpstr (names, ==, expected);
+  g_assert_cmpuint (plan->price_per_second_ucredits, ==, rate_ucredits);
+}
+
+static void
+test_prepaid_job_waits_for_other_hosts (void)
+{
+  InfPlanCandidate peers[] = { candidate ("me", 1), candidate ("ash", 2), candidate ("oak", 3) };
+  InfPlanRequest request = request_for (2);
+
+  request.is_prepaid = peers[0].is_self = TRUE;
+  peers[2].slots_free = 0;
+  assert_hosts (&request, peers, "", 0);
+  peers[2].is_hosting = FALSE;
+  peers[2].has_failed = TRUE;
+  assert_hosts (&request, peers, "", 0);
+  peers[2].is_alive = FALSE;
+  assert_hosts (&request, peers, "me ash", 500);
+  peers[2].has_failed = FALSE;
+  assert_hosts (&request, peers, "", 0);
+  peers[2].slots_total = 0;
+  assert_hosts (&request, peers, "me ash", 500);
+}
+
+static void
+test_whole_job_costs_least (void)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("elm", 2), candidate ("big", 3) };
+  InfPlanRequest request = request_for (1);
+
+  peers[2].slots_total = peers[2].slots_free = 24;
+  peers[2].price_ucredits = 4000;
+  assert_hosts (&request, peers, "big", 334);
+  request.memory_bytes = 768 << 20;
+  assert_hosts (&request, peers, "ash", 750);
+
+  request.memory_bytes = request.nodes = request.slots_per_node = 0;
+  request.ranks = 6;
+  assert_hosts (&request, peers, "big", 1000);
+  peers[2].price_ucredits = 8000;
+  assert_hosts (&request, peers, "ash elm", 1500);
+}
+
+static void
+test_hosts_should_stay_available (void)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("elm", 2), candidate ("big", 3) };
+  InfPlanRequest request = request_for (0);
+
+  request.slots_per_node = 0;
+  request.ranks = peers[2].slots_total = peers[2].slots_free = 8;
+  peers[2].stops_jobs = TRUE;
+  request.expected_us = peers[2].stops_in_us = 50 * G_USEC_PER_SEC;
+  assert_hosts (&request, peers, "big", 1000);
+  request.expected_us *= 2;
+  assert_hosts (&request, peers, "ash elm", 2000);
+  peers[0].stops_jobs = TRUE;
+  peers[0].stops_in_us = 40 * G_USEC_PER_SEC;
+  assert_hosts (&request, peers, "big", 1000);
+  peers[0].stops_in_us = 60 * G_USEC_PER_SEC;
+  assert_hosts (&request, peers, "elm ash", 2000);
+  request.balance_ucredits = 100 * 1000;
+  assert_hosts (&request, peers, "big", 1000);
+}
+
+static void
+test_one_host_cannot_raise_the_usual_price (void)
+{
+  InfPlanCandidate peers[] = { candidate ("me", 1), candidate ("ash", 2), candidate ("oak", 3) };
+
+  peers[0].is_self = TRUE;
+  peers[0].slots_total = 0;
+  peers[1].price_ucredits = G_MAXUINT64;
+  peers[2].price_ucredits = 3000000;
+  g_assert_cmpuint (inf_plan_get_default_max_price (peers, 2), ==, 10000000);
+  g_assert_cmpuint (inf_plan_get_default_max_price (peers, 3), ==, 30000000);
 }
 
 /* Returns the host that a job gets at @now_us while @loaded has the higher load. */
@@ -474,7 +562,7 @@ test_balance_limits_funded_time (void)
   InfPlanRequest request = request_for (3);
 
   for (guint i = 0; i < G_N_ELEMENTS (peers); i++)
-    peers[i].price_ucredits = 333;
+    peers[i].price_ucredits = 666;
   request.balance_ucredits = 50000;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 3);
   g_assert_true (inf_plan_is_possible (plan));
@@ -494,6 +582,7 @@ test_too_few_credits_reports_amounts (void)
   InfPlanRequest request = request_for (2);
 
   request.balance_ucredits = 19999;
+  request.slots_per_node = 4;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_false (inf_plan_is_possible (plan));
   g_assert_cmpuint (plan->code, ==, INF_ERROR_NO_CREDITS);
@@ -525,7 +614,10 @@ assert_planned (InfPlanRequest request, const char *expected)
   g_autoptr (GString) text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (peers); i++)
-    peers[i].price_ucredits = peers[i].slots_free = peers[i].slots_total = 2u << i;
+    {
+      peers[i].slots_free = peers[i].slots_total = 2u << i;
+      peers[i].price_ucredits = (i + 1) * peers[i].slots_total;
+    }
   request.time_limit_us = G_USEC_PER_SEC;
   request.balance_ucredits = 1000;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, G_N_ELEMENTS (peers));
@@ -603,6 +695,10 @@ main (int argc, char **argv)
   ADD ("enormous-prices-do-not-overflow", test_enormous_prices_do_not_overflow);
   g_test_add_func ("/plan/prepaid-job-avoids-submitter", test_prepaid_job_avoids_submitter);
   g_test_add_func ("/plan/not-offered", test_a_program_that_nobody_offers_can_be_sent);
+  ADD ("prepaid-job-waits-for-other-hosts", test_prepaid_job_waits_for_other_hosts);
+  ADD ("whole-job-costs-least", test_whole_job_costs_least);
+  ADD ("hosts-should-stay-available", test_hosts_should_stay_available);
+  ADD ("one-host-cannot-raise-the-usual-price", test_one_host_cannot_raise_the_usual_price);
   ADD ("ranks-take-several-slots", test_ranks_take_several_slots);
   return g_test_run ();
 }

@@ -26,7 +26,7 @@ new_schedule (void)
       .slots_total = 2,
       .slots_free = 2,
       .memory_bytes = 4 * GIB,
-      .price_ucredits = i + 1,
+      .price_ucredits = 2 * (i + 1),
     };
   return inf_schedule_new (hosts, G_N_ELEMENTS (hosts));
 }
