@@ -204,7 +204,7 @@ static InfLabProcess *
 start_long_job (Grid *grid, const char *command)
 {
   grid_must (grid, "ash", "host", "set", "--submitter-timeout", "5s", NULL);
-  InfLabProcess *process = grid_spawn (grid, "elm", "long", command, "--host", "ash", "--exclusive",
+  InfLabProcess *process = grid_spawn (grid, "elm", "long", command, "--host", "ash", "--slots=all",
                                        "sleep", "600", NULL);
   grid_poll (has_served, grid, GRID_TIMEOUT_MS, "ash has served for a second");
   return process;

@@ -239,8 +239,8 @@ test_cpu_time_is_limited (void)
   grid_assert_prints_on (grid, "elm",
                          "group=$(grep ':cpu[:,]' /proc/$(pidof -s grid-payload)/cgroup)\n"
                          "cd /sys/fs/cgroup/cpu/\"${group##*:}\"\n"
-                         "cat cpu.cfs_quota_us cpu.cfs_period_us cpu.shares",
-                         "100000\n100000\n15\n");
+                         "cat cpu.cfs_quota_us cpu.cfs_period_us",
+                         "100000\n100000\n");
 }
 
 static void

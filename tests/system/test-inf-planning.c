@@ -91,14 +91,14 @@ static void
 test_job_waits_for_other_hosts (void)
 {
   g_autofree char *other
-      = grid_submit (grid, "elm", "--host", "elm", "--exclusive", payload, "wait", NULL);
+      = grid_submit (grid, "elm", "--host", "elm", "--slots=all", payload, "wait", NULL);
 
   grid_await_state (grid, "elm", other, "running");
   grid_must (grid, "ash", "host", "pause", NULL);
   g_autofree char *job = grid_submit (grid, "oak", payload, "wait", NULL);
   grid_await_cause (grid, job, "hosts-busy", "found", 0);
   /* The waiting job reserves nothing on oak. */
-  grid_must (grid, "oak", "run", "--no-wait", "--exclusive", "true", NULL);
+  grid_must (grid, "oak", "run", "--no-wait", "--slots=all", "true", NULL);
 
   /* oak restarts without a network, and so knows no other node. */
   grid_must (grid, "oak", "daemon", "stop", NULL);

@@ -90,7 +90,7 @@ test_stops_fitting (void)
                       "*queued*");
   g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
   grid_set (grid, "elm", "--price", "10", "price", 10000000);
-  grid_refused (grid, JOB_REFUSED, "could use up all your credits", "oak", "run", "--exclusive",
+  grid_refused (grid, JOB_REFUSED, "could use up all your credits", "oak", "run", "--slots=all",
                 "-t", "5d", "/bin/true", NULL);
   grid_set (grid, "elm", "--price", "1", "price", 1000000);
   grid_set (grid, "elm", "--slots", "1", "slots-total", 1);
@@ -172,7 +172,7 @@ static void
 test_not_enough_credits (void)
 {
   grid_set (grid, "elm", "--price", "1000000", "price", 1000000000000);
-  EXPECT_REFUSAL (OPTIONS ("--exclusive", "--max-price", "1000000"), "not enough credits",
+  EXPECT_REFUSAL (OPTIONS ("--slots=all", "--max-price", "1000000"), "not enough credits",
                   "needed to start");
   grid_set (grid, "elm", "--price", "1", "price", 1000000);
 }

@@ -130,7 +130,8 @@ try_version_1 (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limi
     write_number (pids, "pids.max", max_processes (limits));
   if (cpu)
     write_number (cpu, "cpu.cfs_quota_us", limits->n_cpus * CPU_PERIOD_US);
-  if (cpu && limits->lowest_priority)
+  /* The group takes the place of the autogroup; see inf_autogroup_set_nice(). */
+  if (cpu && limits->lowest_priority && !g_getenv ("INFINITY_NORMAL_PRIORITY"))
     write_number (cpu, "cpu.shares", LOWEST_CPU_SHARES);
   return memory || pids || cpu;
 }
