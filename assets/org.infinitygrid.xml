@@ -493,6 +493,12 @@
       <arg name="extra_us" type="t" direction="in"/>
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
+    <!-- Starts another attempt from the last checkpoint, and returns the job with its new maximum
+         cost. Fails unless the job has "can-retry". -->
+    <method name="Retry">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="info" type="a{sv}" direction="out"/>
+    </method>
     <!-- Retries saving the result of a finished job, for example after disk space was freed.
          Returns immediately; the job passes through the state "saving" again. -->
     <method name="RetrySave">

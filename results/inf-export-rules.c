@@ -165,6 +165,7 @@ inf_export_decide (const InfExportFacts *facts)
                              || (is_link && facts->is_in_search_path));
   gboolean is_appendable = facts->extends_input && facts->local_extends_input && !is_program
                            && !facts->is_executable && facts->local != INF_LOCAL_SENT
+                           && !facts->local_is_superseded
                            && !inf_job_patterns_match (manifest->checkpoint_patterns, path);
   gboolean has_new_part
       = is_appendable && !facts->was_appended && facts->size_bytes > input->object.size_bytes;
@@ -207,7 +208,7 @@ inf_export_decide (const InfExportFacts *facts)
                                                   : INF_EXPORT_PROTECTED);
   if (facts->local == INF_LOCAL_SENT && !is_link)
     write.note = INF_EXPORT_REPLACED;
-  if (facts->local == INF_LOCAL_SENT || facts->force)
+  if (facts->local == INF_LOCAL_SENT || facts->local_is_superseded || facts->force)
     return write;
   return (InfExportDecision){ INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT };
 }

@@ -50,6 +50,7 @@ typedef struct
   char local_magic[4];
   gboolean local_is_executable;
   gboolean local_extends_input;
+  gboolean local_is_superseded; /* it is the job's own output from before a retry, unchanged */
 } InfExportFacts;
 
 typedef enum

@@ -197,6 +197,7 @@ static const InfField manifest_fields[] = {
   { "infinity-manifest", INF_UINT32 (Manifest, format), .max = FORMAT, .initial = FORMAT },
   { "job", INF_STRING (Manifest, job_id) },
   { "name", INF_STRING (Manifest, job_name) },
+  { "attempt", INF_UINT32 (Manifest, attempt), .flags = INF_FIELD_OPTIONAL },
   { "state", INF_STRING (Manifest, state) },
   { "reason", INF_STRING (Manifest, reason), .flags = INF_FIELD_NULLABLE },
   { "summary", INF_STRING (Manifest, summary), .flags = INF_FIELD_NULLABLE },

@@ -58,6 +58,7 @@ typedef struct
  * InfResultManifest:
  * @format: the version of manifest.json
  * @job_name: also the name of the result's folder
+ * @attempt: the number of the attempt that ended the job
  * @state: the final state: "done", "failed" or "cancelled"
  * @reason: (nullable): why the job failed or was cancelled
  * @summary: (nullable): the summary that the program reported
@@ -92,6 +93,7 @@ typedef struct
   guint format;
   char *job_id;
   char *job_name;
+  guint attempt;
   char *state;
   char *reason;
   char *summary;

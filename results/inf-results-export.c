@@ -41,6 +41,7 @@ typedef struct
 typedef struct
 {
   const InfResultManifest *manifest;
+  GPtrArray *superseded; /* the manifests of the job's earlier results */
   int from_fd;
   int to_fd;
   gboolean is_new; /* this export created the destination directory */
@@ -89,6 +90,21 @@ read_magic (int fd, char magic[4])
     memset (magic, 0, 4);
 }
 
+static gboolean
+is_superseded (Export *export, const Item *item, InfCopy *copy)
+{
+  for (guint i = 0; i < export->superseded->len; i++)
+    {
+      const InfResultManifestOutput *earlier
+          = inf_result_manifest_find_output (export->superseded->pdata[i], item->result_path);
+
+      if (earlier && earlier->entry.kind == item->facts.kind
+          && is_identical (export, earlier->entry, item->facts.path, copy))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 /* Examines the destination of @item, and decides what to do. */
 static void
 decide (Export *export, Item *item, InfCopy *copy)
@@ -109,6 +125,7 @@ decide (Export *export, Item *item, InfCopy *copy)
     facts->local = INF_LOCAL_SENT;
   else
     facts->local = INF_LOCAL_DIFFERENT;
+  facts->local_is_superseded = is_superseded (export, item, copy);
   read_magic (fd, facts->local_magic);
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
   facts->local_extends_input
@@ -707,7 +724,9 @@ export_result (InfResults *results, const char *name, const InfResultManifest *m
   g_autoptr (InfAppendJournal) journal = inf_append_journal_open (folder, staging_name, error);
   g_autoptr (GPtrArray) search_path = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GHashTable) created = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  g_autoptr (GPtrArray) superseded = inf_results_load_superseded (results, manifest);
   Export export = { .manifest = manifest,
+                    .superseded = superseded,
                     .from_fd = from_fd,
                     .to_fd = -1,
                     .force = force,

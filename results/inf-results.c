@@ -20,6 +20,8 @@
 
 /* Large enough for the maximum number of outputs with long names. */
 #define MAX_MANIFEST_SIZE_BYTES (256 * 1024 * 1024)
+/* No job has such a name, because those end in a hyphen and a number. */
+#define SUPERSEDED_INFIX ".attempt"
 
 struct _InfResults
 {
@@ -370,7 +372,42 @@ inf_results_load (InfResults *results, const char *name, GError **error)
   InfResultManifest *manifest = inf_results_load_from (dir_fd, NULL, error);
   if (!manifest)
     g_prefix_error (error, "result '%s': ", name);
+  else /* see inf_results_supersede() */
+    inf_set_string (&manifest->job_name, g_strdup (name));
   return manifest;
+}
+
+/* Renames a result to NAME.attemptN, before a retry of its job saves another. It is not deleted,
+ * because it may have the only copy of some outputs and replaced inputs. After a failure,
+ * inf_results_prepare() refuses the name. */
+void
+inf_results_supersede (InfResults *results, const InfResultManifest *manifest)
+{
+  g_autofree char *from = inf_results_get_path (results, manifest->job_name);
+  g_autofree char *to = g_strdup_printf ("%s" SUPERSEDED_INFIX "%u", from, manifest->attempt);
+
+  if (g_rename (from, to) != 0)
+    g_warning ("cannot rename '%s': %s", from, g_strerror (errno));
+}
+
+/* Returns: (transfer full) (element-type InfResultManifest): the results that @manifest has
+ *   superseded, as far as they still exist */
+GPtrArray *
+inf_results_load_superseded (InfResults *results, const InfResultManifest *manifest)
+{
+  GPtrArray *found = inf_record_list_new ();
+  g_autofree char *prefix = g_strconcat (manifest->job_name, SUPERSEDED_INFIX, NULL);
+  g_auto (GStrv) names = manifest->attempt > 1 ? inf_results_list (results, NULL) : NULL;
+
+  for (char **name = names; name && *name; name++)
+    {
+      g_autoptr (InfResultManifest) earlier
+          = g_str_has_prefix (*name, prefix) ? inf_results_load (results, *name, NULL) : NULL;
+
+      if (earlier && g_str_equal (earlier->job_id, manifest->job_id))
+        g_ptr_array_add (found, g_steal_pointer (&earlier));
+    }
+  return found;
 }
 
 /**

@@ -32,6 +32,7 @@ InfResults *inf_results_ref (InfResults *results);
 void inf_results_unref (InfResults *results);
 
 char *inf_results_get_path (InfResults *results, const char *name);
+void inf_results_supersede (InfResults *results, const InfResultManifest *manifest);
 char *inf_results_prepare (InfResults *results, const char *name, GError **error);
 gboolean inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,
                           const InfResultManifestHost *host, const InfTreeEntry *file, int fd,

@@ -192,6 +192,8 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_TIME_LIMIT] = { "time-limit", LIMIT, N_ ("time limit of {us} exceeded") },
   [INF_CAUSE_HOST_DIED] = { "host-died", LOSS, N_ ("host {host} died {phase}") },
   [INF_CAUSE_LINK_LOST] = { "link-lost", LOSS, N_ ("lost the connection to host {host} {phase}") },
+  [INF_CAUSE_HOST_SILENT]
+  = { "host-silent", HOST | TIME, N_ ("waiting for {host}, not seen since {time}") },
   [INF_CAUSE_HOST_STOPPED] = { "host-stopped", LOSS, N_ ("host {host} stopped the job {phase}"),
                                N_ ("host {host} stopped the job") },
   [INF_CAUSE_HOST_REFUSED] = { "host-refused", HOST | DETAIL, N_ ("cannot get cores from {host}") },

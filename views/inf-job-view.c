@@ -90,6 +90,8 @@ static const InfField job_fields[] = {
     .help = "The running time of ended attempts that checkpoints have kept" },
   { "near-time-limit", INF_BOOLEAN (InfJobView, is_near_time_limit),
     .help = "Whether the program is in the last fifth, and the last hour, of its time limit" },
+  { "can-retry", INF_BOOLEAN (InfJobView, can_retry),
+    .help = "Whether the user can start another attempt now" },
   { "can-extend", INF_BOOLEAN (InfJobView, can_extend),
     .help = "Whether the time limit can still be raised" },
   { "prepaid-us", INF_UINT64 (InfJobView, prepaid_us), .unit = INF_UNIT_MICROSECONDS,

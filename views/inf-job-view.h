@@ -72,6 +72,7 @@ typedef struct
   gint64 kept_us;
   gboolean is_near_time_limit;
   gboolean can_extend;
+  gboolean can_retry;
   guint64 prepaid_us;
   InfSoftwareView software;
   gboolean has_software;

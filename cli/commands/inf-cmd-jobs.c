@@ -214,21 +214,21 @@ print_cancel_outcome (InfDBusJobs1 *jobs, const char *name, GError **error)
     inf_terminal_message ("%s", job->notice);
 }
 
-/* Warns if the job's output files cannot be downloaded now. Returns whether to cancel the job,
- * which a user at a terminal decides in that case. */
+/* Warns if the job's output files cannot be downloaded now. Returns whether to go on, which a
+ * user at a terminal decides in that case. */
 static gboolean
-confirm_cancel (InfDBusJobs1 *jobs, const char *name)
+confirm_discard (InfDBusJobs1 *jobs, const char *name, gboolean is_retry)
 {
   g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, name, NULL);
 
-  if (!job || !job->is_blocked
+  if (!job || !job->is_blocked || (is_retry && !job->can_retry)
       || (job->state != INF_JOB_RUNNING && job->state != INF_JOB_COLLECTING))
     return TRUE;
-  inf_terminal_message ("Warning: job %s is blocked: %s. Cancelling it now can discard its output "
+  inf_terminal_message ("Warning: job %s is blocked: %s. %s it now can discard its output "
                         "files, even if the program has finished.",
-                        name, job->progress_text);
+                        name, job->progress_text, is_retry ? "Retrying" : "Cancelling");
   return !isatty (STDIN_FILENO) || !inf_terminal_is_stderr ()
-         || inf_terminal_confirm ("Cancel the job anyway?");
+         || inf_terminal_confirm (is_retry ? "Retry the job anyway?" : "Cancel the job anyway?");
 }
 
 static void
@@ -263,7 +263,7 @@ run_cancel (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   for (guint i = 0; arguments[i]; i++)
     {
-      if (!confirm_cancel (jobs, arguments[i]))
+      if (!confirm_discard (jobs, arguments[i], FALSE))
         {
           if (!all.error)
             inf_error_set (&all.error, INF_ERROR_REFUSED, "job %s was not cancelled", arguments[i]);
@@ -324,6 +324,28 @@ run_extend (char **arguments, GError **error)
   if (!job)
     return INF_EXIT_FAILURE;
   inf_job_report_extension (job, extra_s * G_USEC_PER_SEC);
+  return INF_EXIT_SUCCESS;
+}
+
+static int
+run_retry (char **arguments, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  g_autoptr (GVariant) reply = NULL;
+
+  if (!jobs)
+    return INF_EXIT_FAILURE;
+  if (!confirm_discard (jobs, arguments[0], TRUE))
+    {
+      inf_error_set (error, INF_ERROR_CANCELLED, "job %s was not retried", arguments[0]);
+      return INF_EXIT_FAILURE;
+    }
+  if (!inf_dbus_jobs1_call_retry_sync (jobs, arguments[0], &reply, NULL, error))
+    return INF_EXIT_FAILURE;
+  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, reply, error);
+  if (!job)
+    return INF_EXIT_FAILURE;
+  inf_job_report_retry (job);
   return INF_EXIT_SUCCESS;
 }
 
@@ -545,6 +567,12 @@ const InfCommand inf_commands_jobs[] = {
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,
     .run = run_cancel },
+  { .name = "job retry",
+    .arguments = "JOB",
+    .summary = "Resume a failed or cancelled job, or one with a silent host",
+    .examples = "infinity job retry melt-1",
+    JOB_ARGUMENT,
+    .run = run_retry },
   { .name = "job extend",
     .arguments = "JOB DURATION",
     .summary = "Add DURATION to a job's time limit, if its hosts agree",

@@ -76,6 +76,14 @@ format_reason (gconstpointer record)
 }
 
 static char *
+format_activity (gconstpointer record)
+{
+  const InfJobView *job = record;
+
+  return g_str_equal (job->progress_text, job->reason) ? NULL : g_strdup (job->progress_text);
+}
+
+static char *
 format_unusable (gconstpointer record)
 {
   return inf_cause_list_unusable (((const InfJobView *)record)->cause, "; ");
@@ -146,7 +154,7 @@ const InfColumn inf_job_record_columns[] = {
   { "reason", "Reason", INF_CELL_TEXT, .format_record = format_reason },
   { "unusable-hosts", "Unavailable", INF_CELL_TEXT, .format_record = format_unusable },
   { "progress", "Progress", INF_CELL_PERCENT },
-  { "progress-text", "Activity", INF_CELL_TEXT },
+  { "progress-text", "Activity", INF_CELL_TEXT, .format_record = format_activity },
   { "summary", "Summary", INF_CELL_TEXT },
   { "answer", "Answer", INF_CELL_TEXT, .format_record = format_answer },
   { "exit-status", "Exit status", INF_CELL_NUMBER },
@@ -385,6 +393,17 @@ inf_job_report_extension (const InfJobView *job, guint64 extra_us)
 
   inf_terminal_message ("Extended job %s by %s. Its time limit is now %s. %s.", name, extra, limit,
                         cost);
+}
+
+/* Prints that the job runs again, and its new maximum cost. */
+void
+inf_job_report_retry (const InfJobView *job)
+{
+  g_autofree char *name = inf_text_make_safe (job->name);
+  g_autofree char *worst_case = format_credits (job->worst_case);
+
+  inf_terminal_message ("Retrying job %s. It costs at most %s %s in total.", name, worst_case,
+                        inf_credits_get_unit (worst_case));
 }
 
 static gboolean

@@ -23,6 +23,7 @@ void inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *softw
 void inf_job_report_running (const InfPlanView *plan, const InfJobView *job,
                              gboolean shows_software);
 void inf_job_report_submitted (const InfJobView *job);
+void inf_job_report_retry (const InfJobView *job);
 void inf_job_report_extension (const InfJobView *job, guint64 extra_us);
 void inf_job_report_details (const InfJobView *job);
 void inf_job_report_json (const InfJobView *job);

@@ -90,6 +90,8 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
   g_free (status->wait_reason);
   status->wait_reason = g_strdup (reason);
   status->wait_reported_us = now_us;
+  if (g_str_has_prefix (reason, "waiting "))
+    return g_strdup_printf ("W%s.", reason + 1);
   return g_strdup_printf ("Waiting%s: %s.", is_queued ? " for hosts" : "", reason);
 }
 

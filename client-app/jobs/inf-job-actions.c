@@ -70,6 +70,8 @@ on_response (InfJobActions *self, const char *response, GObject *dialog)
 
   if (g_str_equal (response, "cancel-job"))
     call (self, jobs, "Cancel", job->view.id, on_called);
+  if (g_str_equal (response, "retry-job"))
+    call (self, jobs, "Retry", job->view.id, on_called);
   if ((removes_all || g_str_equal (response, "remove-job")) && !job->is_removed)
     call (self, jobs, "Remove", job->view.id, on_called);
   if (removes_all)
@@ -135,6 +137,21 @@ activate_remove (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   if (has_result && !self->job->is_removed)
     adw_message_dialog_add_response (dialog, "remove-job", _ ("Remove but _Keep Files"));
   present_dialog (dialog, has_result ? "remove-all" : "remove-job", _ ("_Remove"));
+}
+
+static void
+activate_retry (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  InfJobActions *self = user_data;
+  g_autofree char *heading = g_strdup_printf (_ ("Retry “%s”?"), self->job->view.name);
+  const char *body = _ ("The job will start again on other nodes. All work since its last "
+                        "checkpoint will be lost, even if the program has finished.");
+
+  if (inf_cause_is (self->job->view.cause, INF_CAUSE_HOST_SILENT))
+    present_dialog (create_dialog (self, heading, body, _ ("_Keep Waiting")), "retry-job",
+                    _ ("Re_try"));
+  else
+    call (self, inf_service_get_jobs (get_service (self)), "Retry", self->job->view.id, on_called);
 }
 
 static void
@@ -235,6 +252,7 @@ update_enabled (InfJobActions *self)
           is_active && job->view.state != INF_JOB_SETTLING && job->view.state != INF_JOB_SAVING);
   enable (self, "extend", is_active && job->view.can_extend);
   enable (self, "remove", job && !is_active);
+  enable (self, "retry", exists && job->view.can_retry);
   enable (self, "retry-save", exists && !is_active);
   enable (self, "run-again", exists);
   enable (self, "edit", exists);
@@ -264,6 +282,7 @@ inf_job_actions_init (InfJobActions *self)
     { "cancel", activate_cancel },       { "edit", activate_edit },
     { "remove", activate_remove },       { "retry-save", activate_retry_save },
     { "run-again", activate_run_again }, { "extend", activate_extend },
+    { "retry", activate_retry },
   };
 
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);

@@ -95,6 +95,7 @@ static Remedy
 find_remedy (InfJobItem *job)
 {
   InfError failure = INF_ERROR_FAILED;
+  const char *again = job->view.can_retry ? "job.retry" : "job.run-again";
 
   if (job->is_removed)
     return (Remedy){ failure, "", N_ ("The job was removed, but its output files were kept.") };
@@ -104,7 +105,7 @@ find_remedy (InfJobItem *job)
       N_ ("The output files are not lost. Free some disk space, then press Save Result.")
     };
   if (inf_job_item_get_lost_host (job))
-    return (Remedy){ failure, "job.run-again", NULL };
+    return (Remedy){ failure, again, NULL };
   if (job->view.state == INF_JOB_FAILED)
     inf_error_code_parse (job->view.failure, &failure);
   if (failure == INF_ERROR_JOB_FAILED && job->view.cause && *job->view.cause->error_line)
@@ -112,7 +113,7 @@ find_remedy (InfJobItem *job)
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
     if (remedies[i].failure == failure)
       return remedies[i];
-  return (Remedy){ failure, "job.run-again", NULL };
+  return (Remedy){ failure, again, NULL };
 }
 
 /* "Running · 3 nodes" or "Finished in 0.8 s" */
@@ -156,8 +157,8 @@ format_time (const InfJobView *job, double fraction, gint64 now_unix)
   double remaining_us = ran_us * (1 - fraction) / MAX (fraction, MIN_PROGRESS);
   g_autofree char *elapsed = inf_ui_format_duration (now_unix - job->submitted_unix);
 
-  if (job->state != INF_JOB_RUNNING || job->started_unix <= 0 || ran_us < MIN_RUN_US
-      || fraction < MIN_PROGRESS || remaining_us < G_TIME_SPAN_SECOND
+  if (job->state != INF_JOB_RUNNING || job->is_blocked || job->started_unix <= 0
+      || ran_us < MIN_RUN_US || fraction < MIN_PROGRESS || remaining_us < G_TIME_SPAN_SECOND
       || remaining_us > MAX_REMAINING_US)
     /* Translators: %s is a duration */
     return g_strdup_printf (_ ("%s elapsed"), elapsed);
@@ -304,6 +305,7 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
   self->action = g_strdup (remedy.action);
   self->action_label = g_strdup (g_str_equal (remedy.action, "job.retry-save") ? _ ("Sa_ve Result")
                                  : g_str_equal (remedy.action, "job.edit")     ? _ ("_Edit Job")
+                                 : g_str_equal (remedy.action, "job.retry")    ? _ ("Re_try")
                                                                                : _ ("_Run Again"));
   /* Open Folder or Download is the suggested action of a job that succeeded. */
   self->action_classes = g_strsplit (has_failed ? "pill suggested-action" : "pill", " ", -1);

@@ -107,6 +107,7 @@ static const InfBusMethod methods[] = {
   { "Get", G_CALLBACK (inf_ops_get_job) },
   { "Cancel", G_CALLBACK (inf_ops_cancel_job), INF_BUS_OP },
   { "Extend", G_CALLBACK (inf_ops_extend_job), INF_BUS_OP },
+  { "Retry", G_CALLBACK (inf_ops_retry_job), INF_BUS_OP },
   { "RetrySave", G_CALLBACK (handle_retry_save) },
   { "OpenLog", G_CALLBACK (handle_open_log), INF_BUS_OP },
   { "ListFiles", G_CALLBACK (inf_ops_list_job_files), INF_BUS_OP },

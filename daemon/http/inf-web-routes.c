@@ -234,6 +234,13 @@ handle_extend (InfHttpCall *call, InfWeb *web, GError **error)
 }
 
 static void
+handle_retry (InfHttpCall *call, InfWeb *web, GError **error)
+{
+  inf_ops_retry_job (inf_http_call_begin_op (call, web->node, send_job),
+                     inf_http_call_get_name (call), error);
+}
+
+static void
 handle_log (InfHttpCall *call, InfWeb *web, GError **error)
 {
   g_autofree char *path = inf_ops_find_job_log (web->node, inf_http_call_get_name (call), error);
@@ -350,6 +357,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "GET", "/api/jobs/{job}", INF_WEB_CALLER_OWNER, NULL, handle_job },
   { "DELETE", "/api/jobs/{job}", INF_WEB_CALLER_OWNER, NULL, handle_cancel },
   { "POST", "/api/jobs/{job}/extend", INF_WEB_CALLER_OWNER, NULL, handle_extend },
+  { "POST", "/api/jobs/{job}/retry", INF_WEB_CALLER_OWNER, NULL, handle_retry },
   { "GET", "/api/jobs/{job}/log", INF_WEB_CALLER_OWNER, NULL, handle_log },
   { "GET", "/api/results", INF_WEB_CALLER_OWNER, NULL, handle_results },
   { "GET", "/api/results/{result}", INF_WEB_CALLER_OWNER, NULL, handle_result },

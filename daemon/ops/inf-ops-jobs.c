@@ -341,6 +341,18 @@ inf_ops_cancel_job (InfOp *op, const char *text, GError **error)
     inf_job_queue_cancel_async (inf_node_get_jobs (op->node), job, NULL, inf_op_on_done, op);
 }
 
+/* Starts another attempt, and returns the job once that is on disk. */
+void
+inf_ops_retry_job (InfOp *op, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+
+  if (!job || !inf_job_queue_retry (inf_node_get_jobs (op->node), job, error))
+    return;
+  inf_op_set_value (op, inf_view_describe_job (op->node, job, NULL));
+  inf_db_when_saved (on_submission_saved, op);
+}
+
 static void
 on_extended (GObject *source, GAsyncResult *result, gpointer user_data)
 {

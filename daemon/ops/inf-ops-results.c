@@ -83,7 +83,9 @@ update_job (InfOp *op, GError **error)
   InfJobQueue *jobs = inf_node_get_jobs (op->node);
   g_autoptr (InfJob) job = inf_job_store_get (store, report->job_id, NULL);
 
-  if (job && inf_export_report_update_job (report, job, FALSE))
+  /* A superseded result has another name than its job. */
+  if (job && g_str_equal (job->name, report->name)
+      && inf_export_report_update_job (report, job, FALSE))
     {
       if (!inf_job_store_put (store, job, error))
         return FALSE;

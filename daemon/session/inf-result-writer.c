@@ -30,9 +30,9 @@ struct _InfResultWriter
   InfStore *store;
   InfJobStore *job_store;
   InfDht *dht; /* the DHT; NULL while the node is not connected */
-  /* Job id → InfStorePins. Keeps a job's output files in the store until its result is written. */
+  /* Job id → InfStorePins. Keeps a job's output files in the store while it needs them. */
   GHashTable *pins;
-  /* Job id → InfStorePins. Keeps a job's input files in the store until the job has finished. */
+  /* Job id → InfStorePins. Keeps a job's input files in the store while it needs them. */
   GHashTable *input_pins;
   /* "JOB/ROUND" → InfStorePins. Like @pins, for the latest copy of the checkpoint files. */
   GHashTable *copy_pins;
@@ -92,10 +92,10 @@ static void
 pin_earlier_inputs (InfResultWriter *self)
 {
   g_autoptr (GError) error = NULL;
-  g_auto (GStrv) ids = inf_job_store_list_unfinished (self->job_store, &error);
+  g_auto (GStrv) ids = inf_job_store_list_with_inputs (self->job_store, &error);
 
   if (!ids)
-    g_warning ("cannot list the unfinished jobs: %s", error->message);
+    g_warning ("cannot list the jobs' inputs: %s", error->message);
   for (char **id = ids; id && *id; id++)
     {
       g_autoptr (GBytes) bytes = inf_job_store_get_inputs (self->job_store, *id, NULL);
@@ -367,6 +367,7 @@ describe_job (InfJob *job)
   inf_set_strv (&manifest->checkpoint_patterns, g_strdupv (spec->checkpoint_files));
   inf_set_strv (&manifest->log_patterns, inf_job_spec_list_log_patterns (spec));
   inf_set_strv (&manifest->search_path, list_search_path (spec));
+  manifest->attempt = job->attempt;
   manifest->nodes = job->hosts->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = job->submitted_unix_us;
@@ -477,7 +478,8 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
   return TRUE;
 }
 
-/* Returns whether the result already exists, because the node was killed right after writing it. */
+/* Returns whether the result already exists, because the node was killed right after writing it.
+ * The result of an earlier attempt is renamed instead. */
 static gboolean
 is_written (Writing *writing)
 {
@@ -486,6 +488,11 @@ is_written (Writing *writing)
 
   if (!found || !g_str_equal (found->job_id, writing->manifest->job_id))
     return FALSE;
+  if (found->attempt != writing->manifest->attempt)
+    {
+      inf_results_supersede (writing->results, found);
+      return FALSE;
+    }
   inf_record_unref (writing->manifest);
   writing->manifest = g_steal_pointer (&found);
   return TRUE;
@@ -766,8 +773,7 @@ typedef struct
   GError *error;
 } Saving;
 
-/* Completes the save once its last step has finished. The output files are released from the
- * store only on success, when the result has its own copies. */
+/* Completes the save once its last step has finished. */
 static void
 finish_saving (Saving *saving)
 {
@@ -776,10 +782,7 @@ finish_saving (Saving *saving)
   if (saving->error)
     g_task_return_error (saving->task, saving->error);
   else
-    {
-      release_outputs (saving->writer, saving->job);
-      g_task_return_boolean (saving->task, TRUE);
-    }
+    g_task_return_boolean (saving->task, TRUE);
   inf_record_unref (saving->job);
   g_object_unref (saving->task);
   inf_result_writer_free (saving->writer);

@@ -159,14 +159,15 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
       = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
                        : NULL;
   g_autofree char *notice = join_notices (job);
+  g_autoptr (InfCause) silence = inf_job_describe_silence (job, inf_job_get_silent_host (job));
   g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
     .program = spec->program,
     .state = state,
-    .reason = job->reason,
-    .cause = job->cause,
+    .reason = silence ? inf_job_get_progress_text (job) : job->reason,
+    .cause = silence ?: job->cause,
     .failure = failed ? inf_error_code_name (job->error_code) : "",
     .progress = job->run.progress,
     .progress_text = inf_job_get_progress_text (job),
@@ -187,6 +188,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .time_limit_us = spec->time_limit_us,
     .kept_us = job->kept_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job),
+    .can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job),
     .can_extend = inf_job_can_extend (job),
     .prepaid_us = inf_job_is_prepaid (job) && inf_job_uses_leases (job) && !is_on_node (job, node)
                       ? (guint64)job->funded_us

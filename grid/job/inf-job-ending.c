@@ -503,6 +503,10 @@ inf_job_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
       if (host && host->contact != INF_JOB_CONTACT_DEAD)
         lost_in_collecting (transition, host, &event->loss);
       return;
+    case INF_JOB_EVENT_HOST_SILENT:
+      if (inf_job_waits_for_outputs (job))
+        job->deadline_us = transition->now_us + COLLECT_IDLE_TIMEOUT_US;
+      return;
     case INF_JOB_EVENT_TRANSFER_PROGRESS:
       if (job->in_state.phase != INF_JOB_PHASE_STOPPING)
         inf_job_transition_note_progress (transition, event, COLLECT_IDLE_TIMEOUT_US);

@@ -81,6 +81,7 @@ typedef enum
   INF_JOB_EVENT_NODE_FAILED,      /* reason: a local failure, such as a full disk */
   INF_JOB_EVENT_CANCEL_REQUESTED, /* reason */
   INF_JOB_EVENT_SAVE_REQUESTED,   /* the user retries saving a finished job's result */
+  INF_JOB_EVENT_RETRY_REQUESTED,  /* the user wants another attempt */
   INF_JOB_EVENT_EXTENDED,         /* limit_us: the job has leases and credits for a new limit */
   INF_JOB_EVENT_TICK,             /* #InfJob.deadline_us has passed */
   INF_JOB_EVENT_HOSTS_FOUND,      /* a queued job can be planned again */
@@ -91,6 +92,8 @@ typedef enum
   INF_JOB_EVENT_REPORTED,          /* report: the program printed report lines */
   INF_JOB_EVENT_USAGE,             /* host, usage */
   INF_JOB_EVENT_SPENT,             /* host, spent */
+  INF_JOB_EVENT_HOST_SILENT,       /* host: blocks the job until the next BLOCKED or progress */
+  INF_JOB_EVENT_SILENCE_EXPIRED,   /* other hosts should take over from the silent one */
   INF_JOB_EVENT_HOST_LOST,         /* host, loss */
   INF_JOB_EVENT_PAID_TIME_OVER,    /* the hosts ended the program; PROGRAM_EXITED follows */
   INF_JOB_EVENT_OUT_OF_CREDITS,    /* reason */

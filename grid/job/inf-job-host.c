@@ -14,6 +14,7 @@ static const InfField fields[] = {
   { "attempt", INF_UINT32 (InfJobHost, attempt) },
   { "round", INF_UINT32 (InfJobHost, round) },
   { "address", INF_STRING (InfJobHost, address), .flags = INF_FIELD_NULLABLE },
+  { "seen-unix", INF_INT64 (InfJobHost, seen_unix_us) },
   { "cores", INF_UINT32 (InfJobHost, cores) },
   { "run-us", INF_INT64 (InfJobHost, run_us) },
 };

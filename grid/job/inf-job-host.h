@@ -67,6 +67,7 @@ typedef struct
  * @address: (nullable): the host's IP address when it was chosen
  * @cores: the number of cores of the machine
  * @run_us: how long the program ran; 0 until it has ended
+ * @seen_unix_us: when the host last reported on the program, or 0
  * @served_us: the running time that the host has reported; not saved
  *
  * A host in one attempt of a job. Only the state machine modifies it.
@@ -88,6 +89,7 @@ typedef struct
   char *address;
   guint cores;
   gint64 run_us;
+  gint64 seen_unix_us;
   gint64 served_us;
   InfJobHostStateData in_state;
 } InfJobHost;

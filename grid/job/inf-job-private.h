@@ -73,6 +73,10 @@ void inf_job_transition_cancel (InfJobTransition *transition, const char *text);
 void inf_job_transition_save (InfJobTransition *transition);
 void inf_job_transition_in_saving (InfJobTransition *transition, const InfJobEvent *event);
 
+/* Defined in inf-job-retry.c. */
+void inf_job_transition_give_up_host (InfJobTransition *transition, gboolean uses_retry);
+void inf_job_transition_retry (InfJobTransition *transition);
+
 /* Defined in inf-job-missing.c. */
 void inf_job_set_missing (InfJob *job, const char *const *missing);
 gboolean inf_job_transition_find_software (InfJobTransition *transition);

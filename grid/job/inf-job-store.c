@@ -26,7 +26,8 @@ static const char tables[]
       "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
       /* `save_error` is why the result was not saved. */
-      "  save_error TEXT, undelivered INTEGER NOT NULL);"
+      "  save_error TEXT, undelivered INTEGER NOT NULL,"
+      "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL);"
       /* Each kind of job listing has an index, so that no listing reads jobs that it does not
        * show. */
       "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"
@@ -35,7 +36,7 @@ static const char tables[]
       "CREATE INDEX jobs_by_delivery ON jobs (undelivered, submitted_unix_us);"
       "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
       "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);"
-      /* Each row lists the output files from one host in one attempt, until the result is saved. */
+      /* Each row lists the output files from one host in one attempt. */
       "CREATE TABLE parts ("
       "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
       "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
@@ -44,12 +45,10 @@ static const char tables[]
 static const InfDbSchema schema
     = { .label = "job store", .application_id = 0x496e664a /* "InfJ" */, .sql = tables };
 
-/* Deletes the rows that a crash may have left behind for jobs whose result is already saved. */
+/* Deletes the rows that a crash may have left behind for jobs that no longer need them. */
 static const char delete_stale_parts[]
-    = "DELETE FROM parts WHERE job NOT IN"
-      " (SELECT id FROM jobs WHERE finished = 0 OR save_error IS NOT NULL);"
-      "DELETE FROM inputs WHERE job NOT IN"
-      " (SELECT id FROM jobs WHERE finished = 0 OR save_error IS NOT NULL);";
+    = "DELETE FROM parts WHERE job NOT IN (SELECT id FROM jobs WHERE needs_parts);"
+      "DELETE FROM inputs WHERE job NOT IN (SELECT id FROM jobs WHERE needs_inputs);";
 
 /**
  * inf_job_store_open:
@@ -124,15 +123,18 @@ inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
   return NULL;
 }
 
-/* Deletes the job's lists of input files and of downloaded output files. They are not needed
- * once the result is saved. */
 static gboolean
 delete_parts (InfJobStore *store, InfJob *job, GError **error)
 {
   return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1",
-                         INF_DB_TEXT (job->id_text))
-         && inf_db_execute (store->db, error, "DELETE FROM inputs WHERE job = ?1",
-                            INF_DB_TEXT (job->id_text));
+                         INF_DB_TEXT (job->id_text));
+}
+
+static gboolean
+delete_inputs (InfJobStore *store, InfJob *job, GError **error)
+{
+  return inf_db_execute (store->db, error, "DELETE FROM inputs WHERE job = ?1",
+                         INF_DB_TEXT (job->id_text));
 }
 
 /**
@@ -153,16 +155,19 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 
   return inf_db_execute (
              store->db, error,
-             "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11) "
+             "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13) "
              "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
-             "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10, undelivered = ?11",
+             "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10, undelivered = ?11, "
+             "needs_inputs = ?12, needs_parts = ?13",
              INF_DB_TEXT (job->id_text), INF_DB_TEXT (job->name),
              INF_DB_TEXT (inf_job_state_to_text (job->state)),
              INF_DB_INT (inf_job_is_finished (job)), INF_DB_TEXT (job->reason),
              INF_DB_INT (job->submitted_unix_us),
              INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
-             INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered))
-         && (!inf_job_is_finished (job) || job->save_error || delete_parts (store, job, error));
+             INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered),
+             INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)))
+         && (inf_job_needs_inputs (job) || delete_inputs (store, job, error))
+         && (inf_job_needs_outputs (job) || delete_parts (store, job, error));
 }
 
 typedef struct
@@ -394,7 +399,7 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
                           job->name);
   return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
                          INF_DB_TEXT (job->id_text))
-         && delete_parts (store, job, error);
+         && delete_inputs (store, job, error) && delete_parts (store, job, error);
 }
 
 /**
@@ -404,7 +409,7 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
  *   inf_job_snapshot_encode()
  * @error: as for inf_db_fail()
  *
- * Stores the job's input list. It is deleted once the job has finished and its result is saved.
+ * Stores the job's input list. It is kept while inf_job_needs_inputs().
  */
 gboolean
 inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files, GError **error)
@@ -435,16 +440,16 @@ inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error
 }
 
 /**
- * inf_job_store_list_unfinished:
+ * inf_job_store_list_with_inputs:
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): the ids of the jobs that have not ended
+ * Returns: (transfer full) (nullable): the ids of the jobs for which inf_job_needs_inputs()
  */
 char **
-inf_job_store_list_unfinished (InfJobStore *store, GError **error)
+inf_job_store_list_with_inputs (InfJobStore *store, GError **error)
 {
   g_auto (InfDbQuery) query
-      = inf_db_query (store->db, error, "SELECT id FROM jobs WHERE finished = 0");
+      = inf_db_query (store->db, error, "SELECT id FROM jobs WHERE needs_inputs");
   g_autoptr (GStrvBuilder) ids = g_strv_builder_new ();
   char *id;
 
@@ -473,7 +478,7 @@ inf_job_part_free (InfJobPart *part)
  *
  * Stores @part, the list of output files downloaded from one host. It replaces any list with the
  * same host and round number, except that copies replace only copies. inf_job_store_put() deletes
- * it once the job has finished and its result is saved.
+ * it unless inf_job_needs_outputs().
  *
  * Returns: whether the list was written
  */

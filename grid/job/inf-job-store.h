@@ -44,7 +44,7 @@ typedef enum
  * @statement: the host's signed list of outputs, or its signed checkpoint
  * @is_superseded: whether another part's checkpoint files are used instead; not stored
  *
- * The output files downloaded from one host. They are recorded until the result is saved, because
+ * The output files downloaded from one host. They are recorded on this node, because
  * the host deletes its copy when the lease closes.
  */
 typedef struct
@@ -75,7 +75,7 @@ gboolean inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error);
 gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
                                    GError **error);
 GBytes *inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error);
-char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
+char **inf_job_store_list_with_inputs (InfJobStore *store, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
 GBytes *inf_job_store_get_statement (InfJobStore *store, const InfJob *job, gboolean is_copy);
 gboolean inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error);

@@ -108,6 +108,7 @@ inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEven
   job->in_state.transferred = event->transfer.fraction;
   job->in_state.status = inf_sanitize_line (event->transfer.text, -1, MAX_STEP_STATUS_BYTES);
   job->in_state.is_blocked = event->transfer.is_blocked;
+  job->in_state.silent_host = NULL;
 }
 
 /* Returns whether every host has replied to the request sent in the job's current state. */

@@ -34,6 +34,7 @@
  *    RUNNING, and keeps paying, during the grace period.
  *  - The hosts end the program at its time limit, or when its credits are used up.
  *  - A prepaid job stays RUNNING across restarts of this node.
+ *  - The user can send a job from FAILED or CANCELLED back to PLANNING.
  *  - COLLECTING starts by stopping the program, unless it has already exited.
  *  - SETTLING ends with a search if the program reported missing software, which can start a new
  *    attempt.
@@ -441,6 +442,14 @@ record_status (InfJob *job, const InfJobEvent *event, gint64 now_us)
       host->spent_ucredits = MAX (host->spent_ucredits, event->spent.ucredits);
       host->served_us = MAX (host->served_us, event->spent.served_us);
     }
+  if (event->type == INF_JOB_EVENT_HOST_SILENT && host)
+    {
+      g_autoptr (InfCause) cause = inf_job_describe_silence (job, host);
+
+      inf_set_string (&job->in_state.status, inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE));
+      job->in_state.is_blocked = TRUE;
+      job->in_state.silent_host = host;
+    }
   if (event->type == INF_JOB_EVENT_USAGE && host && job->state == INF_JOB_RUNNING)
     {
       if (host->in_state.cpu_milli < 0 || event->usage.cpu_milli < 0
@@ -523,6 +532,12 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       job->in_state.status
           = event->reason ? inf_sanitize_line (event->reason, -1, MAX_PROGRESS_BYTES) : NULL;
       job->in_state.is_blocked = TRUE;
+      job->in_state.silent_host = NULL;
+      return;
+    }
+  if (event->type == INF_JOB_EVENT_RETRY_REQUESTED)
+    {
+      inf_job_transition_retry (transition);
       return;
     }
   if (event->type == INF_JOB_EVENT_SAVE_REQUESTED)
@@ -544,6 +559,9 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       return;
     case INF_JOB_EVENT_EXTENDED:
       inf_job_transition_extend (transition, event->limit_us);
+      return;
+    case INF_JOB_EVENT_SILENCE_EXPIRED:
+      inf_job_transition_give_up_host (transition, TRUE);
       return;
     case INF_JOB_EVENT_RESTARTED:
       restarted (transition);

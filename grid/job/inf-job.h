@@ -79,6 +79,7 @@ typedef struct
   char *status;       /* transfer progress, or why the job is blocked */
   double transferred; /* the completed part of that transfer, or 0 */
   gboolean is_blocked;
+  InfJobHost *silent_host; /* the host that blocks the job by not replying, or NULL */
 } InfJobStateData;
 
 /**
@@ -173,6 +174,12 @@ gboolean inf_job_waits_for_hosts (const InfJob *job);
 void inf_job_set_newer_checkpoint (InfJob *job, gboolean is_newer, gint64 run_us);
 
 gboolean inf_job_can_add_software (const InfJob *job);
+
+gboolean inf_job_needs_inputs (const InfJob *job);
+gboolean inf_job_needs_outputs (const InfJob *job);
+const char *inf_job_check_retry (const InfJob *job);
+InfJobHost *inf_job_get_silent_host (const InfJob *job);
+InfCause *inf_job_describe_silence (const InfJob *job, const InfJobHost *host);
 
 GPtrArray *inf_job_list_last_hosts (const InfJob *job);
 InfJobHost *inf_job_get_host (const InfJob *job, const InfPeerId *peer_id);

@@ -307,7 +307,8 @@ is_worth_storing (InfJobEventType type)
 {
   return type != INF_JOB_EVENT_REPORTED && type != INF_JOB_EVENT_TRANSFER_PROGRESS
          && type != INF_JOB_EVENT_SPENT && type != INF_JOB_EVENT_USAGE
-         && type != INF_JOB_EVENT_NO_HOSTS && type != INF_JOB_EVENT_BLOCKED;
+         && type != INF_JOB_EVENT_NO_HOSTS && type != INF_JOB_EVENT_BLOCKED
+         && type != INF_JOB_EVENT_HOST_SILENT;
 }
 
 /* Tells the job when the local disk is full, and when it has space again. A full disk blocks the
@@ -497,7 +498,7 @@ are_hosts_known (InfJobDriver *self)
 
 /**
  * inf_job_driver_begin:
- * @type: %INF_JOB_EVENT_SUBMITTED, %INF_JOB_EVENT_RESTARTED or %INF_JOB_EVENT_SAVE_REQUESTED
+ * @type: %INF_JOB_EVENT_SUBMITTED, %INF_JOB_EVENT_RESTARTED, or a request for a finished job
  *
  * Starts the job with its first event. After a restart the job may have leases to close, so it
  * first waits briefly for gossip to find its hosts.

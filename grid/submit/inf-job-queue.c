@@ -212,8 +212,10 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (InfJobQueue) self = ending->jobs;
   g_autoptr (InfJob) job = ending->job;
 
-  if (is_saved)
+  if (is_saved && !inf_job_needs_inputs (job))
     self->result_store.release_inputs (self->result_store.writer, job);
+  if (is_saved && !inf_job_needs_outputs (job))
+    self->result_store.release_outputs (self->result_store.writer, job);
   g_hash_table_remove (self->runners, job->id_text);
   g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, job);
   complete_waiters (self);
@@ -643,7 +645,7 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
  * inf_job_queue_remove:
  * @error: #INF_ERROR_INVALID if the job has not finished, or an error from the job store
  *
- * Deletes a job, its log, and any output files that were retained after a save error.
+ * Deletes a job, its log, and the files that were retained for a retry or after a save error.
  */
 gboolean
 inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
@@ -655,6 +657,7 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
                           job->name);
   if (!inf_job_store_remove (jobs->context->job_store, job, error))
     return FALSE;
+  jobs->result_store.release_inputs (jobs->result_store.writer, job);
   jobs->result_store.release_outputs (jobs->result_store.writer, job);
   inf_job_log_remove (log);
   return TRUE;
@@ -707,6 +710,31 @@ inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error)
   if (!check_open (jobs, error))
     return FALSE;
   start_runner (jobs, job, NULL, INF_JOB_EVENT_SAVE_REQUESTED);
+  return TRUE;
+}
+
+/**
+ * inf_job_queue_retry:
+ * @job: from inf_job_queue_get()
+ * @error: #INF_ERROR_INVALID as for inf_job_check_retry(); #INF_ERROR_REFUSED during shutdown
+ *
+ * Starts another attempt, from the job's last checkpoint.
+ */
+gboolean
+inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
+{
+  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
+  const char *reason = inf_job_queue_is_finishing (jobs, job) ? "its result is still being saved"
+                                                              : inf_job_check_retry (job);
+
+  if (reason)
+    return inf_error_set (error, INF_ERROR_INVALID, "cannot retry job %s: %s", job->name, reason);
+  if (!check_open (jobs, error))
+    return FALSE;
+  if (runner)
+    inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_RETRY_REQUESTED });
+  else
+    start_runner (jobs, job, NULL, INF_JOB_EVENT_RETRY_REQUESTED);
   return TRUE;
 }
 

@@ -39,6 +39,7 @@ gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
 guint inf_job_queue_count_active (InfJobQueue *jobs);
 gboolean inf_job_queue_is_idle (InfJobQueue *jobs);
 
+gboolean inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error);
 gboolean inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error);
 void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
                                  GAsyncReadyCallback callback, gpointer user_data);

@@ -12,7 +12,7 @@ typedef struct _InfResultWriter InfResultWriter;
 /**
  * InfJobResultStore:
  * @hold_inputs: takes ownership of the pins that keep a new job's input files in the store. The
- *   pins outlast the session and, while the job is unfinished, a restart
+ *   pins outlast the session and, while the job needs them, a restart
  * @release_inputs: frees those pins
  * @has_outputs: returns whether @add_outputs was called for @host since the job last chose hosts
  * @add_outputs: records a host's output files, which are verified objects in the store, and its
@@ -21,7 +21,7 @@ typedef struct _InfResultWriter InfResultWriter;
  * @prune_outputs: frees the files of earlier attempts that later ones have replaced
  * @save: builds the result from the recorded outputs. The task (transfer full) returns %TRUE when
  *   the result is on disk, or an error
- * @release_outputs: deletes the output files of a job whose result was not saved
+ * @release_outputs: deletes the recorded output files from the store
  * @has_result: returns whether a result with this job name exists
  *
  * The interface that turns a job's output files into a saved result. Recorded outputs must survive

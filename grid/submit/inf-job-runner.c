@@ -207,6 +207,8 @@ static void
 on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
 {
   log_failed_attempt (self);
+  if (event->type == INF_JOB_EVENT_RETRY_REQUESTED)
+    inf_job_program_announce (self->program, "retrying at the user's request");
   if (self->staging && driver->job->state != INF_JOB_STAGING)
     inf_staging_stop_sending (self->staging);
   if (!driver->job->missing[0])

@@ -85,6 +85,7 @@ system_tests = {
   'inf-refusal': [],
   'inf-requeue': [],
   'inf-retention': [],
+  'inf-resume': [],
   'inf-run': [],
   'inf-search': [],
   'inf-sharing': [],
@@ -112,7 +113,7 @@ long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', '
   'inf-planning', 'inf-requeue',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-retention', 'inf-sharing', 'inf-suspend',
-  'inf-udp-blocked', 'inf-address-change', 'inf-clone']
+  'inf-udp-blocked', 'inf-address-change', 'inf-clone', 'inf-resume']
 # Lab tests of batch jobs, which .ci/run repeats on the other Debian release.
 batch = ['inf-address-change', 'inf-batch-steps', 'inf-detached', 'inf-job-scripts']
 # Tests that skip some cases if the hosts cannot share a folder.

@@ -126,11 +126,13 @@ test_hosts_enforce_the_time_limit (void)
 static gboolean
 has_waited_for_elm (gpointer job)
 {
+  static gint64 heard_us;
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
 
   g_assert_cmpstr (grid_text (shown, "state"), ==, "running");
-  return g_pattern_match_simple ("elm has not responded for ?? s",
-                                 grid_text (shown, "progress-text"));
+  if (!g_str_has_prefix (grid_text (shown, "reason"), "waiting for elm, not seen since "))
+    heard_us = g_get_monotonic_time ();
+  return g_get_monotonic_time () - heard_us > 10 * G_USEC_PER_SEC;
 }
 
 static void
@@ -222,7 +224,7 @@ test_cancel_warns_of_a_lost_result (void)
       = g_strdup_printf ("echo n | script -qec 'infinity job cancel %s' /dev/null", job);
   grid_assert_prints (grid, decline, "*Cancel the job anyway?*was not cancelled*");
   g_autoptr (GridResult) cancel = grid_call (grid, "oak", "job", "cancel", job, NULL);
-  g_assert_nonnull (strstr (cancel->err, "is blocked: elm has not responded"));
+  g_assert_nonnull (strstr (cancel->err, "is blocked: waiting for elm"));
   g_assert_nonnull (strstr (cancel->err, "the output files on elm were not downloaded"));
   g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
   grid_await_peer_state (grid, "oak", "elm", "alive");

@@ -56,13 +56,15 @@ test_queued_jobs_keep_their_files_through_a_restart (void)
 }
 
 static void
-test_cancelling_releases_the_copies (void)
+test_a_cancelled_job_keeps_the_copies_until_removal (void)
 {
   grid_assert_prints (grid, "echo 1 >in; infinity submit -q --name stuck -N 9 --input in /bin/cat",
                       "*");
   g_assert_false (has_no_objects (NULL));
   grid_assert_prints (grid, "infinity job put stuck-1 /dev/null STOP", "*has not started yet*");
   grid_must (grid, "oak", "job", "cancel", "stuck-1", NULL);
+  g_assert_false (has_no_objects (NULL));
+  grid_must (grid, "oak", "job", "rm", "stuck-1", NULL);
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the copies to be released");
 }
 
@@ -339,7 +341,7 @@ add_tests (void)
   grid = grid_start (3);
   grid_set_hosting (grid, "oak", FALSE);
   g_test_add_func ("/inputs/queued", test_queued_jobs_keep_their_files_through_a_restart);
-  g_test_add_func ("/inputs/cancelled", test_cancelling_releases_the_copies);
+  g_test_add_func ("/inputs/cancelled", test_a_cancelled_job_keeps_the_copies_until_removal);
   g_test_add_func ("/inputs/removed", test_removing_a_job_releases_its_outputs);
   g_test_add_func ("/inputs/input-times", test_inputs_keep_their_times);
   g_test_add_func ("/inputs/output-times", test_outputs_keep_their_times);

@@ -8,6 +8,7 @@
 
 static Grid *grid;
 static char *payload;
+static gint64 cut_at_us;
 
 static char *
 start_and_cut (const char *program, const char *verb)
@@ -16,6 +17,7 @@ start_and_cut (const char *program, const char *verb)
 
   grid_await_waiting (grid, job, 2);
   g_assert_true (inf_lab_cut (grid->lab, "ash", NULL));
+  cut_at_us = g_get_monotonic_time ();
   grid_await_peer_state (grid, "oak", "ash", "dead");
   return job;
 }
@@ -26,11 +28,10 @@ static gboolean
 has_been_silent (gpointer job)
 {
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
-  int seconds = 0;
 
-  g_assert_cmpstr (grid_text (shown, "reason"), ==, "");
-  sscanf (grid_text (shown, "progress-text"), "ash has not responded for %d s", &seconds);
-  return seconds >= cut_s;
+  g_assert_cmpstr (grid_text (shown, "state"), ==, "running");
+  return g_str_has_prefix (grid_text (shown, "reason"), "waiting for ash, not seen since ")
+         && g_get_monotonic_time () - cut_at_us >= cut_s * G_USEC_PER_SEC;
 }
 
 static void
@@ -57,7 +58,7 @@ test_download_waits_for_the_link (void)
   g_autofree char *program = grid_built ("tests/system/system-mpi");
   g_autofree char *job = start_and_cut (program, "outlast");
 
-  cut_s = 7;
+  cut_s = 9;
   grid_poll (has_been_silent, job, GRID_TIMEOUT_MS, "the job names the unresponsive host");
   g_assert_true (inf_lab_block (grid->lab, "ash", "oak", NULL));
   g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));

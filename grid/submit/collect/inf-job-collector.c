@@ -129,8 +129,8 @@ collect_failed (Collector *self, const GError *error)
   if (is_away && inf_job_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US)
     {
       inf_lease_client_refresh_endpoint (self->client);
-      retry_later (self, g_strdup_printf ("waiting for %s, which has output files",
-                                          inf_lease_client_get_host_name (self->client)));
+      inf_job_driver_reply (self->driver, INF_JOB_EVENT_HOST_SILENT, self->round, event.host, NULL);
+      g_timeout_add_once (RETRY_MS, collect, self);
       return;
     }
   if (should_wait_for_space (self, error))

@@ -54,6 +54,28 @@ inf_job_hosts_report_spent (InfJobHosts *self, const InfJobHost *host)
                          });
 }
 
+/* The time is shown to the minute, and must outlast a crash of this node. */
+static void
+save_seen_times (InfJobHosts *self)
+{
+  InfJob *job = self->driver->job;
+  gboolean has_changed = FALSE;
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    {
+      InfJobHost *host = job->hosts->pdata[i];
+      InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+      gint64 seen_unix_us = client ? inf_lease_client_get_seen_unix_us (client) : 0;
+
+      if (seen_unix_us == 0)
+        continue;
+      has_changed |= seen_unix_us / G_TIME_SPAN_MINUTE != host->seen_unix_us / G_TIME_SPAN_MINUTE;
+      host->seen_unix_us = seen_unix_us;
+    }
+  if (has_changed && !self->driver->is_suspended)
+    inf_job_store_put (self->driver->context->job_store, job, NULL);
+}
+
 static gboolean
 on_status_timer (gpointer user_data)
 {
@@ -93,6 +115,7 @@ follow_state (InfJobHosts *self)
   GHashTableIter iter;
   gpointer client;
 
+  save_seen_times (self);
   /* Hosts start to return outputs at different times. Until then, their uploads must not count. */
   g_hash_table_iter_init (&iter, self->clients);
   while (state == INF_JOB_LAUNCHING && g_hash_table_iter_next (&iter, NULL, &client))
@@ -156,7 +179,7 @@ void
 inf_job_hosts_check_outages (InfJobHosts *self)
 {
   GPtrArray *hosts = self->driver->job->hosts;
-  g_autofree char *text = NULL;
+  InfJobEvent event = { .type = INF_JOB_EVENT_BLOCKED };
 
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -171,11 +194,9 @@ inf_job_hosts_check_outages (InfJobHosts *self)
       if (!inf_job_driver_tolerates_outage (self->driver)
           && (!info || info->state > INF_PEER_SUSPECT))
         inf_job_hosts_report_loss (self, &host->peer_id, TRUE, NULL);
-      else if (!text)
-        text = g_strdup_printf ("%s has not responded for %d s", host->name,
-                                (int)(outage_us / G_TIME_SPAN_SECOND));
+      else if (!event.host)
+        event = (InfJobEvent){ .type = INF_JOB_EVENT_HOST_SILENT, .host = &host->peer_id };
     }
-  InfJobEvent event = { .type = INF_JOB_EVENT_BLOCKED, .reason = text };
   if (self->driver->job->state == INF_JOB_RUNNING && !inf_db_is_disk_full ())
     inf_job_driver_handle (self->driver, &event);
 }

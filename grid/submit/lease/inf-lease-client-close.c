@@ -157,6 +157,23 @@ inf_lease_client_close_finish (InfLeaseClient *client, GAsyncResult *result,
   return TRUE;
 }
 
+/* Enters a free lease in the ledger after all, so that `lease.close` is sent when the host returns.
+ * The program would otherwise run until its time limit. */
+static void
+remember_free_lease (InfLeaseClient *self)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+  InfLedgerEscrow escrow
+      = { .host = *inf_lease_client_get_host_id (self), .name = self->host_name };
+
+  if (terms->price_ucredits > 0 || terms->step_us <= INF_LEASE_STEP_US)
+    return;
+  memcpy (escrow.lease_id, terms->lease_id, sizeof escrow.lease_id);
+  memcpy (escrow.job_id, terms->job_id, sizeof escrow.job_id);
+  if (inf_ledger_escrow (self->context->ledger, &escrow, 1, g_get_real_time (), NULL))
+    inf_ledger_settle_paid (self->context->ledger, escrow.lease_id, 0, g_get_real_time (), NULL);
+}
+
 /**
  * inf_lease_client_close_locally:
  * @ret_paid_ucredits: (out): the final amount, which is the amount last promised to the host
@@ -168,6 +185,7 @@ gboolean
 inf_lease_client_close_locally (InfLeaseClient *client, guint64 *ret_paid_ucredits, GError **error)
 {
   inf_lease_client_stop_paying (client);
+  remember_free_lease (client);
   return record_settlement (client, ret_paid_ucredits, error);
 }
 

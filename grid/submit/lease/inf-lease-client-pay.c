@@ -161,6 +161,7 @@ inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *
 
   payments->reported_us = g_get_monotonic_time ();
   payments->served_ms = MIN (reply->served_ms, payments->schedule.covers_ms);
+  payments->seen_unix_us = g_get_real_time ();
   payments->has_ended = reply->is_stopped && !reply->has_more;
   if (reply->is_stopped)
     inf_lease_client_stop_paying (client);
@@ -173,6 +174,13 @@ inf_lease_client_is_unpaid (InfLeaseClient *client)
   return client->payments.schedule.is_unacknowledged
          && g_get_monotonic_time () - client->payments.acknowledged_us
                 >= inf_lease_get_terms (client->lease)->grace_us;
+}
+
+/* Returns when the host last reported on the program, or 0 if not since this node started. */
+gint64
+inf_lease_client_get_seen_unix_us (InfLeaseClient *client)
+{
+  return client->payments.seen_unix_us;
 }
 
 /* Returns how long a reply from the host of a launched program has been overdue, or 0. */

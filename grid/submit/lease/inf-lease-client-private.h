@@ -12,6 +12,7 @@ typedef struct
   gboolean is_sending;
   gboolean is_stopped;
   guint64 sent_funded_ms;
+  gint64 seen_unix_us;
   gint64 acknowledged_us; /* when the host last accepted a voucher, or payments started */
   guint64 served_ms;      /* as reported by the host */
   guint64 shown_ucredits; /* the cost that the job and the balance show */

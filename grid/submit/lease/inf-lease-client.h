@@ -82,6 +82,7 @@ void inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
                                   gpointer user_data);
 void inf_lease_client_send_keepalive (InfLeaseClient *client);
 gboolean inf_lease_client_is_unpaid (InfLeaseClient *client);
+gint64 inf_lease_client_get_seen_unix_us (InfLeaseClient *client);
 gint64 inf_lease_client_get_outage_us (InfLeaseClient *client);
 gboolean inf_lease_client_is_stopped (InfLeaseClient *client);
 const char *inf_lease_client_get_end_reason (InfLeaseClient *client);

@@ -24,6 +24,8 @@ static const InfBackoff refusal_backoff
     = { .first_us = 250 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = MAX_PAUSE_US };
 /* How long a new job waits for hosts to say how many slots they have, before gossip is trusted. */
 #define OFFER_TIMEOUT_US (5 * G_TIME_SPAN_SECOND)
+/* How long a job waits for a silent host before it moves to other hosts that are free. */
+#define SILENCE_TIMEOUT_US (15 * G_TIME_SPAN_MINUTE)
 
 typedef struct
 {
@@ -34,6 +36,7 @@ typedef struct
   guint64 ticket; /* number on hosts' waitlists; 0 until needed */
   guint n_refusals;
   gint64 refused_until_us;
+  gint64 silent_since_us; /* since when a host is silent and this node is online, or 0 */
 } Entry;
 
 typedef struct
@@ -101,6 +104,7 @@ entry_free (gpointer data)
   g_autofree Entry *entry = data;
 
   g_signal_handlers_disconnect_by_data (entry->runner->driver, entry->dispatcher);
+  g_signal_handlers_disconnect_by_data (entry->runner->driver, entry);
   g_clear_pointer (&entry->scheduled.refusers, g_hash_table_unref);
   g_object_unref (entry->runner);
 }
@@ -169,6 +173,14 @@ inf_dispatcher_free (InfDispatcher *dispatcher)
   g_free (dispatcher);
 }
 
+static gboolean
+is_silence_overdue (const Entry *entry)
+{
+  return entry->silent_since_us != 0 && inf_job_get_silent_host (entry->job)
+         && g_get_monotonic_time () - entry->silent_since_us >= SILENCE_TIMEOUT_US
+         && inf_job_has_retries_left (entry->job);
+}
+
 static InfSchedule *
 begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
 {
@@ -202,7 +214,8 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
       left_us = MIN (left_us, inf_job_get_time_left_us (entry->job));
       if (state == INF_JOB_RUNNING)
         left_us -= inf_job_driver_get_time_in_state_us (entry->runner->driver);
-      for (guint k = 0; k < hosts->len; k++)
+      /* The other hosts of an overdue job have long ended it, and can run its next attempt. */
+      for (guint k = 0; k < hosts->len && !is_silence_overdue (entry); k++)
         {
           const InfJobHost *host = hosts->pdata[k];
 
@@ -276,6 +289,8 @@ update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule
 static gboolean
 has_lost_host (InfDispatcher *self, const InfJob *job)
 {
+  if (inf_job_get_silent_host (job))
+    return TRUE;
   for (guint i = 0; i < job->excluded->len; i++)
     {
       g_autoptr (InfPeerInfo) info
@@ -318,6 +333,25 @@ follow_plan (Entry *entry, const InfJobPlanner *planner, InfPlan *plan)
   inf_job_leaser_follow_plan (entry->runner->leaser, waiting ?: plan);
 }
 
+/* The silent host may have the result, so it is given up only if the job can start elsewhere. */
+static void
+replace_silent_host (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
+                     Entry *entry)
+{
+  InfScheduleJob *job = &entry->scheduled;
+
+  g_clear_pointer (&job->refusers, g_hash_table_unref);
+  job->refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  job->can_defer = FALSE;
+  g_hash_table_insert (job->refusers,
+                       inf_peer_id_copy (&inf_job_get_silent_host (entry->job)->peer_id),
+                       GINT_TO_POINTER (INF_ERROR_REFUSED));
+  g_autoptr (InfPlan) plan = place_job (self, planner, schedule, job, entry->job->spec);
+  if (inf_plan_is_possible (plan))
+    inf_job_driver_handle (entry->runner->driver,
+                           &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
+}
+
 static void
 place_jobs (InfDispatcher *self)
 {
@@ -343,6 +377,9 @@ place_jobs (InfDispatcher *self)
         schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
     }
   update_waitlists (self, &planner, schedule);
+  for (guint i = 0; i < self->entries->len; i++)
+    if (is_silence_overdue (self->entries->pdata[i]))
+      replace_silent_host (self, &planner, schedule, self->entries->pdata[i]);
 }
 
 static gboolean
@@ -357,7 +394,8 @@ on_pass_due (gpointer user_data)
     {
       Entry *entry = self->entries->pdata[i];
 
-      is_needed = is_needed || inf_job_driver_wants_hosts (entry->runner->driver);
+      is_needed = is_needed || inf_job_driver_wants_hosts (entry->runner->driver)
+                  || is_silence_overdue (entry);
       if (!inf_job_is_finished (entry->job))
         continue;
       note_duration (self, entry->job);
@@ -387,6 +425,42 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfDispatcher *self)
   g_array_append_val (self->unreachable_pairs, pair);
 }
 
+/* In a grid of two nodes, no third one can show which of them is offline. */
+static gboolean
+is_online (InfDispatcher *self, const InfJobHost *silent)
+{
+  InfGossip *gossip = self->context->gossip;
+  g_autoptr (GPtrArray) peers = inf_gossip_list (gossip);
+
+  for (guint i = 0; i < peers->len; i++)
+    {
+      const InfPeerInfo *peer = peers->pdata[i];
+
+      if (!peer->is_self && peer->state <= INF_PEER_SUSPECT
+          && !inf_peer_id_equal (&peer->id, &silent->peer_id))
+        return TRUE;
+    }
+  g_autoptr (GPtrArray) members = inf_membership_list (inf_gossip_get_membership (gossip));
+  guint n_members = 0;
+  for (guint i = 0; i < members->len; i++)
+    n_members += !((const InfMember *)members->pdata[i])->is_removed;
+  return n_members <= 2;
+}
+
+static void
+track_silence (Entry *entry)
+{
+  InfDispatcher *self = entry->dispatcher;
+  const InfJobHost *silent = inf_job_get_silent_host (entry->job);
+
+  if (!silent || !is_online (self, silent))
+    entry->silent_since_us = 0;
+  else if (entry->silent_since_us == 0)
+    entry->silent_since_us = g_get_monotonic_time ();
+  else if (is_silence_overdue (entry))
+    schedule_pass (self, self->last_pass_us + MAX_PAUSE_US);
+}
+
 /**
  * inf_dispatcher_add:
  * @runner: the job's runner, which must not have been started
@@ -405,6 +479,7 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
   g_signal_connect (runner->driver, "handled", G_CALLBACK (on_handled), dispatcher);
+  g_signal_connect_swapped (runner->driver, "handled", G_CALLBACK (track_silence), entry);
 }
 
 /* Places @spec at the end of the queue, without starting any job. */

@@ -302,6 +302,8 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
     .exit.is_aborted = epilogue->is_aborted,
   };
 
+  /* Typed input counts only once there was some. A retry without it could give a wrong result. */
+  self->job->spec->needs_stdin |= self->in && inf_job_stdin_is_consumed (self->in);
   flush_lines (self);
   for (guint i = 0; i < self->job->hosts->len; i++)
     inf_job_hosts_report_spent (self->hosts, self->job->hosts->pdata[i]);

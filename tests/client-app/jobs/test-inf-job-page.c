@@ -192,6 +192,26 @@ test_cancelled_job (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_retry (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'can-retry': <true>, 'blocked': <true>, 'cause': <{'code': "
+                          "<'host-silent'>, 'host': <'elm'>, 'time': <@x 1790000000000000>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Waiting for elm, not seen since"));
+  inf_client_fixture_shoot (fixture, "job-silent-host");
+  g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'state': <'failed'>, 'cause': <{'code': <'host-died'>, 'host': <'elm'>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Host elm died"));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-job-retry");
+  inf_gui_test_click (fixture->root, "Re_try");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Retry ('job5running"));
+}
+
+static void
 test_retry_save (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
@@ -449,6 +469,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/cancel-confirmation-and-back", test_cancel_confirmation_and_back);
   INF_CLIENT_TEST ("/job-page/shows-notice", test_shows_notice);
   INF_CLIENT_TEST ("/job-page/retry-save", test_retry_save);
+  INF_CLIENT_TEST ("/job-page/retry", test_retry);
   INF_CLIENT_TEST ("/job-page/log-survives-restart", test_log_survives_restart);
   INF_CLIENT_TEST ("/job-page/view-and-save-files", test_view_and_save_files);
   INF_CLIENT_TEST ("/job-page/pulses-only-while-mapped", test_pulses_only_while_mapped);
