@@ -210,6 +210,7 @@ static const InfField manifest_fields[] = {
   { "log-patterns", INF_STRV (Manifest, log_patterns), .flags = INF_FIELD_OPTIONAL },
   { "hidden-names", INF_STRV (Manifest, hidden_names), .flags = INF_FIELD_OPTIONAL },
   { "shell-scripts", INF_STRV (Manifest, shell_scripts), .flags = INF_FIELD_OPTIONAL },
+  { "software-changes", INF_STRV (Manifest, software_changes), .flags = INF_FIELD_OPTIONAL },
   { "skipped-folders", INF_STRV (Manifest, skipped_folders), .flags = INF_FIELD_OPTIONAL },
   { "search-path", INF_STRV (Manifest, search_path), .flags = INF_FIELD_OPTIONAL },
   { "nodes", INF_UINT32 (Manifest, nodes), .max = G_MAXINT },

@@ -73,6 +73,7 @@ typedef struct
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @skipped_folders: (array zero-terminated=1): the folders that were left out of the inputs
  * @search_path: (array zero-terminated=1): the entries of the submitter's PATH
+ * @software_changes: (array zero-terminated=1): the package upgrades since submission that it used
  * @nodes: the number of hosts
  * @slots: slots per host
  * @started_unix_us: 0 if the program never started
@@ -108,6 +109,7 @@ typedef struct
   char **shell_scripts;
   char **skipped_folders;
   char **search_path;
+  char **software_changes;
   guint nodes;
   guint slots;
   gint64 submitted_unix_us;

@@ -511,6 +511,7 @@ add_inputs (Writing *writing)
   inf_set_strv (&writing->manifest->hidden_names, g_strdupv (snapshot->hidden_names));
   inf_set_strv (&writing->manifest->shell_scripts, g_strdupv (snapshot->shell_scripts));
   inf_set_strv (&writing->manifest->skipped_folders, g_strdupv (snapshot->skipped_folders));
+  inf_set_strv (&writing->manifest->software_changes, g_strdupv (snapshot->software_changes));
   if (*snapshot->program_path)
     writing->manifest->program_path = g_strdup (snapshot->program_path);
   for (guint i = 0; i < snapshot->files->files->len; i++)

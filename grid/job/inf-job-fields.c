@@ -55,6 +55,7 @@ static const InfField run_fields[] = {
   { "uses-retry", INF_BOOLEAN (InfJobRun, uses_retry) },
   { "newer-checkpoint", INF_BOOLEAN (InfJobRun, has_newer_checkpoint) },
   { "checkpoint-run-us", INF_INT64 (InfJobRun, checkpoint_run_us) },
+  { "outdated-packages", INF_BOOLEAN (InfJobRun, has_outdated_packages) },
   { "exit-status", INF_INT32 (InfJobRun, exit_status), .initial = -1 },
   { "progress", INF_DOUBLE (InfJobRun, progress), .initial = -1 },
   { "progress-text", INF_STRING (InfJobRun, progress_text), .flags = UNSET },

@@ -1,7 +1,8 @@
 #include "grid/job/inf-job-private.h"
 
 /* The part of the state machine that retries a job with the software that its output reports as
- * missing. The search is the last phase of SETTLING, so that no host waits for it. */
+ * missing, or with upgraded packages. The search is the last phase of SETTLING, so that no host
+ * waits for it. */
 
 #define SEARCH_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 
@@ -29,9 +30,11 @@ gboolean
 inf_job_transition_find_software (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
+  gboolean has_ended
+      = job->run.outcome == INF_JOB_OUTCOME_DONE || job->run.outcome == INF_JOB_OUTCOME_FAILED;
 
-  if (!job->missing[0]
-      || (job->run.outcome != INF_JOB_OUTCOME_DONE && job->run.outcome != INF_JOB_OUTCOME_FAILED))
+  if (!(job->missing[0] && has_ended)
+      && !(job->run.has_outdated_packages && job->run.outcome == INF_JOB_OUTCOME_REPLAN))
     {
       inf_job_set_missing (job, NULL);
       return FALSE;
@@ -64,7 +67,13 @@ software_added (InfJob *job, const InfJobEvent *event)
 static void
 software_not_added (InfJob *job, const char *advice, gboolean is_result_wrong)
 {
-  if (advice && job->run.outcome == INF_JOB_OUTCOME_FAILED && job->cause)
+  if (job->run.has_outdated_packages)
+    {
+      job->run.outcome = INF_JOB_OUTCOME_FAILED;
+      inf_job_set_cause (job, INF_ERROR_FAILED,
+                         &(InfCause){ INF_CAUSE_STAGING_FAILED, .detail = advice });
+    }
+  else if (advice && job->run.outcome == INF_JOB_OUTCOME_FAILED && job->cause)
     {
       InfCause cause = *job->cause;
 
@@ -88,13 +97,17 @@ inf_job_transition_in_finding_software (InfJobTransition *transition, const InfJ
   switch (event->type)
     {
     case INF_JOB_EVENT_SOFTWARE_ADDED:
-      software_added (job, event);
+      if (!job->run.has_outdated_packages)
+        software_added (job, event);
       break;
     case INF_JOB_EVENT_SOFTWARE_NOT_ADDED:
       software_not_added (job, event->not_added.advice, event->not_added.is_result_wrong);
       break;
     case INF_JOB_EVENT_TICK:
-      software_not_added (job, "timed out searching for missing software; add it with --with",
+      software_not_added (job,
+                          job->run.has_outdated_packages
+                              ? "timed out reading the upgraded packages"
+                              : "timed out searching for missing software; add it with --with",
                           TRUE);
       break;
     case INF_JOB_EVENT_TRANSFER_PROGRESS:
@@ -103,6 +116,7 @@ inf_job_transition_in_finding_software (InfJobTransition *transition, const InfJ
     default:
       return FALSE;
     }
+  job->run.has_outdated_packages = FALSE;
   inf_job_set_missing (job, NULL);
   return TRUE;
 }

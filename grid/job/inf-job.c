@@ -37,7 +37,7 @@
  *  - The user can send a job from FAILED or CANCELLED back to PLANNING.
  *  - COLLECTING starts by stopping the program, unless it has already exited.
  *  - SETTLING ends with a search if the program reported missing software, which can start a new
- *    attempt.
+ *    attempt. It also does after a package upgrade, which only starts a new round.
  *  - A round is one plan. Each reply carries the round of its action, which identifies stale
  *    replies. A refused lease starts a new round; a lost host also starts a new attempt.
  *  - The caller must store the job after inf_job_handle() and before performing the actions. */
@@ -143,6 +143,12 @@ step_failed (InfJobTransition *transition, InfJobHost *host, InfJobEventType typ
     {
       inf_job_exclude (transition->job, &host->peer_id);
       inf_job_set_problem (transition->job, code, &cause);
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, code, &cause);
+    }
+  /* Nor does a package upgrade on this node. */
+  else if (type == INF_JOB_EVENT_STAGE_FAILED && !host && code == INF_ERROR_EXPIRED)
+    {
+      transition->job->run.has_outdated_packages = TRUE;
       inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, code, &cause);
     }
   else if (host)

@@ -51,6 +51,7 @@ typedef struct
   gboolean is_metered;
   /* Whether the program exited with an error. If a host then turns out to be dead, the dead host
    * is reported as the reason instead. */
+  gboolean has_outdated_packages; /* a host needs files that an upgrade has replaced */
   gboolean has_failed_exit;
   gboolean uses_retry; /* the next attempt counts against the retries in the spec */
   gboolean has_newer_checkpoint;

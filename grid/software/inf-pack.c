@@ -1,6 +1,7 @@
 #include "grid/software/inf-pack.h"
 
 #include "common/inf-fd.h"
+#include "spec/inf-job-folder.h"
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "discovery/files/inf-chunk-list.h"
@@ -130,41 +131,71 @@ inf_pack_get_largest_size (const InfTree *tree, const GArray *indexes)
 typedef gboolean (*ConsumeFunc) (gpointer consumer, const void *data, gsize size_bytes,
                                  GError **error);
 
-static gboolean
-refuse_source (const InfTreeEntry *entry, int error_number, GError **error)
+/* Returns: (transfer full): a phrase for the software that the file @name belongs to */
+static char *
+describe_owner (const InfSoftware *software, const char *name)
 {
-  g_autofree char *name = g_filename_display_name (entry->path);
+  for (guint i = 0; software && i < software->parts->len; i++)
+    {
+      const InfSoftwarePart *part = software->parts->pdata[i];
+      gboolean is_conda = part->kind == INF_SOFTWARE_PART_CONDA;
 
-  if (error_number == 0 || error_number == ENOENT)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "'%s' is part of the job's software, but it %s after the job was submitted; "
-                 "submit the job again",
-                 name, error_number ? "was removed" : "changed");
-  else
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read '%s' for the job: %s", name,
-                 g_strerror (error_number));
-  return FALSE;
+      if ((is_conda || part->kind == INF_SOFTWARE_PART_VENV)
+          && inf_path_is_within (name, part->name))
+        return g_strdup_printf ("the %s environment '%s'", is_conda ? "conda" : "virtual",
+                                part->name);
+    }
+  return g_strdup ("the job's software");
 }
 
-/* @can_change: whether the file is the user's own, and must be verified */
+/* @error_number: 0 if the content differs */
 static gboolean
-read_source (int fd, const InfTreeEntry *entry, gboolean can_change, guint8 *buffer,
-             ConsumeFunc consume, gpointer consumer, InfCopy *copy, GError **error)
+refuse_source (const InfPackFiles *files, guint index, int error_number, GError **error)
 {
+  const InfTreeEntry *entry = inf_tree_get (files->tree, index);
+  const InfSoftware *software = files->software;
+  g_autofree char *name = g_filename_display_name (entry->path);
+  g_autofree char *owner = describe_owner (software, name);
+  gboolean is_saved = software && inf_software_is_saved (software, index);
+
+  /* Later jobs must not reuse a damaged copy. */
+  if (is_saved)
+    inf_store_mark_unverified (files->store, &entry->object.id);
+  if (software && inf_software_is_from_system (software, index))
+    return inf_error_set (error, INF_ERROR_EXPIRED, "'%s' changed after the job was submitted",
+                          name);
+  if (error_number != 0 && error_number != ENOENT)
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot read '%s' for the job: %s", name,
+                          g_strerror (error_number));
+  if (is_saved)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the saved copy of '%s' is damaged; submit the job again", name);
+  return inf_error_set (
+      error, INF_ERROR_INVALID,
+      "%s changed after the job was submitted ('%s' was %s); submit the job again", owner, name,
+      error_number ? "removed" : "modified");
+}
+
+static gboolean
+read_source (int fd, const InfPackFiles *files, guint index, guint8 *buffer, ConsumeFunc consume,
+             gpointer consumer, InfCopy *copy, GError **error)
+{
+  const InfTreeEntry *entry = inf_tree_get (files->tree, index);
+  gboolean can_change = files->software != NULL;
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   guint8 digest[INF_SHA256_SIZE_BYTES];
   struct stat info;
 
   if (fstat (fd, &info) != 0)
-    return refuse_source (entry, errno, error);
+    return refuse_source (files, index, errno, error);
   if (!S_ISREG (info.st_mode) || (guint64)info.st_size != entry->object.size_bytes)
-    return refuse_source (entry, 0, error);
+    return refuse_source (files, index, 0, error);
   for (guint64 left_bytes = entry->object.size_bytes; left_bytes > 0;)
     {
       gssize n = TEMP_FAILURE_RETRY (read (fd, buffer, MIN (left_bytes, BUFFER_BYTES)));
 
       if (n <= 0)
-        return refuse_source (entry, n < 0 ? errno : 0, error);
+        return refuse_source (files, index, n < 0 ? errno : 0, error);
       if (can_change)
         inf_sha256_update (hash, buffer, (gsize)n);
       if (!consume (consumer, buffer, (gsize)n, error)
@@ -174,7 +205,7 @@ read_source (int fd, const InfTreeEntry *entry, gboolean can_change, guint8 *buf
     }
   inf_sha256_finish (hash, digest);
   return !can_change || memcmp (digest, entry->object.id.bytes, sizeof digest) == 0
-         || refuse_source (entry, 0, error);
+         || refuse_source (files, index, 0, error);
 }
 
 static int
@@ -188,9 +219,13 @@ open_source (const InfPackFiles *files, guint index, GError **error)
   if (!files->software)
     return inf_store_open_object (files->store, &entry->object.id, &size_bytes, error);
   g_autofree char *source = inf_software_dup_source (files->software, entry);
-  int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+  int fd = inf_software_is_saved (files->software, index)
+               ? inf_store_open_object (files->store, &entry->object.id, &size_bytes, NULL)
+               : -1;
   if (fd < 0)
-    refuse_source (entry, errno, error);
+    fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+  if (fd < 0)
+    refuse_source (files, index, errno, error);
   return fd;
 }
 
@@ -203,12 +238,10 @@ read_sources (const InfPackFiles *files, const GArray *indexes, ConsumeFunc cons
 
   for (guint i = 0; i < indexes->len; i++)
     {
-      const InfTreeEntry *entry = inf_pack_get_entry (files->tree, indexes, i);
-      inf_autofd int fd = open_source (files, g_array_index (indexes, guint32, i), error);
+      guint index = g_array_index (indexes, guint32, i);
+      inf_autofd int fd = open_source (files, index, error);
 
-      if (fd < 0
-          || !read_source (fd, entry, files->software != NULL, buffer, consume, consumer, copy,
-                           error))
+      if (fd < 0 || !read_source (fd, files, index, buffer, consume, consumer, copy, error))
         return FALSE;
     }
   return TRUE;
@@ -281,8 +314,9 @@ compress (gpointer consumer, const void *data, gsize size_bytes, GError **error)
  * inf_pack_write:
  * @fd: receives the pack. After a failure it may hold the content of a changed file, so discard it
  * @copy: (nullable): advances by the bytes of content, and can cancel the operation
- * @error: #INF_ERROR_INVALID if a file differs from the manifest; #INF_ERROR_TOO_LARGE if the disk
- *   is full; #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
+ * @error: #INF_ERROR_EXPIRED if a package's file differs from the manifest; #INF_ERROR_INVALID if
+ *   another file does; #INF_ERROR_TOO_LARGE if the disk is full; #INF_ERROR_CANCELLED;
+ * #INF_ERROR_FAILED
  *
  * Reads files from their sources, verifies and compresses them. Blocks.
  */

@@ -25,6 +25,7 @@ clear_software (gpointer record)
 
 static const InfField software_fields[] = {
   { "parts", INF_LIST (InfSoftware, parts, part_type) },
+  { "origins", INF_BYTES (InfSoftware, origins), .flags = INF_FIELD_NULLABLE },
   { "content-dir", INF_FILENAME (InfSoftware, content_dir), .flags = INF_FIELD_NULLABLE },
   { "environment", INF_FILENAMES (InfSoftware, env) },
   { "functions", INF_FILENAME (InfSoftware, functions), .flags = INF_FIELD_NULLABLE },
@@ -74,6 +75,84 @@ inf_software_dup_source (const InfSoftware *software, const InfTreeEntry *entry)
 {
   return software->content_dir ? inf_store_build_path (software->content_dir, &entry->object.id)
                                : g_strdup (entry->path);
+}
+
+/* @index: a position in the manifest's entries */
+InfOrigin
+inf_software_get_origin (const InfSoftware *software, guint index)
+{
+  const guint8 *origin
+      = software->origins ? g_bytes_get_region (software->origins, 1, index, 1) : NULL;
+
+  return origin ? *origin : INF_ORIGIN_ENVIRONMENT;
+}
+
+/* Returns: whether the entry at @index is a file that is copied to the store at submission */
+gboolean
+inf_software_is_saved (const InfSoftware *software, guint index)
+{
+  InfOrigin origin = inf_software_get_origin (software, index);
+
+  return (origin == INF_ORIGIN_GENERATED || origin == INF_ORIGIN_OWN)
+         && inf_tree_get (software->manifest->entries, index)->kind == INF_ENTRY_FILE;
+}
+
+/* Returns: whether a package upgrade replaces the entry at @index */
+gboolean
+inf_software_is_from_system (const InfSoftware *software, guint index)
+{
+  InfOrigin origin = inf_software_get_origin (software, index);
+
+  return origin == INF_ORIGIN_PACKAGE || origin == INF_ORIGIN_GENERATED;
+}
+
+/**
+ * inf_software_restore_user_files:
+ * @software: the result of a later search for the job that has @old
+ * @error: as for inf_manifest_finish()
+ *
+ * Gives @software the user's own files, conda environments and venvs as they are in @old.
+ */
+gboolean
+inf_software_restore_user_files (InfSoftware *software, const InfSoftware *old, GError **error)
+{
+  g_autoptr (InfManifest) manifest
+      = inf_manifest_new (software->manifest->arch, software->manifest->release);
+  g_autoptr (GHashTable) origins = g_hash_table_new (g_str_hash, g_str_equal);
+  const InfSoftware *sources[] = { old, software };
+
+  for (guint k = 0; k < G_N_ELEMENTS (sources); k++)
+    {
+      const InfManifest *from = sources[k]->manifest;
+
+      for (guint i = 0; i < from->entries->len; i++)
+        {
+          const InfTreeEntry *entry = inf_tree_get (from->entries, i);
+          InfOrigin origin = inf_software_get_origin (sources[k], i);
+
+          if (sources[k] == old ? inf_software_is_from_system (old, i)
+                                : origin == INF_ORIGIN_ENVIRONMENT
+                                      || g_hash_table_contains (origins, entry->path))
+            continue;
+          inf_manifest_add (manifest, entry);
+          g_hash_table_insert (origins, (char *)entry->path, GUINT_TO_POINTER (origin));
+        }
+      for (guint i = 0; i < from->mount_points->len; i++)
+        if (g_hash_table_contains (origins, from->mount_points->pdata[i]))
+          inf_manifest_add_mount_point (manifest, from->mount_points->pdata[i]);
+    }
+  if (!inf_manifest_finish (manifest, error))
+    return FALSE;
+
+  guint8 *bytes = g_malloc (manifest->entries->len);
+  for (guint i = 0; i < manifest->entries->len; i++)
+    bytes[i] = GPOINTER_TO_UINT (
+        g_hash_table_lookup (origins, inf_tree_get (manifest->entries, i)->path));
+  g_bytes_unref (software->origins);
+  inf_manifest_unref (software->manifest);
+  software->origins = g_bytes_new_take (bytes, manifest->entries->len);
+  software->manifest = g_steal_pointer (&manifest);
+  return TRUE;
 }
 
 /* Returns: (transfer full): a phrase such as "conda environment /opt/sim and 85 packages" */

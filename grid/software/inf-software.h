@@ -24,9 +24,28 @@ typedef struct
 } InfSoftwarePart;
 
 /**
+ * InfOrigin:
+ * @INF_ORIGIN_PACKAGE: a package's unmodified file
+ * @INF_ORIGIN_GENERATED: any other file that goes with the packages, such as /etc/ld.so.cache
+ * @INF_ORIGIN_OWN: the user's own software
+ * @INF_ORIGIN_ENVIRONMENT: part of a conda environment, a venv or an image
+ *
+ * Decides what happens if a file changes after submission. Generated and own files are saved in the
+ * store. After an upgrade, the packages and the generated files are replaced together.
+ */
+typedef enum
+{
+  INF_ORIGIN_PACKAGE,
+  INF_ORIGIN_GENERATED,
+  INF_ORIGIN_OWN,
+  INF_ORIGIN_ENVIRONMENT,
+} InfOrigin;
+
+/**
  * InfSoftware:
  * @manifest: the finished manifest
  * @parts: (element-type InfSoftwarePart): where the files come from
+ * @origins: (nullable): one byte for each entry of @manifest, with its #InfOrigin
  * @content_dir: (nullable): for an image, the directory of the store that holds its files. %NULL if
  *   each file is at its own path
  * @env: (array zero-terminated=1): NAME=VALUE entries that activate the environment in the job
@@ -42,6 +61,7 @@ typedef struct
 {
   InfManifest *manifest;
   GPtrArray *parts;
+  GBytes *origins;
   char *content_dir;
   char **env;
   char *functions;
@@ -61,6 +81,12 @@ InfSoftwarePart *inf_software_add_part (InfSoftware *software, InfSoftwarePartKi
                                         const char *name, const char *version);
 char *inf_software_dup_source (const InfSoftware *software, const InfTreeEntry *entry);
 gboolean inf_software_has_hydra (const InfSoftware *software);
+
+InfOrigin inf_software_get_origin (const InfSoftware *software, guint index);
+gboolean inf_software_is_saved (const InfSoftware *software, guint index);
+gboolean inf_software_is_from_system (const InfSoftware *software, guint index);
+gboolean inf_software_restore_user_files (InfSoftware *software, const InfSoftware *old,
+                                          GError **error);
 
 GVariant *inf_software_summarize (const InfSoftware *software);
 InfSoftware *inf_software_decode (GBytes *bytes, InfManifest *manifest, GError **error);

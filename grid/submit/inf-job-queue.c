@@ -398,8 +398,8 @@ take_snapshot (Submission *submission, GError **error)
       INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, &submission->skipped, error);
   if (!snapshot
       || (software
-          && !inf_job_snapshot_set_software (snapshot, software, context->store, submission->pins,
-                                             error)))
+          && !inf_job_snapshot_set_software (snapshot, software, context, submission->pins,
+                                             submission->copy, error)))
     return FALSE;
   spec->object = *(InfObject *)snapshot->programs->pdata[0];
   g_clear_pointer (&spec->software, g_variant_unref);

@@ -4,6 +4,10 @@
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-software-repair.h"
 
+#define SEARCH_RETRY_MS 2000
+/* Ends the loop if a file never matches its hash, as on a failing disk. */
+#define MAX_UPGRADES_PER_LAUNCH 8
+
 G_DEFINE_FINAL_TYPE (InfJobRunner, inf_job_runner, G_TYPE_OBJECT)
 
 static void
@@ -53,21 +57,26 @@ report_not_added (InfJobRunner *self, const char *advice, gboolean is_result_wro
                                          .not_added.is_result_wrong = is_result_wrong });
 }
 
-/* Makes the next attempt use the extended software, and none of this attempt's output files. */
+/* Makes the next round use the repaired software, and none of this round's output files. */
 static gboolean
 retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
 {
   InfJobStore *store = self->driver->context->job_store;
   InfJobLog *log = inf_job_program_get_log (self->program);
-  g_autofree char *message = g_strdup_printf ("retrying with the missing %s", repair->description);
+  g_autofree char *message = g_strconcat ("retrying with the missing ", repair->description, NULL);
+  g_autofree char *changes = g_strconcat (
+      "system packages changed after the job was submitted; using the new versions: ",
+      repair->changes, NULL);
 
   if (!inf_job_store_put_inputs (store, self->driver->job->id_text, repair->snapshot, error))
     return FALSE;
   self->result_store.hold_inputs (self->result_store.writer, self->driver->job,
                                   g_steal_pointer (&repair->pins));
-  if (!inf_job_store_remove_last_parts (store, self->driver->job, error))
+  if (repair->added && !inf_job_store_remove_last_parts (store, self->driver->job, error))
     return FALSE;
-  if (log)
+  if (repair->changes)
+    inf_job_program_announce (self->program, changes);
+  if (log && repair->added)
     inf_job_log_announce_retry (log, message);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
   inf_job_driver_handle (self->driver,
@@ -77,6 +86,8 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
                                          .added.items = (const char *const *)repair->added });
   return TRUE;
 }
+
+static void search_software (gpointer runner);
 
 static void
 on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -88,13 +99,24 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
   /* The search may have timed out, or the job may have been cancelled. Both end the job. */
   if (!self->search)
     return;
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_BUSY))
+    {
+      inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
+                                                           .round = self->driver->job->round,
+                                                           .transfer.text = error->message,
+                                                           .transfer.is_blocked = TRUE });
+      g_timeout_add_once (SEARCH_RETRY_MS, search_software, g_object_ref (self));
+      return;
+    }
   g_clear_pointer (&self->search, inf_copy_watch_free);
   if (repair && !repair->snapshot)
     report_not_added (self, repair->advice, repair->is_installed);
   else if (!repair || !retry (self, repair, &error))
     {
-      g_autofree char *advice
-          = g_strconcat ("cannot add the missing software: ", error->message, NULL);
+      g_autofree char *advice = g_strconcat (self->driver->job->run.has_outdated_packages
+                                                 ? "cannot use the upgraded packages: "
+                                                 : "cannot add the missing software: ",
+                                             error->message, NULL);
 
       report_not_added (self, advice, TRUE);
     }
@@ -104,11 +126,26 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
 static const char *
 check_retry (InfJobRunner *self)
 {
+  if (self->driver->job->run.has_outdated_packages)
+    return self->n_upgrades > MAX_UPGRADES_PER_LAUNCH
+               ? "their files keep changing or cannot be read; run 'dpkg --verify'"
+               : NULL;
   if (!inf_job_can_add_software (self->driver->job))
     return "a job is retried only in its first minute, and at most three times";
   if (!inf_job_program_can_repeat_stdin (self->program))
     return "the job cannot be retried, because its standard input cannot be read again";
   return NULL;
+}
+
+/* @runner: (transfer full) */
+static void
+search_software (gpointer runner)
+{
+  g_autoptr (InfJobRunner) self = runner;
+
+  if (self->search)
+    inf_software_repair_async (self->driver->context, self->driver->job, check_retry (self),
+                               self->search->copy, on_repaired, g_object_ref (self));
 }
 
 static void
@@ -147,6 +184,7 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       inf_staging_check (self->staging, action);
       break;
     case INF_JOB_ACTION_LAUNCH:
+      self->n_upgrades = 0;
       if (inf_job_driver_is_at (driver, action->round, INF_JOB_LAUNCHING))
         inf_job_program_launch (self->program);
       break;
@@ -169,8 +207,8 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       if (driver->job->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
         break;
       self->search = inf_copy_watch_new (self->hosts, "reading files");
-      inf_software_repair_async (driver->context, driver->job, check_retry (self),
-                                 self->search->copy, on_repaired, g_object_ref (self));
+      self->n_upgrades += driver->job->run.has_outdated_packages;
+      search_software (g_object_ref (self));
       break;
     case INF_JOB_ACTION_SAVE:
       self->result_store.save (self->result_store.writer, driver->job,
@@ -211,7 +249,7 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
     inf_job_program_announce (self->program, "retrying at the user's request");
   if (self->staging && driver->job->state != INF_JOB_STAGING)
     inf_staging_stop_sending (self->staging);
-  if (!driver->job->missing[0])
+  if (driver->job->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
     g_clear_pointer (&self->search, inf_copy_watch_free);
 }
 

@@ -29,6 +29,7 @@ struct _InfJobRunner
   InfStaging *staging;
   InfJobProgram *program;
   InfJobExtender *extender;
+  guint n_upgrades;     /* searches for upgraded packages since the last launch */
   guint logged_attempt; /* the last one whose failure is in the log */
 
   /*< private >*/

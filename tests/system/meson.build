@@ -213,6 +213,9 @@ test('grid-software-large', software_test,
 test('grid-software-transfer', find_program('test-software-transfer.py'), args: meson.project_build_root(),
   suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 1)
 
+test('grid-software-upgrade', find_program('test-software-upgrade.py'), args: meson.project_build_root(),
+  suite: 'long', protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs)
+
 # LAMMPS, HPCC, MrBayes and other real programs, if they are installed.
 test('grid-programs', find_program('test-programs.py'), args: meson.project_build_root(), suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)

@@ -15,6 +15,7 @@ set_hosting (gboolean is_hosting)
 static gboolean
 has_no_objects (gpointer data)
 {
+  grid_must (grid, "oak", "cache", "clear", NULL);
   return lab_fixture_sh (grid->lab, "oak",
                          "cd \"$INFINITY_HOME/objects\" && ! find . -type f | grep -q .", NULL)
          == 0;

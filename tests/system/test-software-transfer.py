@@ -155,7 +155,7 @@ def disk_limit_is_kept(lab):
 
 
 def queued_jobs_survive_a_restart(lab):
-    """Clearing the cache spares their images. The job whose software has changed fails."""
+    """Clearing the cache spares their images. It also spares the saved copy of changed software."""
     for host in lab.hosts[1:]:
         type_on(lab, host, "infinity host stop")
     directories = {}
@@ -165,13 +165,12 @@ def queued_jobs_survive_a_restart(lab):
     type_on(lab, SUBMITTER, "cp --parents /bin/sh $(ldd /bin/sh | grep -o '/[^ ]*') $(mkdir root; echo root); "
                             "tar -C root -cf root.tar .; infinity submit --name image --image root.tar sh -c 'echo inside'")
     type_on(lab, SUBMITTER, "infinity cache clear; infinity daemon stop; infinity daemon start")
+    submitted = checksum(directories["changed"])
     (directories["changed"] / "17").write_bytes(bytes(MB // 100))
     type_on(lab, "ash", "infinity host start")
     assert checksum(directories["kept"]) in type_on(lab, SUBMITTER, "infinity job wait kept; infinity job log kept")
     assert "inside" in type_on(lab, SUBMITTER, "infinity job wait image; infinity job log image")
-    printed = type_on(lab, SUBMITTER, "! infinity job wait changed 2>&1")
-    assert f"'{directories['changed']}/17' is part of the job's software, but it changed" in printed, printed
-    assert "cost nothing" in printed, printed
+    assert submitted in type_on(lab, SUBMITTER, "infinity job wait changed; infinity job log changed")
 
 
 def main():

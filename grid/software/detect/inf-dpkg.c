@@ -1,6 +1,7 @@
 #include "grid/software/detect/inf-dpkg.h"
 
 #include "common/inf-fd.h"
+#include "common/inf-tree.h"
 
 #include <fcntl.h>
 #include <stdint.h>
@@ -14,6 +15,8 @@
  * confirmed in the package's file list. */
 
 #define NAME_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-._"
+/* An installation that makes no progress for this long has failed or was interrupted. */
+#define INSTALL_IDLE_TIMEOUT_S 600
 
 typedef struct
 {
@@ -26,6 +29,7 @@ struct _InfDpkg
   char *admin_dir;
   char *stamp;
   const char *native_arch;
+  gboolean has_unconfigured;
   GStringChunk *strings;
   GPtrArray *packages;
   GHashTable *providers;  /* a real or virtual name -> GPtrArray of InfPackage */
@@ -129,6 +133,7 @@ parse_package (InfDpkg *self, const char *paragraph)
       || g_str_has_suffix (status, " config-files"))
     return;
 
+  self->has_unconfigured |= !g_str_has_suffix (status, " installed");
   g_autofree char *early = dup_field (paragraph, "\nPre-Depends: ");
   g_autofree char *late = dup_field (paragraph, "\nDepends: ");
   g_autofree char *depends = g_strconcat (early, ",", late, NULL);
@@ -322,6 +327,22 @@ inf_dpkg_is_current (const InfDpkg *self)
   g_autofree char *stamp = read_stamp (self->admin_dir);
 
   return g_str_equal (stamp, self->stamp);
+}
+
+/* Returns: whether packages are being installed, or have been since the database was read. Only
+ *   root can test dpkg's lock, but dpkg has a journal while it runs, and apt leaves packages
+ *   unconfigured between two runs */
+gboolean
+inf_dpkg_is_busy (const InfDpkg *self)
+{
+  g_autofree char *path = g_build_filename (self->admin_dir, "updates", NULL);
+  g_autoptr (GDir) journal = g_dir_open (path, 0, NULL);
+  struct stat info;
+
+  return (journal && (self->has_unconfigured || g_dir_read_name (journal))
+          && stat (path, &info) == 0
+          && ABS (g_get_real_time () / G_USEC_PER_SEC - info.st_mtime) < INSTALL_IDLE_TIMEOUT_S)
+         || !inf_dpkg_is_current (self);
 }
 
 /**
@@ -547,11 +568,29 @@ inf_dpkg_list_add_ons (const InfDpkg *self, const InfPackage *package)
 }
 
 static char *
-read_info_file (const InfDpkg *self, const InfPackage *package, const char *extension)
+dup_info_name (const InfPackage *package, const char *extension)
 {
   gboolean has_arch = g_str_equal (package->multi_arch, "same");
-  g_autofree char *name = g_strconcat ("info/", package->name, has_arch ? ":" : "",
-                                       has_arch ? package->arch : "", extension, NULL);
+
+  return g_strconcat ("info/", package->name, has_arch ? ":" : "", has_arch ? package->arch : "",
+                      extension, NULL);
+}
+
+/* Returns: when @package was unpacked, in nanoseconds since 1970; 0 if that is unknown */
+gint64
+inf_dpkg_read_install_time (const InfDpkg *self, const InfPackage *package)
+{
+  g_autofree char *name = dup_info_name (package, ".list");
+  g_autofree char *path = g_build_filename (self->admin_dir, name, NULL);
+  struct stat info;
+
+  return stat (path, &info) == 0 ? inf_file_time_from_timespec (&info.st_mtim) : 0;
+}
+
+static char *
+read_info_file (const InfDpkg *self, const InfPackage *package, const char *extension)
+{
+  g_autofree char *name = dup_info_name (package, extension);
   char *text = read_admin_file (self, name);
 
   return text ? text : g_strdup ("");

@@ -36,6 +36,7 @@ InfDpkg *inf_dpkg_read (const char *admin_dir);
 InfDpkg *inf_dpkg_ref (InfDpkg *self);
 void inf_dpkg_unref (InfDpkg *self);
 gboolean inf_dpkg_is_current (const InfDpkg *self);
+gboolean inf_dpkg_is_busy (const InfDpkg *self);
 
 const InfPackage *inf_dpkg_lookup (const InfDpkg *self, const char *name);
 const InfPackage *inf_dpkg_find_owner (const InfDpkg *self, const char *path);
@@ -46,6 +47,7 @@ GPtrArray *inf_dpkg_list_related (const InfDpkg *self, const InfPackage *package
                                   const char *relations);
 GPtrArray *inf_dpkg_list_add_ons (const InfDpkg *self, const InfPackage *package);
 char *inf_dpkg_read_file_list (const InfDpkg *self, const InfPackage *package);
+gint64 inf_dpkg_read_install_time (const InfDpkg *self, const InfPackage *package);
 gboolean inf_dpkg_verify (const InfDpkg *self, GHashTable *package_names, const GPtrArray *paths,
                           GPtrArray *unlisted);
 const GPtrArray *inf_dpkg_get_alternatives (const InfDpkg *self);

@@ -26,6 +26,8 @@ typedef struct
  * @target: (nullable): the target of a symbolic link
  * @mode: as in `struct stat`
  * @is_public: whether every user can read it
+ * @is_unmodified: whether it is as an included package installed it
+ * @is_stand_in: whether the job gets a link to its own `conda` or `module` instead
  * @part: (nullable): the part of the environment that includes it; %NULL if it is not sent
  * @id: a regular file's hash, once inf_hash_cache_hash() has set it
  *
@@ -40,6 +42,8 @@ struct _InfFile
   const char *target;
   mode_t mode;
   gboolean is_public;
+  gboolean is_unmodified;
+  gboolean is_stand_in;
   InfFileVersion version;
   InfSoftwarePart *part;
   InfObjectId id;

@@ -138,11 +138,16 @@ include (InfPackageSet *self, InfFile *file, GPtrArray *steps, InfSoftwarePart *
 }
 
 static void
-add_listed_path (InfPackageSet *self, const char *path, GPtrArray *steps, InfSoftwarePart *part)
+add_listed_path (InfPackageSet *self, const char *path, gint64 installed_unix_ns, GPtrArray *steps,
+                 InfSoftwarePart *part)
 {
   g_ptr_array_set_size (steps, 0);
   InfFile *file = inf_file_tree_lookup (self->tree, NULL, path, steps);
 
+  /* Checksums would take too long. Edited settings survive upgrades, so their times say nothing. */
+  if (file && file->version.mtime_unix_ns <= installed_unix_ns
+      && !inf_file_is_below_path (file, "/etc"))
+    file->is_unmodified = TRUE;
   /* The sandbox has its own /tmp, /home, /var and so on. */
   if (file
       && (S_ISREG (file->mode) || inf_file_is_below_path (file, "/usr")
@@ -192,6 +197,7 @@ inf_package_set_add (InfPackageSet *self, const InfPackage *package)
 
   g_autoptr (GPtrArray) needed = inf_dpkg_list_related (self->dpkg, package, package->depends);
   g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  gint64 installed_unix_ns = inf_dpkg_read_install_time (self->dpkg, package);
   char *list = inf_dpkg_read_file_list (self->dpkg, package);
   for (char *rest = list, *path; (path = strsep (&rest, "\n"));)
     {
@@ -200,9 +206,9 @@ inf_package_set_add (InfPackageSet *self, const InfPackage *package)
       if (*path != '/' || is_unused_path (path))
         continue;
       const InfPackage *diverter = inf_dpkg_find_diverter (self->dpkg, path, &moved_to);
-      add_listed_path (self, path, steps, part);
+      add_listed_path (self, path, installed_unix_ns, steps, part);
       if (moved_to)
-        add_listed_path (self, moved_to, steps, part);
+        add_listed_path (self, moved_to, installed_unix_ns, steps, part);
       if (diverter)
         g_ptr_array_add (needed, (gpointer)diverter);
     }

@@ -6,8 +6,8 @@
 #include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/software/detect/inf-job-image.h"
 #include "grid/software/detect/inf-locale-files.h"
+#include "grid/software/detect/inf-package-set.h"
 #include "grid/software/detect/inf-script-scan.h"
-#include "grid/software/detect/inf-source-cache.h"
 #include "grid/software/detect/inf-source-cache.h"
 
 #include <elf.h>
@@ -551,6 +551,7 @@ add_stand_ins (Search *search, const InfJobPlaces *places, InfSoftwarePart *part
         if (((InfFile *)steps->pdata[i])->target)
           inf_file_tree_include (search->tree, steps->pdata[i], part);
       file->target = target;
+      file->is_stand_in = TRUE;
       file->mode = S_IFLNK | 0777;
       inf_file_tree_include (search->tree, file, part);
     }
@@ -576,6 +577,47 @@ remove_empty_parts (InfSoftware *software)
   for (guint i = software->parts->len; i > 0; i--)
     if (((InfSoftwarePart *)software->parts->pdata[i - 1])->n_files == 0)
       g_ptr_array_remove_index (software->parts, i - 1);
+}
+
+static InfOrigin
+get_origin (const InfFile *file)
+{
+  InfSoftwarePartKind kind = file->part->kind;
+
+  if (kind == INF_SOFTWARE_PART_CONDA || kind == INF_SOFTWARE_PART_VENV)
+    return INF_ORIGIN_ENVIRONMENT;
+  if (kind != INF_SOFTWARE_PART_PACKAGE || file->is_stand_in)
+    return INF_ORIGIN_OWN;
+  return file->is_unmodified ? INF_ORIGIN_PACKAGE : INF_ORIGIN_GENERATED;
+}
+
+static gboolean
+finish_manifest (InfSoftware *software, const InfJobPlaces *places, InfFileTree *tree,
+                 GError **error)
+{
+  const GPtrArray *files = inf_file_tree_get_included (tree);
+  const InfTree *entries = software->manifest->entries;
+
+  inf_job_places_fill_manifest (places, tree, software->manifest);
+  if (!inf_manifest_finish (software->manifest, error))
+    return FALSE;
+
+  guint8 *origins = memset (g_malloc (entries->len + 1), INF_ORIGIN_PACKAGE, entries->len);
+  for (guint i = 0; i < files->len; i++)
+    {
+      const InfFile *file = files->pdata[i];
+      InfOrigin origin = get_origin (file);
+
+      if (origin == INF_ORIGIN_PACKAGE)
+        continue;
+      guint index = inf_tree_search (entries, file->path);
+      if (index < entries->len && g_str_equal (inf_tree_get (entries, index)->path, file->path))
+        origins[index] = origin;
+    }
+  g_bytes_unref (software->origins);
+  software->origins = g_bytes_new_take (origins, entries->len);
+  remove_empty_parts (software);
+  return TRUE;
 }
 
 static InfSoftware *
@@ -633,10 +675,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
     inf_closure_warn_if_unsent (closure, own_files->pdata[i]);
   for (guint i = 0; i < warnings->len; i++)
     inf_closure_warn (closure, warnings->pdata[i]);
-  inf_job_places_fill_manifest (places, tree, manifest);
-  if (!inf_manifest_finish (manifest, error))
+  if (!finish_manifest (software, places, tree, error))
     return NULL;
-  remove_empty_parts (software);
   if (spec->software_env)
     {
       inf_set_strv (&software->env,
@@ -680,6 +720,72 @@ inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
   if (!software || software->manifest->entries->len > TRIM_ABOVE_ENTRIES)
     malloc_trim (0);
   return software;
+}
+
+/* Returns: (nullable): the current version of a system file or link, unless it is included */
+static InfFile *
+find_left_out (InfFileTree *tree, const InfSoftware *old, guint index)
+{
+  const char *path = inf_tree_get (old->manifest->entries, index)->path;
+  InfFile *file = inf_software_is_from_system (old, index)
+                      ? inf_file_tree_lookup (tree, NULL, path, NULL)
+                      : NULL;
+
+  return file && !file->part && !S_ISDIR (file->mode) && inf_system_file_is_shareable (file) ? file
+                                                                                             : NULL;
+}
+
+/**
+ * inf_software_finder_upgrade:
+ * @old: the job's environment
+ * @error: as for inf_software_finder_find()
+ *
+ * Finds the installed versions of the packages and generated files of @old. It does not read the
+ * job's programs and scripts, which may have been edited or removed.
+ *
+ * Returns: (transfer full) (nullable): an environment with those, and the other files of @old
+ */
+InfSoftware *
+inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
+                             const InfSoftware *old, InfCopy *progress, GError **error)
+{
+  g_autofree char *release = inf_manifest_dup_local_release ();
+  g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
+  g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+  g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec);
+  g_autoptr (InfLoader) loader = inf_loader_new (tree, places->working_dir, NULL, NULL);
+  g_autoptr (InfSoftware) software = inf_record_copy (&inf_software_type, old);
+  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (self);
+  g_autoptr (InfClosure) closure = inf_closure_new (dpkg, tree, loader, places, software, progress);
+  InfSoftwarePart unlisted = { INF_SOFTWARE_PART_PACKAGE };
+  InfFile *file;
+
+  software->manifest = inf_manifest_new (old->manifest->arch, release);
+  for (guint i = old->parts->len; i-- > 0;)
+    {
+      const InfSoftwarePart *part = old->parts->pdata[i];
+
+      if (part->kind != INF_SOFTWARE_PART_PACKAGE)
+        continue;
+      g_ptr_array_remove_index (software->parts, i);
+      inf_closure_add_package (closure, part->name, INF_USE_SUPPORT);
+    }
+  /* A file may have moved to another package, and a link may lead to one. */
+  for (guint i = 0; i < old->manifest->entries->len; i++)
+    if ((file = find_left_out (tree, old, i)) && !inf_software_is_saved (old, i)
+        && !inf_closure_has_path (closure, file->path))
+      inf_closure_add_mentioned (closure, file->path, FALSE);
+  if (!inf_closure_finish (closure, error))
+    return NULL;
+  for (guint i = 0; i < old->manifest->entries->len; i++)
+    if ((file = find_left_out (tree, old, i)))
+      inf_file_tree_include (tree, file, &unlisted);
+  if (!inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
+                            progress, error)
+      || !finish_manifest (software, places, tree, error)
+      || !inf_software_restore_user_files (software, old, error))
+    return NULL;
+  return g_steal_pointer (&software);
 }
 
 /**

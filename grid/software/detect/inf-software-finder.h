@@ -23,6 +23,9 @@ const char *inf_software_finder_get_cache_dir (InfSoftwareFinder *self);
 InfSoftware *inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
                                        const char *const *programs, const char *const *extra,
                                        InfCopy *progress, GError **error);
+InfSoftware *inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
+                                          const InfSoftware *old, InfCopy *progress,
+                                          GError **error);
 InfDpkg *inf_software_finder_ref_dpkg (InfSoftwareFinder *self);
 char *inf_software_finder_dup_owner (InfSoftwareFinder *self, const char *path);
 

@@ -120,7 +120,12 @@ find_content (InfStore *store, const InfObject *object, const InfSoftware *softw
     return inf_store_get_path (store, &object->id);
   const InfTreeEntry *entry
       = software && *path == '/' ? inf_manifest_resolve (software->manifest, path) : NULL;
-  return entry && entry->kind == INF_ENTRY_FILE ? inf_software_dup_source (software, entry) : NULL;
+  if (!entry || entry->kind != INF_ENTRY_FILE)
+    return NULL;
+  return inf_software_is_saved (software,
+                                inf_tree_search (software->manifest->entries, entry->path))
+             ? inf_store_get_path (store, &entry->object.id)
+             : inf_software_dup_source (software, entry);
 }
 
 static void

@@ -52,6 +52,8 @@ static const InfField snapshot_fields[] = {
   { "large-files", INF_LIST (InfJobSnapshot, large_files, large_file_type) },
   { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_object_type) },
   { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
+  { "saved-software", INF_BYTES (InfJobSnapshot, saved_software), .flags = INF_FIELD_NULLABLE },
+  { "software-changes", INF_STRV (InfJobSnapshot, software_changes) },
 };
 
 static const InfRecordType snapshot_type
@@ -278,25 +280,78 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
   return g_steal_pointer (&snapshot);
 }
 
+/* Copies the own and generated files that the store lacks, and caches them for later snapshots.
+ *
+ * Returns: (transfer full) (nullable): an #InfObject for each such file, copied or not */
+static GBytes *
+save_software (const InfSoftware *software, const InfJobContext *context, InfStorePins *pins,
+               InfCopy *copy, GError **error)
+{
+  g_autoptr (GArray) saved = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  g_autoptr (InfStorePins) synced = inf_store_pins_new (context->store);
+
+  for (guint i = 0; i < software->manifest->entries->len; i++)
+    {
+      const InfTreeEntry *file = inf_tree_get (software->manifest->entries, i);
+      InfTreeEntry current = { 0 };
+
+      if (!inf_software_is_saved (software, i))
+        continue;
+      g_array_append_val (saved, file->object);
+      inf_store_pins_add (pins, &file->object.id);
+      if (inf_store_owns (context->store, &file->object.id)
+          || inf_software_cache_holds (context->software_cache, &file->object,
+                                       inf_keypair_get_peer_id (context->keypair), pins))
+        continue;
+      inf_copy_expect (copy, file->object.size_bytes);
+      /* Syncing many files is slow, and a generated one that a power cut loses can be replaced. */
+      InfStorePins *holder = inf_software_is_from_system (software, i) ? pins : synced;
+      if (!read_file (&(Reader){ context, holder, copy }, file->path, TRUE, &current, error))
+        return NULL;
+      if (!inf_object_id_equal (&current.object.id, &file->object.id))
+        {
+          g_autofree char *name = g_filename_display_name (file->path);
+
+          g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
+                       "cannot copy '%s' for the job: it is being changed; try again later", name);
+          return NULL;
+        }
+    }
+  if (!inf_store_pins_sync (synced, error))
+    return NULL;
+  if (saved->len > 0)
+    inf_software_cache_keep_inputs (context->software_cache, (const InfObject *)saved->data,
+                                    saved->len, inf_keypair_get_peer_id (context->keypair),
+                                    "saved software", G_MAXUINT64);
+  return g_bytes_new (saved->data, saved->len * sizeof (InfObject));
+}
+
 /**
  * inf_job_snapshot_set_software:
- * @pins: keeps the manifest in the store
- * @error: an error from the store
+ * @pins: keeps the manifest and the saved files in the store
+ * @copy: (nullable): reports progress, and can cancel the operation
+ * @error: an error from the store, or from reading a file
  *
- * Sets or replaces the job's software environment. Blocks until its manifest is on disk.
+ * Sets or replaces the job's software environment. Blocks until its manifest and its own
+ * files are on disk.
  */
 gboolean
-inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software, InfStore *store,
-                               InfStorePins *pins, GError **error)
+inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software,
+                               const InfJobContext *context, InfStorePins *pins, InfCopy *copy,
+                               GError **error)
 {
+  g_autoptr (GBytes) saved = save_software (software, context, pins, copy, error);
+  InfStore *store = context->store;
   InfObject manifest;
 
-  if (!inf_stored_manifest_put (store, pins, software->manifest, &manifest, error)
+  if (!saved || !inf_stored_manifest_put (store, pins, software->manifest, &manifest, error)
       || !inf_store_sync (store, &manifest.id, error))
     return FALSE;
   inf_record_ref (software);
   inf_record_unref (snapshot->software);
   g_bytes_unref (snapshot->software_fields);
+  g_bytes_unref (snapshot->saved_software);
+  snapshot->saved_software = g_steal_pointer (&saved);
   snapshot->manifest = manifest;
   snapshot->software = software;
   snapshot->software_fields = inf_message_encode (&inf_software_type, software);
@@ -327,12 +382,18 @@ inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GErro
 /**
  * inf_job_snapshot_pin:
  *
- * Adds the snapshot's programs, input files and manifest to @pins, so that the store keeps them.
+ * Adds the snapshot's programs, input files and software to @pins, so that the store keeps them.
  * Large files, which have not been copied yet, are left out.
  */
 void
 inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
 {
+  gsize size_bytes = 0;
+  const guint8 *saved
+      = snapshot->saved_software ? g_bytes_get_data (snapshot->saved_software, &size_bytes) : NULL;
+
+  for (gsize i = 0; i + sizeof (InfObject) <= size_bytes; i += sizeof (InfObject))
+    inf_store_pins_add (pins, (const InfObjectId *)(saved + i + offsetof (InfObject, id)));
   if (inf_object_is_known (&snapshot->manifest))
     inf_store_pins_add (pins, &snapshot->manifest.id);
   for (guint i = 0; i < snapshot->programs->len; i++)

@@ -23,7 +23,8 @@
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none
  * @software: (nullable): the environment. A decoded snapshot has it only after
- *   inf_job_snapshot_load_software(). Its files are not copied to the store
+ *   inf_job_snapshot_load_software(). Only its own and generated files are copied to the store
+ * @software_changes: (array zero-terminated=1): the upgrades since submission that it includes
  *
  * A job's programs and inputs as they were at submission. Every attempt starts from these. The
  * contents are objects in the store.
@@ -40,10 +41,12 @@ typedef struct
   char **shell_scripts;
   InfObject manifest;
   InfSoftware *software;
+  char **software_changes;
 
   /*< private >*/
   GPtrArray *large_files; /* those of @files that were hashed but not copied */
   GBytes *software_fields;
+  GBytes *saved_software; /* the InfObject of each copied file, to pin it without the manifest */
 } InfJobSnapshot;
 
 InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
@@ -52,7 +55,8 @@ InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest
                                        GPtrArray **ret_skipped, GError **error);
 
 gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software,
-                                        InfStore *store, InfStorePins *pins, GError **error);
+                                        const InfJobContext *context, InfStorePins *pins,
+                                        InfCopy *copy, GError **error);
 gboolean inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GError **error);
 
 void inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins);

@@ -1,5 +1,6 @@
 #include "grid/submit/stage/inf-software-repair.h"
 
+#include "common/inf-error.h"
 #include "spec/inf-job-folder.h"
 #include "grid/software/detect/inf-learned-software.h"
 #include "grid/software/detect/inf-script-scan.h"
@@ -10,6 +11,7 @@
 
 /* Limits what a lying host can make this node upload in one retry. */
 #define MAX_ADDED_BYTES ((guint64)1000 * 1000 * 1000)
+#define MAX_LISTED_FILES 20
 
 typedef struct
 {
@@ -18,6 +20,7 @@ typedef struct
   GBytes *snapshot;
   char **missing;
   char **added_earlier;
+  gboolean is_upgrade;
   const char *no_retry_reason;
   InfCopy *copy;
 } Query;
@@ -64,6 +67,7 @@ inf_software_repair_free (InfSoftwareRepair *repair)
   g_clear_pointer (&repair->pins, inf_store_pins_free);
   g_strfreev (repair->added);
   g_free (repair->description);
+  g_free (repair->changes);
   g_free (repair->advice);
   g_free (repair);
 }
@@ -125,8 +129,22 @@ advise (InfSoftwareRepair *repair, const Query *query, const Found *found, const
                                     found->package ? found->package : path);
 }
 
+/* Returns: (nullable): the version of the package @name in @software */
+static const char *
+find_version (const InfSoftware *software, const char *name)
+{
+  for (guint i = 0; i < software->parts->len; i++)
+    {
+      const InfSoftwarePart *part = software->parts->pdata[i];
+
+      if (g_str_equal (part->name, name))
+        return part->version;
+    }
+  return NULL;
+}
+
 static InfSoftware *
-find_software (const Query *query, GArray *list, GError **error)
+find_software (const Query *query, const InfSoftware *old, GArray *list, GError **error)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
@@ -135,8 +153,24 @@ find_software (const Query *query, GArray *list, GError **error)
     g_strv_builder_add (builder, g_array_index (list, Found, i).item);
 
   g_auto (GStrv) items = g_strv_builder_end (builder);
-  return inf_job_software_find (query->context->software_finder, query->spec,
-                                (const char *const *)items, query->copy, error);
+  g_autoptr (InfSoftware) found = inf_job_software_find (
+      query->context->software_finder, query->spec, (const char *const *)items, query->copy, error);
+  if (!found)
+    return NULL;
+
+  /* The saved programs may need packages that their current versions don't. */
+  guint n_parts = found->parts->len;
+  for (guint i = 0; i < old->parts->len; i++)
+    {
+      const InfSoftwarePart *part = old->parts->pdata[i];
+
+      if (part->kind == INF_SOFTWARE_PART_PACKAGE && !find_version (found, part->name))
+        inf_software_add_part (found, part->kind, part->name, part->version);
+    }
+  if (found->parts->len == n_parts)
+    return g_steal_pointer (&found);
+  return inf_software_finder_upgrade (query->context->software_finder, query->spec, found,
+                                      query->copy, error);
 }
 
 /* Sets the fields of @repair that say which entries of @list are in @manifest.
@@ -164,6 +198,67 @@ describe_added (InfSoftwareRepair *repair, GArray *list, const InfManifest *mani
   return *repair->added != NULL;
 }
 
+/* Returns: (transfer full): items such as "libc6 2.36-8 -> 2.36-9". If the packages have changed
+ *   but their versions have not, the paths of the changed files */
+static char **
+list_changes (const InfSoftware *old, const InfSoftware *software)
+{
+  GPtrArray *changes = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+
+  for (guint i = 0; i < old->parts->len; i++)
+    {
+      const InfSoftwarePart *part = old->parts->pdata[i];
+      const char *version = find_version (software, part->name) ?: "removed";
+      g_autofree char *text = g_strdup_printf ("%s %s -> %s", part->name, part->version, version);
+
+      if (part->kind == INF_SOFTWARE_PART_PACKAGE && !g_str_equal (version, part->version))
+        g_ptr_array_add (changes, g_utf8_make_valid (text, -1));
+    }
+  guint max_items = changes->len > 0 ? 0 : MAX_LISTED_FILES;
+  for (guint i = 0; i < old->manifest->entries->len && changes->len < max_items; i++)
+    {
+      const InfTreeEntry *before = inf_tree_get (old->manifest->entries, i);
+      const InfTreeEntry *after = inf_tree_lookup (software->manifest->entries, before->path);
+
+      if (before->kind == INF_ENTRY_FILE
+          && (!after || !inf_object_id_equal (&before->object.id, &after->object.id)))
+        g_ptr_array_add (changes, g_filename_display_name (before->path));
+    }
+  return (char **)g_ptr_array_free (changes, FALSE);
+}
+
+static gboolean
+replace_software (const Query *query, InfJobSnapshot *snapshot, InfSoftware *software,
+                  InfSoftwareRepair *repair, GError **error)
+{
+  g_auto (GStrv) changes = list_changes (snapshot->software, software);
+  g_autoptr (GStrvBuilder) all = g_strv_builder_new ();
+
+  g_strv_builder_addv (all, (const char **)snapshot->software_changes);
+  g_strv_builder_addv (all, (const char **)changes);
+  inf_set_strv (&snapshot->software_changes, g_strv_builder_end (all));
+  repair->changes = *changes ? g_strjoinv (", ", changes) : NULL;
+  /* The old software stays pinned, in case the new snapshot does not reach the disk. */
+  repair->pins = inf_store_pins_new (query->context->store);
+  inf_job_snapshot_pin (snapshot, repair->pins);
+  if (!inf_job_snapshot_set_software (snapshot, software, query->context, repair->pins, query->copy,
+                                      error))
+    return FALSE;
+  repair->snapshot = inf_job_snapshot_encode (snapshot);
+  return TRUE;
+}
+
+static gboolean
+upgrade_software (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *repair,
+                  GError **error)
+{
+  if (query->no_retry_reason)
+    return inf_error_set (error, INF_ERROR_FAILED, "%s", query->no_retry_reason);
+  g_autoptr (InfSoftware) software = inf_software_finder_upgrade (
+      query->context->software_finder, query->spec, snapshot->software, query->copy, error);
+  return software && replace_software (query, snapshot, software, repair, error);
+}
+
 static gboolean
 repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
 {
@@ -174,6 +269,8 @@ repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
   g_array_set_clear_func (list, found_clear);
   if (!snapshot || !inf_job_snapshot_load_software (snapshot, store, error))
     return FALSE;
+  if (snapshot->software && query->is_upgrade)
+    return upgrade_software (query, snapshot, repair, error);
   if (snapshot->software && !search (query, snapshot->software->manifest, list, repair, error))
     return FALSE;
   if (list->len == 0)
@@ -187,8 +284,8 @@ repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
       return TRUE;
     }
 
-  g_autoptr (InfSoftware) software = find_software (query, list, error);
-  if (!software)
+  g_autoptr (InfSoftware) software = find_software (query, snapshot->software, list, error);
+  if (!software || !inf_software_restore_user_files (software, snapshot->software, error))
     return FALSE;
   if (!describe_added (repair, list, software->manifest))
     advise (repair, query, last,
@@ -197,14 +294,7 @@ repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
            > snapshot->software->manifest->content_bytes + MAX_ADDED_BYTES)
     advise (repair, query, last, "at most 1 GB is added automatically");
   else
-    {
-      /* The old manifest stays pinned, in case the new snapshot does not reach the disk. */
-      repair->pins = inf_store_pins_new (store);
-      inf_job_snapshot_pin (snapshot, repair->pins);
-      if (!inf_job_snapshot_set_software (snapshot, software, store, repair->pins, error))
-        return FALSE;
-      repair->snapshot = inf_job_snapshot_encode (snapshot);
-    }
+    return replace_software (query, snapshot, software, repair, error);
   return TRUE;
 }
 
@@ -212,13 +302,21 @@ static void
 repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   g_autoptr (InfSoftwareRepair) repair = g_new0 (InfSoftwareRepair, 1);
-  GError *error = NULL;
+  const Query *query = task_data;
+  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (query->context->software_finder);
+  g_autoptr (GError) error = NULL;
+  gboolean is_busy = query->is_upgrade && inf_dpkg_is_busy (dpkg);
+  gboolean is_done = !is_busy && repair_software (query, repair, &error);
 
-  if (repair_software (task_data, repair, &error))
+  /* During an installation, a search can find half of each version. */
+  if (is_busy || (query->is_upgrade && inf_dpkg_is_busy (dpkg)))
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_BUSY,
+                             "waiting for a package installation to finish");
+  else if (is_done)
     g_task_return_pointer (task, g_steal_pointer (&repair),
                            (GDestroyNotify)inf_software_repair_free);
   else
-    g_task_return_error (task, error);
+    g_task_return_error (task, g_steal_pointer (&error));
 }
 
 /**
@@ -227,7 +325,8 @@ repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
  *   this reason
  * @copy: counts the bytes that are hashed, and can cancel the search
  *
- * Searches this node for #InfJob.missing in a thread. Does not change the job.
+ * Searches this node for #InfJob.missing or for the job's upgraded packages, in a thread.
+ * Does not change the job.
  */
 void
 inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_retry_reason,
@@ -249,6 +348,7 @@ inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_r
     .snapshot = snapshot,
     .missing = g_strdupv ((char **)job->missing),
     .added_earlier = g_strdupv ((char **)job->added),
+    .is_upgrade = job->run.has_outdated_packages,
     .no_retry_reason = no_retry_reason,
     .copy = inf_copy_ref (copy),
   };
@@ -258,7 +358,8 @@ inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_r
 
 /**
  * inf_software_repair_finish:
- * @error: an error from the job store, the object store or inf_software_finder_find()
+ * @error: #INF_ERROR_BUSY while packages are being installed; an error from the job store,
+ *   the object store or inf_software_finder_find()
  *
  * Returns: (transfer full) (nullable): the result
  */

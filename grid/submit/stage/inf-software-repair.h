@@ -11,10 +11,12 @@
  * @pins: keeps the objects of @snapshot in the store
  * @added: (array zero-terminated=1): the items of #InfJob.missing that @snapshot adds
  * @description: those in words, such as "Python module 'yaml' (python3-yaml)"
+ * @changes: (nullable): the package upgrades that @snapshot includes, in words
  * @advice: (nullable): without @snapshot, why nothing was added and what the user can do
  * @is_installed: whether this node has software that the job lacked
  *
- * The result of searching for the software that a job reports as missing.
+ * The result of searching for the software that a job reports as missing, or for the new
+ * versions of its packages. In the second case, @added and @description are %NULL.
  */
 typedef struct
 {
@@ -22,6 +24,7 @@ typedef struct
   InfStorePins *pins;
   char **added;
   char *description;
+  char *changes;
   char *advice;
   gboolean is_installed;
 } InfSoftwareRepair;

@@ -61,7 +61,7 @@ inf_staging_stop_sending (InfStaging *self)
   g_clear_object (&self->software_upload);
 }
 
-/* No host is at fault, and another attempt would fail in the same way. */
+/* No host is at fault. */
 static void
 on_upload_failed (InfTreeUpload *upload, const GError *error, InfStaging *self)
 {

@@ -689,6 +689,28 @@ test_software_retries_are_separate (void)
 }
 
 static void
+test_upgrade_is_not_an_attempt (void)
+{
+  g_auto (JobFixture) f;
+
+  init_own_program (&f, 0);
+  for (guint i = 0; i < 2; i++)
+    {
+      job_fixture_advance (&f, INF_JOB_STAGING);
+      job_fixture_emit_text (&f, INF_JOB_EVENT_STAGE_FAILED, NULL, INF_ERROR_EXPIRED, "changed");
+      job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
+      assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "find-software");
+      job_fixture_restart (&f);
+      assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL), "find-software");
+      if (i == 0)
+        assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_ADDED, TRUE), "plan");
+    }
+  g_assert_cmpuint (f.job->attempt, ==, 1);
+  assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, TRUE), "save");
+  assert_reason (&f, "cannot send the job's files: use --with");
+}
+
+static void
 test_late_failure_gets_advice (void)
 {
   g_auto (JobFixture) f;
@@ -771,5 +793,6 @@ main (int argc, char **argv)
                    test_status_0_without_installed_software_fails);
   g_test_add_func ("/job-failures/queued-reports-refusal", test_queued_job_reports_the_refusal);
   g_test_add_func ("/job-failures/cancel-ends-the-search", test_cancel_ends_the_search);
+  g_test_add_func ("/job/software/upgrade", test_upgrade_is_not_an_attempt);
   return g_test_run ();
 }

@@ -501,8 +501,8 @@ test_software_is_saved (Fixture *fixture, gconstpointer data)
   inf_software_add_part (software, INF_SOFTWARE_PART_PACKAGE, "sim", "1.0")->size_bytes = 5;
   software->launcher = g_strdup ("/opt/\xff/mpiexec");
   software->env = g_environ_setenv (software->env, "PATH", "/opt", TRUE);
-  g_assert_true (
-      inf_job_snapshot_set_software (snapshot, software, fixture->store, fixture->pins, NULL));
+  g_assert_true (inf_job_snapshot_set_software (
+      snapshot, software, &(InfJobContext){ .store = fixture->store }, fixture->pins, NULL, NULL));
 
   g_autoptr (GBytes) bytes = inf_job_snapshot_encode (snapshot);
   g_autoptr (InfJobSnapshot) one = inf_job_snapshot_decode (bytes, NULL);

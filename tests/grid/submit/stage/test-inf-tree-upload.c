@@ -195,7 +195,7 @@ test_changed_file_is_not_sent (Fixture *fixture, gconstpointer data)
   serve (fixture, &elm, 0, 3, 0, &error);
   g_assert_error (error, INF_ERROR, INF_ERROR_FAILED);
   g_assert_nonnull (strstr (fixture->failure, path));
-  g_assert_nonnull (strstr (fixture->failure, data ? "changed after" : "was removed after"));
+  g_assert_nonnull (strstr (fixture->failure, data ? "was modified" : "was removed"));
   g_assert_cmpuint (count_objects (fixture), ==, 0);
   g_assert_cmpuint (serve (fixture, &ash, 0, 1, 0, NULL).size_bytes, ==, 0);
 }

@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""Changes the submitter's software while its jobs wait for bare hosts.
+
+usage: test-software-upgrade.py BUILD-DIR"""
+
+import json
+import sys
+import time
+
+sys.dont_write_bytecode = True
+import lab_packages
+from program_cases import SUBMITTER, LabGrid
+
+TIMEOUT_S = 120
+NOTICE = "using the new versions: "
+BUILD_SOLVER = r"""mkdir -p lib
+echo 'int own (void) { return NUMBER; }' | cc -xc - -shared -fPIC -o lib/libown.so
+echo 'int own (void), version (void); int main (void) { printf ("own %d with %d\\n", own (), version ()); }' |
+  cc -include stdio.h -xc - -o lib/solver -Llib -lown -l:liblabtool.so.1 -Wl,-rpath,$PWD/lib"""
+
+
+def type_on(lab, line, host=SUBMITTER):
+    return lab.on(host, "sh", "-ec", f'mkdir -p ~/work; cd; infinity() {{ "$0" "$@"; }}; {line}', lab.infinity)
+
+
+def wait_for(lab, line, text):
+    deadline = time.monotonic() + TIMEOUT_S
+    while text not in (printed := type_on(lab, line)):
+        assert time.monotonic() < deadline, printed
+        time.sleep(0.1)
+
+
+def submit(lab, name, own, options="--retries 0", then="true"):
+    """Submits a job that uses the package and the user's own library. Then replaces that library."""
+    type_on(lab, BUILD_SOLVER.replace("NUMBER", str(own)))
+    type_on(lab, f"cd work; infinity submit --name {name} -n 1 {options} sh -c "
+                 f"'labtool; $HOME/lib/solver; echo generated $(cat /usr/share/labtool/generated); {then}'")
+    type_on(lab, BUILD_SOLVER.replace("NUMBER", "0"))
+
+
+def check(lab, name, own, version, changes, attempt=1):
+    log = type_on(lab, f"infinity job wait {name}; infinity job log {name} 2>&1")
+    assert (f"tool {version} library {version} data {version}\nown {own} with {version}\n"
+            f"generated {version}\n") in log and "own 0" not in log, log
+    assert (NOTICE + ", ".join(changes) in log) == bool(changes), log
+    job = json.loads(type_on(lab, f"infinity job show --json {name}"))
+    manifest = json.loads(lab.on(SUBMITTER, "cat", f"{job['result']}/manifest.json"))
+    assert manifest.get("software-changes", []) == changes, manifest
+    assert job["attempt"] == attempt, job
+
+
+def run_on_elm(lab, *arguments, **options):
+    type_on(lab, "infinity host start", "elm")
+    check(lab, *arguments, **options)
+    type_on(lab, "infinity host stop", "elm")
+
+
+def generated_and_own_files_are_saved(lab):
+    submit(lab, "saved", 11)
+    type_on(lab, "cp /etc/ld.so.cache old; cp lib/libown.so /usr/lib; /sbin/ldconfig -X; "
+                 "if cmp -s old /etc/ld.so.cache; then false; fi; echo edited >/usr/share/labtool/generated; "
+                 "infinity daemon stop; infinity daemon start; infinity cache clear")
+    run_on_elm(lab, "saved", 11, 1, [])
+    type_on(lab, "echo 1 >/usr/share/labtool/generated")
+
+
+def host_with_the_old_version_uses_it(lab):
+    submit(lab, "old", 12)
+    lab_packages.install(lab, SUBMITTER, 2)
+    run_on_elm(lab, "old", 12, 1, [])
+
+
+def queued_job_waits_for_the_whole_upgrade(lab):
+    submit(lab, "queued", 13)
+    type_on(lab, "rm -r lib")
+    lab_packages.install(lab, SUBMITTER, 3, "--unpack")
+    type_on(lab, "infinity host start", "elm")
+    wait_for(lab, "infinity job show queued", "waiting for a package installation")
+    lab_packages.dpkg(lab, SUBMITTER, "--configure", "labtool")
+    run_on_elm(lab, "queued", 13, 3, ["labtool 2 -> 3"])
+
+
+def missing_software_keeps_the_saved_files(lab):
+    """The rebuilt program no longer needs the package."""
+    type_on(lab, BUILD_SOLVER.replace("NUMBER", "14"))
+    type_on(lab, "cd work; infinity submit --name missing -n 1 sh -c '$(echo pkg)conf --version && $HOME/lib/solver'; "
+                 "cp /bin/true ~/lib/solver")
+    type_on(lab, "infinity host start", "elm")
+    log = type_on(lab, "infinity job wait missing; infinity job log missing 2>&1")
+    assert "retrying with the missing" in log and "own 14 with 3" in log and NOTICE not in log, log
+    type_on(lab, "infinity host stop", "elm")
+
+
+def last_retry_uses_the_new_version(lab):
+    submit(lab, "retried", 15, "--retries 1", 'labtool | grep -q "tool 4" || sleep 1000')
+    type_on(lab, "infinity host start", "elm")
+    wait_for(lab, "infinity job log retried", "generated 3")
+    lab_packages.install(lab, SUBMITTER, 4)
+    type_on(lab, "infinity host start", "ash")
+    type_on(lab, "infinity daemon stop", "elm")
+    check(lab, "retried", 15, 4, ["labtool 3 -> 4"], attempt=2)
+    type_on(lab, "infinity host stop", "ash")
+
+
+def only_a_changed_venv_fails(lab):
+    """The other job's package is removed."""
+    lab_packages.install(lab, SUBMITTER, 5)
+    type_on(lab, "mkdir -p venv/lib; touch venv/pyvenv.cfg; echo old >venv/lib/module.py; cd work; "
+                 "infinity submit --name venv --with labtool --with ~/venv true; echo new >~/venv/lib/module.py; "
+                 "infinity submit --name removed --with labtool true")
+    lab_packages.dpkg(lab, SUBMITTER, "--remove", "labtool")
+    type_on(lab, "infinity host start", "ash")
+    assert "labtool 5 -> removed" in type_on(lab, "infinity job wait removed; infinity job log removed 2>&1")
+    printed = type_on(lab, "! infinity job wait venv 2>&1")
+    assert "the virtual environment '/home/owner/venv' changed after" in printed, printed
+    assert "cost nothing" in printed, printed
+
+
+def main():
+    cases = [generated_and_own_files_are_saved, host_with_the_old_version_uses_it,
+             queued_job_waits_for_the_whole_upgrade, missing_software_keeps_the_saved_files,
+             last_retry_uses_the_new_version, only_a_changed_venv_fails]
+    print(f"1..{len(cases)}")
+    with LabGrid(sys.argv[1], n_hosts=3, bare=True) as lab:
+        lab_packages.make_private(lab, SUBMITTER)
+        lab_packages.install(lab, SUBMITTER, 1)
+        for host in lab.hosts[1:]:
+            type_on(lab, "infinity host stop", host)
+        for number, case in enumerate(cases, 1):
+            case(lab)
+            print(f"ok {number} {case.__name__}", flush=True)
+
+
+if __name__ == "__main__":
+    main()
