@@ -25,6 +25,16 @@ format (gint64 ucredits, guint64 step)
   return g_string_free (text, FALSE);
 }
 
+static guint64
+get_step (gint64 ucredits)
+{
+  gint64 step = INF_UCREDITS_PER_CREDIT / 10;
+
+  while (step > 1 && ucredits > -step && ucredits < step)
+    step /= 10;
+  return (guint64)step;
+}
+
 /**
  * inf_credits_format:
  *
@@ -36,11 +46,17 @@ format (gint64 ucredits, guint64 step)
 char *
 inf_credits_format (gint64 ucredits)
 {
-  gint64 step = INF_UCREDITS_PER_CREDIT / 10;
+  return format (ucredits, get_step (ucredits));
+}
 
-  while (step > 1 && ucredits > -step && ucredits < step)
-    step /= 10;
-  return format (ucredits, (guint64)step);
+/* Returns the smallest amount of at least @ucredits that inf_credits_format() prints exactly, so
+ * that a printed maximum is a true one. It is capped at %G_MAXINT64. */
+guint64
+inf_credits_round_up (guint64 ucredits)
+{
+  guint64 capped = MIN (ucredits, G_MAXINT64), step = get_step ((gint64)capped);
+
+  return MIN ((capped + step - 1) / step * step, G_MAXINT64);
 }
 
 /**

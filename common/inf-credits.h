@@ -7,6 +7,7 @@
 #define INF_DEFAULT_PRICE_UCREDITS INF_UCREDITS_PER_CREDIT
 
 char *inf_credits_format (gint64 ucredits);
+guint64 inf_credits_round_up (guint64 ucredits);
 char *inf_credits_format_exact (gint64 ucredits);
 const char *inf_credits_get_unit (const char *amount);
 gint64 inf_credits_get_paid_us (guint64 ucredits, guint64 rate_ucredits);

@@ -233,6 +233,10 @@ static const InfField fields[] = {
   { "step-slots", INF_UINT32 (InfJobSpec, step_slots), .max = INF_JOB_SPEC_MAX_RANKS,
     .flags = INF_FIELD_OPTIONAL, .key = "StepSlots",
     .help = "The slots that a job script's largest `srun` or `mpirun` needs" },
+  { "max-cost-ucredits", INF_UINT64 (InfJobSpec, max_cost_ucredits),
+    INF_PRESENCE (InfJobSpec, has_max_cost), .unit = INF_UNIT_MICROCREDITS, .max = G_MAXINT64,
+    .help = "The most that the job may cost: the `worst-case` of the plan that the user saw",
+    .default_help = "that of a new plan" },
   { "no-wait", INF_BOOLEAN (InfJobSpec, no_wait), .flags = INF_FIELD_OPTIONAL, .key = "NoWait",
     .option = "no-wait", .help = "Fail if the job cannot start now, instead of waiting" },
 };

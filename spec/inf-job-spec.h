@@ -88,6 +88,8 @@ typedef struct
   guint64 memory_bytes;          /* 0 for a share in proportion to the slots */
   guint64 memory_per_slot_bytes; /* replaces that share */
   guint64 max_price_ucredits;    /* of a whole node; 0 for the default */
+  guint64 max_cost_ucredits;
+  gboolean has_max_cost;
   gboolean wait_for_hosts;
   gboolean no_wait;
   guint retries;

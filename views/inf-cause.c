@@ -135,6 +135,9 @@ static const Code codes[INF_N_CAUSES] = {
   = { "hosts-busy", SHORTAGE, N_ ("other jobs are using the cores or memory that this job needs") },
   [INF_CAUSE_BEHIND_EARLIER_JOBS]
   = { "behind-earlier-jobs", 0, N_ ("earlier jobs get the next free cores") },
+  [INF_CAUSE_ABOVE_MAX_COST] = { "above-max-cost", FREE_CREDITS | NEEDED_CREDITS | OTHER,
+                                 N_ ("the hosts would cost up to {needed} credits, but the job's "
+                                     "maximum cost leaves {free}") },
   [INF_CAUSE_AWAITING_APPROVAL]
   = { "awaiting-approval", HOSTS, N_ ("the owner of {hosts} has not accepted the job yet"),
       N_ ("the owners of {hosts} have not accepted the job yet") },
@@ -561,6 +564,9 @@ describe_remedy (const InfCause *cause)
     case INF_REMEDY_NONE:
       break;
     }
+  if (cause->code == INF_CAUSE_ABOVE_MAX_COST)
+    return g_strdup_printf ("run 'infinity job retry %s' to accept the current prices",
+                            cause->other);
   if (cause->code == INF_CAUSE_TOO_FEW_HOSTS)
     return g_strdup ("run 'infinity host start' on more nodes");
   if (cause->code == INF_CAUSE_TOO_FEW_CREDITS)

@@ -74,6 +74,7 @@ typedef struct
   gboolean can_extend;
   gboolean can_retry;
   guint64 prepaid_us;
+  gint64 paid_until_unix;
   InfSoftwareView software;
   gboolean has_software;
   gint64 submitted_unix;

@@ -24,6 +24,7 @@ typedef struct
   guint64 time_limit_us;
   gint64 funded_us;
   gboolean is_underfunded;
+  gint64 prepaid_us;
   gboolean has_separate_folders;
   gboolean is_on_submitter;
   char **overpriced;

@@ -302,9 +302,10 @@ fetch_plan (const InfJobSpec *spec, GError **error)
   return inf_record_from_variant (&inf_plan_view_type, plan, error);
 }
 
-/* Returns the job's plan. Fails if the job can never fit and may not wait for more hosts. */
+/* Returns the job's plan. Fails if the job can never fit and may not wait for more hosts. Sets
+ * the maximum cost of @spec, so that the printed one binds even if prices change meanwhile. */
 static InfPlanView *
-check_plan (const InfJobSpec *spec, GError **error)
+check_plan (InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
@@ -327,7 +328,9 @@ check_plan (const InfJobSpec *spec, GError **error)
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, reason);
       return NULL;
     }
-  return confirm_low_balance (plan, error) ? g_steal_pointer (&plan) : NULL;
+  spec->has_max_cost = TRUE;
+  spec->max_cost_ucredits = plan->worst_case;
+  return !spec->is_attached || confirm_low_balance (plan, error) ? g_steal_pointer (&plan) : NULL;
 }
 
 /* Only infinityd can look into an image. This command has checked the job's other files, so a file

@@ -162,6 +162,7 @@ const InfColumn inf_job_record_columns[] = {
   { "hosts", "Hosts", INF_CELL_TEXT },
   { "attempt", "Attempt", INF_CELL_NUMBER, .format_record = format_attempt },
   { "spent", "Spent", INF_CELL_CREDITS },
+  { "worst-case", "Max. cost", INF_CELL_CREDITS },
   { "submitted-unix", "Submitted", INF_CELL_TIME },
   { "started-unix", "Started", INF_CELL_TIME },
   { "checkpoint-unix", "Checkpoint", INF_CELL_TIME },
@@ -170,6 +171,7 @@ const InfColumn inf_job_record_columns[] = {
   { "elapsed", "Elapsed", INF_CELL_TEXT, .format_record = format_elapsed },
   { "time-limit-us", "Time limit", INF_CELL_TEXT, .format_record = format_time_limit },
   { "prepaid-us", "Prepaid", INF_CELL_TEXT, .format_record = format_prepaid },
+  { "paid-until-unix", "Paid until", INF_CELL_TIME },
   { "result", "Outputs", INF_CELL_TEXT },
   { "copied-to", "Copied to", INF_CELL_TEXT },
   { .row_type = &inf_job_view_type },
@@ -229,9 +231,11 @@ format_plan (const InfPlanView *plan, const char *software, const char *verb)
   g_autofree char *per_second
       = inf_credits_format_exact ((gint64)MIN (total_price, (guint64)G_MAXINT64));
   g_autofree char *cost
-      = total_price == 0 ? g_strdup ("free")
-                         : g_strdup_printf ("%s %s per second, at most %s in total", per_second,
-                                            inf_credits_get_unit (per_second), worst_case);
+      = plan->worst_case == 0 ? g_strdup ("free")
+        : total_price == 0 ? g_strdup_printf ("free, or at most %s %s on other hosts", worst_case,
+                                              inf_credits_get_unit (worst_case))
+                           : g_strdup_printf ("%s %s per second, at most %s in total", per_second,
+                                              inf_credits_get_unit (per_second), worst_case);
   if (!software)
     return g_strdup_printf ("%s on %s for %s", verb, names->str, cost);
   return g_strdup_printf ("%s on %s with %s.\nPrice: %s", verb, names->str, software, cost);
@@ -384,9 +388,7 @@ inf_job_report_extension (const InfJobView *job, guint64 extra_us)
   g_autofree char *extra = inf_quantity_format_limit (extra_us);
   g_autofree char *limit = inf_quantity_format_limit (job->time_limit_us);
   g_autofree char *worst_case = format_credits (job->worst_case);
-  g_autofree char *cost = job->state <= INF_JOB_PLANNING
-                              ? g_strdup ("Its maximum cost depends on the hosts that it gets")
-                          : job->worst_case == 0
+  g_autofree char *cost = job->worst_case == 0
                               ? g_strdup ("It is free")
                               : g_strdup_printf ("It costs at most %s %s in total", worst_case,
                                                  inf_credits_get_unit (worst_case));
@@ -454,6 +456,21 @@ inf_job_report_describe_inputs (const InfPlanView *plan)
 }
 
 static void
+print_prepayment (const InfPlanView *plan)
+{
+  g_autofree char *covered = inf_quantity_format_duration (plan->funded_us);
+  g_autofree char *prepaid = inf_quantity_format_duration (plan->prepaid_us);
+  g_autofree char *until = inf_quantity_format_time (g_get_real_time () + plan->prepaid_us);
+
+  inf_terminal_message ("Your credits cover %s, which is less than the time limit.\n"
+                        "The job is paid for %s (until %s if it starts now), and topped up while "
+                        "this node is online.\n"
+                        "If the credits run out, a job with checkpoint files waits for more, and "
+                        "any other job fails.",
+                        covered, prepaid, until);
+}
+
+static void
 print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStart start)
 {
   gboolean is_dry_run = start == INF_JOB_START_DRY_RUN;
@@ -465,14 +482,22 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStar
   g_autofree char *description = software ? describe_software (software) : NULL;
   g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
   g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
-  g_autofree char *text = plan->is_possible ? format_plan (plan, safe, verb)
-                                            : g_strconcat (is_dry_run ? "The job cannot start now"
-                                                                      : "Waiting for hosts",
-                                                           ": ", reason, NULL);
+  g_autofree char *text = plan->is_possible
+                              ? format_plan (plan, safe, verb)
+                              : g_strconcat (is_dry_run ? "The job cannot start now"
+                                             : inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS)
+                                                 ? "Waiting for credits"
+                                                 : "Waiting for hosts",
+                                             ": ", reason, NULL);
   g_autofree char *inputs = plan->n_input_files ? inf_job_report_describe_inputs (plan) : NULL;
+  g_autofree char *most = format_credits (plan->worst_case);
 
   inf_terminal_message ("%s. Time limit: %s%s%s.", text, limit, inputs ? ". Sends " : "",
                         inputs ?: "");
+  if (!plan->is_possible)
+    inf_terminal_message ("Price: at most %s %s in total.", most, inf_credits_get_unit (most));
+  if (plan->prepaid_us > 0)
+    print_prepayment (plan);
   if (!plan->is_possible && software)
     inf_terminal_message ("Software: %s.", safe);
   if (plan->is_busy)

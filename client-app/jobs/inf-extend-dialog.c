@@ -2,6 +2,7 @@
 
 #include "spec/inf-job-spec.h"
 #include "libinfinity/inf-reply.h"
+#include "common/inf-credits.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
 
@@ -39,7 +40,8 @@ static char *
 describe_limit (guint64 limit_us, double most_ucredits)
 {
   g_autofree char *limit = inf_ui_format_duration ((gint64)MIN (limit_us, G_MAXINT64));
-  g_autofree char *most = inf_ui_format_cost ((gint64)MIN (most_ucredits, G_MAXINT64 / 2));
+  g_autofree char *most = inf_ui_format_cost (
+      (gint64)inf_credits_round_up ((guint64)MIN (most_ucredits, G_MAXINT64 / 2)));
 
   if (most_ucredits < 1)
     /* Translators: %s is a duration */
@@ -54,7 +56,7 @@ get_extra_us (const Form *form)
   return (guint64)gtk_spin_button_get_value_as_int (form->minutes) * G_TIME_SPAN_MINUTE;
 }
 
-/* The maximum cost grows at most in proportion to the limit. */
+/* The maximum cost grows in proportion to the limit. */
 static void
 update_preview (Form *form)
 {

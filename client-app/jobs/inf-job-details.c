@@ -178,6 +178,15 @@ format_prepayment (const InfJobView *job)
 
   if (job->prepaid_us == 0 || job->price == 0 || job->state != INF_JOB_RUNNING)
     return g_strdup ("");
+  if (job->paid_until_unix > 0)
+    {
+      g_autoptr (GDateTime) time
+          = g_date_time_new_from_unix_local (job->paid_until_unix / G_USEC_PER_SEC);
+      g_autofree char *date = time ? g_date_time_format (time, "%c") : g_strdup ("");
+
+      /* Translators: %s is a date and time */
+      return g_strdup_printf (_ ("Paid until %s, and topped up while this node is online."), date);
+    }
   /* Translators: an amount of credits, and a duration */
   return g_strdup_printf (_ ("Costs at most %s. Prepaid for %s; unused time is refunded."), amount,
                           duration);

@@ -627,6 +627,8 @@ submit (InfClientSubmit *self)
 
   spec->wait_for_hosts |= self->plan->text.queues;
   spec->no_wait &= !self->plan->text.queues;
+  spec->has_max_cost = TRUE;
+  spec->max_cost_ucredits = self->plan->text.max_cost_ucredits;
   self->submitted_form = self->draft->form;
   self->submitting = inf_submit_call_begin (self->model, spec, on_submitted, g_object_ref (self));
   g_signal_connect (self->submitting, "changed", G_CALLBACK (on_copy_progress), self);

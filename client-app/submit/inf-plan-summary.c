@@ -23,6 +23,7 @@ static const InfField fields[] = {
   { "nodes", INF_UINT32 (InfPlanText, n_nodes), .initial = 1 },
   { "is-outdated", INF_BOOLEAN (InfPlanText, is_outdated) },
   { "available", INF_STRING (InfPlanText, available) },
+  { "max-cost", INF_UINT64 (InfPlanText, max_cost_ucredits) },
 };
 static const InfRecordType text_type = { "plan text", INF_FIELDS (InfPlanText, fields) };
 
@@ -85,8 +86,11 @@ describe_cost (const InfPlanView *plan)
   g_autofree char *price = inf_ui_format_price (price_ucredits);
   g_autofree char *most = inf_ui_format_credits (MIN (plan->worst_case, G_MAXINT64));
   g_autofree char *slots = g_strdup_printf (ngettext ("%u core", "%u cores", n_slots), n_slots);
-  if (price_ucredits == 0)
+  if (price_ucredits == 0 && plan->worst_case == 0)
     return g_strdup_printf ("%s · %s", price, slots);
+  if (price_ucredits == 0)
+    /* Translators: maximum cost in credits, number of cores */
+    return g_strdup_printf (_ ("Free, or at most %s on other nodes · %s"), most, slots);
   /* Translators: price per second, maximum cost in credits, number of cores */
   return g_strdup_printf (_ ("%s · at most %s · %s"), price, most, slots);
 }
@@ -103,6 +107,15 @@ describe_warnings (const InfPlanView *plan)
       /* Translators: %s is a duration */
       g_string_printf (text, _ ("Your credits will run out after %s, which stops the job."),
                        duration);
+    }
+  if (plan->prepaid_us > 0)
+    {
+      g_autofree char *duration = inf_ui_format_duration (plan->prepaid_us);
+
+      g_string_append (text, text->len ? " " : "");
+      /* Translators: %s is a duration */
+      g_string_append_printf (
+          text, _ ("It is paid for %s, and topped up while this node is online."), duration);
     }
   if (plan->has_separate_folders)
     g_string_append_printf (
@@ -199,6 +212,11 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec
   text->title
       = text->invites ? _ ("This grid has no other nodes yet") : _ ("The job cannot run now");
   text->detail = translated ? translated : plan->reason;
+  g_autofree char *most = inf_ui_format_cost (MIN (plan->worst_case, G_MAXINT64));
+  g_autofree char *cost = g_strdup_printf (_ ("Costs at most %s"), most);
+  g_autofree char *with_cost = g_strdup_printf ("%s %s.", text->detail, cost);
+  if (text->can_run && plan->worst_case > 0)
+    text->detail = with_cost;
   text->button = button.label;
   text->button_field = button.field;
   text->button_value = button.value;
@@ -213,8 +231,10 @@ inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const 
 {
   g_autofree char *warning = describe_warnings (plan);
   g_autofree char *unusable = inf_cause_list_unusable (plan->cause, "\n");
-  InfPlanText text
-      = { .unusable = unusable, .warning = warning, .available = self->text.available };
+  InfPlanText text = { .unusable = unusable,
+                       .warning = warning,
+                       .available = self->text.available,
+                       .max_cost_ucredits = plan->worst_case };
 
   if (inf_cause_is (plan->cause, INF_CAUSE_UNSUITABLE_INPUT))
     {

@@ -18,10 +18,11 @@ typedef struct
   const char *button_value;
   gboolean invites; /* whether that button invites nodes */
   gboolean can_run;
-  gboolean queues;       /* whether the job would wait for nodes */
-  guint n_nodes;         /* how many the job asks for or gets */
-  gboolean is_outdated;  /* the job was edited, and is being planned again */
-  const char *available; /* what the grid has free */
+  gboolean queues;           /* whether the job would wait for nodes */
+  guint n_nodes;             /* how many the job asks for or gets */
+  gboolean is_outdated;      /* the job was edited, and is being planned again */
+  const char *available;     /* what the grid has free */
+  guint64 max_cost_ucredits; /* as shown in @detail */
 } InfPlanText;
 
 /**

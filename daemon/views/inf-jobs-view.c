@@ -184,7 +184,11 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .price = inf_job_get_price_ucredits (job),
     .spent = inf_job_get_spent_ucredits (job),
     .host_costs = costs,
-    .worst_case = inf_job_get_worst_case_ucredits (job),
+    .worst_case = job->max_cost_ucredits,
+    .paid_until_unix
+    = job->state == INF_JOB_RUNNING && job->funded_us < inf_job_get_time_left_us (job)
+          ? job->steps[INF_JOB_RUNNING].began_unix_us + job->funded_us
+          : 0,
     .time_limit_us = spec->time_limit_us,
     .kept_us = job->kept_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job),
@@ -239,9 +243,12 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .cause = plan->cause,
     .hosts = hosts,
     .price = plan->price_per_second_ucredits,
-    .worst_case = inf_job_spec_get_worst_case_ucredits (spec, plan->worst_case_ucredits),
+    .worst_case = plan->quote_ucredits,
     .time_limit_us = spec->time_limit_us,
-    .funded_us = plan->funded_us,
+    .funded_us = plan->affordable_us,
+    .prepaid_us = inf_plan_is_possible (plan) && plan->is_underfunded && !spec->is_attached
+                      ? plan->funded_us
+                      : 0,
     .is_underfunded = inf_plan_is_possible (plan) && plan->is_underfunded,
     .has_separate_folders
     = spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN && may_span_hosts,

@@ -818,7 +818,7 @@ carry_out (InfHostLease *self, InfLeaseActions actions)
   if (self->machine.end_reason)
     inf_lease_sandbox_withhold_status (parts->sandbox);
   if (actions & INF_LEASE_DO_NOTE_TIME_OVER)
-    inf_lease_spool_note_paid_time_over (parts->spool);
+    inf_lease_spool_note_paid_time_over (parts->spool, inf_meter_host_get_funded_ms (parts->meter));
   if (actions & INF_LEASE_DO_TERMINATE)
     {
       inf_lease_checkpoints_note_sigterm (parts->checkpoints, NULL);

@@ -1,6 +1,27 @@
 #include "grid/job/inf-job-private.h"
 
-/* Computes a job's actual and worst-case cost. */
+#include "common/inf-credits.h"
+
+/* Computes a job's cost, and keeps it within the maximum that the user accepted. An attempt starts
+ * only if its whole remaining time fits into what the earlier attempts have left. */
+
+#define MAX_TOP_UP_INTERVAL_US (10 * G_TIME_SPAN_MINUTE)
+#define MIN_TOP_UP_US (100 * G_TIME_SPAN_MILLISECOND)
+
+__extension__ typedef unsigned __int128 Wide;
+
+/* Returns @amount times @factor divided by @divisor, rounded up and capped. */
+static guint64
+scale (guint64 amount, guint64 factor, guint64 divisor)
+{
+  return (guint64)MIN (((Wide)amount * factor + divisor - 1) / divisor, G_MAXINT64);
+}
+
+static guint64
+add (guint64 a, guint64 b)
+{
+  return (guint64)MIN ((Wide)a + b, G_MAXINT64);
+}
 
 static guint64
 sum_spent (GPtrArray *hosts)
@@ -19,7 +40,10 @@ set_paid (GPtrArray *hosts, guint round, const InfPeerId *peer_id, guint64 ucred
     {
       InfJobHost *host = hosts->pdata[i];
       if (host->round == round && inf_peer_id_equal (&host->peer_id, peer_id))
-        host->spent_ucredits = ucredits;
+        {
+          host->spent_ucredits = ucredits;
+          host->promised_ucredits = 0;
+        }
     }
 }
 
@@ -117,51 +141,145 @@ inf_job_list_paid_hosts (const InfJob *job)
   return listed;
 }
 
-/* Returns: the cost of @n_attempts that reach the time limit, and of @n_software_retries that end
- * just in time to be retried */
-static guint64
-sum_attempts (const InfJobSpec *spec, guint64 attempt_ucredits, guint n_attempts,
-              guint n_software_retries)
+/**
+ * inf_job_spec_quote:
+ * @rate_ucredits: the highest cost per second of any hosts that the job may get
+ * @time_us: the running time of an attempt
+ *
+ * Returns: the maximum cost of all attempts, including those that end just in time to be retried
+ *   with added software
+ */
+guint64
+inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint64 time_us)
 {
-  __extension__ typedef unsigned __int128 Wide;
-  Wide limit_us = (Wide)MAX (spec->time_limit_us, INF_JOB_MAX_SOFTWARE_RUN_US);
-  Wide sum = (Wide)attempt_ucredits * n_attempts;
+  /* Even without retries, a job that resumes repeats the work since its checkpoint. */
+  guint n_attempts = 1 + MAX (spec->retries, inf_job_spec_resumes (spec) ? 1u : 0u);
+  guint64 time_s = scale ((guint64)time_us, 1, G_USEC_PER_SEC), total_s = time_s * n_attempts;
 
   if (inf_job_spec_can_add_software (spec))
-    sum += ((Wide)attempt_ucredits * INF_JOB_MAX_SOFTWARE_RUN_US + limit_us - 1) / limit_us
-           * n_software_retries;
-  return (guint64)MIN (sum, G_MAXINT64);
+    total_s += MIN (time_s, INF_JOB_MAX_SOFTWARE_RUN_US / G_USEC_PER_SEC)
+               * INF_JOB_MAX_SOFTWARE_RETRIES;
+  return inf_credits_round_up (scale (rate_ucredits, total_s, 1));
+}
+
+/* Returns the bills of @hosts, and the vouchers of those that have sent no bill. */
+static guint64
+sum_owed (GPtrArray *hosts)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      sum = add (sum, MAX (host->spent_ucredits, host->promised_ucredits));
+    }
+  return sum;
+}
+
+/* Allows the job to cost @quote_ucredits more than it already owes. */
+void
+inf_job_renew_quote (InfJob *job, guint64 quote_ucredits)
+{
+  job->max_cost_ucredits = inf_credits_round_up (
+      add (add (sum_owed (job->past_hosts), sum_owed (job->hosts)), quote_ucredits));
+}
+
+/* Returns the part of the maximum cost that is neither paid nor promised. */
+guint64
+inf_job_get_budget_ucredits (const InfJob *job)
+{
+  guint64 owed_ucredits = add (sum_owed (job->past_hosts), sum_owed (job->hosts));
+
+  return job->max_cost_ucredits - MIN (owed_ucredits, job->max_cost_ucredits);
+}
+
+/* Vouchers count whole milliseconds. */
+static guint64
+cost_on (const InfJobHost *host, gint64 time_us)
+{
+  return scale (host->price_ucredits, scale ((guint64)time_us, 1, 1000), 1000);
+}
+
+static guint64
+cost_on_all (const InfJob *job, gint64 time_us)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    sum = add (sum, cost_on (job->hosts->pdata[i], time_us));
+  return sum;
+}
+
+/* Returns the cost of the current hosts until the time limit. */
+guint64
+inf_job_get_attempt_cost_ucredits (const InfJob *job)
+{
+  return cost_on_all (job, inf_job_get_time_left_us (job));
+}
+
+/* Raises the maximum cost in proportion to the time limit, or further if the hosts need that. */
+void
+inf_job_scale_quote (InfJob *job, guint64 old_limit_us)
+{
+  guint64 scaled = scale (job->max_cost_ucredits, job->spec->time_limit_us, old_limit_us);
+  guint64 needed = add (sum_owed (job->past_hosts), inf_job_get_attempt_cost_ucredits (job));
+
+  job->max_cost_ucredits = inf_credits_round_up (MAX (scaled, needed));
+}
+
+/* Raises the funded time of a job that uses its leases. From the launch on, its hosts may hold
+ * vouchers for that time. */
+void
+inf_job_fund (InfJob *job, gint64 funded_us)
+{
+  job->funded_us = CLAMP (funded_us, job->funded_us, inf_job_get_time_left_us (job));
+  for (guint i = 0; job->run.is_metered && i < job->hosts->len; i++)
+    {
+      InfJobHost *host = job->hosts->pdata[i];
+      host->promised_ucredits = cost_on (host, job->funded_us);
+    }
 }
 
 /**
- * inf_job_spec_get_worst_case_ucredits:
- * @attempt_ucredits: the cost of the planned hosts for the whole time limit
+ * inf_job_find_top_up_us:
+ * @available_ucredits: the credits that no job has reserved
  *
- * Returns: the maximum total cost of a job that has not started, including all its retries
+ * Replaces the running time that the job has used. If the balance has grown, the job again takes
+ * half of it.
+ *
+ * Returns: the new funded time, or 0 if no top-up is due or possible
  */
-guint64
-inf_job_spec_get_worst_case_ucredits (const InfJobSpec *spec, guint64 attempt_ucredits)
+gint64
+inf_job_find_top_up_us (const InfJob *job, guint64 available_ucredits)
 {
-  return sum_attempts (spec, attempt_ucredits, spec->retries + 1, INF_JOB_MAX_SOFTWARE_RETRIES);
+  gint64 limit_us = inf_job_get_time_left_us (job), funded_us = job->funded_us;
+  guint64 rate_ucredits = inf_job_get_price_ucredits (job);
+
+  if (job->state != INF_JOB_RUNNING || job->run.outcome != INF_JOB_OUTCOME_NONE
+      || funded_us >= limit_us || rate_ucredits == 0 || available_ucredits <= job->hosts->len)
+    return 0;
+  gint64 served_us = ((InfJobHost *)job->hosts->pdata[0])->served_us;
+  /* After a restart the time is unknown, and after SIGTERM it is too late. */
+  if (served_us == 0 || served_us >= funded_us - inf_job_grace_us (funded_us))
+    return 0;
+
+  /* The cost of each host is rounded up. */
+  Wide spare_ms = (Wide)(available_ucredits - job->hosts->len) * 1000 / rate_ucredits;
+  gint64 affordable_us = funded_us + (gint64)MIN (spare_ms * 1000, (Wide)limit_us * 2);
+  gint64 ahead_us
+      = MAX (job->top_up_us + inf_job_grace_us (served_us), (affordable_us - served_us) / 2);
+  gint64 wanted_us = MIN (served_us + ahead_us, limit_us), new_us = MIN (wanted_us, affordable_us);
+  gboolean is_due = wanted_us == limit_us
+                    || wanted_us - funded_us >= MIN (ahead_us / 8, MAX_TOP_UP_INTERVAL_US);
+
+  return is_due && new_us >= MIN (funded_us + MIN_TOP_UP_US, limit_us) ? new_us : 0;
 }
 
-/**
- * inf_job_get_worst_case_ucredits:
- *
- * Returns: the maximum total cost of all past and remaining attempts, or 0 before the first plan
- */
-guint64
-inf_job_get_worst_case_ucredits (const InfJob *job)
+/* Returns whether the job waits for more credits when they run out, instead of failing. */
+gboolean
+inf_job_pauses_for_credits (const InfJob *job)
 {
-  guint attempt = job->attempt - job->n_software_retries;
-  guint n_left = job->spec->retries + 2 - MIN (attempt, job->spec->retries + 1);
-  guint n_software_left
-      = INF_JOB_MAX_SOFTWARE_RETRIES - MIN (job->n_software_retries, INF_JOB_MAX_SOFTWARE_RETRIES);
-  guint64 left = sum_attempts (job->spec, job->worst_case_ucredits, n_left, n_software_left), all;
-
-  if (job->state >= INF_JOB_SAVING)
-    return inf_job_get_spent_ucredits (job);
-  return g_uint64_checked_add (&all, left, sum_spent (job->past_hosts)) ? all : G_MAXUINT64;
+  return inf_job_is_prepaid (job) && inf_job_spec_resumes (job->spec);
 }
 
 /**

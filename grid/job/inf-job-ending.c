@@ -552,6 +552,7 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
   if (event->type == INF_JOB_EVENT_SETTLED)
     {
       host->lease = INF_JOB_LEASE_CLOSED;
+      host->promised_ucredits = 0;
       if (transition->job->run.is_metered)
         host->spent_ucredits = event->paid_ucredits;
       /* The host's last report can be seconds old, but its bill covers the whole run. A bill for

@@ -96,7 +96,8 @@ typedef enum
   INF_JOB_EVENT_HOST_SILENT,       /* host: blocks the job until the next BLOCKED or progress */
   INF_JOB_EVENT_SILENCE_EXPIRED,   /* other hosts should take over from the silent one */
   INF_JOB_EVENT_HOST_LOST,         /* host, loss */
-  INF_JOB_EVENT_PAID_TIME_OVER,    /* the hosts ended the program; PROGRAM_EXITED follows */
+  INF_JOB_EVENT_PAID_TIME_OVER,    /* limit_us: the funded time that a host enforced */
+  INF_JOB_EVENT_TOPPED_UP,         /* limit_us: credits are reserved for this running time */
   INF_JOB_EVENT_OUT_OF_CREDITS,    /* reason */
 
   /* Replies to actions. */
@@ -185,7 +186,6 @@ typedef struct
     struct
     {
       GPtrArray *hosts; /* of InfJobHost, starting with that of rank 0 */
-      guint64 worst_case_ucredits;
       gint64 funded_us;
     } plan;
     struct

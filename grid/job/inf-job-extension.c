@@ -37,17 +37,16 @@ inf_job_is_near_time_limit (const InfJob *job)
 void
 inf_job_transition_extend (InfJobTransition *transition, guint64 limit_us)
 {
-  __extension__ typedef unsigned __int128 Wide;
   InfJob *job = transition->job;
   guint64 old_us = job->spec->time_limit_us;
+  gboolean is_fully_funded = job->funded_us >= inf_job_get_time_left_us (job);
 
   if (limit_us <= old_us || !inf_job_can_extend (job))
     return;
   job->spec->time_limit_us = limit_us;
-  if (inf_job_uses_leases (job))
-    job->funded_us = inf_job_get_time_left_us (job);
-  job->worst_case_ucredits = (guint64)MIN (
-      ((Wide)job->worst_case_ucredits * limit_us + old_us - 1) / old_us, G_MAXINT64);
+  inf_job_scale_quote (job, old_us);
+  if (inf_job_uses_leases (job) && is_fully_funded)
+    inf_job_fund (job, inf_job_get_time_left_us (job));
   if (job->state == INF_JOB_RUNNING && job->deadline_us < G_MAXINT64)
     job->deadline_us += (gint64)(limit_us - old_us);
 }

@@ -11,6 +11,7 @@ static const InfField fields[] = {
   { "signed-lease", INF_BYTES (InfJobHost, signed_lease), .flags = INF_FIELD_NULLABLE },
   { "contact", INF_UINT32 (InfJobHost, contact), .max = INF_JOB_CONTACT_DEAD },
   { "spent", INF_UINT64 (InfJobHost, spent_ucredits) },
+  { "promised", INF_UINT64 (InfJobHost, promised_ucredits) },
   { "attempt", INF_UINT32 (InfJobHost, attempt) },
   { "round", INF_UINT32 (InfJobHost, round) },
   { "address", INF_STRING (InfJobHost, address), .flags = INF_FIELD_NULLABLE },

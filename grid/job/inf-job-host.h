@@ -61,6 +61,7 @@ typedef struct
  * @lease_id: the id of the lease; all zero until %INF_JOB_LEASE_HELD
  * @signed_lease: (nullable): set once the lease is held
  * @spent_ucredits: the amount paid to the host
+ * @promised_ucredits: the most that the host's vouchers allow it to bill; 0 once it is paid
  * @attempt: the number of the attempt that used the host
  * @round: the number of the plan that chose the host; a job gets a new plan after each refusal or
  *   retry
@@ -84,6 +85,7 @@ typedef struct
   GBytes *signed_lease;
   InfJobContact contact;
   guint64 spent_ucredits;
+  guint64 promised_ucredits;
   guint attempt;
   guint round;
   char *address;

@@ -15,7 +15,15 @@ inf_job_transition_lack_hosts (InfJobTransition *transition, InfError code, cons
   InfJob *job = transition->job;
   gboolean can_wait = inf_job_is_requeued (job)
                       || (code == INF_ERROR_BUSY ? !job->spec->no_wait : job->spec->wait_for_hosts);
+  InfCause named;
 
+  /* The remedy names the job, but equal jobs share a plan. */
+  if (inf_cause_is (cause, INF_CAUSE_ABOVE_MAX_COST))
+    {
+      named = *cause;
+      named.other = job->name;
+      cause = &named;
+    }
   if (can_wait && job->state == INF_JOB_QUEUED)
     inf_job_set_wait_cause (job, code, cause);
   else if (can_wait)
@@ -62,8 +70,17 @@ planned (InfJobTransition *transition, const InfJobEvent *event)
           &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "wrong number of hosts" });
       return;
     }
-  job->worst_case_ucredits = event->plan.worst_case_ucredits;
+  const InfCause excess
+      = { INF_CAUSE_ABOVE_MAX_COST, .free_ucredits = inf_job_get_budget_ucredits (job),
+          .needed_ucredits = inf_job_get_attempt_cost_ucredits (job) };
+  if (excess.needed_ucredits > excess.free_ucredits)
+    {
+      g_ptr_array_set_size (job->hosts, 0);
+      inf_job_transition_lack_hosts (transition, INF_ERROR_BUSY, &excess);
+      return;
+    }
   job->funded_us = event->plan.funded_us;
+  job->top_up_us = job->funded_us < inf_job_get_time_left_us (job) ? job->funded_us : 0;
   inf_job_transition_enter (transition, INF_JOB_LEASING, LEASE_TIMEOUT_US);
   for (guint i = 0; i < job->hosts->len; i++)
     inf_job_transition_act_on (transition, INF_JOB_ACTION_LEASE, job->round, job->hosts->pdata[i]);

@@ -43,6 +43,9 @@ void inf_job_count_attempt (InfJob *job);
 
 /* Defined in inf-job-extension.c. */
 void inf_job_transition_extend (InfJobTransition *transition, guint64 limit_us);
+guint64 inf_job_get_attempt_cost_ucredits (const InfJob *job);
+void inf_job_fund (InfJob *job, gint64 funded_us);
+void inf_job_scale_quote (InfJob *job, guint64 old_limit_us);
 
 /* Defined in inf-job-leasing.c. */
 void inf_job_transition_lack_hosts (InfJobTransition *transition, InfError code,

@@ -46,7 +46,7 @@ inf_job_waits_for_outputs (const InfJob *job)
   return inf_job_is_prepaid (job) && job->state == INF_JOB_COLLECTING
          && job->in_state.phase != INF_JOB_PHASE_STOPPING
          && (job->run.outcome == INF_JOB_OUTCOME_DONE
-             || (job->run.outcome == INF_JOB_OUTCOME_FAILED && job->cause
+             || (job->cause
                  && (job->cause->code == INF_CAUSE_TIME_LIMIT
                      || job->cause->code == INF_CAUSE_OUT_OF_CREDITS)));
 }

@@ -40,7 +40,8 @@ inf_job_describe_silence (const InfJob *job, const InfJobHost *host)
 const char *
 inf_job_check_retry (const InfJob *job)
 {
-  if (inf_job_get_silent_host (job))
+  if (inf_job_get_silent_host (job)
+      || (job->state == INF_JOB_QUEUED && inf_cause_is (job->cause, INF_CAUSE_ABOVE_MAX_COST)))
     return NULL;
   if (!inf_job_is_finished (job))
     return "it is still active; cancel it first";
@@ -104,6 +105,8 @@ inf_job_transition_retry (InfJobTransition *transition)
   job->n_failures = 0;
   if (inf_job_is_finished (job))
     reopen (transition);
+  else if (job->state == INF_JOB_QUEUED)
+    inf_job_transition_begin_round (transition);
   else
     inf_job_transition_give_up_host (transition, FALSE);
 }

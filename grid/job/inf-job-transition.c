@@ -168,7 +168,8 @@ prune_past_hosts (InfJob *job)
   for (guint i = job->past_hosts->len; i-- > 0;)
     {
       const InfJobHost *host = job->past_hosts->pdata[i];
-      if (host->spent_ucredits == 0 && host->run_us == 0 && ++n_unused > MAX_UNUSED_HOSTS)
+      if (host->spent_ucredits == 0 && host->promised_ucredits == 0 && host->run_us == 0
+          && ++n_unused > MAX_UNUSED_HOSTS)
         g_ptr_array_remove_index (job->past_hosts, i);
     }
 }

@@ -70,6 +70,7 @@ inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpe
   InfJob *job = inf_job_alloc (id, name, spec);
 
   job->submitted_unix_us = unix_us;
+  job->max_cost_ucredits = spec->max_cost_ucredits;
   job->steps[INF_JOB_QUEUED].began_unix_us = unix_us;
   return job;
 }
@@ -103,6 +104,7 @@ step_done (InfJobTransition *transition)
       return;
     default:
       transition->job->run.is_metered = TRUE;
+      inf_job_fund (transition->job, transition->job->funded_us);
       begin_step (transition, INF_JOB_RUNNING, get_run_timeout_us (transition->job),
                   INF_JOB_ACTION_START_METER);
       return;
@@ -384,7 +386,8 @@ out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
   /* Another job reserved the credits first. Choose hosts again, based on the remaining balance. */
-  gboolean can_replan = job->state == INF_JOB_LEASING && job->refusals++ < MAX_FREE_ROUNDS;
+  gboolean can_replan = job->state == INF_JOB_LEASING
+                        && (job->spec->wait_for_hosts || job->refusals++ < MAX_FREE_ROUNDS);
 
   if (job->state == INF_JOB_RUNNING && job->run.outcome != INF_JOB_OUTCOME_NONE)
     inf_job_transition_stop_program (transition);
@@ -394,13 +397,19 @@ out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
         INF_ERROR_NO_CREDITS, &(InfCause){ INF_CAUSE_OUT_OF_CREDITS, .detail = event->reason });
 }
 
+/* @funded_us: untrusted; it lacks the top-ups that did not reach the host in time */
 static void
-paid_time_over (InfJob *job)
+paid_time_over (InfJob *job, guint64 funded_us)
 {
+  gboolean lacks_credits
+      = job->top_up_us > 0
+        && MIN (funded_us, (guint64)job->funded_us) < (guint64)inf_job_get_time_left_us (job);
+
   if (job->state != INF_JOB_RUNNING || job->run.outcome != INF_JOB_OUTCOME_NONE)
     return;
-  job->run.outcome = INF_JOB_OUTCOME_FAILED;
-  if (job->funded_us < inf_job_get_time_left_us (job))
+  job->run.outcome = lacks_credits && inf_job_pauses_for_credits (job) ? INF_JOB_OUTCOME_RETRY
+                                                                       : INF_JOB_OUTCOME_FAILED;
+  if (lacks_credits)
     inf_job_set_cause (job, INF_ERROR_NO_CREDITS,
                        &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
                                     .detail = "the credits reserved for the job are used up" });
@@ -576,7 +585,11 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       node_stopping (transition, event->reason ? event->reason : "this node was stopped");
       return;
     case INF_JOB_EVENT_PAID_TIME_OVER:
-      paid_time_over (job);
+      paid_time_over (job, event->limit_us);
+      return;
+    case INF_JOB_EVENT_TOPPED_UP:
+      if (job->state == INF_JOB_RUNNING)
+        inf_job_fund (job, (gint64)event->limit_us);
       return;
     case INF_JOB_EVENT_OUT_OF_CREDITS:
       out_of_credits (transition, event);

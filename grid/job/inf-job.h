@@ -118,6 +118,9 @@ typedef struct _InfJob
   char **missing; /* reported by the last attempt, and not searched for yet */
   char **added;   /* added by retries */
 
+  guint64 max_cost_ucredits; /* the bills and open vouchers of all attempts never exceed this */
+  gint64 top_up_us; /* how far ahead this attempt is kept funded; 0 if it began fully funded */
+
   char *log_path;
   guint64 log_start_bytes;   /* where this attempt's output starts in the log */
   gint64 funded_us;          /* the running time that this attempt has credits for */
@@ -145,7 +148,6 @@ typedef struct _InfJob
   InfError problem_code;
   InfCause *problem;
   guint n_software_retries; /* these are included in `attempt` */
-  guint64 worst_case_ucredits;
 } InfJob;
 
 InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec,
@@ -196,8 +198,11 @@ guint64 inf_job_get_spent_ucredits (const InfJob *job);
 guint64 inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host);
 guint64 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id);
 GPtrArray *inf_job_list_paid_hosts (const InfJob *job);
-guint64 inf_job_get_worst_case_ucredits (const InfJob *job);
-guint64 inf_job_spec_get_worst_case_ucredits (const InfJobSpec *spec, guint64 attempt_ucredits);
+guint64 inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint64 time_us);
+void inf_job_renew_quote (InfJob *job, guint64 quote_ucredits);
+guint64 inf_job_get_budget_ucredits (const InfJob *job);
+gint64 inf_job_find_top_up_us (const InfJob *job, guint64 available_ucredits);
+gboolean inf_job_pauses_for_credits (const InfJob *job);
 guint64 inf_job_get_price_ucredits (const InfJob *job);
 
 void inf_job_add_missing_bill (InfJob *job, const InfJobHost *host, guint64 reserved_ucredits);

@@ -451,6 +451,9 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   inf_owned_id_generate (inf_keypair_get_peer_id (self->context->keypair), id);
   InfJob *job = submission->job = inf_job_new (id, name, spec, g_get_real_time ());
   job->avoids_submitter = inf_job_planner_should_avoid_submitter (self->context, spec);
+  /* A job that is submitted again needs a new quote. */
+  spec->has_max_cost = FALSE;
+  spec->max_cost_ucredits = 0;
   if (!inf_job_store_put_inputs (store, job->id_text, submission->snapshot, error)
       || !inf_job_store_put (store, job, error))
     return FALSE;
@@ -479,7 +482,10 @@ on_snapshot_taken (GObject *source, GAsyncResult *result, gpointer user_data)
 InfPlan *
 inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec)
 {
-  return inf_dispatcher_plan (jobs->dispatcher, spec);
+  InfPlan *plan = inf_dispatcher_plan (jobs->dispatcher, spec);
+
+  plan->quote_ucredits = inf_job_planner_quote (jobs->context, spec, (gint64)spec->time_limit_us);
+  return plan;
 }
 
 /* Returns: the number of nodes that could host @spec now */
@@ -517,6 +523,9 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
       g_task_return_error (task, error);
       return;
     }
+  if (!spec->has_max_cost)
+    spec->max_cost_ucredits
+        = inf_job_planner_quote (jobs->context, spec, (gint64)spec->time_limit_us);
   g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_snapshot_taken, g_steal_pointer (&task));
   g_task_set_task_data (thread, submission, NULL);
   g_task_run_in_thread (thread, take_snapshot_in_thread);
@@ -718,7 +727,7 @@ inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error)
  * @job: from inf_job_queue_get()
  * @error: #INF_ERROR_INVALID as for inf_job_check_retry(); #INF_ERROR_REFUSED during shutdown
  *
- * Starts another attempt, from the job's last checkpoint.
+ * Starts another attempt, from the job's last checkpoint and with a new maximum cost.
  */
 gboolean
 inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
@@ -735,7 +744,10 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
     inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_RETRY_REQUESTED });
   else
     start_runner (jobs, job, NULL, INF_JOB_EVENT_RETRY_REQUESTED);
-  return TRUE;
+  /* The event decides how much time is left. The job is planned later, from the main loop. */
+  inf_job_renew_quote (
+      job, inf_job_planner_quote (jobs->context, job->spec, inf_job_get_time_left_us (job)));
+  return inf_job_store_put (jobs->context->job_store, job, error);
 }
 
 /**

@@ -331,6 +331,7 @@ test_submit (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (run->out->str, ==, "jobid234567\n");
   g_assert_cmpstr (run->err->str, ==, "");
   inf_cli_assert_contains (spec, "'wait-for-hosts': <true>");
+  inf_cli_assert_contains (spec, "'max-cost-ucredits': <uint64 14400000>");
 }
 
 static void

@@ -40,6 +40,7 @@ system_tests = {
   'inf-administrators': [],
   'inf-batch-steps': [],
   'inf-cancel': [],
+  'inf-budget': [],
   'inf-chat': [],
   'inf-chat-faults': [],
   'inf-chat-offline': [],
@@ -112,6 +113,7 @@ longest = ['inf-accounts', 'inf-batch-steps', 'inf-chat', 'inf-cluster', 'inf-cr
 long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
   'inf-planning', 'inf-requeue',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
+  'inf-budget',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-retention', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked', 'inf-address-change', 'inf-clone', 'inf-resume']
 # Lab tests of batch jobs, which .ci/run repeats on the other Debian release.

@@ -300,10 +300,10 @@ test_lack_of_credits_is_no_refusal (void)
   grid_await_state (grid, "oak", second, "running");
   grid_assert_prints_on (grid, "elm", "infinity host accept $(infinity host requests --quiet)",
                          "*");
+  grid_await_state (grid, "oak", "first-1", "queued");
+  grid_assert_cause (grid, "first-1", "too-few-credits", NULL);
+  grid_must (grid, "oak", "job", "cancel", "first-1", NULL);
   g_assert_cmpint (grid_await_exit (first), ==, 125);
-  g_autoptr (JsonNode) job = grid_job (grid, "oak", "first-1");
-  g_test_message ("%s", grid_text (job, "reason"));
-  g_assert_true (g_str_has_prefix (grid_text (job, "reason"), "not enough credits"));
   grid_must (grid, "oak", "job", "cancel", second, NULL);
 }
 

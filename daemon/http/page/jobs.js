@@ -4,6 +4,9 @@
 
 const MAX_UPLOAD_BYTES = 63 * 1024 * 1024, LOG_BYTES = 256 * 1024;
 
+/* The maximum cost that the form shows, and the spec that it is for. */
+let quote = {};
+
 const jobStates = {
   queued: ["Waiting", "waiting"], planning: ["Reserving Nodes", "busy"], leasing: ["Reserving Nodes", "busy"],
   staging: ["Uploading", "busy"], checking: ["Starting", "busy"], launching: ["Starting", "busy"],
@@ -85,6 +88,8 @@ function readForm() {
   const body = new FormData(), spec = readSpec(body);
   if (body.getAll("input").reduce((sum, file) => sum + file.size, 0) > MAX_UPLOAD_BYTES)
     throw new Error(`This page can upload at most ${size(MAX_UPLOAD_BYTES)}. Use the client app or “infinity run”.`);
+  if (quote.spec === JSON.stringify(readSpec()))
+    spec["max-cost-ucredits"] = quote.cost;
   body.append("spec", JSON.stringify(spec));
   return body;
 }
@@ -119,7 +124,8 @@ function describePlan(plan) {
   const processes = count(plan.hosts.reduce((sum, host) => sum + host.slots, 0), "process", "processes");
   return [
     plan.busy ? "The job will wait for other jobs to end. Estimated price:" : `${processes} on ${count(plan.hosts.length, "node", "nodes")}`,
-    plan.price ? `${withUnit(exactCredits(plan.price))} per second, at most ${credits(plan["worst-case"])}` : "Free",
+    plan.price ? `${withUnit(exactCredits(plan.price))} per second, at most ${credits(plan["worst-case"])}`
+      : plan["worst-case"] ? `Free, or at most ${credits(plan["worst-case"])} on other nodes` : "Free",
     "funded-us" in plan && "Your credits may run out before the time limit.",
     plan["on-submitter"] && "This node is one of the hosts. Keep it on until the job ends.",
     plan.overpriced?.length && `Skipping ${plan.overpriced.join(", ")}: over ten times the usual price.`,
@@ -135,6 +141,7 @@ async function updatePlan() {
       .then((response) => response.json(), (error) => ({ reason: error.message }));
   if (isSubmitting || JSON.stringify(spec) !== JSON.stringify(readSpec()))
     return;
+  quote = { spec: JSON.stringify(spec), cost: plan["worst-case"] };
   setText($("plan"), describePlan(plan));
   showUnusable($("plan-nodes"), plan["unusable-hosts"]);
   setText($("run"), plan.busy ? "Queue Job" : "Run");

@@ -321,9 +321,13 @@ inf_lease_spool_capture (InfLeaseSpool *self, int out_fd, int err_fd)
 }
 
 void
-inf_lease_spool_note_paid_time_over (InfLeaseSpool *self)
+inf_lease_spool_note_paid_time_over (InfLeaseSpool *self, guint64 funded_ms)
 {
-  append (self, INF_SPOOL_PAID_TIME_OVER, (guint8[INF_SPOOL_HEADER_BYTES]){ 0 }, 0);
+  guint64 data = GUINT64_TO_BE (funded_ms * 1000);
+  guint8 frame[INF_SPOOL_HEADER_BYTES + sizeof data];
+
+  memcpy (frame + INF_SPOOL_HEADER_BYTES, &data, sizeof data);
+  append (self, INF_SPOOL_PAID_TIME_OVER, frame, sizeof data);
   update (self);
 }
 

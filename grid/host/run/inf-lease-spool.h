@@ -21,7 +21,7 @@ void inf_lease_spool_prepare (InfLeaseSpool *spool, const char *dir, gboolean is
 void inf_lease_spool_restore (InfLeaseSpool *spool, const char *dir);
 
 void inf_lease_spool_capture (InfLeaseSpool *spool, int out_fd, int err_fd);
-void inf_lease_spool_note_paid_time_over (InfLeaseSpool *spool);
+void inf_lease_spool_note_paid_time_over (InfLeaseSpool *spool, guint64 funded_ms);
 void inf_lease_spool_set_exit_status (InfLeaseSpool *spool, guint8 exit_status);
 void inf_lease_spool_finish_async (InfLeaseSpool *spool, GAsyncReadyCallback callback,
                                    gpointer user_data);

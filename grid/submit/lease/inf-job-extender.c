@@ -13,7 +13,10 @@
  *                                └──────▶ restore the leases ◀─┘
  *
  * A longer lease costs nothing until the job's limit is raised. A crash in between is therefore
- * harmless, and so is a lease that cannot be restored. */
+ * harmless, and so is a lease that cannot be restored.
+ *
+ * A top-up only reserves credits and renews the vouchers, because the leases already last until
+ * the time limit. */
 
 #define POLL_MS 100
 #define MAX_REFUSAL_BYTES 512
@@ -99,24 +102,29 @@ get_duration_us (const Extension *extension)
   return (gint64)extension->limit_us - extension->extender->driver->job->kept_us;
 }
 
-static guint64
-compute_cost (const Extension *extension, InfLeaseClient *client)
+/* A job that depends on top-ups needs no credits for an extension. */
+static gint64
+get_extended_funding_us (const Extension *extension)
 {
-  return inf_price_cost (get_terms (client)->price_ucredits,
-                         inf_price_served_ms (get_duration_us (extension)));
+  const InfJob *job = extension->extender->driver->job;
+
+  if (job->funded_us < inf_job_get_time_left_us (job))
+    return job->funded_us;
+  return get_duration_us (extension);
 }
 
 /* Returns: (transfer full) (element-type InfLedgerEscrow): the credits that the paid leases need */
 static GArray *
-list_escrows (const Extension *extension)
+list_escrows (GPtrArray *clients, gint64 funded_us)
 {
   GArray *escrows = g_array_new (FALSE, FALSE, sizeof (InfLedgerEscrow));
 
-  for (guint i = 0; i < extension->clients->len; i++)
+  for (guint i = 0; i < clients->len; i++)
     {
-      InfLeaseClient *client = extension->clients->pdata[i];
+      InfLeaseClient *client = clients->pdata[i];
       InfLedgerEscrow escrow = {
-        .amount_ucredits = compute_cost (extension, client),
+        .amount_ucredits
+        = inf_price_cost (get_terms (client)->price_ucredits, inf_price_served_ms (funded_us)),
         .lease = inf_lease_get_bytes (inf_lease_client_get_lease (client)),
       };
 
@@ -139,17 +147,30 @@ raise_limit (const Extension *extension)
 }
 
 static gboolean
+reserve (InfJobExtender *self, GPtrArray *clients, gint64 funded_us, GError **error)
+{
+  g_autoptr (GArray) escrows = list_escrows (clients, funded_us);
+
+  return inf_ledger_raise_escrows (self->driver->context->ledger,
+                                   (InfLedgerEscrow *)(gpointer)escrows->data, escrows->len,
+                                   g_get_real_time (), error);
+}
+
+static void
+renew_vouchers (InfJobExtender *self, GPtrArray *clients)
+{
+  for (guint i = 0; i < clients->len; i++)
+    inf_lease_client_extend_payment (clients->pdata[i], self->driver->job->funded_us);
+}
+
+static gboolean
 commit (const Extension *extension, GError **error)
 {
-  g_autoptr (GArray) escrows = list_escrows (extension);
-
-  if (!inf_ledger_raise_escrows (extension->extender->driver->context->ledger,
-                                 (InfLedgerEscrow *)(gpointer)escrows->data, escrows->len,
-                                 g_get_real_time (), error))
+  if (!reserve (extension->extender, extension->clients, get_extended_funding_us (extension),
+                error))
     return FALSE;
   raise_limit (extension);
-  for (guint i = 0; i < extension->clients->len; i++)
-    inf_lease_client_extend_payment (extension->clients->pdata[i], get_duration_us (extension));
+  renew_vouchers (extension->extender, extension->clients);
   return TRUE;
 }
 
@@ -223,7 +244,8 @@ prepare (Extension *extension, GError **error)
         return inf_error_set (error, INF_ERROR_FAILED, "the lease with %s is lost", host->name);
       g_ptr_array_add (extension->clients, g_object_ref (client));
     }
-  g_autoptr (GArray) escrows = list_escrows (extension);
+  g_autoptr (GArray) escrows
+      = list_escrows (extension->clients, get_extended_funding_us (extension));
   return inf_ledger_can_raise_escrows (self->driver->context->ledger,
                                        (InfLedgerEscrow *)(gpointer)escrows->data, escrows->len,
                                        error);
@@ -267,7 +289,8 @@ advance (gpointer task)
  * @cancellable: (nullable)
  *
  * Raises the job's time limit. A job that has hosts needs a longer lease
- * from each, and credits for the whole new limit. A host's owner may take two minutes to decide.
+ * from each, and credits for the whole new limit unless it depends on top-ups. A host's owner may
+ * take two minutes to decide.
  */
 void
 inf_job_extender_extend_async (InfJobExtender *self, guint64 extra_us, GCancellable *cancellable,
@@ -317,12 +340,44 @@ inf_job_extender_extend_finish (GAsyncResult *result, GError **error)
   return FALSE;
 }
 
-/* A running job handles an event at least once a second, so the warning needs no timer. */
+static void
+top_up (InfJobExtender *self)
+{
+  const InfJob *job = self->driver->job;
+  gint64 funded_us
+      = inf_job_find_top_up_us (job, inf_ledger_get_balance (self->driver->context->ledger));
+  g_autoptr (GError) error = NULL;
+
+  if (funded_us == 0)
+    return;
+  g_autoptr (GPtrArray) clients = g_ptr_array_new_with_free_func (g_object_unref);
+  for (guint i = 0; i < job->hosts->len; i++)
+    {
+      InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, job->hosts->pdata[i]);
+
+      /* A voucher for a lost host would only lock up more credits. */
+      if (!client || inf_lease_client_get_outage_us (client) > 0)
+        return;
+      g_ptr_array_add (clients, g_object_ref (client));
+    }
+  if (!reserve (self, clients, funded_us, &error))
+    {
+      g_debug ("cannot top up job %s yet: %s", job->name, error->message);
+      return;
+    }
+  inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_TOPPED_UP,
+                                                       .limit_us = (guint64)funded_us });
+  renew_vouchers (self, clients);
+}
+
+/* A running job handles an event at least once a second, so this needs no timer. */
 static void
 on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobExtender *self)
 {
   const InfJob *job = driver->job;
 
+  if (event->type == INF_JOB_EVENT_SPENT)
+    top_up (self);
   if ((self->warned_round == job->round && self->warned_limit_us == job->spec->time_limit_us)
       || !inf_job_is_near_time_limit (job))
     return;

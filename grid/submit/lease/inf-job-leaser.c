@@ -132,7 +132,6 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
     .type = INF_JOB_EVENT_PLANNED,
     .round = self->driver->job->round,
     .plan.hosts = hosts,
-    .plan.worst_case_ucredits = plan->worst_case_ucredits,
     .plan.funded_us = plan->funded_us,
   };
   for (guint i = 0; i < plan->hosts->len; i++)

@@ -14,6 +14,7 @@
 /* The maximum time between scheduler runs. They must be periodic, because there is no
  * notification when the credit balance grows. */
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
+#define CREDITS_PAUSE_US (3 * G_TIME_SPAN_SECOND) /* while a job waits for credits */
 /* Scheduler runs over a long queue use at most 1/PAUSE_FACTOR of the main loop's time. */
 #define PAUSE_FACTOR 4
 #define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)
@@ -302,6 +303,16 @@ has_lost_host (InfDispatcher *self, const InfJob *job)
   return FALSE;
 }
 
+static void
+limit_spending (InfPlanRequest *request, const InfJob *job)
+{
+  request->has_budget = TRUE;
+  request->budget_ucredits = inf_job_get_budget_ucredits (job);
+  /* Shorter attempts would spend the credits on starting and stopping. */
+  if (job->attempt > 1 && inf_job_pauses_for_credits (job))
+    request->min_run_us = (gint64)job->spec->checkpoint_interval_us;
+}
+
 static InfPlan *
 place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
            InfScheduleJob *job, const InfJobSpec *spec)
@@ -315,6 +326,7 @@ place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sched
       job->waits_for_hosts = inf_job_waits_for_hosts (entry->job);
       job->request.avoids_submitter
           = entry->job->avoids_submitter && !has_lost_host (self, entry->job);
+      limit_spending (&job->request, entry->job);
     }
   job->expected_us = MIN (expect_duration_us (self, spec), job->request.time_limit_us);
   return inf_schedule_place (schedule, job);
@@ -371,6 +383,8 @@ place_jobs (InfDispatcher *self)
             && inf_job_driver_get_time_in_state_us (entry->runner->driver) < OFFER_TIMEOUT_US;
       g_autoptr (InfPlan) plan
           = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
+      if (plan && inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS))
+        schedule_pass (self, self->last_pass_us + CREDITS_PAUSE_US);
       if (plan)
         follow_plan (entry, &planner, plan);
       else

@@ -1,5 +1,7 @@
 #include "grid/submit/plan/inf-job-planner.h"
 
+#include "common/inf-credits.h"
+
 #include <string.h>
 
 static char *
@@ -178,6 +180,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .max_price_ucredits = spec->max_price_ucredits,
     .default_max_price_ucredits = planner->default_max_price_ucredits,
     .balance_ucredits = planner->balance_ucredits,
+    .reserved_ucredits = inf_ledger_get_escrowed (planner->context->ledger),
     .program = get_required_program (spec),
     .arch = get_required_arch (spec, planner->self),
     .open_mpi_series = inf_job_spec_uses_host_software (spec) ? planner->series : NULL,
@@ -237,6 +240,40 @@ inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJ
   inf_job_planner_init (&planner, context);
   InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
   return inf_plan_should_avoid_submitter (&request, planner.candidates, planner.n_candidates);
+}
+
+/**
+ * inf_job_planner_quote:
+ * @time_us: the running time of an attempt
+ *
+ * A job may wait or be retried, so the quote is for the most expensive nodes that it could get at
+ * the current prices, including those that are busy, offline or not hosting now.
+ *
+ * Returns: the maximum cost of a job with @spec
+ */
+guint64
+inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec, gint64 time_us)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  inf_job_planner_init (&planner, context);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  for (guint i = 0; i < planner.n_candidates; i++)
+    {
+      InfPlanCandidate *node = &planner.candidates[i];
+
+      node->is_alive = TRUE;
+      node->lacks_address = FALSE;
+      /* A submitted job prefers any node that joins to this one. */
+      node->is_hosting
+          = !node->is_self || spec->hosts[0] || (node->is_hosting && spec->is_attached);
+      node->slots_total = node->slots_total ?: ((InfPeerInfo *)planner.peers->pdata[i])->cores;
+      node->slots_free = node->slots_total;
+    }
+  guint64 rate_ucredits
+      = inf_plan_find_max_rate (&request, planner.candidates, planner.n_candidates,
+                                spec->max_price_ucredits ?: INF_DEFAULT_PRICE_UCREDITS);
+  return inf_job_spec_quote (spec, rate_ucredits, time_us);
 }
 
 /* Returns: the number of nodes that could host @spec now. Nodes that are suspected to have failed

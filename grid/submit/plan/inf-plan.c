@@ -13,6 +13,9 @@
 #define MAX_NAMED 4
 /* Limits the search for better hosts in a grid with many different prices or sharing hours. */
 #define MAX_ALTERNATIVES 8
+/* A submitted job waits for reserved credits if the others pay for less than this. Otherwise the
+ * jobs of a long queue would get ever smaller halves of the balance, and run out. */
+#define MIN_SHARED_RUN_MS (G_TIME_SPAN_HOUR / 1000)
 
 static void
 host_free (gpointer data)
@@ -718,19 +721,32 @@ fund (InfPlan *plan, const InfPlanRequest *request)
 {
   guint64 limit_ms = inf_price_served_ms (request->time_limit_us);
   guint64 least_ms = MIN (limit_ms, (guint64)INF_PLAN_MIN_FUNDED_US / 1000);
-  guint64 funded_ms = find_funded_ms (plan, limit_ms, request->balance_ucredits);
+  guint64 affordable_ms = find_funded_ms (plan, limit_ms, request->balance_ucredits);
+  guint64 funded_ms = affordable_ms == limit_ms ? limit_ms : MAX (affordable_ms / 2, least_ms);
+  guint64 if_refunded_ms = find_funded_ms (
+      plan, limit_ms, inf_ucredits_add (request->balance_ucredits, request->reserved_ucredits));
+  guint64 shared_ms = MIN (limit_ms, MIN_SHARED_RUN_MS);
 
+  least_ms = CLAMP ((guint64)request->min_run_us / 1000, least_ms, limit_ms);
+  if (request->is_prepaid && if_refunded_ms >= shared_ms)
+    least_ms = MAX (least_ms, shared_ms);
   plan->price_per_second_ucredits = cost_of_all (plan->hosts, 1000);
   plan->worst_case_ucredits = cost_of_all (plan->hosts, limit_ms);
-  plan->is_underfunded = funded_ms < limit_ms;
+  plan->is_underfunded = affordable_ms < limit_ms;
+  plan->affordable_us = (gint64)affordable_ms * 1000;
   plan->funded_us = MIN ((gint64)funded_ms * 1000, MAX (request->time_limit_us, 0));
   for (guint i = 0; i < plan->hosts->len; i++)
     {
       InfPlanHost *host = g_ptr_array_index (plan->hosts, i);
       host->escrow_ucredits = inf_price_cost (host->price_ucredits, funded_ms);
     }
-  if (funded_ms < least_ms)
-    set_impossible (plan, INF_ERROR_NO_CREDITS,
+  if (request->has_budget && plan->worst_case_ucredits > request->budget_ucredits)
+    set_impossible (plan, INF_ERROR_BUSY,
+                    &(InfCause){ INF_CAUSE_ABOVE_MAX_COST,
+                                 .free_ucredits = request->budget_ucredits,
+                                 .needed_ucredits = plan->worst_case_ucredits });
+  else if (affordable_ms < least_ms)
+    set_impossible (plan, if_refunded_ms >= least_ms ? INF_ERROR_BUSY : INF_ERROR_NO_CREDITS,
                     &(InfCause){ INF_CAUSE_TOO_FEW_CREDITS, .then = request->credits_forecast,
                                  .free_ucredits = request->balance_ucredits,
                                  .needed_ucredits = cost_of_all (plan->hosts, least_ms),
@@ -879,6 +895,71 @@ inf_plan_new_busy (const InfCause *cause)
   return plan;
 }
 
+/* A number of hosts or ranks with the same rate each. */
+typedef struct
+{
+  guint64 rate_ucredits;
+  guint count;
+} Rates;
+
+static int
+compare_rates (gconstpointer a, gconstpointer b)
+{
+  return compare_numbers (((const Rates *)b)->rate_ucredits, ((const Rates *)a)->rate_ucredits);
+}
+
+/* Returns the sum of the @n highest @rates. If there are too few, adds @missing_ucredits for each
+ * of the others. */
+static guint64
+sum_highest (GArray *rates, guint n, guint64 missing_ucredits)
+{
+  guint64 sum = 0;
+
+  g_array_sort (rates, compare_rates);
+  g_array_append_vals (rates, &(Rates){ missing_ucredits, n }, 1);
+  for (const Rates *next = &g_array_index (rates, Rates, 0); n > 0; next++)
+    for (guint i = 0; i < next->count && n > 0; i++, n--)
+      sum = inf_ucredits_add (sum, next->rate_ucredits);
+  return sum;
+}
+
+/**
+ * inf_plan_find_max_rate:
+ * @missing_price_ucredits: the price of the nodes that must join before the job fits
+ *
+ * Returns: an upper bound for the cost per second of any plan with some of @candidates
+ */
+guint64
+inf_plan_find_max_rate (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                        guint n_candidates, guint64 missing_price_ucredits)
+{
+  g_autoptr (GPtrArray) usable = filter_usable (request, candidates, n_candidates);
+  g_autoptr (GArray) hosts = g_array_new (FALSE, FALSE, sizeof (Rates));
+  g_autoptr (GArray) ranks = g_array_new (FALSE, FALSE, sizeof (Rates));
+  guint capacity = capacity_of_first (request, usable, usable->len);
+  guint n_missing = request->ranks - MIN (capacity, request->ranks);
+  gboolean is_spread = !request->is_exclusive && usable->len >= MAX (request->nodes, 1)
+                       && get_wanted_slots (request, usable->pdata[0]) == 0;
+
+  for (guint i = 0; i < usable->len; i++)
+    {
+      const InfPlanCandidate *node = usable->pdata[i];
+      guint n_ranks = MIN (capacity_of (request, node), request->ranks);
+      guint slots = request->is_exclusive
+                        ? node->slots_total
+                        : get_wanted_slots (request, node) ?: n_ranks * slots_per_rank (request);
+
+      g_array_append_vals (hosts, &(Rates){ rate_of (request, node, slots), 1 }, 1);
+      g_array_append_vals (
+          ranks, &(Rates){ rate_of (request, node, slots_per_rank (request)), n_ranks }, 1);
+    }
+  guint64 by_hosts
+      = sum_highest (hosts, request->nodes ?: MIN (request->ranks, usable->len + n_missing),
+                     missing_price_ucredits);
+  guint64 by_ranks = sum_highest (ranks, request->ranks, missing_price_ucredits);
+  return is_spread ? MIN (by_hosts, by_ranks) : by_hosts;
+}
+
 /* Like inf_plan_new(), for a job that will get whichever hosts become free first. The funded time
  * is therefore that of the most expensive ones. */
 InfPlan *
@@ -886,14 +967,14 @@ inf_plan_new_estimate (const InfPlanRequest *request, const InfPlanCandidate *ca
                        guint n_candidates)
 {
   InfPlan *plan = inf_plan_new (request, candidates, n_candidates);
-  g_autoptr (GPtrArray) usable = filter_usable (request, candidates, n_candidates);
+  InfPlanHost all
+      = { .price_ucredits = inf_plan_find_max_rate (request, candidates, n_candidates, 0) };
   g_autoptr (InfPlan) costliest = g_rc_box_new0 (InfPlan);
 
-  costliest->hosts = g_ptr_array_new_with_free_func (host_free);
-  g_ptr_array_sort (usable, compare_prices);
-  for (guint i = 0; i < MIN (request->nodes ?: request->ranks, usable->len); i++)
-    add_host (costliest, request, usable->pdata[usable->len - 1 - i], INF_JOB_SPEC_MAX_SLOTS);
+  costliest->hosts = g_ptr_array_new ();
+  g_ptr_array_add (costliest->hosts, &all);
   fund (costliest, request);
+  plan->affordable_us = costliest->affordable_us;
   plan->funded_us = costliest->funded_us;
   plan->is_underfunded = costliest->is_underfunded;
   return plan;
@@ -964,7 +1045,8 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
          && one->memory_per_slot_bytes == other->memory_per_slot_bytes
          && one->time_limit_us == other->time_limit_us
          && one->max_price_ucredits == other->max_price_ucredits
-         && are_same_names (one->hosts, other->hosts)
+         && one->has_budget == other->has_budget && one->budget_ucredits == other->budget_ucredits
+         && one->min_run_us == other->min_run_us && are_same_names (one->hosts, other->hosts)
          && are_same_names (one->excluded, other->excluded)
          && g_strcmp0 (one->program, other->program) == 0 && g_strcmp0 (one->arch, other->arch) == 0
          && g_strcmp0 (one->open_mpi_series, other->open_mpi_series) == 0

@@ -87,6 +87,9 @@ typedef struct
  * @max_price_ucredits: the highest price per second of a whole node; 0 for the default
  * @default_max_price_ucredits: from inf_plan_get_default_max_price(); 0 for no limit
  * @balance_ucredits: the credits that the submitter can reserve
+ * @reserved_ucredits: the credits that other leases hold, and may refund
+ * @budget_ucredits: the most that the hosts may cost for @time_limit_us, if @has_budget
+ * @min_run_us: a job that resumes waits until the balance covers this much running time
  * @program: (nullable): the installed program that hosts must offer
  * @arch: (nullable): the required architecture
  * @open_mpi_series: (nullable): the required Open MPI series, such as "4.1"
@@ -116,6 +119,10 @@ typedef struct
   guint64 max_price_ucredits;
   guint64 default_max_price_ucredits;
   guint64 balance_ucredits;
+  guint64 reserved_ucredits;
+  guint64 budget_ucredits;
+  gboolean has_budget;
+  gint64 min_run_us;
   const char *program;
   const char *arch;
   const char *open_mpi_series;
@@ -148,8 +155,9 @@ typedef struct
  * @hosts: (element-type InfPlanHost): the chosen hosts, best first; empty if there are not enough
  * @price_per_second_ucredits: the price per second of all hosts together
  * @worst_case_ucredits: the cost of all hosts for the whole time limit
- * @funded_us: how long the balance lasts, at most the time limit; credits are reserved for this
- *   long
+ * @quote_ucredits: the job's maximum cost; only set by inf_job_queue_plan()
+ * @affordable_us: how long the balance lasts, at most the time limit
+ * @funded_us: how long credits are reserved for: the time limit, or else half of @affordable_us
  * @is_underfunded: whether @funded_us is less than the time limit
  * @uses_submitter: whether the submitter is one of @hosts, or may be once there are enough
  * @overpriced: (nullable): the names of the nodes that were skipped for exceeding the default
@@ -164,6 +172,8 @@ typedef struct
   GPtrArray *hosts;
   guint64 price_per_second_ucredits;
   guint64 worst_case_ucredits;
+  guint64 quote_ucredits;
+  gint64 affordable_us;
   gint64 funded_us;
   gboolean is_underfunded;
   gboolean uses_submitter;
@@ -177,6 +187,8 @@ InfPlan *inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *ca
                        guint n_candidates);
 InfPlan *inf_plan_new_estimate (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                                 guint n_candidates);
+guint64 inf_plan_find_max_rate (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                                guint n_candidates, guint64 missing_price_ucredits);
 InfPlan *inf_plan_new_busy (const InfCause *cause);
 InfPlan *inf_plan_ref (InfPlan *plan);
 void inf_plan_unref (InfPlan *plan);

@@ -282,6 +282,7 @@ plan_with (InfSchedule *self, const InfScheduleJob *job, Slots which, gint64 tim
 
   request.expected_us = job->expected_us;
   request.balance_ucredits -= MIN (request.balance_ucredits, self->escrow_ucredits);
+  request.reserved_ucredits += self->escrow_ucredits;
   for (guint i = 0; i < self->n_hosts; i++)
     views[i] = view_host (&self->hosts[i], job, which, time_us);
   while (TRUE)

@@ -35,6 +35,7 @@ struct _InfJobLauncher
   GByteArray *step_errors; /* from the other hosts; shown last, so that the log can be replayed */
   int exit_status;
   gboolean is_paid_time_over;
+  guint64 paid_time_us;
   gboolean is_stopping;
   gint64 stop_seen_us; /* when another host was first seen to have ended the job, or 0 */
 };
@@ -154,8 +155,12 @@ on_frame (InfLeaseFollower *follower, const InfSpoolFrame *frame, InfJobLauncher
 {
   g_autoptr (GBytes) data = g_bytes_new (frame->data, frame->size_bytes);
 
-  if (frame->type == INF_SPOOL_PAID_TIME_OVER)
-    self->is_paid_time_over = TRUE;
+  if (frame->type == INF_SPOOL_PAID_TIME_OVER && frame->size_bytes == sizeof self->paid_time_us)
+    {
+      self->is_paid_time_over = TRUE;
+      memcpy (&self->paid_time_us, frame->data, sizeof self->paid_time_us);
+      self->paid_time_us = GUINT64_FROM_BE (self->paid_time_us);
+    }
   else if (follower != self->followers->pdata[0])
     {
       if (frame->type == INF_SPOOL_STDERR && self->step_errors->len < MAX_STEP_ERROR_BYTES)
@@ -219,8 +224,9 @@ end_followed_run (InfJobLauncher *self)
 {
   flush_errors (self);
   if (self->is_paid_time_over)
-    g_signal_emit (self, signals[SIGNAL_EVENT], 0,
-                   &(InfJobEvent){ .type = INF_JOB_EVENT_PAID_TIME_OVER });
+    g_signal_emit (
+        self, signals[SIGNAL_EVENT], 0,
+        &(InfJobEvent){ .type = INF_JOB_EVENT_PAID_TIME_OVER, .limit_us = self->paid_time_us });
   end_run (self, self->exit_status == NO_EXIT_STATUS ? SIGKILL : W_EXITCODE (self->exit_status, 0));
 }
 

@@ -273,6 +273,10 @@ test_prepaid_job (InfClientFixture *fixture, gconstpointer data)
   inf_jobs_scenario_tell (fixture->node, RUNNING, "{'prepaid-us': <@t 3600000000>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "at most 9 credits. Prepaid for 1 hour"));
   inf_client_fixture_shoot (fixture, "job-prepaid");
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'prepaid-us': <@t 60000000>, 'paid-until-unix': <@x 1800000000000000>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Paid until "));
 }
 
 static void

@@ -186,7 +186,7 @@ test_job_reports_its_price (NodeFixture *fixture, gconstpointer data)
   g_assert_true (g_variant_lookup (job, "price", "t", &ucredits));
   g_assert_cmpuint (ucredits, ==, 0);
   g_assert_true (g_variant_lookup (job, "worst-case", "t", &ucredits));
-  g_assert_cmpuint (ucredits, ==, 0);
+  g_assert_cmpuint (ucredits, >, 0); /* for nodes that may join */
 }
 
 static char *

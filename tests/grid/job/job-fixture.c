@@ -24,6 +24,7 @@ job_fixture_init (JobFixture *fixture, guint nodes, guint retries, gboolean wait
   spec->retries = retries;
   spec->wait_for_hosts = wait_for_hosts;
   spec->is_attached = TRUE;
+  spec->max_cost_ucredits = G_MAXINT64;
   *fixture = (JobFixture){ .now_us = 1000 };
   fixture->job = inf_job_new (id, "taskadd-1", spec, START_UNIX_US);
 }
@@ -107,10 +108,12 @@ job_fixture_plan (JobFixture *fixture, const char *names)
       InfPeerId id = job_fixture_peer (*word);
       g_ptr_array_add (hosts, inf_job_host_new (&id, *word, 2, 10));
     }
-  return job_fixture_send (fixture, (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
-                                                   .round = fixture->job->round,
-                                                   .plan.hosts = hosts,
-                                                   .plan.worst_case_ucredits = 1000 });
+  return job_fixture_send (fixture,
+                           (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
+                                          .round = fixture->job->round,
+                                          .plan.hosts = hosts,
+                                          .plan.funded_us = inf_job_get_time_left_us (fixture->job)
+                                                            / (fixture->is_underfunded ? 2 : 1) });
 }
 
 /* Advances the clock to the current state's deadline. */

@@ -9,6 +9,7 @@ typedef struct
   InfJob *job;
   gint64 now_us;
   char *actions;
+  gboolean is_underfunded; /* plans pay for half of the time */
 } JobFixture;
 
 InfPeerId job_fixture_peer (const char *name);

@@ -5,7 +5,8 @@
 
 /* Checks that a job always finishes with no open lease, running program or active payment,
  * whatever the order of events. From one seed, the simulation replies late, wrongly, twice or
- * never, kills hosts and restarts the node. */
+ * never, kills hosts and restarts the node. The bills and open vouchers must never exceed the
+ * maximum cost, although the simulated planner ignores it. */
 
 #define N_PEERS 8
 #define N_SEEDS 150
@@ -29,6 +30,8 @@ typedef struct
   GHashTable *leases;
   /* the same keys, for hosts that refused explicitly */
   GHashTable *refusals;
+  /* the same keys → the bill, or else the highest voucher */
+  GHashTable *debts;
   gboolean may_run;
   gboolean is_metering;
   guint n_finished;
@@ -89,14 +92,16 @@ plan (World *world, guint round)
     {
       InfPeerId id = peer ((start + i) % N_PEERS);
       if (!inf_job_is_excluded (world->job, &id))
-        g_ptr_array_add (hosts, inf_job_host_new (&id, "host", 1, 1));
+        g_ptr_array_add (hosts, inf_job_host_new (&id, "host", 1, chance (world, 90) ? 1 : 3));
     }
   if (hosts->len == nodes && chance (world, 80))
-    answer_later (world,
-                  (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
-                                 .round = round,
-                                 .plan.hosts = g_steal_pointer (&hosts) },
-                  NULL);
+    answer_later (
+        world,
+        (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
+                       .round = round,
+                       .plan.funded_us = chance (world, 50) ? G_TIME_SPAN_HOUR : G_TIME_SPAN_MINUTE,
+                       .plan.hosts = g_steal_pointer (&hosts) },
+        NULL);
   else
     answer_later (
         world,
@@ -269,10 +274,55 @@ assert_written_down (World *world)
 }
 
 static void
+sign_vouchers (World *world)
+{
+  const InfJob *job = world->job;
+
+  for (guint i = 0; job->state == INF_JOB_RUNNING && i < job->hosts->len; i++)
+    {
+      const InfJobHost *host = job->hosts->pdata[i];
+      g_hash_table_insert (
+          world->debts, lease_key (job->round, &host->peer_id),
+          GSIZE_TO_POINTER (host->price_ucredits * (guint64)job->funded_us / G_USEC_PER_SEC));
+    }
+}
+
+/* A host bills any part of its voucher. */
+static void
+make_bill (World *world, InfJobEvent *event)
+{
+  const InfJobHost *host = inf_job_get_host (world->job, event->host);
+
+  if (!host || host->round != event->round || host->lease != INF_JOB_LEASE_CLOSING)
+    return;
+  char *key = lease_key (event->round, event->host);
+  event->paid_ucredits
+      = GPOINTER_TO_SIZE (g_hash_table_lookup (world->debts, key)) / (chance (world, 20) ? 1 : 50);
+  g_hash_table_insert (world->debts, key, GSIZE_TO_POINTER (event->paid_ucredits));
+}
+
+static void
+assert_within_max_cost (World *world)
+{
+  g_autoptr (GList) debts = g_hash_table_get_values (world->debts);
+  guint64 sum = 0;
+
+  for (GList *debt = debts; debt; debt = debt->next)
+    sum += GPOINTER_TO_SIZE (debt->data);
+  g_assert_cmpuint (sum, <=, world->job->spec->max_cost_ucredits);
+}
+
+static void
 send (World *world, const InfJobEvent *event)
 {
-  g_autoptr (GPtrArray) actions = inf_job_handle (world->job, world->now_us, world->now_us, event);
+  InfJobEvent sent = *event;
 
+  if (sent.type == INF_JOB_EVENT_SETTLED)
+    make_bill (world, &sent);
+  g_autoptr (GPtrArray) actions = inf_job_handle (world->job, world->now_us, world->now_us, &sent);
+
+  sign_vouchers (world);
+  assert_within_max_cost (world);
   g_assert_true (inf_job_is_finished (world->job) || world->job->state == INF_JOB_QUEUED
                  || world->job->state == INF_JOB_SAVING || world->job->deadline_us < G_MAXINT64);
   assert_written_down (world);
@@ -363,6 +413,7 @@ static const InfJobEvent faults[] = {
   { INF_JOB_EVENT_RESTARTED },
   { INF_JOB_EVENT_NODE_STOPPING, .reason = "a fault" },
   { INF_JOB_EVENT_PAID_TIME_OVER },
+  { INF_JOB_EVENT_TOPPED_UP, .limit_us = G_TIME_SPAN_DAY },
   { INF_JOB_EVENT_APPROVAL_NEEDED },
 };
 
@@ -456,17 +507,20 @@ live_one_life (guint32 seed)
   g_autoptr (GPtrArray) answers = g_ptr_array_new_with_free_func (answer_free);
   g_autoptr (GHashTable) leases = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) refusals = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) debts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   World world = { .rand = rand,
                   .now_us = 1,
                   .answers = answers,
                   .leases = leases,
                   .refusals = refusals,
+                  .debts = debts,
                   .n_faults = N_FAULTS };
 
   spec->nodes = (guint)g_rand_int_range (rand, 1, 5);
   spec->retries = (guint)g_rand_int_range (rand, 0, 3);
   spec->wait_for_hosts = g_rand_boolean (rand);
   spec->is_attached = TRUE;
+  spec->max_cost_ucredits = 3600 * spec->nodes + (guint)g_rand_int_range (rand, 0, 4000);
   world.job = inf_job_new (id, "job-1", spec, 1);
   send (&world, &(InfJobEvent){ .type = INF_JOB_EVENT_SUBMITTED });
   for (guint i = 0; !inf_job_is_finished (world.job); i++)

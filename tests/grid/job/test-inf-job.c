@@ -77,36 +77,52 @@ test_worst_case_includes_software_retries (void)
 {
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/opt/solver");
 
-  spec->time_limit_us = G_TIME_SPAN_HOUR;
   spec->retries = 1;
-  g_assert_cmpuint (inf_job_spec_get_worst_case_ucredits (spec, 3600), ==, 2 * 3600 + 3 * 60);
-  g_assert_cmpuint (inf_job_spec_get_worst_case_ucredits (spec, G_MAXINT64), ==, G_MAXINT64);
-  spec->time_limit_us = 10 * G_TIME_SPAN_SECOND;
-  g_assert_cmpuint (inf_job_spec_get_worst_case_ucredits (spec, 10), ==, 2 * 10 + 3 * 10);
+  g_assert_cmpuint (inf_job_spec_quote (spec, 1000000, G_TIME_SPAN_HOUR) / 1000000, ==,
+                    2 * 3600 + 3 * 60);
+  g_assert_cmpuint (inf_job_spec_quote (spec, G_MAXINT64, G_TIME_SPAN_HOUR), ==, G_MAXINT64);
+  g_assert_cmpuint (inf_job_spec_quote (spec, 1, 10 * G_TIME_SPAN_SECOND), ==, 2 * 10 + 3 * 10);
   spec->no_software = TRUE;
-  g_assert_cmpuint (inf_job_spec_get_worst_case_ucredits (spec, 10), ==, 2 * 10);
+  /* 6.02 would be printed as 6. */
+  g_assert_cmpuint (inf_job_spec_quote (spec, 301000, 10 * G_TIME_SPAN_SECOND), ==, 6100000);
 }
 
 static void
-test_reports_price_and_worst_case (void)
+test_open_voucher_counts_until_billed (void)
 {
   g_auto (JobFixture) f;
   InfPeerId oak = job_fixture_peer ("oak");
 
   job_fixture_init (&f, 2, 2, FALSE);
-  g_assert_cmpuint (inf_job_get_worst_case_ucredits (f.job), ==, 0);
+  inf_job_renew_quote (f.job, 100000);
   job_fixture_advance (&f, INF_JOB_LEASING);
   g_assert_cmpuint (inf_job_get_price_ucredits (f.job), ==, 0);
-  /* There are up to three attempts, each costing at most 1000. */
-  g_assert_cmpuint (inf_job_get_worst_case_ucredits (f.job), ==, 3000);
   job_fixture_advance (&f, INF_JOB_RUNNING);
   g_assert_cmpuint (inf_job_get_price_ucredits (f.job), ==, 20);
+  job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL);
+  job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+  job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
+  g_assert_cmpstr (job_fixture_plan (&f, "ash elm"), ==, "");
+  g_assert_true (inf_cause_is (f.job->cause, INF_CAUSE_ABOVE_MAX_COST));
+  g_assert_cmpuint (f.job->cause->free_ucredits, ==, 100000 - 36000);
+
+  inf_job_set_paid (f.job, 1, &oak, 40);
+  job_fixture_emit (&f, INF_JOB_EVENT_HOSTS_FOUND, NULL);
+  g_assert_cmpstr (job_fixture_plan (&f, "ash elm"), ==, "lease ash elm");
+}
+
+static void
+test_late_top_up_is_no_time_limit (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  f.is_underfunded = TRUE;
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  job_fixture_send (&f, (InfJobEvent){ INF_JOB_EVENT_TOPPED_UP, .limit_us = G_TIME_SPAN_HOUR });
   job_fixture_send (
-      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &oak, .spent.ucredits = 40 });
-  g_assert_cmpuint (inf_job_get_worst_case_ucredits (f.job), ==, 3000);
-  job_fixture_advance (&f, INF_JOB_DONE);
-  g_assert_cmpuint (inf_job_get_worst_case_ucredits (f.job), ==,
-                    inf_job_get_spent_ucredits (f.job));
+      &f, (InfJobEvent){ INF_JOB_EVENT_PAID_TIME_OVER, .limit_us = G_TIME_SPAN_HOUR / 2 });
+  g_assert_true (inf_cause_is (f.job->cause, INF_CAUSE_OUT_OF_CREDITS));
 }
 
 static void
@@ -426,7 +442,8 @@ main (int argc, char **argv)
   g_test_add_func ("/job/counts-spent", test_counts_spent_credits);
   g_test_add_func ("/job/worst-case-includes-software-retries",
                    test_worst_case_includes_software_retries);
-  g_test_add_func ("/job/price-and-worst-case", test_reports_price_and_worst_case);
+  g_test_add_func ("/job/open-voucher-counts-until-billed", test_open_voucher_counts_until_billed);
+  g_test_add_func ("/job/late-top-up-is-no-time-limit", test_late_top_up_is_no_time_limit);
   g_test_add_func ("/job/progress-and-summary", test_reports_progress_and_summary);
   g_test_add_func ("/job/program-fails", test_program_that_fails_is_collected_and_not_retried);
   g_test_add_func ("/job/no-exit-status-yet", test_has_no_exit_status_until_the_program_exits);

@@ -567,12 +567,43 @@ test_balance_limits_funded_time (void)
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 3);
   g_assert_true (inf_plan_is_possible (plan));
   g_assert_cmpint (plan->funded_us, <, request.time_limit_us);
-  g_assert_cmpint (plan->funded_us, >, 50 * G_USEC_PER_SEC);
+  g_assert_cmpint (plan->affordable_us, >, 50 * G_USEC_PER_SEC);
   guint64 escrowed_ucredits = 0;
   for (guint i = 0; i < plan->hosts->len; i++)
     escrowed_ucredits += ((const InfPlanHost *)g_ptr_array_index (plan->hosts, i))->escrow_ucredits;
-  g_assert_cmpuint (escrowed_ucredits, <=, 50000);
-  g_assert_cmpuint (escrowed_ucredits, >, 50000 - 6);
+  g_assert_cmpuint (escrowed_ucredits, <=, 25000 + 3);
+  g_assert_cmpuint (escrowed_ucredits, >, 25000 - 6);
+}
+
+/* Whichever slots other jobs take, the job must not be blocked by its own quote. */
+static void
+test_max_rate_covers_every_plan (void)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2), candidate ("fir", 3) };
+  g_autoptr (GRand) rand = g_rand_new_with_seed (1);
+
+  for (guint n = 0; n < 2000; n++)
+    {
+      InfPlanRequest request = request_for (n % 3);
+
+      request.slots_per_node = request.nodes > 0 ? (guint)g_rand_int_range (rand, 0, 3) : 0;
+      request.ranks
+          = request.nodes * request.slots_per_node ?: (guint)g_rand_int_range (rand, 2, 9);
+      request.memory_bytes = (guint64)g_rand_int_range (rand, 0, 3) << 28;
+      request.is_exclusive = n % 7 == 0;
+      for (guint i = 0; i < 3; i++)
+        {
+          peers[i].slots_free = peers[i].slots_total = (guint)g_rand_int_range (rand, 1, 12);
+          peers[i].price_ucredits = (guint64)g_rand_int_range (rand, 0, 3000);
+        }
+      guint64 max_ucredits = inf_plan_find_max_rate (&request, peers, 3, 0);
+      for (guint i = 0; i < 3; i++)
+        peers[i].slots_free /= (guint)g_rand_int_range (rand, 1, 4);
+      g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 3);
+      g_assert_cmpuint (plan->price_per_second_ucredits, <=, max_ucredits);
+    }
+  InfPlanRequest request = request_for (2);
+  g_assert_cmpuint (inf_plan_find_max_rate (&request, NULL, 0, 7), ==, 14);
 }
 
 static void
@@ -691,6 +722,7 @@ main (int argc, char **argv)
   ADD ("host-without-shared-folder-works-alone", test_host_without_shared_folder_works_alone);
   ADD ("no-hosts-suggests-host-start", test_no_hosts_suggests_host_start);
   ADD ("balance-limits-funded-time", test_balance_limits_funded_time);
+  ADD ("max-rate-covers-every-plan", test_max_rate_covers_every_plan);
   ADD ("too-few-credits-reports-amounts", test_too_few_credits_reports_amounts);
   ADD ("enormous-prices-do-not-overflow", test_enormous_prices_do_not_overflow);
   g_test_add_func ("/plan/prepaid-job-avoids-submitter", test_prepaid_job_avoids_submitter);
