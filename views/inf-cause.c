@@ -200,6 +200,8 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_HOST_STOPPED] = { "host-stopped", LOSS, N_ ("host {host} stopped the job {phase}"),
                                N_ ("host {host} stopped the job") },
   [INF_CAUSE_HOST_REFUSED] = { "host-refused", HOST | DETAIL, N_ ("cannot get cores from {host}") },
+  [INF_CAUSE_HOST_FORGOT]
+  = { "host-forgot", HOST | DETAIL, N_ ("host {host} no longer has the job") },
   [INF_CAUSE_HOST_ABORTED]
   = { "host-aborted", HOST | DETAIL, N_ ("the program was aborted on {host}") },
   [INF_CAUSE_APPROVAL_DECLINED]

@@ -46,8 +46,7 @@ static const InfField lease_fields[] = {
     .help = "The disk space that its files use" },
   { "kept-until-unix", INF_INT64 (InfLeaseView, kept_until_unix),
     .unit = INF_UNIT_UNIX_MICROSECONDS,
-    .help
-    = "When its results are deleted unless the submitter downloads them; 0 unless 'stopped'" },
+    .help = "When its results become the first to be deleted for space; 0 unless 'stopped'" },
 };
 const InfRecordType inf_lease_view_type
     = { "lease view", INF_FIELDS (InfLeaseView, lease_fields), INF_RECORD_DICTIONARY };

@@ -563,7 +563,19 @@ take_readings (InfHostLease *self)
   };
 }
 
-/* Returns when the files of a stopped lease are deleted at the latest; 0 in other states. */
+/* Returns whether the lease is among the first to be deleted when space is short. That is any but
+ * one with a paid result of the last week. */
+gboolean
+inf_host_lease_is_expendable (InfHostLease *lease)
+{
+  return inf_host_lease_is_over_disk_limit (lease)
+         || !inf_meter_host_is_started (lease->parts.meter)
+         || (lease->ended_unix_us > 0
+             && g_get_real_time () - lease->ended_unix_us > INF_RETENTION_US
+             && !inf_host_lease_is_in_use (lease));
+}
+
+/* Returns when the retention of a stopped lease ends; 0 in other states. */
 gint64
 inf_host_lease_get_kept_until_unix_us (InfHostLease *lease)
 {
@@ -637,8 +649,7 @@ inf_host_lease_charge (InfHostLease *lease, InfQuotas *quotas, gint64 now_us)
   inf_quotas_charge (quotas, &lease->submitter, &used, now_us);
   if (lease->machine.phase >= INF_LEASE_PHASE_STOPPED)
     lease->is_preemptible
-        = inf_host_lease_is_over_disk_limit (lease)
-          || !inf_meter_host_is_started (lease->parts.meter)
+        = inf_host_lease_is_expendable (lease)
           || inf_quotas_get_blocked_us (quotas, &lease->submitter, INF_UNPAID_STORING, now_us) > 0;
   else
     lease->is_preemptible = !inf_lease_sandbox_is_running_program (lease->parts.sandbox)

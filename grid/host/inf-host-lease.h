@@ -59,6 +59,7 @@ const InfHostFault *inf_host_lease_get_fault (InfHostLease *lease);
 gboolean inf_host_lease_is_end_confirmed (InfHostLease *lease);
 gint64 inf_host_lease_get_since_unix_us (InfHostLease *lease);
 gint64 inf_host_lease_get_ended_unix_us (InfHostLease *lease);
+gboolean inf_host_lease_is_expendable (InfHostLease *lease);
 gint64 inf_host_lease_get_kept_until_unix_us (InfHostLease *lease);
 const char *const *inf_host_lease_get_discarded (InfHostLease *lease);
 char *inf_host_lease_dup_job_path (InfHostLease *lease);

@@ -98,10 +98,17 @@ static void
 on_lease_call (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   const LeaseMethod *method = user_data;
-  InfHostLease *lease = inf_lease_table_find_for (method->service->leases, call,
-                                                  ((InfLeaseRef *)request)->lease_id);
+  InfLeaseTable *leases = method->service->leases;
+  const guint8 *id = ((InfLeaseRef *)request)->lease_id;
+  const InfDeletedLease *deleted
+      = method->method == &inf_method_lease_stop
+            ? inf_deleted_leases_lookup (leases->deleted, id, inf_rpc_get_peer_id (call))
+            : NULL;
+  InfHostLease *lease;
 
-  if (lease)
+  if (deleted)
+    inf_rpc_return (call, &deleted->stopped);
+  else if ((lease = inf_lease_table_find_for (leases, call, id)))
     method->serve (lease, call);
 }
 

@@ -15,7 +15,7 @@
  *    │ end, or a deadline  │                 │                │  │                  │ EXITED
  *    ├─────────────────────┴─────────────────┴────────────────┴──┴──────────────────┴─┘
  *    ▼
- *  STOPPING ──sandbox stopped, spool finished──▶ STOPPED ──close, or retention over──▶ CLOSED
+ *  STOPPING ──sandbox stopped, spool finished──▶ STOPPED ──close, or discarded───────▶ CLOSED
  *
  * A TERMINATING program has received SIGTERM. After an exit, the lease waits only for its first
  * voucher. A stopped lease retains its outputs and its bill until the submitter returns. A paid
@@ -62,8 +62,8 @@ has_exited (const InfLeaseMachine *self)
   return self->phase == INF_LEASE_PHASE_EXITING || self->phase == INF_LEASE_PHASE_EXITED;
 }
 
-/* Returns when a stopped lease is closed. A download delays that, but only for as long as a slow
- * link needs for the files. */
+/* Returns when the retention of a stopped lease ends. A download delays that, but only for as long
+ * as a slow link needs for the files. */
 gint64
 inf_lease_machine_get_retention_end_us (const InfLeaseMachine *self,
                                         const InfLeaseReadings *readings)
@@ -79,6 +79,15 @@ inf_lease_machine_get_retention_end_us (const InfLeaseMachine *self,
     return end_us;
   return CLAMP (readings->fetched_us + INF_LEASE_FETCHING_US, end_us,
                 end_us + (gint64)download_s * G_USEC_PER_SEC);
+}
+
+/* Paid results stay beyond their retention, until their space is needed. */
+static gint64
+get_close_us (const InfLeaseMachine *self, const InfLeaseReadings *readings)
+{
+  if (self->retention == INF_LEASE_RETAIN_FULLY && readings->retention_us >= INF_RETENTION_US)
+    return G_MAXINT64;
+  return inf_lease_machine_get_retention_end_us (self, readings);
 }
 
 /* Returns when this host must next act to end the program. The first host sends SIGTERM on all
@@ -106,7 +115,7 @@ inf_lease_machine_get_deadline_us (const InfLeaseMachine *self, const InfLeaseRe
   if (self->phase == INF_LEASE_PHASE_STAGING)
     return readings->unpaid_us;
   if (self->phase == INF_LEASE_PHASE_STOPPED)
-    return MIN (self->stopped.sync_us, inf_lease_machine_get_retention_end_us (self, readings));
+    return MIN (self->stopped.sync_us, get_close_us (self, readings));
   /* Stopping can take seconds on a busy machine, and the submitter no longer pays meanwhile. */
   if (self->phase >= INF_LEASE_PHASE_STOPPING)
     return G_MAXINT64;
@@ -214,7 +223,7 @@ handle_deadline (InfLeaseMachine *self, const InfLeaseReadings *readings)
     return 0;
   if (self->phase == INF_LEASE_PHASE_STOPPED)
     {
-      if (now_us >= inf_lease_machine_get_retention_end_us (self, readings))
+      if (now_us >= get_close_us (self, readings))
         return close_lease (self);
       self->stopped.sync_us = G_MAXINT64;
       self->storage = INF_LEASE_SYNCING;

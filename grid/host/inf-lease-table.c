@@ -1,6 +1,7 @@
 #include "grid/host/inf-lease-table.h"
 
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
 #include "common/inf-tree.h"
 
 #include <string.h>
@@ -28,6 +29,7 @@ inf_lease_table_finalize (GObject *object)
 
   inf_disk_watch_free (self->disk_watch);
   g_object_unref (self->disk);
+  inf_record_unref (self->deleted);
   g_clear_handle_id (&self->charge_timer, g_source_remove);
   inf_quotas_free (self->quotas);
   g_ptr_array_unref (self->all);
@@ -111,6 +113,26 @@ on_charge_timer (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
+/* Keeps the bill of @lease, and an explanation for its submitter. */
+static void
+record_deletion (InfLeaseTable *self, InfHostLease *lease, const char *purpose)
+{
+  g_autoptr (GBytes) bill
+      = inf_host_payments_make_bill (inf_host_lease_get_parts (lease)->payments);
+  const char *end_reason = inf_host_lease_get_end_reason (lease);
+  g_autofree char *age = inf_quantity_format_duration (
+      MAX (g_get_real_time () - inf_host_lease_get_ended_unix_us (lease), 0));
+  g_autofree char *reason = g_strdup_printf ("%s%sthe files were deleted after %s %s", end_reason,
+                                             *end_reason ? "; " : "", age, purpose);
+  InfDeletedLease deleted = { .submitter = *inf_host_lease_get_submitter (lease),
+                              .stopped = { bill, (char *)end_reason },
+                              .reason = reason };
+
+  memcpy (deleted.lease_id, inf_host_lease_get_terms (lease)->lease_id, sizeof deleted.lease_id);
+  if (bill)
+    inf_deleted_leases_add (self->deleted, self->context->state_dir, &deleted);
+}
+
 static void
 on_lease_changed (InfHostLease *lease, gpointer user_data)
 {
@@ -121,7 +143,11 @@ on_lease_changed (InfHostLease *lease, gpointer user_data)
   g_signal_emit (self, signals[SIGNAL_LEASE_CHANGED], 0, lease);
   if (!inf_host_lease_holds_slots (lease))
     g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
-  if (inf_host_lease_get_state (lease) != INF_HOST_LEASE_CLOSED || self->is_removal_pending)
+  if (inf_host_lease_get_state (lease) != INF_HOST_LEASE_CLOSED)
+    return;
+  if (inf_host_lease_is_over_disk_limit (lease))
+    record_deletion (self, lease, "to free disk space");
+  if (self->is_removal_pending)
     return;
   self->is_removal_pending = TRUE;
   g_idle_add_once (remove_closed, g_object_ref (self));
@@ -175,6 +201,7 @@ inf_lease_table_new (InfJobContext *context)
 
   self->context = inf_job_context_ref (context);
   self->quotas = inf_quotas_new (inf_keypair_get_peer_id (context->keypair));
+  self->deleted = inf_deleted_leases_load (context->state_dir);
   self->disk = inf_host_disk_new (context, self->all);
   self->disk_watch = inf_disk_watch_new (context, self->disk);
   g_signal_connect_object (context->gossip, "peer-dead", G_CALLBACK (on_submitter_gone), self, 0);
@@ -207,15 +234,19 @@ gboolean
 inf_lease_table_make_room (InfLeaseTable *self, const InfPeerId *submitter)
 {
   InfHostLease *oldest = NULL;
+  gboolean has_too_many = count_leases_of (self, submitter) >= MAX_LEASES_PER_SUBMITTER;
 
-  if (count_leases_of (self, submitter) >= MAX_LEASES_PER_SUBMITTER)
-    return FALSE;
-  if (self->all->len < MAX_LEASES)
+  if (!has_too_many && self->all->len < MAX_LEASES)
     return TRUE;
   for (guint i = 0; i < self->all->len; i++)
     {
       InfHostLease *lease = self->all->pdata[i];
 
+      /* A submitter that has lost its jobs would otherwise be refused for ever. */
+      if (has_too_many
+          && !(inf_host_lease_is_submitter (lease, submitter) && inf_host_lease_is_saved (lease)
+               && inf_host_lease_is_expendable (lease)))
+        continue;
       if (inf_host_lease_is_preemptible (lease) && !inf_host_lease_is_in_use (lease)
           && inf_host_lease_get_state (lease) == INF_HOST_LEASE_STOPPED
           && (!oldest
@@ -223,9 +254,11 @@ inf_lease_table_make_room (InfLeaseTable *self, const InfPeerId *submitter)
                      < inf_host_lease_get_ended_unix_us (oldest)))
         oldest = lease;
     }
-  if (oldest)
-    inf_host_lease_handle (oldest, INF_LEASE_ON_CLOSE);
-  return oldest != NULL;
+  if (!oldest)
+    return FALSE;
+  record_deletion (self, oldest, "because the host had too many results");
+  inf_host_lease_handle (oldest, INF_LEASE_ON_CLOSE);
+  return TRUE;
 }
 
 static gboolean
@@ -303,7 +336,10 @@ inf_lease_table_find_for (InfLeaseTable *self, InfRpcCall *call, const guint8 *l
 
   if (lease && inf_host_lease_is_submitter (lease, inf_rpc_get_peer_id (call)))
     return lease;
-  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "no such lease");
+  const InfDeletedLease *deleted
+      = inf_deleted_leases_lookup (self->deleted, lease_id, inf_rpc_get_peer_id (call));
+  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "%s",
+                            deleted ? deleted->reason : "no such lease");
   return NULL;
 }
 

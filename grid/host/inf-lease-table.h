@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/host/lease/inf-deleted-leases.h"
 #include "grid/host/run/inf-disk-watch.h"
 
 #define INF_TYPE_LEASE_TABLE (inf_lease_table_get_type ())
@@ -22,6 +23,7 @@ struct _InfLeaseTable
   GPtrArray *all; /* of InfHostLease, in the order in which they were added; read-only */
   InfQuotas *quotas;
   InfHostDisk *disk;
+  InfDeletedLeases *deleted;
 
   /*< private >*/
   InfJobContext *context;

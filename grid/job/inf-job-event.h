@@ -133,6 +133,7 @@ typedef enum
   INF_JOB_LOSS_STOPPED,     /* the host ended the lease, but can still send the output files */
   INF_JOB_LOSS_UNREACHABLE, /* the host may still be running */
   INF_JOB_LOSS_DEAD,
+  INF_JOB_LOSS_FORGOTTEN, /* the host responds, but has deleted the lease and its files */
 } InfJobLossKind;
 
 typedef struct

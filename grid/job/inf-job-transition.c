@@ -44,7 +44,7 @@ inf_job_host_note_loss (InfJobHost *host, InfJobLossKind kind)
 {
   if (kind == INF_JOB_LOSS_DEAD)
     host->contact = INF_JOB_CONTACT_DEAD;
-  else if (kind == INF_JOB_LOSS_UNREACHABLE && host->contact == INF_JOB_CONTACT_OK)
+  else if (kind != INF_JOB_LOSS_STOPPED && host->contact == INF_JOB_CONTACT_OK)
     host->contact = INF_JOB_CONTACT_LOST;
 }
 
@@ -54,6 +54,7 @@ inf_job_describe_loss (const InfJob *job, const InfJobHost *host, const InfJobLo
 {
   InfCauseCode code = loss->kind == INF_JOB_LOSS_DEAD          ? INF_CAUSE_HOST_DIED
                       : loss->kind == INF_JOB_LOSS_UNREACHABLE ? INF_CAUSE_LINK_LOST
+                      : loss->kind == INF_JOB_LOSS_FORGOTTEN   ? INF_CAUSE_HOST_FORGOT
                                                                : INF_CAUSE_HOST_STOPPED;
 
   return (InfCause){ code, .host = host->name, .phase = inf_job_state_to_text (job->state),

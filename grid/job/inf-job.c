@@ -176,7 +176,10 @@ step_deadline (InfJobTransition *transition)
   InfCauseCode code
       = job->state == INF_JOB_STAGING ? INF_CAUSE_STAGING_TIMEOUT : INF_CAUSE_CHECKING_TIMEOUT;
 
-  if (job->state == INF_JOB_RUNNING)
+  /* The program may have finished long ago on a host that this node cannot reach. */
+  if (inf_job_is_detached (job) && inf_job_is_blocked (job))
+    job->deadline_us = transition->now_us + INF_JOB_RESULT_TIMEOUT_US;
+  else if (job->state == INF_JOB_RUNNING)
     inf_job_transition_terminate (
         transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_TIMED_OUT,
         &(InfCause){ INF_CAUSE_TIME_LIMIT, .limit_us = job->spec->time_limit_us });

@@ -19,7 +19,7 @@
 /* How long an unpaid lease may wait without any transfer progress. */
 #define INF_UNPAID_IDLE_US ((gint64)60 * G_USEC_PER_SEC)
 
-/* How long a stopped lease's files are retained, unless jobs need the space. A lease without
- * payments is retained only to answer late requests. */
+/* How long a stopped lease's files are retained in preference to older ones. They are deleted only
+ * when jobs need the space. A lease without payments is retained only to answer late requests. */
 #define INF_RETENTION_US (7 * G_TIME_SPAN_DAY)
 #define INF_RETENTION_UNPAID_US (15 * G_TIME_SPAN_SECOND)

@@ -106,11 +106,19 @@ is_reclaimable (InfHostLease *lease, InfHostLease *requester)
          && inf_host_lease_get_state (lease) != INF_HOST_LEASE_RUNNING;
 }
 
+static gboolean
+is_reclaimed_before (InfHostLease *one, InfHostLease *other)
+{
+  if (inf_host_lease_is_expendable (one) != inf_host_lease_is_expendable (other))
+    return inf_host_lease_is_expendable (one);
+  return inf_host_lease_get_disk_bytes (one) > inf_host_lease_get_disk_bytes (other);
+}
+
 /**
  * inf_host_disk_reclaim:
  * @requester: (nullable): the lease that needs the space; its submitter's waiting leases are spared
  *
- * Deletes the largest preemptible lease with its files.
+ * Deletes the largest preemptible lease with its files. Results of the last week go last.
  *
  * Returns: whether there was one
  */
@@ -118,17 +126,14 @@ gboolean
 inf_host_disk_reclaim (InfHostDisk *self, InfHostLease *requester)
 {
   InfHostLease *largest = NULL;
-  guint64 largest_bytes = 0;
 
   for (guint i = 0; i < self->leases->len; i++)
     {
       InfHostLease *lease = self->leases->pdata[i];
 
-      if (!is_reclaimable (lease, requester)
-          || inf_host_lease_get_disk_bytes (lease) <= largest_bytes)
-        continue;
-      largest = lease;
-      largest_bytes = inf_host_lease_get_disk_bytes (lease);
+      if (is_reclaimable (lease, requester) && inf_host_lease_get_disk_bytes (lease) > 0
+          && (!largest || is_reclaimed_before (lease, largest)))
+        largest = lease;
     }
   if (largest)
     inf_host_lease_discard (largest);

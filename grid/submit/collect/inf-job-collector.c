@@ -11,6 +11,8 @@
 #define MAX_DISK_WAIT_US G_TIME_SPAN_HOUR
 #define MAX_HOST_RESTARTS 3
 #define MAX_CHECKPOINT_RETRIES 10
+/* This node may have been away itself, so it gives up only after this many tries while online. */
+#define MIN_TRIES 100
 
 typedef struct
 {
@@ -24,6 +26,7 @@ typedef struct
   GAsyncResult *result; /* keeps the downloaded files in the store */
   guint n_host_restarts;
   guint n_checkpoint_retries;
+  guint n_tries;
 } Collector;
 
 static void
@@ -119,14 +122,29 @@ collect_failed (Collector *self, const GError *error)
   };
   gboolean is_away = event.failure.code == INF_ERROR_UNREACHABLE
                      && inf_job_waits_for_outputs (self->driver->job);
+  const InfJobHost *first
+      = self->driver->job->hosts->len > 0 ? self->driver->job->hosts->pdata[0] : NULL;
+  gboolean is_deleted
+      = code == INF_ERROR_NOT_FOUND && first && !inf_peer_id_equal (&first->peer_id, event.host);
 
-  if (is_away && is_result_complete (self))
+  if ((is_away || is_deleted) && is_result_complete (self))
     {
       inf_job_driver_reply (self->driver, INF_JOB_EVENT_COLLECTED, self->round, event.host, NULL);
       collector_free (self);
       return;
     }
-  if (is_away && inf_job_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US)
+  /* Only the first host's list shows whether the deleted files are needed. */
+  if (is_deleted && first->contact == INF_JOB_CONTACT_OK
+      && first->in_state.reply != INF_JOB_REPLY_RECEIVED)
+    {
+      g_timeout_add_once (RETRY_MS, collect, self);
+      return;
+    }
+  self->n_tries
+      = inf_gossip_count_others (self->driver->context->gossip) > 0 ? self->n_tries + 1 : 0;
+  if (is_away
+      && (self->n_tries < MIN_TRIES
+          || inf_job_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US))
     {
       inf_lease_client_refresh_endpoint (self->client);
       inf_job_driver_reply (self->driver, INF_JOB_EVENT_HOST_SILENT, self->round, event.host, NULL);

@@ -9,6 +9,8 @@
 #include <string.h>
 
 #define OVERDUE_CHECK_INTERVAL_S 3600
+/* This node may have been away itself, so a host gets this long to send an overdue bill. */
+#define LAST_CALL_US (10 * G_TIME_SPAN_SECOND)
 
 static const InfBackoff backoff
     = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 2, .max_us = 30 * G_TIME_SPAN_SECOND };
@@ -22,6 +24,7 @@ struct _InfSettlementSender
   guint retry_timer;
   guint n_retries;
   guint overdue_timer;
+  gint64 last_call_end_us; /* 0 unless a bill is overdue */
 };
 
 G_DEFINE_FINAL_TYPE (InfSettlementSender, inf_settlement_sender, G_TYPE_OBJECT)
@@ -224,6 +227,8 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
 {
   g_autoptr (GPtrArray) escrows
       = self->jobs ? inf_ledger_list_escrows (self->context->ledger, NULL) : NULL;
+  gint64 now_us = g_get_monotonic_time ();
+  gboolean is_last_call = FALSE;
 
   for (guint i = 0; escrows && i < escrows->len; i++)
     {
@@ -238,8 +243,14 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
         continue;
       if (terms->expires_unix_us < g_get_real_time () - INF_PAIR_BILL_TIMEOUT_US)
         {
-          settle_without_bill (self, terms);
-          continue;
+          if (self->last_call_end_us == 0)
+            self->last_call_end_us = now_us + LAST_CALL_US;
+          if (now_us >= self->last_call_end_us)
+            {
+              settle_without_bill (self, terms);
+              continue;
+            }
+          is_last_call = TRUE;
         }
       g_autoptr (InfEndpoint) endpoint
           = inf_job_planner_endpoint (self->context, &held->host, NULL);
@@ -249,6 +260,10 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
           self->context, endpoint, &terms->host, "a host", lease, held->signed_ucredits);
       inf_lease_client_close_async (client, on_abandoned_closed, g_object_ref (self));
     }
+  if (is_last_call)
+    deliver_later (self);
+  else if (!peer_id)
+    self->last_call_end_us = 0;
 }
 
 static gboolean

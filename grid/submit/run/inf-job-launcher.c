@@ -205,8 +205,8 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
     }
   else if (follower->is_forgotten)
     {
-      event.loss.kind = INF_JOB_LOSS_DEAD;
-      event.loss.detail = "it no longer has the job";
+      event.loss.kind = INF_JOB_LOSS_FORGOTTEN;
+      event.loss.detail = follower->end_reason;
     }
   else if (follower->has_ended)
     {
@@ -244,7 +244,7 @@ on_follower_changed (InfJobLauncher *self)
     {
       InfLeaseFollower *other = self->followers->pdata[i];
 
-      if (!stopped && other->has_ended && (other->end_reason || other->is_forgotten))
+      if (!stopped && other->has_ended && other->end_reason)
         stopped = other;
       if (!lost && other->is_lost)
         lost = other;

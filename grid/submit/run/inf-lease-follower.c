@@ -105,7 +105,10 @@ on_followed (GObject *source, GAsyncResult *result, gpointer user_data)
       take_reply (self, reply, asked_us);
     }
   else if (inf_error_is_not_found (error))
-    self->has_ended = self->is_forgotten = TRUE;
+    {
+      self->has_ended = self->is_forgotten = TRUE;
+      inf_set_string (&self->end_reason, g_strdup (error->message));
+    }
   else
     return; /* the timer retries */
   if (self->has_ended)
@@ -165,7 +168,9 @@ judge_silence (InfLeaseFollower *self)
   gboolean is_dead = self->is_disconnected && (!host || host->state > INF_PEER_SUSPECT);
   self->is_lost = self->is_unreachable && !self->was_away
                   && (is_dead || self->silent_s * G_TIME_SPAN_SECOND > terms->grace_us);
-  self->is_lost |= ++self->unanswered_s * G_TIME_SPAN_SECOND >= terms->step_us + terms->grace_us;
+  /* The host of a prepaid job keeps the result, however long this node is offline. */
+  self->unanswered_s += self->silent_s > 0 || terms->step_us <= INF_LEASE_STEP_US;
+  self->is_lost |= self->unanswered_s * G_TIME_SPAN_SECOND >= terms->step_us + terms->grace_us;
 }
 
 static gboolean

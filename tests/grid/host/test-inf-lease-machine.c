@@ -64,8 +64,10 @@ test_exit_is_saved_then_synced (void)
   SEND (INF_LEASE_ON_SAVED);
   EXPECT (0, INF_LEASE_ON_END, "too late");
   expect_at (3 * SECOND, INF_LEASE_DO_SYNC);
-  expect_at (INF_RETENTION_US,
-             INF_LEASE_DO_SETTLE | INF_LEASE_DO_FORGET | INF_LEASE_DO_REPORT_STATE);
+  readings.now_us = 50 * INF_RETENTION_US;
+  EXPECT (0, INF_LEASE_ON_TIMER);
+  SEND (INF_LEASE_ON_DISCARD, "space");
+  expect_at (0, INF_LEASE_DO_SETTLE | INF_LEASE_DO_FORGET | INF_LEASE_DO_REPORT_STATE);
   EXPECT (0, INF_LEASE_ON_CLOSE);
   g_assert_null (machine.end_reason);
 }

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "grid/lease/inf-lease-protocol.h"
+
+/**
+ * InfDeletedLease:
+ * @stopped: the reply to `lease.stop`, with the bill
+ * @reason: when and why the files were deleted
+ *
+ * A lease that this host deleted before its submitter had closed it.
+ */
+typedef struct
+{
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  InfPeerId submitter;
+  InfLeaseStopped stopped;
+  char *reason;
+} InfDeletedLease;
+
+/* The most recently deleted leases, which are saved in one file. This is a record. */
+typedef struct _InfDeletedLeases InfDeletedLeases;
+
+InfDeletedLeases *inf_deleted_leases_load (const char *state_dir);
+void inf_deleted_leases_add (InfDeletedLeases *self, const char *state_dir,
+                             const InfDeletedLease *lease);
+const InfDeletedLease *inf_deleted_leases_lookup (InfDeletedLeases *self, const guint8 *lease_id,
+                                                  const InfPeerId *submitter);
