@@ -215,6 +215,13 @@
       <arg name="member" type="s" direction="out"/>
       <arg name="is_reached" type="b" direction="out"/>
     </method>
+    <!-- Returns the size of all results, of the files that finished jobs keep for a retry, and of
+         the disk that holds them. -->
+    <method name="CheckDisk">
+      <arg name="results_bytes" type="t" direction="out"/>
+      <arg name="jobs_bytes" type="t" direction="out"/>
+      <arg name="disk_bytes" type="t" direction="out"/>
+    </method>
     <method name="ListPeers">
       <arg name="peers" type="aa{sv}" direction="out"/>
     </method>

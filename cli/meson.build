@@ -48,6 +48,7 @@ cli_src = files(
   'job/inf-job-watch.c',
   'inf-idle-warning.c',
   'inf-list.c',
+  'inf-older-than.c',
   'job/inf-log-output.c',
   'job/inf-log-reader.c',
   'inf-peer-columns.c',

@@ -1,6 +1,7 @@
 #include "libinfinity/inf-warning.h"
 
 #include "common/inf-damaged-file.h"
+#include "common/inf-quantity.h"
 #include "libinfinity/inf-client.h"
 
 #include <glib/gi18n.h>
@@ -182,4 +183,33 @@ inf_warning_check_port_finish (InfDBusNode1 *node, GAsyncResult *result)
     return warning_new (FALSE, _ ("The port may be closed"), command,
                         _ ("A firewall is active, and no other node could test port %u."), port);
   return NULL;
+}
+
+/**
+ * inf_warning_check_disk_finish:
+ * @result: the result of inf_dbus_node1_call_check_disk()
+ *
+ * Returns: (transfer full) (nullable): a warning if finished jobs take a tenth of the disk
+ */
+InfWarning *
+inf_warning_check_disk_finish (InfDBusNode1 *node, GAsyncResult *result)
+{
+  guint64 results_bytes, jobs_bytes, disk_bytes;
+
+  if (!inf_dbus_node1_call_check_disk_finish (node, &results_bytes, &jobs_bytes, &disk_bytes,
+                                              result, NULL)
+      || disk_bytes == 0 || results_bytes + jobs_bytes < disk_bytes / 10)
+    return NULL;
+
+  g_autofree char *results = inf_quantity_format_size (results_bytes);
+  g_autofree char *jobs = inf_quantity_format_size (jobs_bytes);
+  g_autofree char *disk = inf_quantity_format_size (disk_bytes);
+  const char *title = _ ("Results use a lot of disk space");
+  if (jobs_bytes == 0)
+    return warning_new (FALSE, title, "infinity results rm --older-than 30d",
+                        _ ("Results use %s of the %s disk."), results, disk);
+  return warning_new (
+      FALSE, title, "infinity results rm --older-than 30d; infinity job rm --older-than 30d",
+      _ ("Results use %s of the %s disk, and failed or cancelled jobs use another %s."), results,
+      disk, jobs);
 }

@@ -24,5 +24,6 @@ void inf_warning_free (InfWarning *warning);
 
 GPtrArray *inf_warning_list (InfDBusNode1 *node);
 InfWarning *inf_warning_check_port_finish (InfDBusNode1 *node, GAsyncResult *result);
+InfWarning *inf_warning_check_disk_finish (InfDBusNode1 *node, GAsyncResult *result);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWarning, inf_warning_free)

@@ -27,6 +27,8 @@ struct _InfResults
 {
   gatomicrefcount ref_count;
   char *dir;
+  GMutex lock;       /* protects @sizes */
+  GHashTable *sizes; /* "NAME/CTIME" of a manifest → guint64, as of the last total; or NULL */
 };
 
 void
@@ -51,6 +53,7 @@ inf_results_new (const char *dir)
 
   g_atomic_ref_count_init (&results->ref_count);
   results->dir = g_strdup (dir);
+  g_mutex_init (&results->lock);
   return results;
 }
 
@@ -67,6 +70,8 @@ inf_results_unref (InfResults *results)
   if (!results || !g_atomic_ref_count_dec (&results->ref_count))
     return;
   g_free (results->dir);
+  g_mutex_clear (&results->lock);
+  g_clear_pointer (&results->sizes, g_hash_table_unref);
   g_free (results);
 }
 
@@ -496,6 +501,52 @@ inf_results_list (InfResults *results, GError **error)
       g_free (entry->name);
     }
   return g_strv_builder_end (names);
+}
+
+/* Returns: the size of a result's output files and log */
+guint64
+inf_results_get_size_bytes (InfResults *results, const InfResultManifest *manifest)
+{
+  g_autofree char *log = g_build_filename (results->dir, manifest->job_name, INF_RESULTS_LOG, NULL);
+  struct stat status;
+  guint64 size_bytes = lstat (log, &status) == 0 ? (guint64)status.st_size : 0;
+
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    size_bytes += ((const InfTreeEntry *)manifest->outputs->pdata[i])->object.size_bytes;
+  return size_bytes;
+}
+
+/* Returns the size of all results. Blocks while it reads the manifests that are new since the last
+ * call. */
+guint64
+inf_results_get_total_bytes (InfResults *results)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&results->lock);
+  g_autoptr (GHashTable) previous = results->sizes;
+  g_auto (GStrv) names = inf_results_list (results, NULL);
+  guint64 total_bytes = 0;
+
+  results->sizes = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  for (char **name = names; name && *name; name++)
+    {
+      g_autofree char *path = g_build_filename (results->dir, *name, INF_RESULTS_MANIFEST, NULL);
+      struct stat status;
+
+      if (lstat (path, &status) != 0)
+        continue;
+      char *key = g_strdup_printf ("%s/%" G_GINT64_FORMAT, *name,
+                                   inf_file_time_from_timespec (&status.st_ctim));
+      const guint64 *known = previous ? g_hash_table_lookup (previous, key) : NULL;
+      g_autoptr (InfResultManifest) manifest
+          = known ? NULL : inf_results_load (results, *name, NULL);
+      guint64 size_bytes = known      ? *known
+                           : manifest ? inf_results_get_size_bytes (results, manifest)
+                                      : 0;
+
+      g_hash_table_insert (results->sizes, key, g_memdup2 (&size_bytes, sizeof size_bytes));
+      total_bytes += size_bytes;
+    }
+  return total_bytes;
 }
 
 /**

@@ -30,6 +30,8 @@ static const InfField result_fields[] = {
     .help = "When the job finished" },
   { "complete", INF_BOOLEAN (InfResultView, is_complete),
     .help = "Whether the job succeeded and no output file is missing" },
+  { "size-bytes", INF_UINT64 (InfResultView, size_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The size of the output files and the log" },
   { "outputs", INF_LIST (InfResultView, outputs, inf_output_file_view_type),
     .help = "The files and symbolic links" },
   { "missing", INF_LIST (InfResultView, missing, inf_missing_output_view_type),

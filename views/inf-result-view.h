@@ -44,6 +44,7 @@ typedef struct
   GPtrArray *outputs; /* of InfOutputFileView */
   GPtrArray *missing; /* of InfMissingOutputView */
   guint64 n_missing;
+  guint64 size_bytes;
   const char *notice;
 } InfResultView;
 

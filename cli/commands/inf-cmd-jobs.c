@@ -7,6 +7,7 @@
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-log-output.h"
 #include "cli/job/inf-log-reader.h"
+#include "cli/inf-older-than.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 #include "spec/inf-job-folder.h"
@@ -457,10 +458,39 @@ run_put (char **arguments, GError **error)
 }
 
 static int
+remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
+{
+  g_autoptr (GVariant) list = list_jobs (jobs, "", error);
+  g_autoptr (GPtrArray) all
+      = list ? inf_record_list_from_variant (&inf_job_view_type, list, error) : NULL;
+  guint n_removed = 0;
+
+  if (!all)
+    return INF_EXIT_FAILURE;
+  for (guint i = 0; i < all->len; i++)
+    {
+      const InfJobView *job = all->pdata[i];
+
+      if (job->state < INF_JOB_DONE || job->finished_unix >= before_unix_us)
+        continue;
+      if (!inf_dbus_jobs1_call_remove_sync (jobs, job->id, NULL, error))
+        return INF_EXIT_FAILURE;
+      n_removed++;
+    }
+  inf_terminal_message ("Removed %u job%s.", n_removed, n_removed == 1 ? "" : "s");
+  return INF_EXIT_SUCCESS;
+}
+
+static int
 run_rm (char **arguments, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  gint64 before_unix_us;
 
+  if (!inf_older_than_parse (arguments, &before_unix_us, error))
+    return INF_EXIT_USAGE;
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  if (jobs && !arguments[0])
+    return remove_old (jobs, before_unix_us, error);
   for (guint i = 0; jobs && arguments[i]; i++)
     if (!inf_dbus_jobs1_call_remove_sync (jobs, arguments[i], NULL, error))
       return INF_EXIT_FAILURE;
@@ -612,10 +642,11 @@ const InfCommand inf_commands_jobs[] = {
     .words = INF_WORDS_JOBS,
     .run = run_put },
   { .name = "job rm",
-    .arguments = "JOB…",
+    .arguments = "[JOB…]",
     .summary = "Remove finished jobs and their logs, but keep their results",
-    .examples = "infinity job rm melt-1",
-    .min_arguments = 1,
+    .examples = "infinity job rm melt-1\n"
+                "infinity job rm --older-than 30d",
+    .options = inf_older_than_options,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,
     .run = run_rm },

@@ -4,8 +4,10 @@
 #include "cli/inf-connection.h"
 #include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"
+#include "cli/inf-older-than.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
 
 static gboolean opt_verify;
 static gboolean opt_force;
@@ -32,6 +34,7 @@ static const InfColumn list_columns[] = {
   { "finished-unix", "FINISHED", INF_CELL_TIME },
   { "complete", "COMPLETE", INF_CELL_YES_NO },
   { "outputs", "FILES", INF_CELL_NUMBER, .format_record = format_outputs },
+  { "size-bytes", "SIZE", INF_CELL_SIZE },
   { "directory", "DIRECTORY", INF_CELL_TEXT },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
   { .row_type = &inf_result_view_type },
@@ -199,6 +202,19 @@ resolve_name (InfDBusResults1 *results, const char *text, GError **error)
   return NULL;
 }
 
+static void
+print_total (const char *prefix, const GPtrArray *results)
+{
+  guint64 size_bytes = 0;
+
+  for (guint i = 0; i < results->len; i++)
+    size_bytes += ((const InfResultView *)results->pdata[i])->size_bytes;
+  g_autofree char *size = inf_quantity_format_size (size_bytes);
+  inf_terminal_flush ();
+  inf_terminal_message ("%s %u result%s, %s.", prefix, results->len, results->len == 1 ? "" : "s",
+                        size);
+}
+
 static int
 run_results (char **arguments, GError **error)
 {
@@ -206,6 +222,7 @@ run_results (char **arguments, GError **error)
                              : arguments[0] ? output_columns
                                             : list_columns;
   g_autoptr (GVariant) list = NULL;
+  g_autoptr (GPtrArray) all = NULL;
   g_autofree char *name = NULL;
   InfDBusResults1 *results;
   int status;
@@ -225,16 +242,48 @@ run_results (char **arguments, GError **error)
     return make_archive (results, name, error);
   if (name)
     return show_result (results, name, error);
-  if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
+  if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error)
+      || !(all = inf_record_list_from_variant (&inf_result_view_type, list, error)))
     return INF_EXIT_FAILURE;
-  return inf_list_print (list_columns, "name", list, "No results yet.", error);
+  status = inf_list_print (list_columns, "name", list, "No results yet.", error);
+  if (status == INF_EXIT_SUCCESS && all->len > 0 && !inf_list_options.is_json
+      && !inf_list_options.is_quiet)
+    print_total ("Total:", all);
+  return status;
+}
+
+static int
+remove_old (InfDBusResults1 *results, gint64 before_unix_us, GError **error)
+{
+  g_autoptr (GVariant) list = NULL;
+  g_autoptr (GPtrArray) old = NULL;
+
+  if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error)
+      || !(old = inf_record_list_from_variant (&inf_result_view_type, list, error)))
+    return INF_EXIT_FAILURE;
+  for (guint i = old->len; i-- > 0;)
+    {
+      const InfResultView *result = old->pdata[i];
+
+      if (result->finished_unix >= before_unix_us)
+        g_ptr_array_remove_index_fast (old, i);
+      else if (!inf_dbus_results1_call_remove_sync (results, result->name, NULL, error))
+        return INF_EXIT_FAILURE;
+    }
+  print_total ("Deleted", old);
+  return INF_EXIT_SUCCESS;
 }
 
 static int
 run_rm (char **arguments, GError **error)
 {
-  InfDBusResults1 *results = inf_client_get_results (inf_connection_open (error), error);
+  gint64 before_unix_us;
 
+  if (!inf_older_than_parse (arguments, &before_unix_us, error))
+    return INF_EXIT_USAGE;
+  InfDBusResults1 *results = inf_client_get_results (inf_connection_open (error), error);
+  if (results && !arguments[0])
+    return remove_old (results, before_unix_us, error);
   for (guint i = 0; results && arguments[i]; i++)
     if (!inf_dbus_results1_call_remove_sync (results, arguments[i], NULL, error))
       return INF_EXIT_FAILURE;
@@ -271,10 +320,11 @@ const InfCommand inf_commands_results[] = {
     .words = INF_WORDS_RESULTS,
     .run = run_results },
   { .name = "results rm",
-    .arguments = "NAME…",
+    .arguments = "[NAME…]",
     .summary = "Delete results and their files",
-    .examples = "infinity results rm melt-1",
-    .min_arguments = 1,
+    .examples = "infinity results rm melt-1\n"
+                "infinity results rm --older-than 30d",
+    .options = inf_older_than_options,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_RESULTS,
     .run = run_rm },

@@ -216,6 +216,14 @@ print_warnings (InfDBusNode1 *node)
   for (guint i = 0; i < warnings->len; i++)
     print_warning (warnings->pdata[i]);
 
+  inf_dbus_node1_call_check_disk (node, NULL, store_result, &result);
+  while (!result)
+    g_main_context_iteration (NULL, TRUE);
+  g_autoptr (InfWarning) disk_warning = inf_warning_check_disk_finish (node, result);
+  if (disk_warning)
+    print_warning (disk_warning);
+  g_clear_object (&result);
+
   timer = g_timeout_add_once (WAIT_MESSAGE_DELAY_MS, explain_wait, &timer);
   inf_dbus_node1_call_check_port (node, NULL, store_result, &result);
   while (!result)

@@ -164,6 +164,7 @@ static const InfBusMethod methods[] = {
   { "Connect", G_CALLBACK (inf_node_connect) },
   { "Disconnect", G_CALLBACK (handle_disconnect), INF_BUS_OP },
   { "CheckPort", G_CALLBACK (handle_check_port), INF_BUS_OP },
+  { "CheckDisk", G_CALLBACK (inf_ops_check_disk), INF_BUS_OP },
   { "ListPeers", G_CALLBACK (inf_view_list_peers) },
   { "GetPeer", G_CALLBACK (inf_ops_get_peer) },
   { "AddPeerAddress", G_CALLBACK (handle_add_peer_address) },

@@ -1,5 +1,7 @@
 #include "daemon/ops/inf-ops.h"
 
+#include <sys/statvfs.h>
+
 /* These operations read or delete whole files, so they run in a thread. */
 
 typedef struct
@@ -121,6 +123,40 @@ inf_ops_archive_result (InfOp *op, const char *name, const char *file, const cha
   inf_op_set_data (op, &(Request){ name, file }, sizeof (Request));
   if (inf_op_begin_copy (op, copy_id, error))
     inf_op_run_in_thread (op, archive_in_thread, NULL);
+}
+
+static gboolean
+check_disk_in_thread (InfOp *op, GError **error)
+{
+  const InfStorage *storage = inf_node_get_storage (op->node);
+  g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_id_hash, inf_object_id_equal);
+  const GArray *retained = op->data;
+  guint64 jobs_bytes = 0;
+  struct statvfs disk;
+
+  if (statvfs (storage->state_dir, &disk) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read '%s'", storage->state_dir);
+  for (guint i = 0; i < retained->len; i++)
+    {
+      InfObjectId *id = &g_array_index (retained, InfObjectId, i);
+      InfStoreObject object;
+
+      if (g_hash_table_add (seen, id) && inf_store_stat (storage->store, id, &object))
+        jobs_bytes += object.size_bytes;
+    }
+  return inf_op_set_value (op,
+                           g_variant_new ("(ttt)", inf_results_get_total_bytes (storage->results),
+                                          jobs_bytes, (guint64)disk.f_blocks * disk.f_frsize));
+}
+
+void
+inf_ops_check_disk (InfOp *op, GError **error)
+{
+  GArray *retained
+      = inf_result_writer_list_retained (inf_node_get_storage (op->node)->result_writer);
+
+  op->data = inf_op_own (op, retained, (GDestroyNotify)g_array_unref);
+  inf_op_run_in_thread (op, check_disk_in_thread, NULL);
 }
 
 static gboolean

@@ -92,6 +92,7 @@ void inf_ops_export_result (InfOp *op, const char *name, const char *const *outp
                             GError **error);
 void inf_ops_archive_result (InfOp *op, const char *name, const char *file, const char *copy_id,
                              GError **error);
+void inf_ops_check_disk (InfOp *op, GError **error);
 void inf_ops_remove_result (InfOp *op, const char *name, GError **error);
 
 void inf_ops_get_key (InfOp *op, const char *key, GError **error);

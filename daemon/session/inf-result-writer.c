@@ -993,3 +993,29 @@ inf_result_writer_set_dht (InfResultWriter *writer, InfDht *dht)
 {
   writer->dht = dht;
 }
+
+/* Returns: (transfer full) (element-type InfObjectId): the files that finished jobs keep in the
+ *   store, possibly with repetitions */
+GArray *
+inf_result_writer_list_retained (InfResultWriter *writer)
+{
+  GHashTable *tables[] = { writer->pins, writer->input_pins, writer->copy_pins };
+  g_auto (GStrv) ids = inf_job_store_list_unfinished (writer->job_store, NULL);
+  g_autoptr (GHashTable) unfinished = g_hash_table_new (g_str_hash, g_str_equal);
+  GArray *retained = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
+  GHashTableIter iter;
+  gpointer key, pins;
+
+  for (char **id = ids; id && *id; id++)
+    g_hash_table_add (unfinished, *id);
+  for (guint i = 0; i < G_N_ELEMENTS (tables); i++)
+    for (g_hash_table_iter_init (&iter, tables[i]); g_hash_table_iter_next (&iter, &key, &pins);)
+      {
+        g_autofree char *job_id = g_strndup (key, strcspn (key, "/"));
+        const GArray *objects = inf_store_pins_get_ids (pins);
+
+        if (!g_hash_table_contains (unfinished, job_id))
+          g_array_append_vals (retained, objects->data, objects->len);
+      }
+  return retained;
+}

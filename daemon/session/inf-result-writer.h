@@ -13,6 +13,7 @@ InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
 void inf_result_writer_free (InfResultWriter *writer);
 
 InfJobResultStore inf_result_writer_get_store (InfResultWriter *writer);
+GArray *inf_result_writer_list_retained (InfResultWriter *writer);
 void inf_result_writer_set_dht (InfResultWriter *writer, InfDht *dht);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultWriter, inf_result_writer_free)

@@ -69,6 +69,7 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest)
     .directory = path,
     .finished_unix = manifest->ended_unix_us,
     .is_complete = g_str_equal (manifest->state, "done") && n_missing == 0,
+    .size_bytes = inf_results_get_size_bytes (inf_node_get_storage (node)->results, manifest),
     .outputs = outputs,
     .missing = missing,
     .n_missing = n_missing,

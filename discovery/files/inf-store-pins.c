@@ -96,6 +96,13 @@ inf_store_pins_take (InfStorePins *pins, const InfObjectId *id)
   g_array_append_val (pins->ids, *id);
 }
 
+/* Returns: (transfer none) (element-type InfObjectId): the objects, possibly with repetitions */
+const GArray *
+inf_store_pins_get_ids (InfStorePins *pins)
+{
+  return pins->ids;
+}
+
 /**
  * inf_store_pins_sync:
  * @error: #INF_ERROR_FAILED

@@ -17,6 +17,7 @@ void inf_store_pins_abandon (InfStorePins *pins);
 
 void inf_store_pins_add (InfStorePins *pins, const InfObjectId *id);
 void inf_store_pins_take (InfStorePins *pins, const InfObjectId *id);
+const GArray *inf_store_pins_get_ids (InfStorePins *pins);
 gboolean inf_store_pins_sync (InfStorePins *pins, GError **error);
 
 void inf_store_pins_mark_unverified (InfStorePins *pins);

@@ -439,17 +439,10 @@ inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error
   return files;
 }
 
-/**
- * inf_job_store_list_with_inputs:
- * @error: #INF_ERROR_FAILED
- *
- * Returns: (transfer full) (nullable): the ids of the jobs for which inf_job_needs_inputs()
- */
-char **
-inf_job_store_list_with_inputs (InfJobStore *store, GError **error)
+static char **
+list_ids (InfJobStore *store, const char *sql, GError **error)
 {
-  g_auto (InfDbQuery) query
-      = inf_db_query (store->db, error, "SELECT id FROM jobs WHERE needs_inputs");
+  g_auto (InfDbQuery) query = inf_db_query (store->db, error, sql);
   g_autoptr (GStrvBuilder) ids = g_strv_builder_new ();
   char *id;
 
@@ -459,6 +452,25 @@ inf_job_store_list_with_inputs (InfJobStore *store, GError **error)
       g_free (id);
     }
   return query.has_failed ? NULL : g_strv_builder_end (ids);
+}
+
+/**
+ * inf_job_store_list_with_inputs:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the ids of the jobs for which inf_job_needs_inputs()
+ */
+char **
+inf_job_store_list_with_inputs (InfJobStore *store, GError **error)
+{
+  return list_ids (store, "SELECT id FROM jobs WHERE needs_inputs", error);
+}
+
+/* Likewise for the jobs that have not ended. */
+char **
+inf_job_store_list_unfinished (InfJobStore *store, GError **error)
+{
+  return list_ids (store, "SELECT id FROM jobs WHERE finished = 0", error);
 }
 
 void

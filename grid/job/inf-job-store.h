@@ -75,6 +75,7 @@ gboolean inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error);
 gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
                                    GError **error);
 GBytes *inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error);
+char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
 char **inf_job_store_list_with_inputs (InfJobStore *store, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
 GBytes *inf_job_store_get_statement (InfJobStore *store, const InfJob *job, gboolean is_copy);

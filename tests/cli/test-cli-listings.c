@@ -359,11 +359,13 @@ test_results (Fixture *fixture, gconstpointer data)
                       g_variant_new_parsed (
                           "[{'name': <'sum-1'>, 'job': <'jobid'>, 'program': <'taskadd'>,"
                           " 'directory': <'/out'>, 'finished-unix': <@x 1700000000000000>,"
+                          " 'size-bytes': <@t 8>,"
                           " 'complete': <true>, 'outputs': <[('sum.txt', @t 8, 'ab', 'oak')]>}]"));
   list = inf_cli_run (fixture->dir, "results", NULL);
   g_assert_cmpstr (list->out->str, ==,
-                   "NAME   PROGRAM  FINISHED             COMPLETE  FILES  DIRECTORY\n"
-                   "sum-1  taskadd  2023-11-14 22:13:20  yes           1  /out\n");
+                   "NAME   PROGRAM  FINISHED             COMPLETE  FILES  SIZE  DIRECTORY\n"
+                   "sum-1  taskadd  2023-11-14 22:13:20  yes           1   8 B  /out\n");
+  g_assert_cmpstr (list->err->str, ==, "Total: 1 result, 8 B.\n");
   show = inf_cli_run (fixture->dir, "results", "sum-1", NULL);
   inf_cli_assert_contains (show->out->str, "Directory:  /out\n");
   inf_cli_assert_contains (show->out->str, "sum.txt   8 B  oak   ab\n");

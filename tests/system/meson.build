@@ -173,6 +173,10 @@ test('grid-lease-cheats',
 
 subdir('lying')
 
+test('grid-old-results',
+  executable('test-inf-old-results', 'test-inf-old-results.c', dependencies: grid_fixture_dep),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, grid_clock])
+
 test('grid-disk-limit',
   executable('test-inf-disk-limit', 'test-inf-disk-limit.c', dependencies: grid_fixture_dep),
   suite: ['lab', 'root', 'timed'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, disk_hog])

@@ -40,6 +40,8 @@ derive_warnings (InfNodeStatus *self, InfDBusNode1 *node)
   g_ptr_array_extend (sorted, warnings, NULL, NULL);
   if (self->port_warning)
     g_ptr_array_add (sorted, self->port_warning);
+  if (self->disk_warning)
+    g_ptr_array_add (sorted, self->disk_warning);
   g_ptr_array_sort (sorted, compare_seriousness);
   self->warnings = inf_record_list_new ();
   for (guint i = 0; i < sorted->len; i++)
@@ -99,34 +101,47 @@ on_port_checked (GObject *node, GAsyncResult *result, gpointer user_data)
   /* After cancellation, @self may have been freed. */
   if (g_cancellable_is_cancelled (g_task_get_cancellable (G_TASK (result))))
     return;
-  g_clear_object (&self->port_check);
+  g_clear_object (&self->checking);
   inf_warning_free (self->port_warning);
   self->port_warning = g_steal_pointer (&warning);
   update (self);
 }
 
 static void
-reset_port_check (InfNodeStatus *self)
+on_disk_checked (GObject *node, GAsyncResult *result, gpointer user_data)
 {
-  g_cancellable_cancel (self->port_check);
-  g_clear_object (&self->port_check);
-  g_clear_pointer (&self->port_warning, inf_warning_free);
-  self->has_checked_port = FALSE;
+  g_autoptr (InfWarning) warning = inf_warning_check_disk_finish (INF_DBUS_NODE1 (node), result);
+  InfNodeStatus *self = user_data;
+
+  if (g_cancellable_is_cancelled (g_task_get_cancellable (G_TASK (result))))
+    return;
+  inf_warning_free (self->disk_warning);
+  self->disk_warning = g_steal_pointer (&warning);
+  inf_dbus_node1_call_check_port (INF_DBUS_NODE1 (node), self->checking, on_port_checked, self);
 }
 
 static void
-check_port_if_due (InfNodeStatus *self, InfDBusNode1 *node)
+reset_checks (InfNodeStatus *self)
+{
+  g_cancellable_cancel (self->checking);
+  g_clear_object (&self->checking);
+  g_clear_pointer (&self->port_warning, inf_warning_free);
+  g_clear_pointer (&self->disk_warning, inf_warning_free);
+  self->has_checked = FALSE;
+}
+
+static void
+check_if_due (InfNodeStatus *self, InfDBusNode1 *node)
 {
   guint n_peers = inf_dbus_node1_get_peers_alive (node);
   gboolean has_passed = self->n_peers_at_check > 0 && !self->port_warning;
 
-  if (self->port_check
-      || (self->has_checked_port && (has_passed || n_peers == self->n_peers_at_check)))
+  if (self->checking || (self->has_checked && (has_passed || n_peers == self->n_peers_at_check)))
     return;
-  self->has_checked_port = TRUE;
+  self->has_checked = TRUE;
   self->n_peers_at_check = n_peers;
-  self->port_check = g_cancellable_new ();
-  inf_dbus_node1_call_check_port (node, self->port_check, on_port_checked, self);
+  self->checking = g_cancellable_new ();
+  inf_dbus_node1_call_check_disk (node, self->checking, on_disk_checked, self);
 }
 
 static void
@@ -135,9 +150,9 @@ update (InfNodeStatus *self)
   InfDBusNode1 *node = inf_service_get_node (self->service);
 
   if (node && g_strcmp0 (inf_dbus_node1_get_state (node), "connected") == 0)
-    check_port_if_due (self, node);
+    check_if_due (self, node);
   else
-    reset_port_check (self);
+    reset_checks (self);
   /* A proxy has no properties if infinityd exited while they were being loaded. */
   if (node && inf_dbus_node1_get_state_detail (node))
     inf_item_update (self, NULL);
@@ -148,7 +163,7 @@ inf_node_status_finalize (GObject *object)
 {
   InfNodeStatus *self = INF_NODE_STATUS (object);
 
-  reset_port_check (self);
+  reset_checks (self);
   g_clear_object (&self->service);
   G_OBJECT_CLASS (inf_node_status_parent_class)->finalize (object);
 }
@@ -174,11 +189,11 @@ inf_node_status_follow (InfNodeStatus *self, InfService *service)
   update (self);
 }
 
-/* Repeats the checks whose results infinityd does not report by itself: the port and damaged
- * files. */
+/* Repeats the checks whose results infinityd does not report by itself: the port, the disk and
+ * damaged files. */
 void
 inf_node_status_refresh (InfNodeStatus *self)
 {
-  self->has_checked_port = FALSE;
+  self->has_checked = FALSE;
   update (self);
 }

@@ -21,10 +21,11 @@ struct _InfNodeStatus
   InfItem parent_instance;
 
   InfService *service;
-  GCancellable *port_check; /* NULL unless a test is running */
+  GCancellable *checking; /* NULL unless a test is running */
+  InfWarning *disk_warning;
   InfWarning *port_warning;
   guint n_peers_at_check;
-  gboolean has_checked_port;
+  gboolean has_checked;
 
   GPtrArray *warnings; /* of InfWarning, the serious ones first */
   char *name;
