@@ -297,6 +297,13 @@ flush_peer (gpointer id, gpointer data, gpointer user_data)
   write_income (peer, NULL);
 }
 
+/* Returns: (transfer none) (nullable): the DHT that holds the records; %NULL once stopped */
+InfDht *
+inf_pair_sync_get_dht (InfPairSync *self)
+{
+  return self->dht;
+}
+
 /* Starts the scheduled writes now. Call it before the DHT hands over its keys. */
 void
 inf_pair_sync_flush (InfPairSync *self)

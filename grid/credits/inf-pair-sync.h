@@ -20,6 +20,7 @@ void inf_pair_sync_stop (InfPairSync *sync);
 
 void inf_pair_sync_publish (InfPairSync *sync, const InfPeerId *payer);
 void inf_pair_sync_refresh (InfPairSync *sync);
+InfDht *inf_pair_sync_get_dht (InfPairSync *sync);
 void inf_pair_sync_flush (InfPairSync *sync);
 
 gboolean inf_pair_read_finish (GAsyncResult *result, InfPairRecord **ret_record);

@@ -195,7 +195,7 @@ inf_pair_record_verify (const InfPairRecord *record, const InfGridId *grid, cons
  * inf_pair_record_release_overdue:
  * @record: (nullable): a copy that is only summed, because it no longer verifies
  *
- * Lowers each open lease whose bill is overdue to the amount that was served, so that a host that
+ * Ends each open lease whose bill is overdue with the amount that was served, so that a host that
  * never returns does not block a prepayment.
  */
 void
@@ -206,7 +206,7 @@ inf_pair_record_release_overdue (InfPairRecord *record, gint64 now_unix_us)
       InfPairLease *lease = record->leases->pdata[i];
 
       if (lease->is_open && lease->expires_unix_us < now_unix_us - INF_PAIR_BILL_TIMEOUT_US)
-        lease->prepaid_ucredits = lease->served_ucredits;
+        lease->is_open = FALSE;
     }
 }
 

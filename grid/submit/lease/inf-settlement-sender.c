@@ -166,20 +166,70 @@ record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guin
 }
 
 /* Pays the last cost that the host reported, and refunds the rest. If the host ever returns, its
- * record corrects the ledger. */
+ * record corrects the ledger.
+ * @published: (nullable): the host's record in the DHT. It has precedence, because the other nodes
+ * compute this node's balance from it */
 static void
-settle_without_bill (InfSettlementSender *self, const InfLeaseTerms *terms)
+settle_without_bill (InfSettlementSender *self, const InfLeaseTerms *terms,
+                     const InfPairRecord *published)
 {
   g_autoptr (InfJob) job = get_job (self, terms);
   const InfJobHost *host = find_host (job, terms);
   guint64 paid_ucredits = host ? host->spent_ucredits : 0;
   g_autoptr (GError) error = NULL;
 
+  if (published && !inf_running_total_covers (published->total, terms->number))
+    paid_ucredits = 0;
+  for (guint i = 0; published && i < published->leases->len; i++)
+    {
+      const InfPairLease *lease = published->leases->pdata[i];
+
+      if (lease->number == terms->number)
+        paid_ucredits = lease->served_ucredits;
+    }
   if (inf_ledger_settle_paid (self->context->ledger, terms->lease_id, paid_ucredits,
                               g_get_real_time (), &error))
     record_late_payment (self, terms, paid_ucredits);
   else
     g_warning ("cannot refund a prepayment: %s", error->message);
+}
+
+typedef struct
+{
+  InfSettlementSender *sender;
+  InfLease *lease;
+} Overdue;
+
+static void
+on_record_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Overdue *overdue = user_data;
+  g_autoptr (InfSettlementSender) self = overdue->sender;
+  g_autoptr (InfLease) lease = overdue->lease;
+  const InfLeaseTerms *terms = inf_lease_get_terms (lease);
+  g_autoptr (GPtrArray) escrows
+      = self->jobs ? inf_ledger_list_escrows (self->context->ledger, NULL) : NULL;
+  g_autoptr (InfPairRecord) published = NULL;
+
+  inf_pair_read_finish (result, &published);
+  /* The lease may have been settled meanwhile. */
+  for (guint i = 0; escrows && i < escrows->len; i++)
+    if (memcmp (((InfLedgerEscrow *)escrows->pdata[i])->lease_id, terms->lease_id,
+                sizeof terms->lease_id)
+        == 0)
+      settle_without_bill (self, terms, published);
+}
+
+static void
+settle_overdue (InfSettlementSender *self, InfLease *lease, const InfPeerId *host)
+{
+  InfDht *dht = inf_pair_sync_get_dht (self->context->pair_sync);
+  g_autofree char *key = inf_pair_make_key (inf_keypair_get_peer_id (self->context->keypair), host);
+
+  if (!dht)
+    return;
+  const Overdue overdue = { g_object_ref (self), inf_lease_ref (lease) };
+  inf_dht_get_async (dht, key, on_record_read, g_memdup2 (&overdue, sizeof overdue));
 }
 
 static void
@@ -198,7 +248,7 @@ on_abandoned_closed (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   /* The host has lost the lease. */
   if (inf_error_is_not_found (error))
-    settle_without_bill (self, terms);
+    settle_without_bill (self, terms, NULL);
   deliver_later (self);
 }
 
@@ -247,7 +297,7 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
             self->last_call_end_us = now_us + LAST_CALL_US;
           if (now_us >= self->last_call_end_us)
             {
-              settle_without_bill (self, terms);
+              settle_overdue (self, lease, &held->host);
               continue;
             }
           is_last_call = TRUE;
