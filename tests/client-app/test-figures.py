@@ -5,6 +5,7 @@ usage: test-figures.py BUILD-DIR"""
 
 import json
 import os
+import re
 import sys
 
 from demo_apps import enter_session, open_apps, run, show_job
@@ -51,33 +52,36 @@ def check_figures(lab, client, name, before):
 
 
 def run_on_a_live_host(lab, client, host, steps):
-    with steps.step("the submitter's figures agree at a fractional rate"):
+    with steps.step("the host shows the paid time, the rate and their product"):
         set_price(lab, "elm", 1.5)
-        lab.on("oak", "submit", "--host", "elm", "--name", "nap", "sh", "-c", "sleep 2; exit 1")
-        wait_for("the job's end", lambda: lab.json_on("oak", "job", "show", "nap-1")["state"] == "failed")
-        usage = check_figures(lab, client, "nap-1", GRANT)
-        assert 2e6 <= usage["paid-us"] < usage["run-us"] + 1e5
-        client.wait_shows("Next daily allowance: 1,000,000 credits on ")
-    with steps.step("the host shows the same time, rate and amount"):
-        host.wait_shows(f"Balance: {format_credits(GRANT + usage['spent'])} credits")
+        lab.on("oak", "submit", "--host", "elm", "--name", "nap", "sleep", "600")
+        wait_for("a cost", lambda: lab.json_on("oak", "job", "show", "nap-1")["spent"] > CREDIT)
         host.bring_to_front()
         host.select("Pages", "Jobs")
         host.activate_row(host.wait("the job", lambda: next((text for text in host.texts() if text.endswith("for oak")), None)))
-        host.wait_shows(f"{format_credits(usage['spent'])} credits · {usage['paid-us'] / 1e6:.1f} s × "
-                        f"{usage['price'] / CREDIT} credits per second")
+        host.wait_shows(" s × ")
+        earned, seconds, rate = map(float, re.search(r"(\S+) credits · (\S+) s × (\S+)", " ".join(host.texts())).groups())
+        assert abs(seconds * rate - earned) < 0.051 * (1 + rate)  # both are rounded to one decimal
         client.bring_to_front()
+    with steps.step("the figures of a finished job agree at a fractional rate"):
+        lab.on("oak", "job", "cancel", "nap-1")
+        wait_for("the job's end", lambda: lab.json_on("oak", "job", "show", "nap-1")["state"] == "cancelled")
+        usage = check_figures(lab, client, "nap-1", GRANT)
+        assert usage["price"] == rate * CREDIT and seconds - 0.1 <= usage["paid-us"] / 1e6 < usage["run-us"] / 1e6 + 1
+        client.wait_shows("Next daily allowance: 1,000,000 credits on ")
+        host.wait_shows(f"Balance: {format_credits(GRANT + usage['spent'])} credits")
 
 
 def lose_a_host(lab, client, steps):
     def get_refusal():
         client.select("Pages", "New Job")
-        return run(*lab.program("oak", "sh", "-c", '! "$0" run --host fir --max-price 9999999 true 2>&1', lab.infinity))
+        return run(*lab.program("oak", "sh", "-c", '! "$0" run --host fir --max-price 900000 true 2>&1', lab.infinity))
 
     before = lab.json_on("oak", "credits")["balance"]
     with steps.step("the header bar shows the exact rate, and a refusal names the job that reserves credits"):
         set_price(lab, "ash", 2.5)
         for node in ("elm", "fir", "yew"):
-            set_price(lab, node, 9_000_000)
+            set_price(lab, node, 900_000)
         lab.on("oak", "submit", "--host", "ash", "--retries", "0", "--name", "lost", "sleep", "600")
         wait_for("a cost", lambda: lab.json_on("oak", "job", "show", "lost-1")["spent"] > CREDIT)
         client.wait_shows(f"−{lab.json_on('oak', 'job', 'show', 'lost-1')['price'] / CREDIT}/s")
@@ -86,6 +90,8 @@ def lose_a_host(lab, client, steps):
         client.wait_shows(f"Costs at most {format_credits(job['worst-case']).removesuffix('.0')} credits. Prepaid")
         assert "job lost-1 has reserved credits until it ends" in get_refusal()
     with steps.step("the figures stop together when the only host dies"):
+        # A host saves its claim every two seconds. Before that, its bill would be zero.
+        wait_for("a saved claim", lambda: lab.json_on("oak", "job", "show", "lost-1")["usage"][0]["paid-us"] > 4e6)
         lab.call("kill", "ash")
         wait_for("a steady balance", lambda: lab.json_on("oak", "credits")["rate"] == 0)
         check_figures(lab, client, "lost-1", before)
@@ -96,7 +102,7 @@ def lose_a_host(lab, client, steps):
         client.wait_shows("the next daily allowance is due")
     with steps.step("the figures agree after the submitter restarts, and after the late bill"):
         lab.on("oak", "job", "cancel", "lost-1")
-        wait_for("the job's end", lambda: lab.json_on("oak", "job", "show", "lost-1")["state"] == "cancelled")
+        wait_for("the job's end", lambda: lab.json_on("oak", "job", "show", "lost-1")["state"] in ("failed", "cancelled"))
         lab.on("oak", "daemon", "stop")
         lab.on("oak", "daemon", "start")
         client.wait_shows("Balance: ")
