@@ -137,7 +137,7 @@ static const Code codes[INF_N_CAUSES] = {
   = { "behind-earlier-jobs", 0, N_ ("earlier jobs get the next free cores") },
   [INF_CAUSE_ABOVE_MAX_COST] = { "above-max-cost", FREE_CREDITS | NEEDED_CREDITS | OTHER,
                                  N_ ("the hosts would cost up to {needed} credits, but the job's "
-                                     "maximum cost leaves {free}") },
+                                     "maximum cost leaves {free} for this attempt") },
   [INF_CAUSE_AWAITING_APPROVAL]
   = { "awaiting-approval", HOSTS, N_ ("the owner of {hosts} has not accepted the job yet"),
       N_ ("the owners of {hosts} have not accepted the job yet") },

@@ -172,7 +172,6 @@ format_time (const InfJobView *job, double fraction, gint64 now_unix)
 static char *
 format_prepayment (const InfJobView *job)
 {
-
   g_autofree char *amount = inf_ui_format_cost (MIN (job->worst_case, G_MAXINT64));
   g_autofree char *duration = inf_ui_format_duration ((gint64)MIN (job->prepaid_us, G_MAXINT64));
 

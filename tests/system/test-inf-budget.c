@@ -61,6 +61,21 @@ test_printed_price_binds (void)
   set_price ("elm", 1);
 }
 
+/* One attempt at the new price would fit into the maximum, but its retry would not. */
+static void
+test_retry_stays_affordable (void)
+{
+  grid_set_hosting (grid, "elm", FALSE);
+  g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "--slots", "all",
+                                      "--no-software", "/bin/true", NULL);
+  set_price ("elm", 3);
+  grid_set_hosting (grid, "elm", TRUE);
+  grid_await_cause (grid, job, "above-max-cost", "free", 7200 * CREDIT);
+  set_price ("elm", 2);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  set_price ("elm", 1);
+}
+
 static void
 test_waits_for_reserved_credits (void)
 {
@@ -122,7 +137,13 @@ test_saves_and_resumes (void)
   gint64 balance = grid_credits (grid, "oak", "balance");
   grid_must (grid, "oak", "credits", "grant", "oak", "1000000", NULL);
   grid_await_cause (grid, "poor-1", "too-few-credits", "free", balance + 1000000 * CREDIT);
-  grid_must (grid, "oak", "credits", "grant", "oak", "2000000", NULL);
+
+  /* Two daily allowances add the rest. */
+  for (guint i = 1; i <= grid->n_members; i++)
+    grid_restart_with_clocks (grid, grid_host (grid, i));
+  grid_await_peer_state (grid, "oak", "elm", "alive");
+  grid_await_cause (grid, "poor-1", "too-few-credits", "needed", 60 * 50000 * CREDIT);
+  grid_shift_clocks (grid, NULL, GRID_CLOCK_WALL, 2 * 24 * 3600);
   g_assert_cmpint (grid_wait (grid, "oak", "poor-1"), ==, 0);
   grid_poll_log (grid, "oak", "poor-1", "resumed");
   g_assert_cmpint (get_number ("poor-1", "attempt"), ==, 2);
@@ -134,6 +155,7 @@ add_tests (void)
   grid = grid_start (4);
   g_test_add_func ("/budget/long-script-starts", test_long_script_starts);
   g_test_add_func ("/budget/printed-price-binds", test_printed_price_binds);
+  g_test_add_func ("/budget/retry-stays-affordable", test_retry_stays_affordable);
   g_test_add_func ("/budget/waits-for-reserved-credits", test_waits_for_reserved_credits);
   g_test_add_func ("/budget/topped-up-after-restart", test_topped_up_after_restart);
   g_test_add_func ("/budget/saves-and-resumes", test_saves_and_resumes);

@@ -26,7 +26,6 @@ accrue (InfLeaseClient *self)
     .rate_ucredits
     = is_paying (self) && inf_lease_client_get_outage_us (self) == 0 ? terms->price_ucredits : 0,
     .limit_ucredits = self->signed_ucredits,
-
   };
 
   memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);

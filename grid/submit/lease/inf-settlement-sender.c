@@ -127,13 +127,13 @@ is_peer_alive (InfSettlementSender *self, const InfPeerId *peer_id)
 }
 
 /* Returns: (nullable): the host of @job, in any attempt, that granted the lease with @terms */
-static const InfJobHost *
+static InfJobHost *
 find_host (const InfJob *job, const InfLeaseTerms *terms)
 {
   for (guint i = 0; job && i < job->hosts->len + job->past_hosts->len; i++)
     {
-      const InfJobHost *host = i < job->hosts->len ? job->hosts->pdata[i]
-                                                   : job->past_hosts->pdata[i - job->hosts->len];
+      InfJobHost *host = i < job->hosts->len ? job->hosts->pdata[i]
+                                             : job->past_hosts->pdata[i - job->hosts->len];
 
       if (memcmp (host->lease_id, terms->lease_id, sizeof host->lease_id) == 0)
         return host;
@@ -150,17 +150,28 @@ get_job (InfSettlementSender *self, const InfLeaseTerms *terms)
   return self->jobs ? inf_job_queue_get (self->jobs, id, NULL) : NULL;
 }
 
-/* Replaces the job's estimate with the amount that was booked. */
+static gboolean
+is_bill_overdue (const InfLeaseTerms *terms)
+{
+  return terms->expires_unix_us < g_get_real_time () - INF_PAIR_BILL_TIMEOUT_US;
+}
+
+/* Replaces the job's estimate with the amount that was booked. If the host may still send a bill,
+ * its voucher continues to count toward the job's maximum cost. */
 static void
-record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guint64 paid_ucredits)
+record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guint64 paid_ucredits,
+                     gboolean may_bill)
 {
   g_autoptr (InfJob) job = get_job (self, terms);
-  const InfJobHost *host = find_host (job, terms);
+  InfJobHost *host = find_host (job, terms);
 
   if (!host)
     return;
   inf_job_remove_missing_bill (job, host);
-  inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
+  if (may_bill)
+    host->spent_ucredits = paid_ucredits;
+  else
+    inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
   inf_job_store_put (self->context->job_store, job, NULL);
   g_signal_emit_by_name (self->jobs, "job-changed", job);
 }
@@ -189,7 +200,7 @@ settle_without_bill (InfSettlementSender *self, const InfLeaseTerms *terms,
     }
   if (inf_ledger_settle_paid (self->context->ledger, terms->lease_id, paid_ucredits,
                               g_get_real_time (), &error))
-    record_late_payment (self, terms, paid_ucredits);
+    record_late_payment (self, terms, paid_ucredits, is_bill_overdue (terms));
   else
     g_warning ("cannot refund a prepayment: %s", error->message);
 }
@@ -243,7 +254,7 @@ on_abandoned_closed (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (inf_lease_client_close_finish (INF_LEASE_CLIENT (source), result, &paid_ucredits, &error))
     {
-      record_late_payment (self, terms, paid_ucredits);
+      record_late_payment (self, terms, paid_ucredits, FALSE);
       return;
     }
   /* The host has lost the lease. */
@@ -291,7 +302,7 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
       const InfLeaseTerms *terms = lease ? inf_lease_get_terms (lease) : NULL;
       if (!terms)
         continue;
-      if (terms->expires_unix_us < g_get_real_time () - INF_PAIR_BILL_TIMEOUT_US)
+      if (is_bill_overdue (terms))
         {
           if (self->last_call_end_us == 0)
             self->last_call_end_us = now_us + LAST_CALL_US;

@@ -308,8 +308,11 @@ limit_spending (InfPlanRequest *request, const InfJob *job)
 {
   request->has_budget = TRUE;
   request->budget_ucredits = inf_job_get_budget_ucredits (job);
+  /* Higher prices must not use up the maximum cost before the first retry. */
+  if (request->budget_ucredits == job->max_cost_ucredits && inf_job_has_retries_left (job))
+    request->budget_ucredits /= 2;
   /* Shorter attempts would spend the credits on starting and stopping. */
-  if (job->attempt > 1 && inf_job_pauses_for_credits (job))
+  if ((job->attempt > 1 || inf_job_get_silent_host (job)) && inf_job_pauses_for_credits (job))
     request->min_run_us = (gint64)job->spec->checkpoint_interval_us;
 }
 
