@@ -259,6 +259,9 @@ foreach name : ['chat', 'chat-faults', 'detached', 'queue', 'every-state', 'outa
     protocol: 'tap', env: test_env, timeout: 600, depends: system_depends, is_parallel: name != 'queue')
 endforeach
 
+test('grid-week', find_program('test-week.py'), args: meson.project_build_root(), suite: 'slow',
+  protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, grid_clock])
+
 test('grid-random-faults',
   executable('test-inf-random-faults', 'test-inf-random-faults.c', dependencies: grid_fixture_dep),
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: system_depends)
