@@ -125,7 +125,7 @@ class Week(Lab):
         listed = {view["id"]: view for node in self.online(SUBMITTERS) for view in self.query(node, "jobs --all")}
         views = {name: listed[job.id] for name, job in self.jobs.items() if job.submitter not in self.off}
         for name, view in views.items():
-            assert view["state"] != "failed", f"{name}: {view['reason']}"
+            assert view["state"] != "failed", f"{name}, attempt {view['attempt']}: {view['reason']}"
             assert view["spent"] <= self.jobs[name].max_cost, view
         return views
 
@@ -136,18 +136,19 @@ class Week(Lab):
 
     def await_steady(self, is_night):
         """Waits until nothing more can happen unless time passes."""
-        def is_steady(view, is_in_step):
+        def is_steady(name, view, is_in_step):
             code = view["cause"].get("code")
             if view["state"] == "queued":
                 return not is_night or code == "too-few-credits"
             if code == "host-silent":
-                return view["cause"]["host"] in self.off
+                # A submitter that was online gives up a dead host within seconds.
+                return view["cause"]["host"] in self.off and self.jobs[name].submitter == "ash"
             return view["state"] == "done" or (view["state"] == "running" and is_night and is_in_step)
 
         def list_unsteady():
             views, sleeps = self.views(), self.sleeps()
             return {name: (view["state"], view["reason"], view["progress-text"])
-                    for name, view in views.items() if not is_steady(view, name in sleeps)}
+                    for name, view in views.items() if not is_steady(name, view, name in sleeps)}
         await_none(list_unsteady)
 
     def work(self):
@@ -200,8 +201,8 @@ def every_job_finishes(week):
         if week.is_busy():
             week.work()
             if day == 1:
-                hosts = [host for _, (host, _) in sorted(week.sleeps().items()) if host != keeper]
-                week.unplug(hosts[0])
+                week.unplug(next(host for _, (host, _) in sorted(week.sleeps().items(), reverse=True)
+                                 if host != keeper))
             if day == 3:
                 week.submit("elm", "late", 12, 13)
             week.work()
