@@ -122,7 +122,7 @@ run_jobs (char **arguments, GError **error)
   if (!list)
     return INF_EXIT_FAILURE;
   status = inf_list_print (inf_job_columns, "id", list,
-                           opt_all     ? "No jobs have been submitted from this node."
+                           opt_all     ? "This node has no jobs."
                            : opt_state ? "No jobs are in that state."
                                        : "No active jobs. Use --all to include finished jobs.",
                            error);
@@ -600,6 +600,9 @@ const InfCommand inf_commands_jobs[] = {
   { .name = "job retry",
     .arguments = "JOB",
     .summary = "Resume a failed or cancelled job, or one with a silent host",
+    .details
+    = "The job starts from its last checkpoint, if it has one. It gets a new maximum cost at the "
+      "current prices, so this also starts a job that waits because a price has risen.",
     .examples = "infinity job retry melt-1",
     JOB_ARGUMENT,
     .run = run_retry },
@@ -644,6 +647,7 @@ const InfCommand inf_commands_jobs[] = {
   { .name = "job rm",
     .arguments = "[JOB…]",
     .summary = "Remove finished jobs and their logs, but keep their results",
+    .details = "A removed job cannot be retried, because its saved inputs are deleted.",
     .examples = "infinity job rm melt-1\n"
                 "infinity job rm --older-than 30d",
     .options = inf_older_than_options,

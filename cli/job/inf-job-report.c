@@ -404,8 +404,8 @@ inf_job_report_retry (const InfJobView *job)
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *worst_case = format_credits (job->worst_case);
 
-  inf_terminal_message ("Retrying job %s. It costs at most %s %s in total.", name, worst_case,
-                        inf_credits_get_unit (worst_case));
+  inf_terminal_message ("Retrying job %s. It costs at most %s %s in total, for all attempts.", name,
+                        worst_case, inf_credits_get_unit (worst_case));
 }
 
 static gboolean
@@ -462,12 +462,13 @@ print_prepayment (const InfPlanView *plan)
   g_autofree char *prepaid = inf_quantity_format_duration (plan->prepaid_us);
   g_autofree char *until = inf_quantity_format_time (g_get_real_time () + plan->prepaid_us);
 
-  inf_terminal_message ("Your credits cover %s, which is less than the time limit.\n"
-                        "The job is paid for %s (until %s if it starts now), and topped up while "
-                        "this node is online.\n"
-                        "If the credits run out, a job with checkpoint files waits for more, and "
-                        "any other job fails.",
-                        covered, prepaid, until);
+  inf_terminal_message (
+      "Your credits cover %s, which is less than the time limit, so half of them are reserved.\n"
+      "The job is paid for %s (until %s if it starts now), and topped up while "
+      "this node is online.\n"
+      "If the credits run out, a job with checkpoint files waits for more, and "
+      "any other job fails.",
+      covered, prepaid, until);
 }
 
 static void

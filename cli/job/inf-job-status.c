@@ -92,6 +92,8 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
   status->wait_reported_us = now_us;
   if (g_str_has_prefix (reason, "waiting "))
     return g_strdup_printf ("W%s.", reason + 1);
+  if (is_queued && inf_cause_is (job->cause, INF_CAUSE_TOO_FEW_CREDITS))
+    return g_strdup_printf ("Waiting for credits: %s.", reason);
   return g_strdup_printf ("Waiting%s: %s.", is_queued ? " for hosts" : "", reason);
 }
 

@@ -14,7 +14,8 @@ list_steps (InfJob *job, InfStepView steps[INF_JOB_N_STEPS])
   for (InfJobState i = 0; i < INF_JOB_N_STEPS; i++)
     {
       steps[i] = (InfStepView){ i, job->steps[i].began_unix_us, job->steps[i].ended_unix_us };
-      if (steps[i].begin_unix)
+      /* Later steps than the current one belong to an earlier attempt. */
+      if (steps[i].begin_unix && i <= job->state)
         g_ptr_array_add (list, &steps[i]);
     }
   return list;

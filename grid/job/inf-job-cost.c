@@ -245,7 +245,7 @@ inf_job_fund (InfJob *job, gint64 funded_us)
  * @available_ucredits: the credits that no job has reserved
  *
  * Replaces the running time that the job has used. If the balance has grown, the job again takes
- * half of it.
+ * half of it, or all that it needs if the balance covers that.
  *
  * Returns: the new funded time, or 0 if no top-up is due or possible
  */
@@ -265,7 +265,9 @@ inf_job_find_top_up_us (const InfJob *job, guint64 available_ucredits)
 
   /* The cost of each host is rounded up. */
   Wide spare_ms = (Wide)(available_ucredits - job->hosts->len) * 1000 / rate_ucredits;
-  gint64 affordable_us = funded_us + (gint64)MIN (spare_ms * 1000, (Wide)limit_us * 2);
+  gint64 affordable_us = funded_us + (gint64)MIN (spare_ms * 1000, (Wide)limit_us);
+  if (affordable_us >= limit_us)
+    return limit_us;
   gint64 ahead_us
       = MAX (job->top_up_us + inf_job_grace_us (served_us), (affordable_us - served_us) / 2);
   gint64 wanted_us = MIN (served_us + ahead_us, limit_us), new_us = MIN (wanted_us, affordable_us);

@@ -119,6 +119,9 @@ test_late_top_up_is_no_time_limit (void)
   job_fixture_init (&f, 2, 0, FALSE);
   f.is_underfunded = TRUE;
   job_fixture_advance (&f, INF_JOB_RUNNING);
+  ((InfJobHost *)f.job->hosts->pdata[0])->served_us = 1;
+  g_assert_cmpint (inf_job_find_top_up_us (f.job, 3600 * inf_job_get_price_ucredits (f.job)), ==,
+                   G_TIME_SPAN_HOUR);
   job_fixture_send (&f, (InfJobEvent){ INF_JOB_EVENT_TOPPED_UP, .limit_us = G_TIME_SPAN_HOUR });
   job_fixture_send (
       &f, (InfJobEvent){ INF_JOB_EVENT_PAID_TIME_OVER, .limit_us = G_TIME_SPAN_HOUR / 2 });
