@@ -201,8 +201,8 @@ def every_job_finishes(week):
         if week.is_busy():
             week.work()
             if day == 1:
-                week.unplug(next(host for _, (host, _) in sorted(week.sleeps().items(), reverse=True)
-                                 if host != keeper))
+                busy = [host for view in week.views().values() if view["state"] == "running" for host in view["hosts"]]
+                week.unplug(next(host for host in busy if host != keeper))
             if day == 3:
                 week.submit("elm", "late", 12, 13)
             week.work()
