@@ -36,7 +36,7 @@ start_job (const char *time_limit)
   paid_before = grid_credits (grid, "oak", "paid");
   submitted_us = g_get_monotonic_time ();
   char *job = grid_submit (grid, "oak", "--host", "elm,ash", "--time-limit", time_limit, "--to",
-                           "/tmp/out", "--force", "/bin/sh", "-c", script, NULL);
+                           "/tmp/out", "--force", "--no-requeue", "/bin/sh", "-c", script, NULL);
   grid_await_waiting (grid, job, 1);
   grid_poll (has_voucher, (gpointer) "elm", GRID_TIMEOUT_MS, "elm is paid");
   grid_poll (has_voucher, (gpointer) "ash", GRID_TIMEOUT_MS, "ash is paid");
