@@ -143,8 +143,8 @@ test_peer_show (Fixture *fixture, gconstpointer data)
   run = inf_cli_run (fixture->dir, "peers", "show", "oak", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "GetPeer oak"));
-  inf_cli_assert_contains (run->out->str, "Node ID:             aaaaaaaaaaaaaaaaaaaa\n");
-  inf_cli_assert_contains (run->out->str, "Neighbors:           elm\\x1b[2J (0.4 ms, 1.5% lost)\n");
+  inf_cli_assert_contains (run->out->str, "Node ID:           aaaaaaaaaaaaaaaaaaaa\n");
+  inf_cli_assert_contains (run->out->str, "Neighbors:         elm\\x1b[2J (0.4 ms, 1.5% lost)\n");
 }
 
 static void
