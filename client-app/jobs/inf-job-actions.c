@@ -3,6 +3,7 @@
 #include "client-app/jobs/inf-extend-dialog.h"
 #include "client-app/submit/inf-submit-call.h"
 #include "libinfinity/inf-reply.h"
+#include "views/inf-result-view.h"
 #include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
@@ -61,11 +62,39 @@ on_called (GObject *proxy, GAsyncResult *result, gpointer user_data)
   g_clear_pointer (&reply, g_variant_unref);
 }
 
+typedef struct
+{
+  InfJobActions *actions;
+  InfJobItem *job;
+} Removal;
+
+/* A job has one more result for each time that the user retried it. */
+static void
+remove_earlier_results (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Removal *removal = user_data;
+  g_autoptr (InfJobActions) self = removal->actions;
+  g_autoptr (InfJobItem) job = removal->job;
+  g_autoptr (GVariant) reply = finish_call (self, proxy, result);
+  g_autoptr (GVariant) list = reply ? g_variant_get_child_value (reply, 0) : NULL;
+  g_autoptr (GPtrArray) results
+      = list ? inf_record_list_from_variant (&inf_result_view_type, list, NULL) : NULL;
+
+  for (guint i = 0; results && i < results->len; i++)
+    {
+      const InfResultView *view = results->pdata[i];
+
+      if (g_str_equal (view->job, job->view.id) && !g_str_equal (view->name, job->view.name))
+        call (self, proxy, "Remove", view->name, on_called);
+    }
+}
+
 static void
 on_response (InfJobActions *self, const char *response, GObject *dialog)
 {
   InfJobItem *job = g_object_get_data (dialog, "job");
   InfDBusJobs1 *jobs = inf_service_get_jobs (get_service (self));
+  InfDBusResults1 *results = inf_service_get_results (get_service (self));
   gboolean removes_all = g_str_equal (response, "remove-all");
 
   if (g_str_equal (response, "cancel-job"))
@@ -74,8 +103,14 @@ on_response (InfJobActions *self, const char *response, GObject *dialog)
     call (self, jobs, "Retry", job->view.id, on_called);
   if ((removes_all || g_str_equal (response, "remove-job")) && !job->is_removed)
     call (self, jobs, "Remove", job->view.id, on_called);
-  if (removes_all)
-    call (self, inf_service_get_results (get_service (self)), "Remove", job->view.name, on_called);
+  if (removes_all && results)
+    {
+      Removal removal = { g_object_ref (self), g_object_ref (job) };
+
+      call (self, results, "Remove", job->view.name, on_called);
+      inf_dbus_results1_call_list (results, inf_client_model_get_cancellable (self->model),
+                                   remove_earlier_results, g_memdup2 (&removal, sizeof removal));
+    }
 }
 
 static AdwMessageDialog *

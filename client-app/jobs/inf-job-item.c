@@ -225,6 +225,8 @@ update_nodes (InfJobItem *self)
 
       node->is_active = self->is_active;
       node->is_lost = g_strcmp0 (node->view.name, inf_job_item_get_lost_host (self)) == 0;
+      node->is_silent = inf_cause_is (self->view.cause, INF_CAUSE_HOST_SILENT)
+                        && g_strcmp0 (node->view.name, self->view.cause->host) == 0;
       inf_item_update (node, NULL);
     }
 }

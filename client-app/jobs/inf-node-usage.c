@@ -43,10 +43,10 @@ derive (gpointer item)
   self->price_label = inf_ui_format_price (usage->price);
   self->cost_label = inf_ui_format_balance (MIN (usage->spent, G_MAXINT64));
   /* The node's dot is green while the node reports measurements. */
-  self->css_classes = g_strsplit (self->is_lost    ? "error"
-                                  : usage->is_idle ? "warning"
-                                  : is_live        ? "success"
-                                                   : "dim-label",
+  self->css_classes = g_strsplit (self->is_lost                       ? "error"
+                                  : usage->is_idle || self->is_silent ? "warning"
+                                  : is_live                           ? "success"
+                                                                      : "dim-label",
                                   " ", -1);
 }
 

@@ -23,6 +23,7 @@ struct _InfNodeUsage
 
   gboolean is_active; /* copied from the job */
   gboolean is_lost;   /* likewise */
+  gboolean is_silent; /* likewise */
   double capacity;
   char *processor_label;
   char *memory_label;
