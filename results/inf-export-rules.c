@@ -166,9 +166,10 @@ inf_export_decide (const InfExportFacts *facts)
   gboolean is_appendable = facts->extends_input && facts->local_extends_input && !is_program
                            && !facts->is_executable && facts->local != INF_LOCAL_SENT
                            && !facts->local_is_superseded
+                           && (facts->was_appended || !facts->local_has_stale_part)
                            && !inf_job_patterns_match (manifest->checkpoint_patterns, path);
-  gboolean has_new_part
-      = is_appendable && !facts->was_appended && facts->size_bytes > input->object.size_bytes;
+  gboolean has_new_part = is_appendable && !facts->was_appended
+                          && facts->size_bytes > input->object.size_bytes + facts->delivered_bytes;
   gboolean may_execute
       = is_named || (facts->local == INF_LOCAL_NOTHING && !facts->is_in_search_path);
   InfExportDecision write = {

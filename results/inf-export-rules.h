@@ -50,7 +50,9 @@ typedef struct
   char local_magic[4];
   gboolean local_is_executable;
   gboolean local_extends_input;
-  gboolean local_is_superseded; /* it is the job's own output from before a retry, unchanged */
+  gboolean local_is_superseded;  /* it is the job's own output from before a retry, unchanged */
+  gboolean local_has_stale_part; /* it may have lines from before a retry that the output lacks */
+  guint64 delivered_bytes;       /* how much of the job's part it received before a retry */
 } InfExportFacts;
 
 typedef enum

@@ -198,6 +198,7 @@ static const InfField manifest_fields[] = {
   { "job", INF_STRING (Manifest, job_id) },
   { "name", INF_STRING (Manifest, job_name) },
   { "attempt", INF_UINT32 (Manifest, attempt), .flags = INF_FIELD_OPTIONAL },
+  { "earlier-results", INF_UINT32 (Manifest, n_earlier_results), .flags = INF_FIELD_OPTIONAL },
   { "state", INF_STRING (Manifest, state) },
   { "reason", INF_STRING (Manifest, reason), .flags = INF_FIELD_NULLABLE },
   { "summary", INF_STRING (Manifest, summary), .flags = INF_FIELD_NULLABLE },

@@ -59,6 +59,7 @@ typedef struct
  * @format: the version of manifest.json
  * @job_name: also the name of the result's folder
  * @attempt: the number of the attempt that ended the job
+ * @n_earlier_results: how many results the job had saved before the user retried it
  * @state: the final state: "done", "failed" or "cancelled"
  * @reason: (nullable): why the job failed or was cancelled
  * @summary: (nullable): the summary that the program reported
@@ -95,6 +96,7 @@ typedef struct
   char *job_id;
   char *job_name;
   guint attempt;
+  guint n_earlier_results;
   char *state;
   char *reason;
   char *summary;

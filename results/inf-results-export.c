@@ -41,7 +41,8 @@ typedef struct
 typedef struct
 {
   const InfResultManifest *manifest;
-  GPtrArray *superseded; /* the manifests of the job's earlier results */
+  GPtrArray *superseded;          /* the manifests of the job's earlier results */
+  GPtrArray *superseded_journals; /* in the same order */
   int from_fd;
   int to_fd;
   gboolean is_new; /* this export created the destination directory */
@@ -105,6 +106,32 @@ is_superseded (Export *export, const Item *item, InfCopy *copy)
   return FALSE;
 }
 
+/* Finds out what the job appended to the local file @fd before it was retried. */
+static void
+find_delivered_part (Export *export, Item *item, int fd)
+{
+  InfExportFacts *facts = &item->facts;
+  guint64 end_bytes = item->input->object.size_bytes;
+  inf_autofd int output_fd = inf_result_file_open (export->from_fd, item->result_path, NULL);
+
+  /* The journal of a removed result is gone too. */
+  facts->local_has_stale_part = export->superseded->len < export->manifest->n_earlier_results;
+  for (guint i = 0; i < export->superseded->len; i++)
+    {
+      const InfResultManifestOutput *earlier
+          = inf_result_manifest_find_output (export->superseded->pdata[i], item->result_path);
+
+      if (!inf_append_journal_has (export->superseded_journals->pdata[i], export->real_directory,
+                                   facts->path, fd))
+        continue;
+      if (earlier && inf_result_file_extends (output_fd, &earlier->entry.object))
+        end_bytes = MAX (end_bytes, earlier->entry.object.size_bytes);
+      else
+        facts->local_has_stale_part = TRUE;
+    }
+  facts->delivered_bytes = end_bytes - item->input->object.size_bytes;
+}
+
 /* Examines the destination of @item, and decides what to do. */
 static void
 decide (Export *export, Item *item, InfCopy *copy)
@@ -133,6 +160,8 @@ decide (Export *export, Item *item, InfCopy *copy)
   facts->was_appended
       = facts->local_extends_input
         && inf_append_journal_has (export->journal, export->real_directory, facts->path, fd);
+  if (facts->local_extends_input)
+    find_delivered_part (export, item, fd);
   item->decision = inf_export_decide (facts);
   item->output.entry.mode = item->decision.is_executable ? 0111 : 0;
 }
@@ -277,8 +306,9 @@ stage_appended (Export *export, const Item *item, int staging_fd, GError **error
   inf_autofd int local_fd = output_fd >= 0 ? inf_result_file_open (export->to_fd, path, error) : -1;
 
   return local_fd >= 0
-         && inf_result_file_concatenate (local_fd, output_fd, item->input->object.size_bytes,
-                                         staging_fd, path, error);
+         && inf_result_file_concatenate (
+             local_fd, output_fd, item->input->object.size_bytes + item->facts.delivered_bytes,
+             staging_fd, path, error);
 }
 
 /* Brings the decision and the staged file up to date. Returns whether @item is in the journal. */
@@ -701,21 +731,48 @@ run_export (Export *export, GError **error)
   return TRUE;
 }
 
+/* Returns: the descriptor of the result's folder, which holds its lock, or -1 */
+static int
+lock_result (InfResults *results, const char *name, InfCopy *copy, GError **error)
+{
+  int fd = inf_results_open_folder (results, name, error);
+
+  if (fd >= 0 && !lock_directory (fd, RESULT_LOCK_TIMEOUT_US, copy))
+    {
+      if (inf_copy_advance (copy, 0, error))
+        inf_error_set (error, INF_ERROR_FAILED, "another copy of '%s' is in progress", name);
+      inf_fd_clear (&fd);
+    }
+  return fd;
+}
+
+static gboolean
+open_superseded_journals (Export *export, InfResults *results, GError **error)
+{
+  for (guint i = 0; i < export->superseded->len; i++)
+    {
+      const InfResultManifest *earlier = export->superseded->pdata[i];
+      g_autofree char *folder = inf_results_get_path (results, earlier->job_name);
+      inf_autofd int fd = lock_result (results, earlier->job_name, export->copy, error);
+      InfAppendJournal *journal
+          = fd >= 0 ? inf_append_journal_open (folder, export->staging_name, error) : NULL;
+
+      if (!journal)
+        return FALSE;
+      g_ptr_array_add (export->superseded_journals, journal);
+    }
+  return TRUE;
+}
+
 static InfExportReport *
 export_result (InfResults *results, const char *name, const InfResultManifest *manifest,
                const char *const *outputs, const char *to_dir, gboolean force, InfCopy *copy,
                GError **error)
 {
-  inf_autofd int from_fd = inf_results_open_folder (results, name, error);
+  inf_autofd int from_fd = lock_result (results, name, copy, error);
 
   if (from_fd < 0)
     return NULL;
-  if (!lock_directory (from_fd, RESULT_LOCK_TIMEOUT_US, copy))
-    {
-      if (inf_copy_advance (copy, 0, error))
-        inf_error_set (error, INF_ERROR_FAILED, "another copy of '%s' is in progress", name);
-      return NULL;
-    }
   g_autofree char *folder = inf_results_get_path (results, name);
   g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
   g_autofree char *staging_name
@@ -725,8 +782,10 @@ export_result (InfResults *results, const char *name, const InfResultManifest *m
   g_autoptr (GPtrArray) search_path = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GHashTable) created = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   g_autoptr (GPtrArray) superseded = inf_results_load_superseded (results, manifest);
+  g_autoptr (GPtrArray) journals = inf_record_list_new ();
   Export export = { .manifest = manifest,
                     .superseded = superseded,
+                    .superseded_journals = journals,
                     .from_fd = from_fd,
                     .to_fd = -1,
                     .force = force,
@@ -737,7 +796,8 @@ export_result (InfResults *results, const char *name, const InfResultManifest *m
                     .search_path = search_path,
                     .created = created,
                     .journal = journal };
-  gboolean ok = journal && run_export (&export, error);
+  gboolean ok = journal && open_superseded_journals (&export, results, error)
+                && run_export (&export, error);
 
   report->job_id = g_strdup (manifest->job_id);
   inf_fd_clear (&export.to_fd);

@@ -402,7 +402,7 @@ inf_results_load_superseded (InfResults *results, const InfResultManifest *manif
 {
   GPtrArray *found = inf_record_list_new ();
   g_autofree char *prefix = g_strconcat (manifest->job_name, SUPERSEDED_INFIX, NULL);
-  g_auto (GStrv) names = manifest->attempt > 1 ? inf_results_list (results, NULL) : NULL;
+  g_auto (GStrv) names = manifest->n_earlier_results > 0 ? inf_results_list (results, NULL) : NULL;
 
   for (char **name = names; name && *name; name++)
     {

@@ -368,6 +368,7 @@ describe_job (InfJob *job)
   inf_set_strv (&manifest->log_patterns, inf_job_spec_list_log_patterns (spec));
   inf_set_strv (&manifest->search_path, list_search_path (spec));
   manifest->attempt = job->attempt;
+  manifest->n_earlier_results = job->n_earlier_results;
   manifest->nodes = job->hosts->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = job->submitted_unix_us;

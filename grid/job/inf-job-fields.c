@@ -98,6 +98,7 @@ static const InfField fields[] = {
   { "checkpoint-unix", INF_INT64 (InfJob, checkpoint_unix_us) },
   { "kept-us", INF_INT64 (InfJob, kept_us), .max = INF_JOB_SPEC_MAX_TIME_US },
   { "failures", INF_UINT32 (InfJob, n_failures) },
+  { "earlier-results", INF_UINT32 (InfJob, n_earlier_results) },
   { "software-retries", INF_UINT32 (InfJob, n_software_retries) },
   { "missing", INF_STRV (InfJob, missing) },
   { "added", INF_STRV (InfJob, added) },

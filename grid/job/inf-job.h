@@ -140,6 +140,7 @@ typedef struct _InfJob
   /*< private >*/
   gboolean avoids_submitter; /* it fitted on other nodes when it was submitted */
   guint refusals;
+  guint n_earlier_results;  /* those saved before the user retried the job */
   guint n_failures;         /* the retries used since the last newer checkpoint */
   gint64 queue_deadline_us; /* monotonic; 0 until this attempt is queued; not saved */
   GPtrArray *decliners;     /* the excluded hosts whose owners declined the job; not saved */

@@ -92,6 +92,18 @@ test_silent_host_without_free_hosts (void)
   grid_await_peer_state (grid, "oak", "ash", "alive");
   assert_waits_after ("third-1", 0);
   assert_waits_after ("third-1", 16);
+
+  /* A submitter that reaches nobody must assume that it is offline itself. */
+  g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
+  grid_restart_with_clocks (grid, "oak");
+  grid_set_hosting (grid, "oak", TRUE);
+  grid_assert_prints (grid, "await 'infinity jobs | grep -q \"not seen\"'", "");
+  assert_waits_after ("third-1", 16);
+  grid_set_hosting (grid, "oak", FALSE);
+  g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
+  grid_await_peer_state (grid, "oak", "ash", "alive");
+  assert_waits_after ("third-1", 0);
+  assert_waits_after ("third-1", 16);
   grid_set_hosting (grid, "ash", TRUE);
   assert_finishes_once ("third-1");
 }
@@ -122,6 +134,23 @@ test_ended_jobs (void)
                       "infinity results -q | grep count\n"
                       "find $INFINITY_HOME -path '*attempt1/replaced-inputs/notes' -exec cat {} +",
                       "count-1\ncount-1.attempt2\ncount-1.attempt1\nmine\n");
+}
+
+static void
+test_rows_are_appended_once (void)
+{
+  write_counter ("[ $n = 2 ]");
+  grid_assert_prints (
+      grid,
+      "fail() { rm -f state; echo mine >notes\n"
+      "  infinity run -q --name \"$@\" ./count; echo other >>notes; }\n"
+      "retry() { infinity job retry $1; infinity job wait $1; echo; cat notes*; }\n"
+      "fail kept --requeue; retry kept-1\n"
+      "fail clean --checkpoint-files state; retry clean-1; rm notes.*\n"
+      "fail gone --requeue; infinity results rm gone-1; retry gone-1; rm notes.* state",
+      "*\nmine\n1\nother\n2\nstep"
+      "*\nmine\n1\nother\nmine\n2\nstep"
+      "*\nmine\n1\nother\nmine\n1\n2\n");
 }
 
 static void
@@ -158,6 +187,7 @@ add_tests (void)
   grid_await_peers (grid);
   g_test_add_func ("/resume/silent-host-of-two-nodes", test_silent_host_of_two_nodes);
   g_test_add_func ("/resume/ended-jobs", test_ended_jobs);
+  g_test_add_func ("/resume/rows-are-appended-once", test_rows_are_appended_once);
   g_test_add_func ("/resume/time-limit-starts-again", test_time_limit_starts_again);
   g_test_add_func ("/resume/stdin-is-refused", test_stdin_is_refused);
   g_test_add_func ("/resume/silent-host-without-retries", test_silent_host_without_retries);
