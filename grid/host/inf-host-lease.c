@@ -87,6 +87,14 @@ on_part_failed (InfHostLease *self, const char *reason)
 }
 
 static void
+on_sandbox_ended (InfHostLease *self, const char *reason, gboolean is_over_limit)
+{
+  const InfHostFault fault = { .is_over_limit = is_over_limit };
+
+  handle (self, (InfLeaseEvent){ INF_LEASE_ON_END, reason, .fault = &fault });
+}
+
+static void
 on_ended_elsewhere (const InfHostFault *fault, gpointer user_data)
 {
   InfHostLease *self = user_data;
@@ -112,8 +120,9 @@ on_ended_elsewhere (const InfHostFault *fault, gpointer user_data)
 static void
 stop_heartbeat (InfHostLease *self)
 {
-  const InfHostFault own = { inf_lease_files_get_prepare (self->parts.files)->own_index,
-                             .reason = self->machine.end_reason };
+  const InfHostFault own
+      = { inf_lease_files_get_prepare (self->parts.files)->own_index,
+          .reason = self->machine.end_reason, .is_over_limit = self->machine.fault.is_over_limit };
 
   inf_lease_heartbeat_stop (self->parts.heartbeat, self->machine.fault.host_index
                                                        ? &self->machine.fault
@@ -157,7 +166,7 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
   parts->collector = inf_lease_collector_new (context, lease, parts->files);
   parts->heartbeat
       = inf_lease_heartbeat_new (context, lease, parts->files, on_ended_elsewhere, self);
-  g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_part_failed), self,
+  g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_sandbox_ended), self,
                            G_CONNECT_SWAPPED);
   self->submitter = *inf_endpoint_get_peer_id (submitter);
   self->submitter_name = g_strdup (submitter_name);
@@ -241,7 +250,8 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
     .storage = INF_LEASE_SAVED,
     .retention = saved->is_over_disk_limit ? INF_LEASE_RETAIN_BRIEFLY : INF_LEASE_RETAIN_FULLY,
     .end_reason = g_strdup (saved->end_reason),
-    .fault = { saved->fault.host_index, saved->fault.is_lost, g_strdup (saved->fault.reason) },
+    .fault = { saved->fault.host_index, saved->fault.is_lost, g_strdup (saved->fault.reason),
+               saved->fault.is_over_limit },
   };
   inf_lease_files_restore (self->parts.files, path, saved->prepare);
   inf_lease_spool_restore (self->parts.spool, path);
@@ -688,9 +698,12 @@ inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
 {
   g_autofree char *limit = g_format_size_full (limit_bytes, G_FORMAT_SIZE_IEC_UNITS);
   g_autofree char *reason = g_strdup_printf ("exceeded the host's disk limit of %s", limit);
+  /* A job that only lacks the space of other jobs is worth a retry. */
+  const InfHostFault fault
+      = { .is_over_limit = inf_host_lease_get_disk_bytes (lease) > limit_bytes };
 
   lease->is_preemptible |= lease->machine.phase == INF_LEASE_PHASE_STOPPED;
-  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_OVER_DISK_LIMIT, reason });
+  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_OVER_DISK_LIMIT, reason, .fault = &fault });
 }
 
 gboolean

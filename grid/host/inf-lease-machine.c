@@ -134,7 +134,8 @@ set_reason (InfLeaseMachine *self, const char *reason, const InfHostFault *fault
     return;
   self->end_reason = g_strdup (reason);
   if (fault)
-    self->fault = (InfHostFault){ fault->host_index, fault->is_lost, g_strdup (fault->reason) };
+    self->fault = (InfHostFault){ fault->host_index, fault->is_lost, g_strdup (fault->reason),
+                                  fault->is_over_limit };
 }
 
 static InfLeaseActions
@@ -295,7 +296,8 @@ inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *reading
       return begin_stopping (self, NULL);
     case INF_LEASE_ON_OVER_DISK_LIMIT:
       self->retention = MAX (self->retention, INF_LEASE_RETAIN_BRIEFLY);
-      return begin_stopping (self, event->reason);
+      set_reason (self, event->reason, event->fault);
+      return begin_stopping (self, NULL);
     case INF_LEASE_ON_DISCARD:
       self->retention = INF_LEASE_RETAIN_NOTHING;
       return begin_stopping (self, event->reason);

@@ -91,7 +91,7 @@ typedef enum
   INF_LEASE_ON_EXIT,
   INF_LEASE_ON_FIRST_HOST_EXIT,
   INF_LEASE_ON_END,             /* with a reason unless the end is normal, and perhaps a fault */
-  INF_LEASE_ON_OVER_DISK_LIMIT, /* with a reason */
+  INF_LEASE_ON_OVER_DISK_LIMIT, /* with a reason, and perhaps a fault */
   INF_LEASE_ON_DISCARD,         /* with a reason */
   INF_LEASE_ON_SANDBOX_STOPPED,
   INF_LEASE_ON_SPOOL_FINISHED,

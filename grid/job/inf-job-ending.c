@@ -409,7 +409,7 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
 /* Reports the loss of @host as the reason why the job failed. Used when the host is lost after
  * the program has ended. */
 static void
-blame (InfJobTransition *transition, InfJobHost *host, InfCause cause)
+blame (InfJobTransition *transition, InfJobHost *host, InfCause cause, gboolean is_final)
 {
   InfJob *job = transition->job;
 
@@ -422,7 +422,7 @@ blame (InfJobTransition *transition, InfJobHost *host, InfCause cause)
     }
   else if (job->run.outcome != INF_JOB_OUTCOME_DONE || job->state != INF_JOB_COLLECTING)
     return;
-  job->run.outcome = outcome_of_failure (job, host);
+  job->run.outcome = is_final ? INF_JOB_OUTCOME_FAILED : outcome_of_failure (job, host);
   inf_job_set_cause (job, INF_ERROR_JOB_FAILED, &cause);
 }
 
@@ -435,7 +435,7 @@ collect_failed (InfJobTransition *transition, InfJobHost *host, InfError code, c
 
   host->in_state.reply = INF_JOB_REPLY_RECEIVED;
   if (is_contact_lost (code))
-    blame (transition, host, cause);
+    blame (transition, host, cause, FALSE);
   else if (job->run.outcome == INF_JOB_OUTCOME_DONE)
     {
       job->run.outcome = is_host_fault ? outcome_of_failure (job, host) : INF_JOB_OUTCOME_FAILED;
@@ -468,7 +468,8 @@ lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJob
   if (transition->job->in_state.phase == INF_JOB_PHASE_STOPPING)
     return;
   if (!was_collected || transition->job->run.has_failed_exit)
-    blame (transition, host, inf_job_describe_loss (transition->job, host, loss));
+    blame (transition, host, inf_job_describe_loss (transition->job, host, loss),
+           loss->is_over_limit);
   settle_when_collected (transition);
 }
 
@@ -523,7 +524,7 @@ static void
 lost_in_settling (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
 {
   inf_job_host_note_loss (host, loss->kind);
-  blame (transition, host, inf_job_describe_loss (transition->job, host, loss));
+  blame (transition, host, inf_job_describe_loss (transition->job, host, loss), FALSE);
   if (loss->kind == INF_JOB_LOSS_DEAD && host->lease == INF_JOB_LEASE_CLOSING)
     abandon (transition, host);
 }

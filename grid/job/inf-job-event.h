@@ -139,8 +139,9 @@ typedef enum
 typedef struct
 {
   InfJobLossKind kind;
-  const char *detail; /* the host's reason, or how the loss was detected */
-  gboolean is_unpaid; /* no voucher has reached the host for the lease's whole grace period */
+  const char *detail;     /* the host's reason, or how the loss was detected */
+  gboolean is_unpaid;     /* no voucher has reached the host for the lease's whole grace period */
+  gboolean is_over_limit; /* see #InfHostFault; a retry would only fail again */
 } InfJobLoss;
 
 typedef struct

@@ -198,7 +198,10 @@ host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *los
     return;
   const InfCause cause = inf_job_describe_loss (transition->job, host, loss);
   inf_job_host_note_loss (host, loss->kind);
-  inf_job_transition_fail (transition, host, INF_ERROR_JOB_FAILED, &cause);
+  if (loss->is_over_limit)
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_JOB_FAILED, &cause);
+  else
+    inf_job_transition_fail (transition, host, INF_ERROR_JOB_FAILED, &cause);
 }
 
 /* Returns whether an event of @type replies to the action that @state is waiting for. */

@@ -47,6 +47,7 @@ const InfRecordType inf_lease_pay_type
 static const InfField fault_fields[] = {
   { "host-index", INF_UINT32 (InfHostFault, host_index) },
   { "lost", INF_BOOLEAN (InfHostFault, is_lost) },
+  { "over-limit", INF_BOOLEAN (InfHostFault, is_over_limit) },
   { "reason", INF_STRING (InfHostFault, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
 };
@@ -91,6 +92,7 @@ const InfRecordType inf_lease_stop_type
 
 static const InfField stopped_fields[] = {
   { "bill", INF_BYTES (InfLeaseStopped, bill), .flags = INF_FIELD_NULLABLE },
+  { "over-limit", INF_BOOLEAN (InfLeaseStopped, is_over_limit) },
   { "reason", INF_STRING (InfLeaseStopped, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
 };

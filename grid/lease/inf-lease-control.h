@@ -67,6 +67,7 @@ typedef struct
  * InfLeaseStopped:
  * @bill: (nullable): the signed bill; %NULL if the host never received a payment
  * @reason: (nullable): why the host ended the lease; %NULL if the submitter ended it
+ * @is_over_limit: see #InfHostFault
  *
  * The reply to `lease.stop`.
  */
@@ -74,6 +75,7 @@ typedef struct
 {
   GBytes *bill;
   char *reason;
+  gboolean is_over_limit;
 } InfLeaseStopped;
 
 /**
@@ -151,6 +153,8 @@ typedef struct
  * @host_index: the host's index in the job's network; 0 if no host has failed
  * @is_lost: whether it became unreachable; otherwise it ended the job
  * @reason: (nullable): why it ended the job
+ * @is_over_limit: the job used too much memory or disk space there, or too many processes. Without
+ *   @host_index, this describes the sender
  *
  * The failure of one of a job's hosts.
  */
@@ -159,6 +163,7 @@ typedef struct
   guint host_index;
   gboolean is_lost;
   char *reason;
+  gboolean is_over_limit;
 } InfHostFault;
 
 /* The request and the reply of `lease.heartbeat`: whether the job has ended on the sender. */

@@ -48,6 +48,7 @@ const InfRecordType inf_sandbox_reply_type
 static const InfField failure_fields[] = {
   { "reason", INF_STRING (InfSandboxFailure, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED },
+  { "over-limit", INF_BOOLEAN (InfSandboxFailure, is_over_limit) },
 };
 const InfRecordType inf_sandbox_failure_type
     = { "sandbox failure", INF_FIELDS (InfSandboxFailure, failure_fields) };

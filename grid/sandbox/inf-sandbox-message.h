@@ -41,6 +41,7 @@ typedef struct
 typedef struct
 {
   const char *reason; /* why the sandbox is ending */
+  gboolean is_over_limit;
 } InfSandboxFailure;
 
 typedef struct

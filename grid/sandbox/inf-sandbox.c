@@ -49,7 +49,8 @@ struct _InfSandbox
   GTask *start;
   GPtrArray *terminating; /* GTasks waiting for the job to exit after SIGTERM */
   GTask *stop;
-  char *reason;                   /* why the sandbox ended by itself */
+  char *reason; /* why the sandbox ended by itself */
+  gboolean is_over_limit;
   InfSandboxDiscarded *discarded; /* nullable */
 
   InfSandboxConnectFunc connect_func;
@@ -163,6 +164,13 @@ gboolean
 inf_sandbox_is_running (InfSandbox *self)
 {
   return self->state == STATE_RUNNING;
+}
+
+/* Returns whether the sandbox ended because the job exceeded its memory or process limit. */
+gboolean
+inf_sandbox_is_over_limit (InfSandbox *self)
+{
+  return self->is_over_limit;
 }
 
 /**
@@ -308,7 +316,12 @@ handle_message (InfSandbox *self, InfSocketMessage *message)
   else if (message->type == &inf_sandbox_terminated_type)
     complete_terminating (self);
   else if (message->type == &inf_sandbox_failure_type)
-    set_reason (self, ((InfSandboxFailure *)message->record)->reason);
+    {
+      const InfSandboxFailure *failure = message->record;
+
+      self->is_over_limit |= failure->is_over_limit;
+      set_reason (self, failure->reason);
+    }
   else if (message->type == &inf_sandbox_discarded_type)
     {
       inf_record_unref (self->discarded);

@@ -44,6 +44,7 @@ InfSandbox *inf_sandbox_new (InfSandboxConfig *config);
 
 guint inf_sandbox_get_index (InfSandbox *sandbox);
 gboolean inf_sandbox_is_running (InfSandbox *sandbox);
+gboolean inf_sandbox_is_over_limit (InfSandbox *sandbox);
 gint64 inf_sandbox_get_pid (InfSandbox *sandbox);
 const char *const *inf_sandbox_get_discarded (InfSandbox *sandbox);
 void inf_sandbox_set_connect_func (InfSandbox *sandbox, InfSandboxConnectFunc func,

@@ -148,12 +148,21 @@ test_stopped_job_does_not_return_at_once (void)
 }
 
 static void
+test_memory_limit_is_final (void)
+{
+  submit ("hog", "--memory 200M", COUNT "tail /dev/zero");
+  grid_refused (grid, 125, "over its memory limit", "oak", "job", "wait", "hog-1", NULL);
+  g_assert_cmpint (get_number ("hog-1", "attempt"), ==, 1);
+}
+
+static void
 add_tests (void)
 {
   grid = grid_start (2);
   grid_set_hosting (grid, "oak", FALSE);
   g_test_add_func ("/requeue/default", test_default_retry_starts_clean);
   g_test_add_func ("/requeue/never", test_no_requeue);
+  g_test_add_func ("/requeue/memory-limit", test_memory_limit_is_final);
   g_test_add_func ("/requeue/keeps-files", test_requeue_keeps_files);
   g_test_add_func ("/requeue/newer-checkpoint", test_newer_checkpoint_resets_the_count);
   g_test_add_func ("/requeue/kept-time", test_time_limit_counts_kept_time);

@@ -50,7 +50,7 @@ inf_lease_sandbox_class_init (InfLeaseSandboxClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_sandbox_finalize;
   g_signal_new ("ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_NONE, 1, G_TYPE_STRING);
+                G_TYPE_NONE, 2, G_TYPE_STRING, G_TYPE_BOOLEAN);
 }
 
 static void
@@ -165,7 +165,7 @@ static void
 on_sandbox_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
 {
   if (reason)
-    g_signal_emit_by_name (user_data, "ended", reason);
+    g_signal_emit_by_name (user_data, "ended", reason, inf_sandbox_is_over_limit (sandbox));
 }
 
 /**
@@ -246,7 +246,7 @@ on_link_down (InfLinks *links, const InfPeerId *peer_id, InfLeaseSandbox *self)
 
   if (self->holds && self->spool && needs_submitter (self)
       && inf_peer_id_equal (peer_id, &submitter->peer_id))
-    g_signal_emit_by_name (self, "ended", "the connection to the submitter was lost");
+    g_signal_emit_by_name (self, "ended", "the connection to the submitter was lost", FALSE);
 }
 
 /* Holds the links open during outages, because MPI cannot recover from a lost connection. */

@@ -132,6 +132,14 @@ end_with_reason (Helper *helper, const char *reason)
   helper->ended = TRUE;
 }
 
+static void
+end_over_limit (Helper *helper, const char *reason)
+{
+  send_plain (helper, &inf_sandbox_failure_type,
+              &(InfSandboxFailure){ reason, .is_over_limit = TRUE });
+  helper->ended = TRUE;
+}
+
 /* Makes check_usage() run at once when ranks of two hosts first connect, because it also lowers
  * the job's CPU priority. Until then the job runs at normal priority, which speeds up its start.
  * Connected ranks busy-wait for messages, and at normal priority they would take CPU time from
@@ -363,7 +371,7 @@ end_if_out_of_memory (Helper *helper)
   reason = g_strdup_printf (
       "over its memory limit: the kernel killed a process at %" G_GUINT64_FORMAT " MiB",
       helper->setup->config->limits.memory_bytes >> 20);
-  end_with_reason (helper, reason);
+  end_over_limit (helper, reason);
   return TRUE;
 }
 
@@ -451,7 +459,7 @@ check_usage (Helper *helper)
     reason = g_strdup_printf ("over its process limit: %u of %u", usage.n_threads, max_threads);
   if (reason)
     {
-      end_with_reason (helper, reason);
+      end_over_limit (helper, reason);
       return 0;
     }
   return (int)MIN (wait_ms, max_wait_ms);

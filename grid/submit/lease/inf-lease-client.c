@@ -555,6 +555,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       g_free (self->end_reason);
       self->end_reason = g_steal_pointer (&stopped->reason);
+      self->is_over_limit = stopped->is_over_limit;
     }
   g_task_return_boolean (task, TRUE);
 }
@@ -603,6 +604,13 @@ const char *
 inf_lease_client_get_end_reason (InfLeaseClient *client)
 {
   return client->end_reason;
+}
+
+/* Returns whether the host's stop reply says that the job exceeded a limit. */
+gboolean
+inf_lease_client_is_over_limit (InfLeaseClient *client)
+{
+  return client->is_over_limit;
 }
 
 /* Writes @data to the file with the job path @path, while the program is running. */

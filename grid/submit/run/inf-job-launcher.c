@@ -190,7 +190,7 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
   InfJobEvent event = {
     .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (follower->client),
-    .loss = { INF_JOB_LOSS_UNREACHABLE },
+    .loss = { INF_JOB_LOSS_UNREACHABLE, .is_over_limit = follower->fault.is_over_limit },
   };
   const InfHostFault *fault = &follower->fault;
   guint position = fault->host_index - INF_SANDBOX_FIRST_HOST_INDEX;
