@@ -939,6 +939,11 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
                            "Warning: the job took %u attempts. Only checkpoint files were carried "
                            "over, so other files may lack the output of earlier attempts.",
                            job->attempt);
+  else if (earlier->len > 0 && job->spec->checkpoint_files[0])
+    inf_result_notice_add (writing->notice,
+                           "Warning: the job took %u attempts. Only checkpoint files survive a "
+                           "lost host, so other files may lack the output of earlier attempts.",
+                           job->attempt);
   if (inf_job_get_end_state (job) == INF_JOB_DONE)
     writing->puts = g_strdupv (job->spec->puts);
   writing->values
