@@ -97,7 +97,7 @@ test_silent_host_without_free_hosts (void)
   g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
   grid_restart_with_clocks (grid, "oak");
   grid_set_hosting (grid, "oak", TRUE);
-  grid_assert_prints (grid, "await 'infinity jobs | grep -q \"not seen\"'", "");
+  grid_assert_prints (grid, "await 'infinity jobs 2>&1 | grep -q \"not seen\"'", "");
   assert_waits_after ("third-1", 16);
   grid_set_hosting (grid, "oak", FALSE);
   g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
