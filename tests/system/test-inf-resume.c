@@ -61,10 +61,11 @@ assert_finishes_once (const char *job)
 static void
 test_silent_host_of_two_nodes (void)
 {
-  strand ("pair", "");
+  strand ("pair", "--requeue");
   assert_waits_after ("pair-1", 12);
   grid_shift_clocks (grid, "oak", GRID_CLOCK_MONOTONIC, 4 * 60);
   assert_finishes_once ("pair-1");
+  grid_assert_prints (grid, "infinity job wait pair-1", "*other files may lack*");
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", "pair-1");
   g_assert_cmpint (grid_number (shown, "spent"), ==, grid_credits (grid, "oak", "paid"));
 }
@@ -106,6 +107,46 @@ test_silent_host_without_free_hosts (void)
   assert_waits_after ("third-1", 16);
   grid_set_hosting (grid, "ash", TRUE);
   assert_finishes_once ("third-1");
+}
+
+static void
+test_one_of_two_hosts_is_silent (void)
+{
+  grid_write_script (grid, "wide",
+                     "#SBATCH -N 2\nn=${SLURM_RESTART_COUNT:-0}; echo $n >count\n"
+                     "echo up; [ $n = 1 ] || srun sleep 3000");
+  grid_assert_prints (grid, "rm -f count; infinity submit -q ./wide >/dev/null", "");
+  grid_poll_log (grid, "oak", "wide-1", "up\n");
+  grid_set_hosting (grid, "oak", TRUE);
+  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  grid_assert_prints (grid,
+                      "await 'infinity jobs 2>&1 | grep -q \"waiting for elm\"'\n"
+                      "infinity job retry wide-1; infinity job wait wide-1; cat count",
+                      "*Retrying*\n1\n");
+  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  grid_await_clean (grid);
+}
+
+static void
+test_silent_host_during_download (void)
+{
+  grid_await_peers (grid);
+  grid_set_hosting (grid, "ash", FALSE);
+  grid_write_script (grid, "big",
+                     "#SBATCH -n 1\nn=${SLURM_RESTART_COUNT:-0}; echo $n >out$n\n"
+                     "[ $n = 1 ] || head -c 30M /dev/urandom >out");
+  g_assert_true (inf_lab_rate (grid->lab, "elm", 4, NULL));
+  grid_assert_prints (grid, "infinity submit -q --no-software ./big >/dev/null", "");
+  grid_await_state (grid, "oak", "big-1", "collecting");
+  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  grid_restart_with_clocks (grid, "oak");
+  grid_set_hosting (grid, "ash", TRUE);
+  grid_assert_prints (grid,
+                      "await 'infinity jobs 2>&1 | grep -q \"waiting for elm\"'\n"
+                      "infinity job retry big-1; infinity job wait big-1; echo out*",
+                      "*Retrying*\nout1\n");
+  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  grid_await_clean (grid);
 }
 
 static void
@@ -179,7 +220,7 @@ test_stdin_is_refused (void)
 static void
 add_tests (void)
 {
-  /* Ash joins in the last test. */
+  /* Ash joins for the last three tests. */
   grid = grid_new (3);
   grid->n_members = 2;
   grid_create (grid, NULL);
@@ -192,6 +233,8 @@ add_tests (void)
   g_test_add_func ("/resume/stdin-is-refused", test_stdin_is_refused);
   g_test_add_func ("/resume/silent-host-without-retries", test_silent_host_without_retries);
   g_test_add_func ("/resume/silent-host-without-free-hosts", test_silent_host_without_free_hosts);
+  g_test_add_func ("/resume/one-of-two-hosts-is-silent", test_one_of_two_hosts_is_silent);
+  g_test_add_func ("/resume/silent-host-during-download", test_silent_host_during_download);
 }
 
 int
