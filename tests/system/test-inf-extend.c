@@ -72,6 +72,7 @@ test_all_or_nothing (void)
   grid_refused (grid, 1, "elm refused: paused", "oak", "job", "extend", job, "1h", NULL);
   grid_must (grid, "elm", "host", "resume", NULL);
   grid_refused (grid, NO_CREDITS, " needed, but only", "oak", "job", "extend", job, "20d", NULL);
+  grid_refused (grid, NO_CREDITS, "allowance", "oak", "job", "extend", job, "20d", NULL);
   grid_refused (grid, 1, "cannot exceed 30 days", "oak", "job", "extend", job, "30d", NULL);
   grid_refused (grid, 2, "needs the unit", "oak", "job", "extend", job, "4", NULL);
   assert_hours (job, 5);

@@ -3,6 +3,7 @@
 #include "spec/inf-time-limit.h"
 #include "common/inf-sanitize.h"
 #include "grid/lease/inf-price.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 #include <string.h>
 
@@ -246,9 +247,17 @@ prepare (Extension *extension, GError **error)
     }
   g_autoptr (GArray) escrows
       = list_escrows (extension->clients, get_extended_funding_us (extension));
-  return inf_ledger_can_raise_escrows (self->driver->context->ledger,
-                                       (InfLedgerEscrow *)(gpointer)escrows->data, escrows->len,
-                                       error);
+  g_autoptr (GError) shortage = NULL;
+  if (inf_ledger_can_raise_escrows (self->driver->context->ledger,
+                                    (InfLedgerEscrow *)(gpointer)escrows->data, escrows->len,
+                                    &shortage))
+    return TRUE;
+  g_autoptr (InfCause) forecast = inf_job_planner_forecast_credits (self->driver->context);
+  g_autofree char *outlook = forecast && shortage->code == INF_ERROR_NO_CREDITS
+                                 ? inf_cause_explain (forecast, INF_CAUSE_STYLE_DETAILED)
+                                 : NULL;
+  return inf_error_set (error, shortage->code, "%s%s%s", shortage->message, outlook ? "; " : "",
+                        outlook ?: "");
 }
 
 /* Runs until the hosts have replied, and withdraws the requests if they are no longer wanted. */
