@@ -321,7 +321,7 @@ test_job_show (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (text->out->str, "running  2023-11-14 22:13:21     1.5 s\n");
   inf_cli_assert_contains (text->out->str, "Answer:       Sum: 3\n");
   g_assert_true (
-      g_regex_match_simple ("\noak +- +2 +1.90 +- +1\nelm[ -]+0.5\n", text->out->str, 0, 0));
+      g_regex_match_simple ("\noak +- +2 +1.90 +- +- +1\nelm[ -]+0.5\n", text->out->str, 0, 0));
   json = inf_cli_run (fixture->dir, "job", "show", "--json", "sum-1", NULL);
   node = parse (json->out->str);
   job = json_node_get_object (node);

@@ -190,7 +190,8 @@ test_unconfirmed_end_is_no_success (void)
     return;
   grid_must (grid, "elm", "host", "set", "--submitter-timeout", "60s", NULL);
   grid_write_script (grid, "gated",
-                     "#SBATCH -N 2\ntouch gate; while [ -e gate ]; do sleep 0.1; done");
+                     "#SBATCH -N 2 --no-requeue\n"
+                     "touch gate; while [ -e gate ]; do sleep 0.1; done");
   grid_assert_prints (grid, "infinity submit -q --host elm,ash ./gated >/dev/null", "");
   grid_await_state (grid, "oak", "gated-1", "running");
   grid_poll (has_voucher, (gpointer) "elm", GRID_TIMEOUT_MS, "elm is paid");
