@@ -99,9 +99,9 @@ class Trial:
 
     @contextlib.contextmanager
     def mounted(self, host, what, where):
-        self.lab.on(host, "sh", "-c", f"mount {what} {where}")
+        self.lab.on(host, "sh", "-c", f'mount {what} "{where}"')
         yield
-        self.lab.on(host, "sh", "-c", f"umount --lazy {where}")
+        self.lab.on(host, "sh", "-c", f'umount --lazy "{where}"')
 
     def restart(self, host):
         self.infinity("daemon", "stop", host=host)
