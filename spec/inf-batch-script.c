@@ -412,7 +412,7 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
                           "working directory '%s' is not an absolute path", spec->working_dir);
   if (!inf_batch_directives_apply (spec, text, name, &notice, error))
     return FALSE;
-  spec->is_batch = TRUE;
+  spec->is_script = TRUE;
   if (spec->working_dir && !inf_project_folder_add (spec) && !has_inputs)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "a job script is sent with the current directory, but '%s' is a system "
@@ -506,7 +506,7 @@ inf_batch_script_check_job (const InfJobSpec *spec, const char *local_dir, GErro
                           "'%s' has %s lines, which Infinity does not read; replace them with "
                           "#SBATCH lines",
                           scan.foreign_directive.file, scan.foreign_directive.name);
-  if (spec->is_batch)
+  if (spec->is_script)
     return TRUE;
   if (scan.directive.name)
     return inf_error_set (error, INF_ERROR_INVALID,

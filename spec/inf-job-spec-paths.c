@@ -26,7 +26,7 @@ find_script (const InfJobSpec *spec)
   const char *pattern = "(^|/)\\S+\\.(py|sh|bash|R|jl|pl)$";
   char **arg = spec->args;
 
-  if (spec->is_batch || g_regex_match_simple (pattern, spec->program, 0, 0))
+  if (spec->is_script || g_regex_match_simple (pattern, spec->program, 0, 0))
     return spec->program;
   while (*arg && **arg == '-')
     arg++;
@@ -290,6 +290,6 @@ inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
 gboolean
 inf_job_spec_is_script_log (const InfJobSpec *spec, const char *path)
 {
-  return (spec->is_batch && matches_script_file (spec->output_file ?: "slurm-%j.out", path))
+  return (spec->is_script && matches_script_file (spec->output_file ?: "slurm-%j.out", path))
          || (spec->error_file && matches_script_file (spec->error_file, path));
 }

@@ -268,10 +268,10 @@ validate_batch (const InfJobSpec *spec, GError **error)
 {
   const char *files[] = { spec->output_file, spec->error_file };
 
-  if (spec->is_batch && (spec->commands->len > 0 || spec->kind == INF_PROGRAM_BUILTIN))
+  if (spec->is_script && (spec->commands->len > 0 || spec->kind == INF_PROGRAM_BUILTIN))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "a job script must be the job's only program, and not a built-in task");
-  if (spec->is_exclusive && !spec->is_batch)
+  if (spec->is_exclusive && !spec->is_script)
     return inf_error_set (error, INF_ERROR_INVALID, "only a job script can lease whole hosts");
   guint n_slots = spec->slots > 0 ? spec->nodes * spec->slots
                                   : MAX (inf_host_slots_count ((const char *const *)spec->hosts),
@@ -283,7 +283,7 @@ validate_batch (const InfJobSpec *spec, GError **error)
                           "has %u; raise --ntasks, or lower the -n of that call",
                           spec->step_slots, n_slots);
   for (guint i = 0; i < G_N_ELEMENTS (files); i++)
-    if (files[i] && !spec->is_batch)
+    if (files[i] && !spec->is_script)
       return inf_error_set (error, INF_ERROR_INVALID,
                             "only a job script can have an output or error file");
     else if (files[i] && !inf_job_path_is_safe (files[i]) && !g_str_equal (files[i], "/dev/null"))

@@ -222,7 +222,7 @@ static const InfField fields[] = {
     .help = "Request internet access to these domains only, such as 'example.org,*.example.net', "
             "or '*' for all",
     .default_help = "no access" },
-  { "batch", INF_BOOLEAN (InfJobSpec, is_batch), .flags = INF_FIELD_OPTIONAL, .key = "Batch",
+  { "batch", INF_BOOLEAN (InfJobSpec, is_script), .flags = INF_FIELD_OPTIONAL, .key = "Batch",
     .help = "Run the program once, as a job script that starts the ranks itself" },
   { "output-file", INF_STRING (InfJobSpec, output_file), .flags = UNSET, .key = "OutputFile",
     .help = "The file for a job script's standard output", .default_help = "`slurm-%j.out`" },

@@ -118,7 +118,7 @@ inf_project_folder_add (InfJobSpec *spec)
     spec->to = g_strdup (folder);
   if (inf_job_spec_has_input (spec, folder))
     return TRUE;
-  if (spec->is_batch ? contains_home (folder) : inf_project_folder_is_general (folder))
+  if (spec->is_script ? contains_home (folder) : inf_project_folder_is_general (folder))
     {
       add_named_files (spec);
       return FALSE;

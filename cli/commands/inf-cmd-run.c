@@ -75,7 +75,7 @@ build_program_spec (char **arguments, GError **error)
   g_autoptr (InfJobSpec) spec = inf_job_request_build (&inf_job_options, NULL, arguments, error);
   if (!spec || !refuse_batch_job (spec, error))
     return NULL;
-  if (!strchr (arguments[0], '/') && !spec->is_batch)
+  if (!strchr (arguments[0], '/') && !spec->is_script)
     hint_at_file (arguments[0]);
   return g_steal_pointer (&spec);
 }

@@ -107,7 +107,7 @@ find_script (const InfJobSpec *spec)
 {
   g_autofree char *path = inf_local_path_make_absolute (spec->program);
 
-  if (spec->is_batch || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
+  if (spec->is_script || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
       || (spec->image && inf_activation_is_image_path (spec->program)))
     return NULL;
   if (!strchr (spec->program, '/') && !g_file_test (path, G_FILE_TEST_IS_REGULAR)

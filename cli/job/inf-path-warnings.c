@@ -81,9 +81,9 @@ inf_path_warnings_print (const InfJobSpec *spec, GError **error)
   if (!has_working_dir && !inf_list_options.is_quiet)
     inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "
                           "directory is a system directory or has an unprintable name.");
-  if (spec->is_batch && !inf_list_options.is_quiet)
+  if (spec->is_script && !inf_list_options.is_quiet)
     print_batch (spec);
-  if (spec->is_batch)
+  if (spec->is_script)
     print_unsent_variables (spec);
   if (!unsent[0])
     return TRUE;

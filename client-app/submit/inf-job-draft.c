@@ -872,7 +872,7 @@ strip_interpreter (const InfJobSpec *spec)
   const char *file = spec->args[0];
   const char *interpreter = file ? inf_job_draft_find_interpreter (file) : NULL;
 
-  if (!interpreter || spec->is_batch || !inf_job_path_is_safe (file)
+  if (!interpreter || spec->is_script || !inf_job_path_is_safe (file)
       || !inf_activation_is_used (spec))
     return NULL;
   g_autofree char *path = g_build_filename (spec->working_dir, file, NULL);

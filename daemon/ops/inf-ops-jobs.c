@@ -109,7 +109,7 @@ read_script (InfOp *op, GError **error)
 {
   InfJobSpec *spec = ((Request *)op->data)->spec;
 
-  if (spec->is_batch || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
+  if (spec->is_script || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
       || !g_path_is_absolute (spec->program)
       || (spec->image && inf_activation_is_image_path (spec->program))
       || !inf_batch_script_is_script (spec->program))
@@ -124,7 +124,7 @@ count_inputs (const InfJobSpec *spec, InfInputCheck *inputs, GError **error)
 {
   g_autoptr (GError) local = NULL;
 
-  if (inf_input_scan_count (spec, &inputs->n_files, &inputs->size_bytes, &local) || spec->is_batch
+  if (inf_input_scan_count (spec, &inputs->n_files, &inputs->size_bytes, &local) || spec->is_script
       || !spec->working_dir || !inf_job_spec_has_input (spec, spec->working_dir))
     return TRUE;
   g_propagate_error (error, g_steal_pointer (&local));

@@ -458,7 +458,7 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
       const InfMissingFile *file = outputs->missing->pdata[i];
       inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
                                        inf_missing_reason_to_text (file->reason));
-      manifest->n_scratch += writing->spec->is_batch && file->reason == INF_MISSING_TEMPORARY;
+      manifest->n_scratch += writing->spec->is_script && file->reason == INF_MISSING_TEMPORARY;
     }
   manifest->n_missing += outputs->n_missing - outputs->missing->len;
   inf_file_list_note_removals (outputs, part->round, writing->rounds);

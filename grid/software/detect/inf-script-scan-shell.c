@@ -274,7 +274,7 @@ note_named_path (Shell *shell, const char *word)
   const char *name = strchr (word, '=') && !strchr ("./", *word) ? strchr (word, '=') + 1 : word;
 
   /* The client checks the job's arguments itself. */
-  if (!spec->is_batch || !strchr (name, '/')
+  if (!spec->is_script || !strchr (name, '/')
       || (shell->path && inf_scan_is_in_system (shell->path)
           && !g_str_equal (shell->path, spec->program))
       || g_strv_contains ((const char *const *)spec->args, word))

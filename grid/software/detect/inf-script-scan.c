@@ -340,7 +340,7 @@ find_job_command (const InfScan *scan, const InfScanContext *context, const char
   char *path = inf_scan_context_find_command (context, name);
   InfScanContext start = { context->env, (char *)inf_job_spec_get_working_dir (scan->spec) };
 
-  if (!path && scan->spec->is_batch && strchr (name, '/'))
+  if (!path && scan->spec->is_script && strchr (name, '/'))
     path = inf_scan_context_find_command (&start, name);
   return path;
 }
@@ -626,18 +626,18 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
   if (scan->sought && scan->sought->kind == INF_MISSING_COMMAND && !scan->sought_path)
     scan->sought_path = inf_scan_context_find_command (context, scan->sought->name);
   g_autofree char *name = g_path_get_basename (argv[0]);
-  if (scan->spec->is_batch && g_strv_contains (batch_launchers, name))
+  if (scan->spec->is_script && g_strv_contains (batch_launchers, name))
     {
       scan->depth++;
       scan_launcher (scan, context, argv);
       scan->depth--;
       return;
     }
-  if ((scan->spec->is_batch && g_strv_contains (batch_commands, argv[0]))
+  if ((scan->spec->is_script && g_strv_contains (batch_commands, argv[0]))
       || scan_conda_program (scan, context, argv))
     return;
   /* A job script needs no execute permission. */
-  gboolean is_job_script = scan->spec->is_batch && g_str_equal (argv[0], scan->spec->program);
+  gboolean is_job_script = scan->spec->is_script && g_str_equal (argv[0], scan->spec->program);
   g_autofree char *path
       = is_job_script ? g_strdup (argv[0]) : find_job_command (scan, context, argv[0]);
   /* A packaged script that a host has requested must not lead to the user's own commands. */

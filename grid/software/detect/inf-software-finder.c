@@ -427,13 +427,13 @@ add_launcher (Search *search, gboolean runs_other_code, GError **error)
 {
   InfFile *library = inf_closure_get_open_mpi (search->closure);
   InfFile *mpich = inf_closure_get_mpich (search->closure);
-  gboolean is_batch = search->spec->is_batch;
-  gboolean starts_ranks = is_batch || !inf_job_spec_is_one_process (search->spec);
+  gboolean is_script = search->spec->is_script;
+  gboolean starts_ranks = is_script || !inf_job_spec_is_one_process (search->spec);
   g_autofree char *activated = g_strjoinv (":", (char **)search->notes.replay->command_dirs->pdata);
   g_autofree char *path
       = g_strconcat (activated, ":", g_environ_getenv (search->env, "PATH"), NULL);
 
-  if (mpich && library && is_batch)
+  if (mpich && library && is_script)
     return inf_error_set (error, INF_ERROR_UNSUPPORTED,
                           "the script's programs use both '%s' and '%s'; build them with one MPI",
                           library->path, mpich->path);
@@ -445,7 +445,7 @@ add_launcher (Search *search, gboolean runs_other_code, GError **error)
   if (!launcher)
     launcher = inf_find_launcher_in_path (search->tree, search->loader, path,
                                           !library && runs_other_code && starts_ranks);
-  if (!launcher && (library || !(is_batch || inf_job_spec_is_one_process (search->spec))))
+  if (!launcher && (library || !(is_script || inf_job_spec_is_one_process (search->spec))))
     return inf_error_set (error, INF_ERROR_NOT_FOUND,
                           "cannot find Open MPI's mpiexec on this machine; install the package "
                           "openmpi-bin, or use the hosts' software with --no-software");

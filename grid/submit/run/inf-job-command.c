@@ -82,7 +82,7 @@ make_rank_env (InfJob *job, gboolean has_stdin)
 
   env = g_environ_setenv (env, "INFINITY_JOB", job->id_text, FALSE);
   env = g_environ_setenv (env, "INFINITY_DHT", dht_url, FALSE);
-  if (spec->is_batch && !g_environ_getenv (env, "OMP_NUM_THREADS")
+  if (spec->is_script && !g_environ_getenv (env, "OMP_NUM_THREADS")
       && inf_thread_count_find ((const char *const *)spec->args) == 0)
     env = g_environ_setenv (env, INF_STEP_THREADS_VARIABLE, n_threads, TRUE);
   env = g_environ_setenv (env, "OMP_NUM_THREADS", n_threads, FALSE);
@@ -92,7 +92,7 @@ make_rank_env (InfJob *job, gboolean has_stdin)
       && !g_environ_getenv (spec->software_env, "GOMP_STACKSIZE")
       && !g_environ_getenv (spec->software_env, "OMP_STACKSIZE"))
     env = g_environ_setenv (env, "OMP_STACKSIZE", "8M", FALSE);
-  if (spec->is_batch)
+  if (spec->is_script)
     env = add_slurm_env (env, job);
   return has_stdin ? g_environ_setenv (env, "INFINITY_STDIN", input, TRUE) : env;
 }
@@ -175,7 +175,7 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
     }
 
   gboolean needs_launcher
-      = options->needs_mpi || first.ranks > 1 || spec->commands->len > 0 || spec->is_batch;
+      = options->needs_mpi || first.ranks > 1 || spec->commands->len > 0 || spec->is_script;
   const InfOpenMpi *mpi = inf_open_mpi_find (options->open_mpi_version);
   g_autofree char *launcher = NULL;
   if (needs_launcher && software && software->launcher)
@@ -199,7 +199,7 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
     .rank_env = (const char *const *)rank_env,
     .launcher = launcher,
     .mpi = mpi,
-    .output_file = !spec->is_batch     ? NULL
+    .output_file = !spec->is_script    ? NULL
                    : spec->output_file ? spec->output_file
                                        : "slurm-%j.out",
     .error_file = spec->error_file,

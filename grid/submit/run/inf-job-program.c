@@ -263,7 +263,7 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
   guint capacity = 0;
 
   /* A job script may have failed by itself. */
-  if (spec->is_batch && !epilogue->has_rank)
+  if (spec->is_script && !epilogue->has_rank)
     return NULL;
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -278,8 +278,9 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
       if (!name && epilogue->has_rank && epilogue->rank < capacity)
         name = host->name;
     }
-  return !spec->is_batch && (spec->all_slots || capacity == inf_job_spec_count_ranks (spec)) ? name
-                                                                                             : NULL;
+  return !spec->is_script && (spec->all_slots || capacity == inf_job_spec_count_ranks (spec))
+             ? name
+             : NULL;
 }
 
 static void

@@ -147,7 +147,7 @@ test_job_script (void)
   put ("opt/bin/scontrol", ELF);
   put ("opt/bin/mpirun", ELF);
   g_assert_no_errno (chmod (spec->program, 0600));
-  spec->is_batch = TRUE;
+  spec->is_script = TRUE;
   g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program, NULL, NULL, NULL, NULL);
   assert_paths (paths, "d e awk bc sh work/a work/b work/c");
 }

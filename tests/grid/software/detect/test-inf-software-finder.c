@@ -247,7 +247,7 @@ test_hydra_launches_only_mpich (Fixture *f, gconstpointer data)
   g_assert_cmpstr (f->software->launcher, ==, expand (f, "@/bin/mpiexec.hydra"));
   assert_sent (f, "@/bin/hydra_pmi_proxy");
   set_variable (f, "PATH", "/usr/bin");
-  f->spec->is_batch = TRUE;
+  f->spec->is_script = TRUE;
   inf_set_string (&f->spec->program, g_strdup (expand (f, "@/job.sh")));
   find (f, "@/job.sh");
   g_assert_cmpstr (f->software->launcher, ==, expand (f, "@/bin/mpiexec.hydra"));
@@ -349,7 +349,7 @@ test_warns_about_unsent_data (Fixture *f, gconstpointer data)
   shell (f,
          "cd home; mkdir data; touch mesh; printf '#!/bin/sh\\n"
          "cat ../data ../absent ../work /tmp /dev/null / >../secret; dd if=@/home/mesh' >work/job");
-  f->spec->is_batch = TRUE;
+  f->spec->is_script = TRUE;
   find (f, "@/home/work/job");
   assert_sent (f, "!@/home/data !@/home/mesh");
   g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 2);
@@ -566,12 +566,12 @@ test_named_files_bring_their_packages (Fixture *f, gconstpointer data)
   inf_set_strv (&f->spec->args,
                 g_strsplit (expand (f, "@/p/unowned:@/p/a --in=@/p/b @/home/link"), " ", -1));
   set_variable (f, "CLASSPATH", "@/home/secret:@/p/c");
-  f->spec->is_batch = TRUE;
+  f->spec->is_script = TRUE;
   find (f, "@/job");
   assert_sent (f, "@/p/a2 @/p/b @/p/c @/p/d @/p/e !@/p/f !@/p/unowned !@/home");
   g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 1);
   g_assert_nonnull (strstr (f->software->warnings[0], "/home/secret', which is not sent"));
-  f->spec->is_batch = FALSE;
+  f->spec->is_script = FALSE;
   find (f, "/bin/true");
   assert_sent (f, "@/p/a2 @/p/c !@/p/d");
 }
