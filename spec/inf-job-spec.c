@@ -86,13 +86,14 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
-#define N_STORED_ONLY 4
+#define N_STORED_ONLY 5
 #define N_INTERNAL (N_STORED_ONLY + 4)
 
 static const InfField fields[] = {
   { "sha256", INF_FIXED_BYTES (InfJobSpec, object.id.bytes) },
   { "size-bytes", INF_UINT64 (InfJobSpec, object.size_bytes) },
   { "software", INF_DICTIONARY (InfJobSpec, software), .flags = INF_FIELD_NULLABLE },
+  { "tasks", INF_UINT32 (InfJobSpec, n_tasks), .max = INF_JOB_SPEC_MAX_TASKS },
   { "script-notice", INF_STRING (InfJobSpec, script_notice), .flags = UNSET },
 
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
@@ -233,6 +234,22 @@ static const InfField fields[] = {
   { "step-slots", INF_UINT32 (InfJobSpec, step_slots), .max = INF_JOB_SPEC_MAX_RANKS,
     .flags = INF_FIELD_OPTIONAL, .key = "StepSlots",
     .help = "The slots that a job script's largest `srun` or `mpirun` needs" },
+  { "array", INF_STRING (InfJobSpec, array), .flags = UNSET, .key = "Array", .option = "array",
+    .placeholder = "INDICES",
+    .help = "Run a task for each number, such as 1-100, 1,5,9 or 0-90:10%4; {} is the number" },
+  { "each", INF_STRING (InfJobSpec, each), .flags = UNSET, .key = "Each", .option = "each",
+    .placeholder = "PATTERN",
+    .help = "Run a task for each matching file, such as 'data/*.fa'; {} is the file" },
+  { "each-line", INF_STRING (InfJobSpec, each_line), .flags = UNSET | INF_FIELD_PATH,
+    .key = "EachLine", .option = "each-line", .placeholder = "FILE",
+    .help = "Run a task for each line of FILE; {} is the line" },
+  { "max-fails", INF_UINT32 (InfJobSpec, max_fails), .max = INF_JOB_SPEC_MAX_TASKS,
+    .flags = INF_FIELD_OPTIONAL, .key = "MaxFails", .option = "max-fails",
+    .parse_option = parse_count, .help = "Stop an array when N tasks have failed",
+    .default_help = "no limit" },
+  { "after", INF_STRV (InfJobSpec, after), .max = INF_JOB_SPEC_MAX_DEPENDENCIES,
+    .flags = INF_FIELD_OPTIONAL, .key = "After", .option = "after", .placeholder = "JOB",
+    .help = "Start when JOB has succeeded, with its output files" },
   { "max-cost-ucredits", INF_UINT64 (InfJobSpec, max_cost_ucredits),
     INF_PRESENCE (InfJobSpec, has_max_cost), .unit = INF_UNIT_MICROCREDITS, .max = G_MAXINT64,
     .help = "The most that the job may cost: the `worst-case` of the plan that the user saw",
@@ -423,4 +440,11 @@ gboolean
 inf_job_spec_can_add_software (const InfJobSpec *spec)
 {
   return spec->kind == INF_PROGRAM_OWN && !spec->no_software && !spec->image;
+}
+
+/* Returns whether @spec describes many tasks. The specs of an array's batches do too. */
+gboolean
+inf_job_spec_is_array (const InfJobSpec *spec)
+{
+  return spec->array || spec->each || spec->each_line;
 }

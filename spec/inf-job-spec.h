@@ -14,6 +14,8 @@
 #define INF_JOB_SPEC_MAX_SLOTS 1024
 #define INF_JOB_SPEC_MAX_RANKS (INF_JOB_SPEC_MAX_NODES * INF_JOB_SPEC_MAX_SLOTS)
 #define INF_JOB_SPEC_MAX_COMMANDS 16
+#define INF_JOB_SPEC_MAX_TASKS 1000000
+#define INF_JOB_SPEC_MAX_DEPENDENCIES 1000
 #define INF_JOB_SPEC_MAX_RETRIES 1000
 #define INF_JOB_SPEC_DEFAULT_RETRIES 3
 #define INF_JOB_SPEC_DEFAULT_CHECKPOINT_INTERVAL_US (15 * G_TIME_SPAN_MINUTE)
@@ -114,6 +116,14 @@ typedef struct
   gboolean is_exclusive; /* leases whole hosts; the counts above only place the script's tasks */
   guint step_slots;      /* that the script's largest call of a launcher needs; 0 if unknown */
 
+  /* At most one of the first three makes the job an array; see inf-array-range.h. */
+  char *array;
+  char *each;      /* a pattern, relative to @working_dir */
+  char *each_line; /* the path of a file */
+  guint max_fails; /* 0 for no limit */
+  guint n_tasks;   /* set by infinityd */
+  char **after;
+
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
   gboolean has_time_limit;    /* not a field, so a copy loses it */
   gboolean is_folder_implied; /* likewise; the working directory is sent without --input */
@@ -149,6 +159,7 @@ guint inf_job_spec_fit_ranks (const InfJobSpec *spec, guint slots);
 guint inf_job_spec_fit_listed_ranks (const InfJobSpec *spec);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
 guint64 inf_job_spec_get_memory_bytes (const InfJobSpec *spec, guint slots);
+gboolean inf_job_spec_is_array (const InfJobSpec *spec);
 gboolean inf_job_spec_is_one_process (const InfJobSpec *spec);
 gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);

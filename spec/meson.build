@@ -1,5 +1,6 @@
 spec_lib = static_library('inf-spec',
   'inf-activation.c',
+  'inf-array-range.c',
   'inf-batch-directives.c',
   'inf-batch-script.c',
   'inf-environment.c',

@@ -227,6 +227,13 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_LAUNCHING_TIMEOUT] = { "launching-timeout", 0, N_ ("timed out starting the program") },
   [INF_CAUSE_QUEUE_TIMEOUT]
   = { "queue-timeout", FIRST, N_ ("gave up after waiting a week for hosts: {first}") },
+  [INF_CAUSE_AWAITING_JOB] = { "awaiting-job", OTHER, N_ ("waiting for job {other}") },
+  [INF_CAUSE_DEPENDENCY_FAILED]
+  = { "dependency-failed", OTHER, N_ ("the dependency on job {other} can never be met") },
+  [INF_CAUSE_TASKS_FAILED]
+  = { "tasks-failed", FOUND | REQUESTED, N_ ("{found} of {requested} tasks did not succeed") },
+  [INF_CAUSE_TOO_MANY_FAILS]
+  = { "too-many-fails", FOUND, N_ ("stopped at the limit for failed tasks ({found})") },
   [INF_CAUSE_OUT_OF_CREDITS] = { "out-of-credits", 0, N_ ("out of credits") },
   [INF_CAUSE_RESTARTED] = { "restarted", 0, N_ ("this node restarted {phase}") },
   [INF_CAUSE_NODE_STOPPED] = { "node-stopped", 0, N_ ("the job was interrupted") },

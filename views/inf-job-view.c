@@ -103,6 +103,8 @@ static const InfField job_fields[] = {
   { "software", INF_RECORD (InfJobView, software, inf_software_view_type),
     INF_PRESENCE (InfJobView, has_software),
     .help = "Missing if the job uses the hosts' software" },
+  { "array", INF_RECORD (InfJobView, array, inf_array_view_type),
+    INF_PRESENCE (InfJobView, is_array), .help = "Missing unless the job is an array" },
   { "submitted-unix", INF_INT64 (InfJobView, submitted_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
     .help = "When it was submitted" },
   { "started-unix", INF_INT64 (InfJobView, started_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,

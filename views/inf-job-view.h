@@ -1,5 +1,6 @@
 #pragma once
 
+#include "views/inf-array-view.h"
 #include "views/inf-cause.h"
 #include "views/inf-job-state.h"
 #include "views/inf-software-view.h"
@@ -77,6 +78,8 @@ typedef struct
   gint64 paid_until_unix;
   InfSoftwareView software;
   gboolean has_software;
+  InfArrayView array;
+  gboolean is_array;
   gint64 submitted_unix;
   gint64 started_unix;
   gint64 finished_unix;

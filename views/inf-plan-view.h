@@ -28,6 +28,7 @@ typedef struct
   gboolean has_separate_folders;
   gboolean is_on_submitter;
   char **overpriced;
+  guint n_tasks;
   guint n_input_files;
   guint64 input_bytes;
   guint64 large_result_bytes;

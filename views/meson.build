@@ -1,4 +1,5 @@
 views_lib = static_library('inf-views',
+  'inf-array-view.c',
   'inf-cause.c',
   'inf-chat-view.c',
   'inf-credits-view.c',

@@ -99,6 +99,10 @@ typedef enum
   INF_JOB_EVENT_PAID_TIME_OVER,    /* limit_us: the funded time that a host enforced */
   INF_JOB_EVENT_TOPPED_UP,         /* limit_us: credits are reserved for this running time */
   INF_JOB_EVENT_OUT_OF_CREDITS,    /* reason */
+  INF_JOB_EVENT_DEPENDENCY,    /* no_hosts: why a held job waits or fails; no cause releases it */
+  INF_JOB_EVENT_ARRAY_STARTED, /* an array's first task is running */
+  INF_JOB_EVENT_ARRAY_FAILED,  /* no_hosts: why it must start no more tasks */
+  INF_JOB_EVENT_ARRAY_ENDED,   /* its last batch is gone */
 
   /* Replies to actions. */
   INF_JOB_EVENT_PLANNED,            /* plan */

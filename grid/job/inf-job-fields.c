@@ -68,6 +68,18 @@ static const InfField run_fields[] = {
 
 const InfRecordType inf_job_run_type = { "job run", INF_FIELDS (InfJobRun, run_fields) };
 
+static const InfField batch_fields[] = {
+  { "array-id", INF_STRING (InfJobBatch, array_id), .flags = UNSET },
+  { "array-name", INF_STRING (InfJobBatch, array_name), .flags = UNSET },
+  { "number", INF_UINT32 (InfJobBatch, number) },
+  { "positions", INF_BYTES (InfJobBatch, positions), .flags = UNSET },
+  { "task-limit-us", INF_UINT64 (InfJobBatch, task_limit_us) },
+  { "turn-us", INF_INT64 (InfJobBatch, turn_us) },
+  { "allowed", INF_UINT32 (InfJobBatch, n_allowed) },
+};
+
+static const InfRecordType batch_type = { "batch", INF_FIELDS (InfJobBatch, batch_fields) };
+
 static const InfField fields[] = {
   { "id", INF_FIXED_BYTES (InfJob, id) },
   { "name", INF_STRING (InfJob, name) },
@@ -109,6 +121,11 @@ static const InfField fields[] = {
   { "export-errors", INF_STRING (InfJob, export_errors), .flags = UNSET },
   { "undelivered", INF_STRV (InfJob, undelivered) },
   { "withheld", INF_STRV (InfJob, withheld) },
+  { "held", INF_BOOLEAN (InfJob, is_held) },
+  { "batch", INF_RECORD (InfJob, batch, batch_type) },
+  { "array", INF_RECORD (InfJob, array, inf_array_view_type) },
+  { "batches", INF_UINT32 (InfJob, n_batches) },
+  { "parallel", INF_BOOLEAN (InfJob, is_parallel) },
 };
 
 static gboolean
@@ -143,6 +160,8 @@ clear_unsaved (gpointer record)
   g_clear_pointer (&job->busy_hosts, g_ptr_array_unref);
   g_clear_pointer (&job->decliners, g_ptr_array_unref);
   g_free (job->in_state.status);
+  g_bytes_unref (job->batch.list);
+  g_bytes_unref (job->batch.skipped);
 }
 
 const InfRecordType inf_job_type

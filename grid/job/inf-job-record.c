@@ -11,6 +11,18 @@
 #define MAX_WARNING_BYTES 600
 
 gboolean
+inf_job_is_array (const InfJob *job)
+{
+  return inf_job_spec_is_array (job->spec) && !inf_job_is_batch (job);
+}
+
+gboolean
+inf_job_is_batch (const InfJob *job)
+{
+  return job->batch.array_id != NULL;
+}
+
+gboolean
 inf_job_is_finished (const InfJob *job)
 {
   return job->state >= INF_JOB_DONE;

@@ -8,6 +8,7 @@
 #define INF_JOB_FILTER_ALL ""
 #define INF_JOB_FILTER_ACTIVE "active"
 #define INF_JOB_FILTER_UNDELIVERED "undelivered"
+#define INF_JOB_FILTER_BATCHES "batches"
 
 typedef struct _InfJobStore InfJobStore;
 
@@ -85,6 +86,12 @@ GPtrArray *inf_job_store_list_parts_before (InfJobStore *store, InfJob *job, gui
                                             GError **error);
 GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error);
 GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);
+
+gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GBytes *record,
+                                     GError **error);
+GPtrArray *inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error);
+gboolean inf_job_store_remove_batch (InfJobStore *store, InfJob *array, InfJob *batch,
+                                     GError **error);
 
 guint inf_job_rows_get_n (const InfJobRows *rows);
 InfJob *inf_job_rows_read (const InfJobRows *rows, guint index);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "views/inf-array-view.h"
 #include "views/inf-cause.h"
 #include "common/inf-error.h"
 #include "views/inf-job-state.h"
@@ -84,6 +85,39 @@ typedef struct
 } InfJobStateData;
 
 /**
+ * InfJobBatch:
+ * @array_id: the id of the array as text, or %NULL if the job is no batch
+ * @number: counts the array's batches from 1
+ * @positions: a guint32 for each task in the list: its position in the array
+ * @task_limit_us: the time limit of each task. The limit in the batch's spec is for all of them
+ * @turn_us: how long the array expects a batch to keep its slots while other jobs wait
+ * @list: two NUL-terminated strings for each task: its index, and the value of {}; not saved
+ * @n_allowed: the runner starts only this many tasks, from the start of the list
+ * @ends_turn: whether it should start no further task while this node is online; not saved
+ * @skipped: (nullable): a guint32 for each place in the list, from 0, whose task is no longer
+ *   wanted; not saved
+ *
+ * A hidden job that runs a list of an array's tasks. The last three fields are its controls, which
+ * change while it runs.
+ */
+typedef struct
+{
+  char *array_id;
+  char *array_name;
+  guint number;
+  GBytes *positions;
+  guint64 task_limit_us;
+  gint64 turn_us;
+  GBytes *list;
+
+  guint n_allowed;
+  gboolean ends_turn;
+  GBytes *skipped;
+} InfJobBatch;
+
+#define INF_JOB_BATCH_MAX_SKIPPED 1024
+
+/**
  * InfJob:
  *
  * A submitted job. Outside grid/job/, the fields are read-only. Texts are %NULL if unset.
@@ -137,6 +171,14 @@ typedef struct _InfJob
   char **undelivered;        /* the outputs that the copy failed to deliver */
   char **withheld;           /* those that it left out for safety */
 
+  gboolean is_held; /* it waits for other jobs, and not for hosts yet */
+  InfJobBatch batch;
+
+  /* An array has no leases. Its hosts sum up those of its batches. */
+  InfArrayView array;
+  guint n_batches;
+  gboolean is_parallel; /* it has had several batches at once */
+
   /*< private >*/
   gboolean avoids_submitter; /* it fitted on other nodes when it was submitted */
   guint refusals;
@@ -164,6 +206,8 @@ gboolean inf_job_waits_for_outputs (const InfJob *job);
 
 char *inf_job_id_to_slurm (const char *id_text);
 
+gboolean inf_job_is_array (const InfJob *job);
+gboolean inf_job_is_batch (const InfJob *job);
 gboolean inf_job_is_finished (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);
 void inf_job_shift_times (InfJob *job, gint64 step_us);
@@ -208,6 +252,8 @@ guint64 inf_job_get_price_ucredits (const InfJob *job);
 
 void inf_job_add_missing_bill (InfJob *job, const InfJobHost *host, guint64 reserved_ucredits);
 void inf_job_remove_missing_bill (InfJob *job, const InfJobHost *host);
+void inf_job_count_batches (InfJob *array, GPtrArray *batches);
+void inf_job_add_batch_cost (InfJob *array, const InfJob *batch);
 void inf_job_set_log_path (InfJob *job, const char *path);
 void inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us);
 void inf_job_set_checkpoint_warning (InfJob *job, const char *text);

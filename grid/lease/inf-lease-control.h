@@ -98,6 +98,7 @@ typedef struct
  * InfLeaseStatus:
  * @progress: the program's progress from 0 to 1, or -1 if it reports none
  * @text: the program's progress message, or ""
+ * @controls: (nullable): for the task runner of a batch; see inf-batch-protocol.h
  *
  * The body of `job.status`, which the submitter sends to each host once a second while the program
  * runs. Only the submitter sees the output of all ranks.
@@ -107,6 +108,7 @@ typedef struct
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   double progress;
   char *text;
+  GBytes *controls;
 } InfLeaseStatus;
 
 /**

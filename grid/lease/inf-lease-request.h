@@ -20,6 +20,9 @@
  * @internet: (nullable): the internet hosts that the job needs, see common/inf-name-list.c
  * @libraries: (array zero-terminated=1): required shared libraries
  * @task: (nullable): the built-in task that the submitter claims to run, for the owner's approval
+ * @array_id: (nullable): the id of the array, if the job is one of its batches
+ * @min_duration_us: for a batch, the shortest duration that the host may grant instead
+ * @turn_us: for a batch, how long it expects to keep its slots while other jobs wait
  * @is_extension: whether the host made this request from an #InfLeaseExtension; not sent
  *
  * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
@@ -38,6 +41,9 @@ typedef struct
   char *internet;
   char **libraries;
   char *task;
+  char *array_id;
+  gint64 min_duration_us;
+  gint64 turn_us;
   gboolean is_extension;
 } InfLeaseRequest;
 

@@ -824,3 +824,25 @@ inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCall
     jobs->stop_timer = g_timeout_add_seconds (STOP_TIMEOUT_S, on_stop_timeout, jobs);
   complete_waiters (jobs);
 }
+
+GPtrArray *
+inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state, guint offset,
+                          guint limit, guint *ret_total, GError **error)
+{
+  inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
+  return NULL;
+}
+
+GBytes *
+inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index, guint64 offset,
+                             GError **error)
+{
+  inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
+  return NULL;
+}
+
+gboolean
+inf_job_queue_cancel_tasks (InfJobQueue *jobs, InfJob *job, const char *indices, GError **error)
+{
+  return inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
+}

@@ -39,6 +39,13 @@ gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
 guint inf_job_queue_count_active (InfJobQueue *jobs);
 gboolean inf_job_queue_is_idle (InfJobQueue *jobs);
 
+GPtrArray *inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state,
+                                     guint offset, guint limit, guint *ret_total, GError **error);
+GBytes *inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index, guint64 offset,
+                                     GError **error);
+gboolean inf_job_queue_cancel_tasks (InfJobQueue *jobs, InfJob *job, const char *indices,
+                                     GError **error);
+
 gboolean inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error);
 gboolean inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error);
 void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,

@@ -21,6 +21,8 @@ typedef struct _InfResultWriter InfResultWriter;
  * @prune_outputs: frees the files of earlier attempts that later ones have replaced
  * @save: builds the result from the recorded outputs. The task (transfer full) returns %TRUE when
  *   the result is on disk, or an error
+ * @merge: adds the recorded outputs of a batch to its array's result and destination. The task is
+ * as for @save. An array has one merge at a time, and repeats it after a crash or an error
  * @release_outputs: deletes the recorded output files from the store
  * @has_result: returns whether a result with this job name exists
  *
@@ -38,6 +40,7 @@ typedef struct
                               GBytes *statement, GError **error);
   void (*prune_outputs) (InfResultWriter *writer, InfJob *job);
   void (*save) (InfResultWriter *writer, InfJob *job, GTask *task);
+  void (*merge) (InfResultWriter *writer, InfJob *array, InfJob *batch, GTask *task);
   void (*release_outputs) (InfResultWriter *writer, InfJob *job);
   gboolean (*has_result) (InfResultWriter *writer, const char *name);
   InfResultWriter *writer;

@@ -54,6 +54,8 @@ static const InfField snapshot_fields[] = {
   { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
   { "saved-software", INF_BYTES (InfJobSnapshot, saved_software), .flags = INF_FIELD_NULLABLE },
   { "software-changes", INF_STRV (InfJobSnapshot, software_changes) },
+  { "task-values", INF_BYTES (InfJobSnapshot, task_values), .flags = INF_FIELD_NULLABLE },
+  { "task-paths", INF_STRV (InfJobSnapshot, task_paths) },
 };
 
 static const InfRecordType snapshot_type

@@ -25,6 +25,9 @@
  * @software: (nullable): the environment. A decoded snapshot has it only after
  *   inf_job_snapshot_load_software(). Only its own and generated files are copied to the store
  * @software_changes: (array zero-terminated=1): the upgrades since submission that it includes
+ * @task_values: (nullable): a NUL-terminated string for each file or line of an array
+ * @task_paths: (array zero-terminated=1): for each of those files, the job path of the file or
+ * folder that only its task needs, or ""
  *
  * A job's programs and inputs as they were at submission. Every attempt starts from these. The
  * contents are objects in the store.
@@ -42,6 +45,8 @@ typedef struct
   InfObject manifest;
   InfSoftware *software;
   char **software_changes;
+  GBytes *task_values;
+  char **task_paths;
 
   /*< private >*/
   GPtrArray *large_files; /* those of @files that were hashed but not copied */
@@ -59,6 +64,7 @@ gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *s
                                         InfCopy *copy, GError **error);
 gboolean inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GError **error);
 
+void inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outputs);
 void inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins);
 gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *store,
                                             InfStorePins *pins, InfCopy *copy, GError **error);

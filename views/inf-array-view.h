@@ -1,0 +1,43 @@
+#pragma once
+
+#include "common/record/inf-record.h"
+
+#define INF_ARRAY_MAX_MAP_LENGTH 1000
+
+typedef enum
+{
+  INF_ARRAY_TASK_QUEUED,
+  INF_ARRAY_TASK_RUNNING,
+  INF_ARRAY_TASK_DONE,
+  INF_ARRAY_TASK_FAILED,
+  INF_ARRAY_TASK_CANCELLED,
+} InfArrayTaskState;
+
+/* The progress of a job array. */
+typedef struct
+{
+  guint n_tasks;
+  guint n_running;
+  guint n_done;
+  guint n_failed;
+  guint n_cancelled;
+  gint64 left_us;
+  char *map;
+  guint group_size;
+} InfArrayView;
+
+typedef struct
+{
+  guint index;
+  const char *value;
+  InfArrayTaskState state;
+  const char *host;
+  gint64 run_us;
+  int exit_status;
+  const char *reason;
+} InfArrayTaskView;
+
+extern const char *const inf_array_task_state_names[]; /* ends with NULL */
+extern const InfRecordType inf_array_view_type, inf_array_task_view_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfArrayTaskView, inf_record_unref)
