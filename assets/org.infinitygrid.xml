@@ -546,6 +546,31 @@
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
     </method>
+    <!-- Lists an array's tasks in order, as the view "array task". STATE is a task state, or "" for
+         all. The other arguments are as for ListRange. -->
+    <method name="ListArrayTasks">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="state" type="s" direction="in"/>
+      <arg name="offset" type="u" direction="in"/>
+      <arg name="limit" type="u" direction="in"/>
+      <arg name="total" type="u" direction="out"/>
+      <arg name="tasks" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Returns up to 1 MiB of an array task's standard output and error, starting at OFFSET.
+         Empty DATA means the end. -->
+    <method name="ReadTaskLog">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="index" type="u" direction="in"/>
+      <arg name="offset" type="t" direction="in"/>
+      <arg name="data" type="ay" direction="out">
+        <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
+      </arg>
+    </method>
+    <!-- Cancels some of an array's tasks. INDICES is a list such as "3" or "1-5,9". -->
+    <method name="CancelTasks">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="indices" type="s" direction="in"/>
+    </method>
     <!-- Deletes a finished job and its log, but not its result. -->
     <method name="Remove">
       <arg name="job" type="s" direction="in"/>

@@ -113,6 +113,9 @@ static const InfBusMethod methods[] = {
   { "ListFiles", G_CALLBACK (inf_ops_list_job_files), INF_BUS_OP },
   { "ReadFile", G_CALLBACK (inf_ops_read_job_file), INF_BUS_OP },
   { "PutFile", G_CALLBACK (inf_ops_put_job_file), INF_BUS_OP },
+  { "ListArrayTasks", G_CALLBACK (inf_ops_list_array_tasks), INF_BUS_LARGE_OP },
+  { "ReadTaskLog", G_CALLBACK (inf_ops_read_task_log) },
+  { "CancelTasks", G_CALLBACK (inf_ops_cancel_tasks), INF_BUS_OP },
   { "Remove", G_CALLBACK (handle_remove), INF_BUS_OP },
   { NULL },
 };

@@ -455,6 +455,46 @@ inf_ops_put_job_file (InfOp *op, const char *text, const char *file, GVariant *d
     inf_job_files_put_async (runner->hosts, file, bytes, on_file_put, op);
 }
 
+void
+inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint offset, guint limit,
+                          GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+  g_autoptr (GPtrArray) tasks = NULL;
+  guint total;
+
+  if (!job)
+    return;
+  if (*state && !g_strv_contains (inf_array_task_state_names, state))
+    inf_error_set (error, INF_ERROR_INVALID, "unknown task state '%s'", state);
+  else if ((tasks = inf_job_queue_list_tasks (inf_node_get_jobs (op->node), job, state, offset,
+                                              MIN (limit, MAX_LISTED), &total, error)))
+    inf_op_return (op,
+                   g_variant_new ("(u@aa{sv})", total,
+                                  inf_record_list_to_variant (&inf_array_task_view_type, tasks)),
+                   NULL);
+}
+
+GVariant *
+inf_ops_read_task_log (InfNode *node, const char *text, guint index, guint64 offset, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+  g_autoptr (GBytes) bytes
+      = job ? inf_job_queue_read_task_log (inf_node_get_jobs (node), job, index, offset, error)
+            : NULL;
+
+  return bytes ? inf_wire_variant_from_bytes (bytes) : NULL;
+}
+
+void
+inf_ops_cancel_tasks (InfOp *op, const char *text, const char *indices, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+
+  if (job && inf_job_queue_cancel_tasks (inf_node_get_jobs (op->node), job, indices, error))
+    inf_db_when_saved (on_submission_saved, op);
+}
+
 /* Jobs are listed in batches, because 1000 at once would block the main loop for too long. */
 typedef struct
 {

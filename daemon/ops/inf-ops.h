@@ -83,6 +83,11 @@ void inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const
                             guint64 offset, GError **error);
 void inf_ops_put_job_file (InfOp *op, const char *text, const char *file, GVariant *data,
                            GError **error);
+void inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint offset,
+                               guint limit, GError **error);
+GVariant *inf_ops_read_task_log (InfNode *node, const char *text, guint index, guint64 offset,
+                                 GError **error);
+void inf_ops_cancel_tasks (InfOp *op, const char *text, const char *indices, GError **error);
 
 void inf_ops_list_results (InfOp *op, guint limit, GError **error);
 void inf_ops_get_result (InfOp *op, const char *name, GError **error);

@@ -51,6 +51,8 @@ static const InfRecordType *const records[] = {
   &inf_host_cost_view_type,
   &inf_step_view_type,
   &inf_job_file_view_type,
+  &inf_array_view_type,
+  &inf_array_task_view_type,
   &inf_software_view_type,
   &inf_software_part_view_type,
   &inf_plan_view_type,
