@@ -37,6 +37,12 @@ static const InfField request_fields[] = {
   { "libraries", INF_STRV (InfLeaseRequest, libraries), .is_valid = inf_library_name_is_plain },
   { "task", INF_STRING (InfLeaseRequest, task), .max = MAX_WORD_BYTES, .is_valid = is_plain_word,
     .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
+  { "array-id", INF_STRING (InfLeaseRequest, array_id), .max = 2 * INF_JOB_ID_SIZE_BYTES,
+    .is_valid = is_plain_word, .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
+  { "min-duration-us", INF_INT64 (InfLeaseRequest, min_duration_us),
+    .max = INF_LEASE_MAX_DURATION_US, .flags = INF_FIELD_OPTIONAL },
+  { "turn-us", INF_INT64 (InfLeaseRequest, turn_us), .max = INF_LEASE_MAX_DURATION_US,
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_request_type
     = { "lease request", INF_FIELDS (InfLeaseRequest, request_fields), .max_size_bytes = 3072 };

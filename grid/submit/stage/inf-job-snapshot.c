@@ -381,6 +381,75 @@ inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GErro
   return snapshot->software != NULL;
 }
 
+/* Reserves the path of @entry and its parents, unless that clashes with an earlier call.
+ * @is_dir: maps each reserved path to whether it is a directory */
+static gboolean
+claim_path (GHashTable *is_dir, const InfTreeEntry *entry)
+{
+  g_autofree char *known = g_strdup (entry->path);
+  gpointer value = GINT_TO_POINTER (TRUE);
+
+  if (g_hash_table_contains (is_dir, known))
+    return FALSE;
+  do
+    *(strrchr (known, '/') ?: known) = '\0';
+  while (*known && !g_hash_table_lookup_extended (is_dir, known, NULL, &value));
+  if (!value)
+    return FALSE;
+  for (const char *end = entry->path + strlen (known); (end = strchr (end + 1, '/'));)
+    g_hash_table_insert (is_dir, g_strndup (entry->path, (gsize)(end - entry->path)), value);
+  return g_hash_table_insert (is_dir, g_strdup (entry->path),
+                              GINT_TO_POINTER (entry->kind == INF_ENTRY_DIRECTORY));
+}
+
+/**
+ * inf_job_snapshot_add_outputs:
+ * @outputs: files in the store; the caller pins them, for example with inf_job_snapshot_pin()
+ *
+ * Replaces the snapshot's list of files with a sorted one that has @outputs, and lacks the inputs
+ * that they remove or that are in their way. The first program is never replaced. The caller must
+ * check the new list against %INF_FILE_LIST_MAX_FILES.
+ */
+void
+inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outputs)
+{
+  g_autoptr (GHashTable) is_dir = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) dropped = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (InfFileList) inputs = snapshot->files;
+  InfFileList *list = snapshot->files = inf_file_list_new ();
+
+  if (*snapshot->program_path)
+    claim_path (is_dir, &(InfTreeEntry){ .path = snapshot->program_path });
+  for (guint i = 0; i < outputs->files->len; i++)
+    if (claim_path (is_dir, outputs->files->pdata[i]))
+      inf_tree_add (list->files, outputs->files->pdata[i]);
+  for (guint i = 0; i < outputs->removed->len; i++)
+    g_hash_table_add (dropped, outputs->removed->pdata[i]);
+  for (guint i = 0; i < inputs->files->len; i++)
+    {
+      const InfTreeEntry *file = inputs->files->pdata[i];
+
+      if (!g_hash_table_contains (dropped, file->path) && claim_path (is_dir, file))
+        inf_tree_add (list->files, file);
+      else
+        g_hash_table_add (dropped, (char *)file->path);
+    }
+  inf_tree_sort (list->files);
+
+  GHashTableIter iter;
+  g_hash_table_iter_init (&iter, is_dir);
+  for (gpointer path, value; g_hash_table_iter_next (&iter, &path, &value);)
+    {
+      const gint64 *mtime_unix_ns = g_hash_table_lookup (outputs->parent_times, path)
+                                        ?: g_hash_table_lookup (inputs->parent_times, path);
+      if (value && mtime_unix_ns)
+        inf_file_list_set_parent_time (list, path, *mtime_unix_ns);
+    }
+  for (guint i = snapshot->large_files->len; i-- > 0;)
+    if (g_hash_table_contains (dropped, ((LargeFile *)snapshot->large_files->pdata[i])->path))
+      g_ptr_array_remove_index_fast (snapshot->large_files, i);
+}
+
 /**
  * inf_job_snapshot_pin:
  *
