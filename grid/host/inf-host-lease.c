@@ -348,6 +348,8 @@ inf_host_lease_set_status (InfHostLease *lease, const InfLeaseStatus *status)
 {
   lease->progress_fraction = status->progress;
   inf_set_string (&lease->progress_text, g_strdup (status->text));
+  if (status->controls)
+    inf_lease_sandbox_set_controls (lease->parts.sandbox, status->controls);
 }
 
 guint64

@@ -4,6 +4,7 @@
 #include "spec/inf-job-name.h"
 #include "grid/job/inf-progress-line.h"
 #include "grid/lease/inf-price.h"
+#include "grid/mpi/inf-batch-protocol.h"
 
 #define MAX_REASON_BYTES 1024
 #define MAX_DATA_BYTES (4 * 1024 * 1024) /* the limit of a link */
@@ -132,6 +133,8 @@ static const InfField status_fields[] = {
   { "progress", INF_DOUBLE (InfLeaseStatus, progress), .min = -1, .max = 1 },
   { "text", INF_STRING (InfLeaseStatus, text), .max = INF_PROGRESS_TEXT_MAX_BYTES,
     .flags = INF_FIELD_SANITIZED },
+  { "controls", INF_BYTES (InfLeaseStatus, controls), .max = INF_BATCH_MAX_CONTROLS_BYTES,
+    .flags = INF_FIELD_NULLABLE },
 };
 const InfRecordType inf_lease_status_type
     = { "lease status", INF_FIELDS (InfLeaseStatus, status_fields), .check = check_status };

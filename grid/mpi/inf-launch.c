@@ -332,3 +332,22 @@ inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error)
     add_lone_process (setup, launch);
   return open_frame (setup, error);
 }
+
+/**
+ * inf_launch_encode_controls:
+ * @skipped: (nullable): a guint32 for each place to skip; at most 1024
+ *
+ * Returns: (transfer full): the controls of a batch; see inf-batch-protocol.h
+ */
+GBytes *
+inf_launch_encode_controls (guint n_allowed, gboolean ends_turn, GBytes *skipped)
+{
+  GString *line = g_string_new (NULL);
+  gsize size_bytes = 0;
+  const guint32 *places = skipped ? g_bytes_get_data (skipped, &size_bytes) : NULL;
+
+  g_string_printf (line, "%u %d", n_allowed, !!ends_turn);
+  for (gsize i = 0; i < size_bytes / sizeof *places; i++)
+    g_string_append_printf (line, " %u", places[i]);
+  return g_string_free_to_bytes (g_string_append_c (line, '\n'));
+}

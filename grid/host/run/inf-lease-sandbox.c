@@ -1,13 +1,17 @@
 #include "grid/host/run/inf-lease-sandbox.h"
 
+#include "common/inf-error.h"
 #include "grid/lease/inf-lease-protocol.h"
+#include "grid/mpi/inf-batch-protocol.h"
 #include "grid/mpi/inf-launch.h"
 #include "grid/mpi/inf-step-protocol.h"
 #include "grid/software/inf-software-cache.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <glib-unix.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,6 +23,7 @@ struct _InfLeaseSandbox
   InfLease *lease;
   InfLeaseFiles *files;
   InfLeaseLog *log;
+  int controls_fd;            /* the FIFO for the task runner of a batch, or -1 */
   InfLeaseInternet *internet; /* NULL without internet access */
   InfSandbox *sandbox;
   InfJobNetMember *net_member;
@@ -56,6 +61,7 @@ inf_lease_sandbox_class_init (InfLeaseSandboxClass *klass)
 static void
 inf_lease_sandbox_init (InfLeaseSandbox *self)
 {
+  self->controls_fd = -1;
   self->log = inf_lease_log_new ();
   self->cancellable = g_cancellable_new ();
 }
@@ -91,8 +97,31 @@ add_software (InfSandboxConfig *config, InfCachedSoftware *software, InfManifest
     inf_sandbox_config_add_software_mount (config, manifest->mount_points->pdata[i]);
 }
 
+static gboolean
+open_controls (InfLeaseSandbox *self, const char *path, GError **error)
+{
+  /* The job may run as a different user. The directory's mode keeps all other users out. */
+  if (self->controls_fd < 0 && mkfifo (path, 0644) == 0 && chmod (path, 0644) == 0)
+    self->controls_fd = open (path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
+  return self->controls_fd >= 0
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+}
+
+/* Replaces the controls that the job has not read yet. They mean nothing to this node. */
+void
+inf_lease_sandbox_set_controls (InfLeaseSandbox *self, GBytes *controls)
+{
+  char unread[INF_BATCH_MAX_CONTROLS_BYTES];
+  gsize size_bytes;
+  const char *data = g_bytes_get_data (controls, &size_bytes);
+
+  if ((read (self->controls_fd, unread, sizeof unread) < 0 && errno != EAGAIN)
+      || write (self->controls_fd, data, size_bytes) < 0)
+    g_debug ("cannot pass on the controls of a batch: %s", g_strerror (errno));
+}
+
 static InfSandbox *
-make_sandbox (InfLeaseSandbox *self)
+make_sandbox (InfLeaseSandbox *self, const char *controls_path)
 {
   const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
@@ -152,6 +181,7 @@ make_sandbox (InfLeaseSandbox *self)
       inf_sandbox_config_set_env (config, "OMPI_MCA_io_ompio_priority", "1");
     }
   inf_launch_configure_sandbox (config, log);
+  inf_sandbox_config_add_bind (config, controls_path, INF_BATCH_CONTROLS_PATH);
   if (software)
     add_software (config, software, manifest);
   inf_sandbox_config_set_limits (config, &limits);
@@ -170,7 +200,7 @@ on_sandbox_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
 
 /**
  * inf_lease_sandbox_create:
- * @error: as for inf_job_net_join()
+ * @error: #INF_ERROR_FAILED, or as for inf_job_net_join()
  *
  * Configures the sandbox for the staged files, and connects it to the job's network.
  *
@@ -180,8 +210,12 @@ InfSandbox *
 inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
 {
   const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
-  g_autoptr (InfSandbox) sandbox = make_sandbox (self);
+  g_autofree char *controls_path = g_build_filename (
+      inf_lease_dir_get_path (inf_lease_files_get_dir (self->files)), "controls", NULL);
 
+  if (!open_controls (self, controls_path, error))
+    return NULL;
+  g_autoptr (InfSandbox) sandbox = make_sandbox (self, controls_path);
   self->net_member = inf_job_net_join (self->context->net, prepare->job_id, prepare->own_index,
                                        prepare->participants, sandbox, error);
   if (!self->net_member)
@@ -357,6 +391,8 @@ inf_lease_sandbox_disconnect (InfLeaseSandbox *self)
   g_clear_pointer (&self->net_member, inf_job_net_member_leave);
   g_clear_slist (&self->holds, (GDestroyNotify)inf_link_hold_release);
   g_clear_pointer (&self->internet, inf_lease_internet_free);
+  if (self->controls_fd >= 0)
+    close (g_steal_fd (&self->controls_fd));
 }
 
 /* Returns: (transfer none) (nullable): %NULL before inf_lease_sandbox_create() */

@@ -28,6 +28,7 @@
  *   PATH/job/          the job folder, which mirrors "/": inputs, outputs and the user's program
  *   PATH/program/NAME  a built-in task, mounted read-only at /app/NAME
  *   PATH/log           a FIFO for the job's output, see inf-lease-log.c
+ *   PATH/controls      a FIFO for the task runner of a batch, see inf-batch-protocol.h
  *   PATH/inputs        the files that were staged, to tell them from outputs after a restart
  *   PATH/put/HASH      an empty marker for each file that inf_lease_dir_put() has placed
  *   PATH/started, …    the lease's state, see inf-saved-lease.c

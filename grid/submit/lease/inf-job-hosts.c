@@ -1,6 +1,7 @@
 #include "grid/submit/lease/inf-job-hosts.h"
 
 #include "common/inf-db.h"
+#include "grid/mpi/inf-launch.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
 #include <string.h>
@@ -76,31 +77,54 @@ save_seen_times (InfJobHosts *self)
     inf_job_store_put (self->driver->context->job_store, job, NULL);
 }
 
+/* Returns: (nullable): the client of @host, if it can be sent messages about its lease */
+static InfLeaseClient *
+get_reachable_client (InfJobHosts *self, const InfJobHost *host)
+{
+  return host->contact == INF_JOB_CONTACT_OK && host->lease == INF_JOB_LEASE_HELD
+                 && !self->driver->is_suspended
+             ? inf_job_hosts_get_client (self, host)
+             : NULL;
+}
+
+/* Sends a running job's progress and a batch's controls now, as also happens once a second. */
+void
+inf_job_hosts_send_status (InfJobHosts *self)
+{
+  InfJob *job = self->driver->job;
+  const char *text = inf_job_is_blocked (job) ? NULL : inf_job_get_progress_text (job);
+  g_autoptr (GBytes) controls = inf_job_is_batch (job) ? inf_launch_encode_controls (
+                                    job->batch.n_allowed, job->batch.ends_turn, job->batch.skipped)
+                                                       : NULL;
+
+  for (guint i = 0; job->state == INF_JOB_RUNNING && i < job->hosts->len; i++)
+    {
+      InfLeaseClient *client = get_reachable_client (self, job->hosts->pdata[i]);
+
+      if (client)
+        inf_lease_client_send_status (client, job->run.progress, text, i == 0 ? controls : NULL);
+    }
+}
+
 static gboolean
 on_status_timer (gpointer user_data)
 {
   g_autoptr (InfJobHosts) self = g_object_ref (user_data);
   GPtrArray *hosts = self->driver->job->hosts;
-  const char *text = inf_job_is_blocked (self->driver->job)
-                         ? NULL
-                         : inf_job_get_progress_text (self->driver->job);
 
+  inf_job_hosts_send_status (self);
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+      InfLeaseClient *client = get_reachable_client (self, host);
 
-      if (!client || host->contact != INF_JOB_CONTACT_OK || host->lease != INF_JOB_LEASE_HELD
-          || self->driver->is_suspended)
+      if (!client)
         continue;
       /* Keep the granted leases while other hosts wait for their owners. */
       if (self->driver->job->state == INF_JOB_LEASING)
-        {
-          inf_lease_client_send_keepalive (client);
-          continue;
-        }
-      inf_lease_client_send_status (client, self->driver->job->run.progress, text);
-      inf_job_hosts_report_spent (self, host);
+        inf_lease_client_send_keepalive (client);
+      else
+        inf_job_hosts_report_spent (self, host);
     }
   if (self->driver->job->state == INF_JOB_RUNNING)
     inf_job_hosts_check_outages (self);

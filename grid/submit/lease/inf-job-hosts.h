@@ -38,3 +38,4 @@ void inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gbo
 void inf_job_hosts_report_spent (InfJobHosts *self, const InfJobHost *host);
 void inf_job_hosts_check_outages (InfJobHosts *self);
 void inf_job_hosts_report_progress (InfJobHosts *self, const char *local_text);
+void inf_job_hosts_send_status (InfJobHosts *self);

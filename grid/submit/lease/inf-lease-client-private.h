@@ -33,17 +33,18 @@ struct _InfLeaseClient
   GBytes *bill;     /* the host's signed bill; NULL until stopped */
   char *end_reason; /* why the host ended the lease, or NULL */
   gboolean is_over_limit;
-  GBytes *statement;          /* the host's signed list of outputs, once received */
-  gboolean has_listed;        /* the host's list of outputs was read */
-  gboolean has_match;         /* a listed file matches an output pattern */
-  InfLeaseProgress progress;  /* progress of the current upload or download */
-  guint poll_timer;           /* polls the host's progress during a transfer */
-  gboolean is_stopped;        /* the host confirmed that no process is left */
-  gint64 keepalive_us;        /* when the last keepalive was sent */
-  gboolean is_polling;        /* a progress request is pending */
-  gboolean is_asking_owner;   /* the request was passed to the host's owner */
-  gboolean is_sending_status; /* a status request is pending */
-  gboolean is_restored;       /* the lease dates from before this node restarted */
+  GBytes *statement;           /* the host's signed list of outputs, once received */
+  gboolean has_listed;         /* the host's list of outputs was read */
+  gboolean has_match;          /* a listed file matches an output pattern */
+  InfLeaseProgress progress;   /* progress of the current upload or download */
+  guint poll_timer;            /* polls the host's progress during a transfer */
+  gboolean is_stopped;         /* the host confirmed that no process is left */
+  gint64 keepalive_us;         /* when the last keepalive was sent */
+  gboolean is_polling;         /* a progress request is pending */
+  gboolean is_asking_owner;    /* the request was passed to the host's owner */
+  gboolean is_sending_status;  /* a status request is pending */
+  InfLeaseStatus *next_status; /* to send after that request, or NULL */
+  gboolean is_restored;        /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
   InfEndpoint *first_endpoint; /* NULL unless @endpoint was replaced */
   InfLeasePayments payments;

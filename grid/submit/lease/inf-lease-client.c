@@ -508,8 +508,12 @@ on_status_sent (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfLeaseClient) self = user_data;
   g_autoptr (InfLeaseUsage) usage = NULL;
   g_autoptr (GError) error = NULL;
+  InfLeaseStatus *next = g_steal_pointer (&self->next_status);
 
   self->is_sending_status = FALSE;
+  if (next)
+    inf_lease_client_send_status (self, next->progress, next->text, next->controls);
+  inf_record_unref (next);
   if (!inf_rpc_call_finish (result, &usage, &error))
     g_debug ("cannot get a job's resource use from %s: %s", self->host_name, error->message);
   g_signal_emit (self, signals[SIGNAL_USAGE], 0, usage ? usage : &unknown);
@@ -519,15 +523,22 @@ on_status_sent (GObject *source, GAsyncResult *result, gpointer user_data)
  * inf_lease_client_send_status:
  * @progress: 0 to 1, or -1 if unknown
  * @text: (nullable): the program's progress message
+ * @controls: (nullable): for the task runner of a batch
  *
- * Sends the job's progress to the host, and emits `usage` with the reply. Does nothing while an
- * earlier call is pending.
+ * Sends the job's progress to the host, and emits `usage` with the reply. While an earlier call is
+ * pending, only the latest status with @controls is kept, and sent afterwards.
  */
 void
-inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text)
+inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text,
+                              GBytes *controls)
 {
-  InfLeaseStatus status = { .progress = progress, .text = (char *)text };
+  InfLeaseStatus status = { .progress = progress, .text = (char *)text, .controls = controls };
 
+  if (client->is_sending_status && controls)
+    {
+      inf_record_unref (client->next_status);
+      client->next_status = inf_record_copy (&inf_lease_status_type, &status);
+    }
   if (client->is_sending_status)
     return;
   client->is_sending_status = TRUE;

@@ -75,7 +75,8 @@ void inf_lease_client_refresh_endpoint (InfLeaseClient *client);
 void inf_lease_client_stop_paying (InfLeaseClient *client);
 void inf_lease_client_show_spent (InfLeaseClient *client, guint64 spent_ucredits);
 guint64 inf_lease_client_get_spent_ucredits (InfLeaseClient *client);
-void inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text);
+void inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text,
+                                   GBytes *controls);
 
 void inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
                                   gint64 extra_timeout_us, GAsyncReadyCallback callback,
