@@ -1,5 +1,7 @@
 #include "spec/inf-batch-directives.h"
 
+#include "spec/inf-array-range.h"
+#include "spec/inf-array-tasks.h"
 #include "spec/inf-environment.h"
 #include "common/inf-error.h"
 #include "spec/inf-job-folder.h"
@@ -302,6 +304,18 @@ read_exclusive (Reader *reader, const char *value, GError **error)
   return !value || ignore (reader, "--exclusive with a value");
 }
 
+/* Scripts often have a placeholder here, and get their range on the command line. */
+static gboolean
+read_array (Reader *reader, const char *value, GError **error)
+{
+  g_auto (InfArrayRange) range = { 0 };
+
+  if (inf_job_spec_is_array (reader->given))
+    return TRUE;
+  inf_set_string (&reader->wanted->array, g_strdup (value));
+  return inf_array_range_parse (&range, value, error);
+}
+
 static const Option options[] = {
   { "nodes", "N", VALUE, read_nodes },
   { "ntasks", "n", VALUE, read_tasks },
@@ -319,6 +333,7 @@ static const Option options[] = {
   { "nodelist", "w", VALUE, read_hosts },
   { "exclude", "x", VALUE, read_excluded },
   { "exclusive", "", OPTIONAL_VALUE, read_exclusive },
+  { "array", "a", VALUE, read_array },
   { "requeue", "", FLAG, read_requeue },
   { "no-requeue", "", FLAG, read_no_requeue },
 
@@ -333,7 +348,6 @@ static const Option options[] = {
     "ignore-pbs",
     "sOQv", FLAG },
 
-  { "array", "a", .refusal = "there are no job arrays; call 'infinity submit' in a loop" },
   { "dependency", "d", .refusal = "run 'infinity job wait JOB' before you submit the next job" },
   { "gpus gres gres-flags gpus-per-node gpus-per-task gpus-per-socket gpu-bind gpu-freq "
     "cpus-per-gpu mem-per-gpu ntasks-per-gpu tres-per-task",
@@ -477,6 +491,23 @@ add_input (Reader *reader, const char *text, GError **error)
   return TRUE;
 }
 
+static gboolean
+approve_matches (const Reader *reader, const char *pattern, GError **error)
+{
+  InfJobSpec spec = *reader->given;
+
+  spec.each = (char *)pattern;
+  g_autoptr (GPtrArray) matches = inf_array_list_values (&spec, error);
+  for (guint i = 0; matches && !inf_array_matches_inputs (&spec) && i < matches->len; i++)
+    {
+      g_autofree char *path = approve_path (reader, matches->pdata[i], error);
+
+      if (!path)
+        return FALSE;
+    }
+  return matches != NULL;
+}
+
 /* Returns: (transfer full) (nullable): what the spec stores for one string of @field */
 static char *
 approve_text (const Reader *reader, const InfField *field, const char *text, GError **error)
@@ -485,6 +516,8 @@ approve_text (const Reader *reader, const InfField *field, const char *text, GEr
 
   if (field->flags & INF_FIELD_PATH && !is_package)
     return approve_path (reader, text, error);
+  if (g_str_equal (field->name, "each") && !approve_matches (reader, text, error))
+    return NULL;
   /* A hidden output is copied back only if it is named. */
   if (g_str_equal (field->name, "outputs")
       && g_regex_match_simple ("(^|/)\\.[^/]", text, G_REGEX_RAW, 0))
@@ -507,6 +540,9 @@ set_field (Reader *reader, const InfField *field, GVariant *value, GError **erro
            || inf_error_set (error, INF_ERROR_DENIED,
                              "a script cannot overwrite your files; give --force on the command "
                              "line");
+  if (inf_job_spec_is_array (reader->given)
+      && (g_str_equal (field->name, "array") || g_str_has_prefix (field->name, "each")))
+    return TRUE;
   if (field->type == &inf_field_string)
     {
       if (field->flags & INF_FIELD_PATH && !inf_field_is_omitted (field, reader->given))

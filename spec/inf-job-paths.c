@@ -1,5 +1,6 @@
 #include "spec/inf-job-paths.h"
 
+#include "spec/inf-array-tasks.h"
 #include "spec/inf-activation.h"
 #include "common/inf-error.h"
 #include "spec/inf-job-file.h"
@@ -212,6 +213,25 @@ review_software (Review *review, const InfJobSpec *spec)
       review_sent_file (review, inf_job_spec_get_program (spec, i), TRUE);
 }
 
+/* There may be thousands of matches, so only those with a risk are listed. */
+static void
+review_matches (Review *review, const InfJobSpec *spec)
+{
+  g_autoptr (GPtrArray) matches = inf_array_list_values (spec, NULL);
+  guint n_others = review->paths->len;
+
+  for (guint i = 0; matches && i < matches->len; i++)
+    {
+      g_autofree char *path
+          = g_canonicalize_filename (matches->pdata[i], inf_job_spec_get_working_dir (spec));
+
+      review_sent_file (review, path, FALSE);
+    }
+  for (guint i = review->paths->len; i-- > n_others;)
+    if (((InfJobPath *)review->paths->pdata[i])->risk == INF_JOB_PATH_SAFE)
+      g_ptr_array_remove_index (review->paths, i);
+}
+
 /**
  * inf_job_paths_list:
  * @job_file: the path of the file that @spec came from
@@ -236,6 +256,10 @@ inf_job_paths_list (const char *job_file, const InfJobSpec *spec, const char *co
   review_software (&review, spec);
   for (guint i = 0; i < spec->inputs->len; i++)
     review_sent_file (&review, ((InfJobInput *)spec->inputs->pdata[i])->path, FALSE);
+  if (spec->each_line)
+    review_sent_file (&review, spec->each_line, FALSE);
+  if (spec->each)
+    review_matches (&review, spec);
   if (spec->to)
     {
       g_autofree char *real = resolve (spec->to);

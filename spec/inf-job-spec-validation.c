@@ -293,6 +293,26 @@ validate_batch (const InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
+/* inf_array_list_values() checks the tasks themselves. */
+static const char *
+find_array_conflict (const InfJobSpec *spec)
+{
+  if (!inf_job_spec_is_array (spec))
+    return spec->max_fails > 0 ? "--max-fails needs --array, --each or --each-line" : NULL;
+  if (!!spec->array + !!spec->each + !!spec->each_line > 1)
+    return "use only one of --array, --each and --each-line";
+  /* A path such as /dev/fd/63 would name one of infinityd's own files. */
+  if (spec->each_line && !inf_job_folder_can_hold (spec->each_line))
+    return "--each-line needs the full path of a regular file; save piped lines to a file first";
+  if (spec->kind == INF_PROGRAM_BUILTIN)
+    return "a built-in task cannot run as an array";
+  if (spec->checkpoint_files[0])
+    return "an array cannot have checkpoint files, because an interrupted task starts over";
+  if (spec->puts[0])
+    return "an array cannot use --put; run 'infinity dht put' when it has finished";
+  return NULL;
+}
+
 static gboolean
 is_absolute_path (const char *text)
 {
@@ -363,6 +383,10 @@ validate_software (const InfJobSpec *spec, GError **error)
 gboolean
 inf_job_spec_check (const InfJobSpec *spec, GError **error)
 {
+  const char *conflict = find_array_conflict (spec);
+
+  if (conflict)
+    return inf_error_set (error, INF_ERROR_INVALID, "%s", conflict);
   if (spec->name && !inf_job_name_is_safe (spec->name))
     return inf_error_set (
         error, INF_ERROR_INVALID,

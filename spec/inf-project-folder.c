@@ -64,13 +64,18 @@ inf_project_folder_is_general (const char *folder)
   return inf_path_is_within (home, real) || *(inf_path_get_below (real, home) ?: "") == '.';
 }
 
-/* Returns: whether a program or an argument of @spec, which has no inputs yet, is in its working
- *   directory */
+/* Returns: whether a program, an argument or the array's files of @spec, which has no inputs yet,
+ *   are in its working directory */
 gboolean
 inf_project_folder_is_used (const InfJobSpec *spec)
 {
   if (!spec->working_dir)
     return FALSE;
+  const char *list = spec->each ?: spec->each_line;
+  g_autofree char *path
+      = list && *list != '~' ? g_canonicalize_filename (list, spec->working_dir) : NULL;
+  if (path && inf_path_is_within (path, spec->working_dir))
+    return TRUE;
   for (guint i = 0; i <= spec->commands->len; i++)
     if (inf_path_is_within (inf_job_spec_get_program (spec, i), spec->working_dir))
       return TRUE;

@@ -1,5 +1,6 @@
 #include "spec/inf-unsent-arguments.h"
 
+#include "spec/inf-array-tasks.h"
 #include "spec/inf-job-folder.h"
 
 #include <stdlib.h>
@@ -125,6 +126,39 @@ check_arguments (Search *search, char **args)
     }
 }
 
+/* Checks the arguments that differ between an array's tasks. More tasks than a job can have inputs
+ * would only cost time. */
+static void
+check_tasks (Search *search, const InfJobSpec *spec, char **args)
+{
+  g_autoptr (GPtrArray) values = inf_array_list_values (spec, NULL);
+
+  for (guint i = 0; values && i < MIN (values->len, INF_JOB_SPEC_MAX_INPUTS + 1); i++)
+    {
+      if (!g_utf8_validate (values->pdata[i], -1, NULL))
+        continue;
+      if (spec->each)
+        g_ptr_array_add (search->present, locate (search, values->pdata[i]));
+      for (char **arg = args; *arg; arg++)
+        if (inf_array_find_placeholder (*arg))
+          {
+            g_autofree char *expanded = inf_array_expand (*arg, values->pdata[i]);
+
+            check_arguments (
+                search,
+                (char *[]){ arg > args && *arg[-1] == '-' ? arg[-1] : (char *)"", expanded, NULL });
+          }
+      if (spec->each)
+        g_ptr_array_remove_index (search->present, search->present->len - 1);
+    }
+  for (; search->is_inside_only && *args; args++)
+    {
+      g_autofree char *folder = inf_array_dup_folder (*args);
+
+      check_value (search, "", folder ?: "");
+    }
+}
+
 static void
 read_places (Search *search, const InfJobSpec *spec)
 {
@@ -154,6 +188,8 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_o
   read_places (&search, spec);
   for (guint i = 0; i <= spec->commands->len; i++)
     check_arguments (&search, inf_job_spec_get_args (spec, i));
+  for (guint i = 0; inf_job_spec_is_array (spec) && i <= spec->commands->len; i++)
+    check_tasks (&search, spec, inf_job_spec_get_args (spec, i));
   g_ptr_array_add (search.unsent, NULL);
   return (char **)g_ptr_array_free (search.unsent, FALSE);
 }

@@ -1,6 +1,7 @@
 spec_lib = static_library('inf-spec',
   'inf-activation.c',
   'inf-array-range.c',
+  'inf-array-tasks.c',
   'inf-batch-directives.c',
   'inf-batch-script.c',
   'inf-environment.c',

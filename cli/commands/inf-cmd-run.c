@@ -27,6 +27,7 @@
 
 /* Longer than a host's owner has to approve a job. */
 #define HOSTS_TIMEOUT_US (15 * G_TIME_SPAN_MINUTE)
+#define ARRAY_INPUT_REASON "the tasks of an array cannot read it; use --each-line FILE for a list"
 
 /* Looks up the built-in task named @program. If there is none, succeeds without setting
  * @ret_task. */
@@ -202,7 +203,7 @@ check_submit_input (const InfTask *task, const InfJobSpec *spec, GError **error)
                    "standard input would be ignored: %s", reason);
       return FALSE;
     }
-  return check_unread_input (reason, error);
+  return check_unread_input (inf_job_spec_is_array (spec) ? ARRAY_INPUT_REASON : reason, error);
 }
 
 /* Asks for confirmation if the balance does not cover the time limit. An endless loop on an
@@ -403,7 +404,7 @@ run_run (char **arguments, GError **error)
   g_autoptr (InfPlanView) plan = NULL;
   g_autoptr (InfJobView) job = NULL;
   g_autoptr (InfJobSpec) spec = build_spec (arguments, &task, error);
-  gboolean reads_input = TRUE;
+  gboolean reads_input = spec && !inf_job_spec_is_array (spec);
 
   if (!spec || !inf_connection_open (error))
     return INF_EXIT_FAILURE;
@@ -412,7 +413,8 @@ run_run (char **arguments, GError **error)
     return fail_submission (spec, error);
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
-  if ((task && !connect_task_input (task, spec, &reads_input, error))
+  if ((!reads_input && !check_unread_input (ARRAY_INPUT_REASON, error))
+      || (task && !connect_task_input (task, spec, &reads_input, error))
       || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
   watch = inf_job_watch_new (choose_flags (task != NULL), error);
@@ -544,6 +546,10 @@ static const GOptionEntry submit_options[] = {
   "on "                                                                                            \
   "a copy of this directory, and its outputs are copied back. Options override its directives.\n"  \
   "\n"                                                                                             \
+  "--array, --each and --each-line run many tasks, each with the given size and time limit. In "   \
+  "the arguments, {} is the task's number, file or line, {.} omits the extension, {/} the "        \
+  "directory, and {/.} both.\n"                                                                    \
+  "\n"                                                                                             \
   "A job file, NAME.infinity-job, can take the place of PROGRAM and its arguments. Options "       \
   "override the file. Its local paths are listed, and those that may be private need "             \
   "confirmation."
@@ -566,6 +572,7 @@ const InfCommand inf_commands_run[] = {
     .examples = "infinity run -n 4 ./hello\n"
                 "infinity run -N 2 --slots 4 --input mesh.dat --to out ./solver mesh.dat\n"
                 "infinity run -n 4 python3 sim.py\n"
+                "infinity run --each 'data/*.fa' ./align {} out/{/.}.txt\n"
                 "infinity run --nodes 4 taskadd --generate 1000000\n"
                 "infinity run --time-limit 10m solver.infinity-job",
     .record_options = &inf_job_options.fields,
@@ -585,6 +592,7 @@ const InfCommand inf_commands_run[] = {
                                "\n"
                                "The job waits in the queue until enough hosts are available.",
     .examples = "infinity submit job.sh\n"
+                "infinity submit --array 1-1000 ./sim --seed {}\n"
                 "infinity submit -n 8 --name melt --time-limit 2h ./solver",
     .record_options = &inf_job_options.fields,
     .shared_options = inf_job_option_entries,

@@ -7,6 +7,7 @@ const InfForeignOption inf_cluster_options[] = {
   { "machinefile", .equivalent = "hostfile" },
   { "cpus-per-task cpus-per-proc", .equivalent = "cpus-per-rank" },
   { "J job-name", .equivalent = "name" },
+  { "a", .equivalent = "array" },
   { "gmca", .equivalent = "mca" },
   { "oversubscribe overcommit O use-hwthread-cpus",
     .advice
@@ -41,7 +42,6 @@ const InfForeignOption inf_cluster_options[] = {
     .advice = "there is one queue; choose hosts with --host, --exclude or --max-price" },
   { "exclusive", .advice = "use --slots all, or '#SBATCH --exclusive' in a job script" },
   { "G gpus gres gpus-per-node gpus-per-task", .advice = "jobs cannot use GPUs" },
-  { "a array", .advice = "call 'infinity submit' in a loop" },
   { "d dependency", .advice = "run 'infinity job wait JOB' before you submit the next job" },
   { "multi-prog app", .advice = "write the programs as '-n 1 ./a : -n 7 ./b'" },
   { "wrap", .advice = "name the program after the options" },

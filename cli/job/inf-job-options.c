@@ -230,6 +230,12 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
   g_auto (GStrv) env = g_strdupv (spec->env);
 
   g_strv_builder_addv (with, (const char **)spec->with);
+  if (is_given (options, "array") || is_given (options, "each") || is_given (options, "each-line"))
+    {
+      g_clear_pointer (&spec->array, g_free);
+      g_clear_pointer (&spec->each, g_free);
+      g_clear_pointer (&spec->each_line, g_free);
+    }
   if (!check_exclusive (options, "time-limit", "time", options->slurm_time != NULL, error)
       || !check_exclusive (options, "memory", "mem", options->slurm_memory != NULL, error)
       || !check_exclusive (options, "host", "hostfile", options->hostfile != NULL, error)

@@ -5,6 +5,7 @@
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
+#include "spec/inf-array-tasks.h"
 #include "spec/inf-activation.h"
 #include "spec/inf-batch-script.h"
 #include "common/inf-error.h"
@@ -85,6 +86,30 @@ check_programs (const InfJobSpec *spec, GError **error)
                               INF_JOB_SPEC_MAX_RANKS);
     }
   return TRUE;
+}
+
+/* If the shell has expanded the pattern of --each, its second match is in the program's place. */
+static gboolean
+check_quoted (const InfJobOptions *options, const char *program, GError **error)
+{
+  char **patterns = inf_record_options_get (&options->fields, "each");
+  g_autofree char *path = inf_local_path_make_absolute (program);
+
+  if (patterns && patterns[1])
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "give --each only once; combine patterns as in '{a,b}/*.fa'");
+  if (!patterns || !g_file_test (*patterns, G_FILE_TEST_EXISTS)
+      || !g_file_test (path, G_FILE_TEST_EXISTS))
+    return TRUE;
+  if (g_strcmp0 (strrchr (*patterns, '.'), strrchr (program, '.')) != 0
+      && g_file_test (path, G_FILE_TEST_IS_REGULAR)
+      && (g_file_test (path, G_FILE_TEST_IS_EXECUTABLE) || inf_batch_script_is_script (path)))
+    return TRUE;
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+               "the shell seems to have expanded the pattern to '%s', '%s'…; quote it, as in "
+               "--each 'data/*.fa'",
+               *patterns, program);
+  return FALSE;
 }
 
 /* Starts the job in the local directory @dir. The shell's $PWD may lead there through symbolic
@@ -185,6 +210,7 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
     return FALSE;
   if (!is_task)
     set_working_dir (spec, working_dir);
+  inf_array_complete_args (spec);
   return apply_requeue (options, spec, error);
 }
 
@@ -209,7 +235,7 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
   inf_set_strv (&spec->args, take_arguments (&rest, options->is_literal));
   spec->working_dir = inf_local_path_dup_current_dir ();
   if (!add_commands (spec, rest, inf_record_options_get (&options->fields, "ranks") != NULL, error)
-      || !check_programs (spec, error)
+      || !check_programs (spec, error) || !check_quoted (options, spec->program, error)
       || !inf_job_request_override (options, spec, task != NULL, error)
       || (task && !inf_job_inputs_add_task_files (spec, task, error)))
     return NULL;

@@ -66,6 +66,9 @@ list_paths (const char *job_file, const InfJobSpec *spec, const InfJobOptions *o
       env = g_environ_unsetenv (env, name);
     }
   from_file.env = env;
+  if (inf_record_options_get (&options->fields, "each")
+      || inf_record_options_get (&options->fields, "each-line"))
+    from_file.each = from_file.each_line = NULL;
   if (prefix && g_strcmp0 (prefix, active_prefix) != 0)
     from_file.activate = (char *)prefix;
   return inf_job_paths_list (job_file, &from_file, (const char *const *)approved->pdata);
@@ -107,6 +110,8 @@ inf_job_review_confirm (const char *path, const InfJobSpec *spec, const InfJobOp
       if (!risky && used->risk != INF_JOB_PATH_SAFE)
         risky = used;
     }
+  if (spec->each)
+    add_line (listing, "sends the files that match", spec->each);
   for (char **put = spec->puts; *put; put++)
     add_line (listing, "stores in the DHT:", *put);
   if (spec->internet)

@@ -124,6 +124,13 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
       return NULL;
     }
   g_ptr_array_extend_and_steal (spec->inputs, g_steal_pointer (&uploaded->inputs));
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (g_strcmp0 (spec->each_line, input->name) == 0)
+        inf_set_string (&spec->each_line, g_strdup (input->path));
+    }
   return find_script (spec, directory, error) ? g_steal_pointer (&spec) : NULL;
 }
 

@@ -1,5 +1,6 @@
 #include "daemon/ops/inf-ops.h"
 
+#include "spec/inf-array-tasks.h"
 #include "spec/inf-activation.h"
 #include "common/inf-base32.h"
 #include "spec/inf-batch-script.h"
@@ -138,6 +139,16 @@ check_inputs (InfOp *op, GError **error)
   InfInputCheck *inputs = &request->inputs;
   gboolean is_submission = request->describe != NULL;
 
+  if (inf_job_spec_is_array (request->spec))
+    {
+      g_autoptr (GPtrArray) values = inf_array_list_values (request->spec, error);
+
+      if (!values)
+        return FALSE;
+      if (request->in)
+        return inf_error_set (error, INF_ERROR_INVALID, "an array cannot read standard input");
+      request->spec->n_tasks = values->len;
+    }
   if (request->task)
     inf_input_check_task (inputs, request->spec, request->task);
   else if (!is_submission)

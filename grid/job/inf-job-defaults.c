@@ -1,5 +1,6 @@
 #include "grid/job/inf-job-defaults.h"
 
+#include "spec/inf-array-tasks.h"
 #include "spec/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-name-list.h"
@@ -199,6 +200,9 @@ inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **e
   if (!spec->has_separate_folders)
     spec->separate_folders = has_separate_folders_by_default (spec->kind, spec->program);
   complete_nodes_and_slots (spec);
+  inf_array_complete_args (spec);
+  /* An array repeats its lost tasks anyway. */
+  spec->requeue &= !inf_job_spec_is_array (spec);
   if (spec->no_wait)
     spec->wait_for_hosts = FALSE;
   if (!spec->checkpoint_files[0] && task && task->checkpoint_files)

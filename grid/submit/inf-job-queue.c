@@ -401,6 +401,9 @@ take_snapshot (Submission *submission, GError **error)
           && !inf_job_snapshot_set_software (snapshot, software, context, submission->pins,
                                              submission->copy, error)))
     return FALSE;
+  /* The files may have changed since they were counted. */
+  if (snapshot->task_values)
+    spec->n_tasks = snapshot->n_task_values;
   spec->object = *(InfObject *)snapshot->programs->pdata[0];
   g_clear_pointer (&spec->software, g_variant_unref);
   spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;

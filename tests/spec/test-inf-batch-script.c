@@ -198,7 +198,7 @@ static void
 test_refusals (void)
 {
   static const char *const cases[][3] = {
-    { "#SBATCH -n 1\n#SBATCH --array=1-9", "", "job.sh:3: --array is not supported: *" },
+    { "#SBATCH -n 1\n#SBATCH --array=9-1", "", "job.sh:3: --array: invalid array *" },
     { "#SBATCH --gres gpu:1", "", "job.sh:2: --gres is not supported: *" },
     { "#SBATCH -G1", "", "job.sh:2: --gpus is not supported: *" },
     { "#SBATCH -d afterok:7", "", "job.sh:2: --dependency is not supported: *" },

@@ -124,10 +124,10 @@ test_scratch_files_are_not_missing (void)
 static void
 test_refusals_cost_nothing (void)
 {
-  assert_prints ("infinity jobs --all -q >before; sed '3i#SBATCH --array=1-4' job.sh >array.sh\n"
-                 "infinity submit array.sh || infinity run bash job.sh ||\n"
+  assert_prints ("infinity jobs --all -q >before; sed '3i#SBATCH --gpus=1' job.sh >gpu.sh\n"
+                 "infinity submit gpu.sh || infinity run bash job.sh ||\n"
                  "  HOME=$PWD infinity submit job.sh || infinity jobs --all -q | cmp - before",
-                 "*array.sh:3: --array is not supported*'infinity submit job.sh'\n"
+                 "*gpu.sh:3: --gpus is not supported*'infinity submit job.sh'\n"
                  "*whole home directory*--input\n");
   assert_prints ("job '#SBATCH -n 2\nsrun -n 3 ./ranks'\n"
                  "infinity submit ./job || infinity jobs --all -q | cmp - before",

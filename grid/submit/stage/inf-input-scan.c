@@ -1,5 +1,6 @@
 #include "grid/submit/stage/inf-input-scan.h"
 
+#include "spec/inf-array-tasks.h"
 #include "spec/inf-activation.h"
 #include "common/inf-error.h"
 #include "spec/inf-job-folder.h"
@@ -33,6 +34,7 @@ typedef struct
   GHashTable *aliases;    /* the places of the links to the working and home directories */
   InfInputFilter *filter; /* for the input directory being scanned, or NULL */
   gboolean is_counting;   /* see inf_input_scan_count() */
+  GHashTable *matches;    /* the sources that an array's pattern matches */
 } Walk;
 
 void
@@ -45,6 +47,8 @@ inf_input_scan_free (InfInputScan *scan)
   g_strfreev (scan->shared_paths);
   g_ptr_array_unref (scan->skipped);
   g_ptr_array_unref (scan->skipped_folders);
+  g_clear_pointer (&scan->task_values, g_ptr_array_unref);
+  g_strfreev (scan->task_paths);
   inf_file_list_unref (scan->files);
   g_free (scan);
 }
@@ -141,6 +145,9 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
   /* A job's outputs may be arriving in a temporary folder. */
   if (g_hash_table_contains (walk->aliases, place)
       || g_str_has_prefix (strrchr (place, '/') + 1, INF_JOB_PATH_OWN_PREFIX))
+    return TRUE;
+  /* add_matches() adds it, even if it is ignored. */
+  if (g_str_equal (source, place) && g_hash_table_contains (walk->matches, source))
     return TRUE;
   if (lstat (source, &own) != 0)
     return errno == ENOENT
@@ -401,15 +408,163 @@ add_program (Walk *walk, const char *program, GError **error)
   return add_named (walk, program, place, error) ? to_job_path (walk, place) : NULL;
 }
 
+/* Returns: (transfer full): the place that the job reaches through the argument @path */
+static char *
+find_place (const Walk *walk, const char *path)
+{
+  g_autofree char *absolute = g_canonicalize_filename (path, walk->working_dir);
+
+  return inf_job_layout_resolve (walk->layout, absolute);
+}
+
+static gboolean
+list_tasks (Walk *walk, GError **error)
+{
+  const InfJobSpec *spec = walk->spec;
+  GPtrArray *values = walk->scan->task_values = inf_array_list_values (spec, error);
+
+  for (guint i = 0; values && spec->each && !inf_array_matches_inputs (spec) && i < values->len;
+       i++)
+    {
+      char *source = g_canonicalize_filename (values->pdata[i], walk->working_dir);
+
+      g_hash_table_add (walk->matches, source);
+      if (inf_path_is_within (g_get_home_dir (), source))
+        return inf_error_set (
+            error, INF_ERROR_INVALID,
+            "cannot send '%s': it contains your whole home directory; change the pattern", source);
+      if (is_valid_place (walk, source))
+        continue;
+      g_autofree char *shown = g_strescape (values->pdata[i], NULL);
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "cannot send '%s': its name is reserved or not printable UTF-8; rename "
+                            "it, or change the pattern",
+                            shown);
+    }
+  return values != NULL;
+}
+
+static gboolean
+add_matches (Walk *walk, GError **error)
+{
+  for (guint i = 0; g_hash_table_size (walk->matches) > 0 && i < walk->scan->task_values->len; i++)
+    {
+      g_autofree char *source
+          = g_canonicalize_filename (walk->scan->task_values->pdata[i], walk->working_dir);
+
+      if (!add_input (walk, &(InfJobInput){ source, source }, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+/* The tasks of "cp {} out/{/}" need out/, even if its contents are not sent. */
+static void
+add_task_folders (Walk *walk)
+{
+  for (char **arg = walk->spec->args; *arg; arg++)
+    {
+      g_autofree char *folder = inf_array_dup_folder (*arg);
+      g_autofree char *place = find_place (walk, folder ?: ".");
+
+      if (*(inf_path_get_below (place, walk->working_dir) ?: "") && is_valid_place (walk, place)
+          && inf_job_layout_is_shared (walk->layout, place)
+          && !g_hash_table_contains (walk->entries, place)
+          && g_file_test (place, G_FILE_TEST_IS_DIR))
+        put_entry (walk, place, INF_ENTRY_DIRECTORY, NULL);
+    }
+}
+
+/* Sends the matches that are or contain @path to all tasks, unless they also contain @link.
+ *
+ * @owners: the place of a match → its entry in the task paths */
+static void
+share_match (const Walk *walk, GHashTable *owners, const char *path, const char *link)
+{
+  g_autofree char *place = find_place (walk, path);
+
+  for (; *place; *strrchr (place, '/') = '\0')
+    {
+      char *task_path = g_hash_table_lookup (owners, place);
+
+      if (task_path && !(link && inf_path_is_within (link, place)))
+        *task_path = '\0';
+    }
+}
+
+/* An argument that names a folder also needs the matches in it. "." is the exception, because it
+ * usually names the output directory. */
+static void
+share_argument (const Walk *walk, GHashTable *owners, const char *arg)
+{
+  g_autofree char *place = find_place (walk, arg);
+  GHashTableIter iter;
+  gpointer match, task_path;
+
+  share_match (walk, owners, arg, NULL);
+  if (inf_path_is_within (walk->working_dir, place) || !g_file_test (place, G_FILE_TEST_IS_DIR))
+    return;
+  for (g_hash_table_iter_init (&iter, owners); g_hash_table_iter_next (&iter, &match, &task_path);)
+    if (inf_path_is_within (match, place))
+      *(char *)task_path = '\0';
+}
+
+static void
+list_task_paths (Walk *walk)
+{
+  const InfJobSpec *spec = walk->spec;
+  const GPtrArray *values = walk->scan->task_values;
+  g_autoptr (GHashTable) owners = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  char **paths = walk->scan->task_paths = g_new0 (char *, values->len + 1);
+  GHashTableIter iter;
+  gpointer link, entry;
+
+  for (guint i = 0; i < values->len; i++)
+    {
+      char *place = find_place (walk, values->pdata[i]);
+      char *same = g_hash_table_lookup (owners, place);
+
+      paths[i] = to_job_path (walk, place);
+      if (same)
+        *same = *paths[i] = '\0';
+      g_hash_table_insert (owners, place, paths[i]);
+    }
+  share_match (walk, owners, ".", NULL);
+  for (guint i = 0; !inf_array_matches_inputs (spec) && i < spec->inputs->len; i++)
+    share_match (walk, owners, ((InfJobInput *)spec->inputs->pdata[i])->name, NULL);
+  for (g_hash_table_iter_init (&iter, walk->entries);
+       g_hash_table_iter_next (&iter, &link, &entry);)
+    if (((InfTreeEntry *)entry)->kind == INF_ENTRY_LINK)
+      share_match (walk, owners, link, link);
+  for (guint i = 0; i <= spec->commands->len; i++)
+    {
+      share_match (walk, owners, inf_job_spec_get_program (spec, i), NULL);
+      for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
+        {
+          g_auto (GStrv) words = g_strsplit_set (*arg, " =:,;<|", -1);
+
+          share_argument (walk, owners, *arg);
+          for (char **word = words; *word; word++)
+            share_argument (walk, owners, *word);
+        }
+    }
+}
+
 static gboolean
 add_all (Walk *walk, GError **error)
 {
   const InfJobSpec *spec = walk->spec;
 
   add_directories (walk);
+  if ((spec->each || spec->each_line) && !list_tasks (walk, error))
+    return FALSE;
   for (guint i = 0; i < spec->inputs->len; i++)
     if (!add_input (walk, spec->inputs->pdata[i], error))
       return FALSE;
+  if (!walk->is_counting && !add_matches (walk, error))
+    return FALSE;
+  if (inf_job_spec_is_array (spec))
+    add_task_folders (walk);
   for (guint i = 0; i <= spec->commands->len; i++)
     {
       const char *program = inf_job_spec_get_program (spec, i);
@@ -542,9 +697,10 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy, gb
   g_autoptr (GHashTable) entries = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) skipped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) aliases = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Walk walk
-      = { scan,    spec, copy,       inf_job_spec_get_working_dir (spec), layout, entries, skipped,
-          aliases, NULL, is_counting };
+  g_autoptr (GHashTable) matches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Walk walk = { scan,   spec,        copy,    inf_job_spec_get_working_dir (spec),
+                layout, entries,     skipped, aliases,
+                NULL,   is_counting, matches };
 
   scan->files = inf_file_list_new ();
   scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
@@ -557,6 +713,8 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy, gb
   if (!is_added || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
     return NULL;
   list_skipped (&walk);
+  if (spec->each)
+    list_task_paths (&walk);
   remove_first_program (&walk);
   return g_steal_pointer (&scan);
 }
@@ -581,7 +739,8 @@ inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest, InfCopy
 }
 
 /* Counts the input files for a plan, without the cost of detecting the software. Stops as soon as
- * their number is large for a project folder. @error must not be %NULL. Blocks. */
+ * their number is large for a project folder. The files of an array's tasks don't count, because
+ * the user has named them. @error must not be %NULL. Blocks. */
 gboolean
 inf_input_scan_count (const InfJobSpec *spec, guint *ret_n_files, guint64 *ret_size_bytes,
                       GError **error)

@@ -16,6 +16,8 @@
  *   nearest to the top first. A directory ends with "/"
  * @skipped_folders: (element-type utf8): the exact job paths of the skipped directories, and of
  *   those that are sent as software
+ * @task_values: (nullable) (element-type utf8): the files or lines of an array
+ * @task_paths: (nullable) (array zero-terminated=1): as in #InfJobSnapshot
  *
  * The result of walking a job's inputs.
  */
@@ -27,6 +29,8 @@ typedef struct
   char **shared_paths;
   GPtrArray *skipped;
   GPtrArray *skipped_folders;
+  GPtrArray *task_values;
+  char **task_paths;
 } InfInputScan;
 
 InfInputScan *inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest,

@@ -208,6 +208,16 @@ list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan)
   return g_strdupv ((char **)keys);
 }
 
+static GBytes *
+join_values (const GPtrArray *values)
+{
+  GString *all = g_string_new (NULL);
+
+  for (guint i = 0; i < values->len; i++)
+    g_string_append_c (g_string_append (all, values->pdata[i]), '\0');
+  return g_string_free_to_bytes (all);
+}
+
 /**
  * inf_job_snapshot_take:
  * @spec: a valid job description
@@ -244,6 +254,13 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
   inf_set_strv (&snapshot->shell_scripts, inf_batch_script_list_shell_scripts (spec));
   if (scan->skipped_folders->len > 0)
     inf_set_strv (&snapshot->skipped_folders, g_strdupv ((char **)scan->skipped_folders->pdata));
+  if (scan->task_values)
+    {
+      snapshot->task_values = join_values (scan->task_values);
+      snapshot->n_task_values = scan->task_values->len;
+    }
+  if (scan->task_paths)
+    inf_set_strv (&snapshot->task_paths, g_steal_pointer (&scan->task_paths));
 
   guint64 size_bytes = count_bytes (scan);
   g_autofree char *hashes_path

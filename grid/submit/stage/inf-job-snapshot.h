@@ -46,6 +46,7 @@ typedef struct
   InfSoftware *software;
   char **software_changes;
   GBytes *task_values;
+  guint n_task_values; /* not encoded */
   char **task_paths;
 
   /*< private >*/

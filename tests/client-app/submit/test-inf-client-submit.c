@@ -337,12 +337,12 @@ test_job_script_fills_the_form (InfClientFixture *fixture, gconstpointer data)
 static void
 test_job_script_is_refused (InfClientFixture *fixture, gconstpointer data)
 {
-  g_autofree char *script = make_script (fixture, "--array=1-10");
+  g_autofree char *script = make_script (fixture, "--gpus=1");
 
   open_ready (fixture);
   inf_gui_test_click (fixture->root, "Run an MPI program");
   type (fixture, "Program", script);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "--array"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "--gpus"));
   g_assert_false (can_run (fixture));
   inf_client_fixture_shoot (fixture, "submit-script-refused");
 }

@@ -1,0 +1,11 @@
+#pragma once
+
+#include "spec/inf-job-spec.h"
+
+const char *inf_array_find_placeholder (const char *arg);
+char *inf_array_expand (const char *arg, const char *value);
+char *inf_array_dup_folder (const char *arg);
+void inf_array_complete_args (InfJobSpec *spec);
+
+gboolean inf_array_matches_inputs (const InfJobSpec *spec);
+GPtrArray *inf_array_list_values (const InfJobSpec *spec, GError **error);
