@@ -100,6 +100,9 @@ inf_exit_from_job (const InfJobView *job)
       return 128 + job->cause->signal;
     case INF_CAUSE_INCOMPATIBLE_PROGRAM:
       return INF_EXIT_NOT_EXECUTABLE;
+    case INF_CAUSE_TASKS_FAILED:
+    case INF_CAUSE_TOO_MANY_FAILS:
+      return INF_EXIT_TASKS_FAILED;
     case INF_CAUSE_TIME_LIMIT:
       return INF_EXIT_TIME_LIMIT;
     default:

@@ -35,6 +35,7 @@ cli_src = files(
   'inf-grid-graph.c',
   'inf-handover.c',
   'inf-help.c',
+  'job/inf-array-report.c',
   'job/inf-cluster-options.c',
   'job/inf-host-list.c',
   'job/inf-job-inputs.c',

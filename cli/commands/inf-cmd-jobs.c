@@ -1,6 +1,7 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
+#include "cli/job/inf-array-report.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-watch.h"
 #include "cli/inf-list.h"
@@ -19,13 +20,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#define JOBS_PER_PAGE 1000
+#define ROWS_PER_PAGE 1000
+#define MIN_ID_LENGTH 6
 #define MAX_NAMED_UNDELIVERED 3
 #define EXPLAIN_AFTER_S 3 /* delay before explaining a slow request */
 
 static gboolean opt_all;
 static char *opt_state;
 static gboolean opt_follow;
+static gboolean opt_failed;
 static char *opt_host;
 
 static const char *
@@ -47,10 +50,10 @@ choose_filter (GError **error)
   return opt_state ? opt_state : opt_all ? "" : "active";
 }
 
-/* Fetches the matching jobs in pages, because there may be many. Returns an `aa{sv}`, or NULL on
+/* Fetches the matching jobs, or the tasks of @array, in pages. Returns an `aa{sv}`, or NULL on
  * error. */
 static GVariant *
-list_jobs (InfDBusJobs1 *jobs, const char *filter, GError **error)
+list_rows (InfDBusJobs1 *jobs, const char *array, const char *filter, GError **error)
 {
   GVariantBuilder builder;
   guint32 total = 0;
@@ -59,23 +62,25 @@ list_jobs (InfDBusJobs1 *jobs, const char *filter, GError **error)
   for (guint32 offset = 0; offset == 0 || offset < total;)
     {
       g_autoptr (GVariant) part = NULL;
-      gsize n_jobs;
+      gsize n_rows;
 
-      if (!inf_dbus_jobs1_call_list_range_sync (jobs, filter, offset, JOBS_PER_PAGE, &total, &part,
-                                                NULL, error))
+      if (array ? !inf_dbus_jobs1_call_list_array_tasks_sync (
+              jobs, array, filter, offset, ROWS_PER_PAGE, &total, &part, NULL, error)
+                : !inf_dbus_jobs1_call_list_range_sync (jobs, filter, offset, ROWS_PER_PAGE, &total,
+                                                        &part, NULL, error))
         {
           g_variant_builder_clear (&builder);
           return NULL;
         }
-      n_jobs = g_variant_n_children (part);
-      for (gsize i = 0; i < n_jobs; i++)
+      n_rows = g_variant_n_children (part);
+      for (gsize i = 0; i < n_rows; i++)
         {
           g_autoptr (GVariant) job = g_variant_get_child_value (part, i);
           g_variant_builder_add_value (&builder, job);
         }
-      if (n_jobs == 0)
+      if (n_rows == 0)
         break;
-      offset += (guint32)n_jobs;
+      offset += (guint32)n_rows;
     }
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
@@ -106,7 +111,7 @@ warn_of_undelivered (InfDBusJobs1 *jobs, GError **error)
 }
 
 static int
-run_jobs (char **arguments, GError **error)
+run_rows (char **arguments, GError **error)
 {
   const char *filter = choose_filter (error);
   g_autoptr (GVariant) list = NULL;
@@ -118,7 +123,7 @@ run_jobs (char **arguments, GError **error)
   if (!inf_list_begin (inf_job_columns, &status, error))
     return status;
   jobs = inf_client_get_jobs (inf_connection_open (error), error);
-  list = jobs ? list_jobs (jobs, filter, error) : NULL;
+  list = jobs ? list_rows (jobs, NULL, filter, error) : NULL;
   if (!list)
     return INF_EXIT_FAILURE;
   status = inf_list_print (inf_job_columns, "id", list,
@@ -150,6 +155,67 @@ run_show (char **arguments, GError **error)
 }
 
 static int
+run_tasks (char **arguments, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  g_autoptr (GVariant) rows
+      = jobs ? list_rows (jobs, arguments[0], opt_failed ? "failed" : "", error) : NULL;
+
+  return rows ? inf_list_print (inf_array_task_columns, "index", rows, "No task has failed.", error)
+              : INF_EXIT_FAILURE;
+}
+
+/* Reads JOB_INDEX or JOB_[INDICES], as in Slurm. JOB cannot be the prefix of a name, because
+ * "run_1" abbreviates "run_1-1".
+ *
+ * Returns: (transfer full) (nullable): the job, if @text names some of its tasks */
+static InfJobView *
+find_array (InfDBusJobs1 *jobs, const char *text, const char **ret_indices)
+{
+  if (!g_regex_match_simple ("._(\\d+|\\[[^_]*\\])$", text, G_REGEX_RAW, 0))
+    return NULL;
+  *ret_indices = strrchr (text, '_') + 1;
+  g_autofree char *name = g_strndup (text, (gsize)(*ret_indices - 1 - text));
+  g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, name, NULL);
+
+  return job
+                 && (g_str_equal (job->name, name) || g_str_equal (job->slurm_job_id, name)
+                     || (strlen (name) >= MIN_ID_LENGTH && g_str_has_prefix (job->id, name)))
+             ? g_steal_pointer (&job)
+             : NULL;
+}
+
+static int
+print_task_log (InfDBusJobs1 *jobs, const char *id, const char *index_text, InfLogOutput *output,
+                GError **error)
+{
+  guint64 index, offset = 0;
+
+  if (opt_follow || !g_ascii_string_to_unsigned (index_text, 10, 0, G_MAXUINT32, &index, NULL))
+    {
+      g_set_error_literal (
+          error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+          opt_follow ? "cannot follow a single task; name the whole array, or omit --follow"
+                     : "name one task, as in 'sim-1_7'");
+      return INF_EXIT_USAGE;
+    }
+  for (;;)
+    {
+      g_autoptr (GVariant) data = NULL;
+
+      if (!inf_dbus_jobs1_call_read_task_log_sync (jobs, id, (guint)index, offset, &data, NULL,
+                                                   error))
+        return INF_EXIT_FAILURE;
+      g_autoptr (GBytes) bytes = g_variant_get_data_as_bytes (data);
+      if (g_bytes_get_size (bytes) == 0)
+        return inf_log_output_finish (output, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
+      if (!inf_log_output_write (output, bytes, error))
+        return INF_EXIT_FAILURE;
+      offset += g_bytes_get_size (bytes);
+    }
+}
+
+static int
 follow_log (const char *job, GError **error)
 {
   g_autoptr (InfJobWatch) watch = inf_job_watch_new (INF_JOB_WATCH_LOG, error);
@@ -168,13 +234,16 @@ run_log (char **arguments, GError **error)
 {
   g_autoptr (InfLogOutput) output = inf_log_output_new (STDOUT_FILENO);
   gboolean is_error;
-  InfDBusJobs1 *jobs;
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  const char *index;
 
-  if (opt_follow)
-    return follow_log (arguments[0], error);
-  jobs = inf_client_get_jobs (inf_connection_open (error), error);
   if (!jobs)
     return INF_EXIT_FAILURE;
+  g_autoptr (InfJobView) array = find_array (jobs, arguments[0], &index);
+  if (array)
+    return print_task_log (jobs, array->id, index, output, error);
+  if (opt_follow)
+    return follow_log (arguments[0], error);
   g_autoptr (InfLogReader) reader = inf_log_reader_new (jobs, arguments[0]);
   for (;;)
     {
@@ -264,6 +333,16 @@ run_cancel (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   for (guint i = 0; arguments[i]; i++)
     {
+      const char *indices;
+      g_autoptr (InfJobView) array = find_array (jobs, arguments[i], &indices);
+
+      if (array)
+        {
+          if (inf_dbus_jobs1_call_cancel_tasks_sync (jobs, array->id, indices, NULL,
+                                                     all.error ? NULL : &all.error))
+            inf_terminal_message ("Cancelled %s.", arguments[i]);
+          continue;
+        }
       if (!confirm_discard (jobs, arguments[i], FALSE))
         {
           if (!all.error)
@@ -460,7 +539,7 @@ run_put (char **arguments, GError **error)
 static int
 remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
 {
-  g_autoptr (GVariant) list = list_jobs (jobs, "", error);
+  g_autoptr (GVariant) list = list_rows (jobs, NULL, "", error);
   g_autoptr (GPtrArray) all
       = list ? inf_record_list_from_variant (&inf_job_view_type, list, error) : NULL;
   guint n_removed = 0;
@@ -518,6 +597,7 @@ wait_for_job (const char *name, GError **error)
     {
       g_autofree char *text = inf_job_report_end (job, "");
       inf_terminal_message ("%s", text);
+      inf_array_report_failures (job);
     }
   else if (*job->notice)
     inf_terminal_message ("%s", job->notice);
@@ -548,6 +628,11 @@ static const GOptionEntry list_options[] = {
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
+static const GOptionEntry task_options[] = {
+  { "failed", 0, 0, G_OPTION_ARG_NONE, &opt_failed, "List only the tasks that failed", NULL },
+  INF_LIST_ENTRIES,
+  G_OPTION_ENTRY_NULL,
+};
 static const GOptionEntry log_options[] = {
   { "follow", 'f', 0, G_OPTION_ARG_NONE, &opt_follow, "Keep printing new output until the job ends",
     NULL },
@@ -574,7 +659,7 @@ const InfCommand inf_commands_jobs[] = {
     .examples = "infinity jobs\n"
                 "infinity jobs --all --columns name,state,spent",
     .options = list_options,
-    .run = run_jobs },
+    .run = run_rows },
   { .name = "job show",
     .arguments = "JOB",
     .summary = "Show the details of a job, given its name or id prefix",
@@ -582,17 +667,29 @@ const InfCommand inf_commands_jobs[] = {
     .options = show_options,
     JOB_ARGUMENT,
     .run = run_show },
+  { .name = "job tasks",
+    .arguments = "JOB",
+    .summary = "List the tasks of an array",
+    .examples = "infinity job tasks sim-1 --failed",
+    .options = task_options,
+    JOB_ARGUMENT,
+    .columns = inf_array_task_columns,
+    .run = run_tasks },
   { .name = "job log",
     .arguments = "JOB",
     .summary = "Print a job's output",
-    .examples = "infinity job log --follow melt-1",
+    .details = "JOB_INDEX names one task of an array.",
+    .examples = "infinity job log --follow melt-1\n"
+                "infinity job log sim-1_7",
     .options = log_options,
     JOB_ARGUMENT,
     .run = run_log },
   { .name = "job cancel",
     .arguments = "JOB…",
     .summary = "Cancel jobs",
-    .examples = "infinity job cancel melt-1 melt-2",
+    .details = "JOB_INDEX or JOB_[INDICES] cancels only those tasks of an array.",
+    .examples = "infinity job cancel melt-1 melt-2\n"
+                "infinity job cancel sim-1_7 'sim-1_[10-20]'",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,
@@ -602,7 +699,8 @@ const InfCommand inf_commands_jobs[] = {
     .summary = "Resume a failed or cancelled job, or one with a silent host",
     .details
     = "The job starts from its last checkpoint, if it has one. It gets a new maximum cost at the "
-      "current prices, so this also starts a job that waits because a price has risen.",
+      "current prices, so this also starts a job that waits because a price has risen. "
+      "An array runs only its failed and cancelled tasks again.",
     .examples = "infinity job retry melt-1",
     JOB_ARGUMENT,
     .run = run_retry },

@@ -2,6 +2,7 @@
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-copy-call.h"
+#include "cli/job/inf-array-report.h"
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-job-preview.h"
@@ -388,6 +389,7 @@ report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_task)
         shown.summary = "";
       g_autofree char *text = inf_job_report_end (&shown, inf_job_watch_get_errors (watch));
       inf_terminal_message ("%s", text);
+      inf_array_report_failures (job);
     }
   else if (*job->notice)
     inf_terminal_message ("%s", job->notice);
@@ -567,7 +569,8 @@ const InfCommand inf_commands_run[] = {
     "goes to standard error, and the finished job is printed on standard output. Ctrl+C cancels "
     "the job.\n"
     "\n"
-    "The exit status is the program's, or 124 at the time limit, 125 if Infinity failed or outputs "
+    "The exit status is the program's, or 123 if tasks of an array failed, "
+    "124 at the time limit, 125 if Infinity failed or outputs "
     "conflict with existing files, 126 if the program cannot be run, and 127 if it is not found.",
     .examples = "infinity run -n 4 ./hello\n"
                 "infinity run -N 2 --slots 4 --input mesh.dat --to out ./solver mesh.dat\n"

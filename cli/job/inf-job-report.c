@@ -1,6 +1,7 @@
 #include "cli/job/inf-job-report.h"
 
 #include "cli/inf-list.h"
+#include "cli/job/inf-array-report.h"
 #include "spec/inf-project-folder.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -25,7 +26,8 @@ format_elapsed (gconstpointer record)
 {
   const InfJobView *job = record;
   gint64 end_unix = job->finished_unix > 0 ? job->finished_unix : g_get_real_time ();
-  gint64 elapsed_us = inf_job_view_get_run_us (job) ?: end_unix - job->started_unix;
+  gint64 elapsed_us
+      = (job->is_array ? 0 : inf_job_view_get_run_us (job)) ?: end_unix - job->started_unix;
 
   return job->started_unix > 0 ? inf_quantity_format_duration (elapsed_us) : NULL;
 }
@@ -34,8 +36,25 @@ static char *
 format_time_limit (gconstpointer record)
 {
   const InfJobView *job = record;
+  g_autofree char *limit = inf_quantity_format_limit (job->time_limit_us);
 
-  return job->time_limit_us ? inf_quantity_format_limit (job->time_limit_us) : NULL;
+  return job->time_limit_us ? g_strconcat (limit, job->is_array ? " per task" : "", NULL) : NULL;
+}
+
+static char *
+format_progress (gconstpointer record)
+{
+  const InfJobView *job = record;
+  g_autoptr (GVariant) fraction = g_variant_ref_sink (g_variant_new_double (job->progress));
+
+  return job->is_array ? g_strdup_printf ("%u/%u", job->array.n_done, job->array.n_tasks)
+                       : inf_table_format_value (INF_CELL_PERCENT, fraction);
+}
+
+static char *
+format_tasks (gconstpointer record)
+{
+  return ((const InfJobView *)record)->is_array ? inf_array_report_progress (record) : NULL;
 }
 
 static char *
@@ -68,6 +87,8 @@ format_reason (gconstpointer record)
 {
   const InfJobView *job = record;
 
+  if (job->delivery == INF_DELIVERY_COMPLETE && !*job->reason && job->array.n_failed > 0)
+    return g_strdup_printf ("%u failed so far", job->array.n_failed);
   if (job->delivery == INF_DELIVERY_COMPLETE)
     return g_strdup (job->reason);
   return g_strconcat (job->delivery == INF_DELIVERY_WITHHELD ? "outputs withheld"
@@ -129,7 +150,7 @@ const InfColumn inf_job_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "state", "STATE", INF_CELL_TEXT },
-  { "progress", "PROGRESS", INF_CELL_PERCENT },
+  { "progress", "PROGRESS", INF_CELL_PERCENT, .format_record = format_progress },
   { "elapsed", "ELAPSED", INF_CELL_NUMBER, .format_record = format_elapsed },
   { "hosts", "HOSTS", INF_CELL_TEXT },
   { "spent", "SPENT", INF_CELL_CREDITS },
@@ -153,6 +174,7 @@ const InfColumn inf_job_record_columns[] = {
   { "state", "State", INF_CELL_TEXT },
   { "reason", "Reason", INF_CELL_TEXT, .format_record = format_reason },
   { "unusable-hosts", "Unavailable", INF_CELL_TEXT, .format_record = format_unusable },
+  { "array", "Tasks", INF_CELL_TEXT, .format_record = format_tasks },
   { "progress", "Progress", INF_CELL_PERCENT },
   { "progress-text", "Activity", INF_CELL_TEXT, .format_record = format_activity },
   { "summary", "Summary", INF_CELL_TEXT },
@@ -232,10 +254,17 @@ format_plan (const InfPlanView *plan, const char *software, const char *verb)
       = inf_credits_format_exact ((gint64)MIN (total_price, (guint64)G_MAXINT64));
   g_autofree char *cost
       = plan->worst_case == 0 ? g_strdup ("free")
-        : total_price == 0 ? g_strdup_printf ("free, or at most %s %s on other hosts", worst_case,
-                                              inf_credits_get_unit (worst_case))
-                           : g_strdup_printf ("%s %s per second, at most %s in total", per_second,
-                                              inf_credits_get_unit (per_second), worst_case);
+        : total_price == 0
+            ? g_strdup_printf ("free, or at most %s %s on other hosts", worst_case,
+                               inf_credits_get_unit (worst_case))
+            : g_strdup_printf ("%s %s per second%s, at most %s in total", per_second,
+                               inf_credits_get_unit (per_second),
+                               plan->n_tasks > 0 ? " for each task" : "", worst_case);
+  /* An array uses whichever hosts are free. */
+  if (plan->n_tasks > 0)
+    return g_strdup_printf ("%s %u task%s%s%s.\nPrice: %s", verb, plan->n_tasks,
+                            plan->n_tasks == 1 ? "" : "s", software ? " with " : "", software ?: "",
+                            cost);
   if (!software)
     return g_strdup_printf ("%s on %s for %s", verb, names->str, cost);
   return g_strdup_printf ("%s on %s with %s.\nPrice: %s", verb, names->str, software, cost);
@@ -404,8 +433,9 @@ inf_job_report_retry (const InfJobView *job)
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *worst_case = format_credits (job->worst_case);
 
-  inf_terminal_message ("Retrying job %s. It costs at most %s %s in total, for all attempts.", name,
-                        worst_case, inf_credits_get_unit (worst_case));
+  inf_terminal_message ("Retrying %sjob %s. It costs at most %s %s in total, for all attempts.",
+                        job->is_array ? "the failed and cancelled tasks of " : "", name, worst_case,
+                        inf_credits_get_unit (worst_case));
 }
 
 static gboolean
@@ -493,20 +523,23 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStar
   g_autofree char *inputs = plan->n_input_files ? inf_job_report_describe_inputs (plan) : NULL;
   g_autofree char *most = format_credits (plan->worst_case);
 
-  inf_terminal_message ("%s. Time limit: %s%s%s.", text, limit, inputs ? ". Sends " : "",
-                        inputs ?: "");
+  inf_terminal_message ("%s. Time limit: %s%s%s%s%s.", text, limit,
+                        plan->n_tasks > 0 ? " per task" : "", inputs ? ". Sends " : "",
+                        inputs ?: "", inputs && plan->n_tasks > 0 ? " to all tasks" : "");
   if (!plan->is_possible)
     inf_terminal_message ("Price: at most %s %s in total.", most, inf_credits_get_unit (most));
-  if (plan->prepaid_us > 0)
+  if (plan->prepaid_us > 0 && plan->n_tasks == 0)
     print_prepayment (plan);
   if (!plan->is_possible && software)
     inf_terminal_message ("Software: %s.", safe);
   if (plan->is_busy)
-    inf_terminal_message ("These hosts are busy, so the job waits and may get others.");
+    inf_terminal_message (plan->n_tasks > 0
+                              ? "The hosts are busy, so the job waits."
+                              : "These hosts are busy, so the job waits and may get others.");
   if (plan->has_separate_folders)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
-  if (plan->is_on_submitter)
+  if (plan->is_on_submitter && plan->n_tasks == 0)
     inf_terminal_message ("This node %s one of the hosts. Keep it on until the job ends.",
                           plan->is_possible ? "is" : "may be");
   if (plan->overpriced && plan->overpriced[0])
@@ -552,11 +585,11 @@ inf_job_report_running (const InfPlanView *plan, const InfJobView *job, gboolean
       inf_record_list_add (hosts, &inf_plan_host_view_type,
                            &(InfPlanHostView){ host->name, host->slots, host->price });
     }
-  actual.hosts = hosts;
+  actual.hosts = job->is_array && plan->is_possible ? plan->hosts : hosts;
   actual.worst_case = job->worst_case;
   actual.is_possible = TRUE;
   actual.is_busy = FALSE;
-  actual.has_separate_folders &= hosts->len > 1;
+  actual.has_separate_folders &= actual.hosts->len > 1;
   print_plan (&actual, shows_software && job->has_software ? &job->software : NULL,
               INF_JOB_START_RUN);
 }

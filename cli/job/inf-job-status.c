@@ -2,6 +2,7 @@
 
 #include "common/inf-quantity.h"
 #include "cli/inf-text.h"
+#include "cli/job/inf-array-report.h"
 
 /* Describes an active job: the status line for a terminal, and the messages about retries and
  * waiting that are also printed without a terminal. */
@@ -127,6 +128,15 @@ inf_job_status_draw (const InfJobView *job, InfProgress *progress)
   double fraction
       = job->state == INF_JOB_RUNNING && !*wait_reason ? job->progress : job->transfer_progress;
 
+  if (job->is_array && job->state == INF_JOB_RUNNING)
+    {
+      const InfArrayView *array = &job->array;
+      g_autofree char *counts = inf_array_report_progress (job);
+      double n_ended = array->n_done + array->n_failed + array->n_cancelled;
+
+      inf_progress_update (progress, labels[job->state], n_ended / MAX (array->n_tasks, 1), counts);
+      return;
+    }
   if (*wait_reason || job->state != INF_JOB_RUNNING)
     {
       gboolean is_transfer = job->state == INF_JOB_STAGING || job->state == INF_JOB_COLLECTING;

@@ -41,9 +41,12 @@ print_batch (const InfJobSpec *spec)
   const InfJobInput *first = spec->inputs->len > 0 ? spec->inputs->pdata[0] : NULL;
   gboolean sends_dir = first && g_strcmp0 (first->path, spec->working_dir) == 0;
   g_autofree char *text = g_strdup_printf (
-      "The job script runs on the first host%s%s, and writes to %s%s%s.",
+      "The job script runs %s%s%s, and writes to %s%s%s.",
+      inf_job_spec_is_array (spec) ? "once for each task" : "on the first host",
       sends_dir ? ", in a copy of " : "", sends_dir ? first->path : "",
-      spec->output_file ?: "slurm-%j.out",
+      spec->output_file
+          ?: inf_job_spec_is_array (spec) ? "slurm-%A_%a.out"
+                                          : "slurm-%j.out",
       spec->internet ? ". It requests internet access to " : "", spec->internet ?: "");
   g_autofree char *safe = inf_text_make_safe (text);
 

@@ -143,6 +143,7 @@ static const struct
   { "Node", &inf_node_view_type },
   { "DhtEntry", &inf_dht_entry_view_type },
   { "DhtPage", &inf_dht_page_view_type },
+  { "ArrayTask", &inf_array_task_view_type },
   { "DhtStats", &inf_dht_stats_view_type },
   { "DhtVersion", &inf_dht_version_view_type },
   { "HealthCheck", &inf_health_check_type, TRUE },

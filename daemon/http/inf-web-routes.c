@@ -70,15 +70,21 @@ handle_leases (InfHttpCall *call, InfWeb *web, GError **error)
 }
 
 static void
-send_jobs (InfOp *op, GVariant *value)
+send_page (InfOp *op, const InfRecordType *type, GVariant *value)
 {
-  g_autoptr (GVariant) jobs = NULL;
+  g_autoptr (GVariant) rows = NULL;
   guint total;
 
-  g_variant_get (value, "(u@aa{sv})", &total, &jobs);
+  g_variant_get (value, "(u@aa{sv})", &total, &rows);
   g_autofree char *count = g_strdup_printf ("%u", total);
   inf_http_call_set_header (op->call, "X-Total-Count", count);
-  respond (op->call, &inf_job_view_type, jobs);
+  respond (op->call, type, rows);
+}
+
+static void
+send_jobs (InfOp *op, GVariant *value)
+{
+  send_page (op, &inf_job_view_type, value);
 }
 
 static gboolean
@@ -256,6 +262,56 @@ handle_log (InfHttpCall *call, InfWeb *web, GError **error)
 }
 
 static void
+send_array_tasks (InfOp *op, GVariant *value)
+{
+  send_page (op, &inf_array_task_view_type, value);
+}
+
+static void
+handle_array_tasks (InfHttpCall *call, InfWeb *web, GError **error)
+{
+  guint offset = 0, limit = MAX_LISTED;
+
+  if (read_paging (call, &offset, &limit, error))
+    inf_ops_list_array_tasks (inf_http_call_begin_op (call, web->node, send_array_tasks),
+                              inf_http_call_get_name (call),
+                              inf_http_call_get_query (call, "state") ?: "", offset, limit, error);
+}
+
+static gboolean
+require_query (InfHttpCall *call, const char *key, GError **error)
+{
+  return inf_http_call_get_query (call, key)
+         || inf_error_set (error, INF_ERROR_INVALID, "the parameter '%s' is missing", key);
+}
+
+static void
+handle_cancel_tasks (InfHttpCall *call, InfWeb *web, GError **error)
+{
+  if (require_query (call, "indices", error))
+    inf_ops_cancel_tasks (inf_http_call_begin_op (call, web->node, NULL),
+                          inf_http_call_get_name (call), inf_http_call_get_query (call, "indices"),
+                          error);
+}
+
+static void
+handle_task_log (InfHttpCall *call, InfWeb *web, GError **error)
+{
+  guint index = 0;
+  guint64 offset = 0;
+
+  if (!require_query (call, "index", error)
+      || !inf_http_call_get_number (call, "index", &index, error)
+      || !inf_http_call_get_number64 (call, "offset", &offset, error))
+    return;
+  g_autoptr (GVariant) data
+      = inf_ops_read_task_log (web->node, inf_http_call_get_name (call), index, offset, error);
+  if (data)
+    inf_http_call_respond_text (call, 200, "text/plain; charset=utf-8",
+                                g_variant_get_data_as_bytes (data));
+}
+
+static void
 send_results (InfOp *op, GVariant *value)
 {
   respond (op->call, &inf_result_view_type, value);
@@ -359,6 +415,9 @@ const InfHttpRoute inf_web_routes[] = {
   { "POST", "/api/jobs/{job}/extend", INF_WEB_CALLER_OWNER, NULL, handle_extend },
   { "POST", "/api/jobs/{job}/retry", INF_WEB_CALLER_OWNER, NULL, handle_retry },
   { "GET", "/api/jobs/{job}/log", INF_WEB_CALLER_OWNER, NULL, handle_log },
+  { "GET", "/api/jobs/{job}/tasks", INF_WEB_CALLER_OWNER, NULL, handle_array_tasks },
+  { "DELETE", "/api/jobs/{job}/tasks", INF_WEB_CALLER_OWNER, NULL, handle_cancel_tasks },
+  { "GET", "/api/jobs/{job}/tasks/log", INF_WEB_CALLER_OWNER, NULL, handle_task_log },
   { "GET", "/api/results", INF_WEB_CALLER_OWNER, NULL, handle_results },
   { "GET", "/api/results/{result}", INF_WEB_CALLER_OWNER, NULL, handle_result },
   { "GET", "/api/results/{result}/output", INF_WEB_CALLER_OWNER, NULL, handle_output },

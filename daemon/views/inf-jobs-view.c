@@ -150,7 +150,8 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
   g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : NULL;
-  g_autofree char *slurm_id = spec->is_script ? inf_job_id_to_slurm (job->id_text) : NULL;
+  g_autofree char *slurm_id
+      = spec->is_script || inf_job_is_array (job) ? inf_job_id_to_slurm (job->id_text) : NULL;
   InfStepView step_views[INF_JOB_N_STEPS];
   g_autoptr (GPtrArray) steps = list_steps (job, step_views);
   g_autoptr (GPtrArray) usage = list_usage (job), costs = list_costs (job);

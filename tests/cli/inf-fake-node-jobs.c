@@ -170,6 +170,40 @@ on_open_log (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GUnixFDList 
   return TRUE;
 }
 
+/* Has three failed tasks, and returns one at a time. */
+static gboolean
+on_list_array_tasks (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job,
+                     const char *state, guint offset, guint limit, InfFakeNode *fake)
+{
+  inf_dbus_jobs1_complete_list_array_tasks (
+      jobs, invocation, 3,
+      g_variant_new_parsed (
+          "[{'index': <%u>, 'value': <'a.fa'>, 'state': <%s>, 'exit-status': <2>}]", 7 + offset,
+          state));
+  return TRUE;
+}
+
+static gboolean
+on_read_task_log (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job,
+                  guint index, guint64 offset, InfFakeNode *fake)
+{
+  g_autofree char *text = g_strdup_printf ("task %u\n", index);
+
+  inf_dbus_jobs1_complete_read_task_log (
+      jobs, invocation,
+      g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, text + offset, text[offset] != '\0', 1));
+  return TRUE;
+}
+
+static gboolean
+on_cancel_tasks (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job,
+                 const char *indices, InfFakeNode *fake)
+{
+  inf_fake_node_record (fake, "CancelTasks %s", indices);
+  inf_dbus_jobs1_complete_cancel_tasks (jobs, invocation);
+  return TRUE;
+}
+
 void
 inf_fake_node_connect_jobs (InfFakeNode *fake)
 {
@@ -183,6 +217,9 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
     { fake->jobs, "handle-list-range", G_CALLBACK (on_list_job_range) },
     { fake->jobs, "handle-get", G_CALLBACK (on_get_job) },
     { fake->jobs, "handle-cancel", G_CALLBACK (on_cancel) },
+    { fake->jobs, "handle-list-array-tasks", G_CALLBACK (on_list_array_tasks) },
+    { fake->jobs, "handle-read-task-log", G_CALLBACK (on_read_task_log) },
+    { fake->jobs, "handle-cancel-tasks", G_CALLBACK (on_cancel_tasks) },
     { fake->jobs, "handle-open-log", G_CALLBACK (on_open_log) },
   };
 

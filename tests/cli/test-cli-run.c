@@ -67,6 +67,40 @@ test_success (Fixture *fixture, gconstpointer data)
 }
 
 static void
+fail_tasks (InfFakeNode *fake)
+{
+  inf_fake_node_set_state (fake, "failed",
+                           "'cause': <{'code': <'tasks-failed'>}>, 'slurm-job-id': <'42'>,"
+                           " 'array': <{'tasks': <@u 9>, 'done': <@u 6>, 'failed': <@u 3>}>");
+}
+
+static void
+test_array (Fixture *fixture, gconstpointer data)
+{
+  const char *dir = fixture->dir;
+
+  fixture->fake->on_submitted = fail_tasks;
+  g_autoptr (InfCliRun) run = inf_cli_run (dir, "run", "-a", "1-9", "true", NULL);
+  inf_cli_assert_contains (run->err->str, "sum-1_7 (a.fa): exit status 2\n");
+  inf_cli_assert_contains (run->err->str, "'infinity job retry sum-1'");
+  g_assert_cmpint (run->status, ==, 123);
+
+  g_autoptr (InfCliRun) show = inf_cli_run (dir, "job", "show", "sum-1", NULL);
+  inf_cli_assert_contains (show->out->str, "6 of 9 done, 3 failed\n");
+  g_autoptr (InfCliRun) tasks = inf_cli_run (dir, "job", "tasks", "sum-1", "--failed", "-q", NULL);
+  g_assert_cmpstr (tasks->out->str, ==, "7\n8\n9\n");
+  g_autoptr (InfCliRun) log = inf_cli_run (dir, "job", "log", "sum-1_8", NULL);
+  g_assert_cmpstr (log->out->str, ==, "task 8\n");
+
+  g_autoptr (InfCliRun) cancel
+      = inf_cli_run (dir, "job", "cancel", "sum-1_3", "42_[1-5]", "sum_4", NULL);
+  g_assert_cmpint (cancel->status, ==, 0);
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "CancelTasks 3"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "CancelTasks [1-5]"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Cancel sum_4"));
+}
+
+static void
 test_quiet (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
@@ -866,6 +900,7 @@ main (int argc, char **argv)
   ADD ("daemon-exit", test_daemon_exit);
   ADD ("refused-submission", test_refused_submission);
   ADD ("streams-stay-apart", test_streams_stay_apart);
+  ADD ("array", test_array);
   ADD ("job-log", test_job_log);
   ADD ("follow-prints-new-output", test_follow_prints_new_output);
   ADD ("interrupted-follower-leaves-the-job", test_interrupted_follower_leaves_the_job);

@@ -106,6 +106,9 @@ test_syntax (void)
       "*}Ignored in job.sh: --partition, --account, --nice, --mail-type, --mem=0." },
     { "#SBATCH --requeue --open-mode=append", "",
       "*retries: <3>, requeue: <true>*SLURM_OPEN_MODE=a*" },
+    { "#SBATCH -a 0-90:10%4", "", "*array: <0-90:10%4>*" },
+    { "#SBATCH --array=1-N", "'array': <'7'>", "*array: <7>*" },
+    { "#INFINITY --each '*.sh'", "", "*each: <*" },
     { "#INFINITY --retries 5\n#SBATCH --requeue", "", "*retries: <5>*" },
     { "#SBATCH --export=NONE,A=b -w elm,ash -x yew --no-requeue", "",
       "*hosts: <[elm, ash]>, exclude: <[yew]>*retries: <0>*env: <[A=b]>*}" },
@@ -227,9 +230,17 @@ static void
 test_script_is_not_trusted (void)
 {
   static const char *const lines[] = {
-    "#INFINITY --input ../x",  "#INFINITY --input .env",   "#INFINITY -i link/passwd=x",
-    "#INFINITY --with /opt",   "#INFINITY --image link/x", "#INFINITY --to link/new",
-    "#INFINITY --to new/.git", "#INFINITY --force",        "#INFINITY -o .git/hooks/pre-commit",
+    "#INFINITY --input ../x",
+    "#INFINITY --input .env",
+    "#INFINITY -i link/passwd=x",
+    "#INFINITY --with /opt",
+    "#INFINITY --image link/x",
+    "#INFINITY --to link/new",
+    "#INFINITY --to new/.git",
+    "#INFINITY --force",
+    "#INFINITY -o .git/hooks/pre-commit",
+    "#INFINITY --each link/passw?",
+    "#INFINITY --each-line link/passwd",
     "#INFINITY --env TOKEN",
   };
   g_autofree char *link = g_build_filename (dir, "link", NULL);

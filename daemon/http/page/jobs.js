@@ -255,6 +255,12 @@ function addControls(row, job) {
       create("button", { className: "cancel", ariaLabel: `Cancel ${job.name}`, onclick: () => confirmCancel(job, row) }, "Cancel")));
 }
 
+const describeArray = ({ done, tasks, failed, cancelled }) => [
+  `${number.format(done)} of ${number.format(tasks)} done`,
+  failed && `${number.format(failed)} failed`,
+  cancelled && `${number.format(cancelled)} cancelled`,
+].filter(Boolean).join(", ");
+
 function showJob(row, job) {
   let [state, style] = jobStates[job.state] || [job.state, ""];
   if (deliveries[job.delivery])
@@ -264,7 +270,8 @@ function showJob(row, job) {
   const place = job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "node", "nodes");
   const answer = job.state === "done" && job.answer || "";
   const limit = job["can-extend"] && `time limit ${count(Math.ceil(job["time-limit-us"] / 60e6), "minute", "minutes")}`;
-  describe(row, job.name, [message, place, limit, job.spent && credits(job.spent)].filter(Boolean).join(" · "),
+  const counts = job.array && describeArray(job.array);
+  describe(row, job.name, [counts, message, place, limit, job.spent && credits(job.spent)].filter(Boolean).join(" · "),
            hasProgress ? `${state}, ${Math.floor(job.progress * 100)} %` : state, style);
   if (!row.querySelector(".actions"))
     addControls(row, job);

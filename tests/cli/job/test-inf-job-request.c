@@ -293,6 +293,34 @@ test_adds_packages_and_folders (Fixture *fixture, gconstpointer data)
   g_assert_error (error, G_FILE_ERROR, G_FILE_ERROR_NOENT);
 }
 
+static void
+test_arrays_find_the_project_folder (Fixture *fixture, gconstpointer data)
+{
+  static const char *const cases[][3] = {
+    { "--each '*.txt'", "-k", "sent" }, { "--each-line numbers.txt", "-k", "sent" },
+    { "--array 1-9", "7.{}", "sent" },  { "--array 1-9", "--to=out/{}.txt", "sent" },
+    { "--array 1-4", "7.{}", NULL },    { "", "7.{}", NULL },
+  };
+  g_autofree char *old_dir = g_get_current_dir ();
+  g_autoptr (GError) error = NULL;
+
+  g_assert_no_errno (g_chdir (fixture->dir));
+  g_assert_no_errno (g_mkdir ("out", 0700));
+  g_assert_true (g_file_set_contents ("7.5", "", 0, NULL));
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autoptr (GVariant) spec = build (cases[i][0], NULL, "true", cases[i][1], NULL);
+
+      g_assert_cmpint (g_variant_lookup (spec, "to", "&s", NULL), ==, cases[i][2] != NULL);
+      if (g_str_has_prefix (cases[i][0], "--each"))
+        assert_key (spec, "args", "['-k', '{}']");
+    }
+  g_assert_null (build ("--each 7.5", &error, "numbers.txt", "true", NULL));
+  inf_cli_assert_contains (error->message, "quote it");
+  g_assert_no_errno (g_rmdir ("out"));
+  g_assert_no_errno (g_chdir (old_dir));
+}
+
 #define ADD(name, function)                                                                        \
   g_test_add ("/job-request/" name, Fixture, NULL, set_up, function, tear_down)
 
@@ -304,6 +332,7 @@ main (int argc, char **argv)
   g_setenv ("PATH", "/usr/bin", TRUE);
   g_setenv ("API_TOKEN", "private", TRUE);
   ADD ("omits-unset-options", test_omits_unset_options);
+  ADD ("arrays", test_arrays_find_the_project_folder);
   ADD ("passes-options", test_passes_options);
   ADD ("copies-environment-variables", test_copies_environment_variables);
   ADD ("stages-the-input-of-a-task", test_stages_the_input_of_a_task);

@@ -158,6 +158,58 @@ assert_refused (Fixture *fixture, InfError code, const char *message)
   g_assert_nonnull (strstr (error->message, message));
 }
 
+/* @values, @paths: separated by "|" */
+static void
+assert_tasks (Fixture *fixture, const char *values, const char *paths)
+{
+  g_autoptr (GBytes) bytes = take (fixture, NULL);
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (bytes, NULL);
+  g_autofree char *joined = g_strjoinv ("|", snapshot->task_paths);
+  g_autoptr (GBytes) expected
+      = g_bytes_new_take (g_strdelimit (g_strdup (values), "|", '\0'), strlen (values) + 1);
+
+  g_assert_true (g_bytes_equal (snapshot->task_values, expected));
+  g_assert_cmpstr (joined, ==, paths);
+}
+
+static void
+test_matches_are_inputs (Fixture *fixture, gconstpointer data)
+{
+  InfJobSpec *spec = fixture->spec;
+
+  shell (fixture, "cd case; mkdir d.fa out; touch ./-a.fa 'b c.fa' d.fa/x ref.fa t.fa out/old;"
+                  "ln -s ref.fa l.fa; ln -s t.fa latest; printf 'b*\\nout\\n' >.infinityignore");
+  spec->working_dir = g_build_filename (fixture->dir, "case", NULL);
+  spec->each = g_strdup ("{*.fa,b*}");
+  inf_set_strv (&spec->args, g_strsplit ("--ref=ref.fa {} out/{/}", " ", -1));
+  assert_sends (fixture, "-a.fa b c.fa d.fa/x l.fa out/ ref.fa t.fa", "");
+  add_input (fixture, ".", "case");
+  assert_tasks (fixture, "./-a.fa|b c.fa|d.fa|l.fa|ref.fa|t.fa", "-a.fa|b c.fa|d.fa|l.fa||");
+  inf_set_string (&spec->each, g_strdup ("{s*,../case/d*/}"));
+  assert_tasks (fixture, "../case/d.fa|solve", "d.fa|");
+
+  inf_set_string (&spec->each, g_strdup ("z*"));
+  assert_refused (fixture, INF_ERROR_INVALID, "no file matches");
+  shell (fixture, "ln -s nothing case/z");
+  assert_refused (fixture, INF_ERROR_NOT_FOUND, "case/z");
+  shell (fixture, "touch 'case/z\n'");
+  assert_refused (fixture, INF_ERROR_INVALID, "'z\\n'");
+}
+
+static void
+test_lines_are_tasks (Fixture *fixture, gconstpointer data)
+{
+  fixture->spec->each_line = g_build_filename (fixture->dir, "list", NULL);
+  shell (fixture, "printf '\\357\\273\\277b 1\\r\\n\\n \\r\\n-a\\n-a' >list");
+  assert_tasks (fixture, "b 1|-a|-a", "");
+  shell (fixture, "printf '\\n%9000d' 1 >>list");
+  assert_refused (fixture, INF_ERROR_INVALID, "list:6:");
+  shell (fixture, "printf 'a\\000b' >list");
+  assert_refused (fixture, INF_ERROR_INVALID, "UTF-8");
+  shell (fixture, "echo >list");
+  assert_refused (fixture, INF_ERROR_INVALID, "no lines");
+}
+
 static void
 test_later_changes_have_no_effect (Fixture *fixture, gconstpointer data)
 {
@@ -543,6 +595,8 @@ main (int argc, char **argv)
   ADD ("scratch", test_scratch_hides_no_software);
   ADD ("saved-software", test_software_is_saved);
   ADD ("input-and-program", test_an_input_cannot_replace_the_program);
+  ADD ("each", test_matches_are_inputs);
+  ADD ("each-line", test_lines_are_tasks);
   ADD ("cancel", test_copying_can_be_cancelled);
   ADD ("damage", test_damage_is_an_error);
   return g_test_run ();

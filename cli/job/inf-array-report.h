@@ -1,0 +1,9 @@
+#pragma once
+
+#include "cli/inf-table.h"
+#include "views/inf-job-view.h"
+
+extern const InfColumn inf_array_task_columns[];
+
+char *inf_array_report_progress (const InfJobView *job);
+void inf_array_report_failures (const InfJobView *job);
