@@ -14,16 +14,19 @@ G_STATIC_ASSERT (MAX_UNSETTLED_LEASES <= INF_PAIR_MAX_LEASES);
 /**
  * inf_ledger_open_claim:
  * @terms: (inout): of a paid lease that this node is about to sign; its number and id are set
+ * @array_id: (nullable): the array under which the statement lists a batch
  * @error: #INF_ERROR_REFUSED if the submitter has too many unsettled leases, or a database error
  */
 gboolean
 inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *terms,
-                       GError **error)
+                       const char *array_id, GError **error)
 {
   const InfPair pair = inf_pair_of_lease (grid, terms);
   g_autoptr (InfPairRecord) record = NULL;
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   InfPeerId payer;
 
+  inf_ledger_get_listed_job (terms->job_id, array_id, job_id);
   inf_peer_id_of_key (&pair.payer, &payer);
   if (!inf_ledger_get_income (ledger, &payer, &record, error))
     return FALSE;
@@ -45,9 +48,9 @@ inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *
     return FALSE;
   gboolean ok = (is_known || inf_ledger_save_record (ledger, record, TRUE, error))
                 && inf_db_execute (ledger->db, error,
-                                   "INSERT INTO claims (lease, job, payer, number, prepaid, served,"
-                                   " is_open) VALUES (?1, ?2, ?3, ?4, 0, 0, 1)",
-                                   INF_DB_ID (terms->lease_id), INF_DB_ID (terms->job_id),
+                                   "INSERT INTO claims (lease, listed_job, payer, number, prepaid,"
+                                   " served, is_open) VALUES (?1, ?2, ?3, ?4, 0, 0, 1)",
+                                   INF_DB_ID (terms->lease_id), INF_DB_ID (job_id),
                                    INF_DB_ID (payer), INF_DB_UINT (number));
   return inf_ledger_end (ledger, ok, error);
 }
@@ -87,7 +90,7 @@ inf_ledger_end_claim (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix
 
   {
     g_auto (InfDbQuery) query = inf_db_query (
-        ledger->db, error, "SELECT job, served FROM claims WHERE lease = ?1 AND is_open",
+        ledger->db, error, "SELECT listed_job, served FROM claims WHERE lease = ?1 AND is_open",
         INF_DB_LEASE_ID (lease_id));
 
     if (!inf_db_next (&query, INF_DB_INTO_ID (job_id), INF_DB_INTO (entry.amount_ucredits)))
@@ -95,10 +98,10 @@ inf_ledger_end_claim (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix
   }
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  gboolean ok
-      = (entry.amount_ucredits == 0 || inf_ledger_append (ledger, &entry, error))
-        && inf_db_execute (ledger->db, error, "UPDATE claims SET is_open = 0 WHERE lease = ?1",
-                           INF_DB_LEASE_ID (lease_id));
+  gboolean ok = (entry.amount_ucredits == 0 || inf_ledger_append (ledger, &entry, error))
+                && inf_db_execute (ledger->db, error,
+                                   "UPDATE claims SET is_open = 0, ended = ?2 WHERE lease = ?1",
+                                   INF_DB_LEASE_ID (lease_id), INF_DB_INT (now_unix_us));
   return inf_ledger_end_settlement (ledger, lease_id, TRUE, ok, error);
 }
 

@@ -15,7 +15,7 @@
 typedef struct
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
-  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
+  guint8 listed_job[INF_JOB_ID_SIZE_BYTES];
   InfPeerId host;
   guint64 escrowed_ucredits;
   guint64 signed_ucredits;
@@ -37,13 +37,13 @@ load_escrow (InfLedger *ledger, const guint8 *lease_id, Escrow *ret_escrow, gboo
 {
   g_auto (InfDbQuery) query
       = inf_db_query (ledger->db, error,
-                      "SELECT lease, job, host, amount, signed, paid IS NOT NULL, paid FROM escrows"
-                      " WHERE lease = ?1",
+                      "SELECT lease, listed_job, host, amount, signed, paid IS NOT NULL, paid"
+                      " FROM escrows WHERE lease = ?1",
                       INF_DB_LEASE_ID (lease_id));
   Escrow escrow = { 0 };
 
   *ret_found
-      = inf_db_next (&query, INF_DB_INTO_ID (escrow.lease_id), INF_DB_INTO_ID (escrow.job_id),
+      = inf_db_next (&query, INF_DB_INTO_ID (escrow.lease_id), INF_DB_INTO_ID (escrow.listed_job),
                      INF_DB_INTO_ID (escrow.host), INF_DB_INTO (escrow.escrowed_ucredits),
                      INF_DB_INTO (escrow.signed_ucredits), INF_DB_INTO (escrow.is_closed),
                      INF_DB_INTO (escrow.paid_ucredits));
@@ -76,14 +76,15 @@ check_available (InfLedger *ledger, guint64 ucredits, GError **error)
 }
 
 static gboolean
-reserve (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix_us, GError **error)
+reserve (InfLedger *ledger, const Escrow *escrow, guint64 ucredits, gint64 now_unix_us,
+         GError **error)
 {
-  const InfLedgerEntry entry = { INF_TRANSACTION_JOB, FALSE, wanted->job_id, 0, now_unix_us };
+  const InfLedgerEntry entry = { INF_TRANSACTION_JOB, FALSE, escrow->listed_job, 0, now_unix_us };
 
-  if (!check_available (ledger, wanted->amount_ucredits, error))
+  if (!check_available (ledger, ucredits, error))
     return FALSE;
-  ledger->sums.escrowed += (gint64)wanted->amount_ucredits;
-  return wanted->amount_ucredits == 0 || inf_ledger_append (ledger, &entry, error);
+  ledger->sums.escrowed += (gint64)ucredits;
+  return ucredits == 0 || inf_ledger_append (ledger, &entry, error);
 }
 
 static gboolean
@@ -96,14 +97,16 @@ append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix
     return FALSE;
   if (found)
     return inf_error_set (error, INF_ERROR_EXISTS, "credits are already reserved for this lease");
-  return reserve (ledger, wanted, now_unix_us, error)
+  inf_ledger_get_listed_job (wanted->job_id, wanted->array_id, escrow.listed_job);
+  return reserve (ledger, &escrow, wanted->amount_ucredits, now_unix_us, error)
          && inf_db_execute (
              ledger->db, error,
-             "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name, number)"
-             " VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6, ?7)",
+             "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name, number,"
+             " listed_job) VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6, ?7, ?8)",
              INF_DB_ID (wanted->lease_id), INF_DB_ID (wanted->job_id), INF_DB_ID (wanted->host),
              INF_DB_UINT (wanted->amount_ucredits), INF_DB_BYTES (wanted->lease),
-             INF_DB_TEXT (wanted->name), INF_DB_UINT (wanted->number));
+             INF_DB_TEXT (wanted->name), INF_DB_UINT (wanted->number),
+             INF_DB_ID (escrow.listed_job));
 }
 
 /**
@@ -169,17 +172,16 @@ inf_ledger_can_raise_escrows (InfLedger *ledger, const InfLedgerEscrow *escrows,
 static gboolean
 raise_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix_us, GError **error)
 {
-  InfLedgerEscrow extra = { 0 };
+  guint64 extra_ucredits = 0;
   Escrow escrow;
 
-  if (!find_missing (ledger, wanted, &escrow, &extra.amount_ucredits, error))
+  if (!find_missing (ledger, wanted, &escrow, &extra_ucredits, error))
     return FALSE;
-  memcpy (extra.job_id, escrow.job_id, sizeof extra.job_id);
-  return reserve (ledger, &extra, now_unix_us, error)
+  return reserve (ledger, &escrow, extra_ucredits, now_unix_us, error)
          && inf_db_execute (
              ledger->db, error,
              "UPDATE escrows SET amount = amount + ?2, lease_bytes = ?3 WHERE lease = ?1",
-             INF_DB_ID (escrow.lease_id), INF_DB_UINT (extra.amount_ucredits),
+             INF_DB_ID (escrow.lease_id), INF_DB_UINT (extra_ucredits),
              INF_DB_BYTES (wanted->lease));
 }
 
@@ -253,7 +255,7 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, gint64 now_u
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
   const InfLedgerEntry entry
-      = { INF_TRANSACTION_JOB, FALSE, escrow->job_id, -(gint64)amount_ucredits, now_unix_us };
+      = { INF_TRANSACTION_JOB, FALSE, escrow->listed_job, -(gint64)amount_ucredits, now_unix_us };
   ledger->sums.escrowed -= (gint64)escrowed_ucredits;
   gboolean ok = (escrowed_ucredits == 0 || inf_ledger_append (ledger, &entry, error))
                 && inf_db_execute (

@@ -70,3 +70,4 @@ gboolean inf_ledger_save_record (InfLedger *ledger, const InfPairRecord *record,
                                  GError **error);
 gboolean inf_ledger_correct_paid (InfLedger *ledger, const InfPeerId *host, gint64 now_unix_us,
                                   GError **error);
+void inf_ledger_get_listed_job (const guint8 *job_id, const char *array_id, guint8 *ret_id);

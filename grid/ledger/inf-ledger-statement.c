@@ -1,8 +1,21 @@
 #include "grid/ledger/inf-ledger-private.h"
 
+#include "common/inf-base32.h"
+
 #include <string.h>
 
 /* The statement: the entries summed up by job. */
+
+/* Sets @ret_id to the job whose row includes a lease of @job_id. The batches of an array share one
+ * row. @array_id is untrusted, and may be %NULL. */
+void
+inf_ledger_get_listed_job (const guint8 *job_id, const char *array_id, guint8 *ret_id)
+{
+  gsize size_bytes = 0;
+  g_autofree guint8 *id = array_id ? inf_base32_decode (array_id, &size_bytes) : NULL;
+
+  memcpy (ret_id, id && size_bytes == INF_JOB_ID_SIZE_BYTES ? id : job_id, INF_JOB_ID_SIZE_BYTES);
+}
 
 static void
 add_share (GArray *shares, const InfTransactionShare *share)
@@ -13,31 +26,35 @@ add_share (GArray *shares, const InfTransactionShare *share)
   if (last && memcmp (&last->peer, &share->peer, sizeof share->peer) == 0)
     {
       last->amount_ucredits += share->amount_ucredits;
-      last->n_leases++;
+      last->n_leases += share->n_leases;
     }
   else
     g_array_append_vals (shares, share, 1);
 }
 
-/* Completes @transaction from the leases of its job. */
+/* Completes @transaction from the leases of its job. An array has thousands, so the settled ones
+ * are summed up from an index. */
 static gboolean
 read_leases (InfLedger *ledger, InfTransaction *transaction, gint64 now_us, GError **error)
 {
-  g_auto (InfDbQuery) query = inf_db_query (
-      ledger->db, error,
-      transaction->kind == INF_TRANSACTION_JOB
-          ? "SELECT name, host, -paid, amount, lease FROM escrows WHERE job = ?1 ORDER BY host"
-          : "SELECT name, payer, served, 0, lease FROM claims"
-            " WHERE job = ?1 AND served > 0 AND NOT is_open ORDER BY payer",
-      INF_DB_ID (transaction->job_id));
-  InfTransactionShare share = { .n_leases = 1 };
+  g_auto (InfDbQuery) query
+      = inf_db_query (ledger->db, error,
+                      transaction->kind == INF_TRANSACTION_JOB
+                          ? "SELECT name, host, -sum (paid), 0, lease, count (*) FROM escrows"
+                            " WHERE listed_job = ?1 AND paid IS NOT NULL GROUP BY host"
+                            " UNION ALL SELECT name, host, 0, amount, lease, 1 FROM escrows"
+                            " WHERE listed_job = ?1 AND paid IS NULL ORDER BY host"
+                          : "SELECT name, payer, sum (served), 0, lease, count (*) FROM claims"
+                            " WHERE listed_job = ?1 AND served > 0 AND NOT is_open GROUP BY payer",
+                      INF_DB_ID (transaction->job_id));
+  InfTransactionShare share;
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   gint64 reserved;
   char *name;
 
   while (inf_db_next (&query, INF_DB_INTO (name), INF_DB_INTO_ID (share.peer),
                       INF_DB_INTO (share.amount_ucredits), INF_DB_INTO (reserved),
-                      INF_DB_INTO_ID (lease_id)))
+                      INF_DB_INTO_ID (lease_id), INF_DB_INTO (share.n_leases)))
     {
       if (!transaction->name)
         transaction->name = g_steal_pointer (&name);
@@ -113,23 +130,19 @@ inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit, gint
   return query.has_failed ? NULL : g_steal_pointer (&transactions);
 }
 
-/* Returns: (transfer full) (nullable) (element-type InfEarning): the hosted jobs, newest first */
+/* Returns: (transfer full) (nullable) (element-type InfEarning): the paid leases, newest first.
+ * Unlike the statement, they tell on which days an array earned its credits. */
 GArray *
 inf_ledger_list_earnings (InfLedger *ledger, gint64 since_unix_us, GError **error)
 {
-  /* Setting the clock back adds an allowance with an old date, which must not end the list. */
   g_auto (InfDbQuery) query = inf_db_query (
       ledger->db, error,
-      "SELECT kind, time, amount FROM transactions WHERE kind != ?1 ORDER BY number DESC",
-      INF_DB_INT (INF_TRANSACTION_ALLOWANCE));
+      "SELECT ended, served FROM claims WHERE ended >= ?1 AND served > 0 ORDER BY ended DESC",
+      INF_DB_INT (since_unix_us));
   g_autoptr (GArray) earnings = g_array_new (FALSE, FALSE, sizeof (InfEarning));
-  InfTransactionKind kind;
   InfEarning row;
 
-  while (inf_db_next (&query, INF_DB_INTO (kind), INF_DB_INTO (row.time_unix_us),
-                      INF_DB_INTO (row.amount_ucredits))
-         && row.time_unix_us >= since_unix_us)
-    if (kind == INF_TRANSACTION_HOSTED)
-      g_array_append_val (earnings, row);
+  while (inf_db_next (&query, INF_DB_INTO (row.time_unix_us), INF_DB_INTO (row.amount_ucredits)))
+    g_array_append_val (earnings, row);
   return query.has_failed ? NULL : g_steal_pointer (&earnings);
 }

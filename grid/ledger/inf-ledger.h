@@ -19,6 +19,7 @@ typedef struct _InfLedger InfLedger;
  * @signed_ucredits: the highest voucher that may have been sent; ignored by inf_ledger_escrow()
  * @lease: (nullable): the lease's bytes, kept for settling after a restart
  * @name: (nullable): the job's name, for the statement
+ * @array_id: (nullable): the array under which the statement lists a batch; %NULL in listings
  *
  * Credits set aside for one lease, on the client's side.
  */
@@ -32,6 +33,7 @@ typedef struct
   guint64 signed_ucredits;
   GBytes *lease;
   const char *name;
+  const char *array_id;
 } InfLedgerEscrow;
 
 /**
@@ -73,7 +75,7 @@ typedef struct
   InfPeerId host;
 } InfLedgerSettlement;
 
-/* The income from one hosted job, and the time when its last lease ended. */
+/* The income from one lease, and the time when it ended. */
 typedef struct
 {
   gint64 time_unix_us;
@@ -192,7 +194,7 @@ GBytes *inf_ledger_sign_total (InfLedger *ledger, const InfPairRecord *record, g
 
 /* The host's side of a lease */
 gboolean inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *terms,
-                                GError **error);
+                                const char *array_id, GError **error);
 gboolean inf_ledger_update_claim (InfLedger *ledger, const guint8 *lease_id,
                                   const InfLedgerClaim *claim, GError **error);
 gboolean inf_ledger_end_claim (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix_us,

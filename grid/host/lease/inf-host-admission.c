@@ -93,7 +93,8 @@ sign_lease (InfHostAdmission *self, const InfLeaseRequest *request, const InfHos
                               inf_keypair_get_public_key (self->context->keypair), submitter,
                               lease_id, g_get_real_time (), &terms);
   if (terms.price_ucredits > 0
-      && !inf_ledger_open_claim (self->context->ledger, &self->context->grid_id, &terms, error))
+      && !inf_ledger_open_claim (self->context->ledger, &self->context->grid_id, &terms,
+                                 request->array_id, error))
     return NULL;
   return inf_lease_sign (&terms, self->context->keypair);
 }

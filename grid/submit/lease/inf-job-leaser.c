@@ -158,7 +158,8 @@ escrow (InfJobLeaser *self, InfLeaseClient *client, GError **error)
   memcpy (held.lease_id, terms->lease_id, sizeof held.lease_id);
   memcpy (held.job_id, terms->job_id, sizeof held.job_id);
   held.number = terms->number;
-  held.name = self->driver->job->name;
+  held.name = self->driver->job->batch.array_name ?: self->driver->job->name;
+  held.array_id = self->driver->job->batch.array_id;
   held.amount_ucredits = planned->escrow_ucredits;
   return inf_ledger_escrow (self->driver->context->ledger, &held, 1, g_get_real_time (), error);
 }

@@ -120,7 +120,7 @@ make_terms (World *world, const Deal *deal)
     .expires_unix_us = world->now_us + 1000 * G_USEC_PER_SEC,
   };
 
-  g_assert_true (inf_ledger_open_claim (host_ledger (world, deal), &grid_id, &terms, NULL));
+  g_assert_true (inf_ledger_open_claim (host_ledger (world, deal), &grid_id, &terms, NULL, NULL));
   return terms;
 }
 

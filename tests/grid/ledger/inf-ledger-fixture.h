@@ -117,7 +117,7 @@ fixture_claim (InfLedger *ledger, gint64 time_unix_us, guint64 prepaid, guint64 
                           .host = *inf_keypair_get_public_key (host),
                           .signed_unix_us = time_unix_us };
 
-  g_assert_true (inf_ledger_open_claim (ledger, &fixture_grid, &terms, NULL));
+  g_assert_true (inf_ledger_open_claim (ledger, &fixture_grid, &terms, NULL, NULL));
   if (prepaid > 0)
     fixture_pay (ledger, &terms, prepaid, served);
   return terms;

@@ -429,6 +429,46 @@ test_statement_has_one_row_per_job (Fixture *f, gconstpointer data)
     }
 }
 
+static void
+test_statement_has_one_row_per_array (Fixture *f, gconstpointer data)
+{
+  const char *array_id = "baaaaaaaaaaaaaaaaaaaaaaaaa";
+  InfLeaseTerms terms = fixture_claim (f->ledger, 1, 0, 0);
+
+  fixture_grant (f, 1000);
+  for (guint8 i = 1; i <= 3; i++)
+    {
+      InfLedgerEscrow batch = fixture_escrow (i, 100);
+
+      batch.job_id[0] = terms.job_id[0] = i;
+      batch.array_id = array_id;
+      terms.signed_unix_us++;
+      g_assert_true (inf_ledger_escrow (f->ledger, &batch, 1, i, NULL));
+      g_assert_true (i == 3 || inf_ledger_settle_paid (f->ledger, LEASE (i), 30, i, NULL));
+      g_assert_true (inf_ledger_open_claim (f->ledger, &fixture_grid, &terms, array_id, NULL));
+      fixture_pay (f->ledger, &terms, 50, 10);
+      g_assert_true (inf_ledger_end_claim (f->ledger, terms.lease_id, i, NULL));
+    }
+  g_autoptr (GPtrArray) rows = inf_ledger_list_transactions (f->ledger, 0, 9, 0, NULL);
+  g_assert_cmpuint (rows->len, ==, 3);
+  for (guint i = 0; i < 2; i++)
+    {
+      const InfTransaction *row = rows->pdata[i];
+      const InfTransactionShare *share = &g_array_index (row->shares, InfTransactionShare, 0);
+
+      g_assert_cmpint (row->amount_ucredits, ==, row->is_income ? 30 : -60);
+      g_assert_cmpint (row->reserved_ucredits, ==, row->is_income ? 0 : 100);
+      g_assert_cmpint (share->amount_ucredits, ==, row->amount_ucredits);
+      g_assert_cmpuint (share->n_leases, ==, 3);
+    }
+  g_autoptr (GPtrArray) open = inf_ledger_list_escrows (f->ledger, NULL);
+  g_assert_cmpuint (((InfLedgerEscrow *)open->pdata[0])->job_id[0], ==, 3);
+  /* The earlier batches still count for the day on which they ran. */
+  g_autoptr (GArray) earnings = inf_ledger_list_earnings (f->ledger, 3, NULL);
+  g_assert_cmpuint (earnings->len, ==, 1);
+  g_assert_cmpuint (g_array_index (earnings, InfEarning, 0).amount_ucredits, ==, 10);
+}
+
 #define ADD(name, func)                                                                            \
   g_test_add ("/ledger/" name, Fixture, NULL, fixture_set_up, func, fixture_tear_down)
 
@@ -458,5 +498,6 @@ main (int argc, char **argv)
   ADD ("opens-for-its-owner-only", test_opens_for_its_owner_only);
   ADD ("newer-file-is-left-alone", test_newer_file_is_left_alone);
   ADD ("damaged-file-is-moved-aside", test_damaged_file_is_moved_aside);
+  ADD ("statement-has-one-row-per-array", test_statement_has_one_row_per_array);
   return g_test_run ();
 }

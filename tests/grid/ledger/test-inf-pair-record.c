@@ -193,7 +193,7 @@ test_payer_must_sign_eventually (Pair *p, gconstpointer data)
   InfLeaseTerms terms = fixture_claim (p->host.ledger, 1, 2, 1);
   g_autoptr (GError) error = NULL;
 
-  while (inf_ledger_open_claim (p->host.ledger, &fixture_grid, &terms, &error))
+  while (inf_ledger_open_claim (p->host.ledger, &fixture_grid, &terms, NULL, &error))
     fixture_pay (p->host.ledger, &terms, 2, 1);
   g_assert_error (error, INF_ERROR, INF_ERROR_REFUSED);
   g_assert_true (inf_ledger_end_all_claims (p->host.ledger, 1, NULL));
