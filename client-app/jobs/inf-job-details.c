@@ -104,7 +104,9 @@ find_remedy (InfJobItem *job)
       failure, "job.retry-save",
       N_ ("The output files are not lost. Free some disk space, then press Save Result.")
     };
-  if (inf_job_item_get_lost_host (job))
+  if (inf_cause_is (job->view.cause, INF_CAUSE_DEPENDENCY_FAILED))
+    return (Remedy){ failure, again, N_ ("Check the outcome of that job first.") };
+  if (inf_job_item_get_lost_host (job) || (job->view.is_array && job->view.can_retry))
     return (Remedy){ failure, again, NULL };
   if (job->view.state == INF_JOB_FAILED)
     inf_error_code_parse (job->view.failure, &failure);
@@ -133,17 +135,18 @@ format_subtitle (const InfJobView *job, const char *state)
   return g_strdup_printf (ngettext ("%s · %u node", "%s · %u nodes", n_nodes), state, n_nodes);
 }
 
-/* Lists the steps before the current one (@side is -1), the current one (0), or those after it. */
+/* Lists the steps before the current one (@side is -1), the current one (0), or those after it.
+ * An array is in all steps at once, so it lists none. */
 static char *
-list_steps (InfJobState state, int side, const char *mark)
+list_steps (const InfJobView *job, int side, const char *mark)
 {
   GString *text = g_string_new (NULL);
   int current = 0;
 
-  while (state > steps[current].last)
+  while (job->state > steps[current].last)
     current++;
   for (int i = 0; i < (int)G_N_ELEMENTS (steps); i++)
-    if (CLAMP (i - current, -1, 1) == side)
+    if (!job->is_array && CLAMP (i - current, -1, 1) == side)
       g_string_append_printf (text, "%s%s\u00a0%s", text->len ? "   " : "", mark,
                               g_dpgettext2 (NULL, "step", steps[i].label));
   return g_string_free (text, FALSE);
@@ -154,12 +157,13 @@ static char *
 format_time (const InfJobView *job, double fraction, gint64 now_unix)
 {
   gint64 ran_us = now_unix - job->started_unix;
-  double remaining_us = ran_us * (1 - fraction) / MAX (fraction, MIN_PROGRESS);
+  double remaining_us
+      = job->is_array ? job->array.left_us : ran_us * (1 - fraction) / MAX (fraction, MIN_PROGRESS);
   g_autofree char *elapsed = inf_ui_format_duration (now_unix - job->submitted_unix);
 
   if (job->state != INF_JOB_RUNNING || job->is_blocked || job->started_unix <= 0
-      || ran_us < MIN_RUN_US || fraction < MIN_PROGRESS || remaining_us < G_TIME_SPAN_SECOND
-      || remaining_us > MAX_REMAINING_US)
+      || ran_us < MIN_RUN_US || (fraction < MIN_PROGRESS && !job->is_array)
+      || remaining_us < G_TIME_SPAN_SECOND || remaining_us > MAX_REMAINING_US)
     /* Translators: %s is a duration */
     return g_strdup_printf (_ ("%s elapsed"), elapsed);
   g_autofree char *remaining = inf_ui_format_duration (remaining_us);
@@ -223,6 +227,13 @@ static char *
 format_warning (const InfJobView *job)
 {
   g_autoptr (GString) idle = g_string_new (NULL);
+  /* A running array can be out of hosts or credits for a while. */
+  char *cause = job->is_array && job->state == INF_JOB_RUNNING
+                    ? inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)
+                    : NULL;
+
+  if (cause)
+    return cause;
   GString *text
       = g_string_new (job->is_near_time_limit ? _ ("The job is near its time limit.") : "");
 
@@ -295,10 +306,14 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
 {
   gboolean has_failed = job->view.state == INF_JOB_FAILED && !job->is_incomplete;
   gboolean has_answer = job->view.state == INF_JOB_DONE && *job->view.answer;
-  const InfCause *cause = has_failed ? job->view.cause : NULL;
+  /* The counts of an array say more than this cause. */
+  const InfCause *cause = has_failed && !inf_cause_is (job->view.cause, INF_CAUSE_TASKS_FAILED)
+                              ? job->view.cause
+                              : NULL;
   char *failure = cause && *cause->error_line ? g_strdup (cause->error_line)
                                               : inf_cause_explain (cause, INF_CAUSE_STYLE_SUMMARY);
   Remedy remedy = find_remedy (job);
+  const char *retry = job->view.array.n_failed > 0 ? _ ("Re_try Failed") : _ ("Re_try");
 
   self->advice = format_advice (cause, remedy.advice);
   self->unusable
@@ -313,7 +328,7 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
   self->action = g_strdup (remedy.action);
   self->action_label = g_strdup (g_str_equal (remedy.action, "job.retry-save") ? _ ("Sa_ve Result")
                                  : g_str_equal (remedy.action, "job.edit")     ? _ ("_Edit Job")
-                                 : g_str_equal (remedy.action, "job.retry")    ? _ ("Re_try")
+                                 : g_str_equal (remedy.action, "job.retry")    ? retry
                                                                                : _ ("_Run Again"));
   /* Open Folder or Download is the suggested action of a job that succeeded. */
   self->action_classes = g_strsplit (has_failed ? "pill suggested-action" : "pill", " ", -1);
@@ -339,9 +354,9 @@ derive (gpointer item)
   self->warning = format_warning (&job->view);
   self->spent = inf_ui_format_balance (MIN (job->view.spent, G_MAXINT64));
   self->prepayment = format_prepayment (&job->view);
-  self->past_steps = list_steps (job->view.state, -1, "✓");
-  self->current_step = list_steps (job->view.state, 0, "●");
-  self->next_steps = list_steps (job->view.state, 1, "○");
+  self->past_steps = list_steps (&job->view, -1, "✓");
+  self->current_step = list_steps (&job->view, 0, "●");
+  self->next_steps = list_steps (&job->view, 1, "○");
   self->time = format_time (&job->view, job->fraction, self->now_unix);
   self->time_limit = format_time_limit (&job->view, self->now_unix);
   self->checkpoint = format_checkpoint (&job->view, self->now_unix);

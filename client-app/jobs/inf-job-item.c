@@ -64,8 +64,27 @@ inf_job_item_get_state_label (InfJobItem *self)
   return _ (find_state (self)->label);
 }
 
+/* "812 of 1,000 done, 3 failed" */
+static char *
+format_counts (const InfArrayView *array)
+{
+  g_autofree char *all = inf_ui_format_count (array->n_tasks);
+  g_autofree char *done = inf_ui_format_count (array->n_done);
+  g_autofree char *failed = inf_ui_format_count (array->n_failed);
+  g_autofree char *cancelled = inf_ui_format_count (array->n_cancelled);
+  GString *text = g_string_new (NULL);
+
+  /* Translators: this and the next two count the tasks of a job */
+  g_string_printf (text, _ ("%s of %s done"), done, all);
+  if (array->n_failed > 0)
+    g_string_append_printf (g_string_append (text, ", "), C_ ("tasks", "%s failed"), failed);
+  if (array->n_cancelled > 0)
+    g_string_append_printf (g_string_append (text, ", "), C_ ("tasks", "%s cancelled"), cancelled);
+  return g_string_free (text, FALSE);
+}
+
 /* Returns (transfer full) why the job waits, failed or was cancelled. For any other job, returns
- * its progress message, or its summary once it has finished. */
+ * its progress message, or its summary once it has finished. An array has its counts instead. */
 char *
 inf_job_item_format_reason (InfJobItem *self)
 {
@@ -75,6 +94,9 @@ inf_job_item_format_reason (InfJobItem *self)
                        || find_state (self) == &awaiting_host;
   char *text;
 
+  if (job->is_array && !is_queued
+      && (job->state != INF_JOB_FAILED || inf_cause_is (job->cause, INF_CAUSE_TASKS_FAILED)))
+    return format_counts (&job->array);
   if (job->state == INF_JOB_DONE)
     return g_strdup (job->summary);
   if (job->state == INF_JOB_FAILED && job->cause && *job->cause->error_line)
@@ -110,13 +132,14 @@ format_status (InfJobItem *self)
       = self->view.state == INF_JOB_DONE && self->view.delivery == INF_DELIVERY_COMPLETE;
   g_autofree char *answer = inf_ui_format_integer (self->view.answer);
   g_autofree char *reason = inf_job_item_format_reason (self);
-  g_autofree char *percent
-      = self->fraction >= 0 ? inf_ui_format_percent (self->fraction * 100) : NULL;
+  g_autofree char *percent = self->fraction >= 0 && !self->view.is_array
+                                 ? inf_ui_format_percent (self->fraction * 100)
+                                 : NULL;
   GString *text = g_string_new (NULL);
 
   if (is_done && *answer)
     g_string_printf (text, "%s%s%s", answer, *label ? " · " : "", label);
-  else if (is_done && *reason)
+  else if ((is_done && *reason) || inf_cause_is (self->view.cause, INF_CAUSE_AWAITING_JOB))
     g_string_assign (text, reason);
   else
     g_string_printf (text, "%s%s%s%s%s", inf_job_item_get_state_label (self), percent ? " · " : "",

@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-job-page.h"
 
+#include "client-app/jobs/inf-array-tasks.h"
 #include "client-app/jobs/inf-client-log.h"
 #include "client-app/jobs/inf-download.h"
 #include "client-app/jobs/inf-job-details.h"
@@ -42,6 +43,7 @@ struct _InfJobPage
   GtkOrientable *steps;
   GtkFlowBox *cards;
   GtkWidget *all_nodes;
+  AdwBin *tasks;
   AdwBin *report;
   InfLogView *log;
   GtkLabel *banners;
@@ -62,10 +64,15 @@ update_details (gpointer user_data)
 {
   InfJobPage *self = user_data;
   gboolean is_running = self->job->view.state == INF_JOB_RUNNING;
+  gboolean has_tasks = self->job->view.is_array && !self->job->is_removed;
 
+  gtk_widget_set_visible (GTK_WIDGET (self->tasks), has_tasks);
+  if (has_tasks && !adw_bin_get_child (self->tasks))
+    adw_bin_set_child (self->tasks,
+                       inf_array_tasks_new (inf_client_model_get_service (self->model), self->job));
   inf_job_details_update (self->details, self->job, g_get_real_time ());
   inf_live_file_group_set_job (self->live_files, self->model,
-                               is_running ? self->job->view.id : NULL);
+                               is_running && !has_tasks ? self->job->view.id : NULL);
   g_clear_handle_id (&self->clock_id, g_source_remove);
   if (gtk_widget_get_mapped (GTK_WIDGET (self)) && self->job->is_active)
     self->clock_id = g_timeout_add (CLOCK_INTERVAL_MS, update_details, self);
@@ -290,6 +297,7 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, steps);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, cards);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, all_nodes);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, tasks);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, report);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, log);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, banners);

@@ -42,6 +42,7 @@ struct _InfClientSubmit
   GtkListBox *generator_list;
   GtkWidget *choose_button;
   AdwExpanderRow *advanced;
+  InfFormRow *run_row;
   InfFormRow *hosts_row;
   GtkWidget *options;
   GtkListBox *option_list;
@@ -520,6 +521,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, choose_button);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, advanced);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, option_list);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, run_row);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, hosts_row);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, options);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, files_label);
@@ -547,6 +549,11 @@ inf_client_submit_init (InfClientSubmit *self)
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_plan_summary_set_message (self->plan, _ ("Looking for nodes…"), "", "");
   inf_task_tiles_set_draft (self->tiles, self->draft);
+  inf_form_row_add_choice (self->run_row, "", _ ("Once"));
+  inf_form_row_add_choice (self->run_row, "each", _ ("For Each File"));
+  inf_form_row_add_choice (self->run_row, "array", _ ("For Each Number"));
+  inf_form_row_add_choice (self->run_row, "each-line", _ ("For Each Line"));
+  g_object_set (self->run_row, "draft", self->draft, NULL);
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   inf_accessible_name_inner (GTK_WIDGET (self->advanced), GTK_TYPE_SWITCH, _ ("Advanced"));
   inf_accessible_name_inner (self->options, GTK_TYPE_SWITCH, _ ("Task Options"));

@@ -94,7 +94,7 @@ sync_row (gpointer row)
   gtk_accessible_update_state (GTK_ACCESSIBLE (self->control), GTK_ACCESSIBLE_STATE_INVALID,
                                error ? GTK_ACCESSIBLE_INVALID_TRUE : GTK_ACCESSIBLE_INVALID_FALSE,
                                -1);
-  if (g_str_has_prefix (self->field, "parameter:"))
+  if (g_str_has_prefix (self->field, "parameter:") || inf_job_draft_is_array_field (self->field))
     gtk_widget_set_visible (GTK_WIDGET (self),
                             !inf_job_draft_is_excluded (self->draft, self->field));
 }
@@ -387,8 +387,9 @@ inf_form_row_init (InfFormRow *self)
   adw_preferences_row_set_use_markup (ADW_PREFERENCES_ROW (self), FALSE);
 }
 
-static void
-add_choice (InfFormRow *self, const char *value, const char *title)
+/* Adds an item to a row of the kind "choice", which must not have its draft yet. */
+void
+inf_form_row_add_choice (InfFormRow *self, const char *value, const char *title)
 {
   g_ptr_array_add (self->choices, g_strdup (value));
   gtk_string_list_append (GTK_STRING_LIST (gtk_drop_down_get_model (GTK_DROP_DOWN (self->control))),
@@ -406,12 +407,12 @@ inf_form_row_new_for_parameter (InfJobDraft *draft, const InfTaskParameter *para
     {
       if (!*parameter->initial)
         /* Translators: no option is selected */
-        add_choice (self, "", _ ("None"));
+        inf_form_row_add_choice (self, "", _ ("None"));
       for (guint i = 0; i < parameter->choices->len; i++)
         {
           const InfTaskChoice *choice = parameter->choices->pdata[i];
 
-          add_choice (self, choice->value, choice->title);
+          inf_form_row_add_choice (self, choice->value, choice->title);
         }
     }
   g_object_set (self, "draft", draft, NULL);

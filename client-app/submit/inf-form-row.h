@@ -9,3 +9,4 @@ G_DECLARE_FINAL_TYPE (InfFormRow, inf_form_row, INF, FORM_ROW, AdwActionRow)
 
 GtkWidget *inf_form_row_new_for_parameter (InfJobDraft *draft, const InfTaskParameter *parameter);
 void inf_form_row_set_hosts (InfFormRow *self, const GPtrArray *hosts);
+void inf_form_row_add_choice (InfFormRow *self, const char *value, const char *title);

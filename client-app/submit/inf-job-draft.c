@@ -2,6 +2,7 @@
 
 #include "client-app/submit/inf-job-field.h"
 #include "spec/inf-activation.h"
+#include "spec/inf-array-range.h"
 #include "spec/inf-batch-script.h"
 #include "common/inf-error.h"
 #include "spec/inf-host-slots.h"
@@ -28,6 +29,8 @@ static const char *const not_settings[]
         "needs-stdin", "attached", NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[] = { "args", "nodes", "batch", "step-slots", NULL };
+/* The choices of "run". Only the chosen one is part of the job. */
+static const char *const array_fields[] = { "array", "each", "each-line", NULL };
 /* The advanced settings that have a row: for every job, for programs, and for built-in tasks. */
 static const char *const common_rows[]
     = { "slots",   "memory-bytes", "hosts", "time-limit-us", "max-price-ucredits",
@@ -43,6 +46,8 @@ static const InfField derived[] = {
   { "is-own", INF_BOOLEAN (InfJobDraft, is_own) },
   { "activates", INF_BOOLEAN (InfJobDraft, activates) },
   { "has-arguments", INF_BOOLEAN (InfJobDraft, has_arguments) },
+  { "can-repeat", INF_BOOLEAN (InfJobDraft, can_repeat) },
+  { "nodes-title", INF_STRING (InfJobDraft, nodes_title) },
   { "takes-files", INF_BOOLEAN (InfJobDraft, takes_files) },
   { "is-program", INF_BOOLEAN (InfJobDraft, is_program) },
   { "can-reset", INF_BOOLEAN (InfJobDraft, can_reset) },
@@ -70,7 +75,20 @@ static gboolean
 has_advanced_setting (InfJobDraft *self, const char *field)
 {
   return g_hash_table_contains (self->form->values, field) && !g_strv_contains (not_settings, field)
-         && !g_strv_contains (basic_settings, field);
+         && !g_strv_contains (basic_settings, field) && !inf_job_draft_is_array_field (field);
+}
+
+/* Returns whether @field is one of the choices of "run". */
+gboolean
+inf_job_draft_is_array_field (const char *field)
+{
+  return g_strv_contains (array_fields, field);
+}
+
+static gboolean
+is_array (InfJobDraft *self)
+{
+  return *inf_job_draft_get (self, "run") != '\0';
 }
 
 static gboolean
@@ -306,6 +324,21 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
                g_strdup (_ ("Program not found. Check its name and the environment.")));
 }
 
+static void
+write_array (InfJobDraft *self, InfJobSpec *spec)
+{
+  const char *field = inf_job_draft_get (self, "run");
+  g_auto (InfArrayRange) range = { 0 };
+
+  if (!write_field (self, field, spec))
+    add_error (self, NULL, g_strdup (_ ("Enter the files or numbers to run the program for.")));
+  else if (spec->array && !inf_array_range_parse (&range, spec->array, NULL))
+    add_error (self, field, g_strdup (_ ("Enter numbers such as 1-100, 1,5,9 or 0-90:10.")));
+  else if (spec->each && *spec->each != '/' && !*inf_job_draft_get (self, "folder")
+           && !*inf_job_draft_get (self, "working-dir"))
+    add_error (self, field, g_strdup (_ ("Select a project folder, or enter a full path.")));
+}
+
 static InfJobSpec *
 build_spec (InfJobDraft *self)
 {
@@ -326,8 +359,11 @@ build_spec (InfJobDraft *self)
   /* infinityd has other defaults for these fields than the form shows. */
   spec->has_nodes = spec->has_retries = spec->has_internet = TRUE;
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
-    if (!g_strv_contains (not_settings, inf_job_spec_type.fields[i].name))
+    if (!g_strv_contains (not_settings, inf_job_spec_type.fields[i].name)
+        && !inf_job_draft_is_array_field (inf_job_spec_type.fields[i].name))
       write_field (self, inf_job_spec_type.fields[i].name, spec);
+  if (is_array (self))
+    write_array (self, spec);
   if (g_str_equal (self->id, "own"))
     write_software (self, spec);
   if (*inf_job_draft_get (self, "commands") && spec->ranks == 0)
@@ -380,7 +416,8 @@ summarize (InfJobDraft *self)
         g_string_append_printf (hidden, "%s%s", hidden->len ? ", " : "", field->key ?: field->name);
     }
   /* Translators: %s is a duration */
-  g_string_printf (text, _ ("Time limit %s"), limit);
+  g_string_printf (text, is_array (self) ? _ ("Time limit %s per task") : _ ("Time limit %s"),
+                   limit);
   if (retries == 0)
     g_string_append_printf (text, " · %s", _ ("no retries"));
   append_count (text, ngettext ("%u retry", "%u retries", retries), retries);
@@ -407,6 +444,8 @@ derive (gpointer item)
   self->activates = activates_software (self);
   /* Once shown, the row for a task's extra arguments stays while the user edits it. */
   self->has_arguments = !task || g_hash_table_contains (self->form->values, "args");
+  self->can_repeat = !task || g_hash_table_contains (self->form->values, "run");
+  self->nodes_title = g_strdup (is_array (self) ? _ ("Nodes per Task") : _ ("Number of Nodes"));
   self->takes_files = !task || task->input;
   self->is_program = !task;
   self->lacks_stdin = g_hash_table_contains (self->form->values, "needs-stdin");
@@ -420,11 +459,14 @@ derive (gpointer item)
   self->generates_input = task && task->generator && !self->use_generator;
   self->summary = summarize (self);
   if (is_script (self))
-    self->script_status
-        = g_strjoin ("\n",
-                     _ ("This job script runs once, on the first node. Its directives have been "
-                        "copied to the settings below."),
-                     self->form->script_notice, NULL);
+    self->script_status = g_strjoin (
+        "\n",
+        is_array (self)
+            ? _ ("This job script runs once for each task. Its directives have "
+                 "been copied to the settings.")
+            : _ ("This job script runs once, on the first node. Its directives have been "
+                 "copied to the settings below."),
+        self->form->script_notice, NULL);
 }
 
 static void
@@ -612,6 +654,10 @@ inf_job_draft_get (InfJobDraft *self, const char *field)
     return inf_activation_get_prefix ((const char *const *)self->form->environment) ?: "";
   if (g_str_equal (field, "internet") && task && task->uses_internet)
     return "*";
+  /* An array fills the grid with its tasks, so each needs only one core. */
+  if ((g_str_equal (field, "nodes") || g_str_equal (field, "slots")) && is_array (self)
+      && get_number (self, "ranks") == 0 && !strchr (inf_job_draft_get (self, "hosts"), ':'))
+    return "1";
   if (g_str_equal (field, "retries") && !has_side_effects (self))
     return G_STRINGIFY (INF_JOB_SPEC_DEFAULT_RETRIES);
   return g_str_equal (field, "time-limit-us") ? DEFAULT_MINUTES : "";
@@ -702,7 +748,7 @@ inf_job_draft_get_error (InfJobDraft *self, const char *field)
   return g_hash_table_lookup (self->errors, field);
 }
 
-/* Returns whether @field is a parameter that is left out because it conflicts with another. */
+/* Returns whether @field is left out because it conflicts with another. */
 gboolean
 inf_job_draft_is_excluded (InfJobDraft *self, const char *field)
 {
@@ -712,6 +758,8 @@ inf_job_draft_is_excluded (InfJobDraft *self, const char *field)
   const InfTaskParameter *other = find_parameter (self, other_field);
   const char *text = inf_job_draft_get (self, other_field);
 
+  if (inf_job_draft_is_array_field (field))
+    return !g_str_equal (field, inf_job_draft_get (self, "run"));
   return other && *text && !g_str_equal (text, other->initial);
 }
 
@@ -928,6 +976,8 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
       g_autofree char *text = inf_job_field_format (field, value);
       if (!g_variant_equal (value, initial))
         set_value (self, field->name, text);
+      if (*text && inf_job_draft_is_array_field (field->name))
+        set_value (self, "run", field->name);
     }
   for (guint i = has_folder ? 1 : 0; i < spec->inputs->len; i++)
     {
@@ -941,6 +991,8 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
     {
       if (!spec->all_slots && spec->slots == 0)
         set_value (self, "slots", "1");
+      if (spec->all_slots && is_array (self))
+        set_value (self, "slots", "");
       if (!spec->has_nodes && !spec->hosts[0] && !(task && task->uses_all_nodes))
         set_value (self, "nodes", "1");
     }

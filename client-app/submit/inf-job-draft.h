@@ -29,7 +29,7 @@ typedef struct
  * A field is a field of the job spec, "parameter:NAME", or "folder", the project folder. "program"
  * is the name or path of the user's own program, and "activate" is its conda environment or venv.
  * The value of a task's main input is the name of one of the inputs; other file
- * parameters hold a local path.
+ * parameters hold a local path. "run" names the field that makes the job an array, if any.
  *
  * Emits "edited" after every change, and "script-chosen" when "program" is set to a job script.
  */
@@ -52,6 +52,8 @@ struct _InfJobDraft
   gboolean is_own;        /* whether it runs the user's own program */
   gboolean activates;     /* whether it runs the user's software, not the hosts' or an image */
   gboolean has_arguments; /* whether the arguments need a row */
+  gboolean can_repeat;    /* whether "run" needs a row */
+  char *nodes_title;
   gboolean takes_files;
   gboolean has_inputs;
   gboolean generates_input;
@@ -73,6 +75,7 @@ const char *inf_job_draft_find_interpreter (const char *path);
 void inf_job_draft_reset_advanced (InfJobDraft *self);
 void inf_job_draft_clear (InfJobDraft *self, InfJobForm *form);
 const char *inf_job_draft_get_error (InfJobDraft *self, const char *field);
+gboolean inf_job_draft_is_array_field (const char *field);
 gboolean inf_job_draft_is_excluded (InfJobDraft *self, const char *field);
 
 GListModel *inf_job_draft_get_inputs (InfJobDraft *self);

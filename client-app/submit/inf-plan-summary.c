@@ -70,6 +70,18 @@ describe_hosts (const GPtrArray *hosts)
 }
 
 static char *
+describe_tasks (const InfPlanView *plan)
+{
+  g_autofree char *count = inf_ui_format_count (plan->n_tasks);
+
+  return g_strdup_printf (plan->is_busy
+                              ? ngettext ("Runs %s task when other jobs end",
+                                          "Runs %s tasks when other jobs end", plan->n_tasks)
+                              : ngettext ("Runs %s task", "Runs %s tasks", plan->n_tasks),
+                          count);
+}
+
+static char *
 describe_cost (const InfPlanView *plan)
 {
   guint64 price_ucredits = 0;
@@ -86,6 +98,17 @@ describe_cost (const InfPlanView *plan)
   g_autofree char *price = inf_ui_format_price (price_ucredits);
   g_autofree char *most = inf_ui_format_credits (MIN (plan->worst_case, G_MAXINT64));
   g_autofree char *slots = g_strdup_printf (ngettext ("%u core", "%u cores", n_slots), n_slots);
+  /* The hosts and the price are those of one task, so they say little about an array. */
+  if (plan->n_tasks > 0 && plan->worst_case > 0)
+    {
+      g_autofree char *cost = inf_ui_format_cost (MIN (plan->worst_case, G_MAXINT64));
+
+      /* Translators: maximum cost of all tasks, number of cores */
+      return g_strdup_printf (_ ("Costs at most %s · %s per task"), cost, slots);
+    }
+  if (plan->n_tasks > 0)
+    /* Translators: %s is a number of cores */
+    return g_strdup_printf (_ ("Free · %s per task"), slots);
   if (price_ucredits == 0 && plan->worst_case == 0)
     return g_strdup_printf ("%s · %s", price, slots);
   if (price_ucredits == 0)
@@ -248,8 +271,10 @@ inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const 
       show_impossible (self, plan, spec, &text);
       return;
     }
-  g_autofree char *title = describe_hosts (plan->hosts), *cost = describe_cost (plan);
-  text.title = plan->is_busy ? _ ("The job will start when other jobs end") : title;
+  g_autofree char *title = plan->n_tasks > 0 ? describe_tasks (plan) : describe_hosts (plan->hosts);
+  g_autofree char *cost = describe_cost (plan);
+  text.title
+      = plan->is_busy && plan->n_tasks == 0 ? _ ("The job will start when other jobs end") : title;
   text.queues = plan->is_busy;
   text.detail = cost;
   text.can_run = TRUE;

@@ -1,5 +1,6 @@
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
+#include "client-app/jobs/inf-array-map.h"
 #include "client-app/jobs/inf-live-file-group.h"
 #include "client-app/jobs/inf-node-card.h"
 #include "widgets/inf-progress-bar.h"
@@ -451,6 +452,88 @@ test_many_nodes_and_next_job_opens_at_top (InfClientFixture *fixture, gconstpoin
   g_assert_cmpfloat (gtk_adjustment_get_value (get_scroll_position (fixture)), ==, 0);
 }
 
+/* Tasks 5, 6 and 902 have failed. */
+static void
+serve_tasks (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
+{
+  GVariantBuilder tasks = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  guint first, limit;
+  guint64 offset;
+
+  if (g_str_equal (method, "Jobs1.ListArrayTasks"))
+    {
+      g_variant_get (arguments, "(ssuu)", NULL, NULL, &first, &limit);
+      for (guint i = first + 1; i <= first + limit; i++)
+        g_variant_builder_add_parsed (&tasks, "{'index': <%u>, 'state': <%s>, 'host': <'elm'>}", i,
+                                      i == 5 || i == 6 || i == 902 ? "failed" : "done");
+      inf_desktop_node_answer (node, method, g_variant_new ("(uaa{sv})", 3000, &tasks));
+    }
+  if (g_str_equal (method, "Jobs1.ReadTaskLog"))
+    {
+      g_variant_get (arguments, "(sut)", NULL, &first, &offset);
+      g_autofree char *text = g_strdup_printf ("seed %u.\n", first);
+      GVariant *bytes
+          = g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, text, offset ? 0 : strlen (text), 1);
+      inf_desktop_node_answer (node, method, g_variant_new_tuple (&bytes, 1));
+    }
+}
+
+static void
+press_key (GtkWidget *widget, guint key)
+{
+  g_autoptr (GListModel) controllers = gtk_widget_observe_controllers (widget);
+  gboolean is_handled = FALSE;
+
+  for (guint i = 0; i < g_list_model_get_n_items (controllers); i++)
+    {
+      g_autoptr (GObject) controller = g_list_model_get_item (controllers, i);
+
+      if (GTK_IS_EVENT_CONTROLLER_KEY (controller))
+        g_signal_emit_by_name (controller, "key-pressed", key, 0, 0, &is_handled);
+    }
+  g_assert_true (is_handled);
+}
+
+static void
+test_array (InfClientFixture *fixture, gconstpointer data)
+{
+  static const char *const failures[] = { "seed 6.", "seed 902.", "seed 5." };
+  g_autofree char *states = g_strnfill (1000, 'q');
+
+  memset (states, 'r', 406);
+  memset (states, 'd', 400);
+  states[1] = states[300] = 'f';
+  g_autofree char *array = g_strdup_printf (
+      "{'can-extend': <false>, 'array': <{'tasks': <@u 3000>, 'done': <@u 1197>, 'failed': <@u 3>,"
+      " 'left-us': <@x 120000000>, 'group-size': <@u 3>, 'map': <'%s'>}>}",
+      states);
+  open_job (fixture, RUNNING);
+  inf_desktop_node_set_hook (fixture->node, serve_tasks, NULL);
+  inf_jobs_scenario_tell (fixture->node, RUNNING, array);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1,197 of 3,000 done, 3 failed"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "about 2 min"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Upload"));
+
+  GtkWidget *map = inf_gui_test_find (fixture->root, INF_TYPE_ARRAY_MAP, NULL);
+  press_key (map, GDK_KEY_Home);
+  INF_GUI_WAIT (prints (fixture, "seed 1."));
+  press_key (map, GDK_KEY_Right);
+  INF_GUI_WAIT (prints (fixture, "seed 5."));
+  gtk_test_accessible_assert_property (map, GTK_ACCESSIBLE_PROPERTY_LABEL, "Task 5 · Failed · elm");
+  for (guint i = 0; i < G_N_ELEMENTS (failures); i++)
+    {
+      inf_gui_test_click (fixture->root, "Next Failed Task");
+      INF_GUI_WAIT (prints (fixture, failures[i]));
+    }
+  inf_client_fixture_shoot (fixture, "job-array");
+
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Retry Failed"));
+  inf_gui_test_click (fixture->root, "Re_try Failed");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Retry"));
+}
+
 int
 main (int argc, char **argv)
 {
@@ -462,6 +545,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/queued-job-shows-reason", test_queued_job_shows_reason);
   INF_CLIENT_TEST ("/job-page/failed-job-shows-reason-and-advice",
                    test_failed_job_shows_reason_and_advice);
+  INF_CLIENT_TEST ("/job-page/array", test_array);
   INF_CLIENT_TEST ("/job-page/extend", test_extend);
   INF_CLIENT_TEST ("/job-page/extension-is-refused", test_extension_is_refused);
   INF_CLIENT_TEST ("/job-page/last-checkpoint", test_last_checkpoint);

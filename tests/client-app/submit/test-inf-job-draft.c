@@ -112,6 +112,31 @@ test_parameters_become_arguments (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_array (Fixture *fixture, gconstpointer data)
+{
+  InfJobDraft *draft = fixture->draft;
+
+  inf_job_draft_select (draft, "own");
+  inf_job_draft_set (draft, "program", "/bin/echo");
+  inf_job_draft_set (draft, "run", "each");
+  g_assert_null (wait_for_spec (fixture));
+  inf_job_draft_set (draft, "each", "*.fa");
+  g_assert_nonnull (inf_job_draft_get_error (draft, "each"));
+  inf_job_draft_set (draft, "run", "array");
+  inf_job_draft_set (draft, "array", "1-");
+  g_assert_nonnull (inf_job_draft_get_error (draft, "array"));
+  inf_job_draft_set (draft, "array", "1-9");
+  g_autoptr (InfJobSpec) spec = inf_record_ref (wait_for_spec (fixture));
+  g_assert_true (spec->nodes == 1 && spec->slots == 1 && !spec->all_slots && !spec->each);
+
+  inf_job_draft_set (draft, "run", "");
+  g_assert_false (inf_job_spec_is_array (wait_for_spec (fixture)));
+  inf_job_draft_load (draft, spec);
+  inf_job_draft_reset_advanced (draft);
+  assert_key (fixture, "array", "'1-9'");
+}
+
+static void
 test_file_replaces_generated_input (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *first = make_file (fixture, "a", "1", -1);
@@ -388,5 +413,6 @@ main (int argc, char **argv)
   ADD ("editing-keeps-the-variables-of-a-job", test_editing_keeps_the_variables_of_a_job);
   ADD ("correcting-the-program-keeps-the-job", test_correcting_the_program_keeps_the_job);
   ADD ("home-folder-is-expanded-but-not-sent", test_home_folder_is_expanded_but_not_sent);
+  ADD ("array", test_array);
   return g_test_run ();
 }
