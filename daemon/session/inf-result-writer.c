@@ -1,9 +1,8 @@
 #include "daemon/session/inf-result-writer.h"
 
-#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "discovery/files/inf-store-pins.h"
+#include "daemon/session/inf-job-pins.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/job/inf-output-filter.h"
 #include "grid/lease/inf-lease-outputs.h"
@@ -30,84 +29,8 @@ struct _InfResultWriter
   InfStore *store;
   InfJobStore *job_store;
   InfDht *dht; /* the DHT; NULL while the node is not connected */
-  /* Job id → InfStorePins. Keeps a job's output files in the store while it needs them. */
-  GHashTable *pins;
-  /* Job id → InfStorePins. Keeps a job's input files in the store while it needs them. */
-  GHashTable *input_pins;
-  /* "JOB/ROUND" → InfStorePins. Like @pins, for the latest copy of the checkpoint files. */
-  GHashTable *copy_pins;
+  InfJobPins *pins;
 };
-
-static void
-free_when_saved (gboolean is_saved, gpointer pins)
-{
-  inf_store_pins_free (pins);
-}
-
-static void
-pin (InfResultWriter *self, const InfJobPart *part, const InfFileList *outputs)
-{
-  gboolean is_copy = part->kind == INF_JOB_PART_COPY;
-  GHashTable *table = is_copy ? self->copy_pins : self->pins;
-  g_autofree char *key
-      = is_copy ? g_strdup_printf ("%s/%u", part->job_id, part->round) : g_strdup (part->job_id);
-  InfStorePins *pins = g_hash_table_lookup (table, key);
-  gpointer old_key = NULL, replaced = NULL;
-
-  if (is_copy)
-    g_hash_table_steal_extended (table, key, &old_key, &replaced);
-  if (is_copy || !pins)
-    {
-      pins = inf_store_pins_new (self->store);
-      g_hash_table_insert (table, g_steal_pointer (&key), pins);
-    }
-  for (guint i = 0; i < outputs->files->len; i++)
-    {
-      const InfTreeEntry *file = outputs->files->pdata[i];
-
-      if (file->kind == INF_ENTRY_FILE)
-        inf_store_pins_add (pins, &file->object.id);
-    }
-  /* After a crash, the job store may still name the previous copy. */
-  if (replaced)
-    inf_db_when_saved (free_when_saved, replaced);
-  g_free (old_key);
-}
-
-static void
-pin_earlier (InfResultWriter *self, const InfJobPart *part)
-{
-  g_autoptr (GError) error = NULL;
-  g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, &error);
-
-  if (outputs)
-    pin (self, part, outputs);
-  else
-    g_warning ("cannot decode an output list of job %s: %s", part->job_id, error->message);
-}
-
-/* Keeps the input files of jobs from before a restart in the store. A job whose input list was
- * lost is skipped here; it reports the error when its files are sent to the hosts. */
-static void
-pin_earlier_inputs (InfResultWriter *self)
-{
-  g_autoptr (GError) error = NULL;
-  g_auto (GStrv) ids = inf_job_store_list_with_inputs (self->job_store, &error);
-
-  if (!ids)
-    g_warning ("cannot list the jobs' inputs: %s", error->message);
-  for (char **id = ids; id && *id; id++)
-    {
-      g_autoptr (GBytes) bytes = inf_job_store_get_inputs (self->job_store, *id, NULL);
-      g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, NULL) : NULL;
-
-      if (!snapshot)
-        continue;
-      InfStorePins *pins = inf_store_pins_new (self->store);
-      inf_job_snapshot_pin (snapshot, pins);
-      g_hash_table_insert (self->input_pins, g_strdup (*id), pins);
-    }
-}
 
 /**
  * inf_result_writer_new:
@@ -120,42 +43,12 @@ InfResultWriter *
 inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_store)
 {
   InfResultWriter *writer = g_rc_box_new0 (InfResultWriter);
-  g_autoptr (GError) error = NULL;
 
   writer->results = inf_results_ref (results);
   writer->store = inf_store_ref (store);
   writer->job_store = inf_job_store_ref (job_store);
-  writer->pins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
-                                        (GDestroyNotify)inf_store_pins_free);
-  writer->input_pins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
-                                              (GDestroyNotify)inf_store_pins_free);
-  writer->copy_pins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
-                                             (GDestroyNotify)inf_store_pins_free);
-  pin_earlier_inputs (writer);
-  g_autoptr (GPtrArray) parts = inf_job_store_list_parts (job_store, NULL, &error);
-  if (!parts)
-    g_warning ("cannot read the saved output lists: %s", error->message);
-  for (guint i = 0; parts && i < parts->len; i++)
-    pin_earlier (writer, parts->pdata[i]);
+  writer->pins = inf_job_pins_new (store, job_store);
   return writer;
-}
-
-/* Frees a table of #InfStorePins but leaves the pinned files in the store, because they are
- * needed after a restart. */
-static void
-leave_pins (GHashTable *table)
-{
-  GHashTableIter iter;
-  gpointer job_id, pins;
-
-  g_hash_table_iter_init (&iter, table);
-  while (g_hash_table_iter_next (&iter, &job_id, &pins))
-    {
-      g_hash_table_iter_steal (&iter);
-      inf_store_pins_abandon (pins);
-      g_free (job_id);
-    }
-  g_hash_table_unref (table);
 }
 
 static void
@@ -163,9 +56,7 @@ clear (gpointer data)
 {
   InfResultWriter *writer = data;
 
-  leave_pins (writer->pins);
-  leave_pins (writer->input_pins);
-  leave_pins (writer->copy_pins);
+  inf_job_pins_free (writer->pins);
   inf_results_unref (writer->results);
   inf_store_unref (writer->store);
   inf_job_store_unref (writer->job_store);
@@ -209,50 +100,25 @@ part_of (GPtrArray *parts, const InfPeerId *host)
 static void
 hold_inputs (InfResultWriter *self, InfJob *job, InfStorePins *pins)
 {
-  g_hash_table_insert (self->input_pins, g_strdup (job->id_text), pins);
+  inf_job_pins_set_inputs (self->pins, job, pins);
 }
 
 static void
 release_inputs (InfResultWriter *self, InfJob *job)
 {
-  g_hash_table_remove (self->input_pins, job->id_text);
-}
-
-static gboolean
-is_of_job (gpointer key, gpointer pins, gpointer job_id)
-{
-  return g_str_has_prefix (key, job_id);
+  inf_job_pins_set_inputs (self->pins, job, NULL);
 }
 
 static void
 release_outputs (InfResultWriter *self, InfJob *job)
 {
-  g_hash_table_remove (self->pins, job->id_text);
-  g_hash_table_foreach_remove (self->copy_pins, is_of_job, job->id_text);
-}
-
-/* Moves the pins of @job from @table to @stolen. */
-static void
-steal_pins (GHashTable *table, const InfJob *job, GPtrArray *stolen)
-{
-  GHashTableIter iter;
-  gpointer key, pins;
-
-  g_hash_table_iter_init (&iter, table);
-  while (g_hash_table_iter_next (&iter, &key, &pins))
-    if (is_of_job (key, pins, job->id_text))
-      {
-        g_hash_table_iter_steal (&iter);
-        g_ptr_array_add (stolen, pins);
-        g_free (key);
-      }
+  inf_job_pins_release_parts (self->pins, job);
 }
 
 static void
 prune_outputs (InfResultWriter *self, InfJob *job)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (GPtrArray) old = g_ptr_array_new ();
   g_autoptr (GPtrArray) parts
       = inf_job_parts_prune (self->job_store, job, &error)
             ? inf_job_store_list_parts (self->job_store, job->id_text, &error)
@@ -263,18 +129,13 @@ prune_outputs (InfResultWriter *self, InfJob *job)
       g_message ("cannot free the old checkpoints of job %s: %s", job->name, error->message);
       return;
     }
-  steal_pins (self->pins, job, old);
-  steal_pins (self->copy_pins, job, old);
-  for (guint i = 0; i < parts->len; i++)
-    pin_earlier (self, parts->pdata[i]);
-  for (guint i = 0; i < old->len; i++)
-    inf_db_when_saved (free_when_saved, old->pdata[i]);
+  inf_job_pins_replace_parts (self->pins, job, parts);
 }
 
 static gboolean
 has_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host)
 {
-  if (!g_hash_table_contains (self->pins, job->id_text))
+  if (!inf_job_pins_has_outputs (self->pins, job))
     return FALSE;
   g_autoptr (GPtrArray) parts = list_parts (self, job, NULL);
   const InfJobPart *part = parts ? part_of (parts, &host->peer_id) : NULL;
@@ -295,7 +156,7 @@ put_part (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfJobPart
 
   if (!inf_job_store_put_part (self->job_store, &part, error))
     return FALSE;
-  pin (self, &part, outputs);
+  inf_job_pins_add_part (self->pins, &part, outputs);
   g_autoptr (GError) problem = NULL;
   if (inf_job_spec_resumes (job->spec) && outputs->files->len > 0
       && !inf_job_parts_review (self->job_store, job, &problem))
@@ -1005,23 +866,5 @@ inf_result_writer_set_dht (InfResultWriter *writer, InfDht *dht)
 GArray *
 inf_result_writer_list_retained (InfResultWriter *writer)
 {
-  GHashTable *tables[] = { writer->pins, writer->input_pins, writer->copy_pins };
-  g_auto (GStrv) ids = inf_job_store_list_unfinished (writer->job_store, NULL);
-  g_autoptr (GHashTable) unfinished = g_hash_table_new (g_str_hash, g_str_equal);
-  GArray *retained = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
-  GHashTableIter iter;
-  gpointer key, pins;
-
-  for (char **id = ids; id && *id; id++)
-    g_hash_table_add (unfinished, *id);
-  for (guint i = 0; i < G_N_ELEMENTS (tables); i++)
-    for (g_hash_table_iter_init (&iter, tables[i]); g_hash_table_iter_next (&iter, &key, &pins);)
-      {
-        g_autofree char *job_id = g_strndup (key, strcspn (key, "/"));
-        const GArray *objects = inf_store_pins_get_ids (pins);
-
-        if (!g_hash_table_contains (unfinished, job_id))
-          g_array_append_vals (retained, objects->data, objects->len);
-      }
-  return retained;
+  return inf_job_pins_list_retained (writer->pins);
 }
