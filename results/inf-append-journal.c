@@ -19,6 +19,7 @@ typedef struct
   guint64 inode;   /* of that directory */
   char *path;
   InfObject content; /* the whole file, including the job's part */
+  InfObject output;  /* the version of the output that the part is from; that of an array grows */
   gboolean is_pending;
 } Entry;
 
@@ -35,6 +36,7 @@ static const InfField entry_fields[] = {
   { "inode", INF_UINT64 (Entry, inode) },
   { "path", INF_STRING (Entry, path) },
   { "content", INF_RECORD (Entry, content, inf_object_type) },
+  { "output", INF_RECORD (Entry, output, inf_object_type) },
   { "pending", INF_BOOLEAN (Entry, is_pending) },
 };
 static const InfRecordType entry_type = { "appended file", INF_FIELDS (Entry, entry_fields) };
@@ -90,13 +92,14 @@ read_inode (const char *directory)
   return stat (directory, &info) == 0 ? info.st_ino : 0;
 }
 
-/* Returns: whether the file @fd, at @path in @directory, has received the job's part. A directory
- *   that was moved since is recognized by its inode and the file's content */
-gboolean
-inf_append_journal_has (const InfAppendJournal *journal, const char *directory, const char *path,
-                        int fd)
+/* Returns: (nullable): the last version of the output whose lines the file @fd, at @path in
+ *   @directory, has received. A directory that was moved since is recognized by its inode and the
+ *   file's content */
+const InfObject *
+inf_append_journal_find (const InfAppendJournal *journal, const char *directory, const char *path,
+                         int fd)
 {
-  for (guint i = 0; i < journal->entries->len; i++)
+  for (guint i = journal->entries->len; i-- > 0;)
     {
       const Entry *entry = journal->entries->pdata[i];
 
@@ -104,17 +107,18 @@ inf_append_journal_has (const InfAppendJournal *journal, const char *directory, 
           && (g_str_equal (entry->directory, directory)
               || (entry->inode == read_inode (directory)
                   && inf_result_file_extends (fd, &entry->content))))
-        return TRUE;
+        return &entry->output;
     }
-  return FALSE;
+  return NULL;
 }
 
 /* Adds a pending entry. Call inf_append_journal_save() before renaming the file @staged_fd. */
 gboolean
 inf_append_journal_add (InfAppendJournal *journal, const char *directory, const char *path,
-                        int staged_fd, GError **error)
+                        const InfObject *output, int staged_fd, GError **error)
 {
-  Entry entry = { (char *)directory, read_inode (directory), (char *)path, .is_pending = TRUE };
+  Entry entry = { (char *)directory, read_inode (directory), (char *)path, .output = *output,
+                  .is_pending = TRUE };
 
   if (!inf_sparse_copy (staged_fd, -1, G_MAXUINT64, NULL, entry.content.id.bytes,
                         &entry.content.size_bytes, error))
@@ -140,12 +144,18 @@ inf_append_journal_save (InfAppendJournal *journal, GError **error)
 gboolean
 inf_append_journal_settle (InfAppendJournal *journal, GError **error)
 {
+  g_autoptr (GHashTable) confirmed = g_hash_table_new (g_str_hash, g_str_equal);
+
   for (guint i = journal->entries->len; i-- > 0;)
     {
       Entry *entry = journal->entries->pdata[i];
 
       if (!entry->is_pending)
-        continue;
+        {
+          if (g_strcmp0 (g_hash_table_lookup (confirmed, entry->path), entry->directory) == 0)
+            g_ptr_array_remove_index (journal->entries, i);
+          continue;
+        }
       g_autofree char *staging = g_build_filename (entry->directory, journal->staging_name, NULL);
       g_autofree char *staged = g_build_filename (staging, entry->path, NULL);
       entry->is_pending = FALSE;
@@ -155,6 +165,8 @@ inf_append_journal_settle (InfAppendJournal *journal, GError **error)
       /* If the user has removed the staging folder, only the content can tell. */
       else if (!g_file_test (staging, G_FILE_TEST_EXISTS))
         *entry->directory = '\0';
+      else
+        g_hash_table_insert (confirmed, entry->path, entry->directory);
     }
   return inf_append_journal_save (journal, error);
 }

@@ -8,10 +8,10 @@ typedef struct _InfAppendJournal InfAppendJournal;
 
 InfAppendJournal *inf_append_journal_open (const char *result_dir, const char *staging_name,
                                            GError **error);
-gboolean inf_append_journal_has (const InfAppendJournal *journal, const char *directory,
-                                 const char *path, int fd);
+const InfObject *inf_append_journal_find (const InfAppendJournal *journal, const char *directory,
+                                          const char *path, int fd);
 gboolean inf_append_journal_add (InfAppendJournal *journal, const char *directory, const char *path,
-                                 int staged_fd, GError **error);
+                                 const InfObject *output, int staged_fd, GError **error);
 gboolean inf_append_journal_save (InfAppendJournal *journal, GError **error);
 gboolean inf_append_journal_settle (InfAppendJournal *journal, GError **error);
 

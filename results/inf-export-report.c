@@ -121,6 +121,14 @@ inf_export_report_update_job (const InfExportReport *report, InfJob *job, gboole
   return TRUE;
 }
 
+/* Records the first problems of a running array. The report for all batches replaces them later. */
+void
+inf_export_report_add_to_array (const InfExportReport *report, InfJob *array)
+{
+  if (!array->undelivered[0] && (!array->withheld[0] || !inf_export_report_is_complete (report)))
+    inf_export_report_update_job (report, array, TRUE);
+}
+
 /* Returns: (transfer floating): an #InfExportView */
 GVariant *
 inf_export_report_to_variant (const InfExportReport *report)

@@ -20,8 +20,8 @@ typedef enum
  * @job_path: the path in the job
  * @magic: the first bytes of the output
  * @local_magic: the first bytes of the local file
- * @extends_input: the input is non-empty, the output starts with it, and both are complete lines
- *   of text
+ * @extends_input: the output starts with the input, and both are complete lines of text. Only the
+ *   input of an array may be empty
  * @local_extends_input: likewise, for the local file
  *
  * Everything that decides what happens to one output.
@@ -50,9 +50,9 @@ typedef struct
   char local_magic[4];
   gboolean local_is_executable;
   gboolean local_extends_input;
-  gboolean local_is_superseded;  /* it is the job's own output from before a retry, unchanged */
+  gboolean local_is_superseded;  /* it is the job's own earlier output, unchanged */
   gboolean local_has_stale_part; /* it may have lines from before a retry that the output lacks */
-  guint64 delivered_bytes;       /* how much of the job's part it received before a retry */
+  guint64 delivered_bytes;       /* how much of the job's part it has received before */
 } InfExportFacts;
 
 typedef enum

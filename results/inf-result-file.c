@@ -37,6 +37,12 @@ inf_result_file_open (int dir_fd, const char *path, GError **error)
   return -1;
 }
 
+static gboolean
+fail_to_write (const char *path, GError **error)
+{
+  return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot write '%s'", path);
+}
+
 /* Replaces the file @path under @dir_fd, not atomically, with the content of @first_fd followed by
  * that of @second_fd from @offset on. */
 gboolean
@@ -48,34 +54,77 @@ inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int di
   inf_autofd int fd = parent >= 0 && unlinkat (parent, base, 0) == 0
                           ? openat (parent, base, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)
                           : -1;
-  char buffer[BUFFER_BYTES];
-  guint64 end = 0;
-  gssize n = -1;
+  guint64 size_bytes;
 
-  if (fd >= 0 && !inf_sparse_copy (first_fd, fd, G_MAXUINT64, NULL, NULL, &end, error))
-    return FALSE;
-  while (fd >= 0 && (n = pread (second_fd, buffer, sizeof buffer, (off_t)offset)) > 0
-         && inf_fd_pwrite_all (fd, buffer, (gsize)n, end))
-    offset += (guint64)n, end += (guint64)n;
-  return n == 0
-         || inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot write '%s'",
-                                 path);
+  if (fd < 0)
+    return fail_to_write (path, error);
+  return inf_sparse_copy (first_fd, fd, G_MAXUINT64, NULL, NULL, &size_bytes, error)
+         && inf_result_file_append (fd, second_fd, offset, path, error);
 }
 
-/* Returns: whether @fd starts with the non-empty content @start, and
- *   both that start and the whole file are text that ends in a newline */
+/* Appends the content of @from_fd, from @offset on, to @fd. @path is for the error message. */
 gboolean
-inf_result_file_extends (int fd, const InfObject *start)
+inf_result_file_append (int fd, int from_fd, guint64 offset, const char *path, GError **error)
+{
+  guint64 end = (guint64)lseek (fd, 0, SEEK_END);
+  char buffer[BUFFER_BYTES];
+  gssize n;
+
+  while ((n = pread (from_fd, buffer, sizeof buffer, (off_t)offset)) > 0
+         && inf_fd_pwrite_all (fd, buffer, (gsize)n, end))
+    offset += (guint64)n, end += (guint64)n;
+  return n == 0 || fail_to_write (path, error);
+}
+
+/* Opens the file of @entry for writing, and truncates it to the size of @entry.
+ * Returns: the descriptor or -1. It is no error if the file is missing or shorter */
+int
+inf_result_file_truncate (int dir_fd, const InfTreeEntry *entry, GError **error)
+{
+  const char *base;
+  struct stat info;
+
+  inf_tree_stat (dir_fd, entry->path, &info);
+  if (!S_ISREG (info.st_mode) || (guint64)info.st_size < entry->object.size_bytes)
+    return -1;
+  inf_autofd int parent = inf_tree_open_parent (dir_fd, entry->path, 0, &base);
+  inf_autofd int fd = parent >= 0 ? openat (parent, base, O_RDWR | O_NOFOLLOW | O_CLOEXEC) : -1;
+  if (fd >= 0 && ftruncate (fd, (off_t)entry->object.size_bytes) == 0)
+    return g_steal_fd (&fd);
+  fail_to_write (entry->path, error);
+  return -1;
+}
+
+/* Sets the hash of @entry from its truncated file. A missing file is left to fail verification. */
+gboolean
+inf_result_file_rehash (int dir_fd, InfTreeEntry *entry, GError **error)
+{
+  GError *local = NULL;
+  inf_autofd int fd = inf_result_file_truncate (dir_fd, entry, &local);
+  guint64 size_bytes;
+
+  if (fd >= 0)
+    return inf_sparse_copy (fd, -1, G_MAXUINT64, NULL, entry->object.id.bytes, &size_bytes, error);
+  if (!local)
+    return TRUE;
+  g_propagate_error (error, local);
+  return FALSE;
+}
+
+static gboolean
+check_lines (int fd, const InfObject *start, gboolean checks_rest)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
-  guint8 buffer[BUFFER_BYTES], found[INF_SHA256_SIZE_BYTES], last = 0;
+  guint8 buffer[BUFFER_BYTES], found[INF_SHA256_SIZE_BYTES], last = '\n';
   guint64 size_bytes = start->size_bytes, offset = 0;
-  gssize n = -1;
+  gssize n;
 
-  while (size_bytes > 0)
+  for (;;)
     {
       gboolean is_start = offset < size_bytes;
 
+      if (!is_start && !checks_rest)
+        return TRUE;
       n = pread (fd, buffer, is_start ? MIN (size_bytes - offset, sizeof buffer) : sizeof buffer,
                  (off_t)offset);
       if (n <= 0 || memchr (buffer, '\0', (gsize)n))
@@ -91,6 +140,21 @@ inf_result_file_extends (int fd, const InfObject *start)
         break;
     }
   return n == 0 && offset >= size_bytes && last == '\n';
+}
+
+/* Returns: whether @fd starts with the content @start, and that consists of complete lines of text
+ */
+gboolean
+inf_result_file_starts_with (int fd, const InfObject *start)
+{
+  return check_lines (fd, start, FALSE);
+}
+
+/* Like inf_result_file_starts_with(), but the rest of the file must be such lines too. */
+gboolean
+inf_result_file_extends (int fd, const InfObject *start)
+{
+  return check_lines (fd, start, TRUE);
 }
 
 /* Returns: the disk space for a copy of the file @fd; 0 if @fd is -1 */

@@ -10,6 +10,11 @@ InfResultCheck inf_result_file_check (int dir_fd, const InfTreeEntry *entry, Inf
 gboolean inf_result_file_sync (int dir_fd, InfTree *outputs, GError **error);
 gboolean inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int dir_fd,
                                       const char *path, GError **error);
+gboolean inf_result_file_append (int fd, int from_fd, guint64 offset, const char *path,
+                                 GError **error);
+int inf_result_file_truncate (int dir_fd, const InfTreeEntry *entry, GError **error);
+gboolean inf_result_file_rehash (int dir_fd, InfTreeEntry *entry, GError **error);
+gboolean inf_result_file_starts_with (int fd, const InfObject *start);
 gboolean inf_result_file_extends (int fd, const InfObject *start);
 guint64 inf_result_file_count_space (int fd);
 gboolean inf_result_file_check_space (const char *directory, guint64 needed_bytes, GError **error);

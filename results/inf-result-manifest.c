@@ -172,7 +172,7 @@ static const InfField missing_fields[] = {
   { "reason", INF_STRING (Missing, reason) },
   { "host", PEER (Missing, host) },
 };
-static const InfRecordType missing_type
+const InfRecordType inf_result_missing_type
     = { "missing result file", INF_FIELDS (Missing, missing_fields) };
 
 static const InfTreeRules rules
@@ -199,6 +199,7 @@ static const InfField manifest_fields[] = {
   { "name", INF_STRING (Manifest, job_name) },
   { "attempt", INF_UINT32 (Manifest, attempt), .flags = INF_FIELD_OPTIONAL },
   { "earlier-results", INF_UINT32 (Manifest, n_earlier_results), .flags = INF_FIELD_OPTIONAL },
+  { "array", INF_BOOLEAN (Manifest, is_array), .flags = INF_FIELD_OPTIONAL },
   { "state", INF_STRING (Manifest, state) },
   { "reason", INF_STRING (Manifest, reason), .flags = INF_FIELD_NULLABLE },
   { "summary", INF_STRING (Manifest, summary), .flags = INF_FIELD_NULLABLE },
@@ -226,8 +227,9 @@ static const InfField manifest_fields[] = {
     .max = INF_RESULT_MANIFEST_MAX_OUTPUTS },
   { "missing-count", INF_UINT64 (Manifest, n_missing), .flags = INF_FIELD_OPTIONAL },
   { "scratch-count", INF_UINT64 (Manifest, n_scratch), .flags = INF_FIELD_OPTIONAL },
-  { "missing", INF_LIST (Manifest, missing, missing_type), .max = INF_RESULT_MANIFEST_MAX_MISSING,
-    .flags = INF_FIELD_OPTIONAL },
+  { "harmless-count", INF_UINT64 (Manifest, n_harmless), .flags = INF_FIELD_OPTIONAL },
+  { "missing", INF_LIST (Manifest, missing, inf_result_missing_type),
+    .max = INF_RESULT_MANIFEST_MAX_MISSING, .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_result_manifest_type
     = { "manifest", INF_FIELDS (Manifest, manifest_fields), .check = check_manifest };
@@ -280,8 +282,10 @@ insert (InfTree *tree, const InfRecordType *type, const InfTreeEntry *entry)
   set_string ((char **)&added->path, entry->path);
   inf_tree_entry_assign (added, entry);
   if (inf_tree_lookup (tree, entry->path))
-    g_ptr_array_remove_index (tree, index);
-  g_ptr_array_insert (tree, (int)index, added);
+    inf_record_unref (tree->pdata[index]);
+  else
+    g_ptr_array_insert (tree, (int)index, NULL);
+  tree->pdata[index] = added;
   return added;
 }
 
@@ -344,7 +348,7 @@ inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
   manifest->n_missing++;
   if (manifest->missing->len >= INF_RESULT_MANIFEST_MAX_MISSING)
     return;
-  InfResultManifestMissing *missing = inf_record_new (&missing_type);
+  InfResultManifestMissing *missing = inf_record_new (&inf_result_missing_type);
   set_string (&missing->path, path);
   missing->host = *host;
   set_string (&missing->reason, reason);

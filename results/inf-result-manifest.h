@@ -25,6 +25,23 @@ typedef struct
   GBytes *statement;
 } InfResultManifestHost;
 
+typedef enum
+{
+  INF_OUTPUT_DUE,
+  INF_OUTPUT_DEFERRED,
+  INF_OUTPUT_EXPORTED,
+} InfOutputState;
+
+/* What an array's merge journal records about an output; see inf-array-result.c. */
+typedef struct
+{
+  guint attempt;             /* the last one that wrote it */
+  gboolean replaces_attempt; /* an earlier one had written a different file */
+  InfOutputState state;
+  guint note;         /* an #InfExportNote */
+  InfObject exported; /* the version in the destination; for a link, the hash of its target */
+} InfResultMergeState;
+
 /**
  * InfResultManifestOutput:
  * @entry: its path is relative to the result's folder. Of its mode, only executability is saved
@@ -37,6 +54,7 @@ typedef struct
   InfTreeEntry entry;
   InfPeerId host;
   gint64 verified_ctime_ns;
+  InfResultMergeState merge;
 } InfResultManifestOutput;
 
 /**
@@ -87,6 +105,7 @@ typedef struct
  *   %INF_RESULT_MANIFEST_MAX_MISSING
  * @n_missing: the total number of such files
  * @n_scratch: how many of those a job script left in temporary directories. They are not outputs
+ * @n_harmless: how many of @n_missing are temporary or have no content to copy
  *
  * Describes a finished job, its output files and the hosts that produced them.
  */
@@ -124,10 +143,17 @@ typedef struct
   GPtrArray *missing;
   guint64 n_missing;
   guint64 n_scratch;
+  guint64 n_harmless;
+  gboolean is_array;
+
+  /* These are not in manifest.json. */
+  gboolean has_match;     /* an output pattern matches a file */
+  guint creating_attempt; /* the attempt of an array that created the destination, or 0 */
 } InfResultManifest;
 
 /* The fields of manifest.json. Those of an output depend on its #InfEntryKind. */
 extern const InfRecordType inf_result_manifest_type, inf_result_output_types[INF_ENTRY_LINK + 1];
+extern const InfRecordType inf_result_missing_type;
 
 InfResultManifest *inf_result_manifest_new (const char *job_id, const char *job_name,
                                             const char *state, const char *program);

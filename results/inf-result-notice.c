@@ -110,6 +110,40 @@ inf_result_notice_add_removed (GString *notice, const char *directory, const GPt
   g_string_append_c (notice, '.');
 }
 
+/* Reports the outputs of an array that conflict, or that a retry replaced. @folder is the result.
+ */
+void
+inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
+                              const char *folder)
+{
+  const char *conflict = NULL, *replaced = NULL;
+
+  for (guint i = manifest->outputs->len; i-- > 0;)
+    {
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
+      const char *path = output->entry.path, *job_path = inf_result_path_get_job_path (path);
+
+      if (inf_job_path_is_outside (job_path))
+        continue;
+      if (job_path != path && !g_str_has_prefix (path, INF_RESULT_PATH_TASKS))
+        conflict = path;
+      if (output->merge.replaces_attempt)
+        replaced = job_path;
+    }
+  if (conflict)
+    inf_result_notice_add (notice,
+                           "Warning: tasks wrote different files with the same name. All versions "
+                           "were kept, as in %s. Use {} or $SLURM_ARRAY_TASK_ID in the name, or "
+                           "create the file first if tasks append to it.",
+                           conflict);
+  if (replaced)
+    inf_result_notice_add (
+        notice,
+        "The retry replaced earlier outputs, such as %s. The old versions are in "
+        "%s/" INF_RESULT_PATH_ATTEMPT "*",
+        replaced, folder);
+}
+
 static gboolean
 has_match (const InfResultManifest *manifest, const char *pattern)
 {

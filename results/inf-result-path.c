@@ -27,8 +27,8 @@ inf_result_path_is_reserved (const char *path)
 
 /* Returns whether there is no output at or under @path, and none of its parents is a file or
  * link. */
-static gboolean
-is_free (const InfResultManifest *manifest, const char *path)
+gboolean
+inf_result_path_is_free (const InfResultManifest *manifest, const char *path)
 {
   g_autofree char *above = g_strdup (path);
 
@@ -45,6 +45,13 @@ is_free (const InfResultManifest *manifest, const char *path)
   return TRUE;
 }
 
+/* Returns: (transfer full): where an array's result has the job path @path, apart from conflicts */
+char *
+inf_result_path_for_array (const char *path)
+{
+  return g_strconcat (inf_result_path_is_reserved (path) ? INF_RESULT_PATH_TASKS : "", path, NULL);
+}
+
 static char *
 path_in_host_folder (const InfResultManifestHost *host, gboolean has_id, const char *path)
 {
@@ -56,24 +63,22 @@ path_in_host_folder (const InfResultManifestHost *host, gboolean has_id, const c
 }
 
 /**
- * inf_result_path_choose:
+ * inf_result_path_choose_aside:
  * @manifest: the outputs added so far
  * @host: the host that produced the file
  * @path: a job path
  *
- * Chooses @path itself if it is free, and otherwise a path in the host's own folder. That folder's
+ * Chooses a path in the host's own folder, because @path is reserved or taken. That folder's
  * name includes the short peer id if two hosts have the same name.
  *
  * Returns: (transfer full): the path in the result's folder, which the caller must validate
  */
 char *
-inf_result_path_choose (const InfResultManifest *manifest, const InfResultManifestHost *host,
-                        const char *path)
+inf_result_path_choose_aside (const InfResultManifest *manifest, const InfResultManifestHost *host,
+                              const char *path)
 {
-  if (!inf_result_path_is_reserved (path) && is_free (manifest, path))
-    return g_strdup (path);
   g_autofree char *below = path_in_host_folder (host, FALSE, path);
-  if (is_free (manifest, below))
+  if (inf_result_path_is_free (manifest, below))
     return g_steal_pointer (&below);
   return path_in_host_folder (host, TRUE, path);
 }
@@ -116,7 +121,7 @@ locate (const InfResultManifest *manifest, const InfResultManifestHost *host, co
       if (leads_to_output (manifest, host, moved))
         return g_steal_pointer (&moved);
     }
-  return g_strdup (path);
+  return manifest->is_array ? inf_result_path_for_array (path) : g_strdup (path);
 }
 
 /**
@@ -188,7 +193,7 @@ inf_result_path_order_links_last (const InfFileList *list)
 
 /**
  * inf_result_path_get_job_path:
- * @path: a result of inf_result_path_choose()
+ * @path: the path of an output in a result
  *
  * Returns: (transfer none): the suffix of @path that was the file's job path
  */
@@ -272,7 +277,8 @@ inf_result_path_restore (const InfResultManifest *manifest, GPtrArray *outputs)
     {
       InfResultManifestOutput *output = outputs->pdata[i];
 
-      if (get_reserved_path (output->entry.path))
+      if (get_reserved_path (output->entry.path)
+          && (!manifest->is_array || g_str_has_prefix (output->entry.path, INF_RESULT_PATH_TASKS)))
         g_ptr_array_add (reserved, output);
       else
         inf_result_manifest_add_output (placed, &output->entry, &output->host);
@@ -282,7 +288,7 @@ inf_result_path_restore (const InfResultManifest *manifest, GPtrArray *outputs)
     {
       InfResultManifestOutput *output = reserved->pdata[i];
 
-      if (is_free (placed, get_reserved_path (output->entry.path)))
+      if (inf_result_path_is_free (placed, get_reserved_path (output->entry.path)))
         output->entry.path = get_reserved_path (output->entry.path);
       inf_result_manifest_add_output (placed, &output->entry, &output->host);
     }

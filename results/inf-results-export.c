@@ -45,7 +45,8 @@ typedef struct
   GPtrArray *superseded_journals; /* in the same order */
   int from_fd;
   int to_fd;
-  gboolean is_new; /* this export created the destination directory */
+  gboolean is_new;   /* this export created the destination directory */
+  gboolean is_merge; /* see inf_results_export_merged() */
   gboolean force;
   InfCopy *copy;
   InfExportReport *report;
@@ -91,9 +92,35 @@ read_magic (int fd, char magic[4])
     memset (magic, 0, 4);
 }
 
+static InfObject
+hash_target (const char *target)
+{
+  InfObject object = { 0 };
+
+  inf_sha256_of_data (target, strlen (target), object.id.bytes);
+  return object;
+}
+
+/* Returns: whether the destination has the version that an earlier batch exported */
+static gboolean
+has_exported_version (Export *export, const Item *item, InfCopy *copy)
+{
+  const InfObject *exported = &item->output.merge.exported;
+  char target[PATH_MAX] = "";
+
+  if (item->facts.kind == INF_ENTRY_FILE)
+    return is_identical (export, (InfTreeEntry){ .object = *exported }, item->facts.path, copy);
+  if (readlinkat (export->to_fd, item->facts.path, target, sizeof target - 1) < 0)
+    return FALSE;
+  const InfObject found = hash_target (target);
+  return inf_object_equal (&found, exported);
+}
+
 static gboolean
 is_superseded (Export *export, const Item *item, InfCopy *copy)
 {
+  if (inf_object_is_known (&item->output.merge.exported))
+    return has_exported_version (export, item, copy);
   for (guint i = 0; i < export->superseded->len; i++)
     {
       const InfResultManifestOutput *earlier
@@ -106,7 +133,7 @@ is_superseded (Export *export, const Item *item, InfCopy *copy)
   return FALSE;
 }
 
-/* Finds out what the job appended to the local file @fd before it was retried. */
+/* Finds out what the job has appended to the local file @fd, also before it was retried. */
 static void
 find_delivered_part (Export *export, Item *item, int fd)
 {
@@ -116,16 +143,19 @@ find_delivered_part (Export *export, Item *item, int fd)
 
   /* The journal of a removed result is gone too. */
   facts->local_has_stale_part = export->superseded->len < export->manifest->n_earlier_results;
-  for (guint i = 0; i < export->superseded->len; i++)
+  for (guint i = 0; i <= export->superseded->len; i++)
     {
-      const InfResultManifestOutput *earlier
-          = inf_result_manifest_find_output (export->superseded->pdata[i], item->result_path);
+      const InfAppendJournal *journal
+          = i > 0 ? export->superseded_journals->pdata[i - 1] : export->journal;
+      const InfObject *delivered
+          = inf_append_journal_find (journal, export->real_directory, facts->path, fd);
 
-      if (!inf_append_journal_has (export->superseded_journals->pdata[i], export->real_directory,
-                                   facts->path, fd))
+      if (!delivered)
         continue;
-      if (earlier && inf_result_file_extends (output_fd, &earlier->entry.object))
-        end_bytes = MAX (end_bytes, earlier->entry.object.size_bytes);
+      if (i == 0 && inf_object_equal (delivered, &item->output.entry.object))
+        facts->was_appended = TRUE;
+      else if (inf_result_file_starts_with (output_fd, delivered))
+        end_bytes = MAX (end_bytes, delivered->size_bytes);
       else
         facts->local_has_stale_part = TRUE;
     }
@@ -157,9 +187,7 @@ decide (Export *export, Item *item, InfCopy *copy)
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
   facts->local_extends_input
       = facts->extends_input && fd >= 0 && inf_result_file_extends (fd, &input->object);
-  facts->was_appended
-      = facts->local_extends_input
-        && inf_append_journal_has (export->journal, export->real_directory, facts->path, fd);
+  facts->was_appended = FALSE;
   if (facts->local_extends_input)
     find_delivered_part (export, item, fd);
   item->decision = inf_export_decide (facts);
@@ -194,14 +222,18 @@ examine_output (Export *export, Item *item)
   facts->manifest = export->manifest;
   facts->names = export->names;
   facts->force = export->force;
-  facts->is_new_directory = export->is_new;
+  facts->is_new_directory
+      = export->is_new
+        || (export->is_merge && export->manifest->creating_attempt == export->manifest->attempt);
   facts->path = output->path;
   facts->job_path = inf_result_path_get_job_path (item->result_path);
   facts->kind = output->kind;
   facts->size_bytes = output->object.size_bytes;
   facts->is_executable = inf_tree_entry_is_executable (output);
   facts->is_in_search_path = is_in_search_path (export, output->path);
-  facts->extends_input = input && fd >= 0 && output->object.size_bytes >= input->object.size_bytes
+  facts->extends_input = input && input->kind == INF_ENTRY_FILE
+                         && (input->object.size_bytes > 0 || export->manifest->is_array) && fd >= 0
+                         && output->object.size_bytes >= input->object.size_bytes
                          && inf_result_file_extends (fd, &input->object);
   read_magic (fd, facts->magic);
   return inf_result_file_count_space (fd);
@@ -334,7 +366,7 @@ prepare_move (Export *export, Item *item, int staging_fd)
                           : -1;
   if (fd >= 0
       && inf_append_journal_add (export->journal, export->real_directory, item->output.entry.path,
-                                 fd, &error))
+                                 &item->output.entry.object, fd, &error))
     return TRUE;
   fail (export, item, error);
   return FALSE;
@@ -494,8 +526,8 @@ commit (Export *export, GPtrArray *items, int staging_fd, GError **error)
     return FALSE;
   for (guint i = 0; i < items->len; i++)
     move_into_place (export, items->pdata[i], staging_fd);
-  /* The renames must reach the disk before the journal confirms them. */
-  inf_result_file_sync (export->to_fd, journaled, NULL);
+  /* The renames must reach the disk before a journal confirms them. */
+  inf_result_file_sync (export->to_fd, export->is_merge ? items : journaled, NULL);
   return TRUE;
 }
 
@@ -703,6 +735,20 @@ export_items (Export *export, GPtrArray *items, GError **error)
   return TRUE;
 }
 
+static void
+note_export (InfResultManifestOutput *output, InfExportNote note)
+{
+  InfResultMergeState *merge = &output->merge;
+
+  /* That an input was replaced is still worth reporting after later batches. */
+  if (note != INF_EXPORT_NO_NOTE || merge->note > INF_EXPORT_NOT_EXECUTABLE)
+    merge->note = note;
+  merge->state = note > INF_EXPORT_NOT_EXECUTABLE ? INF_OUTPUT_DEFERRED : INF_OUTPUT_EXPORTED;
+  if (merge->state == INF_OUTPUT_EXPORTED)
+    merge->exported
+        = output->entry.target ? hash_target (output->entry.target) : output->entry.object;
+}
+
 static gboolean
 run_export (Export *export, GError **error)
 {
@@ -727,6 +773,8 @@ run_export (Export *export, GError **error)
     {
       const Item *item = items->pdata[i];
       g_ptr_array_add (report->paths[item->decision.note], g_strdup (item->output.entry.path));
+      if (export->is_merge)
+        note_export (export->manifest->outputs->pdata[i], item->decision.note);
     }
   return TRUE;
 }
@@ -765,19 +813,27 @@ open_superseded_journals (Export *export, InfResults *results, GError **error)
 }
 
 static InfExportReport *
+new_report (InfResults *results, const char *name, const char *to_dir)
+{
+  g_autofree char *folder = inf_results_get_path (results, name);
+  g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
+
+  return inf_export_report_new (name, to_dir, backup);
+}
+
+static InfExportReport *
 export_result (InfResults *results, const char *name, const InfResultManifest *manifest,
-               const char *const *outputs, const char *to_dir, gboolean force, InfCopy *copy,
-               GError **error)
+               const char *const *outputs, const char *to_dir, gboolean force, gboolean is_merge,
+               InfCopy *copy, GError **error)
 {
   inf_autofd int from_fd = lock_result (results, name, copy, error);
 
   if (from_fd < 0)
     return NULL;
   g_autofree char *folder = inf_results_get_path (results, name);
-  g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
   g_autofree char *staging_name
       = g_strdelimit (g_strconcat (INF_JOB_PATH_OWN_PREFIX, manifest->job_id, NULL), "/", '-');
-  g_autoptr (InfExportReport) report = inf_export_report_new (name, to_dir, backup);
+  g_autoptr (InfExportReport) report = new_report (results, name, to_dir);
   g_autoptr (InfAppendJournal) journal = inf_append_journal_open (folder, staging_name, error);
   g_autoptr (GPtrArray) search_path = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GHashTable) created = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
@@ -788,6 +844,7 @@ export_result (InfResults *results, const char *name, const InfResultManifest *m
                     .superseded_journals = journals,
                     .from_fd = from_fd,
                     .to_fd = -1,
+                    .is_merge = is_merge,
                     .force = force,
                     .copy = copy,
                     .report = report,
@@ -829,8 +886,9 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
 {
   g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
 
-  return manifest ? export_result (results, name, manifest, outputs, to_dir, force, copy, error)
-                  : NULL;
+  return manifest
+             ? export_result (results, name, manifest, outputs, to_dir, force, FALSE, copy, error)
+             : NULL;
 }
 
 /**
@@ -844,5 +902,35 @@ InfExportReport *
 inf_results_export_new (InfResults *results, const InfResultManifest *manifest, const char *to_dir,
                         gboolean force, GError **error)
 {
-  return export_result (results, manifest->job_name, manifest, NULL, to_dir, force, NULL, error);
+  return export_result (results, manifest->job_name, manifest, NULL, to_dir, force, FALSE, NULL,
+                        error);
+}
+
+/**
+ * inf_results_export_merged:
+ * @part: the manifest of an unfinished array, with only the outputs to copy
+ *
+ * Like inf_results_export_new(), but updates the #InfResultMergeState of the outputs.
+ *
+ * Returns: (transfer full): the report, which also has any error
+ */
+InfExportReport *
+inf_results_export_merged (InfResults *results, InfResultManifest *part, const char *to_dir,
+                           gboolean force)
+{
+  GError *error = NULL;
+  InfExportReport *report
+      = export_result (results, part->job_name, part, NULL, to_dir, force, TRUE, NULL, &error);
+
+  if (report)
+    return report;
+  report = new_report (results, part->job_name, to_dir);
+  report->error = error;
+  for (guint i = 0; i < part->outputs->len; i++)
+    {
+      g_ptr_array_add (report->paths[INF_EXPORT_FAILED],
+                       g_strdup (inf_tree_get (part->outputs, i)->path));
+      note_export (part->outputs->pdata[i], INF_EXPORT_FAILED);
+    }
+  return report;
 }

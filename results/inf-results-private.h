@@ -5,3 +5,9 @@
 int inf_results_open_folder (InfResults *results, const char *name, GError **error);
 GPtrArray *inf_results_load_superseded (InfResults *results, const InfResultManifest *manifest);
 InfResultManifest *inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error);
+InfResultManifestOutput *inf_results_write (int dir_fd, InfResultManifest *manifest,
+                                            const InfResultManifestHost *host,
+                                            const InfTreeEntry *file, const char *result_path,
+                                            int fd, gboolean is_verified, GError **error);
+InfExportReport *inf_results_export_merged (InfResults *results, InfResultManifest *part,
+                                            const char *to_dir, gboolean force);

@@ -183,29 +183,47 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
 {
   if (!inf_result_path_is_reserved (file->path) && has_already (manifest, host, file))
     return TRUE;
-  g_autofree char *result_path = inf_result_path_choose (manifest, host, file->path);
+  g_autofree char *aside
+      = inf_result_path_is_reserved (file->path) || !inf_result_path_is_free (manifest, file->path)
+            ? inf_result_path_choose_aside (manifest, host, file->path)
+            : NULL;
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
+  return dir_fd >= 0
+         && inf_results_write (dir_fd, manifest, host, file, aside ?: file->path, fd, is_verified,
+                               error);
+}
+
+/* Like inf_results_add(), but replaces any output at @result_path.
+ * Returns: (transfer none) (nullable): the new output */
+InfResultManifestOutput *
+inf_results_write (int dir_fd, InfResultManifest *manifest, const InfResultManifestHost *host,
+                   const InfTreeEntry *file, const char *result_path, int fd, gboolean is_verified,
+                   GError **error)
+{
   g_autofree char *target = dup_target (manifest, host, file, result_path);
-  if (!inf_job_path_is_safe (file->path) || !inf_job_path_is_safe (result_path)
-      || (target && !inf_link_target_is_safe (result_path, target)))
-    return inf_error_set (error, INF_ERROR_INVALID, "output '%s' from %s has an unsafe path",
-                          file->path, host->name);
   const InfTreeSource source = { fd, NULL, is_verified ? inf_fd_get_ctime_ns (fd) : 0 };
   InfTreeEntry entry = *file;
+  struct stat written; /* a ctime of 0 means unverified */
+
+  if (!inf_job_path_is_safe (file->path) || !inf_job_path_is_safe (result_path)
+      || (target && !inf_link_target_is_safe (result_path, target)))
+    {
+      inf_error_set (error, INF_ERROR_INVALID, "output '%s' from %s has an unsafe path", file->path,
+                     host->name);
+      return NULL;
+    }
   entry.path = result_path;
   entry.target = target;
-  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
-  if (dir_fd < 0)
-    return FALSE;
   if (!inf_tree_write (dir_fd, INF_TREE_RESULT, &entry, &source, error))
     {
       g_prefix_error (error, "output from %s: ", host->name);
-      return FALSE;
+      return NULL;
     }
-  struct stat written; /* a ctime of 0 means unverified */
   inf_tree_stat (dir_fd, result_path, &written);
-  inf_result_manifest_add_output (manifest, &entry, &host->peer_id)->verified_ctime_ns
-      = inf_file_time_from_timespec (&written.st_ctim);
-  return TRUE;
+  InfResultManifestOutput *output
+      = inf_result_manifest_add_output (manifest, &entry, &host->peer_id);
+  output->verified_ctime_ns = inf_file_time_from_timespec (&written.st_ctim);
+  return output;
 }
 
 /**
@@ -265,7 +283,10 @@ inf_results_finish (InfResults *results, const char *name, const InfResultManife
   g_autofree char *hex = inf_sha256_to_hex (sha256);
   g_autofree char *line = g_strdup_printf ("%s  %s\n", hex, INF_RESULTS_MANIFEST);
   inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
-  gboolean is_synced = dir_fd >= 0 && inf_result_file_sync (dir_fd, manifest->outputs, error);
+  /* Each merge has synced its part of an array. */
+  gboolean is_synced
+      = dir_fd >= 0
+        && (manifest->is_array || inf_result_file_sync (dir_fd, manifest->outputs, error));
   return is_synced && write_file (folder, INF_RESULTS_MANIFEST_HASH, line, error)
          && write_file (folder, INF_RESULTS_MANIFEST, json, error);
 }
@@ -374,6 +395,11 @@ inf_results_load (InfResults *results, const char *name, GError **error)
 
   if (dir_fd < 0)
     return NULL;
+  if (faccessat (dir_fd, INF_RESULTS_MANIFEST, F_OK, 0) != 0 && errno == ENOENT)
+    {
+      inf_error_set (error, INF_ERROR_NOT_FOUND, "result '%s' is not finished yet", name);
+      return NULL;
+    }
   InfResultManifest *manifest = inf_results_load_from (dir_fd, NULL, error);
   if (!manifest)
     g_prefix_error (error, "result '%s': ", name);

@@ -168,6 +168,13 @@ remove_in_thread (InfOp *op, GError **error)
 void
 inf_ops_remove_result (InfOp *op, const char *name, GError **error)
 {
+  g_autoptr (InfJob) job
+      = inf_job_store_get (inf_node_get_storage (op->node)->job_store, name, NULL);
+
   op->data = (gpointer)name;
-  inf_op_run_in_thread (op, remove_in_thread, NULL);
+  if (job && g_str_equal (job->name, name) && inf_job_is_array (job) && !inf_job_is_finished (job))
+    inf_error_set (error, INF_ERROR_INVALID,
+                   "job %s is still adding to its result; wait for it or cancel it first", name);
+  else
+    inf_op_run_in_thread (op, remove_in_thread, NULL);
 }

@@ -8,6 +8,8 @@
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/collect/inf-job-parts.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
+#include "spec/inf-job-name.h"
+#include "results/inf-array-result.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
@@ -30,6 +32,7 @@ struct _InfResultWriter
   InfJobStore *job_store;
   InfDht *dht; /* the DHT; NULL while the node is not connected */
   InfJobPins *pins;
+  GHashTable *arrays; /* job id → InfArrayResult, between two merges */
 };
 
 /**
@@ -48,6 +51,8 @@ inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_st
   writer->store = inf_store_ref (store);
   writer->job_store = inf_job_store_ref (job_store);
   writer->pins = inf_job_pins_new (store, job_store);
+  writer->arrays = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
+                                          (GDestroyNotify)inf_array_result_free);
   return writer;
 }
 
@@ -56,6 +61,7 @@ clear (gpointer data)
 {
   InfResultWriter *writer = data;
 
+  g_hash_table_unref (writer->arrays);
   inf_job_pins_free (writer->pins);
   inf_results_unref (writer->results);
   inf_store_unref (writer->store);
@@ -229,7 +235,8 @@ describe_job (InfJob *job)
   inf_set_strv (&manifest->log_patterns, inf_job_spec_list_log_patterns (spec));
   inf_set_strv (&manifest->search_path, list_search_path (spec));
   manifest->attempt = job->attempt;
-  manifest->n_earlier_results = job->n_earlier_results;
+  manifest->is_array = inf_job_is_array (job);
+  manifest->n_earlier_results = manifest->is_array ? 0 : job->n_earlier_results;
   manifest->nodes = job->hosts->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = job->submitted_unix_us;
@@ -252,8 +259,11 @@ typedef struct
   char *log;          /* the path of the log; NULL if the program never ran */
   char *to;           /* the folder to copy the outputs to, or NULL */
   InfJobSpec *spec;
-  gboolean has_match;      /* an output pattern matches a file of the last attempt */
-  InfExportReport *report; /* of the copy to @to */
+  InfJobSnapshot *snapshot; /* decoded from @inputs, or NULL */
+  InfArrayResult *array;    /* NULL unless the job is an array */
+  guint batch;              /* the number of the batch to merge, or 0 */
+  GHashTable *removed;      /* the set of paths that the job removed */
+  InfExportReport *report;  /* of the copy to @to */
   GError *export_error;
   gboolean has_lost_data;
   GString *notice;
@@ -268,6 +278,9 @@ writing_free (gpointer data)
 
   inf_record_unref (writing->manifest);
   g_clear_pointer (&writing->inputs, g_bytes_unref);
+  g_clear_pointer (&writing->snapshot, inf_record_unref);
+  g_clear_pointer (&writing->array, inf_array_result_free);
+  g_hash_table_unref (writing->removed);
   g_ptr_array_unref (writing->parts);
   g_ptr_array_unref (writing->earlier);
   g_hash_table_unref (writing->rounds);
@@ -284,6 +297,12 @@ writing_free (gpointer data)
   g_free (writing);
 }
 
+static const InfTreeEntry *
+find_input (const Writing *writing, const char *path)
+{
+  return writing->snapshot ? inf_tree_lookup (writing->snapshot->files->files, path) : NULL;
+}
+
 static gboolean
 add_output (Writing *writing, const InfResultManifestHost *host, const InfTreeEntry *file,
             GError **error)
@@ -298,6 +317,9 @@ add_output (Writing *writing, const InfResultManifestHost *host, const InfTreeEn
       return FALSE;
     }
   gboolean is_verified = fd >= 0 && inf_store_is_verified (writing->store, &file->object.id, fd);
+  if (writing->array)
+    return inf_array_result_add (writing->array, host, file, find_input (writing, file->path), fd,
+                                 is_verified, error);
   return inf_results_add (writing->results, writing->manifest->job_name, writing->manifest, host,
                           file, fd, is_verified, error);
 }
@@ -312,7 +334,8 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
 
   if (!downloaded)
     return FALSE;
-  InfFileList *outputs = inf_output_filter_apply (writing->spec, downloaded, writing->has_match);
+  InfFileList *outputs
+      = inf_output_filter_apply (writing->spec, downloaded, writing->manifest->has_match);
   g_ptr_array_add (lists, outputs);
   for (guint i = 0; i < outputs->missing->len; i++)
     {
@@ -320,13 +343,17 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
       inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
                                        inf_missing_reason_to_text (file->reason));
       manifest->n_scratch += writing->spec->is_script && file->reason == INF_MISSING_TEMPORARY;
+      manifest->n_harmless += file->reason == INF_MISSING_TEMPORARY
+                              || file->reason == INF_MISSING_SPECIAL
+                              || file->reason == INF_MISSING_OUTSIDE;
     }
-  manifest->n_missing += outputs->n_missing - outputs->missing->len;
+  manifest->n_missing += MIN (outputs->n_missing - outputs->missing->len, G_MAXUINT32);
   inf_file_list_note_removals (outputs, part->round, writing->rounds);
   g_autoptr (GPtrArray) files = inf_result_path_order_links_last (outputs);
   for (guint i = 0; i < files->len; i++)
     {
       const InfTreeEntry *file = files->pdata[i];
+      g_autoptr (GError) local = NULL;
 
       if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->rounds, file->path)) > part->round)
         continue;
@@ -334,8 +361,21 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
       if (manifest->outputs->len >= INF_RESULT_MANIFEST_MAX_OUTPUTS)
         inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
                                          inf_missing_reason_to_text (INF_MISSING_MANY));
-      else if (!add_output (writing, host, file, error))
-        return FALSE;
+      else if (!add_output (writing, host, file, &local))
+        {
+          /* A merge is repeated until it succeeds, so one bad file must not fail it. */
+          if (!writing->array
+              || (local->code != INF_ERROR_INVALID && local->code != INF_ERROR_CORRUPT
+                  && local->code != INF_ERROR_NOT_FOUND))
+            {
+              g_propagate_error (error, g_steal_pointer (&local));
+              return FALSE;
+            }
+          inf_result_manifest_add_missing (
+              manifest, file->path, &host->peer_id,
+              inf_missing_reason_to_text (
+                  local->code == INF_ERROR_INVALID ? INF_MISSING_NAME : INF_MISSING_UNREADABLE));
+        }
     }
   return TRUE;
 }
@@ -360,12 +400,11 @@ is_written (Writing *writing)
   return TRUE;
 }
 
-/* Records the job's input files in the result's manifest. A lost input list is ignored, so that
- * the outputs are still saved. */
+/* A lost input list is ignored, so that the outputs are still saved. */
 static void
-add_inputs (Writing *writing)
+read_snapshot (Writing *writing)
 {
-  g_autoptr (InfJobSnapshot) snapshot
+  const InfJobSnapshot *snapshot = writing->snapshot
       = writing->inputs ? inf_job_snapshot_decode (writing->inputs, NULL) : NULL;
 
   if (!snapshot)
@@ -376,11 +415,20 @@ add_inputs (Writing *writing)
   inf_set_strv (&writing->manifest->software_changes, g_strdupv (snapshot->software_changes));
   if (*snapshot->program_path)
     writing->manifest->program_path = g_strdup (snapshot->program_path);
-  for (guint i = 0; i < snapshot->files->files->len; i++)
-    {
-      const InfTreeEntry *file = snapshot->files->files->pdata[i];
+}
 
-      if (file->kind != INF_ENTRY_DIRECTORY)
+static void
+add_inputs (Writing *writing)
+{
+  for (guint i = 0; writing->snapshot && i < writing->snapshot->files->files->len; i++)
+    {
+      const InfTreeEntry *file = writing->snapshot->files->files->pdata[i];
+
+      if (file->kind == INF_ENTRY_DIRECTORY)
+        continue;
+      if (writing->array)
+        inf_array_result_add_input (writing->array, file);
+      else
         inf_result_manifest_add_input (writing->manifest, file);
     }
 }
@@ -409,40 +457,6 @@ has_match (const Writing *writing)
   return FALSE;
 }
 
-/* Counts the files missing from @parts whose absence loses no data, because they are temporary
- * or have no content to copy. */
-static guint64
-count_harmless (const Writing *writing, const GPtrArray *parts)
-{
-  guint64 n = 0;
-
-  for (guint i = 0; i < parts->len; i++)
-    {
-      const InfJobPart *part = parts->pdata[i];
-      g_autoptr (InfFileList) all = inf_file_list_decode (part->outputs, NULL);
-      g_autoptr (InfFileList) wanted
-          = all ? inf_output_filter_apply (writing->spec, all, writing->has_match) : NULL;
-
-      for (guint j = 0; wanted && j < wanted->missing->len; j++)
-        {
-          InfMissingReason reason = ((InfMissingFile *)wanted->missing->pdata[j])->reason;
-          n += reason == INF_MISSING_TEMPORARY || reason == INF_MISSING_SPECIAL
-               || reason == INF_MISSING_OUTSIDE;
-        }
-    }
-  return n;
-}
-
-static gboolean
-has_lost_data (const Writing *writing)
-{
-  guint64 n_missing = writing->manifest->n_missing;
-
-  return n_missing > 0
-         && n_missing > count_harmless (writing, writing->parts)
-                            + count_harmless (writing, writing->earlier);
-}
-
 /* Returns: (nullable): the outputs of the host at @index in the manifest */
 static const InfJobPart *
 get_part (const Writing *writing, guint index)
@@ -467,7 +481,7 @@ count_space (const Writing *writing)
       const InfJobPart *part = get_part (writing, i);
       g_autoptr (InfFileList) all = part ? inf_job_part_decode (part, writing->spec, NULL) : NULL;
       g_autoptr (InfFileList) wanted
-          = all ? inf_output_filter_apply (writing->spec, all, writing->has_match) : NULL;
+          = all ? inf_output_filter_apply (writing->spec, all, writing->manifest->has_match) : NULL;
 
       for (guint k = 0; wanted && k < wanted->files->len; k++)
         {
@@ -492,7 +506,6 @@ fill_result (Writing *writing, GError **error)
   g_autoptr (GPtrArray) lists
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_file_list_unref);
 
-  add_inputs (writing);
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
       const InfResultManifestHost *host = manifest->hosts->pdata[i];
@@ -504,6 +517,15 @@ fill_result (Writing *writing, GError **error)
    * host of the last attempt win. */
   for (guint i = lists->len; i-- > 0;)
     inf_results_set_parent_times (writing->results, manifest->job_name, lists->pdata[i]);
+  return TRUE;
+}
+
+static gboolean
+finish_result (Writing *writing, GError **error)
+{
+  InfResultManifest *manifest = writing->manifest;
+
+  add_inputs (writing);
   if (writing->log
       && !inf_results_add_log (writing->results, manifest->job_name, writing->log, error))
     return FALSE;
@@ -520,7 +542,7 @@ write_result (Writing *writing, GError **error)
   if (!path)
     return FALSE;
   if (inf_result_file_check_space (path, count_space (writing), error)
-      && fill_result (writing, error))
+      && fill_result (writing, error) && finish_result (writing, error))
     return TRUE;
   /* Remove the partial result, which is useless and takes up disk space. */
   inf_results_remove (writing->results, name, NULL);
@@ -551,19 +573,20 @@ read_value (Writing *writing, const char *put, GError **error)
   return FALSE;
 }
 
-/* Adds the paths that the job removed in @parts to the set @removed. A retry gets the original
+/* Adds the inputs that the job removed in @parts to its set. A retry gets the original
  * inputs again, so only the checkpoint files stay removed after an earlier attempt. */
 static void
-list_removed (const Writing *writing, const GPtrArray *parts, GHashTable *removed)
+list_removed (const Writing *writing, const GPtrArray *parts)
 {
   for (guint i = 0; i < parts->len; i++)
     {
       g_autoptr (InfFileList) list = inf_job_part_decode (parts->pdata[i], writing->spec, NULL);
 
       for (guint k = 0; list && k < list->removed->len; k++)
-        if (parts == writing->parts
-            || inf_job_spec_carries_over (writing->spec, list->removed->pdata[k]))
-          g_hash_table_add (removed, g_strdup (list->removed->pdata[k]));
+        if (find_input (writing, list->removed->pdata[k])
+            && (parts == writing->parts
+                || inf_job_spec_carries_over (writing->spec, list->removed->pdata[k])))
+          g_hash_table_add (writing->removed, g_strdup (list->removed->pdata[k]));
     }
 }
 
@@ -572,16 +595,15 @@ static void
 report_removed_inputs (Writing *writing)
 {
   const InfResultManifest *manifest = writing->manifest;
-  g_autoptr (GHashTable) removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GPtrArray) left = g_ptr_array_new ();
 
-  list_removed (writing, writing->parts, removed);
-  list_removed (writing, writing->earlier, removed);
+  list_removed (writing, writing->parts);
+  list_removed (writing, writing->earlier);
   for (guint i = 0; i < manifest->inputs->len; i++)
     {
       char *path = (char *)inf_tree_get (manifest->inputs, i)->path;
 
-      if (!g_hash_table_contains (removed, path)
+      if (!g_hash_table_contains (writing->removed, path)
           || inf_result_manifest_find_output (manifest, path))
         continue;
       g_autofree char *local = g_build_filename (writing->to, path, NULL);
@@ -594,9 +616,71 @@ report_removed_inputs (Writing *writing)
 static void
 copy_outputs (Writing *writing)
 {
-  writing->report = inf_results_export_new (writing->results, writing->manifest, writing->to,
-                                            writing->spec->replaces, &writing->export_error);
+  if (!writing->array)
+    writing->report = inf_results_export_new (writing->results, writing->manifest, writing->to,
+                                              writing->spec->replaces, &writing->export_error);
   report_removed_inputs (writing);
+}
+
+static gboolean
+has_changes (const Writing *writing)
+{
+  for (guint i = 0; i < writing->parts->len; i++)
+    {
+      g_autoptr (InfFileList) list
+          = inf_job_part_decode (writing->parts->pdata[i], writing->spec, NULL);
+
+      if (!list || list->files->len > 0 || list->removed->len > 0 || list->n_missing > 0)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+static gboolean
+merge_outputs (Writing *writing, GError **error)
+{
+  InfArrayResult *array = writing->array;
+
+  read_snapshot (writing);
+  /* An interrupted export must end before its files change again. */
+  if (!inf_array_result_open (array, writing->manifest, writing->spec, error)
+      || !inf_array_result_export (array, &writing->report, error))
+    return FALSE;
+  if (inf_array_result_has_batch (array, writing->batch))
+    return TRUE;
+  writing->manifest->has_match |= has_match (writing);
+  list_removed (writing, writing->parts);
+  g_autofree char *path = inf_results_get_path (writing->results, writing->manifest->job_name);
+  return inf_result_file_check_space (path, count_space (writing), error)
+         && fill_result (writing, error)
+         && inf_array_result_commit (array, writing->batch, writing->removed, error)
+         && inf_array_result_export (array, &writing->report, error);
+}
+
+static void
+merge_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  Writing *writing = task_data;
+  GError *error = NULL;
+  gboolean ok = !has_changes (writing) || merge_outputs (writing, &error);
+
+  inf_array_result_close (writing->array);
+  if (ok)
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+static gboolean
+complete_array (Writing *writing, GError **error)
+{
+  gboolean ok = inf_array_result_open (writing->array, writing->manifest, writing->spec, error)
+                && inf_array_result_complete (writing->array, &writing->report, writing->removed,
+                                              writing->notice, error)
+                && finish_result (writing, error);
+
+  inf_array_result_close (writing->array);
+  return ok;
 }
 
 static void
@@ -605,10 +689,11 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
   Writing *writing = task_data;
   GError *error = NULL;
 
-  writing->has_match = has_match (writing);
-  if (write_result (writing, &error))
+  writing->manifest->has_match = has_match (writing);
+  read_snapshot (writing);
+  if (writing->array ? complete_array (writing, &error) : write_result (writing, &error))
     {
-      writing->has_lost_data = has_lost_data (writing);
+      writing->has_lost_data = writing->manifest->n_missing > writing->manifest->n_harmless;
       inf_result_notice_add_missing (writing->notice, writing->manifest, writing->has_lost_data);
       inf_result_notice_add_patterns (writing->notice, writing->manifest);
       if (writing->to)
@@ -713,6 +798,22 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
+on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Writing *writing = g_task_get_task_data (G_TASK (result));
+  Saving *saving = user_data;
+
+  if (g_task_propagate_boolean (G_TASK (result), &saving->error))
+    {
+      g_hash_table_insert (saving->writer->arrays, g_strdup (saving->job->id_text),
+                           g_steal_pointer (&writing->array));
+      if (writing->report)
+        inf_export_report_add_to_array (writing->report, saving->job);
+    }
+  finish_saving (saving);
+}
+
+static void
 describe_hosts (InfJob *job, Writing *writing)
 {
   GPtrArray *hosts = job->hosts;
@@ -721,10 +822,16 @@ describe_hosts (InfJob *job, Writing *writing)
     {
       const InfJobHost *host = hosts->pdata[i];
       const InfJobPart *part = part_of (writing->parts, &host->peer_id);
-      InfResultManifestHost *entry
-          = inf_result_manifest_add_host (writing->manifest, &host->peer_id, host->name);
+      /* The name is that of the folder for conflicting files. */
+      g_autofree char *numbered = g_strdup_printf ("%s-%u", host->name, writing->batch);
+      if (!inf_job_name_is_safe (numbered))
+        inf_set_string (&numbered, g_strdup_printf ("host-%u", writing->batch));
+      InfResultManifestHost *entry = inf_result_manifest_add_host (
+          writing->manifest, &host->peer_id, writing->batch ? numbered : host->name);
       entry->slots = host->slots;
-      entry->spent_ucredits = host->spent_ucredits;
+      entry->spent_ucredits = inf_job_is_array (job)
+                                  ? inf_job_get_spent_on_ucredits (job, &host->peer_id)
+                                  : host->spent_ucredits;
       entry->statement = part ? g_bytes_ref (part->statement) : NULL;
     }
 }
@@ -752,7 +859,7 @@ describe_earlier_host (InfJob *job, GPtrArray *parts, guint index, InfResultMani
 static void
 report_abandoned_outputs (InfJob *job, Writing *writing)
 {
-  if (!job->cause || *job->cause->host)
+  if (writing->array || !job->cause || *job->cause->host)
     return;
   for (guint i = 0; i < job->hosts->len && (i == 0 || job->spec->separate_folders); i++)
     {
@@ -767,14 +874,28 @@ report_abandoned_outputs (InfJob *job, Writing *writing)
     }
 }
 
-/* Writes the result in a thread, because copying and hashing can take a long time. */
-static void
-save_result (InfResultWriter *self, InfJob *job, GTask *task)
+static InfArrayResult *
+take_array (InfResultWriter *self, InfJob *job)
 {
+  g_autofree gpointer key = NULL;
+  gpointer array;
+
+  return g_hash_table_steal_extended (self->arrays, job->id_text, &key, &array)
+             ? array
+             : inf_array_result_new (self->results);
+}
+
+/* Writes the result in a thread, because copying and hashing can take a long time.
+ * @source: the job that has the outputs: @job itself, or one of its batches */
+static void
+start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
+{
+  gboolean is_array = inf_job_is_array (job);
   GError *error = NULL;
-  g_autoptr (GPtrArray) parts = list_parts (self, job, &error);
-  GPtrArray *earlier
-      = parts ? inf_job_store_list_earlier_parts (self->job_store, job, &error) : NULL;
+  g_autoptr (GPtrArray) parts = list_parts (self, source, &error);
+  GPtrArray *earlier = !parts     ? NULL
+                       : is_array ? g_ptr_array_new ()
+                                  : inf_job_store_list_earlier_parts (self->job_store, job, &error);
 
   if (!earlier)
     {
@@ -786,12 +907,15 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
   writing->results = inf_results_ref (self->results);
   writing->store = inf_store_ref (self->store);
   writing->manifest = describe_job (job);
-  writing->inputs = inf_job_store_get_inputs (self->job_store, job->id_text, NULL);
+  writing->inputs = inf_job_store_get_inputs (self->job_store, source->id_text, NULL);
+  writing->array = is_array ? take_array (self, job) : NULL;
+  writing->batch = source->batch.number;
+  writing->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->parts = g_ptr_array_ref (parts);
   writing->earlier = earlier;
   writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->log = g_strdup (job->log_path);
-  writing->to = parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
+  writing->to = is_array || parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
   writing->spec = inf_record_ref (job->spec);
   writing->notice = g_string_new (job->run.notice);
   report_abandoned_outputs (job, writing);
@@ -809,7 +933,7 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
     writing->puts = g_strdupv (job->spec->puts);
   writing->values
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_bytes_unref);
-  describe_hosts (job, writing);
+  describe_hosts (source, writing);
   for (guint i = 0; i < earlier->len; i++)
     describe_earlier_host (job, earlier, i, writing->manifest);
 
@@ -818,9 +942,16 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
   saving->job = inf_record_ref (job);
   saving->task = task;
   saving->n_awaited = 1;
-  g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_written, saving);
+  g_autoptr (GTask) thread
+      = g_task_new (NULL, NULL, source == job ? on_written : on_merged, saving);
   g_task_set_task_data (thread, writing, writing_free);
-  g_task_run_in_thread (thread, write_in_thread);
+  g_task_run_in_thread (thread, source == job ? write_in_thread : merge_in_thread);
+}
+
+static void
+save_result (InfResultWriter *self, InfJob *job, GTask *task)
+{
+  start_writing (self, job, job, task);
 }
 
 static gboolean
@@ -847,6 +978,7 @@ inf_result_writer_get_store (InfResultWriter *writer)
                               .prune_outputs = prune_outputs,
                               .release_outputs = release_outputs,
                               .save = save_result,
+                              .merge = start_writing,
                               .has_result = has_result,
                               .writer = writer };
 }

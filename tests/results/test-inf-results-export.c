@@ -515,7 +515,9 @@ test_append_survives_a_crash (Fixture *f, gconstpointer was_renamed)
   if (!was_renamed)
     write_local (".infinity-abcdefgh/table", "n\n1\n", 0644);
   int fd = open ("to/table", O_RDONLY);
-  g_assert_true (inf_append_journal_add (journal, directory, "table", fd, NULL));
+  g_assert_true (inf_append_journal_add (journal, directory, "table",
+                                         &inf_tree_lookup (f->manifest->outputs, "table")->object,
+                                         fd, NULL));
   g_assert_true (inf_append_journal_save (journal, NULL));
   close (fd);
   export(f, NULL, FALSE);

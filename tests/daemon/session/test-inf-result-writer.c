@@ -2,11 +2,14 @@
 #include "common/inf-tree.h"
 #include "daemon/session/inf-result-writer.h"
 #include "discovery/files/inf-owner-files.h"
+#include "grid/submit/stage/inf-job-snapshot.h"
 #include "tests/grid/job/job-fixture.h"
 
 #include <fcntl.h>
 #include <glib/gstdio.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/syscall.h>
 
 /* Output files end up in the job's result, no matter when the node is killed. */
 
@@ -19,6 +22,7 @@ typedef struct
   InfResultWriter *writer;
   InfOwnerFiles *owner_files;
   InfJobResultStore result_store;
+  InfJob *array;
 } Fixture;
 
 /* Opens the stores in the same order as the node does. */
@@ -70,6 +74,7 @@ tear_down (Fixture *f, gconstpointer data)
 {
   forget_all (f);
   g_assert_true (inf_tree_remove (f->dir, NULL));
+  g_clear_pointer (&f->array, inf_record_unref);
   g_free (f->dir);
 }
 
@@ -246,6 +251,250 @@ test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
       f->result_store.has_outputs (f->result_store.writer, j.job, inf_job_get_host (j.job, &oak)));
 }
 
+/* The tests of arrays run in the fixture's folder, with the destination "to". A list of files is
+ * written as "PATH=CONTENT PATH=CONTENT". */
+
+static _Thread_local gboolean is_merging;
+static int steps_to_crash;
+
+static void
+shell (const char *script)
+{
+  g_assert_cmpint (system (script), ==, 0);
+}
+
+/* Saves the files as a crash at this instant would leave them. */
+static void
+count_step (void)
+{
+  if (is_merging && steps_to_crash > 0 && --steps_to_crash == 0)
+    shell ("mkdir crash && cp -a results to crash");
+}
+
+int
+flock (int fd, int operation)
+{
+  is_merging = TRUE;
+  return (int)syscall (SYS_flock, fd, operation);
+}
+
+int
+fsync (int fd)
+{
+  count_step ();
+  return 0;
+}
+
+int
+renameat (int from_fd, const char *from, int to_fd, const char *to)
+{
+  count_step ();
+  return (int)syscall (SYS_renameat2, from_fd, from, to_fd, to, 0);
+}
+
+static void
+start_array (Fixture *f)
+{
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_INSTALLED, "sim");
+
+  g_assert_no_errno (g_chdir (f->dir));
+  g_assert_no_errno (g_mkdir ("to", 0700));
+  spec->array = g_strdup ("1-9");
+  spec->to = g_build_filename (f->dir, "to", NULL);
+  f->array = inf_job_new ((guint8 *)"the-array's-id.", "sim-1", spec, 1);
+}
+
+static InfFileList *
+store_files (Fixture *f, const char *text)
+{
+  g_auto (GStrv) words = g_strsplit_set (text, " =", -1);
+  InfFileList *list = inf_file_list_new ();
+
+  for (char **word = words; *word; word += 2)
+    {
+      InfObject *object = &inf_file_list_add (list, word[0], INF_ENTRY_FILE)->object;
+
+      g_assert_true (g_file_set_contents ("file", word[1], -1, NULL));
+      g_assert_true (
+          inf_store_add_file (f->store, "file", NULL, &object->id, &object->size_bytes, NULL));
+      object->size_bytes += g_str_equal (word[0], "lie");
+    }
+  return list;
+}
+
+static void
+merge (Fixture *f, guint number, const char *inputs, const char *outputs)
+{
+  g_autoptr (InfFileList) sent = store_files (f, inputs), made = store_files (f, outputs);
+  g_autoptr (GPtrArray) programs = g_ptr_array_new ();
+  g_autoptr (GAsyncResult) result = NULL;
+  g_autoptr (GError) error = NULL;
+  g_auto (JobFixture) j;
+
+  job_fixture_init (&j, 2, 0, FALSE);
+  job_fixture_advance (&j, INF_JOB_SAVING);
+  j.job->batch.number = number;
+  g_ptr_array_add (programs, &(InfObject){ 0 });
+  g_autoptr (GBytes) bytes
+      = inf_job_snapshot_encode (&(InfJobSnapshot){ .files = sent, .programs = programs });
+  g_assert_true (inf_job_store_put_inputs (f->job_store, j.job->id_text, bytes, NULL));
+  g_assert_true (
+      f->result_store.add_outputs (f->writer, j.job, j.job->hosts->pdata[0], made, bytes, NULL));
+  f->result_store.merge (f->writer, f->array, j.job, g_task_new (NULL, NULL, on_saved, &result));
+  while (!result)
+    g_main_context_iteration (NULL, TRUE);
+  g_task_propagate_boolean (G_TASK (result), &error);
+  g_assert_no_error (error);
+}
+
+static void
+assert_files (const char *folder, const char *files)
+{
+  g_auto (GStrv) words = g_strsplit_set (files, " =", -1);
+
+  for (char **word = words; *word; word += 2)
+    {
+      g_autofree char *path = g_build_filename (folder, word[0], NULL), *text = NULL;
+
+      g_file_get_contents (path, &text, NULL, NULL);
+      g_assert_cmpstr (text, ==, word[1]);
+    }
+}
+
+/* Saves the array. Its result must have exactly @files, and exporting it again must add no rows. */
+static void
+finish_array (Fixture *f, const char *files)
+{
+  g_auto (GStrv) words = g_strsplit (files, " ", -1);
+
+  inf_job_set_result (f->array, FALSE, NULL);
+  g_assert_true (keep (f, f->array, NULL));
+  g_assert_null (f->array->undelivered[0]);
+  assert_files ("results/sim-1", files);
+  g_autoptr (GPtrArray) checks = inf_results_verify (f->results, "sim-1", NULL);
+  g_assert_cmpuint (checks->len, ==, g_strv_length (words));
+  for (guint i = 0; i < checks->len; i++)
+    g_assert_cmpint (((InfResultFile *)checks->pdata[i])->check, ==, INF_RESULT_VERIFIED);
+  g_autoptr (InfExportReport) report
+      = inf_results_export (f->results, "sim-1", NULL, "to", FALSE, NULL, NULL);
+  g_assert_true (inf_export_report_is_complete (report));
+  g_assert_cmpuint (report->paths[INF_EXPORT_APPENDED]->len, ==, 0);
+}
+
+/* Another program appends to "u" too. A different batch may come before the repetition. */
+static void
+test_merge_survives_a_crash (Fixture *f, gconstpointer data)
+{
+  const char *inputs = "t= u=n\n s=1", *outputs = "t=1\n u=n\n1\n s=2 c=2";
+  int step = 0;
+
+  start_array (f);
+  shell ("touch to/t; printf 'n\nx\n' >to/u");
+  merge (f, 1, "t= u=n\n", "t=1\n u=n\n1\n s=1 c=1");
+  shell ("mkdir first && cp -a results to first");
+  for (;; step++)
+    {
+      steps_to_crash = step + 1;
+      merge (f, 2, inputs, outputs);
+      if (steps_to_crash > 0)
+        break;
+      shell ("rm -r results to && mv crash/* . && rmdir crash");
+      inf_result_writer_free (f->writer);
+      f->result_store.writer = f->writer
+          = inf_result_writer_new (f->results, f->store, f->job_store);
+      if (step % 2)
+        merge (f, 2, inputs, outputs);
+      merge (f, 3, inputs, "t=1\n u=n\n1\n c=1");
+      merge (f, 2, inputs, outputs);
+      assert_files ("to", "t=1\n1\n1\n u=n\nx\n1\n1\n1\n s=2 c=1 from-oak-2/c=2");
+      finish_array (f, "t=1\n1\n1\n u=n\n1\n1\n1\n s=2 c=1 from-oak-2/c=2");
+      shell ("test $(ls -A to | wc -l) = 5 && rm -r results to && cp -a first/* .");
+    }
+  steps_to_crash = 0;
+  g_assert_cmpint (step, >, 15);
+}
+
+static void
+test_merge_conflicts (Fixture *f, gconstpointer data)
+{
+  start_array (f);
+  merge (f, 3, "", "log.txt=1 a=1 run.sh=1");
+  g_assert_cmpstr (f->array->withheld[0], ==, "run.sh");
+  shell ("printf '%050d' 0 >>results/sim-1/.infinity-merged; touch results/sim-1/b");
+  restart (f);
+  merge (f, 1, "", "log.txt=2 a/a=2 b/b=2 lie=2");
+  assert_files ("to", "log.txt=1 from-oak-1/log.txt=2");
+  finish_array (
+      f,
+      "from-tasks/log.txt=1 a=1 run.sh=1 from-oak-1/log.txt=2 from-oak-1/a/a=2 from-oak-1/b/b=2");
+  g_assert_nonnull (strstr (f->array->run.notice, "{}"));
+  g_assert_cmpstr (f->array->withheld[0], ==, "run.sh");
+  g_assert_true (f->array->has_lost_outputs);
+  g_autofree char *archive = g_build_filename (f->dir, "sim.zip", NULL);
+  g_assert_true (inf_results_archive (f->results, "sim-1", archive, NULL, NULL));
+}
+
+static void
+test_merge_after_retry (Fixture *f, gconstpointer data)
+{
+  start_array (f);
+  finish_array (f, "");
+  shell ("touch to/t");
+  merge (f, 1, "t=", "t=1\n a=half b=1");
+  finish_array (f, "t=1\n a=half b=1");
+  f->array->attempt++;
+  merge (f, 2, "t=", "t=2\n a=whole");
+  assert_files ("to", "t=1\n2\n a=whole");
+  finish_array (f, "t=1\n2\n a=whole b=1");
+  assert_files ("results/sim-1", "from-attempt1/a=half");
+  g_assert_nonnull (strstr (f->array->run.notice, "from-attempt"));
+
+  g_assert_true (inf_results_remove (f->results, "sim-1", NULL));
+  f->array->attempt++;
+  merge (f, 3, "t=", "t=3\n");
+  finish_array (f, "t=3\n");
+  assert_files ("to", "t=1\n2\n3\n");
+}
+
+/* The destination is unusable for one batch, and then the table is too large to copy each time. */
+static void
+test_export_catches_up (Fixture *f, gconstpointer data)
+{
+  g_autofree char *rows = g_strnfill (2 << 20, '\n');
+  g_autofree char *large = g_strconcat ("t=", rows, NULL);
+  g_autofree char *before = g_strconcat ("t=1\n2\n", rows, NULL);
+  g_autofree char *all = g_strconcat (before, "4\n a=2", NULL);
+
+  start_array (f);
+  shell ("touch to/t");
+  merge (f, 1, "t=", "t=1\n");
+  shell ("mv to away && touch to");
+  merge (f, 2, "t=1\n", "t=1\n2\n a=2");
+  g_assert_nonnull (f->array->undelivered[0]);
+  shell ("rm to && mv away to");
+  merge (f, 3, "t=", large);
+  merge (f, 4, "t=", "t=4\n");
+  assert_files ("to", before);
+  g_assert_true (keep (f, f->array, NULL));
+  assert_files ("to", all);
+  finish_array (f, all);
+}
+
+static void
+test_batch_without_a_match (Fixture *f, gconstpointer data)
+{
+  start_array (f);
+  inf_set_strv (&f->array->spec->outputs, g_strsplit ("*.dat", " ", -1));
+  merge (f, 1, "", "a=1");
+  finish_array (f, "a=1");
+  merge (f, 2, "", "b=2");
+  merge (f, 3, "", "c=3 c.dat=3");
+  merge (f, 4, "", "d=4");
+  finish_array (f, "a=1 c.dat=3");
+  g_assert_null (f->array->run.notice);
+  shell ("test $(ls to | wc -l) = 2");
+}
+
 #define ADD(name, func) g_test_add ("/result-writer/" name, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -257,5 +506,10 @@ main (int argc, char **argv)
   ADD ("changed-object", test_changed_object_is_not_saved);
   ADD ("no-outputs", test_result_without_outputs);
   ADD ("earlier-attempt", test_an_earlier_attempt_does_not_count);
+  ADD ("array/crash", test_merge_survives_a_crash);
+  ADD ("array/conflicts", test_merge_conflicts);
+  ADD ("array/retry", test_merge_after_retry);
+  ADD ("array/catches-up", test_export_catches_up);
+  ADD ("array/no-match", test_batch_without_a_match);
   return g_test_run ();
 }

@@ -1,0 +1,517 @@
+#include "results/inf-array-result.h"
+
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "spec/inf-job-folder.h"
+#include "results/inf-merge-journal.h"
+#include "results/inf-result-file.h"
+#include "results/inf-result-notice.h"
+#include "results/inf-result-path.h"
+#include "results/inf-results-private.h"
+
+#include <unistd.h>
+
+/* A merge writes a batch's files into the result, syncs them, and commits them with a record in the
+ * journal. Until then it can be repeated, because it decides by the journal and appends at the
+ * recorded size. The outputs that have changed are then exported like those of any result.
+ *
+ *   merged ──▶ DUE ──▶ EXPORTED
+ *     │         │ withheld or failed
+ *     └──────▶ DEFERRED, until the array ends
+ */
+
+/* An export rewrites a file that has grown, and the list of all such files. To keep the total work
+ * linear, a large file must grow by a fraction of its size, and only so many are kept up to date.
+ */
+#define LARGE_FILE_BYTES (1024 * 1024)
+#define GROWTH_DIVISOR 16
+#define MAX_GROWING_FILES 1000
+
+typedef InfResultManifestOutput Output;
+
+struct _InfArrayResult
+{
+  InfResults *results;
+  InfJobSpec *spec;
+  InfResultManifest *manifest; /* its inputs are only those at the paths of outputs */
+  int dir_fd;
+  int journal_fd;
+  guint64 journal_bytes;
+  GHashTable *batches; /* the set of merged numbers */
+  GHashTable *removed; /* the set of inputs that batches have removed */
+  GHashTable *changed; /* the set of the paths of outputs that are uncommitted or due */
+  guint n_recorded_missing;
+  guint n_growing;
+};
+
+InfArrayResult *
+inf_array_result_new (InfResults *results)
+{
+  InfArrayResult *self = g_new0 (InfArrayResult, 1);
+
+  self->results = inf_results_ref (results);
+  self->manifest = inf_record_new (&inf_result_manifest_type);
+  self->dir_fd = self->journal_fd = -1;
+  self->batches = g_hash_table_new (NULL, NULL);
+  self->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->changed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  return self;
+}
+
+void
+inf_array_result_free (InfArrayResult *self)
+{
+  inf_array_result_close (self);
+  inf_results_unref (self->results);
+  inf_record_unref (self->manifest);
+  g_hash_table_unref (self->batches);
+  g_hash_table_unref (self->removed);
+  g_hash_table_unref (self->changed);
+  g_free (self);
+}
+
+/* Both a manifest and a record have these fields. */
+#define COPY_TOTALS(to, from)                                                                      \
+  ((to)->n_missing = (from)->n_missing, (to)->n_scratch = (from)->n_scratch,                       \
+   (to)->n_harmless = (from)->n_harmless, (to)->has_match = (from)->has_match,                     \
+   (to)->creating_attempt = (from)->creating_attempt)
+
+static void
+note_batch (InfArrayResult *self, const InfMergeRecord *record)
+{
+  g_hash_table_add (self->batches, GUINT_TO_POINTER (record->batch));
+  for (char **path = record->removed; *path; path++)
+    g_hash_table_add (self->removed, g_strdup (*path));
+  for (guint i = 0; i < record->outputs->len; i++)
+    {
+      const Output *output = record->outputs->pdata[i];
+
+      if (output->merge.state == INF_OUTPUT_DUE)
+        g_hash_table_add (self->changed, g_strdup (output->entry.path));
+      else
+        g_hash_table_remove (self->changed, output->entry.path);
+    }
+  self->n_recorded_missing = self->manifest->missing->len;
+}
+
+static gboolean
+replay (InfArrayResult *self, GError **error)
+{
+  InfResultManifest *manifest = self->manifest;
+  guint n_damaged = 0;
+
+  for (;;)
+    {
+      g_autoptr (InfMergeRecord) record = NULL;
+      g_autoptr (GError) local = NULL;
+
+      if (!inf_merge_journal_read (self->journal_fd, &self->journal_bytes, &record, &local))
+        {
+          if (local->code != INF_ERROR_CORRUPT)
+            return inf_error_set (error, local->code, "%s", local->message);
+          n_damaged++;
+          continue;
+        }
+      if (!record)
+        break;
+      for (guint i = 0; i < record->outputs->len; i++)
+        {
+          const Output *output = record->outputs->pdata[i];
+          inf_result_manifest_add_output (manifest, &output->entry, &output->host)->merge
+              = output->merge;
+        }
+      for (guint i = 0; i < record->inputs->len; i++)
+        inf_result_manifest_add_input (manifest, record->inputs->pdata[i]);
+      for (guint i = 0; i < record->missing->len; i++)
+        g_ptr_array_add (manifest->missing, inf_record_ref (record->missing->pdata[i]));
+      COPY_TOTALS (manifest, record);
+      note_batch (self, record);
+    }
+  manifest->n_missing += n_damaged;
+  return TRUE;
+}
+
+static void
+share_list (GPtrArray **to, GPtrArray *from)
+{
+  g_ptr_array_unref (*to);
+  *to = g_ptr_array_ref (from);
+}
+
+/**
+ * inf_array_result_open:
+ * @manifest: describes the array, and receives the files and totals of the merged batches
+ * @spec: must stay valid until inf_array_result_close()
+ *
+ * Creates or locks the result. A finished one becomes unfinished again.
+ */
+gboolean
+inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJobSpec *spec,
+                       GError **error)
+{
+  g_autofree char *folder = inf_results_get_path (self->results, manifest->job_name);
+  g_autoptr (InfResultManifest) before = self->manifest;
+
+  self->manifest = inf_record_ref (manifest);
+  self->spec = spec;
+  if (g_mkdir_with_parents (folder, 0700) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", folder);
+  if ((self->dir_fd = inf_results_open_folder (self->results, manifest->job_name, error)) < 0
+      || (self->journal_fd = inf_merge_journal_open (self->dir_fd, error)) < 0)
+    return FALSE;
+  unlinkat (self->dir_fd, INF_RESULTS_MANIFEST, 0);
+  COPY_TOTALS (manifest, before);
+  if ((guint64)lseek (self->journal_fd, 0, SEEK_END) < self->journal_bytes)
+    {
+      /* The user has deleted the folder. */
+      manifest->n_missing += before->outputs->len;
+      self->journal_bytes = self->n_recorded_missing = 0;
+      g_hash_table_remove_all (self->changed);
+    }
+  else
+    {
+      share_list (&manifest->outputs, before->outputs);
+      share_list (&manifest->inputs, before->inputs);
+      share_list (&manifest->missing, before->missing);
+    }
+  return replay (self, error);
+}
+
+/* Unlocks the result. The object keeps its list of files for the next batch. */
+void
+inf_array_result_close (InfArrayResult *self)
+{
+  inf_fd_clear (&self->journal_fd);
+  inf_fd_clear (&self->dir_fd);
+}
+
+gboolean
+inf_array_result_has_batch (InfArrayResult *self, guint number)
+{
+  return g_hash_table_contains (self->batches, GUINT_TO_POINTER (number));
+}
+
+static Output *
+find (InfArrayResult *self, const char *path)
+{
+  return (Output *)inf_tree_lookup (self->manifest->outputs, path);
+}
+
+static gboolean
+is_same (const InfTreeEntry *one, const InfTreeEntry *other)
+{
+  return one && other && one->kind == other->kind && inf_object_equal (&one->object, &other->object)
+         && g_strcmp0 (one->target, other->target) == 0;
+}
+
+static gboolean
+is_wanted (InfArrayResult *self, const Output *output)
+{
+  return inf_job_spec_wants_output (self->spec, inf_result_path_get_job_path (output->entry.path));
+}
+
+/* @can_wait: whether exporting it now would cost too much */
+static void
+mark_changed (InfArrayResult *self, Output *output, gboolean can_wait)
+{
+  /* Each export of a conflicting file would leave another copy beside it. */
+  gboolean is_due = self->spec->to && !can_wait && output->merge.note != INF_EXPORT_CONFLICT
+                    && is_wanted (self, output);
+
+  output->merge.attempt = self->manifest->attempt;
+  output->merge.state = is_due ? INF_OUTPUT_DUE : INF_OUTPUT_DEFERRED;
+  g_hash_table_add (self->changed, g_strdup (output->entry.path));
+}
+
+/* Returns: the file of @output, without any uncommitted rows, if it extends @input; otherwise -1 */
+static int
+open_table (InfArrayResult *self, const Output *output, const InfTreeEntry *input, GError **error)
+{
+  const InfTreeEntry *entry = &output->entry;
+  inf_autofd int fd = inf_result_file_truncate (self->dir_fd, entry, error);
+
+  /* A file without a hash has passed the full check before. */
+  if (fd < 0
+      || (inf_object_is_known (&entry->object) && !inf_result_file_extends (fd, &entry->object))
+      || !inf_result_file_starts_with (fd, &input->object))
+    return -1;
+  return g_steal_fd (&fd);
+}
+
+static gboolean
+append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEntry *file,
+             const InfTreeEntry *input, int fd, GError **error)
+{
+  InfTreeEntry *entry = &output->entry;
+  guint64 size_bytes
+      = entry->object.size_bytes + file->object.size_bytes - input->object.size_bytes;
+  guint64 exported_bytes = output->merge.exported.size_bytes;
+
+  if (!inf_result_file_append (table_fd, fd, input->object.size_bytes, entry->path, error))
+    return FALSE;
+  entry->object = is_same (entry, input) ? file->object : (InfObject){ .size_bytes = size_bytes };
+  entry->mtime_unix_ns = MAX (entry->mtime_unix_ns, file->mtime_unix_ns);
+  output->verified_ctime_ns = 0;
+  mark_changed (self, output,
+                size_bytes > LARGE_FILE_BYTES
+                    && size_bytes - exported_bytes < exported_bytes / GROWTH_DIVISOR);
+  return TRUE;
+}
+
+/* Keeps the file of an earlier attempt. It is no longer an output, so it is not exported. */
+static gboolean
+back_up (InfArrayResult *self, const Output *output, GError **error)
+{
+  g_autofree char *path = g_strdup_printf (INF_RESULT_PATH_ATTEMPT "%u/%s", output->merge.attempt,
+                                           inf_result_path_get_job_path (output->entry.path));
+  struct stat info;
+
+  inf_tree_stat (self->dir_fd, path, &info);
+  if (info.st_mode != 0)
+    return TRUE;
+  inf_tree_stat (self->dir_fd, output->entry.path, &info);
+  return info.st_mode == 0
+         || inf_result_file_move (self->dir_fd, output->entry.path, self->dir_fd, path, error);
+}
+
+/**
+ * inf_array_result_add:
+ * @host: its name must be unique to the batch
+ * @input: (nullable): the version of @file that the batch started with
+ *
+ * Like inf_results_add(), but appends the rows that the batch added to @input. It replaces an
+ * output that the batch started with, or that is from an earlier attempt.
+ */
+gboolean
+inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
+                      const InfTreeEntry *file, const InfTreeEntry *input, int fd,
+                      gboolean is_verified, GError **error)
+{
+  InfResultManifest *manifest = self->manifest;
+  g_autofree char *path = inf_result_path_for_array (file->path);
+  Output *old = find (self, path), *added = NULL;
+  gboolean is_alike = old && old->entry.kind == file->kind;
+  gboolean is_earlier = is_alike && old->merge.attempt < manifest->attempt;
+  gboolean has_rows = input && input->kind == INF_ENTRY_FILE && fd >= 0
+                      && file->object.size_bytes > input->object.size_bytes
+                      && inf_result_file_extends (fd, &input->object)
+                      && inf_result_file_extends (fd, &file->object)
+                      && (guint64)lseek (fd, 0, SEEK_END) == file->object.size_bytes;
+  InfResultMergeState merge = old ? old->merge : (InfResultMergeState){ 0 };
+  g_autoptr (GError) local = NULL;
+
+  if ((old && is_same (file, input))
+      || (file->kind == INF_ENTRY_DIRECTORY
+          && (is_alike || inf_result_manifest_has_below (manifest, path))))
+    return TRUE;
+  if (is_alike && has_rows
+      && !(is_earlier && inf_job_patterns_match (manifest->log_patterns, file->path)))
+    {
+      inf_autofd int table_fd = open_table (self, old, input, &local);
+
+      if (local)
+        return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
+      if (table_fd >= 0)
+        return append_rows (self, old, table_fd, file, input, fd, error);
+    }
+  if (is_alike && !is_earlier && is_same (&old->entry, file))
+    return TRUE;
+  if (is_earlier && !is_same (&old->entry, file))
+    {
+      if (!back_up (self, old, error))
+        return FALSE;
+      merge.replaces_attempt = TRUE;
+    }
+  gboolean replaces = is_earlier || (is_alike && is_same (&old->entry, input));
+  if (replaces || inf_result_path_is_free (manifest, path))
+    added = inf_results_write (self->dir_fd, manifest, host, file, path, fd, is_verified, &local);
+  if (added)
+    {
+      added->merge = merge;
+      if (!replaces && input && input->kind != INF_ENTRY_DIRECTORY)
+        inf_result_manifest_add_input (manifest, input);
+      mark_changed (self, added, has_rows && self->n_growing++ >= MAX_GROWING_FILES);
+      return TRUE;
+    }
+  /* A file of an interrupted merge may be in the way, which makes this one a conflict too. */
+  struct stat info;
+  if (local && inf_tree_stat (self->dir_fd, path, &info)
+      && (info.st_mode == 0 || S_ISDIR (info.st_mode) == (file->kind == INF_ENTRY_DIRECTORY)))
+    return inf_error_set (error, local->code, "%s", local->message);
+  g_autofree char *aside = inf_result_path_choose_aside (manifest, host, file->path);
+  added = inf_results_write (self->dir_fd, manifest, host, file, aside, fd, is_verified, error);
+  if (added)
+    mark_changed (self, added, FALSE);
+  return added != NULL;
+}
+
+/* Returns: (transfer container) */
+static InfTree *
+list_changed (InfArrayResult *self)
+{
+  InfTree *outputs = g_ptr_array_new ();
+  GHashTableIter iter;
+  gpointer path;
+
+  for (g_hash_table_iter_init (&iter, self->changed); g_hash_table_iter_next (&iter, &path, NULL);)
+    g_ptr_array_add (outputs, find (self, path));
+  inf_tree_sort (outputs);
+  return outputs;
+}
+
+static gboolean
+write_record (InfArrayResult *self, guint number, InfTree *outputs, char **removed, GError **error)
+{
+  const InfResultManifest *manifest = self->manifest;
+  g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
+  g_autoptr (GPtrArray) missing = g_ptr_array_new ();
+  InfMergeRecord record = { number, outputs, inputs, missing, removed };
+
+  for (guint i = 0; number > 0 && i < outputs->len; i++)
+    {
+      InfTreeEntry *input = inf_tree_lookup (
+          manifest->inputs, inf_result_path_get_job_path (inf_tree_get (outputs, i)->path));
+
+      if (input)
+        g_ptr_array_add (inputs, input);
+    }
+  for (guint i = self->n_recorded_missing; i < manifest->missing->len; i++)
+    g_ptr_array_add (missing, manifest->missing->pdata[i]);
+  COPY_TOTALS (&record, manifest);
+  if (!inf_merge_journal_write (self->journal_fd, &self->journal_bytes, &record, error))
+    return FALSE;
+  note_batch (self, &record);
+  return TRUE;
+}
+
+/* Makes the added files durable. @removed is the set of inputs that batch @number removed. */
+gboolean
+inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed, GError **error)
+{
+  g_autoptr (InfTree) outputs = list_changed (self);
+  g_autofree char **paths = (char **)g_hash_table_get_keys_as_array (removed, NULL);
+
+  if (self->spec->to && !g_file_test (self->spec->to, G_FILE_TEST_EXISTS)
+      && g_mkdir_with_parents (self->spec->to, 0777) == 0)
+    self->manifest->creating_attempt = self->manifest->attempt;
+  return inf_result_file_sync (self->dir_fd, outputs, error)
+         && write_record (self, number, outputs, paths, error);
+}
+
+static gboolean
+export_outputs (InfArrayResult *self, InfTree *outputs, InfExportReport **report, GError **error)
+{
+  InfResultManifest part = *self->manifest;
+
+  for (guint i = 0; i < outputs->len; i++)
+    {
+      InfTreeEntry *entry = outputs->pdata[i];
+
+      if (entry->kind == INF_ENTRY_FILE && !inf_object_is_known (&entry->object)
+          && !inf_result_file_rehash (self->dir_fd, entry, error))
+        return FALSE;
+    }
+  part.outputs = outputs;
+  if (self->spec->to)
+    {
+      inf_export_report_free (*report);
+      *report
+          = inf_results_export_merged (self->results, &part, self->spec->to, self->spec->replaces);
+    }
+  return outputs->len == 0 || write_record (self, 0, outputs, (char *[]){ NULL }, error);
+}
+
+/**
+ * inf_array_result_export:
+ * @report: (inout) (nullable): is replaced if there was something to export
+ * @error: is not set for a problem with the destination
+ *
+ * Copies the committed outputs that are due to the array's destination.
+ */
+gboolean
+inf_array_result_export (InfArrayResult *self, InfExportReport **report, GError **error)
+{
+  g_autoptr (InfTree) outputs = list_changed (self);
+
+  return outputs->len == 0 || export_outputs (self, outputs, report, error);
+}
+
+/* Batches keep all files until one has a match, in case the output patterns are mistyped. */
+static void
+drop_unwanted (InfArrayResult *self)
+{
+  g_autoptr (InfTree) wanted = inf_record_list_new ();
+
+  for (guint i = 0; i < self->manifest->outputs->len; i++)
+    {
+      Output *output = self->manifest->outputs->pdata[i];
+      const char *name;
+
+      if (is_wanted (self, output) || output->merge.state == INF_OUTPUT_EXPORTED)
+        {
+          g_ptr_array_add (wanted, inf_record_ref (output));
+          continue;
+        }
+      inf_autofd int parent = inf_tree_open_parent (self->dir_fd, output->entry.path, 0, &name);
+      unlinkat (parent, name, 0);
+    }
+  share_list (&self->manifest->outputs, wanted);
+}
+
+/**
+ * inf_array_result_complete:
+ * @report: (inout) (nullable): is replaced by one for all batches, if the array has a destination
+ * @removed: a set that receives the inputs that batches removed
+ *
+ * Exports the remaining outputs, and prepares the manifest for inf_results_finish(). The object
+ * cannot be opened again.
+ */
+gboolean
+inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHashTable *removed,
+                           GString *notice, GError **error)
+{
+  g_autofree char *folder = inf_results_get_path (self->results, self->manifest->job_name);
+  g_autoptr (InfTree) rest = g_ptr_array_new ();
+  g_autoptr (InfTree) exported = g_ptr_array_new ();
+  GHashTableIter iter;
+  gpointer path;
+
+  if (self->manifest->has_match)
+    drop_unwanted (self);
+  for (guint i = 0; i < self->manifest->outputs->len; i++)
+    {
+      Output *output = self->manifest->outputs->pdata[i];
+
+      if (output->merge.state == INF_OUTPUT_EXPORTED)
+        g_ptr_array_add (exported, output);
+      else if (self->spec->to || !inf_object_is_known (&output->entry.object))
+        g_ptr_array_add (rest, output);
+    }
+  if (rest->len + exported->len > 0 && !export_outputs (self, rest, report, error))
+    return FALSE;
+  for (guint i = 0; *report && i < exported->len; i++)
+    {
+      const Output *output = exported->pdata[i];
+
+      if (output->merge.note != INF_EXPORT_NO_NOTE)
+        g_ptr_array_add ((*report)->paths[output->merge.note],
+                         g_strdup (inf_result_path_get_job_path (output->entry.path)));
+    }
+  for (g_hash_table_iter_init (&iter, self->removed); g_hash_table_iter_next (&iter, &path, NULL);)
+    g_hash_table_add (removed, g_strdup (path));
+  inf_result_notice_add_merged (notice, self->manifest, folder);
+  return TRUE;
+}
+
+/* Adds a file of the array's snapshot to the completed manifest, unless a batch has put it there.
+ */
+void
+inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input)
+{
+  g_autofree char *path = inf_result_path_for_array (input->path);
+
+  if (!find (self, path) && self->manifest->inputs->len < INF_FILE_LIST_MAX_FILES
+      && inf_result_path_is_free (&(InfResultManifest){ .outputs = self->manifest->inputs },
+                                  input->path))
+    inf_result_manifest_add_input (self->manifest, input);
+}

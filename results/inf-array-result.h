@@ -1,0 +1,25 @@
+#pragma once
+
+#include "results/inf-results.h"
+
+/* The result of a job array, which grows by one batch at a time. All functions block. After an
+ * error, free the object and start again with a new one. */
+typedef struct _InfArrayResult InfArrayResult;
+
+InfArrayResult *inf_array_result_new (InfResults *results);
+void inf_array_result_free (InfArrayResult *self);
+
+gboolean inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJobSpec *spec,
+                                GError **error);
+void inf_array_result_close (InfArrayResult *self);
+
+gboolean inf_array_result_has_batch (InfArrayResult *self, guint number);
+gboolean inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
+                               const InfTreeEntry *file, const InfTreeEntry *input, int fd,
+                               gboolean is_verified, GError **error);
+gboolean inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed,
+                                  GError **error);
+gboolean inf_array_result_export (InfArrayResult *self, InfExportReport **report, GError **error);
+gboolean inf_array_result_complete (InfArrayResult *self, InfExportReport **report,
+                                    GHashTable *removed, GString *notice, GError **error);
+void inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input);

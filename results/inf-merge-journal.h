@@ -1,0 +1,35 @@
+#pragma once
+
+#include "results/inf-result-manifest.h"
+
+/**
+ * InfMergeRecord:
+ * @batch: the number of the batch that was merged, or 0 after an export
+ * @outputs: (element-type InfResultManifestOutput): the new state of those that have changed
+ * @inputs: (element-type InfTreeEntry): the submitted versions of new outputs
+ * @missing: (element-type InfResultManifestMissing): the new entries
+ * @removed: the inputs that the batch removed
+ *
+ * An atomic change to the unfinished result of an array. The other fields are the manifest's.
+ */
+typedef struct
+{
+  guint batch;
+  GPtrArray *outputs;
+  GPtrArray *inputs;
+  GPtrArray *missing;
+  char **removed;
+  guint64 n_missing;
+  guint64 n_scratch;
+  guint64 n_harmless;
+  guint creating_attempt;
+  gboolean has_match;
+} InfMergeRecord;
+
+int inf_merge_journal_open (int dir_fd, GError **error);
+gboolean inf_merge_journal_read (int fd, guint64 *offset, InfMergeRecord **ret_record,
+                                 GError **error);
+gboolean inf_merge_journal_write (int fd, guint64 *offset, const InfMergeRecord *record,
+                                  GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMergeRecord, inf_record_unref)
