@@ -187,10 +187,10 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .spent = inf_job_get_spent_ucredits (job),
     .host_costs = costs,
     .worst_case = job->max_cost_ucredits,
-    .paid_until_unix
-    = job->state == INF_JOB_RUNNING && job->funded_us < inf_job_get_time_left_us (job)
-          ? job->steps[INF_JOB_RUNNING].began_unix_us + job->funded_us
-          : 0,
+    .paid_until_unix = job->state == INF_JOB_RUNNING && inf_job_uses_leases (job)
+                               && job->funded_us < inf_job_get_time_left_us (job)
+                           ? job->steps[INF_JOB_RUNNING].began_unix_us + job->funded_us
+                           : 0,
     .time_limit_us = spec->time_limit_us,
     .kept_us = job->kept_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job),

@@ -153,7 +153,10 @@ guint64
 inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint64 time_us)
 {
   /* Even without retries, a job that resumes repeats the work since its checkpoint. */
-  guint n_attempts = 1 + MAX (spec->retries, inf_job_spec_resumes (spec) ? 1u : 0u);
+  guint n_retries = MAX (spec->retries, inf_job_spec_resumes (spec) ? 1u : 0u);
+  /* An array repeats the tasks of lost hosts for as long as its maximum cost allows. */
+  guint n_attempts
+      = 1 + MAX (n_retries, inf_job_spec_is_array (spec) ? INF_JOB_SPEC_DEFAULT_RETRIES : 0u);
   guint64 time_s = scale ((guint64)time_us, 1, G_USEC_PER_SEC), total_s = time_s * n_attempts;
 
   if (inf_job_spec_can_add_software (spec))
@@ -194,8 +197,8 @@ inf_job_get_budget_ucredits (const InfJob *job)
 }
 
 /* Vouchers count whole milliseconds. */
-static guint64
-cost_on (const InfJobHost *host, gint64 time_us)
+guint64
+inf_job_host_get_cost_ucredits (const InfJobHost *host, gint64 time_us)
 {
   return scale (host->price_ucredits, scale ((guint64)time_us, 1, 1000), 1000);
 }
@@ -206,7 +209,7 @@ cost_on_all (const InfJob *job, gint64 time_us)
   guint64 sum = 0;
 
   for (guint i = 0; i < job->hosts->len; i++)
-    sum = add (sum, cost_on (job->hosts->pdata[i], time_us));
+    sum = add (sum, inf_job_host_get_cost_ucredits (job->hosts->pdata[i], time_us));
   return sum;
 }
 
@@ -236,7 +239,7 @@ inf_job_fund (InfJob *job, gint64 funded_us)
   for (guint i = 0; job->run.is_metered && i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
-      host->promised_ucredits = cost_on (host, job->funded_us);
+      host->promised_ucredits = inf_job_host_get_cost_ucredits (host, job->funded_us);
     }
 }
 
@@ -266,6 +269,9 @@ inf_job_find_top_up_us (const InfJob *job, guint64 available_ucredits)
   /* The cost of each host is rounded up. */
   Wide spare_ms = (Wide)(available_ucredits - job->hosts->len) * 1000 / rate_ucredits;
   gint64 affordable_us = funded_us + (gint64)MIN (spare_ms * 1000, (Wide)limit_us);
+  /* A batch keeps the share that its array gave it. */
+  if (inf_job_is_batch (job))
+    affordable_us = MIN (affordable_us, served_us + job->top_up_us + inf_job_grace_us (served_us));
   if (affordable_us >= limit_us)
     return limit_us;
   gint64 ahead_us

@@ -8,13 +8,15 @@
 gboolean
 inf_job_uses_leases (const InfJob *job)
 {
-  return job->state >= INF_JOB_STAGING && job->state <= INF_JOB_RUNNING;
+  return job->state >= INF_JOB_STAGING && job->state <= INF_JOB_RUNNING && !inf_job_is_array (job);
 }
 
 /* Returns whether the program is running and has not been told to stop, or will run again. */
 gboolean
 inf_job_can_extend (const InfJob *job)
 {
+  if (inf_job_spec_is_array (job->spec))
+    return FALSE;
   if (job->state <= INF_JOB_RUNNING)
     return job->state < INF_JOB_RUNNING || job->run.outcome == INF_JOB_OUTCOME_NONE;
   return job->state < INF_JOB_SAVING

@@ -136,7 +136,8 @@ check_job (gpointer record, GError **error)
   if ((job->in_state.phase == INF_JOB_PHASE_STOPPING && job->state != INF_JOB_COLLECTING)
       || (job->in_state.phase == INF_JOB_PHASE_FINDING_SOFTWARE && job->state != INF_JOB_SETTLING))
     return inf_field_reject (error, "'phase' does not match 'state'");
-  return job->n_software_retries == 0 || job->n_software_retries < job->attempt
+  return job->n_software_retries == 0 || job->n_batches > 0
+         || job->n_software_retries < job->attempt
          || inf_field_reject (error, "'software-retries' must be less than 'attempt'");
 }
 

@@ -37,12 +37,18 @@ void inf_job_transition_begin_round (InfJobTransition *transition);
 void inf_job_transition_queue (InfJobTransition *transition, InfError code, const InfCause *cause);
 void inf_job_transition_late_reply (InfJobTransition *transition, const InfJobEvent *event);
 
+/* Defined in inf-job-array.c. */
+gboolean inf_job_transition_in_array (InfJobTransition *transition, const InfJobEvent *event);
+
 /* Defined in inf-job-attempts.c. */
 gboolean inf_job_is_requeued (const InfJob *job);
 void inf_job_count_attempt (InfJob *job);
 
 /* Defined in inf-job-extension.c. */
 void inf_job_transition_extend (InfJobTransition *transition, guint64 limit_us);
+
+/* Defined in inf-job-cost.c. */
+guint64 inf_job_host_get_cost_ucredits (const InfJobHost *host, gint64 time_us);
 guint64 inf_job_get_attempt_cost_ucredits (const InfJob *job);
 void inf_job_fund (InfJob *job, gint64 funded_us);
 void inf_job_scale_quote (InfJob *job, guint64 old_limit_us);

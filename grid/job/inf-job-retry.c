@@ -41,7 +41,7 @@ const char *
 inf_job_check_retry (const InfJob *job)
 {
   if (inf_job_get_silent_host (job)
-      || (job->state == INF_JOB_QUEUED && inf_cause_is (job->cause, INF_CAUSE_ABOVE_MAX_COST)))
+      || (job->state <= INF_JOB_RUNNING && inf_cause_is (job->cause, INF_CAUSE_ABOVE_MAX_COST)))
     return NULL;
   if (!inf_job_is_finished (job))
     return "it is still active; cancel it first";

@@ -27,14 +27,19 @@ static const char tables[]
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
       /* `save_error` is why the result was not saved. */
       "  save_error TEXT, undelivered INTEGER NOT NULL,"
-      "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL);"
+      "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL,"
+      "  is_batch INTEGER NOT NULL);"
       /* Each kind of job listing has an index, so that no listing reads jobs that it does not
        * show. */
-      "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"
-      "CREATE INDEX jobs_by_end ON jobs (finished, submitted_unix_us);"
-      "CREATE INDEX jobs_by_state ON jobs (state, submitted_unix_us);"
-      "CREATE INDEX jobs_by_delivery ON jobs (undelivered, submitted_unix_us);"
+      "CREATE INDEX jobs_by_time ON jobs (is_batch, submitted_unix_us);"
+      "CREATE INDEX jobs_by_end ON jobs (is_batch, finished, submitted_unix_us);"
+      "CREATE INDEX jobs_by_state ON jobs (is_batch, state, submitted_unix_us);"
+      "CREATE INDEX jobs_by_delivery ON jobs (is_batch, undelivered, submitted_unix_us);"
       "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
+      "CREATE TABLE tasks (id INTEGER PRIMARY KEY, job TEXT NOT NULL, record BLOB NOT NULL);"
+      "CREATE INDEX tasks_by_job ON tasks (job);"
+      /* The array of each removed batch whose host may still send a bill. */
+      "CREATE TABLE unbilled (batch TEXT PRIMARY KEY NOT NULL, job TEXT NOT NULL);"
       "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);"
       /* Each row lists the output files from one host in one attempt. */
       "CREATE TABLE parts ("
@@ -48,6 +53,8 @@ static const InfDbSchema schema
 /* Deletes the rows that a crash may have left behind for jobs that no longer need them. */
 static const char delete_stale_parts[]
     = "DELETE FROM parts WHERE job NOT IN (SELECT id FROM jobs WHERE needs_parts);"
+      "DELETE FROM tasks WHERE job NOT IN (SELECT id FROM jobs);"
+      "DELETE FROM unbilled WHERE job NOT IN (SELECT id FROM jobs);"
       "DELETE FROM inputs WHERE job NOT IN (SELECT id FROM jobs WHERE needs_inputs);";
 
 /**
@@ -155,7 +162,8 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 
   return inf_db_execute (
              store->db, error,
-             "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13) "
+             "INSERT INTO jobs "
+             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14) "
              "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
              "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10, undelivered = ?11, "
              "needs_inputs = ?12, needs_parts = ?13",
@@ -165,7 +173,8 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
              INF_DB_INT (job->submitted_unix_us),
              INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
              INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered),
-             INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)))
+             INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)),
+             INF_DB_INT (inf_job_is_batch (job)))
          && (inf_job_needs_inputs (job) || delete_inputs (store, job, error))
          && (inf_job_needs_outputs (job) || delete_parts (store, job, error));
 }
@@ -286,8 +295,8 @@ find_slurm_id (InfJobStore *store, const char *text)
 {
   if (text[strspn (text, "0123456789")] != '\0')
     return NULL;
-  g_auto (InfDbQuery) query
-      = inf_db_query (store->db, NULL, "SELECT id FROM jobs ORDER BY submitted_unix_us DESC");
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, NULL, "SELECT id FROM jobs WHERE is_batch = 0 ORDER BY submitted_unix_us DESC");
   for (char *id; inf_db_next (&query, INF_DB_INTO (id)); g_free (id))
     {
       g_autofree char *slurm_id = inf_job_id_to_slurm (id);
@@ -303,7 +312,8 @@ find_slurm_id (InfJobStore *store, const char *text)
  * @text: a job's name or id, a prefix of either, or its SLURM_JOB_ID
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if the prefix is ambiguous
  *
- * Looks up a job. An exact match takes precedence over prefix matches.
+ * Looks up a job. An exact match takes precedence over prefix matches. A batch is found only by its
+ * full id.
  *
  * Returns: (transfer full) (nullable): the job
  */
@@ -324,8 +334,8 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
   g_auto (InfDbQuery) query
       = inf_db_query (store->db, error,
                       "SELECT " COLUMNS " FROM jobs "
-                      "WHERE substr (id, 1, length (?1)) = lower (?1) "
-                      "OR substr (name, 1, length (?1)) = ?1 "
+                      "WHERE id = ?1 OR is_batch = 0 AND (substr (id, 1, length (?1)) = lower (?1) "
+                      "OR substr (name, 1, length (?1)) = ?1) "
                       "ORDER BY (name = ?1 OR id = ?1) DESC, submitted_unix_us DESC LIMIT 5",
                       INF_DB_TEXT (text));
   g_autoptr (GPtrArray) jobs = read_jobs (&query);
@@ -358,7 +368,8 @@ count_jobs (InfJobStore *store, const char *where, const char *filter, guint *re
 /**
  * inf_job_store_select:
  * @filter: %INF_JOB_FILTER_ALL, %INF_JOB_FILTER_ACTIVE for unfinished jobs,
- *   %INF_JOB_FILTER_UNDELIVERED for jobs with outputs that the user lacks, or a state name
+ *   %INF_JOB_FILTER_UNDELIVERED for jobs with outputs that the user lacks, or a state name.
+ *   Only %INF_JOB_FILTER_BATCHES selects the batches of arrays
  * @offset: the number of rows to skip
  * @limit: the maximum number of rows
  * @ret_total: (out) (optional): the number of jobs that match @filter
@@ -370,10 +381,13 @@ InfJobRows *
 inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guint limit,
                       guint *ret_total, GError **error)
 {
-  const char *where = g_str_equal (filter, INF_JOB_FILTER_ALL)           ? ""
-                      : g_str_equal (filter, INF_JOB_FILTER_ACTIVE)      ? "WHERE finished = 0"
-                      : g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED) ? "WHERE undelivered = 1"
-                                                                         : "WHERE state = ?1";
+  const char *where = g_str_equal (filter, INF_JOB_FILTER_BATCHES) ? "WHERE is_batch = 1"
+                      : g_str_equal (filter, INF_JOB_FILTER_ALL)   ? "WHERE is_batch = 0"
+                      : g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
+                          ? "WHERE is_batch = 0 AND finished = 0"
+                      : g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED)
+                          ? "WHERE is_batch = 0 AND undelivered = 1"
+                          : "WHERE is_batch = 0 AND state = ?1";
   g_autofree char *sql
       = g_strconcat ("SELECT " COLUMNS " FROM jobs ", where,
                      " ORDER BY submitted_unix_us DESC, rowid DESC LIMIT ?2 OFFSET ?3", NULL);
@@ -394,12 +408,67 @@ inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guin
 gboolean
 inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
 {
-  if (!inf_job_is_finished (job))
+  if (!inf_job_is_finished (job) && !inf_job_is_batch (job))
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
                           job->name);
   return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
                          INF_DB_TEXT (job->id_text))
-         && delete_inputs (store, job, error) && delete_parts (store, job, error);
+         && delete_inputs (store, job, error) && delete_parts (store, job, error)
+         && inf_db_execute (store->db, error, "DELETE FROM tasks WHERE job = ?1",
+                            INF_DB_TEXT (job->id_text));
+}
+
+/* Removes @batch and moves its cost to @array, atomically. The error is as for inf_db_fail(). */
+gboolean
+inf_job_store_remove_batch (InfJobStore *store, InfJob *array, InfJob *batch, GError **error)
+{
+  gboolean is_unbilled = FALSE;
+
+  inf_job_add_batch_cost (array, batch);
+  for (guint i = 0; i < array->past_hosts->len; i++)
+    is_unbilled |= ((InfJobHost *)array->past_hosts->pdata[i])->round == batch->batch.number;
+
+  gboolean is_written
+      = inf_db_begin (store->db, error) && inf_job_store_put (store, array, error)
+        && inf_job_store_remove (store, batch, error)
+        && (!is_unbilled
+            || inf_db_execute (store->db, error, "INSERT INTO unbilled VALUES (?1, ?2)",
+                               INF_DB_TEXT (batch->id_text), INF_DB_TEXT (array->id_text)));
+  return inf_db_end (store->db, is_written, error);
+}
+
+/* Returns: (transfer full): the id of the job that records the cost of the leases of @job_id */
+char *
+inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, NULL, "SELECT job FROM unbilled WHERE batch = ?1", INF_DB_TEXT (job_id));
+  char *array_id;
+
+  return inf_db_next (&query, INF_DB_INTO (array_id)) ? array_id : g_strdup (job_id);
+}
+
+/* Adds a record to the journal of the array's tasks, which lasts as long as the array. */
+gboolean
+inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GBytes *record, GError **error)
+{
+  return inf_db_execute (store->db, error, "INSERT INTO tasks VALUES (NULL, ?1, ?2)",
+                         INF_DB_TEXT (array->id_text), INF_DB_BYTES (record));
+}
+
+/* Returns: (transfer full) (nullable) (element-type GBytes): that journal, oldest record first */
+GPtrArray *
+inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error)
+{
+  g_auto (InfDbQuery) query
+      = inf_db_query (store->db, error, "SELECT record FROM tasks WHERE job = ?1 ORDER BY id",
+                      INF_DB_TEXT (array->id_text));
+  g_autoptr (GPtrArray) records = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
+  GBytes *record;
+
+  while (inf_db_next (&query, INF_DB_INTO (record)))
+    g_ptr_array_add (records, record ?: g_bytes_new (NULL, 0));
+  return query.has_failed ? NULL : g_steal_pointer (&records);
 }
 
 /**

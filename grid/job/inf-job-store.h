@@ -92,6 +92,7 @@ gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GB
 GPtrArray *inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error);
 gboolean inf_job_store_remove_batch (InfJobStore *store, InfJob *array, InfJob *batch,
                                      GError **error);
+char *inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id);
 
 guint inf_job_rows_get_n (const InfJobRows *rows);
 InfJob *inf_job_rows_read (const InfJobRows *rows, guint index);

@@ -178,6 +178,8 @@ prune_past_hosts (InfJob *job)
 static void
 archive_hosts (InfJob *job)
 {
+  if (inf_job_is_array (job))
+    return;
   for (guint i = 0; i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];

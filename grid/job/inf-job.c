@@ -545,6 +545,8 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
 
+  if (inf_job_is_array (job) && inf_job_transition_in_array (transition, event))
+    return;
   /* Handle BLOCKED in every state, because even a finished job can be blocked while its final
    * state is not on disk yet. */
   if (event->type == INF_JOB_EVENT_BLOCKED)

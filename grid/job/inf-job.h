@@ -252,13 +252,16 @@ guint64 inf_job_get_price_ucredits (const InfJob *job);
 
 void inf_job_add_missing_bill (InfJob *job, const InfJobHost *host, guint64 reserved_ucredits);
 void inf_job_remove_missing_bill (InfJob *job, const InfJobHost *host);
-void inf_job_count_batches (InfJob *array, GPtrArray *batches);
-void inf_job_add_batch_cost (InfJob *array, const InfJob *batch);
 void inf_job_set_log_path (InfJob *job, const char *path);
 void inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us);
 void inf_job_set_checkpoint_warning (InfJob *job, const char *text);
 void inf_job_mark_log_truncated (InfJob *job);
 void inf_job_set_result (InfJob *job, gboolean has_lost_outputs, const char *notice);
+
+InfJob *inf_job_new_batch (const guint8 id[INF_JOB_ID_SIZE_BYTES], InfJob *array,
+                           const GArray *positions, gint64 limit_us, gint64 unix_us);
+void inf_job_count_batches (InfJob *array, GPtrArray *batches);
+void inf_job_add_batch_cost (InfJob *array, InfJob *batch);
 
 /* The stored form. It omits the spec, and the members that are not needed after a restart. */
 extern const InfRecordType inf_job_type;

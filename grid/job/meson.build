@@ -1,6 +1,7 @@
 grid_job_lib = static_library('inf-grid-job',
   'inf-executable.c',
   'inf-file-list.c',
+  'inf-job-array.c',
   'inf-job-attempts.c',
   'inf-job-ending.c',
   'inf-job-event.c',

@@ -507,7 +507,7 @@ void
 inf_job_driver_begin (InfJobDriver *self, InfJobEventType type)
 {
   if (type != INF_JOB_EVENT_RESTARTED || self->job->state == INF_JOB_SAVING
-      || are_hosts_known (self))
+      || (inf_job_is_batch (self->job) && self->job->hosts->len == 0) || are_hosts_known (self))
     begin_job (self, type);
   else
     self->restart_timer = g_timeout_add_seconds (RESTART_TIMEOUT_S, on_restart_timer, self);

@@ -6,6 +6,8 @@
 #include "common/inf-tree.h"
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-lease-protocol.h"
+#include "grid/submit/array/inf-array-log.h"
+#include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/plan/inf-dispatcher.h"
 #include "grid/submit/run/inf-job-log.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
@@ -28,7 +30,8 @@ struct _InfJobQueue
   InfJobResultStore result_store;
   InfDispatcher *dispatcher;
   gboolean is_closing; /* new jobs are refused */
-  GHashTable *runners; /* job id text → InfJobRunner, for the active jobs */
+  GHashTable *runners; /* job id text → InfJobRunner, for the active jobs and batches */
+  GHashTable *arrays;  /* job id text → InfArray, for those that are arrays */
   GPtrArray *waiters;  /* GTasks of pending cancel and stop calls */
   guint stop_timer;    /* limits the wait for active jobs at shutdown */
 };
@@ -39,6 +42,7 @@ enum
 {
   SIGNAL_JOB_CHANGED,
   SIGNAL_LOG_GREW,
+  SIGNAL_BATCH_ENDED,
   N_SIGNALS
 };
 
@@ -51,6 +55,7 @@ inf_job_queue_finalize (GObject *object)
 
   g_clear_handle_id (&self->stop_timer, g_source_remove);
   inf_dispatcher_free (self->dispatcher);
+  g_hash_table_unref (self->arrays);
   g_hash_table_unref (self->runners);
   g_ptr_array_unref (self->waiters);
   g_clear_pointer (&self->context, inf_job_context_unref);
@@ -67,12 +72,15 @@ inf_job_queue_class_init (InfJobQueueClass *klass)
                                               NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
   signals[SIGNAL_LOG_GREW] = g_signal_new ("log-grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                                            G_TYPE_NONE, 2, G_TYPE_POINTER, G_TYPE_UINT64);
+  signals[SIGNAL_BATCH_ENDED]
+      = g_signal_new ("batch-ended", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
 inf_job_queue_init (InfJobQueue *self)
 {
   self->runners = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_object_unref);
+  self->arrays = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_object_unref);
   self->waiters = g_ptr_array_new_with_free_func (g_object_unref);
 }
 
@@ -185,15 +193,28 @@ static void
 suspend_runner (InfJobQueue *self, InfJobRunner *runner)
 {
   inf_job_runner_suspend (runner);
+  g_hash_table_remove (self->arrays, runner->driver->job->id_text);
   g_hash_table_remove (self->runners, runner->driver->job->id_text);
+}
+
+/* Returns whether the job has no leases, and can go on after a restart. */
+static gboolean
+is_at_rest (InfJobDriver *driver)
+{
+  const InfJob *job = driver->job;
+
+  return inf_job_driver_is_waiting (driver)
+         || (inf_job_is_array (job) && job->state == INF_JOB_RUNNING)
+         || (inf_job_is_batch (job) && job->state >= INF_JOB_SAVING);
 }
 
 static void
 on_changed (InfJobDriver *driver, InfJobQueue *self)
 {
-  g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, inf_job_driver_sync_clock (driver));
+  if (!inf_job_is_batch (driver->job))
+    g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, inf_job_driver_sync_clock (driver));
   InfJobRunner *runner = g_hash_table_lookup (self->runners, driver->job->id_text);
-  if (!self->is_closing || !runner || !inf_job_driver_is_waiting (driver))
+  if (!self->is_closing || !runner || !is_at_rest (driver))
     return;
   suspend_runner (self, runner);
   complete_waiters (self);
@@ -216,6 +237,7 @@ on_end_saved (gboolean is_saved, gpointer user_data)
     self->result_store.release_inputs (self->result_store.writer, job);
   if (is_saved && !inf_job_needs_outputs (job))
     self->result_store.release_outputs (self->result_store.writer, job);
+  g_hash_table_remove (self->arrays, job->id_text);
   g_hash_table_remove (self->runners, job->id_text);
   g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, job);
   complete_waiters (self);
@@ -234,16 +256,62 @@ on_finished (InfJobDriver *driver, InfJobQueue *self)
 }
 
 static void
+add_runner (InfJobQueue *self, InfJobRunner *runner)
+{
+  const char *id = runner->driver->job->id_text;
+
+  g_hash_table_insert (self->runners, g_strdup (id), g_object_ref (runner));
+  g_signal_connect_object (runner->driver, "changed", G_CALLBACK (on_changed), self, 0);
+  inf_dispatcher_add (self->dispatcher, runner, g_hash_table_lookup (self->arrays, id));
+}
+
+static void
+on_batch_removed (InfArray *array, InfJobRunner *runner, InfJobQueue *self)
+{
+  g_hash_table_remove (self->runners, runner->driver->job->id_text);
+  g_signal_emit (self, signals[SIGNAL_BATCH_ENDED], 0);
+}
+
+static void
 start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
 {
-  InfJobRunner *runner = inf_job_runner_new (self->context, job, in, &self->result_store);
+  g_autoptr (InfJobRunner) runner
+      = inf_job_runner_new (self->context, job, in, &self->result_store);
 
-  g_hash_table_insert (self->runners, g_strdup (job->id_text), runner);
-  g_signal_connect_object (runner->driver, "changed", G_CALLBACK (on_changed), self, 0);
+  if (inf_job_is_array (job))
+    {
+      InfArray *array = inf_array_new (runner);
+
+      g_hash_table_insert (self->arrays, g_strdup (job->id_text), array);
+      g_signal_connect_object (array, "batch-added", G_CALLBACK (add_runner), self,
+                               G_CONNECT_SWAPPED);
+      g_signal_connect_object (array, "batch-removed", G_CALLBACK (on_batch_removed), self, 0);
+    }
+  add_runner (self, runner);
   g_signal_connect_object (runner->driver, "log-grew", G_CALLBACK (on_log_grew), self, 0);
   g_signal_connect_object (runner->driver, "finished", G_CALLBACK (on_finished), self, 0);
-  inf_dispatcher_add (self->dispatcher, runner);
   inf_job_driver_begin (runner->driver, type);
+}
+
+/* Starts the oldest first, to preserve the queue order. */
+static gboolean
+resume_jobs (InfJobQueue *self, const char *filter, GError **error)
+{
+  g_autoptr (InfJobRows) rows
+      = inf_job_store_select (self->context->job_store, filter, 0, MAX_RESUMED, NULL, error);
+
+  for (guint i = rows ? inf_job_rows_get_n (rows) : 0; i-- > 0;)
+    {
+      g_autoptr (InfJob) job = inf_job_rows_read (rows, i);
+
+      if (job && !inf_job_is_batch (job))
+        start_runner (self, job, NULL, INF_JOB_EVENT_RESTARTED);
+      else if (job && g_hash_table_contains (self->arrays, job->batch.array_id))
+        inf_array_resume_batch (g_hash_table_lookup (self->arrays, job->batch.array_id), job);
+      else if (job)
+        inf_job_store_remove (self->context->job_store, job, NULL);
+    }
+  return rows != NULL;
 }
 
 /**
@@ -262,18 +330,10 @@ inf_job_queue_resume (InfJobQueue *jobs)
   if (!inf_tree_remove (launch_dir, &error))
     g_warning ("%s", error->message);
   g_clear_error (&error);
-  g_autoptr (InfJobRows) unfinished = inf_job_store_select (
-      jobs->context->job_store, INF_JOB_FILTER_ACTIVE, 0, MAX_RESUMED, NULL, &error);
-  if (!unfinished)
+  if (!resume_jobs (jobs, INF_JOB_FILTER_ACTIVE, &error)
+      || !resume_jobs (jobs, INF_JOB_FILTER_BATCHES, &error))
     g_warning ("cannot read unfinished jobs: %s", error->message);
-  /* Start the oldest first, to preserve the queue order. */
-  for (guint i = unfinished ? inf_job_rows_get_n (unfinished) : 0; i-- > 0;)
-    {
-      g_autoptr (InfJob) job = inf_job_rows_read (unfinished, i);
-      if (job)
-        start_runner (jobs, job, NULL, INF_JOB_EVENT_RESTARTED);
-    }
-  return unfinished != NULL;
+  return error == NULL;
 }
 
 static GPtrArray *
@@ -357,6 +417,7 @@ typedef struct
   InfJobContext *context;
   InfStorePins *pins;
   GBytes *snapshot;
+  GBytes *task_values;
   GPtrArray *skipped;
   InfJob *job;
 } Submission;
@@ -372,6 +433,7 @@ submission_free (gpointer data)
   inf_job_context_unref (submission->context);
   inf_store_pins_free (submission->pins);
   g_clear_pointer (&submission->snapshot, g_bytes_unref);
+  g_clear_pointer (&submission->task_values, g_bytes_unref);
   g_clear_pointer (&submission->skipped, g_ptr_array_unref);
   g_clear_pointer (&submission->job, inf_record_unref);
   g_free (submission);
@@ -407,6 +469,7 @@ take_snapshot (Submission *submission, GError **error)
   spec->object = *(InfObject *)snapshot->programs->pdata[0];
   g_clear_pointer (&spec->software, g_variant_unref);
   spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;
+  submission->task_values = g_steal_pointer (&snapshot->task_values);
   submission->snapshot = inf_job_snapshot_encode (snapshot);
   return TRUE;
 }
@@ -458,6 +521,8 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   spec->has_max_cost = FALSE;
   spec->max_cost_ucredits = 0;
   if (!inf_job_store_put_inputs (store, job->id_text, submission->snapshot, error)
+      || (inf_job_is_array (job)
+          && !inf_task_table_create (store, job, submission->task_values, error))
       || !inf_job_store_put (store, job, error))
     return FALSE;
   self->result_store.hold_inputs (self->result_store.writer, job,
@@ -481,13 +546,24 @@ on_snapshot_taken (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_error (task, error);
 }
 
+/* Returns the maximum cost of the work that is left of @job, or of a new job if that is %NULL. */
+static guint64
+quote (InfJobQueue *self, const InfJobSpec *spec, const InfJob *job)
+{
+  gint64 time_us = job ? inf_job_get_time_left_us (job) : (gint64)spec->time_limit_us;
+
+  if (inf_job_spec_is_array (spec))
+    time_us = inf_array_get_task_lease_us (spec) * (spec->n_tasks - (job ? job->array.n_done : 0));
+  return inf_job_planner_quote (self->context, spec, time_us);
+}
+
 /* Returns: (transfer full): the hosts that a job with @spec would get; see inf_dispatcher_plan() */
 InfPlan *
 inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec)
 {
   InfPlan *plan = inf_dispatcher_plan (jobs->dispatcher, spec);
 
-  plan->quote_ucredits = inf_job_planner_quote (jobs->context, spec, (gint64)spec->time_limit_us);
+  plan->quote_ucredits = quote (jobs, spec, NULL);
   return plan;
 }
 
@@ -527,8 +603,7 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
       return;
     }
   if (!spec->has_max_cost)
-    spec->max_cost_ucredits
-        = inf_job_planner_quote (jobs->context, spec, (gint64)spec->time_limit_us);
+    spec->max_cost_ucredits = quote (jobs, spec, NULL);
   g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_snapshot_taken, g_steal_pointer (&task));
   g_task_set_task_data (thread, submission, NULL);
   g_task_run_in_thread (thread, take_snapshot_in_thread);
@@ -634,7 +709,7 @@ inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job)
 
 /**
  * inf_job_queue_find_runner:
- * @error: #INF_ERROR_INVALID if the job has finished
+ * @error: #INF_ERROR_INVALID if the job has finished or is an array
  *
  * Returns: (transfer none) (nullable): the job's runner
  */
@@ -648,6 +723,13 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "job %s has finished; run 'infinity results %s' to list its output files",
                    job->name, job->name);
+      return NULL;
+    }
+  if (inf_job_is_array (job))
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "this is not possible for the array %s; see 'infinity job tasks %s'",
+                     job->name, job->name);
       return NULL;
     }
   return runner;
@@ -678,7 +760,14 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
 guint
 inf_job_queue_count_active (InfJobQueue *jobs)
 {
-  return g_hash_table_size (jobs->runners);
+  GHashTableIter iter;
+  InfJobRunner *runner;
+  guint n_jobs = 0;
+
+  g_hash_table_iter_init (&iter, jobs->runners);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
+    n_jobs += !inf_job_is_batch (runner->driver->job);
+  return n_jobs;
 }
 
 /**
@@ -695,7 +784,7 @@ inf_job_queue_is_idle (InfJobQueue *jobs)
 
   g_hash_table_iter_init (&iter, jobs->runners);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
-    if (!inf_job_driver_is_waiting (runner->driver))
+    if (!is_at_rest (runner->driver))
       return FALSE;
   return TRUE;
 }
@@ -748,8 +837,7 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
   else
     start_runner (jobs, job, NULL, INF_JOB_EVENT_RETRY_REQUESTED);
   /* The event decides how much time is left. The job is planned later, from the main loop. */
-  inf_job_renew_quote (
-      job, inf_job_planner_quote (jobs->context, job->spec, inf_job_get_time_left_us (job)));
+  inf_job_renew_quote (job, quote (jobs, job->spec, job));
   return inf_job_store_put (jobs->context->job_store, job, error);
 }
 
@@ -817,7 +905,7 @@ inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCall
     {
       InfJobRunner *runner = runners->pdata[i];
 
-      if (inf_job_driver_is_waiting (runner->driver) || can_be_left (jobs, runner->driver->job))
+      if (is_at_rest (runner->driver) || can_be_left (jobs, runner->driver->job))
         suspend_runner (jobs, runner);
       else
         inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_STOPPING,
@@ -828,24 +916,77 @@ inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCall
   complete_waiters (jobs);
 }
 
+/* The tasks of an array as the user sees them. */
+typedef struct
+{
+  InfArray *array; /* NULL if the job has finished */
+  InfTaskTable *table;
+  const InfTaskRow **rows;
+} Tasks;
+
+static gboolean
+open_tasks (InfJobQueue *self, InfJob *job, Tasks *tasks, GError **error)
+{
+  InfArray *array = g_hash_table_lookup (self->arrays, job->id_text);
+
+  tasks->array = array && inf_array_get_table (array) ? array : NULL;
+  tasks->table = tasks->array ? inf_array_get_table (array)
+                              : inf_task_table_load (self->context->job_store, job, error);
+  if (tasks->table)
+    tasks->rows = inf_task_table_list_rows (tasks->table);
+  if (tasks->array)
+    inf_array_show_reports (array, tasks->rows);
+  return tasks->table != NULL;
+}
+
+static void
+tasks_clear (Tasks *tasks)
+{
+  if (tasks->table && !tasks->array)
+    inf_task_table_free (tasks->table);
+  g_free (tasks->rows);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Tasks, tasks_clear)
+
+/* See inf_task_table_describe(). This function and the next two also fail like
+ * inf_task_table_load(). */
 GPtrArray *
 inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state, guint offset,
                           guint limit, guint *ret_total, GError **error)
 {
-  inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
-  return NULL;
+  g_auto (Tasks) tasks = { 0 };
+
+  return open_tasks (jobs, job, &tasks, error)
+             ? inf_task_table_describe (tasks.table, tasks.rows, state, offset, limit, ret_total)
+             : NULL;
 }
 
+/* See inf_array_log_read_task(). */
 GBytes *
 inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index, guint64 offset,
                              GError **error)
 {
-  inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
-  return NULL;
+  g_auto (Tasks) tasks = { 0 };
+  guint position;
+
+  if (!open_tasks (jobs, job, &tasks, error)
+      || !inf_task_table_find (tasks.table, index, &position, error))
+    return NULL;
+  const InfTaskRow *row = tasks.rows[position];
+  return inf_array_log_read_task (
+      job, row, tasks.array ? inf_array_find_log (tasks.array, row) : NULL, offset, error);
 }
 
+/* See inf_array_cancel_tasks(). */
 gboolean
 inf_job_queue_cancel_tasks (InfJobQueue *jobs, InfJob *job, const char *indices, GError **error)
 {
-  return inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
+  g_auto (Tasks) tasks = { 0 };
+
+  if (!open_tasks (jobs, job, &tasks, error))
+    return FALSE;
+  return tasks.array && job->state <= INF_JOB_RUNNING
+             ? inf_array_cancel_tasks (tasks.array, indices, error)
+             : inf_error_set (error, INF_ERROR_INVALID, "job %s has finished", job->name);
 }

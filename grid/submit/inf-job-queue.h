@@ -16,6 +16,7 @@ G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
  * Signals:
  * `job-changed` (InfJob *job): a job was added, or something other than its log changed
  * `log-grew` (InfJob *job, guint64 size_bytes)
+ * `batch-ended`: a batch of an array is gone. The other signals are not emitted for batches
  */
 
 InfJobQueue *inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store);

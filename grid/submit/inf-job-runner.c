@@ -211,6 +211,8 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       search_software (g_object_ref (self));
       break;
     case INF_JOB_ACTION_SAVE:
+      if (inf_job_is_batch (driver->job))
+        break; /* its array delivers it */
       self->result_store.save (self->result_store.writer, driver->job,
                                g_task_new (self, NULL, on_saved, NULL));
       break;

@@ -31,9 +31,9 @@ struct _InfJobRunner
   InfJobExtender *extender;
   guint n_upgrades;     /* searches for upgraded packages since the last launch */
   guint logged_attempt; /* the last one whose failure is in the log */
+  InfJobResultStore result_store;
 
   /*< private >*/
-  InfJobResultStore result_store;
   InfCopyWatch *search; /* exists while this node searches for missing software */
 };
 

@@ -146,8 +146,9 @@ static InfJob *
 get_job (InfSettlementSender *self, const InfLeaseTerms *terms)
 {
   g_autofree char *id = inf_base32_encode (terms->job_id, sizeof terms->job_id);
+  g_autofree char *payer_id = inf_job_store_dup_payer_id (self->context->job_store, id);
 
-  return self->jobs ? inf_job_queue_get (self->jobs, id, NULL) : NULL;
+  return self->jobs ? inf_job_queue_get (self->jobs, payer_id, NULL) : NULL;
 }
 
 static gboolean
@@ -173,7 +174,8 @@ record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guin
   else
     inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
   inf_job_store_put (self->context->job_store, job, NULL);
-  g_signal_emit_by_name (self->jobs, "job-changed", job);
+  if (!inf_job_is_batch (job))
+    g_signal_emit_by_name (self->jobs, "job-changed", job);
 }
 
 /* Pays the last cost that the host reported, and refunds the rest. If the host ever returns, its
@@ -401,6 +403,8 @@ inf_settlement_sender_new (InfJobContext *context, InfJobQueue *jobs)
   g_signal_connect_object (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), self, 0);
   g_signal_connect_object (context->links, "link-up", G_CALLBACK (on_link_up), self, 0);
   g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self, 0);
+  g_signal_connect_object (jobs, "batch-ended", G_CALLBACK (deliver_later), self,
+                           G_CONNECT_SWAPPED);
   return self;
 }
 

@@ -32,6 +32,7 @@ typedef struct
 {
   InfDispatcher *dispatcher;
   InfJobRunner *runner;
+  InfArray *array; /* or NULL */
   InfJob *job;
   InfScheduleJob scheduled;
   guint64 ticket; /* number on hosts' waitlists; 0 until needed */
@@ -108,6 +109,7 @@ entry_free (gpointer data)
   g_signal_handlers_disconnect_by_data (entry->runner->driver, entry);
   g_clear_pointer (&entry->scheduled.refusers, g_hash_table_unref);
   g_object_unref (entry->runner);
+  g_clear_object (&entry->array);
 }
 
 static void
@@ -116,7 +118,7 @@ note_duration (InfDispatcher *self, InfJob *job)
   const InfJobStep *step = &job->steps[INF_JOB_RUNNING];
   gint64 ran_us = step->ended_unix_us - step->began_unix_us;
 
-  if (job->state == INF_JOB_DONE && ran_us > 0)
+  if (job->state == INF_JOB_DONE && ran_us > 0 && !inf_job_is_array (job))
     g_hash_table_replace (self->durations, g_strdup (job->spec->program),
                           g_memdup2 (&ran_us, sizeof ran_us));
 }
@@ -210,7 +212,9 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
       InfJobSpec *spec = entry->job->spec;
       InfJobState state = entry->job->state;
       GPtrArray *hosts = entry->job->hosts;
-      gint64 left_us = state > INF_JOB_RUNNING ? 0 : expect_duration_us (self, spec);
+      gint64 left_us = state > INF_JOB_RUNNING || inf_job_is_batch (entry->job)
+                           ? 0
+                           : expect_duration_us (self, spec);
 
       left_us = MIN (left_us, inf_job_get_time_left_us (entry->job));
       if (state == INF_JOB_RUNNING)
@@ -367,6 +371,40 @@ replace_silent_host (InfDispatcher *self, const InfJobPlanner *planner, InfSched
                            &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
 }
 
+/* Returns whether @entry is an ordinary job that must be placed. */
+static gboolean
+wants_hosts (const Entry *entry)
+{
+  return !inf_job_spec_is_array (entry->job->spec)
+         && inf_job_driver_wants_hosts (entry->runner->driver);
+}
+
+static gboolean
+can_defer (const Entry *entry)
+{
+  return entry->job->state == INF_JOB_PLANNING
+         && inf_job_driver_get_time_in_state_us (entry->runner->driver) < OFFER_TIMEOUT_US;
+}
+
+/* Arrays get the slots that no other job needs. After each batch, they go to the end of the hosts'
+ * waitlists. */
+static void
+place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule)
+{
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+
+      if (!entry->array || !inf_array_wants_hosts (entry->array))
+        continue;
+      entry->scheduled.request = inf_job_planner_make_request (planner, entry->job->spec);
+      entry->scheduled.can_defer = can_defer (entry);
+      if (inf_array_place (entry->array, schedule, &entry->scheduled))
+        entry->ticket = 0;
+      schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
+    }
+}
+
 static void
 place_jobs (InfDispatcher *self)
 {
@@ -378,12 +416,10 @@ place_jobs (InfDispatcher *self)
     {
       Entry *entry = self->entries->pdata[i];
 
-      if (!inf_job_driver_wants_hosts (entry->runner->driver))
+      if (!wants_hosts (entry))
         continue;
       track_refusers (self, entry);
-      entry->scheduled.can_defer
-          = entry->job->state == INF_JOB_PLANNING
-            && inf_job_driver_get_time_in_state_us (entry->runner->driver) < OFFER_TIMEOUT_US;
+      entry->scheduled.can_defer = can_defer (entry);
       g_autoptr (InfPlan) plan
           = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
       if (plan && inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS))
@@ -393,6 +429,7 @@ place_jobs (InfDispatcher *self)
       else
         schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
     }
+  place_arrays (self, &planner, schedule);
   update_waitlists (self, &planner, schedule);
   for (guint i = 0; i < self->entries->len; i++)
     if (is_silence_overdue (self->entries->pdata[i]))
@@ -411,9 +448,10 @@ on_pass_due (gpointer user_data)
     {
       Entry *entry = self->entries->pdata[i];
 
-      is_needed = is_needed || inf_job_driver_wants_hosts (entry->runner->driver)
+      is_needed = is_needed || wants_hosts (entry)
+                  || (entry->array && inf_array_wants_hosts (entry->array))
                   || is_silence_overdue (entry);
-      if (!inf_job_is_finished (entry->job))
+      if (!inf_job_is_finished (entry->job) && !entry->runner->driver->is_suspended)
         continue;
       note_duration (self, entry->job);
       g_ptr_array_remove_index (self->entries, i);
@@ -442,35 +480,13 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfDispatcher *self)
   g_array_append_val (self->unreachable_pairs, pair);
 }
 
-/* In a grid of two nodes, no third one can show which of them is offline. */
-static gboolean
-is_online (InfDispatcher *self, const InfJobHost *silent)
-{
-  InfGossip *gossip = self->context->gossip;
-  g_autoptr (GPtrArray) peers = inf_gossip_list (gossip);
-
-  for (guint i = 0; i < peers->len; i++)
-    {
-      const InfPeerInfo *peer = peers->pdata[i];
-
-      if (!peer->is_self && peer->state <= INF_PEER_SUSPECT
-          && !inf_peer_id_equal (&peer->id, &silent->peer_id))
-        return TRUE;
-    }
-  g_autoptr (GPtrArray) members = inf_membership_list (inf_gossip_get_membership (gossip));
-  guint n_members = 0;
-  for (guint i = 0; i < members->len; i++)
-    n_members += !((const InfMember *)members->pdata[i])->is_removed;
-  return n_members <= 2;
-}
-
 static void
 track_silence (Entry *entry)
 {
   InfDispatcher *self = entry->dispatcher;
   const InfJobHost *silent = inf_job_get_silent_host (entry->job);
 
-  if (!silent || !is_online (self, silent))
+  if (!silent || !inf_job_planner_is_online (self->context, &silent->peer_id))
     entry->silent_since_us = 0;
   else if (entry->silent_since_us == 0)
     entry->silent_since_us = g_get_monotonic_time ();
@@ -481,16 +497,18 @@ track_silence (Entry *entry)
 /**
  * inf_dispatcher_add:
  * @runner: the job's runner, which must not have been started
+ * @array: (nullable): starts the batches, if the job is an array
  *
  * Adds a job at the end of the queue. The dispatcher holds a reference until the job finishes.
  */
 void
-inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
+inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *array)
 {
   Entry *entry = g_new0 (Entry, 1);
 
   entry->dispatcher = dispatcher;
   entry->runner = g_object_ref (runner);
+  entry->array = array ? g_object_ref (array) : NULL;
   entry->job = runner->driver->job;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
@@ -512,7 +530,7 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec)
     {
       Entry *entry = self->entries->pdata[i];
 
-      if (inf_job_driver_wants_hosts (entry->runner->driver))
+      if (wants_hosts (entry))
         inf_plan_unref (place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec));
     }
   return place_job (self, &planner, schedule, &job, spec);

@@ -1,12 +1,12 @@
 #pragma once
 
-#include "grid/submit/inf-job-runner.h"
+#include "grid/submit/array/inf-array.h"
 
 typedef struct _InfDispatcher InfDispatcher;
 
 InfDispatcher *inf_dispatcher_new (InfJobContext *context);
 void inf_dispatcher_free (InfDispatcher *dispatcher);
 
-void inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner);
+void inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *array);
 InfPlan *inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec);
 void inf_dispatcher_peers_changed (InfDispatcher *dispatcher);

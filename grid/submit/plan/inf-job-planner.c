@@ -187,7 +187,8 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .internet = spec->internet,
     .credits_forecast = planner->credits_forecast,
     .shares_folder = !spec->separate_folders,
-    .is_prepaid = !spec->is_attached,
+    /* An array loses little if this node is switched off, so it uses its slots too. */
+    .is_prepaid = !spec->is_attached && !inf_job_spec_is_array (spec),
     .launch_blocked_reason = launch_blocked_reason (planner, spec),
   };
 }
@@ -266,7 +267,8 @@ inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec, gin
       node->lacks_address = FALSE;
       /* A submitted job prefers any node that joins to this one. */
       node->is_hosting
-          = !node->is_self || spec->hosts[0] || (node->is_hosting && spec->is_attached);
+          = !node->is_self || spec->hosts[0]
+            || (node->is_hosting && spec->is_attached && !inf_job_spec_is_array (spec));
       node->slots_total = node->slots_total ?: ((InfPeerInfo *)planner.peers->pdata[i])->cores;
       node->slots_free = node->slots_total;
     }
@@ -340,4 +342,27 @@ inf_job_planner_endpoint (const InfJobContext *context, const InfPeerId *peer_id
   if (ret_key)
     *ret_key = info->public_key;
   return inf_endpoint_new (peer_id, (const char *const *)info->addresses);
+}
+
+/* Returns whether the host @silent is offline, rather than this node. In a grid of two nodes, no
+ * third one can show which of them is offline. */
+gboolean
+inf_job_planner_is_online (const InfJobContext *context, const InfPeerId *silent)
+{
+  InfGossip *gossip = context->gossip;
+  g_autoptr (GPtrArray) peers = inf_gossip_list (gossip);
+
+  for (guint i = 0; i < peers->len; i++)
+    {
+      const InfPeerInfo *peer = peers->pdata[i];
+
+      if (!peer->is_self && peer->state <= INF_PEER_SUSPECT
+          && !inf_peer_id_equal (&peer->id, silent))
+        return TRUE;
+    }
+  g_autoptr (GPtrArray) members = inf_membership_list (inf_gossip_get_membership (gossip));
+  guint n_members = 0;
+  for (guint i = 0; i < members->len; i++)
+    n_members += !((const InfMember *)members->pdata[i])->is_removed;
+  return n_members <= 2;
 }

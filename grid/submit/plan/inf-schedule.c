@@ -218,8 +218,12 @@ view_host (const Host *host, const InfScheduleJob *job, Slots which, gint64 time
     {
       Booking reserved = g_array_index (host->reservations, Booking, i);
 
-      if (reserved.time_us < job->expected_us)
-        view.slots_free = MIN (view.slots_free, count_free_slots (host, job, reserved));
+      if (reserved.time_us >= job->expected_us)
+        continue;
+      /* An array's leases never all end at once, so it must leave the slots that are free now. */
+      if (job->is_array)
+        reserved.time_us = 0;
+      view.slots_free = MIN (view.slots_free, count_free_slots (host, job, reserved));
     }
   int refusal = job->refusers ? GPOINTER_TO_INT (g_hash_table_lookup (job->refusers, &view.id)) : 0;
   view.has_declined = refusal == INF_ERROR_DECLINED;

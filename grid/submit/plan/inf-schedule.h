@@ -10,6 +10,7 @@ typedef struct _InfSchedule InfSchedule;
  * @expected_us: the estimated running time
  * @waits_for_hosts: whether the job stays queued even if it could not run on an idle grid
  * @can_defer: whether the decision may be put off until hosts have made their offers
+ * @is_array: whether the job takes each slot again as soon as it has freed it
  * @refusers: (nullable) (element-type InfPeerId InfError): the hosts that recently refused the job
  *   and are avoided for now, with %INF_ERROR_BUSY, %INF_ERROR_DECLINED or %INF_ERROR_REFUSED
  */
@@ -19,6 +20,7 @@ typedef struct
   gint64 expected_us;
   gboolean waits_for_hosts;
   gboolean can_defer;
+  gboolean is_array;
   GHashTable *refusers;
   gpointer user_data;
 } InfScheduleJob;

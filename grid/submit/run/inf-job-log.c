@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "views/inf-report-filter.h"
 #include "common/inf-sanitize.h"
+#include "common/inf-tree.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -345,6 +346,13 @@ inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
     }
 }
 
+/* Searches a chunk of standard error for the reason of a failure, without recording it. */
+void
+inf_job_log_scan_errors (InfJobLog *log, GBytes *data)
+{
+  parse (log, g_bytes_get_data (data, NULL), g_bytes_get_size (data), TRUE);
+}
+
 /* Returns: whether output was discarded, because of the size limit or a write error */
 gboolean
 inf_job_log_is_truncated (const InfJobLog *log)
@@ -402,7 +410,9 @@ void
 inf_job_log_remove (const char *path)
 {
   g_autofree char *turns = g_strconcat (path, TURNS_SUFFIX, NULL);
+  g_autofree char *batches = g_strconcat (path, INF_JOB_LOG_BATCHES_SUFFIX, NULL);
 
   unlink (path);
   unlink (turns);
+  inf_tree_remove (batches, NULL);
 }

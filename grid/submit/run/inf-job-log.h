@@ -6,6 +6,9 @@
 
 #include <gio/gunixfdlist.h>
 
+/* Names the folder beside an array's log that has the logs of its batches. */
+#define INF_JOB_LOG_BATCHES_SUFFIX ".batches"
+
 typedef struct _InfJobLog InfJobLog;
 
 InfJobLog *inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data,
@@ -14,6 +17,7 @@ void inf_job_log_end_output (InfJobLog *log);
 void inf_job_log_close (InfJobLog *log);
 
 void inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error);
+void inf_job_log_scan_errors (InfJobLog *log, GBytes *data);
 gboolean inf_job_log_is_truncated (const InfJobLog *log);
 guint64 inf_job_log_get_size_bytes (const InfJobLog *log);
 InfEpilogue *inf_job_log_get_epilogue (InfJobLog *log);

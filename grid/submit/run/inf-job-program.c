@@ -4,6 +4,7 @@
 #include "grid/mpi/inf-mpiexec-output.h"
 #include "grid/mpi/inf-step-protocol.h"
 #include "grid/net/inf-job-net.h"
+#include "grid/submit/array/inf-batch-report.h"
 #include "grid/submit/run/inf-job-launcher.h"
 #include "grid/submit/stage/inf-software-repair.h"
 
@@ -137,7 +138,7 @@ on_line (const InfProgressLine *line, gpointer user_data)
 void
 inf_job_program_announce (InfJobProgram *self, const char *message)
 {
-  if (!self->log)
+  if (!self->log || inf_job_is_batch (self->job))
     return;
   guint64 before_bytes = inf_job_log_get_size_bytes (self->log);
   inf_job_log_announce (self->log, message);
@@ -218,7 +219,10 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
     loss = rule - text;
   g_autoptr (GBytes) shown = loss < 0 ? g_bytes_ref (data) : g_bytes_new (text, (gsize)loss);
   self->has_lost_daemon |= loss >= 0;
-  if (self->log && loss != 0)
+  /* The log of a batch has only the records of its task runner. */
+  if (self->log && loss != 0 && is_error && inf_job_is_batch (self->job))
+    inf_job_log_scan_errors (self->log, shown);
+  else if (self->log && loss != 0)
     inf_job_log_add (self->log, shown, is_error);
   if (self->log && loss >= 0 && !self->is_stopping)
     inf_job_log_get_epilogue (self->log)->has_lost_daemon = TRUE;
@@ -283,6 +287,18 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
              : NULL;
 }
 
+/* A batch exits with status 0 even if its tasks have failed. */
+static char **
+list_missing (InfJobProgram *self, int wait_status)
+{
+  const InfMissingReports *missing = inf_job_log_get_missing (self->log);
+  g_auto (InfBatchReport) tasks = { 0 };
+
+  if (inf_job_is_batch (self->job) && missing->n_items > 0)
+    inf_batch_report_update (&tasks, &self->job->batch, self->job->log_path);
+  return inf_missing_reports_list (missing, wait_status == 0 && tasks.n_failed == 0);
+}
+
 static void
 report_exit (InfJobProgram *self, guint round, int wait_status)
 {
@@ -290,9 +306,7 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
   g_autofree char *text = inf_epilogue_explain (epilogue, WEXITSTATUS (wait_status),
                                                 find_failed_host (self->job, epilogue));
-  g_auto (GStrv) missing
-      = self->log ? inf_missing_reports_list (inf_job_log_get_missing (self->log), wait_status == 0)
-                  : NULL;
+  g_auto (GStrv) missing = self->log ? list_missing (self, wait_status) : NULL;
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PROGRAM_EXITED,
     .round = round,

@@ -1,0 +1,185 @@
+#include "grid/submit/array/inf-array-inputs.h"
+
+#include <string.h>
+
+/* Staging a file costs about as much as staging this many more bytes. */
+#define FILE_OVERHEAD_BYTES (32 * 1024)
+
+struct _InfArrayInputs
+{
+  InfJobContext *context;
+  const InfJobResultStore *result_store;
+  InfJob *array;
+  InfJobSnapshot *snapshot;
+  GPtrArray *shared;   /* entries of the snapshot */
+  GHashTable *by_task; /* position → GPtrArray of entries */
+};
+
+/* Returns: 1 + the position of the task that has @path or one of its parents, or 0 */
+static guint
+find_owner (GHashTable *owners, const char *path)
+{
+  g_autofree char *prefix = g_strdup (path);
+  gpointer owner;
+  char *slash;
+
+  while (!(owner = g_hash_table_lookup (owners, prefix)) && (slash = strrchr (prefix, '/')))
+    *slash = '\0';
+  return GPOINTER_TO_UINT (owner);
+}
+
+static void
+divide (InfArrayInputs *self)
+{
+  g_autoptr (GHashTable) owners = g_hash_table_new (g_str_hash, g_str_equal);
+  InfTree *files = self->snapshot->files->files;
+  char **paths = self->snapshot->task_paths;
+
+  g_ptr_array_set_size (self->shared, 0);
+  g_hash_table_remove_all (self->by_task);
+  for (guint i = 0; paths[i]; i++)
+    if (*paths[i])
+      g_hash_table_insert (owners, paths[i],
+                           GUINT_TO_POINTER (g_hash_table_contains (owners, paths[i]) ? 0 : i + 1));
+  for (guint i = 0; i < files->len; i++)
+    {
+      guint owner = find_owner (owners, inf_tree_get (files, i)->path);
+      GPtrArray *list = owner ? g_hash_table_lookup (self->by_task, GUINT_TO_POINTER (owner - 1))
+                              : self->shared;
+
+      if (!list)
+        g_hash_table_insert (self->by_task, GUINT_TO_POINTER (owner - 1),
+                             list = g_ptr_array_new ());
+      g_ptr_array_add (list, files->pdata[i]);
+    }
+}
+
+static InfJobSnapshot *
+load_snapshot (InfJobContext *context, const InfJob *job, GError **error)
+{
+  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (context->job_store, job->id_text, error);
+
+  return bytes ? inf_job_snapshot_decode (bytes, error) : NULL;
+}
+
+/* The arguments must outlive the result. In this file, errors are those of the job store and of
+ * inf_job_snapshot_decode(). */
+InfArrayInputs *
+inf_array_inputs_load (InfJobContext *context, const InfJobResultStore *result_store, InfJob *array,
+                       GError **error)
+{
+  InfJobSnapshot *snapshot = load_snapshot (context, array, error);
+
+  if (!snapshot)
+    return NULL;
+  InfArrayInputs *self = g_new (InfArrayInputs, 1);
+  *self = (InfArrayInputs){ context,
+                            result_store,
+                            array,
+                            snapshot,
+                            g_ptr_array_new (),
+                            g_hash_table_new_full (NULL, NULL, NULL,
+                                                   (GDestroyNotify)g_ptr_array_unref) };
+  divide (self);
+  return self;
+}
+
+void
+inf_array_inputs_free (InfArrayInputs *self)
+{
+  g_hash_table_unref (self->by_task);
+  g_ptr_array_unref (self->shared);
+  inf_record_unref (self->snapshot);
+  g_free (self);
+}
+
+static guint64
+count_bytes (const InfTree *files)
+{
+  return files ? inf_tree_count_bytes (files) + (guint64)files->len * FILE_OVERHEAD_BYTES : 0;
+}
+
+/* Returns the size of the files that only one task needs, plus an overhead for each. */
+guint64
+inf_array_inputs_count_bytes (const InfArrayInputs *self, guint position)
+{
+  return count_bytes (g_hash_table_lookup (self->by_task, GUINT_TO_POINTER (position)));
+}
+
+static gboolean
+save_snapshot (InfArrayInputs *self, InfJob *job, const InfJobSnapshot *snapshot, GError **error)
+{
+  g_autoptr (GBytes) bytes = inf_job_snapshot_encode (snapshot);
+
+  if (!inf_job_store_put_inputs (self->context->job_store, job->id_text, bytes, error))
+    return FALSE;
+  InfStorePins *pins = inf_store_pins_new (self->context->store);
+  inf_job_snapshot_pin (snapshot, pins);
+  self->result_store->hold_inputs (self->result_store->writer, job, pins);
+  return TRUE;
+}
+
+static void
+add_files (InfArrayInputs *self, InfFileList *list, const InfTree *files)
+{
+  for (guint i = 0; files && i < files->len; i++)
+    inf_file_list_copy_parent_times (list, self->snapshot->files,
+                                     inf_tree_add (list->files, files->pdata[i])->path);
+}
+
+/* Saves the snapshot of @batch, which runs the tasks at @positions (of guint32). */
+gboolean
+inf_array_inputs_give (InfArrayInputs *self, InfJob *batch, const GArray *positions, GError **error)
+{
+  g_autoptr (InfFileList) files = inf_file_list_new ();
+  InfJobSnapshot part = *self->snapshot;
+
+  add_files (self, files, self->shared);
+  for (guint i = 0; i < positions->len; i++)
+    add_files (self, files,
+               g_hash_table_lookup (self->by_task,
+                                    GUINT_TO_POINTER (g_array_index (positions, guint32, i))));
+  part.files = files;
+  part.task_values = NULL;
+  part.task_paths = (char *[]){ NULL };
+  return save_snapshot (self, batch, &part, error);
+}
+
+/* Makes the outputs of @batch inputs of later batches, and adds their size to @total_bytes. */
+gboolean
+inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch, guint64 *total_bytes,
+                              GError **error)
+{
+  g_autoptr (GPtrArray) parts
+      = inf_job_store_list_parts (self->context->job_store, batch->id_text, error);
+
+  for (guint i = 0; parts && i < parts->len; i++)
+    {
+      g_autoptr (InfFileList) outputs = inf_job_part_decode (parts->pdata[i], batch->spec, error);
+
+      if (!outputs)
+        return FALSE;
+      *total_bytes += count_bytes (outputs->files);
+      inf_job_snapshot_add_outputs (self->snapshot, outputs);
+      divide (self);
+    }
+  return parts && save_snapshot (self, self->array, self->snapshot, error);
+}
+
+/* Gives later batches the software that @batch has added or upgraded. */
+gboolean
+inf_array_inputs_adopt_software (InfArrayInputs *self, const InfJob *batch, GError **error)
+{
+  InfJobSnapshot *repaired = load_snapshot (self->context, batch, error);
+
+  if (!repaired)
+    return FALSE;
+  g_autoptr (InfJobSnapshot) old = self->snapshot;
+  inf_file_list_unref (repaired->files);
+  repaired->files = inf_file_list_ref (old->files);
+  inf_set_strv (&repaired->task_paths, g_strdupv (old->task_paths));
+  self->snapshot = repaired;
+  self->array->n_software_retries = batch->n_software_retries;
+  inf_set_strv (&self->array->added, g_strdupv (batch->added));
+  return save_snapshot (self, self->array, repaired, error);
+}

@@ -1,0 +1,20 @@
+#pragma once
+
+#include "grid/submit/inf-job-result-store.h"
+#include "grid/submit/stage/inf-job-snapshot.h"
+
+/* The snapshot of an array, divided into the files of each task and those that all tasks need. */
+typedef struct _InfArrayInputs InfArrayInputs;
+
+InfArrayInputs *inf_array_inputs_load (InfJobContext *context,
+                                       const InfJobResultStore *result_store, InfJob *array,
+                                       GError **error);
+void inf_array_inputs_free (InfArrayInputs *self);
+
+guint64 inf_array_inputs_count_bytes (const InfArrayInputs *self, guint position);
+gboolean inf_array_inputs_give (InfArrayInputs *self, InfJob *batch, const GArray *positions,
+                                GError **error);
+gboolean inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch,
+                                       guint64 *total_bytes, GError **error);
+gboolean inf_array_inputs_adopt_software (InfArrayInputs *self, const InfJob *batch,
+                                          GError **error);

@@ -1,0 +1,157 @@
+#include "grid/submit/array/inf-array-log.h"
+
+#include "common/inf-fd.h"
+#include "grid/submit/array/inf-batch-report.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+/* The logs of the accepted batches are kept in a folder beside the array's log. */
+
+#define SLICE_US (20 * G_TIME_SPAN_MILLISECOND)
+#define MAX_READ_BYTES (1024 * 1024)
+
+static char *
+dup_kept_path (const InfJob *array, guint batch)
+{
+  return g_strdup_printf ("%s" INF_JOB_LOG_BATCHES_SUFFIX "/%u", array->log_path, batch);
+}
+
+static gboolean
+has_ended_in_attempt (const InfArrayLog *self, guint position)
+{
+  return self->table->rows[position].attempt == (guint16)self->job->attempt;
+}
+
+/* The arguments must outlive @self. After a restart, the output of the attempt is copied again, and
+ * @log drops what it already has. */
+void
+inf_array_log_init (InfArrayLog *self, InfJob *job, InfJobLog *log, const InfTaskTable *table)
+{
+  gboolean is_resumed = FALSE;
+
+  *self = (InfArrayLog){ job, log, table };
+  for (guint i = 0; i < table->n_tasks; i++)
+    is_resumed |= has_ended_in_attempt (self, i) && table->rows[i].batch > 0;
+  if (!is_resumed)
+    job->log_start_bytes = inf_job_log_get_size_bytes (log);
+  inf_job_log_replay_from (log, job->log_start_bytes);
+}
+
+static gboolean
+copy_output (GBytes *data, gboolean is_error, gpointer user_data)
+{
+  InfArrayLog *self = user_data;
+
+  inf_job_log_add (self->log, data, is_error);
+  return g_get_monotonic_time () < self->deadline_us;
+}
+
+/**
+ * inf_array_log_advance:
+ * @skips_pending: whether the pending tasks will never run
+ *
+ * Copies output for a few milliseconds, up to the first pending task.
+ *
+ * Returns: whether it should be called again at once
+ */
+gboolean
+inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
+{
+  self->deadline_us = g_get_monotonic_time () + SLICE_US;
+  for (; self->position < self->table->n_tasks; self->position++, self->offset = 0)
+    {
+      const InfTaskRow *row = &self->table->rows[self->position];
+
+      if (inf_task_table_is_pending (self->table, self->position) && !skips_pending)
+        break;
+      if (row->log_end_bytes == 0 || !has_ended_in_attempt (self, self->position))
+        continue;
+      g_autofree char *path = dup_kept_path (self->job, row->batch);
+      self->offset = self->offset ?: row->log_start_bytes;
+      if (!inf_batch_report_read_output (path, &self->offset, row->log_end_bytes, copy_output, self)
+          || inf_job_log_is_truncated (self->log))
+        inf_job_mark_log_truncated (self->job);
+      else if (g_get_monotonic_time () >= self->deadline_us)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+static gboolean
+sync_path (const char *path)
+{
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
+
+  return fd >= 0 && fsync (fd) == 0;
+}
+
+static void
+keep_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const char *from = ((char **)task_data)[0], *to = ((char **)task_data)[1];
+  g_autofree char *dir = g_path_get_dirname (to), *parent = g_path_get_dirname (dir);
+
+  if (g_mkdir_with_parents (dir, 0700) == 0 && (link (from, to) == 0 || errno == EEXIST)
+      && sync_path (to) && sync_path (dir) && sync_path (parent))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "cannot save the tasks' output: %s",
+                             g_strerror (errno));
+}
+
+/* Makes the log of @batch outlast the batch and a power failure. The #GTask returns a boolean. */
+void
+inf_array_log_keep_async (const InfJob *array, const InfJob *batch, GAsyncReadyCallback callback,
+                          gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
+  g_autofree char *to = dup_kept_path (array, batch->batch.number);
+
+  g_task_set_task_data (task, g_strdupv ((char *[]){ batch->log_path, to, NULL }),
+                        (GDestroyNotify)g_strfreev);
+  g_task_run_in_thread (task, keep_in_thread);
+}
+
+typedef struct
+{
+  guint64 skip_bytes;
+  GByteArray *output;
+} Reading;
+
+static gboolean
+collect_output (GBytes *data, gboolean is_error, gpointer user_data)
+{
+  Reading *reading = user_data;
+  gsize size_bytes;
+  const guint8 *bytes = g_bytes_get_data (data, &size_bytes);
+  gsize skipped = MIN (reading->skip_bytes, size_bytes);
+
+  reading->skip_bytes -= skipped;
+  if (skipped < size_bytes)
+    g_byte_array_append (reading->output, bytes + skipped,
+                         MIN (size_bytes - skipped, MAX_READ_BYTES - reading->output->len));
+  return reading->output->len < MAX_READ_BYTES;
+}
+
+/**
+ * inf_array_log_read_task:
+ * @batch_log: (nullable): the log of the batch that reported @row, if that is not committed
+ * @error: #INF_ERROR_CORRUPT
+ *
+ * Returns: (transfer full) (nullable): up to 1 MiB of both of the task's streams, from @offset on
+ */
+GBytes *
+inf_array_log_read_task (const InfJob *array, const InfTaskRow *row, const char *batch_log,
+                         guint64 offset, GError **error)
+{
+  g_autoptr (GByteArray) output = g_byte_array_new ();
+  g_autofree char *kept = row->batch > 0 ? dup_kept_path (array, row->batch) : NULL;
+  guint32 start = row->log_start_bytes;
+
+  if (inf_batch_report_read_output (batch_log ?: kept, &start, row->log_end_bytes, collect_output,
+                                    &(Reading){ offset, output }))
+    return g_byte_array_free_to_bytes (g_steal_pointer (&output));
+  inf_error_set (error, INF_ERROR_CORRUPT, "the task's output is damaged or was deleted");
+  return NULL;
+}

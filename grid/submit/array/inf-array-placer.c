@@ -1,0 +1,266 @@
+#include "grid/submit/array/inf-array-placer.h"
+
+#include "common/inf-backoff.h"
+#include "grid/lease/inf-price.h"
+
+/* How long a slot starts new tasks while the submitter is off. */
+#define MAX_UNATTENDED_US (12 * G_TIME_SPAN_HOUR)
+/* A lost host keeps its reservation for a week, so leases allow only for tasks that take this many
+ * times as long as the longest so far. */
+#define LEASE_PER_LONGEST 4
+
+static const InfBackoff busy_backoff
+    = { 250 * G_TIME_SPAN_MILLISECOND, 2, 15 * G_TIME_SPAN_SECOND };
+static const InfBackoff failure_backoff = { 2 * G_TIME_SPAN_SECOND, 2, 10 * G_TIME_SPAN_MINUTE };
+
+/* A host that is avoided for now. */
+typedef struct
+{
+  InfError code; /* as in #InfScheduleJob */
+  guint n_retries;
+  gint64 until_us;
+} Refusal;
+
+/* @array and its @batches (of #InfBatch) must outlive @self. */
+void
+inf_array_placer_init (InfArrayPlacer *self, InfJob *array, GPtrArray *batches)
+{
+  *self = (InfArrayPlacer){ .array = array, .batches = batches };
+  self->refusals = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
+}
+
+void
+inf_array_placer_clear (InfArrayPlacer *self)
+{
+  g_hash_table_unref (self->refusals);
+  inf_record_unref (self->problem);
+}
+
+static void
+avoid (InfArrayPlacer *self, const InfPeerId *host, InfError code)
+{
+  Refusal *refusal = g_hash_table_lookup (self->refusals, host);
+  gint64 now_us = g_get_monotonic_time ();
+
+  if (!refusal || refusal->code != code)
+    g_hash_table_insert (self->refusals, inf_peer_id_copy (host), refusal = g_new0 (Refusal, 1));
+  refusal->code = code;
+  /* All batches on a host tend to fail together. */
+  if (now_us >= refusal->until_us)
+    refusal->until_us
+        = now_us
+          + inf_backoff_get_delay_us (code == INF_ERROR_BUSY ? &busy_backoff : &failure_backoff,
+                                      refusal->n_retries++);
+}
+
+/* Avoids the hosts that made @batch end without a result, for longer each time. */
+void
+inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
+{
+  const InfJob *job = batch->job;
+  const GPtrArray *hosts = job->hosts->len > 0 ? job->hosts : job->past_hosts;
+  InfCause *cause = job->cause ?: job->problem;
+  gboolean is_named = job->excluded->len + job->busy_hosts->len > 0 || (cause && *cause->host);
+
+  if (inf_cause_is (cause, INF_CAUSE_OUT_OF_CREDITS))
+    self->unfunded_us = MAX (self->unfunded_us, batch->report.undone_us);
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+
+      if (batch->verdict == INF_BATCH_ACCEPTED)
+        g_hash_table_remove (self->refusals, &host->peer_id);
+      else if (inf_job_is_excluded (job, &host->peer_id)
+               || (cause && g_str_equal (cause->host, host->name)))
+        {
+          avoid (self, &host->peer_id,
+                 inf_job_is_declined_by (job, &host->peer_id) ? INF_ERROR_DECLINED
+                                                              : INF_ERROR_REFUSED);
+          inf_record_unref (self->problem);
+          self->problem = inf_cause_copy (cause);
+        }
+      else if (!is_named
+               || g_ptr_array_find_with_equal_func (job->busy_hosts, &host->peer_id,
+                                                    inf_peer_id_equal, NULL))
+        avoid (self, &host->peer_id, INF_ERROR_BUSY);
+    }
+}
+
+/* Returns the length of a lease in which one task can reach its time limit, before the lease's own
+ * grace period begins. */
+gint64
+inf_array_get_task_lease_us (const InfJobSpec *spec)
+{
+  gint64 limit_us = (gint64)spec->time_limit_us;
+
+  return MIN (limit_us + 2 * inf_job_grace_us (limit_us) + 2 * G_TIME_SPAN_SECOND,
+              (gint64)INF_JOB_SPEC_MAX_TIME_US);
+}
+
+/* A batch must be funded for long enough to finish a task, or it would only waste credits. */
+static gint64
+get_min_funded_us (const InfArrayPlacer *self)
+{
+  return MIN (MAX (INF_PLAN_MIN_FUNDED_US, 2 * MAX (self->mean_us, self->unfunded_us)),
+              inf_array_get_task_lease_us (self->array->spec));
+}
+
+static guint64
+get_cost_ucredits (const InfPlan *plan, gint64 time_us)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < plan->hosts->len; i++)
+    sum = inf_ucredits_add (sum,
+                            inf_price_cost (((InfPlanHost *)plan->hosts->pdata[i])->price_ucredits,
+                                            inf_price_served_ms (time_us)));
+  return sum;
+}
+
+/* Returns the credits of the batches whose leases are, or are not yet, in the ledger. */
+static guint64
+sum_funded_ucredits (const InfArrayPlacer *self, InfJobLease lease, guint64 *rate_ucredits)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      for (guint k = 0; k < batch->job->hosts->len; k++)
+        {
+          const InfJobHost *host = batch->job->hosts->pdata[k];
+          guint64 funded
+              = inf_price_cost (host->price_ucredits, inf_price_served_ms (batch->job->funded_us));
+
+          if (host->lease != lease)
+            continue;
+          sum = inf_ucredits_add (sum, funded - MIN (host->spent_ucredits, funded));
+          if (rate_ucredits && inf_batch_is_working (batch))
+            *rate_ucredits = inf_ucredits_add (*rate_ucredits, host->price_ucredits);
+        }
+    }
+  return sum;
+}
+
+static void
+add_refuser (InfScheduleJob *job, const InfPeerId *host, InfError code)
+{
+  g_hash_table_insert (job->refusers, inf_peer_id_copy (host), GINT_TO_POINTER (code));
+}
+
+/**
+ * inf_array_placer_place:
+ * @job: has the request for one task; the rest is filled in
+ * @ret_refusal: (out) (transfer full) (nullable): why there are fewer plans than @pool could use
+ *
+ * Returns: (transfer full) (element-type InfPlan): the hosts of each batch that can start now
+ */
+GPtrArray *
+inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfScheduleJob *job,
+                        const InfTaskPool *pool, InfPlan **ret_refusal)
+{
+  GPtrArray *plans = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_plan_unref);
+  guint64 budget_ucredits = inf_job_get_budget_ucredits (self->array);
+  guint64 requested_ucredits = MIN (job->request.balance_ucredits,
+                                    sum_funded_ucredits (self, INF_JOB_LEASE_REQUESTED, NULL));
+  GHashTableIter iter;
+  gpointer host;
+  Refusal *refusal;
+
+  job->is_array = TRUE;
+  job->expected_us = G_TIME_SPAN_MINUTE + (self->longest_us ?: job->request.time_limit_us);
+  job->request.time_limit_us = job->request.min_run_us = get_min_funded_us (self);
+  job->request.balance_ucredits -= requested_ucredits;
+  job->request.reserved_ucredits += requested_ucredits;
+  g_clear_pointer (&job->refusers, g_hash_table_unref);
+  job->refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  for (g_hash_table_iter_init (&iter, self->refusals);
+       g_hash_table_iter_next (&iter, &host, (gpointer *)&refusal);)
+    if (g_get_monotonic_time () < refusal->until_us)
+      add_refuser (job, host, refusal->code);
+
+  while (plans->len < pool->n_wanted + pool->n_repeats)
+    {
+      for (guint i = 0; plans->len == pool->n_wanted && i < pool->slow_hosts->len; i++)
+        add_refuser (job, pool->slow_hosts->pdata[i], INF_ERROR_REFUSED);
+      g_autoptr (InfPlan) plan = inf_schedule_place (schedule, job);
+      if (!plan || !inf_plan_is_possible (plan))
+        {
+          *ret_refusal = g_steal_pointer (&plan);
+          break;
+        }
+      guint64 cost_ucredits
+          = get_cost_ucredits (plan, inf_array_get_task_lease_us (self->array->spec));
+      if (cost_ucredits > budget_ucredits)
+        {
+          *ret_refusal = inf_plan_new_busy (
+              &(InfCause){ INF_CAUSE_ABOVE_MAX_COST, .other = self->array->name,
+                           .free_ucredits = budget_ucredits, .needed_ucredits = cost_ucredits });
+          break;
+        }
+      budget_ucredits -= cost_ucredits;
+      g_ptr_array_add (plans, g_steal_pointer (&plan));
+    }
+  return plans;
+}
+
+/* Whole seconds avoid the rounding of each host's cost. */
+static gint64
+get_affordable_us (guint64 ucredits, guint64 rate_ucredits)
+{
+  const guint64 max_s = INF_JOB_SPEC_MAX_TIME_US / G_USEC_PER_SEC;
+
+  return (gint64)(rate_ucredits > 0 ? MIN (ucredits / rate_ucredits, max_s) : max_s)
+         * G_USEC_PER_SEC;
+}
+
+/**
+ * inf_array_placer_fund:
+ * @plans: from inf_array_placer_place(). Those before @index have become batches, or were dropped
+ * @n_tasks: the length of the list for the plan at @index
+ *
+ * Sets the maximum cost and the reservation of that plan. The array reserves at most half of the
+ * credits, and pays all its slots for the same time.
+ *
+ * Returns: the batch's time limit
+ */
+gint64
+inf_array_placer_fund (InfArrayPlacer *self, GPtrArray *plans, guint index, guint n_tasks,
+                       guint64 balance_ucredits)
+{
+  InfPlan *plan = plans->pdata[index];
+  gint64 first_us = inf_array_get_task_lease_us (self->array->spec);
+  gint64 next_us = self->longest_us > 0
+                       ? MIN (LEASE_PER_LONGEST * self->longest_us + G_TIME_SPAN_SECOND, first_us)
+                       : first_us;
+  gint64 limit_us = MIN (first_us + MIN ((n_tasks - 1) * next_us, MAX_UNATTENDED_US),
+                         (gint64)INF_JOB_SPEC_MAX_TIME_US);
+  guint64 new_rate = 0;
+
+  plan->funded_us = limit_us;
+  if (plan->price_per_second_ucredits == 0)
+    return limit_us;
+  for (guint i = index; i < plans->len; i++)
+    new_rate = inf_ucredits_add (new_rate, ((InfPlan *)plans->pdata[i])->price_per_second_ucredits);
+  guint64 total_rate = new_rate;
+  guint64 held = sum_funded_ucredits (self, INF_JOB_LEASE_HELD, &total_rate);
+  guint64 requested = sum_funded_ucredits (self, INF_JOB_LEASE_REQUESTED, &total_rate);
+  gint64 share_us
+      = MIN (get_affordable_us (inf_ucredits_add (balance_ucredits, held) / 2, total_rate),
+             get_affordable_us (balance_ucredits - MIN (requested, balance_ucredits), new_rate));
+  /* Half of the budget is left for hosts that join, or that replace lost ones. */
+  gint64 budget_us = get_affordable_us (inf_job_get_budget_ucredits (self->array) / 2, new_rate);
+
+  limit_us = CLAMP (budget_us, first_us, limit_us);
+  plan->worst_case_ucredits = get_cost_ucredits (plan, limit_us);
+  plan->funded_us = CLAMP (share_us, get_min_funded_us (self), limit_us);
+  for (guint i = 0; i < plan->hosts->len; i++)
+    {
+      InfPlanHost *host = plan->hosts->pdata[i];
+
+      host->escrow_ucredits
+          = inf_price_cost (host->price_ucredits, inf_price_served_ms (plan->funded_us));
+    }
+  return limit_us;
+}

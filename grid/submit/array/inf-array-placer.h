@@ -1,0 +1,35 @@
+#pragma once
+
+#include "grid/submit/array/inf-task-pool.h"
+#include "grid/submit/plan/inf-schedule.h"
+
+/**
+ * InfArrayPlacer:
+ * @mean_us: the mean running time of the tasks that have ended, or 0
+ * @longest_us: the longest one, or 0
+ * @problem: (nullable): why the last batch that delivered nothing has failed
+ *
+ * Chooses the hosts of an array's batches, and divides its credits among them.
+ */
+typedef struct
+{
+  gint64 mean_us;
+  gint64 longest_us;
+  InfCause *problem;
+
+  /*< private >*/
+  InfJob *array;
+  GPtrArray *batches;
+  GHashTable *refusals; /* InfPeerId → Refusal */
+  gint64 unfunded_us;   /* how long a task had run when the credits ran out */
+} InfArrayPlacer;
+
+void inf_array_placer_init (InfArrayPlacer *self, InfJob *array, GPtrArray *batches);
+void inf_array_placer_clear (InfArrayPlacer *self);
+void inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch);
+
+GPtrArray *inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfScheduleJob *job,
+                                   const InfTaskPool *pool, InfPlan **ret_refusal);
+gint64 inf_array_placer_fund (InfArrayPlacer *self, GPtrArray *plans, guint index, guint n_tasks,
+                              guint64 balance_ucredits);
+gint64 inf_array_get_task_lease_us (const InfJobSpec *spec);

@@ -1,0 +1,728 @@
+#include "grid/submit/array/inf-array.h"
+
+#include "common/inf-db.h"
+#include "discovery/identity/inf-owned-id.h"
+#include "grid/submit/array/inf-array-log.h"
+#include "grid/submit/array/inf-array-placer.h"
+
+#include <string.h>
+
+/* A batch is an ordinary job until its leases are closed. The array then delivers it:
+ *
+ *   keep its log ──▶ commit its tasks ──▶ merge its outputs ──▶ remove it
+ *
+ * The commit decides that the batch counts, and is on disk before any output is copied. A batch
+ * that is found again after a restart repeats the steps after its commit. Batches are delivered one
+ * at a time, so two of them can never commit the same task. */
+
+#define UPDATE_INTERVAL_MS 500
+#define DELIVERY_RETRY_US (5 * G_TIME_SPAN_SECOND)
+/* Starting batches faster than they are delivered would fill the disks. */
+#define MAX_UNDELIVERED 64
+/* Limits the outputs that are sent back with each batch, unless the user asked for one at a time.
+ */
+#define MAX_CARRIED_BYTES ((guint64)256 * 1024 * 1024)
+
+struct _InfArray
+{
+  GObject parent;
+
+  InfJobRunner *runner;
+  InfJobDriver *driver;
+  InfJob *job;
+  InfTaskTable *table;    /* NULL until it is needed, or if it is damaged */
+  InfArrayInputs *inputs; /* likewise */
+  InfArrayLog log;
+  InfArrayPlacer placer;
+  GPtrArray *batches; /* of InfBatch, oldest first */
+  guint timer;
+  guint64 carried_bytes;
+
+  InfBatch *delivering; /* or NULL */
+  GError *delivery_error;
+  gint64 delivery_retry_us;
+};
+
+G_DEFINE_FINAL_TYPE (InfArray, inf_array, G_TYPE_OBJECT)
+
+static void
+inf_array_finalize (GObject *object)
+{
+  InfArray *self = INF_ARRAY (object);
+
+  g_clear_handle_id (&self->timer, g_source_remove);
+  g_ptr_array_unref (self->batches);
+  inf_array_placer_clear (&self->placer);
+  g_clear_pointer (&self->table, inf_task_table_free);
+  g_clear_pointer (&self->inputs, inf_array_inputs_free);
+  g_clear_error (&self->delivery_error);
+  g_object_unref (self->runner);
+  G_OBJECT_CLASS (inf_array_parent_class)->finalize (object);
+}
+
+static void
+inf_array_class_init (InfArrayClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_array_finalize;
+  g_signal_new ("batch-added", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                1, INF_TYPE_JOB_RUNNER);
+  g_signal_new ("batch-removed", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, INF_TYPE_JOB_RUNNER);
+}
+
+static void
+inf_array_init (InfArray *self)
+{
+  self->batches = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_batch_free);
+}
+
+static void update (gpointer array);
+
+static void
+update_soon (InfArray *self)
+{
+  g_clear_handle_id (&self->timer, g_source_remove);
+  self->timer = g_timeout_add_once (0, update, self);
+}
+
+static void
+report (InfArray *self, InfJobEventType type, InfError code, const InfCause *cause)
+{
+  inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = type, .no_hosts = { code, cause } });
+}
+
+static void
+fail (InfArray *self, const char *message)
+{
+  report (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_FAILED,
+          &(InfCause){ INF_CAUSE_NODE_FAILED, .detail = message });
+}
+
+/* Returns: (nullable): the tasks, or %NULL if they cannot be read, which fails the array */
+InfTaskTable *
+inf_array_get_table (InfArray *self)
+{
+  InfJobLog *log = inf_job_program_get_log (self->runner->program);
+  g_autoptr (GError) error = NULL;
+
+  if (self->table)
+    return self->table;
+  self->table
+      = log ? inf_task_table_load (self->driver->context->job_store, self->job, &error) : NULL;
+  if (self->table)
+    inf_array_log_init (&self->log, self->job, log, self->table);
+  else if (self->job->run.outcome == INF_JOB_OUTCOME_NONE)
+    fail (self, error ? error->message : "cannot open the job's log");
+  return self->table;
+}
+
+/* A job's dependencies change its snapshot, so this is not read before the first batch. */
+static gboolean
+load_inputs (InfArray *self, GError **error)
+{
+  if (!self->inputs)
+    self->inputs = inf_array_inputs_load (self->driver->context, &self->runner->result_store,
+                                          self->job, error);
+  return self->inputs != NULL;
+}
+
+/* @added: (nullable): a batch that is not in the list yet */
+static void
+count_batches (InfArray *self, InfJob *added)
+{
+  g_autoptr (GPtrArray) jobs = g_ptr_array_new ();
+
+  for (guint i = 0; i < self->batches->len; i++)
+    g_ptr_array_add (jobs, ((InfBatch *)self->batches->pdata[i])->job);
+  if (added)
+    g_ptr_array_add (jobs, added);
+  inf_job_count_batches (self->job, jobs);
+}
+
+/* Replaces pending tasks in @rows, from inf_task_table_list_rows(), with what hosts have reported.
+ */
+void
+inf_array_show_reports (InfArray *self, const InfTaskRow **rows)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+      const GArray *ended = batch->report.ended;
+
+      for (guint k = 0; batch->verdict == INF_BATCH_OPEN && k <= ended->len; k++)
+        {
+          const InfTaskRow *row = k < ended->len ? &g_array_index (ended, InfTaskRow, k)
+                                                 : inf_batch_get_running (batch);
+
+          if (row && rows[row->position]->state < MIN (row->state, INF_ARRAY_TASK_DONE))
+            rows[row->position] = row;
+        }
+    }
+}
+
+/* Returns: (nullable): the log of the batch that reported @row, unless that batch is removed */
+const char *
+inf_array_find_log (InfArray *self, const InfTaskRow *row)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      if (row == &batch->report.running || row->batch == batch->job->batch.number)
+        return batch->job->log_path;
+    }
+  return NULL;
+}
+
+/* Brings the batches, the job's counts and the running times up to date. */
+static void
+refresh (InfArray *self)
+{
+  g_autofree const InfTaskRow **rows = inf_task_table_list_rows (self->table);
+  InfArrayView *view = &self->job->array;
+  gint64 ended_us = 0, running_us = 0;
+  guint n_working = 0;
+
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      InfBatch *batch = self->batches->pdata[i];
+
+      inf_batch_update (batch, self->table);
+      n_working += inf_batch_is_working (batch) && batch->silent_us == 0;
+    }
+  inf_array_show_reports (self, rows);
+  inf_task_table_summarize (self->table, rows, view);
+  /* Tasks often fail at once, which says nothing about the others. */
+  for (guint i = 0; i < self->table->n_tasks; i++)
+    if (rows[i]->state == INF_ARRAY_TASK_DONE)
+      {
+        ended_us += MAX (rows[i]->run_us, 1);
+        self->placer.longest_us = MAX (self->placer.longest_us, rows[i]->run_us);
+      }
+    else if (rows[i]->state == INF_ARRAY_TASK_RUNNING)
+      running_us += MIN (rows[i]->run_us, self->placer.mean_us);
+  self->placer.mean_us = ended_us / MAX (view->n_done, 1);
+
+  guint n_left = view->n_tasks - view->n_done - view->n_failed - view->n_cancelled;
+  view->left_us = n_working > 0 && view->n_done > 0
+                      ? MAX (n_left * self->placer.mean_us - running_us, 0) / n_working
+                      : -1;
+  count_batches (self, NULL);
+  if (self->delivery_error)
+    {
+      inf_set_string (&self->job->in_state.status, g_strdup (self->delivery_error->message));
+      self->job->in_state.is_blocked = TRUE;
+    }
+}
+
+/* @user_data: (transfer full): the runner of a removed batch */
+static void
+on_removal_saved (gboolean is_saved, gpointer user_data)
+{
+  g_autoptr (InfJobRunner) runner = user_data;
+  InfJob *job = runner->driver->job;
+
+  if (!is_saved)
+    return;
+  runner->result_store.release_inputs (runner->result_store.writer, job);
+  runner->result_store.release_outputs (runner->result_store.writer, job);
+  if (job->log_path)
+    inf_job_log_remove (job->log_path);
+}
+
+/* A task that kills its batch would otherwise be repeated forever. It fails only if it ran alone,
+ * because the last records may be lost, and the files of earlier tasks count toward the limits. */
+static void
+blame_last_task (InfArray *self, const InfBatch *batch)
+{
+  const InfBatchReport *report = &batch->report;
+  guint place = report->next_place - (report->running.state == INF_ARRAY_TASK_RUNNING);
+  gboolean is_too_long
+      = report->undone_us > 0 && inf_cause_is (batch->job->cause, INF_CAUSE_TIME_LIMIT);
+  InfTaskStop stop = batch->is_over_limit              ? INF_TASK_STOP_RESOURCE_LIMIT
+                     : is_too_long                     ? INF_TASK_STOP_TIME_LIMIT
+                     : batch->job->run.has_failed_exit ? INF_TASK_STOP_CRASH
+                                                       : INF_TASK_STOP_NONE;
+  InfTaskRow *row
+      = &self->table->rows[is_too_long ? report->running.position
+                                       : g_array_index (batch->positions, guint32,
+                                                        MIN (place, batch->positions->len - 1))];
+
+  if (stop == INF_TASK_STOP_NONE || batch->verdict == INF_BATCH_ACCEPTED
+      || row->state != INF_ARRAY_TASK_QUEUED)
+    return;
+  g_autoptr (GArray) rows = g_array_new (FALSE, FALSE, sizeof *row);
+  const InfTaskRow failed = { .position = row->position,
+                              .host = batch->host,
+                              .exit_status = -1,
+                              .state = INF_ARRAY_TASK_FAILED,
+                              .stop = stop };
+  if (is_too_long || (batch->positions->len == 1 && (batch->is_over_limit || row->stop == stop)))
+    inf_task_table_commit (self->table, g_array_append_val (rows, failed), NULL);
+  row->stop = stop;
+}
+
+/* Returns whether @batch has failed in a way that the next one would repeat on any host. */
+static gboolean
+is_fatal (const InfJob *batch)
+{
+  return batch->run.outcome == INF_JOB_OUTCOME_FAILED && batch->cause && !*batch->cause->host
+         && (batch->cause->code == INF_CAUSE_INCOMPATIBLE_PROGRAM
+             || batch->cause->code == INF_CAUSE_MISSING_SOFTWARE
+             || batch->cause->code == INF_CAUSE_STAGING_FAILED
+             || batch->cause->code == INF_CAUSE_LAUNCHING_FAILED);
+}
+
+static gboolean
+remove_batch (InfArray *self, InfBatch *batch, GError **error)
+{
+  g_autoptr (InfJobRunner) runner = g_object_ref (batch->runner);
+  InfJob *job = batch->job;
+
+  if (is_fatal (job))
+    report (self, INF_JOB_EVENT_ARRAY_FAILED, job->error_code, job->cause);
+  if (!inf_job_store_remove_batch (self->driver->context->job_store, self->job, job, error))
+    return FALSE;
+  blame_last_task (self, batch);
+  inf_array_placer_note_end (&self->placer, batch);
+  inf_job_runner_suspend (runner);
+  g_ptr_array_remove (self->batches, batch);
+  g_signal_emit_by_name (self, "batch-removed", runner);
+  inf_job_driver_notify_slots (self->driver);
+  inf_db_when_saved (on_removal_saved, g_steal_pointer (&runner));
+  return TRUE;
+}
+
+/* @self: (transfer full)
+ * @error: (transfer full) (nullable): why the delivery must be tried again */
+static void
+end_delivery (InfArray *self, GError *error)
+{
+  g_clear_error (&self->delivery_error);
+  self->delivery_error = error;
+  self->delivery_retry_us = error ? g_get_monotonic_time () + DELIVERY_RETRY_US : 0;
+  self->delivering = NULL;
+  update_soon (self);
+  g_object_unref (self);
+}
+
+/* Lets tasks that run one after another share their folder, across turns and hosts. */
+static gboolean
+carry_outputs (InfArray *self, const InfBatch *batch, GError **error)
+{
+  self->job->is_parallel
+      |= self->table->range.max_running != 1 && self->carried_bytes > MAX_CARRIED_BYTES;
+  return self->job->is_parallel
+         || (load_inputs (self, error)
+             && inf_array_inputs_add_outputs (self->inputs, batch->job, &self->carried_bytes,
+                                              error));
+}
+
+static void
+on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfArray *self = user_data;
+  GError *error = NULL;
+
+  if (g_task_propagate_boolean (G_TASK (result), &error) && !self->driver->is_suspended
+      && carry_outputs (self, self->delivering, &error))
+    remove_batch (self, self->delivering, &error);
+  end_delivery (self, error);
+}
+
+static void
+on_committed (gboolean is_saved, gpointer user_data)
+{
+  InfArray *self = user_data;
+  const InfJobResultStore *store = &self->runner->result_store;
+
+  if (is_saved && !self->driver->is_suspended)
+    store->merge (store->writer, self->job, self->delivering->job,
+                  g_task_new (NULL, NULL, on_merged, self));
+  else
+    end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
+}
+
+static void
+on_log_kept (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfArray *self = user_data;
+  InfBatch *batch = self->delivering;
+  GError *error = NULL;
+
+  if (g_task_propagate_boolean (G_TASK (result), &error) && !self->driver->is_suspended)
+    {
+      inf_batch_update (batch, self->table);
+      if (batch->verdict == INF_BATCH_OPEN
+          && inf_task_table_commit (self->table, batch->report.ended, &error))
+        batch->verdict = INF_BATCH_ACCEPTED;
+    }
+  if (batch->verdict == INF_BATCH_ACCEPTED)
+    inf_db_when_saved (on_committed, self);
+  else
+    end_delivery (self, error);
+}
+
+static void
+deliver_next (InfArray *self)
+{
+  if (self->delivering || g_get_monotonic_time () < self->delivery_retry_us)
+    return;
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      InfBatch *batch = self->batches->pdata[i];
+
+      if (batch->verdict == INF_BATCH_ACCEPTED
+          || (!self->delivering && batch->verdict == INF_BATCH_OPEN && inf_batch_is_over (batch)))
+        self->delivering = batch;
+    }
+  if (self->delivering && self->delivering->verdict == INF_BATCH_ACCEPTED)
+    inf_db_when_saved (on_committed, g_object_ref (self));
+  else if (self->delivering)
+    inf_array_log_keep_async (self->job, self->delivering->job, on_log_kept, g_object_ref (self));
+}
+
+static gboolean
+has_too_many_fails (const InfJob *job)
+{
+  return job->spec->max_fails > 0 && job->array.n_failed >= job->spec->max_fails;
+}
+
+static gboolean
+is_stopping (const InfJob *job)
+{
+  return job->run.outcome != INF_JOB_OUTCOME_NONE;
+}
+
+static void
+control_batches (InfArray *self)
+{
+  for (guint i = self->batches->len; i-- > 0;)
+    {
+      InfBatch *batch = self->batches->pdata[i];
+
+      if (batch->verdict == INF_BATCH_DISCARDED && inf_batch_is_over (batch)
+          && batch != self->delivering)
+        {
+          if (remove_batch (self, batch, NULL))
+            update_soon (self);
+        }
+      else if (batch->verdict == INF_BATCH_DISCARDED || is_stopping (self->job))
+        inf_batch_stop (batch);
+      /* Failures count only once they are delivered, because adding software may still cure them.
+       */
+      else
+        inf_batch_control (batch, self->table, has_too_many_fails (self->job) ? 0 : G_MAXUINT);
+    }
+}
+
+static guint
+count_committed (const InfTaskTable *table, InfArrayTaskState state)
+{
+  guint n = 0;
+
+  for (guint i = 0; i < table->n_tasks; i++)
+    n += table->rows[i].state == state;
+  return n;
+}
+
+static void
+update (gpointer array)
+{
+  g_autoptr (InfArray) self = g_object_ref (array);
+  InfJob *job = self->job;
+
+  self->timer = 0;
+  if (self->driver->is_suspended || job->state != INF_JOB_RUNNING)
+    return;
+  if (!inf_array_get_table (self))
+    {
+      report (self, INF_JOB_EVENT_ARRAY_ENDED, INF_ERROR_FAILED, NULL);
+      return;
+    }
+  self->timer = g_timeout_add_once (UPDATE_INTERVAL_MS, update, self);
+  gboolean has_pending = count_committed (self->table, INF_ARRAY_TASK_QUEUED) > 0;
+  if (has_pending && !is_stopping (job) && job->spec->max_fails > 0
+      && count_committed (self->table, INF_ARRAY_TASK_FAILED) >= job->spec->max_fails)
+    report (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED,
+            &(InfCause){ INF_CAUSE_TOO_MANY_FAILS, .found = job->spec->max_fails });
+  refresh (self);
+  gboolean is_over = self->batches->len == 0 && (is_stopping (job) || !has_pending);
+  control_batches (self);
+
+  guint64 log_bytes = inf_job_program_get_log_size_bytes (self->runner->program);
+  /* During a delivery, the table may have rows that a power failure would undo. */
+  gboolean has_more_output = !self->delivering && inf_array_log_advance (&self->log, is_over);
+  if (inf_job_program_get_log_size_bytes (self->runner->program) > log_bytes)
+    inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
+  deliver_next (self);
+  inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);
+  if (has_more_output)
+    update_soon (self);
+  else if (is_over && !inf_job_driver_is_waiting (self->driver))
+    report (self, INF_JOB_EVENT_ARRAY_ENDED, INF_ERROR_FAILED, NULL);
+}
+
+static void
+adopt_software (InfArray *self, const InfJob *batch, const InfJobEvent *event)
+{
+  g_autoptr (GError) error = NULL;
+  g_autofree char *message
+      = g_strconcat ("retrying tasks with the missing ", event->added.description, NULL);
+
+  /* Several batches usually find the same software. */
+  if (batch->n_software_retries < self->job->n_software_retries + (event->added.items ? 1 : 0))
+    return;
+  if (!load_inputs (self, &error) || !inf_array_inputs_adopt_software (self->inputs, batch, &error))
+    fail (self, error->message);
+  else
+    inf_job_program_announce (
+        self->runner->program,
+        event->added.items ? message
+                           : "system packages have changed; later tasks use the new versions");
+}
+
+static void
+on_batch_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self)
+{
+  if (self->driver->is_suspended)
+    return;
+  if (event->type == INF_JOB_EVENT_SOFTWARE_ADDED)
+    adopt_software (self, driver->job, event);
+  for (guint i = 0; event->type == INF_JOB_EVENT_HOST_LOST && i < self->batches->len; i++)
+    if (((InfBatch *)self->batches->pdata[i])->job == driver->job)
+      ((InfBatch *)self->batches->pdata[i])->is_over_limit |= event->loss.is_over_limit;
+  if (driver->job->state <= INF_JOB_PLANNING || driver->job->state >= INF_JOB_SAVING)
+    update_soon (self);
+}
+
+/* @plan: (nullable): the hosts of a new batch */
+static InfBatch *
+add_batch (InfArray *self, InfJob *job, InfPlan *plan)
+{
+  InfJobRunner *runner
+      = inf_job_runner_new (self->driver->context, job, NULL, &self->runner->result_store);
+
+  g_signal_emit_by_name (self, "batch-added", runner);
+  inf_job_driver_begin (runner->driver, plan ? INF_JOB_EVENT_SUBMITTED : INF_JOB_EVENT_RESTARTED);
+  if (plan)
+    inf_job_leaser_follow_plan (runner->leaser, plan);
+  g_signal_connect_object (runner->driver, "handled", G_CALLBACK (on_batch_handled), self, 0);
+  count_batches (self, job);
+
+  InfBatch *batch = inf_batch_new (runner, self->job, self->table);
+  g_ptr_array_add (self->batches, batch);
+  return batch;
+}
+
+/* Adds a batch from before a restart. Call this for each, before the main loop runs again. */
+void
+inf_array_resume_batch (InfArray *self, InfJob *batch)
+{
+  self->job->n_batches = MAX (self->job->n_batches, batch->batch.number);
+  if (inf_array_get_table (self))
+    add_batch (self, batch, NULL);
+}
+
+static GBytes *
+encode_list (const InfTaskTable *table, const GArray *positions)
+{
+  GString *list = g_string_new (NULL);
+
+  for (guint i = 0; i < positions->len; i++)
+    {
+      guint position = g_array_index (positions, guint32, i);
+      g_autofree char *index = g_strdup_printf ("%u", inf_task_table_get_index (table, position));
+
+      g_string_append_c (g_string_append (list, index), '\0');
+      g_string_append_c (g_string_append (list, table->values ? table->values[position] : index),
+                         '\0');
+    }
+  return g_string_free_to_bytes (list);
+}
+
+static gboolean
+start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limit_us,
+             GError **error)
+{
+  InfJobContext *context = self->driver->context;
+  guint8 id[INF_JOB_ID_SIZE_BYTES];
+
+  /* With a limit of one, any other batch is on a silent host. */
+  for (guint i = 0; i < self->batches->len; i++)
+    if (self->table->range.max_running == 1)
+      ((InfBatch *)self->batches->pdata[i])->verdict = INF_BATCH_DISCARDED;
+    else
+      self->job->is_parallel
+          |= ((InfBatch *)self->batches->pdata[i])->verdict != INF_BATCH_DISCARDED;
+  inf_owned_id_generate (inf_keypair_get_peer_id (context->keypair), id);
+
+  g_autoptr (InfJob) job
+      = inf_job_new_batch (id, self->job, positions, limit_us, g_get_real_time ());
+  job->max_cost_ucredits = plan->worst_case_ucredits;
+  job->batch.list = encode_list (self->table, positions);
+  job->batch.turn_us
+      = MAX (self->placer.longest_us ?: (gint64)job->batch.task_limit_us, G_TIME_SPAN_MINUTE);
+  if (!inf_job_store_put (context->job_store, self->job, error)
+      || !inf_array_inputs_give (self->inputs, job, positions, error))
+    return FALSE;
+  const InfBatch *batch = add_batch (self, job, plan);
+  for (guint i = 0; i < positions->len; i++)
+    self->table->rows[g_array_index (positions, guint32, i)].host = batch->host;
+  return TRUE;
+}
+
+/* Returns whether inf_array_place() should be called. */
+gboolean
+inf_array_wants_hosts (InfArray *self)
+{
+  return inf_job_driver_wants_hosts (self->driver)
+         || (self->job->state == INF_JOB_RUNNING && !is_stopping (self->job)
+             && !self->driver->is_suspended && !inf_job_driver_is_waiting (self->driver));
+}
+
+static gboolean
+must_await_delivery (InfArray *self)
+{
+  guint n_finished = 0;
+
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      n_finished += batch->verdict != INF_BATCH_DISCARDED && !inf_batch_is_working (batch)
+                    && batch->silent_us == 0;
+    }
+  return self->delivery_error || has_too_many_fails (self->job) || inf_db_is_disk_full ()
+         || n_finished > (self->job->is_parallel ? MAX_UNDELIVERED : 0);
+}
+
+/* An array that has results waits for hosts in any case, like a job that is being retried. */
+static void
+explain_wait (InfArray *self, InfPlan *refusal)
+{
+  const InfJob *job = self->job;
+  const InfCause both
+      = { INF_CAUSE_NO_OTHER_HOSTS, .first = self->placer.problem, .then = refusal->cause };
+  gboolean is_busy = refusal->code == INF_ERROR_BUSY;
+  gboolean can_wait = is_busy || inf_job_waits_for_hosts (job) || self->placer.longest_us > 0
+                      || job->array.n_failed > 0;
+
+  if (job->state != INF_JOB_RUNNING)
+    inf_job_leaser_follow_plan (self->runner->leaser, refusal);
+  else
+    report (self, can_wait ? INF_JOB_EVENT_NO_HOSTS : INF_JOB_EVENT_ARRAY_FAILED, refusal->code,
+            self->placer.problem && !is_busy ? &both : refusal->cause);
+}
+
+/**
+ * inf_array_place:
+ * @schedule: in which all other jobs are placed
+ * @job: with the request for one task; must outlive @schedule
+ *
+ * Starts a batch on each free slot that the array has tasks for.
+ *
+ * Returns: whether any has started
+ */
+gboolean
+inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
+{
+  guint64 balance_ucredits = job->request.balance_ucredits;
+  guint n_before = self->batches->len;
+  g_auto (InfTaskPool) pool = { 0 };
+  g_autoptr (InfPlan) refusal = NULL;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_array_get_table (self))
+    return FALSE;
+  refresh (self);
+  if (must_await_delivery (self))
+    return FALSE;
+  inf_task_pool_init (&pool, self->table, self->batches, self->placer.mean_us);
+  g_autoptr (GPtrArray) plans
+      = inf_array_placer_place (&self->placer, schedule, job, &pool, &refusal);
+  if (n_before == 0 && (plans->len > 0 || pool.n_wanted == 0))
+    report (self, INF_JOB_EVENT_ARRAY_STARTED, INF_ERROR_FAILED, NULL);
+  else if (n_before == 0 && refusal)
+    explain_wait (self, refusal);
+
+  for (guint i = 0; i < plans->len && !error && load_inputs (self, &error); i++)
+    {
+      InfPlan *plan = plans->pdata[i];
+      g_autoptr (GArray) positions = inf_task_pool_take (
+          &pool, self->inputs, &((InfPlanHost *)plan->hosts->pdata[0])->id, plans->len - i);
+
+      if (positions->len > 0)
+        start_batch (
+            self, plan, positions,
+            inf_array_placer_fund (&self->placer, plans, i, positions->len, balance_ucredits),
+            &error);
+    }
+  if (error && !inf_db_is_disk_full ())
+    fail (self, error->message);
+  return self->batches->len > n_before;
+}
+
+/**
+ * inf_array_cancel_tasks:
+ * @self: inf_array_get_table() must have succeeded
+ * @indices: as for inf_array_range_parse()
+ * @error: #INF_ERROR_INVALID; #INF_ERROR_NOT_FOUND if none of the tasks is queued or running
+ *
+ * Cancels those of the tasks that have not ended.
+ */
+gboolean
+inf_array_cancel_tasks (InfArray *self, const char *indices, GError **error)
+{
+  g_autofree const InfTaskRow **rows = inf_task_table_list_rows (self->table);
+  g_autoptr (GArray) cancelled = g_array_new (FALSE, FALSE, sizeof (InfTaskRow));
+  InfTaskRow row = { .exit_status = -1, .state = INF_ARRAY_TASK_CANCELLED };
+  g_auto (InfArrayRange) range = { 0 };
+
+  if (!inf_array_range_parse (&range, indices, error))
+    return FALSE;
+  refresh (self);
+  inf_array_show_reports (self, rows);
+  for (guint i = 0; i < range.indices->len; i++)
+    if (inf_task_table_find (self->table, g_array_index (range.indices, guint32, i), &row.position,
+                             NULL)
+        && rows[row.position]->state < INF_ARRAY_TASK_DONE)
+      g_array_append_val (cancelled, row);
+  if (cancelled->len == 0)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no queued or running task %s",
+                          self->job->name, indices);
+  if (!inf_task_table_commit (self->table, cancelled, error))
+    return FALSE;
+  refresh (self);
+  update_soon (self);
+  return TRUE;
+}
+
+static void
+on_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self)
+{
+  if (event->type == INF_JOB_EVENT_BLOCKED || event->type == INF_JOB_EVENT_REPORTED
+      || (event->type == INF_JOB_EVENT_NO_HOSTS && !is_stopping (self->job)))
+    return;
+  /* The counts of an array that is not running are shown too. */
+  if (self->job->state != INF_JOB_RUNNING && inf_array_get_table (self))
+    {
+      refresh (self);
+      inf_job_store_put (driver->context->job_store, self->job, NULL);
+    }
+  update_soon (self);
+}
+
+/* @runner: of an array, before its first event */
+InfArray *
+inf_array_new (InfJobRunner *runner)
+{
+  InfArray *self = g_object_new (INF_TYPE_ARRAY, NULL);
+
+  self->runner = g_object_ref (runner);
+  self->driver = runner->driver;
+  self->job = runner->driver->job;
+  inf_array_placer_init (&self->placer, self->job, self->batches);
+  g_signal_connect_object (self->driver, "handled", G_CALLBACK (on_handled), self, 0);
+  return self;
+}

@@ -1,0 +1,29 @@
+#pragma once
+
+#include "grid/submit/array/inf-task-table.h"
+#include "grid/submit/inf-job-runner.h"
+#include "grid/submit/plan/inf-schedule.h"
+
+#define INF_TYPE_ARRAY (inf_array_get_type ())
+G_DECLARE_FINAL_TYPE (InfArray, inf_array, INF, ARRAY, GObject)
+
+/**
+ * InfArray:
+ *
+ * Runs the tasks of an active job array in batches.
+ *
+ * Signals:
+ * `batch-added` (InfJobRunner *runner): emitted before the batch's first event
+ * `batch-removed` (InfJobRunner *runner)
+ */
+
+InfArray *inf_array_new (InfJobRunner *runner);
+void inf_array_resume_batch (InfArray *self, InfJob *batch);
+
+gboolean inf_array_wants_hosts (InfArray *self);
+gboolean inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job);
+
+InfTaskTable *inf_array_get_table (InfArray *self);
+void inf_array_show_reports (InfArray *self, const InfTaskRow **rows);
+const char *inf_array_find_log (InfArray *self, const InfTaskRow *row);
+gboolean inf_array_cancel_tasks (InfArray *self, const char *indices, GError **error);

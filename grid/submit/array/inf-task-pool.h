@@ -1,0 +1,34 @@
+#pragma once
+
+#include "grid/submit/array/inf-array-inputs.h"
+#include "grid/submit/array/inf-batch.h"
+
+/**
+ * InfTaskPool:
+ * @n_wanted: how many new batches would get tasks that nobody is running
+ * @n_repeats: how many more would repeat overdue tasks
+ * @slow_hosts: (element-type InfPeerId): the hosts of those tasks
+ *
+ * The tasks that an array can give to new batches at one moment.
+ */
+typedef struct
+{
+  guint n_wanted;
+  guint n_repeats;
+  GPtrArray *slow_hosts;
+
+  /*< private >*/
+  InfTaskTable *table;
+  GPtrArray *batches;
+  gint64 mean_us;
+  GArray *unassigned; /* positions, ascending */
+  GArray *overdue;    /* likewise */
+} InfTaskPool;
+
+void inf_task_pool_init (InfTaskPool *self, InfTaskTable *table, GPtrArray *batches,
+                         gint64 mean_us);
+void inf_task_pool_clear (InfTaskPool *self);
+GArray *inf_task_pool_take (InfTaskPool *self, const InfArrayInputs *inputs, const InfPeerId *host,
+                            guint n_batches);
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfTaskPool, inf_task_pool_clear)

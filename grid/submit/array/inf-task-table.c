@@ -1,0 +1,238 @@
+#include "grid/submit/array/inf-task-table.h"
+
+#include <string.h>
+
+/* The job store has a journal for each array. Its first record holds the files or lines. Each later
+ * one holds the rows that were committed together. */
+
+/* Starts the journal of @job. @values is as in #InfJobSnapshot. */
+gboolean
+inf_task_table_create (InfJobStore *store, const InfJob *job, GBytes *values, GError **error)
+{
+  g_autoptr (GBytes) none = g_bytes_new_static ("", 1);
+
+  return inf_job_store_append_tasks (store, job, values ?: none, error);
+}
+
+static gboolean
+read_values (InfTaskTable *self, GBytes *record)
+{
+  gsize size_bytes;
+  const char *next = g_bytes_get_data (record, &size_bytes), *end = next + size_bytes;
+
+  self->value_bytes = g_bytes_ref (record);
+  self->values = g_new (const char *, self->n_tasks);
+  for (guint i = 0; i < self->n_tasks; i++, next++)
+    {
+      self->values[i] = next;
+      if (next == end || !(next = memchr (next, '\0', (gsize)(end - next))))
+        return FALSE;
+    }
+  return next == end;
+}
+
+/* A retry of the array needs no record: it queues what did not succeed in earlier attempts. */
+static gboolean
+apply (InfTaskTable *self, GBytes *record)
+{
+  gsize size_bytes;
+  const InfTaskRow *rows = g_bytes_get_data (record, &size_bytes);
+
+  for (gsize i = 0; i < size_bytes / sizeof *rows; i++)
+    {
+      if (rows[i].position >= self->n_tasks || rows[i].state > INF_ARRAY_TASK_CANCELLED
+          || rows[i].stop >= INF_N_TASK_STOPS)
+        return FALSE;
+      if (rows[i].state == INF_ARRAY_TASK_DONE || rows[i].attempt == (guint16)self->job->attempt)
+        self->rows[rows[i].position] = rows[i];
+    }
+  return size_bytes % sizeof *rows == 0;
+}
+
+/**
+ * inf_task_table_load:
+ * @error: #INF_ERROR_INVALID if @job is no array; #INF_ERROR_CORRUPT; an error from the job store
+ *
+ * Returns: (transfer full) (nullable): the tasks in the job's current attempt
+ */
+InfTaskTable *
+inf_task_table_load (InfJobStore *store, InfJob *job, GError **error)
+{
+  if (!inf_job_is_array (job))
+    {
+      inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
+      return NULL;
+    }
+  g_autoptr (GPtrArray) journal = inf_job_store_list_tasks (store, job, error);
+  if (!journal)
+    return NULL;
+
+  g_autoptr (InfTaskTable) self = g_new0 (InfTaskTable, 1);
+  g_autofree char *all = g_strdup_printf ("1-%u", job->spec->n_tasks);
+  self->store = inf_job_store_ref (store);
+  self->job = inf_record_ref (job);
+  if (!inf_array_range_parse (&self->range, job->spec->array ?: all, error))
+    return NULL;
+  self->n_tasks = self->range.indices->len;
+  self->rows = g_new (InfTaskRow, self->n_tasks);
+  for (guint i = 0; i < self->n_tasks; i++)
+    self->rows[i] = (InfTaskRow){ .position = i, .exit_status = -1 };
+
+  gboolean is_valid
+      = journal->len > 0 && (job->spec->array || read_values (self, journal->pdata[0]));
+  for (guint i = 1; is_valid && i < journal->len; i++)
+    is_valid = apply (self, journal->pdata[i]);
+  if (is_valid)
+    return g_steal_pointer (&self);
+  inf_error_set (error, INF_ERROR_CORRUPT, "the task list of job %s is damaged", job->name);
+  return NULL;
+}
+
+void
+inf_task_table_free (InfTaskTable *table)
+{
+  inf_array_range_clear (&table->range);
+  g_bytes_unref (table->value_bytes);
+  inf_job_store_unref (table->store);
+  inf_record_unref (table->job);
+  g_free (table->values);
+  g_free (table->rows);
+  g_free (table);
+}
+
+/* Returns the number by which the user knows the task. */
+guint
+inf_task_table_get_index (const InfTaskTable *table, guint position)
+{
+  return g_array_index (table->range.indices, guint32, position);
+}
+
+static int
+compare_indices (gconstpointer a, gconstpointer b)
+{
+  return (*(const guint32 *)a > *(const guint32 *)b) - (*(const guint32 *)a < *(const guint32 *)b);
+}
+
+/* @error: #INF_ERROR_NOT_FOUND */
+gboolean
+inf_task_table_find (const InfTaskTable *table, guint index, guint *ret_position, GError **error)
+{
+  return g_array_binary_search (table->range.indices, &index, compare_indices, ret_position)
+         || inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no task %u", table->job->name,
+                           index);
+}
+
+/* Returns whether the task still needs a result. */
+gboolean
+inf_task_table_is_pending (const InfTaskTable *table, guint position)
+{
+  return table->rows[position].state == INF_ARRAY_TASK_QUEUED;
+}
+
+/**
+ * inf_task_table_commit:
+ * @rows: (element-type InfTaskRow): the final states of pending tasks; their attempt is filled in
+ * @error: an error from the job store
+ *
+ * Saves and applies all of @rows, or none.
+ */
+gboolean
+inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **error)
+{
+  for (guint i = 0; i < rows->len; i++)
+    g_array_index (rows, InfTaskRow, i).attempt = (guint16)table->job->attempt;
+
+  g_autoptr (GBytes) record = g_bytes_new (rows->data, rows->len * sizeof (InfTaskRow));
+  return rows->len == 0
+         || (inf_job_store_append_tasks (table->store, table->job, record, error)
+             && apply (table, record));
+}
+
+/* Returns: (transfer container): a pointer to each row. The caller may replace some with reports
+ *   that are not committed yet, and pass the list to the next two functions */
+const InfTaskRow **
+inf_task_table_list_rows (const InfTaskTable *table)
+{
+  const InfTaskRow **rows = g_new (const InfTaskRow *, table->n_tasks);
+
+  for (guint i = 0; i < table->n_tasks; i++)
+    rows[i] = &table->rows[i];
+  return rows;
+}
+
+static InfArrayTaskState
+get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
+{
+  return row->state == INF_ARRAY_TASK_QUEUED && self->job->run.outcome != INF_JOB_OUTCOME_NONE
+             ? INF_ARRAY_TASK_CANCELLED
+             : row->state;
+}
+
+/* Sets all fields of @view except the time left. */
+void
+inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, InfArrayView *view)
+{
+  static const char precedence[] = "frqcd";
+  guint counts[INF_ARRAY_TASK_CANCELLED + 1] = { 0 };
+  char *map = g_malloc0 (INF_ARRAY_MAX_MAP_LENGTH + 1);
+
+  view->n_tasks = table->n_tasks;
+  view->group_size = (table->n_tasks - 1) / INF_ARRAY_MAX_MAP_LENGTH + 1;
+  for (guint i = 0; i < table->n_tasks; i++)
+    {
+      InfArrayTaskState state = get_shown_state (table, rows[i]);
+      char letter = *inf_array_task_state_names[state], *square = &map[i / view->group_size];
+
+      counts[state]++;
+      if (letter != *square && strchr (precedence, letter) < strchr (precedence, *square))
+        *square = letter;
+    }
+  inf_set_string (&view->map, map);
+  view->n_running = counts[INF_ARRAY_TASK_RUNNING];
+  view->n_done = counts[INF_ARRAY_TASK_DONE];
+  view->n_failed = counts[INF_ARRAY_TASK_FAILED];
+  view->n_cancelled = counts[INF_ARRAY_TASK_CANCELLED];
+}
+
+/**
+ * inf_task_table_describe:
+ * @state: the name of a state, or "" for all tasks
+ * @ret_total: (out): the number of matching tasks
+ *
+ * Returns: (transfer full) (element-type InfArrayTaskView): @limit of them from @offset on
+ */
+GPtrArray *
+inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, const char *state,
+                         guint offset, guint limit, guint *ret_total)
+{
+  static const char *const reasons[INF_N_TASK_STOPS]
+      = { "", "time limit reached", "too much memory, disk space or processes",
+          "killed the task runner" };
+  const GPtrArray *hosts = table->job->hosts;
+  GPtrArray *list = inf_record_list_new ();
+
+  *ret_total = 0;
+  for (guint i = 0; i < table->n_tasks; i++)
+    {
+      const InfTaskRow *row = rows[i];
+      InfArrayTaskState shown = get_shown_state (table, row);
+
+      if ((*state && !g_str_equal (state, inf_array_task_state_names[shown]))
+          || (*ret_total)++ < offset || list->len == limit)
+        continue;
+      g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
+      gboolean has_host = row->state != INF_ARRAY_TASK_QUEUED && row->host - 1u < hosts->len;
+      inf_record_list_add (
+          list, &inf_array_task_view_type,
+          &(InfArrayTaskView){
+              .index = inf_task_table_get_index (table, i),
+              .value = value,
+              .state = shown,
+              .host = has_host ? ((InfJobHost *)hosts->pdata[row->host - 1])->name : NULL,
+              .run_us = row->run_us,
+              .exit_status = row->exit_status,
+              .reason = shown == INF_ARRAY_TASK_FAILED ? reasons[row->stop] : NULL,
+          });
+    }
+  return list;
+}

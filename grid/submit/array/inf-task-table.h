@@ -1,0 +1,80 @@
+#pragma once
+
+#include "grid/job/inf-job-store.h"
+#include "spec/inf-array-range.h"
+
+/* Why a task that has failed did not exit by itself. */
+typedef enum
+{
+  INF_TASK_STOP_NONE,
+  INF_TASK_STOP_TIME_LIMIT,
+  INF_TASK_STOP_RESOURCE_LIMIT,
+  INF_TASK_STOP_CRASH,
+  INF_N_TASK_STOPS,
+} InfTaskStop;
+
+/**
+ * InfTaskRow:
+ * @position: in the array, from 0
+ * @batch: the number of the batch that delivered the task, or 0
+ * @attempt: the array's attempt in which the task ended
+ * @log_start_bytes: where its output records start in the batch's log
+ * @log_end_bytes: where they end; 0 if it printed nothing
+ * @host: 1 + the index in the array's hosts of the last host that got the task, or 0
+ * @state: an #InfArrayTaskState
+ * @stop: an #InfTaskStop. A queued task with one was running when an earlier batch was killed
+ *
+ * One task. It is stored in this machine's byte order, because it is never sent.
+ */
+typedef struct
+{
+  gint64 run_us;
+  guint32 position;
+  guint32 batch;
+  guint32 log_start_bytes;
+  guint32 log_end_bytes;
+  guint16 attempt;
+  guint16 host;
+  gint16 exit_status;
+  guint8 state;
+  guint8 stop;
+} InfTaskRow;
+
+/**
+ * InfTaskTable:
+ * @rows: a task is queued until its result is accepted, and then does not change in this attempt
+ * @values: (nullable): the file or line of each task
+ *
+ * The tasks of an array.
+ */
+typedef struct
+{
+  guint n_tasks;
+  InfTaskRow *rows;
+  InfArrayRange range;
+  const char **values;
+
+  /*< private >*/
+  InfJobStore *store;
+  InfJob *job;
+  GBytes *value_bytes;
+} InfTaskTable;
+
+gboolean inf_task_table_create (InfJobStore *store, const InfJob *job, GBytes *values,
+                                GError **error);
+InfTaskTable *inf_task_table_load (InfJobStore *store, InfJob *job, GError **error);
+void inf_task_table_free (InfTaskTable *table);
+
+guint inf_task_table_get_index (const InfTaskTable *table, guint position);
+gboolean inf_task_table_find (const InfTaskTable *table, guint index, guint *ret_position,
+                              GError **error);
+gboolean inf_task_table_is_pending (const InfTaskTable *table, guint position);
+gboolean inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **error);
+
+const InfTaskRow **inf_task_table_list_rows (const InfTaskTable *table);
+void inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows,
+                               InfArrayView *view);
+GPtrArray *inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows,
+                                    const char *state, guint offset, guint limit, guint *ret_total);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTaskTable, inf_task_table_free)
