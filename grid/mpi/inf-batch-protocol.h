@@ -20,3 +20,20 @@
  * turn is over or else 0, and the places to skip. The host keeps the latest line in this FIFO. */
 #define INF_BATCH_CONTROLS_PATH "/infinity/controls"
 #define INF_BATCH_MAX_CONTROLS_BYTES 8192
+
+#define INF_BATCH_MARK "--batch"
+
+/* The strings before a batch's command in INF_STEP_SETUP; see #InfLaunchBatch. */
+typedef enum
+{
+  INF_BATCH_WORD_MARK,
+  INF_BATCH_WORD_ARRAY_ID,
+  INF_BATCH_WORD_LIMIT_US,
+  INF_BATCH_WORD_TASK_LIMIT_US,
+  INF_BATCH_WORD_GRACE_US,
+  INF_BATCH_WORD_HAS_LINES,
+  INF_BATCH_WORD_HAS_ONE_FOLDER,
+  INF_BATCH_WORD_CONTROLS,
+  INF_BATCH_WORD_N_TASKS,
+  INF_BATCH_WORD_LIST,
+} InfBatchWord;

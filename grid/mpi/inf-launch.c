@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-paths.h"
+#include "grid/mpi/inf-batch-protocol.h"
 #include "grid/mpi/inf-step-protocol.h"
 
 #include <errno.h>
@@ -89,9 +90,35 @@ add_words (GString *setup, const char *const *words)
 }
 
 static void
-add_number (GString *setup, guint number)
+add_number (GString *setup, gint64 number)
 {
-  g_string_append_printf (setup, "%u%c", number, '\0');
+  g_string_append_printf (setup, "%" G_GINT64_FORMAT "%c", number, '\0');
+}
+
+/* Adds what comes between the variables and the first host's command. */
+static void
+end_environment (GString *setup, const InfLaunchBatch *batch)
+{
+  gsize list_bytes, controls_bytes;
+  guint n_strings = 0;
+
+  add_word (setup, "");
+  if (!batch)
+    return;
+  const char *list = g_bytes_get_data (batch->list, &list_bytes);
+  const char *controls = g_bytes_get_data (batch->controls, &controls_bytes);
+  for (gsize i = 0; i < list_bytes; i++)
+    n_strings += list[i] == '\0';
+  add_word (setup, INF_BATCH_MARK);
+  add_word (setup, batch->array_id);
+  add_number (setup, batch->limit_us);
+  add_number (setup, batch->task_limit_us);
+  add_number (setup, batch->grace_us);
+  add_number (setup, batch->has_lines);
+  add_number (setup, batch->has_one_folder);
+  add_word (g_string_append_len (setup, controls, (gssize)controls_bytes), "");
+  add_number (setup, n_strings / 2);
+  g_string_append_len (setup, list, (gssize)list_bytes);
 }
 
 /* Writes a host file with exactly the job's ranks, spread evenly. */
@@ -209,8 +236,8 @@ add_context (GString *setup, const InfLaunch *launch, const InfLaunchCommand *co
     add_words (setup, (const char *[]){ "-x", *entry, NULL });
   if (launch->mpi)
     add_library_path (setup, launch);
-  /* mpiexec has no way to quote a ":". */
-  if (n_commands > 1 || (commands->args && g_strv_contains (commands->args, ":")))
+  /* mpiexec has no way to quote a ":", which may also be the value of a placeholder. */
+  if (launch->batch || n_commands > 1 || (commands->args && g_strv_contains (commands->args, ":")))
     add_selector (setup, commands, n_commands);
   else
     {
@@ -236,7 +263,8 @@ add_mpiexec (GString *setup, const InfLaunch *launch)
 
   if (!launch->mpi)
     add_words (setup, launch->rank_env);
-  add_words (setup, (const char *[]){ "", launch->launcher, "mpiexec", NULL });
+  end_environment (setup, launch->batch);
+  add_words (setup, (const char *[]){ launch->launcher, "mpiexec", NULL });
   /* Ranks fill one host after another, unless that would leave the last host idle. */
   if (launch->mpi
       && count_ranks (launch->commands, launch->n_commands)
@@ -258,7 +286,8 @@ add_lone_process (GString *setup, const InfLaunch *launch)
   add_words (setup, launch->rank_env);
   add_words (setup, (const char *[]){ "OMPI_COMM_WORLD_RANK=0", "OMPI_COMM_WORLD_SIZE=1",
                                       "OMPI_COMM_WORLD_LOCAL_RANK=0",
-                                      "OMPI_COMM_WORLD_LOCAL_SIZE=1", "", NULL });
+                                      "OMPI_COMM_WORLD_LOCAL_SIZE=1", NULL });
+  end_environment (setup, launch->batch);
   add_words (setup, (const char *[]){ INF_TEE_PATH, INF_TEE_PATH, "--alone",
                                       launch->commands->program, NULL });
   add_words (setup, launch->commands->args);
@@ -270,7 +299,8 @@ add_script (GString *setup, const InfLaunch *launch)
   if (launch->launcher)
     add_word (g_string_append (setup, INF_STEP_LAUNCHER_VARIABLE "="), launch->launcher);
   add_words (setup, launch->rank_env);
-  add_words (setup, (const char *[]){ "", INF_TEE_PATH, INF_TEE_PATH, "--script", INF_STEP_PATH,
+  end_environment (setup, launch->batch);
+  add_words (setup, (const char *[]){ INF_TEE_PATH, INF_TEE_PATH, "--script", INF_STEP_PATH,
                                       "--script", launch->output_file,
                                       launch->error_file ? launch->error_file : launch->output_file,
                                       launch->commands->program, NULL });

@@ -30,6 +30,28 @@ typedef struct
 } InfLaunchCommand;
 
 /**
+ * InfLaunchBatch:
+ * @list: two NUL-terminated strings for each task: its index, and the value of {}
+ * @controls: from inf_launch_encode_controls()
+ * @array_id: the array's number; a script's SLURM_JOB_ID is that plus its index
+ * @limit_us: the time in which all tasks must end
+ * @grace_us: how long before @task_limit_us a task gets SIGTERM
+ * @has_lines: whether the values are the lines of a file
+ * @has_one_folder: whether all the job's files are on the first host
+ */
+typedef struct
+{
+  GBytes *list;
+  GBytes *controls;
+  const char *array_id;
+  gint64 limit_us;
+  gint64 task_limit_us;
+  gint64 grace_us;
+  gboolean has_lines;
+  gboolean has_one_folder;
+} InfLaunchBatch;
+
+/**
  * InfLaunch:
  * @hosts: (array length=n_hosts): in the order in which ranks are placed
  * @commands: (array length=n_commands): the programs, in the order of their ranks
@@ -42,6 +64,7 @@ typedef struct
  * @output_file: (nullable): if the only command is a job script, the pattern for its output file.
  *   The script runs once, with @rank_env, and its ranks are the tasks that it may start
  * @error_file: (nullable): the pattern for its error file, if that is another one
+ * @batch: (nullable): the array tasks for which to run the commands, one after another
  *
  * What to run on the hosts of a job.
  */
@@ -59,6 +82,7 @@ typedef struct
   const InfOpenMpi *mpi;
   const char *output_file;
   const char *error_file;
+  const InfLaunchBatch *batch;
 } InfLaunch;
 
 void inf_launch_configure_sandbox (InfSandboxConfig *config, const char *log);

@@ -45,7 +45,6 @@
 #include <termios.h>
 #include <unistd.h>
 
-#define EXIT_LAUNCHER_CALLED 126
 #define EXIT_NOT_RUN 127
 /* Writes to a FIFO are atomic up to this size. */
 #define PART_SIZE_BYTES 4096
@@ -529,25 +528,8 @@ check_launcher_calls (int status)
 {
   if (status != 0 || access (marker_path, F_OK) != 0)
     return status;
-  fprintf (stderr, "The program called a launcher such as mpirun, which cannot run inside a job. "
-                   "Pass the MPI program itself to 'infinity run'.\n");
-  return EXIT_LAUNCHER_CALLED;
-}
-
-/* Makes every launcher that this rank may call create the marker file. */
-static void
-intercept_launchers (void)
-{
-  const char *path = getenv ("PATH");
-  char *new_path;
-
-  if (asprintf (&new_path, "PATH=" INF_STEP_STUB_DIR ":%s", path ? path : "/usr/bin:/bin") > 0)
-    putenv (new_path);
-  /* The real mpirun can still be called by its path. Version 4 refuses to run inside a rank, but
-   * creates its XML output file first. Version 5 runs the stub as its wrapper or remote shell. */
-  setenv ("OMPI_MCA_orte_xml_file", marker_path, 1);
-  setenv ("PRTE_MCA_odls_base_exec_agent", INF_STEP_STUB_DIR "/mpirun", 1);
-  setenv ("PRTE_MCA_plm_ssh_agent", INF_STEP_STUB_DIR "/mpirun", 1);
+  fprintf (stderr, INF_STEP_LAUNCHER_CALLED_TEXT);
+  return INF_STEP_EXIT_LAUNCHER_CALLED;
 }
 
 /* A program that is linked with the other MPI would silently run as rank 0 of 1. Make it fail. */
@@ -609,7 +591,7 @@ run_launcher_stub (const char *name, char **argv)
   else
     close (open (marker_path, O_WRONLY | O_CREAT, 0600));
   fprintf (stderr, "%s cannot run inside a job; pass the program itself to infinity run\n", name);
-  return EXIT_LAUNCHER_CALLED;
+  return INF_STEP_EXIT_LAUNCHER_CALLED;
 }
 
 static int
@@ -782,7 +764,7 @@ main (int argc, char **argv)
     return run_selected (argv + 2);
   if (argc > 2 && strcmp (argv[1], "--script") == 0)
     return run_alone (argv + 2);
-  intercept_launchers ();
+  inf_step_intercept_launchers (marker_path);
   restore_rank_threads ();
   if (!open_output ())
     return EXIT_NOT_RUN;

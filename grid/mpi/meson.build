@@ -11,6 +11,8 @@ grid_mpi_dep = declare_dependency(
   dependencies: grid_sandbox_dep)
 
 step_sources = files(
+  'step/inf-step-agent.c',
+  'step/inf-step-batch.c',
   'step/inf-step-client.c',
   'step/inf-step-frame.c',
   'step/inf-step-hosts.c',
@@ -18,7 +20,10 @@ step_sources = files(
   'step/inf-step-launcher.c',
   'step/inf-step-mpirun.c',
   'step/inf-step-output.c',
+  'step/inf-step-placeholders.c',
+  'step/inf-step-processes.c',
   'step/inf-step-ranks.c',
+  'step/inf-step-report.c',
   'step/inf-step-script.c',
   'step/inf-step-server.c',
   'step/inf-step-shell.c',
@@ -26,4 +31,5 @@ step_sources = files(
   'step/inf-step-srun-options.c',
   'step/inf-step-srun.c',
   'step/inf-step-task.c',
+  'step/inf-step-undo.c',
   'step/infinity-step.c')

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 /* All hosts start at once, so a step server may not be listening yet. */
@@ -29,19 +28,10 @@ typedef struct
   bool has_ended;
 } Input;
 
-static time_t
-now_s (void)
-{
-  struct timespec now;
-
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return now.tv_sec;
-}
-
 static int
 connect_to_server (const struct sockaddr_in *address)
 {
-  time_t deadline_s = now_s () + CONNECT_TIMEOUT_S;
+  long long deadline_us = inf_step_now_us () + CONNECT_TIMEOUT_S * 1000000LL;
 
   for (useconds_t delay_us = FIRST_RETRY_US;;)
     {
@@ -49,7 +39,7 @@ connect_to_server (const struct sockaddr_in *address)
 
       if (fd < 0 || connect (fd, (const struct sockaddr *)address, sizeof *address) == 0)
         return fd;
-      if (errno != ECONNREFUSED || now_s () >= deadline_s)
+      if (errno != ECONNREFUSED || inf_step_now_us () >= deadline_us)
         return -1;
       close (fd);
       usleep (delay_us);
@@ -91,18 +81,6 @@ send_environment (int fd, bool is_direct)
   return is_sent;
 }
 
-static void
-put_quoted (const char *word, FILE *stream)
-{
-  fputc ('\'', stream);
-  for (; *word; word++)
-    if (*word == '\'')
-      fputs ("'\"'\"'", stream);
-    else
-      fputc (*word, stream);
-  fputs ("' ", stream);
-}
-
 /* Joins the words with spaces, as ssh does. */
 static bool
 send_command (int fd, char **words, bool is_direct)
@@ -115,7 +93,7 @@ send_command (int fd, char **words, bool is_direct)
     return false;
   for (; *words; words++)
     if (is_direct)
-      put_quoted (*words, stream);
+      inf_step_put_quoted (*words, stream);
     else
       fprintf (stream, "%s ", *words);
   bool is_sent

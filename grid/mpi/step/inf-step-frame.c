@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 /* Returns whether a failed read or write should be repeated. Waits if @fd is non-blocking. */
@@ -135,4 +136,36 @@ inf_step_is_first_time (const char *marker_path)
   int fd = open (marker_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
   return fd >= 0 && close (fd) == 0;
+}
+
+/* Writes @word quoted for a shell, and a space. */
+void
+inf_step_put_quoted (const char *word, FILE *stream)
+{
+  fputc ('\'', stream);
+  for (; *word; word++)
+    if (*word == '\'')
+      fputs ("'\"'\"'", stream);
+    else
+      fputc (*word, stream);
+  fputs ("' ", stream);
+}
+
+/* Returns the monotonic time. */
+long long
+inf_step_now_us (void)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_MONOTONIC, &now);
+  return now.tv_sec * 1000000LL + now.tv_nsec / 1000;
+}
+
+/* Returns the result of an allocation, or exits if that has failed. */
+void *
+inf_step_need (void *memory)
+{
+  if (!memory)
+    _exit (inf_step_fail ("out of memory"));
+  return memory;
 }

@@ -3,7 +3,7 @@
 #include "grid/mpi/inf-step-protocol.h"
 
 #include <stdbool.h>
-#include <stddef.h>
+#include <stdio.h>
 
 #define INF_STEP_CHUNK_BYTES 16384
 /* The exit status for a failure of the remote shell itself, as with ssh. */
@@ -25,3 +25,6 @@ int inf_step_fail (const char *format, ...) __attribute__ ((format (printf, 1, 2
 int inf_step_exit_status (int wait_status);
 void inf_step_set_number (const char *variable, unsigned number);
 bool inf_step_is_first_time (const char *marker_path);
+void inf_step_put_quoted (const char *word, FILE *stream);
+long long inf_step_now_us (void);
+void *inf_step_need (void *memory);

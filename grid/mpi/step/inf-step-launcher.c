@@ -2,8 +2,8 @@
 
 #include "grid/mpi/step/inf-step-frame.h"
 #include "grid/mpi/step/inf-step-hosts.h"
+#include "grid/mpi/step/inf-step-processes.h"
 #include "grid/mpi/step/inf-step-ranks.h"
-#include "grid/mpi/step/inf-step-server.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -117,6 +117,21 @@ inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args
   return inf_step_launcher_run (run, launcher, argv);
 }
 
+/* Likewise for a job's own command, which uses all of its hosts. */
+int
+inf_step_mpirun_job (const char *launcher, char **args)
+{
+  static InfStepHosts hosts;
+  InfStepRun run;
+
+  if (!inf_step_run_begin (&run)
+      || (inf_step_uses_hydra ()
+          && !(inf_step_hosts_read (&hosts)
+               && inf_step_hosts_select (&hosts, NULL, false, run.dir))))
+    return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
+  return inf_step_mpirun_launch (&run, launcher, args);
+}
+
 /* Returns the number of ranks if the arguments leave their placement open, otherwise 0. */
 static unsigned
 find_rank_count (char **args)

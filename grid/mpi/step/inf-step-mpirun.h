@@ -4,3 +4,4 @@
 
 int inf_step_mpirun (char **args);
 int inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args);
+int inf_step_mpirun_job (const char *launcher, char **args);

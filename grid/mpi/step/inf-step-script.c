@@ -2,6 +2,7 @@
 
 #include "grid/mpi/step/inf-step-frame.h"
 #include "grid/mpi/step/inf-step-hosts.h"
+#include "grid/mpi/step/inf-step-processes.h"
 #include "grid/mpi/step/inf-step-task.h"
 
 #include <errno.h>
@@ -14,7 +15,6 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 /* Runs a job script in a Slurm-like environment, and copies its output to its output files. */
@@ -152,8 +152,8 @@ exec_script (char **argv)
 }
 
 /* Removes the harmless warning that inf-mpiexec-output.c describes. Returns the new size. */
-static size_t
-remove_warnings (char *data, size_t size_bytes)
+size_t
+inf_step_remove_warnings (char *data, size_t size_bytes)
 {
   static const char words[] = "sh: Warning: setpgid(";
 
@@ -183,19 +183,11 @@ copy_output (struct pollfd *from, int stream, int file)
       from->fd = -1;
       return;
     }
-  size_t size_bytes = stream == STDERR_FILENO ? remove_warnings (data, (size_t)n) : (size_t)n;
+  size_t size_bytes
+      = stream == STDERR_FILENO ? inf_step_remove_warnings (data, (size_t)n) : (size_t)n;
   if (!inf_step_write_all (file, data, size_bytes) && !has_lost_output)
     has_lost_output = inf_step_fail ("cannot write the script's output file");
   inf_step_write_all (stream, data, size_bytes);
-}
-
-static long long
-now_ms (void)
-{
-  struct timespec now;
-
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
 }
 
 static volatile sig_atomic_t is_in_grace;
@@ -219,14 +211,15 @@ static int
 relay (pid_t pid, struct pollfd fds[3], const int files[2])
 {
   struct signalfd_siginfo info;
-  long long deadline_ms = 0;
+  long long deadline_us = 0;
   int status = -1, wait_status;
 
   for (bool is_last = false; !is_last;)
     {
       bool is_draining = status >= 0 && !is_in_grace;
 
-      is_last = is_draining && (now_ms () >= deadline_ms || (fds[0].fd < 0 && fds[1].fd < 0));
+      is_last
+          = is_draining && (inf_step_now_us () >= deadline_us || (fds[0].fd < 0 && fds[1].fd < 0));
       if (poll (fds, 3, is_last ? 0 : is_draining ? DRAIN_MS : -1) < 0)
         continue;
       for (int i = 0; i < 2; i++)
@@ -236,7 +229,7 @@ relay (pid_t pid, struct pollfd fds[3], const int files[2])
           && waitpid (pid, &wait_status, WNOHANG) == pid)
         {
           status = inf_step_exit_status (wait_status);
-          deadline_ms = now_ms () + DRAIN_MS;
+          deadline_us = inf_step_now_us () + DRAIN_MS * 1000;
         }
     }
   return status == 0 && has_lost_output ? 1 : status;
@@ -272,7 +265,7 @@ inf_step_script_run (const char *output, const char *error, char **argv)
     dprintf (files[1], "infinity: this job was restarted; 'infinity job log' has the output of its "
                        "earlier attempts\n");
   error_file = files[1];
-  prctl (PR_SET_NAME, "tee");
+  prctl (PR_SET_NAME, INF_STEP_WRAPPER_NAME);
   signal (SIGURG, on_grace);
   sigemptyset (&children);
   sigaddset (&children, SIGCHLD);

@@ -1,10 +1,10 @@
 #include "grid/mpi/step/inf-step-server.h"
 
 #include "grid/mpi/step/inf-step-frame.h"
+#include "grid/mpi/step/inf-step-processes.h"
 #include "grid/mpi/step/inf-step-shell.h"
 
 #include <arpa/inet.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
@@ -159,41 +159,6 @@ relay (Step *step)
 }
 
 static bool
-is_child (const char *pid)
-{
-  char path[300], line[256];
-  int parent = 0;
-
-  snprintf (path, sizeof path, "/proc/%s/status", pid);
-  FILE *status = fopen (path, "re");
-  if (!status)
-    return false;
-  while (fgets (line, sizeof line, status) && sscanf (line, "PPid: %d", &parent) != 1)
-    ;
-  fclose (status);
-  return parent == getpid ();
-}
-
-/* Ranks have their own process groups. This process must be their subreaper, so each round finds
- * the orphans of the previous one. */
-void
-inf_step_kill_descendants (void)
-{
-  while (waitpid (-1, NULL, WNOHANG) >= 0)
-    {
-      DIR *proc = opendir ("/proc");
-
-      if (!proc)
-        return;
-      for (struct dirent *entry; (entry = readdir (proc));)
-        if (atoi (entry->d_name) > 0 && is_child (entry->d_name))
-          kill (atoi (entry->d_name), SIGKILL);
-      closedir (proc);
-      wait (NULL);
-    }
-}
-
-static bool
 receive_environment (int fd)
 {
   InfStepFrame frame;
@@ -271,6 +236,8 @@ inf_step_server_run (const char *host_file)
       || listen (listen_fd, SOMAXCONN) != 0)
     return inf_step_fail ("cannot listen on port %d", INF_STEP_PORT);
   prctl (PR_SET_NAME, INF_STEP_LAUNCHER_NAME);
+  /* After an array task, inf-step-agent.c kills the children of this process. */
+  prctl (PR_SET_CHILD_SUBREAPER, 1);
   signal (SIGCHLD, SIG_IGN);
   signal (SIGPIPE, SIG_IGN);
   for (;;)

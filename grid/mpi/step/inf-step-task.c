@@ -31,9 +31,10 @@ inf_step_task_set_place (unsigned task, unsigned node, unsigned local_task, cons
 static const char *
 get_field (char letter)
 {
-  static const char *const variables[] = { "jSLURM_JOB_ID",   "JSLURM_JOB_ID",   "ASLURM_JOB_ID",
-                                           "xSLURM_JOB_NAME", "uSLURM_JOB_USER", "NSLURMD_NODENAME",
-                                           "nSLURM_NODEID",   "tSLURM_PROCID",   "sSLURM_STEP_ID" };
+  static const char *const variables[]
+      = { "jSLURM_JOB_ID",        "JSLURM_JOB_ID",   "ASLURM_ARRAY_JOB_ID", "ASLURM_JOB_ID",
+          "aSLURM_ARRAY_TASK_ID", "xSLURM_JOB_NAME", "uSLURM_JOB_USER",     "NSLURMD_NODENAME",
+          "nSLURM_NODEID",        "tSLURM_PROCID",   "sSLURM_STEP_ID" };
 
   for (size_t i = 0; i < sizeof variables / sizeof *variables; i++)
     if (*variables[i] == letter && getenv (variables[i] + 1))

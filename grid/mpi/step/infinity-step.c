@@ -8,16 +8,17 @@
  * infinity-step --script OUTPUT ERROR SCRIPT ARGUMENT…
  *   Runs a job script. OUTPUT and ERROR are the patterns for its output files.
  *
- * infinity-step --task|--ranks …
- *   What srun and a launcher's supervisor run on the other hosts.
+ * infinity-step --task|--ranks|--agent …
+ *   What srun, a launcher's supervisor and the task runner of a batch run on the other hosts.
  *
  * Called as mpirun, srun and so on, it is that command of a job script.
  *
  * It is linked statically, because the sandbox may contain any C library, or none. */
 
+#include "grid/mpi/step/inf-step-agent.h"
+#include "grid/mpi/step/inf-step-batch.h"
 #include "grid/mpi/step/inf-step-client.h"
 #include "grid/mpi/step/inf-step-frame.h"
-#include "grid/mpi/step/inf-step-hosts.h"
 #include "grid/mpi/step/inf-step-mpirun.h"
 #include "grid/mpi/step/inf-step-ranks.h"
 #include "grid/mpi/step/inf-step-script.h"
@@ -132,20 +133,6 @@ create_files (const char *host_file)
 }
 
 static int
-run_launcher (const char *launcher, char **args)
-{
-  static InfStepHosts hosts;
-  InfStepRun run;
-
-  if (!inf_step_run_begin (&run)
-      || (inf_step_uses_hydra ()
-          && !(inf_step_hosts_read (&hosts)
-               && inf_step_hosts_select (&hosts, NULL, false, run.dir))))
-    return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
-  return inf_step_mpirun_launch (&run, launcher, args);
-}
-
-static int
 start_job (void)
 {
   InfStepFrame frame;
@@ -165,20 +152,24 @@ start_job (void)
     return inf_step_fail ("cannot change to the working directory '%s'", working_dir);
   if (!strings[0] || !strings[1])
     return inf_step_server_run (host_file);
-  if (!strings[2] || !strings[3])
+  char **command = inf_step_batch_find_command (++strings);
+  if (!command[0] || !command[1] || !command[2])
     return inf_step_fail ("did not receive the job's command");
-  bool is_script = strcmp (strings[3], "--script") == 0;
-  if ((is_script || strstr (host_file, INF_STEP_FIRST_HOST_ALIAS)) && fork () == 0)
+  bool is_script = strcmp (command[2], "--script") == 0;
+  pid_t server = 0;
+  if ((is_script || strstr (host_file, INF_STEP_FIRST_HOST_ALIAS)) && (server = fork ()) == 0)
     {
       /* Only the script may fetch the job's input, and not the tasks that it starts. */
       if (is_script)
         unsetenv ("INFINITY_STDIN");
       _exit (inf_step_server_run (host_file));
     }
-  if (strcmp (strings[1], INF_TEE_PATH) != 0)
-    return run_launcher (strings[1], strings + 3);
-  execvp (strings[1], strings + 2);
-  inf_step_fail ("cannot run '%s'", strings[1]);
+  if (command != strings)
+    return inf_step_batch_run (strings, server);
+  if (strcmp (command[0], INF_TEE_PATH) != 0)
+    return inf_step_mpirun_job (command[0], command + 2);
+  execvp (command[0], command + 1);
+  inf_step_fail ("cannot run '%s'", command[0]);
   return EXIT_NOT_FOUND;
 }
 
@@ -214,6 +205,8 @@ main (int argc, char **argv)
     return inf_step_script_run (argv[2], argv[3], argv + 4);
   if (argc > 2 && strcmp (argv[1], "--task") == 0)
     return inf_step_task_run (argv + 2);
+  if (argc == 2 && strcmp (argv[1], "--agent") == 0)
+    return inf_step_agent_run ();
   if (argc == 4 && strcmp (argv[1], "--ranks") == 0)
     return inf_step_ranks_print ((unsigned)atoi (argv[2]), (InfStepRanksQuery)atoi (argv[3]));
   if (argc > 2)

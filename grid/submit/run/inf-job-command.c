@@ -5,6 +5,7 @@
 #include "grid/mpi/inf-step-protocol.h"
 #include "grid/mpi/inf-thread-count.h"
 #include "grid/net/inf-job-net.h"
+#include "spec/inf-array-range.h"
 
 #include <unistd.h>
 
@@ -70,6 +71,33 @@ add_slurm_env (char **env, InfJob *job)
   return g_environ_setenv (env, "SLURM_SUBMIT_DIR", inf_job_spec_get_working_dir (spec), TRUE);
 }
 
+/* Adds the variables that all tasks of an array share; see inf-step-batch.c. */
+static char **
+add_array_env (char **env, InfJob *batch)
+{
+  g_autofree char *id = inf_job_id_to_slurm (batch->batch.array_id);
+  g_auto (InfArrayRange) range = { 0 };
+  guint n_tasks = batch->spec->n_tasks, first = 1, last = n_tasks, step = 1;
+
+  if (batch->spec->array && inf_array_range_parse (&range, batch->spec->array, NULL))
+    {
+      const guint32 *indices = (const guint32 *)range.indices->data;
+
+      n_tasks = range.indices->len;
+      first = indices[0];
+      last = indices[n_tasks - 1];
+      for (guint i = 1; i < n_tasks; i++)
+        step = i == 1 || indices[i] - indices[i - 1] == step ? indices[i] - indices[i - 1] : 1;
+    }
+  env = g_environ_setenv (env, "INFINITY_JOB", batch->batch.array_id, FALSE);
+  env = g_environ_setenv (env, "SLURM_ARRAY_JOB_ID", id, TRUE);
+  env = set_number (env, "SLURM_ARRAY_TASK_COUNT", n_tasks);
+  env = set_number (env, "SLURM_ARRAY_TASK_MIN", first);
+  env = set_number (env, "SLURM_ARRAY_TASK_MAX", last);
+  env = set_number (env, "SLURM_ARRAY_TASK_STEP", step);
+  return g_environ_unsetenv (env, "SLURM_ARRAY_TASK_ID");
+}
+
 static char **
 make_rank_env (InfJob *job, gboolean has_stdin)
 {
@@ -80,6 +108,8 @@ make_rank_env (InfJob *job, gboolean has_stdin)
   g_autofree char *n_threads = g_strdup_printf ("%u", choose_thread_count (spec));
   char **env = g_strdupv (spec->env);
 
+  if (inf_job_is_batch (job))
+    env = add_array_env (env, job);
   env = g_environ_setenv (env, "INFINITY_JOB", job->id_text, FALSE);
   env = g_environ_setenv (env, "INFINITY_DHT", dht_url, FALSE);
   if (spec->is_script && !g_environ_getenv (env, "OMP_NUM_THREADS")
@@ -153,9 +183,14 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
   g_autofree InfLaunchHost *hosts = g_new (InfLaunchHost, job_hosts->len);
   g_autofree InfLaunchCommand *commands = g_new (InfLaunchCommand, spec->commands->len + 1);
   g_auto (GStrv) paths = g_new0 (char *, spec->commands->len + 2);
-  g_auto (GStrv) rank_env = make_rank_env (job, options->has_stdin);
+  g_auto (GStrv) rank_env = make_rank_env (job, options->has_stdin && !inf_job_is_batch (job));
   guint capacity = 0;
 
+  if (inf_job_is_batch (job) && !job->batch.list)
+    {
+      inf_error_set (error, INF_ERROR_INVALID, "the list of tasks was lost in a restart");
+      return NULL;
+    }
   for (guint i = 0; i < job_hosts->len; i++)
     {
       const InfJobHost *host = job_hosts->pdata[i];
@@ -188,6 +223,19 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
                            "Open MPI is no longer installed on this node");
       return NULL;
     }
+  g_autoptr (GBytes) controls
+      = inf_launch_encode_controls (job->batch.n_allowed, job->batch.ends_turn, job->batch.skipped);
+  gint64 left_us = inf_job_get_time_left_us (job);
+  const InfLaunchBatch batch = {
+    .list = job->batch.list,
+    .controls = controls,
+    .array_id = g_environ_getenv (rank_env, "SLURM_ARRAY_JOB_ID"),
+    .limit_us = left_us - inf_job_grace_us (left_us),
+    .task_limit_us = (gint64)job->batch.task_limit_us,
+    .grace_us = inf_job_grace_us ((gint64)job->batch.task_limit_us),
+    .has_lines = spec->each_line != NULL,
+    .has_one_folder = job_hosts->len == 1 || !spec->separate_folders,
+  };
   const InfLaunch launch = {
     .hosts = hosts,
     .n_hosts = job_hosts->len,
@@ -199,10 +247,12 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
     .rank_env = (const char *const *)rank_env,
     .launcher = launcher,
     .mpi = mpi,
-    .output_file = !spec->is_script    ? NULL
-                   : spec->output_file ? spec->output_file
-                                       : "slurm-%j.out",
+    .output_file = !spec->is_script         ? NULL
+                   : spec->output_file      ? spec->output_file
+                   : inf_job_is_batch (job) ? "slurm-%A_%a.out"
+                                            : "slurm-%j.out",
     .error_file = spec->error_file,
+    .batch = inf_job_is_batch (job) ? &batch : NULL,
   };
   return open_setups (&launch, error);
 }

@@ -14,6 +14,13 @@ foreach name : ['sandbox-mpi', 'sandbox-containment', 'sandbox-lifetime']
     suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
 endforeach
 
+batch_test = executable('test-sandbox-batch', 'test-sandbox-batch.c',
+  link_with: test_job_lib, dependencies: grid_mpi_dep)
+test('sandbox-batch', batch_test, args: ['-s', '/batch/long'], depends: sandbox_test_programs,
+  suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
+test('sandbox-batch-long', batch_test, args: ['-p', '/batch/long'], depends: sandbox_test_programs,
+  suite: ['mpi', 'root', 'long'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
+
 # AddressSanitizer would add its own memory to what this program holds.
 hold_memory = executable('hold-memory', 'hold-memory.c', dependencies: threads_dep,
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')

@@ -1,6 +1,6 @@
 #include "tests/grid/sandbox/test-job.h"
 
-#include "grid/mpi/inf-launch.h"
+#include "grid/mpi/inf-batch-protocol.h"
 #include "grid/mpi/inf-step-protocol.h"
 
 #include <errno.h>
@@ -231,6 +231,7 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
   g_autofree char *escape = g_test_build_filename (G_TEST_BUILT, "grid", "sandbox", "escape", NULL);
   gboolean is_host = index != INF_SANDBOX_SUBMITTER_INDEX;
   g_autofree char *log = g_strconcat (dir, ".log", NULL);
+  g_autofree char *controls = g_strconcat (dir, ".controls", NULL);
   InfSandboxConfig *config = inf_sandbox_config_new (dir, index);
   /* Use normal priority, because other tests could starve a low-priority job. */
   InfSandboxLimits chosen = limits ? *limits : (InfSandboxLimits){ 0 };
@@ -240,6 +241,9 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
     {
       g_assert_cmpint (mkfifo (log, 0600), ==, 0);
       g_assert_cmpint (g_chmod (log, 0622), ==, 0);
+      g_assert_cmpint (mkfifo (controls, 0600), ==, 0);
+      g_assert_cmpint (g_chmod (controls, 0644), ==, 0);
+      inf_sandbox_config_add_bind (config, controls, INF_BATCH_CONTROLS_PATH);
     }
   g_ptr_array_add (job->dirs, dir);
   for (guint i = 1; i <= job->n_hosts + 1; i++)
@@ -383,22 +387,24 @@ test_job_begin (TestJob *job, guint index, const char *const *argv)
 }
 
 static int
-open_setup (TestJob *job, guint position, const char *mode)
+open_setup (TestJob *job, guint position, const InfLaunchBatch *batch, const char *output_file,
+            const char *const *argv)
 {
   g_autofree InfLaunchHost *hosts = g_new0 (InfLaunchHost, job->n_hosts);
-  const InfLaunchCommand command
-      = { job->n_hosts * job->n_slots, PROGRAM, (const char *[]){ mode, NULL } };
+  const InfLaunchCommand command = { job->n_hosts * job->n_slots, argv[0], argv + 1 };
   const InfLaunch launch = { .hosts = hosts,
                              .n_hosts = job->n_hosts,
                              .commands = &command,
                              .n_commands = 1,
                              .working_dir = INF_SANDBOX_JOB_DIR,
-                             .launcher = "mpiexec",
+                             .launcher = batch && command.n_ranks == 1 ? NULL : "mpiexec",
+                             .batch = batch,
+                             .output_file = output_file,
                              .mpi = job->mpi };
   g_autoptr (GError) error = NULL;
 
   for (guint i = 0; i < job->n_hosts; i++)
-    hosts[i] = (InfLaunchHost){ INF_SANDBOX_FIRST_HOST_INDEX + i, job->n_slots };
+    hosts[i] = (InfLaunchHost){ INF_SANDBOX_FIRST_HOST_INDEX + i, job->n_slots, job->n_slots };
   int fd = inf_launch_open_setup (&launch, position, &error);
   g_assert_no_error (error);
   return fd;
@@ -410,7 +416,8 @@ test_job_start_step_servers (TestJob *job)
 {
   for (guint i = 1; !job->has_step_servers && i < job->n_hosts; i++)
     {
-      int fds[3] = { open_setup (job, i, NULL), -1, STDERR_FILENO };
+      int fds[3] = { open_setup (job, i, NULL, NULL, (const char *[]){ PROGRAM, NULL }), -1,
+                     STDERR_FILENO };
 
       inf_sandbox_exec_async (test_job_get_sandbox (job, INF_SANDBOX_FIRST_HOST_INDEX + i),
                               (const char *[]){ INF_STEP_PATH, NULL }, NULL, NULL, fds, NULL, NULL,
@@ -423,7 +430,15 @@ test_job_start_step_servers (TestJob *job)
 TestRun *
 test_job_begin_mpiexec (TestJob *job, const char *mode)
 {
-  int fd = open_setup (job, 0, mode);
+  return test_job_begin_batch (job, NULL, NULL, (const char *[]){ PROGRAM, mode, NULL });
+}
+
+/* @output_file: (nullable): makes @argv a job script */
+TestRun *
+test_job_begin_batch (TestJob *job, const InfLaunchBatch *batch, const char *output_file,
+                      const char *const *argv)
+{
+  int fd = open_setup (job, 0, batch, output_file, argv);
 
   test_job_start_step_servers (job);
   TestRun *run = begin_with_input (job, INF_SANDBOX_FIRST_HOST_INDEX,
@@ -491,7 +506,7 @@ test_run_end (TestRun *run, char **ret_output)
 
   test_wait_until (is_set, &run->over, "a command to end");
   g_autofree char *output = test_run_get_output (run);
-  g_test_message ("%s", output);
+  g_test_message ("%.16384s", output);
   if (ret_output)
     *ret_output = g_steal_pointer (&output);
   status = run->wait_status;

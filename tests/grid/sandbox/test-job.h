@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/mpi/inf-launch.h"
 #include "grid/sandbox/inf-sandbox.h"
 
 /* A complete job on this machine, with one launcher sandbox and N host sandboxes. This process
@@ -22,6 +23,8 @@ int test_job_escape (TestJob *job, guint index, const char *what, const char *fi
 typedef struct _TestRun TestRun;
 
 TestRun *test_job_begin_mpiexec (TestJob *job, const char *mode);
+TestRun *test_job_begin_batch (TestJob *job, const InfLaunchBatch *batch, const char *output_file,
+                               const char *const *argv);
 TestRun *test_job_begin (TestJob *job, guint index, const char *const *argv);
 TestRun *test_job_begin_escape (TestJob *job, guint index, const char *what, const char *first,
                                 const char *second);

@@ -1,0 +1,6 @@
+#pragma once
+
+#include <sys/types.h>
+
+char **inf_step_batch_find_command (char **words);
+int inf_step_batch_run (char **words, pid_t server);

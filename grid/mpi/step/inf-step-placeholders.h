@@ -1,0 +1,6 @@
+#pragma once
+
+#include <stdbool.h>
+
+void inf_step_placeholders_expand (char *const *command, const char *prefix, const char *value,
+                                   bool is_line, char **expanded);

@@ -1,0 +1,13 @@
+#pragma once
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/* The sandbox sends SIGURG to processes with this name, and then SIGTERM to those below them. */
+#define INF_STEP_WRAPPER_NAME "tee"
+
+pid_t inf_step_get_parent (pid_t pid);
+bool inf_step_kill_children (pid_t parent, pid_t spared);
+void inf_step_kill_descendants (void);
+void inf_step_terminate_descendants (pid_t root);
+bool inf_step_is_terminating (void);

@@ -1,0 +1,11 @@
+#pragma once
+
+#include <stdbool.h>
+
+void inf_step_report_open (bool is_from_launcher);
+void inf_step_report_add (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
+bool inf_step_report_read_output (int fd, bool is_error);
+void inf_step_report_add_message (const char *text);
+bool inf_step_report_end_output (void);
+void inf_step_report_flush (void);
+bool inf_step_report_is_full (void);
