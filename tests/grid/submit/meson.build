@@ -1,5 +1,6 @@
 foreach path : ['stage/inf-ignore-file', 'run/inf-job-log', 'stage/inf-job-snapshot',
-    'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule']
+    'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
+    'array/inf-array']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: grid_submit_dep),

@@ -1,0 +1,232 @@
+#include "grid/submit/array/inf-array-log.h"
+#include "grid/submit/array/inf-task-pool.h"
+#include "tests/isolated-dirs.h"
+
+#include <string.h>
+
+#define SECOND G_TIME_SPAN_SECOND
+
+typedef struct
+{
+  InfJobStore *store;
+  InfJob *array;
+  InfTaskTable *table;
+  GPtrArray *batches;
+} Fixture;
+
+static void
+batch_free (gpointer data)
+{
+  g_autofree InfBatch *batch = data;
+
+  inf_batch_report_clear (&batch->report);
+  g_array_unref (batch->positions);
+  inf_record_unref (batch->job);
+}
+
+static void
+reload (Fixture *f)
+{
+  g_clear_pointer (&f->table, inf_task_table_free);
+  f->table = inf_task_table_load (f->store, f->array, NULL);
+  g_assert_nonnull (f->table);
+}
+
+static void
+set_up (Fixture *f, gconstpointer indices)
+{
+  g_autofree char *path = g_build_filename (g_get_home_dir (), "jobs.db", NULL);
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/bin/true");
+
+  isolated_dirs_set_up (NULL, NULL);
+  g_assert_no_errno (g_mkdir_with_parents (g_get_home_dir (), 0700));
+  spec->array = g_strdup (indices);
+  f->store = inf_job_store_open (path, NULL);
+  f->array = inf_job_new ((guint8[INF_JOB_ID_SIZE_BYTES]){ 1 }, "sim-1", spec, 1);
+  f->batches = g_ptr_array_new_with_free_func (batch_free);
+  g_assert_true (inf_task_table_create (f->store, f->array, NULL, NULL));
+  reload (f);
+}
+
+static void
+tear_down (Fixture *f, gconstpointer indices)
+{
+  g_ptr_array_unref (f->batches);
+  inf_task_table_free (f->table);
+  inf_record_unref (f->array);
+  inf_job_store_unref (f->store);
+}
+
+static void
+receive (InfBatch *batch, const char *log, gssize size_bytes)
+{
+  g_assert_true (g_file_set_contents_full (batch->job->log_path, log, size_bytes, 0, 0600, NULL));
+  inf_batch_report_update (&batch->report, &batch->job->batch, batch->job->log_path);
+}
+
+/* Adds a running batch with the positions from @first to @last, whose runner has printed @log. */
+static InfBatch *
+add_batch (Fixture *f, guint32 first, guint32 last, const char *log)
+{
+  InfBatch *batch = g_new0 (InfBatch, 1);
+
+  batch->positions = g_array_new (FALSE, FALSE, sizeof first);
+  for (; first <= last; first++)
+    g_array_append_val (batch->positions, first);
+  batch->job = inf_job_new_batch ((guint8[INF_JOB_ID_SIZE_BYTES]){ 2, f->batches->len }, f->array,
+                                  batch->positions, G_TIME_SPAN_DAY, 1);
+  batch->job->log_path = g_build_filename (g_get_home_dir (), batch->job->name, NULL);
+  batch->job->state = INF_JOB_RUNNING;
+  g_ptr_array_add (batch->job->hosts, inf_job_host_new (&(InfPeerId){ 0 }, "oak", 1, 1000));
+  batch->is_current = TRUE;
+  receive (batch, log, -1);
+  g_ptr_array_add (f->batches, batch);
+  return batch;
+}
+
+static void
+test_report_arrives_in_pieces (Fixture *f, gconstpointer indices)
+{
+  const char *log = "@task start 0\n@task out 11\n@task done\n\n@task err 2\nno\n@task end 0 7\n"
+                    "@task start 2\n@task timeout 0 9\n@task start 3\n@task undone 5\n@task done\n";
+  InfBatch *batch = add_batch (f, 0, 3, "");
+
+  for (gssize n = 1; log[n - 1]; n++)
+    {
+      g_assert_false (batch->report.is_done);
+      receive (batch, log, n);
+    }
+  g_assert_true (batch->report.is_done);
+  g_assert_cmpuint (batch->report.ended->len, ==, 2);
+
+  const InfTaskRow *rows = (InfTaskRow *)batch->report.ended->data;
+  g_autoptr (GBytes) output
+      = inf_array_log_read_task (f->array, rows, batch->job->log_path, 6, NULL);
+  g_assert_cmpmem (g_bytes_get_data (output, NULL), g_bytes_get_size (output), "done\nno", 7);
+  g_assert_cmpuint (rows[1].position, ==, 2);
+  g_assert_cmpuint (rows[1].state, ==, INF_ARRAY_TASK_FAILED);
+}
+
+static void
+test_false_reports_are_invalid (Fixture *f, gconstpointer indices)
+{
+  static const char *const logs[] = {
+    "@task start 4\n",
+    "@task start -1\n",
+    "@task start\n",
+    "@task end 0 1\n",
+    "hello\n",
+    "@task start 0\n@task done\n",
+    "@task start 0\n@task start 1\n",
+    "@task start 0\n@task end 256 1\n",
+    "@task start 0\n@task out 65537\n",
+    "@task start 1\n@task end 0 1\n@task start 1\n",
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (logs); i++)
+    g_assert_true (add_batch (f, 0, 3, logs[i])->report.is_invalid);
+}
+
+static void
+assert_map (Fixture *f, const char *expected)
+{
+  g_autofree const InfTaskRow **rows = inf_task_table_list_rows (f->table);
+
+  inf_task_table_summarize (f->table, rows, &f->array->array);
+  g_assert_cmpstr (f->array->array.map, ==, expected);
+}
+
+static void
+test_only_a_retry_queues_failed_tasks (Fixture *f, gconstpointer indices)
+{
+  InfBatch *batch
+      = add_batch (f, 1, 3, "@task start 0\n@task end 0 1\n@task start 1\n@task end 3 1\n");
+
+  g_assert_true (inf_task_table_commit (f->table, batch->report.ended, NULL));
+  reload (f);
+  assert_map (f, "qdfq");
+  f->array->attempt++;
+  reload (f);
+  assert_map (f, "qdqq");
+}
+
+#define assert_demand(f, wanted, repeats)                                                          \
+  G_STMT_START                                                                                     \
+  {                                                                                                \
+    g_auto (InfTaskPool) pool = { 0 };                                                             \
+    inf_task_pool_init (&pool, (f)->table, (f)->batches, 10 * SECOND);                             \
+    g_assert_cmpuint (pool.n_wanted, ==, wanted);                                                  \
+    g_assert_cmpuint (pool.n_repeats, ==, repeats);                                                \
+  }                                                                                                \
+  G_STMT_END
+
+/* After a night without contact, tasks that look unstarted are probably done. */
+static void
+test_stale_batch_keeps_its_tasks (Fixture *f, gconstpointer indices)
+{
+  InfBatch *batch = add_batch (f, 0, 3, "@task start 0\n");
+
+  assert_demand (f, 2, 0);
+  batch->is_current = FALSE;
+  batch->stalled_us = G_TIME_SPAN_HOUR;
+  assert_demand (f, 0, 0);
+  batch->silent_us = G_TIME_SPAN_HOUR;
+  assert_demand (f, 4, 0);
+}
+
+static void
+test_overdue_task_is_repeated_once (Fixture *f, gconstpointer indices)
+{
+  InfBatch *batch = add_batch (f, 0, 1, "@task start 0\n@task end 0 1\n@task start 1\n");
+
+  assert_demand (f, 0, 0);
+  batch->stalled_us = 40 * SECOND;
+  assert_demand (f, 0, 1);
+  add_batch (f, 1, 1, "@task start 0\n")->stalled_us = 40 * SECOND;
+  assert_demand (f, 0, 0);
+}
+
+static void
+test_limit_counts_running_batches (Fixture *f, gconstpointer indices)
+{
+  assert_demand (f, 2, 0);
+  add_batch (f, 0, 9, "@task start 0\n");
+  add_batch (f, 10, 19, "@task start 0\n@task end 0 1\n@task done\n");
+  assert_demand (f, 1, 0);
+}
+
+static void
+test_missing_bill_counts_until_it_arrives (Fixture *f, gconstpointer indices)
+{
+  InfJob *batch = add_batch (f, 0, 1, "")->job;
+  InfJobHost *host = batch->hosts->pdata[0];
+
+  f->array->max_cost_ucredits = 1000;
+  host->spent_ucredits = 100;
+  host->promised_ucredits = 700;
+  g_assert_true (inf_job_store_remove_batch (f->store, f->array, batch, NULL));
+  g_assert_cmpuint (inf_job_get_budget_ucredits (f->array), ==, 300);
+
+  g_autofree char *payer = inf_job_store_dup_payer_id (f->store, batch->id_text);
+  g_assert_cmpstr (payer, ==, f->array->id_text);
+  inf_job_set_paid (f->array, batch->batch.number, &host->peer_id, 200);
+  g_assert_cmpuint (inf_job_get_budget_ucredits (f->array), ==, 800);
+}
+
+#define add_test(name, indices, func)                                                              \
+  g_test_add ("/array/" name, Fixture, indices, set_up, func, tear_down)
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
+  add_test ("report-arrives-in-pieces", "1-4", test_report_arrives_in_pieces);
+  add_test ("false-reports-are-invalid", "1-4", test_false_reports_are_invalid);
+  add_test ("only-a-retry-queues-failed-tasks", "9,0-4:2,2", test_only_a_retry_queues_failed_tasks);
+  add_test ("stale-batch-keeps-its-tasks", "1-4", test_stale_batch_keeps_its_tasks);
+  add_test ("overdue-task-is-repeated-once", "1-2", test_overdue_task_is_repeated_once);
+  add_test ("limit-counts-running-batches", "1-100%2", test_limit_counts_running_batches);
+  add_test ("missing-bill-counts-until-it-arrives", "1-2",
+            test_missing_bill_counts_until_it_arrives);
+  return g_test_run ();
+}
