@@ -216,6 +216,17 @@ test('grid-software-large', software_test,
     'r_user_library', 'r_with_rmpi', 'conda', 'images'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
+# Job arrays. Each group of cases shares one lab.
+foreach group : ['basics', 'tasks', 'sharing', 'hosts']
+  test('grid-array-' + group, find_program('test-arrays.py'), args: [meson.project_build_root(), group],
+    suite: ['lab', group == 'basics' ? ['sanitized', 'batch'] : 'long'],
+    protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+endforeach
+test('grid-array-faults', find_program('test-array-faults.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 2)
+test('grid-array-software', software_test, args: [meson.project_build_root(), 'array_retries', 'array_sweep'],
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+
 test('grid-software-transfer', find_program('test-software-transfer.py'), args: meson.project_build_root(),
   suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 1)
 

@@ -225,6 +225,32 @@ def retries(case):
     assert "retrying" not in printed, printed
 
 
+def array_retries(case):
+    """The tasks that missed a command run again, and only that run counts."""
+    case.write("rows", "")
+    case.write("task", "#!/bin/sh -e\necho $1 >>rows\n[ $1 -le 6 ] || $(echo nin)ja --version >/dev/null\necho $1\n")
+    expected = [str(i) for i in range(1, 13)]
+    assert case.type("infinity run --array 1-12 ./task {} 2>../errors || { cat ../errors >&2; false; }").split() == expected
+    assert case.type("sort -n rows").split() == expected
+    errors = case.type("cat ../errors")
+    assert errors.count("with the missing command 'ninja'") == 1, errors
+
+
+def array_sweep(case):
+    """numpy fits a line to each of 200 files, and gnuplot then draws the slopes."""
+    for i in range(200):
+        case.write(f"data/{i:03}.csv", "".join(f"{x},{i * x + 7}\n" for x in range(100)))
+    case.write("fit.py", "import sys, numpy\nx, y = numpy.loadtxt(sys.argv[1], delimiter=',').T\n"
+               "numpy.savetxt(sys.argv[2], [numpy.polyfit(x, y, 1)])\n")
+    case.write("plot.sh", "#!/bin/sh -e\ncat out/*.txt >fits\n"
+               "gnuplot -e 'set terminal svg; plot \"fits\" using 1' >slopes.svg\n")
+    case.type("mkdir out; infinity submit --name fit --each 'data/*.csv' python3 fit.py {} out/{/.}.txt; "
+              "infinity submit --name plot --after fit-1 plot.sh; infinity job wait fit-1; infinity job wait plot-1")
+    fits = [[round(float(word), 6) for word in line.split()] for line in case.type("cat fits").splitlines()]
+    assert fits == [[i, 7] for i in range(200)], fits
+    assert case.type("cat slopes.svg") == case.type("./plot.sh; cat slopes.svg")
+
+
 def named_package(case):
     start, command = "infinity run -q -n 1", "sh -c 'ls /usr/bin | grep -c ^ninja$ || true'"
     assert case.type(f"{start} {command}; {start} --with ninja-build {command}") == "0\n1\n"
@@ -407,6 +433,7 @@ def cache(case):
 
 # The file that each case needs, and the package that provides it.
 MPICC = ("/usr/bin/mpicc", "libopenmpi-dev")
+NUMPY = ("/usr/lib/python3/dist-packages/numpy", "python3-numpy")
 PYTHON = ("/usr/bin/python3", "python3")
 SHELL = ("/bin/sh", "dash")
 NEEDS = {
@@ -422,6 +449,8 @@ NEEDS = {
     modules: ("/etc/profile.d/lmod.sh", "lmod"),
     locale: ("/usr/share/i18n/locales/de_DE", "locales"),
     retries: ("/usr/bin/ninja", "ninja-build"),
+    array_retries: ("/usr/bin/ninja", "ninja-build"),
+    array_sweep: ("/usr/bin/gnuplot", "gnuplot-nox") if os.path.exists(NUMPY[0]) else NUMPY,
     named_package: ("/usr/bin/ninja", "ninja-build"),
     wrong_architecture: SHELL,
     paths: SHELL,

@@ -1,0 +1,385 @@
+#!/usr/bin/env python3
+"""Runs job arrays from oak on elm and ash, which have two slots each.
+
+usage: test-arrays.py BUILD-DIR [GROUP|CASE…]"""
+
+import pathlib
+import re
+import shutil
+import sys
+
+sys.dont_write_bytecode = True
+from array_grid import HOLD, STATE_DIR, await_value, expect, numbers, poll, run_cases
+
+SCRIPTS = pathlib.Path(__file__).resolve().parent / "job-scripts"
+TASKS_FAILED = 123
+CREDIT = 1_000_000
+
+
+def write_task(grid, name, middle):
+    """Writes a task whose file, row and output are half written while it runs `middle`."""
+    grid.write("rows", "header\n")
+    grid.script(name, f"""printf "$1 " >$1.out; printf "$1 " >>rows; printf "$1 "
+{middle}
+echo $INFINITY_HOST >>$1.out; echo $INFINITY_HOST >>rows; echo $INFINITY_HOST""")
+
+
+def check_outputs(grid, job, indices):
+    """Checks that exactly these tasks of write_task() are delivered, from the hosts that are listed."""
+    lines = {task["index"]: f"{task['index']} {task['host']}\n" for task in grid.query(f"job tasks {job}")
+             if task["state"] == "done"}
+    expect(list(lines), indices)
+    expect(grid.read_all("**/*.out"), {f"{index}.out": line for index, line in lines.items()})
+    expect(sorted(grid.read("rows").splitlines(True)), sorted(["header\n", *lines.values()]))
+    expect(grid.type(f"infinity job log {job}"), "".join(lines.values()))
+    grid.type(f"infinity results --verify {job}")
+
+
+def slurm_script(grid):
+    shutil.copy(SCRIPTS / "array.sh", grid.folder)
+    grid.write("table.csv", "n,square\n")
+    number = grid.type("mkdir logs; infinity submit --parsable array.sh").strip()
+    grid.type(f"infinity job wait {number}")
+    expect(grid.read_all("logs/*"), {f"logs/{number}_{i}.out": f"task {i} of 20\n" for i in numbers(1, 20)})
+    header, *rows = grid.read("table.csv").split()
+    expect((header, sorted(rows)), ("n,square", sorted(f"{i},{i * i}" for i in numbers(1, 20))))
+    expect(set(grid.tasks(number, "host")), {"elm", "ash"})
+
+
+def indices_and_variables(grid):
+    expect(grid.type("infinity run --array 9,0,20-30:5 echo n{}").split(), ["n0", "n9", "n20", "n25", "n30"])
+    grid.script("job.sh", "#SBATCH -a 3-11:4\nenv | sed -n s/^SLURM_ARRAY_//p | sort")
+    number = grid.type("infinity submit --parsable job.sh").strip()
+    grid.type(f"infinity job wait {number}")
+    expect(grid.read_all("*.out"), {
+        f"slurm-{number}_{i}.out": f"JOB_ID={number}\nTASK_COUNT=3\nTASK_ID={i}\nTASK_MAX=11\nTASK_MIN=3\nTASK_STEP=4\n"
+        for i in (3, 7, 11)})
+
+
+def hostile_names(grid):
+    names = ["a b", "it's", '"', "$(touch owned)", "`touch owned`", ";touch owned", "-n", "*", "[a]", "{}", "{.}",
+             "%a", "back\\slash", "größe", "two.dots"]
+    for name in names:
+        grid.write(f"da.ta/{name}.fa", name)
+    printed = grid.type(r"infinity run --each 'da.ta/*.fa' printf '%s|%s|%s|%s\n' {} {.} {/} x{/.}x")
+    expect(sorted(printed.splitlines()), sorted(f"da.ta/{name}.fa|da.ta/{name}|{name}.fa|x{name}x" for name in names))
+    grid.type("mkdir out; infinity run --each 'da.ta/*.fa' sh -c 'cat {} >out/{/.}.txt'")
+    expect(grid.read_all("out/*"), {f"out/{name}.txt": name for name in names})
+    grid.write("lines", "\n".join(names))
+    expect(grid.type(r"infinity run --each-line lines printf '%s\n' {}").splitlines(), names)
+    expect(grid.read_all("**/owned*"), {})
+
+
+def files_go_to_one_host(grid):
+    for i in range(4):
+        grid.write(f"data/{i}.fa", f"sequence-{i}\n")
+    grid.write("data/common", "")
+    printed = grid.type("infinity run --name staged --each 'data/*.fa' sh -c 'echo $(cat {}) data/*'")
+    assert all(f"sequence-{i} " in line and "data/common" in line for i, line in enumerate(printed.splitlines())), printed
+    hosts = grid.tasks("staged-1", "host")
+    for host in "elm", "ash":
+        stored = grid.type(f"grep -rahoE 'sequence-[0-9]' {STATE_DIR} | sort -u", host).split()
+        expect(stored, [f"sequence-{i}" for i in range(4) if hosts[i] == host])
+    expect(set(hosts), {"elm", "ash"})
+
+
+def output_is_whole_and_ordered(grid):
+    grid.script("talk", 'echo begin $1; [ $1 != 1 ] || sleep 0.3; seq 20000; echo error $1 >&2; printf "end $1"')
+    body = "".join(f"{i}\n" for i in numbers(1, 20000))
+    expect(grid.type("infinity run -q --array 1-12 ./talk {} 2>../errors"),
+           "".join(f"begin {i}\n{body}end {i}" for i in numbers(1, 12)))
+    expect(grid.read("../errors"), "".join(f"error {i}\n" for i in numbers(1, 12)))
+
+
+def failed_tasks_and_retry(grid):
+    grid.write("runs", "")
+    grid.script("picky", "echo $1 >>runs; echo $1 on $INFINITY_HOST; [ $INFINITY_HOST = elm ] || exit 7")
+    printed = grid.type("infinity run --array 1-8 ./picky {} 2>&1", status=TASKS_FAILED)
+    assert "infinity job retry picky-1" in printed, printed
+    failed = grid.query("job tasks picky-1 --failed")
+    expect({(task["state"], task["host"], task["exit-status"]) for task in failed}, {("failed", "ash", 7)})
+    indices = [task["index"] for task in failed]
+    expect(sorted(map(int, grid.read("runs").split())), numbers(1, 8))
+    expect(grid.type(f"infinity job log picky-1_{indices[0]}"), f"{indices[0]} on ash\n")
+
+    grid.set_hosting("ash", False)
+    grid.type("infinity job retry picky-1; infinity job wait picky-1")
+    grid.set_hosting("ash", True)
+    expect(grid.tasks("picky-1", "state"), ["done"] * 8)
+    expect(sorted(map(int, grid.read("runs").split())), sorted(numbers(1, 8) + indices))
+    expect(grid.type(f"infinity job log picky-1_{indices[0]}"), f"{indices[0]} on elm\n")
+    expect(grid.type("infinity results -q | grep picky"), "picky-1\n")
+
+
+def conflicts(grid):
+    printed = grid.type("infinity run --array 1-4 sh -c 'echo {} >differs; echo same >same' 2>&1")
+    expect(sorted(grid.read_all("**/differs").values()), ["1\n", "2\n", "3\n", "4\n"])
+    expect(grid.read_all("**/same"), {"same": "same\n"})
+    assert "differs" in printed, printed
+
+
+def one_row_and_one_bill(grid):
+    lists = ["jobs --all", "results", "credits history"]
+    grid.await_settled()
+    lengths, balance = [len(grid.query(name)) for name in lists], grid.query("credits")["balance"]
+    printed = grid.type("infinity run --name billed --time-limit 10s --array 1-8 sleep 0.0{} 2>&1")
+    grid.await_settled()
+    job = grid.query("job show billed-1")
+    expect([len(grid.query(name)) - 1 for name in lists], lengths)
+    expect(balance - grid.query("credits")["balance"], job["spent"])
+    expect(grid.query("credits history")[0]["amount"], -job["spent"])
+    maximum = float(re.search(r"at most ([\d,.]+)", printed)[1].replace(",", ""))
+    assert 0.36 / 2 * CREDIT <= job["spent"] <= job["worst-case"] <= (maximum + 1) * CREDIT, (job, printed)
+
+
+def percent_limits(grid):
+    grid.script("timed", "echo $(date +%s%N) 1; sleep 2; echo $(date +%s%N) -1")
+    events = sorted(grid.type("infinity run --array 1-14%3 ./timed").splitlines())
+    changes = [int(event.split()[1]) for event in events]
+    expect((len(events), max(sum(changes[:i]) for i in range(len(changes)))), (28, 3))
+
+
+def serial_tasks_share_files(grid):
+    """The owner's pause moves the chain to the other host."""
+    grid.write("chain", "0\n")
+    grid.script("step", f"set -e; [ $1 != 3 ] || {HOLD}; echo $1 $(cat chain) >new; mv new chain; touch $1.out; echo *.out")
+    grid.type("infinity submit --array 1-5%1 ./step {}")
+    [task] = grid.await_held(1)
+    grid.type("infinity host pause --stop", task.host)
+    grid.await_held(0, task.host)
+    grid.finish("step-1")
+    grid.type("infinity host resume", task.host)
+    grid.set_hosting(task.host, True)
+    expect(grid.read_all("**/chain"), {"chain": "5 4 3 2 1 0\n"})
+    expect(grid.type("infinity job log step-1_5"), "1.out 2.out 3.out 4.out 5.out\n")
+    expect([host == task.host for host in grid.tasks("step-1", "host")], [True, True, False, False, False])
+
+
+def cancel_tasks(grid):
+    write_task(grid, "some", HOLD)
+    grid.type("infinity submit --array 1-12 ./some {}")
+    running = grid.await_held(4)
+    grid.type(f"infinity job cancel some-1_{running[0].index} 'some-1_[11-12]'")
+    await_value(lambda: [task for task in grid.held() if task in running], running[1:])
+    grid.finish("some-1", TASKS_FAILED)
+    expect(grid.count("some-1", "cancelled"), 3)
+    check_outputs(grid, "some-1", [i for i in numbers(1, 10) if i != running[0].index])
+
+
+def cancel_array(grid):
+    write_task(grid, "all", f"[ $1 -le 4 ] || {HOLD}")
+    grid.type("infinity submit --array 1-12 ./all {}")
+    grid.await_held(4)
+    grid.type("infinity job cancel all-1")
+    await_value(lambda: grid.query("job show all-1")["state"], "cancelled")
+    expect(grid.held(), [])
+    check_outputs(grid, "all-1", numbers(1, 4))
+    grid.type("infinity job retry all-1")
+    grid.finish("all-1")
+    check_outputs(grid, "all-1", numbers(1, 12))
+
+
+def build_ranks(grid):
+    shutil.copy(SCRIPTS / "ranks.c", grid.folder)
+    grid.type("mpicc -fopenmp -o ranks ranks.c")
+
+
+def tasks_with_several_cores(grid):
+    build_ranks(grid)
+    grid.script("job.sh", "#SBATCH --array=1-3 --cpus-per-task=2 -o %a.out\necho $SLURM_CPUS_PER_TASK; srun ./ranks")
+    grid.type("infinity run job.sh")
+    expect(grid.read_all("*.out"), {f"{i}.out": "2\ntogether: 1\nthreads: 2\n" for i in numbers(1, 3)})
+    expect(grid.type("infinity run -n 2 --array 1-3 ./ranks"), "together: 2\nthreads: 2\n" * 3)
+
+
+def tasks_on_several_hosts(grid):
+    build_ranks(grid)
+    expect(grid.type("infinity run -n 4 --array 1-3 ./ranks"), "together: 4\nthreads: 4\n" * 3)
+    grid.script("job.sh", "#SBATCH --array=1-3 -N 2 -n 2 -o %a.out\nmpirun ./ranks\n"
+                "srun sh -c 'echo $INFINITY_HOST $SLURM_ARRAY_TASK_ID' | sort")
+    grid.type("infinity run job.sh")
+    expect(grid.read_all("*.out"), {f"{i}.out": f"together: 2\nthreads: 2\nash {i}\nelm {i}\n" for i in numbers(1, 3)})
+
+
+def max_fails(grid):
+    grid.script("broken", f"[ $1 -le 3 ] || {HOLD}; exit 1")
+    grid.type("infinity run --array 1-100 --max-fails 3 ./broken {}", status=TASKS_FAILED)
+    expect(grid.query("job show broken-1")["cause"]["code"], "too-many-fails")
+    expect(grid.tasks("broken-1", "state"), ["failed"] * 3 + ["cancelled"] * 97)
+    expect(grid.held(), [])
+
+
+def check_only_failure(grid, job, index, reason):
+    tasks = [task for task in grid.query(f"job tasks {job}") if task["state"] != "done"]
+    assert [(task["index"], task["state"], reason in task["reason"]) for task in tasks] == [(index, "failed", True)], tasks
+
+
+def time_limit_is_per_task(grid):
+    grid.script("slow", f"sleep 0.5; [ $1 != 2 ] || {HOLD}")
+    grid.type("infinity run --array 1-32 --time-limit 3s ./slow {}", status=TASKS_FAILED)
+    check_only_failure(grid, "slow-1", 2, "time limit")
+
+
+def task_over_its_memory(grid):
+    write_task(grid, "hungry", "[ $1 != 6 ] || dd if=/dev/zero of=/dev/null bs=300M || exit")
+    grid.type("infinity run --array 1-12 --memory 100M ./hungry {}", status=TASKS_FAILED)
+    check_only_failure(grid, "hungry-1", 6, "memory")
+    check_outputs(grid, "hungry-1", [i for i in numbers(1, 12) if i != 6])
+
+
+def progress_line(grid):
+    shown = grid.type("TERM=xterm script -qec 'stty cols 120; infinity run --array 1-24 sh -c \"sleep 0.5\"' /dev/null")
+    expect(sum(bool(re.search(r"\d+ of 24 done, [^\r]* left", line)) for line in shown.split("\n")), 1)
+
+
+def owner_stops(grid):
+    write_task(grid, "stopped", f"[ $1 -le 4 ] || {HOLD}")
+    grid.type("infinity submit --array 1-12 ./stopped {}")
+    grid.await_held(4)
+    grid.type("infinity host pause --stop", "elm")
+    grid.await_held(0, "elm")
+    grid.finish("stopped-1")
+    grid.type("infinity host resume", "elm")
+    grid.set_hosting("elm", True)
+    check_outputs(grid, "stopped-1", numbers(1, 12))
+    hosts = grid.tasks("stopped-1", "host")
+    expect((hosts[:4].count("elm"), hosts[4:].count("elm")), (2, 0))
+
+
+def hosts_join(grid):
+    """Both a new member and the submitter take tasks from the lists of the busy slots."""
+    write_task(grid, "wide", HOLD)
+    grid.type("infinity submit --array 1-24 ./wide {}")
+    grid.await_held(4)
+    grid.join("fir")
+    grid.await_held(6)
+    grid.type("infinity host set --slots 1; infinity host start")
+    grid.await_held(7)
+    grid.finish("wide-1")
+    check_outputs(grid, "wide-1", numbers(1, 24))
+    expect(set(grid.tasks("wide-1", "host")), {"oak", "elm", "ash", "fir"})
+    for host in "oak", "fir":
+        grid.set_hosting(host, False)
+
+
+def straggler(grid):
+    write_task(grid, "uneven", f"[ $1 != 6 ] || {HOLD}")
+    grid.type("infinity submit --array 1-12 ./uneven {}")
+    [slow] = grid.await_held(1)
+    [repeat] = [task for task in grid.await_held(2) if task != slow]
+    assert repeat.host != slow.host
+    grid.release([repeat])
+    grid.type("infinity job wait uneven-1")
+    check_outputs(grid, "uneven-1", numbers(1, 12))
+    expect((grid.tasks("uneven-1", "host")[5], grid.held()), (repeat.host, []))
+
+
+def submitter_is_off(grid):
+    """The tasks outlast the first turn. The last one of each slot shows that its list is done."""
+    write_task(grid, "night", f"if [ $1 -le 4 ] || [ $1 -gt 36 ]; then {HOLD}; else sleep 1; fi")
+    grid.type("infinity submit --array 1-40 ./night {}")
+    first = grid.await_held(4)
+    await_value(lambda: grid.count("night-1", "running"), 4)
+    grid.lab("kill", "oak")
+    grid.release(first)
+    await_value(lambda: [task.index for task in grid.held("elm", "ash")], numbers(37, 40))
+    grid.release(grid.held("elm", "ash"))
+    grid.lab("boot", "oak")
+    # A task that ran again would never be released.
+    grid.type("infinity job wait night-1")
+    check_outputs(grid, "night-1", numbers(1, 40))
+
+
+def host_loses_power(grid):
+    write_task(grid, "lost", f"[ $1 -le 4 ] || [ $INFINITY_HOST = ash ] || {HOLD}")
+    grid.type("infinity submit --array 1-12 ./lost {}")
+    grid.await_held(2)
+    grid.lab("kill", "elm")
+    grid.type("infinity job wait lost-1")
+    grid.lab("boot", "elm")
+    grid.set_hosting("elm", True)
+    grid.await_settled()
+    check_outputs(grid, "lost-1", numbers(1, 12))
+
+
+def start_endless_array(grid, name):
+    """Returns once all slots work on lists that would take hours."""
+    grid.script(name, "sleep 1; echo $1 >$1.out")
+    grid.type(f"infinity submit --array 1-40000 ./{name} {{}}")
+    await_value(lambda: grid.count(f"{name}-1", "running"), 4)
+
+
+def cancel_endless_array(grid, name):
+    await_value(lambda: grid.count(f"{name}-1", "running"), 4)
+    grid.type(f"infinity job cancel {name}-1")
+    await_value(lambda: grid.query(f"job show {name}-1")["state"], "cancelled")
+    expect(len(grid.read_all("*.out")), grid.count(f"{name}-1", "done"))
+
+
+def run_on_all_slots(grid, host):
+    grid.type("mkdir ~/mpi; cp ranks ~/mpi; cd ~/mpi; infinity submit --name mpi -n 4 ./ranks", host)
+    await_value(lambda: grid.query("job show mpi-1", host)["state"], "done")
+    expect(grid.type("infinity job log mpi-1", host), "together: 4\nthreads: 4\n")
+
+
+def own_job_gets_a_turn(grid):
+    build_ranks(grid)
+    start_endless_array(grid, "own")
+    run_on_all_slots(grid, "oak")
+    cancel_endless_array(grid, "own")
+
+
+def other_user_gets_a_turn(grid):
+    """The first outputs arrive while the array runs. Only the turns after that have full length."""
+    build_ranks(grid)
+    start_endless_array(grid, "other")
+    await_value(lambda: len(grid.read_all("[1-4].out")), 4)
+    await_value(lambda: grid.count("other-1", "running"), 4)
+    run_on_all_slots(grid, "elm")
+    cancel_endless_array(grid, "other")
+
+
+def set_prices(grid, credits):
+    for host in "elm", "ash":
+        grid.type(f"infinity host set --price {credits}", host)
+    await_value(lambda: {peer["price"] for peer in grid.query("peers") if peer["hosting"]}, {credits * CREDIT})
+
+
+def small_balance_is_divided(grid):
+    """The balance would not cover the time limit of a single task."""
+    set_prices(grid, 1000)
+    write_task(grid, "costly", HOLD)
+    grid.type("infinity submit --max-price 1000 --array 1-8 ./costly {}")
+    grid.await_held(4)
+    account = grid.query("credits")
+    assert 0.4 < account["escrowed"] / account["balance"] < 0.6, account
+    grid.finish("costly-1")
+    check_outputs(grid, "costly-1", numbers(1, 8))
+    set_prices(grid, 1)
+
+
+def maximum_cost_binds(grid):
+    write_task(grid, "bound", "")
+    grid.set_hosting("elm", False)
+    grid.type("infinity submit --host elm --time-limit 10s --retries 0 --array 1-2 ./bound {}")
+    grid.type("infinity host set --price 1000; infinity host start", "elm")
+    set_prices(grid, 1000)
+    poll(lambda: grid.query("job show bound-1").get("cause", {}).get("code") == "above-max-cost",
+         lambda: grid.query("job show bound-1"))
+    expect(grid.query("job show bound-1")["spent"], 0)
+    set_prices(grid, 1)
+    grid.type("infinity job wait bound-1")
+    check_outputs(grid, "bound-1", [1, 2])
+
+
+GROUPS = {
+    "basics": [slurm_script, indices_and_variables, hostile_names, files_go_to_one_host, output_is_whole_and_ordered,
+               conflicts, one_row_and_one_bill, failed_tasks_and_retry],
+    "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
+              time_limit_is_per_task, task_over_its_memory, progress_line],
+    "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
+    "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, host_loses_power, hosts_join],
+}
+
+if __name__ == "__main__":
+    run_cases(GROUPS, n_hosts=3)
