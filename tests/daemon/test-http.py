@@ -124,6 +124,30 @@ def test_jobs(node):
     assert node.call("DELETE", f"/api/jobs/{job['id']}")[0] == 204
 
 
+def form(*parts):
+    return "".join(f"--b\r\nContent-Disposition: form-data; {field}\r\n\r\n{content}\r\n" for field, content in parts) + "--b--\r\n"
+
+
+def test_arrays(node):
+    # The tasks need more hosts than exist, so they stay queued.
+    spec = {"program": "true", "nodes": 3, "wait-for-hosts": True}
+    for more in ({"array": "2-1"}, {"array": "1", "each": "/*"}, {"each": "*"}, {"each-line": "/dev/stdin"}, {"max-fails": 1},
+                 {"array": "1", "checkpoint-files": ["a"]}, {"array": "1", "program": "taskadd"}):
+        assert node.post("/api/jobs", spec | more)[0] == 400, more
+    for more, values in (({"each": "*.fa"}, ["a.fa", "b.fa"]), ({"each-line": "list"}, ["x", "y"])):
+        files = [(f'name="input"; filename="{name}"', "x\ny") for name in ("b.fa", "list", "a.fa")]
+        status, headers, job = node.call("POST", "/api/uploads", form(('name="spec"', json.dumps(spec | more)), *files),
+                                         Content_Type="multipart/form-data; boundary=b")
+        assert status == 201 and job["array"]["tasks"] == 2, job
+        path = headers["Location"]
+        assert [task["value"] for task in node.get(f"{path}/tasks")] == values
+        assert node.get(f"{path}/tasks/log?index=1") == b""
+        node.must_fail(400, "DELETE", f"{path}/tasks")
+        assert node.call("DELETE", f"{path}/tasks?indices=2")[0] == 204
+        assert [task["index"] for task in node.get(f"{path}/tasks?state=cancelled")] == [2]
+        assert node.call("DELETE", path)[0] == 204
+
+
 def test_foreign_pages(node):
     """Cross-origin requests are refused even with a valid cookie, and get no CORS headers."""
     job, form = json.dumps({"program": "taskadd"}), "application/x-www-form-urlencoded"
@@ -165,9 +189,6 @@ def test_cookie(node):
 
 
 def test_invalid_uploads(node):
-    def form(*parts):
-        return "".join(f"--b\r\nContent-Disposition: form-data; {field}\r\n\r\n{content}\r\n" for field, content in parts) + "--b--\r\n"
-
     spec, file = ('name="spec"', '{"program": "taskadd"}'), ('name="input"; filename="a"', "1")
     before = node.get("/api/jobs")
     for body in ("", "--b", form(file), form(spec, spec), form(spec, ('name="input"', "1")), form(spec, file, file),
@@ -648,7 +669,7 @@ TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded
          test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,
          test_disconnecting_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,
          test_repeated_parameters, test_search_takes_the_stated_number_of_hashes, test_certificate_covers_the_address,
-         test_ambiguous_length, test_a_file_shrinks)
+         test_ambiguous_length, test_a_file_shrinks, test_arrays)
 
 
 def main():

@@ -43,6 +43,8 @@ FULL = {
         "name": "oak", "id": "oak", "grid": "wood", "connection": "connected", "sharing": {"state": "hosting", "reason": ""},
         "peers-alive": 3, "jobs-active": 2, "leases": 1, "balance": 998_750_000_000, "rate": -3_000_000, "version": "1", "blocked-reason": ""},
     "/api/jobs": [
+        make_job("sweep-1", "running", array={"tasks": 900, "running": 4, "done": 812, "failed": 3, "cancelled": 0,
+                                              "left-us": -1, "map": "", "group-size": 1}),
         make_job("primes-4", "running", progress=0.42, **{"progress-text": "step 42 of 100"}),
         make_job("primes-3", "queued", hosts=[], reason="try --nodes 2",
                  cause={"code": "too-few-hosts", "found": 2, "requested": 3}),
@@ -281,6 +283,7 @@ def test_layout(node, window):
         text = window.run("return document.body.textContent")
         assert state == "empty" or "Finished, outputs not delivered" in text and "Offline" in text
         assert state == "empty" or "Not enough nodes: 2 of 3" in text and "--nodes" not in text
+        assert state == "empty" or "812 of 900 done, 3 failed" in text
         assert "1 credit per second" in text and "Replicated" not in text
         for part in window.command("Accessibility.getFullAXTree")["nodes"]:
             if part.get("role", {}).get("value") in ("region", "link", "progressbar", "heading", "button", "textbox"):
