@@ -2,6 +2,7 @@
 
 #include "cli/inf-list.h"
 #include "cli/job/inf-array-report.h"
+#include "spec/inf-job-name.h"
 #include "spec/inf-project-folder.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -305,7 +306,7 @@ has_outputs (const char *result)
   const char *name;
 
   while (dir && (name = g_dir_read_name (dir)))
-    if (!g_strv_contains (own, name))
+    if (!g_strv_contains (own, name) && !g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX))
       return TRUE;
   return !dir;
 }
