@@ -278,11 +278,21 @@ add_mpiexec (GString *setup, const InfLaunch *launch)
     }
 }
 
+/* mpiexec would add 0.1 s to each array task, and 2 s to one that fails. A task with a single slot
+ * starts by itself, as under Slurm, and can still call MPI_Init(). */
+static gboolean
+is_singleton (const InfLaunch *launch)
+{
+  return launch->batch && count_capacity (launch->hosts, launch->n_hosts) == 1;
+}
+
 /* Adds the rest of the environment and the command for a process that runs without mpiexec, which
  * would take longer than all the rest of a short job. */
 static void
 add_lone_process (GString *setup, const InfLaunch *launch)
 {
+  if (launch->launcher)
+    add_word (setup, "OMPI_MCA_ess_singleton_isolated=1");
   add_words (setup, launch->rank_env);
   add_words (setup, (const char *[]){ "OMPI_COMM_WORLD_RANK=0", "OMPI_COMM_WORLD_SIZE=1",
                                       "OMPI_COMM_WORLD_LOCAL_RANK=0",
@@ -356,7 +366,7 @@ inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error)
     add_word (setup, "");
   else if (launch->output_file)
     add_script (setup, launch);
-  else if (launch->launcher)
+  else if (launch->launcher && !is_singleton (launch))
     add_mpiexec (setup, launch);
   else
     add_lone_process (setup, launch);
