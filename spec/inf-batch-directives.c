@@ -2,6 +2,7 @@
 
 #include "spec/inf-array-range.h"
 #include "spec/inf-array-tasks.h"
+#include "spec/inf-dependency.h"
 #include "spec/inf-environment.h"
 #include "common/inf-error.h"
 #include "spec/inf-job-folder.h"
@@ -277,6 +278,16 @@ read_excluded (Reader *reader, const char *value, GError **error)
   return read_names (value, &reader->wanted->excluded, error);
 }
 
+static gboolean
+read_dependency (Reader *reader, const char *value, GError **error)
+{
+  char **after = inf_dependency_parse (value, error);
+
+  if (after)
+    inf_set_strv (&reader->wanted->after, after);
+  return after != NULL;
+}
+
 /* This keeps the number from an "#INFINITY --retries" line. */
 static gboolean
 read_requeue (Reader *reader, const char *value, GError **error)
@@ -330,6 +341,7 @@ static const Option options[] = {
   { "open-mode", "", VALUE, read_open_mode },
   { "chdir workdir", "D", VALUE, read_chdir },
   { "export", "", VALUE, read_export },
+  { "dependency", "d", VALUE, read_dependency },
   { "nodelist", "w", VALUE, read_hosts },
   { "exclude", "x", VALUE, read_excluded },
   { "exclusive", "", OPTIONAL_VALUE, read_exclusive },
@@ -348,7 +360,6 @@ static const Option options[] = {
     "ignore-pbs",
     "sOQv", FLAG },
 
-  { "dependency", "d", .refusal = "run 'infinity job wait JOB' before you submit the next job" },
   { "gpus gres gres-flags gpus-per-node gpus-per-task gpus-per-socket gpu-bind gpu-freq "
     "cpus-per-gpu mem-per-gpu ntasks-per-gpu tres-per-task",
     "G", .refusal = "jobs cannot use GPUs or other generic resources" },

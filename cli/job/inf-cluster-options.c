@@ -8,6 +8,7 @@ const InfForeignOption inf_cluster_options[] = {
   { "cpus-per-task cpus-per-proc", .equivalent = "cpus-per-rank" },
   { "J job-name", .equivalent = "name" },
   { "a", .equivalent = "array" },
+  { "d dependency", .equivalent = "after" },
   { "gmca", .equivalent = "mca" },
   { "oversubscribe overcommit O use-hwthread-cpus",
     .advice
@@ -42,7 +43,6 @@ const InfForeignOption inf_cluster_options[] = {
     .advice = "there is one queue; choose hosts with --host, --exclude or --max-price" },
   { "exclusive", .advice = "use --slots all, or '#SBATCH --exclusive' in a job script" },
   { "G gpus gres gpus-per-node gpus-per-task", .advice = "jobs cannot use GPUs" },
-  { "d dependency", .advice = "run 'infinity job wait JOB' before you submit the next job" },
   { "multi-prog app", .advice = "write the programs as '-n 1 ./a : -n 7 ./b'" },
   { "wrap", .advice = "name the program after the options" },
   { "mail-type mail-user", .advice = "run 'infinity job wait JOB', then send the mail" },

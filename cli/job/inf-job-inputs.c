@@ -127,7 +127,7 @@ send_file (InfJobSpec *spec, char **argument, int offset, GError **error)
   g_autofree char *path = inf_local_path_make_absolute (written),
                   *name = g_path_get_basename (path);
 
-  if (g_str_equal (written, "-"))
+  if (g_str_equal (written, "-") || (spec->after[0] && !g_file_test (path, G_FILE_TEST_EXISTS)))
     return TRUE;
   if (!inf_local_path_check_file (written, R_OK, error) || !add_input (spec, name, path, error))
     return FALSE;

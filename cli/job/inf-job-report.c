@@ -606,6 +606,9 @@ inf_job_report_submitted (const InfJobView *job)
                           job->slurm_job_id);
   else
     inf_terminal_message ("Submitted job %s with id %s.", name, job->id);
+  g_autofree char *reason = inf_text_make_safe (job->reason);
+  if (inf_cause_is (job->cause, INF_CAUSE_DEPENDENCY_FAILED))
+    inf_terminal_message ("Warning: %s.", reason);
 }
 
 /* Prints @job as JSON. */

@@ -241,6 +241,12 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
     return NULL;
   if (!task && spec->inputs->len == 0 && inf_project_folder_is_used (spec))
     spec->is_folder_implied = inf_project_folder_add (spec);
+  else if (!task && spec->inputs->len == 0 && spec->after[0])
+    {
+      /* The arguments may name future outputs. Copy back as if they existed, but send nothing. */
+      inf_project_folder_add (spec);
+      g_ptr_array_set_size (spec->inputs, 0);
+    }
   /* A relative path is a local file, even if its absolute form looks like the image's. */
   if (spec->image && !g_str_equal (spec->program, arguments[0]))
     {

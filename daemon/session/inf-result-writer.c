@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "daemon/session/inf-handover.h"
 #include "daemon/session/inf-job-pins.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/job/inf-output-filter.h"
@@ -107,6 +108,12 @@ static void
 hold_inputs (InfResultWriter *self, InfJob *job, InfStorePins *pins)
 {
   inf_job_pins_set_inputs (self->pins, job, pins);
+}
+
+static void
+hand_over (InfResultWriter *self, GTask *task)
+{
+  inf_handover_start (self->results, self->store, task);
 }
 
 static void
@@ -972,7 +979,8 @@ inf_result_writer_get_store (InfResultWriter *writer)
 {
   return (InfJobResultStore){ .hold_inputs = hold_inputs,
                               .release_inputs = release_inputs,
-                              .has_outputs = has_outputs,
+                              .hand_over = hand_over,
+.has_outputs = has_outputs,
                               .add_outputs = take_outputs,
                               .set_checkpoint = set_checkpoint,
                               .prune_outputs = prune_outputs,

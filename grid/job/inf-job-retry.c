@@ -78,7 +78,7 @@ reopen (InfJobTransition *transition)
   job->spec->is_attached = FALSE;
   if (inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT))
     job->kept_us = 0;
-  job->attempt++;
+  job->attempt += !job->is_held;
   job->n_earlier_results += job->steps[INF_JOB_SAVING].began_unix_us != 0;
   job->refusals = 0;
   job->ended_unix_us = 0;

@@ -204,6 +204,12 @@ inf_job_transition_begin_round (InfJobTransition *transition)
   inf_record_clear (&inf_job_run_type, &job->run);
   inf_record_init (&inf_job_run_type, &job->run);
   inf_job_set_cause (job, INF_ERROR_FAILED, NULL);
+  if (job->is_held)
+    {
+      inf_job_transition_enter (transition, INF_JOB_QUEUED, 0);
+      job->deadline_us = G_MAXINT64;
+      return;
+    }
   inf_job_transition_enter (transition, INF_JOB_PLANNING, PLAN_TIMEOUT_US);
   inf_job_transition_act (transition, INF_JOB_ACTION_PLAN);
 }

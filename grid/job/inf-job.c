@@ -25,6 +25,7 @@
  *  - Every state before SAVING has a deadline, after which missing replies count as failures.
  *    For QUEUED it is a week from when the attempt was first queued, or this node started. SAVING
  *    waits only for the local disk.
+ *  - A job that is held for other jobs stays QUEUED, without a deadline.
  *  - LEASING lasts longer, and the job is blocked, while it waits for an owner's approval.
  *  - DONE means that the result is on disk. If it cannot be written, the job fails but retains the
  *    downloaded output files, so that saving can be retried.
@@ -282,6 +283,18 @@ in_step (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *even
 }
 
 static void
+update_hold (InfJobTransition *transition, const InfCause *cause)
+{
+  transition->job->is_held = cause != NULL;
+  if (!cause)
+    inf_job_transition_begin_round (transition);
+  else if (cause->code == INF_CAUSE_AWAITING_JOB)
+    inf_job_set_cause (transition->job, INF_ERROR_BUSY, cause);
+  else
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_FAILED, cause);
+}
+
+static void
 in_queued (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
@@ -291,6 +304,10 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
     case INF_JOB_EVENT_SUBMITTED:
       if (job->round == 0)
         inf_job_transition_begin_round (transition);
+      return;
+    case INF_JOB_EVENT_DEPENDENCY:
+      if (job->is_held)
+        update_hold (transition, event->no_hosts.cause);
       return;
     case INF_JOB_EVENT_HOSTS_FOUND:
       if (job->round > 0)

@@ -130,7 +130,7 @@ inf_job_driver_is_waiting (InfJobDriver *self)
 gboolean
 inf_job_driver_wants_hosts (InfJobDriver *self)
 {
-  return self->job->state <= INF_JOB_PLANNING && self->restart_timer == 0 && !self->is_suspended;
+  return self->job->state <= INF_JOB_PLANNING && self->restart_timer == 0 && !self->is_suspended && !self->job->is_held;
 }
 
 /* Returns whether the job waits for unresponsive hosts: it is running and not terminating. */
@@ -481,7 +481,7 @@ are_hosts_known (InfJobDriver *self)
   GPtrArray *hosts = self->job->hosts;
   InfJobSpec *spec = self->job->spec;
 
-  if (hosts->len == 0 && !inf_job_waits_for_hosts (self->job))
+  if (hosts->len == 0 && !self->job->is_held && !inf_job_waits_for_hosts (self->job))
     {
       g_autoptr (InfPlan) plan = inf_job_planner_plan (self->context, spec);
       return inf_plan_is_possible (plan);

@@ -8,6 +8,7 @@
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
+#include "grid/submit/inf-job-dependencies.h"
 #include "grid/submit/plan/inf-dispatcher.h"
 #include "grid/submit/run/inf-job-log.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
@@ -291,6 +292,7 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
   g_signal_connect_object (runner->driver, "log-grew", G_CALLBACK (on_log_grew), self, 0);
   g_signal_connect_object (runner->driver, "finished", G_CALLBACK (on_finished), self, 0);
   inf_job_driver_begin (runner->driver, type);
+  inf_job_dependencies_watch (self, runner);
 }
 
 /* Starts the oldest first, to preserve the queue order. */
@@ -517,6 +519,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   inf_owned_id_generate (inf_keypair_get_peer_id (self->context->keypair), id);
   InfJob *job = submission->job = inf_job_new (id, name, spec, g_get_real_time ());
   job->avoids_submitter = inf_job_planner_should_avoid_submitter (self->context, spec);
+  job->is_held = spec->after[0] != NULL;
   /* A job that is submitted again needs a new quote. */
   spec->has_max_cost = FALSE;
   spec->max_cost_ucredits = 0;
@@ -597,7 +600,8 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
   submission->context = inf_job_context_ref (jobs->context);
   submission->pins = inf_store_pins_new (jobs->context->store);
   g_task_set_task_data (task, submission, submission_free);
-  if (!inf_job_spec_validate (spec, &error) || !check_open (jobs, &error))
+  if (!inf_job_spec_validate (spec, &error) || !check_open (jobs, &error)
+ || !inf_job_dependencies_resolve (jobs, spec, &error))
     {
       g_task_return_error (task, error);
       return;

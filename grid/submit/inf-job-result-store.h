@@ -10,10 +10,32 @@
 typedef struct _InfResultWriter InfResultWriter;
 
 /**
+ * InfJobHandover:
+ * @earlier: (element-type InfJob): private copies of the finished jobs that it depends on, directly
+ *   or not
+ * @snapshot: (inout): its encoded #InfJobSnapshot
+ * @pins: receives the files of the new snapshot
+ * @warnings: (element-type utf8): receives lines for the job's log
+ * @current: the one of @earlier that an error concerns
+ *
+ * A request to add the outputs of earlier jobs to the inputs of the job with @spec.
+ */
+typedef struct
+{
+  InfJobSpec *spec;
+  GPtrArray *earlier;
+  GBytes *snapshot;
+  InfStorePins *pins;
+  GPtrArray *warnings;
+  const InfJob *current;
+} InfJobHandover;
+
+/**
  * InfJobResultStore:
  * @hold_inputs: takes ownership of the pins that keep a new job's input files in the store. The
  *   pins outlast the session and, while the job needs them, a restart
  * @release_inputs: frees those pins
+ * @hand_over: runs the task, whose data is an #InfJobHandover, and which returns a boolean
  * @has_outputs: returns whether @add_outputs was called for @host since the job last chose hosts
  * @add_outputs: records a host's output files, which are verified objects in the store, and its
  *   signed list of them. The host deletes its copy afterwards. Hosts are added in any order
@@ -33,6 +55,7 @@ typedef struct
 {
   void (*hold_inputs) (InfResultWriter *writer, InfJob *job, InfStorePins *pins);
   void (*release_inputs) (InfResultWriter *writer, InfJob *job);
+  void (*hand_over) (InfResultWriter *writer, GTask *task);
   gboolean (*has_outputs) (InfResultWriter *writer, InfJob *job, const InfJobHost *host);
   gboolean (*add_outputs) (InfResultWriter *writer, InfJob *job, const InfJobHost *host,
                            InfFileList *outputs, GBytes *statement, GError **error);

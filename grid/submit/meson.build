@@ -1,4 +1,5 @@
 grid_submit_lib = static_library('inf-grid-submit',
+  'inf-job-dependencies.c',
   'inf-job-driver.c',
   'inf-job-queue.c',
   'inf-job-runner.c',

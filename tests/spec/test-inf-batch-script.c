@@ -204,7 +204,7 @@ test_refusals (void)
     { "#SBATCH -n 1\n#SBATCH --array=9-1", "", "job.sh:3: --array: invalid array *" },
     { "#SBATCH --gres gpu:1", "", "job.sh:2: --gres is not supported: *" },
     { "#SBATCH -G1", "", "job.sh:2: --gpus is not supported: *" },
-    { "#SBATCH -d afterok:7", "", "job.sh:2: --dependency is not supported: *" },
+    { "#SBATCH -d aftercorr:7", "", "job.sh:2: --dependency: unsupported dependency *" },
     { "#SBATCH --frob", "", "job.sh:2: unknown option '--frob'*" },
     { "#SBATCH --n=2", "", "job.sh:2: unknown option '--n=2'*" },
     { "#SBATCH hetjob", "", "job.sh:2: expected an option, not 'hetjob'" },

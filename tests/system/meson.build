@@ -52,6 +52,7 @@ system_tests = {
   'inf-crash': [],
   'inf-credits': [],
   'inf-dbus-api': [],
+  'inf-dependencies': [],
   'inf-detached': [],
   'inf-dht': [],
   'inf-dht-clients': [],
@@ -111,7 +112,7 @@ longest = ['inf-accounts', 'inf-batch-steps', 'inf-chat', 'inf-cluster', 'inf-cr
   'inf-killed', 'inf-run', 'inf-search', 'inf-usage']
 # Tests that a plain ./dev test skips.
 long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
-  'inf-planning', 'inf-requeue',
+  'inf-dependencies', 'inf-planning', 'inf-requeue',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-budget',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-retention', 'inf-sharing', 'inf-suspend',

@@ -49,6 +49,8 @@ static const InfField snapshot_fields[] = {
   { "skipped-folders", INF_STRV (InfJobSnapshot, skipped_folders) },
   { "hidden-names", INF_STRV (InfJobSnapshot, hidden_names) },
   { "shell-scripts", INF_STRV (InfJobSnapshot, shell_scripts) },
+  { "taken-unix-us", INF_INT64 (InfJobSnapshot, taken_unix_us) },
+  { "earlier-outputs", INF_BOOLEAN (InfJobSnapshot, has_earlier_outputs) },
   { "large-files", INF_LIST (InfJobSnapshot, large_files, large_file_type) },
   { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_object_type) },
   { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
@@ -239,6 +241,7 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
                        const InfJobContext *context, InfStorePins *pins, guint64 max_copy_bytes,
                        InfCopy *copy, GPtrArray **ret_skipped, GError **error)
 {
+  gint64 now_unix_us = g_get_real_time ();
   g_autoptr (InfInputScan) scan = inf_input_scan_run (spec, manifest, copy, error);
 
   if (!scan)
@@ -247,6 +250,7 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
   inf_file_list_unref (snapshot->files);
   g_free (snapshot->program_path);
   g_strfreev (snapshot->shared_paths);
+  snapshot->taken_unix_us = now_unix_us;
   snapshot->files = inf_file_list_ref (scan->files);
   snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
   snapshot->shared_paths = g_strdupv (scan->shared_paths);

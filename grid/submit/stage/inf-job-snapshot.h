@@ -21,6 +21,8 @@
  * @skipped_folders: (array zero-terminated=1): as in #InfInputScan
  * @hidden_names: (array zero-terminated=1): the hidden names in the command line and its scripts
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
+ * @taken_unix_us: when the first file was read
+ * @has_earlier_outputs: whether @files has the outputs of the jobs that this one depends on
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none
  * @software: (nullable): the environment. A decoded snapshot has it only after
  *   inf_job_snapshot_load_software(). Only its own and generated files are copied to the store
@@ -42,6 +44,8 @@ typedef struct
   char **skipped_folders;
   char **hidden_names;
   char **shell_scripts;
+  gint64 taken_unix_us;
+  gboolean has_earlier_outputs;
   InfObject manifest;
   InfSoftware *software;
   char **software_changes;

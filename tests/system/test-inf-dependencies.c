@@ -1,0 +1,115 @@
+#include "tests/system/fixture/grid-checks.h"
+
+/* Jobs that depend on others. They are submitted from oak, and run on elm. */
+
+static Grid *grid;
+
+/* `sub NAME COMMANDS OPTION…` submits a job. `gate NAME` submits one that stays queued, and $held
+ * makes another wait until it is cancelled. `end NAME` waits for a job. */
+static void
+assert_prints (const char *commands, const char *pattern)
+{
+  g_autofree char *script = g_strconcat (
+      "sub () { n=$1 c=$2; shift 2; infinity submit --parsable --no-software -n 1 -J $n "
+      "--input . --to . \"$@\" /bin/sh -c \"$c\" >/tmp/id; }\n"
+      "gate () { sub $1 : --host oak; held=--dependency=afterany:$(cat /tmp/id); }\n"
+      "cancel () { infinity job cancel $1-1 >/dev/null 2>&1; }\n"
+      "end () { infinity job wait -q $1-1 >/tmp/end 2>&1 || cat /tmp/end; }\n",
+      commands, NULL);
+
+  grid_assert_prints (grid, script, pattern);
+}
+
+static void
+test_chain_survives_restart (void)
+{
+  assert_prints ("gate g; mkdir one two; cd one; echo 1 >n\n"
+                 "sub a 'echo a >log.txt; ln -s log.txt link; echo 2 >n' $held\n"
+                 "sub b 'echo $(cat n)3 >n' --after a-1\n"
+                 "cd ../two; echo old >own; sub c 'cat ../one/link ../one/n own >out' --after b-1\n"
+                 "echo new >own; infinity daemon restart >/dev/null 2>&1\n"
+                 "await 'infinity job show c-1 2>&1 | grep -qi \"waiting for job b-1\"'\n"
+                 "cancel g; end b; end c; cat out ../one/n",
+                 "a\n23\nold\n23\n");
+}
+
+static void
+test_rows (void)
+{
+  assert_prints ("gate rg; echo head >t\n"
+                 "for i in 1 2 3; do sub r$i \"echo $i >>t\" $held; done\n"
+                 "sub sum 'sort t >seen; echo sum >>t' -d afterok:r1-1:r3-1\n"
+                 "for i in 4 5; do sub r$i 'echo x >>t' $held --to ../rows$i; done\n"
+                 "sub all 'grep -c x t >count' --after r4-1 --after r5-1,r2-1\n"
+                 "cancel rg; end sum; end all; grep -v 2 seen; cat count; sort t | xargs",
+                 "1\n3\nhead\n2\n1 2 3 head sum\n");
+}
+
+static void
+test_users_files_win (void)
+{
+  assert_prints ("sub e 'echo job | tee edited removed kept'; end e; echo me >edited; rm removed\n"
+                 "sub f 'cat * >seen' --after e-1; end f; cat seen",
+                 "me\njob\n");
+  assert_prints ("gate sg; echo 'echo mine' >s.sh; sub evil 'echo echo theirs >s.sh' $held\n"
+                 "sub s 'sh s.sh' --after evil-1; cancel sg; end s; infinity job log s-1",
+                 "*'s.sh' of job evil-1 is not used*\nmine\n");
+}
+
+static void
+test_arguments_name_future_files (void)
+{
+  assert_prints ("gate fg; sub make 'seq 3 >f' $held\n"
+                 "infinity submit -q --after make-1 -J add -n 1 taskadd f >/dev/null\n"
+                 "infinity run -q --after make-1 -J copy -n 1 cp f g &\n"
+                 "await 'infinity jobs | grep -q copy-1'; cancel fg; wait; cat g; end add",
+                 "1\n2\n3\n");
+}
+
+static void
+test_conditions (void)
+{
+  assert_prints (
+      "gate cg; job '#SBATCH -n 1\necho partial >p; exit 3'\n"
+      "id=$(infinity submit --parsable $held ./job); sub ok : -d afterok:$id\n"
+      "job \"#SBATCH -J rescue -d afternotok:$id\ncp p q\"; infinity submit -q ./job >/dev/null\n"
+      "sub never : -d afternotok:rescue-1; cancel cg; end ok; end never; cat q",
+      "*job job-1 can never be met: it failed*rescue-1 can never be met: it succeeded*partial\n");
+  assert_prints ("sub x : --after nobody; sub x : -d singleton; sub x : --after ''",
+                 "*no such job 'nobody'*unsupported dependency 'singleton'*dependency ''*");
+}
+
+static void
+test_retry_and_removal (void)
+{
+  assert_prints ("gate tg; sub t 'echo t >t' $held; sub u 'cp t u' --after t-1; cancel t; end u\n"
+                 "for j in t u; do infinity job retry $j-1 >/dev/null 2>&1; done\n"
+                 "cancel tg; end u; cat u",
+                 "*it was cancelled*\nt\n");
+  assert_prints ("gate vg; sub v : $held --after u-1; infinity job rm u-1 >/dev/null 2>&1\n"
+                 "cancel vg; end v",
+                 "*can never be met: it was removed*");
+}
+
+static void
+add_tests (void)
+{
+  grid = grid_start (2);
+  grid_set_hosting (grid, "oak", FALSE);
+  grid_set (grid, "elm", "--slots", "2", "slots-total", 2);
+  g_test_add_func ("/dependencies/rows", test_rows);
+  g_test_add_func ("/dependencies/users-files-win", test_users_files_win);
+  g_test_add_func ("/dependencies/future-files", test_arguments_name_future_files);
+  g_test_add_func ("/dependencies/conditions", test_conditions);
+  g_test_add_func ("/dependencies/retry-and-removal", test_retry_and_removal);
+  g_test_add_func ("/dependencies/chain", test_chain_survives_restart);
+}
+
+int
+main (int argc, char **argv)
+{
+  int status = grid_fixture_main (argc, argv, add_tests);
+
+  g_clear_pointer (&grid, grid_free);
+  return status;
+}
