@@ -215,16 +215,23 @@ static gboolean
 sum_escrows (InfLedger *ledger, const InfPairRecord *record, Booked *booked, GError **error)
 {
   const InfPeerId *host = &record->pair.host;
-  guint64 first = 0;
+  g_auto (InfDbQuery) all = inf_db_query (
+      ledger->db, error, "SELECT paid, n_open FROM escrow_sums WHERE host = ?1", INF_DB_ID (*host));
+  Booked uncovered = { 0 };
 
+  inf_db_next (&all, INF_DB_INTO (booked->paid_ucredits), INF_DB_INTO (booked->n_open));
+  if (all.has_failed
+      || !add_escrows (ledger, host, record->total->last_number + 1, G_MAXINT64, &uncovered, error))
+    return FALSE;
   for (guint i = 0; i < record->total->open->len; i++)
     {
       const guint64 *open = record->total->open->pdata[i];
 
-      if (!add_escrows (ledger, host, first, *open - 1, booked, error))
+      if (!add_escrows (ledger, host, *open, *open, &uncovered, error))
         return FALSE;
-      first = *open + 1;
     }
+  booked->paid_ucredits -= uncovered.paid_ucredits;
+  booked->n_open -= uncovered.n_open;
   for (guint i = 0; i < record->leases->len; i++)
     {
       const InfPairLease *lease = record->leases->pdata[i];
@@ -233,7 +240,7 @@ sum_escrows (InfLedger *ledger, const InfPairRecord *record, Booked *booked, GEr
           && !add_escrows (ledger, host, lease->number, lease->number, booked, error))
         return FALSE;
     }
-  return add_escrows (ledger, host, first, record->total->last_number, booked, error);
+  return TRUE;
 }
 
 static gboolean
