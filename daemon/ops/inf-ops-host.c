@@ -153,6 +153,10 @@ inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error)
 
   if (!lease)
     return;
+  if (inf_host_lease_get_array_id (lease))
+    inf_host_admission_decline_array (inf_node_get_host_service (op->node)->admission,
+                                      inf_host_lease_get_submitter (lease),
+                                      inf_host_lease_get_array_id (lease));
   inf_host_admission_refuse_job (inf_node_get_host_service (op->node)->admission,
                                  inf_host_lease_get_terms (lease)->job_id);
   inf_host_lease_withdraw_async (lease, "the owner stopped it",

@@ -43,32 +43,49 @@ waiting_free (gpointer data)
   g_free (waiting);
 }
 
-/* Removes the pending request @id.
- *
- * Returns: (transfer full): its call, which must be answered */
-static InfRpcCall *
-close_request (InfApproval *self, guint64 id, const char *outcome)
+static gboolean
+has_calls (InfApproval *self, guint64 id)
 {
-  guint index = 0;
+  for (guint i = 0; i < self->waiting->len; i++)
+    if (((Waiting *)self->waiting->pdata[i])->id == id)
+      return TRUE;
+  return FALSE;
+}
 
-  while (((Waiting *)self->waiting->pdata[index])->id != id)
-    index++;
-  InfRpcCall *call = ((Waiting *)self->waiting->pdata[index])->call;
-  g_ptr_array_remove_index_fast (self->waiting, index);
+/* Removes the pending request @id, and answers its calls.
+ * @refusal: (nullable): the error message for them; %NULL to serve them */
+static void
+close_request (InfApproval *self, guint64 id, const char *outcome, InfError code,
+               const char *refusal)
+{
+  g_autoptr (GPtrArray) calls = g_ptr_array_new ();
+
+  for (guint i = self->waiting->len; i-- > 0;)
+    if (((Waiting *)self->waiting->pdata[i])->id == id)
+      {
+        g_ptr_array_add (calls, ((Waiting *)self->waiting->pdata[i])->call);
+        g_ptr_array_remove_index (self->waiting, i);
+      }
   if (self->funcs.removed)
     self->funcs.removed (inf_request_queue_get (self->queue, id), outcome, self->user_data);
   inf_request_queue_remove (self->queue, id);
-  return call;
+  for (guint i = calls->len; i-- > 0;)
+    if (refusal)
+      inf_rpc_return_new_error (calls->pdata[i], code, "%s", refusal);
+    else
+      inf_host_admission_serve_request (self->host->admission, calls->pdata[i]);
 }
 
 static gboolean
 on_withdrawn (gpointer user_data)
 {
-  Waiting *waiting = user_data;
+  const Waiting waiting = *(Waiting *)user_data;
 
-  waiting->withdraw_source = 0;
-  inf_rpc_return_new_error (close_request (waiting->requests, waiting->id, "withdrawn"),
-                            INF_ERROR_CANCELLED, "the submitter withdrew the request");
+  g_ptr_array_remove (waiting.requests->waiting, user_data);
+  if (!has_calls (waiting.requests, waiting.id))
+    close_request (waiting.requests, waiting.id, "withdrawn", INF_ERROR_CANCELLED, NULL);
+  inf_rpc_return_new_error (waiting.call, INF_ERROR_CANCELLED,
+                            "the submitter withdrew the request");
   return G_SOURCE_REMOVE;
 }
 
@@ -118,8 +135,8 @@ on_expiry (gpointer user_data)
   self->expiry_timer = 0;
   while (open->len > 0
          && ((InfRequest *)open->pdata[0])->expires_us <= inf_clock_get_boottime_us ())
-    inf_rpc_return_new_error (close_request (self, ((InfRequest *)open->pdata[0])->id, "expired"),
-                              INF_ERROR_EXPIRED, "the owner did not accept the job in time");
+    close_request (self, ((InfRequest *)open->pdata[0])->id, "expired", INF_ERROR_EXPIRED,
+                   "the owner did not accept the job in time");
   arm_expiry (self);
   return G_SOURCE_REMOVE;
 }
@@ -138,8 +155,9 @@ ask_owner (InfApproval *self, InfRpcCall *call, const InfRequest *incoming)
           "hosts");
       return;
     }
+  gboolean is_new = !has_calls (self, request->id);
   hold_call (self, call, request->id);
-  if (self->funcs.added)
+  if (is_new && self->funcs.added)
     self->funcs.added (request, self->user_data);
   arm_expiry (self);
 }
@@ -155,6 +173,7 @@ on_lease_requested (InfRpcCall *call, const InfLeaseRequest *lease, const char *
   InfRequest incoming = {
     .submitter = *submitter,
     .submitter_name = (char *)submitter_name,
+    .array_id = lease->array_id,
     .program = lease->program ?: lease->task ?: (char *)"",
     .slots = lease->slots,
     .memory_bytes = lease->memory_bytes,
@@ -242,9 +261,8 @@ inf_approval_set_host (InfApproval *requests, InfHostService *host)
   GPtrArray *open = inf_request_queue_list (requests->queue);
 
   while (open->len > 0)
-    inf_rpc_return_new_error (
-        close_request (requests, ((InfRequest *)open->pdata[0])->id, "withdrawn"),
-        INF_ERROR_REFUSED, "lease refused: the host is disconnecting from the grid");
+    close_request (requests, ((InfRequest *)open->pdata[0])->id, "withdrawn", INF_ERROR_REFUSED,
+                   "lease refused: the host is disconnecting from the grid");
   if (requests->host)
     g_clear_signal_handler (&requests->lease_handler, requests->host->leases);
   g_clear_handle_id (&requests->expiry_timer, g_source_remove);
@@ -288,12 +306,12 @@ inf_approval_decide (InfApproval *requests, guint64 id, gboolean accepts, GError
     return inf_error_set (
         error, INF_ERROR_NOT_FOUND,
         "the request was already accepted, declined or withdrawn, or has expired");
-  if (accepts)
-    inf_host_admission_serve_request (requests->host->admission,
-                                      close_request (requests, id, "accepted"));
-  else
-    inf_rpc_return_new_error (close_request (requests, id, "declined"), INF_ERROR_DECLINED,
-                              "the owner declined the job");
+  const InfRequest *request = inf_request_queue_get (requests->queue, id);
+  if (!accepts && request->array_id)
+    inf_host_admission_decline_array (requests->host->admission, &request->submitter,
+                                      request->array_id);
+  close_request (requests, id, accepts ? "accepted" : "declined", INF_ERROR_DECLINED,
+                 accepts ? NULL : "the owner declined the job");
   arm_expiry (requests);
   return TRUE;
 }

@@ -29,6 +29,7 @@ request_free (gpointer data)
   InfRequest *request = data;
 
   g_free (request->submitter_name);
+  g_free (request->array_id);
   g_free (request->program);
   g_free (request);
 }
@@ -39,6 +40,7 @@ request_copy (const InfRequest *request)
   InfRequest *copy = g_memdup2 (request, sizeof *request);
 
   copy->submitter_name = g_strdup (request->submitter_name);
+  copy->array_id = g_strdup (request->array_id);
   copy->program = g_strdup (request->program);
   return copy;
 }
@@ -75,8 +77,15 @@ inf_request_queue_free (InfRequestQueue *queue)
 static gboolean
 is_for_job (const InfRequest *request, const InfPeerId *submitter, const guint8 *job_id)
 {
-  return inf_peer_id_equal (&request->submitter, submitter)
+  return !request->array_id && inf_peer_id_equal (&request->submitter, submitter)
          && memcmp (request->job_id, job_id, sizeof request->job_id) == 0;
+}
+
+static gboolean
+is_same_array (const InfRequest *one, const InfRequest *other)
+{
+  return one->array_id && g_strcmp0 (one->array_id, other->array_id) == 0
+         && inf_peer_id_equal (&one->submitter, &other->submitter);
 }
 
 /* Returns whether @incoming asks for no more than the owner approved. A memory size of 0 means a
@@ -96,7 +105,7 @@ is_within (const InfRequest *incoming, const InfRequest *approved)
  * @now_us: the boot time
  *
  * Returns: the owner's recent decision. An approval covers only the same job and program, on the
- *   same or smaller terms
+ *   same or smaller terms, or all batches of the same array
  */
 InfRequestVerdict
 inf_request_queue_check (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us)
@@ -105,13 +114,18 @@ inf_request_queue_check (InfRequestQueue *queue, const InfRequest *incoming, gin
 
   for (guint i = queue->decisions->len; i-- > 0;)
     {
-      const Decision *decision = queue->decisions->pdata[i];
+      Decision *decision = queue->decisions->pdata[i];
 
       if (decision->until_us <= now_us)
         g_ptr_array_remove_index (queue->decisions, i);
       else if (!decision->accepts
                && inf_peer_id_equal (&decision->request->submitter, &incoming->submitter))
         verdict = INF_REQUEST_DECLINED;
+      else if (is_same_array (decision->request, incoming))
+        {
+          decision->until_us = now_us + INF_REQUEST_ARRAY_APPROVAL_US;
+          return INF_REQUEST_APPROVED;
+        }
       else if (is_for_job (decision->request, &incoming->submitter, incoming->job_id)
                && is_within (incoming, decision->request))
         return INF_REQUEST_APPROVED;
@@ -124,11 +138,15 @@ inf_request_queue_check (InfRequestQueue *queue, const InfRequest *incoming, gin
  * @incoming: the incoming request; its id and times are ignored
  * @now_us: the boot time
  *
- * Returns: (transfer none) (nullable): the pending request, or %NULL if there are too many
+ * Returns: (transfer none) (nullable): the pending request, or %NULL if there are too many. The
+ *   batches of an array share one
  */
 const InfRequest *
 inf_request_queue_add (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us)
 {
+  for (guint i = 0; i < queue->open->len; i++)
+    if (is_same_array (queue->open->pdata[i], incoming))
+      return queue->open->pdata[i];
   if (queue->open->len >= INF_REQUEST_MAX_OPEN)
     return NULL;
   InfRequest *request = request_copy (incoming);

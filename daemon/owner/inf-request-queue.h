@@ -7,12 +7,15 @@
 /* How long an approval applies to its job, and a refusal to all jobs of the submitter. */
 #define INF_REQUEST_APPROVAL_US (600 * (gint64)G_USEC_PER_SEC)
 #define INF_REQUEST_REFUSAL_US (300 * (gint64)G_USEC_PER_SEC)
+/* How long the approval of an array lasts after its latest request. */
+#define INF_REQUEST_ARRAY_APPROVAL_US (7 * G_TIME_SPAN_DAY)
 #define INF_REQUEST_MAX_OPEN 64
 
 /**
  * InfRequest:
  * @submitter: the submitter's peer id
  * @job_id: the job that the lease is for
+ * @array_id: (nullable): if set, the request stands for all batches of that array
  * @program: the installed program or built-in task; "" if the submitter sends its own
  * @slots: the number of ranks
  * @memory_bytes: the memory for all ranks together
@@ -30,6 +33,7 @@ typedef struct
   InfPeerId submitter;
   char *submitter_name;
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
+  char *array_id;
   char *program;
   guint slots;
   guint64 memory_bytes;

@@ -980,7 +980,7 @@ inf_result_writer_get_store (InfResultWriter *writer)
   return (InfJobResultStore){ .hold_inputs = hold_inputs,
                               .release_inputs = release_inputs,
                               .hand_over = hand_over,
-.has_outputs = has_outputs,
+                              .has_outputs = has_outputs,
                               .add_outputs = take_outputs,
                               .set_checkpoint = set_checkpoint,
                               .prune_outputs = prune_outputs,

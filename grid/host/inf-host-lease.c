@@ -14,6 +14,7 @@ struct _InfHostLease
   InfHostLeaseParts parts;
   InfPeerId submitter;
   char *submitter_name;
+  char *array_id;
   double progress_fraction; /* as reported by the submitter; -1 if unknown */
   char *progress_text;      /* as reported by the submitter, or NULL */
 
@@ -60,6 +61,7 @@ inf_host_lease_finalize (GObject *object)
   inf_host_payments_free (self->parts.payments);
   inf_lease_unref (self->lease);
   g_free (self->submitter_name);
+  g_free (self->array_id);
   inf_lease_machine_clear (&self->machine);
   g_free (self->progress_text);
   g_clear_pointer (&self->parts.context, inf_job_context_unref);
@@ -141,12 +143,13 @@ on_overdrawn (const char *reason, gpointer user_data)
  * @lease: a lease that this node has signed
  * @submitter: the endpoint from which input files are downloaded
  * @submitter_name: shown to the owner
+ * @array_id: (nullable): as in #InfLeaseRequest
  *
  * Returns: (transfer full): a lease that ends automatically if it is not used or not paid
  */
 InfHostLease *
 inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
-                    const char *submitter_name)
+                    const char *submitter_name, const char *array_id)
 {
   InfHostLease *self = g_object_new (INF_TYPE_HOST_LEASE, NULL);
   InfHostLeaseParts *parts = &self->parts;
@@ -170,6 +173,7 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
                            G_CONNECT_SWAPPED);
   self->submitter = *inf_endpoint_get_peer_id (submitter);
   self->submitter_name = g_strdup (submitter_name);
+  self->array_id = g_strdup (array_id);
   self->granted_boottime_us = inf_clock_get_boottime_us ();
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
   self->since_unix_us = inf_lease_get_terms (lease)->signed_unix_us;
@@ -202,6 +206,7 @@ write_state (InfHostLease *self)
     .lease_bytes = inf_lease_get_bytes (self->lease),
     .prepare_bytes = inf_lease_files_get_request (self->parts.files),
     .submitter_name = self->submitter_name,
+    .array_id = self->array_id,
     .since_unix_us = self->since_unix_us,
     .ended_unix_us = self->ended_unix_us,
     .served_ms = inf_meter_host_get_served_ms (self->parts.meter, g_get_monotonic_time ()),
@@ -239,7 +244,8 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
     return NULL;
   const InfLeaseParticipant *submitter = saved->prepare->participants->pdata[0];
   g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&submitter->peer_id, NULL);
-  InfHostLease *self = inf_host_lease_new (context, saved->lease, endpoint, saved->submitter_name);
+  InfHostLease *self = inf_host_lease_new (context, saved->lease, endpoint, saved->submitter_name,
+                                           saved->array_id);
   self->restored = inf_record_ref (saved);
   self->since_unix_us = saved->since_unix_us;
   self->ended_unix_us = saved->ended_unix_us ? saved->ended_unix_us : now_unix_us;
@@ -270,6 +276,14 @@ const InfPeerId *
 inf_host_lease_get_submitter (InfHostLease *lease)
 {
   return &lease->submitter;
+}
+
+/* Returns: (nullable): the array that the job is a batch of. Another submitter can claim that id.
+ */
+const char *
+inf_host_lease_get_array_id (InfHostLease *lease)
+{
+  return lease->array_id;
 }
 
 InfLease *

@@ -39,7 +39,7 @@ typedef struct
 } InfHostLeaseParts;
 
 InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
-                                  const char *submitter_name);
+                                  const char *submitter_name, const char *array_id);
 InfHostLease *inf_host_lease_restore (InfJobContext *context, const char *path, GError **error);
 
 const InfHostLeaseParts *inf_host_lease_get_parts (InfHostLease *lease);
@@ -47,6 +47,7 @@ const InfPeerId *inf_host_lease_get_submitter (InfHostLease *lease);
 InfLease *inf_host_lease_get_lease (InfHostLease *lease);
 const InfLeaseTerms *inf_host_lease_get_terms (InfHostLease *lease);
 InfHostLeaseState inf_host_lease_get_state (InfHostLease *lease);
+const char *inf_host_lease_get_array_id (InfHostLease *lease);
 const char *inf_host_lease_get_submitter_name (InfHostLease *lease);
 const char *inf_host_lease_get_program (InfHostLease *lease);
 GPtrArray *inf_host_lease_list_hosts (InfHostLease *lease);

@@ -9,6 +9,9 @@
 /* Limits the number of leases, so that a dead or malicious submitter cannot exhaust the host. */
 #define MAX_LEASES 256
 #define MAX_LEASES_PER_SUBMITTER 64
+/* Both grow with the host's slots, because an array leases each one. A lease keeps a call open, and
+ * the link needs some for other purposes. */
+#define MAX_EXTRA_LEASES 128
 #define CHARGE_INTERVAL_S 1
 
 G_DEFINE_FINAL_TYPE (InfLeaseTable, inf_lease_table, G_TYPE_OBJECT)
@@ -231,12 +234,13 @@ count_leases_of (InfLeaseTable *self, const InfPeerId *submitter)
 
 /* Makes room for a new lease, if necessary by deleting the oldest results that may be evicted. */
 gboolean
-inf_lease_table_make_room (InfLeaseTable *self, const InfPeerId *submitter)
+inf_lease_table_make_room (InfLeaseTable *self, const InfPeerId *submitter, guint slots)
 {
   InfHostLease *oldest = NULL;
-  gboolean has_too_many = count_leases_of (self, submitter) >= MAX_LEASES_PER_SUBMITTER;
+  guint n_extra = MIN (slots, MAX_EXTRA_LEASES);
+  gboolean has_too_many = count_leases_of (self, submitter) >= MAX_LEASES_PER_SUBMITTER + n_extra;
 
-  if (!has_too_many && self->all->len < MAX_LEASES)
+  if (!has_too_many && self->all->len < MAX_LEASES + n_extra)
     return TRUE;
   for (guint i = 0; i < self->all->len; i++)
     {

@@ -146,7 +146,9 @@ find_deviation (const InfLeaseTerms *terms, const InfLeaseRequest *request)
     return "less memory";
   if (terms->price_ucredits > request->max_price_ucredits)
     return "a higher price";
-  if (terms->expires_unix_us - terms->signed_unix_us < request->duration_us)
+  if (terms->expires_unix_us - terms->signed_unix_us
+      < (request->min_duration_us > 0 ? request->min_duration_us + INF_LEASE_MARGIN_US
+                                      : request->duration_us))
     return "a shorter duration";
   if (terms->expires_unix_us - terms->signed_unix_us > request->duration_us + INF_LEASE_MARGIN_US)
     return "a longer duration";

@@ -15,7 +15,7 @@ G_STATIC_ASSERT (MAX_UNSETTLED_LEASES <= INF_PAIR_MAX_LEASES);
  * inf_ledger_open_claim:
  * @terms: (inout): of a paid lease that this node is about to sign; its number and id are set
  * @array_id: (nullable): the array under which the statement lists a batch
- * @error: #INF_ERROR_REFUSED if the submitter has too many unsettled leases, or a database error
+ * @error: #INF_ERROR_BUSY if the submitter has too many unsettled leases, or a database error
  */
 gboolean
 inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *terms,
@@ -34,7 +34,7 @@ inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *
   if (!is_known)
     record = inf_pair_record_new (&pair);
   if (record->leases->len >= MAX_UNSETTLED_LEASES)
-    return inf_error_set (error, INF_ERROR_REFUSED,
+    return inf_error_set (error, INF_ERROR_BUSY,
                           "too many of your earlier leases are not settled; try again later");
 
   /* The clock keeps the numbers rising if the ledger is lost, and the ledger if the clock is set

@@ -130,7 +130,8 @@ inf_job_driver_is_waiting (InfJobDriver *self)
 gboolean
 inf_job_driver_wants_hosts (InfJobDriver *self)
 {
-  return self->job->state <= INF_JOB_PLANNING && self->restart_timer == 0 && !self->is_suspended && !self->job->is_held;
+  return self->job->state <= INF_JOB_PLANNING && self->restart_timer == 0 && !self->is_suspended
+         && !self->job->is_held;
 }
 
 /* Returns whether the job waits for unresponsive hosts: it is running and not terminating. */

@@ -601,7 +601,7 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
   submission->pins = inf_store_pins_new (jobs->context->store);
   g_task_set_task_data (task, submission, submission_free);
   if (!inf_job_spec_validate (spec, &error) || !check_open (jobs, &error)
- || !inf_job_dependencies_resolve (jobs, spec, &error))
+      || !inf_job_dependencies_resolve (jobs, spec, &error))
     {
       g_task_return_error (task, error);
       return;

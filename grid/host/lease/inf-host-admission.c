@@ -20,7 +20,8 @@ struct _InfHostAdmission
   InfJobContext *context;
   InfLeaseTable *leases;
   InfHostReservations *reservations;
-  GArray *stopped_jobs; /* of StoppedJob */
+  GArray *stopped_jobs;        /* of StoppedJob */
+  GHashTable *declined_arrays; /* a set of the results of name_array() */
   InfHostPolicy policy;
   char *paused_reason;
   char *arch;
@@ -149,16 +150,38 @@ inf_host_admission_refuse_job (InfHostAdmission *self, const guint8 *job_id)
   g_array_append_val (self->stopped_jobs, job);
 }
 
-static gboolean
-check_not_stopped (InfHostAdmission *self, const guint8 *job_id, GError **error)
+static char *
+name_array (const InfPeerId *submitter, const char *array_id)
 {
+  g_autofree char *peer = g_base64_encode (submitter->bytes, sizeof submitter->bytes);
+
+  return g_strconcat (peer, array_id, NULL);
+}
+
+/* Declines all further batches of an array, until this node disconnects. */
+void
+inf_host_admission_decline_array (InfHostAdmission *self, const InfPeerId *submitter,
+                                  const char *array_id)
+{
+  g_hash_table_add (self->declined_arrays, name_array (submitter, array_id));
+}
+
+static gboolean
+check_not_stopped (InfHostAdmission *self, const InfPeerId *submitter,
+                   const InfLeaseRequest *request, GError **error)
+{
+  g_autofree char *array = request->array_id ? name_array (submitter, request->array_id) : NULL;
+
+  if (array && g_hash_table_contains (self->declined_arrays, array))
+    return inf_error_set (error, INF_ERROR_DECLINED,
+                          "the owner has stopped or declined this array");
   for (guint i = self->stopped_jobs->len; i-- > 0;)
     {
       const StoppedJob *job = &g_array_index (self->stopped_jobs, StoppedJob, i);
 
       if (g_get_monotonic_time () >= job->until_us)
         g_array_remove_index (self->stopped_jobs, i);
-      else if (memcmp (job->id, job_id, sizeof job->id) == 0)
+      else if (memcmp (job->id, request->job_id, sizeof job->id) == 0)
         return inf_error_set (
             error, INF_ERROR_REFUSED,
             "lease refused: the owner stopped this job less than ten minutes ago");
@@ -175,8 +198,8 @@ add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *reque
   const char *const nowhere[] = { NULL };
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (submitter, info ? (const char *const *)info->addresses : nowhere);
-  InfHostLease *held
-      = inf_host_lease_new (self->context, lease, endpoint, info ? info->name : shortened);
+  InfHostLease *held = inf_host_lease_new (self->context, lease, endpoint,
+                                           info ? info->name : shortened, request->array_id);
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (held);
 
   if (request->internet)
@@ -209,11 +232,11 @@ serve_request (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
   InfLeaseRequest request = *(InfLeaseRequest *)inf_rpc_get_request (call);
   g_autoptr (GError) error = NULL;
 
-  state.slots_reserved
-      = inf_host_reservations_count_ahead (self->reservations, inf_rpc_get_peer_id (call));
+  state.slots_reserved = inf_host_reservations_count_ahead (self->reservations,
+                                                            inf_rpc_get_peer_id (call), &request);
   inf_host_policy_complete_request (&self->policy, &request);
   if (!inf_host_admission_check_pays (self, inf_rpc_get_peer_id (call), &error)
-      || !check_not_stopped (self, request.job_id, &error)
+      || !check_not_stopped (self, inf_rpc_get_peer_id (call), &request, &error)
       || !inf_host_policy_decide (&self->policy, &state, &request, inf_rpc_get_peer_id (call),
                                   &error))
     {
@@ -229,17 +252,24 @@ serve_request (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
                                 missing);
       return;
     }
-  if (!inf_lease_table_make_room (self->leases, inf_rpc_get_peer_id (call)))
+  if (!inf_lease_table_make_room (self->leases, inf_rpc_get_peer_id (call), self->policy.slots))
     {
       inf_rpc_return_new_error (
           call, INF_ERROR_BUSY,
           "lease refused: too many open leases; wait for other jobs to finish");
       return;
     }
+  InfLeaseRequest shown = request;
+  /* One approval lets an array fill the host. */
+  if (request.array_id)
+    {
+      shown.slots = self->policy.slots;
+      shown.memory_bytes = self->policy.memory_bytes;
+    }
   /* The owner must see what the lease earns, which may be less than the submitter offers. */
-  request.max_price_ucredits
-      = inf_host_policy_get_rate (&self->policy, &state, &request, inf_rpc_get_peer_id (call));
-  if (!is_approved (self, call, &request, can_wait))
+  shown.max_price_ucredits
+      = inf_host_policy_get_rate (&self->policy, &state, &shown, inf_rpc_get_peer_id (call));
+  if (!is_approved (self, call, &shown, can_wait))
     return;
   g_autoptr (InfLease) lease
       = sign_lease (self, &request, &state, inf_rpc_get_public_key (call), &error);
@@ -405,6 +435,7 @@ inf_host_admission_new (InfJobContext *context, InfLeaseTable *leases)
                             self->reservations);
   g_signal_connect (context->links, "link-down", G_CALLBACK (on_link_down), self);
   self->stopped_jobs = g_array_new (FALSE, FALSE, sizeof (StoppedJob));
+  self->declined_arrays = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   inf_rpc_add_handler (context->links, &inf_method_lease_request, on_request, self, NULL);
   inf_rpc_add_handler (context->links, &inf_method_lease_ask_owner, on_ask_owner, self, NULL);
   inf_rpc_add_handler (context->links, &inf_method_lease_extend, on_extend, self, NULL);
@@ -419,6 +450,7 @@ inf_host_admission_free (InfHostAdmission *self)
   g_signal_handlers_disconnect_by_data (self->leases, self->reservations);
   inf_host_reservations_free (self->reservations);
   g_array_unref (self->stopped_jobs);
+  g_hash_table_unref (self->declined_arrays);
   g_free (self->paused_reason);
   g_free (self->arch);
   g_free (self->open_mpi_version);

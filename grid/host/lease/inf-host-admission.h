@@ -30,6 +30,8 @@ void inf_host_admission_set_approval_func (InfHostAdmission *admission, InfLease
                                            gpointer user_data);
 void inf_host_admission_serve_request (InfHostAdmission *admission, InfRpcCall *call);
 void inf_host_admission_refuse_job (InfHostAdmission *admission, const guint8 *job_id);
+void inf_host_admission_decline_array (InfHostAdmission *admission, const InfPeerId *submitter,
+                                       const char *array_id);
 void inf_host_admission_set_draining (InfHostAdmission *admission, gboolean is_draining);
 guint inf_host_admission_get_slots_used (InfHostAdmission *admission);
 const InfHostPolicy *inf_host_admission_get_policy (InfHostAdmission *admission);

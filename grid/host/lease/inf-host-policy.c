@@ -183,12 +183,16 @@ static const Check checks[] = {
  *
  * Sets the amount of memory in @request if the submitter did not specify one. Each slot gets an
  * equal share of the host's memory, so that all slots can be leased at the same time.
+ * Shortens a batch to the longest time that the host allows, as far as its tasks permit.
  */
 void
 inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequest *request)
 {
   if (request->memory_bytes == 0)
     request->memory_bytes = policy->memory_bytes / MAX (policy->slots, 1) * request->slots;
+  if (request->min_duration_us > 0 && policy->max_duration_us > 0)
+    request->duration_us
+        = MIN (request->duration_us, MAX (policy->max_duration_us, request->min_duration_us));
 }
 
 /**

@@ -55,6 +55,7 @@ static const InfField saved_fields[] = {
   { "prepare", INF_BYTES (InfSavedLease, prepare_bytes) },
   { "submitter-name", INF_STRING (InfSavedLease, submitter_name), .max = MAX_TEXT_BYTES,
     .flags = INF_FIELD_SANITIZED },
+  { "array-id", INF_STRING (InfSavedLease, array_id), .flags = INF_FIELD_NULLABLE },
   { "since-unix-us", INF_INT64 (InfSavedLease, since_unix_us), .max = MAX_UNIX_US },
   { "ended-unix-us", INF_INT64 (InfSavedLease, ended_unix_us), .max = MAX_UNIX_US },
   { "served-ms", INF_UINT64 (InfSavedLease, served_ms), .max = INF_SERVED_MS_MAX },

@@ -28,6 +28,7 @@ typedef struct
   GBytes *lease_bytes;
   GBytes *prepare_bytes;
   char *submitter_name;
+  char *array_id;
   gint64 since_unix_us;
   gint64 ended_unix_us;
   guint64 served_ms;

@@ -60,9 +60,13 @@ inf_host_reservations_free (InfHostReservations *reservations)
   g_free (reservations);
 }
 
+/* Returns: the number of slots that @request must leave to waiting submitters */
 guint
-inf_host_reservations_count_ahead (InfHostReservations *reservations, const InfPeerId *submitter)
+inf_host_reservations_count_ahead (InfHostReservations *reservations, const InfPeerId *submitter,
+                                   const InfLeaseRequest *request)
 {
+  if (request->array_id)
+    return inf_waitlist_hold_back_batch (reservations->list, submitter, request->turn_us);
   return inf_waitlist_count_ahead (reservations->list, submitter);
 }
 

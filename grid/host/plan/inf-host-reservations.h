@@ -2,6 +2,7 @@
 
 #include "discovery/rpc/inf-rpc.h"
 #include "grid/host/lease/inf-quotas.h"
+#include "grid/lease/inf-lease-request.h"
 
 typedef struct _InfHostReservations InfHostReservations;
 
@@ -18,7 +19,8 @@ InfHostReservations *inf_host_reservations_new (InfQuotas *quotas, InfCountSlots
 void inf_host_reservations_free (InfHostReservations *reservations);
 
 guint inf_host_reservations_count_ahead (InfHostReservations *reservations,
-                                         const InfPeerId *submitter);
+                                         const InfPeerId *submitter,
+                                         const InfLeaseRequest *request);
 
 void inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call,
                                   guint max_slots);

@@ -141,6 +141,20 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
   inf_job_driver_handle (self->driver, &event);
 }
 
+/* A host may grant a batch less time than it requested. */
+static void
+adopt_duration (InfJob *job, const InfLease *lease)
+{
+  gint64 limit_us = inf_lease_get_time_limit_us (lease);
+
+  if (!inf_job_is_batch (job) || limit_us >= inf_job_get_time_left_us (job))
+    return;
+  job->spec->time_limit_us = (guint64)limit_us;
+  job->funded_us = MIN (job->funded_us, limit_us);
+  if (job->funded_us == limit_us)
+    job->top_up_us = 0;
+}
+
 /* Reserves the credits for a granted lease before the job continues, so that another job cannot
  * spend them. */
 static gboolean
@@ -160,7 +174,9 @@ escrow (InfJobLeaser *self, InfLeaseClient *client, GError **error)
   held.number = terms->number;
   held.name = self->driver->job->batch.array_name ?: self->driver->job->name;
   held.array_id = self->driver->job->batch.array_id;
-  held.amount_ucredits = planned->escrow_ucredits;
+  held.amount_ucredits = MIN (
+      planned->escrow_ucredits,
+      inf_price_cost (planned->price_ucredits, inf_price_served_ms (self->driver->job->funded_us)));
   return inf_ledger_escrow (self->driver->context->ledger, &held, 1, g_get_real_time (), error);
 }
 
@@ -177,6 +193,8 @@ accept_grant (gpointer user_data)
                         .host = inf_lease_client_get_host_id (call->client),
                         .lease = { NULL } };
 
+  if (inf_job_driver_is_at (self->driver, call->round, INF_JOB_LEASING))
+    adopt_duration (self->driver->job, inf_lease_client_get_lease (call->client));
   if (call->round != self->driver->job->round || escrow (self, call->client, &error))
     {
       InfLease *lease = inf_lease_client_get_lease (call->client);

@@ -97,6 +97,22 @@ test_pending_requests_expire_and_are_limited (void)
                    NOW_US + INF_JOB_APPROVAL_TIMEOUT_US);
 }
 
+static void
+test_array_is_approved_once (void)
+{
+  g_autoptr (InfRequestQueue) queue = inf_request_queue_new ();
+  InfRequest first = make_request (1, 1), second = make_request (1, 2), other = make_request (2, 3);
+
+  first.array_id = second.array_id = other.array_id = (char *)"a";
+  inf_request_queue_add (queue, &first, NOW_US);
+  decide (queue, second, TRUE);
+  g_assert_cmpuint (inf_request_queue_list (queue)->len, ==, 0);
+  inf_request_queue_consume_approval (queue, &first.submitter, first.job_id);
+  g_assert_cmpint (check (queue, other, 0), ==, INF_REQUEST_UNDECIDED);
+  for (guint day = 0; day < 10; day++)
+    g_assert_cmpint (check (queue, second, day * G_TIME_SPAN_DAY), ==, INF_REQUEST_APPROVED);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -106,5 +122,6 @@ main (int argc, char **argv)
   ADD ("approval-does-not-cover-other-terms", test_approval_does_not_cover_other_terms);
   ADD ("refusal-is-remembered", test_refusal_is_remembered);
   ADD ("pending-requests-expire-and-are-limited", test_pending_requests_expire_and_are_limited);
+  g_test_add_func ("/request-queue/array", test_array_is_approved_once);
   return g_test_run ();
 }

@@ -195,7 +195,7 @@ test_payer_must_sign_eventually (Pair *p, gconstpointer data)
 
   while (inf_ledger_open_claim (p->host.ledger, &fixture_grid, &terms, NULL, &error))
     fixture_pay (p->host.ledger, &terms, 2, 1);
-  g_assert_error (error, INF_ERROR, INF_ERROR_REFUSED);
+  g_assert_error (error, INF_ERROR, INF_ERROR_BUSY);
   g_assert_true (inf_ledger_end_all_claims (p->host.ledger, 1, NULL));
   g_autoptr (InfPairRecord) record = fixture_income (p->host.ledger);
   g_assert_cmpint (rank (record), >, 0);

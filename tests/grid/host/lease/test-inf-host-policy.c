@@ -283,6 +283,12 @@ test_refuses_leases_too_long (void)
   c.policy.max_duration_us = 30 * G_USEC_PER_SEC;
   c.request.duration_us = 60 * G_USEC_PER_SEC + 1;
   assert_refused (&c, "30 s, but 61 s");
+  c.request.min_duration_us = 40 * G_USEC_PER_SEC;
+  inf_host_policy_complete_request (&c.policy, &c.request);
+  assert_refused (&c, "30 s, but 40 s");
+  c.request.min_duration_us = 10 * G_USEC_PER_SEC;
+  inf_host_policy_complete_request (&c.policy, &c.request);
+  g_assert_cmpint (c.request.duration_us, ==, c.policy.max_duration_us);
 }
 
 static void

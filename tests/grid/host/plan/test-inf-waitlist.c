@@ -74,6 +74,43 @@ test_new_tickets_do_not_renew_a_reservation (void)
   g_assert_cmpuint (reserved_s, <=, 3600 + 301);
 }
 
+static void
+test_batches_are_held_back_for_a_turn (void)
+{
+  g_autoptr (InfQuotas) quotas = inf_quotas_new (&ash);
+  g_autoptr (InfWaitlist) list = inf_waitlist_new (quotas);
+
+  for (gint64 now_us = 0; now_us < 200 * MINUTE; now_us += MINUTE / 4)
+    {
+      gboolean is_open = now_us % (64 * MINUTE) < 11 * MINUTE;
+
+      inf_waitlist_put (list, &oak, 1, 8, now_us);
+      inf_waitlist_put (list, &elm, 2 + (guint64)now_us, 1, now_us);
+      inf_waitlist_advance (list, 1, now_us);
+      guint usual = inf_waitlist_count_ahead (list, &elm);
+      g_assert_cmpuint (inf_waitlist_hold_back_batch (list, &elm, 10 * MINUTE), ==,
+                        is_open ? 8 : usual);
+      if (is_open)
+        g_assert_cmpuint (inf_waitlist_count_ahead (list, &oak), ==, 0);
+    }
+}
+
+static void
+test_new_tickets_do_not_block_an_array (void)
+{
+  g_autoptr (InfQuotas) quotas = inf_quotas_new (&ash);
+  g_autoptr (InfWaitlist) list = inf_waitlist_new (quotas);
+  guint n_held = 0;
+
+  for (guint i = 0; i < 6000; i++)
+    {
+      inf_waitlist_put (list, &oak, i % 2, 1, i * MINUTE / 4);
+      inf_waitlist_advance (list, 1, i * MINUTE / 4);
+      n_held += inf_waitlist_hold_back_batch (list, &elm, 10 * MINUTE);
+    }
+  g_assert_cmpuint (n_held, <, 3000);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -83,5 +120,7 @@ main (int argc, char **argv)
                    test_free_slots_are_reserved_for_a_minute);
   g_test_add_func ("/waitlist/entry-expires-unless-renewed", test_entry_expires_unless_renewed);
   g_test_add_func ("/waitlist/new-tickets", test_new_tickets_do_not_renew_a_reservation);
+  g_test_add_func ("/waitlist/batches/held-back", test_batches_are_held_back_for_a_turn);
+  g_test_add_func ("/waitlist/batches/new-tickets", test_new_tickets_do_not_block_an_array);
   return g_test_run ();
 }
