@@ -131,16 +131,19 @@ is_in_skipped_folder (Handover *self, const char *path)
   return FALSE;
 }
 
-/* Returns whether an array would have other tasks if it were submitted with the file @local. */
+/* Returns whether an array would have other tasks if it were submitted with @output. */
 static gboolean
-changes_tasks (Handover *self, const char *local)
+changes_tasks (Handover *self, const Output *output)
 {
-  g_autofree char *path = g_strdup (local);
+  g_autofree char *path = g_strdup (output->local);
 
+  if (self->each && g_str_has_suffix (self->request->spec->each, "/")
+      && output->entry.kind == INF_ENTRY_FILE)
+    *strrchr (path, '/') = '\0';
   for (; self->each && *path; *strrchr (path, '/') = '\0')
-    if (fnmatch (self->each, path, FNM_PATHNAME | FNM_PERIOD) == 0)
+    if (fnmatch (self->each, path, FNM_PATHNAME | FNM_PERIOD | FNM_EXTMATCH) == 0)
       return !g_hash_table_contains (self->matches, path);
-  return g_strcmp0 (local, self->request->spec->each_line) == 0;
+  return g_strcmp0 (output->local, self->request->spec->each_line) == 0;
 }
 
 static gboolean
@@ -235,7 +238,7 @@ add_output (Handover *self, Output *output, InfFileList *list, GError **error)
   if (own == &program || note == INF_EXPORT_PROTECTED || note == INF_EXPORT_REFUSED
       || (note == INF_EXPORT_WITHHELD && is_in_skipped_folder (self, path)))
     return is_same || warn (self, output, "is not used, for safety");
-  if (!(is_old && is_delivered (output)) && changes_tasks (self, output->local))
+  if (!(is_old && is_delivered (output)) && changes_tasks (self, output))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "it wrote '%s', but this array's tasks were listed at submission; submit "
                           "the array again",
@@ -330,15 +333,29 @@ copy_contents (Handover *self, GError **error)
 static char *
 list_matches (Handover *self)
 {
-  g_autoptr (GString) dir = g_string_new (NULL);
+  g_autoptr (GString) dir = g_string_new (NULL), pattern = g_string_new (NULL);
+  const char *each = self->request->spec->each;
+  gboolean is_in_home = g_str_has_prefix (each, "~/");
+  int depth = 0;
   gsize size_bytes;
   const char *values = g_bytes_get_data (self->snapshot->task_values, &size_bytes);
 
   for (gsize at = 0; at < size_bytes; at += strlen (values + at) + 1)
     g_hash_table_add (self->matches, g_canonicalize_filename (values + at, self->dir));
-  for (const char *c = self->dir; *c; c++)
-    g_string_append_printf (dir, "%s%c", strchr ("*?[\\", *c) ? "\\" : "", *c);
-  return g_canonicalize_filename (self->request->spec->each, dir->str);
+  for (const char *c = is_in_home ? g_get_home_dir () : self->dir; *c; c++)
+    g_string_append_printf (dir, "%s%c", strchr ("*?[\\(", *c) ? "\\" : "", *c);
+  /* fnmatch() writes {a,b} as @(a|b). */
+  for (const char *c = each + (is_in_home ? 2 : 0); *c; c++)
+    if (*c == '\\' && c[1])
+      g_string_append_len (pattern, c++, 2);
+    else if (*c == '{' || (depth > 0 && strchr (",}", *c)))
+      {
+        g_string_append (pattern, *c == '{' ? "@(" : *c == ',' ? "|" : ")");
+        depth += (*c == '{') - (*c == '}');
+      }
+    else
+      g_string_append_printf (pattern, "%s%c", *c == '(' ? "\\" : "", *c);
+  return g_canonicalize_filename (pattern->str, dir->str);
 }
 
 static int
