@@ -11,10 +11,10 @@ assert_prints (const char *commands, const char *pattern)
 {
   g_autofree char *script = g_strconcat (
       "sub () { n=$1 c=$2; shift 2; infinity submit --parsable --no-software -n 1 -J $n "
-      "--input . --to . \"$@\" /bin/sh -c \"$c\" >/tmp/id; }\n"
+      "--input . --to . \"$@\" -- /bin/sh -c \"$c\" >/tmp/id; }\n"
       "gate () { sub $1 : --host oak; held=--dependency=afterany:$(cat /tmp/id); }\n"
       "cancel () { infinity job cancel $1-1 >/dev/null 2>&1; }\n"
-      "end () { infinity job wait -q $1-1 >/tmp/end 2>&1 || cat /tmp/end; }\n",
+      "end () { infinity job wait $1-1 >/tmp/end 2>&1 || cat /tmp/end; }\n",
       commands, NULL);
 
   grid_assert_prints (grid, script, pattern);
@@ -29,7 +29,7 @@ test_chain_survives_restart (void)
                  "cd ../two; echo old >own; sub c 'cat ../one/link ../one/n own >out' --after b-1\n"
                  "echo new >own; infinity daemon restart >/dev/null 2>&1\n"
                  "await 'infinity job show c-1 2>&1 | grep -qi \"waiting for job b-1\"'\n"
-                 "cancel g; end b; end c; cat out ../one/n",
+                 "cancel g; end b; end c; infinity job log c-1; cat out ../one/n",
                  "a\n23\nold\n23\n");
 }
 
@@ -49,7 +49,7 @@ static void
 test_users_files_win (void)
 {
   assert_prints ("sub e 'echo job | tee edited removed kept'; end e; echo me >edited; rm removed\n"
-                 "sub f 'cat * >seen' --after e-1; end f; cat seen",
+                 "sub f 'cat [ekr]* >seen' --after e-1; end f; cat seen",
                  "me\njob\n");
   assert_prints ("gate sg; echo 'echo mine' >s.sh; sub evil 'echo echo theirs >s.sh' $held\n"
                  "sub s 'sh s.sh' --after evil-1; cancel sg; end s; infinity job log s-1",
@@ -62,7 +62,7 @@ test_arguments_name_future_files (void)
   assert_prints ("gate fg; sub make 'seq 3 >f' $held\n"
                  "infinity submit -q --after make-1 -J add -n 1 taskadd f >/dev/null\n"
                  "infinity run -q --after make-1 -J copy -n 1 cp f g &\n"
-                 "await 'infinity jobs | grep -q copy-1'; cancel fg; wait; cat g; end add",
+                 "await 'infinity jobs 2>&1 | grep -q copy-1'; cancel fg; wait; cat g; end add",
                  "1\n2\n3\n");
 }
 
@@ -92,6 +92,36 @@ test_retry_and_removal (void)
 }
 
 static void
+test_arrays (void)
+{
+  assert_prints ("gate ag; touch 0.in; sub gen 'echo {} >{}.in' --array 1-3 $held\n"
+                 "sub use 'cp {}.in {}.out' --array 1-3 --after gen-1\n"
+                 "sub few : --each '*.{in,txt}' --after gen-1\n"
+                 "sub enough : --each '0.*' --after gen-1\n"
+                 "sub plot 'cat *.out >plot' --after use-1,enough-1\n"
+                 "cancel ag; end few; end plot; cat plot",
+                 "*it wrote '1.in', but *\n1\n2\n3\n");
+}
+
+/* Owners decide on a whole array, although each of its batches requests a lease. */
+static void
+test_owner_of_host (void)
+{
+  const char *accept = "await 'id=$(infinity host requests -q); [ -n \"$id\" ]'\n"
+                       "infinity host accept $id; echo $?";
+
+  grid_assert_prints_on (grid, "elm", "infinity host set --submitters ask --max-time 40s", "*");
+  assert_prints ("sub asked 'sleep 0.1' --array 1-60 --time-limit 30s", "");
+  grid_assert_prints_on (grid, "elm", accept, "*0\n");
+  assert_prints ("end asked; sub stopped 'sleep 25' --array 1-9%1 --time-limit 30s", "");
+  grid_assert_prints_on (grid, "elm", accept, "*0\n");
+  grid_await_state (grid, "oak", "stopped-1", "running");
+  grid_assert_prints_on (grid, "elm",
+                         "infinity host leases -q | xargs -n1 infinity host stop-lease", "*");
+  assert_prints ("await 'infinity job show stopped-1 | grep -q declined'; cancel stopped", "");
+}
+
+static void
 add_tests (void)
 {
   grid = grid_start (2);
@@ -102,7 +132,9 @@ add_tests (void)
   g_test_add_func ("/dependencies/future-files", test_arguments_name_future_files);
   g_test_add_func ("/dependencies/conditions", test_conditions);
   g_test_add_func ("/dependencies/retry-and-removal", test_retry_and_removal);
+  g_test_add_func ("/dependencies/arrays", test_arrays);
   g_test_add_func ("/dependencies/chain", test_chain_survives_restart);
+  g_test_add_func ("/dependencies/owner", test_owner_of_host);
 }
 
 int
