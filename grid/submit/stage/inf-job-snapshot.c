@@ -408,17 +408,17 @@ static gboolean
 claim_path (GHashTable *is_dir, const InfTreeEntry *entry)
 {
   g_autofree char *known = g_strdup (entry->path);
-  gpointer value = GINT_TO_POINTER (TRUE);
 
   if (g_hash_table_contains (is_dir, known))
     return FALSE;
   do
     *(strrchr (known, '/') ?: known) = '\0';
-  while (*known && !g_hash_table_lookup_extended (is_dir, known, NULL, &value));
-  if (!value)
+  while (*known && !g_hash_table_contains (is_dir, known));
+  if (*known && !g_hash_table_lookup (is_dir, known))
     return FALSE;
   for (const char *end = entry->path + strlen (known); (end = strchr (end + 1, '/'));)
-    g_hash_table_insert (is_dir, g_strndup (entry->path, (gsize)(end - entry->path)), value);
+    g_hash_table_insert (is_dir, g_strndup (entry->path, (gsize)(end - entry->path)),
+                         GINT_TO_POINTER (TRUE));
   return g_hash_table_insert (is_dir, g_strdup (entry->path),
                               GINT_TO_POINTER (entry->kind == INF_ENTRY_DIRECTORY));
 }

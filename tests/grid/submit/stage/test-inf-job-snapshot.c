@@ -569,6 +569,34 @@ test_software_is_saved (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (((InfSoftwarePart *)one->software->parts->pdata[0])->version, ==, "1.0");
 }
 
+static InfFileList *
+make_list (const char *paths)
+{
+  InfFileList *list = inf_file_list_new ();
+  g_auto (GStrv) all = g_strsplit (paths, " ", -1);
+
+  for (char **path = all; *path; path++)
+    inf_file_list_add (list, *path, INF_ENTRY_FILE);
+  return list;
+}
+
+static void
+test_outputs_replace_inputs (void)
+{
+  g_autoptr (GPtrArray) large = g_ptr_array_new ();
+  g_autoptr (GString) found = g_string_new (NULL);
+  g_autoptr (InfFileList) outputs = make_list ("a/b bin bin/p c n/e/w same");
+  InfJobSnapshot snapshot = { make_list ("a c/d gone k/e/pt same"), .program_path = (char *)"bin/p",
+                              .large_files = large };
+
+  g_ptr_array_add (outputs->removed, g_strdup ("gone"));
+  inf_job_snapshot_add_outputs (&snapshot, outputs);
+  for (guint i = 0; i < snapshot.files->files->len; i++)
+    g_string_append_printf (found, " %s", inf_tree_get (snapshot.files->files, i)->path);
+  g_assert_cmpstr (found->str, ==, " a/b c k/e/pt n/e/w same");
+  inf_file_list_unref (snapshot.files);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -599,5 +627,6 @@ main (int argc, char **argv)
   ADD ("each-line", test_lines_are_tasks);
   ADD ("cancel", test_copying_can_be_cancelled);
   ADD ("damage", test_damage_is_an_error);
+  g_test_add_func ("/job-snapshot/add-outputs", test_outputs_replace_inputs);
   return g_test_run ();
 }
