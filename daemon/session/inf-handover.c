@@ -389,6 +389,7 @@ add_results (Handover *self, GError **error)
         return FALSE;
     }
   snapshot->has_earlier_outputs = TRUE;
+  g_clear_pointer (&snapshot->task_values, g_bytes_unref);
   inf_set_strv (&snapshot->shared_paths, inf_job_layout_list_shared (layout));
   if (snapshot->files->files->len > INF_FILE_LIST_MAX_FILES
       || g_strv_length (snapshot->shared_paths) > INF_JOB_FOLDER_MAX_SHARED_PATHS)

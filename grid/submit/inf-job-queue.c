@@ -472,6 +472,9 @@ take_snapshot (Submission *submission, GError **error)
   g_clear_pointer (&spec->software, g_variant_unref);
   spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;
   submission->task_values = g_steal_pointer (&snapshot->task_values);
+  /* They are compared with the outputs of the earlier jobs. */
+  if (spec->each && spec->after[0])
+    snapshot->task_values = g_bytes_ref (submission->task_values);
   submission->snapshot = inf_job_snapshot_encode (snapshot);
   return TRUE;
 }

@@ -29,7 +29,7 @@ test_chain_survives_restart (void)
                  "cd ../two; echo old >own; sub c 'cat ../one/link ../one/n own >out' --after b-1\n"
                  "echo new >own; infinity daemon restart >/dev/null 2>&1\n"
                  "await 'infinity job show c-1 2>&1 | grep -qi \"waiting for job b-1\"'\n"
-                 "cancel g; end b; end c; infinity job log c-1; cat out ../one/n",
+                 "cancel g; end b; end c; cat out ../one/n",
                  "a\n23\nold\n23\n");
 }
 
