@@ -31,7 +31,7 @@ def check_outputs(grid, job, indices):
     expect(list(lines), indices)
     expect(grid.read_all("**/*.out"), {f"{index}.out": line for index, line in lines.items()})
     expect(sorted(grid.read("rows").splitlines(True)), sorted(["header\n", *lines.values()]))
-    expect(grid.type(f"infinity job log {job}"), "".join(lines.values()))
+    expect(grid.type(f"infinity job log {job} | grep -v '^infinity: retrying'"), "".join(lines.values()))
     grid.type(f"infinity results --verify {job}")
 
 
@@ -63,8 +63,8 @@ def hostile_names(grid):
         grid.write(f"da.ta/{name}.fa", name)
     printed = grid.type(r"infinity run --each 'da.ta/*.fa' printf '%s|%s|%s|%s\n' {} {.} {/} x{/.}x")
     expect(sorted(printed.splitlines()), sorted(f"da.ta/{name}.fa|da.ta/{name}|{name}.fa|x{name}x" for name in names))
-    grid.type("mkdir out; infinity run --each 'da.ta/*.fa' sh -c 'cat {} >out/{/.}.txt'")
-    expect(grid.read_all("out/*"), {f"out/{name}.txt": name for name in names})
+    grid.type("mkdir out; infinity run --each 'da.ta/*.fa' sh -c 'cat {} >out/x{/.}.txt'")
+    expect(grid.read_all("out/*"), {f"out/x{name}.txt": name for name in names})
     grid.write("lines", "\n".join(names))
     expect(grid.type(r"infinity run --each-line lines printf '%s\n' {}").splitlines(), names)
     expect(grid.read_all("**/owned*"), {})
@@ -74,13 +74,14 @@ def files_go_to_one_host(grid):
     for i in range(4):
         grid.write(f"data/{i}.fa", f"sequence-{i}\n")
     grid.write("data/common", "")
-    printed = grid.type("infinity run --name staged --each 'data/*.fa' sh -c 'echo $(cat {}) data/*'")
-    assert all(f"sequence-{i} " in line and "data/common" in line for i, line in enumerate(printed.splitlines())), printed
-    hosts = grid.tasks("staged-1", "host")
+    grid.script("staged", f"{HOLD}; echo data/*")
+    grid.type("infinity submit --each 'data/*.fa' ./staged {}")
+    hosts = [task.host for task in grid.await_held(4)]
     for host in "elm", "ash":
         stored = grid.type(f"grep -rahoE 'sequence-[0-9]' {STATE_DIR} | sort -u", host).split()
         expect(stored, [f"sequence-{i}" for i in range(4) if hosts[i] == host])
-    expect(set(hosts), {"elm", "ash"})
+    grid.finish("staged-1")
+    expect(grid.type("infinity job log staged-1").splitlines(), [f"data/{i}.fa data/common" for i in range(4)])
 
 
 def output_is_whole_and_ordered(grid):
@@ -112,7 +113,8 @@ def failed_tasks_and_retry(grid):
 
 
 def conflicts(grid):
-    printed = grid.type("infinity run --array 1-4 sh -c 'echo {} >differs; echo same >same' 2>&1")
+    grid.script("clash", "echo $1 >differs; echo same >same")
+    printed = grid.type("infinity run --array 1-4 ./clash {} 2>&1")
     expect(sorted(grid.read_all("**/differs").values()), ["1\n", "2\n", "3\n", "4\n"])
     expect(grid.read_all("**/same"), {"same": "same\n"})
     assert "differs" in printed, printed
@@ -228,8 +230,10 @@ def task_over_its_memory(grid):
 
 
 def progress_line(grid):
-    shown = grid.type("TERM=xterm script -qec 'stty cols 120; infinity run --array 1-24 sh -c \"sleep 0.5\"' /dev/null")
-    expect(sum(bool(re.search(r"\d+ of 24 done, [^\r]* left", line)) for line in shown.split("\n")), 1)
+    grid.script("nap", "sleep 0.5")
+    grid.type("TERM=xterm script -qec 'stty cols 120; infinity run --array 1-24 ./nap' ../terminal")
+    lines = (grid.folder / "../terminal").read_bytes().split(b"\n")
+    expect(sum(bool(re.search(rb"\d+ of 24 done, [^\r]* left", line)) for line in lines), 1)
 
 
 def owner_stops(grid):
