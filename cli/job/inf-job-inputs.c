@@ -129,6 +129,10 @@ send_file (InfJobSpec *spec, char **argument, int offset, GError **error)
 
   if (g_str_equal (written, "-") || (spec->after[0] && !g_file_test (path, G_FILE_TEST_EXISTS)))
     return TRUE;
+  /* An earlier job's output replaces the file only if that keeps its path. */
+  g_autofree char *dir = spec->after[0] ? inf_local_path_dup_current_dir () : NULL;
+  if (dir && *dir && inf_path_is_within (path, dir))
+    inf_set_string (&name, inf_job_folder_name_input (dir, path));
   if (!inf_local_path_check_file (written, R_OK, error) || !add_input (spec, name, path, error))
     return FALSE;
   inf_set_string (argument, g_strdup_printf ("%.*s%s", offset, *argument, name));

@@ -59,10 +59,12 @@ test_users_files_win (void)
 static void
 test_arguments_name_future_files (void)
 {
-  assert_prints ("gate fg; sub make 'seq 3 >f' $held\n"
+  assert_prints ("gate fg; mkdir d; echo 777777 >d/f; sub make 'seq 3 | tee f >d/f' $held\n"
+                 "infinity submit -q --after make-1 -J stale -n 1 taskadd d/f >/dev/null\n"
                  "infinity submit -q --after make-1 -J add -n 1 taskadd f >/dev/null\n"
                  "infinity run -q --after make-1 -J copy -n 1 cp f g &\n"
-                 "await 'infinity jobs 2>&1 | grep -q copy-1'; cancel fg; wait; cat g; end add",
+                 "await 'infinity jobs 2>&1 | grep -q copy-1'; cancel fg; wait; cat g\n"
+                 "end add; end stale; infinity job log stale-1 | grep 777.*777",
                  "1\n2\n3\n");
 }
 
