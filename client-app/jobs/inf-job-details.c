@@ -179,7 +179,7 @@ format_prepayment (const InfJobView *job)
   g_autofree char *amount = inf_ui_format_cost (MIN (job->worst_case, G_MAXINT64));
   g_autofree char *duration = inf_ui_format_duration ((gint64)MIN (job->prepaid_us, G_MAXINT64));
 
-  if (job->prepaid_us == 0 || job->price == 0 || job->state != INF_JOB_RUNNING)
+  if (job->prepaid_us == 0 || job->price == 0 || job->is_array || job->state != INF_JOB_RUNNING)
     return g_strdup ("");
   if (job->paid_until_unix > 0)
     {

@@ -196,9 +196,11 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .is_near_time_limit = inf_job_is_near_time_limit (job),
     .can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job),
     .can_extend = inf_job_can_extend (job),
-    .prepaid_us = inf_job_is_prepaid (job) && inf_job_uses_leases (job) && !is_on_node (job, node)
-                      ? (guint64)job->funded_us
-                      : 0,
+    .prepaid_us
+    = inf_job_is_prepaid (job)
+              && (inf_job_is_array (job) || (inf_job_uses_leases (job) && !is_on_node (job, node)))
+          ? (guint64)job->funded_us
+          : 0,
     .software = software ? *software : (InfSoftwareView){ 0 },
     .has_software = software != NULL,
     .array = job->array,

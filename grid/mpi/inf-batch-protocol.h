@@ -9,8 +9,9 @@
  *   timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit
  *   undone MICROSECONDS       the task was interrupted, and has left no trace in the job folder
  *   done                      the job folder has the work of exactly the tasks that have ended
+ *   lossy                     likewise, but it lacks inputs that an interrupted task had changed
  *
- * A batch without the last record is discarded. */
+ * A batch without one of the last two records is discarded. */
 
 #define INF_BATCH_PREFIX "@task "
 #define INF_BATCH_MAX_OUTPUT_BYTES 65536

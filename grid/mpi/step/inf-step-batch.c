@@ -329,8 +329,9 @@ may_start_another (long long last_start_us)
   long long now_us = inf_step_now_us ();
 
   return now_us >= batch.turn_over_until_us && now_us <= last_start_us
-         && !inf_step_report_is_full () && inf_step_undo_count_new_files () < MAX_NEW_FILES
-         && !is_filling_up (getenv ("TMPDIR")) && !is_filling_up (INF_STEP_DIR);
+         && !inf_step_undo_has_lost_inputs () && !inf_step_report_is_full ()
+         && inf_step_undo_count_new_files () < MAX_NEW_FILES && !is_filling_up (getenv ("TMPDIR"))
+         && !is_filling_up (INF_STEP_DIR);
 }
 
 static int
@@ -366,7 +367,7 @@ run_tasks (void)
     }
   errno = 0;
   if (is_clean)
-    inf_step_report_add ("done");
+    inf_step_report_add ("%s", inf_step_undo_has_lost_inputs () ? "lossy" : "done");
   else
     inf_step_fail ("cannot undo an interrupted task");
   inf_step_report_flush ();

@@ -55,6 +55,7 @@ typedef struct
   bool is_recent;  /* its timestamps may not show another change */
   bool is_touched; /* inotify has reported it since */
   bool has_checksum;
+  bool is_input; /* no finished task has changed it */
   Checksum checksum;
   Copy *copy;
   char *target; /* of a link */
@@ -77,6 +78,7 @@ static struct
   int n_watched;
   bool needs_scan;
   bool is_incomplete; /* something could not be examined or restored */
+  bool has_lost_inputs;
   Copy copies[N_COPIES];
   unsigned next_copy;
 } folder;
@@ -252,6 +254,7 @@ record (const char *path)
   /* Other paths have changed too, without events of their own. */
   folder.needs_scan |= (S_ISDIR (entry->mode) && S_ISLNK (info.st_mode))
                        || (S_ISREG (info.st_mode) && info.st_nlink > 1);
+  entry->is_input = folder.commit == 1 || (entry->is_input && is_unchanged (entry, &info));
   if (S_ISREG (info.st_mode) && !is_unchanged (entry, &info))
     save_content (entry, &info);
   ssize_t length = S_ISLNK (info.st_mode) ? readlink (path, target, sizeof target) : -1;
@@ -447,7 +450,7 @@ restore_content (const Entry *entry, const struct stat *info)
 }
 
 static bool
-restore_entry (const Entry *entry, const struct stat *info)
+restore_entry (Entry *entry, const struct stat *info)
 {
   if (S_ISDIR (entry->mode))
     return info->st_mode || mkdir (entry->path, 0700) == 0;
@@ -455,7 +458,13 @@ restore_entry (const Entry *entry, const struct stat *info)
     return (!info->st_mode || unlink (entry->path) == 0)
            && symlink (entry->target, entry->path) == 0;
   /* Special files are not delivered. */
-  return !S_ISREG (entry->mode) || restore_content (entry, info);
+  if (!S_ISREG (entry->mode) || restore_content (entry, info))
+    return true;
+  /* The submitter still has an input, such as the output of an earlier run that was being replaced.
+   */
+  entry->mode = 0;
+  folder.has_lost_inputs = true;
+  return entry->is_input && (!info->st_mode || unlink (entry->path) == 0);
 }
 
 /* The host takes an input with another modification time for an output. */
@@ -472,7 +481,7 @@ restore_attributes (const Entry *entry)
 static void
 restore (const void *node, VISIT order, void *is_second_pass)
 {
-  const Entry *entry = *(Entry *const *)node;
+  Entry *entry = *(Entry *const *)node;
   struct stat info = { 0 };
 
   if ((order != postorder && order != leaf) || !entry->mode || folder.is_incomplete
@@ -494,4 +503,11 @@ inf_step_undo_roll_back (void)
   twalk_r (folder.entries, restore, &(bool){ true });
   folder.needs_scan = true;
   return !folder.is_incomplete;
+}
+
+/* Returns whether a rollback has removed inputs instead of restoring them. */
+bool
+inf_step_undo_has_lost_inputs (void)
+{
+  return folder.has_lost_inputs;
 }

@@ -183,12 +183,17 @@ refresh (InfArray *self)
   gint64 ended_us = 0, running_us = 0;
   guint n_working = 0;
 
+  self->job->funded_us = 0;
   for (guint i = 0; i < self->batches->len; i++)
     {
       InfBatch *batch = self->batches->pdata[i];
 
       inf_batch_update (batch, self->table);
       n_working += inf_batch_is_working (batch) && batch->silent_us == 0;
+      if (inf_job_uses_leases (batch->job)
+          && !inf_job_get_host (batch->job,
+                                inf_keypair_get_peer_id (self->driver->context->keypair)))
+        self->job->funded_us = MAX (self->job->funded_us, batch->job->funded_us);
     }
   inf_array_show_reports (self, rows);
   inf_task_table_summarize (self->table, rows, view);
@@ -310,8 +315,8 @@ end_delivery (InfArray *self, GError *error)
 static gboolean
 carry_outputs (InfArray *self, const InfBatch *batch, GError **error)
 {
-  self->job->is_parallel
-      |= self->table->range.max_running != 1 && self->carried_bytes > MAX_CARRIED_BYTES;
+  self->job->is_parallel |= self->table->range.max_running != 1
+                            && (self->carried_bytes > MAX_CARRIED_BYTES || batch->report.is_lossy);
   return self->job->is_parallel
          || (load_inputs (self, error)
              && inf_array_inputs_add_outputs (self->inputs, batch->job, &self->carried_bytes,

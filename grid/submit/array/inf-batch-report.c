@@ -52,7 +52,8 @@ take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record
   const char *positions = g_bytes_get_data (batch->positions, &size_bytes);
   guint64 place = record->numbers[0];
 
-  self->is_done = g_str_equal (record->kind, "done");
+  self->is_lossy = g_str_equal (record->kind, "lossy");
+  self->is_done = self->is_lossy || g_str_equal (record->kind, "done");
   if (!g_str_equal (record->kind, "start") || place < self->next_place
       || place >= size_bytes / sizeof (guint32))
     return self->is_done;

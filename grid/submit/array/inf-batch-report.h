@@ -9,6 +9,7 @@
  * @next_place: the place in the list after the last task that has started
  * @undone_us: the longest running time of a task that was interrupted
  * @is_done: whether the job folder has the work of exactly the tasks in @ended
+ * @is_lossy: whether it lacks inputs that those tasks did not remove
  * @is_invalid: whether the host broke the protocol
  *
  * The untrusted records that a batch's task runner has printed; see inf-batch-protocol.h.
@@ -21,6 +22,7 @@ typedef struct
   guint n_failed;
   gint64 undone_us;
   gboolean is_done;
+  gboolean is_lossy;
   gboolean is_invalid;
 
   /*< private >*/

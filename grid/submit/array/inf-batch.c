@@ -111,7 +111,8 @@ can_count (const InfBatch *self, const InfTaskTable *table)
   for (guint i = 0; !is_useful && i < inf_batch_count_unstarted (self); i++)
     is_useful = inf_task_table_is_pending (
         table, g_array_index (self->positions, guint32, report->next_place + i));
-  if (!is_useful || report->is_invalid)
+  /* The folder of an array that runs one task at a time goes on to its next batch. */
+  if (!is_useful || report->is_invalid || (report->is_lossy && table->range.max_running == 1))
     return FALSE;
   if (inf_batch_is_over (self))
     return report->is_done && has_outputs (self);

@@ -209,7 +209,16 @@ test_rewrite_is_no_append (Fixture *f, gconstpointer data)
   run_shell (f, "echo short >input");
   begin (f, RUN_LINE, WORDS ("true", "echo much longer >input; " WAIT));
   interrupt (f, 2);
-  assert_report (f, "[start 0][end 0][start 1]waiting\n");
+  assert_report (f, "[start 0][end 0][start 1]waiting\n[undone][lossy]");
+  run_shell (f, "test ! -e input");
+}
+
+static void
+test_rewritten_output (Fixture *f, gconstpointer data)
+{
+  begin (f, RUN_LINE, WORDS ("true", "echo short >output", "echo much longer >output; " WAIT));
+  interrupt (f, 2);
+  assert_report (f, "*[start 2]waiting\n");
 }
 
 static void
@@ -311,6 +320,7 @@ main (int argc, char **argv)
   add ("/batch/undo", 1, test_undo);
   add ("/batch/undo-after-many-events", 1, test_undo_after_many_events);
   add ("/batch/rewrite-is-no-append", 1, test_rewrite_is_no_append);
+  add ("/batch/rewritten-output", 1, test_rewritten_output);
   add ("/batch/separate-folders", 1, test_separate_folders);
   add ("/batch/other-host-stops", 2, test_other_host_stops);
   add ("/batch/long/ranks", 2, test_ranks);
