@@ -9,13 +9,14 @@
 /**
  * inf_job_can_add_software:
  *
- * Returns: whether the attempt ended within its first minute, and the job has a software retry left
+ * Returns: whether the job has a software retry left, and is a batch or ended within a minute
  */
 gboolean
 inf_job_can_add_software (const InfJob *job)
 {
   return job->n_software_retries < INF_JOB_MAX_SOFTWARE_RETRIES && job->hosts->len > 0
-         && ((InfJobHost *)job->hosts->pdata[0])->run_us <= INF_JOB_MAX_SOFTWARE_RUN_US;
+         && (inf_job_is_batch (job)
+             || ((InfJobHost *)job->hosts->pdata[0])->run_us <= INF_JOB_MAX_SOFTWARE_RUN_US);
 }
 
 /* @missing: (nullable) */

@@ -51,13 +51,14 @@ inf_job_is_detached (const InfJob *job)
 }
 
 /* Returns whether the hosts have the result of a prepaid program that succeeded or used up its
- * time. The job then waits for hosts that are unreachable, instead of giving the result up. */
+ * time, or of a batch. The job then waits for hosts that are unreachable, instead of giving the
+ * result up. */
 gboolean
 inf_job_waits_for_outputs (const InfJob *job)
 {
   return inf_job_is_prepaid (job) && job->state == INF_JOB_COLLECTING
          && job->in_state.phase != INF_JOB_PHASE_STOPPING
-         && (job->run.outcome == INF_JOB_OUTCOME_DONE
+         && (job->run.outcome == INF_JOB_OUTCOME_DONE || inf_job_is_batch (job)
              || (job->cause
                  && (job->cause->code == INF_CAUSE_TIME_LIMIT
                      || job->cause->code == INF_CAUSE_OUT_OF_CREDITS)));

@@ -306,11 +306,17 @@ resume_jobs (InfJobQueue *self, const char *filter, GError **error)
     {
       g_autoptr (InfJob) job = inf_job_rows_read (rows, i);
 
-      if (job && !inf_job_is_batch (job))
+      if (!job || g_hash_table_contains (self->runners, job->id_text))
+        continue;
+      g_autoptr (InfJob) array
+          = inf_job_is_batch (job)
+                ? inf_job_store_get (self->context->job_store, job->batch.array_id, NULL)
+                : NULL;
+      if (!inf_job_is_batch (job))
         start_runner (self, job, NULL, INF_JOB_EVENT_RESTARTED);
-      else if (job && g_hash_table_contains (self->arrays, job->batch.array_id))
+      else if (g_hash_table_contains (self->arrays, job->batch.array_id))
         inf_array_resume_batch (g_hash_table_lookup (self->arrays, job->batch.array_id), job);
-      else if (job)
+      else if (!array)
         inf_job_store_remove (self->context->job_store, job, NULL);
     }
   return rows != NULL;
@@ -843,6 +849,9 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
     inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_RETRY_REQUESTED });
   else
     start_runner (jobs, job, NULL, INF_JOB_EVENT_RETRY_REQUESTED);
+  /* An array that could not read its tasks has left its batches behind. */
+  if (inf_job_is_array (job) && !resume_jobs (jobs, INF_JOB_FILTER_BATCHES, error))
+    return FALSE;
   /* The event decides how much time is left. The job is planned later, from the main loop. */
   inf_job_renew_quote (job, quote (jobs, job->spec, job));
   return inf_job_store_put (jobs->context->job_store, job, error);

@@ -32,6 +32,8 @@
 #define DRAIN_US 500000
 /* For the time between the start of the lease and that of the runner. */
 #define START_MARGIN_US 1000000
+/* Tasks start during this part of the lease, even if the host allows it only one task's limit. */
+#define MIN_START_PART 16
 /* A host returns at most 250,000 files. */
 #define MAX_NEW_FILES 100000
 /* Temporary files count toward the memory limit, which is about the size of their file systems. */
@@ -304,7 +306,7 @@ end_task (Task *task)
     }
   /* A host's SIGURG precedes its SIGTERM, so it is pending by now if the task got the latter. */
   read_signals ();
-  if (!batch.hosts && (task->status >= 0 || task->is_timed_out))
+  if (!batch.hosts && !batch.is_skipped[task->place] && (task->status >= 0 || task->is_timed_out))
     inf_step_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
   else if (!(batch.hosts & INF_STEP_AGENT_LOST) && get_setting (INF_BATCH_WORD_HAS_ONE_FOLDER)
            && inf_step_undo_roll_back ())
@@ -337,8 +339,10 @@ may_start_another (long long last_start_us)
 static int
 run_tasks (void)
 {
-  long long last_start_us = inf_step_now_us () + get_setting (INF_BATCH_WORD_LIMIT_US)
-                            - get_setting (INF_BATCH_WORD_TASK_LIMIT_US) - START_MARGIN_US;
+  long long limit_us = get_setting (INF_BATCH_WORD_LIMIT_US) - START_MARGIN_US;
+  long long last_start_us
+      = inf_step_now_us ()
+        + MAX (limit_us - get_setting (INF_BATCH_WORD_TASK_LIMIT_US), limit_us / MIN_START_PART);
   bool is_first = true, is_clean = true;
 
   /* An agent notices that its host is stopping only once it runs. */

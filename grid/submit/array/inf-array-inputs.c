@@ -163,6 +163,9 @@ inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch, guint64
       inf_job_snapshot_add_outputs (self->snapshot, outputs);
       divide (self);
     }
+  if (self->snapshot->files->files->len > INF_FILE_LIST_MAX_FILES)
+    return inf_error_set (error, INF_ERROR_INVALID, "the tasks' folder has more than %d files",
+                          INF_FILE_LIST_MAX_FILES);
   return parts && save_snapshot (self, self->array, self->snapshot, error);
 }
 

@@ -36,21 +36,24 @@ inf_array_placer_clear (InfArrayPlacer *self)
   inf_record_unref (self->problem);
 }
 
-static void
+/* Returns whether @host was not being avoided yet. */
+static gboolean
 avoid (InfArrayPlacer *self, const InfPeerId *host, InfError code)
 {
   Refusal *refusal = g_hash_table_lookup (self->refusals, host);
   gint64 now_us = g_get_monotonic_time ();
 
-  if (!refusal || refusal->code != code)
+  if (!refusal || (refusal->code == INF_ERROR_BUSY && code != INF_ERROR_BUSY))
     g_hash_table_insert (self->refusals, inf_peer_id_copy (host), refusal = g_new0 (Refusal, 1));
-  refusal->code = code;
   /* All batches on a host tend to fail together. */
-  if (now_us >= refusal->until_us)
-    refusal->until_us
-        = now_us
-          + inf_backoff_get_delay_us (code == INF_ERROR_BUSY ? &busy_backoff : &failure_backoff,
-                                      refusal->n_retries++);
+  if (now_us < refusal->until_us)
+    return FALSE;
+  refusal->code = code;
+  refusal->until_us
+      = now_us
+        + inf_backoff_get_delay_us (code == INF_ERROR_BUSY ? &busy_backoff : &failure_backoff,
+                                    refusal->n_retries++);
+  return TRUE;
 }
 
 /* Avoids the hosts that made @batch end without a result, for longer each time. */
@@ -62,6 +65,8 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
   InfCause *cause = job->cause ?: job->problem;
   gboolean is_named = job->excluded->len + job->busy_hosts->len > 0 || (cause && *cause->host);
 
+  if (batch->verdict == INF_BATCH_ACCEPTED)
+    self->n_failures = 0;
   if (inf_cause_is (cause, INF_CAUSE_OUT_OF_CREDITS))
     self->unfunded_us = MAX (self->unfunded_us, batch->report.undone_us);
   for (guint i = 0; i < hosts->len; i++)
@@ -70,12 +75,18 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
 
       if (batch->verdict == INF_BATCH_ACCEPTED)
         g_hash_table_remove (self->refusals, &host->peer_id);
+      else if (batch->report.is_invalid)
+        avoid (self, &host->peer_id, INF_ERROR_REFUSED);
       else if (inf_job_is_excluded (job, &host->peer_id)
                || (cause && g_str_equal (cause->host, host->name)))
         {
-          avoid (self, &host->peer_id,
-                 inf_job_is_declined_by (job, &host->peer_id) ? INF_ERROR_DECLINED
-                                                              : INF_ERROR_REFUSED);
+          self->n_failures
+              += avoid (self, &host->peer_id,
+                        inf_job_is_declined_by (job, &host->peer_id) ? INF_ERROR_DECLINED
+                                                                     : INF_ERROR_REFUSED)
+                 && (inf_cause_is (cause, INF_CAUSE_STAGING_FAILED)
+                     || inf_cause_is (cause, INF_CAUSE_CHECKING_FAILED)
+                     || inf_cause_is (cause, INF_CAUSE_COLLECTING_FAILED));
           inf_record_unref (self->problem);
           self->problem = inf_cause_copy (cause);
         }

@@ -22,6 +22,8 @@
 /* Limits the outputs that are sent back with each batch, unless the user asked for one at a time.
  */
 #define MAX_CARRIED_BYTES ((guint64)256 * 1024 * 1024)
+/* An array without usable hosts fails if this many transfers or checks have failed in a row. */
+#define MAX_FAILURES 8
 
 struct _InfArray
 {
@@ -242,8 +244,8 @@ blame_last_task (InfArray *self, const InfBatch *batch)
 {
   const InfBatchReport *report = &batch->report;
   guint place = report->next_place - (report->running.state == INF_ARRAY_TASK_RUNNING);
-  gboolean is_too_long
-      = report->undone_us > 0 && inf_cause_is (batch->job->cause, INF_CAUSE_TIME_LIMIT);
+  gboolean is_too_long = report->undone_us > 0 && report->next_place == 1
+                         && inf_cause_is (batch->job->cause, INF_CAUSE_TIME_LIMIT);
   InfTaskStop stop = batch->is_over_limit              ? INF_TASK_STOP_RESOURCE_LIMIT
                      : is_too_long                     ? INF_TASK_STOP_TIME_LIMIT
                      : batch->job->run.has_failed_exit ? INF_TASK_STOP_CRASH
@@ -298,11 +300,25 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
   return TRUE;
 }
 
+/* Lets a cancelled array end although the batch cannot be merged. A retry runs its tasks again. */
+static void
+give_up_delivery (InfArray *self, InfBatch *batch)
+{
+  g_autoptr (GArray) rows = g_array_copy (batch->report.ended);
+
+  for (guint i = 0; i < rows->len; i++)
+    g_array_index (rows, InfTaskRow, i).state = INF_ARRAY_TASK_CANCELLED;
+  if (batch->verdict != INF_BATCH_ACCEPTED || inf_task_table_commit (self->table, rows, NULL))
+    batch->verdict = INF_BATCH_DISCARDED;
+}
+
 /* @self: (transfer full)
  * @error: (transfer full) (nullable): why the delivery must be tried again */
 static void
 end_delivery (InfArray *self, GError *error)
 {
+  if (error && self->job->run.outcome == INF_JOB_OUTCOME_CANCELLED && !self->driver->is_suspended)
+    give_up_delivery (self, self->delivering);
   g_clear_error (&self->delivery_error);
   self->delivery_error = error;
   self->delivery_retry_us = error ? g_get_monotonic_time () + DELIVERY_RETRY_US : 0;
@@ -317,10 +333,15 @@ carry_outputs (InfArray *self, const InfBatch *batch, GError **error)
 {
   self->job->is_parallel |= self->table->range.max_running != 1
                             && (self->carried_bytes > MAX_CARRIED_BYTES || batch->report.is_lossy);
-  return self->job->is_parallel
-         || (load_inputs (self, error)
-             && inf_array_inputs_add_outputs (self->inputs, batch->job, &self->carried_bytes,
-                                              error));
+  if (self->job->is_parallel
+      || (load_inputs (self, error)
+          && inf_array_inputs_add_outputs (self->inputs, batch->job, &self->carried_bytes, error)))
+    return TRUE;
+  if (inf_db_is_disk_full ())
+    return FALSE;
+  fail (self, (*error)->message);
+  g_clear_error (error);
+  return TRUE;
 }
 
 static void
@@ -387,10 +408,31 @@ deliver_next (InfArray *self)
     inf_array_log_keep_async (self->job, self->delivering->job, on_log_kept, g_object_ref (self));
 }
 
-static gboolean
-has_too_many_fails (const InfJob *job)
+static guint
+count_committed (const InfTaskTable *table, InfArrayTaskState state)
 {
-  return job->spec->max_fails > 0 && job->array.n_failed >= job->spec->max_fails;
+  guint n = 0;
+
+  for (guint i = 0; i < table->n_tasks; i++)
+    n += table->rows[i].state == state;
+  return n;
+}
+
+/* Counts reported failures too, but only while they can be expected to be delivered. */
+static gboolean
+has_too_many_fails (InfArray *self)
+{
+  if (self->job->spec->max_fails == 0)
+    return FALSE;
+  guint n_failed = count_committed (self->table, INF_ARRAY_TASK_FAILED);
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      if (batch->verdict == INF_BATCH_OPEN && batch->silent_us == 0)
+        n_failed += batch->report.n_failed;
+    }
+  return n_failed >= self->job->spec->max_fails;
 }
 
 static gboolean
@@ -402,6 +444,9 @@ is_stopping (const InfJob *job)
 static void
 control_batches (InfArray *self)
 {
+  /* The array fails only once the failures are delivered, because added software may cure them. */
+  guint n_allowed = has_too_many_fails (self) ? 0 : G_MAXUINT;
+
   for (guint i = self->batches->len; i-- > 0;)
     {
       InfBatch *batch = self->batches->pdata[i];
@@ -412,23 +457,11 @@ control_batches (InfArray *self)
           if (remove_batch (self, batch, NULL))
             update_soon (self);
         }
-      else if (batch->verdict == INF_BATCH_DISCARDED || is_stopping (self->job))
-        inf_batch_stop (batch);
-      /* Failures count only once they are delivered, because adding software may still cure them.
-       */
+      else if (!inf_batch_is_working (batch) || is_stopping (self->job))
+        inf_batch_stop (batch, is_stopping (self->job));
       else
-        inf_batch_control (batch, self->table, has_too_many_fails (self->job) ? 0 : G_MAXUINT);
+        inf_batch_control (batch, self->table, n_allowed);
     }
-}
-
-static guint
-count_committed (const InfTaskTable *table, InfArrayTaskState state)
-{
-  guint n = 0;
-
-  for (guint i = 0; i < table->n_tasks; i++)
-    n += table->rows[i].state == state;
-  return n;
 }
 
 static void
@@ -598,11 +631,11 @@ must_await_delivery (InfArray *self)
       n_finished += batch->verdict != INF_BATCH_DISCARDED && !inf_batch_is_working (batch)
                     && batch->silent_us == 0;
     }
-  return self->delivery_error || has_too_many_fails (self->job) || inf_db_is_disk_full ()
+  return self->delivery_error || has_too_many_fails (self) || inf_db_is_disk_full ()
          || n_finished > (self->job->is_parallel ? MAX_UNDELIVERED : 0);
 }
 
-/* An array that has results waits for hosts in any case, like a job that is being retried. */
+/* An array that has results waits for hosts, like a job that is being retried. */
 static void
 explain_wait (InfArray *self, InfPlan *refusal)
 {
@@ -610,8 +643,10 @@ explain_wait (InfArray *self, InfPlan *refusal)
   const InfCause both
       = { INF_CAUSE_NO_OTHER_HOSTS, .first = self->placer.problem, .then = refusal->cause };
   gboolean is_busy = refusal->code == INF_ERROR_BUSY;
-  gboolean can_wait = is_busy || inf_job_waits_for_hosts (job) || self->placer.longest_us > 0
-                      || job->array.n_failed > 0;
+  gboolean waits_for_hosts
+      = inf_job_waits_for_hosts (job) || self->placer.longest_us > 0 || job->array.n_failed > 0;
+  gboolean can_wait = is_busy || self->batches->len > 0
+                      || (waits_for_hosts && self->placer.n_failures < MAX_FAILURES);
 
   if (job->state != INF_JOB_RUNNING)
     inf_job_leaser_follow_plan (self->runner->leaser, refusal);
@@ -641,14 +676,17 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   if (!inf_array_get_table (self))
     return FALSE;
   refresh (self);
-  if (must_await_delivery (self))
+  if (self->job->state == INF_JOB_RUNNING && must_await_delivery (self))
     return FALSE;
   inf_task_pool_init (&pool, self->table, self->batches, self->placer.mean_us);
   g_autoptr (GPtrArray) plans
       = inf_array_placer_place (&self->placer, schedule, job, &pool, &refusal);
-  if (n_before == 0 && (plans->len > 0 || pool.n_wanted == 0))
+  gboolean is_waiting = plans->len == 0 && pool.n_wanted > 0;
+  for (guint i = 0; i < n_before; i++)
+    is_waiting &= ((InfBatch *)self->batches->pdata[i])->silent_us > 0;
+  if (!is_waiting && (self->job->state != INF_JOB_RUNNING || self->job->cause))
     report (self, INF_JOB_EVENT_ARRAY_STARTED, INF_ERROR_FAILED, NULL);
-  else if (n_before == 0 && refusal)
+  else if (is_waiting && refusal)
     explain_wait (self, refusal);
 
   for (guint i = 0; i < plans->len && !error && load_inputs (self, &error); i++)

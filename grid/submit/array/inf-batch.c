@@ -96,7 +96,8 @@ has_outputs (const InfBatch *self)
   return self->job->state == INF_JOB_SAVING && hosts->len > 0;
 }
 
-/* The files of a batch cannot be divided among its tasks, so all of those must still be wanted. */
+/* The files of a batch cannot be divided among its tasks, so none of those may have a result yet.
+ */
 static gboolean
 can_count (const InfBatch *self, const InfTaskTable *table)
 {
@@ -106,8 +107,13 @@ can_count (const InfBatch *self, const InfTaskTable *table)
       = report->ended->len > 0 || (running && inf_task_table_is_pending (table, running->position));
 
   for (guint i = 0; i < report->ended->len; i++)
-    if (!inf_task_table_is_pending (table, g_array_index (report->ended, InfTaskRow, i).position))
-      return FALSE;
+    {
+      InfArrayTaskState state
+          = table->rows[g_array_index (report->ended, InfTaskRow, i).position].state;
+
+      if (state == INF_ARRAY_TASK_DONE || state == INF_ARRAY_TASK_FAILED)
+        return FALSE;
+    }
   for (guint i = 0; !is_useful && i < inf_batch_count_unstarted (self); i++)
     is_useful = inf_task_table_is_pending (
         table, g_array_index (self->positions, guint32, report->next_place + i));
@@ -115,7 +121,8 @@ can_count (const InfBatch *self, const InfTaskTable *table)
   if (!is_useful || report->is_invalid || (report->is_lossy && table->range.max_running == 1))
     return FALSE;
   if (inf_batch_is_over (self))
-    return report->is_done && has_outputs (self);
+    return report->is_done && has_outputs (self)
+           && !inf_cause_is (self->job->cause, INF_CAUSE_MISSING_SOFTWARE);
   return report->is_done || self->job->state <= INF_JOB_RUNNING
          || self->job->in_state.phase == INF_JOB_PHASE_STOPPING;
 }
@@ -150,9 +157,10 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
             ? self->silent_us + elapsed_us
             : 0;
   /* After an outage, the records take a while to arrive. */
-  if (silent)
+  if (silent || (has_advanced && now_us < self->current_from_us))
     self->current_from_us = now_us + MAX_REPORT_AGE_US;
   self->is_current = now_us >= self->current_from_us;
+  self->age_us = MIN (g_get_real_time () - self->job->submitted_unix_us, self->job->funded_us);
   self->state = self->job->state;
   self->updated_us = now_us;
 
@@ -160,8 +168,13 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
   report->running.host = self->host;
   for (guint i = 0; i < report->ended->len; i++)
     {
-      g_array_index (report->ended, InfTaskRow, i).host = self->host;
-      g_array_index (report->ended, InfTaskRow, i).batch = self->job->batch.number;
+      InfTaskRow *row = &g_array_index (report->ended, InfTaskRow, i);
+
+      row->host = self->host;
+      row->batch = self->job->batch.number;
+      /* The array's log may have passed a task that was cancelled too late. */
+      if (table->rows[row->position].state == INF_ARRAY_TASK_CANCELLED)
+        row->log_end_bytes = 0;
     }
   if (self->verdict == INF_BATCH_OPEN && !can_count (self, table))
     self->verdict = INF_BATCH_DISCARDED;
@@ -216,10 +229,10 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
     inf_job_hosts_send_status (self->runner->hosts);
 }
 
-/* Ends the batch early. It still delivers the tasks that have ended, unless it is discarded or its
- * host is silent. This may be called repeatedly. */
+/* Ends the batch early. It still delivers the tasks that have ended, unless it is discarded. With
+ * @is_final, it does not wait for a silent host. This may be called repeatedly. */
 void
-inf_batch_stop (InfBatch *self)
+inf_batch_stop (InfBatch *self, gboolean is_final)
 {
   const InfJob *job = self->job;
   InfJobDriver *driver = self->runner->driver;
@@ -227,11 +240,11 @@ inf_batch_stop (InfBatch *self)
   if (inf_batch_is_over (self) || job->state == INF_JOB_SETTLING
       || job->in_state.phase == INF_JOB_PHASE_STOPPING)
     return;
-  if (inf_job_get_silent_host (job))
+  if (inf_job_get_silent_host (job) && (self->verdict == INF_BATCH_DISCARDED || is_final))
     inf_job_driver_handle (driver, &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
   /* The end of a runner that has finished is about to arrive, with the reason. */
   else if (job->state == INF_JOB_RUNNING && self->report.is_done
-           && self->stalled_us < MAX_REPORT_AGE_US)
+           && (self->stalled_us < MAX_REPORT_AGE_US || inf_job_get_silent_host (job)))
     return;
   else if (self->verdict == INF_BATCH_DISCARDED
            || (job->state <= INF_JOB_RUNNING && job->run.outcome == INF_JOB_OUTCOME_NONE))

@@ -16,6 +16,7 @@ typedef enum
  * @host: as in #InfTaskRow
  * @stalled_us: for how long it has neither changed its state nor started or ended a task
  * @silent_us: for how long its host has not replied, while this node was online
+ * @age_us: the most running time that would be lost with it
  * @is_current: whether @report can be trusted to be only moments old
  * @is_over_limit: see #InfJobLoss
  *
@@ -31,6 +32,7 @@ typedef struct
   InfBatchVerdict verdict;
   gint64 stalled_us;
   gint64 silent_us;
+  gint64 age_us;
   gboolean is_current;
   gboolean is_over_limit;
 
@@ -51,4 +53,4 @@ const InfTaskRow *inf_batch_get_running (const InfBatch *self);
 guint inf_batch_count_unstarted (const InfBatch *self);
 
 void inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed);
-void inf_batch_stop (InfBatch *self);
+void inf_batch_stop (InfBatch *self, gboolean is_final);

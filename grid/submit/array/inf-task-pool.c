@@ -15,6 +15,8 @@
 
 #define MAX_INPUT_BYTES ((guint64)256 * 1024 * 1024)
 #define MAX_SILENCE_US (20 * G_TIME_SPAN_SECOND)
+/* Repeating one finished task discards its whole batch, so a night's work gets more time. */
+#define AGE_PER_DELAY 10
 /* Less work is not worth a lease, and could be started before the victim learns of the theft. */
 #define MIN_STOLEN_US (2 * G_TIME_SPAN_SECOND)
 #define OVERDUE_PER_MEAN 3
@@ -46,8 +48,8 @@ judge (const InfTaskPool *self, const InfBatch *batch)
   if (self->mean_us == 0 && inf_batch_get_running (batch))
     due_us += (gint64)batch->job->batch.task_limit_us;
   else if (self->mean_us == 0 || batch->report.is_done)
-    due_us += G_TIME_SPAN_MINUTE;
-  if (batch->silent_us >= MAX_SILENCE_US)
+    due_us += G_TIME_SPAN_MINUTE + batch->age_us / AGE_PER_DELAY;
+  if (batch->silent_us >= MAX_SILENCE_US + batch->age_us / AGE_PER_DELAY)
     return CLAIM_SILENT;
   return batch->is_current && batch->stalled_us >= due_us && batch->job->state < INF_JOB_SETTLING
              ? CLAIM_SLOW
@@ -116,7 +118,7 @@ inf_task_pool_init (InfTaskPool *self, InfTaskTable *table, GPtrArray *batches, 
       if (batch->verdict == INF_BATCH_OPEN)
         add_claims (self, batch, claims);
       self->n_wanted += count_stealable (self, batch);
-      if (batch->silent_us < MAX_SILENCE_US)
+      if (judge (self, batch) != CLAIM_SILENT)
         n_running
             += max_running == 1 || (batch->job->state <= INF_JOB_RUNNING && !batch->report.is_done);
     }

@@ -45,6 +45,9 @@ apply (InfTaskTable *self, GBytes *record)
         return FALSE;
       if (rows[i].state == INF_ARRAY_TASK_DONE || rows[i].attempt == (guint16)self->job->attempt)
         self->rows[rows[i].position] = rows[i];
+      else
+        self->rows[rows[i].position]
+            = (InfTaskRow){ .position = rows[i].position, .exit_status = -1 };
     }
   return size_bytes % sizeof *rows == 0;
 }
@@ -131,7 +134,7 @@ inf_task_table_is_pending (const InfTaskTable *table, guint position)
 
 /**
  * inf_task_table_commit:
- * @rows: (element-type InfTaskRow): the final states of pending tasks; their attempt is filled in
+ * @rows: (element-type InfTaskRow): final states; their attempt is filled in
  * @error: an error from the job store
  *
  * Saves and applies all of @rows, or none.

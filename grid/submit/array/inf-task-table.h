@@ -42,7 +42,7 @@ typedef struct
 
 /**
  * InfTaskTable:
- * @rows: a task is queued until its result is accepted, and then does not change in this attempt
+ * @rows: a task is queued until its result is accepted, or it is cancelled
  * @values: (nullable): the file or line of each task
  *
  * The tasks of an array.

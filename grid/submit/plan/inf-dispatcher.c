@@ -386,12 +386,12 @@ can_defer (const Entry *entry)
          && inf_job_driver_get_time_in_state_us (entry->runner->driver) < OFFER_TIMEOUT_US;
 }
 
-/* Arrays get the slots that no other job needs. After each batch, they go to the end of the hosts'
- * waitlists. */
+/* Arrays get the slots that no other job needs. After each batch, they go to the end of this queue
+ * and of the hosts' waitlists. */
 static void
 place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule)
 {
-  for (guint i = 0; i < self->entries->len; i++)
+  for (guint i = 0, n_left = self->entries->len; n_left-- > 0; i++)
     {
       Entry *entry = self->entries->pdata[i];
 
@@ -400,7 +400,10 @@ place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sc
       entry->scheduled.request = inf_job_planner_make_request (planner, entry->job->spec);
       entry->scheduled.can_defer = can_defer (entry);
       if (inf_array_place (entry->array, schedule, &entry->scheduled))
-        entry->ticket = 0;
+        {
+          entry->ticket = 0;
+          g_ptr_array_add (self->entries, g_ptr_array_steal_index (self->entries, i--));
+        }
       schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
     }
 }

@@ -321,10 +321,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
     request->open_mpi_series = open_mpi_series (self->open_mpi_version);
   request->internet = g_strdup (spec->internet);
   request->array_id = g_strdup (job->batch.array_id);
-  /* A task must reach its own limit before the lease's grace period begins. */
-  gint64 task_us = (gint64)job->batch.task_limit_us + 2 * G_TIME_SPAN_SECOND;
-  if (inf_job_is_batch (job))
-    request->min_duration_us = MIN (task_us + inf_job_grace_us (2 * task_us), request->duration_us);
+  request->min_duration_us = MIN ((gint64)job->batch.task_limit_us, request->duration_us);
   request->turn_us = CLAMP (job->batch.turn_us, 0, request->duration_us);
 }
 

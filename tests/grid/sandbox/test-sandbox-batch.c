@@ -160,7 +160,7 @@ test_controls (Fixture *f, gconstpointer data)
   send_controls (f, "2 1\n");
   begin (f, RUN_LINE, WORDS ("true", "true"));
   assert_report (f, "[start 0][end 0][done]");
-  f->batch.limit_us = f->batch.task_limit_us;
+  f->batch.limit_us = G_TIME_SPAN_SECOND;
   begin (f, RUN_LINE, WORDS ("true", "true"));
   assert_report (f, "[start 0][end 0][done]");
 }
