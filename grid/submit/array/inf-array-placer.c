@@ -196,6 +196,9 @@ inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfSchedule
       for (guint i = 0; plans->len == pool->n_wanted && i < pool->slow_hosts->len; i++)
         add_refuser (job, pool->slow_hosts->pdata[i], INF_ERROR_REFUSED);
       g_autoptr (InfPlan) plan = inf_schedule_place (schedule, job);
+      /* A new array waits for the hosts' offers, so that its first shares are even. */
+      if (!plan)
+        g_ptr_array_set_size (plans, 0);
       if (!plan || !inf_plan_is_possible (plan))
         {
           *ret_refusal = g_steal_pointer (&plan);

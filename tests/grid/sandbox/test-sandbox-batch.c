@@ -91,7 +91,7 @@ assert_report (Fixture *f, const char *pattern)
     }
   if (!g_pattern_match_simple (pattern, found->str))
     g_assert_cmpstr (found->str, ==, pattern);
-  g_assert_cmpint (status == 0, ==, g_str_has_suffix (found->str, "[done]"));
+  g_assert_cmpint (status == 0, ==, g_regex_match_simple ("\\[(done|lossy 0)]$", found->str, 0, 0));
 }
 
 static void
@@ -209,7 +209,7 @@ test_rewrite_is_no_append (Fixture *f, gconstpointer data)
   run_shell (f, "echo short >input");
   begin (f, RUN_LINE, WORDS ("true", "echo much longer >input; " WAIT));
   interrupt (f, 2);
-  assert_report (f, "[start 0][end 0][start 1]waiting\n[undone][lossy]");
+  assert_report (f, "[start 0][end 0][start 1]waiting\n[undone][lossy 0]");
   run_shell (f, "test ! -e input");
 }
 
