@@ -506,7 +506,8 @@ test_run_end (TestRun *run, char **ret_output)
 
   test_wait_until (is_set, &run->over, "a command to end");
   g_autofree char *output = test_run_get_output (run);
-  g_test_message ("%.16384s", output);
+  g_autofree char *shown = g_utf8_make_valid (output, (gssize)strnlen (output, 16384));
+  g_test_message ("%s", shown);
   if (ret_output)
     *ret_output = g_steal_pointer (&output);
   status = run->wait_status;

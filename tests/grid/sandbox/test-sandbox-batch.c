@@ -91,7 +91,9 @@ assert_report (Fixture *f, const char *pattern)
     }
   if (!g_pattern_match_simple (pattern, found->str))
     g_assert_cmpstr (found->str, ==, pattern);
-  g_assert_cmpint (status == 0, ==, g_regex_match_simple ("\\[(done|lossy 0)]$", found->str, 0, 0));
+  g_assert_cmpint (status == 0, ==,
+                   g_str_has_suffix (found->str, "[done]")
+                       || g_str_has_suffix (found->str, "[lossy 0]"));
 }
 
 static void
