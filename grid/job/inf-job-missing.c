@@ -84,8 +84,10 @@ software_not_added (InfJob *job, const char *advice, gboolean is_result_wrong)
   else if (advice && is_result_wrong)
     {
       job->run.outcome = INF_JOB_OUTCOME_FAILED;
+      /* Without a list, the cause reports exit status 0, which a batch has even if tasks failed. */
       inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
-                         &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = advice });
+                         &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = advice,
+                                      .missing = inf_job_is_batch (job) ? job->missing : NULL });
     }
 }
 

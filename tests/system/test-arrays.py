@@ -323,6 +323,8 @@ def cancel_endless_array(grid, name):
 def run_on_all_slots(grid, host):
     grid.type("mkdir ~/mpi; cp ranks ~/mpi; cd ~/mpi; infinity submit --name mpi -n 4 ./ranks", host)
     await_value(lambda: grid.query("job show mpi-1", host)["state"], "done")
+    job = grid.query("job show mpi-1", host)
+    print(f"# the job ended {(job['finished-unix'] - job['submitted-unix']) / 1e6:.0f} s after its submission")
     expect(grid.type("infinity job log mpi-1", host), "together: 4\nthreads: 4\n")
 
 

@@ -228,12 +228,15 @@ def retries(case):
 def array_retries(case):
     """The tasks that missed a command run again, and only that run counts."""
     case.write("rows", "")
-    case.write("task", "#!/bin/sh -e\necho $1 >>rows\n[ $1 -le 6 ] || $(echo nin)ja --version >/dev/null\necho $1\n")
+    case.write("task", "#!/bin/sh -e\necho $1 >>rows\n[ $1 -le 6 ] || $(echo xml)lint --version\necho $1\n")
     expected = [str(i) for i in range(1, 13)]
     assert case.type("infinity run --array 1-12 ./task {} 2>../errors || { cat ../errors >&2; false; }").split() == expected
     assert case.type("sort -n rows").split() == expected
     errors = case.type("cat ../errors")
-    assert errors.count("with the missing command 'ninja'") == 1, errors
+    assert errors.count("with the missing command 'xmllint'") == 1, errors
+    printed = case.type("mkdir -p ~/bin; cp /bin/true ~/bin/private-tool; PATH=$PATH:~/bin "
+                        "infinity run -q --array 1-2 sh -c '$(echo private-tool)' 2>&1 || echo status $?")
+    assert re.search(r"needs software that was not sent.*--with /home/owner/bin/private-tool.*status 125\n", printed, re.S), printed
 
 
 def array_sweep(case):
@@ -449,7 +452,7 @@ NEEDS = {
     modules: ("/etc/profile.d/lmod.sh", "lmod"),
     locale: ("/usr/share/i18n/locales/de_DE", "locales"),
     retries: ("/usr/bin/ninja", "ninja-build"),
-    array_retries: ("/usr/bin/ninja", "ninja-build"),
+    array_retries: ("/usr/bin/xmllint", "libxml2-utils"),
     array_sweep: ("/usr/bin/gnuplot", "gnuplot-nox") if os.path.exists(NUMPY[0]) else NUMPY,
     named_package: ("/usr/bin/ninja", "ninja-build"),
     wrong_architecture: SHELL,
