@@ -245,7 +245,7 @@ def array_sweep(case):
         case.write(f"data/{i:03}.csv", "".join(f"{x},{i * x + 7}\n" for x in range(100)))
     case.write("fit.py", "import sys, numpy\nx, y = numpy.loadtxt(sys.argv[1], delimiter=',').T\n"
                "numpy.savetxt(sys.argv[2], [numpy.polyfit(x, y, 1)])\n")
-    case.write("plot.sh", "#!/bin/sh -e\ncat out/*.txt >fits\n"
+    case.write("plot.sh", "#!/bin/sh -e\n#SBATCH --time=5\ncat out/*.txt >fits\n"
                "gnuplot -e 'set terminal svg; plot \"fits\" using 1' >slopes.svg\n")
     case.type("mkdir out; infinity submit --name fit --each 'data/*.csv' python3 fit.py {} out/{/.}.txt; "
               "infinity submit --name plot --after fit-1 plot.sh; infinity job wait fit-1; infinity job wait plot-1")
