@@ -307,8 +307,9 @@ def host_loses_power(grid):
 
 
 def start_endless_array(grid, name):
-    """Returns once all slots work on lists that would take hours."""
-    grid.script(name, "sleep 1; echo $1 >$1.out")
+    """Returns once all slots work on lists that would take hours. The first task of each turn finds
+    no outputs, and prints the time into its own."""
+    grid.script(name, "began=$(ls | grep -q out || date +%s.%N); sleep 1; echo $began >$1.out")
     grid.type(f"infinity submit --array 1-40000 ./{name} {{}}")
     await_value(lambda: grid.count(f"{name}-1", "running"), 4)
 
@@ -321,11 +322,11 @@ def cancel_endless_array(grid, name):
 
 
 def run_on_all_slots(grid, host):
+    """Returns the time at which the job started."""
     grid.type("mkdir ~/mpi; cp ranks ~/mpi; cd ~/mpi; infinity submit --name mpi -n 4 ./ranks", host)
     await_value(lambda: grid.query("job show mpi-1", host)["state"], "done")
-    job = grid.query("job show mpi-1", host)
-    print(f"# the job ended {(job['finished-unix'] - job['submitted-unix']) / 1e6:.0f} s after its submission")
     expect(grid.type("infinity job log mpi-1", host), "together: 4\nthreads: 4\n")
+    return grid.query("job show mpi-1", host)["started-unix"] / 1e6
 
 
 def own_job_gets_a_turn(grid):
@@ -341,8 +342,10 @@ def other_user_gets_a_turn(grid):
     start_endless_array(grid, "other")
     await_value(lambda: len(grid.read_all("[1-4].out")), 4)
     await_value(lambda: grid.count("other-1", "running"), 4)
-    run_on_all_slots(grid, "elm")
+    started = run_on_all_slots(grid, "elm")
     cancel_endless_array(grid, "other")
+    turns = [float(text) - started for text in grid.read_all("*.out").values() if text.strip()]
+    assert 4 < sum(began < 0 for began in turns) <= 8, f"no slot may have a third turn before the job: {turns}"
 
 
 def set_prices(grid, credits):

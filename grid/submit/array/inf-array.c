@@ -610,6 +610,20 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
   return TRUE;
 }
 
+/* Returns whether a host that responds is working on some of the tasks. */
+gboolean
+inf_array_is_working (InfArray *self)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      if (inf_batch_is_working (batch) && batch->silent_us == 0)
+        return TRUE;
+    }
+  return FALSE;
+}
+
 /* Returns whether inf_array_place() should be called. */
 gboolean
 inf_array_wants_hosts (InfArray *self)

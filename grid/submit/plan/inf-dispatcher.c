@@ -14,6 +14,9 @@
 /* The maximum time between scheduler runs. They must be periodic, because there is no
  * notification when the credit balance grows. */
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
+/* An array always waits for more slots. With an old ticket, it would get its own slots back ahead
+ * of the jobs that arrived during its turn. */
+#define WORKING_ARRAY_TICKET_US (5 * G_TIME_SPAN_SECOND)
 #define CREDITS_PAUSE_US (3 * G_TIME_SPAN_SECOND) /* while a job waits for credits */
 /* Scheduler runs over a long queue use at most 1/PAUSE_FACTOR of the main loop's time. */
 #define PAUSE_FACTOR 4
@@ -36,6 +39,7 @@ typedef struct
   InfJob *job;
   InfScheduleJob scheduled;
   guint64 ticket; /* number on hosts' waitlists; 0 until needed */
+  gint64 ticket_drawn_us;
   guint n_refusals;
   gint64 refused_until_us;
   gint64 silent_since_us; /* since when a host is silent and this node is online, or 0 */
@@ -285,7 +289,10 @@ update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule
       if (g_hash_table_contains (leasing_hosts, host))
         continue;
       if (entry && entry->ticket == 0)
-        entry->ticket = inf_host_offers_draw_ticket (self->offers);
+        {
+          entry->ticket = inf_host_offers_draw_ticket (self->offers);
+          entry->ticket_drawn_us = self->last_pass_us;
+        }
       inf_host_offers_request (self->offers, host, entry ? entry->ticket : 0, slots);
     }
 }
@@ -399,6 +406,9 @@ place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sc
         continue;
       entry->scheduled.request = inf_job_planner_make_request (planner, entry->job->spec);
       entry->scheduled.can_defer = can_defer (entry);
+      if (inf_array_is_working (entry->array)
+          && self->last_pass_us - entry->ticket_drawn_us >= WORKING_ARRAY_TICKET_US)
+        entry->ticket = 0;
       if (inf_array_place (entry->array, schedule, &entry->scheduled))
         {
           entry->ticket = 0;
