@@ -70,13 +70,13 @@ on_verdict_changed (gpointer user_data)
 }
 
 static guint
-count_leases (InfSession *session)
+count_jobs (InfSharing *self)
 {
-  g_autoptr (GPtrArray) leases = session ? inf_lease_table_list (session->host->leases) : NULL;
+  GPtrArray *jobs = inf_usage_monitor_get_jobs (self->resources)->all;
   guint n = 0;
 
-  for (guint i = 0; leases && i < leases->len; i++)
-    n += inf_host_lease_holds_slots (leases->pdata[i]);
+  for (guint i = 0; i < jobs->len; i++)
+    n += ((InfHostedJob *)jobs->pdata[i])->size.slots > 0;
   return n;
 }
 
@@ -88,7 +88,7 @@ apply_limits (InfSharing *self)
   InfSession *session = inf_connector_get_session (self->connector);
 
   inf_suspend_inhibitor_set (self->inhibitor,
-                             self->settings->inhibits_suspend && count_leases (session) > 0);
+                             self->settings->inhibits_suspend && count_jobs (self) > 0);
   inf_owner_set_hosting (self->owner, session && !session->is_removed && self->settings->hosting
                                           && !self->machine->blocked_reason);
 }
@@ -137,6 +137,8 @@ inf_sharing_new (InfConnector *connector, const InfSessionParts *parts, InfCapac
   };
   g_signal_connect_swapped (connector, "session-opened", G_CALLBACK (on_session_opened), self);
   g_signal_connect_swapped (connector, "grid-changed", G_CALLBACK (apply_limits), self);
+  g_signal_connect_swapped (inf_usage_monitor_get_jobs (self->resources), "shrunk",
+                            G_CALLBACK (on_capacity_changed), self);
   return self;
 }
 
@@ -145,6 +147,7 @@ void
 inf_sharing_free (InfSharing *self)
 {
   g_signal_handlers_disconnect_by_data (self->connector, self);
+  g_signal_handlers_disconnect_by_data (inf_usage_monitor_get_jobs (self->resources), self);
   inf_owner_free (self->owner);
   inf_suspend_inhibitor_free (self->inhibitor);
   g_free (self);
@@ -179,7 +182,7 @@ GVariant *
 inf_sharing_describe (InfSharing *self)
 {
   InfOwnerVerdict verdict = inf_owner_get_verdict (self->owner);
-  InfSharingView view = { .n_leases = count_leases (inf_connector_get_session (self->connector)) };
+  InfSharingView view = { .n_leases = count_jobs (self) };
 
   if (self->machine->blocked_reason)
     {

@@ -206,6 +206,9 @@ update_lease (InfHostModel *self, GVariant *lease)
   if (view->state != INF_HOST_LEASE_CLOSED)
     {
       inf_keyed_list_update (self->leases, lease, INF_LIST_FIRST);
+      /* An array can return to this host. */
+      if (view->state < INF_HOST_LEASE_STOPPED)
+        inf_keyed_list_remove (self->past_leases, view->id);
       if (view->state == INF_HOST_LEASE_STOPPED)
         update_fields (self);
       return;

@@ -50,6 +50,9 @@ on_lease_ended (InfHostModel *model, InfLeaseItem *lease, gpointer application)
 
   if (!g_settings_get_boolean (inf_application_get_settings (application), "notify-jobs"))
     return;
+  /* An array that takes turns with other jobs ends here many times. */
+  if (!g_hash_table_add (g_object_get_data (application, "ended-jobs"), g_strdup (lease->view.id)))
+    return;
   notification = g_notification_new (_ ("Hosted job ended"));
   /* Translators: program name, submitter name, amount of credits */
   body = g_strdup_printf (_ ("Running %s for %s earned you %s credits."), lease->name,
@@ -64,6 +67,9 @@ on_lease_ended (InfHostModel *model, InfLeaseItem *lease, gpointer application)
 void
 inf_host_notifications_start (InfApplication *application, InfHostModel *model)
 {
+  g_object_set_data_full (G_OBJECT (application), "ended-jobs",
+                          g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+                          (GDestroyNotify)g_hash_table_unref);
   g_signal_connect_object (model, "request-added", G_CALLBACK (on_request_added), application, 0);
   g_signal_connect_object (model, "request-removed", G_CALLBACK (on_request_removed), application,
                            0);

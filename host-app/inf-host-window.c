@@ -111,11 +111,16 @@ do_stop_lease (GSimpleAction *action, GVariant *parameter, gpointer user_data)
     return;
   /* Translators: %s is the name of a program */
   g_autofree char *heading = g_strdup_printf (_ ("Stop %s?"), lease->name);
-  g_autofree char *body = g_strdup_printf (
-      /* Translators: submitter name, duration */
-      _ ("The job will stop on all of its nodes, and %s will lose up to %s of work. You keep the "
-         "credits earned so far."),
-      lease->view.submitter_name, lease->duration_text);
+  g_autofree char *body
+      = lease->view.is_array
+            ? g_strdup (_ ("The job’s remaining tasks will be left to other nodes. "
+                           "You keep the credits earned so far."))
+            : g_strdup_printf (
+                /* Translators: submitter name, duration */
+                _ ("The job will stop on all of its nodes, and %s will lose up to %s of work. You "
+                   "keep the "
+                   "credits earned so far."),
+                lease->view.submitter_name, lease->duration_text);
   AdwMessageDialog *dialog = inf_message_dialog_new_question (
       GTK_WINDOW (self), heading, body, _ ("_Stop Job"), ADW_RESPONSE_DESTRUCTIVE);
 

@@ -21,6 +21,7 @@ derive (gpointer item)
       = g_strdup_printf (ngettext ("%u core", "%u cores", view->slots), view->slots);
   g_autofree char *duration = inf_ui_format_duration (view->duration_s * G_TIME_SPAN_SECOND);
   g_autofree char *amount = inf_ui_format_cost (MIN (view->max_earnings_ucredits, G_MAXINT64));
+  g_autofree char *price = inf_ui_format_price (view->price_ucredits);
 
   if (view->is_extension)
     /* Translators: submitter name, program name */
@@ -30,9 +31,12 @@ derive (gpointer item)
     self->heading = g_strdup_printf (_ ("%s wants to run %s"), view->submitter_name, name);
   else
     self->heading = g_strdup_printf (_ ("%s wants to run a custom program"), view->submitter_name);
-  /* Translators: number of cores ("2 cores"), duration, amount of credits */
   g_autofree char *terms
-      = g_strdup_printf (_ ("%s for up to %s, earning up to %s"), cores, duration, amount);
+      = view->is_array
+            /* Translators: number of cores, price per second */
+            ? g_strdup_printf (_ ("Up to %s until all of its tasks are done · %s"), cores, price)
+            /* Translators: number of cores ("2 cores"), duration, amount of credits */
+            : g_strdup_printf (_ ("%s for up to %s, earning up to %s"), cores, duration, amount);
   /* The submitter supplies the executable and the commands, even those of a built-in task. */
   self->terms = g_strjoin (
       "\n", terms,

@@ -4,7 +4,8 @@ static const char *const state_names[]
     = { "leased", "staging", "ready", "running", "stopped", "closed", NULL };
 
 static const InfField lease_fields[] = {
-  { "id", INF_STRING (InfLeaseView, id), .help = "The lease id" },
+  { "id", INF_STRING (InfLeaseView, id),
+    .help = "The lease id. The leases of an array are summed up under one id" },
   { "job", INF_STRING (InfLeaseView, job), .help = "The submitter's job id" },
   { "submitter", INF_STRING (InfLeaseView, submitter), .help = "The submitter's peer id" },
   { "submitter-name", INF_STRING (InfLeaseView, submitter_name), .help = "The submitter's name" },
@@ -20,6 +21,8 @@ static const InfField lease_fields[] = {
   { "hosts", INF_STRV (InfLeaseView, hosts), INF_PRESENCE (InfLeaseView, is_current),
     .help
     = "The peer ids of all the job's hosts; empty while 'leased', and missing in the history" },
+  { "array", INF_BOOLEAN (InfLeaseView, is_array), INF_PRESENCE (InfLeaseView, is_current),
+    .help = "Whether the job is an array; missing in the history" },
   { "slots", INF_UINT32 (InfLeaseView, slots), .help = "The number of ranks" },
   { "state", INF_ENUM (InfLeaseView, state, state_names) },
   { "since-unix", INF_INT64 (InfLeaseView, since_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
@@ -41,7 +44,7 @@ static const InfField lease_fields[] = {
     .help = "Its memory limit; missing in the history" },
   { "time-limit-us", INF_UINT64 (InfLeaseView, time_limit_us),
     INF_PRESENCE (InfLeaseView, is_current), .unit = INF_UNIT_MICROSECONDS,
-    .help = "How long its program may run; missing in the history" },
+    .help = "How long its program may run; 0 for an array, and missing in the history" },
   { "disk-bytes", INF_UINT64 (InfLeaseView, disk_bytes), .unit = INF_UNIT_BYTES,
     .help = "The disk space that its files use" },
   { "kept-until-unix", INF_INT64 (InfLeaseView, kept_until_unix),

@@ -36,6 +36,7 @@ typedef struct
   const char *progress_text;
   char **hosts;
   gboolean is_current;
+  gboolean is_array;
   guint slots;
   InfHostLeaseState state;
   gint64 since_unix;

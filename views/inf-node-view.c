@@ -62,7 +62,7 @@ static const InfField node_fields[] = {
     .help = "Why this node cannot host jobs, or empty" },
   { "sharing", INF_RECORD (InfNodeView, sharing, inf_sharing_view_type),
     .help = "As in Host1.State" },
-  { "leases", INF_UINT32 (InfNodeView, n_leases), .help = "The number of active leases" },
+  { "leases", INF_UINT32 (InfNodeView, n_leases), .help = "The number of jobs hosted now" },
   { "chat-relays", INF_STRV (InfNodeView, chat_relays), .help = "As from Chat1.ListRelays" },
   { "jobs-active", INF_UINT32 (InfNodeView, n_jobs_active), UNLESS_LOCKED,
     .help = "The number of active jobs" },

@@ -69,7 +69,9 @@ run_resume (char **arguments, GError **error)
 static char *
 format_request_type (gconstpointer record)
 {
-  return g_strdup (((const InfRequestView *)record)->is_extension ? "extension" : "new job");
+  const InfRequestView *request = record;
+
+  return g_strdup (request->is_extension ? "extension" : request->is_array ? "array" : "new job");
 }
 
 static const InfColumn request_columns[] = {

@@ -51,9 +51,11 @@ draw_cell (GtkWidget *widget, cairo_t *cr, char state, double x, double y, doubl
                       : state == 'r' ? "accent_color"
                                      : NULL;
 
-  set_color (widget, cr, color ?: "card_fg_color", color ? 1 : 0.15);
+  set_color (widget, cr, color ?: "card_fg_color", color ? 1 : 0.25);
   if (state == 'r')
     cairo_arc (cr, x + middle, y + middle, middle, 0, 2 * G_PI);
+  else if (state == 'q')
+    cairo_rectangle (cr, x + 3, y + 3, size - 6, size - 6);
   else
     cairo_rectangle (cr, x, y, size, size);
   cairo_fill (cr);

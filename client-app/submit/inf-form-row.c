@@ -292,7 +292,10 @@ create_control (InfFormRow *self)
 static void
 name_control (InfFormRow *self)
 {
-  const char *title = adw_preferences_row_get_title (ADW_PREFERENCES_ROW (self));
+  /* For a screen reader, this control must differ from the Run button. */
+  const char *title = g_str_equal (self->field, "run")
+                          ? _ ("How Often to Run")
+                          : adw_preferences_row_get_title (ADW_PREFERENCES_ROW (self));
   /* Translators: button label; %s is a field name, such as “Program” */
   g_autofree char *select = g_strdup_printf (_ ("Select %s"), title);
   g_autofree char *remove = g_strdup_printf (_ ("Remove %s"), title);

@@ -13,34 +13,21 @@ export_properties (InfNode *node, gpointer user_data)
 }
 
 static void
-on_lease_changed (InfLeaseTable *table, InfHostLease *lease, gpointer user_data)
+on_job_changed (InfHostedJobs *jobs, InfHostedJob *job, gpointer user_data)
 {
   InfNode *node = g_object_get_data (user_data, "node");
 
-  inf_dbus_host1_emit_lease_changed (user_data, inf_view_describe_lease (node, lease));
+  inf_dbus_host1_emit_lease_changed (user_data, inf_view_describe_lease (node, job));
 }
 
 static void
 on_leases_used (InfNode *node, gpointer user_data)
 {
-  InfHostService *host = inf_node_get_host_service (node);
-  g_autoptr (GPtrArray) leases = host ? inf_lease_table_list (host->leases) : g_ptr_array_new ();
+  InfHostedJobs *jobs = inf_usage_monitor_get_jobs (inf_node_get_resources (node));
 
-  for (guint i = 0; i < leases->len; i++)
-    if (inf_host_lease_get_state (leases->pdata[i]) == INF_HOST_LEASE_RUNNING)
-      inf_dbus_host1_emit_lease_changed (user_data,
-                                         inf_view_describe_lease (node, leases->pdata[i]));
-}
-
-static void
-on_grid_changed (InfNode *node, gpointer user_data)
-{
-  InfHostService *host = inf_node_get_host_service (node);
-
-  if (host)
-    g_signal_connect_object (host->leases, "lease-changed", G_CALLBACK (on_lease_changed),
-                             user_data, 0);
-  export_properties (node, user_data);
+  for (guint i = 0; i < jobs->all->len; i++)
+    if (((InfHostedJob *)jobs->all->pdata[i])->state == INF_HOST_LEASE_RUNNING)
+      on_job_changed (jobs, jobs->all->pdata[i], user_data);
 }
 
 static void
@@ -92,7 +79,9 @@ inf_bus_host_new (InfNode *node)
   g_signal_connect_object (node, "leases-used", G_CALLBACK (on_leases_used), skeleton, 0);
   g_signal_connect_object (node, "state-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "capacity-changed", G_CALLBACK (export_properties), skeleton, 0);
-  g_signal_connect_object (node, "grid-changed", G_CALLBACK (on_grid_changed), skeleton, 0);
-  on_grid_changed (node, skeleton);
+  g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_properties), skeleton, 0);
+  g_signal_connect_object (inf_usage_monitor_get_jobs (inf_node_get_resources (node)), "changed",
+                           G_CALLBACK (on_job_changed), skeleton, 0);
+  export_properties (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

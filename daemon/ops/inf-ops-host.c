@@ -120,25 +120,23 @@ inf_ops_respond (InfNode *node, const char *id_text, const char *response, GErro
   return inf_approval_decide (requests, id, !g_str_equal (response, "decline"), error);
 }
 
-/* Returns: (transfer full) (nullable): the only lease whose id starts with @prefix */
-static InfHostLease *
-find_lease (InfNode *node, const char *prefix, GError **error)
+/* Returns: (transfer none) (nullable): the only hosted job whose id starts with @prefix */
+static InfHostedJob *
+find_job (InfNode *node, const char *prefix, GError **error)
 {
-  InfHostService *host = inf_node_get_host_service (node);
-  g_autoptr (GPtrArray) leases = host ? inf_lease_table_list (host->leases) : g_ptr_array_new ();
-  InfHostLease *found = NULL;
+  GPtrArray *jobs = inf_usage_monitor_get_jobs (inf_node_get_resources (node))->all;
+  InfHostedJob *found = NULL;
   guint n_found = 0;
 
-  for (guint i = 0; i < leases->len; i++)
+  for (guint i = 0; i < jobs->len; i++)
     {
-      g_autofree char *id = inf_view_get_lease_id (leases->pdata[i]);
-      if (!g_str_has_prefix (id, prefix))
+      if (!g_str_has_prefix (((InfHostedJob *)jobs->pdata[i])->summary->id, prefix))
         continue;
-      found = leases->pdata[i];
+      found = jobs->pdata[i];
       n_found++;
     }
   if (n_found == 1)
-    return g_object_ref (found);
+    return found;
   inf_error_set (error, n_found ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
                  n_found ? "'%s' matches several leases; use a longer id"
                          : "no lease id starts with '%s'",
@@ -149,28 +147,33 @@ find_lease (InfNode *node, const char *prefix, GError **error)
 void
 inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error)
 {
-  g_autoptr (InfHostLease) lease = find_lease (op->node, prefix, error);
+  InfHostService *host = inf_node_get_host_service (op->node);
+  InfHostedJob *job = find_job (op->node, prefix, error);
 
-  if (!lease)
+  if (!job)
     return;
-  if (inf_host_lease_get_array_id (lease))
-    inf_host_admission_decline_array (inf_node_get_host_service (op->node)->admission,
-                                      inf_host_lease_get_submitter (lease),
-                                      inf_host_lease_get_array_id (lease));
-  inf_host_admission_refuse_job (inf_node_get_host_service (op->node)->admission,
-                                 inf_host_lease_get_terms (lease)->job_id);
-  inf_host_lease_withdraw_async (lease, "the owner stopped it",
-                                 inf_node_get_settings (op->node)->grace_s, inf_op_on_done, op);
+  if (job->is_array)
+    inf_host_admission_decline_array (host->admission, &job->submitter, job->summary->job);
+  else
+    inf_host_admission_refuse_job (host->admission,
+                                   inf_host_lease_get_terms (job->leases->pdata[0])->job_id);
+  inf_lease_table_withdraw_async (host->leases, job->leases, "the owner stopped it",
+                                  inf_node_get_settings (op->node)->grace_s, inf_op_on_done, op);
 }
 
 GVariant *
 inf_ops_read_lease_log (InfNode *node, const char *prefix, guint64 offset, GError **error)
 {
-  g_autoptr (InfHostLease) lease = find_lease (node, prefix, error);
-  guint64 start;
+  InfHostedJob *job = find_job (node, prefix, error);
+  guint64 start = 0;
 
-  if (!lease)
+  if (!job)
     return NULL;
-  g_autoptr (GBytes) bytes = inf_host_lease_read_log (lease, offset, READ_SIZE_BYTES, &start);
-  return g_variant_new ("(t@ay)", start, inf_wire_variant_from_bytes (bytes));
+  /* An array shows the output of one batch at a time. */
+  offset -= MIN (offset, job->log_offset);
+  g_autoptr (GBytes) bytes
+      = job->leases->len > 0
+            ? inf_host_lease_read_log (job->leases->pdata[0], offset, READ_SIZE_BYTES, &start)
+            : g_bytes_new (NULL, 0);
+  return g_variant_new ("(t@ay)", job->log_offset + start, inf_wire_variant_from_bytes (bytes));
 }

@@ -582,5 +582,18 @@ inf_session_is_idle (InfSession *session)
 guint
 inf_session_count_leases (InfSession *session)
 {
-  return inf_lease_table_count_active (session->host->leases);
+  GPtrArray *jobs = inf_usage_monitor_get_jobs (session->parts.resources)->all;
+  guint n = 0;
+
+  /* The leases of an array count as one. */
+  for (guint i = 0; i < jobs->len; i++)
+    {
+      GPtrArray *leases = ((InfHostedJob *)jobs->pdata[i])->leases;
+      gboolean is_active = FALSE;
+
+      for (guint k = 0; k < leases->len; k++)
+        is_active |= inf_host_lease_is_active (leases->pdata[k]);
+      n += is_active;
+    }
+  return n;
 }

@@ -15,7 +15,7 @@ static const char tables[]
       "  memory REAL, memory_jobs REAL, earned REAL);"
       "CREATE TABLE leases (id TEXT PRIMARY KEY, job TEXT, client TEXT,"
       "  client_name TEXT, program TEXT, end_reason TEXT, slots INTEGER, since INTEGER,"
-      "  ended INTEGER, price INTEGER, earned INTEGER);"
+      "  ended INTEGER, price INTEGER, earned INTEGER, closed INTEGER);"
       "CREATE INDEX leases_by_end ON leases (ended);";
 
 /* A table of the ids of running leases. Their records are saved but left out of listings. The
@@ -111,23 +111,22 @@ inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **
                          INF_DB_TEXT (lease->id))
          && inf_db_execute (
              history->db, error,
-             "INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+             "INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
              INF_DB_TEXT (lease->id), INF_DB_TEXT (lease->job), INF_DB_TEXT (lease->submitter),
              INF_DB_TEXT (lease->submitter_name), INF_DB_TEXT (lease->program),
              INF_DB_TEXT (lease->end_reason), INF_DB_INT (lease->slots),
              INF_DB_INT (lease->since_unix_us), INF_DB_INT (lease->ended_unix_us),
-             INF_DB_UINT (lease->price_ucredits), INF_DB_UINT (lease->earned_ucredits))
+             INF_DB_UINT (lease->price_ucredits), INF_DB_UINT (lease->earned_ucredits),
+             INF_DB_UINT (lease->closed_ucredits))
          && inf_db_execute (history->db, error,
                             "DELETE FROM leases WHERE id IN"
                             " (SELECT id FROM leases ORDER BY ended DESC LIMIT -1 OFFSET ?)",
                             INF_DB_INT (INF_HISTORY_MAX_LEASES));
 }
 
-static void
-past_lease_free (gpointer data)
+void
+inf_past_lease_free (InfPastLease *lease)
 {
-  InfPastLease *lease = data;
-
   g_free (lease->id);
   g_free (lease->job);
   g_free (lease->submitter);
@@ -135,6 +134,41 @@ past_lease_free (gpointer data)
   g_free (lease->program);
   g_free (lease->end_reason);
   g_free (lease);
+}
+
+static GPtrArray *
+read_leases (InfDbQuery *query)
+{
+  g_autoptr (GPtrArray) leases
+      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_past_lease_free);
+  InfPastLease row = { 0 };
+  char **texts[]
+      = { &row.id, &row.job, &row.submitter, &row.submitter_name, &row.program, &row.end_reason };
+
+  while (inf_db_next (query, INF_DB_INTO (row.id), INF_DB_INTO (row.job),
+                      INF_DB_INTO (row.submitter), INF_DB_INTO (row.submitter_name),
+                      INF_DB_INTO (row.program), INF_DB_INTO (row.end_reason),
+                      INF_DB_INTO (row.slots), INF_DB_INTO (row.since_unix_us),
+                      INF_DB_INTO (row.ended_unix_us), INF_DB_INTO (row.price_ucredits),
+                      INF_DB_INTO (row.earned_ucredits), INF_DB_INTO (row.closed_ucredits)))
+    {
+      for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
+        if (!*texts[i] || !g_utf8_validate (*texts[i], -1, NULL))
+          inf_set_string (texts[i], g_strdup (""));
+      g_ptr_array_add (leases, g_memdup2 (&row, sizeof row));
+    }
+  return query->has_failed ? NULL : g_steal_pointer (&leases);
+}
+
+/* Returns: (transfer full) (nullable): the record with @id */
+InfPastLease *
+inf_history_find_lease (InfHistory *history, const char *id)
+{
+  g_auto (InfDbQuery) query
+      = inf_db_query (history->db, NULL, "SELECT * FROM leases WHERE id = ?", INF_DB_TEXT (id));
+  g_autoptr (GPtrArray) leases = read_leases (&query);
+
+  return leases && leases->len > 0 ? g_ptr_array_steal_index (leases, 0) : NULL;
 }
 
 /**
@@ -152,21 +186,6 @@ inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError 
       history->db, error,
       "SELECT * FROM leases WHERE id NOT IN running ORDER BY ended DESC, id LIMIT ? OFFSET ?",
       INF_DB_INT (MIN (limit, INF_HISTORY_MAX_LISTED)), INF_DB_INT (offset));
-  g_autoptr (GPtrArray) leases = g_ptr_array_new_with_free_func (past_lease_free);
-  InfPastLease row = { 0 };
-  char **texts[]
-      = { &row.id, &row.job, &row.submitter, &row.submitter_name, &row.program, &row.end_reason };
 
-  while (inf_db_next (
-      &query, INF_DB_INTO (row.id), INF_DB_INTO (row.job), INF_DB_INTO (row.submitter),
-      INF_DB_INTO (row.submitter_name), INF_DB_INTO (row.program), INF_DB_INTO (row.end_reason),
-      INF_DB_INTO (row.slots), INF_DB_INTO (row.since_unix_us), INF_DB_INTO (row.ended_unix_us),
-      INF_DB_INTO (row.price_ucredits), INF_DB_INTO (row.earned_ucredits)))
-    {
-      for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
-        if (!*texts[i] || !g_utf8_validate (*texts[i], -1, NULL))
-          inf_set_string (texts[i], g_strdup (""));
-      g_ptr_array_add (leases, g_memdup2 (&row, sizeof row));
-    }
-  return query.has_failed ? NULL : g_steal_pointer (&leases);
+  return read_leases (&query);
 }

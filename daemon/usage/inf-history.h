@@ -26,6 +26,7 @@ typedef struct _InfHistory InfHistory;
  * @ended_unix_us: when the lease's last process exited
  * @price_ucredits: the lease's rate per second, in micro-credits
  * @earned_ucredits: the total earned, in micro-credits
+ * @closed_ucredits: the part that an array's closed leases earned; the others survive a restart
  * @is_running: whether the lease is still running, so that the record is only kept in case of a
  *   crash; see inf_history_put_lease()
  */
@@ -42,6 +43,7 @@ typedef struct
   gint64 ended_unix_us;
   guint64 price_ucredits;
   guint64 earned_ucredits;
+  guint64 closed_ucredits;
   gboolean is_running;
 } InfPastLease;
 
@@ -52,5 +54,7 @@ gboolean inf_history_add_sample (InfHistory *history, const InfSample *sample, G
 GArray *inf_history_list_samples (InfHistory *history, gint64 since_unix_us, GError **error);
 gboolean inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **error);
 GPtrArray *inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError **error);
+InfPastLease *inf_history_find_lease (InfHistory *history, const char *id);
+void inf_past_lease_free (InfPastLease *lease);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHistory, inf_history_close)

@@ -1,7 +1,6 @@
 #include "daemon/usage/inf-usage-monitor.h"
 
 #include "common/inf-thread-pool.h"
-#include "common/inf-base32.h"
 #include "common/inf-error.h"
 #include "daemon/owner/inf-sensors.h"
 #include "daemon/usage/inf-earnings.h"
@@ -36,6 +35,7 @@ typedef struct
 struct _InfUsageMonitor
 {
   InfHistory *history;
+  InfHostedJobs *jobs;
   InfHostService *host; /* the source of the leases; NULL while disconnected */
   InfLedger *ledger;    /* the credit ledger; NULL if not in a grid */
   gulong lease_handler;
@@ -281,50 +281,14 @@ take_sample (InfUsageMonitor *self, Baseline *baseline, InfSample *ret_sample)
   *ret_sample = sample;
 }
 
-/* Saves @lease in the history, unless it never received a program. A running lease is recorded
- * as if the node crashed now; that record is replaced every minute and when the lease ends. */
-static void
-record_lease (InfUsageMonitor *self, InfHostLease *lease)
-{
-  const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
-  g_autofree char *id = inf_base32_encode (terms->lease_id, sizeof terms->lease_id);
-  g_autofree char *job = inf_base32_encode (terms->job_id, sizeof terms->job_id);
-  gboolean is_running = inf_host_lease_holds_slots (lease);
-  InfPeerId submitter;
-  g_autoptr (GError) error = NULL;
-
-  inf_peer_id_of_key (&terms->submitter, &submitter);
-  g_autofree char *submitter_id = inf_peer_id_to_text (&submitter);
-  const InfPastLease past = {
-    .id = id,
-    .job = job,
-    .submitter = submitter_id,
-    .submitter_name = (char *)inf_host_lease_get_submitter_name (lease),
-    .program = (char *)inf_host_lease_get_program (lease),
-    .end_reason
-    = (char *)(is_running ? INF_HOST_LEASE_WENT_DOWN : inf_host_lease_get_end_reason (lease)),
-    .slots = terms->slots,
-    .since_unix_us = inf_host_lease_get_since_unix_us (lease),
-    .ended_unix_us = is_running ? g_get_real_time () : inf_host_lease_get_ended_unix_us (lease),
-    .price_ucredits = terms->price_ucredits,
-    .earned_ucredits = inf_host_lease_get_earned_ucredits (lease),
-    .is_running = is_running,
-  };
-  if (*past.program && !inf_history_put_lease (self->history, &past, &error))
-    g_warning ("%s", error->message);
-}
-
 static gboolean
 on_minute (gpointer user_data)
 {
   InfUsageMonitor *self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GPtrArray) leases = self->host ? inf_lease_table_list (self->host->leases) : NULL;
   InfSample sample;
 
-  for (guint i = 0; leases && i < leases->len; i++)
-    if (inf_host_lease_holds_slots (leases->pdata[i]))
-      record_lease (self, leases->pdata[i]);
+  inf_hosted_jobs_save (self->jobs);
   take_sample (self, &self->minute, &sample);
   if (!inf_history_add_sample (self->history, &sample, &error))
     g_warning ("%s", error->message);
@@ -359,6 +323,7 @@ inf_usage_monitor_new (const char *state_dir, GError **error)
     return NULL;
   InfUsageMonitor *resources = g_new0 (InfUsageMonitor, 1);
   resources->history = history;
+  resources->jobs = inf_hosted_jobs_new (history);
   resources->usages = g_hash_table_new_full (NULL, NULL, g_object_unref, g_free);
   return resources;
 }
@@ -373,6 +338,7 @@ inf_usage_monitor_free (InfUsageMonitor *resources)
   g_clear_handle_id (&resources->second_timer, g_source_remove);
   g_hash_table_unref (resources->usages);
   g_clear_pointer (&resources->reading, g_async_queue_unref);
+  g_object_unref (resources->jobs);
   inf_history_close (resources->history);
   g_free (resources);
 }
@@ -389,7 +355,6 @@ on_lease_changed (InfLeaseTable *table, InfHostLease *lease, gpointer user_data)
 {
   InfUsageMonitor *self = user_data;
 
-  record_lease (self, lease);
   /* Start the first interval now, so that the first measurement already gives the CPU use. */
   if (inf_host_lease_get_state (lease) == INF_HOST_LEASE_RUNNING)
     usage_of (self, lease);
@@ -411,6 +376,7 @@ on_lease_changed (InfLeaseTable *table, InfHostLease *lease, gpointer user_data)
 void
 inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
 {
+  inf_hosted_jobs_set_table (resources->jobs, NULL);
   if (resources->host)
     g_clear_signal_handler (&resources->lease_handler, resources->host->leases);
   g_hash_table_remove_all (resources->usages);
@@ -429,6 +395,7 @@ inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
   inf_host_service_set_usage_func (host, on_usage_requested, resources);
   resources->lease_handler
       = g_signal_connect (host->leases, "lease-changed", G_CALLBACK (on_lease_changed), resources);
+  inf_hosted_jobs_set_table (resources->jobs, host->leases);
 }
 
 /**
@@ -595,4 +562,10 @@ InfHistory *
 inf_usage_monitor_get_history (InfUsageMonitor *resources)
 {
   return resources->history;
+}
+
+InfHostedJobs *
+inf_usage_monitor_get_jobs (InfUsageMonitor *resources)
+{
+  return resources->jobs;
 }

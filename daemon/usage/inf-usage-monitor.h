@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/usage/inf-history.h"
+#include "daemon/usage/inf-hosted-jobs.h"
 #include "grid/host/inf-host-service.h"
 #include "grid/ledger/inf-ledger.h"
 
@@ -39,3 +39,4 @@ GArray *inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_day
 GArray *inf_usage_monitor_list_samples (InfUsageMonitor *resources, gint64 since_unix_us,
                                         guint step_s, GError **error);
 InfHistory *inf_usage_monitor_get_history (InfUsageMonitor *resources);
+InfHostedJobs *inf_usage_monitor_get_jobs (InfUsageMonitor *resources);

@@ -1,15 +1,6 @@
 #include "daemon/views/inf-views.h"
 
 #include "common/inf-clock.h"
-#include "common/inf-base32.h"
-
-char *
-inf_view_get_lease_id (InfHostLease *lease)
-{
-  const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
-
-  return inf_base32_encode (terms->lease_id, sizeof terms->lease_id);
-}
 
 static char **
 list_hosts (InfHostLease *lease)
@@ -31,69 +22,11 @@ is_away (InfNode *node, const InfPeerId *peer_id)
   return !info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT);
 }
 
-GVariant *
-inf_view_describe_lease (InfNode *node, InfHostLease *lease)
+/* The result borrows from its arguments. */
+static InfLeaseView
+make_past_view (const InfPastLease *lease, const char *title)
 {
-  const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
-  g_autofree char *id = inf_view_get_lease_id (lease);
-  g_autofree char *job = inf_base32_encode (terms->job_id, sizeof terms->job_id);
-  g_autofree char *title
-      = inf_task_catalog_dup_title (inf_node_get_tasks (node), inf_host_lease_get_program (lease));
-  g_auto (GStrv) hosts = list_hosts (lease);
-  gint64 cpu_milli, memory_bytes;
-  InfPeerId submitter;
-
-  inf_peer_id_of_key (&terms->submitter, &submitter);
-  g_autofree char *submitter_id = inf_peer_id_to_text (&submitter);
-  inf_usage_monitor_measure_lease (inf_node_get_resources (node), lease, &cpu_milli, &memory_bytes);
-  const InfLeaseView view = {
-    .id = id,
-    .job = job,
-    .submitter = submitter_id,
-    .submitter_name = inf_host_lease_get_submitter_name (lease),
-    .is_submitter_away = is_away (node, &submitter),
-    .program = inf_host_lease_get_program (lease),
-    .title = title,
-    .progress = inf_host_lease_get_progress (lease),
-    .progress_text = inf_host_lease_get_progress_text (lease),
-    .hosts = hosts,
-    .slots = terms->slots,
-    .state = inf_host_lease_get_state (lease),
-    .since_unix = inf_host_lease_get_since_unix_us (lease),
-    .ended_unix = inf_host_lease_get_ended_unix_us (lease),
-    .end_reason = inf_host_lease_get_end_reason (lease),
-    .price = terms->price_ucredits,
-    .earned = inf_host_lease_get_earned_ucredits (lease),
-    .cpu_milli = cpu_milli,
-    .memory_used_bytes = memory_bytes,
-    .memory_bytes = terms->memory_bytes,
-    .time_limit_us = (guint64)inf_lease_get_time_limit_us (inf_host_lease_get_lease (lease)),
-    .disk_bytes = inf_host_lease_get_disk_bytes (lease),
-    .kept_until_unix = inf_host_lease_get_kept_until_unix_us (lease),
-    .is_current = TRUE,
-  };
-  return inf_record_to_variant (&inf_lease_view_type, &view);
-}
-
-GVariant *
-inf_view_list_leases (InfNode *node)
-{
-  InfHostService *host = inf_node_get_host_service (node);
-  g_autoptr (GPtrArray) leases = host ? inf_lease_table_list (host->leases)
-                                      : g_ptr_array_new_with_free_func (g_object_unref);
-  GVariantBuilder builder;
-
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  for (guint i = 0; i < leases->len; i++)
-    g_variant_builder_add_value (&builder, inf_view_describe_lease (node, leases->pdata[i]));
-  return g_variant_builder_end (&builder);
-}
-
-static GVariant *
-describe_past_lease (InfNode *node, const InfPastLease *lease)
-{
-  g_autofree char *title = inf_task_catalog_dup_title (inf_node_get_tasks (node), lease->program);
-  const InfLeaseView view = {
+  return (InfLeaseView){
     .id = lease->id,
     .job = lease->job,
     .submitter = lease->submitter,
@@ -111,6 +44,74 @@ describe_past_lease (InfNode *node, const InfPastLease *lease)
     .cpu_milli = -1,
     .memory_used_bytes = -1,
   };
+}
+
+static void
+add_lease (InfNode *node, InfLeaseView *view, InfHostLease *lease)
+{
+  gint64 cpu_milli, memory_bytes;
+
+  inf_usage_monitor_measure_lease (inf_node_get_resources (node), lease, &cpu_milli, &memory_bytes);
+  if (cpu_milli >= 0)
+    view->cpu_milli = MAX (view->cpu_milli, 0) + cpu_milli;
+  if (memory_bytes >= 0)
+    view->memory_used_bytes = MAX (view->memory_used_bytes, 0) + memory_bytes;
+  view->memory_bytes += inf_host_lease_get_terms (lease)->memory_bytes;
+  view->disk_bytes += inf_host_lease_get_disk_bytes (lease);
+  view->kept_until_unix = view->kept_until_unix ?: inf_host_lease_get_kept_until_unix_us (lease);
+}
+
+GVariant *
+inf_view_describe_lease (InfNode *node, InfHostedJob *job)
+{
+  inf_hosted_job_refresh (job);
+  InfHostLease *first = job->leases->len > 0 ? job->leases->pdata[0] : NULL;
+  g_autofree char *title
+      = inf_task_catalog_dup_title (inf_node_get_tasks (node), job->summary->program);
+  g_auto (GStrv) hosts = first ? list_hosts (first) : NULL;
+  InfLeaseView view = make_past_view (job->summary, title);
+
+  view.is_current = TRUE;
+  view.is_array = job->is_array;
+  view.is_submitter_away = is_away (node, &job->submitter);
+  view.progress = job->progress;
+  view.progress_text = job->progress_text;
+  view.hosts = hosts;
+  view.state = job->state;
+  for (guint i = 0; i < job->leases->len; i++)
+    add_lease (node, &view, job->leases->pdata[i]);
+  if (!job->is_array)
+    view.time_limit_us = (guint64)inf_lease_get_time_limit_us (inf_host_lease_get_lease (first));
+  else if (job->size.slots > 0)
+    {
+      view.slots = job->size.slots;
+      view.memory_bytes = job->size.memory_bytes;
+      view.price = job->size.price_ucredits;
+      view.cpu_milli = MAX (view.cpu_milli, 0);
+      view.memory_used_bytes = MAX (view.memory_used_bytes, 0);
+      view.ended_unix = view.kept_until_unix = 0;
+      view.end_reason = "";
+    }
+  return inf_record_to_variant (&inf_lease_view_type, &view);
+}
+
+GVariant *
+inf_view_list_leases (InfNode *node)
+{
+  GPtrArray *jobs = inf_usage_monitor_get_jobs (inf_node_get_resources (node))->all;
+  GVariantBuilder builder;
+
+  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
+  for (guint i = 0; i < jobs->len; i++)
+    g_variant_builder_add_value (&builder, inf_view_describe_lease (node, jobs->pdata[i]));
+  return g_variant_builder_end (&builder);
+}
+
+static GVariant *
+describe_past_lease (InfNode *node, const InfPastLease *lease)
+{
+  g_autofree char *title = inf_task_catalog_dup_title (inf_node_get_tasks (node), lease->program);
+  const InfLeaseView view = make_past_view (lease, title);
 
   return inf_record_to_variant (&inf_lease_view_type, &view);
 }
@@ -147,6 +148,7 @@ inf_view_describe_request (InfNode *node, const InfRequest *request)
     .memory_bytes = request->memory_bytes,
     .duration_s = MIN (seconds, G_MAXUINT32),
     .is_extension = request->is_extension,
+    .is_array = request->array_id != NULL,
     .price_ucredits = request->price_ucredits,
     .max_earnings_ucredits = request->price_ucredits * seconds,
     .requested_unix_us = boot_unix_us + request->requested_us,

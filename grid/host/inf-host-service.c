@@ -309,7 +309,7 @@ void
 inf_host_service_end_all_async (InfHostService *service, const char *reason,
                                 GAsyncReadyCallback callback, gpointer user_data)
 {
-  inf_lease_table_withdraw_async (service->leases, reason,
+  inf_lease_table_withdraw_async (service->leases, service->leases->all, reason,
                                   inf_host_admission_get_policy (service->admission)->notice_s,
                                   callback, user_data);
 }
@@ -396,6 +396,7 @@ inf_host_service_shutdown_async (InfHostService *service, const char *reason, gu
 
   /* Give programs the shortest grace period, because a system shutdown or suspend will not wait
    * longer. */
-  inf_lease_table_withdraw_async (service->leases, reason, INF_HOST_POLICY_MIN_NOTICE_S,
-                                  on_all_ended, g_memdup2 (&shutdown, sizeof shutdown));
+  inf_lease_table_withdraw_async (service->leases, service->leases->all, reason,
+                                  INF_HOST_POLICY_MIN_NOTICE_S, on_all_ended,
+                                  g_memdup2 (&shutdown, sizeof shutdown));
 }

@@ -404,15 +404,17 @@ on_one_ended (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_boolean (task, TRUE);
 }
 
-/* Calls inf_host_lease_withdraw_async() on all leases. */
+/* Calls inf_host_lease_withdraw_async() on each of @chosen, which may change meanwhile. */
 void
-inf_lease_table_withdraw_async (InfLeaseTable *self, const char *reason, guint notice_s,
-                                GAsyncReadyCallback callback, gpointer user_data)
+inf_lease_table_withdraw_async (InfLeaseTable *self, GPtrArray *chosen, const char *reason,
+                                guint notice_s, GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
-  g_autoptr (GPtrArray) leases = inf_lease_table_list (self);
+  g_autoptr (GPtrArray) leases = g_ptr_array_new_with_free_func (g_object_unref);
   guint *pending = g_new0 (guint, 1);
 
+  for (guint i = 0; i < chosen->len; i++)
+    g_ptr_array_add (leases, g_object_ref (chosen->pdata[i]));
   g_task_set_task_data (task, pending, g_free);
   *pending = leases->len;
   for (guint i = 0; i < leases->len; i++)

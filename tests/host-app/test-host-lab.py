@@ -39,6 +39,45 @@ def kill_service(lab):
     lab.on("oak", "kill", "-9", lab.on("oak", "pgrep", "-x", "infinityd").strip())
 
 
+def list_rows(lab, host, *command):
+    return json.loads(lab.infinity_on(host, *command, "--json"))
+
+
+def stop_array(app, lab, notices):
+    lab.infinity_on("oak", "host", "set", "--slots", "2")
+    lab.infinity_on("elm", "submit", "--name", "endless", "--array", "1000-1009", "sleep", "{}")
+    app.wait_shows("until all of its tasks are done")
+    notices.press(app.wait("a notification", lambda: notices.find("elm wants to run")), "Accept")
+    app.wait("one row", lambda: [(row["slots"], row["state"]) for row
+                                 in list_rows(lab, "oak", "host", "leases")] == [(2, "running")])
+    app.wait_shows("Running 1 Job")
+    app.press("Stop")
+    app.wait_shows("left to other nodes")
+    app.press("Stop Job")
+    app.wait_shows("No jobs are running")
+    lab.infinity_on("elm", "job", "cancel", "endless")
+
+
+def host_array_twice(app, lab):
+    def get_amounts(key, *listing):
+        return [row[key] for row in list_rows(lab, *listing) if row["job"] == job]
+
+    def has_failed():
+        return list_rows(lab, "elm", "jobs", "--all")[0]["state"] == "failed"
+
+    lab.infinity_on("oak", "host", "set", "--submitters", "all")
+    lab.infinity_on("elm", "submit", "--name", "twice", "--array", "1-4", "false")
+    job = list_rows(lab, "elm", "jobs", "--all")[0]["id"]
+    app.wait("the failure", has_failed)
+    first, = app.wait("the history", lambda: get_amounts("earned", "oak", "host", "history"))
+    lab.infinity_on("elm", "job", "retry", "twice")
+    app.wait("the second failure", has_failed)
+    total, = app.wait("the history", lambda: get_amounts("earned", "oak", "host", "history"))
+    assert total > first > 0
+    assert get_amounts("amount", "oak", "credits", "history") == [total]
+    assert get_amounts("amount", "elm", "credits", "history") == [-total]
+
+
 def drive(infinity_host, infinity, payload):
     """Runs the test on oak."""
     steps = Steps()
@@ -106,6 +145,8 @@ def drive(infinity_host, infinity, payload):
             app.press("Stop Job")
             app.wait_shows("No jobs are running")
             app.wait_shows("Ready for Jobs")
+        with steps.step("accepts, shows and stops an array as one job"):
+            stop_array(app, lab, notices)
         with steps.step("declines a request, and withdraws its notification"):
             lab.infinity_on("elm", "submit", "--name", "unwanted", "--nodes", "1", "taskping")
             await_request(app, notices)
@@ -114,6 +155,8 @@ def drive(infinity_host, infinity, payload):
             app.press("Decline")
             app.wait("no notification", lambda: not notices.find("elm wants to run"))
             lab.infinity_on("elm", "job", "cancel", "unwanted")
+        with steps.step("has one row in each history for an array that returns"):
+            host_array_twice(app, lab)
         with steps.step("disconnects and connects"):
             app.press("Disconnect")
             app.wait_shows("not visible to the grid")

@@ -65,6 +65,8 @@ static const InfField request_fields[] = {
     .help = "the maximum duration" },
   { "extension", INF_BOOLEAN (InfRequestView, is_extension),
     .help = "whether a job on this host asks to raise its time limit to 'seconds'" },
+  { "array", INF_BOOLEAN (InfRequestView, is_array),
+    .help = "whether it is for an array, which renews its leases until its tasks are done" },
   { "price", INF_UINT64 (InfRequestView, price_ucredits), .unit = INF_UNIT_MICROCREDITS,
     .help = "the price per second" },
   { "max-earnings", INF_UINT64 (InfRequestView, max_earnings_ucredits),

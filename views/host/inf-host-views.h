@@ -45,6 +45,7 @@ typedef struct
   guint64 memory_bytes;
   guint duration_s;
   gboolean is_extension;
+  gboolean is_array;
   guint64 price_ucredits;
   guint64 max_earnings_ucredits;
   gint64 requested_unix_us;

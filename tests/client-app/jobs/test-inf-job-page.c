@@ -522,7 +522,7 @@ test_array (InfClientFixture *fixture, gconstpointer data)
   gtk_test_accessible_assert_property (map, GTK_ACCESSIBLE_PROPERTY_LABEL, "Task 5 · Failed · elm");
   for (guint i = 0; i < G_N_ELEMENTS (failures); i++)
     {
-      inf_gui_test_click (fixture->root, "Next Failed Task");
+      inf_gui_test_click (fixture->root, "Next Failed");
       INF_GUI_WAIT (prints (fixture, failures[i]));
     }
   inf_client_fixture_shoot (fixture, "job-array");
