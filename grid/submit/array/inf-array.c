@@ -649,6 +649,23 @@ must_await_delivery (InfArray *self)
          || n_finished > (self->job->is_parallel ? MAX_UNDELIVERED : 0);
 }
 
+/* Counts the batches that have returned tasks, but not yet their slots. Their share is kept. */
+static guint
+count_returning (InfArray *self)
+{
+  guint n = 0;
+
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      n += batch->report.is_done && batch->report.next_place < batch->job->batch.n_allowed
+           && batch->is_current && !inf_batch_is_over (batch)
+           && inf_job_hosts_holds_slots (batch->runner->hosts, batch->job->hosts->pdata[0]);
+    }
+  return n;
+}
+
 /* An array that has results waits for hosts, like a job that is being retried. */
 static void
 explain_wait (InfArray *self, InfPlan *refusal)
@@ -706,8 +723,9 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   for (guint i = 0; i < plans->len && !error && load_inputs (self, &error); i++)
     {
       InfPlan *plan = plans->pdata[i];
-      g_autoptr (GArray) positions = inf_task_pool_take (
-          &pool, self->inputs, &((InfPlanHost *)plan->hosts->pdata[0])->id, plans->len - i);
+      g_autoptr (GArray) positions
+          = inf_task_pool_take (&pool, self->inputs, &((InfPlanHost *)plan->hosts->pdata[0])->id,
+                                plans->len - i + count_returning (self));
 
       if (positions->len > 0)
         start_batch (
