@@ -23,7 +23,7 @@
 /* An export rewrites a file that has grown, and the list of all such files. To keep the total work
  * linear, a large file must grow by a fraction of its size, and only so many are kept up to date.
  */
-#define LARGE_FILE_BYTES (1024 * 1024)
+#define LARGE_FILE_BYTES (256 * 1024)
 #define GROWTH_DIVISOR 16
 #define MAX_GROWING_FILES 1000
 
