@@ -306,6 +306,23 @@ def host_loses_power(grid):
     check_outputs(grid, "lost-1", numbers(1, 12))
 
 
+def host_returns_with_duplicates(grid):
+    """Both hosts finish elm's tasks. One of ash's keeps the array running until elm is back."""
+    write_task(grid, "twice", HOLD)
+    grid.type("infinity submit --array 1-4 ./twice {}")
+    grid.await_held(4)
+    await_value(lambda: grid.count("twice-1", "running"), 4)
+    last = grid.held("ash")[0]
+    grid.lab("cut", "elm")
+    await_value(lambda: grid.release(task for task in grid.held() if task.index != last.index)
+                or len(grid.read_all("*.out")), 3)
+    grid.lab("heal", "elm")
+    await_value(lambda: {peer["state"] for peer in grid.query("peers")}, {"self", "alive"})
+    grid.finish("twice-1")
+    grid.await_settled()
+    check_outputs(grid, "twice-1", numbers(1, 4))
+
+
 def start_endless_array(grid, name):
     """Returns once all slots work on lists that would take hours. The first task of each turn finds
     no outputs, and prints the time into its own."""
@@ -387,7 +404,8 @@ GROUPS = {
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
-    "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, host_loses_power, hosts_join],
+    "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, host_loses_power,
+              host_returns_with_duplicates, hosts_join],
 }
 
 if __name__ == "__main__":
