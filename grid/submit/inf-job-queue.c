@@ -22,6 +22,9 @@
 /* How long a shutdown waits for programs to stop and outputs to download. Unfinished work
  * resumes after the restart. */
 #define STOP_TIMEOUT_S 20
+/* Before that, arrays get some time to start their next batches. */
+#define ABSENCE_POLL_MS 250
+#define MAX_ABSENCE_POLLS 40
 
 struct _InfJobQueue
 {
@@ -899,24 +902,13 @@ can_be_left (InfJobQueue *self, const InfJob *job)
          && !inf_job_get_host (job, inf_keypair_get_peer_id (self->context->keypair));
 }
 
-/**
- * inf_job_queue_stop_async:
- * @reason: why the node is stopping; interrupted jobs include this text in their failure message
- *
- * Stops the programs that need this node, and refuses new jobs. Completes when all jobs are
- * finished or suspended, after at most STOP_TIMEOUT_S.
- *
- * Jobs are not cancelled. Waiting jobs resume when the node restarts, and so do jobs that are still
- * downloading outputs, paying or saving their result.
- */
-void
-inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,
-                          gpointer user_data)
+static void
+stop_jobs (InfJobQueue *jobs, const char *reason, GTask *task)
 {
   g_autoptr (GPtrArray) runners = list_runners (jobs);
 
   jobs->is_closing = TRUE;
-  g_ptr_array_add (jobs->waiters, g_task_new (jobs, NULL, callback, user_data));
+  g_ptr_array_add (jobs->waiters, task);
   for (guint i = 0; i < runners->len; i++)
     {
       InfJobRunner *runner = runners->pdata[i];
@@ -930,6 +922,58 @@ inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCall
   if (g_hash_table_size (jobs->runners) > 0 && jobs->stop_timer == 0)
     jobs->stop_timer = g_timeout_add_seconds (STOP_TIMEOUT_S, on_stop_timeout, jobs);
   complete_waiters (jobs);
+}
+
+typedef struct
+{
+  GTask *task;
+  char *reason;
+  guint n_polls;
+  gboolean was_ready;
+} Stop;
+
+/* Arrays must be ready twice in a row, because a host may just be ending a turn. */
+static gboolean
+try_to_stop (gpointer user_data)
+{
+  Stop *stop = user_data;
+  InfJobQueue *self = g_task_get_source_object (stop->task);
+  g_autoptr (GList) arrays = g_hash_table_get_values (self->arrays);
+  gboolean is_ready = TRUE;
+
+  for (GList *array = arrays; array; array = array->next)
+    is_ready &= inf_array_prepare_absence (array->data);
+  if (arrays && !(is_ready && stop->was_ready) && stop->n_polls++ < MAX_ABSENCE_POLLS)
+    {
+      stop->was_ready = is_ready;
+      return G_SOURCE_CONTINUE;
+    }
+  stop_jobs (self, stop->reason, stop->task);
+  g_free (stop->reason);
+  g_free (stop);
+  return G_SOURCE_REMOVE;
+}
+
+/**
+ * inf_job_queue_stop_async:
+ * @reason: why the node is stopping; interrupted jobs include this text in their failure message
+ *
+ * Stops the programs that need this node, and refuses new jobs. Completes when all jobs are
+ * finished or suspended, after at most half a minute.
+ *
+ * Jobs are not cancelled. Waiting jobs resume when the node restarts, and so do jobs that are still
+ * downloading outputs, paying or saving their result.
+ */
+void
+inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,
+                          gpointer user_data)
+{
+  Stop *stop = g_new0 (Stop, 1);
+
+  stop->task = g_task_new (jobs, NULL, callback, user_data);
+  stop->reason = g_strdup (reason);
+  if (try_to_stop (stop) == G_SOURCE_CONTINUE)
+    g_timeout_add (ABSENCE_POLL_MS, try_to_stop, stop);
 }
 
 /* The tasks of an array as the user sees them. */

@@ -294,6 +294,15 @@ def submitter_is_off(grid):
     check_outputs(grid, "night-1", numbers(1, 40))
 
 
+def submitter_stops_before_a_turn(grid):
+    write_task(grid, "evening", HOLD)
+    printed = grid.type("infinity submit --array 1-4 ./evening {}; infinity daemon stop 2>&1")
+    assert "Stopping running jobs" not in printed, printed
+    grid.release(grid.await_held(4))
+    grid.type("infinity job wait evening-1")
+    check_outputs(grid, "evening-1", numbers(1, 4))
+
+
 def host_loses_power(grid):
     write_task(grid, "lost", f"[ $1 -le 4 ] || [ $INFINITY_HOST = ash ] || {HOLD}")
     grid.type("infinity submit --array 1-12 ./lost {}")
@@ -404,7 +413,8 @@ GROUPS = {
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
-    "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, host_loses_power,
+    "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, submitter_stops_before_a_turn,
+              host_loses_power,
               host_returns_with_duplicates, hosts_join],
 }
 

@@ -192,7 +192,7 @@ refresh (InfArray *self)
 
       inf_batch_update (batch, self->table);
       n_working += inf_batch_is_working (batch) && batch->silent_us == 0;
-      if (inf_job_uses_leases (batch->job)
+      if (inf_batch_is_working (batch)
           && !inf_job_get_host (batch->job,
                                 inf_keypair_get_peer_id (self->driver->context->keypair)))
         self->job->funded_us = MAX (self->job->funded_us, batch->job->funded_us);
@@ -624,6 +624,29 @@ inf_array_is_working (InfArray *self)
   return FALSE;
 }
 
+/**
+ * inf_array_prepare_absence:
+ *
+ * Lets the batches keep their slots while this node is off. Call this repeatedly.
+ *
+ * Returns: %FALSE while a slot is between two turns, and would be idle until this node returns
+ */
+gboolean
+inf_array_prepare_absence (InfArray *self)
+{
+  gboolean is_ready = self->job->state != INF_JOB_PLANNING;
+
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      InfBatch *batch = self->batches->pdata[i];
+
+      batch->keeps_slot = TRUE;
+      inf_batch_control (batch, self->table, G_MAXUINT);
+      is_ready &= batch->job->state == INF_JOB_RUNNING || inf_job_is_blocked (batch->job);
+    }
+  return is_ready || !inf_job_is_prepaid (self->job);
+}
+
 /* Returns whether inf_array_place() should be called. */
 gboolean
 inf_array_wants_hosts (InfArray *self)
@@ -735,7 +758,10 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
     }
   if (error && !inf_db_is_disk_full ())
     fail (self, error->message);
-  return self->batches->len > n_before;
+  if (self->batches->len == n_before)
+    return FALSE;
+  refresh (self);
+  return TRUE;
 }
 
 /**

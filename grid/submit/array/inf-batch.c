@@ -8,6 +8,7 @@
 #define TURN_PER_SETUP_TIME 20
 #define MIN_TURN_US (30 * G_TIME_SPAN_SECOND)
 #define MAX_TURN_US (45 * G_TIME_SPAN_SECOND)
+#define TURN_SPREAD_S 4
 /* The first results, and the first failure, should arrive early. */
 #define FIRST_TURN_US (5 * G_TIME_SPAN_SECOND)
 
@@ -187,6 +188,8 @@ is_turn_over (const InfBatch *self)
   gint64 setup_us = job->steps[INF_JOB_RUNNING].began_unix_us - job->submitted_unix_us;
   gint64 turn_us = CLAMP (TURN_PER_SETUP_TIME * setup_us, MIN_TURN_US, MAX_TURN_US);
 
+  /* Slots take their turns at different times, so that a sudden outage finds few between two. */
+  turn_us -= job->batch.number % TURN_SPREAD_S * G_TIME_SPAN_SECOND;
   if (self->is_first_turn)
     turn_us = FIRST_TURN_US;
   return job->state == INF_JOB_RUNNING
@@ -221,11 +224,13 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
   gboolean is_shorter = n_allowed < controls->n_allowed;
   controls->skipped = g_bytes_new (skipped->data, skipped->len * sizeof place);
   controls->n_allowed = n_allowed;
-  controls->ends_turn |= is_turn_over (self);
+  gboolean is_revoked = controls->ends_turn && self->keeps_slot;
+  controls->ends_turn = !self->keeps_slot && is_turn_over (self);
   if (is_shorter)
     inf_job_store_put (self->runner->driver->context->job_store, self->job, NULL);
   if (self->job->state == INF_JOB_RUNNING
-      && (is_shorter || (skipped->len > 0 && !(old && g_bytes_equal (old, controls->skipped)))))
+      && (is_shorter || is_revoked
+          || (skipped->len > 0 && !(old && g_bytes_equal (old, controls->skipped)))))
     inf_job_hosts_send_status (self->runner->hosts);
 }
 

@@ -19,6 +19,7 @@ typedef enum
  * @age_us: the most running time that would be lost with it
  * @is_current: whether @report can be trusted to be only moments old
  * @is_over_limit: see #InfJobLoss
+ * @keeps_slot: whether its turn must not end, because this node could not start the next one
  *
  * What an array knows about one of its batches.
  */
@@ -35,6 +36,7 @@ typedef struct
   gint64 age_us;
   gboolean is_current;
   gboolean is_over_limit;
+  gboolean keeps_slot;
 
   /*< private >*/
   InfJobState state;
