@@ -9,6 +9,7 @@
 #include "results/inf-result-path.h"
 #include "results/inf-results-private.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 /* A merge writes a batch's files into the result, syncs them, and commits them with a record in the
@@ -39,6 +40,7 @@ struct _InfArrayResult
   guint64 journal_bytes;
   GHashTable *batches; /* the set of merged numbers */
   GHashTable *removed; /* the set of inputs that batches have removed */
+  GHashTable *dropped; /* path → the exported #InfObject of an output that a batch removed */
   GHashTable *changed; /* the set of the paths of outputs that are uncommitted or due */
   guint n_recorded_missing;
   guint n_growing;
@@ -54,6 +56,7 @@ inf_array_result_new (InfResults *results)
   self->dir_fd = self->journal_fd = -1;
   self->batches = g_hash_table_new (NULL, NULL);
   self->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->dropped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->changed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   return self;
 }
@@ -66,6 +69,7 @@ inf_array_result_free (InfArrayResult *self)
   inf_record_unref (self->manifest);
   g_hash_table_unref (self->batches);
   g_hash_table_unref (self->removed);
+  g_hash_table_unref (self->dropped);
   g_hash_table_unref (self->changed);
   g_free (self);
 }
@@ -94,6 +98,27 @@ note_batch (InfArrayResult *self, const InfMergeRecord *record)
   self->n_recorded_missing = self->manifest->missing->len;
 }
 
+static Output *
+find (InfArrayResult *self, const char *path)
+{
+  return (Output *)inf_tree_lookup (self->manifest->outputs, path);
+}
+
+static void
+drop_output (InfArrayResult *self, const char *job_path)
+{
+  g_autofree char *path = inf_result_path_for_array (job_path);
+  const Output *output = find (self, path);
+
+  if (!output)
+    return;
+  g_hash_table_insert (self->dropped, g_strdup (path),
+                       g_memdup2 (&output->merge.exported, sizeof (InfObject)));
+  g_hash_table_remove (self->changed, path);
+  g_ptr_array_remove_index (self->manifest->outputs,
+                            inf_tree_search (self->manifest->outputs, path));
+}
+
 static gboolean
 replay (InfArrayResult *self, GError **error)
 {
@@ -114,6 +139,8 @@ replay (InfArrayResult *self, GError **error)
         }
       if (!record)
         break;
+      for (char **path = record->removed; *path; path++)
+        drop_output (self, *path);
       for (guint i = 0; i < record->outputs->len; i++)
         {
           const Output *output = record->outputs->pdata[i];
@@ -128,6 +155,9 @@ replay (InfArrayResult *self, GError **error)
       note_batch (self, record);
     }
   manifest->n_missing += n_damaged;
+  /* Without a journal, any outputs that were merged before are lost. */
+  if (self->journal_bytes == 0)
+    manifest->n_missing = manifest->n_harmless + manifest->n_merged_outputs;
   return TRUE;
 }
 
@@ -164,7 +194,6 @@ inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJob
   if ((guint64)lseek (self->journal_fd, 0, SEEK_END) < self->journal_bytes)
     {
       /* The user has deleted the folder. */
-      manifest->n_missing += before->outputs->len;
       self->journal_bytes = self->n_recorded_missing = 0;
       g_hash_table_remove_all (self->changed);
     }
@@ -189,12 +218,6 @@ gboolean
 inf_array_result_has_batch (InfArrayResult *self, guint number)
 {
   return g_hash_table_contains (self->batches, GUINT_TO_POINTER (number));
-}
-
-static Output *
-find (InfArrayResult *self, const char *path)
-{
-  return (Output *)inf_tree_lookup (self->manifest->outputs, path);
 }
 
 static gboolean
@@ -223,6 +246,18 @@ mark_changed (InfArrayResult *self, Output *output, gboolean can_wait)
   g_hash_table_add (self->changed, g_strdup (output->entry.path));
 }
 
+/* Returns: whether @fd has @content, and that continues @input. Every file starts with an empty
+ * input, so only lines of text count then. */
+static gboolean
+continues (int fd, const InfObject *content, const InfObject *input)
+{
+  /* A file without a hash has passed the full check before. */
+  return inf_result_file_starts_with (fd, input)
+         && (!inf_object_is_known (content)
+             || (input->size_bytes > 0 ? inf_result_file_starts_with (fd, content)
+                                       : inf_result_file_extends (fd, content)));
+}
+
 /* Returns: the file of @output, without any uncommitted rows, if it extends @input; otherwise -1 */
 static int
 open_table (InfArrayResult *self, const Output *output, const InfTreeEntry *input, GError **error)
@@ -230,12 +265,7 @@ open_table (InfArrayResult *self, const Output *output, const InfTreeEntry *inpu
   const InfTreeEntry *entry = &output->entry;
   inf_autofd int fd = inf_result_file_truncate (self->dir_fd, entry, error);
 
-  /* A file without a hash has passed the full check before. */
-  if (fd < 0
-      || (inf_object_is_known (&entry->object) && !inf_result_file_extends (fd, &entry->object))
-      || !inf_result_file_starts_with (fd, &input->object))
-    return -1;
-  return g_steal_fd (&fd);
+  return fd >= 0 && continues (fd, &entry->object, &input->object) ? g_steal_fd (&fd) : -1;
 }
 
 static gboolean
@@ -249,6 +279,8 @@ append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEn
 
   if (!inf_result_file_append (table_fd, fd, input->object.size_bytes, entry->path, error))
     return FALSE;
+  output->merge.is_combined |= !is_same (entry, input);
+  output->merge.is_replaceable &= self->manifest->has_failed_task;
   entry->object = is_same (entry, input) ? file->object : (InfObject){ .size_bytes = size_bytes };
   entry->mtime_unix_ns = MAX (entry->mtime_unix_ns, file->mtime_unix_ns);
   output->verified_ctime_ns = 0;
@@ -274,13 +306,44 @@ back_up (InfArrayResult *self, const Output *output, GError **error)
          || inf_result_file_move (self->dir_fd, output->entry.path, self->dir_fd, path, error);
 }
 
+static void
+unlink_output (InfArrayResult *self, const Output *output)
+{
+  const char *name;
+  inf_autofd int parent = inf_tree_open_parent (self->dir_fd, output->entry.path, 0, &name);
+
+  if (parent >= 0)
+    unlinkat (parent, name, output->entry.kind == INF_ENTRY_DIRECTORY ? AT_REMOVEDIR : 0);
+}
+
+/**
+ * inf_array_result_remove:
+ * @input: a file that the batch started with and removed
+ *
+ * Deletes any earlier output that @input came from. Call it before adding the batch's files.
+ *
+ * Returns: %FALSE if another batch has changed the file. The removal must not be committed then
+ */
+gboolean
+inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
+{
+  g_autofree char *path = inf_result_path_for_array (input->path);
+  const Output *output = find (self, path);
+
+  if (!output || !is_same (&output->entry, input))
+    return !output;
+  unlink_output (self, output);
+  drop_output (self, input->path);
+  return TRUE;
+}
+
 /**
  * inf_array_result_add:
  * @host: its name must be unique to the batch
  * @input: (nullable): the version of @file that the batch started with
  *
  * Like inf_results_add(), but appends the rows that the batch added to @input. It replaces an
- * output that the batch started with, or that is from an earlier attempt.
+ * output that the batch started with, or that a failed task of an earlier attempt may have written.
  */
 gboolean
 inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
@@ -291,12 +354,14 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   g_autofree char *path = inf_result_path_for_array (file->path);
   Output *old = find (self, path), *added = NULL;
   gboolean is_alike = old && old->entry.kind == file->kind;
-  gboolean is_earlier = is_alike && old->merge.attempt < manifest->attempt;
+  gboolean is_earlier
+      = is_alike && old->merge.is_replaceable && old->merge.attempt < manifest->attempt;
   gboolean has_rows = input && input->kind == INF_ENTRY_FILE && fd >= 0
                       && file->object.size_bytes > input->object.size_bytes
-                      && inf_result_file_extends (fd, &input->object)
-                      && inf_result_file_extends (fd, &file->object)
+                      && inf_object_is_known (&file->object)
+                      && continues (fd, &file->object, &input->object)
                       && (guint64)lseek (fd, 0, SEEK_END) == file->object.size_bytes;
+  const InfObject *exported = g_hash_table_lookup (self->dropped, path);
   InfResultMergeState merge = old ? old->merge : (InfResultMergeState){ 0 };
   g_autoptr (GError) local = NULL;
 
@@ -314,9 +379,18 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
       if (table_fd >= 0)
         return append_rows (self, old, table_fd, file, input, fd, error);
     }
-  if (is_alike && !is_earlier && is_same (&old->entry, file))
-    return TRUE;
-  if (is_earlier && !is_same (&old->entry, file))
+  if (!old && exported)
+    merge.exported = *exported;
+  merge.is_repeated = is_alike && is_same (&old->entry, file);
+  merge.is_replaceable = manifest->has_failed_task;
+  if (merge.is_repeated && !is_earlier)
+    {
+      old->merge.is_repeated = TRUE;
+      old->merge.is_replaceable &= manifest->has_failed_task;
+      g_hash_table_add (self->changed, g_strdup (path));
+      return TRUE;
+    }
+  if (is_earlier && !merge.is_repeated)
     {
       if (!back_up (self, old, error))
         return FALSE;
@@ -445,15 +519,11 @@ drop_unwanted (InfArrayResult *self)
   for (guint i = 0; i < self->manifest->outputs->len; i++)
     {
       Output *output = self->manifest->outputs->pdata[i];
-      const char *name;
 
       if (is_wanted (self, output) || output->merge.state == INF_OUTPUT_EXPORTED)
-        {
-          g_ptr_array_add (wanted, inf_record_ref (output));
-          continue;
-        }
-      inf_autofd int parent = inf_tree_open_parent (self->dir_fd, output->entry.path, 0, &name);
-      unlinkat (parent, name, 0);
+        g_ptr_array_add (wanted, inf_record_ref (output));
+      else
+        unlink_output (self, output);
     }
   share_list (&self->manifest->outputs, wanted);
 }

@@ -14,6 +14,7 @@ gboolean inf_array_result_open (InfArrayResult *self, InfResultManifest *manifes
 void inf_array_result_close (InfArrayResult *self);
 
 gboolean inf_array_result_has_batch (InfArrayResult *self, guint number);
+gboolean inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input);
 gboolean inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
                                const InfTreeEntry *file, const InfTreeEntry *input, int fd,
                                gboolean is_verified, GError **error);

@@ -8,7 +8,7 @@
  * @outputs: (element-type InfResultManifestOutput): the new state of those that have changed
  * @inputs: (element-type InfTreeEntry): the submitted versions of new outputs
  * @missing: (element-type InfResultManifestMissing): the new entries
- * @removed: the inputs that the batch removed
+ * @removed: the inputs that the batch removed. Earlier outputs at these paths are gone
  *
  * An atomic change to the unfinished result of an array. The other fields are the manifest's.
  */

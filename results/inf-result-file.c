@@ -62,6 +62,15 @@ inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int di
          && inf_result_file_append (fd, second_fd, offset, path, error);
 }
 
+/* Zeros become a hole, so that a sparse output cannot fill the disk. */
+static gboolean
+write_at_end (int fd, const char *data, gsize size_bytes, guint64 end)
+{
+  if (data[0] == 0 && memcmp (data, data + 1, size_bytes - 1) == 0)
+    return ftruncate (fd, (off_t)(end + size_bytes)) == 0;
+  return inf_fd_pwrite_all (fd, data, size_bytes, end);
+}
+
 /* Appends the content of @from_fd, from @offset on, to @fd. @path is for the error message. */
 gboolean
 inf_result_file_append (int fd, int from_fd, guint64 offset, const char *path, GError **error)
@@ -71,7 +80,7 @@ inf_result_file_append (int fd, int from_fd, guint64 offset, const char *path, G
   gssize n;
 
   while ((n = pread (from_fd, buffer, sizeof buffer, (off_t)offset)) > 0
-         && inf_fd_pwrite_all (fd, buffer, (gsize)n, end))
+         && write_at_end (fd, buffer, (gsize)n, end))
     offset += (guint64)n, end += (guint64)n;
   return n == 0 || fail_to_write (path, error);
 }
@@ -112,7 +121,7 @@ inf_result_file_rehash (int dir_fd, InfTreeEntry *entry, GError **error)
 }
 
 static gboolean
-check_lines (int fd, const InfObject *start, gboolean checks_rest)
+check_start (int fd, const InfObject *start, gboolean needs_lines)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   guint8 buffer[BUFFER_BYTES], found[INF_SHA256_SIZE_BYTES], last = '\n';
@@ -123,11 +132,11 @@ check_lines (int fd, const InfObject *start, gboolean checks_rest)
     {
       gboolean is_start = offset < size_bytes;
 
-      if (!is_start && !checks_rest)
+      if (!is_start && !needs_lines)
         return TRUE;
       n = pread (fd, buffer, is_start ? MIN (size_bytes - offset, sizeof buffer) : sizeof buffer,
                  (off_t)offset);
-      if (n <= 0 || memchr (buffer, '\0', (gsize)n))
+      if (n <= 0 || (needs_lines && memchr (buffer, '\0', (gsize)n)))
         break;
       offset += (guint64)n;
       last = buffer[n - 1];
@@ -136,25 +145,24 @@ check_lines (int fd, const InfObject *start, gboolean checks_rest)
       if (offset != size_bytes)
         continue;
       inf_sha256_finish (hash, found);
-      if (last != '\n' || memcmp (found, start->id.bytes, sizeof found) != 0)
+      if ((needs_lines && last != '\n') || memcmp (found, start->id.bytes, sizeof found) != 0)
         break;
     }
   return n == 0 && offset >= size_bytes && last == '\n';
 }
 
-/* Returns: whether @fd starts with the content @start, and that consists of complete lines of text
- */
+/* Returns: whether @fd starts with the content @start */
 gboolean
 inf_result_file_starts_with (int fd, const InfObject *start)
 {
-  return check_lines (fd, start, FALSE);
+  return check_start (fd, start, FALSE);
 }
 
-/* Like inf_result_file_starts_with(), but the rest of the file must be such lines too. */
+/* Like inf_result_file_starts_with(), but both parts must be complete lines of text. */
 gboolean
 inf_result_file_extends (int fd, const InfObject *start)
 {
-  return check_lines (fd, start, TRUE);
+  return check_start (fd, start, TRUE);
 }
 
 /* Returns: the disk space for a copy of the file @fd; 0 if @fd is -1 */

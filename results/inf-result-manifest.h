@@ -37,6 +37,9 @@ typedef struct
 {
   guint attempt;             /* the last one that wrote it */
   gboolean replaces_attempt; /* an earlier one had written a different file */
+  gboolean is_replaceable;   /* every batch that wrote it had a failed task */
+  gboolean is_combined;      /* batches that ran side by side appended to it */
+  gboolean is_repeated;      /* several batches wrote the same content */
   InfOutputState state;
   guint note;         /* an #InfExportNote */
   InfObject exported; /* the version in the destination; for a link, the hash of its target */
@@ -147,8 +150,10 @@ typedef struct
   gboolean is_array;
 
   /* These are not in manifest.json. */
-  gboolean has_match;     /* an output pattern matches a file */
-  guint creating_attempt; /* the attempt of an array that created the destination, or 0 */
+  gboolean has_match;       /* an output pattern matches a file */
+  guint creating_attempt;   /* the attempt of an array that created the destination, or 0 */
+  guint n_merged_outputs;   /* as in #InfJob */
+  gboolean has_failed_task; /* in the batch that is being merged */
 } InfResultManifest;
 
 /* The fields of manifest.json. Those of an output depend on its #InfEntryKind. */

@@ -110,38 +110,60 @@ inf_result_notice_add_removed (GString *notice, const char *directory, const GPt
   g_string_append_c (notice, '.');
 }
 
-/* Reports the outputs of an array that conflict, or that a retry replaced. @folder is the result.
- */
+static void
+add_list (GString *notice, const char *heading, const GPtrArray *paths, const char *advice)
+{
+  if (paths->len == 0)
+    return;
+  inf_result_notice_add (notice, "%s: ", heading);
+  append_names (notice, paths);
+  if (paths->len > MAX_LISTED)
+    g_string_append_printf (notice, " and %u more", paths->len - MAX_LISTED);
+  g_string_append_printf (notice, ". %s", advice);
+}
+
+/* Reports the outputs that several batches of an array wrote. @folder is the result. */
 void
 inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
                               const char *folder)
 {
-  const char *conflict = NULL, *replaced = NULL;
+  const char *conflict = NULL;
+  g_autoptr (GPtrArray) replaced = g_ptr_array_new ();
+  g_autoptr (GPtrArray) combined = g_ptr_array_new ();
+  g_autoptr (GPtrArray) repeated = g_ptr_array_new ();
+  g_autofree char *backups
+      = g_strdup_printf ("The old versions are in %s/" INF_RESULT_PATH_ATTEMPT "*", folder);
 
-  for (guint i = manifest->outputs->len; i-- > 0;)
+  for (guint i = 0; i < manifest->outputs->len; i++)
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
       const char *path = output->entry.path, *job_path = inf_result_path_get_job_path (path);
 
       if (inf_job_path_is_outside (job_path))
         continue;
-      if (job_path != path && !g_str_has_prefix (path, INF_RESULT_PATH_TASKS))
+      if (!conflict && job_path != path && !g_str_has_prefix (path, INF_RESULT_PATH_TASKS))
         conflict = path;
+      if (inf_job_patterns_match (manifest->log_patterns, job_path))
+        continue;
       if (output->merge.replaces_attempt)
-        replaced = job_path;
+        g_ptr_array_add (replaced, (char *)job_path);
+      if (output->merge.is_combined)
+        g_ptr_array_add (combined, (char *)job_path);
+      if (output->merge.is_repeated && output->entry.object.size_bytes > 0 && *job_path != '.'
+          && !strstr (job_path, "/.") && !strstr (job_path, "__pycache__/"))
+        g_ptr_array_add (repeated, (char *)job_path);
     }
   if (conflict)
     inf_result_notice_add (notice,
                            "Warning: tasks wrote different files with the same name. All versions "
                            "were kept, as in %s. Use {} or $SLURM_ARRAY_TASK_ID in the name, or "
-                           "create the file first if tasks append to it.",
+                           "create the file with a header line if tasks append to it.",
                            conflict);
-  if (replaced)
-    inf_result_notice_add (
-        notice,
-        "The retry replaced earlier outputs, such as %s. The old versions are in "
-        "%s/" INF_RESULT_PATH_ATTEMPT "*",
-        replaced, folder);
+  add_list (notice, "Data appended on several slots was combined in", combined,
+            "If tasks overwrite a file instead, give each its own name.");
+  add_list (notice, "Tasks wrote identical files, and one copy was kept", repeated,
+            "If they append to a file, create it first.");
+  add_list (notice, "The retry replaced earlier outputs", replaced, backups);
 }
 
 static gboolean

@@ -242,6 +242,7 @@ describe_job (InfJob *job)
   inf_set_strv (&manifest->log_patterns, inf_job_spec_list_log_patterns (spec));
   inf_set_strv (&manifest->search_path, list_search_path (spec));
   manifest->attempt = job->attempt;
+  manifest->n_merged_outputs = job->n_merged_outputs;
   manifest->is_array = inf_job_is_array (job);
   manifest->n_earlier_results = manifest->is_array ? 0 : job->n_earlier_results;
   manifest->nodes = job->hosts->len;
@@ -606,12 +607,13 @@ report_removed_inputs (Writing *writing)
 
   list_removed (writing, writing->parts);
   list_removed (writing, writing->earlier);
-  for (guint i = 0; i < manifest->inputs->len; i++)
+  g_autoptr (GList) paths
+      = g_list_sort (g_hash_table_get_keys (writing->removed), (GCompareFunc)g_strcmp0);
+  for (GList *link = paths; link; link = link->next)
     {
-      char *path = (char *)inf_tree_get (manifest->inputs, i)->path;
+      char *path = link->data;
 
-      if (!g_hash_table_contains (writing->removed, path)
-          || inf_result_manifest_find_output (manifest, path))
+      if (inf_result_manifest_find_output (manifest, path))
         continue;
       g_autofree char *local = g_build_filename (writing->to, path, NULL);
       if (g_file_test (local, G_FILE_TEST_IS_REGULAR))
@@ -643,6 +645,15 @@ has_changes (const Writing *writing)
   return FALSE;
 }
 
+/* Returns: whether the removal of @path does not count */
+static gboolean
+apply_removal (gpointer path, gpointer value, gpointer user_data)
+{
+  Writing *writing = user_data;
+
+  return !inf_array_result_remove (writing->array, find_input (writing, path));
+}
+
 static gboolean
 merge_outputs (Writing *writing, GError **error)
 {
@@ -657,6 +668,7 @@ merge_outputs (Writing *writing, GError **error)
     return TRUE;
   writing->manifest->has_match |= has_match (writing);
   list_removed (writing, writing->parts);
+  g_hash_table_foreach_remove (writing->removed, apply_removal, writing);
   g_autofree char *path = inf_results_get_path (writing->results, writing->manifest->job_name);
   return inf_result_file_check_space (path, count_space (writing), error)
          && fill_result (writing, error)
@@ -812,6 +824,11 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (g_task_propagate_boolean (G_TASK (result), &saving->error))
     {
+      const InfResultManifest *manifest = writing->manifest;
+      guint64 n_outputs = manifest->outputs->len + manifest->n_missing - manifest->n_harmless;
+
+      saving->job->n_merged_outputs
+          = (guint)CLAMP (n_outputs, manifest->n_merged_outputs, G_MAXINT);
       g_hash_table_insert (saving->writer->arrays, g_strdup (saving->job->id_text),
                            g_steal_pointer (&writing->array));
       if (writing->report)
@@ -917,6 +934,7 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
   writing->inputs = inf_job_store_get_inputs (self->job_store, source->id_text, NULL);
   writing->array = is_array ? take_array (self, job) : NULL;
   writing->batch = source->batch.number;
+  writing->manifest->has_failed_task = source->batch.has_failed_task;
   writing->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->parts = g_ptr_array_ref (parts);
   writing->earlier = earlier;

@@ -125,6 +125,7 @@ static const InfField fields[] = {
   { "batch", INF_RECORD (InfJob, batch, batch_type) },
   { "array", INF_RECORD (InfJob, array, inf_array_view_type) },
   { "batches", INF_UINT32 (InfJob, n_batches) },
+  { "merged-outputs", INF_UINT32 (InfJob, n_merged_outputs) },
   { "parallel", INF_BOOLEAN (InfJob, is_parallel) },
 };
 

@@ -92,6 +92,7 @@ typedef struct
  * @task_limit_us: the time limit of each task. The limit in the batch's spec is for all of them
  * @turn_us: how long the array expects a batch to keep its slots while other jobs wait
  * @list: two NUL-terminated strings for each task: its index, and the value of {}; not saved
+ * @has_failed_task: set for the merge; not saved
  * @n_allowed: the runner starts only this many tasks, from the start of the list
  * @ends_turn: whether it should start no further task while this node is online; not saved
  * @skipped: (nullable): a guint32 for each place in the list, from 0, whose task is no longer
@@ -109,6 +110,7 @@ typedef struct
   guint64 task_limit_us;
   gint64 turn_us;
   GBytes *list;
+  gboolean has_failed_task;
 
   guint n_allowed;
   gboolean ends_turn;
@@ -177,7 +179,8 @@ typedef struct _InfJob
   /* An array has no leases. Its hosts sum up those of its batches. */
   InfArrayView array;
   guint n_batches;
-  gboolean is_parallel; /* it has had several batches at once */
+  guint n_merged_outputs; /* the files that are lost if its result folder is deleted */
+  gboolean is_parallel;   /* it has had several batches at once */
 
   /*< private >*/
   gboolean avoids_submitter; /* it fitted on other nodes when it was submitted */

@@ -844,6 +844,9 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
   const char *reason = inf_job_queue_is_finishing (jobs, job) ? "its result is still being saved"
                                                               : inf_job_check_retry (job);
 
+  if (!reason && job->array.n_done > 0
+      && !jobs->result_store.has_result (jobs->result_store.writer, job->name))
+    reason = "the result of its finished tasks was removed; submit it again";
   if (reason)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot retry job %s: %s", job->name, reason);
   if (!check_open (jobs, error))

@@ -112,6 +112,16 @@ def failed_tasks_and_retry(grid):
     expect(grid.type("infinity results -q | grep picky"), "picky-1\n")
 
 
+def retry_replaces_and_needs_result(grid):
+    grid.script("flaky", "[ $1 = 1 ] || { date +%N >partial; exit 1; }")
+    grid.type("infinity run --array 1-2 ./flaky {}", status=TASKS_FAILED)
+    before = grid.read("partial")
+    grid.type("infinity job retry flaky-1; ! infinity job wait flaky-1")
+    assert grid.read("partial") != before
+    printed = grid.type("infinity results rm flaky-1 && ! infinity job retry flaky-1 2>&1")
+    assert "was removed" in printed, printed
+
+
 def conflicts(grid):
     grid.script("clash", "echo $1 >differs; echo same >same")
     printed = grid.type("infinity run --array 1-4 ./clash {} 2>&1")
@@ -411,7 +421,7 @@ GROUPS = {
     "basics": [slurm_script, indices_and_variables, hostile_names, files_go_to_one_host, output_is_whole_and_ordered,
                conflicts, one_row_and_one_bill, failed_tasks_and_retry],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
-              time_limit_is_per_task, task_over_its_memory, progress_line],
+              time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
     "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, submitter_stops_before_a_turn,
               host_loses_power,

@@ -362,6 +362,7 @@ on_committed (gboolean is_saved, gpointer user_data)
   InfArray *self = user_data;
   const InfJobResultStore *store = &self->runner->result_store;
 
+  self->delivering->job->batch.has_failed_task = self->delivering->report.n_failed > 0;
   if (is_saved && !self->driver->is_suspended)
     store->merge (store->writer, self->job, self->delivering->job,
                   g_task_new (NULL, NULL, on_merged, self));

@@ -23,6 +23,8 @@ typedef struct
   InfOwnerFiles *owner_files;
   InfJobResultStore result_store;
   InfJob *array;
+  gboolean has_failed_task; /* in the next batch */
+  const char *removed;      /* by the next batch */
 } Fixture;
 
 /* Opens the stores in the same order as the node does. */
@@ -334,6 +336,10 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_SAVING);
   j.job->batch.number = number;
+  j.job->batch.has_failed_task = f->has_failed_task;
+  f->has_failed_task = FALSE;
+  if (f->removed)
+    g_ptr_array_add (made->removed, g_strdup (g_steal_pointer (&f->removed)));
   g_ptr_array_add (programs, &(InfObject){ 0 });
   g_autoptr (GBytes) bytes
       = inf_job_snapshot_encode (&(InfJobSnapshot){ .files = sent, .programs = programs });
@@ -440,6 +446,7 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   start_array (f);
   finish_array (f, "");
   shell ("touch to/t");
+  f->has_failed_task = TRUE;
   merge (f, 1, "t=", "t=1\n a=half b=1");
   finish_array (f, "t=1\n a=half b=1");
   f->array->attempt++;
@@ -447,13 +454,58 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   assert_files ("to", "t=1\n2\n a=whole");
   finish_array (f, "t=1\n2\n a=whole b=1");
   assert_files ("results/sim-1", "from-attempt1/a=half");
-  g_assert_nonnull (strstr (f->array->run.notice, "from-attempt"));
+  g_assert_nonnull (strstr (f->array->run.notice, ": a. The old versions"));
 
   g_assert_true (inf_results_remove (f->results, "sim-1", NULL));
   f->array->attempt++;
+  restart (f);
   merge (f, 3, "t=", "t=3\n");
   finish_array (f, "t=3\n");
+  g_assert_true (f->array->has_lost_outputs);
   assert_files ("to", "t=1\n2\n3\n");
+}
+
+static void
+test_retry_keeps_good_outputs (Fixture *f, gconstpointer data)
+{
+  start_array (f);
+  merge (f, 1, "", "t=1\n");
+  f->array->attempt++;
+  merge (f, 2, "", "t=2\n");
+  finish_array (f, "t=1\n from-oak-2/t=2\n");
+}
+
+static void
+test_shared_files_are_named (Fixture *f, gconstpointer data)
+{
+  start_array (f);
+  shell ("printf h >to/t");
+  merge (f, 1, "t=h", "t=h1 same=ok empty=");
+  merge (f, 2, "t=h", "t=h2\n same=ok empty=");
+  restart (f);
+  finish_array (f, "t=h12\n same=ok empty=");
+  assert_files ("to", "t=h12\n");
+  g_assert_nonnull (strstr (f->array->run.notice, "combined in: t. "));
+  g_assert_nonnull (strstr (f->array->run.notice, "kept: same. "));
+}
+
+/* "b" comes back, and "c" has changed since the batch that removes it started. */
+static void
+test_removed_outputs (Fixture *f, gconstpointer data)
+{
+  start_array (f);
+  merge (f, 1, "", "a=1 b=1 c=1");
+  f->removed = "a";
+  merge (f, 2, "a=1", "");
+  f->removed = "b";
+  merge (f, 3, "b=1", "");
+  f->removed = "c";
+  merge (f, 4, "c=0", "");
+  restart (f);
+  merge (f, 5, "", "b=5");
+  finish_array (f, "b=5 c=1");
+  shell ("test ! -e results/sim-1/a");
+  g_assert_true (g_str_has_suffix (f->array->run.notice, "/to: a."));
 }
 
 /* The destination is unusable for one batch, and then the table is too large to copy each time. */
@@ -509,6 +561,9 @@ main (int argc, char **argv)
   ADD ("array/crash", test_merge_survives_a_crash);
   ADD ("array/conflicts", test_merge_conflicts);
   ADD ("array/retry", test_merge_after_retry);
+  ADD ("array/retry-conflict", test_retry_keeps_good_outputs);
+  ADD ("array/shared-files", test_shared_files_are_named);
+  ADD ("array/removed", test_removed_outputs);
   ADD ("array/catches-up", test_export_catches_up);
   ADD ("array/no-match", test_batch_without_a_match);
   return g_test_run ();
