@@ -3,6 +3,7 @@
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
+#include "common/inf-credits.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "views/host/inf-host-views.h"
@@ -74,6 +75,26 @@ format_request_type (gconstpointer record)
   return g_strdup (request->is_extension ? "extension" : request->is_array ? "array" : "new job");
 }
 
+/* The approval of an array covers many leases, so the length of one says nothing. */
+static char *
+format_request_seconds (gconstpointer record)
+{
+  const InfRequestView *request = record;
+
+  return request->is_array ? g_strdup ("until done") : g_strdup_printf ("%u", request->duration_s);
+}
+
+static char *
+format_request_earnings (gconstpointer record)
+{
+  const InfRequestView *request = record;
+  guint64 ucredits
+      = request->is_array ? request->price_ucredits * 3600 : request->max_earnings_ucredits;
+  g_autofree char *amount = inf_credits_format ((gint64)MIN (ucredits, G_MAXINT64));
+
+  return g_strconcat (amount, request->is_array ? " per hour" : "", NULL);
+}
+
 static const InfColumn request_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
   { "type", "TYPE", INF_CELL_TEXT, .format_record = format_request_type },
@@ -81,8 +102,8 @@ static const InfColumn request_columns[] = {
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "slots", "SLOTS", INF_CELL_NUMBER },
   { "memory-bytes", "MEMORY", INF_CELL_SIZE },
-  { "seconds", "SECONDS", INF_CELL_NUMBER },
-  { "max-earnings", "MAX EARNINGS", INF_CELL_CREDITS },
+  { "seconds", "SECONDS", INF_CELL_NUMBER, .format_record = format_request_seconds },
+  { "max-earnings", "MAX EARNINGS", INF_CELL_CREDITS, .format_record = format_request_earnings },
   { "requested-unix", "REQUESTED", INF_CELL_TIME },
   { "expires-unix", "EXPIRES", INF_CELL_TIME },
   { "submitter", "PEER", INF_CELL_ID, .is_extra = TRUE },

@@ -175,6 +175,7 @@ on_lease_requested (InfRpcCall *call, const InfLeaseRequest *lease, const char *
     .submitter_name = (char *)submitter_name,
     .array_id = lease->array_id,
     .program = lease->program ?: lease->task ?: (char *)"",
+    .internet = lease->internet,
     .slots = lease->slots,
     .memory_bytes = lease->memory_bytes,
     .duration_us = lease->duration_us,

@@ -31,6 +31,7 @@ request_free (gpointer data)
   g_free (request->submitter_name);
   g_free (request->array_id);
   g_free (request->program);
+  g_free (request->internet);
   g_free (request);
 }
 
@@ -42,6 +43,7 @@ request_copy (const InfRequest *request)
   copy->submitter_name = g_strdup (request->submitter_name);
   copy->array_id = g_strdup (request->array_id);
   copy->program = g_strdup (request->program);
+  copy->internet = g_strdup (request->internet);
   return copy;
 }
 
@@ -82,10 +84,17 @@ is_for_job (const InfRequest *request, const InfPeerId *submitter, const guint8 
 }
 
 static gboolean
+is_same_work (const InfRequest *one, const InfRequest *other)
+{
+  return g_str_equal (one->program, other->program)
+         && g_strcmp0 (one->internet, other->internet) == 0;
+}
+
+static gboolean
 is_same_array (const InfRequest *one, const InfRequest *other)
 {
   return one->array_id && g_strcmp0 (one->array_id, other->array_id) == 0
-         && inf_peer_id_equal (&one->submitter, &other->submitter);
+         && inf_peer_id_equal (&one->submitter, &other->submitter) && is_same_work (one, other);
 }
 
 /* Returns whether @incoming asks for no more than the owner approved. A memory size of 0 means a
@@ -93,7 +102,7 @@ is_same_array (const InfRequest *one, const InfRequest *other)
 static gboolean
 is_within (const InfRequest *incoming, const InfRequest *approved)
 {
-  return g_str_equal (incoming->program, approved->program) && incoming->slots <= approved->slots
+  return is_same_work (incoming, approved) && incoming->slots <= approved->slots
          && incoming->duration_us <= approved->duration_us
          && incoming->memory_bytes <= approved->memory_bytes
          && (incoming->memory_bytes == 0) == (approved->memory_bytes == 0);
@@ -104,8 +113,8 @@ is_within (const InfRequest *incoming, const InfRequest *approved)
  * @incoming: the incoming request; its id and times are ignored
  * @now_us: the boot time
  *
- * Returns: the owner's recent decision. An approval covers only the same job and program, on the
- *   same or smaller terms, or all batches of the same array
+ * Returns: the owner's recent decision. An approval covers only the same program and internet
+ *   access: for the same job on the same or smaller terms, or for all batches of the same array
  */
 InfRequestVerdict
 inf_request_queue_check (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us)
@@ -122,10 +131,7 @@ inf_request_queue_check (InfRequestQueue *queue, const InfRequest *incoming, gin
                && inf_peer_id_equal (&decision->request->submitter, &incoming->submitter))
         verdict = INF_REQUEST_DECLINED;
       else if (is_same_array (decision->request, incoming))
-        {
-          decision->until_us = now_us + INF_REQUEST_ARRAY_APPROVAL_US;
-          return INF_REQUEST_APPROVED;
-        }
+        return INF_REQUEST_APPROVED;
       else if (is_for_job (decision->request, &incoming->submitter, incoming->job_id)
                && is_within (incoming, decision->request))
         return INF_REQUEST_APPROVED;
@@ -184,7 +190,10 @@ inf_request_queue_decide (InfRequestQueue *queue, guint64 id, gboolean accepts, 
   Decision *decision = g_new0 (Decision, 1);
   decision->accepts = accepts;
   decision->request = request_copy (request);
-  decision->until_us = now_us + (accepts ? INF_REQUEST_APPROVAL_US : INF_REQUEST_REFUSAL_US);
+  decision->until_us = now_us
+                       + (!accepts            ? INF_REQUEST_REFUSAL_US
+                          : request->array_id ? INF_REQUEST_ARRAY_APPROVAL_US
+                                              : INF_REQUEST_APPROVAL_US);
   g_ptr_array_add (queue->decisions, decision);
   return TRUE;
 }

@@ -7,7 +7,7 @@
 /* How long an approval applies to its job, and a refusal to all jobs of the submitter. */
 #define INF_REQUEST_APPROVAL_US (600 * (gint64)G_USEC_PER_SEC)
 #define INF_REQUEST_REFUSAL_US (300 * (gint64)G_USEC_PER_SEC)
-/* How long the approval of an array lasts after its latest request. */
+/* How long the approval of an array lasts. */
 #define INF_REQUEST_ARRAY_APPROVAL_US (7 * G_TIME_SPAN_DAY)
 #define INF_REQUEST_MAX_OPEN 64
 
@@ -17,6 +17,7 @@
  * @job_id: the job that the lease is for
  * @array_id: (nullable): if set, the request stands for all batches of that array
  * @program: the installed program or built-in task; "" if the submitter sends its own
+ * @internet: (nullable): the names that the job may connect to
  * @slots: the number of ranks
  * @memory_bytes: the memory for all ranks together
  * @duration_us: the maximum duration
@@ -35,6 +36,7 @@ typedef struct
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   char *array_id;
   char *program;
+  char *internet;
   guint slots;
   guint64 memory_bytes;
   gint64 duration_us;

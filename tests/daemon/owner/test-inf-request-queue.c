@@ -109,8 +109,14 @@ test_array_is_approved_once (void)
   g_assert_cmpuint (inf_request_queue_list (queue)->len, ==, 0);
   inf_request_queue_consume_approval (queue, &first.submitter, first.job_id);
   g_assert_cmpint (check (queue, other, 0), ==, INF_REQUEST_UNDECIDED);
+  first.internet = (char *)"example.org";
+  g_assert_cmpint (check (queue, first, 0), ==, INF_REQUEST_UNDECIDED);
+  first.internet = NULL;
+  first.program = (char *)"another";
+  g_assert_cmpint (check (queue, first, 0), ==, INF_REQUEST_UNDECIDED);
   for (guint day = 0; day < 10; day++)
-    g_assert_cmpint (check (queue, second, day * G_TIME_SPAN_DAY), ==, INF_REQUEST_APPROVED);
+    g_assert_cmpint (check (queue, second, day * G_TIME_SPAN_DAY), ==,
+                     day < 7 ? INF_REQUEST_APPROVED : INF_REQUEST_UNDECIDED);
 }
 
 int
