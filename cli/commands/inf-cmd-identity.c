@@ -240,9 +240,10 @@ run_disconnect (char **arguments, GError **error)
 
   if (!node || !inf_handover_call (node, "Disconnect", g_variant_new ("(s)", stop_mode), error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message (opt_finish
-                            ? "This node will disconnect when the running jobs finish."
-                            : "Disconnected from the grid. Run 'infinity connect' to reconnect.");
+  inf_terminal_message (
+      opt_finish ? "This node will disconnect when the running jobs finish. Queued jobs and "
+                   "remaining array tasks resume after 'infinity connect'."
+                 : "Disconnected from the grid. Run 'infinity connect' to reconnect.");
   return INF_EXIT_SUCCESS;
 }
 

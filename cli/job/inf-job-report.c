@@ -88,6 +88,8 @@ format_reason (gconstpointer record)
 {
   const InfJobView *job = record;
 
+  if (job->is_blocked && !*job->reason)
+    return g_strdup (job->progress_text);
   if (job->delivery == INF_DELIVERY_COMPLETE && !*job->reason && job->array.n_failed > 0)
     return g_strdup_printf ("%u failed so far", job->array.n_failed);
   if (job->delivery == INF_DELIVERY_COMPLETE)
@@ -102,7 +104,9 @@ format_activity (gconstpointer record)
 {
   const InfJobView *job = record;
 
-  return g_str_equal (job->progress_text, job->reason) ? NULL : g_strdup (job->progress_text);
+  return (job->is_blocked && !*job->reason) || g_str_equal (job->progress_text, job->reason)
+             ? NULL
+             : g_strdup (job->progress_text);
 }
 
 static char *

@@ -35,6 +35,7 @@
 struct _InfJobWatch
 {
   InfDBusJobs1 *jobs;
+  InfDBusNode1 *node;
   InfJobWatchFlags flags;
   GCancellable *cancellable;
   guint n_pending;
@@ -224,6 +225,20 @@ on_closed (GDBusConnection *connection, gboolean peer_vanished, GError *error, g
                            "infinityd exited before it accepted the job; submit the job again"));
 }
 
+static void
+on_node_state (InfDBusNode1 *node, GParamSpec *property, InfJobWatch *watch)
+{
+  const char *state = inf_dbus_node1_get_state (node) ?: "";
+  gboolean is_locked = g_str_equal (state, "locked");
+
+  if (watch->is_final || !(is_locked || g_str_equal (state, "offline")))
+    return;
+  prepare_message (watch);
+  inf_terminal_message (
+      "This node is disconnected from its grid. Waiting until you run 'infinity %s'.",
+      is_locked ? "identity unlock" : "connect");
+}
+
 static void send_cancel (InfJobWatch *watch);
 
 static gboolean
@@ -374,12 +389,14 @@ InfJobWatch *
 inf_job_watch_new (InfJobWatchFlags flags, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusNode1 *node = jobs ? inf_client_get_node (inf_connection_open (NULL), error) : NULL;
   InfJobWatch *watch;
 
-  if (!jobs)
+  if (!node)
     return NULL;
   watch = g_new0 (InfJobWatch, 1);
   watch->jobs = g_object_ref (jobs);
+  watch->node = g_object_ref (node);
   watch->flags = flags;
   watch->error_tail = g_string_new ("\n");
   watch->banners = g_string_new (NULL);
@@ -401,6 +418,7 @@ inf_job_watch_new (InfJobWatchFlags flags, GError **error)
     watch->output = inf_log_output_new (STDOUT_FILENO);
   watch->handlers[0] = g_signal_connect (jobs, "job-changed", G_CALLBACK (on_job_changed), watch);
   watch->handlers[1] = g_signal_connect (jobs, "log-appended", G_CALLBACK (on_log_appended), watch);
+  g_signal_connect (node, "notify::state", G_CALLBACK (on_node_state), watch);
   watch->closed_handler = g_signal_connect (inf_client_get_connection (inf_connection_open (NULL)),
                                             "closed", G_CALLBACK (on_closed), watch);
   watch->trap = inf_signal_trap_new (TRUE, on_signal, watch);
@@ -418,6 +436,7 @@ inf_job_watch_free (InfJobWatch *watch)
   g_signal_handler_disconnect (watch->jobs, watch->handlers[1]);
   g_signal_handler_disconnect (inf_client_get_connection (inf_connection_open (NULL)),
                                watch->closed_handler);
+  g_signal_handlers_disconnect_by_data (watch->node, watch);
   inf_signal_trap_free (watch->trap);
   g_clear_handle_id (&watch->timeout_source, g_source_remove);
   g_clear_handle_id (&watch->redraw_source, g_source_remove);
@@ -437,6 +456,7 @@ inf_job_watch_free (InfJobWatch *watch)
   g_clear_pointer (&watch->job, inf_record_unref);
   g_clear_object (&watch->cancellable);
   g_clear_object (&watch->jobs);
+  g_clear_object (&watch->node);
   g_clear_error (&watch->error);
   g_string_free (watch->error_tail, TRUE);
   g_free (watch->id);
