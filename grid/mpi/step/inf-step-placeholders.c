@@ -95,8 +95,8 @@ open_here_document (const char *at, HereDocument *document, FILE *stream)
   return 0;
 }
 
-/* Values with special characters are inserted as variables. The shell never runs those, even where
- * this function misjudges the quoting. */
+/* Values with special characters are inserted as variables, so this shell does not parse them.
+ * Code that evaluates its arguments still can: a nested `sh -c`, eval, or arithmetic in bash. */
 static void
 put_shell_code (const char *code, char *const values[N_FORMS], FILE *stream)
 {
