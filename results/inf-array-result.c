@@ -449,6 +449,13 @@ write_record (InfArrayResult *self, guint number, InfTree *outputs, char **remov
       if (input)
         g_ptr_array_add (inputs, input);
     }
+  for (; removed && *removed; removed++)
+    {
+      InfTreeEntry *input = inf_tree_lookup (manifest->inputs, *removed);
+
+      if (input)
+        g_ptr_array_add (inputs, input);
+    }
   for (guint i = self->n_recorded_missing; i < manifest->missing->len; i++)
     g_ptr_array_add (missing, manifest->missing->pdata[i]);
   COPY_TOTALS (&record, manifest);
@@ -573,8 +580,7 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
   return TRUE;
 }
 
-/* Adds a file of the array's snapshot to the completed manifest, unless a batch has put it there.
- */
+/* Adds a file of the array's snapshot to the manifest, unless a batch has put it there. */
 void
 inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input)
 {

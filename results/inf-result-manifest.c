@@ -223,6 +223,7 @@ static const InfField manifest_fields[] = {
   { "spent-ucredits", INF_UINT64 (Manifest, spent_ucredits) },
   { "hosts", INF_LIST (Manifest, hosts, host_type), .max = MAX_HOSTS },
   { "inputs", INF_LIST (Manifest, inputs, input_type), .max = INF_FILE_LIST_MAX_FILES },
+  { "removed", INF_STRV (Manifest, removed), .max = G_MAXINT32, .flags = INF_FIELD_OPTIONAL },
   { "outputs", INF_LIST (Manifest, outputs, inf_result_output_types[0]),
     .max = INF_RESULT_MANIFEST_MAX_OUTPUTS },
   { "missing-count", INF_UINT64 (Manifest, n_missing), .flags = INF_FIELD_OPTIONAL },

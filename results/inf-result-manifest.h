@@ -103,6 +103,7 @@ typedef struct
  * @hosts: (element-type InfResultManifestHost): the host of rank 0 comes first
  * @inputs: the files and links that were in the job's folder before the first attempt, without the
  *   program; sorted by path
+ * @removed: (array zero-terminated=1): the inputs that the job deleted or renamed
  * @outputs: (element-type InfResultManifestOutput): sorted by path
  * @missing: (element-type InfResultManifestMissing): files that could not be retrieved, up to
  *   %INF_RESULT_MANIFEST_MAX_MISSING
@@ -142,6 +143,7 @@ typedef struct
   guint64 spent_ucredits;
   GPtrArray *hosts;
   InfTree *inputs;
+  char **removed;
   InfTree *outputs;
   GPtrArray *missing;
   guint64 n_missing;

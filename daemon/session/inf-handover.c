@@ -6,6 +6,7 @@
 #include "results/inf-export-rules.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
+#include "spec/inf-dependency.h"
 #include "spec/inf-job-folder.h"
 #include "spec/inf-job-name.h"
 
@@ -16,8 +17,9 @@
 #include <unistd.h>
 
 /* Adds the outputs of earlier jobs to the snapshot of a job that depends on them, in the order in
- * which those jobs ended. Each output keeps its absolute path. Contents are copied to the store
- * last, because in a chain of jobs most versions of a file are replaced again. */
+ * which those jobs ended. Each output keeps its absolute path, unless its job's destination is in
+ * the later job's folder. Contents are copied to the store last, because in a chain of jobs most
+ * versions of a file are replaced again. */
 
 #define MAX_WARNINGS 10
 
@@ -40,19 +42,24 @@ typedef struct
 {
   const InfJob *job;
   const InfResultManifest *manifest;
+  const char *dir;    /* where the later job sees the folder of @job */
   const char *path;   /* its job path in @job */
   const char *local;  /* its absolute path */
   const char *source; /* the result's file */
   InfTreeEntry entry; /* as the later job names it */
+  gboolean is_moved;  /* @dir is not where @job wrote it */
 } Output;
 
 static gboolean
 warn (Handover *self, const Output *output, const char *text)
 {
-  if (self->request->warnings->len < MAX_WARNINGS)
-    g_ptr_array_add (self->request->warnings,
-                     g_strdup_printf ("warning: the output '%s' of job %s %s", output->path,
-                                      output->job->name, text));
+  GPtrArray *warnings = self->request->warnings;
+  g_autofree char *line = g_strdup_printf ("warning: the output '%s' of job %s %s", output->path,
+                                           output->job->name, text);
+
+  if (warnings->len < MAX_WARNINGS
+      && !g_ptr_array_find_with_equal_func (warnings, line, g_str_equal, NULL))
+    g_ptr_array_add (warnings, g_steal_pointer (&line));
   return TRUE;
 }
 
@@ -86,15 +93,15 @@ is_listed (char **paths, const char *path)
          || g_strv_contains ((const char **)paths, INF_JOB_ALL_OUTPUTS);
 }
 
-/* Returns whether the output was copied to its own path on this node. */
+/* Returns whether the output was copied to the path at which the later job sees it. */
 static gboolean
 is_delivered (const Output *output)
 {
   const InfJob *job = output->job;
   g_autofree char *to = job->spec->to ? g_canonicalize_filename (job->spec->to, "/") : NULL;
 
-  return to && g_strcmp0 (to, job->spec->working_dir) == 0
-         && !inf_job_path_is_outside (output->path) && !is_listed (job->undelivered, output->path);
+  return to && g_str_equal (to, output->dir) && !inf_job_path_is_outside (output->path)
+         && !is_listed (job->undelivered, output->path);
 }
 
 /* Applies the export rules as if the later job's folder were the destination.
@@ -177,7 +184,9 @@ merge_rows (Handover *self, Output *output, GError **error)
                           ? open_file (output->source)
                           : -1;
 
-  if (fd >= 0 && inf_result_file_extends (fd, &base->object)
+  /* In another destination, the file is from an older run and was not the job's input. */
+  if (fd >= 0 && (!output->is_moved || is_delivered (output))
+      && inf_result_file_extends (fd, &base->object)
       && !inf_job_spec_is_checkpoint_file (output->job->spec, output->path))
     {
       inf_autofd int local = is_delivered (output) && !is_joined ? open_file (output->local) : -1;
@@ -208,6 +217,12 @@ merge_rows (Handover *self, Output *output, GError **error)
   return TRUE;
 }
 
+static gboolean
+ended_before_submission (Handover *self, const InfJob *job)
+{
+  return job->steps[INF_JOB_SAVING].ended_unix_us < self->snapshot->taken_unix_us;
+}
+
 /* Adds @output to @list, unless the user's version takes precedence. */
 static gboolean
 add_output (Handover *self, Output *output, InfFileList *list, GError **error)
@@ -220,7 +235,7 @@ add_output (Handover *self, Output *output, InfFileList *list, GError **error)
                                 : inf_tree_lookup (self->submitted, path);
   InfExportNote note = classify (self, output, own);
   gint64 saved_unix_us = output->job->steps[INF_JOB_SAVING].ended_unix_us;
-  gboolean is_old = saved_unix_us < snapshot->taken_unix_us;
+  gboolean is_old = ended_before_submission (self, output->job);
   gboolean is_same = own && inf_object_equal (&own->object, &output->entry.object);
   struct stat info;
 
@@ -259,6 +274,46 @@ add_output (Handover *self, Output *output, InfFileList *list, GError **error)
   return TRUE;
 }
 
+/* Adds to @list the inputs that @job removed, if the later job has the same version of them. */
+static void
+add_removals (Handover *self, const InfJob *job, const InfResultManifest *manifest, const char *dir,
+              InfFileList *list)
+{
+  for (char **removed = manifest->removed; *removed; removed++)
+    {
+      g_autofree char *local = inf_job_path_to_absolute (dir, *removed);
+      g_autofree char *path = inf_job_path_from_absolute (self->dir, local);
+      const InfTreeEntry *base = inf_tree_lookup (manifest->inputs, *removed);
+      const InfTreeEntry *current = inf_tree_lookup (self->snapshot->files->files, path);
+      const InfTreeEntry *own = inf_tree_lookup (self->submitted, path);
+
+      if (!current || (own && ended_before_submission (self, job))
+          || inf_result_manifest_find_output (manifest, *removed))
+        continue;
+      /* The manifest's inputs have no directories. */
+      if (current->kind != (base ? base->kind : INF_ENTRY_DIRECTORY)
+          || (current->kind == INF_ENTRY_FILE
+              && !inf_object_equal (&base->object, &current->object))
+          || (current->kind == INF_ENTRY_LINK && g_strcmp0 (base->target, current->target) != 0))
+        continue;
+      const Output output = { job, manifest, dir, *removed, local, .entry = *current };
+      if (classify (self, &output, own) == INF_EXPORT_PROTECTED)
+        continue;
+      g_hash_table_remove (self->joined, path);
+      g_ptr_array_add (list->removed, g_steal_pointer (&path));
+    }
+}
+
+/* The user may have removed the result of an old job that the later job does not name. */
+static gboolean
+can_skip_result (Handover *self, const InfJob *job)
+{
+  for (char **item = self->request->spec->after; *item; item++)
+    if (g_str_equal (inf_dependency_get_job (*item), job->id_text))
+      return FALSE;
+  return ended_before_submission (self, job);
+}
+
 static gboolean
 add_result (Handover *self, const InfJob *job, GError **error)
 {
@@ -266,11 +321,24 @@ add_result (Handover *self, const InfJob *job, GError **error)
   g_autofree char *folder = inf_results_get_path (self->results, job->name);
   g_autoptr (GPtrArray) restored = g_ptr_array_new_with_free_func (inf_tree_entry_free);
   g_autoptr (InfFileList) list = inf_file_list_new ();
-  const char *dir = self->request->spec->working_dir && job->spec->working_dir
-                        ? job->spec->working_dir
-                        : self->dir;
+  const char *written = self->request->spec->working_dir && job->spec->working_dir
+                            ? job->spec->working_dir
+                            : self->dir;
+  g_autofree char *to = job->spec->to ? g_canonicalize_filename (job->spec->to, "/") : NULL;
+  const char *dir = to && inf_path_is_within (to, self->dir) ? to : written;
   g_autofree char *inside = g_build_filename (dir, "output", NULL);
 
+  if (!manifest && inf_error_is_not_found (*error) && can_skip_result (self, job))
+    {
+      if (g_strcmp0 (to, dir) != 0 || job->undelivered[0] || job->withheld[0])
+        g_ptr_array_add (
+            self->request->warnings,
+            g_strdup_printf (
+                "warning: outputs of job %s may be missing, because its result was removed",
+                job->name));
+      g_clear_error (error);
+      return TRUE;
+    }
   if (!manifest)
     return FALSE;
   for (guint i = 0; i < manifest->outputs->len; i++)
@@ -287,21 +355,30 @@ add_result (Handover *self, const InfJob *job, GError **error)
       const InfTreeEntry *entry = restored->pdata[i];
       g_autofree char *local = inf_job_path_to_absolute (dir, entry->path);
       g_autofree char *path = inf_job_path_from_absolute (self->dir, local);
-      g_autofree char *source
-          = g_build_filename (folder, inf_tree_get (manifest->outputs, i)->path, NULL);
+      const char *stored = inf_tree_get (manifest->outputs, i)->path;
+      const char *job_path = inf_result_path_get_job_path (stored);
+      g_autofree char *source = g_build_filename (folder, stored, NULL);
       g_autofree char *real = entry->target ? inf_link_target_from_list (dir, entry) : NULL;
       g_autofree char *target = real ? inf_link_target_to_list (self->dir, local, real) : NULL;
-      Output output = { job, manifest, entry->path, local, source, *entry };
+      Output output
+          = { job, manifest, dir, entry->path, local, source, *entry, !g_str_equal (dir, written) };
 
       output.entry.path = path;
       output.entry.target = target;
       if (inf_path_is_within (self->dir, local))
         continue;
+      if (entry->kind != INF_ENTRY_DIRECTORY && !g_str_equal (job_path, entry->path)
+          && !inf_job_path_is_outside (job_path))
+        warn (
+            self, &(Output){ job, .path = job_path },
+            "has several versions; this job got one, and the others are in " INF_RESULT_PATH_PREFIX
+            "*/");
       if ((real && !target) || !inf_job_path_is_safe (path))
         warn (self, &output, "cannot be placed at its path");
       else if (!add_output (self, &output, list, error))
         return FALSE;
     }
+  add_removals (self, job, manifest, dir, list);
   inf_job_snapshot_add_outputs (self->snapshot, list);
   return TRUE;
 }
@@ -387,6 +464,13 @@ add_results (Handover *self, GError **error)
       if (request->current->steps[INF_JOB_SAVING].began_unix_us != 0
           && !add_result (self, request->current, error))
         return FALSE;
+    }
+  if (!snapshot->has_earlier_outputs)
+    {
+      inf_set_strv (&snapshot->warnings, g_new0 (char *, request->warnings->len + 1));
+      for (guint i = 0; i < request->warnings->len; i++)
+        snapshot->warnings[i]
+            = g_utf8_make_valid (strchr (request->warnings->pdata[i], ' ') + 1, -1);
     }
   snapshot->has_earlier_outputs = TRUE;
   g_clear_pointer (&snapshot->task_values, g_bytes_unref);

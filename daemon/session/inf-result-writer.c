@@ -532,8 +532,10 @@ static gboolean
 finish_result (Writing *writing, GError **error)
 {
   InfResultManifest *manifest = writing->manifest;
+  g_autofree char **removed = (char **)g_hash_table_get_keys_as_array (writing->removed, NULL);
 
   add_inputs (writing);
+  inf_set_strv (&manifest->removed, g_strdupv (removed));
   if (writing->log
       && !inf_results_add_log (writing->results, manifest->job_name, writing->log, error))
     return FALSE;
@@ -605,8 +607,6 @@ report_removed_inputs (Writing *writing)
   const InfResultManifest *manifest = writing->manifest;
   g_autoptr (GPtrArray) left = g_ptr_array_new ();
 
-  list_removed (writing, writing->parts);
-  list_removed (writing, writing->earlier);
   g_autoptr (GList) paths
       = g_list_sort (g_hash_table_get_keys (writing->removed), (GCompareFunc)g_strcmp0);
   for (GList *link = paths; link; link = link->next)
@@ -650,8 +650,12 @@ static gboolean
 apply_removal (gpointer path, gpointer value, gpointer user_data)
 {
   Writing *writing = user_data;
+  const InfTreeEntry *input = find_input (writing, path);
 
-  return !inf_array_result_remove (writing->array, find_input (writing, path));
+  /* The array's own snapshot may lose the file, but later jobs need to know its version. */
+  if (input->kind != INF_ENTRY_DIRECTORY)
+    inf_array_result_add_input (writing->array, input);
+  return !inf_array_result_remove (writing->array, input);
 }
 
 static gboolean
@@ -710,6 +714,10 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
 
   writing->manifest->has_match = has_match (writing);
   read_snapshot (writing);
+  list_removed (writing, writing->parts);
+  list_removed (writing, writing->earlier);
+  for (guint i = 0; writing->snapshot && writing->snapshot->warnings[i]; i++)
+    inf_result_notice_add (writing->notice, "Warning: %s.", writing->snapshot->warnings[i]);
   if (writing->array ? complete_array (writing, &error) : write_result (writing, &error))
     {
       writing->has_lost_data = writing->manifest->n_missing > writing->manifest->n_harmless;

@@ -9,6 +9,18 @@
 
 #define AWAITED_KEY "awaited-jobs"
 
+/* Returns whether @name has the form ARRAY_INDEX. */
+static gboolean
+names_task (InfJobQueue *jobs, const char *name)
+{
+  const char *end = strrchr (name, '_');
+  g_autofree char *start
+      = end && g_ascii_isdigit (end[1]) ? g_strndup (name, (gsize)(end - name)) : NULL;
+  g_autoptr (InfJob) job = start ? inf_job_queue_get (jobs, start, NULL) : NULL;
+
+  return job && inf_job_is_array (job);
+}
+
 /**
  * inf_job_dependencies_resolve:
  * @error: #INF_ERROR_INVALID
@@ -40,6 +52,10 @@ inf_job_dependencies_resolve (InfJobQueue *jobs, InfJobSpec *spec, GError **erro
       /* A number from another cluster must not pass as the prefix of an id. */
       if (job && !name[strspn (name, G_CSET_DIGITS)] && !g_str_equal (name, number))
         inf_error_set (&problem, INF_ERROR_NOT_FOUND, "no such job '%s'", name);
+      if (!job && names_task (jobs, name))
+        return inf_error_set (
+            error, INF_ERROR_INVALID,
+            "a dependency on one task ('%s') is not supported; name the whole array", name);
       if (problem)
         return inf_error_set (error, INF_ERROR_INVALID, "invalid dependency: %s", problem->message);
       inf_set_string (item, g_strdup_printf ("%.*s%s", (int)(name - *item), *item, job->id_text));

@@ -105,16 +105,56 @@ test_arrays (void)
                  "*it wrote '1.in', but *\n1\n2\n3\n");
 }
 
+static void
+test_destination (void)
+{
+  assert_prints (
+      "gate dg; mkdir out; echo stale >out/r\n"
+      "sub d1 'echo new >r' $held --to out --force; sub d2 'cp out/r seen' --after d1-1\n"
+      "cancel dg; end d2; infinity results rm d1-1 >/dev/null 2>&1 || echo kept\n"
+      "sub d3 'cat seen out/r >last' --after d2-1; end d3; cat last",
+      "new\nnew\n");
+}
+
+static void
+test_removed_inputs (void)
+{
+  assert_prints ("gate mg; mkdir o p; touch o/old p/old edited 1.in\n"
+                 "sub m1 'rm -r o p/old edited; mkdir o; touch o/new mid' $held\n"
+                 "sub m2 'mv mid fin' --after m1-1; sub m3 'rm {}.in' --array 1 --after m2-1\n"
+                 "echo me >edited; sub m4 'echo * */* >seen' --after m3-1; cancel mg; end m4\n"
+                 "sub m5 'echo o/* >>seen' --after m1-1; end m5; cat seen",
+                 "edited fin o p sh o/new\no/new o/old\n");
+}
+
+static void
+test_conflicts (void)
+{
+  assert_prints ("sub k 'sleep 1; echo {} >same' --array 1-2; sub l : --after k-1; end l\n"
+                 "cat /tmp/end; infinity job log l-1; sub x : --after k-1_1",
+                 "*Warning: the output 'same' of job k-1 has several versions*"
+                 "warning: the output 'same'*one task ('k-1_1') is not supported*");
+}
+
+static void
+test_wait_reports_disconnection (void)
+{
+  assert_prints ("gate wg; sub w : $held; infinity job wait w-1 >said 2>&1 &\n"
+                 "await 'grep -qs wg-1 said'; infinity disconnect --finish\n"
+                 "await 'grep -q disconnected said'; infinity connect; cancel wg; wait $!; echo $?",
+                 "*resume after 'infinity connect'*\n0\n");
+}
+
 /* Owners decide on a whole array, although each of its batches requests a lease. */
 static void
 test_owner_of_host (void)
 {
   const char *accept = "await 'id=$(infinity host requests -q); [ -n \"$id\" ]'\n"
-                       "infinity host accept $id; echo $?";
+                       "infinity host requests; infinity host accept $id; echo $?";
 
   grid_assert_prints_on (grid, "elm", "infinity host set --submitters ask --max-time 40s", "*");
   assert_prints ("sub asked 'sleep 0.1' --array 1-60 --time-limit 30s", "");
-  grid_assert_prints_on (grid, "elm", accept, "*0\n");
+  grid_assert_prints_on (grid, "elm", accept, "* array * until done * per hour *0\n");
   assert_prints ("end asked; sub stopped 'sleep 25' --array 1-9%1 --time-limit 30s", "");
   grid_assert_prints_on (grid, "elm", accept, "*0\n");
   grid_await_state (grid, "oak", "stopped-1", "running");
@@ -135,6 +175,10 @@ add_tests (void)
   g_test_add_func ("/dependencies/conditions", test_conditions);
   g_test_add_func ("/dependencies/retry-and-removal", test_retry_and_removal);
   g_test_add_func ("/dependencies/arrays", test_arrays);
+  g_test_add_func ("/dependencies/destination", test_destination);
+  g_test_add_func ("/dependencies/removed-inputs", test_removed_inputs);
+  g_test_add_func ("/dependencies/conflicts", test_conflicts);
+  g_test_add_func ("/dependencies/wait-reports-disconnection", test_wait_reports_disconnection);
   g_test_add_func ("/dependencies/chain", test_chain_survives_restart);
   g_test_add_func ("/dependencies/owner", test_owner_of_host);
 }

@@ -55,6 +55,7 @@ static const InfField snapshot_fields[] = {
   { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_object_type) },
   { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
   { "saved-software", INF_BYTES (InfJobSnapshot, saved_software), .flags = INF_FIELD_NULLABLE },
+  { "warnings", INF_STRV (InfJobSnapshot, warnings) },
   { "software-changes", INF_STRV (InfJobSnapshot, software_changes) },
   { "task-values", INF_BYTES (InfJobSnapshot, task_values), .flags = INF_FIELD_NULLABLE },
   { "task-paths", INF_STRV (InfJobSnapshot, task_paths) },

@@ -45,6 +45,7 @@ typedef struct
   char **hidden_names;
   char **shell_scripts;
   gint64 taken_unix_us;
+  char **warnings; /* about the outputs of earlier jobs, for the final notice */
   gboolean has_earlier_outputs;
   InfObject manifest;
   InfSoftware *software;
