@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "spec/inf-array-range.h"
+#include "spec/inf-shell-lexer.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -59,6 +60,49 @@ inf_array_dup_folder (const char *arg)
   if (slash && equals && equals < slash)
     arg = equals + 1;
   return slash ? g_strndup (arg, (gsize)(slash - arg)) : NULL;
+}
+
+static void
+add_command_words (const InfShellWord *words, guint n_words, gpointer list)
+{
+  /* A bare command name is looked up in PATH. */
+  for (guint i = strpbrk (words[0].text, "/=<>") ? 0 : 1; i < n_words; i++)
+    {
+      g_auto (GStrv) parts = g_strsplit_set (words[i].text, "<>", -1);
+
+      g_strv_builder_addv (list, (const char **)parts);
+    }
+}
+
+static void
+skip_comment (const char *line, gpointer list)
+{
+}
+
+/**
+ * inf_array_list_words:
+ * @command: as for inf_job_spec_get_args()
+ * @line: (nullable): the line that `sh -c {}` runs
+ *
+ * Returns: (transfer full): the arguments, and the words and redirection targets of `sh -c`
+ */
+char **
+inf_array_list_words (const InfJobSpec *spec, guint command, const char *line)
+{
+  static const char *const shells[] = { "sh", "bash", "dash", "ash", "ksh", "zsh", NULL };
+  static const InfShellFuncs funcs = { add_command_words, skip_comment };
+  g_autoptr (GStrvBuilder) list = g_strv_builder_new ();
+  const char *previous = inf_job_spec_get_program (spec, command);
+  gboolean has_shell = FALSE;
+
+  for (char **arg = inf_job_spec_get_args (spec, command); *arg; previous = *arg++)
+    {
+      has_shell |= g_strv_contains (shells, basename (previous));
+      if (has_shell && previous[0] == '-' && previous[1] != '-' && strchr (previous, 'c'))
+        inf_shell_lex (line && g_str_equal (*arg, "{}") ? line : *arg, &funcs, list);
+      g_strv_builder_add (list, *arg);
+    }
+  return g_strv_builder_end (list);
 }
 
 /* Passes the file or line as the last argument, if no argument has a placeholder. */

@@ -126,36 +126,36 @@ check_arguments (Search *search, char **args)
     }
 }
 
-/* Checks the arguments that differ between an array's tasks. More tasks than a job can have inputs
- * would only cost time. */
+/* Checks the arguments of each task, including the words of `sh -c` if they are in the working
+ * directory. More tasks than a job can have inputs would only cost time. */
 static void
-check_tasks (Search *search, const InfJobSpec *spec, char **args)
+check_tasks (Search *search, const InfJobSpec *spec, guint command)
 {
   g_autoptr (GPtrArray) values = inf_array_list_values (spec, NULL);
 
   for (guint i = 0; values && i < MIN (values->len, INF_JOB_SPEC_MAX_INPUTS + 1); i++)
     {
-      if (!g_utf8_validate (values->pdata[i], -1, NULL))
+      const char *value = values->pdata[i];
+      g_auto (GStrv) args
+          = search->is_inside_only
+                ? inf_array_list_words (spec, command, spec->each_line ? value : NULL)
+                : g_strdupv (inf_job_spec_get_args (spec, command));
+
+      if (!g_utf8_validate (value, -1, NULL))
         continue;
       if (spec->each)
-        g_ptr_array_add (search->present, locate (search, values->pdata[i]));
+        g_ptr_array_add (search->present, locate (search, value));
       for (char **arg = args; *arg; arg++)
-        if (inf_array_find_placeholder (*arg))
-          {
-            g_autofree char *expanded = inf_array_expand (*arg, values->pdata[i]);
+        {
+          g_autofree char *folder = inf_array_dup_folder (*arg);
 
-            check_arguments (
-                search,
-                (char *[]){ arg > args && *arg[-1] == '-' ? arg[-1] : (char *)"", expanded, NULL });
-          }
+          if (folder && search->is_inside_only)
+            check_value (search, "", folder);
+          inf_set_string (arg, inf_array_expand (*arg, value));
+        }
+      check_arguments (search, args);
       if (spec->each)
         g_ptr_array_remove_index (search->present, search->present->len - 1);
-    }
-  for (; search->is_inside_only && *args; args++)
-    {
-      g_autofree char *folder = inf_array_dup_folder (*args);
-
-      check_value (search, "", folder ?: "");
     }
 }
 
@@ -189,7 +189,7 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_o
   for (guint i = 0; i <= spec->commands->len; i++)
     check_arguments (&search, inf_job_spec_get_args (spec, i));
   for (guint i = 0; inf_job_spec_is_array (spec) && i <= spec->commands->len; i++)
-    check_tasks (&search, spec, inf_job_spec_get_args (spec, i));
+    check_tasks (&search, spec, i);
   g_ptr_array_add (search.unsent, NULL);
   return (char **)g_ptr_array_free (search.unsent, FALSE);
 }

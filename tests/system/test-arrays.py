@@ -70,6 +70,17 @@ def hostile_names(grid):
     expect(grid.read_all("**/owned*"), {})
 
 
+def shell_code_names_files(grid):
+    grid.type("echo h >t.csv; infinity run --array 1-2 sh -c 'echo {}>>t.csv'")
+    expect(sorted(grid.read("t.csv").split()), ["1", "2", "h"])
+    grid.write("in 1", "a\n")
+    expect(grid.type("""infinity run --array 1 sh -ec 'cat "in {}"'"""), "a\n")
+    grid.type("mkdir out; infinity run --array 1 sh -c 'echo {} >out/{}'")
+    expect(grid.read("out/1"), "1\n")
+    grid.write("commands", "true\n/usr/bin/xmllint --version\n")
+    assert "libxml2-utils" in grid.type("infinity run --dry-run --each-line commands sh -c {} 2>&1")
+
+
 def files_go_to_one_host(grid):
     for i in range(4):
         grid.write(f"data/{i}.fa", f"sequence-{i}\n")
@@ -421,7 +432,8 @@ GROUPS = {
     "basics": [slurm_script, indices_and_variables, hostile_names, files_go_to_one_host, output_is_whole_and_ordered,
                conflicts, one_row_and_one_bill, failed_tasks_and_retry],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
-              time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result],
+              time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
+              shell_code_names_files],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
     "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, submitter_stops_before_a_turn,
               host_loses_power,

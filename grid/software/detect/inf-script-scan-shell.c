@@ -1,3 +1,4 @@
+#include "spec/inf-array-tasks.h"
 #include "spec/inf-environment.h"
 #include "spec/inf-shell-lexer.h"
 #include "grid/software/detect/inf-script-scan-private.h"
@@ -472,7 +473,18 @@ inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interp
     return;
 
   inf_scan_context_copy (&shell.context, context);
-  if (has_command)
+  if (has_command && scan->spec->each_line && g_str_equal (*args, "{}"))
+    {
+      g_autoptr (GPtrArray) lines = inf_scan_visit (scan, "each-line", "")
+                                        ? inf_array_list_values (scan->spec, NULL)
+                                        : NULL;
+
+      /* Each line gets its own shell, so a `cd` doesn't affect the next one. */
+      for (guint i = 0; lines && i < lines->len && inf_scan_step (scan); i++)
+        inf_scan_shell (scan, context, interpreter,
+                        (const char *const[]){ "-c", lines->pdata[i], NULL });
+    }
+  else if (has_command)
     {
       shell.args = args[1] ? args + 2 : args + 1;
       scan_text (&shell, *args);

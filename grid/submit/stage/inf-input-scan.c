@@ -462,7 +462,9 @@ add_matches (Walk *walk, GError **error)
 static void
 add_task_folders (Walk *walk)
 {
-  for (char **arg = walk->spec->args; *arg; arg++)
+  g_auto (GStrv) words = inf_array_list_words (walk->spec, 0, NULL);
+
+  for (char **arg = words; *arg; arg++)
     {
       g_autofree char *folder = inf_array_dup_folder (*arg);
       g_autofree char *place = find_place (walk, folder ?: ".");
