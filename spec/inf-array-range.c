@@ -71,6 +71,16 @@ inf_array_range_parse (InfArrayRange *range, const char *text, GError **error)
   return TRUE;
 }
 
+/* Like inf_array_range_parse(), but if @text is %NULL or only a limit such as "%4", the indices are
+ * 1 to @n_tasks. */
+gboolean
+inf_array_range_parse_or_all (InfArrayRange *range, const char *text, guint n_tasks, GError **error)
+{
+  g_autofree char *all = g_strdup_printf ("1-%u%s", n_tasks, text ?: "");
+
+  return inf_array_range_parse (range, text && *text != '%' ? text : all, error);
+}
+
 void
 inf_array_range_clear (InfArrayRange *range)
 {

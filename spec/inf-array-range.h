@@ -16,6 +16,8 @@ typedef struct
 } InfArrayRange;
 
 gboolean inf_array_range_parse (InfArrayRange *range, const char *text, GError **error);
+gboolean inf_array_range_parse_or_all (InfArrayRange *range, const char *text, guint n_tasks,
+                                       GError **error);
 void inf_array_range_clear (InfArrayRange *range);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfArrayRange, inf_array_range_clear)

@@ -257,7 +257,8 @@ add_indices (GPtrArray *values, const char *text, GError **error)
  * @spec: an array
  * @error: #INF_ERROR_INVALID, also if there would be no task; or a #GFileError
  *
- * Lists the indices, the sorted matches, or the lines that are not blank. Blocks.
+ * Lists the indices, the sorted matches, or the lines that are not blank. This includes the
+ * matches and lines that --array does not select. Blocks.
  *
  * Returns: (transfer full) (nullable) (element-type filename): the value of each task
  */
@@ -275,4 +276,23 @@ inf_array_list_values (const InfJobSpec *spec, GError **error)
   inf_error_set (error, INF_ERROR_INVALID, "an array can have at most %d tasks",
                  INF_JOB_SPEC_MAX_TASKS);
   return NULL;
+}
+
+/* Sets the number of tasks, given the length of inf_array_list_values(). Fails with
+ * #INF_ERROR_INVALID if --array selects a file or line that does not exist. */
+gboolean
+inf_array_count_tasks (InfJobSpec *spec, guint n_values, GError **error)
+{
+  g_auto (InfArrayRange) range = { 0 };
+
+  if (!inf_array_range_parse_or_all (&range, spec->array, n_values, error))
+    return FALSE;
+  const guint32 *indices = (const guint32 *)range.indices->data;
+  if ((spec->each || spec->each_line)
+      && (indices[0] == 0 || indices[range.indices->len - 1] > n_values))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "invalid array '%s': the %s are numbered from 1 to %u", spec->array,
+                          spec->each ? "files" : "lines", n_values);
+  spec->n_tasks = range.indices->len;
+  return TRUE;
 }

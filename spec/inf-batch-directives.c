@@ -321,10 +321,10 @@ read_array (Reader *reader, const char *value, GError **error)
 {
   g_auto (InfArrayRange) range = { 0 };
 
-  if (inf_job_spec_is_array (reader->given))
+  if (reader->given->array)
     return TRUE;
   inf_set_string (&reader->wanted->array, g_strdup (value));
-  return inf_array_range_parse (&range, value, error);
+  return inf_array_range_parse_or_all (&range, value, 1, error);
 }
 
 static const Option options[] = {
@@ -551,8 +551,9 @@ set_field (Reader *reader, const InfField *field, GVariant *value, GError **erro
            || inf_error_set (error, INF_ERROR_DENIED,
                              "a script cannot overwrite your files; give --force on the command "
                              "line");
-  if (inf_job_spec_is_array (reader->given)
-      && (g_str_equal (field->name, "array") || g_str_has_prefix (field->name, "each")))
+  if ((reader->given->array && g_str_equal (field->name, "array"))
+      || ((reader->given->each || reader->given->each_line)
+          && g_str_has_prefix (field->name, "each")))
     return TRUE;
   if (field->type == &inf_field_string)
     {

@@ -299,8 +299,8 @@ find_array_conflict (const InfJobSpec *spec)
 {
   if (!inf_job_spec_is_array (spec))
     return spec->max_fails > 0 ? "--max-fails needs --array, --each or --each-line" : NULL;
-  if (!!spec->array + !!spec->each + !!spec->each_line > 1)
-    return "use only one of --array, --each and --each-line";
+  if (spec->each && spec->each_line)
+    return "use either --each or --each-line";
   /* A path such as /dev/fd/63 would name one of infinityd's own files. */
   if (spec->each_line && !inf_job_folder_can_hold (spec->each_line))
     return "--each-line needs the full path of a regular file; save piped lines to a file first";

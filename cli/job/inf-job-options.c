@@ -230,9 +230,8 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
   g_auto (GStrv) env = g_strdupv (spec->env);
 
   g_strv_builder_addv (with, (const char **)spec->with);
-  if (is_given (options, "array") || is_given (options, "each") || is_given (options, "each-line"))
+  if (is_given (options, "each") || is_given (options, "each-line"))
     {
-      g_clear_pointer (&spec->array, g_free);
       g_clear_pointer (&spec->each, g_free);
       g_clear_pointer (&spec->each_line, g_free);
     }

@@ -143,11 +143,10 @@ check_inputs (InfOp *op, GError **error)
     {
       g_autoptr (GPtrArray) values = inf_array_list_values (request->spec, error);
 
-      if (!values)
+      if (!values || !inf_array_count_tasks (request->spec, values->len, error))
         return FALSE;
       if (request->in)
         return inf_error_set (error, INF_ERROR_INVALID, "an array cannot read standard input");
-      request->spec->n_tasks = values->len;
     }
   if (request->task)
     inf_input_check_task (inputs, request->spec, request->task);

@@ -14,6 +14,7 @@
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-software.h"
 #include "grid/submit/plan/inf-job-planner.h"
+#include "spec/inf-array-tasks.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -475,8 +476,8 @@ take_snapshot (Submission *submission, GError **error)
                                              submission->copy, error)))
     return FALSE;
   /* The files may have changed since they were counted. */
-  if (snapshot->task_values)
-    spec->n_tasks = snapshot->n_task_values;
+  if (snapshot->task_values && !inf_array_count_tasks (spec, snapshot->n_task_values, error))
+    return FALSE;
   spec->object = *(InfObject *)snapshot->programs->pdata[0];
   g_clear_pointer (&spec->software, g_variant_unref);
   spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;

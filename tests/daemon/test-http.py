@@ -131,7 +131,7 @@ def form(*parts):
 def test_arrays(node):
     # The tasks need more hosts than exist, so they stay queued.
     spec = {"program": "true", "nodes": 3, "wait-for-hosts": True}
-    for more in ({"array": "2-1"}, {"array": "1", "each": "/*"}, {"each": "*"}, {"each-line": "/dev/stdin"}, {"max-fails": 1},
+    for more in ({"array": "2-1"}, {"array": "0", "each": "/*"}, {"each": "*"}, {"each-line": "/dev/stdin"}, {"max-fails": 1},
                  {"array": "1", "checkpoint-files": ["a"]}, {"array": "1", "program": "taskadd"}):
         assert node.post("/api/jobs", spec | more)[0] == 400, more
     for more, values in (({"each": "*.fa"}, ["a.fa", "b.fa"]), ({"each-line": "list"}, ["x", "y"])):

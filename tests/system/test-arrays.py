@@ -81,6 +81,18 @@ def shell_code_names_files(grid):
     assert "libxml2-utils" in grid.type("infinity run --dry-run --each-line commands sh -c {} 2>&1")
 
 
+def indices_select_values(grid):
+    for name in "abcd":
+        grid.write(f"{name}.fa", name)
+    grid.script("job.sh", "#SBATCH --array=3 -o %a.out\necho $1 *.fa")
+    grid.type("infinity run --each '*.fa' job.sh")
+    expect(grid.read_all("*.out"), {"3.out": "c.fa c.fa\n"})
+    expect(grid.type("infinity run --each '*.fa' --array %1 cat"), "abcd")
+    grid.write("lines", "a b\n\nc d\ne f\n")
+    expect(grid.type("infinity run --each-line lines --array 2-3 sh -c 'set -- $1; echo $2 $1' sh {}"), "d c\nf e\n")
+    assert "from 1 to 3" in grid.type("! infinity run --each-line lines --array 4 echo 2>&1")
+
+
 def files_go_to_one_host(grid):
     for i in range(4):
         grid.write(f"data/{i}.fa", f"sequence-{i}\n")
@@ -433,7 +445,7 @@ GROUPS = {
                conflicts, one_row_and_one_bill, failed_tasks_and_retry],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
-              shell_code_names_files],
+              shell_code_names_files, indices_select_values],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
     "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, submitter_stops_before_a_turn,
               host_loses_power,

@@ -1,5 +1,7 @@
 #include "grid/submit/array/inf-array-inputs.h"
 
+#include "spec/inf-array-range.h"
+
 #include <string.h>
 
 /* Staging a file costs about as much as staging this many more bytes. */
@@ -12,10 +14,11 @@ struct _InfArrayInputs
   InfJob *array;
   InfJobSnapshot *snapshot;
   GPtrArray *shared;   /* entries of the snapshot */
-  GHashTable *by_task; /* position → GPtrArray of entries */
+  GHashTable *by_task; /* index → GPtrArray of entries */
+  InfArrayRange range;
 };
 
-/* Returns: 1 + the position of the task that has @path or one of its parents, or 0 */
+/* Returns: the index of the task that has @path or one of its parents, or 0 */
 static guint
 find_owner (GHashTable *owners, const char *path)
 {
@@ -44,12 +47,11 @@ divide (InfArrayInputs *self)
   for (guint i = 0; i < files->len; i++)
     {
       guint owner = find_owner (owners, inf_tree_get (files, i)->path);
-      GPtrArray *list = owner ? g_hash_table_lookup (self->by_task, GUINT_TO_POINTER (owner - 1))
-                              : self->shared;
+      GPtrArray *list
+          = owner ? g_hash_table_lookup (self->by_task, GUINT_TO_POINTER (owner)) : self->shared;
 
       if (!list)
-        g_hash_table_insert (self->by_task, GUINT_TO_POINTER (owner - 1),
-                             list = g_ptr_array_new ());
+        g_hash_table_insert (self->by_task, GUINT_TO_POINTER (owner), list = g_ptr_array_new ());
       g_ptr_array_add (list, files->pdata[i]);
     }
 }
@@ -81,16 +83,27 @@ inf_array_inputs_load (InfJobContext *context, const InfJobResultStore *result_s
                             g_hash_table_new_full (NULL, NULL, NULL,
                                                    (GDestroyNotify)g_ptr_array_unref) };
   divide (self);
-  return self;
+  if (inf_array_range_parse_or_all (&self->range, array->spec->array, array->spec->n_tasks, error))
+    return self;
+  inf_array_inputs_free (self);
+  return NULL;
 }
 
 void
 inf_array_inputs_free (InfArrayInputs *self)
 {
+  inf_array_range_clear (&self->range);
   g_hash_table_unref (self->by_task);
   g_ptr_array_unref (self->shared);
   inf_record_unref (self->snapshot);
   g_free (self);
+}
+
+static const InfTree *
+get_task_files (const InfArrayInputs *self, guint position)
+{
+  return g_hash_table_lookup (
+      self->by_task, GUINT_TO_POINTER (g_array_index (self->range.indices, guint32, position)));
 }
 
 static guint64
@@ -103,7 +116,7 @@ count_bytes (const InfTree *files)
 guint64
 inf_array_inputs_count_bytes (const InfArrayInputs *self, guint position)
 {
-  return count_bytes (g_hash_table_lookup (self->by_task, GUINT_TO_POINTER (position)));
+  return count_bytes (get_task_files (self, position));
 }
 
 static gboolean
@@ -136,9 +149,7 @@ inf_array_inputs_give (InfArrayInputs *self, InfJob *batch, const GArray *positi
 
   add_files (self, files, self->shared);
   for (guint i = 0; i < positions->len; i++)
-    add_files (self, files,
-               g_hash_table_lookup (self->by_task,
-                                    GUINT_TO_POINTER (g_array_index (positions, guint32, i))));
+    add_files (self, files, get_task_files (self, g_array_index (positions, guint32, i)));
   part.files = files;
   part.task_values = NULL;
   part.task_paths = (char *[]){ NULL };

@@ -22,13 +22,14 @@ read_values (InfTaskTable *self, GBytes *record)
 
   self->value_bytes = g_bytes_ref (record);
   self->values = g_new (const char *, self->n_tasks);
-  for (guint i = 0; i < self->n_tasks; i++, next++)
+  for (guint i = 0, index = 1; i < self->n_tasks; index++, next++)
     {
-      self->values[i] = next;
+      if (index == inf_task_table_get_index (self, i))
+        self->values[i++] = next;
       if (next == end || !(next = memchr (next, '\0', (gsize)(end - next))))
         return FALSE;
     }
-  return next == end;
+  return next == end || self->job->spec->array;
 }
 
 /* A retry of the array needs no record: it queues what did not succeed in earlier attempts. */
@@ -71,10 +72,9 @@ inf_task_table_load (InfJobStore *store, InfJob *job, GError **error)
     return NULL;
 
   g_autoptr (InfTaskTable) self = g_new0 (InfTaskTable, 1);
-  g_autofree char *all = g_strdup_printf ("1-%u", job->spec->n_tasks);
   self->store = inf_job_store_ref (store);
   self->job = inf_record_ref (job);
-  if (!inf_array_range_parse (&self->range, job->spec->array ?: all, error))
+  if (!inf_array_range_parse_or_all (&self->range, job->spec->array, job->spec->n_tasks, error))
     return NULL;
   self->n_tasks = self->range.indices->len;
   self->rows = g_new (InfTaskRow, self->n_tasks);
@@ -82,7 +82,8 @@ inf_task_table_load (InfJobStore *store, InfJob *job, GError **error)
     self->rows[i] = (InfTaskRow){ .position = i, .exit_status = -1 };
 
   gboolean is_valid
-      = journal->len > 0 && (job->spec->array || read_values (self, journal->pdata[0]));
+      = journal->len > 0
+        && ((!job->spec->each && !job->spec->each_line) || read_values (self, journal->pdata[0]));
   for (guint i = 1; is_valid && i < journal->len; i++)
     is_valid = apply (self, journal->pdata[i]);
   if (is_valid)
