@@ -105,18 +105,42 @@ inf_array_list_words (const InfJobSpec *spec, guint command, const char *line)
   return g_strv_builder_end (list);
 }
 
+static gboolean
+has_placeholder (const InfJobSpec *spec)
+{
+  for (guint i = 0; i <= spec->commands->len; i++)
+    for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
+      if (inf_array_find_placeholder (*arg))
+        return TRUE;
+  return FALSE;
+}
+
+/* Returns: (nullable): an argument with one of GNU parallel's other placeholders. Code such as
+ *   ${1}, a{3}, [a-z]{1} and "{0} {1}" does not count */
+const char *
+inf_array_find_unsupported (const InfJobSpec *spec)
+{
+  gboolean is_complete = has_placeholder (spec);
+
+  for (guint i = 0; i <= spec->commands->len; i++)
+    for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
+      if (g_regex_match_simple ("^\\{([1-9]\\d*[/.]*|#|%|//)\\}$", *arg, G_REGEX_RAW, 0)
+          || (!is_complete && !strstr (*arg, "{0}")
+              && g_regex_match_simple ("(?<![]$).]|\\\\\\w)\\{(1[/.]*|#|%|//)\\}", *arg,
+                                       G_REGEX_RAW, 0)))
+        return *arg;
+  return NULL;
+}
+
 /* Passes the file or line as the last argument, if no argument has a placeholder. */
 void
 inf_array_complete_args (InfJobSpec *spec)
 {
   g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
 
-  if (!spec->each && !spec->each_line)
+  if ((!spec->each && !spec->each_line) || has_placeholder (spec)
+      || inf_array_find_unsupported (spec))
     return;
-  for (guint i = 0; i <= spec->commands->len; i++)
-    for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
-      if (inf_array_find_placeholder (*arg))
-        return;
   g_strv_builder_addv (args, (const char **)spec->args);
   g_strv_builder_add (args, "{}");
   inf_set_strv (&spec->args, g_strv_builder_end (args));

@@ -6,6 +6,7 @@ const char *inf_array_find_placeholder (const char *arg);
 char *inf_array_expand (const char *arg, const char *value);
 char *inf_array_dup_folder (const char *arg);
 char **inf_array_list_words (const InfJobSpec *spec, guint command, const char *line);
+const char *inf_array_find_unsupported (const InfJobSpec *spec);
 void inf_array_complete_args (InfJobSpec *spec);
 
 gboolean inf_array_matches_inputs (const InfJobSpec *spec);

@@ -1,5 +1,6 @@
 #include "spec/inf-job-spec.h"
 
+#include "spec/inf-array-tasks.h"
 #include "spec/inf-environment.h"
 #include "common/inf-error.h"
 #include "views/inf-dht-view.h"
@@ -384,7 +385,13 @@ gboolean
 inf_job_spec_check (const InfJobSpec *spec, GError **error)
 {
   const char *conflict = find_array_conflict (spec);
+  const char *unsupported = inf_job_spec_is_array (spec) ? inf_array_find_unsupported (spec) : NULL;
 
+  if (unsupported)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "unsupported placeholder in '%s': use {}, {.}, {/} or {/.}; the task's "
+                          "number is in $SLURM_ARRAY_TASK_ID",
+                          unsupported);
   if (conflict)
     return inf_error_set (error, INF_ERROR_INVALID, "%s", conflict);
   if (spec->name && !inf_job_name_is_safe (spec->name))

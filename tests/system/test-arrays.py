@@ -93,6 +93,15 @@ def indices_select_values(grid):
     assert "from 1 to 3" in grid.type("! infinity run --each-line lines --array 4 echo 2>&1")
 
 
+def other_placeholders(grid):
+    grid.write("lines", "a\n")
+    start = "infinity run --dry-run --each-line lines echo"
+    for arguments in "{} {2}", "{} {//}", "out{#}.txt", "'{1} {2}'", "--slot={%}":
+        assert "unsupported placeholder" in grid.type(f"! {start} {arguments} 2>&1"), arguments
+    grid.type(start + " '${1} ${#}' 'a{3}[0-9]{1}' '{print $1}' '{0} {1}'")
+    grid.type(start + " a{1} {}")
+
+
 def files_go_to_one_host(grid):
     for i in range(4):
         grid.write(f"data/{i}.fa", f"sequence-{i}\n")
@@ -445,7 +454,7 @@ GROUPS = {
                conflicts, one_row_and_one_bill, failed_tasks_and_retry],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
-              shell_code_names_files, indices_select_values],
+              shell_code_names_files, indices_select_values, other_placeholders],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
     "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, submitter_stops_before_a_turn,
               host_loses_power,
