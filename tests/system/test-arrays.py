@@ -117,7 +117,7 @@ def files_go_to_one_host(grid):
 
 
 def output_is_whole_and_ordered(grid):
-    grid.script("talk", 'echo begin $1; [ $1 != 1 ] || sleep 0.3; seq 20000; echo error $1 >&2; printf "end $1"')
+    grid.script("talk", '[ -t 1 ] || echo begin $1; [ $1 != 1 ] || sleep 0.3; seq 20000; echo error $1 >&2; printf "end $1"')
     body = "".join(f"{i}\n" for i in numbers(1, 20000))
     expect(grid.type("infinity run -q --array 1-12 ./talk {} 2>../errors"),
            "".join(f"begin {i}\n{body}end {i}" for i in numbers(1, 12)))

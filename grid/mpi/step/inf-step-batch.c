@@ -14,7 +14,6 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <poll.h>
-#include <pty.h>
 #include <signal.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
@@ -190,14 +189,9 @@ static bool
 start_task (Task *task)
 {
   char **item = batch.words + INF_BATCH_WORD_LIST + 2 * task->place;
-  struct termios raw = { 0 };
   int out[2], err[2];
 
-  /* A terminal makes the output line-buffered, as under infinity-tee. */
-  cfmakeraw (&raw);
-  if (((batch.kind != KIND_LONE || openpty (&out[0], &out[1], NULL, &raw, NULL) != 0)
-       && pipe (out) != 0)
-      || pipe (err) != 0)
+  if (pipe (out) != 0 || pipe (err) != 0)
     return false;
   char **argv = inf_step_need (calloc (batch.command_length + 1, sizeof *argv));
   memcpy (argv, batch.command, batch.command_length * sizeof *argv);
