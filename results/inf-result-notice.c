@@ -155,9 +155,10 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
     }
   if (conflict)
     inf_result_notice_add (notice,
-                           "Warning: tasks wrote different files with the same name. All versions "
-                           "were kept, as in %s. Use {} or $SLURM_ARRAY_TASK_ID in the name, or "
-                           "create the file with a header line if tasks append to it.",
+                           "Warning: tasks wrote different files with the same name. Some versions "
+                           "were kept, as in %s, but tasks on the same slot overwrite each other's "
+                           "files. Use {} or $SLURM_ARRAY_TASK_ID in the name, or create the file "
+                           "with a header line if tasks append to it.",
                            conflict);
   add_list (notice, "Data appended on several slots was combined in", combined,
             "If tasks overwrite a file instead, give each its own name.");

@@ -280,6 +280,8 @@ print_cancel_outcome (InfDBusJobs1 *jobs, const char *name, GError **error)
   else if (job)
     inf_terminal_message ("Job %s was not cancelled: its state is '%s'.", name,
                           inf_job_state_to_text (job->state));
+  if (job && job->state == INF_JOB_CANCELLED)
+    inf_array_report_failures (job);
   if (job && *job->notice)
     inf_terminal_message ("%s", job->notice);
 }
@@ -415,6 +417,16 @@ run_retry (char **arguments, GError **error)
 
   if (!jobs)
     return INF_EXIT_FAILURE;
+  const char *indices;
+  g_autoptr (InfJobView) array = find_array (jobs, arguments[0], &indices);
+  if (array && array->is_array)
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "cannot retry single tasks; run 'infinity job retry %s' for all failed and "
+                     "cancelled tasks, or submit again with --array '%s'",
+                     array->name, indices);
+      return INF_EXIT_FAILURE;
+    }
   if (!confirm_discard (jobs, arguments[0], TRUE))
     {
       inf_error_set (error, INF_ERROR_CANCELLED, "job %s was not retried", arguments[0]);
@@ -698,7 +710,8 @@ const InfCommand inf_commands_jobs[] = {
     .arguments = "JOB",
     .summary = "Resume a failed or cancelled job, or one with a silent host",
     .details
-    = "The job starts from its last checkpoint, if it has one. It gets a new maximum cost at the "
+    = "The job uses your files as they were at submission; submit a new job to use changed files. "
+      "It starts from its last checkpoint, if it has one. It gets a new maximum cost at the "
       "current prices, so this also starts a job that waits because a price has risen. "
       "An array runs only its failed and cancelled tasks again.",
     .examples = "infinity job retry melt-1",

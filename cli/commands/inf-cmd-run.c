@@ -492,7 +492,7 @@ run_submit (char **arguments, GError **error)
   job = inf_client_fetch_job (jobs, id, NULL);
   inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
                         !task && job && job->has_software ? &job->software : NULL,
-                        INF_JOB_START_SUBMIT);
+                        spec->after[0] ? INF_JOB_START_SUBMIT_AFTER : INF_JOB_START_SUBMIT);
   if (job && !inf_list_options.is_quiet)
     inf_job_report_submitted (job);
   if (!inf_list_options.is_json || is_parsable)

@@ -44,11 +44,12 @@ inf_array_report_progress (const InfJobView *job)
   return g_string_free (text, FALSE);
 }
 
-/* Prints the first failed tasks of a finished @job, if it has any, and what to do next. */
+/* If a finished @job has failed or cancelled tasks, prints the first failures, the counts and what
+ * to do next. */
 void
 inf_array_report_failures (const InfJobView *job)
 {
-  if (job->array.n_failed == 0)
+  if (job->array.n_failed + job->array.n_cancelled == 0)
     return;
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (NULL), NULL);
   g_autofree char *name = inf_text_make_safe (job->name);
@@ -71,7 +72,12 @@ inf_array_report_failures (const InfJobView *job)
       inf_terminal_message ("  %s_%u%s%s%s: %s", name, task->index, *value ? " (" : "", value,
                             *value ? ")" : "", reason);
     }
-  inf_terminal_message ("List the failed tasks with 'infinity job tasks %s --failed', and run them "
-                        "again with 'infinity job retry %s'.",
-                        name, name);
+  g_autofree char *counts = inf_array_report_progress (job);
+  inf_terminal_message (
+      "Tasks: %s. See 'infinity job tasks %s%s'. Run the %s tasks with 'infinity job retry %s'.",
+      counts, name, job->array.n_failed > 0 ? " --failed" : "",
+      job->array.n_failed == 0      ? "cancelled"
+      : job->array.n_cancelled == 0 ? "failed"
+                                    : "failed and cancelled",
+      name);
 }

@@ -258,7 +258,9 @@ format_plan (const InfPlanView *plan, const char *software, const char *verb)
   g_autofree char *per_second
       = inf_credits_format_exact ((gint64)MIN (total_price, (guint64)G_MAXINT64));
   g_autofree char *cost
-      = plan->worst_case == 0 ? g_strdup ("free")
+      = plan->worst_case == 0                   ? g_strdup ("free")
+        : total_price == 0 && plan->n_tasks > 0 ? g_strdup_printf (
+              "at most %s %s in total", worst_case, inf_credits_get_unit (worst_case))
         : total_price == 0
             ? g_strdup_printf ("free, or at most %s %s on other hosts", worst_case,
                                inf_credits_get_unit (worst_case))
@@ -438,7 +440,8 @@ inf_job_report_retry (const InfJobView *job)
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *worst_case = format_credits (job->worst_case);
 
-  inf_terminal_message ("Retrying %sjob %s. It costs at most %s %s in total, for all attempts.",
+  inf_terminal_message ("Retrying %sjob %s. It costs at most %s %s in total, for all attempts.\n"
+                        "It uses your files as they were at submission.",
                         job->is_array ? "the failed and cancelled tasks of " : "", name, worst_case,
                         inf_credits_get_unit (worst_case));
 }
@@ -512,7 +515,9 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStar
   gboolean is_dry_run = start == INF_JOB_START_DRY_RUN;
   const char *verb = is_dry_run                   ? "Would run"
                      : start == INF_JOB_START_RUN ? "Running"
-                                                  : "Queued to run";
+                     : start == INF_JOB_START_SUBMIT_AFTER
+                         ? "Queued until its dependencies are met. It could then run"
+                         : "Queued to run";
   g_autofree char *reason
       = is_dry_run ? inf_job_report_explain_plan (plan) : g_strdup (plan->reason);
   g_autofree char *description = software ? describe_software (software) : NULL;
@@ -544,7 +549,7 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStar
   if (plan->has_separate_folders)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
-  if (plan->is_on_submitter && plan->n_tasks == 0)
+  if (plan->is_on_submitter)
     inf_terminal_message ("This node %s one of the hosts. Keep it on until the job ends.",
                           plan->is_possible ? "is" : "may be");
   if (plan->overpriced && plan->overpriced[0])

@@ -9,6 +9,7 @@ typedef enum
   INF_JOB_START_DRY_RUN,
   INF_JOB_START_RUN,
   INF_JOB_START_SUBMIT,
+  INF_JOB_START_SUBMIT_AFTER, /* with dependencies */
 } InfJobStart;
 
 extern const InfColumn inf_job_columns[];

@@ -258,7 +258,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .is_underfunded = inf_plan_is_possible (plan) && plan->is_underfunded,
     .has_separate_folders
     = spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN && may_span_hosts,
-    .is_on_submitter = plan->uses_submitter && !spec->is_attached,
+    .is_on_submitter = plan->uses_submitter && !spec->is_attached && !inf_job_spec_is_array (spec),
     .overpriced = plan->overpriced,
     .n_tasks = spec->n_tasks,
     .n_input_files = inputs->n_files,

@@ -745,7 +745,8 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
   if (inf_job_is_array (job))
     {
       inf_error_set (error, INF_ERROR_INVALID,
-                     "this is not possible for the array %s; see 'infinity job tasks %s'",
+                     "cannot extend the array %s or access its files, because its tasks run "
+                     "separately on many hosts; see 'infinity job tasks %s'",
                      job->name, job->name);
       return NULL;
     }

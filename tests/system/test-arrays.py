@@ -136,7 +136,8 @@ def failed_tasks_and_retry(grid):
     expect(grid.type(f"infinity job log picky-1_{indices[0]}"), f"{indices[0]} on ash\n")
 
     grid.set_hosting("ash", False)
-    grid.type("infinity job retry picky-1; infinity job wait picky-1")
+    assert "infinity job retry picky-1'" in grid.type("! infinity job retry picky-1_8 2>&1")
+    assert "at submission" in grid.type("infinity job retry picky-1 2>&1; infinity job wait picky-1")
     grid.set_hosting("ash", True)
     expect(grid.tasks("picky-1", "state"), ["done"] * 8)
     expect(sorted(map(int, grid.read("runs").split())), sorted(numbers(1, 8) + indices))
@@ -159,7 +160,7 @@ def conflicts(grid):
     printed = grid.type("infinity run --array 1-4 ./clash {} 2>&1")
     expect(sorted(grid.read_all("**/differs").values()), ["1\n", "2\n", "3\n", "4\n"])
     expect(grid.read_all("**/same"), {"same": "same\n"})
-    assert "differs" in printed, printed
+    assert "differs" in printed and "overwrite" in printed, printed
 
 
 def one_row_and_one_bill(grid):
@@ -214,7 +215,10 @@ def cancel_array(grid):
     write_task(grid, "all", f"[ $1 -le 4 ] || {HOLD}")
     grid.type("infinity submit --array 1-12 ./all {}")
     grid.await_held(4)
-    grid.type("infinity job cancel all-1")
+    assert "access its files" in grid.type("! infinity job ls all-1 2>&1")
+    assert "dependencies" in grid.type("infinity submit --name next --after all-1 true 2>&1; infinity job cancel next-1")
+    printed = grid.type("infinity job cancel all-1 2>&1")
+    assert "4 of 12 done, 8 cancelled" in printed and "job retry all-1" in printed, printed
     await_value(lambda: grid.query("job show all-1")["state"], "cancelled")
     expect(grid.held(), [])
     check_outputs(grid, "all-1", numbers(1, 4))
@@ -304,6 +308,8 @@ def hosts_join(grid):
     grid.finish("wide-1")
     check_outputs(grid, "wide-1", numbers(1, 24))
     expect(set(grid.tasks("wide-1", "host")), {"oak", "elm", "ash", "fir"})
+    printed = grid.type("infinity submit --array 1 true 2>&1")
+    assert "Price: at most" in printed and "Keep it on" not in printed, printed
     for host in "oak", "fir":
         grid.set_hosting(host, False)
 
