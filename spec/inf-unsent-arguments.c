@@ -113,6 +113,8 @@ check_arguments (Search *search, char **args)
       const char *equals = strchr (args[i], '=');
       g_autofree char *option = equals ? g_strndup (args[i], (gsize)(equals + 1 - args[i])) : NULL;
 
+      if (!*args[i])
+        continue;
       check_value (search, i > 0 ? args[i - 1] : "", args[i]);
       if (search->is_inside_only && i > 0 && g_str_equal (args[i - 1], "-m"))
         check_module (search, args[i]);
@@ -132,6 +134,7 @@ static void
 check_tasks (Search *search, const InfJobSpec *spec, guint command)
 {
   g_autoptr (GPtrArray) values = inf_array_list_values (spec, NULL);
+  g_autoptr (GHashTable) checked = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 
   for (guint i = 0; values && i < MIN (values->len, INF_JOB_SPEC_MAX_INPUTS + 1); i++)
     {
@@ -152,6 +155,9 @@ check_tasks (Search *search, const InfJobSpec *spec, guint command)
           if (folder && search->is_inside_only)
             check_value (search, "", folder);
           inf_set_string (arg, inf_array_expand (*arg, value));
+          /* Options stay, because they say what the next word is. */
+          if (**arg != '-' && !g_hash_table_add (checked, g_strdup (*arg)))
+            **arg = '\0';
         }
       check_arguments (search, args);
       if (spec->each)

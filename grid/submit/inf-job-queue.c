@@ -34,11 +34,12 @@ struct _InfJobQueue
   InfJobContext *context;
   InfJobResultStore result_store;
   InfDispatcher *dispatcher;
-  gboolean is_closing; /* new jobs are refused */
-  GHashTable *runners; /* job id text → InfJobRunner, for the active jobs and batches */
-  GHashTable *arrays;  /* job id text → InfArray, for those that are arrays */
-  GPtrArray *waiters;  /* GTasks of pending cancel and stop calls */
-  guint stop_timer;    /* limits the wait for active jobs at shutdown */
+  gboolean is_closing;      /* new jobs are refused */
+  GHashTable *runners;      /* job id text → InfJobRunner, for the active jobs and batches */
+  GHashTable *arrays;       /* job id text → InfArray, for those that are arrays */
+  InfTaskTable *last_table; /* of a finished array, which clients read in many pages; or NULL */
+  GPtrArray *waiters;       /* GTasks of pending cancel and stop calls */
+  guint stop_timer;         /* limits the wait for active jobs at shutdown */
 };
 
 G_DEFINE_FINAL_TYPE (InfJobQueue, inf_job_queue, G_TYPE_OBJECT)
@@ -61,6 +62,7 @@ inf_job_queue_finalize (GObject *object)
   g_clear_handle_id (&self->stop_timer, g_source_remove);
   inf_dispatcher_free (self->dispatcher);
   g_hash_table_unref (self->arrays);
+  g_clear_pointer (&self->last_table, inf_task_table_free);
   g_hash_table_unref (self->runners);
   g_ptr_array_unref (self->waiters);
   g_clear_pointer (&self->context, inf_job_context_unref);
@@ -283,6 +285,8 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
   g_autoptr (InfJobRunner) runner
       = inf_job_runner_new (self->context, job, in, &self->result_store);
 
+  /* A retry changes the tasks. */
+  g_clear_pointer (&self->last_table, inf_task_table_free);
   if (inf_job_is_array (job))
     {
       InfArray *array = inf_array_new (runner);
@@ -995,8 +999,13 @@ open_tasks (InfJobQueue *self, InfJob *job, Tasks *tasks, GError **error)
   InfArray *array = g_hash_table_lookup (self->arrays, job->id_text);
 
   tasks->array = array && inf_array_get_table (array) ? array : NULL;
-  tasks->table = tasks->array ? inf_array_get_table (array)
-                              : inf_task_table_load (self->context->job_store, job, error);
+  if (!tasks->array
+      && !(self->last_table && g_str_equal (self->last_table->job->id_text, job->id_text)))
+    {
+      g_clear_pointer (&self->last_table, inf_task_table_free);
+      self->last_table = inf_task_table_load (self->context->job_store, job, error);
+    }
+  tasks->table = tasks->array ? inf_array_get_table (array) : self->last_table;
   if (tasks->table)
     tasks->rows = inf_task_table_list_rows (tasks->table);
   if (tasks->array)
@@ -1007,8 +1016,6 @@ open_tasks (InfJobQueue *self, InfJob *job, Tasks *tasks, GError **error)
 static void
 tasks_clear (Tasks *tasks)
 {
-  if (tasks->table && !tasks->array)
-    inf_task_table_free (tasks->table);
   g_free (tasks->rows);
 }
 

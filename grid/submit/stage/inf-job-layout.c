@@ -177,6 +177,9 @@ inf_job_layout_share_parent (InfJobLayout *layout, const char *path)
 {
   g_autofree char *parent = g_path_get_dirname (path);
 
+  /* The checks below are too slow to repeat for each file of an array. */
+  if (inf_job_layout_is_shared (layout, parent))
+    return TRUE;
   /* Sharing /tmp would make every temporary file an output. */
   if (!g_str_equal (parent, "/tmp") && !would_hide_software (layout, parent))
     inf_job_layout_share (layout, parent);
