@@ -71,7 +71,7 @@ def hostile_names(grid):
 
 
 def shell_code_names_files(grid):
-    grid.type("echo h >t.csv; infinity run --array 1-2 sh -c 'echo {}>>t.csv'")
+    grid.type("echo h >t.csv; infinity run --array 1-2 sh -c 'echo {} >>t.csv'")
     expect(sorted(grid.read("t.csv").split()), ["1", "2", "h"])
     grid.write("in 1", "a\n")
     expect(grid.type("""infinity run --array 1 sh -ec 'cat "in {}"'"""), "a\n")
