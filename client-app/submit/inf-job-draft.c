@@ -29,7 +29,7 @@ static const char *const not_settings[]
         "needs-stdin", "attached", NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[] = { "args", "nodes", "batch", "step-slots", NULL };
-/* The choices of "run". Only the chosen one is part of the job. */
+/* The choices of "run". See uses_array_field(). */
 static const char *const array_fields[] = { "array", "each", "each-line", NULL };
 /* The advanced settings that have a row: for every job, for programs, and for built-in tasks. */
 static const char *const common_rows[]
@@ -89,6 +89,16 @@ static gboolean
 is_array (InfJobDraft *self)
 {
   return *inf_job_draft_get (self, "run") != '\0';
+}
+
+/* Besides the chosen field, a loaded job keeps the numbers that select among its files or lines. */
+static gboolean
+uses_array_field (InfJobDraft *self, const char *field)
+{
+  const char *run = inf_job_draft_get (self, "run");
+
+  return g_str_equal (field, run)
+         || (*run && g_str_equal (field, inf_job_draft_get (self, "run-also")));
 }
 
 static gboolean
@@ -330,10 +340,14 @@ write_array (InfJobDraft *self, InfJobSpec *spec)
   const char *field = inf_job_draft_get (self, "run");
   g_auto (InfArrayRange) range = { 0 };
 
+  if (uses_array_field (self, "array"))
+    write_field (self, "array", spec);
   if (!write_field (self, field, spec))
     add_error (self, NULL, g_strdup (_ ("Enter the files or numbers to run the program for.")));
-  else if (spec->array && !inf_array_range_parse (&range, spec->array, NULL))
-    add_error (self, field, g_strdup (_ ("Enter numbers such as 1-100, 1,5,9 or 0-90:10.")));
+  else if (spec->array
+           && !inf_array_range_parse_or_all (&range, spec->array,
+                                             spec->each || spec->each_line ? 1 : 0, NULL))
+    add_error (self, "array", g_strdup (_ ("Enter numbers such as 1-100, 1,5,9 or 0-90:10.")));
   else if (spec->each && *spec->each != '/' && !*inf_job_draft_get (self, "folder")
            && !*inf_job_draft_get (self, "working-dir"))
     add_error (self, field, g_strdup (_ ("Select a project folder, or enter a full path.")));
@@ -759,7 +773,7 @@ inf_job_draft_is_excluded (InfJobDraft *self, const char *field)
   const char *text = inf_job_draft_get (self, other_field);
 
   if (inf_job_draft_is_array_field (field))
-    return !g_str_equal (field, inf_job_draft_get (self, "run"));
+    return !uses_array_field (self, field);
   return other && *text && !g_str_equal (text, other->initial);
 }
 
@@ -979,6 +993,8 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
       if (*text && inf_job_draft_is_array_field (field->name))
         set_value (self, "run", field->name);
     }
+  if (spec->array && (spec->each || spec->each_line))
+    set_value (self, "run-also", "array");
   for (guint i = has_folder ? 1 : 0; i < spec->inputs->len; i++)
     {
       const InfJobInput *input = spec->inputs->pdata[i];

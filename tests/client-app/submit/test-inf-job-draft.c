@@ -134,6 +134,11 @@ test_array (Fixture *fixture, gconstpointer data)
   inf_job_draft_load (draft, spec);
   inf_job_draft_reset_advanced (draft);
   assert_key (fixture, "array", "'1-9'");
+
+  spec->each = g_strdup ("/data/*");
+  inf_job_draft_load (draft, spec);
+  assert_key (fixture, "array", "'1-9'");
+  assert_key (fixture, "each", "'/data/*'");
 }
 
 static void
