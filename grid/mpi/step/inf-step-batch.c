@@ -29,6 +29,9 @@
 #define TURN_END_VALID_US 3000000
 /* How long output is still copied after a task has exited, if it left processes behind. */
 #define DRAIN_US 500000
+/* The OOM killer may kill only the task. The sandbox then needs up to its MAX_WATCH_MS to notice,
+ * and to end the batch while that task is still the current one. */
+#define OOM_NOTICE_US 1500000
 /* For the time between the start of the lease and that of the runner. */
 #define START_MARGIN_US 1000000
 /* Tasks start during this part of the lease, even if the host allows it only one task's limit. */
@@ -260,6 +263,7 @@ supervise (Task *task)
       long long now_us = inf_step_now_us ();
 
       if (task->status >= 0 && !task->is_timed_out
+          && (task->status != 128 + SIGKILL || now_us >= task->exit_us + OOM_NOTICE_US)
           && ((task->fds[0] < 0 && task->fds[1] < 0) || now_us >= task->exit_us + DRAIN_US))
         return;
       if (now_us >= batch.flush_us)
