@@ -884,8 +884,8 @@
     <method name="List">
       <arg name="people" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Returns the other node's name for each MPI relay that this node runs. -->
-    <method name="ListRelays">
+    <!-- Returns the other node's name for each MPI rank that this node runs. -->
+    <method name="ListRanks">
       <arg name="nodes" type="as" direction="out"/>
     </method>
     <!-- Opens a room on this node. If this node was in an earlier room with that name, its

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Compares TCP over the job network with ssh -L, and MPI between two hosts with minimal TLS
-relays."""
+tunnels."""
 
 import contextlib
 import os
@@ -11,7 +11,7 @@ import time
 
 import openssh
 import rows
-import tls_relay
+import tls_tunnel
 from lab_grid import SUBMITTER, LabGrid, run
 
 SERVED_PORT = 9001
@@ -53,7 +53,7 @@ def measure(options, lab, ssh_config):
     sides = {
         "job": [*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--nodes", "2", probe],
         "ssh": [*lab.enter(near), probe, "127.0.0.1", str(FORWARDED_PORT)],
-        "loopback": tls_relay.command(lab, options.build_dir, near, near),
+        "loopback": tls_tunnel.command(lab, options.build_dir, near, near),
         "veth": [*lab.enter(near), probe, lab.addresses[far], str(SERVED_PORT)],
     }
     forward = ["ssh", "-F", ssh_config, "-N", "-L",
@@ -66,12 +66,12 @@ def measure(options, lab, ssh_config):
 
 
 def measure_ranks(options, lab):
-    """Alternates between ranks and relays, because the machine's speed can change within
+    """Alternates between ranks and tunnels, because the machine's speed can change within
     seconds."""
     probe = os.path.join(os.path.abspath(options.build_dir), "bench", "job-network-probe")
     job = [*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--nodes", "2", probe, "mpi"]
-    relay = tls_relay.command(lab, options.build_dir, *lab.hosts[1:3])
-    return [{"job": figures(run(job)), "relay": figures(run(relay))} for _ in range(options.rank_rounds)]
+    tunnel = tls_tunnel.command(lab, options.build_dir, *lab.hosts[1:3])
+    return [{"job": figures(run(job)), "tunnel": figures(run(tunnel))} for _ in range(options.rank_rounds)]
 
 
 def row(rounds, what, unit, limit, ours, side, theirs):
@@ -87,7 +87,7 @@ def print_notes(rounds):
     median = {(side, name): statistics.median(each[side][name] for each in rounds)
               for side, names in rounds[0].items() for name in names}
     print(f"note: a plain veth {median['veth', 'tcp_us']:.1f} us, {median['veth', 'tcp_mib_s']:.0f} MiB/s; "
-          f"both relays on one host {median['loopback', 'relay_us']:.1f} us, {median['loopback', 'relay_mib_s']:.0f} MiB/s",
+          f"both tunnels on one host {median['loopback', 'tunnel_us']:.1f} us, {median['loopback', 'tunnel_mib_s']:.0f} MiB/s",
           file=sys.stderr)
 
 
@@ -107,10 +107,10 @@ def main():
             "tcp_us", "ssh", "tcp_us"),
         row(rounds, "1 GiB over TCP over the job network; ssh -L", "MiB/s", ">= 1.2",
             "tcp_mib_s", "ssh", "tcp_mib_s"),
-        row(ranks, "1-byte MPI round trip; minimal TLS relays", "us", "<= 1.5",
-            "mpi_us", "relay", "relay_us"),
-        row(ranks, "1 MiB MPI ping-pong; minimal TLS relays", "MiB/s", ">= 0.85",
-            "mpi_mib_s", "relay", "relay_mib_s")]
+        row(ranks, "1-byte MPI round trip; minimal TLS tunnel", "us", "<= 1.5",
+            "mpi_us", "tunnel", "tunnel_us"),
+        row(ranks, "1 MiB MPI ping-pong; minimal TLS tunnel", "MiB/s", ">= 0.85",
+            "mpi_mib_s", "tunnel", "tunnel_mib_s")]
     return rows.finish(table, options.json)
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares MPI between lab hosts with minimal TLS relays (ping-pong) and with plain mpiexec
+"""Compares MPI between lab hosts with a minimal TLS tunnel (ping-pong) and with plain mpiexec
 (LAMMPS, and streaming at 1 Gbit/s)."""
 
 import os
@@ -9,7 +9,7 @@ import statistics
 import sys
 
 import rows
-import tls_relay
+import tls_tunnel
 from lab_grid import SUBMITTER, LabGrid, run
 from plain_mpi import remote_shell, write_agent
 
@@ -46,9 +46,9 @@ def row(rounds, what, unit, limit, *labels):
 def measure(options, lab):
     programs = os.path.join(os.path.abspath(options.build_dir), "bench")
     probe = [os.path.join(programs, "job-network-probe"), "mpi"]
-    rounds = in_turn(options, by_infinity(lab, 2, *probe), tls_relay.command(lab, options.build_dir, *lab.hosts[1:3]))
-    yield row(rounds, "1-byte round trip; minimal TLS relays", "us", "<= 2", "mpi_us", "relay_us")
-    yield row(rounds, "1 MiB ping-pong; minimal TLS relays", "MiB/s", ">= 0.7", "mpi_mib_s", "relay_mib_s")
+    rounds = in_turn(options, by_infinity(lab, 2, *probe), tls_tunnel.command(lab, options.build_dir, *lab.hosts[1:3]))
+    yield row(rounds, "1-byte round trip; minimal TLS tunnel", "us", "<= 2", "mpi_us", "tunnel_us")
+    yield row(rounds, "1 MiB ping-pong; minimal TLS tunnel", "MiB/s", ">= 0.7", "mpi_mib_s", "tunnel_mib_s")
 
     with open(os.path.join(os.path.dirname(__file__), "in.melt"), encoding="utf-8") as file:
         melt = file.read()

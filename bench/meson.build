@@ -7,7 +7,7 @@ executable(
   'stream-measure.c',
   include_directories: root_inc,
   dependencies: mpi_dep)
-executable('tls-relay', 'tls-relay.c', 'stream-measure.c', include_directories: root_inc, dependencies: ssl_dep)
+executable('tls-tunnel', 'tls-tunnel.c', 'stream-measure.c', include_directories: root_inc, dependencies: ssl_dep)
 executable('busy-ranks', 'busy-ranks.c', dependencies: mpi_dep)
 executable('stream-probe', 'stream-probe.c', 'stream-measure.c', include_directories: root_inc)
 executable('gossip-flood', 'gossip-flood.c', dependencies: gossip_dep)

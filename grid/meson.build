@@ -56,8 +56,8 @@ infinity_folder = executable('infinity-folder', 'folder/infinity-folder.c',
   install: true, install_dir: libexec_dir)
 
 # Two of these MPI processes carry each guest's chat messages. Their sandbox contains only MPI.
-infinity_chat_rank = executable('infinity-chat-rank', 'chat/relay/infinity-chat-rank.c',
-  'chat/relay/inf-pair-launcher.c', 'chat/relay/inf-relay-limits.c',
+infinity_chat_rank = executable('infinity-chat-rank', 'chat/rank/infinity-chat-rank.c',
+  'chat/rank/inf-pair-launcher.c', 'chat/rank/inf-rank-limits.c',
   include_directories: root_inc, dependencies: [mpi_dep, pmix_dep, seccomp_dep],
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all', # to fit its memory limit
   install: true, install_dir: libexec_dir)

@@ -63,7 +63,7 @@ static const InfField node_fields[] = {
   { "sharing", INF_RECORD (InfNodeView, sharing, inf_sharing_view_type),
     .help = "As in Host1.State" },
   { "leases", INF_UINT32 (InfNodeView, n_leases), .help = "The number of jobs hosted now" },
-  { "chat-relays", INF_STRV (InfNodeView, chat_relays), .help = "As from Chat1.ListRelays" },
+  { "chat-ranks", INF_STRV (InfNodeView, chat_ranks), .help = "As from Chat1.ListRanks" },
   { "jobs-active", INF_UINT32 (InfNodeView, n_jobs_active), UNLESS_LOCKED,
     .help = "The number of active jobs" },
   { "dht-under-replicated-keys", INF_UINT32 (InfNodeView, n_under_replicated_keys), UNLESS_LOCKED,

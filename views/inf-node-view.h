@@ -44,7 +44,7 @@ typedef struct
   const char *blocked_reason;
   InfSharingView sharing;
   guint n_leases;
-  char **chat_relays;
+  char **chat_ranks;
   guint n_jobs_active;
   guint n_under_replicated_keys;
   gint64 balance;

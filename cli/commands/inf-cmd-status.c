@@ -91,9 +91,9 @@ format_dht (gconstpointer record)
 }
 
 static char *
-format_chat_relays (gconstpointer record)
+format_chat_ranks (gconstpointer record)
 {
-  char **names = ((const InfNodeView *)record)->chat_relays;
+  char **names = ((const InfNodeView *)record)->chat_ranks;
 
   return *names ? g_strjoinv (", ", names) : g_strdup ("-");
 }
@@ -107,7 +107,7 @@ static const InfColumn columns[] = {
   { "hosting", "Accepts jobs", INF_CELL_YES_NO, .format_record = format_hosting },
   { "leases", "Active leases", INF_CELL_NUMBER },
   { "jobs-active", "Active jobs", INF_CELL_NUMBER },
-  { "chat-relays", "Chat relays", INF_CELL_TEXT, .format_record = format_chat_relays },
+  { "chat-ranks", "Chat ranks", INF_CELL_TEXT, .format_record = format_chat_ranks },
   { "dht-under-replicated-keys", "DHT", INF_CELL_NUMBER, .format_record = format_dht },
   { "balance", "Credits", INF_CELL_CREDITS },
   { "rate", "Credits per second", INF_CELL_PRICE },
@@ -140,11 +140,11 @@ collect_status (InfClient *client, GError **error)
   InfDBusJobs1 *jobs = host ? inf_client_get_jobs (client, error) : NULL;
   InfDBusCredits1 *credits = jobs ? inf_client_get_credits (client, error) : NULL;
   InfDBusChat1 *chat = credits ? inf_client_get_chat (client, error) : NULL;
-  g_auto (GStrv) chat_relays = NULL;
+  g_auto (GStrv) chat_ranks = NULL;
   g_autoptr (GVariant) none = NULL;
   guint n_active;
 
-  if (!chat || !inf_dbus_chat1_call_list_relays_sync (chat, &chat_relays, NULL, error)
+  if (!chat || !inf_dbus_chat1_call_list_ranks_sync (chat, &chat_ranks, NULL, error)
       || !inf_dbus_jobs1_call_list_range_sync (jobs, "active", 0, 0, &n_active, &none, NULL, error))
     return NULL;
 
@@ -174,7 +174,7 @@ collect_status (InfClient *client, GError **error)
     .blocked_reason = inf_dbus_host1_get_blocked_reason (host),
     .sharing = *sharing,
     .n_leases = sharing->n_leases,
-    .chat_relays = chat_relays,
+    .chat_ranks = chat_ranks,
     .n_jobs_active = n_active,
     .n_under_replicated_keys = count_under_replicated_keys (client),
     .balance = inf_dbus_credits1_get_balance (credits),

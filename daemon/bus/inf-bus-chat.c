@@ -110,16 +110,16 @@ handle_notify_typing (InfOp *op, guint id, GError **error)
 }
 
 static GVariant *
-handle_list_relays (InfNode *node)
+handle_list_ranks (InfNode *node)
 {
-  g_auto (GStrv) names = inf_view_list_chat_relays (node);
+  g_auto (GStrv) names = inf_view_list_chat_ranks (node);
 
   return g_variant_new_strv ((const char *const *)names, -1);
 }
 
 static const InfBusMethod methods[] = {
   { "List", G_CALLBACK (inf_ops_list_rooms), INF_BUS_OP },
-  { "ListRelays", G_CALLBACK (handle_list_relays) },
+  { "ListRanks", G_CALLBACK (handle_list_ranks) },
   { "Open", G_CALLBACK (inf_ops_open_room), INF_BUS_OP },
   { "Close", G_CALLBACK (inf_ops_close_room) },
   { "Enter", G_CALLBACK (handle_enter), INF_BUS_OP },

@@ -1,7 +1,7 @@
 #include "daemon/session/inf-session.h"
 
 #include "common/inf-error.h"
-#include "discovery/files/guest/inf-guest-relay.h"
+#include "discovery/files/guest/inf-guest-proxy.h"
 #include "daemon/session/inf-port-check.h"
 
 #include <string.h>
@@ -382,7 +382,7 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   inf_transfer_queue_open (storage->transfers, self->links, self->context->files, list_peers,
                            self->gossip);
   self->registry = inf_registry_new (self->gossip, self->links, storage->owner_files);
-  inf_guest_relay_serve (self->links, inf_files_get_traffic (self->context->files),
+  inf_guest_proxy_serve (self->links, inf_files_get_traffic (self->context->files),
                          inf_registry_has_guest_file, g_object_ref (self->registry),
                          g_object_unref);
   self->chat = inf_chat_new (self->context, parts->membership, self->dht, &chat_error);

@@ -211,7 +211,7 @@ on_read_for_request (GObject *lease, GAsyncResult *result, gpointer user_data)
   return_usage (self, INF_HOST_LEASE (lease), g_steal_pointer (&self->usage_request));
 }
 
-/* Reads /proc without blocking the main loop, which also relays the job's traffic. One reading
+/* Reads /proc without blocking the main loop, which also forwards the job's traffic. One reading
  * serves all leases, so other requests get the latest values. */
 static void
 on_usage_requested (InfHostLease *lease, InfRpcCall *call, gpointer user_data)

@@ -47,9 +47,9 @@ inf_view_get_credits (InfNode *node)
   return view;
 }
 
-/* Returns: (transfer full): the other node's name for each chat relay on this node */
+/* Returns: (transfer full): the other node's name for each chat rank on this node */
 char **
-inf_view_list_chat_relays (InfNode *node)
+inf_view_list_chat_ranks (InfNode *node)
 {
   InfChat *chat = inf_node_get_chat (node);
   InfChatPairs *pairs = chat ? inf_chat_get_pairs (chat) : NULL;
@@ -79,7 +79,7 @@ inf_view_describe_node (InfNode *node)
   InfCreditsView credits = inf_view_get_credits (node);
   InfConnector *connector = inf_node_get_connector (node);
   g_auto (GStrv) warnings = inf_damaged_file_list_warnings (inf_node_get_storage (node)->state_dir);
-  g_auto (GStrv) chat_relays = inf_view_list_chat_relays (node);
+  g_auto (GStrv) chat_ranks = inf_view_list_chat_ranks (node);
   g_autoptr (GPtrArray) capabilities = inf_view_list_capabilities (node);
   g_autoptr (InfConnectionView) detail = inf_record_from_variant (
       &inf_connection_view_type, inf_connector_describe_state (connector), NULL);
@@ -103,7 +103,7 @@ inf_view_describe_node (InfNode *node)
     .blocked_reason = inf_node_get_machine (node)->blocked_reason,
     .sharing = *sharing,
     .n_leases = sharing->n_leases,
-    .chat_relays = chat_relays,
+    .chat_ranks = chat_ranks,
     .n_jobs_active = count_active_jobs (node),
     .n_under_replicated_keys = inf_view_get_dht_stats (node).n_under_replicated_keys,
     .balance = credits.balance,

@@ -17,7 +17,7 @@
 
 GVariant *inf_view_describe_node (InfNode *node);
 GPtrArray *inf_view_list_capabilities (InfNode *node);
-char **inf_view_list_chat_relays (InfNode *node);
+char **inf_view_list_chat_ranks (InfNode *node);
 guint inf_view_count_peers (InfNode *node);
 InfCreditsView inf_view_get_credits (InfNode *node);
 gboolean inf_view_require_grid (InfNode *node, GError **error);

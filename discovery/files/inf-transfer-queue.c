@@ -379,7 +379,7 @@ set_source (Work *work, const Source *source)
 }
 
 #define GUEST_SOURCE(guest)                                                                        \
-  (&(Source){ &(InfTransferPeer){ (guest)->relay, (guest)->name }, (guest)->file_name })
+  (&(Source){ &(InfTransferPeer){ (guest)->proxy, (guest)->name }, (guest)->file_name })
 
 /* Peers may claim different sizes for the file, and each size has its own download. Only the
  * download that has received the most reports progress. */

@@ -10,7 +10,8 @@
  * @get_received_bytes: returns the number of bytes received from the other end
  * @free: frees the transport's data
  *
- * The transport of a channel: either an SSH link to a peer, or a relay thread within this process.
+ * The transport of a channel: either an SSH link to a peer, or a loopback thread within this
+ * process.
  */
 typedef struct
 {

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/link/inf-link-channel-private.h"
-#include "discovery/link/inf-link-relay.h"
+#include "discovery/link/inf-link-loopback.h"
 
 #include <string.h>
 
@@ -178,7 +178,7 @@ accept_local (InfLinksOp *op, const InfSplice *splice)
 {
   InfLinkChannel *opening, *serving;
 
-  inf_link_relay_start (op->owns_splice ? &op->splice : NULL, splice, &opening, &serving);
+  inf_link_loopback_start (op->owns_splice ? &op->splice : NULL, splice, &opening, &serving);
   op->owns_splice = FALSE;
   give_channel (op, opening);
   return serving;

@@ -145,7 +145,7 @@ start_pair (InfChatPairs *pairs, InfChatRole role, const InfPeerId *peer_id,
   pair->timer = g_timeout_add_once (LAUNCH_TIMEOUT_S * 1000, report_end, pair);
   g_ptr_array_add (pairs->running, pair);
   g_autofree char *name = inf_links_dup_peer_name (pairs->context->links, peer_id);
-  g_message ("started a chat relay for %s", name);
+  g_message ("started a chat rank for %s", name);
   return pair;
 }
 

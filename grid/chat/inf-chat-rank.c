@@ -15,7 +15,7 @@
 
 #define PROGRAM "/app/infinity-chat-rank"
 
-/* The program limits its own CPU time; see relay/inf-relay-limits.h. */
+/* The program limits its own CPU time; see rank/inf-rank-limits.h. */
 static const InfSandboxLimits limits = {
   .memory_bytes = 64 << 20,
   .scratch_bytes = 1 << 20,

@@ -19,7 +19,7 @@ typedef struct
   gboolean (*is_killed) (guint32 pid, gpointer user_data);
 } InfFolderClientFuncs;
 
-/* Relays FUSE messages between the local kernel and an untrusted server. */
+/* Forwards FUSE messages between the local kernel and an untrusted server. */
 typedef struct _InfFolderClient InfFolderClient;
 
 InfFolderClient *inf_folder_client_new (int inputs_fd, gboolean has_one_rank,

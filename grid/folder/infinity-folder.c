@@ -194,7 +194,7 @@ on_server_message (const guint8 *data, gsize size_bytes, gpointer client)
   return inf_folder_client_handle_reply (client, data, size_bytes);
 }
 
-/* Relays between the kernel and the server until either disconnects. After this function
+/* Forwards between the kernel and the server until either disconnects. After this function
  * returns, all operations on the mount fail with ENOTCONN. */
 static int
 run_client (int inputs_fd, struct in_addr address, gboolean has_one_rank)

@@ -6,7 +6,7 @@
 #include "common/inf-name-list.h"
 #include "grid/internet/inf-outside-address.h"
 #include "grid/internet/inf-proxy-request.h"
-#include "grid/internet/inf-relay.h"
+#include "grid/internet/inf-forwarder.h"
 #include "grid/internet/inf-route-query.h"
 
 #include <errno.h>
@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 /* One thread accepts connections. Each connection takes a thread from a pool. It reads the request,
- * resolves the name, checks the addresses, connects and relays data. A name is resolved only once
+ * resolves the name, checks the addresses, connects and forwards data. A name is resolved only once
  * and the proxy connects to the address that it checked, which defeats DNS rebinding. Further
  * requests for the same host and port reuse the connection. */
 
@@ -58,7 +58,7 @@ struct _InfProxy
   int is_overloaded; /* atomic; whether @overload_fd is readable */
   int listening_fd;
   guint max_connections;
-  InfRelayBudget *budget;
+  InfForwarderBudget *budget;
 
   GMutex mutex; /* protects the following fields */
   GCond slot_freed;
@@ -86,7 +86,7 @@ proxy_unref (InfProxy *self)
   g_free (self->job_names);
   g_array_unref (self->members);
   g_hash_table_unref (self->logged);
-  inf_relay_budget_free (self->budget);
+  inf_forwarder_budget_free (self->budget);
   close (self->stop_fd);
   close (self->overload_fd);
   inf_fd_clear (&self->listening_fd);
@@ -231,9 +231,9 @@ check_name (InfProxy *self, const InfProxyRequest *request, GError **error)
 }
 
 static gboolean
-charge_attempt (const InfRelay *relay, GError **error)
+charge_attempt (const InfForwarder *forwarder, GError **error)
 {
-  if (inf_relay_charge (relay, ATTEMPT_BYTES))
+  if (inf_forwarder_charge (forwarder, ATTEMPT_BYTES))
     return TRUE;
   return inf_error_set (
       error, INF_ERROR_DENIED,
@@ -368,7 +368,7 @@ resolve_and_connect (InfProxy *self, const InfProxyRequest *request, GError **er
 typedef struct
 {
   InfProxy *proxy;
-  InfRelay relay;
+  InfForwarder forwarder;
   char *host; /* the name of the connected server, or NULL */
   guint16 port;
 } Connection;
@@ -472,31 +472,31 @@ static void
 close_server (Connection *connection)
 {
   if (connection->host)
-    close (connection->relay.server_fd);
+    close (connection->forwarder.server_fd);
   g_clear_pointer (&connection->host, g_free);
 }
 
-/* Connects the relay to the destination of @request, unless it is already connected. @error must
- * not be %NULL. */
+/* Connects the forwarder to the destination of @request, unless it is already connected. @error
+ * must not be %NULL. */
 static gboolean
 ensure_server (Connection *connection, const InfProxyRequest *request, GError **error)
 {
   InfProxy *self = connection->proxy;
-  InfRelay *relay = &connection->relay;
+  InfForwarder *forwarder = &connection->forwarder;
 
   if (!request->is_tunnel && g_strcmp0 (connection->host, request->host) == 0
-      && connection->port == request->port && !inf_relay_budget_is_used_up (self->budget))
+      && connection->port == request->port && !inf_forwarder_budget_is_used_up (self->budget))
     return TRUE;
   close_server (connection);
-  relay->server_fd = -1;
-  if (charge_attempt (relay, error) && check_port (self, request, error)
+  forwarder->server_fd = -1;
+  if (charge_attempt (forwarder, error) && check_port (self, request, error)
       && check_name (self, request, error))
     {
       /* Log first, because the lookup reveals the name to a DNS server and may outlast the job. */
       log_request (self, request, NULL);
-      relay->server_fd = resolve_and_connect (self, request, error);
+      forwarder->server_fd = resolve_and_connect (self, request, error);
     }
-  if (relay->server_fd < 0)
+  if (forwarder->server_fd < 0)
     {
       log_request (self, request, *error);
       return FALSE;
@@ -506,33 +506,33 @@ ensure_server (Connection *connection, const InfProxyRequest *request, GError **
   return TRUE;
 }
 
-static InfRelayEnd
+static InfForwarderEnd
 serve_request (Connection *connection)
 {
-  InfRelay *relay = &connection->relay;
+  InfForwarder *forwarder = &connection->forwarder;
   g_auto (InfProxyRequest) request = { .head = NULL };
   g_autoptr (GError) error = NULL;
-  gsize end = read_head (connection->proxy, relay->client_fd, relay->to_server, &error);
+  gsize end = read_head (connection->proxy, forwarder->client_fd, forwarder->to_server, &error);
 
-  if (end == 0 || !inf_proxy_request_parse (&request, relay->to_server->str, end, &error)
+  if (end == 0 || !inf_proxy_request_parse (&request, forwarder->to_server->str, end, &error)
       || !ensure_server (connection, &request, &error))
     {
-      if (relay->to_server->len > 0) /* If the client sent nothing, do not respond. */
-        refuse (relay->client_fd, relay->to_server->str, error);
-      return INF_RELAY_OVER;
+      if (forwarder->to_server->len > 0) /* If the client sent nothing, do not respond. */
+        refuse (forwarder->client_fd, forwarder->to_server->str, error);
+      return INF_FORWARDER_OVER;
     }
   if (g_atomic_int_get (&connection->proxy->is_overloaded))
     inf_proxy_request_make_last (&request);
-  g_string_erase (relay->to_server, 0, (gssize)end);
-  g_string_prepend (relay->to_server, request.head->str);
+  g_string_erase (forwarder->to_server, 0, (gssize)end);
+  g_string_prepend (forwarder->to_server, request.head->str);
   if (request.is_tunnel)
     {
-      g_string_assign (relay->to_client, "HTTP/1.1 200 Connection established\r\n\r\n");
-      return inf_relay_run (relay, INF_HTTP_FRAMING_TUNNEL);
+      g_string_assign (forwarder->to_client, "HTTP/1.1 200 Connection established\r\n\r\n");
+      return inf_forwarder_run (forwarder, INF_HTTP_FRAMING_TUNNEL);
     }
-  return inf_relay_run (relay, g_str_has_prefix (request.head->str, "HEAD ")
-                                   ? INF_HTTP_FRAMING_HEAD_RESPONSE
-                                   : INF_HTTP_FRAMING_RESPONSE);
+  return inf_forwarder_run (forwarder, g_str_has_prefix (request.head->str, "HEAD ")
+                                           ? INF_HTTP_FRAMING_HEAD_RESPONSE
+                                           : INF_HTTP_FRAMING_RESPONSE);
 }
 
 static void
@@ -549,24 +549,24 @@ serve_connection (gpointer data)
 {
   g_autofree Connection *connection = data;
   g_autoptr (InfProxy) self = connection->proxy;
-  InfRelay *relay = &connection->relay;
-  g_autoptr (GString) to_server = relay->to_server = g_string_new (NULL);
-  g_autoptr (GString) to_client = relay->to_client = g_string_new (NULL);
+  InfForwarder *forwarder = &connection->forwarder;
+  g_autoptr (GString) to_server = forwarder->to_server = g_string_new (NULL);
+  g_autoptr (GString) to_client = forwarder->to_client = g_string_new (NULL);
   const int one = 1;
-  InfRelayEnd end;
+  InfForwarderEnd end;
 
   /* This thread wakes for every packet and should not preempt other processes. */
   sched_setscheduler (0, SCHED_BATCH, &(struct sched_param){ 0 });
-  setsockopt (relay->client_fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+  setsockopt (forwarder->client_fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
   do
     end = serve_request (connection);
-  while (end == INF_RELAY_REUSABLE && inf_relay_await_request (relay));
+  while (end == INF_FORWARDER_REUSABLE && inf_forwarder_await_request (forwarder));
   close_server (connection);
-  if (end == INF_RELAY_BROKEN)
-    reset_when_closed (relay->client_fd);
+  if (end == INF_FORWARDER_BROKEN)
+    reset_when_closed (forwarder->client_fd);
   else
-    drain_connection (self, relay->client_fd);
-  close (relay->client_fd);
+    drain_connection (self, forwarder->client_fd);
+  close (forwarder->client_fd);
   release_slot (self);
 }
 
@@ -616,10 +616,10 @@ accept_all (gpointer data)
       connection = g_new (Connection, 1);
       *connection = (Connection){
         .proxy = proxy_ref (self),
-        .relay = { .client_fd = fd,
-                   .stop_fd = self->stop_fd,
-                   .overload_fd = self->overload_fd,
-                   .budget = self->budget },
+        .forwarder = { .client_fd = fd,
+                       .stop_fd = self->stop_fd,
+                       .overload_fd = self->overload_fd,
+                       .budget = self->budget },
       };
       /* If no thread is available, serve the connection here. Further clients wait meanwhile. */
       if (!inf_thread_pool_try_run (&pool, serve_connection, connection, NULL))
@@ -645,7 +645,7 @@ inf_proxy_new (const InfInternetPolicy *policy, const char *job_names, InfProxyL
   g_atomic_ref_count_init (&self->ref_count);
   self->policy = *policy;
   self->job_names = g_strdup (job_names);
-  self->budget = inf_relay_budget_new (policy->rate_bytes_s, policy->volume_bytes);
+  self->budget = inf_forwarder_budget_new (policy->rate_bytes_s, policy->volume_bytes);
   self->members = g_array_new (FALSE, FALSE, sizeof (InfAddress));
   self->logged = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->log = log;

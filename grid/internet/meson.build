@@ -3,7 +3,7 @@ grid_internet_lib = static_library('inf-grid-internet',
   'inf-outside-address.c',
   'inf-proxy-request.c',
   'inf-proxy.c',
-  'inf-relay.c',
+  'inf-forwarder.c',
   'inf-route-query.c',
   dependencies: [gossip_dep, views_dep, mnl_dep])
 

@@ -21,7 +21,7 @@
 /* How long a rank waits for a connection to the DHT, before it gets status 503. */
 #define DHT_TIMEOUT_MS 5000
 
-/* Relays the TCP connections (streams) of each job's virtual network between this node's
+/* Forwards the TCP connections (streams) of each job's virtual network between this node's
  * sandboxes and the links to other nodes.
  *
  * Outgoing: a process of participant S connects from port p to 10.77.0.D:P and waits. Its
@@ -35,7 +35,7 @@
  *
  * A stream counts toward its job's limit until its channel closes.
  *
- * The infinity-sandbox process passes the sockets to infinityd and does not relay any job
+ * The infinity-sandbox process passes the sockets to infinityd and does not forward any job
  * traffic itself. */
 struct _InfJobNet
 {
@@ -325,7 +325,7 @@ typedef struct
   GCancellable *cancellable; /* cancelled when the receiver leaves the job's network */
 } Delivery;
 
-/* Accepts an incoming connection and relays it to the descriptors, or refuses the connection if
+/* Accepts an incoming connection and forwards it to the descriptors, or refuses the connection if
  * @error is set. Takes ownership of @taken and the descriptors. */
 static void
 deliver (Delivery *taken, int in_fd, int out_fd, const GError *error)

@@ -69,9 +69,9 @@ on_list (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, InfFakeNode *fak
 }
 
 static gboolean
-on_list_relays (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, InfFakeNode *fake)
+on_list_ranks (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, InfFakeNode *fake)
 {
-  inf_dbus_chat1_complete_list_relays (chat, invocation, (const char *[]){ NULL });
+  inf_dbus_chat1_complete_list_ranks (chat, invocation, (const char *[]){ NULL });
   return TRUE;
 }
 
@@ -97,7 +97,7 @@ inf_fake_node_connect_chat (InfFakeNode *fake)
     { fake->chat, "handle-enter", G_CALLBACK (on_enter) },
     { fake->chat, "handle-send", G_CALLBACK (on_send) },
     { fake->chat, "handle-list", G_CALLBACK (on_list) },
-    { fake->chat, "handle-list-relays", G_CALLBACK (on_list_relays) },
+    { fake->chat, "handle-list-ranks", G_CALLBACK (on_list_ranks) },
     { fake->chat, "handle-open", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->chat, "handle-close", G_CALLBACK (inf_fake_node_on_plain_call_1) },
   };

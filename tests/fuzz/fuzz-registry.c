@@ -1,6 +1,6 @@
 #include "discovery/registry/inf-registry-messages.h"
 
-#include "discovery/files/guest/inf-guest-relay.h"
+#include "discovery/files/guest/inf-guest-proxy.h"
 #include "discovery/files/inf-file-messages.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);

@@ -42,7 +42,7 @@ class Lab:
         subprocess.run(self.command(target, "tee", path), check=True, input=content, stdout=subprocess.DEVNULL)
 
     def serve(self, process):
-        """Relays the inner test's output and runs the commands that it requests."""
+        """Forwards the inner test's output and runs the commands that it requests."""
         for line in process.stdout:
             asked = ASKED.match(line)
             if not asked:

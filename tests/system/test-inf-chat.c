@@ -205,7 +205,7 @@ misbehave (Grid *grid, const char *mode, const char *expected)
 
 /* mpiexec and its daemons would run any command for the other node. */
 static void
-test_only_limited_relays_run (void)
+test_only_limited_ranks_run (void)
 {
   static const char inspect[]
       = "pgrep -l 'mpiex|orte|prte'; for p in $(pgrep infinity-chat-r); do "
@@ -220,7 +220,7 @@ test_only_limited_relays_run (void)
   grid_chatter_await (elm, "transport", "transport", "mpi");
   grid_assert_prints_on (grid, "oak", inspect, "IDL 2 ro\nIDL 4 ro\n");
   grid_assert_prints_on (grid, "elm", inspect, "IDL 2 ro\nIDL 4 ro\n");
-  grid_assert_prints (grid, "infinity status 2>&1 | grep Chat", "Chat relays* elm\n");
+  grid_assert_prints (grid, "infinity status 2>&1 | grep Chat", "Chat ranks* elm\n");
   grid_chatter_free (elm);
 
   grid_must (grid, "ash", "daemon", "stop", NULL);
@@ -315,7 +315,7 @@ add_tests (void)
   g_test_add_func ("/grid/chat/direct-messages-over-mpi", test_direct_messages_over_mpi);
   g_test_add_func ("/grid/chat/moderation", test_moderation);
   g_test_add_func ("/grid/chat/member-removed-from-grid", test_member_removed_from_grid);
-  g_test_add_func ("/grid/chat/only-limited-relays-run", test_only_limited_relays_run);
+  g_test_add_func ("/grid/chat/only-limited-ranks-run", test_only_limited_ranks_run);
   g_test_add_func ("/grid/chat/misbehaving-guests", test_misbehaving_guests);
 }
 

@@ -4,14 +4,14 @@
 #include "common/inf-fd.h"
 #include "common/inf-thread-pool.h"
 #include "common/record/inf-message.h"
-#include "discovery/files/guest/inf-guest-relay.h"
+#include "discovery/files/guest/inf-guest-proxy.h"
 #include "discovery/files/inf-fetch-plan.h"
 
 #include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Once the channel to the relay is open, a thread reads the file from the channel's socket into a
+/* Once the channel to the proxy is open, a thread reads the file from the channel's socket into a
  * temporary file. The file enters the store only if its hash matches. */
 
 #define BUFFER_SIZE_BYTES (256 * 1024)
@@ -46,7 +46,7 @@ inf_guest_source_copy (const InfGuestSource *source)
 {
   InfGuestSource *copy = g_new (InfGuestSource, 1);
 
-  *copy = (InfGuestSource){ inf_endpoint_ref (source->relay), g_strdup (source->name),
+  *copy = (InfGuestSource){ inf_endpoint_ref (source->proxy), g_strdup (source->name),
                             g_strdup (source->address), g_strdup (source->file_name),
                             source->size_bytes };
   return copy;
@@ -55,7 +55,7 @@ inf_guest_source_copy (const InfGuestSource *source)
 void
 inf_guest_source_free (InfGuestSource *source)
 {
-  inf_endpoint_unref (source->relay);
+  inf_endpoint_unref (source->proxy);
   g_free (source->name);
   g_free (source->address);
   g_free (source->file_name);
@@ -280,7 +280,7 @@ inf_guest_download_async (InfLinks *links, InfStore *store, InfTraffic *traffic,
     }
   self->fd = fds[0];
   setsockopt (self->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-  inf_links_open_channel_async (links, source->relay, INF_SERVICE_GUEST_FILE, header,
+  inf_links_open_channel_async (links, source->proxy, INF_SERVICE_GUEST_FILE, header,
                                 &(InfSplice){ -1, fds[1] }, cancellable, on_opened, self);
 }
 

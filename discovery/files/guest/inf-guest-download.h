@@ -4,17 +4,17 @@
 
 /**
  * InfGuestSource:
- * @relay: the node with which the guest is registered; may be this node
+ * @proxy: the node with which the guest is registered; may be this node
  * @name: the guest's name
- * @address: the guest's "host:port", which only @relay connects to
+ * @address: the guest's "host:port", which only @proxy connects to
  * @file_name: the guest's name for the file, without a folder, or ""
  * @size_bytes: the registered size, or 0 if it is unknown
  *
- * A guest that claims to have a file (see inf-guest-relay.h).
+ * A guest that claims to have a file (see inf-guest-proxy.h).
  */
 typedef struct
 {
-  InfEndpoint *relay;
+  InfEndpoint *proxy;
   char *name;
   char *address;
   char *file_name;

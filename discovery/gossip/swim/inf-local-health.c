@@ -8,7 +8,7 @@
  * inf_local_health_worsen:
  *
  * Raises the score, which lengthens timeouts. Call this after a sign of a local problem: none of
- * the peers that were asked to relay a probe replied, other nodes suspected that this node had
+ * the peers that were asked to repeat a probe replied, other nodes suspected that this node had
  * failed, or a timer fired late.
  */
 void

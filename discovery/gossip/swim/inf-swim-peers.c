@@ -277,7 +277,7 @@ inf_swim_note_contact (InfSwim *swim, InfPeer *peer, const InfAddress *from, gin
   contact->last_seen_us = now_us;
   inf_swim_update_address (swim, peer, from, FALSE, now_us);
   inf_swim_probe_succeeded (swim, peer);
-  inf_swim_ack_relays (swim, peer->hint);
+  inf_swim_ack_indirect (swim, peer->hint);
   if (peer->state == INF_PEER_DEAD)
     inf_swim_send_evidence (swim, peer, peer);
   else

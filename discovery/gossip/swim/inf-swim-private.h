@@ -78,8 +78,8 @@ struct _InfSwim
   /* Latency and loss measurements to other nodes; see inf-swim-neighbors.c. */
   GArray *neighbors; /* InfNeighbor: the latest measurements chosen, or NULL */
 
-  /* Probes on behalf of other nodes; see inf-swim-relays.c. */
-  GArray *relays;
+  /* Probes on behalf of other nodes; see inf-swim-indirect.c. */
+  GArray *indirect_probes;
 
   /* This node's network coordinate and public address; see inf-swim-location.c. */
   InfVivaldi vivaldi;
@@ -175,18 +175,18 @@ void inf_swim_tick_probes (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_probes_deadline_us (const InfSwim *swim);
 void inf_swim_postpone_probes (InfSwim *swim, gint64 by_us);
 
-/* Probes on behalf of other nodes; see inf-swim-relays.c. */
-void inf_swim_init_relays (InfSwim *swim);
-void inf_swim_clear_relays (InfSwim *swim);
-void inf_swim_drop_all_relays (InfSwim *swim);
-void inf_swim_postpone_relays (InfSwim *swim, gint64 by_us);
-void inf_swim_relay (InfSwim *swim, const InfPeer *requester, const InfProbe *request,
-                     gint64 now_us);
-void inf_swim_ack_relays (InfSwim *swim, guint64 target);
-void inf_swim_relay_tcp_probed (InfSwim *swim, guint64 target, InfSwimTcpProbe tcp_probe,
-                                gint64 now_us);
-void inf_swim_tick_relays (InfSwim *swim, gint64 now_us);
-gint64 inf_swim_get_relays_deadline_us (const InfSwim *swim);
+/* Probes on behalf of other nodes; see inf-swim-indirect.c. */
+void inf_swim_init_indirect (InfSwim *swim);
+void inf_swim_clear_indirect (InfSwim *swim);
+void inf_swim_drop_all_indirect (InfSwim *swim);
+void inf_swim_postpone_indirect (InfSwim *swim, gint64 by_us);
+void inf_swim_start_indirect (InfSwim *swim, const InfPeer *requester, const InfProbe *request,
+                              gint64 now_us);
+void inf_swim_ack_indirect (InfSwim *swim, guint64 target);
+void inf_swim_indirect_tcp_probed (InfSwim *swim, guint64 target, InfSwimTcpProbe tcp_probe,
+                                   gint64 now_us);
+void inf_swim_tick_indirect (InfSwim *swim, gint64 now_us);
+gint64 inf_swim_get_indirect_deadline_us (const InfSwim *swim);
 
 /* Handling reports that a peer has failed; see inf-swim-suspects.c. */
 void inf_swim_init_suspects (InfSwim *swim);

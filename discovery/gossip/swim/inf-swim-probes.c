@@ -10,13 +10,13 @@
  * unknown):
  *
  *   0       ping the target, and repeat every r
- *   2r      ask three other peers (relays) to ping the target
+ *   2r      ask three other peers (helpers) to ping the target
  *           send a hello, in case the target does not know this node
  *           ping all of the target's addresses and its TCP link
  *           try a TCP connection, which succeeds even if the process is stopped
- *   timeout (relay timeout + 4r), lengthened with inf_local_health_scale():
+ *   timeout (indirect timeout + 4r), lengthened with inf_local_health_scale():
  *           - if TCP connected, the target is only slow: continue for up to 15 s
- *           - if no relay replied, this node may be isolated: try other relays for up to 4 s
+ *           - if no helper replied, this node may be isolated: try other helpers for up to 4 s
  *           - otherwise, report the target as failed (accuse it)
  *
  * r follows RFC 6298 but is clamped. Below 0.1 s, scheduling delays would cause false timeouts,
@@ -52,9 +52,9 @@ typedef struct
   gint64 next_ping_us;
   gint64 indirect_us; /* when to ask other peers to ping; 0 once asked */
   gint64 give_up_us;
-  guint64 relays[N_INDIRECT];
-  guint n_relays;
-  gboolean has_relay_reply; /* whether any relay sent an ack or nack */
+  guint64 helpers[N_INDIRECT];
+  guint n_helpers;
+  gboolean has_helper_reply; /* whether any helper sent an ack or nack */
   gboolean has_resent_requests;
   gboolean only_measures;
   InfSwimTcpProbe tcp_probe;
@@ -169,7 +169,7 @@ inf_swim_get_retry_us (const InfPeer *peer)
 static gint64
 probe_timeout_us (const InfSwim *swim, gint64 retry_us)
 {
-  return inf_local_health_scale (&swim->health, swim->timing.relay_timeout_us + 4 * retry_us);
+  return inf_local_health_scale (&swim->health, swim->timing.indirect_timeout_us + 4 * retry_us);
 }
 
 /* Sends a ping to @target. Each ping has its own sequence number, so acks give unambiguous
@@ -258,30 +258,30 @@ inf_swim_probe_succeeded (InfSwim *swim, InfPeer *peer)
 }
 
 static void
-choose_relays (InfSwim *swim, Probe *probe, InfPeer *target)
+choose_helpers (InfSwim *swim, Probe *probe, InfPeer *target)
 {
   InfPeer *others[N_INDIRECT];
   guint n_others = inf_swim_choose_live (swim, target->hint, N_INDIRECT, others);
 
-  probe->has_relay_reply = FALSE;
-  probe->n_relays = n_others;
+  probe->has_helper_reply = FALSE;
+  probe->n_helpers = n_others;
   for (guint i = 0; i < n_others; i++)
-    probe->relays[i] = others[i]->hint;
+    probe->helpers[i] = others[i]->hint;
 }
 
-/* Asks each of the probe's relays, which are other peers, to ping @target. The caller repeats
- * this once if no relay replies, in case the requests were lost. */
+/* Asks each of the probe's helpers, which are other peers, to ping @target. The caller repeats
+ * this once if no helper replies, in case the requests were lost. */
 static void
 send_ping_requests (InfSwim *swim, Probe *probe, InfPeer *target)
 {
-  for (guint i = 0; i < probe->n_relays; i++)
+  for (guint i = 0; i < probe->n_helpers; i++)
     {
-      InfPeer *relay = inf_roster_find (swim->roster, probe->relays[i]);
-      if (!relay)
+      InfPeer *helper = inf_roster_find (swim->roster, probe->helpers[i]);
+      if (!helper)
         continue;
-      g_autoptr (GBytes) request = inf_swim_make_probe (swim, relay, INF_PROBE_PING_REQUEST,
+      g_autoptr (GBytes) request = inf_swim_make_probe (swim, helper, INF_PROBE_PING_REQUEST,
                                                         probe->sequence, target->hint);
-      inf_swim_send (swim, relay, request);
+      inf_swim_send (swim, helper, request);
     }
 }
 
@@ -308,7 +308,7 @@ escalate (InfSwim *swim, Probe *probe, InfPeer *target)
   inf_swim_count_ping (target, FALSE);
   inf_swim_send_hello (swim, target);
   inf_swim_tcp_probe (swim, target);
-  choose_relays (swim, probe, target);
+  choose_helpers (swim, probe, target);
   send_ping_requests (swim, probe, target);
 }
 
@@ -319,7 +319,7 @@ retry_probe (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
 
   if (is_indirect)
     escalate (swim, probe, target);
-  else if (probe->n_relays > 0 && !probe->has_relay_reply && !probe->has_resent_requests)
+  else if (probe->n_helpers > 0 && !probe->has_helper_reply && !probe->has_resent_requests)
     {
       probe->has_resent_requests = TRUE;
       send_ping_requests (swim, probe, target);
@@ -332,7 +332,7 @@ retry_probe (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
 static gboolean
 may_be_isolated (const InfSwim *swim, const Probe *probe)
 {
-  return inf_roster_count_live (swim->roster) > 2 && !probe->has_relay_reply
+  return inf_roster_count_live (swim->roster) > 2 && !probe->has_helper_reply
          && probe->tcp_probe != INF_SWIM_TCP_PROBE_REFUSED;
 }
 
@@ -366,7 +366,7 @@ extend (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
         return FALSE;
       probe->give_up_us = now_us + probe_timeout_us (swim, probe->retry_us);
       probe->has_resent_requests = FALSE;
-      choose_relays (swim, probe, target);
+      choose_helpers (swim, probe, target);
       send_ping_requests (swim, probe, target);
       return TRUE;
     }
@@ -457,7 +457,7 @@ void
 inf_swim_tick_probes (InfSwim *swim, gint64 now_us)
 {
   advance_probes (swim, now_us);
-  inf_swim_tick_relays (swim, now_us);
+  inf_swim_tick_indirect (swim, now_us);
   if (now_us >= swim->probing->next_us)
     probe_by_schedule (swim, now_us);
 }
@@ -465,7 +465,7 @@ inf_swim_tick_probes (InfSwim *swim, gint64 now_us)
 gint64
 inf_swim_get_probes_deadline_us (const InfSwim *swim)
 {
-  gint64 deadline_us = MIN (swim->probing->next_us, inf_swim_get_relays_deadline_us (swim));
+  gint64 deadline_us = MIN (swim->probing->next_us, inf_swim_get_indirect_deadline_us (swim));
 
   for (guint i = 0; i < swim->probing->probes->len; i++)
     {
@@ -506,18 +506,18 @@ inf_swim_measure_ack (InfSwim *swim, InfPeer *sender, const InfProbe *ack, gint6
   inf_swim_receive_location (swim, sender, ack->coordinate, min_us, now_us);
 }
 
-/* Handles the result (an ack or nack) of a ping that @relay sent on this node's behalf. The
+/* Handles the result (an ack or nack) of a ping that @helper sent on this node's behalf. The
  * result is ignored unless it matches one of this node's probes. */
 static void
-receive_relayed (InfSwim *swim, const InfPeer *relay, const InfProbe *ack, gint64 now_us)
+receive_indirect (InfSwim *swim, const InfPeer *helper, const InfProbe *ack, gint64 now_us)
 {
   Probe *probe = find_probe (swim, ack->target);
   InfPeer *target = inf_roster_find (swim->roster, ack->target);
 
   if (!probe || !target || probe->sequence != ack->sequence)
     return;
-  for (guint i = 0; i < probe->n_relays; i++)
-    probe->has_relay_reply = probe->has_relay_reply || probe->relays[i] == relay->hint;
+  for (guint i = 0; i < probe->n_helpers; i++)
+    probe->has_helper_reply = probe->has_helper_reply || probe->helpers[i] == helper->hint;
   if (ack->type == INF_PROBE_ACK)
     {
       inf_swim_drop_probe (swim, target->hint);
@@ -544,10 +544,10 @@ inf_swim_receive_probe (InfSwim *swim, InfPeer *sender, const InfAddress *from,
       }
     case INF_PROBE_ACK:
     case INF_PROBE_NACK:
-      receive_relayed (swim, sender, probe, now_us);
+      receive_indirect (swim, sender, probe, now_us);
       break;
     case INF_PROBE_PING_REQUEST:
-      inf_swim_relay (swim, sender, probe, now_us);
+      inf_swim_start_indirect (swim, sender, probe, now_us);
       break;
     case INF_PROBE_GOSSIP:
       break;
@@ -568,7 +568,7 @@ inf_swim_tcp_probed (InfSwim *swim, const InfPeerId *peer, InfSwimTcpProbe tcp_p
   Probe *probe = find_probe (swim, hint);
 
   swim->now_us = now_us;
-  inf_swim_relay_tcp_probed (swim, hint, tcp_probe, now_us);
+  inf_swim_indirect_tcp_probed (swim, hint, tcp_probe, now_us);
   if (!probe)
     return;
   probe->tcp_probe = tcp_probe;

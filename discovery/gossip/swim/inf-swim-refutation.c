@@ -141,7 +141,7 @@ inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us)
     return;
   swim->now_us = now_us;
   inf_swim_drop_all_probes (swim);
-  inf_swim_drop_all_relays (swim);
+  inf_swim_drop_all_indirect (swim);
   inf_swim_clear_all_suspicions (swim, now_us);
   inf_swim_schedule_probe (swim, now_us);
   raise_incarnation (swim);

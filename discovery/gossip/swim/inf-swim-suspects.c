@@ -6,7 +6,7 @@
  *
  *   own probe fails ──────→ local suspect ───── long timeout ─────┐
  *                                │ K accusers                     ↓
- *   relayed probe fails,         ↓                               dead
+ *   indirect probe fails,        ↓                               dead
  *   or accusation arrives ─→ public suspect ─── short timeout ────┘
  *     (with K accusers)      (accusations are gossiped)
  *

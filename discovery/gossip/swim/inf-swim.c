@@ -18,7 +18,7 @@
  *
  *   inf-swim.c                input, output and the next deadline
  *   inf-swim-probes.c         the failure detector's probes and timeouts
- *   inf-swim-relays.c         indirect probes on behalf of other nodes
+ *   inf-swim-indirect.c       indirect probes on behalf of other nodes
  *   inf-swim-suspects.c       accusations, heartbeats and suspicion timeouts
  *   inf-swim-refutation.c     replying to accusations; suspend and resume
  *   inf-swim-peers.c          peer state transitions, with a diagram
@@ -47,7 +47,7 @@
 
 const InfSwimTiming inf_swim_default_timing = {
   .probe_period_us = INF_SWIM_SECOND_US,
-  .relay_timeout_us = INF_SWIM_SECOND_US,
+  .indirect_timeout_us = INF_SWIM_SECOND_US,
 };
 
 void
@@ -112,7 +112,7 @@ inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 se
   swim->self.port = port;
   swim->self.incarnation = incarnation;
   inf_swim_init_probes (swim, now_us);
-  inf_swim_init_relays (swim);
+  inf_swim_init_indirect (swim);
   inf_swim_init_suspects (swim);
   inf_swim_init_refutation (swim, now_us);
   inf_swim_init_seeds (swim);
@@ -138,7 +138,7 @@ inf_swim_free (InfSwim *swim)
   inf_peer_info_unref (swim->self.published);
   g_clear_pointer (&swim->neighbors, g_array_unref);
   inf_swim_clear_probes (swim);
-  inf_swim_clear_relays (swim);
+  inf_swim_clear_indirect (swim);
   inf_swim_clear_suspects (swim);
   inf_swim_clear_seeds (swim);
   inf_swim_clear_bootstrap (swim);
@@ -390,7 +390,7 @@ compensate_for_stall (InfSwim *swim, gint64 late_us)
 {
   inf_local_health_worsen (&swim->health);
   inf_swim_postpone_probes (swim, late_us);
-  inf_swim_postpone_relays (swim, late_us);
+  inf_swim_postpone_indirect (swim, late_us);
   inf_swim_postpone_suspects (swim, late_us);
   if (late_us > SLEPT_US)
     inf_swim_clear_all_suspicions (swim, swim->now_us);

@@ -76,8 +76,8 @@ typedef enum
 /**
  * InfSwimTiming:
  * @probe_period_us: SWIM's protocol period, in which each node probes one peer
- * @relay_timeout_us: how long a node keeps pinging a peer on another node's behalf. The requesting
- *   node waits this long plus a few round trips, lengthened with inf_local_health_scale().
+ * @indirect_timeout_us: how long a node keeps pinging a peer on another node's behalf. The
+ * requesting node waits this long plus a few round trips, lengthened with inf_local_health_scale().
  *
  * The time until a suspected peer is declared dead depends on the grid size; see
  * inf_suspicion_get_rules().
@@ -85,7 +85,7 @@ typedef enum
 typedef struct
 {
   gint64 probe_period_us;
-  gint64 relay_timeout_us;
+  gint64 indirect_timeout_us;
 } InfSwimTiming;
 
 extern const InfSwimTiming inf_swim_default_timing;

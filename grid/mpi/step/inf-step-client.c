@@ -120,7 +120,7 @@ read_input (Input *input)
 
 /* Returns the command's exit status, or -1 if the connection ends without one. */
 static int
-relay (int fd)
+forward (int fd)
 {
   static Input input;
   InfStepFrame frame;
@@ -186,7 +186,7 @@ inf_step_client_run (const char *host, char **words, bool is_direct)
     return inf_step_fail ("cannot connect to %s", host);
   setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
   int status
-      = send_environment (fd, is_direct) && send_command (fd, words, is_direct) ? relay (fd) : -1;
+      = send_environment (fd, is_direct) && send_command (fd, words, is_direct) ? forward (fd) : -1;
   /* Print nothing if the host is lost. mpiexec notices that too, and the job reports the cause. */
   return status < 0 ? INF_STEP_EXIT_FAILED : status;
 }

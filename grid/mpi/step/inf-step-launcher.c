@@ -30,7 +30,7 @@
 /* How long a launcher may be idle after its last rank. It takes 2 s to end a failed run. */
 #define HANG_TIMEOUT_MS 5000
 #define SAMPLE_MS 100
-/* A launcher that writes less than this during the timeout is not relaying output. */
+/* A launcher that writes less than this during the timeout is not forwarding output. */
 #define IDLE_BYTES 256
 #define EXIT_NOT_FOUND 127
 

@@ -208,7 +208,7 @@ on_grace (int number)
 
 /* Returns the script's exit status. @fds: its standard output and error, and a signalfd */
 static int
-relay (pid_t pid, struct pollfd fds[3], const int files[2])
+forward (pid_t pid, struct pollfd fds[3], const int files[2])
 {
   struct signalfd_siginfo info;
   long long deadline_us = 0;
@@ -287,7 +287,7 @@ inf_step_script_run (const char *output, const char *error, char **argv)
     }
   close (out[1]);
   close (err[1]);
-  return relay (
+  return forward (
       pid, (struct pollfd[]){ { out[0], POLLIN }, { err[0], POLLIN }, { children_fd, POLLIN } },
       files);
 }

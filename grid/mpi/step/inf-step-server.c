@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 /* Runs commands for the job's other hosts. Each connection gets its own process, which starts one
- * command, relays its streams, and kills everything that it started when the connection ends. */
+ * command, forwards its streams, and kills everything that it started when the connection ends. */
 
 /* How long a client may take to send its command, or to disconnect after the exit status. This is
  * longer than the network outages that a job survives. */
@@ -131,7 +131,7 @@ send_output (Step *step, int stream, InfStepFrameType type)
 
 /* Returns true when the command has exited and all output is sent, false if the client is gone. */
 static bool
-relay (Step *step)
+forward (Step *step)
 {
   while (step->exit_status < 0 || step->fds[STDOUT_FILENO] >= 0 || step->fds[STDERR_FILENO] >= 0)
     {
@@ -190,7 +190,7 @@ serve_connection (int fd)
   alarm (0);
   if (!start_command (&step, frame.data))
     return inf_step_fail ("cannot start a command");
-  bool is_complete = relay (&step);
+  bool is_complete = forward (&step);
   inf_step_kill_descendants ();
   if (!is_complete
       || !inf_step_frame_write (fd, INF_STEP_EXIT, &(unsigned char){ step.exit_status }, 1))

@@ -143,7 +143,7 @@ end_over_limit (Helper *helper, const char *reason)
 /* Makes check_usage() run at once when ranks of two hosts first connect, because it also lowers
  * the job's CPU priority. Until then the job runs at normal priority, which speeds up its start.
  * Connected ranks busy-wait for messages, and at normal priority they would take CPU time from
- * infinityd, which relays those messages. */
+ * infinityd, which forwards those messages. */
 static void
 note_connection (Helper *helper, guint port)
 {

@@ -8,7 +8,7 @@ foreach name : ['inf-chat-author', 'inf-chat-listing', 'inf-chat-mailbox', 'inf-
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
-test('inf-relay-limits',
-  executable('test-inf-relay-limits', 'test-inf-relay-limits.c',
-    '../../../grid/chat/relay/inf-relay-limits.c', dependencies: [common_dep, seccomp_dep]),
+test('inf-rank-limits',
+  executable('test-inf-rank-limits', 'test-inf-rank-limits.c',
+    '../../../grid/chat/rank/inf-rank-limits.c', dependencies: [common_dep, seccomp_dep]),
   suite: 'unit', protocol: 'tap', env: test_env)

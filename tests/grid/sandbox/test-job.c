@@ -70,7 +70,7 @@ is_set (gpointer data)
   return *(gboolean *)data;
 }
 
-/* Two sockets. A thread relays data in both directions until both reach end of file. */
+/* Two sockets. A thread forwards data in both directions until both reach end of file. */
 
 typedef struct
 {
@@ -190,9 +190,9 @@ on_wanted (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_data)
                              on_far_connected, wanted);
 }
 
-/* Relays the connections that start in @sandbox to @sandboxes, which are ordered by index. */
+/* Forwards the connections that start in @sandbox to @sandboxes, which are ordered by index. */
 void
-test_relay_connections (InfSandbox *sandbox, GPtrArray *sandboxes)
+test_forward_connections (InfSandbox *sandbox, GPtrArray *sandboxes)
 {
   inf_sandbox_set_connect_func (sandbox, on_wanted, sandboxes, NULL);
 }
@@ -254,7 +254,7 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
   chosen.memory_bytes = chosen.memory_bytes ?: G_GUINT64_CONSTANT (4) << 30;
   inf_sandbox_config_set_limits (config, &chosen);
   InfSandbox *sandbox = inf_sandbox_new (config);
-  test_relay_connections (sandbox, job->sandboxes);
+  test_forward_connections (sandbox, job->sandboxes);
   return sandbox;
 }
 

@@ -4,7 +4,7 @@
 #include "grid/sandbox/inf-sandbox.h"
 
 /* A complete job on this machine, with one launcher sandbox and N host sandboxes. This process
- * relays their connections in place of the daemon's links. */
+ * forwards their connections in place of the daemon's links. */
 typedef struct _TestJob TestJob;
 
 TestJob *test_job_new (guint n_hosts, guint n_slots, const InfSandboxLimits *limits);
@@ -34,7 +34,7 @@ int test_run_end (TestRun *run, char **ret_output);
 gboolean test_run_is_over (TestRun *run);
 void test_run_kill (TestRun *run);
 
-void test_relay_connections (InfSandbox *sandbox, GPtrArray *sandboxes);
+void test_forward_connections (InfSandbox *sandbox, GPtrArray *sandboxes);
 void test_remove_tree (const char *path);
 
 typedef gboolean (*TestCondition) (gpointer data);

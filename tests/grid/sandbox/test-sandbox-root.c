@@ -487,7 +487,7 @@ test_mounts_work_on_the_shared_folder (Fixture *fixture, gconstpointer data)
       add_paths (configs[i], "/home/u /data/mesh", SOFTWARE_MOUNTS);
       inf_sandbox_config_share_folder (configs[i], FALSE);
       g_ptr_array_add (sandboxes, inf_sandbox_new (configs[i]));
-      test_relay_connections (sandboxes->pdata[i + 1], sandboxes);
+      test_forward_connections (sandboxes->pdata[i + 1], sandboxes);
     }
   InfSandbox *server = sandboxes->pdata[1], *client = sandboxes->pdata[2];
   InfSandbox *late_client = sandboxes->pdata[3];

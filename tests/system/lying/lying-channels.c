@@ -26,7 +26,7 @@ typedef struct
 {
   const char *lie;
   int from_fd, to_fd;
-} Relay;
+} Forwarder;
 
 typedef struct
 {
@@ -38,7 +38,7 @@ typedef struct
 
 /* Returns: 0 at the end of the data, or once the channel has closed */
 static gsize
-read_block (Relay *self, guint8 *data, gsize max_bytes)
+read_block (Forwarder *self, guint8 *data, gsize max_bytes)
 {
   struct pollfd fds[] = { { self->from_fd, POLLIN }, { self->to_fd, 0 } };
   gssize size;
@@ -51,9 +51,9 @@ read_block (Relay *self, guint8 *data, gsize max_bytes)
 
 /* Applies the lie to the first block, and copies the rest. */
 static gpointer
-relay_in_thread (gpointer user_data)
+forwarder_in_thread (gpointer user_data)
 {
-  g_autofree Relay *self = user_data;
+  g_autofree Forwarder *self = user_data;
   inf_autofd int from_fd = self->from_fd;
   inf_autofd int to_fd = self->to_fd;
   guint8 data[65536] = { 0 };
@@ -80,26 +80,27 @@ relay_in_thread (gpointer user_data)
   return NULL;
 }
 
-/* Returns: @splice, or @buffer with a relay in place of the source of the data */
+/* Returns: @splice, or @buffer with a forwarder in place of the source of the data */
 static const InfSplice *
 intercept (const char *side, const char *service, const InfSplice *splice, InfSplice *buffer)
 {
   g_autofree char *site = g_strjoin (" ", side, service, NULL);
-  Relay relay = { NULL };
+  Forwarder forwarder = { NULL };
   int fds[2];
 
   if (!splice || splice->in_fd < 0 || !lying_plan_covers (site))
     return splice;
-  for (guint i = 0; i < G_N_ELEMENTS (stream_lies) && !relay.lie; i++)
+  for (guint i = 0; i < G_N_ELEMENTS (stream_lies) && !forwarder.lie; i++)
     if (lying_plan_take (site, "%s", stream_lies[i]))
-      relay.lie = stream_lies[i];
-  if (!relay.lie)
+      forwarder.lie = stream_lies[i];
+  if (!forwarder.lie)
     return splice;
   g_assert_no_errno (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds));
-  relay.from_fd
+  forwarder.from_fd
       = splice->in_fd == splice->out_fd ? fcntl (splice->in_fd, F_DUPFD_CLOEXEC, 0) : splice->in_fd;
-  relay.to_fd = fds[1];
-  g_thread_unref (g_thread_new ("lying relay", relay_in_thread, g_memdup2 (&relay, sizeof relay)));
+  forwarder.to_fd = fds[1];
+  g_thread_unref (g_thread_new ("lying forwarder", forwarder_in_thread,
+                                g_memdup2 (&forwarder, sizeof forwarder)));
   *buffer = (InfSplice){ fds[0], splice->out_fd };
   return buffer;
 }

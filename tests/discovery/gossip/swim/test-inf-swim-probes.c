@@ -388,7 +388,7 @@ test_refused_tcp_probe_shortens_timeout (void)
 }
 
 static void
-ask_to_relay (Scene *scene, guint requester, guint target)
+ask_to_probe (Scene *scene, guint requester, guint target)
 {
   const InfProbe request = {
     .type = INF_PROBE_PING_REQUEST,
@@ -401,11 +401,11 @@ ask_to_relay (Scene *scene, guint requester, guint target)
 }
 
 static void
-test_relay_forwards_ack (void)
+test_helper_forwards_ack (void)
 {
   Scene *scene = scene_new ();
 
-  ask_to_relay (scene, 1, 2);
+  ask_to_probe (scene, 1, 2);
   run (scene, SECOND_US / 10);
   g_assert_cmpuint (scene->n_acks, ==, 1);
   run (scene, 3 * SECOND_US);
@@ -414,13 +414,13 @@ test_relay_forwards_ack (void)
 }
 
 static void
-test_relay_accuses_silent_target (void)
+test_helper_accuses_silent_target (void)
 {
   Scene *scene = scene_new ();
 
   scene->is_silent[2] = TRUE;
-  ask_to_relay (scene, 1, 2);
-  ask_to_relay (scene, 1, 2);
+  ask_to_probe (scene, 1, 2);
+  ask_to_probe (scene, 1, 2);
   run (scene, 3 * SECOND_US / 2);
   g_assert_cmpuint (scene->n_acks, ==, 0);
   g_assert_cmpuint (scene->n_nacks, ==, 1);
@@ -429,12 +429,12 @@ test_relay_accuses_silent_target (void)
 }
 
 static void
-test_relay_does_not_accuse_slow_target (void)
+test_helper_does_not_accuse_slow_target (void)
 {
   Scene *scene = scene_new ();
 
   scene->is_silent[2] = TRUE;
-  ask_to_relay (scene, 1, 2);
+  ask_to_probe (scene, 1, 2);
   run (scene, SECOND_US / 2);
   g_assert_cmpuint (scene->n_tcp_probes[2], >=, 1);
   tcp_probe (scene, 2, INF_SWIM_TCP_PROBE_CONNECTED);
@@ -476,9 +476,9 @@ main (int argc, char **argv)
   ADD ("isolated-node-accuses-late", test_isolated_node_accuses_late);
   ADD ("connected-tcp-probe-extends-timeout", test_connected_tcp_probe_extends_timeout);
   ADD ("refused-tcp-probe-shortens-timeout", test_refused_tcp_probe_shortens_timeout);
-  ADD ("relay-forwards-ack", test_relay_forwards_ack);
-  ADD ("relay-accuses-silent-target", test_relay_accuses_silent_target);
-  ADD ("relay-does-not-accuse-slow-target", test_relay_does_not_accuse_slow_target);
+  ADD ("helper-forwards-ack", test_helper_forwards_ack);
+  ADD ("helper-accuses-silent-target", test_helper_accuses_silent_target);
+  ADD ("helper-does-not-accuse-slow-target", test_helper_does_not_accuse_slow_target);
   ADD ("resume-restarts-probes", test_resume_restarts_probes);
   return g_test_run ();
 }

@@ -40,7 +40,7 @@ start_side (Pair *pair, guint number)
 {
   const InfSwimTiming timing = {
     .probe_period_us = 3600 * (gint64)SECOND_US,
-    .relay_timeout_us = SECOND_US,
+    .indirect_timeout_us = SECOND_US,
   };
   Side *side = &pair->sides[number];
   g_autofree char *text = g_strdup_printf ("10.0.0.%u:7848", number);

@@ -1,4 +1,4 @@
-#include "grid/chat/relay/inf-relay-limits.h"
+#include "grid/chat/rank/inf-rank-limits.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -12,7 +12,7 @@
 #endif
 
 /**
- * inf_relay_limits_apply:
+ * inf_rank_limits_apply:
  * @cpu_s: the CPU time after which the kernel kills this process
  *
  * Prevents all threads of this process from starting processes and programs. Call this before
@@ -22,7 +22,7 @@
  * Returns: whether the limits are in force
  */
 bool
-inf_relay_limits_apply (unsigned cpu_s)
+inf_rank_limits_apply (unsigned cpu_s)
 {
   /* After ENOSYS from clone3(), the C library creates threads with clone(). */
   const int denied[] = { SCMP_SYS (execve), SCMP_SYS (execveat), SCMP_SYS (fork), SCMP_SYS (vfork),
@@ -39,6 +39,6 @@ inf_relay_limits_apply (unsigned cpu_s)
   ok = ok && seccomp_load (filter) == 0;
   seccomp_release (filter);
   return ok && setrlimit (RLIMIT_CPU, &(struct rlimit){ cpu_s, cpu_s }) == 0
-         && setrlimit (RLIMIT_NOFILE, &(struct rlimit){ INF_RELAY_MAX_FILES, INF_RELAY_MAX_FILES })
+         && setrlimit (RLIMIT_NOFILE, &(struct rlimit){ INF_RANK_MAX_FILES, INF_RANK_MAX_FILES })
                 == 0;
 }

@@ -1,4 +1,4 @@
-#include "grid/internet/inf-relay.h"
+#include "grid/internet/inf-forwarder.h"
 
 #include "common/inf-rate-limiter.h"
 
@@ -10,7 +10,7 @@
 
 #define BUFFER_BYTES 32768
 #define SPLICE_BYTES (512 * 1024)
-/* The most pipes that all relays together may use for splice(). Once a user has about 1000
+/* The most pipes that all forwarders together may use for splice(). Once a user has about 1000
  * pipes, Linux shrinks all of that user's new pipes. */
 #define MAX_PIPES 128
 /* Under a rate limit, each read is limited to the data allowed in 1/TURNS_PER_SECOND of a
@@ -25,7 +25,7 @@
  * connection. */
 #define IDLE_GRACE_MS 2000
 
-struct _InfRelayBudget
+struct _InfForwarderBudget
 {
   GMutex mutex;
   guint64 rate_bytes_s; /* the rate limit, or 0 for unlimited */
@@ -35,14 +35,14 @@ struct _InfRelayBudget
 };
 
 /**
- * inf_relay_budget_new:
+ * inf_forwarder_budget_new:
  *
  * Creates a budget. For both limits, 0 means unlimited.
  */
-InfRelayBudget *
-inf_relay_budget_new (guint64 rate_bytes_s, guint64 volume_bytes)
+InfForwarderBudget *
+inf_forwarder_budget_new (guint64 rate_bytes_s, guint64 volume_bytes)
 {
-  InfRelayBudget *budget = g_new0 (InfRelayBudget, 1);
+  InfForwarderBudget *budget = g_new0 (InfForwarderBudget, 1);
 
   g_mutex_init (&budget->mutex);
   budget->rate_bytes_s = rate_bytes_s;
@@ -52,14 +52,14 @@ inf_relay_budget_new (guint64 rate_bytes_s, guint64 volume_bytes)
 }
 
 void
-inf_relay_budget_free (InfRelayBudget *budget)
+inf_forwarder_budget_free (InfForwarderBudget *budget)
 {
   g_mutex_clear (&budget->mutex);
   g_free (budget);
 }
 
 gboolean
-inf_relay_budget_is_used_up (InfRelayBudget *budget)
+inf_forwarder_budget_is_used_up (InfForwarderBudget *budget)
 {
   gboolean is_used_up;
 
@@ -70,7 +70,7 @@ inf_relay_budget_is_used_up (InfRelayBudget *budget)
 }
 
 /**
- * inf_relay_budget_take:
+ * inf_forwarder_budget_take:
  * @now_us: monotonic time
  *
  * Counts @size_bytes toward the rate limit and the total traffic limit of @budget.
@@ -79,7 +79,7 @@ inf_relay_budget_is_used_up (InfRelayBudget *budget)
  *   exceeded
  */
 gint64
-inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 now_us)
+inf_forwarder_budget_take (InfForwarderBudget *budget, gsize size_bytes, gint64 now_us)
 {
   gint64 wait_us = 0;
 
@@ -99,25 +99,26 @@ inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 now_us)
 }
 
 /**
- * inf_relay_charge:
+ * inf_forwarder_charge:
  *
  * Counts @size_bytes toward the job's traffic limits, and waits until the rate limit allows sending
  * them.
  *
- * Returns: %FALSE if the total limit is exceeded or the relay is stopping
+ * Returns: %FALSE if the total limit is exceeded or the forwarder is stopping
  */
 gboolean
-inf_relay_charge (const InfRelay *relay, gsize size_bytes)
+inf_forwarder_charge (const InfForwarder *forwarder, gsize size_bytes)
 {
-  gint64 wait_us = inf_relay_budget_take (relay->budget, size_bytes, g_get_monotonic_time ());
-  struct pollfd stop = { relay->stop_fd, POLLIN, 0 };
+  gint64 wait_us
+      = inf_forwarder_budget_take (forwarder->budget, size_bytes, g_get_monotonic_time ());
+  struct pollfd stop = { forwarder->stop_fd, POLLIN, 0 };
 
   if (wait_us < 1000)
     return wait_us >= 0;
   return poll (&stop, 1, (int)MIN (wait_us / 1000, G_MAXINT)) <= 0;
 }
 
-/* One direction of a relay. Data is written before more is read, which provides backpressure.
+/* One direction of a forwarder. Data is written before more is read, which provides backpressure.
  * Long stretches that need no parsing are spliced through a pipe. */
 typedef struct
 {
@@ -133,7 +134,7 @@ typedef struct
   gboolean is_ended; /* reached end of file */
 } Flow;
 
-static int n_pipes; /* pipes in use by all relays; atomic */
+static int n_pipes; /* pipes in use by all forwarders; atomic */
 
 static void
 try_to_get_pipe (Flow *flow)
@@ -177,19 +178,20 @@ is_delivered (const Flow *flow)
 }
 
 /* Finds how much of the buffered data belongs to the current HTTP message, and counts it toward
- * the traffic limits. This function and the next three return whether the relay should continue. */
+ * the traffic limits. This function and the next three return whether the forwarder should
+ * continue. */
 static gboolean
-admit_data (const InfRelay *relay, Flow *flow)
+admit_data (const InfForwarder *forwarder, Flow *flow)
 {
   flow->due_bytes = inf_http_framing_feed (&flow->framing, flow->data->str, flow->data->len);
   return flow->framing.state != INF_HTTP_FRAMING_BROKEN
-         && inf_relay_charge (relay, flow->due_bytes);
+         && inf_forwarder_charge (forwarder, flow->due_bytes);
 }
 
 static gboolean
-read_some (const InfRelay *relay, Flow *flow)
+read_some (const InfForwarder *forwarder, Flow *flow)
 {
-  guint64 rate_bytes_s = relay->budget->rate_bytes_s;
+  guint64 rate_bytes_s = forwarder->budget->rate_bytes_s;
   gsize turn_bytes = rate_bytes_s
                          ? CLAMP (rate_bytes_s / TURNS_PER_SECOND, MIN_TURN_BYTES, SPLICE_BYTES)
                          : SPLICE_BYTES;
@@ -220,10 +222,10 @@ read_some (const InfRelay *relay, Flow *flow)
   if (n == BUFFER_BYTES && !flow->has_pipe)
     try_to_get_pipe (flow);
   if (!splices)
-    return admit_data (relay, flow);
+    return admit_data (forwarder, flow);
   flow->piped_bytes = (gsize)n;
   inf_http_framing_skip (&flow->framing, flow->piped_bytes);
-  return inf_relay_charge (relay, flow->piped_bytes);
+  return inf_forwarder_charge (forwarder, flow->piped_bytes);
 }
 
 static gboolean
@@ -246,9 +248,9 @@ write_some (Flow *flow)
 }
 
 static gboolean
-pass_on (const InfRelay *relay, Flow *flow, const struct pollfd *from)
+pass_on (const InfForwarder *forwarder, Flow *flow, const struct pollfd *from)
 {
-  if ((from->revents & ~POLLOUT) && wants_to_read (flow) && !read_some (relay, flow))
+  if ((from->revents & ~POLLOUT) && wants_to_read (flow) && !read_some (forwarder, flow))
     return FALSE;
   return write_some (flow);
 }
@@ -272,14 +274,14 @@ enum
 
 /* Waits for the client and server sockets in @fds. If the connection has been idle for
  * IDLE_GRACE_MS, the wait also ends as soon as the proxy's connection limit delays a new
- * connection. Returns whether the relay should continue. */
+ * connection. Returns whether the forwarder should continue. */
 static gboolean
-await_sockets (const InfRelay *relay, struct pollfd *fds, gboolean is_idle, int timeout_ms)
+await_sockets (const InfForwarder *forwarder, struct pollfd *fds, gboolean is_idle, int timeout_ms)
 {
   int n = 0;
 
-  fds[STOP] = (struct pollfd){ relay->stop_fd, POLLIN, 0 };
-  fds[OVERLOAD] = (struct pollfd){ is_idle ? relay->overload_fd : -1, POLLIN, 0 };
+  fds[STOP] = (struct pollfd){ forwarder->stop_fd, POLLIN, 0 };
+  fds[OVERLOAD] = (struct pollfd){ is_idle ? forwarder->overload_fd : -1, POLLIN, 0 };
   if (is_idle)
     n = TEMP_FAILURE_RETRY (poll (fds, OVERLOAD, IDLE_GRACE_MS));
   if (n == 0)
@@ -288,49 +290,50 @@ await_sockets (const InfRelay *relay, struct pollfd *fds, gboolean is_idle, int 
 }
 
 /**
- * inf_relay_run:
+ * inf_forwarder_run:
  * @response_kind: the framing of the server's data; except in a tunnel, the client sends one
  * request
  *
- * Relays data in both directions until the response is complete, a connection fails, or both sides
- * are silent for ten minutes. An idle tunnel also ends when new connections are waiting. Both
+ * Forwards data in both directions until the response is complete, a connection fails, or both
+ * sides are silent for ten minutes. An idle tunnel also ends when new connections are waiting. Both
  * sockets stay open. The process must ignore SIGPIPE.
  */
-InfRelayEnd
-inf_relay_run (const InfRelay *relay, InfHttpFramingKind response_kind)
+InfForwarderEnd
+inf_forwarder_run (const InfForwarder *forwarder, InfHttpFramingKind response_kind)
 {
   gboolean is_tunnel = response_kind == INF_HTTP_FRAMING_TUNNEL;
-  g_auto (Flow) up = { .from = relay->client_fd, .to = relay->server_fd, .data = relay->to_server };
-  g_auto (Flow) down = { .from = relay->server_fd,
-                         .to = relay->client_fd,
-                         .data = relay->to_client,
-                         .due_bytes = relay->to_client->len };
+  g_auto (Flow) up
+      = { .from = forwarder->client_fd, .to = forwarder->server_fd, .data = forwarder->to_server };
+  g_auto (Flow) down = { .from = forwarder->server_fd,
+                         .to = forwarder->client_fd,
+                         .data = forwarder->to_client,
+                         .due_bytes = forwarder->to_client->len };
 
   inf_http_framing_init (&up.framing, is_tunnel ? response_kind : INF_HTTP_FRAMING_REQUEST);
   inf_http_framing_init (&down.framing, response_kind);
-  if (!admit_data (relay, &up) || !write_some (&up))
-    return INF_RELAY_BROKEN;
+  if (!admit_data (forwarder, &up) || !write_some (&up))
+    return INF_FORWARDER_BROKEN;
   while (!down.is_ended && !is_delivered (&down))
     {
       struct pollfd fds[N_WATCHED] = { watch_socket (&up, &down), watch_socket (&down, &up) };
       gboolean is_idle
           = is_tunnel && wants_to_read (&up) && wants_to_read (&down) && down.read_us >= up.read_us;
 
-      if (!await_sockets (relay, fds, is_idle,
+      if (!await_sockets (forwarder, fds, is_idle,
                           up.is_ended ? HALF_CLOSED_TIMEOUT_MS : IDLE_TIMEOUT_MS))
-        return fds[OVERLOAD].revents ? INF_RELAY_OVER : INF_RELAY_BROKEN;
-      if (!pass_on (relay, &up, &fds[CLIENT]) || !pass_on (relay, &down, &fds[SERVER]))
-        return INF_RELAY_BROKEN;
+        return fds[OVERLOAD].revents ? INF_FORWARDER_OVER : INF_FORWARDER_BROKEN;
+      if (!pass_on (forwarder, &up, &fds[CLIENT]) || !pass_on (forwarder, &down, &fds[SERVER]))
+        return INF_FORWARDER_BROKEN;
     }
   /* Do not reuse the connections if the server sent extra data after the response, because that
    * data could be mistaken for the response to the next request. */
   return is_delivered (&up) && wants_to_read (&down) && !up.framing.is_last && !down.framing.is_last
-             ? INF_RELAY_REUSABLE
-             : INF_RELAY_OVER;
+             ? INF_FORWARDER_REUSABLE
+             : INF_FORWARDER_OVER;
 }
 
 /**
- * inf_relay_await_request:
+ * inf_forwarder_await_request:
  *
  * Waits for the client's next request on a keep-alive connection. If the server closes its
  * connection, the client's connection is closed too, which HTTP clients handle.
@@ -338,11 +341,11 @@ inf_relay_run (const InfRelay *relay, InfHttpFramingKind response_kind)
  * Returns: whether the client has sent data
  */
 gboolean
-inf_relay_await_request (const InfRelay *relay)
+inf_forwarder_await_request (const InfForwarder *forwarder)
 {
   struct pollfd fds[N_WATCHED]
-      = { { relay->client_fd, POLLIN, 0 }, { relay->server_fd, POLLIN, 0 } };
+      = { { forwarder->client_fd, POLLIN, 0 }, { forwarder->server_fd, POLLIN, 0 } };
 
-  return relay->to_server->len > 0
-         || (await_sockets (relay, fds, TRUE, IDLE_TIMEOUT_MS) && !fds[SERVER].revents);
+  return forwarder->to_server->len > 0
+         || (await_sockets (forwarder, fds, TRUE, IDLE_TIMEOUT_MS) && !fds[SERVER].revents);
 }

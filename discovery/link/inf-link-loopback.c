@@ -1,4 +1,4 @@
-#include "discovery/link/inf-link-relay.h"
+#include "discovery/link/inf-link-loopback.h"
 
 #include "common/inf-thread-pool.h"
 #include "discovery/link/inf-link-channel-private.h"
@@ -19,7 +19,7 @@
 #define MAX_EVENTS 8
 #define MAX_COPIES 16 /* max reads per direction in one loop iteration */
 
-static InfThreadPool pool = { .name = "infinity-relay", .max_threads = 16384 };
+static InfThreadPool pool = { .name = "infinity-loopback", .max_threads = 16384 };
 
 enum
 {
@@ -53,102 +53,102 @@ typedef struct
   InfLinkChannel *channels[2];
   gboolean is_started;
 
-  /* Used only in the relay thread */
+  /* Used only in the loopback thread */
   InfLinkPump pumps[2];
   Direction directions[2];
   int epoll_fd;
   guint8 *buffer;
-} Relay;
+} Loopback;
 
 typedef struct
 {
-  Relay *relay;
+  Loopback *loopback;
   int side;
-} RelayEnd;
+} LoopbackEnd;
 
 static void
-relay_unref (Relay *relay)
+loopback_unref (Loopback *loopback)
 {
-  if (!g_atomic_ref_count_dec (&relay->ref_count))
+  if (!g_atomic_ref_count_dec (&loopback->ref_count))
     return;
-  close (relay->wake_fd);
-  g_main_context_unref (relay->context);
-  g_mutex_clear (&relay->lock);
-  g_free (relay);
+  close (loopback->wake_fd);
+  g_main_context_unref (loopback->context);
+  g_mutex_clear (&loopback->lock);
+  g_free (loopback);
 }
 
 static void
-wake (Relay *relay)
+wake (Loopback *loopback)
 {
   guint64 one = 1;
 
-  while (write (relay->wake_fd, &one, sizeof one) < 0 && errno == EINTR)
+  while (write (loopback->wake_fd, &one, sizeof one) < 0 && errno == EINTR)
     ;
 }
 
-static void relay_thread (gpointer data);
+static void loopback_thread (gpointer data);
 
 static void
-start_relay (Relay *relay)
+start_loopback (Loopback *loopback)
 {
-  if (relay->is_started)
+  if (loopback->is_started)
     return;
-  relay->is_started = TRUE;
-  if (inf_thread_pool_try_run (&pool, relay_thread, relay, NULL))
+  loopback->is_started = TRUE;
+  if (inf_thread_pool_try_run (&pool, loopback_thread, loopback, NULL))
     return;
   /* Without a thread, close the channel. That does not block. */
-  relay->is_closing = TRUE;
-  relay_thread (relay);
+  loopback->is_closing = TRUE;
+  loopback_thread (loopback);
 }
 
 static void
 end_attach (gpointer data, const InfSplice *splice)
 {
-  RelayEnd *end = data;
+  LoopbackEnd *end = data;
 
-  if (end->relay->is_started) /* the other end has already closed the channel */
+  if (end->loopback->is_started) /* the other end has already closed the channel */
     {
       inf_splice_reset (splice);
       return;
     }
-  end->relay->splices[OPENING] = *splice;
-  start_relay (end->relay);
+  end->loopback->splices[OPENING] = *splice;
+  start_loopback (end->loopback);
 }
 
 static void
 end_close (gpointer data)
 {
-  RelayEnd *end = data;
+  LoopbackEnd *end = data;
 
-  g_mutex_lock (&end->relay->lock);
-  end->relay->is_closing = TRUE;
-  g_mutex_unlock (&end->relay->lock);
-  wake (end->relay);
-  start_relay (end->relay);
+  g_mutex_lock (&end->loopback->lock);
+  end->loopback->is_closing = TRUE;
+  g_mutex_unlock (&end->loopback->lock);
+  wake (end->loopback);
+  start_loopback (end->loopback);
 }
 
 static guint64
 end_get_sent_bytes (gpointer data)
 {
-  RelayEnd *end = data;
+  LoopbackEnd *end = data;
 
-  return __atomic_load_n (&end->relay->sent_bytes[end->side], __ATOMIC_RELAXED);
+  return __atomic_load_n (&end->loopback->sent_bytes[end->side], __ATOMIC_RELAXED);
 }
 
 static guint64
 end_get_received_bytes (gpointer data)
 {
-  RelayEnd *end = data;
+  LoopbackEnd *end = data;
 
-  return __atomic_load_n (&end->relay->received_bytes[end->side], __ATOMIC_RELAXED);
+  return __atomic_load_n (&end->loopback->received_bytes[end->side], __ATOMIC_RELAXED);
 }
 
 static void
 end_free (gpointer data)
 {
-  RelayEnd *end = data;
+  LoopbackEnd *end = data;
 
-  relay_unref (end->relay);
+  loopback_unref (end->loopback);
   g_free (end);
 }
 
@@ -163,10 +163,10 @@ static const InfLinkChannelEnd end_funcs = {
 static gboolean
 notify_closed (gpointer data)
 {
-  Relay *relay = data;
+  Loopback *loopback = data;
 
   for (int side = OPENING; side <= SERVING; side++)
-    inf_link_channel_emit_closed (relay->channels[side]);
+    inf_link_channel_emit_closed (loopback->channels[side]);
   return G_SOURCE_REMOVE;
 }
 
@@ -193,16 +193,16 @@ can_read (const Direction *direction)
 
 /* Copies one buffer. Returns FALSE if the channel has failed. */
 static gboolean
-copy_some (Relay *relay, Direction *direction)
+copy_some (Loopback *loopback, Direction *direction)
 {
   gsize n = 0, consumed;
 
-  switch (inf_link_pump_read (direction->from, relay->buffer, BUFFER_BYTES, &n))
+  switch (inf_link_pump_read (direction->from, loopback->buffer, BUFFER_BYTES, &n))
     {
     case INF_LINK_READ_BYTES:
       __atomic_fetch_add (direction->sent_bytes, n, __ATOMIC_RELAXED);
       __atomic_fetch_add (direction->received_bytes, n, __ATOMIC_RELAXED);
-      return inf_link_pump_write (direction->to, relay->buffer, n, &consumed);
+      return inf_link_pump_write (direction->to, loopback->buffer, n, &consumed);
     case INF_LINK_READ_AGAIN:
       return TRUE;
     case INF_LINK_READ_END:
@@ -215,14 +215,14 @@ copy_some (Relay *relay, Direction *direction)
 }
 
 static gboolean
-move_data (Relay *relay, Direction *direction)
+move_data (Loopback *loopback, Direction *direction)
 {
   gsize consumed;
 
   if (!inf_link_pump_flush (direction->to, &consumed))
     return FALSE;
   for (guint i = 0; i < MAX_COPIES && can_read (direction); i++)
-    if (!copy_some (relay, direction))
+    if (!copy_some (loopback, direction))
       return FALSE;
   if (direction->is_input_ended && !is_pending (direction) && !direction->is_output_ended)
     {
@@ -233,18 +233,18 @@ move_data (Relay *relay, Direction *direction)
 }
 
 static gboolean
-can_make_progress (const Relay *relay)
+can_make_progress (const Loopback *loopback)
 {
-  for (guint i = 0; i < G_N_ELEMENTS (relay->directions); i++)
-    if (can_read (&relay->directions[i]))
+  for (guint i = 0; i < G_N_ELEMENTS (loopback->directions); i++)
+    if (can_read (&loopback->directions[i]))
       return TRUE;
   return FALSE;
 }
 
 static gboolean
-is_complete (const Relay *relay)
+is_complete (const Loopback *loopback)
 {
-  const Direction *to_server = &relay->directions[0], *to_opener = &relay->directions[1];
+  const Direction *to_server = &loopback->directions[0], *to_opener = &loopback->directions[1];
 
   if ((to_server->from->is_socket_closed && to_server->is_output_ended)
       || (to_opener->from->is_socket_closed && to_opener->is_output_ended))
@@ -253,14 +253,14 @@ is_complete (const Relay *relay)
 }
 
 static void
-handle_event (Relay *relay, const struct epoll_event *event)
+handle_event (Loopback *loopback, const struct epoll_event *event)
 {
   InfLinkDescriptor *descriptor = event->data.ptr;
   guint64 count;
 
   if (!descriptor)
     {
-      while (read (relay->wake_fd, &count, sizeof count) < 0 && errno == EINTR)
+      while (read (loopback->wake_fd, &count, sizeof count) < 0 && errno == EINTR)
         ;
       return;
     }
@@ -273,79 +273,80 @@ handle_event (Relay *relay, const struct epoll_event *event)
 }
 
 static gboolean
-run_relay (Relay *relay)
+run_loopback (Loopback *loopback)
 {
   struct epoll_event events[MAX_EVENTS];
 
   while (TRUE)
     {
-      g_mutex_lock (&relay->lock);
-      gboolean is_closing = relay->is_closing;
-      g_mutex_unlock (&relay->lock);
+      g_mutex_lock (&loopback->lock);
+      gboolean is_closing = loopback->is_closing;
+      g_mutex_unlock (&loopback->lock);
       if (is_closing)
         return FALSE;
-      for (guint i = 0; i < G_N_ELEMENTS (relay->directions); i++)
-        if (!move_data (relay, &relay->directions[i]))
+      for (guint i = 0; i < G_N_ELEMENTS (loopback->directions); i++)
+        if (!move_data (loopback, &loopback->directions[i]))
           return FALSE;
-      if (is_complete (relay))
+      if (is_complete (loopback))
         return TRUE;
-      int n = epoll_wait (relay->epoll_fd, events, MAX_EVENTS, can_make_progress (relay) ? 0 : -1);
+      int n = epoll_wait (loopback->epoll_fd, events, MAX_EVENTS,
+                          can_make_progress (loopback) ? 0 : -1);
       for (int i = 0; i < n; i++)
-        handle_event (relay, &events[i]);
+        handle_event (loopback, &events[i]);
     }
 }
 
 static void
-set_direction (Relay *relay, Direction *direction, int from)
+set_direction (Loopback *loopback, Direction *direction, int from)
 {
-  direction->from = &relay->pumps[from];
-  direction->to = &relay->pumps[1 - from];
-  direction->sent_bytes = &relay->sent_bytes[from];
-  direction->received_bytes = &relay->received_bytes[1 - from];
+  direction->from = &loopback->pumps[from];
+  direction->to = &loopback->pumps[1 - from];
+  direction->sent_bytes = &loopback->sent_bytes[from];
+  direction->received_bytes = &loopback->received_bytes[1 - from];
   direction->is_input_ended = direction->from->in.fd < 0;
 }
 
 static void
-relay_thread (gpointer data)
+loopback_thread (gpointer data)
 {
-  Relay *relay = data;
+  Loopback *loopback = data;
   struct epoll_event wake_event = { .events = EPOLLIN };
   g_autoptr (GSource) source = g_idle_source_new ();
 
-  relay->epoll_fd = epoll_create1 (EPOLL_CLOEXEC);
-  relay->buffer = g_malloc (BUFFER_BYTES);
-  epoll_ctl (relay->epoll_fd, EPOLL_CTL_ADD, relay->wake_fd, &wake_event);
+  loopback->epoll_fd = epoll_create1 (EPOLL_CLOEXEC);
+  loopback->buffer = g_malloc (BUFFER_BYTES);
+  epoll_ctl (loopback->epoll_fd, EPOLL_CTL_ADD, loopback->wake_fd, &wake_event);
   for (int side = OPENING; side <= SERVING; side++)
     {
-      inf_link_pump_init (&relay->pumps[side]);
-      inf_link_pump_attach (&relay->pumps[side], &relay->splices[side], relay->epoll_fd);
+      inf_link_pump_init (&loopback->pumps[side]);
+      inf_link_pump_attach (&loopback->pumps[side], &loopback->splices[side], loopback->epoll_fd);
     }
-  set_direction (relay, &relay->directions[0], OPENING);
-  set_direction (relay, &relay->directions[1], SERVING);
+  set_direction (loopback, &loopback->directions[0], OPENING);
+  set_direction (loopback, &loopback->directions[1], SERVING);
 
-  gboolean is_complete = run_relay (relay);
+  gboolean is_complete = run_loopback (loopback);
   for (int side = OPENING; side <= SERVING; side++)
-    inf_link_pump_close (&relay->pumps[side], !is_complete);
-  close (relay->epoll_fd);
-  g_free (relay->buffer);
+    inf_link_pump_close (&loopback->pumps[side], !is_complete);
+  close (loopback->epoll_fd);
+  g_free (loopback->buffer);
   g_source_set_priority (source, G_PRIORITY_DEFAULT);
-  g_source_set_callback (source, notify_closed, relay, (GDestroyNotify)relay_unref);
-  g_source_attach (source, relay->context);
+  g_source_set_callback (source, notify_closed, loopback, (GDestroyNotify)loopback_unref);
+  g_source_attach (source, loopback->context);
 }
 
 static InfLinkChannel *
-new_channel (Relay *relay, int side)
+new_channel (Loopback *loopback, int side)
 {
-  RelayEnd *end = g_new (RelayEnd, 1);
+  LoopbackEnd *end = g_new (LoopbackEnd, 1);
 
-  g_atomic_ref_count_inc (&relay->ref_count);
-  *end = (RelayEnd){ relay, side };
-  relay->channels[side] = inf_link_channel_new (&end_funcs, end);
-  return relay->channels[side];
+  g_atomic_ref_count_inc (&loopback->ref_count);
+  *end = (LoopbackEnd){ loopback, side };
+  loopback->channels[side] = inf_link_channel_new (&end_funcs, end);
+  return loopback->channels[side];
 }
 
 /**
- * inf_link_relay_start:
+ * inf_link_loopback_start:
  * @opening: (transfer full) (nullable): the descriptors of the side that opens the channel; if
  *   %NULL, no data flows until inf_link_channel_attach() is called
  * @serving: (transfer full): the descriptors of the service that accepts the channel
@@ -355,19 +356,19 @@ new_channel (Relay *relay, int side)
  * Starts a channel within this process. Signals are emitted in the calling thread's main context.
  */
 void
-inf_link_relay_start (const InfSplice *opening, const InfSplice *serving,
-                      InfLinkChannel **ret_opening, InfLinkChannel **ret_serving)
+inf_link_loopback_start (const InfSplice *opening, const InfSplice *serving,
+                         InfLinkChannel **ret_opening, InfLinkChannel **ret_serving)
 {
-  Relay *relay = g_new0 (Relay, 1);
+  Loopback *loopback = g_new0 (Loopback, 1);
 
-  g_atomic_ref_count_init (&relay->ref_count);
-  g_mutex_init (&relay->lock);
-  relay->context = g_main_context_ref_thread_default ();
-  relay->splices[OPENING] = opening ? *opening : (InfSplice){ -1, -1 };
-  relay->splices[SERVING] = *serving;
-  relay->wake_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
-  *ret_opening = new_channel (relay, OPENING);
-  *ret_serving = new_channel (relay, SERVING);
+  g_atomic_ref_count_init (&loopback->ref_count);
+  g_mutex_init (&loopback->lock);
+  loopback->context = g_main_context_ref_thread_default ();
+  loopback->splices[OPENING] = opening ? *opening : (InfSplice){ -1, -1 };
+  loopback->splices[SERVING] = *serving;
+  loopback->wake_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
+  *ret_opening = new_channel (loopback, OPENING);
+  *ret_serving = new_channel (loopback, SERVING);
   if (opening)
-    start_relay (relay);
+    start_loopback (loopback);
 }

@@ -1,4 +1,4 @@
-"""Both halves of `tls-relay` on hosts of a lab."""
+"""Both halves of `tls-tunnel` on hosts of a lab."""
 
 import os
 import shlex
@@ -7,8 +7,8 @@ PORT = "9003"
 
 
 def command(lab, build_dir, near, far):
-    """Returns a command that measures relays between two hosts, which may be the same."""
-    program = os.path.join(os.path.abspath(build_dir), "bench", "tls-relay")
+    """Returns a command that measures tunnels between two hosts, which may be the same."""
+    program = os.path.join(os.path.abspath(build_dir), "bench", "tls-tunnel")
     far_half = shlex.join([*lab.enter(far), program, PORT])
     near_half = shlex.join([*lab.enter(near), program, lab.addresses[far], PORT])
     return ["sh", "-c", f"{far_half} | (read -r listening && {near_half})"]

@@ -1,4 +1,4 @@
-#include "discovery/files/guest/inf-guest-relay.h"
+#include "discovery/files/guest/inf-guest-proxy.h"
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
@@ -25,7 +25,7 @@ static const InfField request_fields[] = {
 const InfRecordType inf_guest_request_type
     = { "guest file request", INF_FIELDS (InfGuestRequest, request_fields) };
 
-static InfThreadPool pool = { .name = "guest-relay", .max_threads = MAX_STREAMS };
+static InfThreadPool pool = { .name = "guest-proxy", .max_threads = MAX_STREAMS };
 
 typedef struct
 {
@@ -34,11 +34,11 @@ typedef struct
   gpointer user_data;
   GDestroyNotify destroy;
   GPtrArray *streams; /* of Stream, borrowed */
-} Relay;
+} Proxy;
 
 typedef struct
 {
-  Relay *relay;
+  Proxy *proxy;
   InfPeerId peer;
   char *uri;
   int fd;
@@ -47,20 +47,20 @@ typedef struct
 } Stream;
 
 static void
-relay_clear (gpointer data)
+proxy_clear (gpointer data)
 {
-  Relay *relay = data;
+  Proxy *proxy = data;
 
-  if (relay->destroy)
-    relay->destroy (relay->user_data);
-  inf_traffic_unref (relay->traffic);
-  g_ptr_array_unref (relay->streams);
+  if (proxy->destroy)
+    proxy->destroy (proxy->user_data);
+  inf_traffic_unref (proxy->traffic);
+  g_ptr_array_unref (proxy->streams);
 }
 
 static void
-relay_unref (gpointer relay)
+proxy_unref (gpointer proxy)
 {
-  g_rc_box_release_full (relay, relay_clear);
+  g_rc_box_release_full (proxy, proxy_clear);
 }
 
 static gboolean
@@ -68,8 +68,8 @@ stream_free (gpointer data)
 {
   Stream *stream = data;
 
-  g_ptr_array_remove_fast (stream->relay->streams, stream);
-  relay_unref (stream->relay);
+  g_ptr_array_remove_fast (stream->proxy->streams, stream);
+  proxy_unref (stream->proxy);
   inf_fd_clear (&stream->fd);
   g_clear_object (&stream->channel);
   g_object_unref (stream->cancellable);
@@ -81,7 +81,7 @@ stream_free (gpointer data)
 static void
 copy_body (Stream *stream, GInputStream *body)
 {
-  InfTraffic *traffic = stream->relay->traffic;
+  InfTraffic *traffic = stream->proxy->traffic;
   g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
 
   while (inf_traffic_check_month (traffic, NULL))
@@ -97,7 +97,7 @@ copy_body (Stream *stream, GInputStream *body)
 
 /* Redirects are not followed, so that a guest cannot point this node at another server. */
 static void
-relay_response (Stream *stream)
+forward_response (Stream *stream)
 {
   g_autoptr (SoupSession) session
       = soup_session_new_with_options ("proxy-resolver", NULL, "timeout", TIMEOUT_S, NULL);
@@ -129,12 +129,12 @@ relay_response (Stream *stream)
 }
 
 static void
-relay_in_thread (gpointer stream)
+proxy_in_thread (gpointer stream)
 {
   g_autoptr (GMainContext) context = g_main_context_new ();
 
   g_main_context_push_thread_default (context);
-  relay_response (stream);
+  forward_response (stream);
   while (g_main_context_iteration (context, FALSE))
     ;
   g_main_context_pop_thread_default (context);
@@ -142,23 +142,23 @@ relay_in_thread (gpointer stream)
 }
 
 static gboolean
-check_request (Relay *relay, const InfPeerId *peer, const InfGuestRequest *request, GError **error)
+check_request (Proxy *proxy, const InfPeerId *peer, const InfGuestRequest *request, GError **error)
 {
   guint n_streams = 0;
 
-  for (guint i = 0; i < relay->streams->len; i++)
-    n_streams += inf_peer_id_equal (&((Stream *)relay->streams->pdata[i])->peer, peer);
-  if (!relay->is_registered (request->address, &request->id, relay->user_data))
+  for (guint i = 0; i < proxy->streams->len; i++)
+    n_streams += inf_peer_id_equal (&((Stream *)proxy->streams->pdata[i])->peer, peer);
+  if (!proxy->is_registered (request->address, &request->id, proxy->user_data))
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "the guest no longer shares this file");
   if (n_streams >= MAX_STREAMS_PER_PEER)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "too many downloads from guests are running; try again later");
-  return inf_traffic_check_month (relay->traffic, error);
+  return inf_traffic_check_month (proxy->traffic, error);
 }
 
 /* Accepts @incoming, unless it fails. */
 static gboolean
-start_stream (Relay *relay, InfLinkIncoming *incoming, const InfGuestRequest *request,
+start_stream (Proxy *proxy, InfLinkIncoming *incoming, const InfGuestRequest *request,
               GError **error)
 {
   const struct timeval timeout = { .tv_sec = TIMEOUT_S };
@@ -170,14 +170,14 @@ start_stream (Relay *relay, InfLinkIncoming *incoming, const InfGuestRequest *re
   setsockopt (fds[0], SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   Stream *stream = g_new (Stream, 1);
   *stream = (Stream){
-    .relay = g_rc_box_acquire (relay),
+    .proxy = g_rc_box_acquire (proxy),
     .peer = *inf_link_incoming_get_peer_id (incoming),
     .uri = g_strdup_printf ("http://%s/api/node/resources/%s", request->address, hex),
     .fd = fds[0],
     .cancellable = g_cancellable_new (),
   };
-  g_ptr_array_add (relay->streams, stream);
-  if (!inf_thread_pool_try_run (&pool, relay_in_thread, stream, error))
+  g_ptr_array_add (proxy->streams, stream);
+  if (!inf_thread_pool_try_run (&pool, proxy_in_thread, stream, error))
     {
       close (fds[1]);
       stream_free (stream);
@@ -190,32 +190,32 @@ start_stream (Relay *relay, InfLinkIncoming *incoming, const InfGuestRequest *re
 }
 
 static void
-on_incoming (InfLinkIncoming *incoming, gpointer relay)
+on_incoming (InfLinkIncoming *incoming, gpointer proxy)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (InfGuestRequest) request = inf_message_decode (
       &inf_guest_request_type, inf_link_incoming_get_header (incoming), &error);
 
-  if (!request || !check_request (relay, inf_link_incoming_get_peer_id (incoming), request, &error)
-      || !start_stream (relay, incoming, request, &error))
+  if (!request || !check_request (proxy, inf_link_incoming_get_peer_id (incoming), request, &error)
+      || !start_stream (proxy, incoming, request, &error))
     inf_link_incoming_reject (incoming, error);
 }
 
 /**
- * inf_guest_relay_serve:
- * @traffic: counts the relayed files as uploads
+ * inf_guest_proxy_serve:
+ * @traffic: counts the forwarded files as uploads
  * @is_registered: decides which addresses this node may connect to
  * @destroy: (nullable): frees @user_data
  *
- * Relays the files of this node's guests to the members that request them, until @links stops.
+ * Forwards the files of this node's guests to the members that request them, until @links stops.
  */
 void
-inf_guest_relay_serve (InfLinks *links, InfTraffic *traffic, InfGuestFileIsRegistered is_registered,
+inf_guest_proxy_serve (InfLinks *links, InfTraffic *traffic, InfGuestFileIsRegistered is_registered,
                        gpointer user_data, GDestroyNotify destroy)
 {
-  Relay *relay = g_rc_box_new (Relay);
+  Proxy *proxy = g_rc_box_new (Proxy);
 
-  *relay
-      = (Relay){ inf_traffic_ref (traffic), is_registered, user_data, destroy, g_ptr_array_new () };
-  inf_links_add_service (links, INF_SERVICE_GUEST_FILE, on_incoming, relay, relay_unref);
+  *proxy
+      = (Proxy){ inf_traffic_ref (traffic), is_registered, user_data, destroy, g_ptr_array_new () };
+  inf_links_add_service (links, INF_SERVICE_GUEST_FILE, on_incoming, proxy, proxy_unref);
 }

@@ -6,7 +6,7 @@
 
 /* A guest is an HTTP server that registered its files with one node. Other nodes never connect to a
  * guest, because its address is only that node's claim and could point into their own networks.
- * They open a channel to the node instead, which requests the file and relays the response. */
+ * They open a channel to the node instead, which requests the file and forwards the response. */
 
 #define INF_SERVICE_GUEST_FILE "infinity-guest-file"
 
@@ -41,7 +41,7 @@ typedef struct
 typedef gboolean (*InfGuestFileIsRegistered) (const char *address, const InfObjectId *id,
                                               gpointer user_data);
 
-void inf_guest_relay_serve (InfLinks *links, InfTraffic *traffic,
+void inf_guest_proxy_serve (InfLinks *links, InfTraffic *traffic,
                             InfGuestFileIsRegistered is_registered, gpointer user_data,
                             GDestroyNotify destroy);
 

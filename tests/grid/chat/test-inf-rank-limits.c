@@ -1,4 +1,4 @@
-#include "grid/chat/relay/inf-relay-limits.h"
+#include "grid/chat/rank/inf-rank-limits.h"
 
 #include <glib.h>
 #include <sys/wait.h>
@@ -12,7 +12,7 @@ run_limited (int (*attack) (void))
   int status;
 
   if (pid == 0)
-    _exit (inf_relay_limits_apply (1) ? attack () : 2);
+    _exit (inf_rank_limits_apply (1) ? attack () : 2);
   g_assert_cmpint (waitpid (pid, &status, 0), ==, pid);
   return status;
 }
@@ -56,7 +56,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/relay-limits/no-programs-or-processes", test_no_programs_or_processes);
-  g_test_add_func ("/relay-limits/computing-is-fatal", test_computing_is_fatal);
+  g_test_add_func ("/rank-limits/no-programs-or-processes", test_no_programs_or_processes);
+  g_test_add_func ("/rank-limits/computing-is-fatal", test_computing_is_fatal);
   return g_test_run ();
 }

@@ -1,4 +1,4 @@
-#include "grid/internet/inf-relay.h"
+#include "grid/internet/inf-forwarder.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -11,47 +11,47 @@
 static void
 test_a_rate_is_shared (void)
 {
-  InfRelayBudget *budget = inf_relay_budget_new (1000, 0);
+  InfForwarderBudget *budget = inf_forwarder_budget_new (1000, 0);
 
-  g_assert_cmpint (inf_relay_budget_take (budget, 500, 0), ==, 500000);
+  g_assert_cmpint (inf_forwarder_budget_take (budget, 500, 0), ==, 500000);
   /* A second caller waits for the first. */
-  g_assert_cmpint (inf_relay_budget_take (budget, 250, 0), ==, 750000);
-  g_assert_cmpint (inf_relay_budget_take (budget, 250, 500000), ==, 500000);
+  g_assert_cmpint (inf_forwarder_budget_take (budget, 250, 0), ==, 750000);
+  g_assert_cmpint (inf_forwarder_budget_take (budget, 250, 500000), ==, 500000);
   /* Unused capacity does not accumulate. */
-  g_assert_cmpint (inf_relay_budget_take (budget, 1, 9000000), ==, 1000);
-  inf_relay_budget_free (budget);
+  g_assert_cmpint (inf_forwarder_budget_take (budget, 1, 9000000), ==, 1000);
+  inf_forwarder_budget_free (budget);
 }
 
 static void
 test_a_volume_ends (void)
 {
-  InfRelayBudget *budget = inf_relay_budget_new (0, 1000);
+  InfForwarderBudget *budget = inf_forwarder_budget_new (0, 1000);
 
-  g_assert_cmpint (inf_relay_budget_take (budget, 900, 0), ==, 0);
-  g_assert_false (inf_relay_budget_is_used_up (budget));
-  g_assert_cmpint (inf_relay_budget_take (budget, 200, 0), ==, -1);
-  g_assert_true (inf_relay_budget_is_used_up (budget));
-  g_assert_cmpint (inf_relay_budget_take (budget, 1, 0), ==, -1);
-  inf_relay_budget_free (budget);
+  g_assert_cmpint (inf_forwarder_budget_take (budget, 900, 0), ==, 0);
+  g_assert_false (inf_forwarder_budget_is_used_up (budget));
+  g_assert_cmpint (inf_forwarder_budget_take (budget, 200, 0), ==, -1);
+  g_assert_true (inf_forwarder_budget_is_used_up (budget));
+  g_assert_cmpint (inf_forwarder_budget_take (budget, 1, 0), ==, -1);
+  inf_forwarder_budget_free (budget);
 }
 
 static void
 test_no_limit (void)
 {
-  InfRelayBudget *budget = inf_relay_budget_new (0, 0);
+  InfForwarderBudget *budget = inf_forwarder_budget_new (0, 0);
 
-  g_assert_cmpint (inf_relay_budget_take (budget, G_MAXSIZE, 0), ==, 0);
-  g_assert_false (inf_relay_budget_is_used_up (budget));
-  inf_relay_budget_free (budget);
+  g_assert_cmpint (inf_forwarder_budget_take (budget, G_MAXSIZE, 0), ==, 0);
+  g_assert_false (inf_forwarder_budget_is_used_up (budget));
+  inf_forwarder_budget_free (budget);
 }
 
-/* A client and a server, connected by a relay that runs in its own thread. */
+/* A client and a server, connected by a forwarder that runs in its own thread. */
 typedef struct
 {
   int client, server;             /* the test's ends */
-  int inner_client, inner_server; /* the relay's ends */
+  int inner_client, inner_server; /* the forwarder's ends */
   int stop, overload;
-  gboolean is_whole; /* whether the relay returned INF_RELAY_OVER */
+  gboolean is_whole; /* whether the forwarder returned INF_FORWARDER_OVER */
   GThread *thread;
 } Line;
 
@@ -59,17 +59,17 @@ static gpointer
 run_line (gpointer data)
 {
   Line *line = data;
-  InfRelayBudget *budget = inf_relay_budget_new (0, 0);
+  InfForwarderBudget *budget = inf_forwarder_budget_new (0, 0);
   g_autoptr (GString) to_server = g_string_new ("to the server ");
   g_autoptr (GString) to_client = g_string_new ("to the client ");
-  const InfRelay relay
+  const InfForwarder forwarder
       = { line->inner_client, line->inner_server, line->stop, line->overload, budget,
           to_server,          to_client };
 
-  line->is_whole = inf_relay_run (&relay, INF_HTTP_FRAMING_TUNNEL) == INF_RELAY_OVER;
+  line->is_whole = inf_forwarder_run (&forwarder, INF_HTTP_FRAMING_TUNNEL) == INF_FORWARDER_OVER;
   close (line->inner_client);
   close (line->inner_server);
-  inf_relay_budget_free (budget);
+  inf_forwarder_budget_free (budget);
   return NULL;
 }
 
@@ -93,7 +93,7 @@ line_start (Line *line)
   make_pair (&line->server, &line->inner_server);
   line->stop = eventfd (0, EFD_CLOEXEC);
   line->overload = eventfd (0, EFD_CLOEXEC);
-  line->thread = g_thread_new ("relay", run_line, line);
+  line->thread = g_thread_new ("forwarder", run_line, line);
 }
 
 static void
@@ -226,12 +226,12 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/relay/a-rate-is-shared", test_a_rate_is_shared);
-  g_test_add_func ("/relay/a-volume-ends", test_a_volume_ends);
-  g_test_add_func ("/relay/no-limit", test_no_limit);
-  g_test_add_func ("/relay/both-directions", test_both_directions);
-  g_test_add_func ("/relay/evicts-idle-tunnel", test_evicts_idle_tunnel);
-  g_test_add_func ("/relay/large-transfer", test_large_transfer);
-  g_test_add_func ("/relay/stops", test_stops);
+  g_test_add_func ("/forwarder/a-rate-is-shared", test_a_rate_is_shared);
+  g_test_add_func ("/forwarder/a-volume-ends", test_a_volume_ends);
+  g_test_add_func ("/forwarder/no-limit", test_no_limit);
+  g_test_add_func ("/forwarder/both-directions", test_both_directions);
+  g_test_add_func ("/forwarder/evicts-idle-tunnel", test_evicts_idle_tunnel);
+  g_test_add_func ("/forwarder/large-transfer", test_large_transfer);
+  g_test_add_func ("/forwarder/stops", test_stops);
   return g_test_run ();
 }

@@ -1,4 +1,4 @@
-#include "grid/chat/relay/inf-pair-launcher.h"
+#include "grid/chat/rank/inf-pair-launcher.h"
 
 #include <arpa/inet.h>
 #include <pmix.h>

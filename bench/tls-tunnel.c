@@ -1,11 +1,11 @@
-/* The minimum cost of relaying between two hosts, as a reference for the job network. Two endpoints
- * communicate through two processes that only read, encrypt and write.
+/* The minimum cost of forwarding between two hosts, as a reference for the job network. Two
+ * endpoints communicate through two processes that only read, encrypt and write.
  *
- *   near end ── TCP ── relay ── TCP, TLS 1.3 ── relay ── TCP ── far end
+ *   near end ── TCP ── tunnel ── TCP, TLS 1.3 ── tunnel ── TCP ── far end
  *
- * `tls-relay PORT` is the far half, `tls-relay ADDRESS PORT` the near one. Like ranks, the
- * endpoints poll and yield at the lowest priority. Prints relay_us, the median round trip of one
- * byte, and relay_mib_s, the throughput with 1 MiB messages. */
+ * `tls-tunnel PORT` is the far half, `tls-tunnel ADDRESS PORT` the near one. Like ranks, the
+ * endpoints poll and yield at the lowest priority. Prints tunnel_us, the median round trip of one
+ * byte, and tunnel_mib_s, the throughput with 1 MiB messages. */
 #include "bench/stream-measure.h"
 
 #include <arpa/inet.h>
@@ -62,7 +62,7 @@ connect_pair (int ret_fds[2])
   close (listener);
 }
 
-/* Opens the connection between the relays. Listens if @host is NULL. */
+/* Opens the connection between the tunnels. Listens if @host is NULL. */
 static int
 connect_wire (const char *host, const char *port)
 {
@@ -159,13 +159,13 @@ round_trip_us (int fd, char *data, size_t size, int n_rounds)
   return stream_measure_median_us (times_us, n_rounds);
 }
 
-/* Relays */
+/* Tunnels */
 
 static unsigned
 client_key (SSL *ssl, const char *hint, char *identity, unsigned max_identity, unsigned char *key,
             unsigned max_key)
 {
-  snprintf (identity, max_identity, "relay");
+  snprintf (identity, max_identity, "tunnel");
   memset (key, 7, 32);
   return 32;
 }
@@ -198,7 +198,7 @@ encrypt (int fd, int is_server)
 }
 
 static void
-relay (int plain_fd, int wire_fd, int is_server)
+tunnel (int plain_fd, int wire_fd, int is_server)
 {
   static char data[RECORD_BYTES];
   SSL *ssl = encrypt (wire_fd, is_server);
@@ -251,7 +251,7 @@ main (int argc, char **argv)
 
   if (argc != 2 && argc != 3)
     {
-      fputs ("usage: tls-relay [ADDRESS] PORT\n", stderr);
+      fputs ("usage: tls-tunnel [ADDRESS] PORT\n", stderr);
       return 2;
     }
   signal (SIGPIPE, SIG_IGN);
@@ -259,18 +259,18 @@ main (int argc, char **argv)
   connect_pair (plain);
   int wire = connect_wire (is_far ? NULL : argv[1], argv[argc - 1]);
   if (start_process ())
-    relay (plain[1], wire, is_far);
+    tunnel (plain[1], wire, is_far);
   close (plain[1]);
   take_lowest_priority ();
   if (is_far)
     {
       answer (plain[0], data, 1, WARM_UP_ROUNDS + SMALL_ROUNDS);
       answer (plain[0], data, LARGE_BYTES, LARGE_ROUNDS);
-      wait (NULL); /* let the relay send the last reply */
+      wait (NULL); /* let the tunnel send the last reply */
       return 0;
     }
   round_trip_us (plain[0], data, 1, WARM_UP_ROUNDS);
-  printf ("relay_us %.2f\n", round_trip_us (plain[0], data, 1, SMALL_ROUNDS));
-  printf ("relay_mib_s %.1f\n", 2e6 / round_trip_us (plain[0], data, LARGE_BYTES, LARGE_ROUNDS));
+  printf ("tunnel_us %.2f\n", round_trip_us (plain[0], data, 1, SMALL_ROUNDS));
+  printf ("tunnel_mib_s %.1f\n", 2e6 / round_trip_us (plain[0], data, LARGE_BYTES, LARGE_ROUNDS));
   return 0;
 }

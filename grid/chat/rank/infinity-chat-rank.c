@@ -1,5 +1,5 @@
 /* infinity-chat-rank 0|1: one node's half of an MPI pair. It launches a copy of itself, without
- * arguments, as that rank. The rank relays bytes between its node and the other rank.
+ * arguments, as that rank. The rank forwards bytes between its node and the other rank.
  *
  *   guest's infinityd ── socket ── rank ══ MPI ══ rank ── socket ── server's infinityd
  *
@@ -13,8 +13,8 @@
  *
  * The exit status is 0 after a normal end, and 1 if the rank could not connect. */
 
-#include "grid/chat/relay/inf-pair-launcher.h"
-#include "grid/chat/relay/inf-relay-limits.h"
+#include "grid/chat/rank/inf-pair-launcher.h"
+#include "grid/chat/rank/inf-rank-limits.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -77,14 +77,14 @@ static void
 find_sockets (Rank *rank)
 {
   rank->n_sockets = 1;
-  for (int fd = 3; fd < INF_RELAY_MAX_FILES && rank->n_sockets < 1 + MAX_SOCKETS; fd++)
+  for (int fd = 3; fd < INF_RANK_MAX_FILES && rank->n_sockets < 1 + MAX_SOCKETS; fd++)
     if (fd != rank->wire_fd && is_mpi_socket (fd))
       rank->sockets[rank->n_sockets++] = (struct pollfd){ .fd = fd, .events = POLLIN };
 }
 
 /* Waits for @request like MPI_Wait(), for use outside the poll() loop. It sleeps between calls
  * of MPI_Test(), because busy-waiting would take CPU time from the infinityd processes that
- * relay the awaited message. */
+ * forward the awaited message. */
 static void
 await_request (MPI_Request *request)
 {
@@ -184,7 +184,7 @@ has_closed_one (const Rank *rank)
 }
 
 static void
-relay (Rank *rank)
+rank (Rank *rank)
 {
   int idle_ms = RESCAN_MS;
 
@@ -221,7 +221,7 @@ run_rank (void)
   int index, n_ranks;
   char greeting = 0, reply;
 
-  if (dup2 (STDERR_FILENO, STDOUT_FILENO) < 0 || !inf_relay_limits_apply (INF_RELAY_RANK_CPU_S))
+  if (dup2 (STDERR_FILENO, STDOUT_FILENO) < 0 || !inf_rank_limits_apply (INF_RANK_CPU_S))
     return 1;
   MPI_Init (NULL, NULL);
   MPI_Comm_rank (MPI_COMM_WORLD, &index);
@@ -237,7 +237,7 @@ run_rank (void)
   find_sockets (&rank);
   if (send (rank.wire_fd, &greeting, 1, MSG_NOSIGNAL) != 1)
     return 1;
-  relay (&rank);
+  rank (&rank);
   return 0;
 }
 
@@ -247,7 +247,7 @@ run_launcher (unsigned rank, char *program)
   pid_t pid = inf_pair_launcher_start (rank, program);
   int status;
 
-  if (pid < 0 || !inf_relay_limits_apply (INF_RELAY_LAUNCHER_CPU_S))
+  if (pid < 0 || !inf_rank_limits_apply (INF_RANK_LAUNCHER_CPU_S))
     return 1;
   inf_pair_launcher_serve (STDOUT_FILENO);
   return waitpid (pid, &status, 0) != pid || status != 0;
