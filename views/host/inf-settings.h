@@ -101,6 +101,8 @@ typedef struct
   gboolean inhibits_suspend;
   InfInternetPolicy internet;
   InfSupernodeMode supernode;
+  gboolean relays;
+  char address[81];
   gboolean snooze_stops;
   guint16 port;
   gboolean connected;

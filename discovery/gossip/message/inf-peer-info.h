@@ -61,6 +61,7 @@ typedef enum
 } InfSupernode;
 
 #define INF_LOSS_UNKNOWN G_MAXUINT16
+#define INF_PEER_PUBLIC_ADDRESS_MAX_BYTES 80
 
 /**
  * InfNeighbor:
@@ -93,9 +94,11 @@ typedef struct
  * @expires_unix_us: when the record expires
  * @away_until_unix_us: when the peer expects to return, or 0 if it is not away
  * @observed_address: the "ip:port" that other nodes see if the peer is behind NAT, otherwise ""
+ * @public_address: the "HOST[:PORT]" that the peer's owner configured, or ""
  * @coordinate: the peer's Vivaldi coordinate, which predicts round-trip times; may be unknown
  * @version: the peer's Infinity version, such as "0.1.0", or ""
  * @protocols: the protocol versions that the peer supports
+ * @is_relay: whether the peer is a supernode that other networks can dial, and relays links now
  * @slots_total: the most ranks that the peer will run, or 0 if it is not hosting
  * @slots_free: the slots that are available now
  * @load_milli: the one-minute load average, in thousandths
@@ -114,9 +117,10 @@ typedef struct
  * @rtt_us: the round-trip time from the local node, or 0 if unknown
  * @loss_permille: unanswered pings from the local node per thousand, or %INF_LOSS_UNKNOWN
  * @last_seen_us: the monotonic time of the last datagram from the peer, or 0 if there was none
+ * @is_behind_nat: whether its datagrams come from an address that none of its interfaces has
  *
- * A snapshot of a peer, as shown by `infinity peers`. @state, @rtt_us, @loss_permille and
- * @last_seen_us are local observations; the other fields are signed. The structure is reference
+ * A snapshot of a peer, as shown by `infinity peers`. @state and the fields from
+ * @rtt_us on are local observations; the other fields are signed. The structure is reference
  * counted and must not be modified once it is shared.
  */
 typedef struct
@@ -135,10 +139,12 @@ typedef struct
   gint64 expires_unix_us;
   gint64 away_until_unix_us;
   char *observed_address;
+  char public_address[INF_PEER_PUBLIC_ADDRESS_MAX_BYTES + 1];
   InfCoordinate coordinate;
   char version[16];
   InfProtocols protocols;
   InfSupernode supernode;
+  gboolean is_relay;
   guint cores;
   guint64 memory_bytes;
   guint slots_total;
@@ -159,6 +165,7 @@ typedef struct
   guint rtt_us;
   guint16 loss_permille;
   gint64 last_seen_us;
+  gboolean is_behind_nat;
 
   /*< private >*/
   gatomicrefcount ref_count;
