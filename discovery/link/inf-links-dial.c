@@ -75,3 +75,25 @@ inf_links_dial (InfLinks *links, InfEndpoint *endpoint, const InfLinkName *name,
   inf_links_start_session (links, session);
   return session;
 }
+
+/**
+ * inf_links_set_relays_func:
+ * @func: (nullable): lists the relays to try if a peer cannot be dialed; called in the main context
+ */
+void
+inf_links_set_relays_func (InfLinks *links, InfLinksRelaysFunc func, gpointer user_data)
+{
+  links->list_relays = func;
+  links->list_relays_data = user_data;
+}
+
+void
+inf_links_set_relay_policy (InfLinks *links, InfTraffic *traffic)
+{
+}
+
+gboolean
+inf_links_get_relay (InfLinks *links, const InfPeerId *peer_id, InfPeerId *ret_relay)
+{
+  return FALSE;
+}

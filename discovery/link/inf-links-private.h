@@ -87,6 +87,8 @@ struct _InfLinks
   gpointer find_name_data;
   InfLinksLocateFunc locate;
   gpointer locate_data;
+  InfLinksRelaysFunc list_relays;
+  gpointer list_relays_data;
 
   InfLinkSessionFuncs session_funcs;
   GHashTable *methods;   /* name → InfLinksMethod */

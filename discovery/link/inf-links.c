@@ -59,6 +59,8 @@ inf_links_class_init (InfLinksClass *class)
 
   g_signal_new ("link-up", G_TYPE_FROM_CLASS (class), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 1, G_TYPE_POINTER);
+  g_signal_new ("route-changed", G_TYPE_FROM_CLASS (class), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_POINTER);
   g_signal_new ("link-down", G_TYPE_FROM_CLASS (class), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 1, G_TYPE_POINTER);
 }
@@ -111,6 +113,7 @@ inf_links_stop (InfLinks *links)
   inf_links_set_authorize (links, NULL, NULL, NULL);
   inf_links_set_enroll (links, NULL, NULL, NULL);
   inf_links_set_locate_func (links, NULL, NULL);
+  inf_links_set_relays_func (links, NULL, NULL);
   g_hash_table_remove_all (links->methods);
   g_hash_table_remove_all (links->services);
 }

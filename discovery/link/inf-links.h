@@ -19,7 +19,8 @@ G_DECLARE_FINAL_TYPE (InfLinks, inf_links, INF, LINKS, GObject)
  * Use it only from the main context in which it was created. Each SSH session runs in its own
  * thread.
  *
- * Signals: `link-up` (InfPeerId *peer) and `link-down` (InfPeerId *peer).
+ * Signals: `link-up`, `link-down` and `route-changed`, each with an `InfPeerId *peer`. The last one
+ * means that the result of inf_links_get_relay() may have changed while the peer stayed connected.
  */
 
 /**
@@ -62,6 +63,14 @@ typedef GPtrArray *(*InfLinksMembersFunc) (gpointer user_data);
  * Returns: (transfer full) (nullable): the peer's last known addresses, or %NULL if it is unknown
  */
 typedef InfEndpoint *(*InfLinksLocateFunc) (const InfPeerId *peer_id, gpointer user_data);
+
+/**
+ * InfLinksRelaysFunc:
+ *
+ * Returns: (transfer full) (nullable) (element-type InfPeerId): the relays that may have a link to
+ *   the peer, best first
+ */
+typedef GArray *(*InfLinksRelaysFunc) (const InfPeerId *peer_id, gpointer user_data);
 
 typedef struct _InfLinkCall InfLinkCall;
 
@@ -109,6 +118,12 @@ char *inf_links_dup_peer_name (InfLinks *links, const InfPeerId *peer_id);
 void inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id);
 void inf_links_network_changed (InfLinks *links);
 void inf_links_peer_changed (InfLinks *links, const InfPeerId *peer_id);
+
+typedef struct _InfTraffic InfTraffic;
+
+void inf_links_set_relays_func (InfLinks *links, InfLinksRelaysFunc func, gpointer user_data);
+void inf_links_set_relay_policy (InfLinks *links, InfTraffic *traffic);
+gboolean inf_links_get_relay (InfLinks *links, const InfPeerId *peer_id, InfPeerId *ret_relay);
 
 typedef struct _InfLinkHold InfLinkHold;
 

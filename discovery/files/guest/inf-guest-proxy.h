@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-object.h"
-#include "discovery/files/inf-traffic.h"
+#include "common/inf-traffic.h"
 #include "discovery/link/inf-links.h"
 
 /* A guest is an HTTP server that registered its files with one node. Other nodes never connect to a

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/files/inf-traffic.h"
+#include "common/inf-traffic.h"
 #include "discovery/files/swarm/inf-chunk-message.h"
 #include "discovery/files/swarm/inf-partial.h"
 #include "discovery/link/inf-links.h"

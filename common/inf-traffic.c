@@ -1,4 +1,4 @@
-#include "discovery/files/inf-traffic.h"
+#include "common/inf-traffic.h"
 
 #include "common/inf-fd.h"
 #include "common/inf-rate-limiter.h"
