@@ -52,12 +52,13 @@ class Lab:
 
     `directory` is a temporary directory with the same path in every host. With `outside`
     (NAME=ADDRESS), an extra, last host simulates the internet. With `bare`, all hosts except the
-    first have a minimal Debian."""
+    first have a minimal Debian. Each of `routers` holds the arguments of one `lab router`."""
 
-    def __init__(self, build_dir, n_hosts=5, name=None, outside=None, bare=False):
+    def __init__(self, build_dir, n_hosts=5, name=None, outside=None, bare=False, routers=()):
         self.infinity = os.path.join(os.path.abspath(build_dir), "cli", "infinity")
         self.name = name or f"bench-{os.getpid()}"
         self.n_hosts = n_hosts
+        self._routers = routers
         self._options = (["--outside", outside] if outside else []) + (["--bare"] if bare else [])
 
     def __enter__(self):
@@ -68,7 +69,9 @@ class Lab:
         try:
             run([self.infinity, "lab", "start", "--name", self.name, "--hosts", str(self.n_hosts),
                  "--share", self.directory, *self._options])
-            status = json.loads(run([self.infinity, "lab", "status", "--name", self.name, "--json"]))
+            for router in self._routers:
+                self.control("router", *router.split())
+            status = json.loads(self.control("status", "--json"))
             self.hosts = [host["name"] for host in status]
             self.addresses = {host["name"]: host["address"] for host in status}
             self.pids = {host["name"]: host["pid"] for host in status}
@@ -88,6 +91,10 @@ class Lab:
 
     def _prepare(self):
         """Called once the hosts are up. Subclasses override it."""
+
+    def control(self, action, *arguments):
+        """Runs `infinity lab ACTION` on this lab."""
+        return run([self.infinity, "lab", action, "--name", self.name, *arguments])
 
     def command(self, host, *command):
         """Returns a command line that runs `command` in a host through `infinity lab exec`."""
@@ -119,6 +126,15 @@ class Lab:
         return ["nsenter", "--target", str(self.pids[host]), *user,
                 *(namespaces or ["--net", "--uts", "--ipc", "--mount", "--pid"]),
                 "env", "-u", "TMPDIR", f"HOME={HOME}", f"INFINITY_HOME={HOME}/infinity"]
+
+
+def skip_without_routers(build_dir):
+    """Ends a TAP test as skipped if the kernel has no NAT or no IPv6."""
+    with Lab(build_dir, 1) as lab:
+        probe = "test -e /proc/net/if_inet6 && iptables -t nat -A POSTROUTING -j MASQUERADE"
+        if subprocess.call(lab.command(SUBMITTER, "sh", "-c", probe), stdin=subprocess.DEVNULL) != 0:
+            print("1..0 # SKIP the kernel has no NAT or no IPv6")
+            sys.exit(0)
 
 
 class LabGrid(Lab):

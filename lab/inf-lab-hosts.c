@@ -113,6 +113,32 @@ inf_lab_request_host (InfLab *lab, const char *verb, const char *host, const cha
 }
 
 /**
+ * inf_lab_set_router:
+ * @kind: "nat", "random-nat", "forward", "ipv6", "firewall" or "public"
+ * @hosts: (array zero-terminated=1): at least one host
+ *
+ * Moves @hosts behind the router that belongs to the first of them, and sets its kind.
+ * inf_lab_get_status() returns their new addresses.
+ */
+gboolean
+inf_lab_set_router (InfLab *lab, const char *kind, const char *const *hosts, GError **error)
+{
+  for (guint i = 0; hosts[i]; i++)
+    if (!find_host (lab, hosts[i], error))
+      return FALSE;
+  for (guint i = 0; hosts[i]; i++)
+    {
+      InfLabRequest request = { "router", find_host (lab, hosts[i], NULL),
+                                find_host (lab, hosts[0], NULL), .kind = kind };
+      g_autoptr (InfLabReply) reply = inf_lab_request (lab, &request, error);
+
+      if (!reply)
+        return FALSE;
+    }
+  return TRUE;
+}
+
+/**
  * inf_lab_kill:
  *
  * Simulates a power failure: kills all of the host's processes at once and takes it off the

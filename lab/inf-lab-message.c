@@ -18,6 +18,7 @@ static const InfField request_fields[] = {
   { "host", INF_UINT32 (InfLabRequest, host) },
   { "other", INF_UINT32 (InfLabRequest, other) },
   { "value", INF_DOUBLE (InfLabRequest, value) },
+  { "kind", INF_STRING (InfLabRequest, kind), .flags = INF_FIELD_NULLABLE },
 };
 const InfRecordType inf_lab_request_type
     = { "lab request", INF_FIELDS (InfLabRequest, request_fields) };

@@ -9,8 +9,9 @@ typedef struct
 {
   const char *verb; /* such as "cut" or "loss" */
   guint host;       /* a host number, or 0 */
-  guint other;      /* the second host of "block" and "unblock" */
+  guint other;      /* the second host of "block", "unblock" and "router" */
   double value;     /* such as the loss in percent */
+  const char *kind; /* the kind of router, for "router" */
 } InfLabRequest;
 
 /* The supervisor's first message to an init process. */

@@ -80,6 +80,8 @@ gboolean inf_lab_unblock (InfLab *lab, const char *from, const char *to, GError 
 gboolean inf_lab_loss (InfLab *lab, const char *host, double percent, GError **error);
 gboolean inf_lab_rate (InfLab *lab, const char *host, double mbit, GError **error);
 gboolean inf_lab_delay (InfLab *lab, const char *host, double ms, GError **error);
+gboolean inf_lab_set_router (InfLab *lab, const char *kind, const char *const *hosts,
+                             GError **error);
 gboolean inf_lab_kill (InfLab *lab, const char *host, GError **error);
 gboolean inf_lab_boot (InfLab *lab, const char *host, GError **error);
 

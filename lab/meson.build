@@ -46,5 +46,7 @@ lab_host = executable('infinity-lab-host',
 
 lab_bare = import('fs').copyfile('infinity-lab-bare',
   install: true, install_dir: libexec_dir, install_mode: 'rwxr-xr-x')
+lab_router = import('fs').copyfile('infinity-lab-router',
+  install: true, install_dir: libexec_dir, install_mode: 'rwxr-xr-x')
 
-lab_programs = [lab_supervisor, lab_host, lab_bare]
+lab_programs = [lab_supervisor, lab_host, lab_bare, lab_router]

@@ -250,6 +250,16 @@ run_delay (char **arguments, GError **error)
 }
 
 static int
+run_router (char **arguments, GError **error)
+{
+  g_autoptr (InfLab) lab = inf_lab_open (get_lab_name (), error);
+
+  if (!lab || !inf_lab_set_router (lab, arguments[0], (const char *const *)arguments + 1, error))
+    return fail (error);
+  return INF_EXIT_SUCCESS;
+}
+
+static int
 run_kill (char **arguments, GError **error)
 {
   return apply_to_host (inf_lab_kill, arguments, error);
@@ -388,6 +398,20 @@ const InfCommand inf_commands_lab[] = {
     .min_arguments = 2,
     .max_arguments = 2,
     .run = run_delay },
+  { .name = "lab router",
+    .arguments = "KIND HOST…",
+    .summary = "Put hosts behind a router",
+    .details = "The hosts share a new network, and reach only hosts that also have a router. KIND "
+               "is nat (preserves ports), random-nat, forward (NAT, with port 7848 forwarded to "
+               "the first host), ipv6 (NAT, and open IPv6), firewall (no UDP or inbound TCP) or "
+               "public. The router's address is 203.0.113.N, where N is the number of the first "
+               "host. To change the router, repeat the command with another KIND.",
+    .examples = "infinity lab router public oak\n"
+                "infinity lab router nat elm ash",
+    .options = name_options,
+    .min_arguments = 2,
+    .max_arguments = INF_ANY_NUMBER,
+    .run = run_router },
   { .name = "lab kill",
     .arguments = "HOST",
     .summary = "Simulate a power failure on a host",

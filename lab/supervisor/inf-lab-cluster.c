@@ -4,6 +4,7 @@
 #include "lab/supervisor/inf-lab-delay.h"
 #include "lab/supervisor/inf-lab-lan.h"
 #include "lab/supervisor/inf-lab-machine.h"
+#include "lab/supervisor/inf-lab-namespace.h"
 #include "lab/inf-lab.h"
 #include "lab/inf-lab-message.h"
 #include "lab/inf-lab-names.h"
@@ -13,8 +14,11 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #define TOOL_TIMEOUT_MS 20000
+/* A host number is the last byte of an address, and 254 is the gateway. */
+#define MAX_ROUTED_HOST 253
 
 /* The faults injected into a host's link. They persist when the host is killed and booted. */
 typedef struct
@@ -24,7 +28,24 @@ typedef struct
   double delay_ms;
   GPid delay_pid; /* the process that delays packets, or 0 if none is running */
   gboolean has_rules;
+  guint site; /* the number of the host's router, or 0 on the lab's own network */
 } LinkState;
+
+typedef struct
+{
+  const char *name;
+  gboolean has_nat;
+} RouterKind;
+
+static const RouterKind router_kinds[]
+    = { { "nat", TRUE },  { "random-nat", TRUE }, { "forward", TRUE },
+        { "ipv6", TRUE }, { "firewall", FALSE },  { "public", FALSE } };
+
+typedef struct
+{
+  const RouterKind *kind; /* NULL until the router exists */
+  int netns_fd;
+} Router;
 
 struct _InfLabCluster
 {
@@ -35,6 +56,7 @@ struct _InfLabCluster
   InfLabMachine *machines;
   LinkState *links;
   InfLabWire *wires;
+  Router routers[MAX_ROUTED_HOST + 1]; /* by site */
   const char *rules_tool; /* (nullable): the variant of iptables-restore that works here */
 };
 
@@ -111,8 +133,43 @@ apply_cut (InfLabCluster *machines, guint i, GError **error)
                                        !machines->links[i].cut, error);
 }
 
-/* Applies the configured network delay to host @i. Changing the delay replaces the host's bridge
- * port, so a disconnected host must be disconnected again. */
+/* A new bridge port starts out enabled, and on the lab's own network. */
+static gboolean
+restore_port (InfLabCluster *machines, guint i, GError **error)
+{
+  const LinkState *state = &machines->links[i];
+
+  return (!state->site
+          || inf_lab_lan_move_to_site (i + 1, state->delay_pid > 0, state->site, error))
+         && (!state->cut || apply_cut (machines, i, error));
+}
+
+static char *
+dup_address (InfLabCluster *machines, guint i)
+{
+  const RouterKind *kind = machines->routers[machines->links[i].site].kind;
+
+  if (!kind)
+    return inf_lab_names_address (i + 1);
+  return g_strdup_printf (kind->has_nat ? "192.168.1.%u" : "198.51.100.%u", i + 1);
+}
+
+static gboolean
+connect_host (InfLabCluster *machines, guint i, GError **error)
+{
+  guint site = machines->links[i].site;
+  const Router *router = &machines->routers[site];
+  g_autofree char *address = dup_address (machines, i);
+  GPid pid = machines->machines[i].pid;
+
+  if (site
+      && !inf_lab_lan_configure_router (router->kind->name, site, router->netns_fd, i + 1, address,
+                                        pid, error))
+    return FALSE;
+  return pid <= 0 || restore_port (machines, i, error);
+}
+
+/* Applies the configured network delay to host @i, which replaces the host's bridge port. */
 static gboolean
 apply_delay (InfLabCluster *machines, guint i, GError **error)
 {
@@ -140,7 +197,7 @@ apply_delay (InfLabCluster *machines, guint i, GError **error)
           return FALSE;
         }
     }
-  return !state->cut || apply_cut (machines, i, error);
+  return restore_port (machines, i, error);
 }
 
 /* Removes the bridge port of a host that is down, and stops the process that delays its packets. */
@@ -183,7 +240,7 @@ boot (InfLabCluster *machines, guint first, guint n, GError **error)
   for (guint i = 0; i < n && up; i++)
     up = inf_lab_machine_await (&booted[i], error);
   for (guint i = first; i < first + n && up; i++)
-    up = (!machines->links[i].cut || apply_cut (machines, i, error))
+    up = connect_host (machines, i, error)
          && (machines->links[i].delay_ms <= 0 || apply_delay (machines, i, error))
          && apply_rules (machines, i, error)
          && (machines->links[i].rate_mbit <= 0
@@ -258,6 +315,8 @@ handle_block (InfLabCluster *machines, guint from, guint to, double value, GErro
   InfLabWire *wire = &machines->wires[to];
   guint number = from + 1;
 
+  if (machines->links[from].site != machines->links[to].site)
+    return inf_error_set (error, INF_ERROR_INVALID, "cannot block packets across a router");
   if (!wire->blocked_senders)
     wire->blocked_senders = g_array_new (FALSE, FALSE, sizeof (guint));
   g_array_append_val (wire->blocked_senders, number);
@@ -270,6 +329,8 @@ handle_loss (InfLabCluster *machines, guint i, guint other, double percent, GErr
   if (!(percent >= 0 && percent <= 100))
     return inf_error_set (error, INF_ERROR_INVALID, "packet loss must be 0 to 100 percent, not %g",
                           percent);
+  if (percent > 0 && machines->links[i].site)
+    return inf_error_set (error, INF_ERROR_INVALID, "cannot set packet loss behind a router");
   machines->wires[i].loss_percent = percent;
   for (guint j = 0; j < machines->n; j++)
     if (!apply_rules (machines, j, error))
@@ -352,6 +413,43 @@ inf_lab_cluster_handle (InfLabCluster *machines, const char *verb, guint host, g
                         host, verb);
 }
 
+/**
+ * inf_lab_cluster_set_router:
+ * @site: the number of the host that the router belongs to
+ *
+ * Moves @host behind a router, and sets the router's @kind for all hosts behind it.
+ */
+gboolean
+inf_lab_cluster_set_router (InfLabCluster *machines, guint host, guint site, const char *kind,
+                            GError **error)
+{
+  guint last = MIN (machines->n, MAX_ROUTED_HOST);
+  const RouterKind *found = NULL;
+  Router *router;
+
+  for (guint i = 0; i < G_N_ELEMENTS (router_kinds); i++)
+    if (g_strcmp0 (kind, router_kinds[i].name) == 0)
+      found = &router_kinds[i];
+  if (!found)
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "unknown kind of router; use nat, random-nat, forward, ipv6, firewall or public");
+  if (host < 1 || host > last || site < 1 || site > last)
+    return inf_error_set (error, INF_ERROR_INVALID, "only the first %u hosts can have a router",
+                          last);
+  router = &machines->routers[site];
+  if (!router->kind)
+    router->netns_fd = inf_lab_namespace_new_network (error);
+  if (router->netns_fd < 0)
+    return FALSE;
+  router->kind = found;
+  machines->links[host - 1].site = site;
+  for (guint i = 0; i < last; i++)
+    if (machines->links[i].site == site && !connect_host (machines, i, error))
+      return FALSE;
+  return TRUE;
+}
+
 /* Returns: (transfer full) (element-type InfLabHostStatus): the status of each host */
 GPtrArray *
 inf_lab_cluster_status (InfLabCluster *machines)
@@ -364,7 +462,7 @@ inf_lab_cluster_status (InfLabCluster *machines)
       InfLabHostStatus *status = inf_record_new (&inf_lab_host_status_type);
 
       *status = (InfLabHostStatus){ g_strdup (machine->name),
-                                    inf_lab_names_address (i + 1),
+                                    dup_address (machines, i),
                                     machine->pid > 0,
                                     machines->links[i].cut,
                                     machines->wires[i].loss_percent,
@@ -416,6 +514,9 @@ inf_lab_cluster_free (InfLabCluster *machines)
       inf_lab_delay_stop (machines->links[i].delay_pid);
       g_clear_pointer (&machines->wires[i].blocked_senders, g_array_unref);
     }
+  for (guint site = 1; site <= MAX_ROUTED_HOST; site++)
+    if (machines->routers[site].kind)
+      close (machines->routers[site].netns_fd);
   g_strfreev (machines->share);
   g_strfreev (machines->outside);
   g_free (machines->lab_dir);

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "lab/inf-lab-names.h"
+#include "lab/inf-lab-programs.h"
 #include "lab/inf-lab-text-fd.h"
 
 #include <errno.h>
@@ -223,4 +224,40 @@ inf_lab_lan_set_rate (guint index, double mbit, GError **error)
 
   inf_lab_lan_rate_argv (port, mbit, argv);
   return run_tool ((const char *const *)argv->pdata, "", error);
+}
+
+/**
+ * inf_lab_lan_configure_router:
+ * @router_fd: the network namespace of the site's router
+ * @pid: the init process of host @index, or 0 if it is down
+ *
+ * Creates or changes the bridge and the router of @site, and gives the host its @address.
+ */
+gboolean
+inf_lab_lan_configure_router (const char *kind, guint site, int router_fd, guint index,
+                              const char *address, GPid pid, GError **error)
+{
+  g_autofree char *program = inf_lab_programs_find ("infinity-lab-router");
+  g_autofree char *site_text = g_strdup_printf ("%u", site);
+  g_autofree char *netns = g_strdup_printf ("/proc/%d/fd/%d", getpid (), router_fd);
+  g_autofree char *index_text = g_strdup_printf ("%u", index);
+  g_autofree char *pid_text = g_strdup_printf ("%d", pid);
+  const char *argv[] = { program, kind, site_text, netns, index_text, address, pid_text, NULL };
+
+  return run_tool (argv, "", error);
+}
+
+/**
+ * inf_lab_lan_move_to_site:
+ * @has_delay: whether inf_lab_lan_add_delay_port() is in effect
+ *
+ * Moves a host's port to the bridge of @site. This enables a disabled port.
+ */
+gboolean
+inf_lab_lan_move_to_site (guint index, gboolean has_delay, guint site, GError **error)
+{
+  g_autofree char *commands
+      = g_strdup_printf ("link set %c%u master site%u\n", has_delay ? 'l' : 'p', index, site);
+
+  return ip_batch (commands, error);
 }

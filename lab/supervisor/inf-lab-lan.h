@@ -11,3 +11,6 @@ gboolean inf_lab_lan_set_connected (guint index, gboolean has_delay, gboolean co
                                     GError **error);
 gboolean inf_lab_lan_set_rate (guint index, double mbit, GError **error);
 void inf_lab_lan_rate_argv (const char *device, double mbit, GPtrArray *argv);
+gboolean inf_lab_lan_configure_router (const char *kind, guint site, int router_fd, guint index,
+                                       const char *address, GPid pid, GError **error);
+gboolean inf_lab_lan_move_to_site (guint index, gboolean has_delay, guint site, GError **error);

@@ -1,6 +1,7 @@
 #include "lab/supervisor/inf-lab-namespace.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-namespaces-remedy.h"
 
 #include <errno.h>
@@ -97,4 +98,26 @@ inf_lab_namespace_fork_host (void)
   unsigned long flags = CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWUTS | SIGCHLD;
 
   return (GPid)syscall (SYS_clone, flags, NULL, NULL, NULL, NULL);
+}
+
+/**
+ * inf_lab_namespace_new_network:
+ *
+ * Returns: a descriptor that keeps a new, empty network namespace alive, or -1
+ */
+int
+inf_lab_namespace_new_network (GError **error)
+{
+  inf_autofd int own_fd = open ("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+  int fd = -1;
+
+  if (own_fd >= 0 && unshare (CLONE_NEWNET) == 0)
+    {
+      fd = open ("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+      if (setns (own_fd, CLONE_NEWNET) < 0)
+        g_error ("cannot return to the lab's network: %s", g_strerror (errno));
+    }
+  if (fd < 0)
+    inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot create a network namespace");
+  return fd;
 }

@@ -143,6 +143,9 @@ handle_request (Supervisor *supervisor, int fd, const InfLabRequest *request)
     }
   if (strcmp (request->verb, "stop") == 0)
     stop_lab (supervisor);
+  else if (strcmp (request->verb, "router") == 0)
+    inf_lab_cluster_set_router (supervisor->machines, request->host, request->other, request->kind,
+                                &error);
   else
     inf_lab_cluster_handle (supervisor->machines, request->verb, request->host, request->other,
                             request->value, &error);

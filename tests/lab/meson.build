@@ -15,3 +15,6 @@ foreach name : ['inf-lab-names', 'inf-lab-rules']
     executable('test-' + name, 'test-' + name + '.c', dependencies: lab_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
+
+test('lab-routers', find_program('test-routers.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 120, depends: [lab_programs, infinity_exe])

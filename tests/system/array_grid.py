@@ -10,7 +10,7 @@ import sys
 import time
 
 from dht_grid import STATE_DIR, poll
-from lab_grid import SUBMITTER, LabGrid, run
+from lab_grid import SUBMITTER, LabGrid
 
 COMMAND_TIMEOUT_S = 180
 # A task waits in this command until the test releases it. The second argument identifies the task.
@@ -34,8 +34,8 @@ def numbers(first, last):
 class ArrayGrid(LabGrid):
     """Each host has two slots. Commands run in `folder`."""
 
-    def __init__(self, n_hosts):
-        super().__init__(sys.argv[1], n_hosts + 1, policy=["--slots", "2"])
+    def __init__(self, n_hosts, routers=()):
+        super().__init__(sys.argv[1], n_hosts + 1, policy=["--slots", "2"], routers=routers)
         self.folder = None
 
     def _prepare(self):
@@ -92,9 +92,6 @@ class ArrayGrid(LabGrid):
     def tasks(self, job, key):
         return [task[key] for task in self.query(f"job tasks {job}")]
 
-    def lab(self, action, host):
-        run([self.infinity, "lab", action, "--name", self.name, host])
-
     def set_hosting(self, host, is_hosting):
         self.type(f"infinity host {'start' if is_hosting else 'stop'}", host)
         if host != SUBMITTER:
@@ -130,14 +127,14 @@ class ArrayGrid(LabGrid):
         await_value(sum_accounts, (0, 0))
 
 
-def run_cases(groups, n_hosts):
+def run_cases(groups, n_hosts, routers=()):
     """Runs the groups and cases named on the command line, or all, in one grid, and prints TAP."""
     cases = [case for name, group in groups.items() for case in group
              if {name, case.__name__} & set(sys.argv[2:] or groups)]
     assert cases, "no such case"
     os.environ["PATH"] = "/usr/bin:/usr/sbin"
     print(f"1..{len(cases)}")
-    with ArrayGrid(n_hosts) as grid:
+    with ArrayGrid(n_hosts, routers) as grid:
         for number, case in enumerate(cases, 1):
             began = time.monotonic()
             grid.use_folder(case.__name__)

@@ -41,15 +41,15 @@ def stop(grid, host):
 
 
 def cut(grid, host):
-    grid.lab("cut", host)
+    grid.control("cut", host)
     yield
-    grid.lab("heal", host)
+    grid.control("heal", host)
 
 
 def power_failure(grid, host):
-    grid.lab("kill", host)
+    grid.control("kill", host)
     yield
-    grid.lab("boot", host)
+    grid.control("boot", host)
 
 
 def reclaim(grid, host):
