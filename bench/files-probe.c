@@ -115,15 +115,17 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer loop)
 }
 
 static void
-fetch (InfFiles *files, const char *id_text, const char *address, GArray *objects, GMainLoop *loop)
+fetch (InfLinks *links, InfFiles *files, const char *id_text, const char *address, GArray *objects,
+       GMainLoop *loop)
 {
   const char *addresses[] = { address, NULL };
   InfPeerId id;
 
   check (inf_peer_id_from_text (id_text, &id), NULL);
   g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&id, addresses);
-  inf_files_fetch_async (files, endpoint, (const InfObject *)objects->data, objects->len, NULL,
-                         NULL, NULL, on_fetched, loop);
+  inf_links_connect_async (links, endpoint, NULL, NULL, NULL);
+  inf_files_fetch_async (files, &id, (const InfObject *)objects->data, objects->len, NULL, NULL,
+                         NULL, on_fetched, loop);
   g_main_loop_run (loop);
 }
 
@@ -161,7 +163,7 @@ main (int argc, char **argv)
     {
       g_autoptr (GArray) objects = read_list (argv[4]);
       double before_mib = begin_memory ();
-      fetch (files, argv[2], argv[3], objects, loop);
+      fetch (links, files, argv[2], argv[3], objects, loop);
       print_memory_growth (before_mib);
     }
   inf_links_stop (links);

@@ -108,8 +108,8 @@ static void
 start_call (InfLinks *links)
 {
   if (n_started++ < n_calls)
-    inf_rpc_call_async (links, server, &get_method, &(Entry){ .key = "shared/key-12345" },
-                        cancellable, on_reply, NULL);
+    inf_rpc_call_async (links, inf_endpoint_get_peer_id (server), &get_method,
+                        &(Entry){ .key = "shared/key-12345" }, cancellable, on_reply, NULL);
 }
 
 static void
@@ -146,6 +146,7 @@ main (int argc, char **argv)
   gint64 start_us = g_get_monotonic_time ();
 
   server = inf_endpoint_new (inf_keypair_get_peer_id (keypair), (const char *[]){ address, NULL });
+  inf_links_connect_async (links, server, NULL, NULL, NULL);
   cancellable = g_cancellable_new ();
   n_calls = atoi (argv[2]);
   g_main_context_acquire (NULL);

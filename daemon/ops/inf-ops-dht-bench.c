@@ -38,8 +38,6 @@ inf_ops_bench_dht (InfOp *op, const char *name, GVariant *options, GError **erro
   if (!peer)
     return;
   op->data = inf_op_own (op, peer, (GDestroyNotify)inf_peer_info_unref);
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);
-  inf_rpc_call_async (context->links, endpoint, &inf_dht_bench_method, request, op->cancellable,
+  inf_rpc_call_async (context->links, &peer->id, &inf_dht_bench_method, request, op->cancellable,
                       on_reply, op);
 }

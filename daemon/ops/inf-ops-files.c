@@ -236,8 +236,6 @@ offer_file (InfOp *op, GError **error)
   Sending *sending = op->data;
   const InfObjectId *id = &sending->copying.id;
   g_autofree char *name = g_path_get_basename (sending->copying.path);
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&sending->peer->id, (const char *const *)sending->peer->addresses);
   InfStoreObject stored = { 0 };
 
   inf_store_pins_take (pins, id);
@@ -246,8 +244,8 @@ offer_file (InfOp *op, GError **error)
   sending->size_bytes = stored.size_bytes;
   sending->progress (op, sending->copy_id, 0, stored.size_bytes);
   const InfFileOffer offer = { { *id, stored.size_bytes }, name };
-  inf_rpc_call_async (sending->links, endpoint, &inf_files_offer_method, &offer, op->cancellable,
-                      on_offer_reply, op);
+  inf_rpc_call_async (sending->links, &sending->peer->id, &inf_files_offer_method, &offer,
+                      op->cancellable, on_offer_reply, op);
   return TRUE;
 }
 

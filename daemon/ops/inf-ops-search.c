@@ -225,16 +225,14 @@ suggest_sources (InfTransferQueue *transfers, guint transfer, GPtrArray *finding
       if (!inf_object_id_equal (&resource->id, id)
           || !g_hash_table_add (seen, g_strconcat (peer_id, resource->address, NULL)))
         continue;
-      g_autoptr (InfEndpoint) endpoint
-          = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);
       const InfGuestSource guest
-          = { endpoint, (char *)resource->guest, (char *)resource->address,
+          = { peer->id, (char *)resource->guest, (char *)resource->address,
               (char *)inf_file_path_get_name (resource->name), resource->size_bytes };
       if (*resource->address)
         inf_transfer_queue_suggest_guest (transfers, transfer, &guest);
       else if (!peer->is_self)
         inf_transfer_queue_suggest (transfers, transfer,
-                                    inf_transfer_peer_new (endpoint, peer->name));
+                                    inf_transfer_peer_new (&peer->id, peer->name));
     }
 }
 

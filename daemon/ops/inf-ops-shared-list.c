@@ -85,16 +85,14 @@ static void
 request_page (InfOp *op, InfPeerInfo *peer, GError **error)
 {
   Listing *listing = op->data;
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);
 
   listing->peer = inf_op_own (op, peer, (GDestroyNotify)inf_peer_info_unref);
   if (!inf_ops_is_live (peer))
     inf_error_set (error, INF_ERROR_UNREACHABLE, "cannot list the files of %s: it is offline",
                    peer->name);
   else if (inf_view_require_grid (op->node, error))
-    inf_rpc_call_async (inf_node_get_context (op->node)->links, endpoint, &inf_registry_list_method,
-                        &listing->request, op->cancellable, on_page, op);
+    inf_rpc_call_async (inf_node_get_context (op->node)->links, &peer->id,
+                        &inf_registry_list_method, &listing->request, op->cancellable, on_page, op);
 }
 
 static void

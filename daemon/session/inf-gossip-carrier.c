@@ -122,7 +122,9 @@ carry (const InfPeerId *id, const char *const *addresses, GBytes *datagram, gpoi
   delivery->id = *id;
   g_ref_count_inc (&carrier->ref_count);
   peer->n_pending++;
-  inf_rpc_call_async (carrier->links, endpoint, &gossip_method, &(Carried){ datagram },
+  /* On first contact, the peer has no record from which the links could take its addresses. */
+  inf_links_connect_async (carrier->links, endpoint, carrier->cancellable, NULL, NULL);
+  inf_rpc_call_async (carrier->links, id, &gossip_method, &(Carried){ datagram },
                       carrier->cancellable, on_delivered, delivery);
 }
 

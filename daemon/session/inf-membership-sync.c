@@ -166,11 +166,9 @@ request_batch (Pull *pull, guint64 cursor, gboolean is_mutual)
       pull_free (pull);
       return;
     }
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);
   g_autoptr (GBytes) known
       = inf_statement_batch_list_known (inf_membership_get_statements (self->membership));
-  inf_rpc_call_async (self->links, endpoint, &pull_method,
+  inf_rpc_call_async (self->links, &peer->id, &pull_method,
                       &(PullRequest){ known, cursor, is_mutual }, NULL, on_batch, pull);
 }
 

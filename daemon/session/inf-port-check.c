@@ -141,10 +141,8 @@ inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback ca
       g_task_return_int (task, -1);
       return;
     }
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&chosen->id, (const char *const *)chosen->addresses);
   g_task_set_task_data (task, g_strdup (chosen->name), g_free);
-  inf_rpc_call_async (links, endpoint, &check_method, NULL, NULL, on_check_reply,
+  inf_rpc_call_async (links, &chosen->id, &check_method, NULL, NULL, on_check_reply,
                       g_steal_pointer (&task));
 }
 

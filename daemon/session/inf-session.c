@@ -243,14 +243,12 @@ create_gossip (InfSession *self)
   self->carrier = inf_gossip_carrier_new (gossip, self->links);
 }
 
-static InfEndpoint *
-locate_member (const InfPeerId *peer_id, gpointer gossip)
+static gboolean
+is_peer_alive (const InfPeerId *peer_id, gpointer gossip)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, peer_id);
 
-  if (!info || info->is_self || info->state != INF_PEER_ALIVE)
-    return NULL;
-  return inf_endpoint_new (&info->id, (const char *const *)info->addresses);
+  return info && !info->is_self && info->state == INF_PEER_ALIVE;
 }
 
 static gboolean
@@ -267,8 +265,8 @@ create_context (InfSession *self)
     .traffic = storage->traffic,
     .is_shared = is_shared_file,
     .is_shared_data = storage->owner_files,
-    .locate = locate_member,
-    .locate_data = g_object_ref (self->gossip),
+    .is_alive = is_peer_alive,
+    .is_alive_data = g_object_ref (self->gossip),
     .destroy = g_object_unref,
   };
   g_autoptr (InfFiles) files = inf_files_new (self->links, storage->store, &files_owner);
@@ -336,9 +334,7 @@ list_peers (gpointer gossip)
       const InfPeerInfo *info = infos->pdata[i];
       if (info->is_self || info->state != INF_PEER_ALIVE)
         continue;
-      g_autoptr (InfEndpoint) endpoint
-          = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
-      g_ptr_array_add (peers, inf_transfer_peer_new (endpoint, info->name));
+      g_ptr_array_add (peers, inf_transfer_peer_new (&info->id, info->name));
     }
   return peers;
 }

@@ -18,8 +18,7 @@ struct _InfDht
   const InfDhtNamespace *namespaces;
   GCancellable *cancellable; /* cancelled by inf_dht_stop() */
   InfDb *db;
-  InfDhtCore *core;      /* NULL while the database is being opened, and after inf_dht_stop() */
-  GHashTable *endpoints; /* InfPeerId → InfEndpoint */
+  InfDhtCore *core; /* NULL while the database is being opened, and after inf_dht_stop() */
 
   gboolean is_ready;
   guint discovery_timer;
@@ -69,7 +68,6 @@ dht_clear (gpointer data)
 
   inf_membership_unref (self->membership);
   g_object_unref (self->cancellable);
-  g_hash_table_unref (self->endpoints);
 }
 
 static void
@@ -96,13 +94,9 @@ call_peer (const InfPeerId *peer, const InfRpcMethod *method, gconstpointer requ
            InfDhtReplyFunc func, gpointer data, gpointer user_data)
 {
   InfDht *self = user_data;
-  InfEndpoint *known = g_hash_table_lookup (self->endpoints, peer);
-  /* Without an address, the call can still use an existing link. */
-  g_autoptr (InfEndpoint) endpoint
-      = known ? inf_endpoint_ref (known) : inf_endpoint_new (peer, (const char *const[]){ NULL });
   const Outgoing outgoing = { g_rc_box_acquire (self), func, data };
 
-  inf_rpc_call_async (self->links, endpoint, method, request, NULL, on_reply,
+  inf_rpc_call_async (self->links, peer, method, request, NULL, on_reply,
                       g_memdup2 (&outgoing, sizeof outgoing));
 }
 
@@ -449,24 +443,16 @@ on_discovery_timeout (gpointer user_data)
 }
 
 static void
-remove_peer (InfDht *self, const InfPeerId *id, gboolean has_vanished)
-{
-  g_hash_table_remove (self->endpoints, id);
-  inf_dht_peers_set_offline (self->core->context.peers, id, has_vanished);
-}
-
-static void
 update_peer (InfDht *self, const InfPeerInfo *info)
 {
   if (info->is_self)
     return;
   if (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT)
     {
-      remove_peer (self, &info->id, info->state != INF_PEER_LEFT);
+      inf_dht_peers_set_offline (self->core->context.peers, &info->id,
+                                 info->state != INF_PEER_LEFT);
       return;
     }
-  g_hash_table_insert (self->endpoints, inf_peer_id_copy (&info->id),
-                       inf_endpoint_new (&info->id, (const char *const *)info->addresses));
   inf_dht_peers_set_online (self->core->context.peers, &info->id, info->session,
                             info->certificate->bytes);
 }
@@ -475,8 +461,14 @@ update_peer (InfDht *self, const InfPeerInfo *info)
 static void
 wait_for_peers (InfDht *self)
 {
-  gboolean has_peers = g_hash_table_size (self->endpoints) > 0;
+  const GPtrArray *peers = inf_dht_peers_list (self->core->context.peers);
+  gboolean has_peers = FALSE;
 
+  for (guint i = 0; i < peers->len && !has_peers; i++)
+    {
+      const InfDhtPeer *peer = peers->pdata[i];
+      has_peers = !peer->is_self && peer->state == INF_DHT_PEER_ONLINE;
+    }
   if (self->is_ready || (self->discovery_timer && !has_peers))
     return;
   g_clear_handle_id (&self->discovery_timer, g_source_remove);
@@ -495,7 +487,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *id, InfDht *self)
   if (info)
     update_peer (self, info);
   else
-    remove_peer (self, id, TRUE);
+    inf_dht_peers_set_offline (self->core->context.peers, id, TRUE);
   wait_for_peers (self);
 }
 
@@ -588,8 +580,6 @@ inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
   self->membership = inf_membership_ref (membership);
   self->namespaces = namespaces;
   self->cancellable = g_cancellable_new ();
-  self->endpoints = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
-                                           (GDestroyNotify)inf_endpoint_unref);
   for (const InfRpcMethod *const *method = inf_dht_methods; *method; method++)
     {
       const Incoming template = { g_rc_box_acquire (self), *method };

@@ -52,7 +52,7 @@ query_next (InfFileFinder *self)
   *query
       = (Query){ self, g_object_ref (self->cancellable), g_queue_pop_head (&self->waiting_peers) };
   self->n_pending++;
-  inf_rpc_call_async (self->links, query->peer->endpoint, &inf_files_find_method, &self->object,
+  inf_rpc_call_async (self->links, &query->peer->id, &inf_files_find_method, &self->object,
                       self->cancellable, on_reply, query);
 }
 

@@ -31,7 +31,6 @@ struct _InfFiles
   InfFilesConfig config;
   InfFetchPlan *plan;
   GHashTable *requests; /* request id → Request */
-  GHashTable *sources;  /* InfPeerId → last known InfEndpoint */
   GHashTable *swarms;   /* InfObject → InfSwarm */
   GHashTable *fetches;  /* fetch id → Fetch */
   guint last_fetch;
@@ -61,7 +60,7 @@ typedef struct
   guint64 small_bytes;
   GArray *large;      /* of InfObject: large objects not yet started (a stack) */
   GPtrArray *swarms;  /* of InfSwarm, borrowed: running large downloads */
-  GPtrArray *seeders; /* of InfEndpoint: peers that have the objects */
+  GPtrArray *seeders; /* of InfPeerId: peers that have the objects */
   gboolean is_resumable;
   InfFetchProgress settled; /* progress of the finished downloads only */
   GError *error;
@@ -78,7 +77,7 @@ static void
 clear_service (InfFiles *self)
 {
   if (self->config.destroy)
-    self->config.destroy (self->config.locate_data);
+    self->config.destroy (self->config.is_alive_data);
   inf_file_server_free (self->context.server);
   g_hash_table_unref (self->context.suspects);
   inf_traffic_unref (self->context.traffic);
@@ -94,7 +93,6 @@ inf_files_finalize (GObject *object)
   g_clear_handle_id (&self->timer, g_source_remove);
   g_hash_table_unref (self->requests);
   g_hash_table_unref (self->fetches);
-  g_hash_table_unref (self->sources);
   g_hash_table_unref (self->swarms);
   inf_fetch_plan_free (self->plan);
   g_hash_table_unref (self->arrived);
@@ -129,18 +127,16 @@ inf_files_init (InfFiles *self)
   self->peers = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   self->requests = g_hash_table_new (NULL, NULL);
   self->fetches = g_hash_table_new (NULL, NULL);
-  self->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
-                                         (GDestroyNotify)inf_endpoint_unref);
   self->swarms = g_hash_table_new_full (inf_object_hash, inf_object_equal, NULL,
                                         (GDestroyNotify)inf_swarm_free);
 }
 
-static InfEndpoint *
-locate_peer (const InfPeerId *peer_id, gpointer user_data)
+static gboolean
+is_peer_alive (const InfPeerId *peer_id, gpointer user_data)
 {
   const InfFilesConfig *config = &INF_FILES (user_data)->config;
 
-  return config->locate ? config->locate (peer_id, config->locate_data) : NULL;
+  return config->is_alive && config->is_alive (peer_id, config->is_alive_data);
 }
 
 static void
@@ -172,7 +168,7 @@ inf_files_new (InfLinks *links, InfStore *store, const InfFilesConfig *config)
     .server = inf_file_server_new (links, store, traffic, self->config.is_shared,
                                    self->config.is_shared_data, on_upload_started, self),
     .suspects = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL),
-    .locate = locate_peer,
+    .is_alive = is_peer_alive,
     .ended = on_swarm_ended,
     .user_data = self,
   };
@@ -340,9 +336,8 @@ begin_request (InfFiles *self, const InfFetchAction *action)
   g_hash_table_insert (self->requests, GUINT_TO_POINTER (request->id), request);
   g_autoptr (GBytes) header
       = inf_file_request_encode ((const InfObject *)action->objects->data, action->objects->len);
-  inf_links_open_channel_async (
-      self->context.links, g_hash_table_lookup (self->sources, &action->source),
-      INF_SERVICE_OBJECTS, header, &splice, request->cancellable, on_opened, request);
+  inf_links_open_channel_async (self->context.links, &action->source, INF_SERVICE_OBJECTS, header,
+                                &splice, request->cancellable, on_opened, request);
 }
 
 static void
@@ -583,14 +578,6 @@ on_cancelled (GCancellable *cancellable, gpointer user_data)
   g_idle_add_full (G_PRIORITY_DEFAULT, advance_later, g_object_ref (user_data), g_object_unref);
 }
 
-static void
-remember_source (InfFiles *self, InfEndpoint *source)
-{
-  const InfPeerId *peer_id = inf_endpoint_get_peer_id (source);
-
-  g_hash_table_replace (self->sources, inf_peer_id_copy (peer_id), inf_endpoint_ref (source));
-}
-
 /**
  * inf_files_fetch_async:
  * @source: a peer that is expected to have the objects
@@ -606,11 +593,10 @@ remember_source (InfFiles *self, InfEndpoint *source)
  * Returns: an id for inf_files_add_source() and inf_files_make_resumable()
  */
 guint
-inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *objects,
+inf_files_fetch_async (InfFiles *files, const InfPeerId *source, const InfObject *objects,
                        guint n_objects, GCancellable *cancellable, InfFilesProgressFunc progress,
                        gpointer progress_data, GAsyncReadyCallback callback, gpointer user_data)
 {
-  const InfPeerId *peer_id = inf_endpoint_get_peer_id (source);
   g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_hash, inf_object_equal);
   g_autoptr (GArray) small = g_array_new (FALSE, FALSE, sizeof (InfObject));
   Fetch *fetch = g_new0 (Fetch, 1);
@@ -619,8 +605,8 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
 
   fetch->large = g_array_new (FALSE, FALSE, sizeof (InfObject));
   fetch->swarms = g_ptr_array_new ();
-  fetch->seeders = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_endpoint_unref);
-  g_ptr_array_add (fetch->seeders, inf_endpoint_ref (source));
+  fetch->seeders = g_ptr_array_new_with_free_func (g_free);
+  g_ptr_array_add (fetch->seeders, inf_peer_id_copy (source));
   fetch->progress = progress;
   fetch->progress_data = progress_data;
   fetch->task = g_task_new (files, cancellable, callback, user_data);
@@ -637,12 +623,11 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
       fetch->small_bytes += is_large ? 0 : object->size_bytes;
       largest_bytes = MAX (largest_bytes, object->size_bytes);
     }
-  remember_source (files, source);
   /* Check only that the largest object is not longer than the whole disk. The space needed is
    * not known yet, because the objects may be sparse files. */
   if (inf_store_has_space (files->context.store, largest_bytes, 0, &fetch->error) && small->len > 0)
     fetch->want
-        = inf_fetch_plan_want (files->plan, (const InfObject *)small->data, small->len, peer_id);
+        = inf_fetch_plan_want (files->plan, (const InfObject *)small->data, small->len, source);
   g_hash_table_insert (files->fetches, GUINT_TO_POINTER (id), fetch);
   if (cancellable)
     fetch->cancel_handler
@@ -670,15 +655,14 @@ inf_files_fetch_finish (InfFiles *files, GAsyncResult *result, GError **error)
  * ended.
  */
 void
-inf_files_add_source (InfFiles *files, guint fetch, InfEndpoint *source)
+inf_files_add_source (InfFiles *files, guint fetch, const InfPeerId *source)
 {
   Fetch *found = g_hash_table_lookup (files->fetches, GUINT_TO_POINTER (fetch));
 
   if (!found)
     return;
-  remember_source (files, source);
-  inf_fetch_plan_add_source (files->plan, found->want, inf_endpoint_get_peer_id (source));
-  g_ptr_array_add (found->seeders, inf_endpoint_ref (source));
+  inf_fetch_plan_add_source (files->plan, found->want, source);
+  g_ptr_array_add (found->seeders, inf_peer_id_copy (source));
   for (guint i = 0; i < found->swarms->len; i++)
     inf_swarm_add_seeder (found->swarms->pdata[i], source);
   advance (files);

@@ -28,29 +28,29 @@ typedef void (*InfFilesProgressFunc) (const InfFetchProgress *progress, gpointer
  * @traffic: (nullable): the owner's bandwidth limits
  * @is_shared: (nullable): decides which objects every node may download; %NULL shares every object.
  *   It is called until the peer connections are stopped.
- * @locate: (nullable): returns a peer's endpoint (transfer full), or %NULL if it is unknown.
+ * @is_alive: (nullable): returns whether an id belongs to another node that is online.
  *   Without this function, the node downloads only from peers that have the whole object (seeders).
- * @destroy: (nullable): frees @locate_data
+ * @destroy: (nullable): frees @is_alive_data
  */
 typedef struct
 {
   InfTraffic *traffic;
   InfFileIsShared is_shared;
   gpointer is_shared_data;
-  InfEndpoint *(*locate) (const InfPeerId *peer_id, gpointer user_data);
-  gpointer locate_data;
+  gboolean (*is_alive) (const InfPeerId *peer_id, gpointer user_data);
+  gpointer is_alive_data;
   GDestroyNotify destroy;
 } InfFilesConfig;
 
 InfFiles *inf_files_new (InfLinks *links, InfStore *store, const InfFilesConfig *config);
 InfFiles *inf_files_ref_for_peer (InfFiles *files, const InfPeerId *peer);
 
-guint inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *objects,
+guint inf_files_fetch_async (InfFiles *files, const InfPeerId *source, const InfObject *objects,
                              guint n_objects, GCancellable *cancellable,
                              InfFilesProgressFunc progress, gpointer progress_data,
                              GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_files_fetch_finish (InfFiles *files, GAsyncResult *result, GError **error);
-void inf_files_add_source (InfFiles *files, guint fetch, InfEndpoint *source);
+void inf_files_add_source (InfFiles *files, guint fetch, const InfPeerId *source);
 void inf_files_make_resumable (InfFiles *files, guint fetch);
 
 InfTraffic *inf_files_get_traffic (InfFiles *files);

@@ -373,7 +373,7 @@ static void
 set_source (Work *work, const Source *source)
 {
   inf_set_string (&work->info.from, g_strdup (source->peer->name));
-  work->info.from_id = *inf_endpoint_get_peer_id (source->peer->endpoint);
+  work->info.from_id = source->peer->id;
   if (!work->has_own_name)
     inf_set_string (&work->info.name, g_strdup (source->name));
 }
@@ -419,7 +419,7 @@ on_progress (const InfFetchProgress *progress, gpointer user_data)
   for (guint i = 0; i < work->sources->len; i++)
     {
       const Source *source = work->sources->pdata[i];
-      if (inf_peer_id_equal (inf_endpoint_get_peer_id (source->peer->endpoint), &progress->source))
+      if (inf_peer_id_equal (&source->peer->id, &progress->source))
         set_source (work, source);
     }
   emit_changed (work);
@@ -507,13 +507,13 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
       const Attempt *attempt = work->attempts->pdata[i];
       if (attempt->guest || attempt->size_bytes != found->size_bytes)
         continue;
-      inf_files_add_source (files, attempt->fetch, peer->endpoint);
+      inf_files_add_source (files, attempt->fetch, &peer->id);
       return;
     }
   if (work->attempts->len >= MAX_LENGTHS)
     return;
   Attempt *attempt = add_attempt (work, source, found->size_bytes);
-  attempt->fetch = inf_files_fetch_async (files, peer->endpoint, &object, 1, work->cancellable,
+  attempt->fetch = inf_files_fetch_async (files, &peer->id, &object, 1, work->cancellable,
                                           on_progress, attempt, on_fetched, attempt);
   if (!work->is_for_client)
     inf_files_make_resumable (files, attempt->fetch);
@@ -791,8 +791,7 @@ admit_sender (InfTransferQueue *self, const InfPeerId *peer_id, GError **error)
       n_offers += work->offer && inf_peer_id_equal (inf_rpc_get_peer_id (work->offer), peer_id);
     }
   for (guint i = 0; i < peers->len && n_offers < MAX_OFFERS_PER_PEER; i++)
-    if (inf_peer_id_equal (
-            inf_endpoint_get_peer_id (((InfTransferPeer *)peers->pdata[i])->endpoint), peer_id))
+    if (inf_peer_id_equal (&((InfTransferPeer *)peers->pdata[i])->id, peer_id))
       return g_ptr_array_steal_index (peers, i);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
                        "the receiver is not accepting more files from you; try again later");

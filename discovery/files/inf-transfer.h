@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
-#include "discovery/link/inf-endpoint.h"
+#include "discovery/identity/inf-peer-id.h"
 #include "views/inf-file-view.h"
 
 /**
@@ -43,11 +43,11 @@ typedef struct
  */
 typedef struct
 {
-  InfEndpoint *endpoint;
+  InfPeerId id;
   char *name;
 } InfTransferPeer;
 
-InfTransferPeer *inf_transfer_peer_new (InfEndpoint *endpoint, const char *name);
+InfTransferPeer *inf_transfer_peer_new (const InfPeerId *id, const char *name);
 void inf_transfer_peer_free (InfTransferPeer *peer);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTransferPeer, inf_transfer_peer_free)

@@ -249,16 +249,17 @@ call_op_new (InfLinks *links, InfEndpoint *endpoint, const char *method, GBytes 
 
 /**
  * inf_links_call_async:
- * @endpoint: the peer to call; a call to this node itself needs no link
+ * @peer_id: the peer to call; a call to this node itself needs no link
  * @request: (nullable): at most 4 MiB
  * @timeout_ms: the timeout, including the time to connect; 0 waits forever
  * @cancellable: (nullable): also cancels the handler on the peer
  */
 void
-inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method, GBytes *request,
-                      guint timeout_ms, GCancellable *cancellable, GAsyncReadyCallback callback,
-                      gpointer user_data)
+inf_links_call_async (InfLinks *links, const InfPeerId *peer_id, const char *method,
+                      GBytes *request, guint timeout_ms, GCancellable *cancellable,
+                      GAsyncReadyCallback callback, gpointer user_data)
 {
+  g_autoptr (InfEndpoint) endpoint = inf_links_locate (links, peer_id);
   GTask *task = g_task_new (links, cancellable, callback, user_data);
   InfLinksOp *op = call_op_new (links, endpoint, method, request, timeout_ms, task);
 
@@ -276,10 +277,11 @@ inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method
  * takes at most eight times @timeout_ms, which must not be 0.
  */
 void
-inf_links_call_bulk_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
+inf_links_call_bulk_async (InfLinks *links, const InfPeerId *peer_id, const char *method,
                            GBytes *request, guint timeout_ms, GCancellable *cancellable,
                            GAsyncReadyCallback callback, gpointer user_data)
 {
+  g_autoptr (InfEndpoint) endpoint = inf_links_locate (links, peer_id);
   GTask *task = g_task_new (links, cancellable, callback, user_data);
   InfLinksOp *op = call_op_new (links, endpoint, method, request, 0, task);
 

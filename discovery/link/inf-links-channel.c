@@ -271,7 +271,7 @@ static const InfLinksOpFuncs open_funcs = { open_start, open_start_local, open_a
 
 /**
  * inf_links_open_channel_async:
- * @endpoint: the peer; a channel to this node itself needs no link
+ * @peer_id: the peer; a channel to this node itself needs no link
  * @header: (nullable): data for the service, at most 32 KiB
  * @splice: (transfer full) (nullable): the descriptors to connect, which are read even before the
  *   service accepts; pass %NULL to attach them later with inf_link_channel_attach()
@@ -280,10 +280,11 @@ static const InfLinksOpFuncs open_funcs = { open_start, open_start_local, open_a
  * Opens a channel to @service. Opening times out after 60 seconds.
  */
 void
-inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char *service,
+inf_links_open_channel_async (InfLinks *links, const InfPeerId *peer_id, const char *service,
                               GBytes *header, const InfSplice *splice, GCancellable *cancellable,
                               GAsyncReadyCallback callback, gpointer user_data)
 {
+  g_autoptr (InfEndpoint) endpoint = inf_links_locate (links, peer_id);
   GTask *task = g_task_new (links, cancellable, callback, user_data);
   gsize size = header ? g_bytes_get_size (header) : 0;
 

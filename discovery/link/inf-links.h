@@ -140,10 +140,10 @@ void inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *sec
                              GCancellable *cancellable, GAsyncReadyCallback callback,
                              gpointer user_data);
 
-void inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
+void inf_links_call_async (InfLinks *links, const InfPeerId *peer_id, const char *method,
                            GBytes *request, guint timeout_ms, GCancellable *cancellable,
                            GAsyncReadyCallback callback, gpointer user_data);
-void inf_links_call_bulk_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
+void inf_links_call_bulk_async (InfLinks *links, const InfPeerId *peer_id, const char *method,
                                 GBytes *request, guint timeout_ms, GCancellable *cancellable,
                                 GAsyncReadyCallback callback, gpointer user_data);
 GBytes *inf_links_call_finish (InfLinks *links, GAsyncResult *result, GError **error);
@@ -159,7 +159,7 @@ GCancellable *inf_link_call_get_cancellable (InfLinkCall *call);
 void inf_link_call_return (InfLinkCall *call, GBytes *reply);
 void inf_link_call_return_error (InfLinkCall *call, const GError *error);
 
-void inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char *service,
+void inf_links_open_channel_async (InfLinks *links, const InfPeerId *peer_id, const char *service,
                                    GBytes *header, const InfSplice *splice,
                                    GCancellable *cancellable, GAsyncReadyCallback callback,
                                    gpointer user_data);

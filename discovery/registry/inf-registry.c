@@ -361,14 +361,11 @@ send_update (InfRegistry *self, gint64 now_us)
 
   if (!update)
     return;
-  const InfPeerInfo *supernode = inf_election_lookup (self->election, &to);
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&to, supernode ? (const char *const *)supernode->addresses : NULL);
   UpdateCall *pending = g_new0 (UpdateCall, 1);
 
   pending->registry = g_object_ref (self);
   pending->supernode = to;
-  inf_rpc_call_async (self->links, endpoint, &inf_registry_update_method, update, self->cancellable,
+  inf_rpc_call_async (self->links, &to, &inf_registry_update_method, update, self->cancellable,
                       on_update_reply, pending);
 }
 

@@ -8,7 +8,7 @@
 typedef struct
 {
   const InfRpcMethod *method;
-  InfEndpoint *endpoint;
+  InfPeerId peer_id;
   GBytes *request;
   gint64 deadline_us;  /* monotonic; 0 for none */
   GSource *sync_watch; /* fails the call if it times out or is cancelled before it is sent */
@@ -19,7 +19,6 @@ outgoing_free (gpointer data)
 {
   Outgoing *outgoing = data;
 
-  inf_endpoint_unref (outgoing->endpoint);
   g_bytes_unref (outgoing->request);
   g_clear_pointer (&outgoing->sync_watch, g_source_unref);
   g_free (outgoing);
@@ -27,13 +26,13 @@ outgoing_free (gpointer data)
 
 /* Returns: (transfer none): the new data of @task */
 static Outgoing *
-attach_outgoing (GTask *task, InfEndpoint *endpoint, const InfRpcMethod *method,
+attach_outgoing (GTask *task, const InfPeerId *peer_id, const InfRpcMethod *method,
                  gconstpointer request)
 {
   Outgoing *outgoing = g_new0 (Outgoing, 1);
 
   outgoing->method = method;
-  outgoing->endpoint = inf_endpoint_ref (endpoint);
+  outgoing->peer_id = *peer_id;
   outgoing->request = method->request ? inf_message_encode (method->request, request) : NULL;
   g_task_set_task_data (task, outgoing, outgoing_free);
   return outgoing;
@@ -62,7 +61,7 @@ send_request (GTask *task)
   typeof (inf_links_call_async) *call_async
       = outgoing->method->flags & INF_RPC_BULK ? inf_links_call_bulk_async : inf_links_call_async;
 
-  call_async (g_task_get_source_object (task), outgoing->endpoint, outgoing->method->name,
+  call_async (g_task_get_source_object (task), &outgoing->peer_id, outgoing->method->name,
               outgoing->request, outgoing->deadline_us ? (guint)MAX (left_ms, 1) : 0,
               g_task_get_cancellable (task), on_reply, g_object_ref (task));
 }
@@ -101,12 +100,13 @@ on_request_saved (gboolean is_saved, gpointer user_data)
  * Like inf_rpc_call_async(), for a call whose timeout depends on the request.
  */
 void
-inf_rpc_call_with_timeout_async (InfLinks *links, InfEndpoint *endpoint, const InfRpcMethod *method,
-                                 gconstpointer request, guint timeout_ms, GCancellable *cancellable,
+inf_rpc_call_with_timeout_async (InfLinks *links, const InfPeerId *peer_id,
+                                 const InfRpcMethod *method, gconstpointer request,
+                                 guint timeout_ms, GCancellable *cancellable,
                                  GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (links, cancellable, callback, user_data);
-  Outgoing *outgoing = attach_outgoing (task, endpoint, method, request);
+  Outgoing *outgoing = attach_outgoing (task, peer_id, method, request);
 
   outgoing->deadline_us = timeout_ms ? g_get_monotonic_time () + (gint64)timeout_ms * 1000 : 0;
   /* The link reports cancellation itself, in the project's error domain. */
@@ -130,18 +130,18 @@ inf_rpc_call_with_timeout_async (InfLinks *links, InfEndpoint *endpoint, const I
 
 /**
  * inf_rpc_call_async:
- * @endpoint: the peer to call, which may be this node
+ * @peer_id: the peer to call, which may be this node
  * @request: (nullable): a record of the method's request type; it is encoded before this returns
  * @cancellable: (nullable): also cancels the handler on the peer
  * @callback: (nullable): its source object is @links
  */
 void
-inf_rpc_call_async (InfLinks *links, InfEndpoint *endpoint, const InfRpcMethod *method,
+inf_rpc_call_async (InfLinks *links, const InfPeerId *peer_id, const InfRpcMethod *method,
                     gconstpointer request, GCancellable *cancellable, GAsyncReadyCallback callback,
                     gpointer user_data)
 {
-  inf_rpc_call_with_timeout_async (links, endpoint, method, request, method->timeout_ms,
-                                   cancellable, callback, user_data);
+  inf_rpc_call_with_timeout_async (links, peer_id, method, request, method->timeout_ms, cancellable,
+                                   callback, user_data);
 }
 
 /**
@@ -158,7 +158,7 @@ inf_rpc_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret,
                       GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (links, NULL, callback, user_data);
-  Outgoing *outgoing = attach_outgoing (task, endpoint, method, request);
+  Outgoing *outgoing = attach_outgoing (task, inf_endpoint_get_peer_id (endpoint), method, request);
 
   inf_links_enroll_async (links, endpoint, secret, method->name, outgoing->request,
                           method->timeout_ms, NULL, on_reply, task);

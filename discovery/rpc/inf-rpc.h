@@ -49,10 +49,10 @@ typedef struct _InfRpcCall InfRpcCall;
  */
 typedef void (*InfRpcHandler) (InfRpcCall *call, gpointer request, gpointer user_data);
 
-void inf_rpc_call_async (InfLinks *links, InfEndpoint *endpoint, const InfRpcMethod *method,
+void inf_rpc_call_async (InfLinks *links, const InfPeerId *peer_id, const InfRpcMethod *method,
                          gconstpointer request, GCancellable *cancellable,
                          GAsyncReadyCallback callback, gpointer user_data);
-void inf_rpc_call_with_timeout_async (InfLinks *links, InfEndpoint *endpoint,
+void inf_rpc_call_with_timeout_async (InfLinks *links, const InfPeerId *peer_id,
                                       const InfRpcMethod *method, gconstpointer request,
                                       guint timeout_ms, GCancellable *cancellable,
                                       GAsyncReadyCallback callback, gpointer user_data);

@@ -402,9 +402,7 @@ send_first (Conversation *self)
       retry_later (self);
       return;
     }
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&self->peer, (const char *const *)info->addresses);
-  inf_rpc_call_async (context->links, endpoint, &direct_method, &request, NULL, on_reply,
+  inf_rpc_call_async (context->links, &self->peer, &direct_method, &request, NULL, on_reply,
                       g_rc_box_acquire (self));
 }
 

@@ -19,7 +19,6 @@ listing_clear (gpointer record)
   InfChatListing *listing = record;
 
   inf_record_unref (listing->descriptor);
-  g_clear_pointer (&listing->server, inf_endpoint_unref);
   g_free (listing->server_name);
 }
 
@@ -62,8 +61,7 @@ inf_chat_listing_new (InfChatDescriptor *descriptor)
 static gboolean
 is_from_creator (const InfChatListing *listing)
 {
-  return inf_peer_id_equal (inf_endpoint_get_peer_id (listing->server),
-                            &listing->descriptor->moderator_id);
+  return inf_peer_id_equal (&listing->server, &listing->descriptor->moderator_id);
 }
 
 /* Returns whether @listing is preferred to @other. Two rooms can have the same name, and one
@@ -81,9 +79,7 @@ inf_chat_listing_is_better (const InfChatListing *listing, const InfChatListing 
     return is_from_creator (listing);
   if (listing->people->len != other->people->len)
     return listing->people->len > other->people->len;
-  return inf_peer_id_compare (inf_endpoint_get_peer_id (listing->server),
-                              inf_endpoint_get_peer_id (other->server))
-         < 0;
+  return inf_peer_id_compare (&listing->server, &other->server) < 0;
 }
 
 /**
@@ -159,7 +155,7 @@ typedef struct
 typedef struct
 {
   GTask *task;
-  InfEndpoint *server;
+  InfPeerId server;
   char *name;
 } Query;
 
@@ -267,7 +263,7 @@ add_listings (Search *search, Query *query, GPtrArray *listings)
   while (listings->len > 0)
     {
       InfChatListing *listing = g_ptr_array_steal_index (listings, 0);
-      listing->server = inf_endpoint_ref (query->server);
+      listing->server = query->server;
       listing->server_name = g_strdup (query->name);
       g_ptr_array_add (search->listings, listing);
     }
@@ -292,7 +288,6 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
       search->n_silent++;
       g_debug ("chat: cannot list the rooms of %s: %s", query->name, error->message);
     }
-  inf_endpoint_unref (query->server);
   g_free (query->name);
   if (search->is_done)
     return;
@@ -311,11 +306,9 @@ query_next (GTask *task)
     {
       g_autoptr (InfPeerInfo) info = g_ptr_array_steal_index_fast (search->waiting, 0);
       Query *query = g_new (Query, 1);
-      *query = (Query){ g_object_ref (task),
-                        inf_endpoint_new (&info->id, (const char *const *)info->addresses),
-                        g_strdup (info->name) };
+      *query = (Query){ g_object_ref (task), info->id, g_strdup (info->name) };
       search->n_in_flight++;
-      inf_rpc_call_async (search->context->links, query->server, &inf_chat_rooms_method,
+      inf_rpc_call_async (search->context->links, &query->server, &inf_chat_rooms_method,
                           &(InfChatRoomList){ 0 }, search->cancellable, on_reply, query);
     }
   if (search->n_in_flight > 0)

@@ -43,7 +43,7 @@ typedef struct
   gint64 changed_unix_us;
   GBytes *closure;
   InfChatDescriptor *descriptor;
-  InfEndpoint *server;
+  InfPeerId server;
   char *server_name;
 } InfChatListing;
 

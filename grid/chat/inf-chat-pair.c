@@ -38,7 +38,7 @@ struct _InfChatPair
 {
   InfChatPairs *pairs;    /* NULL once the pair is freed */
   InfJobContext *context; /* keeps the job network alive while the rank lingers */
-  InfEndpoint *peer;
+  InfPeerId peer;
   InfChatPairRequest request;
   InfChatRank *rank; /* NULL once the pair is stopped */
   InfLinkChannel *channel;
@@ -108,7 +108,7 @@ admit_peer (InfChatPairs *pairs, const InfPeerInfo *peer, GError **error)
   for (guint i = 0; i < pairs->running->len; i++)
     {
       const InfChatPair *pair = pairs->running->pdata[i];
-      n_with_peer += inf_peer_id_equal (inf_endpoint_get_peer_id (pair->peer), &peer->id);
+      n_with_peer += inf_peer_id_equal (&pair->peer, &peer->id);
     }
   if (n_with_peer >= MAX_PAIRS_PER_PEER || pairs->running->len >= MAX_PAIRS)
     return inf_error_set (error, INF_ERROR_REFUSED, "too many MPI pairs are running");
@@ -140,7 +140,7 @@ start_pair (InfChatPairs *pairs, InfChatRole role, const InfPeerId *peer_id,
     }
   pair->pairs = pairs;
   pair->context = inf_job_context_ref (pairs->context);
-  pair->peer = inf_endpoint_new (peer_id, (const char *const *)peer->addresses);
+  pair->peer = *peer_id;
   pair->request = *request;
   pair->timer = g_timeout_add_once (LAUNCH_TIMEOUT_S * 1000, report_end, pair);
   g_ptr_array_add (pairs->running, pair);
@@ -195,7 +195,7 @@ inf_chat_pair_new (InfChatPairs *pairs, const InfPeerId *server,
   pair->user_data = user_data;
   g_autoptr (GBytes) header = inf_message_encode (&inf_chat_pair_request_type, &request);
   const InfSplice splice = inf_chat_rank_steal_splice (pair->rank);
-  inf_links_open_channel_async (pairs->context->links, pair->peer, INF_SERVICE_CHAT_PAIR, header,
+  inf_links_open_channel_async (pairs->context->links, &pair->peer, INF_SERVICE_CHAT_PAIR, header,
                                 &splice, NULL, on_channel_opened, g_rc_box_acquire (pair));
   return pair;
 }
@@ -212,7 +212,6 @@ stop_pair (gpointer user_data)
       g_object_unref (pair->channel);
     }
   g_clear_pointer (&pair->rank, inf_chat_rank_free);
-  inf_endpoint_unref (pair->peer);
   inf_job_context_unref (pair->context);
   g_rc_box_release (pair);
 }
@@ -237,8 +236,7 @@ on_guest_stream (int fd, gpointer user_data)
 
   if (fd < 0)
     inf_chat_pair_free (pair);
-  else if (!pair->pairs->func (pair->request.room, inf_endpoint_get_peer_id (pair->peer), fd,
-                               pair->pairs->user_data))
+  else if (!pair->pairs->func (pair->request.room, &pair->peer, fd, pair->pairs->user_data))
     end_soon (pair);
 }
 
@@ -312,8 +310,7 @@ inf_chat_pairs_list_peers (InfChatPairs *pairs)
   for (guint i = 0; i < pairs->running->len; i++)
     {
       const InfChatPair *pair = pairs->running->pdata[i];
-      names[i]
-          = inf_links_dup_peer_name (pairs->context->links, inf_endpoint_get_peer_id (pair->peer));
+      names[i] = inf_links_dup_peer_name (pairs->context->links, &pair->peer);
     }
   return names;
 }

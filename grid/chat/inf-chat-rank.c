@@ -170,9 +170,7 @@ find_common_mpi (const InfPeerInfo *own, const InfPeerInfo *peer, GError **error
 static void
 add_participant (GPtrArray *participants, InfChatRole role, const InfPeerInfo *info)
 {
-  g_ptr_array_add (participants,
-                   inf_lease_participant_new (index_of (role), &info->public_key,
-                                              (const char *const *)info->addresses, 1));
+  g_ptr_array_add (participants, inf_lease_participant_new (index_of (role), &info->public_key, 1));
 }
 
 /**

@@ -45,7 +45,7 @@ typedef struct
   InfChatSession *session;
   InfChatWire *wire;
   InfChatTransport transport;
-  InfEndpoint *server;
+  InfPeerId server;
   InfChatRoster *roster; /* the room's members, as received on this connection */
   gint64 began_us;
   gboolean has_responded; /* ENTER was sent */
@@ -92,7 +92,7 @@ enum
 
 static guint signals[N_SIGNALS];
 
-static void connect_to (InfChatSession *self, InfEndpoint *server, gboolean resumes);
+static void connect_to (InfChatSession *self, const InfPeerId *server, gboolean resumes);
 static void handle_disconnect (InfChatSession *self);
 static void start_pair_later (InfChatSession *self);
 
@@ -101,7 +101,6 @@ connection_free (Connection *connection)
 {
   inf_chat_wire_close (connection->wire);
   inf_chat_roster_free (connection->roster);
-  inf_endpoint_unref (connection->server);
   g_free (connection);
 }
 
@@ -230,7 +229,7 @@ handle_challenge (Connection *connection, const InfChatFrame *frame)
   InfChatSession *self = connection->session;
   InfCertificate *own = inf_membership_get_certificate (inf_chat_get_membership (self->chat));
   InfChatResponse response = {
-    .server = *inf_endpoint_get_peer_id (connection->server),
+    .server = connection->server,
     .session = self->number,
     .after = self->last_entry,
   };
@@ -273,8 +272,7 @@ handle_welcome (Connection *connection, gboolean may_write)
   InfChatSession *self = connection->session;
   g_autoptr (GPtrArray) members = inf_chat_roster_list (connection->roster);
   gboolean is_back = self->has_entered && !self->is_lost;
-  gboolean is_other_server
-      = !inf_peer_id_equal (&self->last_server, inf_endpoint_get_peer_id (connection->server));
+  gboolean is_other_server = !inf_peer_id_equal (&self->last_server, &connection->server);
 
   if (is_other_server)
     self->n_pairs = 0;
@@ -291,7 +289,7 @@ handle_welcome (Connection *connection, gboolean may_write)
   self->is_lost = FALSE;
   self->is_muted = !may_write;
   self->n_failures = 0;
-  self->last_server = *inf_endpoint_get_peer_id (connection->server);
+  self->last_server = connection->server;
   g_clear_handle_id (&self->timer, g_source_remove);
   if (is_back)
     emit (self, inf_chat_event_new ((InfChatEventView){
@@ -359,8 +357,7 @@ handle_entry (Connection *connection, GBytes *frame, GError **error)
   if (!entry || !inf_chat_entry_check_time (entry, g_get_real_time (), error))
     return FALSE;
   gboolean is_own = inf_peer_id_equal (&entry->message->author_id, own_id (self));
-  gboolean is_remote
-      = !inf_peer_id_equal (inf_endpoint_get_peer_id (connection->server), own_id (self));
+  gboolean is_remote = !inf_peer_id_equal (&connection->server, own_id (self));
   self->last_entry = MAX (self->last_entry, entry->number);
   if (!is_own && inf_chat_feed_has_message (self->feed, entry->message))
     return TRUE;
@@ -376,8 +373,7 @@ handle_entry (Connection *connection, GBytes *frame, GError **error)
    * it fails, the server retries by pulling it from this node. */
   InfChatSync *sync = inf_chat_get_sync (self->chat);
   if (is_remote)
-    inf_chat_sync_notify_peer (sync, self->descriptor,
-                               inf_endpoint_get_peer_id (connection->server));
+    inf_chat_sync_notify_peer (sync, self->descriptor, &connection->server);
   inf_chat_sync_report_delivered (sync, self->descriptor);
   return TRUE;
 }
@@ -486,14 +482,14 @@ handle_disconnect (InfChatSession *self)
   Connection *connection = g_steal_pointer (&self->connection);
   gboolean has_entered = connection && connection->is_entered;
   gboolean was_by_mpi = connection && connection->transport == INF_CHAT_BY_MPI;
-  g_autoptr (InfEndpoint) server = connection ? inf_endpoint_ref (connection->server) : NULL;
+  InfPeerId server = connection ? connection->server : (InfPeerId){ 0 };
 
   g_clear_handle_id (&self->timer, g_source_remove);
   g_clear_pointer (&connection, connection_free);
   drop_pair (self);
   if (was_by_mpi)
     {
-      connect_to (self, server, TRUE);
+      connect_to (self, &server, TRUE);
       return;
     }
   if (!self->has_entered && ++self->n_failures >= MAX_FAILURES)
@@ -592,21 +588,21 @@ on_frame (InfChatWire *wire, GBytes *frame, gpointer user_data)
 }
 
 static Connection *
-connection_new (InfChatSession *self, int fd, InfChatTransport transport, InfEndpoint *server)
+connection_new (InfChatSession *self, int fd, InfChatTransport transport, const InfPeerId *server)
 {
   Connection *connection = g_new0 (Connection, 1);
 
   connection->session = self;
   connection->began_us = g_get_monotonic_time ();
   connection->transport = transport;
-  connection->server = inf_endpoint_ref (server);
+  connection->server = *server;
   connection->roster = inf_chat_roster_new ();
   connection->wire = inf_chat_wire_new (fd, on_frame, connection);
   return connection;
 }
 
 static void
-connect_to (InfChatSession *self, InfEndpoint *server, gboolean resumes)
+connect_to (InfChatSession *self, const InfPeerId *server, gboolean resumes)
 {
   g_autoptr (GBytes) header = g_bytes_new (self->descriptor->id, sizeof self->descriptor->id);
   int fds[2];
@@ -634,7 +630,7 @@ on_pair (int fd, gpointer user_data)
 
   if (fd >= 0)
     {
-      self->upgrade = connection_new (self, fd, INF_CHAT_BY_MPI, self->connection->server);
+      self->upgrade = connection_new (self, fd, INF_CHAT_BY_MPI, &self->connection->server);
       return;
     }
   /* If the session was using this MPI program, the session's connection has ended too. */
@@ -654,8 +650,7 @@ start_pair (gpointer user_data)
   self->pair_timer = 0;
   if (self->pair || !self->connection || !self->connection->is_entered)
     return G_SOURCE_REMOVE;
-  self->pair = inf_chat_pair_new (inf_chat_get_pairs (self->chat),
-                                  inf_endpoint_get_peer_id (self->connection->server),
+  self->pair = inf_chat_pair_new (inf_chat_get_pairs (self->chat), &self->connection->server,
                                   self->descriptor->id, on_pair, self, &error);
   self->n_pairs++;
   if (!self->pair)
@@ -675,7 +670,7 @@ start_pair_later (InfChatSession *self)
 typedef struct
 {
   InfChatSession *session;
-  InfEndpoint *server;
+  InfPeerId server;
 } FirstConnection;
 
 static void
@@ -683,7 +678,6 @@ on_history_loaded (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autofree FirstConnection *first = user_data;
   g_autoptr (InfChatSession) self = first->session;
-  g_autoptr (InfEndpoint) server = first->server;
   g_autoptr (GPtrArray) history = inf_chat_store_read_finish (result, NULL);
 
   if (!self->chat)
@@ -693,7 +687,7 @@ on_history_loaded (GObject *source, GAsyncResult *result, gpointer user_data)
       apply_message (self, ((InfChatEntry *)history->pdata[i])->message);
       inf_chat_feed_add_entry (self->feed, history->pdata[i]);
     }
-  connect_to (self, server, FALSE);
+  connect_to (self, &first->server, FALSE);
 }
 
 static void
@@ -711,10 +705,10 @@ on_located (const InfChatListing *listing, const char *failure, gpointer user_da
   self->descriptor = inf_record_ref (listing->descriptor);
   inf_chat_remember_room (self->chat, self->descriptor);
   if (self->feed)
-    connect_to (self, listing->server, FALSE);
+    connect_to (self, &listing->server, FALSE);
   else
     {
-      const FirstConnection first = { g_object_ref (self), inf_endpoint_ref (listing->server) };
+      const FirstConnection first = { g_object_ref (self), listing->server };
 
       /* The local history can have messages that the server lacks. */
       self->feed = inf_chat_feed_new (self->chat, self->descriptor, emit, self);

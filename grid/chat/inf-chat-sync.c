@@ -187,9 +187,7 @@ call_replica (Replica *replica, const InfRpcMethod *method, const Batch *request
   if (!is_active (replica) || !info
       || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT))
     return FALSE;
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
-  inf_rpc_call_async (context->links, endpoint, method, request, NULL, callback, replica);
+  inf_rpc_call_async (context->links, &info->id, method, request, NULL, callback, replica);
   return TRUE;
 }
 

@@ -87,7 +87,7 @@ describe_room (InfChat *chat, const InfChatKnownRoom *room)
       listing->closure = room->closure ? g_bytes_ref (room->closure) : NULL;
     }
   listing->changed_unix_us = room->changed_unix_us;
-  listing->server = inf_endpoint_new (own_id (chat), NULL);
+  listing->server = *own_id (chat);
   return listing;
 }
 
@@ -115,10 +115,8 @@ static gboolean
 must_yield (const InfChatModeration *moderation, const InfChatListing *own,
             const InfChatListing *their)
 {
-  gboolean is_eligible = inf_chat_moderation_is_in_good_standing (
-      moderation, inf_endpoint_get_peer_id (own->server));
-  gboolean is_peer_eligible = inf_chat_moderation_is_in_good_standing (
-      moderation, inf_endpoint_get_peer_id (their->server));
+  gboolean is_eligible = inf_chat_moderation_is_in_good_standing (moderation, &own->server);
+  gboolean is_peer_eligible = inf_chat_moderation_is_in_good_standing (moderation, &their->server);
 
   return is_eligible == is_peer_eligible ? inf_chat_listing_is_better (their, own)
                                          : is_peer_eligible;
@@ -204,7 +202,7 @@ compare (InfChat *chat, const InfPeerId *peer, GPtrArray *theirs)
         continue;
       g_autoptr (InfChatListing) own
           = describe_room (chat, inf_chat_store_get_room (chat->store, id));
-      their->server = inf_endpoint_new (peer, NULL);
+      their->server = *peer;
       if (!must_yield (get_moderation (server), own, their))
         continue;
       g_message ("chat room '%s' has moved to another node", own->descriptor->name);
@@ -260,8 +258,7 @@ send_rooms (gpointer user_data)
       return;
     }
   g_autoptr (GPtrArray) listings = describe_rooms (chat);
-  g_autoptr (InfEndpoint) peer = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
-  inf_rpc_call_with_timeout_async (chat->context->links, peer, &inf_chat_rooms_method,
+  inf_rpc_call_with_timeout_async (chat->context->links, &info->id, &inf_chat_rooms_method,
                                    &(InfChatRoomList){ listings }, COMPARE_TIMEOUT_MS, NULL,
                                    on_compared, comparison);
 }

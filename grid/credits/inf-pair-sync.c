@@ -187,10 +187,8 @@ request_total (Peer *peer)
   g_autoptr (InfPairRecord) record = load_income (peer);
   if (inf_pair_record_sum (record).n_ended == 0)
     return;
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&peer->id, (const char *const *)info->addresses);
   peer->proposal = g_steal_pointer (&record);
-  inf_rpc_call_async (peer->sync->links, endpoint, &sign_method, peer->proposal, NULL,
+  inf_rpc_call_async (peer->sync->links, &peer->id, &sign_method, peer->proposal, NULL,
                       on_total_signed, hold (peer));
 }
 

@@ -141,14 +141,14 @@ on_overdrawn (const char *reason, gpointer user_data)
 /**
  * inf_host_lease_new:
  * @lease: a lease that this node has signed
- * @submitter: the endpoint from which input files are downloaded
+ * @submitter: the node from which input files are downloaded
  * @submitter_name: shown to the owner
  * @array_id: (nullable): as in #InfLeaseRequest
  *
  * Returns: (transfer full): a lease that ends automatically if it is not used or not paid
  */
 InfHostLease *
-inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
+inf_host_lease_new (InfJobContext *context, InfLease *lease, const InfPeerId *submitter,
                     const char *submitter_name, const char *array_id)
 {
   InfHostLease *self = g_object_new (INF_TYPE_HOST_LEASE, NULL);
@@ -171,7 +171,7 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
       = inf_lease_heartbeat_new (context, lease, parts->files, on_ended_elsewhere, self);
   g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_sandbox_ended), self,
                            G_CONNECT_SWAPPED);
-  self->submitter = *inf_endpoint_get_peer_id (submitter);
+  self->submitter = *submitter;
   self->submitter_name = g_strdup (submitter_name);
   self->array_id = g_strdup (array_id);
   self->granted_boottime_us = inf_clock_get_boottime_us ();
@@ -243,9 +243,8 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
   if (!saved)
     return NULL;
   const InfLeaseParticipant *submitter = saved->prepare->participants->pdata[0];
-  g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&submitter->peer_id, NULL);
-  InfHostLease *self = inf_host_lease_new (context, saved->lease, endpoint, saved->submitter_name,
-                                           saved->array_id);
+  InfHostLease *self = inf_host_lease_new (context, saved->lease, &submitter->peer_id,
+                                           saved->submitter_name, saved->array_id);
   self->restored = inf_record_ref (saved);
   self->since_unix_us = saved->since_unix_us;
   self->ended_unix_us = saved->ended_unix_us ? saved->ended_unix_us : now_unix_us;

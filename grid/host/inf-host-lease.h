@@ -38,8 +38,9 @@ typedef struct
   InfLeaseHeartbeat *heartbeat;
 } InfHostLeaseParts;
 
-InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
-                                  const char *submitter_name, const char *array_id);
+InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease,
+                                  const InfPeerId *submitter, const char *submitter_name,
+                                  const char *array_id);
 InfHostLease *inf_host_lease_restore (InfJobContext *context, const char *path, GError **error);
 
 const InfHostLeaseParts *inf_host_lease_get_parts (InfHostLease *lease);

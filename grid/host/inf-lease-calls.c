@@ -213,7 +213,7 @@ start_check (gpointer user_data)
   if (check_not_ended (check->lease, &check->error) && !can_start)
     inf_error_set (&check->error, INF_ERROR_INVALID, "the lease is not ready to be checked");
   if (!check->error
-      && inf_participants_resolve (parts->context, prepare->participants, &check->error)
+      && inf_participants_check_known (parts->context, prepare->participants, &check->error)
       && inf_lease_sandbox_create (parts->sandbox, &check->error))
     {
       /* All of the job's hosts have their software now, so none needs this host's packs. */

@@ -170,7 +170,7 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
  * because the next generation must fit beside it.
  */
 void
-inf_checkpoint_fetch_async (InfFiles *files, InfStore *store, InfEndpoint *source,
+inf_checkpoint_fetch_async (InfFiles *files, InfStore *store, const InfPeerId *source,
                             GBytes *statement, InfCheckpoint *checkpoint, char **patterns,
                             GCancellable *cancellable, InfFilesProgressFunc progress,
                             GAsyncReadyCallback callback, gpointer user_data)
@@ -181,7 +181,7 @@ inf_checkpoint_fetch_async (InfFiles *files, InfStore *store, InfEndpoint *sourc
 
   fetch->download = inf_tree_download_new (files, store, source, NULL, fetch);
   fetch->store = inf_store_ref (store);
-  fetch->source = *inf_endpoint_get_peer_id (source);
+  fetch->source = *source;
   fetch->patterns = g_strdupv (patterns);
   fetch->files = g_new0 (InfCheckpointFiles, 1);
   fetch->files->statement = g_bytes_ref (statement);

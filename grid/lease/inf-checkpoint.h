@@ -57,7 +57,7 @@ extern const InfRecordType inf_checkpoint_type, inf_checkpoint_offer_type;
 InfCheckpoint *inf_checkpoint_verify (GBytes *statement, const InfPeerId *host, GError **error);
 guint64 inf_checkpoint_count_bytes (const InfFileList *list);
 
-void inf_checkpoint_fetch_async (InfFiles *files, InfStore *store, InfEndpoint *source,
+void inf_checkpoint_fetch_async (InfFiles *files, InfStore *store, const InfPeerId *source,
                                  GBytes *statement, InfCheckpoint *checkpoint, char **patterns,
                                  GCancellable *cancellable, InfFilesProgressFunc progress,
                                  GAsyncReadyCallback callback, gpointer user_data);

@@ -6,33 +6,11 @@
 
 #include <string.h>
 
-#define MAX_ADDRESSES 16
-#define MAX_ADDRESS_BYTES 64
-
 /* Returns: whether @text is safe as a file name and in /etc/passwd */
 gboolean
 inf_lease_prepare_is_user_name (const char *text)
 {
   return g_regex_match_simple ("^\\w[\\w.@-]{0,63}\\z", text, G_REGEX_RAW, 0);
-}
-
-/* Accepts "ip:port" or "[ip]:port". Host names are rejected, because resolving one would let the
- * sender make this node contact an arbitrary DNS server. */
-static gboolean
-is_address (const char *text)
-{
-  g_autofree char *host = NULL;
-  const char *colon = strrchr (text, ':');
-  guint64 port;
-
-  if (strlen (text) > MAX_ADDRESS_BYTES || !colon || colon == text
-      || !g_ascii_string_to_unsigned (colon + 1, 10, 1, 65535, &port, NULL))
-    return FALSE;
-  if (text[0] == '[' && colon[-1] == ']')
-    host = g_strndup (text + 1, (gsize)(colon - text - 2));
-  else
-    host = g_strndup (text, (gsize)(colon - text));
-  return g_hostname_is_ip_address (host) && (text[0] == '[') == (strchr (host, ':') != NULL);
 }
 
 static gboolean
@@ -48,8 +26,6 @@ check_participant (gpointer record, GError **error)
 static const InfField participant_fields[] = {
   { "index", INF_UINT32 (InfLeaseParticipant, index) },
   { "public-key", INF_FIXED_BYTES (InfLeaseParticipant, public_key) },
-  { "addresses", INF_STRV (InfLeaseParticipant, addresses), .max = MAX_ADDRESSES,
-    .is_valid = is_address },
   { "slots", INF_UINT32 (InfLeaseParticipant, slots), .max = INF_JOB_SPEC_MAX_SLOTS },
 };
 static const InfRecordType participant_type
@@ -58,15 +34,13 @@ static const InfRecordType participant_type
 
 /* Returns: (transfer full): a record for a list from inf_record_list_new() */
 InfLeaseParticipant *
-inf_lease_participant_new (guint index, const InfPublicKey *public_key,
-                           const char *const *addresses, guint slots)
+inf_lease_participant_new (guint index, const InfPublicKey *public_key, guint slots)
 {
   InfLeaseParticipant *participant = inf_record_new (&participant_type);
 
   participant->index = index;
   participant->public_key = *public_key;
   inf_peer_id_of_key (public_key, &participant->peer_id);
-  inf_set_strv (&participant->addresses, g_strdupv ((char **)addresses));
   participant->slots = slots;
   return participant;
 }

@@ -13,7 +13,6 @@
  * @index: the node's number in the job's virtual network; the submitter is 1 and hosts
  *   start at 2
  * @peer_id: the SHA-256 of @public_key
- * @addresses: (array zero-terminated=1): the node's listening addresses, as "ip:port"
  * @slots: the number of leased slots; 0 for the submitter's entry
  *
  * One node that takes part in a job.
@@ -23,7 +22,6 @@ typedef struct
   guint index;
   InfPeerId peer_id;
   InfPublicKey public_key;
-  char **addresses;
   guint slots;
 } InfLeaseParticipant;
 
@@ -90,7 +88,7 @@ extern const InfRecordType inf_lease_prepare_type, inf_lease_prepared_type;
 
 guint64 inf_lease_prepare_count_bytes (const InfLeasePrepare *prepare);
 InfLeaseParticipant *inf_lease_participant_new (guint index, const InfPublicKey *public_key,
-                                                const char *const *addresses, guint slots);
+                                                guint slots);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeasePrepare, inf_record_unref)
 

@@ -48,7 +48,7 @@ struct _InfTreeDownload
 
   InfFiles *files;
   InfStore *store;
-  InfEndpoint *source;
+  InfPeerId source;
   InfPackSwarm swarm;
   gpointer data;
   InfFilesProgressFunc progress;
@@ -97,7 +97,6 @@ inf_tree_download_finalize (GObject *object)
   inf_store_pins_free (self->pins);
   g_object_unref (self->cancellable);
   g_clear_pointer (&self->swarm.other_hosts, g_ptr_array_unref);
-  inf_endpoint_unref (self->source);
   inf_store_unref (self->store);
   g_object_unref (self->files);
   G_OBJECT_CLASS (inf_tree_download_parent_class)->finalize (object);
@@ -123,14 +122,14 @@ inf_tree_download_init (InfTreeDownload *self)
  * @data: passed to the steps
  */
 InfTreeDownload *
-inf_tree_download_new (InfFiles *files, InfStore *store, InfEndpoint *source,
+inf_tree_download_new (InfFiles *files, InfStore *store, const InfPeerId *source,
                        const InfPackSwarm *swarm, gpointer data)
 {
   InfTreeDownload *self = g_object_new (INF_TYPE_TREE_DOWNLOAD, NULL);
 
-  self->files = inf_files_ref_for_peer (files, inf_endpoint_get_peer_id (source));
+  self->files = inf_files_ref_for_peer (files, source);
   self->store = inf_store_ref (store);
-  self->source = inf_endpoint_ref (source);
+  self->source = *source;
   self->swarm = swarm ? *swarm : (InfPackSwarm){ .other_hosts = g_ptr_array_new () };
   self->data = data;
   self->pins = inf_store_pins_new (store);
@@ -319,7 +318,7 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       /* Share the pack only now. Otherwise the source could name any object in this store. */
       for (guint i = 0; i < hosts->len; i++)
-        inf_store_pins_grant (batch->pins, inf_endpoint_get_peer_id (hosts->pdata[i]));
+        inf_store_pins_grant (batch->pins, hosts->pdata[i]);
       start_thread (self, batch);
     }
   end_pending (self, error);
@@ -354,7 +353,7 @@ fetch_batch (InfTreeDownload *self, Batch *batch)
     }
   self->n_pending++;
   guint fetch = inf_files_fetch_async (
-      self->files, self->source, objects ? (const InfObject *)objects->data : &batch->reply,
+      self->files, &self->source, objects ? (const InfObject *)objects->data : &batch->reply,
       objects ? objects->len : 1, self->cancellable, on_progress, batch, on_fetched, batch);
   /* The swarm only connects hosts that download at the same time. Hosts that are ahead have the
    * whole pack, and the others refuse at once. */
@@ -437,7 +436,7 @@ advance (InfTreeDownload *self)
         {
           batch->state = BATCH_REQUESTED;
           self->n_pending++;
-          inf_rpc_call_async (self->swarm.links, self->source, &inf_method_job_pack,
+          inf_rpc_call_async (self->swarm.links, &self->source, &inf_method_job_pack,
                               &batch->request, self->cancellable, on_replied, batch);
         }
       if (batch->state == BATCH_READY && may_fetch && n_fetching < MAX_FETCHING

@@ -23,7 +23,7 @@ typedef gboolean (*InfTreeDownloadStep) (gpointer data, InfCopy *copy, GError **
 
 /**
  * InfPackSwarm:
- * @other_hosts: (element-type InfEndpoint): the hosts that may share packs, best source first
+ * @other_hosts: (element-type InfPeerId): the hosts that may share packs, best source first
  * @get_space_bytes: returns the disk space for the download's packs; receives the steps' data
  */
 typedef struct
@@ -34,7 +34,7 @@ typedef struct
   guint64 (*get_space_bytes) (gpointer data);
 } InfPackSwarm;
 
-InfTreeDownload *inf_tree_download_new (InfFiles *files, InfStore *store, InfEndpoint *source,
+InfTreeDownload *inf_tree_download_new (InfFiles *files, InfStore *store, const InfPeerId *source,
                                         const InfPackSwarm *swarm, gpointer data);
 void inf_tree_download_watch (InfTreeDownload *self, InfFilesProgressFunc progress,
                               gpointer user_data);

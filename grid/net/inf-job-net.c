@@ -54,27 +54,12 @@ struct _InfJobNetMember
   InfJobNet *net;
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   guint own_index;
-  GHashTable *participants;  /* index in the job's network → Participant */
+  GHashTable *participants;  /* index in the job's network → InfPeerId */
   InfSandbox *sandbox;       /* this participant's sandbox, or NULL if it runs nothing */
   GHashTable *requests;      /* set of Request: outgoing connections being set up */
   GCancellable *cancellable; /* cancels open and pending connections */
   int stdin_fd;              /* the job's input until rank 0 connects to read it, or -1 */
 };
-
-typedef struct
-{
-  InfPeerId peer_id;
-  InfEndpoint *endpoint;
-} Participant;
-
-static void
-participant_free (gpointer data)
-{
-  Participant *participant = data;
-
-  inf_endpoint_unref (participant->endpoint);
-  g_free (participant);
-}
 
 static guint
 member_hash (gconstpointer key)
@@ -276,7 +261,7 @@ on_connect_request (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_dat
 {
   InfJobNetMember *member = user_data;
   Request *earlier = g_hash_table_lookup (member->requests, syn);
-  Participant *to = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (syn->peer_index));
+  InfPeerId *to = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (syn->peer_index));
   InfNetHeader header = {
     .source_index = member->own_index,
     .source_port = syn->own_port,
@@ -311,7 +296,7 @@ on_connect_request (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_dat
       g_signal_connect_object (member->cancellable, "cancelled", G_CALLBACK (g_cancellable_cancel),
                                request->timeout, G_CONNECT_SWAPPED);
     }
-  inf_links_open_channel_async (member->net->links, to->endpoint, INF_SERVICE_NET, bytes, NULL,
+  inf_links_open_channel_async (member->net->links, to, INF_SERVICE_NET, bytes, NULL,
                                 request->timeout ? request->timeout : member->cancellable,
                                 on_channel_opened, request);
 }
@@ -375,12 +360,12 @@ find_receiver (InfJobNet *net, InfLinkIncoming *incoming, const InfNetHeader *he
                GError **error)
 {
   InfJobNetMember *member = find_member (net, header->job_id, header->destination_index);
-  Participant *from
+  InfPeerId *from
       = member ? g_hash_table_lookup (member->participants, GUINT_TO_POINTER (header->source_index))
                : NULL;
   /* Use the same error for an unknown job and for a wrong sender, so that outsiders cannot learn
    * which jobs run here. */
-  if (from && inf_peer_id_equal (&from->peer_id, inf_link_incoming_get_peer_id (incoming)))
+  if (from && inf_peer_id_equal (from, inf_link_incoming_get_peer_id (incoming)))
     return member;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                        "the sender is not a participant of a job with this id on this node");
@@ -543,13 +528,11 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
   g_set_object (&member->sandbox, sandbox);
   member->requests = g_hash_table_new (request_hash, request_equal);
   member->cancellable = g_cancellable_new ();
-  member->participants = g_hash_table_new_full (NULL, NULL, NULL, participant_free);
+  member->participants = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   for (guint i = 0; i < participants->len; i++)
     {
       const InfLeaseParticipant *from = participants->pdata[i];
-      Participant *to = g_new0 (Participant, 1);
-      to->peer_id = from->peer_id;
-      to->endpoint = inf_endpoint_new (&from->peer_id, (const char *const *)from->addresses);
+      InfPeerId *to = inf_peer_id_copy (&from->peer_id);
       g_hash_table_insert (member->participants, GUINT_TO_POINTER (from->index), to);
     }
   g_hash_table_add (net->members, member);

@@ -594,7 +594,6 @@ write_job_message (const InfRecordType *type, gconstpointer record)
 static void
 write_job_messages (void)
 {
-  static const char *const addresses[] = { "192.0.2.1:7848", "[2001:db8::1]:7848", NULL };
   g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
   g_autoptr (GArray) indexes = g_array_new (FALSE, FALSE, sizeof (guint32));
   g_autoptr (GBytes) data = g_bytes_new_static ("data", 4);
@@ -603,7 +602,7 @@ write_job_messages (void)
   for (guint32 i = 1; i <= 2; i++)
     {
       g_ptr_array_add (prepare->participants,
-                       inf_lease_participant_new (i, &(InfPublicKey){ { 1 } }, addresses, i - 1));
+                       inf_lease_participant_new (i, &(InfPublicKey){ { 1 } }, i - 1));
       g_array_append_val (indexes, i);
     }
   prepare->own_index = 2;

@@ -46,16 +46,14 @@ inf_guest_source_copy (const InfGuestSource *source)
 {
   InfGuestSource *copy = g_new (InfGuestSource, 1);
 
-  *copy = (InfGuestSource){ inf_endpoint_ref (source->proxy), g_strdup (source->name),
-                            g_strdup (source->address), g_strdup (source->file_name),
-                            source->size_bytes };
+  *copy = (InfGuestSource){ source->proxy, g_strdup (source->name), g_strdup (source->address),
+                            g_strdup (source->file_name), source->size_bytes };
   return copy;
 }
 
 void
 inf_guest_source_free (InfGuestSource *source)
 {
-  inf_endpoint_unref (source->proxy);
   g_free (source->name);
   g_free (source->address);
   g_free (source->file_name);
@@ -280,7 +278,7 @@ inf_guest_download_async (InfLinks *links, InfStore *store, InfTraffic *traffic,
     }
   self->fd = fds[0];
   setsockopt (self->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-  inf_links_open_channel_async (links, source->proxy, INF_SERVICE_GUEST_FILE, header,
+  inf_links_open_channel_async (links, &source->proxy, INF_SERVICE_GUEST_FILE, header,
                                 &(InfSplice){ -1, fds[1] }, cancellable, on_opened, self);
 }
 

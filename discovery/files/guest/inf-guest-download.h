@@ -14,7 +14,7 @@
  */
 typedef struct
 {
-  InfEndpoint *proxy;
+  InfPeerId proxy;
   char *name;
   char *address;
   char *file_name;

@@ -286,7 +286,7 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
  * Returns: (transfer full): free with inf_chunk_download_close()
  */
 InfChunkDownload *
-inf_chunk_download_open (InfLinks *links, InfTraffic *traffic, InfEndpoint *source,
+inf_chunk_download_open (InfLinks *links, InfTraffic *traffic, const InfPeerId *source,
                          const InfChunkRequest *request, GBytes *list, InfChunkEventFunc func,
                          gpointer user_data)
 {

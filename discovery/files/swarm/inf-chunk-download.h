@@ -49,7 +49,7 @@ typedef struct
 typedef void (*InfChunkEventFunc) (const InfChunkEvent *event, gpointer user_data);
 
 InfChunkDownload *inf_chunk_download_open (InfLinks *links, InfTraffic *traffic,
-                                           InfEndpoint *source, const InfChunkRequest *request,
+                                           const InfPeerId *source, const InfChunkRequest *request,
                                            GBytes *list, InfChunkEventFunc func,
                                            gpointer user_data);
 void inf_chunk_download_close (InfChunkDownload *download);

@@ -36,7 +36,7 @@ typedef enum
 typedef struct
 {
   InfSwarm *swarm;
-  InfEndpoint *endpoint;
+  InfPeerId peer_id;
   gboolean is_seeder;
   SourceState state;
   InfChunkDownload *download; /* channel to the peer; NULL while WAITING or OUT */
@@ -85,12 +85,6 @@ swarm_clear (gpointer data)
   g_clear_error (&self->failure);
 }
 
-static const InfPeerId *
-get_peer_id (const Source *source)
-{
-  return inf_endpoint_get_peer_id (source->endpoint);
-}
-
 static void
 close_source (Source *source, SourceState state)
 {
@@ -106,7 +100,6 @@ source_free (gpointer data)
   Source *source = data;
 
   close_source (source, SOURCE_OUT);
-  inf_endpoint_unref (source->endpoint);
   g_clear_pointer (&source->list, g_bytes_unref);
   g_free (source);
 }
@@ -114,18 +107,17 @@ source_free (gpointer data)
 /* Returns the entry for a peer to download from, or %NULL if the peer is already in use in the
  * same role (seeder or leecher). */
 static Source *
-add_source (InfSwarm *self, InfEndpoint *endpoint, gboolean is_seeder)
+add_source (InfSwarm *self, const InfPeerId *peer_id, gboolean is_seeder)
 {
   for (guint i = 0; i < self->sources->len; i++)
     {
       Source *known = self->sources->pdata[i];
-      if (known->is_seeder == is_seeder
-          && inf_peer_id_equal (get_peer_id (known), inf_endpoint_get_peer_id (endpoint)))
+      if (known->is_seeder == is_seeder && inf_peer_id_equal (&known->peer_id, peer_id))
         return known->state == SOURCE_OUT ? known : NULL;
     }
   Source *source = g_new0 (Source, 1);
   source->swarm = self;
-  source->endpoint = inf_endpoint_ref (endpoint);
+  source->peer_id = *peer_id;
   source->is_seeder = is_seeder;
   g_ptr_array_add (self->sources, source);
   return source;
@@ -139,7 +131,7 @@ open_source (Source *source)
       = { self->object, !source->is_seeder, self->offer.ticket, self->offer.seeder };
 
   source->download = inf_chunk_download_open (
-      self->context->links, self->context->traffic, source->endpoint, &request,
+      self->context->links, self->context->traffic, &source->peer_id, &request,
       source->is_seeder ? NULL : self->list, on_chunk_event, source);
   source->last_data_us = g_get_monotonic_time ();
   source->state = source->is_seeder ? SOURCE_OPENING : SOURCE_SENDING;
@@ -151,14 +143,14 @@ static void
 fail_source (Source *source, const GError *error)
 {
   InfSwarm *self = source->swarm;
-  g_autofree char *name = inf_links_dup_peer_name (self->context->links, get_peer_id (source));
+  g_autofree char *name = inf_links_dup_peer_name (self->context->links, &source->peer_id);
   gboolean may_return = source->list && inf_error_is_unreachable (error);
 
   if (g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT))
     {
       g_message ("avoiding %s as a download source: %s", name, error->message);
-      g_hash_table_add (self->context->suspects, inf_peer_id_copy (get_peer_id (source)));
-      inf_rpc_call_async (self->context->links, source->endpoint, &inf_files_damaged_method,
+      g_hash_table_add (self->context->suspects, inf_peer_id_copy (&source->peer_id));
+      inf_rpc_call_async (self->context->links, &source->peer_id, &inf_files_damaged_method,
                           &self->object.id, NULL, NULL, NULL);
     }
   if (source->is_seeder)
@@ -191,7 +183,7 @@ open_seeders (InfSwarm *self, gboolean allows_suspects)
       Source *source = self->sources->pdata[i];
       if (source->state != SOURCE_WAITING || source->retry_us > g_get_monotonic_time ()
           || (!allows_suspects
-              && g_hash_table_contains (self->context->suspects, get_peer_id (source))))
+              && g_hash_table_contains (self->context->suspects, &source->peer_id)))
         continue;
       open_source (source);
       n_open++;
@@ -210,18 +202,18 @@ update_neighbors (InfSwarm *self, const InfSwarmAssignment *assignment)
       const Source *source = self->sources->pdata[i - 1];
       if (!source->is_seeder
           && (source->state == SOURCE_OUT
-              || (!inf_swarm_assignment_has_neighbor (assignment, get_peer_id (source))
+              || (!inf_swarm_assignment_has_neighbor (assignment, &source->peer_id)
                   && ++n_others + assignment->n_neighbors > INF_MAX_NEIGHBORS)))
         g_ptr_array_remove_index (self->sources, i - 1);
     }
   for (guint i = 0; i < assignment->n_neighbors; i++)
     {
-      g_autoptr (InfEndpoint) endpoint
-          = self->context->locate (&assignment->neighbors[i], self->context->user_data);
+      const InfPeerId *peer_id = &assignment->neighbors[i];
       Source *leecher = NULL;
 
-      if (endpoint && !g_hash_table_contains (self->context->suspects, &assignment->neighbors[i]))
-        leecher = add_source (self, endpoint, FALSE);
+      if (self->context->is_alive (peer_id, self->context->user_data)
+          && !g_hash_table_contains (self->context->suspects, peer_id))
+        leecher = add_source (self, peer_id, FALSE);
       if (leecher)
         open_source (leecher);
     }
@@ -368,7 +360,7 @@ adopt_list (InfSwarm *self, Source *seeder)
   g_clear_pointer (&self->plan, inf_swarm_plan_free);
   g_clear_pointer (&self->list, g_bytes_unref);
   self->list = g_bytes_ref (seeder->list);
-  self->offer.seeder = *get_peer_id (seeder);
+  self->offer.seeder = seeder->peer_id;
   use_disk (self, DISK_PREPARE, seeder->data_bytes);
 }
 
@@ -570,7 +562,7 @@ inf_swarm_get_progress (const InfSwarm *swarm, InfFetchProgress *ret_progress)
 
       progress.n_sources += is_busy;
       if (source->n_arrived + is_busy > most)
-        progress.source = *get_peer_id (source);
+        progress.source = source->peer_id;
       most = MAX (most, source->n_arrived + is_busy);
     }
   *ret_progress = progress;
@@ -578,7 +570,7 @@ inf_swarm_get_progress (const InfSwarm *swarm, InfFetchProgress *ret_progress)
 
 /* Adds a peer that is expected to have the whole object. */
 void
-inf_swarm_add_seeder (InfSwarm *swarm, InfEndpoint *seeder)
+inf_swarm_add_seeder (InfSwarm *swarm, const InfPeerId *seeder)
 {
   /* Without a timer, all chunks have already arrived and no further source is needed. */
   Source *source = swarm->timer ? add_source (swarm, seeder, TRUE) : NULL;

@@ -16,7 +16,7 @@ typedef struct _InfSwarm InfSwarm;
  * InfSwarmContext:
  * @server: serves this node's chunks to other downloading peers
  * @suspects: a set of #InfPeerId that sent corrupt data and are used only as a last resort
- * @locate: returns a peer's endpoint (transfer full), or %NULL if it is unknown
+ * @is_alive: returns whether an id belongs to another node that is online
  * @ended: called when the object is in the store or the download has failed; must free the swarm
  *
  * State shared by all chunked downloads (swarms) of a node. It must outlive them.
@@ -28,7 +28,7 @@ typedef struct
   InfTraffic *traffic;
   InfFileServer *server;
   GHashTable *suspects;
-  InfEndpoint *(*locate) (const InfPeerId *peer_id, gpointer user_data);
+  gboolean (*is_alive) (const InfPeerId *peer_id, gpointer user_data);
   void (*ended) (InfSwarm *swarm, const GError *error, gpointer user_data);
   gpointer user_data;
 } InfSwarmContext;
@@ -39,5 +39,5 @@ void inf_swarm_free (InfSwarm *swarm);
 const InfObject *inf_swarm_get_object (const InfSwarm *swarm);
 void inf_swarm_get_progress (const InfSwarm *swarm, InfFetchProgress *ret_progress);
 
-void inf_swarm_add_seeder (InfSwarm *swarm, InfEndpoint *seeder);
+void inf_swarm_add_seeder (InfSwarm *swarm, const InfPeerId *seeder);
 void inf_swarm_make_resumable (InfSwarm *swarm);

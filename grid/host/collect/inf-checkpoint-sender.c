@@ -198,14 +198,13 @@ offer (InfCheckpointSender *self)
       if (other->index == self->prepare->own_index
           || (self->receiver > 0 && (self->is_replicated || !self->latest)))
         continue;
-      g_autoptr (InfEndpoint) endpoint = inf_participants_locate (self->context, other);
-      if (!endpoint)
+      if (!inf_participant_is_live (self->context, other))
         continue;
       if (self->latest)
         inf_store_pins_grant (self->latest->pins, &other->peer_id);
       g_object_unref (self->cancellable);
       self->cancellable = g_cancellable_new ();
-      inf_rpc_call_with_timeout_async (self->context->links, endpoint,
+      inf_rpc_call_with_timeout_async (self->context->links, &other->peer_id,
                                        self->receiver == 0 ? &inf_method_checkpoint_submit
                                                            : &inf_method_checkpoint_replicate,
                                        &body, (guint)MIN (timeout_s * 1000, G_MAXINT32),
@@ -363,13 +362,12 @@ confirm (InfCheckpointSender *self)
   self->n_confirming = 1;
   for (guint i = self->prepare->own_index; i < participants->len; i++)
     {
-      g_autoptr (InfEndpoint) endpoint
-          = inf_participants_locate (self->context, participants->pdata[i]);
+      const InfLeaseParticipant *other = participants->pdata[i];
 
-      if (endpoint)
+      if (inf_participant_is_live (self->context, other))
         {
           self->n_confirming++;
-          inf_rpc_call_async (self->context->links, endpoint, &inf_method_checkpoint_confirm,
+          inf_rpc_call_async (self->context->links, &other->peer_id, &inf_method_checkpoint_confirm,
                               self->prepare->job_id, NULL, on_confirmed, g_object_ref (self));
         }
       else if (!self->unconfirmed)

@@ -154,9 +154,9 @@ forward_request (gpointer user_data)
   self->forward_timer = 0;
   if (!self->must_forward)
     return;
-  g_autoptr (InfEndpoint) endpoint = inf_participants_locate (self->context, get_first_host (self));
-  if (endpoint)
-    inf_rpc_call_async (self->context->links, endpoint, &inf_method_checkpoint_request,
+  if (inf_participant_is_live (self->context, get_first_host (self)))
+    inf_rpc_call_async (self->context->links, &get_first_host (self)->peer_id,
+                        &inf_method_checkpoint_request,
                         inf_lease_files_get_prepare (self->files)->job_id, NULL, NULL, NULL);
   self->must_forward = FALSE;
   self->forward_timer = g_timeout_add_once (FORWARD_INTERVAL_MS, forward_request, self);
@@ -266,10 +266,10 @@ inf_lease_checkpoints_serve_replicate (InfLeaseCheckpoints *self, InfRpcCall *ca
 {
   const InfCheckpointOffer *offer = inf_rpc_get_request (call);
   const InfLeaseParticipant *first = get_first_host (self);
-  g_autoptr (InfEndpoint) source = inf_participants_locate (self->context, first);
   g_autoptr (GError) error = NULL;
 
-  if (!self->is_running || self->sender || self->call || !source || !offer->statement
+  if (!self->is_running || self->sender || self->call
+      || !inf_participant_is_live (self->context, first) || !offer->statement
       || !inf_peer_id_equal (inf_rpc_get_peer_id (call), &first->peer_id))
     {
       inf_rpc_return_new_error (call, INF_ERROR_REFUSED, "this host does not expect a checkpoint");
@@ -288,7 +288,7 @@ inf_lease_checkpoints_serve_replicate (InfLeaseCheckpoints *self, InfRpcCall *ca
     }
   self->reserved_bytes = size_bytes;
   inf_checkpoint_fetch_async (
-      self->context->files, self->context->store, source, offer->statement, checkpoint,
+      self->context->files, self->context->store, &first->peer_id, offer->statement, checkpoint,
       inf_lease_files_get_prepare (self->files)->checkpoint_files, inf_rpc_get_cancellable (call),
       NULL, on_replica_fetched, g_object_ref (self));
 }

@@ -195,10 +195,7 @@ add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *reque
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, submitter);
   g_autofree char *shortened = inf_peer_id_to_short (submitter);
-  const char *const nowhere[] = { NULL };
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (submitter, info ? (const char *const *)info->addresses : nowhere);
-  InfHostLease *held = inf_host_lease_new (self->context, lease, endpoint,
+  InfHostLease *held = inf_host_lease_new (self->context, lease, submitter,
                                            info ? info->name : shortened, request->array_id);
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (held);
 

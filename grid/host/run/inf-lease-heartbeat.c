@@ -132,14 +132,11 @@ static void
 call_first_host (InfLeaseHeartbeat *self, GAsyncReadyCallback callback)
 {
   const InfLeaseParticipant *first = get_participant (self, INF_SANDBOX_FIRST_HOST_INDEX);
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &first->peer_id);
-  g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (
-      &first->peer_id, (const char *const *)(info ? info->addresses : first->addresses));
 
   if (callback)
     self->calling = g_cancellable_new ();
-  inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_heartbeat, &self->own,
-                      self->calling, callback, self);
+  inf_rpc_call_async (self->context->links, &first->peer_id, &inf_method_lease_heartbeat,
+                      &self->own, self->calling, callback, self);
 }
 
 static void

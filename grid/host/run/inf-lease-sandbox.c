@@ -366,11 +366,9 @@ inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, GAsyncReadyCallbac
 
       if (other->index == prepare->own_index || other->index == INF_SANDBOX_SUBMITTER_INDEX)
         continue;
-      g_autoptr (InfEndpoint) endpoint
-          = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
       ++*n_saving;
-      inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_notice, prepare->job_id,
-                          self->cancellable, on_host_saved, g_object_ref (task));
+      inf_rpc_call_async (self->context->links, &other->peer_id, &inf_method_lease_notice,
+                          prepare->job_id, self->cancellable, on_host_saved, g_object_ref (task));
     }
   inf_sandbox_terminate_async (self->sandbox, on_host_saved, g_object_ref (task));
 }

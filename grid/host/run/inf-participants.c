@@ -1,9 +1,8 @@
 #include "grid/host/run/inf-participants.h"
 
-/* Replaces the participants' addresses with those from gossip. The submitter is not trusted, so
- * this host connects only to members, at the addresses that they announce themselves. */
+/* The submitter is not trusted, so every node that it lists must be known from gossip. */
 gboolean
-inf_participants_resolve (InfJobContext *context, GPtrArray *participants, GError **error)
+inf_participants_check_known (InfJobContext *context, GPtrArray *participants, GError **error)
 {
   const InfPeerId *own = inf_keypair_get_peer_id (context->keypair);
 
@@ -19,7 +18,6 @@ inf_participants_resolve (InfJobContext *context, GPtrArray *participants, GErro
             error, INF_ERROR_NOT_FOUND,
             "participant %u of the job (%s) is not a grid member known to this host", each->index,
             name);
-      inf_set_strv (&each->addresses, g_strdupv (info->addresses));
     }
   return TRUE;
 }
@@ -29,36 +27,31 @@ inf_participants_resolve (InfJobContext *context, GPtrArray *participants, GErro
 gboolean
 inf_participants_have_addresses (InfJobContext *context, GPtrArray *participants)
 {
-  if (!inf_participants_resolve (context, participants, NULL))
-    return FALSE;
   for (guint i = 0; i < participants->len; i++)
     {
       const InfLeaseParticipant *each = participants->pdata[i];
+      g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &each->peer_id);
 
-      if (!inf_peer_id_equal (&each->peer_id, inf_keypair_get_peer_id (context->keypair))
-          && !each->addresses[0])
+      if (!info || (!info->is_self && !info->addresses[0]))
         return FALSE;
     }
   return TRUE;
 }
 
-/* Returns: (transfer full) (nullable): the node's current endpoint, unless it is dead or has left
- */
-InfEndpoint *
-inf_participants_locate (InfJobContext *context, const InfLeaseParticipant *participant)
+/* Returns: %FALSE if the node is unknown, is dead or has left */
+gboolean
+inf_participant_is_live (InfJobContext *context, const InfLeaseParticipant *participant)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &participant->peer_id);
 
-  if (!info || info->state > INF_PEER_SUSPECT)
-    return NULL;
-  return inf_endpoint_new (&participant->peer_id, (const char *const *)info->addresses);
+  return info && info->state <= INF_PEER_SUSPECT;
 }
 
 typedef struct
 {
   GTask *task; /* shared by all pings; its data is the number of those that are pending */
   InfLeaseChecked *reply;
-  InfEndpoint *other;
+  InfPeerId other;
   gint64 deadline_us;
   guint n_tries;
 } Ping;
@@ -69,7 +62,7 @@ static void
 send_ping (Ping *ping, guint timeout_ms)
 {
   ping->n_tries++;
-  inf_rpc_call_with_timeout_async (g_task_get_source_object (ping->task), ping->other,
+  inf_rpc_call_with_timeout_async (g_task_get_source_object (ping->task), &ping->other,
                                    &inf_method_host_ping, NULL, timeout_ms,
                                    g_task_get_cancellable (ping->task), on_pinged, ping);
 }
@@ -91,7 +84,7 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (error && !g_cancellable_is_cancelled (g_task_get_cancellable (ping->task)))
     {
-      const InfPeerId *other = inf_endpoint_get_peer_id (ping->other);
+      const InfPeerId *other = &ping->other;
       g_autofree char *name = inf_links_dup_peer_name (INF_LINKS (source), other);
 
       g_message ("cannot reach participant %s of a job: %s", name, error->message);
@@ -104,7 +97,6 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
   if (--*n_pending == 0)
     g_task_return_pointer (ping->task, ping->reply, inf_record_unref);
   g_object_unref (ping->task);
-  inf_endpoint_unref (ping->other);
   g_free (ping);
 }
 
@@ -128,7 +120,7 @@ inf_participants_ping_async (InfLinks *links, const InfLeasePrepare *prepare,
 
       ping->task = g_object_ref (task);
       ping->reply = reply;
-      ping->other = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
+      ping->other = other->peer_id;
       ping->deadline_us = g_get_monotonic_time () + (gint64)timeout_ms * 1000;
       send_ping (ping, timeout_ms);
     }

@@ -5,10 +5,10 @@
 
 /* Finds and pings the other nodes of a job. */
 
-gboolean inf_participants_resolve (InfJobContext *context, GPtrArray *participants, GError **error);
+gboolean inf_participants_check_known (InfJobContext *context, GPtrArray *participants,
+                                       GError **error);
 gboolean inf_participants_have_addresses (InfJobContext *context, GPtrArray *participants);
-InfEndpoint *inf_participants_locate (InfJobContext *context,
-                                      const InfLeaseParticipant *participant);
+gboolean inf_participant_is_live (InfJobContext *context, const InfLeaseParticipant *participant);
 
 void inf_participants_ping_async (InfLinks *links, const InfLeasePrepare *prepare,
                                   GCancellable *cancellable, GAsyncReadyCallback callback,

@@ -42,7 +42,7 @@ struct _InfLeaseFiles
   GObject parent;
 
   InfJobContext *context;
-  InfEndpoint *submitter;
+  InfPeerId submitter;
   InfMeterHost *meter;
   InfLeasePrepare *prepare;
   GBytes *request; /* @prepare as it arrived, or NULL */
@@ -92,7 +92,6 @@ inf_lease_files_finalize (GObject *object)
   g_object_unref (self->cancellable);
   g_bytes_unref (self->request);
   inf_record_unref (self->prepare);
-  inf_endpoint_unref (self->submitter);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_lease_files_parent_class)->finalize (object);
 }
@@ -114,12 +113,12 @@ inf_lease_files_init (InfLeaseFiles *self)
 
 /* Staging extends the deadlines of @meter, which must exist until staging has ended. */
 InfLeaseFiles *
-inf_lease_files_new (InfJobContext *context, InfEndpoint *submitter, InfMeterHost *meter)
+inf_lease_files_new (InfJobContext *context, const InfPeerId *submitter, InfMeterHost *meter)
 {
   InfLeaseFiles *self = g_object_new (INF_TYPE_LEASE_FILES, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->submitter = inf_endpoint_ref (submitter);
+  self->submitter = *submitter;
   self->meter = meter;
   return self;
 }
@@ -283,7 +282,7 @@ fill (gpointer data, InfCopy *copy, GError **error)
   if (n_kept > 0 && self->limits.input_bytes >= INF_PACK_MIN_INPUT_BYTES)
     inf_software_cache_keep_inputs (
         self->context->software_cache, (const InfObject *)plan->objects->data, n_kept,
-        inf_endpoint_get_peer_id (self->submitter), self->prepare->program_name,
+        &self->submitter, self->prepare->program_name,
         plan->space_bytes - MIN (get_pack_bytes (self), plan->space_bytes));
   inf_copy_expect (copy, self->limits.input_bytes);
   return inf_lease_dir_fill (self->dir, self->context->store, self->prepare, copy, error);
@@ -308,8 +307,8 @@ find_input (InfLeaseFiles *self, const InfObject *object, InfCopy *copy)
 {
   g_array_append_val (self->plan.objects, *object);
   inf_copy_expect (copy, object->size_bytes);
-  return inf_software_cache_holds (self->context->software_cache, object,
-                                   inf_endpoint_get_peer_id (self->submitter), self->plan.pins)
+  return inf_software_cache_holds (self->context->software_cache, object, &self->submitter,
+                                   self->plan.pins)
          && inf_store_check (self->context->store, &object->id, copy, NULL);
 }
 
@@ -330,8 +329,7 @@ plan_small_inputs (InfLeaseFiles *self, InfCopy *copy)
   /* Packs must not make a job fail that fits without them. This node's own jobs need none. */
   gboolean uses_packs
       = content_bytes >= INF_PACK_MIN_INPUT_BYTES && pack_bytes <= self->plan.space_bytes / 2
-        && !inf_peer_id_equal (inf_endpoint_get_peer_id (self->submitter),
-                               inf_keypair_get_peer_id (self->context->keypair))
+        && !inf_peer_id_equal (&self->submitter, inf_keypair_get_peer_id (self->context->keypair))
         && inf_store_has_space (store, 0, self->limits.input_bytes + 2 * content_bytes, NULL)
         && make_space (self, pack_bytes, NULL);
   for (guint i = 0; i < missing->len; i++)
@@ -472,7 +470,7 @@ open_software (gpointer data, InfCopy *copy, GError **error)
 {
   InfLeaseFiles *self = data;
   InfSoftwareCache *cache = self->context->software_cache;
-  const InfPeerId *submitter = inf_endpoint_get_peer_id (self->submitter);
+  const InfPeerId *submitter = &self->submitter;
   const InfObject *object = &self->prepare->manifest;
 
   if (!inf_object_is_known (object) || self->software)
@@ -530,11 +528,11 @@ stop_waiting (InfLeaseFiles *self)
   run (self, open_software, on_software_opened);
 }
 
-/* Returns: (transfer full) (element-type InfEndpoint): starting with the host after this one */
+/* Returns: (transfer full) (element-type InfPeerId): starting with the host after this one */
 static GPtrArray *
 list_other_hosts (InfLeaseFiles *self)
 {
-  GPtrArray *hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_endpoint_unref);
+  GPtrArray *hosts = g_ptr_array_new_with_free_func (g_free);
   const GPtrArray *all = self->prepare->participants;
 
   for (guint i = 0; i < all->len; i++)
@@ -542,9 +540,8 @@ list_other_hosts (InfLeaseFiles *self)
       const InfLeaseParticipant *other = all->pdata[(self->prepare->own_index + i) % all->len];
       g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &other->peer_id);
 
-      if (info && !info->is_self
-          && !inf_peer_id_equal (&info->id, inf_endpoint_get_peer_id (self->submitter)))
-        g_ptr_array_add (hosts, inf_endpoint_new (&info->id, (const char *const *)info->addresses));
+      if (info && !info->is_self && !inf_peer_id_equal (&info->id, &self->submitter))
+        g_ptr_array_add (hosts, inf_peer_id_copy (&info->id));
     }
   return hosts;
 }
@@ -576,7 +573,7 @@ inf_lease_files_stage_async (InfLeaseFiles *self, const InfSoftwareLimits *limit
   self->began_us = g_get_monotonic_time ();
   self->needs_software = TRUE;
   self->download = inf_tree_download_new (self->context->files, self->context->store,
-                                          self->submitter, &swarm, self);
+                                          &self->submitter, &swarm, self);
   if (g_set_object (&self->leader, leader))
     g_signal_connect_swapped (leader, "software-ended", G_CALLBACK (stop_waiting), self);
   else
@@ -671,7 +668,7 @@ inf_lease_files_is_leading (InfLeaseFiles *self, const InfPeerId *submitter,
                             const InfObject *manifest)
 {
   return self->needs_software && !self->leader && inf_object_is_known (manifest)
-         && inf_peer_id_equal (inf_endpoint_get_peer_id (self->submitter), submitter)
+         && inf_peer_id_equal (&self->submitter, submitter)
          && inf_object_equal (&self->prepare->manifest, manifest);
 }
 

@@ -36,7 +36,7 @@ typedef struct
   guint64 memory_bytes;
 } InfSoftwareLimits;
 
-InfLeaseFiles *inf_lease_files_new (InfJobContext *context, InfEndpoint *submitter,
+InfLeaseFiles *inf_lease_files_new (InfJobContext *context, const InfPeerId *submitter,
                                     InfMeterHost *meter);
 
 gboolean inf_lease_files_open (InfLeaseFiles *files, InfLeasePrepare *prepare, GError **error);

@@ -127,7 +127,7 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* Completes @task when this node has the checkpoint in @statement, or a later one. */
 static void
-receive (GTask *task, InfEndpoint *source, GBytes *statement, InfFilesProgressFunc progress)
+receive (GTask *task, const InfPeerId *source, GBytes *statement, InfFilesProgressFunc progress)
 {
   InfJobCheckpoints *self = g_task_get_source_object (task);
   InfJobContext *context = self->driver->context;
@@ -193,12 +193,9 @@ inf_job_checkpoints_serve_offer (InfJobCheckpoints *self, InfRpcCall *call)
 {
   const InfCheckpointOffer *offer = inf_rpc_get_request (call);
   const InfJobHost *first = self ? get_first_host (self) : NULL;
-  g_autoptr (InfEndpoint) source
-      = first && inf_peer_id_equal (inf_rpc_get_peer_id (call), &first->peer_id)
-            ? inf_job_planner_endpoint (self->driver->context, &first->peer_id, NULL)
-            : NULL;
 
-  if (!source || self->is_serving)
+  if (!first || !inf_peer_id_equal (inf_rpc_get_peer_id (call), &first->peer_id)
+      || self->is_serving)
     {
       inf_rpc_return_new_error (call, INF_ERROR_REFUSED, "the job does not expect a checkpoint");
       return;
@@ -207,7 +204,7 @@ inf_job_checkpoints_serve_offer (InfJobCheckpoints *self, InfRpcCall *call)
       = g_task_new (self, inf_rpc_get_cancellable (call), on_offer_received, call);
   self->is_serving = TRUE;
   if (offer->statement)
-    receive (task, source, offer->statement, NULL);
+    receive (task, &first->peer_id, offer->statement, NULL);
   else
     g_task_return_boolean (task, TRUE);
 }
@@ -266,7 +263,7 @@ inf_job_checkpoints_collect_async (InfJobCheckpoints *self, InfLeaseClient *clie
   g_autoptr (GTask) receiving
       = g_task_new (self, self->driver->cancellable, on_collected, g_steal_pointer (&task));
   g_task_set_task_data (receiving, g_new0 (guint64, 1), g_free);
-  receive (receiving, inf_lease_client_get_endpoint (client), outputs->checkpoint, on_progress);
+  receive (receiving, inf_lease_client_get_host_id (client), outputs->checkpoint, on_progress);
 }
 
 /* A failure has already been recorded as the job's checkpoint warning. */

@@ -99,7 +99,6 @@ retry_checkpoint (Collector *self, const GError *error)
     return FALSE;
   /* A host that has restarted must list its files again. */
   g_clear_pointer (&self->outputs, inf_file_list_unref);
-  inf_lease_client_refresh_endpoint (self->client);
   retry_later (self,
                g_strdup_printf ("cannot download the checkpoint from %s, retrying: %s",
                                 inf_lease_client_get_host_name (self->client), error->message));
@@ -146,7 +145,6 @@ collect_failed (Collector *self, const GError *error)
       && (self->n_tries < MIN_TRIES
           || inf_job_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US))
     {
-      inf_lease_client_refresh_endpoint (self->client);
       inf_job_driver_reply (self->driver, INF_JOB_EVENT_HOST_SILENT, self->round, event.host, NULL);
       g_timeout_add_once (RETRY_MS, collect, self);
       return;

@@ -377,11 +377,6 @@ is_lease_of (InfJobHosts *self, const InfJobHost *host, const InfLedgerEscrow *h
 static InfLeaseClient *
 restore_client (InfJobHosts *self, const InfJobHost *host)
 {
-  const char *const nowhere[] = { NULL };
-  g_autoptr (InfEndpoint) known
-      = inf_job_planner_endpoint (self->driver->context, &host->peer_id, NULL);
-  g_autoptr (InfEndpoint) endpoint
-      = known ? g_steal_pointer (&known) : inf_endpoint_new (&host->peer_id, nowhere);
   g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (self->driver->context->ledger, NULL);
   g_autoptr (InfLease) lease = NULL;
   guint64 signed_ucredits = 0;
@@ -397,9 +392,9 @@ restore_client (InfJobHosts *self, const InfJobHost *host)
     lease = inf_lease_from_bytes (host->signed_lease, NULL);
   if (!lease)
     return NULL;
-  InfLeaseClient *client = inf_lease_client_new_held (self->driver->context, endpoint,
-                                                      &inf_lease_get_terms (lease)->host,
-                                                      host->name, lease, signed_ucredits);
+  InfLeaseClient *client
+      = inf_lease_client_new_held (self->driver->context, &inf_lease_get_terms (lease)->host,
+                                   host->name, lease, signed_ucredits);
   inf_job_hosts_add (self, client);
   return client;
 }
@@ -441,20 +436,18 @@ inf_job_hosts_list_participants (InfJobHosts *self)
 {
   GPtrArray *participants = inf_record_list_new ();
   GPtrArray *hosts = self->driver->job->hosts;
-  g_auto (GStrv) own = inf_gossip_dup_own_addresses (self->driver->context->gossip);
 
-  g_ptr_array_add (participants, inf_lease_participant_new (
-                                     INF_SANDBOX_SUBMITTER_INDEX,
-                                     inf_keypair_get_public_key (self->driver->context->keypair),
-                                     (const char *const *)own, 0));
+  g_ptr_array_add (
+      participants,
+      inf_lease_participant_new (INF_SANDBOX_SUBMITTER_INDEX,
+                                 inf_keypair_get_public_key (self->driver->context->keypair), 0));
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
       InfLeaseClient *client = inf_job_hosts_get_client (self, host);
-      InfEndpoint *endpoint = inf_lease_client_get_endpoint (client);
-      g_ptr_array_add (participants, inf_lease_participant_new (
-                                         host->index, inf_lease_client_get_host_key (client),
-                                         inf_endpoint_get_addresses (endpoint), host->slots));
+      g_ptr_array_add (participants,
+                       inf_lease_participant_new (
+                           host->index, inf_lease_client_get_host_key (client), host->slots));
     }
   return participants;
 }

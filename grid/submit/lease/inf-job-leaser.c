@@ -255,19 +255,18 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 lease_one (InfJobLeaser *self, guint round, const InfJobHost *host, char **libraries)
 {
-  InfPublicKey key;
-  g_autoptr (InfEndpoint) endpoint
-      = inf_job_planner_endpoint (self->driver->context, &host->peer_id, &key);
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->driver->context->gossip, &host->peer_id);
   g_autoptr (InfLeaseRequest) request = inf_record_new (&inf_lease_request_type);
 
-  if (!endpoint)
+  if (!info)
     {
       inf_job_driver_reply_later (
           self->driver, INF_JOB_EVENT_LEASE_REFUSED, round, &host->peer_id,
           g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "no longer in the grid"));
       return;
     }
-  InfLeaseClient *client = inf_lease_client_new (self->driver->context, endpoint, &key, host->name);
+  InfLeaseClient *client
+      = inf_lease_client_new (self->driver->context, &info->public_key, host->name);
   inf_job_hosts_add (self->hosts, client);
   inf_job_planner_fill_request (self->driver->context, self->driver->job, host, request);
   inf_lease_request_set_libraries (request, libraries);

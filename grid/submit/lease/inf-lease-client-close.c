@@ -68,10 +68,10 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-send_close (const InfJobContext *context, InfEndpoint *endpoint, const guint8 *id,
+send_close (const InfJobContext *context, const InfPeerId *host_id, const guint8 *id,
             GAsyncReadyCallback callback, gpointer user_data)
 {
-  inf_rpc_call_async (context->links, endpoint, &inf_method_lease_close, id, NULL, callback,
+  inf_rpc_call_async (context->links, host_id, &inf_method_lease_close, id, NULL, callback,
                       user_data);
 }
 
@@ -103,7 +103,7 @@ settle (GTask *task)
         g_task_return_error (task, error);
       return;
     }
-  send_close (self->context, self->endpoint, inf_lease_client_get_lease_id (self), on_closed,
+  send_close (self->context, &self->host_id, inf_lease_client_get_lease_id (self), on_closed,
               g_object_ref (task));
 }
 
@@ -198,7 +198,7 @@ inf_lease_client_close_locally (InfLeaseClient *client, guint64 *ret_paid_ucredi
 void
 inf_lease_client_decline (InfLeaseClient *client)
 {
-  send_close (client->context, client->endpoint, inf_lease_client_get_lease_id (client), NULL,
+  send_close (client->context, &client->host_id, inf_lease_client_get_lease_id (client), NULL,
               NULL);
 }
 
@@ -211,10 +211,7 @@ void
 inf_lease_client_release (const InfJobContext *context, const InfPeerId *host,
                           const guint8 id[INF_LEASE_ID_SIZE_BYTES])
 {
-  g_autoptr (InfEndpoint) endpoint = inf_job_planner_endpoint (context, host, NULL);
-
-  if (endpoint)
-    send_close (context, endpoint, id, NULL, NULL);
+  send_close (context, host, id, NULL, NULL);
 }
 
 /**
@@ -227,9 +224,5 @@ void
 inf_lease_client_release_unknown (const InfJobContext *context, const InfPeerId *host,
                                   const guint8 job_id[INF_JOB_ID_SIZE_BYTES])
 {
-  g_autoptr (InfEndpoint) endpoint = inf_job_planner_endpoint (context, host, NULL);
-
-  if (endpoint)
-    inf_rpc_call_async (context->links, endpoint, &inf_method_lease_release, job_id, NULL, NULL,
-                        NULL);
+  inf_rpc_call_async (context->links, host, &inf_method_lease_release, job_id, NULL, NULL, NULL);
 }

@@ -197,7 +197,7 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
 
   collect->store = inf_store_ref (client->context->store);
   collect->download = inf_tree_download_new (client->context->files, collect->store,
-                                             client->endpoint, NULL, collect);
+                                             &client->host_id, NULL, collect);
   collect->spec = inf_record_ref (spec);
   collect->all_clients = g_ptr_array_ref (all_clients);
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);

@@ -93,7 +93,7 @@ send_voucher (InfLeaseClient *self)
   payments->is_sending = TRUE;
   payments->sent_funded_ms = request.funded_ms;
   self->signed_ucredits = MAX (self->signed_ucredits, voucher.cumulative_ucredits);
-  inf_rpc_call_async (self->context->links, self->endpoint, &inf_method_lease_pay, &request, NULL,
+  inf_rpc_call_async (self->context->links, &self->host_id, &inf_method_lease_pay, &request, NULL,
                       on_paid, g_object_ref (self));
   if (payments->reported_us > 0)
     accrue (self);

@@ -25,7 +25,7 @@ struct _InfLeaseClient
   GObject parent;
 
   InfJobContext *context;
-  InfEndpoint *endpoint;
+  InfPeerId host_id;
   InfPublicKey host_key;
   char *host_name;
   InfLeaseRequest *request;
@@ -46,7 +46,6 @@ struct _InfLeaseClient
   InfLeaseStatus *next_status; /* to send after that request, or NULL */
   gboolean is_restored;        /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
-  InfEndpoint *first_endpoint; /* NULL unless @endpoint was replaced */
   InfLeasePayments payments;
 };
 

@@ -30,8 +30,6 @@ inf_lease_client_finalize (GObject *object)
   g_clear_handle_id (&self->poll_timer, g_source_remove);
   g_clear_handle_id (&self->payments.timer, g_source_remove);
   g_clear_pointer (&self->lease, inf_lease_unref);
-  g_clear_pointer (&self->endpoint, inf_endpoint_unref);
-  g_clear_pointer (&self->first_endpoint, inf_endpoint_unref);
   g_clear_pointer (&self->bill, g_bytes_unref);
   g_clear_pointer (&self->statement, g_bytes_unref);
   g_clear_pointer (&self->host_name, g_free);
@@ -70,13 +68,12 @@ inf_lease_client_init (InfLeaseClient *self)
  * Returns: (transfer full): a client without a lease
  */
 InfLeaseClient *
-inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint, const InfPublicKey *host_key,
-                      const char *host_name)
+inf_lease_client_new (InfJobContext *context, const InfPublicKey *host_key, const char *host_name)
 {
   InfLeaseClient *self = g_object_new (INF_TYPE_LEASE_CLIENT, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->endpoint = inf_endpoint_ref (endpoint);
+  inf_peer_id_of_key (host_key, &self->host_id);
   self->host_key = *host_key;
   self->host_name = g_strdup (host_name);
   return self;
@@ -91,11 +88,10 @@ inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint, const InfPu
  * Returns: (transfer full): a client that holds @lease
  */
 InfLeaseClient *
-inf_lease_client_new_held (InfJobContext *context, InfEndpoint *endpoint,
-                           const InfPublicKey *host_key, const char *host_name, InfLease *lease,
-                           guint64 signed_ucredits)
+inf_lease_client_new_held (InfJobContext *context, const InfPublicKey *host_key,
+                           const char *host_name, InfLease *lease, guint64 signed_ucredits)
 {
-  InfLeaseClient *self = inf_lease_client_new (context, endpoint, host_key, host_name);
+  InfLeaseClient *self = inf_lease_client_new (context, host_key, host_name);
 
   self->lease = inf_lease_ref (lease);
   self->is_restored = TRUE;
@@ -103,34 +99,10 @@ inf_lease_client_new_held (InfJobContext *context, InfEndpoint *endpoint,
   return self;
 }
 
-InfEndpoint *
-inf_lease_client_get_endpoint (InfLeaseClient *client)
-{
-  return client->endpoint;
-}
-
-/* Takes the host's current addresses from gossip, which may not have known them earlier. */
-void
-inf_lease_client_refresh_endpoint (InfLeaseClient *client)
-{
-  InfEndpoint *endpoint
-      = inf_job_planner_endpoint (client->context, inf_lease_client_get_host_id (client), NULL);
-
-  if (!endpoint)
-    return;
-  /* Callers may still use the peer id in the first endpoint. */
-  if (client->first_endpoint)
-    inf_endpoint_unref (client->endpoint);
-  else
-    client->first_endpoint = client->endpoint;
-  client->endpoint = endpoint;
-}
-
 const InfPeerId *
 inf_lease_client_get_host_id (InfLeaseClient *client)
 {
-  return inf_endpoint_get_peer_id (client->first_endpoint ? client->first_endpoint
-                                                          : client->endpoint);
+  return &client->host_id;
 }
 
 const InfPublicKey *
@@ -196,7 +168,7 @@ inf_lease_client_call (GTask *task, const InfRpcMethod *method, gconstpointer re
 {
   InfLeaseClient *self = g_task_get_source_object (task);
 
-  inf_rpc_call_async (self->context->links, self->endpoint, method, request,
+  inf_rpc_call_async (self->context->links, &self->host_id, method, request,
                       g_task_get_cancellable (task), callback, task);
 }
 
@@ -245,7 +217,7 @@ poll_progress (gpointer user_data)
   InfLeaseClient *self = user_data;
 
   if (!self->is_polling)
-    inf_rpc_call_async (self->context->links, self->endpoint, &inf_method_lease_progress,
+    inf_rpc_call_async (self->context->links, &self->host_id, &inf_method_lease_progress,
                         inf_lease_client_get_lease_id (self), NULL, on_polled, g_object_ref (self));
   self->is_polling = TRUE;
   return G_SOURCE_CONTINUE;
@@ -380,7 +352,7 @@ on_duration_set (GObject *source, GAsyncResult *result, gpointer user_data)
       g_error_free (error);
       extension->can_wait = TRUE;
       inf_rpc_call_with_timeout_async (
-          self->context->links, self->endpoint, &inf_method_lease_extend, extension,
+          self->context->links, &self->host_id, &inf_method_lease_extend, extension,
           inf_method_lease_ask_owner.timeout_ms, g_task_get_cancellable (task), on_duration_set,
           g_object_ref (task));
       return;
@@ -543,7 +515,7 @@ inf_lease_client_send_status (InfLeaseClient *client, double progress, const cha
     return;
   client->is_sending_status = TRUE;
   memcpy (status.lease_id, inf_lease_client_get_lease_id (client), sizeof status.lease_id);
-  inf_rpc_call_async (client->context->links, client->endpoint, &inf_method_job_status, &status,
+  inf_rpc_call_async (client->context->links, &client->host_id, &inf_method_job_status, &status,
                       NULL, on_status_sent, g_object_ref (client));
 }
 
@@ -587,7 +559,7 @@ inf_lease_client_stop_async (InfLeaseClient *client, const char *reason, gint64 
 
   inf_lease_client_stop_paying (client);
   memcpy (stop.lease_id, inf_lease_client_get_lease_id (client), sizeof stop.lease_id);
-  inf_rpc_call_with_timeout_async (client->context->links, client->endpoint, &inf_method_lease_stop,
+  inf_rpc_call_with_timeout_async (client->context->links, &client->host_id, &inf_method_lease_stop,
                                    &stop,
                                    inf_method_lease_stop.timeout_ms + extra_timeout_us / 1000, NULL,
                                    on_stopped, g_task_new (client, NULL, callback, user_data));

@@ -23,13 +23,12 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
  * `payment-failed` (char *reason): a voucher cannot be recorded, so the job must end
  */
 
-InfLeaseClient *inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint,
-                                      const InfPublicKey *host_key, const char *host_name);
-InfLeaseClient *inf_lease_client_new_held (InfJobContext *context, InfEndpoint *endpoint,
-                                           const InfPublicKey *host_key, const char *host_name,
-                                           InfLease *lease, guint64 signed_ucredits);
+InfLeaseClient *inf_lease_client_new (InfJobContext *context, const InfPublicKey *host_key,
+                                      const char *host_name);
+InfLeaseClient *inf_lease_client_new_held (InfJobContext *context, const InfPublicKey *host_key,
+                                           const char *host_name, InfLease *lease,
+                                           guint64 signed_ucredits);
 
-InfEndpoint *inf_lease_client_get_endpoint (InfLeaseClient *client);
 const InfPeerId *inf_lease_client_get_host_id (InfLeaseClient *client);
 const InfPublicKey *inf_lease_client_get_host_key (InfLeaseClient *client);
 const char *inf_lease_client_get_host_name (InfLeaseClient *client);
@@ -71,7 +70,6 @@ void inf_lease_client_extend_payment (InfLeaseClient *client, gint64 funded_us);
 void inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *reply);
 gint64 inf_lease_client_get_served_us (InfLeaseClient *client);
 gboolean inf_lease_client_is_prepaid (InfLeaseClient *client);
-void inf_lease_client_refresh_endpoint (InfLeaseClient *client);
 void inf_lease_client_stop_paying (InfLeaseClient *client);
 void inf_lease_client_show_spent (InfLeaseClient *client, guint64 spent_ucredits);
 guint64 inf_lease_client_get_spent_ucredits (InfLeaseClient *client);

@@ -105,17 +105,16 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 deliver (InfSettlementSender *self, const InfLedgerSettlement *settlement)
 {
-  g_autoptr (InfEndpoint) endpoint
-      = inf_job_planner_endpoint (self->context, &settlement->host, NULL);
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &settlement->host);
   Delivery *delivery;
 
-  if (!endpoint)
+  if (!info)
     return;
   delivery = g_new0 (Delivery, 1);
   delivery->sender = g_object_ref (self);
   memcpy (delivery->lease_id, settlement->lease_id, sizeof delivery->lease_id);
-  inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_close, settlement->lease_id,
-                      NULL, on_delivered, delivery);
+  inf_rpc_call_async (self->context->links, &settlement->host, &inf_method_lease_close,
+                      settlement->lease_id, NULL, on_delivered, delivery);
 }
 
 static gboolean
@@ -315,12 +314,11 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
             }
           is_last_call = TRUE;
         }
-      g_autoptr (InfEndpoint) endpoint
-          = inf_job_planner_endpoint (self->context, &held->host, NULL);
-      if (!endpoint || !(peer_id || is_peer_alive (self, &held->host)))
+      g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &held->host);
+      if (!info || !(peer_id || is_peer_alive (self, &held->host)))
         continue;
       g_autoptr (InfLeaseClient) client = inf_lease_client_new_held (
-          self->context, endpoint, &terms->host, "a host", lease, held->signed_ucredits);
+          self->context, &terms->host, "a host", lease, held->signed_ucredits);
       inf_lease_client_close_async (client, on_abandoned_closed, g_object_ref (self));
     }
   if (is_last_call)
@@ -444,10 +442,9 @@ inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jo
         restore_accrual (self, inf_lease_get_terms (lease));
       if (!lease || inf_job_queue_find_active (jobs, held->job_id))
         continue;
-      g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&held->host, (const char *[]){ NULL });
       g_autoptr (InfLeaseClient) client
-          = inf_lease_client_new_held (self->context, endpoint, &inf_lease_get_terms (lease)->host,
-                                       "a host", lease, held->signed_ucredits);
+          = inf_lease_client_new_held (self->context, &inf_lease_get_terms (lease)->host, "a host",
+                                       lease, held->signed_ucredits);
       if (inf_lease_client_is_prepaid (client)
           || inf_lease_client_close_locally (client, &paid_ucredits, &error))
         deliver_later (self);

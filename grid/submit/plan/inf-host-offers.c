@@ -151,11 +151,11 @@ send_request (gpointer data)
 {
   WaitlistEntry *entry = data;
   InfJobContext *context = entry->offers->context;
-  g_autoptr (InfEndpoint) endpoint = inf_job_planner_endpoint (context, &entry->host, NULL);
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &entry->host);
 
   entry->retry_timer = 0;
-  if (endpoint)
-    inf_rpc_call_async (context->links, endpoint, &inf_method_slots_wait, &entry->wanted,
+  if (info)
+    inf_rpc_call_async (context->links, &entry->host, &inf_method_slots_wait, &entry->wanted,
                         entry->wanted.slots > 0 ? entry->cancellable : NULL, on_offer,
                         g_rc_box_acquire (entry));
   return G_SOURCE_REMOVE;

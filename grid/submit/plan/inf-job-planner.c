@@ -325,25 +325,6 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
   request->turn_us = CLAMP (job->batch.turn_us, 0, request->duration_us);
 }
 
-/**
- * inf_job_planner_endpoint:
- * @ret_key: (out) (optional): the peer's key; unchanged if the peer is unknown
- *
- * Returns: (transfer full) (nullable): the peer's addresses, or %NULL if gossip does not know it
- */
-InfEndpoint *
-inf_job_planner_endpoint (const InfJobContext *context, const InfPeerId *peer_id,
-                          InfPublicKey *ret_key)
-{
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, peer_id);
-
-  if (!info)
-    return NULL;
-  if (ret_key)
-    *ret_key = info->public_key;
-  return inf_endpoint_new (peer_id, (const char *const *)info->addresses);
-}
-
 /* Returns whether the host @silent is offline, rather than this node. In a grid of two nodes, no
  * third one can show which of them is offline. */
 gboolean

@@ -41,7 +41,5 @@ gboolean inf_job_planner_is_online (const InfJobContext *context, const InfPeerI
 guint inf_job_planner_count_hosts (const InfJobContext *context, const InfJobSpec *spec);
 void inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
                                    const InfJobHost *host, InfLeaseRequest *request);
-InfEndpoint *inf_job_planner_endpoint (const InfJobContext *context, const InfPeerId *peer_id,
-                                       InfPublicKey *ret_key);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfJobPlanner, inf_job_planner_clear)

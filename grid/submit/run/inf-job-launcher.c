@@ -324,7 +324,7 @@ start_step (InfJobLauncher *self, const InfJobHost *host, InfLeaseClient *client
 
   *step = (Step){ g_object_ref (self), host->peer_id };
   g_ptr_array_add (self->clients, g_object_ref (client));
-  inf_links_open_channel_async (self->context->links, inf_lease_client_get_endpoint (client),
+  inf_links_open_channel_async (self->context->links, inf_lease_client_get_host_id (client),
                                 INF_SERVICE_EXEC, header, &splice, self->cancellable,
                                 on_step_opened, step);
 }

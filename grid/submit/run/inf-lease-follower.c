@@ -129,7 +129,7 @@ ask (InfLeaseFollower *self)
   memcpy (request.lease_id,
           inf_lease_get_terms (inf_lease_client_get_lease (self->client))->lease_id,
           sizeof request.lease_id);
-  inf_rpc_call_async (self->context->links, inf_lease_client_get_endpoint (self->client),
+  inf_rpc_call_async (self->context->links, inf_lease_client_get_host_id (self->client),
                       &inf_method_lease_follow, &request, self->cancellable, on_followed,
                       g_object_ref (self));
 }
@@ -186,7 +186,6 @@ on_timer (gpointer user_data)
       return G_SOURCE_CONTINUE;
     }
   judge_silence (self);
-  inf_lease_client_refresh_endpoint (self->client);
   ask (self);
   g_signal_emit_by_name (self, "changed");
   return G_SOURCE_CONTINUE;

@@ -27,7 +27,7 @@ typedef struct
   InfStorage *storage;
   InfSessionParts parts;
   InfSession *session;
-  InfEndpoint *self;
+  InfPeerId self;
   InfPublicKey key;
 } Fixture;
 
@@ -70,7 +70,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->machine.report = &fixture->report;
   make_parts (fixture);
   fixture->key = *inf_keypair_get_public_key (fixture->parts.keypair);
-  fixture->self = inf_endpoint_new (inf_keypair_get_peer_id (fixture->parts.keypair), NULL);
+  fixture->self = *inf_keypair_get_peer_id (fixture->parts.keypair);
   fixture->session = inf_session_open (&fixture->parts, &error);
   g_assert_no_error (error);
 }
@@ -94,7 +94,6 @@ static void
 tear_down (Fixture *fixture, gconstpointer data)
 {
   disconnect_and_lock (fixture);
-  inf_endpoint_unref (fixture->self);
   fixture->machine.report = NULL;
   inf_machine_clear (&fixture->machine);
   g_free (fixture->report.open_mpi_version);
@@ -115,8 +114,8 @@ static void
 begin_call (Fixture *fixture, const InfRpcMethod *method, gconstpointer request,
             GAsyncResult **ret_result)
 {
-  inf_rpc_call_with_timeout_async (fixture->session->context->links, fixture->self, method, request,
-                                   CALL_TIMEOUT_MS, NULL, on_result, ret_result);
+  inf_rpc_call_with_timeout_async (fixture->session->context->links, &fixture->self, method,
+                                   request, CALL_TIMEOUT_MS, NULL, on_result, ret_result);
 }
 
 static gpointer
@@ -154,7 +153,7 @@ take_lease (Fixture *fixture)
     .arch = (char *)fixture->machine.arch,
   };
 
-  inf_owned_id_generate (inf_endpoint_get_peer_id (fixture->self), request.job_id);
+  inf_owned_id_generate (&fixture->self, request.job_id);
   g_autoptr (InfLeaseData) reply = call (fixture, &inf_method_lease_request, &request);
   InfLease *lease = inf_lease_from_bytes (reply->data, NULL);
 
@@ -166,15 +165,13 @@ take_lease (Fixture *fixture)
 static InfHostLease *
 prepare (Fixture *fixture, InfLease *lease)
 {
-  static const char *const addresses[] = { "127.0.0.1:1", NULL };
   const InfLeaseTerms *terms = inf_lease_get_terms (lease);
   g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
 
   memcpy (prepare->lease_id, terms->lease_id, sizeof prepare->lease_id);
   memcpy (prepare->job_id, terms->job_id, sizeof prepare->job_id);
   for (guint i = 1; i <= 2; i++)
-    g_ptr_array_add (prepare->participants,
-                     inf_lease_participant_new (i, &fixture->key, addresses, i - 1));
+    g_ptr_array_add (prepare->participants, inf_lease_participant_new (i, &fixture->key, i - 1));
   prepare->own_index = 2;
   prepare->program_kind = INF_PROGRAM_INSTALLED;
   fixture_set_text (&prepare->program_name, "true");
@@ -290,8 +287,7 @@ test_frees_the_slots_of_a_dead_submitter (Fixture *fixture, gconstpointer data)
   InfHostService *host_service = fixture->session->host;
 
   g_assert_cmpuint (inf_host_admission_get_slots_used (host_service->admission), ==, 1);
-  g_signal_emit_by_name (fixture->session->gossip, "peer-dead",
-                         inf_endpoint_get_peer_id (fixture->self));
+  g_signal_emit_by_name (fixture->session->gossip, "peer-dead", &fixture->self);
   while (inf_host_admission_get_slots_used (host_service->admission) > 0)
     g_main_context_iteration (NULL, TRUE);
 }

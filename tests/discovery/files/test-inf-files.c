@@ -155,8 +155,8 @@ begin (Fixture *fixture, const InfObjectId *id, guint64 size, GCancellable *canc
 {
   const InfObject object = { *id, size };
 
-  inf_files_fetch_async (fixture->files, fixture->sender->endpoint, &object, 1, cancellable, NULL,
-                         NULL, on_result, ret_result);
+  inf_files_fetch_async (fixture->files, fixture->sender->id, &object, 1, cancellable, NULL, NULL,
+                         on_result, ret_result);
 }
 
 static gboolean
@@ -215,9 +215,8 @@ test_an_empty_object_arrives (Fixture *fixture, gconstpointer data)
 static gboolean
 fetch_for_client (Fixture *fixture, const InfObject *object)
 {
-  InfEndpoint *client = fixture->sender->endpoint;
-  g_autoptr (InfFiles) files
-      = inf_files_ref_for_peer (fixture->files, inf_endpoint_get_peer_id (client));
+  const InfPeerId *client = fixture->sender->id;
+  g_autoptr (InfFiles) files = inf_files_ref_for_peer (fixture->files, client);
   g_autoptr (GAsyncResult) result = NULL;
 
   inf_files_fetch_async (files, client, object, 1, NULL, NULL, NULL, on_result, &result);
@@ -247,8 +246,7 @@ static void
 test_overlapping_jobs_upload_once (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfFiles) served = serve (fixture);
-  g_autoptr (InfFiles) of_first_job = inf_files_ref_for_peer (
-      fixture->files, inf_endpoint_get_peer_id (fixture->sender->endpoint));
+  g_autoptr (InfFiles) of_first_job = inf_files_ref_for_peer (fixture->files, fixture->sender->id);
   const gsize sizes[] = { 100, 5 << 20 };
 
   for (guint i = 0; i < G_N_ELEMENTS (sizes); i++)
@@ -387,9 +385,8 @@ test_many_objects_come_in_few_requests (Fixture *fixture, gconstpointer data)
       InfObject object = { add_to_sender (fixture, content, strlen (content)), strlen (content) };
       g_array_append_val (objects, object);
     }
-  inf_files_fetch_async (fixture->files, fixture->sender->endpoint,
-                         (const InfObject *)objects->data, objects->len, NULL, NULL, NULL,
-                         on_result, &result);
+  inf_files_fetch_async (fixture->files, fixture->sender->id, (const InfObject *)objects->data,
+                         objects->len, NULL, NULL, NULL, on_result, &result);
   g_assert_true (end (fixture, &result, &error));
   g_assert_no_error (error);
   for (guint i = 0; i < objects->len; i++)
@@ -397,8 +394,8 @@ test_many_objects_come_in_few_requests (Fixture *fixture, gconstpointer data)
         inf_store_has (fixture->receiver_store, &g_array_index (objects, InfObject, i).id));
 
   InfObject more[] = { { add_to_sender (fixture, "one", 3), 3 }, { id_of ("none"), 4 } };
-  inf_files_fetch_async (fixture->files, fixture->sender->endpoint, more, 2, NULL, NULL, NULL,
-                         on_result, &lacking);
+  inf_files_fetch_async (fixture->files, fixture->sender->id, more, 2, NULL, NULL, NULL, on_result,
+                         &lacking);
   assert_fetch_fails (fixture, &lacking, &more[1].id, INF_ERROR_NOT_FOUND);
 }
 
@@ -419,7 +416,7 @@ test_holes_stay_holes (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (ftruncate (fd, 1 << 30), ==, 0);
   close (fd);
   g_assert_true (inf_store_add_file (fixture->sender_store, path, NULL, &object.id, NULL, &error));
-  inf_files_fetch_async (fixture->files, fixture->sender->endpoint, &object, 1, NULL, NULL, NULL,
+  inf_files_fetch_async (fixture->files, fixture->sender->id, &object, 1, NULL, NULL, NULL,
                          on_result, &result);
   g_assert_true (end (fixture, &result, &error));
   g_autofree char *arrived = inf_store_get_path (fixture->receiver_store, &object.id);

@@ -42,7 +42,7 @@ list_peers (gpointer user_data)
   for (guint i = 1; i <= f->n_listed; i++)
     {
       g_autofree char *name = g_strdup_printf ("peer%u", i);
-      g_ptr_array_add (list, inf_transfer_peer_new (f->peers[i].node->endpoint, name));
+      g_ptr_array_add (list, inf_transfer_peer_new (f->peers[i].node->id, name));
     }
   return list;
 }
@@ -370,7 +370,7 @@ static void
 suggest (Fixture *f, const InfTransfer *transfer, guint index)
 {
   inf_transfer_queue_suggest (f->peers[0].transfers, transfer->id,
-                              inf_transfer_peer_new (f->peers[index].node->endpoint, "suggested"));
+                              inf_transfer_peer_new (f->peers[index].node->id, "suggested"));
 }
 
 static void

@@ -5,6 +5,21 @@
 #include <string.h>
 #include <sys/socket.h>
 
+static GSList *nodes;
+
+static InfEndpoint *
+locate_node (const InfPeerId *id, gpointer user_data)
+{
+  Node *self = user_data;
+
+  if (self->override && inf_peer_id_equal (id, inf_endpoint_get_peer_id (self->override)))
+    return inf_endpoint_ref (self->override);
+  for (GSList *each = nodes; each; each = each->next)
+    if (inf_peer_id_equal (id, ((Node *)each->data)->id))
+      return inf_endpoint_ref (((Node *)each->data)->endpoint);
+  return NULL;
+}
+
 static gboolean
 authorize (const InfPublicKey *key, GBytes *certificate, gpointer user_data, GError **error)
 {
@@ -50,6 +65,9 @@ node_new (void)
   inf_links_listen (node->links, 0, &error);
   g_assert_no_error (error);
   node->endpoint = endpoint_of (node, inf_links_get_port (node->links));
+  node->id = inf_keypair_get_peer_id (node->keypair);
+  inf_links_set_locate_func (node->links, locate_node, node);
+  nodes = g_slist_prepend (nodes, node);
   return node;
 }
 
@@ -86,6 +104,7 @@ node_free (Node *node)
   inf_links_stop (node->links);
   settle_main_context ();
   g_assert_finalize_object (node->links);
+  nodes = g_slist_remove (nodes, node);
   inf_endpoint_unref (node->endpoint);
   g_bytes_unref (node->certificate);
   inf_keypair_unref (node->keypair);
@@ -107,8 +126,11 @@ call_endpoint (Node *from, InfEndpoint *to, const char *method, const char *requ
   g_autoptr (GBytes) bytes = g_bytes_new (request, strlen (request));
   g_autoptr (GAsyncResult) result = NULL;
 
-  inf_links_call_async (from->links, to, method, bytes, timeout_ms, NULL, on_result, &result);
+  from->override = to;
+  inf_links_call_async (from->links, inf_endpoint_get_peer_id (to), method, bytes, timeout_ms, NULL,
+                        on_result, &result);
   wait_until (result);
+  from->override = NULL;
   return inf_links_call_finish (from->links, result, error);
 }
 
@@ -126,7 +148,7 @@ open_channel (Node *from, Node *to, const char *service, const char *header, int
   g_autoptr (GAsyncResult) result = NULL;
   InfSplice splice = { fd, fd };
 
-  inf_links_open_channel_async (from->links, to->endpoint, service, bytes, &splice, NULL, on_result,
+  inf_links_open_channel_async (from->links, to->id, service, bytes, &splice, NULL, on_result,
                                 &result);
   wait_until (result);
   return inf_links_open_channel_finish (from->links, result, error);

@@ -8,7 +8,9 @@ typedef struct
 {
   InfKeypair *keypair;
   InfLinks *links;
+  const InfPeerId *id;
   InfEndpoint *endpoint;
+  InfEndpoint *override; /* if set, where this node looks for that peer; not owned */
   GBytes *certificate;
   guint n_up;
   guint n_down;

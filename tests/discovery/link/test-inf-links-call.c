@@ -84,7 +84,7 @@ test_empty_and_large (void)
   for (gsize i = 0; i < size; i++)
     data[i] = (i * 31) >> 3;
   g_autoptr (GBytes) large = g_bytes_new (data, size);
-  inf_links_call_async (client->links, server->endpoint, "echo", large, TIMEOUT_MS, NULL, on_result,
+  inf_links_call_async (client->links, server->id, "echo", large, TIMEOUT_MS, NULL, on_result,
                         &result);
   wait_until (result);
   g_autoptr (GBytes) reply = inf_links_call_finish (client->links, result, &error);
@@ -106,14 +106,14 @@ test_too_large_is_refused (void)
 
   inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending,
                         NULL);
-  inf_links_call_async (client->links, server->endpoint, "later", huge, TIMEOUT_MS, NULL, on_result,
+  inf_links_call_async (client->links, server->id, "later", huge, TIMEOUT_MS, NULL, on_result,
                         &request_result);
   wait_until (request_result);
   g_assert_null (inf_links_call_finish (client->links, request_result, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   g_clear_error (&error);
 
-  inf_links_call_async (client->links, server->endpoint, "later", NULL, TIMEOUT_MS, NULL, on_result,
+  inf_links_call_async (client->links, server->id, "later", NULL, TIMEOUT_MS, NULL, on_result,
                         &reply_result);
   wait_until (pending);
   inf_link_call_return (pending, huge);
@@ -202,7 +202,7 @@ test_cancellation_reaches_handler (void)
 
   inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending,
                         NULL);
-  inf_links_call_async (client->links, server->endpoint, "later", NULL, TIMEOUT_MS, cancellable,
+  inf_links_call_async (client->links, server->id, "later", NULL, TIMEOUT_MS, cancellable,
                         on_result, &result);
   wait_until (pending);
   g_assert_false (g_cancellable_is_cancelled (inf_link_call_get_cancellable (pending)));
@@ -236,7 +236,7 @@ test_thousand_at_once (void)
 
   inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
   for (guint i = 0; i < 1000; i++)
-    inf_links_call_async (client->links, server->endpoint, "echo", request, TIMEOUT_MS, NULL,
+    inf_links_call_async (client->links, server->id, "echo", request, TIMEOUT_MS, NULL,
                           count_result, &n_done);
   wait_until (n_done == 1000);
 }
@@ -260,8 +260,7 @@ test_to_itself (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_REFUSED);
   g_clear_error (&error);
 
-  inf_links_call_async (node->links, node->endpoint, "later", NULL, 0, cancellable, on_result,
-                        &result);
+  inf_links_call_async (node->links, node->id, "later", NULL, 0, cancellable, on_result, &result);
   wait_until (pending);
   g_cancellable_cancel (cancellable);
   wait_until (result);
@@ -330,8 +329,7 @@ test_reply_is_sent_before_stop (void)
 
   inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending,
                         NULL);
-  inf_links_call_async (client->links, server->endpoint, "later", NULL, 0, NULL, on_result,
-                        &result);
+  inf_links_call_async (client->links, server->id, "later", NULL, 0, NULL, on_result, &result);
   wait_until (pending);
   inf_link_call_return (pending, server->certificate);
   inf_links_stop (server->links);
@@ -391,7 +389,7 @@ make_and_abandon_calls (Node *client, Node *server)
   gboolean is_refused = FALSE;
 
   for (guint i = 0; i < G_N_ELEMENTS (results); i++)
-    inf_links_call_async (client->links, server->endpoint, "echo", NULL, 20, NULL, on_result,
+    inf_links_call_async (client->links, server->id, "echo", NULL, 20, NULL, on_result,
                           &results[i]);
   for (guint i = 0; i < G_N_ELEMENTS (results); i++)
     {
@@ -416,8 +414,8 @@ test_backlog_is_bounded (void)
   g_autoptr (GError) error = NULL;
 
   /* With a channel, the server's session thread reads the link. */
-  inf_links_open_channel_async (client->links, server->endpoint, "none", NULL, NULL, NULL,
-                                on_result, &channel_result);
+  inf_links_open_channel_async (client->links, server->id, "none", NULL, NULL, NULL, on_result,
+                                &channel_result);
   for (guint i = 0; !make_and_abandon_calls (client, server); i++)
     g_assert_cmpuint (i, <, 1000);
 

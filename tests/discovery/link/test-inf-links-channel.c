@@ -384,8 +384,8 @@ run_program (Node *client, Node *server)
 
   service.splice = (InfSplice){ program.out[0], program.in[1] };
   inf_links_add_service (server->links, "exec", serve, &service, NULL);
-  inf_links_open_channel_async (client->links, server->endpoint, "exec", NULL, &splice, NULL,
-                                on_result, &result);
+  inf_links_open_channel_async (client->links, server->id, "exec", NULL, &splice, NULL, on_result,
+                                &result);
   wait_until (result);
   g_autoptr (InfLinkChannel) channel
       = inf_links_open_channel_finish (client->links, result, &error);
@@ -500,7 +500,7 @@ run_cancelled_opening (Node *client, Node *server)
   stream_pair (opening);
   stream_pair (serving);
   InfSplice splice = { opening[0], opening[0] };
-  inf_links_open_channel_async (client->links, server->endpoint, "slow", NULL, &splice, cancellable,
+  inf_links_open_channel_async (client->links, server->id, "slow", NULL, &splice, cancellable,
                                 on_result, &result);
   wait_until (service.pending);
   g_cancellable_cancel (cancellable);
@@ -641,7 +641,7 @@ open_bare (Node *client, Node *server, Service *service, int *ret_serving)
   stream_pair (serving);
   service->splice = (InfSplice){ serving[0], serving[0] };
   inf_links_add_service (server->links, "net", serve, service, NULL);
-  inf_links_open_channel_async (client->links, server->endpoint, "net", NULL, NULL, NULL, on_result,
+  inf_links_open_channel_async (client->links, server->id, "net", NULL, NULL, NULL, on_result,
                                 &result);
   wait_until (result);
   InfLinkChannel *channel = inf_links_open_channel_finish (client->links, result, &error);

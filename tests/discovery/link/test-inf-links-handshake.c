@@ -265,10 +265,8 @@ test_both_dial_at_once (void)
       g_autoptr (GAsyncResult) to_a = NULL;
       g_autoptr (GError) error = NULL;
 
-      inf_links_call_async (a->links, b->endpoint, "echo", NULL, TIMEOUT_MS, NULL, on_result,
-                            &to_b);
-      inf_links_call_async (b->links, a->endpoint, "echo", NULL, TIMEOUT_MS, NULL, on_result,
-                            &to_a);
+      inf_links_call_async (a->links, b->id, "echo", NULL, TIMEOUT_MS, NULL, on_result, &to_b);
+      inf_links_call_async (b->links, a->id, "echo", NULL, TIMEOUT_MS, NULL, on_result, &to_a);
       wait_until (to_a && to_b);
       g_autoptr (GBytes) first = inf_links_call_finish (a->links, to_b, &error);
       g_assert_no_error (error);
@@ -326,7 +324,7 @@ test_calls_fail_with_their_link (void)
 
   inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, store_call, &pending,
                         NULL);
-  inf_links_call_async (client->links, server->endpoint, "later", NULL, TIMEOUT_MS, NULL, on_result,
+  inf_links_call_async (client->links, server->id, "later", NULL, TIMEOUT_MS, NULL, on_result,
                         &result);
   wait_until (pending);
   inf_links_disconnect (server->links, inf_keypair_get_peer_id (client->keypair));
@@ -340,7 +338,7 @@ test_calls_fail_with_their_link (void)
 
 typedef struct
 {
-  InfEndpoint *endpoint;
+  const InfPeerId *id;
   GAsyncResult *result;
 } Retry;
 
@@ -350,8 +348,8 @@ retry_at_once (GObject *source, GAsyncResult *result, gpointer user_data)
   Retry *retry = user_data;
 
   g_assert_null (inf_links_call_finish (INF_LINKS (source), result, NULL));
-  inf_links_call_async (INF_LINKS (source), retry->endpoint, "echo", NULL, TIMEOUT_MS, NULL,
-                        on_result, &retry->result);
+  inf_links_call_async (INF_LINKS (source), retry->id, "echo", NULL, TIMEOUT_MS, NULL, on_result,
+                        &retry->result);
 }
 
 static void
@@ -366,10 +364,10 @@ test_immediate_retry_gets_a_new_link (void)
   /* The failure races with the removal of the link, so try several times. */
   for (guint i = 0; i < 20; i++)
     {
-      Retry retry = { server->endpoint };
+      Retry retry = { server->id };
       g_autoptr (GError) error = NULL;
 
-      inf_links_call_async (client->links, server->endpoint, "later", NULL, TIMEOUT_MS, NULL,
+      inf_links_call_async (client->links, server->id, "later", NULL, TIMEOUT_MS, NULL,
                             retry_at_once, &retry);
       wait_until (pending);
       inf_links_disconnect (server->links, inf_keypair_get_peer_id (client->keypair));
@@ -445,7 +443,8 @@ test_stop_during_handshake (void)
   g_autoptr (GError) error = NULL;
   gint64 start_us = g_get_monotonic_time ();
 
-  inf_links_call_async (client->links, endpoint, "echo", NULL, TIMEOUT_MS, NULL, on_result,
+  client->override = endpoint;
+  inf_links_call_async (client->links, server->id, "echo", NULL, TIMEOUT_MS, NULL, on_result,
                         &result);
   int accepted = accept (listener, NULL, NULL);
   g_assert_cmpint (accepted, >=, 0);

@@ -467,8 +467,7 @@ test_memory_is_bounded_per_peer (void)
       g_autoptr (GAsyncResult) result = NULL;
 
       g_assert_cmpuint (i, <=, INF_LINK_BUDGET_BYTES / INF_LINK_CALL_MAX_BYTES);
-      inf_links_call_async (client->links, server->endpoint, "slow", large, 0, NULL, on_result,
-                            &result);
+      inf_links_call_async (client->links, server->id, "slow", large, 0, NULL, on_result, &result);
       wait_until (result || calls->len == i);
       inf_links_disconnect (client->links, inf_keypair_get_peer_id (server->keypair));
       wait_until (result && client->n_down == i);

@@ -86,17 +86,10 @@ serve_echo (InfLinkCall *call, gpointer user_data)
   inf_link_call_return (call, inf_link_call_get_request (call));
 }
 
-static InfEndpoint *
-locate (const InfPeerId *peer_id, gpointer node)
-{
-  return inf_endpoint_ref (((Node *)node)->endpoint);
-}
-
 /* Returns: (transfer full): the client's end of a new link */
 static InfLinkSession *
 connect_nodes (Node *client, Node *server)
 {
-  inf_links_set_locate_func (server->links, locate, client);
   inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
   g_bytes_unref (call (client, server, "echo", "", 0, NULL));
   return inf_link_session_ref (client->links->sessions->pdata[0]);
@@ -119,7 +112,7 @@ test_both_sides_dial (void)
       g_autoptr (GAsyncResult) result = NULL;
       g_autoptr (GError) error = NULL;
 
-      inf_links_call_async (client->links, server->endpoint, "echo", request, 0, NULL, on_result,
+      inf_links_call_async (client->links, server->id, "echo", request, 0, NULL, on_result,
                             &result);
       inf_links_resume (client->links, dialed);
       inf_links_resume (server->links, accepted);
@@ -159,8 +152,7 @@ test_reset (gconstpointer is_listening)
 
   inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, store_call, &pending,
                         NULL);
-  inf_links_call_async (client->links, server->endpoint, "later", NULL, 0, NULL, on_result,
-                        &result);
+  inf_links_call_async (client->links, server->id, "later", NULL, 0, NULL, on_result, &result);
   wait_until (pending);
   if (!is_listening)
     {

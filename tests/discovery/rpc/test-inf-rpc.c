@@ -72,7 +72,7 @@ tear_down (Fixture *f, gconstpointer data)
 static void
 start (Fixture *f, const InfRpcMethod *method, guint amount, GAsyncResult **result)
 {
-  inf_rpc_call_async (f->client->links, f->server->endpoint, method, &(Payment){ amount }, NULL,
+  inf_rpc_call_async (f->client->links, f->server->id, method, &(Payment){ amount }, NULL,
                       on_result, result);
 }
 
@@ -158,11 +158,11 @@ test_stalled_disk (Fixture *f, gconstpointer data)
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
 
   commit_to_stalled_disk (f);
-  inf_rpc_call_with_timeout_async (f->client->links, f->server->endpoint, &durable_pay,
-                                   &(Payment){ 1 }, 10, NULL, on_result, &result);
+  inf_rpc_call_with_timeout_async (f->client->links, f->server->id, &durable_pay, &(Payment){ 1 },
+                                   10, NULL, on_result, &result);
   assert_fails (&result, INF_ERROR_TIMED_OUT);
-  inf_rpc_call_async (f->client->links, f->server->endpoint, &durable_pay, &(Payment){ 1 },
-                      cancellable, on_result, &result);
+  inf_rpc_call_async (f->client->links, f->server->id, &durable_pay, &(Payment){ 1 }, cancellable,
+                      on_result, &result);
   g_cancellable_cancel (cancellable);
   assert_fails (&result, INF_ERROR_CANCELLED);
 

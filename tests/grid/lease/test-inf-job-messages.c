@@ -6,8 +6,6 @@
 
 /* Checks that each message round-trips and that decoders reject malformed messages. */
 
-static const char *const addresses[] = { "192.0.2.1:7848", "[2001:db8::1]:7848", NULL };
-
 /* Returns: (transfer full) (nullable): @record after encoding and decoding it */
 static gpointer
 round_trip (const InfRecordType *type, gconstpointer record, GError **error)
@@ -42,7 +40,7 @@ make_prepare (void)
   memset (prepare->job_id, 8, sizeof prepare->job_id);
   for (guint i = 0; i < 3; i++)
     g_ptr_array_add (prepare->participants,
-                     inf_lease_participant_new (i + 1, &keys[i], addresses, i == 0 ? 0 : 2));
+                     inf_lease_participant_new (i + 1, &keys[i], i == 0 ? 0 : 2));
   prepare->own_index = 3;
   prepare->program_kind = INF_PROGRAM_OWN;
   fixture_set_text (&prepare->program_name, "a.out");
@@ -77,7 +75,6 @@ test_prepare_round_trip (void)
   InfPeerId id;
   inf_peer_id_of_key (&third->public_key, &id);
   g_assert_true (inf_peer_id_equal (&id, &third->peer_id));
-  g_assert_cmpstrv (third->addresses, addresses);
   g_assert_cmpuint (got->files->files->len, ==, 1);
   g_assert_true (got->shares_folder);
 }
@@ -197,23 +194,6 @@ test_prepare_rejects_inconsistent_fields (void)
     {
       g_autoptr (InfLeasePrepare) sent = make_prepare ();
       damages[i](sent);
-      assert_invalid (&inf_lease_prepare_type, sent);
-    }
-}
-
-static void
-test_prepare_rejects_invalid_addresses (void)
-{
-  static const char *const bad[] = { "example.org:1",   "192.0.2.1", "192.0.2.1:0",
-                                     "192.0.2.1:65536", "::1:80",    ":80",
-                                     "[192.0.2.1]:80",  "[::1:80",   "" };
-
-  for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
-    {
-      g_autoptr (InfLeasePrepare) sent = make_prepare ();
-      InfLeaseParticipant *one = sent->participants->pdata[0];
-      g_free (one->addresses[0]);
-      one->addresses[0] = g_strdup (bad[i]);
       assert_invalid (&inf_lease_prepare_type, sent);
     }
 }
@@ -409,7 +389,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-messages/prepare", test_prepare_round_trip);
   g_test_add_func ("/job-messages/prepare/list", test_prepare_names_a_list);
   g_test_add_func ("/job-messages/prepare/inconsistent", test_prepare_rejects_inconsistent_fields);
-  g_test_add_func ("/job-messages/prepare/addresses", test_prepare_rejects_invalid_addresses);
   g_test_add_func ("/job-messages/control", test_control_round_trips);
   g_test_add_func ("/job-messages/progress", test_progress_round_trip);
   g_test_add_func ("/job-messages/stopped", test_stopped_reply_has_reason);

@@ -108,7 +108,7 @@ typedef struct
 {
   InfKeypair *keypair;
   InfLinks *links;
-  InfEndpoint *self;
+  InfPeerId self;
   InfJobNet *net;
   Job jobs[2];
 } Fixture;
@@ -116,14 +116,12 @@ typedef struct
 static void
 join (Fixture *fixture, Job *job)
 {
-  static const char *const addresses[] = { "127.0.0.1:1", NULL };
   g_autoptr (GPtrArray) participants = inf_record_list_new ();
 
   inf_owned_id_generate (inf_keypair_get_peer_id (fixture->keypair), job->id);
   for (guint i = 1; i <= 2; i++)
-    g_ptr_array_add (
-        participants,
-        inf_lease_participant_new (i, inf_keypair_get_public_key (fixture->keypair), addresses, 1));
+    g_ptr_array_add (participants, inf_lease_participant_new (
+                                       i, inf_keypair_get_public_key (fixture->keypair), 1));
   for (guint i = 0; i < 2; i++)
     {
       job->sandboxes[i] = g_object_new (INF_TYPE_SANDBOX, NULL);
@@ -148,7 +146,7 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->keypair = inf_keypair_generate ();
   fixture->links = inf_links_new (fixture->keypair);
-  fixture->self = inf_endpoint_new (inf_keypair_get_peer_id (fixture->keypair), NULL);
+  fixture->self = *inf_keypair_get_peer_id (fixture->keypair);
   fixture->net = inf_job_net_new (fixture->links);
   inf_job_net_set_max_streams (fixture->net, MAX_STREAMS);
   join (fixture, &fixture->jobs[0]);
@@ -165,7 +163,6 @@ tear_down (Fixture *fixture, gconstpointer data)
     ;
   inf_job_net_unref (fixture->net);
   g_object_unref (fixture->links);
-  inf_endpoint_unref (fixture->self);
   inf_keypair_unref (fixture->keypair);
 }
 
@@ -262,7 +259,7 @@ connect_in (Fixture *fixture, Job *job, int *ret_fd, GError **error)
   g_autoptr (GBytes) bytes = inf_message_encode (&inf_net_header_type, &header);
   g_assert_cmpint (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds), ==, 0);
   *ret_fd = fds[0];
-  inf_links_open_channel_async (fixture->links, fixture->self, INF_SERVICE_NET, bytes,
+  inf_links_open_channel_async (fixture->links, &fixture->self, INF_SERVICE_NET, bytes,
                                 &(InfSplice){ fds[1], fds[1] }, NULL, on_result, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
@@ -455,17 +452,15 @@ test_ends_streams_when_a_participant_leaves (Fixture *fixture, gconstpointer dat
 static void
 test_rejects_job_id_of_another_submitter (Fixture *fixture, gconstpointer data)
 {
-  static const char *const addresses[] = { "127.0.0.1:1", NULL };
   g_autoptr (InfKeypair) stranger = inf_keypair_generate ();
   g_autoptr (GPtrArray) participants = inf_record_list_new ();
   g_autoptr (InfSandbox) sandbox = g_object_new (INF_TYPE_SANDBOX, NULL);
   g_autoptr (GError) error = NULL;
 
-  g_ptr_array_add (participants, inf_lease_participant_new (
-                                     1, inf_keypair_get_public_key (stranger), addresses, 1));
-  g_ptr_array_add (
-      participants,
-      inf_lease_participant_new (2, inf_keypair_get_public_key (fixture->keypair), addresses, 1));
+  g_ptr_array_add (participants,
+                   inf_lease_participant_new (1, inf_keypair_get_public_key (stranger), 1));
+  g_ptr_array_add (participants,
+                   inf_lease_participant_new (2, inf_keypair_get_public_key (fixture->keypair), 1));
   g_clear_pointer (&fixture->jobs[0].members[1], inf_job_net_member_leave);
   g_assert_null (
       inf_job_net_join (fixture->net, fixture->jobs[0].id, 2, participants, sandbox, &error));

@@ -28,7 +28,7 @@ typedef struct
   InfLinkCall *call;
   typeof (inf_links_call_async) *call_async;
   InfLinks *links;
-  InfEndpoint *endpoint;
+  InfPeerId peer_id;
   const char *method;
   guint timeout_ms;
   GCancellable *cancellable;
@@ -56,12 +56,11 @@ deliver (gpointer user_data)
   if (self->call)
     __real_inf_link_call_return (self->call, self->bytes);
   else
-    self->call_async (self->links, self->endpoint, self->method, self->bytes, self->timeout_ms,
+    self->call_async (self->links, &self->peer_id, self->method, self->bytes, self->timeout_ms,
                       self->cancellable, self->callback, self->user_data);
   g_bytes_unref (self->bytes);
   g_clear_object (&self->links);
   g_clear_object (&self->cancellable);
-  g_clear_pointer (&self->endpoint, inf_endpoint_unref);
   g_free (self);
   return G_SOURCE_REMOVE;
 }
@@ -76,7 +75,6 @@ schedule (Outgoing outgoing, GBytes *bytes, Timing timing)
   if (self->links)
     {
       g_object_ref (self->links);
-      inf_endpoint_ref (self->endpoint);
     }
   if (self->cancellable)
     g_object_ref (self->cancellable);
@@ -191,21 +189,21 @@ send_request (Outgoing request)
 }
 
 void
-__wrap_inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
+__wrap_inf_links_call_async (InfLinks *links, const InfPeerId *peer_id, const char *method,
                              GBytes *request, guint timeout_ms, GCancellable *cancellable,
                              GAsyncReadyCallback callback, gpointer user_data)
 {
-  send_request ((Outgoing){ request, .call_async = __real_inf_links_call_async, links, endpoint,
+  send_request ((Outgoing){ request, .call_async = __real_inf_links_call_async, links, *peer_id,
                             method, timeout_ms, cancellable, callback, user_data });
 }
 
 void
-__wrap_inf_links_call_bulk_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
+__wrap_inf_links_call_bulk_async (InfLinks *links, const InfPeerId *peer_id, const char *method,
                                   GBytes *request, guint timeout_ms, GCancellable *cancellable,
                                   GAsyncReadyCallback callback, gpointer user_data)
 {
   send_request ((Outgoing){ request, .call_async = __real_inf_links_call_bulk_async, links,
-                            endpoint, method, timeout_ms, cancellable, callback, user_data });
+                            *peer_id, method, timeout_ms, cancellable, callback, user_data });
 }
 
 static void

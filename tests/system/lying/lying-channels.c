@@ -106,7 +106,7 @@ intercept (const char *side, const char *service, const InfSplice *splice, InfSp
 }
 
 void
-__wrap_inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char *service,
+__wrap_inf_links_open_channel_async (InfLinks *links, const InfPeerId *peer_id, const char *service,
                                      GBytes *header, const InfSplice *splice,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
                                      gpointer user_data)
@@ -116,11 +116,11 @@ __wrap_inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, con
   g_autoptr (GBytes) changed = is_covered ? lying_message_mutate (site, header) : NULL;
   InfSplice buffer;
 
-  __real_inf_links_open_channel_async (links, endpoint, service, changed ?: header,
+  __real_inf_links_open_channel_async (links, peer_id, service, changed ?: header,
                                        intercept ("client", service, splice, &buffer), cancellable,
                                        callback, user_data);
   if (is_covered && !changed && lying_plan_take (site, "repeat"))
-    __real_inf_links_open_channel_async (links, endpoint, service, header, &(InfSplice){ -1, -1 },
+    __real_inf_links_open_channel_async (links, peer_id, service, header, &(InfSplice){ -1, -1 },
                                          NULL, NULL, NULL);
 }
 

@@ -47,13 +47,10 @@ poll_once (gint64 start_us, const char *condition)
     g_usleep (1000);
 }
 
-static InfEndpoint *
-locate (const InfPeerId *peer_id, gpointer user_data)
+static gboolean
+is_alive (const InfPeerId *peer_id, gpointer user_data)
 {
-  for (Peer *peer = peers; peer < peers + N_PEERS; peer++)
-    if (inf_peer_id_equal (inf_endpoint_get_peer_id (peer->node->endpoint), peer_id))
-      return inf_endpoint_ref (peer->node->endpoint);
-  return NULL;
+  return TRUE;
 }
 
 static gboolean
@@ -110,7 +107,7 @@ set_up (void)
       g_autofree char *path = g_strdup_printf ("%s/%td", dir, peer - peers);
       *peer = (Peer){ node_new (), inf_store_new (path, NULL), inf_traffic_new (NULL) };
       peer->files = inf_files_new (peer->node->links, peer->store,
-                                   &(InfFilesConfig){ peer->traffic, is_shared, peer, locate });
+                                   &(InfFilesConfig){ peer->traffic, is_shared, peer, is_alive });
     }
   plant (origin, content, content);
 }
@@ -147,7 +144,7 @@ static guint
 begin_fetch (Peer *peer, Peer *seeder)
 {
   inf_store_pin (peer->store, &object.id);
-  return inf_files_fetch_async (peer->files, seeder->node->endpoint, &object, 1, NULL, NULL, NULL,
+  return inf_files_fetch_async (peer->files, seeder->node->id, &object, 1, NULL, NULL, NULL,
                                 on_result, &peer->result);
 }
 
@@ -233,8 +230,7 @@ test_two_halves_make_a_whole_without_the_origin (void)
       inf_files_make_resumable (peers[i].files, begin_fetch (&peers[i], origin));
     }
   for (guint i = 1; i <= 2; i++)
-    poll_until (inf_files_get_served_us (peers[i].files,
-                                         inf_endpoint_get_peer_id (peers[3 - i].node->endpoint)));
+    poll_until (inf_files_get_served_us (peers[i].files, peers[3 - i].node->id));
   inf_links_stop (origin->node->links);
   assert_arrives (&peers[1]);
   assert_arrives (&peers[2]);
@@ -252,7 +248,7 @@ test_forged_list_is_disproved (void)
   guint fetch = begin_fetch (fetcher, liar);
   poll_until (count_transferred_mib (fetcher) >= 9);
   limit_upload (liar, 1024);
-  inf_files_add_source (fetcher->files, fetch, origin->node->endpoint);
+  inf_files_add_source (fetcher->files, fetch, origin->node->id);
   assert_arrives (fetcher);
   g_assert_cmpuint (count_transferred_mib (origin), <=, 24 - 6);
 }
@@ -302,7 +298,7 @@ test_corrupt_seeder_is_notified_and_avoided (void)
   assert_fails (fetcher, INF_ERROR_CORRUPT);
   poll_until (!inf_store_has (damaged->store, &object.id));
   plant (damaged, content, content);
-  inf_files_add_source (fetcher->files, begin_fetch (fetcher, damaged), origin->node->endpoint);
+  inf_files_add_source (fetcher->files, begin_fetch (fetcher, damaged), origin->node->id);
   assert_arrives (fetcher);
   poll_until (count_transferred_mib (origin) == 24);
 }
@@ -321,7 +317,7 @@ test_a_broken_link_loses_nothing (void)
   limit_upload (origin, 16 * INF_CHUNK_BYTES);
   begin_fetch (&peers[1], origin);
   poll_until (count_transferred_mib (&peers[1]) >= 12);
-  inf_links_disconnect (peers[1].node->links, inf_endpoint_get_peer_id (origin->node->endpoint));
+  inf_links_disconnect (peers[1].node->links, origin->node->id);
   assert_arrives (&peers[1]);
   g_assert_cmpuint (count_transferred_mib (&peers[1]), <, 34);
 }
@@ -335,7 +331,7 @@ test_private_object_needs_grant (void)
   origin->is_private = TRUE;
   inf_store_pin (origin->store, &object.id);
   inf_store_pins_add (pins, &object.id);
-  inf_store_pins_grant (pins, inf_endpoint_get_peer_id (peers[1].node->endpoint));
+  inf_store_pins_grant (pins, peers[1].node->id);
   begin_fetch (&peers[1], origin);
   begin_fetch (&peers[2], origin);
   assert_arrives (&peers[1]);
@@ -358,8 +354,7 @@ move_out (Peer *peer, gint64 timeout_us)
 static gboolean
 has_served (Peer *peer, Peer *other)
 {
-  return inf_files_get_served_us (peer->files, inf_endpoint_get_peer_id (other->node->endpoint))
-         > 0;
+  return inf_files_get_served_us (peer->files, other->node->id) > 0;
 }
 
 static void
@@ -412,16 +407,15 @@ static void
 test_leecher_joins_swarm_of_same_seeder (void)
 {
   Peer *host = &peers[1], *leecher = &peers[2], *other = &peers[3];
-  g_autoptr (InfFiles) for_other
-      = inf_files_ref_for_peer (host->files, inf_endpoint_get_peer_id (other->node->endpoint));
+  g_autoptr (InfFiles) for_other = inf_files_ref_for_peer (host->files, other->node->id);
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
   g_autoptr (GAsyncResult) result = NULL;
 
   plant (other, content, content);
   limit_upload (other, 10 * 1024);
   limit_upload (origin, 10 * 1024);
-  inf_files_fetch_async (for_other, other->node->endpoint, &object, 1, cancellable, NULL, NULL,
-                         on_result, &result);
+  inf_files_fetch_async (for_other, other->node->id, &object, 1, cancellable, NULL, NULL, on_result,
+                         &result);
   poll_until (inf_traffic_get_month_bytes (other->traffic) > 0);
   leave_chunks (host, 1, 25);
   inf_files_make_resumable (host->files, begin_fetch (host, origin));

@@ -38,9 +38,8 @@ set_up (Fixture *f, gconstpointer data)
   f->context = g_atomic_rc_box_new0 (InfJobContext);
   f->context->keypair = f->submitter->keypair;
   f->context->links = f->submitter->links;
-  f->client
-      = inf_lease_client_new_held (f->context, f->host->endpoint,
-                                   inf_keypair_get_public_key (f->host->keypair), "ash", lease, 0);
+  f->client = inf_lease_client_new_held (f->context, inf_keypair_get_public_key (f->host->keypair),
+                                         "ash", lease, 0);
 }
 
 static void
