@@ -68,9 +68,9 @@ InfLinkSession *
 inf_links_dial (InfLinks *links, InfEndpoint *endpoint, const InfLinkName *name, GBytes *credential)
 {
   g_autofree char *peer_name = inf_links_dup_peer_name (links, inf_endpoint_get_peer_id (endpoint));
-  InfLinkSession *session
-      = inf_link_session_new_dialed (links->source, links->keypair, endpoint, peer_name, name,
-                                     credential, &links->session_funcs, links);
+  InfLinkSession *session = inf_link_session_new_dialed (
+      links->source, links->keypair, -1, &(InfLinkRoute){ 0 }, endpoint, peer_name, name,
+      credential, &links->session_funcs, links);
 
   inf_links_start_session (links, session);
   return session;

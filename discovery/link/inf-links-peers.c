@@ -457,8 +457,8 @@ inf_links_accept_fd (InfLinks *links, int fd)
       close (fd);
       return;
     }
-  InfLinkSession *session = inf_link_session_new_accepted (links->source, links->keypair, fd,
-                                                           &links->session_funcs, links);
+  InfLinkSession *session = inf_link_session_new_accepted (
+      links->source, links->keypair, fd, &(InfLinkRoute){ 0 }, &links->session_funcs, links);
   inf_link_session_set_remote_host (session, &host);
   inf_links_start_session (links, session);
 }

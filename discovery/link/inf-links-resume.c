@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 /* Decides when a link needs a replacement connection, and dials it. Each *attempt* is a session
- * that ends after its handshake; see inf-link-connection.c. */
+ * that ends after its handshake; see inf-link-replacement.c. */
 
 #define MAX_ATTEMPTS_PER_LINK 4
 

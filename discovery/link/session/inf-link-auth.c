@@ -5,10 +5,8 @@
 
 typedef struct
 {
-  InfPublicKey key;
-  InfLinkName name;
+  InfLinkLogin login;
   GBytes *credential;
-  gboolean is_enrollment;
   gboolean is_decided;
   gboolean is_allowed;
   gatomicrefcount ref_count; /* the session thread may time out before the decision */
@@ -29,11 +27,12 @@ handle_request (InfLinkSession *session, gpointer data)
   AuthRequest *request = data;
   gboolean is_allowed = FALSE;
 
-  session->public_name = request->name;
-  if (session->owner && request->is_enrollment)
+  session->public_name = request->login.name;
+  if (session->owner && request->login.mode == INF_LINK_SESSION_ENROLLMENT)
     is_allowed = session->funcs.enroll (session, request->credential);
   else if (session->owner)
-    is_allowed = session->funcs.authorize (session, &request->key, request->credential);
+    is_allowed
+        = session->funcs.authorize (session, &request->login.remote_key, request->credential);
 
   g_mutex_lock (&session->lock);
   request->is_allowed = is_allowed;
@@ -61,24 +60,13 @@ wait_for_decision (InfLinkSession *session, AuthRequest *request)
   return is_allowed;
 }
 
+/* The `authorize` function of #InfLinkHandshakeOptions. */
 gboolean
-inf_link_session_authorize_member (InfLinkSession *session, const InfPublicKey *key,
-                                   GBytes *certificate)
+inf_link_session_authorize (const InfLinkLogin *login, GBytes *credential, gpointer session)
 {
   AuthRequest *request = g_new0 (AuthRequest, 1);
 
-  request->key = *key;
-  request->name = session->name;
-  request->credential = g_bytes_ref (certificate);
-  return wait_for_decision (session, request);
-}
-
-gboolean
-inf_link_session_authorize_enrollment (InfLinkSession *session, GBytes *secret)
-{
-  AuthRequest *request = g_new0 (AuthRequest, 1);
-
-  request->is_enrollment = TRUE;
-  request->credential = g_bytes_ref (secret);
+  request->login = *login;
+  request->credential = g_bytes_ref (credential);
   return wait_for_decision (session, request);
 }

@@ -1,248 +1,261 @@
-#include "discovery/link/session/inf-link-session-private.h"
+#include "discovery/link/session/inf-link-connection.h"
 
-#include "common/inf-error.h"
-
-#include <libssh/server.h>
-#include <netinet/tcp.h>
-#include <string.h>
+#include <fcntl.h>
+#include <libssh/callbacks.h>
+#include <linux/tcp.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Moves a link to a replacement connection. A short-lived session makes the handshake, and passes
- * its connection to the link's session.
- *
- * Both sides may dial at once, so connections have a generation, and each side uses the highest one
- * that it has. Closing a connection ends its link. A side therefore leaves the earlier connections
- * open, but unread, until it has heard from the peer on the new one. */
+#define READ_SIZE_BYTES 4096 /* the size of one read in libssh */
+/* TCP_CLOSE of <netinet/tcp.h>, which conflicts with <linux/tcp.h> and lacks the byte counts. */
+#define TCP_STATE_CLOSE 7
 
 struct _InfLinkConnection
 {
+  int fd;
+  InfLinkRoute route;
+  struct sockaddr_storage local_address, remote_address; /* the kernel forgets them on a reset */
   guint generation;
-  ssh_session ssh;
-  ssh_event event;
-  ssh_channel out_channel;
-  ssh_channel in_channel;
-  int guard_fd;
+  InfLinkSsh ssh;
+  struct ssh_channel_callbacks_struct in_callbacks;
+  struct ssh_counter_struct counter;
+  guint64 transferred_bytes; /* the sum of @counter, for other threads; accessed atomically */
+  guint64 in_bytes_when_drained;
+  gboolean is_stuck;
+  InfLinkReceiveFunc receive;
+  gpointer user_data;
 };
 
-static void
-free_ssh (ssh_session ssh, ssh_event event)
+/* @fd: (transfer full): a connected stream socket; TCP unless @route is relayed */
+InfLinkConnection *
+inf_link_connection_new (int fd, const InfLinkRoute *route)
 {
-  if (event)
-    {
-      ssh_event_remove_session (event, ssh);
-      ssh_event_free (event);
-    }
-  /* Avoid ssh_disconnect(), which leaks a socket that libssh did not open itself. */
-  ssh_free (ssh);
+  InfLinkConnection *self = g_new0 (InfLinkConnection, 1);
+
+  self->fd = fd;
+  self->route = *route;
+  if (route->is_relayed)
+    return self;
+  setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
+  getsockname (fd, (struct sockaddr *)&self->local_address,
+               &(socklen_t){ sizeof self->local_address });
+  getpeername (fd, (struct sockaddr *)&self->remote_address,
+               &(socklen_t){ sizeof self->remote_address });
+  return self;
 }
 
-static void
-connection_free (InfLinkConnection *connection)
+/* @self: (nullable) */
+void
+inf_link_connection_free (InfLinkConnection *self)
 {
-  if (!connection)
+  if (!self)
     return;
-  free_ssh (connection->ssh, connection->event);
-  if (connection->guard_fd >= 0)
-    close (connection->guard_fd);
-  g_free (connection);
+  inf_link_ssh_clear (&self->ssh);
+  close (self->fd);
+  g_free (self);
 }
 
-static int
-reject_message (ssh_session ssh, ssh_message message, void *user_data)
+/* Returns: the socket, for polling. It stays open until @self is freed. */
+int
+inf_link_connection_get_fd (const InfLinkConnection *self)
 {
-  return 1;
+  return self->fd;
 }
 
-static InfLinkConnection *
-take_connection (InfLinkSession *session)
+InfLinkRoute
+inf_link_connection_get_route (const InfLinkConnection *self)
 {
-  static struct ssh_server_callbacks_struct no_callbacks = { .size = sizeof no_callbacks };
-  InfLinkConnection *connection = g_new (InfLinkConnection, 1);
-
-  /* The handshake's callbacks point to @session, which the connection outlives. */
-  ssh_set_message_callback (session->ssh, reject_message, NULL);
-  if (!session->is_dialed)
-    ssh_set_server_callbacks (session->ssh, &no_callbacks);
-  connection->generation = session->name.generation;
-  connection->ssh = g_steal_pointer (&session->ssh);
-  connection->event = g_steal_pointer (&session->event);
-  connection->out_channel = g_steal_pointer (&session->out_channel);
-  connection->in_channel = g_steal_pointer (&session->in_channel);
-  g_mutex_lock (&session->lock);
-  connection->guard_fd = g_steal_fd (&session->guard_fd);
-  g_mutex_unlock (&session->lock);
-  return connection;
+  return self->route;
 }
 
-static void
-retire_socket (InfLinkSession *session, int fd)
+/* Returns: after the handshake, the generation of the connection's #InfLinkName */
+guint
+inf_link_connection_get_generation (const InfLinkConnection *self)
 {
-  if (session->n_retired_fds == G_N_ELEMENTS (session->retired_fds))
-    {
-      close (session->retired_fds[0]);
-      memmove (session->retired_fds, session->retired_fds + 1,
-               --session->n_retired_fds * sizeof *session->retired_fds);
-    }
-  session->retired_fds[session->n_retired_fds++] = fd;
+  return self->generation;
 }
 
-void
-inf_link_connection_close_retired (InfLinkSession *session)
+/* Returns: (transfer full) (nullable): the address of one end, or %NULL if @self is relayed */
+GSocketAddress *
+inf_link_connection_dup_address (const InfLinkConnection *self, gboolean is_remote)
 {
-  while (session->n_retired_fds > 0)
-    close (session->retired_fds[--session->n_retired_fds]);
+  struct sockaddr_storage address = is_remote ? self->remote_address : self->local_address;
+
+  return g_socket_address_new_from_native (&address, sizeof address);
 }
 
-static void
-replace_connection (InfLinkSession *session, InfLinkConnection *connection)
-{
-  guint64 transferred_bytes = inf_link_session_get_transferred_bytes (session);
-
-  inf_link_loop_detach (session);
-  free_ssh (session->ssh, session->event);
-  session->generation = connection->generation;
-  session->ssh = g_steal_pointer (&connection->ssh);
-  session->event = g_steal_pointer (&connection->event);
-  session->out_channel = connection->out_channel;
-  session->in_channel = connection->in_channel;
-  g_mutex_lock (&session->lock);
-  retire_socket (session, session->guard_fd);
-  session->guard_fd = g_steal_fd (&connection->guard_fd);
-  session->earlier_transferred_bytes = transferred_bytes;
-  inf_link_connection_read_addresses (session);
-  g_mutex_unlock (&session->lock);
-  inf_link_replay_resume (inf_link_mux_get_replay (session->mux));
-  inf_link_loop_attach (session);
-}
-
-static void
-adopt_command (InfLinkSession *session, gpointer data, gboolean is_alive)
-{
-  g_mutex_lock (&session->lock);
-  InfLinkConnection *connection = g_steal_pointer (&session->offered);
-  g_mutex_unlock (&session->lock);
-
-  if (is_alive && !session->error && connection->generation > session->generation
-      && connection->guard_fd >= 0)
-    replace_connection (session, connection);
-  connection_free (connection);
-}
-
-/* Only the newest connection waits, in case the link's thread is blocked. */
-static void
-offer_connection (InfLinkSession *session, gpointer data)
-{
-  InfLinkConnection *connection = data;
-
-  inf_peer_id_of_key (&session->remote_key, &session->peer_id);
-  InfLinkSession *link = session->owner ? session->funcs.reconnected (session) : NULL;
-  if (link)
-    {
-      link->newest_generation = MAX (link->newest_generation, connection->generation);
-      g_mutex_lock (&link->lock);
-      InfLinkConnection *waiting = link->offered;
-      if (!waiting || waiting->generation < connection->generation)
-        {
-          link->offered = connection;
-          connection = waiting;
-        }
-      g_mutex_unlock (&link->lock);
-      if (!waiting)
-        inf_link_session_run (link, adopt_command, NULL);
-    }
-  connection_free (connection);
-}
-
-/* Passes the connection of @session, whose handshake has completed, to the link that it names. */
-void
-inf_link_connection_hand_over (InfLinkSession *session)
-{
-  inf_link_session_post (session, offer_connection, take_connection (session));
-}
-
-/**
- * inf_link_session_name_replacement:
- * @ret_name: (out): the name for the next connection that this node dials for the link
- *
- * Returns: %FALSE if the link cannot be resumed
- */
-gboolean
-inf_link_session_name_replacement (InfLinkSession *session, InfLinkName *ret_name)
-{
-  guint generation = session->newest_generation + 1;
-
-  if (generation % 2 != (session->is_dialed ? 1 : 0))
-    generation++;
-  if (session->public_name.id == 0 || generation > G_MAXINT32)
-    return FALSE;
-  session->newest_generation = generation;
-  *ret_name = (InfLinkName){ session->public_name.id, generation };
-  return TRUE;
-}
-
-static void
-fail_if_reset_command (InfLinkSession *session, gpointer data, gboolean is_alive)
-{
-  if (is_alive && inf_link_session_is_reset (session))
-    inf_link_session_fail (session, g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                                         "the peer closed the connection"));
-}
-
-/* Reports that dialing @name has ended. If the link's connection was reset and the last attempt did
- * not replace it, the link fails. */
-void
-inf_link_session_replacement_ended (InfLinkSession *session, const InfLinkName *name)
-{
-  if (name->generation == session->newest_generation)
-    inf_link_session_run (session, fail_if_reset_command, NULL);
-}
-
-/* Closes all connections of a session that has ended. Runs in the session thread. */
-void
-inf_link_connection_close (InfLinkSession *session)
-{
-  free_ssh (g_steal_pointer (&session->ssh), g_steal_pointer (&session->event));
-  inf_link_connection_close_retired (session);
-  /* guard_fd keeps the connection open until the session is freed. Shut it down now so that the
-   * peer sees the disconnect. */
-  g_mutex_lock (&session->lock);
-  if (session->guard_fd >= 0)
-    shutdown (session->guard_fd, SHUT_RDWR);
-  g_mutex_unlock (&session->lock);
-}
-
-/* Saves the socket's addresses, which the kernel forgets on a reset. Call this with the lock. */
-void
-inf_link_connection_read_addresses (InfLinkSession *session)
-{
-  getsockname (session->guard_fd, (struct sockaddr *)&session->local_address,
-               &(socklen_t){ sizeof session->local_address });
-  getpeername (session->guard_fd, (struct sockaddr *)&session->remote_address,
-               &(socklen_t){ sizeof session->remote_address });
-}
-
-/* Returns whether the connection ended without an orderly close by the peer. */
-gboolean
-inf_link_connection_is_reset (InfLinkSession *session)
+static struct tcp_info
+get_tcp_info (const InfLinkConnection *self)
 {
   struct tcp_info info = { 0 };
 
-  getsockopt (session->guard_fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof info });
-  return info.tcpi_state == TCP_CLOSE;
+  getsockopt (self->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof info });
+  return info;
 }
 
-/**
- * inf_link_session_dup_address:
- * @is_remote: whether to return the peer's end of the connection instead of this node's
- *
- * Returns: (transfer full) (nullable): the address, or %NULL if there has been no connection
- */
-GSocketAddress *
-inf_link_session_dup_address (InfLinkSession *session, gboolean is_remote)
+/* Returns: the number of bytes that have arrived at either end, or are on their way to a relay */
+guint64
+inf_link_connection_get_transferred_bytes (const InfLinkConnection *self)
 {
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
-  struct sockaddr_storage *address = is_remote ? &session->remote_address : &session->local_address;
+  if (self->route.is_relayed)
+    return __atomic_load_n (&self->transferred_bytes, __ATOMIC_RELAXED);
+  struct tcp_info info = get_tcp_info (self);
+  return info.tcpi_bytes_acked + info.tcpi_bytes_received;
+}
 
-  return g_socket_address_new_from_native (address, sizeof *address);
+/* Disconnects, which also interrupts a handshake in another thread. */
+void
+inf_link_connection_shut_down (const InfLinkConnection *self)
+{
+  shutdown (self->fd, SHUT_RDWR);
+}
+
+/* Blocks; see inf_link_handshake(). */
+gboolean
+inf_link_connection_authenticate (InfLinkConnection *self, const InfLinkHandshakeOptions *options,
+                                  InfLinkLogin *login, GError **error)
+{
+  if (!inf_link_handshake (self->fd, options, login, &self->ssh, error))
+    return FALSE;
+  self->generation = login->name.generation;
+  ssh_set_blocking (self->ssh.session, FALSE);
+  fcntl (self->fd, F_SETFL, fcntl (self->fd, F_GETFL) | O_NONBLOCK);
+  ssh_set_counters (self->ssh.session, &self->counter, NULL);
+  return TRUE;
+}
+
+static int
+on_channel_data (ssh_session ssh, ssh_channel channel, void *data, guint32 size_bytes,
+                 int is_stderr, void *user_data)
+{
+  InfLinkConnection *self = user_data;
+
+  if (!is_stderr && self->receive)
+    self->receive (data, size_bytes, self->user_data);
+  return size_bytes;
+}
+
+/* Passes the data that arrived during the handshake to @receive, and later all data that arrives
+ * while polling or writing. */
+void
+inf_link_connection_start (InfLinkConnection *self, InfLinkReceiveFunc receive, gpointer user_data)
+{
+  guint8 buffer[READ_SIZE_BYTES];
+  int n;
+
+  self->receive = receive;
+  self->user_data = user_data;
+  self->in_callbacks.userdata = self;
+  self->in_callbacks.channel_data_function = on_channel_data;
+  ssh_callbacks_init (&self->in_callbacks);
+  ssh_set_channel_callbacks (self->ssh.in_channel, &self->in_callbacks);
+  while ((n = ssh_channel_read_nonblocking (self->ssh.in_channel, buffer, sizeof buffer, 0)) > 0)
+    receive (buffer, n, user_data);
+}
+
+/* Stops using the connection, without the peer noticing. Only const functions may follow. */
+void
+inf_link_connection_stop (InfLinkConnection *self)
+{
+  self->receive = NULL;
+  inf_link_ssh_clear (&self->ssh);
+}
+
+/* Stops using the connection, and notifies the peer that the link has ended. */
+void
+inf_link_connection_close (InfLinkConnection *self)
+{
+  self->receive = NULL;
+  if (self->route.is_relayed && self->ssh.session && inf_link_connection_is_open (self))
+    ssh_channel_send_eof (self->ssh.out_channel);
+  inf_link_connection_stop (self);
+  inf_link_connection_shut_down (self);
+}
+
+gboolean
+inf_link_connection_is_open (InfLinkConnection *self)
+{
+  return ssh_is_connected (self->ssh.session)
+         && !(ssh_get_status (self->ssh.session) & (SSH_CLOSED | SSH_CLOSED_ERROR))
+         && !ssh_channel_is_eof (self->ssh.in_channel)
+         && ssh_channel_is_open (self->ssh.out_channel);
+}
+
+/* Returns whether a connection that has ended was closed by the peer. A relay can close the socket
+ * too, so only a message inside SSH counts there. */
+gboolean
+inf_link_connection_is_closed_by_peer (InfLinkConnection *self)
+{
+  return self->route.is_relayed ? ssh_channel_is_eof (self->ssh.in_channel)
+                                : get_tcp_info (self).tcpi_state != TCP_STATE_CLOSE;
+}
+
+static gboolean
+is_write_pending (InfLinkConnection *self)
+{
+  return (ssh_get_status (self->ssh.session) & SSH_WRITE_PENDING) != 0;
+}
+
+static void
+update_counts (InfLinkConnection *self)
+{
+  __atomic_store_n (&self->transferred_bytes, self->counter.in_bytes + self->counter.out_bytes,
+                    __ATOMIC_RELAXED);
+  if (!is_write_pending (self))
+    self->in_bytes_when_drained = self->counter.in_bytes;
+}
+
+/* Runs one libssh poll, and returns whether another one could make progress. Several may be
+ * needed for one edge-triggered event: libssh reads small blocks, reads end of file separately
+ * from the preceding data, and delays output generated while reading (such as rekeying) to a
+ * later poll. */
+gboolean
+inf_link_connection_poll (InfLinkConnection *self, gboolean is_hung_up)
+{
+  guint64 in_bytes = self->counter.in_bytes, out_bytes = self->counter.out_bytes;
+
+  self->is_stuck = FALSE;
+  if (ssh_event_dopoll (self->ssh.event, 0) == SSH_ERROR)
+    return FALSE;
+  update_counts (self);
+  in_bytes = self->counter.in_bytes - in_bytes;
+  out_bytes = self->counter.out_bytes - out_bytes;
+  return in_bytes >= READ_SIZE_BYTES || (is_hung_up && in_bytes > 0)
+         || (is_write_pending (self) && (in_bytes > 0 || out_bytes > 0));
+}
+
+/* Returns how many bytes can be written now. libssh accepts nothing while rekeying, and
+ * retrying is pointless until more input arrives. */
+gsize
+inf_link_connection_get_send_capacity (InfLinkConnection *self)
+{
+  return self->is_stuck || is_write_pending (self)
+             ? 0
+             : ssh_channel_window_size (self->ssh.out_channel);
+}
+
+/* Returns: the number of bytes that were accepted; negative if the connection has ended */
+int
+inf_link_connection_write (InfLinkConnection *self, const guint8 *data, gsize size_bytes)
+{
+  int n = ssh_channel_write (self->ssh.out_channel, data, size_bytes);
+
+  self->is_stuck = n == 0;
+  update_counts (self);
+  return n;
+}
+
+/* Returns: the number of bytes read from the socket since the handshake */
+guint64
+inf_link_connection_get_received_bytes (InfLinkConnection *self)
+{
+  return self->counter.in_bytes;
+}
+
+/* Returns: the number of bytes read since the socket last accepted all output */
+guint64
+inf_link_connection_get_backlog_bytes (InfLinkConnection *self)
+{
+  return self->counter.in_bytes - self->in_bytes_when_drained;
 }

@@ -8,6 +8,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -103,7 +104,7 @@ connect_to (const char *text, int wake_fd, guint timeout_ms, GError **error)
  *
  * Returns: a connected socket, or -1
  */
-int
+static int
 inf_link_dial (InfEndpoint *endpoint, int wake_fd, guint address_timeout_ms, guint *index,
                GError **error)
 {
@@ -123,4 +124,43 @@ inf_link_dial (InfEndpoint *endpoint, int wake_fd, guint address_timeout_ms, gui
   g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
                        errors->len > 0 ? errors->str : "no known address");
   return -1;
+}
+
+/* Runs the handshake. A session without a socket tries each address of its endpoint in turn. */
+gboolean
+inf_link_dial_and_authenticate (InfLinkSession *session, const InfLinkHandshakeOptions *options)
+{
+  GError **error = &session->error;
+  gboolean is_up = FALSE;
+  guint index = 0;
+  int fd;
+
+  if (inf_link_connection_get_fd (session->connection) >= 0)
+    return inf_link_connection_authenticate (session->connection, options, &session->login, error);
+  g_mutex_lock (&session->lock);
+  session->wake_fd = eventfd (session->is_closing, EFD_CLOEXEC);
+  g_mutex_unlock (&session->lock);
+  while (!is_up && !g_error_matches (*error, INF_ERROR, INF_ERROR_DENIED)
+         && (fd = inf_link_dial (session->endpoint, session->wake_fd, 3000, &index,
+                                 *error ? NULL : error))
+                >= 0)
+    {
+      g_clear_error (error);
+      g_mutex_lock (&session->lock);
+      inf_link_connection_free (session->connection);
+      session->connection = inf_link_connection_new (fd, &session->first_route);
+      if (session->is_closing)
+        inf_link_connection_shut_down (session->connection);
+      g_mutex_unlock (&session->lock);
+      is_up
+          = inf_link_connection_authenticate (session->connection, options, &session->login, error);
+    }
+  g_mutex_lock (&session->lock);
+  close (g_steal_fd (&session->wake_fd));
+  g_mutex_unlock (&session->lock);
+  if (g_error_matches (*error, INF_ERROR, INF_ERROR_DENIED))
+    g_prefix_error (error, "%s rejected the connection: ", session->peer_name);
+  else
+    g_prefix_error (error, "cannot reach %s: ", session->peer_name);
+  return is_up;
 }

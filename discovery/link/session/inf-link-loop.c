@@ -3,10 +3,9 @@
 #include "common/inf-error.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/timerfd.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 /* The event loop of an established session. One epoll set contains the socket, the command
@@ -16,7 +15,7 @@
  * Waking a thread costs more than handling a short call. While a link between members has no
  * channels, its socket is therefore in the main context's epoll set, and the main context reads and
  * writes it in inf_link_loop_step(). The session thread then only does the work that is left over,
- * and keeps the link alive if the main loop stalls. The main context never waits for the loop lock,
+ * and exits when there is none. The main context never waits for the loop lock,
  * and never uses a channel's descriptors, which may be files on a slow disk.
  *
  * Output is assembled one chunk (two SSH packets) at a time: control frames first, then data
@@ -27,11 +26,11 @@
  * credit limits how much of it can be buffered. */
 
 #define MAX_EVENTS 64
-#define READ_SIZE_BYTES 4096 /* the size of one read in libssh */
+#define BULK_BYTES_PER_TICK 4096
 #define MAX_READS 64
 #define MAX_CHUNKS 4
 #define SOCKET_EVENTS (EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET)
-#define TICK_MS 2500
+#define LINGER_MS 1000  /* how long a thread without channels waits for more work */
 #define STALLED_TICKS 2 /* a ping has had no reply for one tick */
 #define MAX_SILENT_TICKS 3
 #define MAX_OUTPUT_BYTES (8 * 1024 * 1024)
@@ -46,7 +45,7 @@
 #define WINDOW_BUDGET_BYTES (64 * 1024 * 1024)
 
 /* The addresses of these variables identify epoll events that do not belong to a channel. */
-static char connection_tag, wake_tag, tick_tag;
+static char connection_tag, wake_tag;
 
 void
 inf_link_session_schedule (InfLinkSession *session, InfLinkEnd *end)
@@ -78,7 +77,7 @@ on_opened (InfLinkStream *stream, const InfLinkOpen *open, gpointer user_data)
 
   if (open->kind == INF_LINK_STREAM_CALL)
     inf_link_exchange_opened (session, stream, open, &error);
-  else if (session->mode == INF_LINK_SESSION_MEMBER)
+  else if (session->login.mode == INF_LINK_SESSION_MEMBER)
     inf_link_port_opened (session, stream, open, &error);
   else
     inf_error_set (&error, INF_ERROR_DENIED, "only members of the grid can open channels");
@@ -142,6 +141,12 @@ get_replay (InfLinkSession *session)
   return inf_link_mux_get_replay (session->mux);
 }
 
+static void
+close_retired (InfLinkSession *session)
+{
+  g_queue_clear_full (&session->retired, (GDestroyNotify)inf_link_connection_free);
+}
+
 /* Passes the data that has arrived over SSH to the stream multiplexer. */
 static void
 feed_arrived (InfLinkSession *session)
@@ -155,30 +160,19 @@ feed_arrived (InfLinkSession *session)
     inf_link_session_fail (session, error);
   g_byte_array_set_size (arrived, 0);
   if (!inf_link_replay_is_resuming (get_replay (session)))
-    inf_link_connection_close_retired (session);
+    close_retired (session);
 }
 
 /* Collects incoming SSH packets up to INF_LINK_CHUNK_BYTES before passing them on, because one
  * large write to a channel's descriptor is cheaper than two small ones. */
-static int
-on_channel_data (ssh_session ssh, ssh_channel channel, void *data, guint32 size_bytes,
-                 int is_stderr, void *user_data)
+static void
+on_received (const guint8 *data, gsize size_bytes, gpointer user_data)
 {
   InfLinkSession *session = user_data;
 
-  if (!is_stderr)
-    g_byte_array_append (session->arrived, data, size_bytes);
+  g_byte_array_append (session->arrived, data, size_bytes);
   if (session->arrived->len >= INF_LINK_CHUNK_BYTES)
     feed_arrived (session);
-  return size_bytes;
-}
-
-static gboolean
-is_connected (InfLinkSession *session)
-{
-  return ssh_is_connected (session->ssh)
-         && !(ssh_get_status (session->ssh) & (SSH_CLOSED | SSH_CLOSED_ERROR))
-         && !ssh_channel_is_eof (session->in_channel) && ssh_channel_is_open (session->out_channel);
 }
 
 static void
@@ -189,7 +183,8 @@ notify_stalled (InfLinkSession *session, gpointer data)
 }
 
 /* A peer that closes the connection ends the link. A reset may instead come from a router whose
- * address has changed. A replacement that the peer has not used yet may have lost to a newer one.
+ * address has changed, and a relay may have failed. A replacement that the peer has not used yet
+ * may have lost to a newer one.
  */
 static void
 lose_connection (InfLinkSession *session)
@@ -198,9 +193,10 @@ lose_connection (InfLinkSession *session)
   session->is_readable = FALSE;
   if (inf_link_replay_is_resuming (get_replay (session)))
     return;
-  if (session->name.id != 0 && inf_link_connection_is_reset (session))
+  if (session->login.name.id != 0 && !inf_link_connection_is_closed_by_peer (session->connection))
     {
-      g_atomic_int_set (&session->is_reset, TRUE);
+      g_atomic_int_set (&session->is_reset,
+                        !inf_link_connection_get_route (session->connection).is_relayed);
       inf_link_session_post (session, notify_stalled, NULL);
     }
   else
@@ -208,51 +204,27 @@ lose_connection (InfLinkSession *session)
                                                          "the peer closed the connection"));
 }
 
-static gboolean
-is_write_pending (InfLinkSession *session)
-{
-  return (ssh_get_status (session->ssh) & SSH_WRITE_PENDING) != 0;
-}
-
-/* Runs one libssh poll, and returns whether another one could make progress. Several may be
- * needed for one edge-triggered event: libssh reads small blocks, reads end of file separately
- * from the preceding data, and delays output generated while reading (such as rekeying) to a
- * later poll. */
-static gboolean
-step_connection (InfLinkSession *session)
-{
-  guint64 in_bytes = session->counter.in_bytes, out_bytes = session->counter.out_bytes;
-
-  if (ssh_event_dopoll (session->event, 0) == SSH_ERROR)
-    return FALSE;
-  in_bytes = session->counter.in_bytes - in_bytes;
-  out_bytes = session->counter.out_bytes - out_bytes;
-  return in_bytes >= READ_SIZE_BYTES || (g_atomic_int_get (&session->is_hung_up) && in_bytes > 0)
-         || (is_write_pending (session) && (in_bytes > 0 || out_bytes > 0));
-}
-
 static void
 read_connection (InfLinkSession *session)
 {
   if (session->is_lost)
     return;
-  session->is_stuck = FALSE;
   session->is_readable = TRUE;
   for (guint i = 0; i < MAX_READS && session->is_readable && !session->error; i++)
-    session->is_readable = step_connection (session);
+    session->is_readable
+        = inf_link_connection_poll (session->connection, g_atomic_int_get (&session->is_hung_up));
   feed_arrived (session);
-  if (!session->error && !is_connected (session))
+  if (!session->error && !inf_link_connection_is_open (session->connection))
     lose_connection (session);
 }
 
-/* Returns how many bytes can be passed to libssh now. libssh accepts nothing while rekeying, and
- * retrying is pointless until more input arrives. */
 static gsize
 get_send_capacity (InfLinkSession *session)
 {
-  if (session->is_lost || session->is_stuck || is_write_pending (session))
-    return 0;
-  return MIN (ssh_channel_window_size (session->out_channel), INF_LINK_CHUNK_BYTES);
+  gsize capacity
+      = session->is_lost ? 0 : inf_link_connection_get_send_capacity (session->connection);
+
+  return MIN (capacity, INF_LINK_CHUNK_BYTES);
 }
 
 static void
@@ -343,7 +315,7 @@ send_chunk (InfLinkSession *session)
   gsize size = inf_link_replay_peek (replay, &data);
   if (size == 0)
     return FALSE;
-  int n = ssh_channel_write (session->out_channel, data, MIN (size, capacity));
+  int n = inf_link_connection_write (session->connection, data, MIN (size, capacity));
   feed_arrived (session); /* libssh also reads during a write */
   if (n < 0)
     {
@@ -351,7 +323,6 @@ send_chunk (InfLinkSession *session)
       return FALSE;
     }
   inf_link_replay_advance (replay, n);
-  session->is_stuck = n == 0;
   return n > 0;
 }
 
@@ -375,11 +346,9 @@ can_make_progress (InfLinkSession *session)
 static void
 check_bounds (InfLinkSession *session)
 {
-  if (!is_write_pending (session))
-    session->in_bytes_when_drained = session->counter.in_bytes;
   if (inf_link_mux_get_output (session->mux)->len > MAX_OUTPUT_BYTES
       || inf_link_replay_get_unacknowledged_bytes (get_replay (session)) > MAX_REPLAY_BYTES
-      || session->counter.in_bytes - session->in_bytes_when_drained > MAX_BACKLOG_INPUT_BYTES)
+      || inf_link_connection_get_backlog_bytes (session->connection) > MAX_BACKLOG_INPUT_BYTES)
     inf_link_session_fail (
         session, g_error_new_literal (INF_ERROR, INF_ERROR_INVALID,
                                       "the peer keeps sending but does not read the replies"));
@@ -400,16 +369,17 @@ get_silence_limit_ms (InfLinkSession *session)
   int hold_timeout_ms = g_atomic_int_get (&session->hold_timeout_ms);
 
   if (hold_timeout_ms < session->previous_hold_timeout_ms)
-    session->recovery_timeout_ms
-        = MIN (session->previous_hold_timeout_ms, (2 * (int)session->n_silent_ticks + 1) * TICK_MS);
+    session->recovery_timeout_ms = MIN (session->previous_hold_timeout_ms,
+                                        (2 * (int)session->n_silent_ticks + 1) * INF_LINK_TICK_MS);
   session->previous_hold_timeout_ms = hold_timeout_ms;
   if (session->n_silent_ticks == 0)
     session->recovery_timeout_ms = 0;
-  return MAX (MAX_SILENT_TICKS * TICK_MS, MAX (hold_timeout_ms, session->recovery_timeout_ms));
+  return MAX (MAX_SILENT_TICKS * INF_LINK_TICK_MS,
+              MAX (hold_timeout_ms, session->recovery_timeout_ms));
 }
 
-/* Runs every TICK_MS. Sends a ping if the peer has been silent since the last run, then requests a
- * replacement connection, and fails the link on timeout.
+/* Runs every INF_LINK_TICK_MS. Sends a ping if the peer has been silent since the last run, then
+ * requests a replacement connection, and fails the link on timeout.
  *
  * It also pings while it receives bulk data, to show the sending peer that this node is alive.
  * On a slow connection, that peer's own pings are queued behind its data, so it would get no
@@ -417,19 +387,18 @@ get_silence_limit_ms (InfLinkSession *session)
 static void
 check_keepalive (InfLinkSession *session)
 {
-  gboolean is_receiving = session->counter.in_bytes - session->in_bytes_at_tick >= READ_SIZE_BYTES;
-  guint64 count;
+  guint64 in_bytes = inf_link_connection_get_received_bytes (session->connection);
+  gboolean is_receiving = in_bytes - session->in_bytes_at_tick >= BULK_BYTES_PER_TICK;
 
   /* A partial packet also counts as activity. */
-  if (session->counter.in_bytes != session->in_bytes_at_tick)
+  if (in_bytes != session->in_bytes_at_tick)
     session->n_silent_ticks = 0;
-  session->in_bytes_at_tick = session->counter.in_bytes;
-  while (read (session->tick_fd, &count, sizeof count) < 0 && errno == EINTR)
-    ;
-  if ((int)session->n_silent_ticks * TICK_MS >= get_silence_limit_ms (session))
-    inf_link_session_fail (session, g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                                 "no response from the peer for %u s",
-                                                 session->n_silent_ticks * TICK_MS / 1000));
+  session->in_bytes_at_tick = in_bytes;
+  if ((int)session->n_silent_ticks * INF_LINK_TICK_MS >= get_silence_limit_ms (session))
+    inf_link_session_fail (session,
+                           g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
+                                        "no response from the peer for %u s",
+                                        session->n_silent_ticks * INF_LINK_TICK_MS / 1000));
   else if (session->n_silent_ticks > 0 || is_receiving)
     inf_link_mux_ping (session->mux);
   if (!session->error && (session->n_silent_ticks >= STALLED_TICKS || session->is_lost))
@@ -452,13 +421,6 @@ handle_event (InfLinkSession *session, const struct epoll_event *event)
       record_hangup (session, event->events);
       read_connection (session);
     }
-  else if (event->data.ptr == &tick_tag)
-    {
-      if (session->is_in_main) /* the main loop may be stalled */
-        read_connection (session);
-      check_keepalive (session);
-      inf_link_replay_trim (get_replay (session));
-    }
   else if (event->data.ptr != &wake_tag)
     inf_link_port_ready (session, event->data.ptr, event->events);
   else if (!inf_link_session_run_commands (session))
@@ -475,6 +437,16 @@ fail_errno (InfLinkSession *session, const char *message)
 {
   inf_link_session_fail (
       session, g_error_new (INF_ERROR, INF_ERROR_FAILED, "%s: %s", message, g_strerror (errno)));
+}
+
+/* Call this after reading the socket, so that unread data does not count as silence. */
+static void
+run_due_tick (InfLinkSession *session)
+{
+  if (session->error || !g_atomic_int_compare_and_exchange (&session->is_tick_due, TRUE, FALSE))
+    return;
+  check_keepalive (session);
+  inf_link_replay_trim (get_replay (session));
 }
 
 static void
@@ -497,8 +469,8 @@ is_busy (InfLinkSession *session)
  * inf_link_loop_step:
  * @socket_events: the epoll events of the socket, or 0 to only run the queued commands
  *
- * Runs one round of the loop in the main context, without blocking. Wakes the session thread if
- * that is not possible, or if work remains.
+ * Runs one round of the loop outside the session thread, without blocking. Wakes the session thread
+ * if that is not possible, or if work remains.
  */
 void
 inf_link_loop_step (InfLinkSession *session, guint32 socket_events)
@@ -511,7 +483,10 @@ inf_link_loop_step (InfLinkSession *session, guint32 socket_events)
       if (session->is_in_main && !session->error && inf_link_session_run_commands_in_main (session))
         {
           if (socket_events)
-            read_connection (session);
+            {
+              read_connection (session);
+              run_due_tick (session);
+            }
           finish_round (session);
           is_done = !session->error && !is_busy (session);
         }
@@ -521,34 +496,43 @@ inf_link_loop_step (InfLinkSession *session, guint32 socket_events)
     inf_link_session_wake (session);
 }
 
+/* Checks that the peer is alive, without blocking. Call this every INF_LINK_TICK_MS. */
+void
+inf_link_loop_tick (InfLinkSession *session)
+{
+  g_atomic_int_set (&session->is_tick_due, TRUE);
+  inf_link_loop_step (session, EPOLLIN);
+}
+
 /* Moves the socket between the two epoll sets. The new set reports data that has already arrived.
  * If the socket cannot be added there, it stays in the thread's set, or the session fails. */
 static void
 move_socket (InfLinkSession *session, gboolean is_to_main)
 {
+  const int fd = inf_link_connection_get_fd (session->connection);
   const int main_fd = inf_link_source_get_epoll_fd (session->source);
   struct epoll_event event
       = { SOCKET_EVENTS, { is_to_main ? (gpointer)session : &connection_tag } };
 
   if (session->is_in_main == is_to_main)
     return;
-  if (epoll_ctl (is_to_main ? main_fd : session->epoll_fd, EPOLL_CTL_ADD, session->guard_fd, &event)
-      < 0)
+  if (epoll_ctl (is_to_main ? main_fd : session->epoll_fd, EPOLL_CTL_ADD, fd, &event) < 0)
     {
       if (is_to_main)
         return;
       fail_errno (session, "cannot poll the connection");
     }
-  epoll_ctl (is_to_main ? session->epoll_fd : main_fd, EPOLL_CTL_DEL, session->guard_fd, NULL);
+  epoll_ctl (is_to_main ? session->epoll_fd : main_fd, EPOLL_CTL_DEL, fd, NULL);
   session->is_in_main = is_to_main;
 }
 
-static void
+/* Returns: %FALSE if the thread had nothing to do for LINGER_MS */
+static gboolean
 run_round (InfLinkSession *session)
 {
   struct epoll_event events[MAX_EVENTS];
 
-  int timeout_ms = is_busy (session) ? 0 : -1;
+  int timeout_ms = is_busy (session) ? 0 : session->is_in_main ? LINGER_MS : -1;
   g_mutex_unlock (&session->loop_lock);
   int n = epoll_wait (session->epoll_fd, events, MAX_EVENTS, timeout_ms);
   int wait_errno = errno;
@@ -562,10 +546,12 @@ run_round (InfLinkSession *session)
    * eventfd has been reset, because the reset would lose a wakeup that came after the read. */
   if ((session->is_readable || session->is_in_main) && !session->error)
     read_connection (session);
+  run_due_tick (session);
   finish_round (session);
   /* A peer that sends faster than this node reads must not take up the main loop's time. */
-  move_socket (session, session->mode == INF_LINK_SESSION_MEMBER && session->ports.length == 0
+  move_socket (session, session->login.mode == INF_LINK_SESSION_MEMBER && session->ports.length == 0
                             && !session->is_readable);
+  return n != 0 || timeout_ms != LINGER_MS || !session->is_in_main || is_busy (session);
 }
 
 /* Adds @fd to the epoll set. The socket is edge-triggered, like the descriptors of channels (see
@@ -581,63 +567,69 @@ add_to_set (InfLinkSession *session, int fd, guint32 events, gpointer tag)
 static void
 set_up_loop (InfLinkSession *session)
 {
-  const struct timespec tick = { .tv_sec = TICK_MS / 1000, .tv_nsec = TICK_MS % 1000 * 1000000 };
-  const struct itimerspec ticks = { .it_interval = tick, .it_value = tick };
   InfPeerId peer = { 0 }; /* joining nodes share one budget */
 
-  if (session->mode == INF_LINK_SESSION_MEMBER)
-    inf_peer_id_of_key (&session->remote_key, &peer);
+  if (session->login.mode == INF_LINK_SESSION_MEMBER)
+    inf_peer_id_of_key (&session->login.remote_key, &peer);
   session->budget = inf_link_source_get_budget (session->source, &peer);
   session->mux = inf_link_mux_new (session->is_dialed, &mux_funcs, session);
   session->arrived = g_byte_array_new ();
   session->released = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_link_port_unref);
   session->window_budget_bytes = WINDOW_BUDGET_BYTES;
-  session->in_callbacks.userdata = session;
-  session->in_callbacks.channel_data_function = on_channel_data;
-  ssh_callbacks_init (&session->in_callbacks);
-
-  session->epoll_fd = epoll_create1 (EPOLL_CLOEXEC);
-  session->tick_fd = timerfd_create (CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-  if (session->epoll_fd < 0 || session->tick_fd < 0 || session->wake_fd < 0
-      || session->guard_fd < 0)
-    {
-      fail_errno (session, "cannot set up polling for the connection");
-      return;
-    }
-  timerfd_settime (session->tick_fd, 0, &ticks, NULL);
-  add_to_set (session, session->wake_fd, EPOLLIN, &wake_tag);
-  add_to_set (session, session->tick_fd, EPOLLIN, &tick_tag);
+  inf_link_loop_attach (session);
+  inf_link_source_add_ticked (session->source, session);
 }
 
-/* Processes the data that libssh buffered before the channel callback was installed. */
+/* Creates the descriptors that only a thread needs. The eventfd starts out readable, because a
+ * wakeup may have come before it. */
 static void
-read_early_data (InfLinkSession *session)
+open_poller (InfLinkSession *session)
 {
-  guint8 buffer[READ_SIZE_BYTES];
-  int n;
+  g_mutex_lock (&session->lock);
+  session->wake_fd = eventfd (1, EFD_CLOEXEC | EFD_NONBLOCK);
+  g_mutex_unlock (&session->lock);
+  session->epoll_fd = epoll_create1 (EPOLL_CLOEXEC);
+  if (session->epoll_fd < 0 || session->wake_fd < 0)
+    fail_errno (session, "cannot set up polling for the connection");
+  else
+    add_to_set (session, session->wake_fd, EPOLLIN, &wake_tag);
+}
 
-  while (!session->error
-         && (n = ssh_channel_read_nonblocking (session->in_channel, buffer, sizeof buffer, 0)) > 0)
-    on_channel_data (session->ssh, session->in_channel, buffer, n, 0, session);
-  feed_arrived (session);
+/* Call this with the lock. */
+static void
+close_poller (InfLinkSession *session)
+{
+  if (session->wake_fd >= 0)
+    close (g_steal_fd (&session->wake_fd));
+  if (session->epoll_fd >= 0)
+    close (g_steal_fd (&session->epoll_fd));
+}
+
+static gboolean
+try_park (InfLinkSession *session)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
+
+  if (session->thread_state == INF_LINK_THREAD_WOKEN || session->is_closing || session->error)
+    return FALSE;
+  session->thread_state = INF_LINK_THREAD_PARKED;
+  close_poller (session);
+  return TRUE;
 }
 
 /* Starts using the session's connection. Runs in the session thread. */
 void
 inf_link_loop_attach (InfLinkSession *session)
 {
-  int fd = ssh_get_fd (session->ssh);
-
-  session->is_lost = session->is_stuck = FALSE;
+  session->in_bytes_at_tick = 0;
+  session->is_lost = FALSE;
   session->is_readable = TRUE;
   g_atomic_int_set (&session->is_hung_up, FALSE);
   g_atomic_int_set (&session->is_reset, FALSE);
-  ssh_set_blocking (session->ssh, FALSE);
-  fcntl (fd, F_SETFL, fcntl (fd, F_GETFL) | O_NONBLOCK);
-  ssh_set_counters (session->ssh, &session->counter, NULL);
-  ssh_set_channel_callbacks (session->in_channel, &session->in_callbacks);
-  add_to_set (session, session->guard_fd, SOCKET_EVENTS, &connection_tag);
-  read_early_data (session);
+  add_to_set (session, inf_link_connection_get_fd (session->connection), SOCKET_EVENTS,
+              &connection_tag);
+  inf_link_connection_start (session->connection, on_received, session);
+  feed_arrived (session);
 }
 
 /* Stops using the session's connection, without closing it. Runs in the session thread. */
@@ -645,8 +637,8 @@ void
 inf_link_loop_detach (InfLinkSession *session)
 {
   move_socket (session, FALSE);
-  epoll_ctl (session->epoll_fd, EPOLL_CTL_DEL, session->guard_fd, NULL);
-  ssh_remove_channel_callbacks (session->in_channel, &session->in_callbacks);
+  epoll_ctl (session->epoll_fd, EPOLL_CTL_DEL, inf_link_connection_get_fd (session->connection),
+             NULL);
 }
 
 /**
@@ -670,26 +662,32 @@ inf_link_loop_free (InfLinkSession *session)
   g_byte_array_unref (session->arrived);
   g_ptr_array_unref (session->released);
   g_clear_pointer (&session->mux, inf_link_mux_free);
-  if (session->tick_fd >= 0)
-    close (session->tick_fd);
-  if (session->epoll_fd >= 0)
-    close (session->epoll_fd);
+  close_retired (session);
+  g_mutex_lock (&session->lock);
+  close_poller (session);
+  g_mutex_unlock (&session->lock);
 }
 
 /**
  * inf_link_loop:
  *
- * Runs the event loop after the handshake, until the session ends. Sets `session->error` before
- * returning.
+ * Runs the event loop after the handshake, until the session ends or needs no thread.
+ *
+ * Returns: %FALSE if the session has ended with `session->error`. Otherwise it is parked, and the
+ *   thread must exit without using it again.
  */
-void
+gboolean
 inf_link_loop (InfLinkSession *session)
 {
-  g_mutex_lock (&session->loop_lock);
-  set_up_loop (session);
-  inf_link_loop_attach (session);
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->loop_lock);
+
+  open_poller (session);
+  if (!session->mux)
+    set_up_loop (session);
   while (!session->error)
-    run_round (session);
+    if (!run_round (session) && try_park (session))
+      return TRUE;
+  inf_link_source_remove_ticked (session->source, session);
   inf_link_loop_detach (session);
-  g_mutex_unlock (&session->loop_lock);
+  return FALSE;
 }

@@ -1,11 +1,7 @@
 #pragma once
 
+#include "discovery/link/session/inf-link-connection.h"
 #include "discovery/link/session/inf-link-session.h"
-
-#include <libssh/callbacks.h>
-#include <libssh/libssh.h>
-
-#define INF_LINK_HANDSHAKE_MS 10000
 
 /**
  * InfLinkCommandFunc:
@@ -15,7 +11,12 @@
  */
 typedef void (*InfLinkCommandFunc) (InfLinkSession *session, gpointer data, gboolean is_alive);
 
-typedef struct _InfLinkConnection InfLinkConnection;
+typedef enum
+{
+  INF_LINK_THREAD_RUNNING,
+  INF_LINK_THREAD_WOKEN,  /* must run another round before it may exit */
+  INF_LINK_THREAD_PARKED, /* has exited, although the session continues */
+} InfLinkThreadState;
 
 struct _InfLinkSession
 {
@@ -26,9 +27,9 @@ struct _InfLinkSession
   InfEndpoint *endpoint; /* the peer to connect to; NULL if incoming */
   char *peer_name;       /* for error messages; NULL if incoming */
   gboolean is_dialed;
-  GBytes *credential;      /* our certificate or invite secret; outgoing only */
-  InfLinkSessionMode mode; /* if incoming, valid only after the handshake */
-  InfLinkName name;        /* likewise; see inf_link_session_get_name() */
+  GBytes *credential; /* our certificate or invite secret; outgoing only */
+  InfLinkLogin login; /* complete only after the handshake */
+  InfLinkRoute first_route;
   guint64 rekey_bytes;
   struct in6_addr remote_host; /* the peer's address; incoming sessions only */
   GMainContext *context;
@@ -44,18 +45,19 @@ struct _InfLinkSession
   gboolean is_ended;
   gboolean is_closing;
   char *close_reason;
-  int hold_timeout_ms; /* extended keepalive timeout; accessed atomically */
-  gboolean is_hung_up; /* the peer has closed its end; accessed atomically */
-  gboolean is_reset;   /* the connection was reset and has no replacement yet; likewise */
-  int wake_fd;
-  int guard_fd; /* a duplicate of the socket, for epoll and shutdown() */
-  struct sockaddr_storage local_address, remote_address;
+  int hold_timeout_ms;  /* extended keepalive timeout; accessed atomically */
+  gboolean is_hung_up;  /* the peer has closed its end; accessed atomically */
+  gboolean is_reset;    /* the connection was reset and has no replacement yet; likewise */
+  gboolean is_tick_due; /* likewise */
+  GThread *thread;
+  InfLinkThreadState thread_state;
+  int wake_fd;                       /* -1 while no thread runs the loop */
+  InfLinkConnection *connection;     /* set only by the session thread; NULL once handed over */
   guint64 earlier_transferred_bytes; /* on the connections that were replaced */
   InfLinkConnection *offered;        /* a replacement that the session thread has yet to take */
 
   /* Used only in the main context */
   gpointer owner;
-  GThread *thread;
   GSource *handshake_timer;
   gboolean is_up;
   InfPeerId peer_id;
@@ -63,30 +65,15 @@ struct _InfLinkSession
   InfLinkName public_name;
   guint newest_generation; /* of the connections that either side has dialed */
 
-  /* Used by the session thread, and by the main context while @is_in_main is set. In
+  /* Used by the session thread, and by other threads while @is_in_main is set. In
    * inf_link_loop(), they are guarded by @loop_lock, which is taken before @lock. */
   GMutex loop_lock;
   gboolean is_in_main; /* the socket is in the epoll set of @source instead of @epoll_fd */
-  int socket_fd;
-  ssh_session ssh;
-  ssh_event event;
-  ssh_channel out_channel;
-  ssh_channel in_channel;
-  struct ssh_server_callbacks_struct server_callbacks;
-  struct ssh_channel_callbacks_struct in_callbacks;
-  struct ssh_counter_struct counter;
-  gboolean is_authenticated;
-  gboolean is_refused;
-  guint n_auth_requests;
-  InfPublicKey remote_key;
-  guint generation;   /* of the present connection */
-  gboolean is_lost;   /* the connection has ended, and the link waits for a replacement */
-  int retired_fds[4]; /* earlier connections, which the peer may still be using */
-  guint n_retired_fds;
+  gboolean is_lost;    /* the connection has ended, and the link waits for a replacement */
+  GQueue retired;      /* earlier connections, which the peer may still be using */
   InfLinkMux *mux;
   int epoll_fd;
   gboolean is_readable;
-  gboolean is_stuck;
   GByteArray *arrived; /* decrypted bytes not yet passed to @mux */
   guint8 *chunk;       /* the frames that are being assembled; points into the #InfLinkReplay */
   gsize chunk_bytes;
@@ -98,12 +85,10 @@ struct _InfLinkSession
   GPtrArray *released;   /* finished channels, freed after this loop iteration */
   InfLinkBudget *budget; /* owned by @source */
   gsize window_budget_bytes;
-  int tick_fd;
   guint n_silent_ticks;
   int previous_hold_timeout_ms; /* at the last tick */
   int recovery_timeout_ms;      /* replaces a hold that ended while the link was silent */
   guint64 in_bytes_at_tick;
-  guint64 in_bytes_when_drained;
   GError *error;
 };
 
@@ -114,30 +99,17 @@ void inf_link_session_wake (InfLinkSession *session);
 gboolean inf_link_session_run_commands_in_main (InfLinkSession *session);
 void inf_link_session_post (InfLinkSession *session, InfLinkEventFunc func, gpointer data);
 gboolean inf_link_session_run_commands (InfLinkSession *session);
-gboolean inf_link_session_is_closing (InfLinkSession *session);
-gboolean inf_link_session_set_connection (InfLinkSession *session, int fd);
-gboolean inf_link_session_authorize_member (InfLinkSession *session, const InfPublicKey *key,
-                                            GBytes *certificate);
-gboolean inf_link_session_authorize_enrollment (InfLinkSession *session, GBytes *secret);
+gboolean inf_link_session_authorize (const InfLinkLogin *login, GBytes *credential,
+                                     gpointer session);
 void inf_link_session_fail (InfLinkSession *session, GError *error);
 void inf_link_session_schedule (InfLinkSession *session, InfLinkEnd *end);
 
-/* Defined in inf-link-handshake.c. */
-gboolean inf_link_handshake (InfLinkSession *session, GError **error);
-
-/* Defined in inf-link-connection.c. */
-void inf_link_connection_hand_over (InfLinkSession *session);
-void inf_link_connection_read_addresses (InfLinkSession *session);
-gboolean inf_link_connection_is_reset (InfLinkSession *session);
-void inf_link_connection_close_retired (InfLinkSession *session);
-void inf_link_connection_close (InfLinkSession *session);
-
-/* Defined in inf-link-dial.c. */
-int inf_link_dial (InfEndpoint *endpoint, int wake_fd, guint address_timeout_ms, guint *index,
-                   GError **error);
+/* Defined in inf-link-replacement.c. */
+void inf_link_session_hand_over (InfLinkSession *session);
 
 /* Defined in inf-link-loop.c. */
-void inf_link_loop (InfLinkSession *session);
+gboolean inf_link_loop (InfLinkSession *session);
+void inf_link_loop_tick (InfLinkSession *session);
 void inf_link_loop_step (InfLinkSession *session, guint32 socket_events);
 void inf_link_loop_attach (InfLinkSession *session);
 void inf_link_loop_detach (InfLinkSession *session);
@@ -180,3 +152,6 @@ void inf_link_port_ready (InfLinkSession *session, InfLinkDescriptor *descriptor
 gsize inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer,
                           gsize capacity);
 void inf_link_port_fail_all (InfLinkSession *session, const GError *error);
+
+gboolean inf_link_dial_and_authenticate (InfLinkSession *session,
+                                         const InfLinkHandshakeOptions *options);

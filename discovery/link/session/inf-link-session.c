@@ -3,20 +3,17 @@
 #include "common/inf-error.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <linux/tcp.h>
-#include <string.h>
-#include <sys/eventfd.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
-/* A session is a link's SSH connection and its thread. The main context sends commands to the
- * session through a queue. The session sends events back, in order, through the node's
+/* A session runs the streams of a link on an InfLinkConnection. The main context sends commands to
+ * the session through a queue. The session sends events back, in order, through the node's
  * InfLinkSource.
  *
- *   new ── start ── dial, handshake ── up ── loop ── down
- *                        ├── reconnected ──────────────┤
- *                        └── failed or refused ────────┘ */
+ *                                    parked (no thread)
+ *                                        ↕
+ *   new ── start ── handshake ── up ── loop ── down
+ *                     ├── reconnected ──────────┤
+ *                     └── failed or refused ────┘ */
 
 typedef struct
 {
@@ -24,9 +21,11 @@ typedef struct
   gpointer data;
 } Command;
 
+static gpointer run_thread (gpointer data);
+
 static InfLinkSession *
-session_new (InfLinkSource *source, InfKeypair *keypair, const InfLinkSessionFuncs *funcs,
-             gpointer owner)
+session_new (InfLinkSource *source, InfKeypair *keypair, int fd, const InfLinkRoute *route,
+             const InfLinkSessionFuncs *funcs, gpointer owner)
 {
   InfLinkSession *session = g_new0 (InfLinkSession, 1);
 
@@ -40,9 +39,9 @@ session_new (InfLinkSource *source, InfKeypair *keypair, const InfLinkSessionFun
   g_mutex_init (&session->loop_lock);
   g_cond_init (&session->cond);
   g_queue_init (&session->commands);
-  session->wake_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
-  session->guard_fd = -1;
-  session->socket_fd = -1;
+  session->wake_fd = -1;
+  session->first_route = *route;
+  session->connection = inf_link_connection_new (fd, route);
   session->epoll_fd = -1;
   return session;
 }
@@ -50,7 +49,8 @@ session_new (InfLinkSource *source, InfKeypair *keypair, const InfLinkSessionFun
 /**
  * inf_link_session_new_dialed:
  * @keypair: this node's key pair
- * @endpoint: the peer to dial; a server with any other key is rejected
+ * @fd: (transfer full): a socket that is connected over @route
+ * @endpoint: the peer that was dialed; a server with any other key is rejected
  * @name: (nullable): the link that the connection is for; %NULL to join a grid
  * @credential: (nullable): this node's certificate, or the invite's secret
  * @funcs: (transfer none): copied
@@ -59,18 +59,19 @@ session_new (InfLinkSource *source, InfKeypair *keypair, const InfLinkSessionFun
  * Returns: (transfer full): a session that has not been started
  */
 InfLinkSession *
-inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, InfEndpoint *endpoint,
+inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, int fd,
+                             const InfLinkRoute *route, InfEndpoint *endpoint,
                              const char *peer_name, const InfLinkName *name, GBytes *credential,
                              const InfLinkSessionFuncs *funcs, gpointer owner)
 {
-  InfLinkSession *session = session_new (source, keypair, funcs, owner);
+  InfLinkSession *session = session_new (source, keypair, fd, route, funcs, owner);
 
   session->is_dialed = TRUE;
   session->endpoint = inf_endpoint_ref (endpoint);
   session->peer_name = g_strdup (peer_name);
-  session->mode = name ? INF_LINK_SESSION_MEMBER : INF_LINK_SESSION_ENROLLMENT;
+  session->login.mode = name ? INF_LINK_SESSION_MEMBER : INF_LINK_SESSION_ENROLLMENT;
   if (name)
-    session->name = session->public_name = *name;
+    session->login.name = session->public_name = *name;
   session->credential = credential ? g_bytes_ref (credential) : NULL;
   session->peer_id = *inf_endpoint_get_peer_id (endpoint);
   return session;
@@ -87,12 +88,10 @@ inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, InfEndp
  */
 InfLinkSession *
 inf_link_session_new_accepted (InfLinkSource *source, InfKeypair *keypair, int fd,
-                               const InfLinkSessionFuncs *funcs, gpointer owner)
+                               const InfLinkRoute *route, const InfLinkSessionFuncs *funcs,
+                               gpointer owner)
 {
-  InfLinkSession *session = session_new (source, keypair, funcs, owner);
-
-  session->socket_fd = fd;
-  return session;
+  return session_new (source, keypair, fd, route, funcs, owner);
 }
 
 InfLinkSession *
@@ -108,11 +107,7 @@ inf_link_session_unref (InfLinkSession *session)
   if (!session || !g_atomic_ref_count_dec (&session->ref_count))
     return;
   g_assert (!session->thread);
-  if (session->socket_fd >= 0)
-    close (session->socket_fd);
-  if (session->guard_fd >= 0)
-    close (session->guard_fd);
-  close (session->wake_fd);
+  inf_link_connection_free (session->connection);
   g_clear_pointer (&session->endpoint, inf_endpoint_unref);
   g_clear_pointer (&session->peer_name, g_free);
   g_clear_pointer (&session->credential, g_bytes_unref);
@@ -178,7 +173,7 @@ inf_link_session_get_endpoint (InfLinkSession *session)
 InfLinkSessionMode
 inf_link_session_get_mode (InfLinkSession *session)
 {
-  return session->mode;
+  return session->login.mode;
 }
 
 /**
@@ -229,16 +224,23 @@ inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes)
   session->rekey_bytes = size_bytes;
 }
 
-/* Wakes the session thread, which then runs the queued commands and one round of its loop. */
+/* Wakes the session thread, or starts one if the session is parked. The thread then runs the queued
+ * commands and one round of its loop. */
 void
 inf_link_session_wake (InfLinkSession *session)
 {
-  guint64 one = 1;
-  gssize n;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
+  const guint64 one = 1;
 
-  do
-    n = write (session->wake_fd, &one, sizeof one);
-  while (n < 0 && errno == EINTR);
+  if (session->thread_state == INF_LINK_THREAD_PARKED)
+    {
+      g_thread_join (session->thread);
+      session->thread = g_thread_new ("infinity-link", run_thread, session);
+    }
+  else if (session->wake_fd >= 0)
+    while (write (session->wake_fd, &one, sizeof one) < 0 && errno == EINTR)
+      ;
+  session->thread_state = INF_LINK_THREAD_WOKEN;
 }
 
 static void
@@ -340,6 +342,7 @@ inf_link_session_run_commands (InfLinkSession *session)
     ;
   g_mutex_lock (&session->lock);
   take_commands (session, &commands);
+  session->thread_state = INF_LINK_THREAD_RUNNING;
   gboolean is_closing = session->is_closing;
   g_mutex_unlock (&session->lock);
   run_queue (session, &commands, TRUE);
@@ -350,22 +353,35 @@ inf_link_session_run_commands (InfLinkSession *session)
 guint64
 inf_link_session_get_transferred_bytes (InfLinkSession *session)
 {
-  struct tcp_info info = { 0 };
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
 
-  g_mutex_lock (&session->lock);
-  getsockopt (session->guard_fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof info });
-  guint64 earlier_bytes = session->earlier_transferred_bytes;
-  g_mutex_unlock (&session->lock);
-  return earlier_bytes + info.tcpi_bytes_acked + info.tcpi_bytes_received;
+  return session->earlier_transferred_bytes
+         + inf_link_connection_get_transferred_bytes (session->connection);
 }
 
-gboolean
-inf_link_session_is_closing (InfLinkSession *session)
+/**
+ * inf_link_session_dup_address:
+ * @is_remote: whether to return the peer's end of the connection instead of this node's
+ *
+ * Returns: (transfer full) (nullable): the address, or %NULL without a direct connection
+ */
+GSocketAddress *
+inf_link_session_dup_address (InfLinkSession *session, gboolean is_remote)
 {
-  g_mutex_lock (&session->lock);
-  gboolean is_closing = session->is_closing;
-  g_mutex_unlock (&session->lock);
-  return is_closing;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
+
+  return session->connection ? inf_link_connection_dup_address (session->connection, is_remote)
+                             : NULL;
+}
+
+/* Returns: the route of the present connection, or of the one that was handed over to a link */
+InfLinkRoute
+inf_link_session_get_route (InfLinkSession *session)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
+
+  return session->connection ? inf_link_connection_get_route (session->connection)
+                             : session->first_route;
 }
 
 /**
@@ -395,30 +411,6 @@ inf_link_session_fail (InfLinkSession *session, GError *error)
     session->error = error;
 }
 
-/**
- * inf_link_session_set_connection:
- *
- * Registers @fd as the session's socket, so that the main context can shut it down. Runs in the
- * session thread.
- *
- * Returns: %FALSE if the session is already closing
- */
-gboolean
-inf_link_session_set_connection (InfLinkSession *session, int fd)
-{
-  const int on = 1;
-
-  setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  g_mutex_lock (&session->lock);
-  if (session->guard_fd >= 0)
-    close (session->guard_fd);
-  session->guard_fd = fcntl (fd, F_DUPFD_CLOEXEC, 3);
-  inf_link_connection_read_addresses (session);
-  gboolean is_closing = session->is_closing;
-  g_mutex_unlock (&session->lock);
-  return !is_closing;
-}
-
 static void
 notify_up (InfLinkSession *session, gpointer data)
 {
@@ -426,7 +418,7 @@ notify_up (InfLinkSession *session, gpointer data)
 
   g_clear_pointer (&session->handshake_timer, g_source_destroy);
   session->public_key = *key;
-  if (session->mode == INF_LINK_SESSION_MEMBER || session->is_dialed)
+  if (session->login.mode == INF_LINK_SESSION_MEMBER || session->is_dialed)
     inf_peer_id_of_key (key, &session->peer_id);
   session->is_up = TRUE;
   g_free (key);
@@ -463,23 +455,41 @@ take_close_error (InfLinkSession *session)
   return g_steal_pointer (&session->error);
 }
 
+/* Returns whether the handshake has produced a new link. */
+static gboolean
+establish (InfLinkSession *session)
+{
+  const InfLinkHandshakeOptions options = {
+    .keypair = session->keypair,
+    .rekey_bytes = session->rekey_bytes,
+    .peer_id = session->is_dialed ? inf_endpoint_get_peer_id (session->endpoint) : NULL,
+    .peer_name = session->peer_name,
+    .credential = session->credential,
+    .authorize = inf_link_session_authorize,
+    .user_data = session,
+  };
+
+  if (!inf_link_dial_and_authenticate (session, &options))
+    return FALSE;
+  if (session->login.name.generation > 0)
+    {
+      inf_link_session_hand_over (session);
+      return FALSE;
+    }
+  inf_link_session_post (session, notify_up,
+                         g_memdup2 (&session->login.remote_key, sizeof (InfPublicKey)));
+  return TRUE;
+}
+
+/* A session's threads run one after another, and share one reference to it. */
 static gpointer
 run_thread (gpointer data)
 {
   InfLinkSession *session = data;
-  g_autoptr (GError) handshake_error = NULL;
   GQueue commands;
 
-  if (!inf_link_handshake (session, &handshake_error))
-    inf_link_session_fail (session, g_steal_pointer (&handshake_error));
-  else if (session->name.generation > 0)
-    inf_link_connection_hand_over (session);
-  else
-    {
-      inf_link_session_post (session, notify_up,
-                             g_memdup2 (&session->remote_key, sizeof session->remote_key));
-      inf_link_loop (session);
-    }
+  if ((session->mux || establish (session)) && inf_link_loop (session))
+    return NULL;
 
   g_autoptr (GError) error = take_close_error (session);
   g_mutex_lock (&session->lock);
@@ -494,7 +504,8 @@ run_thread (gpointer data)
   g_mutex_unlock (&session->lock);
   run_queue (session, &commands, FALSE);
   inf_link_session_post (session, notify_down, g_error_copy (error));
-  inf_link_connection_close (session);
+  if (session->connection)
+    inf_link_connection_close (session->connection);
   inf_link_session_unref (session);
   return NULL;
 }
@@ -510,8 +521,8 @@ shut_down (InfLinkSession *session, const char *reason)
     }
   g_cond_broadcast (&session->cond);
   /* Interrupt a thread that is blocked inside libssh. */
-  if (session->guard_fd >= 0 && !session->is_up)
-    shutdown (session->guard_fd, SHUT_RDWR);
+  if (session->connection && !session->is_up)
+    inf_link_connection_shut_down (session->connection);
   g_mutex_unlock (&session->lock);
   inf_link_session_wake (session);
 }
@@ -526,31 +537,20 @@ on_handshake_timer (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* Returns the handshake timeout. An outgoing session gets INF_LINK_HANDSHAKE_MS for each of the
- * peer's addresses. */
-static guint
-handshake_ms (InfLinkSession *session)
-{
-  guint n_addresses = 0;
-
-  if (session->endpoint)
-    n_addresses = g_strv_length ((char **)inf_endpoint_get_addresses (session->endpoint));
-  return INF_LINK_HANDSHAKE_MS * MAX (1, n_addresses);
-}
-
 /**
  * inf_link_session_start:
  *
- * Starts the session thread, which runs until the session goes down.
+ * Starts the handshake in a new thread.
  */
 void
 inf_link_session_start (InfLinkSession *session)
 {
-  g_autoptr (GSource) timer = g_timeout_source_new (handshake_ms (session));
+  g_autoptr (GSource) timer = g_timeout_source_new (INF_LINK_HANDSHAKE_MS);
 
   g_source_set_callback (timer, on_handshake_timer, session, NULL);
   g_source_attach (timer, session->context);
   session->handshake_timer = timer;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
   session->thread = g_thread_new ("infinity-link", run_thread, inf_link_session_ref (session));
 }
 

@@ -3,36 +3,13 @@
 #include "discovery/identity/inf-keypair.h"
 #include "discovery/link/inf-endpoint.h"
 #include "discovery/link/session/inf-link-exchange.h"
+#include "discovery/link/session/inf-link-login.h"
 #include "discovery/link/session/inf-link-port.h"
+#include "discovery/link/session/inf-link-route.h"
 #include "discovery/link/session/inf-link-source.h"
 
 #include <gio/gio.h>
 #include <netinet/in.h>
-
-/**
- * InfLinkSessionMode:
- * @INF_LINK_SESSION_MEMBER: a session between two members
- * @INF_LINK_SESSION_ENROLLMENT: a session of a joining node, authenticated only by an invite secret
- */
-typedef enum
-{
-  INF_LINK_SESSION_MEMBER,
-  INF_LINK_SESSION_ENROLLMENT,
-} InfLinkSessionMode;
-
-/**
- * InfLinkName:
- * @id: chosen at random by the node that first dialed; 0 if the link cannot be resumed
- * @generation: 0 for the link's first connection. Replacements have increasing numbers: odd ones if
- *   the node that first dialed dials them, and otherwise even ones.
- *
- * Identifies one connection of a link between two given keys.
- */
-typedef struct
-{
-  guint64 id;
-  guint generation;
-} InfLinkName;
 
 /**
  * InfLinkSessionFuncs:
@@ -45,6 +22,7 @@ typedef struct
  * @stalled: the connection is silent or lost, and should be replaced
  * @reconnected: called instead of @up for a replacement connection; returns the link that gets it,
  *   or %NULL
+ * @moved: (nullable): the link has switched to a replacement connection
  * @call: the peer called a method; the callback takes ownership of @exchange and must reply
  * @call_abandoned: the peer no longer waits for the reply
  * @channel: the peer opened a channel; the callback takes ownership of @port and must accept or
@@ -60,16 +38,19 @@ typedef struct
   void (*down) (InfLinkSession *session, const GError *error);
   void (*stalled) (InfLinkSession *session);
   InfLinkSession *(*reconnected) (InfLinkSession *session);
+  void (*moved) (InfLinkSession *session);
   void (*call) (InfLinkSession *session, InfLinkExchange *exchange, GBytes *request);
   void (*call_abandoned) (InfLinkSession *session, InfLinkExchange *exchange);
   void (*channel) (InfLinkSession *session, InfLinkPort *port);
 } InfLinkSessionFuncs;
 
-InfLinkSession *inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair,
-                                             InfEndpoint *endpoint, const char *peer_name,
-                                             const InfLinkName *name, GBytes *credential,
-                                             const InfLinkSessionFuncs *funcs, gpointer owner);
+InfLinkSession *inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, int fd,
+                                             const InfLinkRoute *route, InfEndpoint *endpoint,
+                                             const char *peer_name, const InfLinkName *name,
+                                             GBytes *credential, const InfLinkSessionFuncs *funcs,
+                                             gpointer owner);
 InfLinkSession *inf_link_session_new_accepted (InfLinkSource *source, InfKeypair *keypair, int fd,
+                                               const InfLinkRoute *route,
                                                const InfLinkSessionFuncs *funcs, gpointer owner);
 InfLinkSession *inf_link_session_ref (InfLinkSession *session);
 void inf_link_session_unref (InfLinkSession *session);
@@ -86,6 +67,7 @@ const InfPeerId *inf_link_session_get_peer_id (InfLinkSession *session);
 const InfPublicKey *inf_link_session_get_public_key (InfLinkSession *session);
 
 const struct in6_addr *inf_link_session_get_remote_host (InfLinkSession *session);
+InfLinkRoute inf_link_session_get_route (InfLinkSession *session);
 GSocketAddress *inf_link_session_dup_address (InfLinkSession *session, gboolean is_remote);
 GSocketAddress *inf_link_parse_address (const char *text);
 

@@ -7,7 +7,9 @@
  *
  *   1. sends the requests and replies of the previous iteration, which therefore share packets,
  *   2. reads the sockets that sessions have added to its epoll set (see inf-link-loop.c),
- *   3. delivers the events that sessions have posted, in order. */
+ *   3. delivers the events that sessions have posted, in order.
+ *
+ * One thread times the keepalives of all sessions, so that links survive a stalled main loop. */
 
 #define MAX_READY_SOCKETS 16
 
@@ -30,6 +32,11 @@ struct _InfLinkSource
   GMutex lock;
   GQueue events;       /* of Event; guarded by @lock */
   GHashTable *budgets; /* InfPeerId → InfLinkBudget; guarded by @lock */
+  GMutex tick_lock;    /* guards the fields below */
+  GCond tick_cond;
+  GThread *ticker;
+  GQueue ticked; /* of InfLinkSession, not owned */
+  gboolean is_stopping;
 };
 
 static guint
@@ -108,6 +115,8 @@ finalize (GSource *source)
     close (self->epoll_fd);
   g_hash_table_unref (self->budgets);
   g_mutex_clear (&self->lock);
+  g_mutex_clear (&self->tick_lock);
+  g_cond_clear (&self->tick_cond);
 }
 
 /* Returns: (transfer full): a source that is attached to @context until its last unref */
@@ -120,6 +129,8 @@ inf_link_source_new (GMainContext *context)
 
   g_atomic_ref_count_init (&self->ref_count);
   g_mutex_init (&self->lock);
+  g_mutex_init (&self->tick_lock);
+  g_cond_init (&self->tick_cond);
   self->budgets = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
                                          g_atomic_rc_box_release);
   self->context = g_main_context_ref (context);
@@ -143,6 +154,12 @@ inf_link_source_unref (InfLinkSource *source)
 {
   if (!g_atomic_ref_count_dec (&source->ref_count))
     return;
+  g_mutex_lock (&source->tick_lock);
+  source->is_stopping = TRUE;
+  g_cond_signal (&source->tick_cond);
+  g_mutex_unlock (&source->tick_lock);
+  if (source->ticker)
+    g_thread_join (source->ticker);
   g_autoptr (GMainContext) context = source->context;
   g_source_destroy (&source->parent);
   g_source_unref (&source->parent);
@@ -152,7 +169,7 @@ inf_link_source_unref (InfLinkSource *source)
  * inf_link_source_get_epoll_fd:
  *
  * Returns: the epoll set for sockets that the main context reads, or -1 if it could not be created.
- *   An entry's data is its session, whose thread must remove the entry before it exits.
+ *   An entry's data is its session, which must remove the entry before it ends.
  */
 int
 inf_link_source_get_epoll_fd (InfLinkSource *source)
@@ -201,4 +218,42 @@ inf_link_source_get_budget (InfLinkSource *source, const InfPeerId *peer)
     g_hash_table_insert (source->budgets, g_memdup2 (peer, sizeof *peer),
                          g_atomic_rc_box_new0 (InfLinkBudget));
   return g_hash_table_lookup (source->budgets, peer);
+}
+
+static gpointer
+run_ticker (gpointer data)
+{
+  InfLinkSource *self = data;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->tick_lock);
+
+  while (!self->is_stopping)
+    {
+      gint64 due_us = g_get_monotonic_time () + INF_LINK_TICK_MS * G_TIME_SPAN_MILLISECOND;
+
+      while (!self->is_stopping && g_cond_wait_until (&self->tick_cond, &self->tick_lock, due_us))
+        ;
+      for (GList *each = self->ticked.head; each; each = each->next)
+        inf_link_loop_tick (each->data);
+    }
+  return NULL;
+}
+
+/* Starts the keepalive checks of @session. This function is thread-safe. */
+void
+inf_link_source_add_ticked (InfLinkSource *source, InfLinkSession *session)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&source->tick_lock);
+
+  g_queue_push_tail (&source->ticked, session);
+  if (!source->ticker)
+    source->ticker = g_thread_new ("link-keepalive", run_ticker, source);
+}
+
+/* Stops the keepalive checks of @session, and waits for one that is running. */
+void
+inf_link_source_remove_ticked (InfLinkSource *source, InfLinkSession *session)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&source->tick_lock);
+
+  g_queue_remove (&source->ticked, session);
 }

@@ -3,6 +3,8 @@
 #include "discovery/identity/inf-peer-id.h"
 #include "discovery/link/session/inf-link-budget.h"
 
+#define INF_LINK_TICK_MS 2500
+
 typedef struct _InfLinkSession InfLinkSession;
 typedef struct _InfLinkSource InfLinkSource;
 
@@ -22,3 +24,5 @@ void inf_link_source_post (InfLinkSource *source, InfLinkSession *session, InfLi
                            gpointer data);
 void inf_link_source_flush_later (InfLinkSource *source, InfLinkSession *session);
 InfLinkBudget *inf_link_source_get_budget (InfLinkSource *source, const InfPeerId *peer);
+void inf_link_source_add_ticked (InfLinkSource *source, InfLinkSession *session);
+void inf_link_source_remove_ticked (InfLinkSource *source, InfLinkSession *session);

@@ -131,7 +131,7 @@ reset_connection (InfLinkSession *session)
   const struct sockaddr none = { .sa_family = AF_UNSPEC };
 
   /* This fails on some kernels while another thread uses the socket. */
-  while (connect (session->guard_fd, &none, sizeof none) != 0)
+  while (connect (inf_link_connection_get_fd (session->connection), &none, sizeof none) != 0)
     g_thread_yield ();
 }
 
