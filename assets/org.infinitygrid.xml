@@ -140,13 +140,15 @@
     </method>
     <!-- Creates an invite that is valid for LIFETIME_S seconds (0: one day) and USES nodes (0:
          one). GIVES_GRANT says whether those nodes get the welcome grant. Only administrators
-         may call it. This node must be online when the invite is used. -->
+         may call it. This node must be online when the invite is used. IS_LOCAL says that it
+         probably works only on this node's network. -->
     <method name="Invite">
       <arg name="lifetime_s" type="u" direction="in"/>
       <arg name="uses" type="u" direction="in"/>
       <arg name="gives_grant" type="b" direction="in"/>
       <arg name="token" type="s" direction="out"/>
       <arg name="expires_unix" type="x" direction="out"/>
+      <arg name="is_local" type="b" direction="out"/>
     </method>
     <!-- Revokes this node's open invites. USES is the number of nodes that could still have
          joined. -->
@@ -210,7 +212,8 @@
       <arg name="mode" type="s" direction="in"/>
     </method>
     <!-- Asks a peer to connect to this node's TCP port. Takes up to 6 seconds; a success is
-         cached for a minute. MEMBER is the peer's name, or "" if no peer could do the check. -->
+         cached for a minute. MEMBER is the peer's name, or "" if no peer could do the check.
+         A node that a relay serves counts as reached by it, unless it has the "address" setting. -->
     <method name="CheckPort">
       <arg name="member" type="s" direction="out"/>
       <arg name="is_reached" type="b" direction="out"/>

@@ -85,6 +85,7 @@ run_invite (char **arguments, GError **error)
   InfDBusNode1 *node;
   guint64 lifetime_s = 0;
   gint64 expires_unix_us;
+  gboolean is_local;
 
   if (opt_lifetime && !inf_quantity_parse_duration (opt_lifetime, &lifetime_s, error))
     return INF_EXIT_USAGE;
@@ -105,7 +106,7 @@ run_invite (char **arguments, GError **error)
   if (!node
       || !inf_dbus_node1_call_invite_sync (node, (guint32)lifetime_s, (guint32)opt_uses,
                                            opt_uses == 1 || opt_gives_grant, &token,
-                                           &expires_unix_us, NULL, error))
+                                           &expires_unix_us, &is_local, NULL, error))
     return INF_EXIT_FAILURE;
   safe = inf_text_make_safe (token);
   line = g_strconcat (safe, "\n", NULL);
@@ -124,6 +125,14 @@ run_invite (char **arguments, GError **error)
         opt_uses, expires,
         opt_gives_grant ? "the starting credits"
                         : "no starting credits; add --grant to include them");
+  if (is_local)
+    inf_terminal_message (
+        "This invite works only on this network or its VPN. For a friend elsewhere, forward "
+        "TCP and UDP port %u to this node, run 'infinity host set --address HOST' with the "
+        "router's "
+        "public address, and invite again. Or invite from an administrator's node that is "
+        "reachable from the internet.",
+        inf_dbus_node1_get_port (node));
   return INF_EXIT_SUCCESS;
 }
 

@@ -109,10 +109,16 @@ on_port_checked (GObject *source, GAsyncResult *result, gpointer op)
 static void
 handle_check_port (InfOp *op, GError **error)
 {
-  InfJobContext *context = inf_node_get_context (op->node);
+  if (!inf_view_require_grid (op->node, error))
+    return;
+  InfSession *session = inf_connector_get_session (inf_node_get_connector (op->node));
+  const char *relay = inf_relay_keeper_get_relay_name (session->relay_keeper);
 
-  if (inf_view_require_grid (op->node, error))
-    inf_port_check_async (context->links, context->gossip, on_port_checked, op);
+  /* An owner who configured an address wants to know whether it works. */
+  if (relay && !*inf_node_get_settings (op->node)->address)
+    inf_op_return (op, g_variant_new ("(sb)", relay, TRUE), NULL);
+  else
+    inf_port_check_async (session->links, session->gossip, on_port_checked, op);
 }
 
 static gboolean

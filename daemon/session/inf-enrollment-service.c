@@ -1,6 +1,7 @@
 #include "daemon/session/inf-enrollment-service.h"
 
 #include "common/inf-error.h"
+#include "common/inf-host-port.h"
 #include "daemon/session/inf-recovery-delivery.h"
 #include "discovery/identity/inf-enrollment.h"
 
@@ -57,16 +58,21 @@ on_enroll (InfRpcCall *call, gpointer request, gpointer user_data)
     inf_rpc_return_error (call, error);
 }
 
-/* Lists the addresses to put in an invite: this node's own addresses, plus the address at which
- * peers see it, for example behind NAT. */
+/* Lists the addresses to put in an invite: the configured one, this node's own addresses, and the
+ * address at which peers see it, for example behind NAT. */
 static char **
 list_addresses_for_invite (InfGossip *gossip)
 {
   g_auto (GStrv) own = inf_gossip_dup_own_addresses (gossip);
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, inf_gossip_get_self_id (gossip));
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  gboolean is_seen = info && *info->observed_address;
+  g_autofree char *configured = info && *info->public_address
+                                    ? inf_host_port_complete (info->public_address, info->port)
+                                    : NULL;
+  gboolean is_seen = info && *info->observed_address && !configured;
 
+  if (configured)
+    g_strv_builder_add (builder, configured);
   for (guint i = 0; own[i] && i < INF_INVITE_MAX_ADDRESSES - (is_seen ? 1 : 0); i++)
     g_strv_builder_add (builder, own[i]);
   if (is_seen)

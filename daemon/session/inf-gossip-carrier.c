@@ -89,6 +89,9 @@ note_result (Peer *peer, gboolean is_delivered)
       peer->paused_until_us = 0;
       return;
     }
+  /* All calls that waited for one dial fail together, which is one failure. */
+  if (g_get_monotonic_time () < peer->paused_until_us)
+    return;
   peer->paused_until_us
       = g_get_monotonic_time () + inf_backoff_get_delay_us (&backoff, peer->n_failures++);
 }
@@ -179,4 +182,19 @@ inf_gossip_carrier_free (InfGossipCarrier *carrier)
   carrier->gossip = NULL;
   g_cancellable_cancel (carrier->cancellable);
   unref (carrier);
+}
+
+/* Forgets all failures. Call this when peers may have become reachable. */
+void
+inf_gossip_carrier_reset_backoff (InfGossipCarrier *carrier)
+{
+  GHashTableIter iter;
+  Peer *peer;
+
+  g_hash_table_iter_init (&iter, carrier->peers);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&peer))
+    {
+      peer->n_failures = 0;
+      peer->paused_until_us = 0;
+    }
 }

@@ -108,6 +108,21 @@ on_check_reply (GObject *source, GAsyncResult *result, gpointer user_data)
   g_task_return_int (task, reply ? reply->is_reached : -1);
 }
 
+static void
+request_check (InfLinks *links, const InfPeerInfo *peer, GTask *task)
+{
+  g_task_set_task_data (task, g_strdup (peer->name), g_free);
+  inf_rpc_call_async (links, &peer->id, &check_method, NULL, NULL, on_check_reply, task);
+}
+
+/* Like inf_port_check_async(), but asks @peer and ignores earlier results. */
+void
+inf_port_check_from_async (InfLinks *links, const InfPeerInfo *peer, GAsyncReadyCallback callback,
+                           gpointer user_data)
+{
+  request_check (links, peer, g_task_new (NULL, NULL, callback, user_data));
+}
+
 /**
  * inf_port_check_async:
  * @links: already passed to inf_port_check_serve()
@@ -141,9 +156,7 @@ inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback ca
       g_task_return_int (task, -1);
       return;
     }
-  g_task_set_task_data (task, g_strdup (chosen->name), g_free);
-  inf_rpc_call_async (links, &chosen->id, &check_method, NULL, NULL, on_check_reply,
-                      g_steal_pointer (&task));
+  request_check (links, chosen, g_steal_pointer (&task));
 }
 
 /**

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define MONTHLY_LIMIT_POLL_MS 10000
+
 G_DEFINE_FINAL_TYPE (InfSession, inf_session, G_TYPE_OBJECT)
 
 enum
@@ -232,6 +234,8 @@ create_gossip (InfSession *self)
   InfGossip *gossip = inf_gossip_new (self->parts.membership, inf_links_get_port (self->links),
                                       self->parts.storage->state_dir);
 
+  self->carrier = inf_gossip_carrier_new (gossip, self->links);
+  self->relay_keeper = inf_relay_keeper_new (gossip, self->links, self->carrier);
   g_signal_connect_object (gossip, "peer-joined", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_dead), self, 0);
@@ -240,7 +244,6 @@ create_gossip (InfSession *self)
                            self->links, G_CONNECT_SWAPPED);
   inf_port_check_serve (self->links, gossip);
   self->gossip = gossip;
-  self->carrier = inf_gossip_carrier_new (gossip, self->links);
 }
 
 static gboolean
@@ -339,6 +342,21 @@ list_peers (gpointer gossip)
   return peers;
 }
 
+static void
+update_relay_role (gpointer user_data)
+{
+  InfSession *self = user_data;
+  gboolean is_willing
+      = self->parts.settings->relays && inf_reachability_is_dialable (self->reachability);
+
+  /* No signal reports that the monthly limit was reached, or that a new month began. */
+  g_clear_handle_id (&self->relay_timer, g_source_remove);
+  if (is_willing)
+    self->relay_timer = g_timeout_add_once (MONTHLY_LIMIT_POLL_MS, update_relay_role, self);
+  inf_registry_set_can_relay (
+      self->registry, is_willing && inf_traffic_check_month (self->parts.storage->traffic, NULL));
+}
+
 /**
  * inf_session_open:
  *
@@ -381,6 +399,7 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   inf_guest_proxy_serve (self->links, inf_files_get_traffic (self->context->files),
                          inf_registry_has_guest_file, g_object_ref (self->registry),
                          g_object_unref);
+  self->reachability = inf_reachability_new (self->gossip, self->links, update_relay_role, self);
   self->chat = inf_chat_new (self->context, parts->membership, self->dht, &chat_error);
   if (!self->chat)
     g_warning ("chat is unavailable: %s", chat_error->message);
@@ -406,6 +425,9 @@ inf_session_close (InfSession *self)
 {
   /* This refuses the lease requests that wait for a check, so the host must still exist. */
   g_clear_pointer (&self->balances, inf_balance_checker_stop);
+  g_clear_handle_id (&self->relay_timer, g_source_remove);
+  g_clear_pointer (&self->reachability, inf_reachability_free);
+  g_clear_pointer (&self->relay_keeper, inf_relay_keeper_free);
   if (self->is_announced)
     {
       /* Announce that this node is leaving, so that peers do not have to wait for a timeout. */
@@ -459,6 +481,11 @@ inf_session_apply_settings (InfSession *self)
 {
   inf_capacity_apply (self->capacity);
   inf_registry_set_supernode_mode (self->registry, self->parts.settings->supernode);
+  inf_gossip_set_public_address (self->gossip, self->parts.settings->address);
+  /* This does not wait for the election, so that a relay serves right after a restart. */
+  inf_links_set_relay_policy (self->links,
+                              self->parts.settings->relays ? self->parts.storage->traffic : NULL);
+  update_relay_role (self);
 }
 
 typedef struct

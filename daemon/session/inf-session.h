@@ -6,6 +6,8 @@
 #include "daemon/session/inf-enrollment-service.h"
 #include "daemon/session/inf-gossip-carrier.h"
 #include "daemon/session/inf-dht-bench.h"
+#include "daemon/session/inf-reachability.h"
+#include "daemon/session/inf-relay-keeper.h"
 #include "daemon/usage/inf-usage-monitor.h"
 #include "discovery/registry/inf-registry.h"
 #include "grid/chat/inf-chat.h"
@@ -59,6 +61,7 @@ struct _InfSession
   InfLinks *links;
   InfGossip *gossip;
   InfGossipCarrier *carrier;
+  InfRelayKeeper *relay_keeper;
   InfMembershipSync *membership_sync;
   InfDht *dht;
   InfDhtBench *dht_bench;
@@ -71,6 +74,8 @@ struct _InfSession
   InfJobQueue *jobs;
   InfSettlementSender *settlements;
   InfRegistry *registry;
+  InfReachability *reachability;
+  guint relay_timer;
   InfChat *chat;
   gboolean is_announced; /* gossip has started */
   gboolean is_removed;

@@ -51,15 +51,10 @@ inf_gossip_deliver (InfGossip *self, const InfSwimAction *action)
 static gboolean
 is_published_address (InfGossip *self, const InfPeerId *id, const InfAddress *address)
 {
-  InfAddress addresses[INF_PEER_RECORD_MAX_ADDRESSES];
   const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (id));
-  guint n_addresses = peer ? inf_peer_record_get_addresses (peer->record, addresses) : 0;
 
-  for (guint i = 0; i < n_addresses; i++)
-    if (inf_address_equal (&addresses[i], address))
-      return TRUE;
-  return FALSE;
+  return peer && inf_peer_record_has_address (peer->record, address);
 }
 
 /* Passes the result of a TCP probe to the failure detector. A refused connection normally means

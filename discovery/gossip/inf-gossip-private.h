@@ -32,12 +32,21 @@ struct _InfGossip
   gpointer listener_data;
   gboolean is_listening;
   InfSupernode supernode;
+  gboolean is_relay;
+  char public_address[INF_PEER_PUBLIC_ADDRESS_MAX_BYTES + 1];
+  guint n_lookups; /* pending DNS lookups */
   GSource *timer;
   gint64 deadline_us;  /* when the timer fires */
   gint64 suspended_us; /* total suspend time since boot */
   gint64 refresh_us;
   gint64 save_us; /* when to save the state, or G_MAXINT64 if not needed */
 };
+
+void inf_gossip_run_actions (InfGossip *self);
+
+/* Defined in inf-gossip-remote.c. */
+void inf_gossip_refresh_public_address (InfGossip *self);
+void inf_gossip_resolve_invited_address (InfGossip *self, const char *text);
 
 /* Defined in inf-gossip-delivery.c. */
 void inf_gossip_deliver (InfGossip *self, const InfSwimAction *action);

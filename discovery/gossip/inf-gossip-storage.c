@@ -212,18 +212,26 @@ append_peer (GPtrArray *peers, const InfPeer *peer)
 }
 
 /* Chooses which of the peers that are alive to save, starting at a random one so that nodes save
- * different peers. If none is alive, the previous list is retained. */
+ * different peers. If there are none, the previous list is retained. */
 static void
 choose_peers (InfGossipStorage *storage, const InfRoster *roster)
 {
   g_autoptr (GPtrArray) peers = inf_record_list_new ();
   guint n_alive = inf_roster_count_in_state (roster, INF_PEER_ALIVE);
   guint first = n_alive > 0 ? (guint)g_random_int () % n_alive : 0;
+  InfRosterIter iter;
+  const InfPeer *relay;
 
+  /* Behind a router, only a relay leads back into the grid, even one that is absent now. */
+  inf_roster_iter_init (&iter, roster, 0);
+  while ((relay = inf_roster_iter_next (&iter)) && peers->len < INF_GOSSIP_STATE_MAX_PEERS / 2)
+    if (!relay->is_self && inf_peer_record_is_relay (relay->record))
+      append_peer (peers, relay);
   for (guint i = 0; i < n_alive && peers->len < INF_GOSSIP_STATE_MAX_PEERS; i++)
     {
       const InfPeer *peer = inf_roster_get_in_state (roster, INF_PEER_ALIVE, (first + i) % n_alive);
-      if (!peer->is_self && inf_peer_get_contact (peer)->is_confirmed)
+      if (!peer->is_self && inf_peer_get_contact (peer)->is_confirmed
+          && !inf_peer_record_is_relay (peer->record))
         append_peer (peers, peer);
     }
   if (peers->len > 0)

@@ -3,6 +3,7 @@
 #include "discovery/gossip/message/inf-digest-message.h"
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
+#include "common/inf-host-port.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
 
@@ -142,7 +143,7 @@ emit_peer (InfGossip *self, guint signal, const InfSwimAction *action)
 }
 
 /* Passes a received message to the listener callback. Any replies that the listener queues are
- * sent by run_actions(), which is already running. */
+ * sent by inf_gossip_run_actions(), which is already running. */
 static void
 notify_listener (InfGossip *self, const InfSwimAction *action)
 {
@@ -226,8 +227,8 @@ report_clone (InfGossip *self)
 
 /* Carries out the actions that the protocol has queued, such as sending datagrams and emitting
  * signals. A signal handler may stop @self during the loop. */
-static void
-run_actions (InfGossip *self)
+void
+inf_gossip_run_actions (InfGossip *self)
 {
   g_autoptr (InfGossip) alive = g_object_ref (self);
 
@@ -249,7 +250,7 @@ on_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwimTcpProbe
                gpointer data)
 {
   inf_gossip_tcp_probed (data, peer, address, result);
-  run_actions (data);
+  inf_gossip_run_actions (data);
 }
 
 static void
@@ -290,7 +291,7 @@ on_readable (int fd, GIOCondition condition, gpointer data)
 
   detect_resume (self);
   inf_gossip_socket_receive_from (fd, on_datagram, self);
-  run_actions (self);
+  inf_gossip_run_actions (self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -324,6 +325,7 @@ refresh (InfGossip *self, gint64 now_us)
     }
   inf_swim_set_wall_clock (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
   inf_swim_set_addresses (inf_gossip_core_get_swim (self->core), addresses, n_addresses, now_us);
+  inf_gossip_refresh_public_address (self);
 }
 
 static gboolean
@@ -354,7 +356,7 @@ on_timer (gpointer data)
       self->save_us = G_MAXINT64;
       inf_gossip_storage_save_in_background (self->storage, self->core);
     }
-  run_actions (self);
+  inf_gossip_run_actions (self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -407,7 +409,8 @@ inf_gossip_start (InfGossip *self, GError **error)
   inf_swim_set_addresses (inf_gossip_core_get_swim (self->core), addresses, n_addresses, now_us);
   if (self->capacity)
     inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), self->capacity, now_us);
-  inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, now_us);
+  inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, self->is_relay,
+                          now_us);
   inf_gossip_storage_restore (self->storage, self->core, now_us);
   self->clone_watch
       = inf_clone_watch_new (self->membership, self->core, self->socket, self->storage);
@@ -470,7 +473,7 @@ inf_gossip_receive_carried (InfGossip *self, const InfPeerId *peer, GBytes *data
     return;
   detect_resume (self);
   inf_gossip_core_receive_carried (self->core, data, size, peer, g_get_monotonic_time ());
-  run_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 /**
@@ -499,7 +502,7 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
     return;
   inf_swim_send_message (inf_gossip_core_get_swim (self->core), to, message);
   if (!self->is_listening)
-    run_actions (self);
+    inf_gossip_run_actions (self);
 }
 
 /**
@@ -525,14 +528,15 @@ inf_gossip_multicast (InfGossip *self, const GArray *to, GBytes *message)
 }
 
 void
-inf_gossip_set_supernode (InfGossip *self, InfSupernode supernode)
+inf_gossip_set_supernode (InfGossip *self, InfSupernode supernode, gboolean is_relay)
 {
+  self->is_relay = is_relay;
   self->supernode = supernode;
   if (!self->core)
     return;
-  inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), supernode,
+  inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), supernode, is_relay,
                           g_get_monotonic_time ());
-  run_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 /**
@@ -547,7 +551,7 @@ inf_gossip_set_away (InfGossip *self, gint64 until_unix_us)
   if (!self->core)
     return;
   inf_swim_set_away (inf_gossip_core_get_swim (self->core), until_unix_us, g_get_monotonic_time ());
-  run_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 /**
@@ -561,7 +565,7 @@ inf_gossip_leave (InfGossip *self)
   if (!self->core)
     return;
   inf_swim_leave (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
-  run_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 /**
@@ -601,7 +605,7 @@ inf_gossip_set_self (InfGossip *self, const InfPeerInfo *capacity)
   if (!self->core)
     return;
   inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), capacity, g_get_monotonic_time ());
-  run_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 static gboolean
@@ -620,7 +624,7 @@ add_seed (InfGossip *self, const char *address, gboolean is_manual, GError **err
   if (!inf_gossip_storage_save (self->storage, self->core, error))
     return FALSE;
   inf_swim_add_seed (inf_gossip_core_get_swim (self->core), &seed.address, g_get_monotonic_time ());
-  run_actions (self);
+  inf_gossip_run_actions (self);
   return TRUE;
 }
 
@@ -641,12 +645,18 @@ inf_gossip_add_address (InfGossip *self, const char *address, GError **error)
 /**
  * inf_gossip_add_invited_address:
  *
- * Works like inf_gossip_add_address(), for an address from this node's invite.
+ * Works like inf_gossip_add_address(), for an address from this node's invite. A DNS name is
+ * resolved in the background.
  */
 gboolean
 inf_gossip_add_invited_address (InfGossip *self, const char *address, GError **error)
 {
-  return add_seed (self, address, FALSE, error);
+  InfAddress ip;
+
+  if (inf_address_from_text (address, 0, &ip) || !inf_host_port_is_valid (address))
+    return add_seed (self, address, FALSE, error);
+  inf_gossip_resolve_invited_address (self, address);
+  return TRUE;
 }
 
 /* Makes up to @n_peers random live peers emit `membership-digest`. */
@@ -658,7 +668,7 @@ inf_gossip_send_membership_digest (InfGossip *self, guint64 digest, guint n_peer
   if (!self->core)
     return;
   inf_swim_send_to_random (inf_gossip_core_get_swim (self->core), n_peers, message);
-  run_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 /* Drops revoked peers, and gossips @statement unless it is %NULL. */
@@ -669,6 +679,6 @@ inf_gossip_membership_changed (InfGossip *self, GBytes *statement)
     return;
   inf_swim_membership_changed (inf_gossip_core_get_swim (self->core), statement,
                                g_get_monotonic_time ());
-  run_actions (self);
+  inf_gossip_run_actions (self);
   g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_CHANGED], 0);
 }

@@ -74,7 +74,10 @@ InfPeerInfo *inf_gossip_lookup_address (InfGossip *gossip, const char *address);
 gboolean inf_gossip_add_address (InfGossip *gossip, const char *address, GError **error);
 gboolean inf_gossip_add_invited_address (InfGossip *gossip, const char *address, GError **error);
 void inf_gossip_set_away (InfGossip *gossip, gint64 until_unix_us);
-void inf_gossip_set_supernode (InfGossip *gossip, InfSupernode supernode);
+void inf_gossip_set_supernode (InfGossip *gossip, InfSupernode supernode, gboolean is_relay);
+void inf_gossip_set_public_address (InfGossip *gossip, const char *text);
+gboolean inf_gossip_seek_relay (InfGossip *gossip);
+void inf_gossip_greet_dead (InfGossip *gossip, guint n_peers);
 void inf_gossip_membership_changed (InfGossip *gossip, GBytes *statement);
 void inf_gossip_send_membership_digest (InfGossip *gossip, guint64 digest, guint n_peers);
 

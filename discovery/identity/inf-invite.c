@@ -15,7 +15,7 @@
  * detects copying mistakes. Forged invites are detected by the node that issues invites. */
 #define CHECK_SIZE_BYTES 4
 #define MAX_SIZE_BYTES 1024
-#define MAX_ADDRESS_LENGTH 64
+#define MAX_ADDRESS_LENGTH 96
 
 static gboolean
 is_valid_address (const char *address)

@@ -12,7 +12,7 @@
 /**
  * InfInvite:
  * @issuer: the key that the node at @addresses must authenticate with
- * @addresses: "ip:port" addresses, best first
+ * @addresses: "ip:port" or "name:port" addresses, best first
  * @secret: authorizes joining
  *
  * The contents of an invite token. Release it with inf_record_unref().

@@ -34,6 +34,7 @@ struct _InfElection
   InfPeerId self;
   GHashTable *members; /* InfPeerId → InfPeerInfo of all live nodes, including this one */
 
+  gboolean can_relay;
   gboolean is_needed; /* whether this node should be a supernode now */
   gint64 since_us;    /* when is_needed last changed */
   gboolean is_elected;
@@ -82,8 +83,9 @@ gboolean
 inf_election_update_member (InfElection *election, InfPeerInfo *member)
 {
   const InfPeerInfo *known = inf_election_lookup (election, &member->id);
-  gboolean is_changed
-      = !known || known->session != member->session || known->supernode != member->supernode;
+  gboolean is_changed = !known || known->session != member->session
+                        || known->supernode != member->supernode
+                        || known->is_relay != member->is_relay;
 
   g_hash_table_replace (election->members, &member->id, inf_peer_info_ref (member));
   return is_changed;
@@ -103,12 +105,21 @@ inf_election_remove_member (InfElection *election, const InfPeerId *id)
   return g_hash_table_remove (election->members, id);
 }
 
-/* Returns whether @member takes precedence over @other in the election. Nodes that are
- * configured as supernodes come first, then the longest-running nodes. The session number is the
- * time at which a node started. */
-static gboolean
-ranks_before (const InfPeerInfo *member, const InfPeerInfo *other)
+/* Sets whether other networks can dial this node, and its owner lets it relay. */
+void
+inf_election_set_can_relay (InfElection *election, gboolean can_relay)
 {
+  election->can_relay = can_relay;
+}
+
+/* Returns whether @member takes precedence over this node, @other. Nodes that relay come first,
+ * then those that are configured as supernodes, then the longest-running nodes. The session number
+ * is the time at which a node started. */
+static gboolean
+ranks_before (const InfElection *election, const InfPeerInfo *member, const InfPeerInfo *other)
+{
+  if (member->is_relay != election->can_relay)
+    return member->is_relay && member->supernode >= INF_SUPERNODE_ELECTED;
   if (member->supernode == INF_SUPERNODE_ALWAYS)
     return TRUE;
   if (member->supernode < INF_SUPERNODE_READY)
@@ -132,7 +143,7 @@ is_needed (const InfElection *election)
     return FALSE;
   g_hash_table_iter_init (&iter, election->members);
   while (g_hash_table_iter_next (&iter, NULL, &value))
-    n_before += value != self && ranks_before (value, self);
+    n_before += value != self && ranks_before (election, value, self);
   return n_before < n_wanted;
 }
 
@@ -170,6 +181,9 @@ inf_election_get_deadline_us (const InfElection *election)
 {
   if (election->is_needed == election->is_elected)
     return G_MAXINT64;
+  /* A node that can relay knows its peers already, and they may be waiting for it. */
+  if (election->is_needed && election->can_relay)
+    return election->since_us;
   return election->since_us + (election->is_needed ? PROMOTION_DELAY_US : DEMOTION_DELAY_US);
 }
 

@@ -18,6 +18,7 @@ void inf_election_free (InfElection *election);
 gboolean inf_election_update_member (InfElection *election, InfPeerInfo *member);
 gboolean inf_election_remove_member (InfElection *election, const InfPeerId *id);
 
+void inf_election_set_can_relay (InfElection *election, gboolean can_relay);
 InfSupernode inf_election_decide (InfElection *election, InfSupernodeMode mode, gint64 now_us);
 gint64 inf_election_get_deadline_us (const InfElection *election);
 

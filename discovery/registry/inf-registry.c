@@ -42,6 +42,8 @@ struct _InfRegistry
   InfSearcher *searcher;
   InfSupernodeMode mode;
   InfSupernode role;
+  gboolean can_relay;
+  gboolean is_relay;
   gint64 review_us; /* when to next choose a supernode and drop stale files */
 };
 
@@ -264,11 +266,15 @@ update_role (InfRegistry *self, gint64 now_us)
 {
   InfSupernode role = inf_election_decide (self->election, self->mode, now_us);
   gboolean was_supernode = inf_registry_is_supernode (self);
+  gboolean is_relay = self->can_relay && role >= INF_SUPERNODE_ELECTED;
 
-  if (role == self->role)
+  if (role == self->role && is_relay == self->is_relay)
     return;
+  if (is_relay != self->is_relay)
+    g_message (is_relay ? "this node is now a relay" : "this node is no longer a relay");
+  self->is_relay = is_relay;
   self->role = role;
-  inf_gossip_set_supernode (self->gossip, role);
+  inf_gossip_set_supernode (self->gossip, role, is_relay);
   if (was_supernode == inf_registry_is_supernode (self))
     return;
   g_message (was_supernode ? "this node is no longer a supernode" : "this node is now a supernode");
@@ -311,6 +317,19 @@ void
 inf_registry_set_supernode_mode (InfRegistry *registry, InfSupernodeMode mode)
 {
   registry->mode = mode;
+  update_role (registry, g_get_monotonic_time ());
+  schedule (registry);
+}
+
+/* Sets whether this node announces itself as a relay while it is a supernode. The election prefers
+ * such nodes. */
+void
+inf_registry_set_can_relay (InfRegistry *registry, gboolean can_relay)
+{
+  if (can_relay == registry->can_relay)
+    return;
+  registry->can_relay = can_relay;
+  inf_election_set_can_relay (registry->election, can_relay);
   update_role (registry, g_get_monotonic_time ());
   schedule (registry);
 }

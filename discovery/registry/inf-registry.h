@@ -24,6 +24,7 @@ InfRegistry *inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles
 void inf_registry_stop (InfRegistry *registry);
 
 void inf_registry_set_supernode_mode (InfRegistry *registry, InfSupernodeMode mode);
+void inf_registry_set_can_relay (InfRegistry *registry, gboolean can_relay);
 gboolean inf_registry_is_supernode (InfRegistry *registry);
 
 void inf_registry_search_async (InfRegistry *registry, const char *const *terms,

@@ -45,6 +45,7 @@ struct _InfHostSharing
   GtkListBox *allowed;
   AdwComboRow *internet;
   GtkWidget *internet_names;
+  GtkEditable *address;
 };
 
 enum
@@ -223,6 +224,22 @@ on_internet_selected (InfHostSharing *self)
 }
 
 static void
+show_address (InfHostSharing *self)
+{
+  g_autoptr (GVariant) value = NULL;
+
+  g_object_get (self->editor, "address", &value, NULL);
+  if (!self->is_syncing)
+    gtk_editable_set_text (self->address, g_variant_get_string (value, NULL));
+}
+
+static void
+on_address_applied (InfHostSharing *self)
+{
+  edit (self, "address", g_variant_new_string (gtk_editable_get_text (self->address)));
+}
+
+static void
 on_disallow (GtkWidget *widget, const char *action, GVariant *peer_id)
 {
   InfHostSharing *self = INF_HOST_SHARING (widget);
@@ -355,6 +372,7 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, allowed);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, internet);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, internet_names);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, address);
   for (guint i = 0; i < G_N_ELEMENTS (numbers); i++)
     gtk_widget_class_bind_template_child_full (widget_class, numbers[i].key, FALSE, 0);
   gtk_widget_class_bind_template_callback (widget_class, format_cores);
@@ -362,6 +380,8 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, show_hours);
   gtk_widget_class_bind_template_callback (widget_class, show_internet);
   gtk_widget_class_bind_template_callback (widget_class, show_allowed);
+  gtk_widget_class_bind_template_callback (widget_class, show_address);
+  gtk_widget_class_bind_template_callback (widget_class, on_address_applied);
   gtk_widget_class_bind_template_callback (widget_class, on_hours_edited);
   gtk_widget_class_bind_template_callback (widget_class, on_internet_selected);
   gtk_widget_class_bind_template_callback (widget_class, on_internet_names_applied);

@@ -102,7 +102,8 @@ on_invite (InfDBusNode1 *node, GDBusMethodInvocation *invocation, guint lifetime
 {
   inf_fake_node_record (fake, "Invite %u %u %s", lifetime_s, uses, gives_grant ? "true" : "false");
   if (!inf_fake_node_fails (fake, invocation))
-    inf_dbus_node1_complete_invite (node, invocation, "infinity:abcdef", 1700000000000000);
+    inf_dbus_node1_complete_invite (node, invocation, "infinity:abcdef", 1700000000000000,
+                                    uses == 1);
   return TRUE;
 }
 

@@ -324,6 +324,7 @@ test_invite_prints_the_token_alone (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "grid", "invite", NULL);
 
   g_assert_cmpstr (run->out->str, ==, "infinity:abcdef\n");
+  inf_cli_assert_contains (run->err->str, "--address");
   inf_cli_assert_contains (run->err->str, "2023-11-14 22:13:20");
 }
 

@@ -87,6 +87,8 @@ make_record (guint8 number)
     .signed_unix_us = FUZZ_NOW_UNIX_US,
     .away_until_unix_us = number == 2 ? FUZZ_NOW_UNIX_US + G_USEC_PER_SEC : 0,
     .observed_address = &addresses[0],
+    .is_relay = TRUE,
+    .public_address = "oak.example:99",
     .coordinate = &coordinate,
     .port = 7848,
     .addresses = addresses,

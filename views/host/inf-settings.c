@@ -4,6 +4,7 @@
 #include "common/inf-base32.h"
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
+#include "common/inf-host-port.h"
 #include "common/record/inf-record-options.h"
 
 #include <stdio.h>
@@ -338,6 +339,15 @@ static const InfField fields[] = {
   { "supernode", INF_ENUM (InfSettings, supernode, supernode_modes), .key = "node/supernode",
     .option = "supernode", .placeholder = "yes|no|auto", .label = "Supernode",
     .help = "Serve the registry of shared files; auto serves it when needed" },
+  { "relay", INF_BOOLEAN (InfSettings, relays), .initial = TRUE, .key = "node/relay",
+    .option = "relay", .placeholder = "yes|no", .label = "Relay",
+    .help = "Relay traffic between nodes that cannot connect to each other" },
+  { "address", INF_CHARS (InfSettings, address), .flags = INF_FIELD_NULLABLE,
+    .is_valid = inf_host_port_is_valid,
+    .expected = "a public IP address or DNS name, with an optional port", .key = "node/address",
+    .option = "address", .placeholder = "HOST[:PORT]", .label = "Public address",
+    .zero_help = "automatic",
+    .help = "Advertise this public IP address or DNS name; '' clears it" },
 
   { "paused-until-unix", INF_INT64 (InfSettings, rules.snoozed_until_unix_us),
     .flags = INF_FIELD_KEY_FILE_ONLY, .unit = INF_UNIT_UNIX_MICROSECONDS, .max = G_MAXINT64,

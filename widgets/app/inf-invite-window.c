@@ -67,9 +67,10 @@ on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   g_autofree char *token = NULL;
   gint64 expires_unix;
+  gboolean is_local;
 
-  if (!inf_dbus_node1_call_invite_finish (INF_DBUS_NODE1 (source), &token, &expires_unix, result,
-                                          &error))
+  if (!inf_dbus_node1_call_invite_finish (INF_DBUS_NODE1 (source), &token, &expires_unix, &is_local,
+                                          result, &error))
     {
       /* After cancellation, the window may already be destroyed. */
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
@@ -89,7 +90,13 @@ on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
                 "Send this invite to people you trust. It lets %u nodes join and expires %s.",
                 n_uses),
       n_uses, until);
-  gtk_label_set_text (self->text, text);
+  g_autofree char *advice
+      = g_strdup_printf (_ ("It works only on this network or its VPN. For a friend elsewhere, "
+                            "forward port %u on your router and set the public address in Infinity "
+                            "Host, or invite from a node that is reachable from the internet."),
+                         inf_dbus_node1_get_port (self->node));
+  g_autofree char *whole = g_strjoin ("\n\n", text, is_local ? advice : NULL, NULL);
+  gtk_label_set_text (self->text, whole);
   show_token (self, token);
   gtk_stack_set_visible_child_name (self->stack, "invite");
   gtk_widget_grab_focus (GTK_WIDGET (self->copy));

@@ -290,3 +290,18 @@ inf_address_is_link_local (const InfAddress *address)
     return address->ip[12] == 169 && address->ip[13] == 254;
   return is_ipv6_link_local (address->ip);
 }
+
+/* Matches the ranges that each site assigns for itself (RFC 1918, 4193 and 6598), and loopback and
+ * link-local addresses. */
+gboolean
+inf_address_is_private (const InfAddress *address)
+{
+  const guint8 *ip = address->ip + sizeof mapped_prefix;
+
+  if (inf_address_is_loopback (address) || inf_address_is_link_local (address))
+    return TRUE;
+  if (!inf_address_is_ipv4 (address))
+    return (address->ip[0] & 0xfe) == 0xfc;
+  return ip[0] == 10 || (ip[0] == 172 && (ip[1] & 0xf0) == 16) || (ip[0] == 192 && ip[1] == 168)
+         || (ip[0] == 100 && (ip[1] & 0xc0) == 64);
+}

@@ -33,3 +33,4 @@ gboolean inf_address_equal (const InfAddress *a, const InfAddress *b);
 gboolean inf_address_is_ipv4 (const InfAddress *address);
 gboolean inf_address_is_loopback (const InfAddress *address);
 gboolean inf_address_is_link_local (const InfAddress *address);
+gboolean inf_address_is_private (const InfAddress *address);

@@ -122,6 +122,9 @@ extensions_to_variant (const InfPeerRecordDraft *draft)
       inf_coordinate_to_bytes (draft->coordinate, data);
       add_extension (&builder, INF_PEER_RECORD_EXTENSION_COORDINATE, data, sizeof data);
     }
+  if (draft->public_address && *draft->public_address)
+    add_extension (&builder, INF_PEER_RECORD_EXTENSION_PUBLIC, draft->public_address,
+                   strnlen (draft->public_address, INF_PEER_PUBLIC_ADDRESS_MAX_BYTES));
   if (draft->observed_address)
     {
       guint8 data[18];
@@ -141,6 +144,7 @@ flags_of (const InfPeerRecordDraft *draft)
   };
 
   return internet[draft->capacity->internet] | (draft->has_left ? INF_PEER_RECORD_FLAG_LEFT : 0)
+         | (draft->is_relay ? INF_PEER_RECORD_FLAG_RELAY : 0)
          | (draft->capacity->hosting ? INF_PEER_RECORD_FLAG_HOSTING : 0)
          | (draft->capacity->can_share_folder ? INF_PEER_RECORD_FLAG_SHARED_FOLDER : 0)
          | (draft->capacity->asks_owner ? INF_PEER_RECORD_FLAG_ASKS_OWNER : 0)
@@ -177,6 +181,13 @@ inf_peer_record_new (const InfKeypair *keypair, const InfGrid *grid,
       addresses_to_variant (draft->addresses, draft->n_addresses), extensions_to_variant (draft));
   g_autoptr (GBytes) bytes
       = inf_signed_new (INF_KIND_RECORD, INF_PEER_RECORD_CONTEXT, keypair, body);
+  /* In a record that is otherwise full, the public address takes the space of the neighbors. */
+  if (g_bytes_get_size (bytes) > INF_PEER_RECORD_MAX_SIZE_BYTES && draft->neighbors)
+    {
+      InfPeerRecordDraft shorter = *draft;
+      shorter.neighbors = NULL;
+      return inf_peer_record_new (keypair, grid, &shorter);
+    }
   InfPeerRecord *record = inf_peer_record_from_bytes (bytes, grid, NULL);
   g_assert (record);
   return record;

@@ -42,6 +42,7 @@ typedef enum
 #define INF_PEER_RECORD_FLAG_ALL_INTERNET 16
 #define INF_PEER_RECORD_FLAG_SHARED_FOLDER 32
 #define INF_PEER_RECORD_FLAG_ASKS_OWNER 64
+#define INF_PEER_RECORD_FLAG_RELAY 128
 
 /* Optional fields are stored as extensions, each a number and a byte string. Readers ignore
  * extensions that are unknown or malformed. */
@@ -52,6 +53,7 @@ typedef enum
 #define INF_PEER_RECORD_EXTENSION_SUPERNODE 5  /* an #InfSupernode, 1 byte */
 #define INF_PEER_RECORD_EXTENSION_VERSION 6    /* the Infinity version, like "0.1.0" */
 #define INF_PEER_RECORD_EXTENSION_STOPS_JOBS 7 /* when sharing ends; Unix seconds, 4 bytes */
+#define INF_PEER_RECORD_EXTENSION_PUBLIC 8     /* the configured "HOST[:PORT]" */
 
 /* A neighbor entry holds measurements of the path to another node. It is little-endian: that
  * node's 8-byte short ID, a 3-byte round-trip time in microseconds, and 1 byte of packet loss in

@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "common/inf-host-port.h"
 #include "common/inf-little-endian.h"
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
@@ -224,6 +225,12 @@ inf_peer_record_get_sequence (const InfPeerRecord *record)
 }
 
 gboolean
+inf_peer_record_is_relay (const InfPeerRecord *record)
+{
+  return (record->flags & INF_PEER_RECORD_FLAG_RELAY) != 0;
+}
+
+gboolean
 inf_peer_record_has_left (const InfPeerRecord *record)
 {
   return (record->flags & INF_PEER_RECORD_FLAG_LEFT) != 0;
@@ -314,6 +321,18 @@ read_version (GVariant *body, InfPeerInfo *info)
   info->version[length] = '\0';
 }
 
+static void
+read_public_address (GVariant *body, InfPeerInfo *info)
+{
+  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_PUBLIC);
+  gsize size;
+  const guint8 *data = extension_data (value, &size);
+  g_autofree char *text = g_strndup ((const char *)data, size);
+  gboolean is_valid = text && size < sizeof info->public_address && inf_host_port_is_valid (text);
+
+  g_strlcpy (info->public_address, is_valid ? text : "", sizeof info->public_address);
+}
+
 /* Unknown values, which a newer version may send, are treated as INF_SUPERNODE_NEVER. */
 static InfSupernode
 read_supernode (GVariant *body)
@@ -378,6 +397,19 @@ inf_peer_record_get_addresses (const InfPeerRecord *record,
   g_autoptr (GVariant) body = read_body (record);
 
   return read_addresses (body, ret_addresses);
+}
+
+/* Returns whether @address is one of the interface addresses in @record. */
+gboolean
+inf_peer_record_has_address (const InfPeerRecord *record, const InfAddress *address)
+{
+  InfAddress addresses[INF_PEER_RECORD_MAX_ADDRESSES];
+  guint n_addresses = inf_peer_record_get_addresses (record, addresses);
+
+  for (guint i = 0; i < n_addresses; i++)
+    if (inf_address_equal (&addresses[i], address))
+      return TRUE;
+  return FALSE;
 }
 
 /**
@@ -468,6 +500,8 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   read_version (body, info);
   read_protocols (body, &info->protocols);
   info->supernode = read_supernode (body);
+  info->is_relay = inf_peer_record_is_relay (record);
+  read_public_address (body, info);
   g_variant_get_child (body, INF_PEER_RECORD_FIELD_MEMORY, "t", &info->memory_bytes);
   g_variant_get_child (body, INF_PEER_RECORD_FIELD_PRICE, "t", &info->price_ucredits);
   g_variant_get_child (body, INF_PEER_RECORD_FIELD_CORES, "u", &info->cores);

@@ -28,6 +28,7 @@
  *   %INF_PEER_RECORD_MAX_ADDRESSES
  * @observed_address: (nullable): the address that peers see, if it is not in @addresses
  * @coordinate: (nullable): the node's Vivaldi network coordinate
+ * @public_address: (nullable): as in #InfPeerInfo
  * @neighbors: (element-type InfNeighbor) (nullable): latency and loss measurements to other nodes,
  *   nearest first; truncated to %INF_PEER_RECORD_MAX_NEIGHBORS
  * @capacity: supplies the remaining fields, such as cores, slots and price
@@ -49,6 +50,8 @@ typedef struct
   const InfAddress *observed_address;
   const InfCoordinate *coordinate;
   InfSupernode supernode;
+  gboolean is_relay;
+  const char *public_address;
   GArray *neighbors;
   const InfPeerInfo *capacity;
 } InfPeerRecordDraft;
@@ -91,6 +94,7 @@ guint64 inf_peer_record_get_session (const InfPeerRecord *record);
 gint64 inf_peer_record_get_signed_unix_us (const InfPeerRecord *record);
 gint64 inf_peer_record_get_expires_unix_us (const InfPeerRecord *record);
 gint64 inf_peer_record_get_away_until_unix_us (const InfPeerRecord *record);
+gboolean inf_peer_record_is_relay (const InfPeerRecord *record);
 gboolean inf_peer_record_has_left (const InfPeerRecord *record);
 gboolean inf_peer_record_has_expired (const InfPeerRecord *record, gint64 now_unix_us);
 gboolean inf_peer_record_get_coordinate (const InfPeerRecord *record,
@@ -99,6 +103,7 @@ gboolean inf_peer_record_get_observed_address (const InfPeerRecord *record,
                                                InfAddress *ret_address);
 guint inf_peer_record_get_addresses (const InfPeerRecord *record,
                                      InfAddress ret_addresses[INF_PEER_RECORD_MAX_ADDRESSES]);
+gboolean inf_peer_record_has_address (const InfPeerRecord *record, const InfAddress *address);
 guint inf_peer_record_get_targets (const InfPeerRecord *record,
                                    InfAddress ret_addresses[INF_PEER_RECORD_MAX_TARGETS]);
 guint

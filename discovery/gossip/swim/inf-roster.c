@@ -452,6 +452,15 @@ list_addresses (const InfPeer *peer)
   return (char **)g_ptr_array_free (texts, FALSE);
 }
 
+static gboolean
+is_behind_nat (const InfPeer *peer)
+{
+  const InfContact *contact = inf_peer_get_contact (peer);
+
+  return contact->is_confirmed && inf_address_is_ipv4 (&contact->address)
+         && !inf_peer_record_has_address (peer->record, &contact->address);
+}
+
 /* Decodes @record into a new InfPeerInfo. Planning a job and reporting the status both list all
  * peers, and spend most of their time here. The result is therefore cached, unless the grid is
  * so large that this would take too much memory. */
@@ -489,6 +498,7 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
   info->rtt_us = contact->rtt.smoothed_us;
   info->loss_permille = contact->n_pings > 0 ? contact->loss_permille : INF_LOSS_UNKNOWN;
   info->last_seen_us = contact->last_seen_us;
+  info->is_behind_nat = is_behind_nat (peer);
   for (guint i = 0; i < n_neighbors; i++)
     {
       const InfPeer *neighbor = inf_roster_find (roster, neighbors[i].hint);

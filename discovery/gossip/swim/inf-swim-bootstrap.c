@@ -492,6 +492,34 @@ try_to_revive_one (InfSwim *swim, gint64 now_us)
     inf_swim_send_updates (swim, lost);
 }
 
+/* Sends a hello to the known or saved peer @hint at @address, by UDP and over a link. */
+void
+inf_swim_greet (InfSwim *swim, guint64 hint, const InfAddress *address, gint64 now_us)
+{
+  swim->now_us = now_us;
+  if (!swim->self.has_left && find_id (swim, hint))
+    inf_swim_send_hello_to (swim, hint, address, TRUE);
+}
+
+/* Sends a hello over a link to up to @n_peers dead peers. Between two routers, no datagram could
+ * revive them. */
+void
+inf_swim_greet_dead (InfSwim *swim, guint n_peers, gint64 now_us)
+{
+  guint n_dead = inf_roster_count_in_state (swim->roster, INF_PEER_DEAD);
+  guint64 first = (guint32)inf_swim_random (swim);
+
+  for (guint i = 0; i < MIN (n_peers, n_dead); i++)
+    {
+      const InfPeer *peer
+          = inf_roster_get_in_state (swim->roster, INF_PEER_DEAD, (first + i) % n_dead);
+      InfAddress link;
+
+      inf_address_init_link (&link, peer->hint);
+      inf_swim_greet (swim, peer->hint, &link, now_us);
+    }
+}
+
 /* Checks whether UDP works again for one of the peers that are reached only over a TCP link. */
 static void
 try_udp (InfSwim *swim, gint64 now_us)

@@ -16,18 +16,6 @@
 /* A coordinate whose relative error estimate exceeds this is not published. */
 #define MAX_PUBLISHED_ERROR 0.7f
 
-static gboolean
-names_address (const InfPeerRecord *record, const InfAddress *address)
-{
-  InfAddress addresses[INF_PEER_RECORD_MAX_ADDRESSES];
-  guint n_addresses = inf_peer_record_get_addresses (record, addresses);
-
-  for (guint i = 0; i < n_addresses; i++)
-    if (inf_address_equal (&addresses[i], address))
-      return TRUE;
-  return FALSE;
-}
-
 /* Returns: (transfer full): the location data for a reply to a ping from @recipient: this node's
  *   network coordinate, and the recipient's public address if it is behind NAT */
 GBytes *
@@ -40,7 +28,7 @@ inf_swim_encode_location (const InfSwim *swim, const InfPeer *recipient)
   inf_coordinate_to_bytes (&swim->vivaldi.own, data);
   if (contact->is_confirmed && !inf_address_is_link_local (&contact->address)
       && !inf_address_is_loopback (&contact->address)
-      && !names_address (recipient->record, &contact->address))
+      && !inf_peer_record_has_address (recipient->record, &contact->address))
     size += inf_address_to_bytes (&contact->address, data + size);
   return g_bytes_new (data, size);
 }
@@ -52,7 +40,8 @@ receive_observed_address (InfSwim *swim, const InfPeer *witness, const guint8 *d
   const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
   InfAddress seen;
 
-  if (!inf_address_from_bytes (data, size_bytes, &seen) || names_address (self->record, &seen))
+  if (!inf_address_from_bytes (data, size_bytes, &seen)
+      || inf_peer_record_has_address (self->record, &seen))
     inf_observed_add (&swim->observed, witness->hint, NULL, now_us);
   else
     inf_observed_add (&swim->observed, witness->hint, &seen, now_us);
@@ -77,12 +66,17 @@ inf_swim_receive_location (InfSwim *swim, const InfPeer *sender, GBytes *locatio
 }
 
 /* Finds this node's public address behind NAT. Returns FALSE unless enough peers report the same
- * address and it is not one of this node's interface addresses. */
+ * address and it is not one of this node's interface addresses, or the owner configured one. */
 gboolean
 inf_swim_find_observed (const InfSwim *swim, gint64 now_us, InfAddress *ret_address)
 {
   guint n_others = inf_roster_count_live (swim->roster) - 1;
 
+  if (swim->self.public_ip.port != 0)
+    {
+      *ret_address = swim->self.public_ip;
+      return TRUE;
+    }
   return inf_observed_find (&swim->observed, CLAMP (n_others, 1, N_WITNESSES), now_us, ret_address);
 }
 

@@ -48,6 +48,9 @@ typedef struct
   guint n_load_records;      /* consecutive load updates; each doubles the delay */
   gboolean has_major_change; /* whether the pending record is urgent */
   InfSupernode supernode;
+  gboolean is_relay;
+  char public_address[INF_PEER_PUBLIC_ADDRESS_MAX_BYTES + 1];
+  InfAddress public_ip;      /* what it resolves to; the port is 0 if unknown */
   gint64 away_until_unix_us; /* the announced return time, or 0 if not away */
   gboolean has_left;
 } InfSwimSelf;

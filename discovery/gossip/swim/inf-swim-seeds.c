@@ -187,6 +187,34 @@ inf_swim_get_saved_peer (const InfSwim *swim, guint64 hint)
   return g_hash_table_lookup (swim->seeds->saved, &hint);
 }
 
+/**
+ * inf_swim_choose_absent_relay:
+ *
+ * Returns: (transfer none) (nullable): the last record of a random relay that is not live, or that
+ *   an earlier run saved and this run has not heard of
+ */
+InfPeerRecord *
+inf_swim_choose_absent_relay (InfSwim *swim)
+{
+  static const InfPeerState states[] = { INF_PEER_DEAD, INF_PEER_LEFT, INF_PEER_AWAY };
+  g_autoptr (GPtrArray) records = g_ptr_array_new ();
+  GHashTableIter iter;
+  InfSwimSavedPeer *saved;
+
+  for (guint k = 0; k < G_N_ELEMENTS (states); k++)
+    for (guint i = 0; i < inf_roster_count_in_state (swim->roster, states[k]); i++)
+      {
+        const InfPeer *peer = inf_roster_get_in_state (swim->roster, states[k], i);
+        if (!peer->is_self && inf_peer_record_is_relay (peer->record))
+          g_ptr_array_add (records, peer->record);
+      }
+  g_hash_table_iter_init (&iter, swim->seeds->saved);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&saved))
+    if (inf_peer_record_is_relay (saved->record) && !inf_roster_find (swim->roster, saved->hint))
+      g_ptr_array_add (records, saved->record);
+  return records->len > 0 ? records->pdata[inf_swim_random (swim) % records->len] : NULL;
+}
+
 /* Moves the peer with the short ID @hint from the peers saved by an earlier run to the peer
  * list, now that it has sent a datagram. */
 InfPeer *

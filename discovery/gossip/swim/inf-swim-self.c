@@ -68,6 +68,8 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
     .observed_address = is_observed ? &observed : NULL,
     .coordinate = &published->coordinate,
     .supernode = swim->self.supernode,
+    .is_relay = swim->self.is_relay,
+    .public_address = swim->self.public_address,
     .neighbors = published->neighbors,
     .capacity = published,
   };
@@ -291,13 +293,31 @@ inf_swim_set_capacity (InfSwim *swim, const InfPeerInfo *capacity, gint64 now_us
 }
 
 void
-inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gint64 now_us)
+inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gboolean is_relay, gint64 now_us)
 {
-  if (supernode == swim->self.supernode)
+  if (supernode == swim->self.supernode && is_relay == swim->self.is_relay)
     return;
   swim->self.supernode = supernode;
+  swim->self.is_relay = is_relay;
   publish_soon (swim, now_us);
   inf_swim_publish_due (swim, now_us);
+}
+
+/**
+ * inf_swim_set_public_address:
+ * @text: the "HOST[:PORT]" that the owner configured, or ""
+ * @ip: what @text resolves to, which replaces the observed address; all zeros if unknown
+ */
+void
+inf_swim_set_public_address (InfSwim *swim, const char *text, const InfAddress *ip, gint64 now_us)
+{
+  if (g_str_equal (text, swim->self.public_address)
+      && inf_address_equal (ip, &swim->self.public_ip))
+    return;
+  g_strlcpy (swim->self.public_address, text, sizeof swim->self.public_address);
+  swim->self.public_ip = *ip;
+  /* The next invite is made from the record, so this cannot wait. */
+  inf_swim_publish (swim, now_us);
 }
 
 /**

@@ -133,7 +133,13 @@ void inf_swim_tcp_probed (InfSwim *swim, const InfPeerId *peer, InfSwimTcpProbe 
                           gint64 now_us);
 void inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us);
 void inf_swim_set_away (InfSwim *swim, gint64 until_unix_us, gint64 now_us);
-void inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gint64 now_us);
+void inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gboolean is_relay,
+                             gint64 now_us);
+void inf_swim_set_public_address (InfSwim *swim, const char *text, const InfAddress *ip,
+                                  gint64 now_us);
+InfPeerRecord *inf_swim_choose_absent_relay (InfSwim *swim);
+void inf_swim_greet (InfSwim *swim, guint64 hint, const InfAddress *address, gint64 now_us);
+void inf_swim_greet_dead (InfSwim *swim, guint n_peers, gint64 now_us);
 
 void inf_swim_send_to_random (InfSwim *swim, guint n_peers, GBytes *message);
 void inf_swim_send_message (InfSwim *swim, const InfPeerId *to, GBytes *message);

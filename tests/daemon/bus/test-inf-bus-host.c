@@ -72,6 +72,8 @@ test_policy_is_applied_and_saved (NodeFixture *fixture, gconstpointer data)
     { "when-paused", "<'stop'>", "'stop'" },
     { "inhibit-suspend", "<true>", "true" },
     { "supernode", "<'no'>", "'no'" },
+    { "relay", "<false>", "false" },
+    { "address", "<'203.0.113.1:99'>", "'203.0.113.1:99'" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (keys); i++)
@@ -101,6 +103,7 @@ test_invalid_policy_changes_nothing (NodeFixture *fixture, gconstpointer data)
     { "{'slots': <uint32 4>, 'submitters': <'friends'>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'allowed': <['oak']>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'when-paused': <'freeze'>}", INF_ERROR_INVALID },
+    { "{'slots': <uint32 4>, 'address': <'http://oak/'>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'internet': <'http://example.org/'>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'internet-ports': <'https'>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'internet-inside': <'*'>}", INF_ERROR_INVALID },

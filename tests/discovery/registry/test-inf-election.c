@@ -8,6 +8,7 @@ typedef struct
 {
   InfPeerInfo *members[N_MEMBERS];
   gboolean is_alive[N_MEMBERS];
+  gboolean can_relay[N_MEMBERS];
   InfSupernodeMode modes[N_MEMBERS];
   InfElection *views[N_MEMBERS];
   gint64 now_us;
@@ -59,7 +60,12 @@ pass (Fixture *f, guint seconds)
           else
             inf_election_remove_member (f->views[i], &f->members[j]->id);
       for (guint i = 0; i < N_MEMBERS; i++)
-        f->members[i]->supernode = inf_election_decide (f->views[i], f->modes[i], f->now_us);
+        {
+          inf_election_set_can_relay (f->views[i], f->can_relay[i]);
+          f->members[i]->supernode = inf_election_decide (f->views[i], f->modes[i], f->now_us);
+          f->members[i]->is_relay
+              = f->can_relay[i] && f->members[i]->supernode >= INF_SUPERNODE_ELECTED;
+        }
     }
 }
 
@@ -114,6 +120,24 @@ test_owners_decide (Fixture *f, gconstpointer data)
   assert_roles (f, "-S--SS");
   pass (f, 30);
   assert_roles (f, "----SS");
+}
+
+static void
+test_dialable_nodes_come_first (Fixture *f, gconstpointer data)
+{
+  f->modes[0] = INF_SUPERNODE_MODE_YES;
+  pass (f, 4);
+  f->can_relay[3] = f->can_relay[4] = f->can_relay[5] = TRUE;
+  pass (f, 1);
+  assert_roles (f, "SS-SS-");
+  pass (f, 35);
+  assert_roles (f, "S--SS-");
+  f->is_alive[3] = FALSE;
+  pass (f, 1);
+  assert_roles (f, "S--xSS");
+  f->can_relay[4] = f->can_relay[5] = FALSE;
+  pass (f, 35);
+  assert_roles (f, "SS-x--");
 }
 
 static void
@@ -199,6 +223,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("longest", test_oldest_nodes_are_elected);
   ADD ("one-dies", test_one_dies);
+  ADD ("dialable", test_dialable_nodes_come_first);
   ADD ("owners", test_owners_decide);
   g_test_add_func ("/election/large-grid", test_a_large_grid_has_more);
   g_test_add_func ("/election/nearest", test_the_nearest_is_chosen);

@@ -87,6 +87,7 @@ test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
   InfAddress addresses[20];
+  g_autofree char *name = g_strdup_printf ("%040d.a%038d", 1, 2);
   const InfCoordinate coordinate = { .error = 1 };
   g_autoptr (GArray) neighbors = g_array_new (FALSE, TRUE, sizeof (InfNeighbor));
 
@@ -107,6 +108,7 @@ test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
     .away_until_unix_us = G_USEC_PER_SEC,
     .supernode = INF_SUPERNODE_ALWAYS,
     .observed_address = addresses,
+    .public_address = name,
     .coordinate = &coordinate,
     .addresses = addresses,
     .n_addresses = G_N_ELEMENTS (addresses),
@@ -121,6 +123,7 @@ test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
   inf_peer_record_fill_info (record, info);
   g_assert_true (g_utf8_validate (info->os, -1, NULL));
   g_assert_cmpuint (strlen (info->os), ==, 39);
+  g_assert_cmpstr (info->public_address, ==, name);
   g_assert_cmpstr (info->arch, ==, "");
   g_assert_cmpuint (g_strv_length (info->offers), >, 5);
   g_assert_false (g_strv_contains ((const char *const *)info->offers, "a\nline"));
@@ -267,6 +270,49 @@ test_record_of_another_grid_is_refused (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_public_address_is_validated (Fixture *fixture, gconstpointer data)
+{
+  static const struct
+  {
+    const char *text;
+    gboolean is_valid;
+  } cases[] = {
+    { "oak.example.org", TRUE },
+    { "oak.example.org:99", TRUE },
+    { "203.0.113.1", TRUE },
+    { "2001:db8::1", TRUE },
+    { "[2001:db8::1]:99", TRUE },
+    { "oak:0" },
+    { "oak:65536" },
+    { "oak:" },
+    { ":99" },
+    { "203.0.113.256" },
+    { "127.0.0.1" },
+    { "0.0.0.0" },
+    { "ff02::1" },
+    { "a..b" },
+    { "oak\n" },
+    { "\xff" },
+    { "[::1" },
+    { "http://oak" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      const InfPeerRecordDraft draft = { .incarnation = 1,
+                                         .is_relay = i % 2,
+                                         .public_address = cases[i].text,
+                                         .capacity = fixture->capacity };
+      g_autoptr (InfPeerRecord) record
+          = inf_peer_record_new (fixture->keypair, fixture->grid, &draft);
+      const InfPeerInfo *info = inf_peer_record_get_info (record);
+
+      g_assert_cmpstr (info->public_address, ==, cases[i].is_valid ? cases[i].text : "");
+      g_assert_cmpint (info->is_relay, ==, draft.is_relay);
+    }
+}
+
+static void
 add (const char *path, void (*test) (Fixture *, gconstpointer))
 {
   g_test_add (path, Fixture, NULL, set_up, test, tear_down);
@@ -285,5 +331,6 @@ main (int argc, char **argv)
   add ("/record/unknown-extensions-are-preserved", test_unknown_extensions_are_preserved);
   add ("/record/lifetime-is-limited", test_lifetime_is_limited);
   add ("/record/record-of-another-grid-is-refused", test_record_of_another_grid_is_refused);
+  add ("/record/public-address-is-validated", test_public_address_is_validated);
   return g_test_run ();
 }
