@@ -184,7 +184,7 @@ has_closed_one (const Rank *rank)
 }
 
 static void
-rank (Rank *rank)
+forward (Rank *rank)
 {
   int idle_ms = RESCAN_MS;
 
@@ -237,7 +237,7 @@ run_rank (void)
   find_sockets (&rank);
   if (send (rank.wire_fd, &greeting, 1, MSG_NOSIGNAL) != 1)
     return 1;
-  rank (&rank);
+  forward (&rank);
   return 0;
 }
 
