@@ -5,8 +5,8 @@
 /**
  * InfTraffic:
  *
- * Applies the owner's rate limits to all file transfers and counts the bytes per month.
- * Thread-safe.
+ * Applies the owner's rate limits to file transfers and relayed links, and counts the bytes per
+ * month. Thread-safe.
  */
 typedef struct _InfTraffic InfTraffic;
 

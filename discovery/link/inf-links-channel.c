@@ -147,6 +147,13 @@ inf_link_incoming_get_peer_id (InfLinkIncoming *incoming)
   return &incoming->peer_id;
 }
 
+/* Returns whether @incoming arrived on a link that is not relayed. */
+gboolean
+inf_link_incoming_is_direct (InfLinkIncoming *incoming)
+{
+  return incoming->session && !inf_link_session_get_route (incoming->session).is_relayed;
+}
+
 /**
  * inf_link_incoming_get_header:
  *
@@ -308,6 +315,24 @@ inf_links_open_channel_async (InfLinks *links, const InfPeerId *peer_id, const c
   op->owns_splice = splice != NULL;
   if (splice)
     op->splice = *splice;
+  inf_links_submit (links, op);
+  inf_links_op_unref (op);
+}
+
+/* Like inf_links_open_channel_async() for the socket @fd, but never through a relay. */
+void
+inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer_id, const char *service,
+                                     GBytes *header, int fd, guint timeout_ms,
+                                     GCancellable *cancellable, GAsyncReadyCallback callback,
+                                     gpointer user_data)
+{
+  GTask *task = g_task_new (links, cancellable, callback, user_data);
+  g_autoptr (InfEndpoint) endpoint = inf_links_locate (links, peer_id);
+  InfLinksOp *op = inf_links_op_new (links, &open_funcs, endpoint, timeout_ms, task, service);
+
+  op->request = header ? g_bytes_ref (header) : g_bytes_new (NULL, 0);
+  op->splice = (InfSplice){ fd, fd };
+  op->owns_splice = op->needs_direct = TRUE;
   inf_links_submit (links, op);
   inf_links_op_unref (op);
 }

@@ -1,9 +1,9 @@
 #include "discovery/link/inf-links-private.h"
 
+#include "common/inf-backoff.h"
 #include "common/inf-error.h"
 
 #include <netinet/in.h>
-#include <sodium.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -15,12 +15,19 @@
 #define MAX_SESSIONS_PER_PEER 4
 #define MAX_ENROLLMENTS 64
 #define ENROLLMENT_MS 60000
+#define MAX_HANDSHAKES_PER_RELAY 32
+#define MAX_RELAYED_HANDSHAKES 128
+
+static const InfBackoff direct_backoff
+    = { 250 * G_TIME_SPAN_MILLISECOND, 8, 15 * G_TIME_SPAN_SECOND };
 
 typedef struct
 {
   InfPeerId id;
   GPtrArray *sessions; /* established sessions, newest last; not owned */
-  InfLinkSession *dialing;
+  InfLinksDial *dialing;
+  GSource *direct_timer; /* of the next try to take the links off their relays; not owned */
+  guint n_direct_tries;
   InfEndpoint *located; /* the addresses at the last inf_links_peer_changed() */
   GQueue waiting;       /* of InfLinksOp waiting for a session; owned */
 } Peer;
@@ -30,6 +37,7 @@ peer_free (gpointer data)
 {
   Peer *peer = data;
 
+  g_clear_pointer (&peer->direct_timer, g_source_destroy);
   g_ptr_array_unref (peer->sessions);
   inf_endpoint_unref (peer->located);
   g_assert (g_queue_is_empty (&peer->waiting));
@@ -72,16 +80,31 @@ start_op (InfLinksOp *op, InfLinkSession *session)
   op->funcs->start (op);
 }
 
+static gboolean
+is_relayed (InfLinkSession *session)
+{
+  return inf_link_session_get_route (session).is_relayed;
+}
+
+/* Starts the operations that can use @session. The others keep waiting. */
 static void
 start_waiting (Peer *peer, InfLinkSession *session)
 {
-  InfLinksOp *op;
+  GList *each = peer->waiting.head;
 
-  while ((op = g_queue_pop_head (&peer->waiting)))
+  while (each)
     {
-      op->queue = NULL;
+      InfLinksOp *op = each->data;
+
+      if (op->needs_direct && is_relayed (session))
+        {
+          each = each->next;
+          continue;
+        }
+      g_queue_delete_link (g_steal_pointer (&op->queue), each);
       start_op (op, session);
       inf_links_op_unref (op);
+      each = peer->waiting.head; /* a callback may have changed the queue */
     }
 }
 
@@ -140,7 +163,7 @@ on_enroll (InfLinkSession *session, GBytes *secret)
 {
   InfLinks *links = inf_link_session_get_owner (session);
 
-  return links->enroll && count_enrollments (links) < MAX_ENROLLMENTS
+  return links->enroll && !is_relayed (session) && count_enrollments (links) < MAX_ENROLLMENTS
          && links->enroll (secret, links->enroll_data);
 }
 
@@ -169,35 +192,85 @@ emit_for_peer (InfLinks *links, const char *signal, const InfPeerId *peer_id)
   g_signal_emit_by_name (links, signal, &id);
 }
 
+static void schedule_direct_try (Peer *peer);
+static void dial (InfLinks *links, Peer *peer);
+
+static gboolean
+on_direct_timer (gpointer data)
+{
+  Peer *peer = data;
+
+  peer->direct_timer = NULL;
+  peer->n_direct_tries++;
+  for (guint i = 0; i < peer->sessions->len; i++)
+    if (is_relayed (peer->sessions->pdata[i]))
+      inf_links_try_direct (inf_link_session_get_owner (peer->sessions->pdata[i]),
+                            peer->sessions->pdata[i]);
+  schedule_direct_try (peer);
+  return G_SOURCE_REMOVE;
+}
+
+/* Both ends of a relayed link do this, so it is enough that one can dial the other. */
+static void
+schedule_direct_try (Peer *peer)
+{
+  for (guint i = 0; i < peer->sessions->len && !peer->direct_timer; i++)
+    if (is_relayed (peer->sessions->pdata[i]))
+      {
+        InfLinks *links = inf_link_session_get_owner (peer->sessions->pdata[i]);
+        g_autoptr (GSource) timer = g_timeout_source_new (
+            inf_backoff_get_delay_us (&direct_backoff, peer->n_direct_tries) / 1000);
+
+        g_source_set_callback (timer, on_direct_timer, peer, NULL);
+        g_source_attach (timer, links->context);
+        peer->direct_timer = timer;
+      }
+}
+
+static void
+restart_direct_tries (Peer *peer)
+{
+  g_clear_pointer (&peer->direct_timer, g_source_destroy);
+  peer->n_direct_tries = 0;
+  schedule_direct_try (peer);
+}
+
 static void
 on_member_up (InfLinks *links, InfLinkSession *session)
 {
   Peer *peer = ensure_peer (links, inf_link_session_get_peer_id (session));
+  InfLinksDial *finished = inf_links_find_dial (links, session);
 
-  if (peer->dialing == session)
-    peer->dialing = NULL;
-  if (!inf_link_session_is_dialed (session))
+  if (finished != peer->dialing)
+    g_ptr_array_remove (links->dials, finished);
+  g_ptr_array_remove (links->dials, g_steal_pointer (&peer->dialing));
+  if (!inf_link_session_is_dialed (session) && !is_relayed (session))
     inf_link_admission_remember (links->admission, &peer->id,
                                  inf_link_session_get_remote_host (session));
   if (peer->sessions->len >= MAX_SESSIONS_PER_PEER)
     inf_link_session_close (peer->sessions->pdata[0], "the peer opened too many links");
   g_ptr_array_add (peer->sessions, session);
   inf_links_apply_holds (links, &peer->id);
+  restart_direct_tries (peer);
   start_waiting (peer, session);
+  if (!peer->dialing)
+    dial (links, peer);
   if (peer->sessions->len == 1)
     emit_for_peer (links, "link-up", inf_link_session_get_peer_id (session));
+  else
+    emit_for_peer (links, "route-changed", inf_link_session_get_peer_id (session));
 }
 
 static void
 start_enrollment (InfLinks *links, InfLinkSession *session)
 {
-  InfLinksOp *op = g_hash_table_lookup (links->enrolling, session);
+  InfLinksDial *finished = inf_links_find_dial (links, session);
 
-  if (!op)
-    return;
-  start_op (inf_links_op_ref (op), session);
-  g_hash_table_remove (links->enrolling, session);
-  inf_links_op_unref (op);
+  if (finished)
+    start_op (finished->op, session);
+  else
+    inf_link_session_close (session, "another address answered first");
+  g_ptr_array_remove (links->dials, finished);
 }
 
 static void
@@ -225,14 +298,32 @@ on_reconnected (InfLinkSession *attempt)
   InfLinks *links = inf_link_session_get_owner (attempt);
   const InfPeerId *peer_id = inf_link_session_get_peer_id (attempt);
 
-  if (!inf_link_session_is_dialed (attempt))
+  g_ptr_array_remove (links->dials, inf_links_find_dial (links, attempt));
+  if (!inf_link_session_is_dialed (attempt) && !is_relayed (attempt))
     inf_link_admission_remember (links->admission, peer_id,
                                  inf_link_session_get_remote_host (attempt));
   return inf_links_find_resumed (links, attempt, peer_id);
 }
 
 static void
-on_member_down (InfLinks *links, InfLinkSession *session, const GError *error)
+on_moved (InfLinkSession *link)
+{
+  InfLinks *links = inf_link_session_get_owner (link);
+  Peer *peer = g_hash_table_lookup (links->peers, inf_link_session_get_peer_id (link));
+
+  if (!peer)
+    return;
+  /* Circuits must not run inside other circuits. */
+  if (is_relayed (link) && !inf_links_find_link (links, &peer->id, TRUE))
+    inf_link_circuits_close_peer (links->circuits, &peer->id);
+  restart_direct_tries (peer);
+  if (inf_links_find_link (links, &peer->id, FALSE) == link)
+    start_waiting (peer, link);
+  emit_for_peer (links, "route-changed", inf_link_session_get_peer_id (link));
+}
+
+static void
+on_member_down (InfLinks *links, InfLinkSession *session)
 {
   const InfPeerId id = *inf_link_session_get_peer_id (session);
   Peer *peer = g_hash_table_lookup (links->peers, &id);
@@ -241,32 +332,25 @@ on_member_down (InfLinks *links, InfLinkSession *session, const GError *error)
     return;
   inf_links_cancel_attempts (links, session);
   gboolean was_up = g_ptr_array_remove (peer->sessions, session);
-  if (peer->dialing == session)
-    peer->dialing = NULL;
-  if (!peer->dialing)
-    fail_waiting (peer, error);
   gboolean is_last = was_up && peer->sessions->len == 0;
   remove_idle_peer (links, peer);
   if (is_last)
     emit_for_peer (links, "link-down", &id);
+  else if (was_up)
+    emit_for_peer (links, "route-changed", &id);
 }
 
 static void
 on_down (InfLinkSession *session, const GError *error)
 {
   g_autoptr (InfLinks) links = g_object_ref (inf_link_session_get_owner (session));
-  InfLinksOp *op = g_hash_table_lookup (links->enrolling, session);
+  InfLinksDial *pending = inf_links_find_dial (links, session);
 
   g_debug ("links: %s", error->message);
-  if (op)
-    {
-      inf_links_op_fail (op, error);
-      g_hash_table_remove (links->enrolling, session);
-    }
-  else if (inf_links_is_attempt (session))
-    inf_links_attempt_ended (links, session, error);
-  else
-    on_member_down (links, session, error);
+  if (pending)
+    inf_link_dialer_handshake_failed (pending->dialer, session, error);
+  else if (!inf_links_is_attempt (session))
+    on_member_down (links, session);
   g_ptr_array_remove_fast (links->sessions, session);
 }
 
@@ -281,9 +365,24 @@ inf_links_peers_init (InfLinks *links, const InfLinkSessionFuncs *request_funcs)
   links->session_funcs.down = on_down;
   links->session_funcs.stalled = on_stalled;
   links->session_funcs.reconnected = on_reconnected;
+  links->session_funcs.moved = on_moved;
   links->peers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, peer_free);
   links->sessions = g_ptr_array_new_with_free_func (free_session);
-  links->enrolling = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)inf_links_op_unref);
+  links->dials = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_links_dial_free);
+}
+
+static void
+on_peer_unreachable (InfLinksDial *failed, const GError *error)
+{
+  const InfPeerId *id = inf_endpoint_get_peer_id (failed->endpoint);
+  Peer *peer = g_hash_table_lookup (failed->links->peers, id);
+
+  if (!peer || peer->dialing != failed)
+    return;
+  peer->dialing = NULL;
+  fail_waiting (peer, error);
+  if ((peer = g_hash_table_lookup (failed->links->peers, id)))
+    remove_idle_peer (failed->links, peer);
 }
 
 /* Dials a new link for the operations that wait for @peer. An earlier dial continues, and may still
@@ -292,17 +391,35 @@ static void
 dial (InfLinks *links, Peer *peer)
 {
   InfLinksOp *op = g_queue_peek_head (&peer->waiting);
-  InfLinkName name = { 0 };
+  gboolean needs_direct = TRUE;
 
   if (!op)
     return;
-  while (name.id == 0)
-    randombytes_buf (&name.id, sizeof name.id);
-  /* An endpoint without addresses asks for an existing link only. */
-  g_autoptr (InfEndpoint) endpoint = inf_endpoint_get_addresses (op->endpoint)[0]
-                                         ? inf_links_update_endpoint (links, op->endpoint)
-                                         : inf_endpoint_ref (op->endpoint);
-  peer->dialing = inf_links_dial (links, endpoint, &name, links->certificate);
+  g_autoptr (InfEndpoint) endpoint = inf_links_update_endpoint (links, op->endpoint);
+  peer->dialing = inf_links_dial (links, endpoint);
+  peer->dialing->failed = on_peer_unreachable;
+  for (GList *each = peer->waiting.head; each; each = each->next)
+    needs_direct &= ((InfLinksOp *)each->data)->needs_direct;
+  if (!needs_direct)
+    inf_links_dial_add_relays (peer->dialing);
+}
+
+/* Returns: (transfer none) (nullable): the link to @peer_id on which new streams start */
+InfLinkSession *
+inf_links_find_link (InfLinks *links, const InfPeerId *peer_id, gboolean needs_direct)
+{
+  Peer *peer = g_hash_table_lookup (links->peers, peer_id);
+
+  /* A failed call is reported before its session is removed, and a retry must not use that one. */
+  for (guint i = peer ? peer->sessions->len : 0; i-- > 0;)
+    {
+      InfLinkSession *link = peer->sessions->pdata[i];
+
+      if (!inf_link_session_is_ending (link) && !inf_link_session_is_reset (link)
+          && !(needs_direct && is_relayed (link)))
+        return link;
+    }
+  return NULL;
 }
 
 static void
@@ -335,19 +452,19 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
       inf_links_op_start_local (op);
       return;
     }
+  InfLinkSession *link = inf_links_find_link (links, id, op->needs_direct);
+  if (link)
+    {
+      start_op (op, link);
+      return;
+    }
   Peer *peer = ensure_peer (links, id);
-  /* A failed call is reported before its session is removed, and a retry must not use that one. */
-  for (guint i = peer->sessions->len; i > 0; i--)
-    if (!inf_link_session_is_ending (peer->sessions->pdata[i - 1])
-        && !inf_link_session_is_reset (peer->sessions->pdata[i - 1]))
-      {
-        start_op (op, peer->sessions->pdata[i - 1]);
-        return;
-      }
   op->queue = &peer->waiting;
   g_queue_push_tail (op->queue, inf_links_op_ref (op));
   if (!peer->dialing)
     dial (links, peer);
+  else if (!op->needs_direct)
+    inf_links_dial_add_relays (peer->dialing);
 }
 
 /**
@@ -367,6 +484,7 @@ inf_links_network_changed (InfLinks *links)
     {
       for (guint i = 0; i < peer->sessions->len; i++)
         inf_links_check_local_address (links, peer->sessions->pdata[i]);
+      restart_direct_tries (peer);
       dial (links, peer);
     }
 }
@@ -393,7 +511,14 @@ inf_links_peer_changed (InfLinks *links, const InfPeerId *peer_id)
     return;
   for (guint i = 0; i < peer->sessions->len; i++)
     inf_links_check_remote_address (links, peer->sessions->pdata[i], peer->located);
+  restart_direct_tries (peer);
   dial (links, peer);
+}
+
+static void
+on_issuer_unreachable (InfLinksDial *failed, const GError *error)
+{
+  inf_links_op_fail (failed->op, error);
 }
 
 /**
@@ -410,8 +535,10 @@ inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret)
       fail_stopped (op);
       return;
     }
-  InfLinkSession *session = inf_links_dial (links, op->endpoint, NULL, secret);
-  g_hash_table_insert (links->enrolling, session, inf_links_op_ref (op));
+  InfLinksDial *started = inf_links_dial (links, op->endpoint);
+  started->op = inf_links_op_ref (op);
+  started->secret = secret ? g_bytes_ref (secret) : NULL;
+  started->failed = on_issuer_unreachable;
 }
 
 static gboolean
@@ -427,17 +554,26 @@ get_remote_host (int fd, struct in6_addr *ret_host)
   return TRUE;
 }
 
+/* Relayed and direct connections have separate limits, so a flood of one kind spares the other. */
 static gboolean
-may_accept (InfLinks *links, const struct in6_addr *host)
+may_accept (InfLinks *links, const InfLinkRoute *route, const struct in6_addr *host)
 {
   g_autoptr (GArray) pending = g_array_new (FALSE, FALSE, sizeof *host);
+  guint n_from_relay = 0;
 
   for (guint i = 0; i < links->sessions->len; i++)
     {
       InfLinkSession *session = links->sessions->pdata[i];
-      if (!inf_link_session_is_dialed (session) && !inf_link_session_is_up (session))
-        g_array_append_vals (pending, inf_link_session_get_remote_host (session), 1);
+      InfLinkRoute other = inf_link_session_get_route (session);
+
+      if (inf_link_session_is_dialed (session) || inf_link_session_is_up (session)
+          || other.is_relayed != route->is_relayed)
+        continue;
+      g_array_append_vals (pending, inf_link_session_get_remote_host (session), 1);
+      n_from_relay += inf_peer_id_equal (&other.relay, &route->relay);
     }
+  if (route->is_relayed)
+    return n_from_relay < MAX_HANDSHAKES_PER_RELAY && pending->len < MAX_RELAYED_HANDSHAKES;
   return inf_link_admission_allows (links->admission, host, pending, g_get_monotonic_time ());
 }
 
@@ -445,22 +581,25 @@ may_accept (InfLinks *links, const struct in6_addr *host)
  * inf_links_accept_fd:
  * @fd: (transfer full): an incoming connection
  *
- * Starts a session on @fd, or closes @fd if there are too many unauthenticated connections.
+ * Starts a session on @fd.
+ *
+ * Returns: %FALSE if @fd was closed because there are too many unauthenticated connections
  */
-void
-inf_links_accept_fd (InfLinks *links, int fd)
+gboolean
+inf_links_accept_fd (InfLinks *links, int fd, const InfLinkRoute *route)
 {
-  struct in6_addr host;
+  struct in6_addr host = in6addr_any;
 
-  if (!get_remote_host (fd, &host) || !may_accept (links, &host))
+  if ((!route->is_relayed && !get_remote_host (fd, &host)) || !may_accept (links, route, &host))
     {
       close (fd);
-      return;
+      return FALSE;
     }
-  InfLinkSession *session = inf_link_session_new_accepted (
-      links->source, links->keypair, fd, &(InfLinkRoute){ 0 }, &links->session_funcs, links);
+  InfLinkSession *session = inf_link_session_new_accepted (links->source, links->keypair, fd, route,
+                                                           &links->session_funcs, links);
   inf_link_session_set_remote_host (session, &host);
   inf_links_start_session (links, session);
+  return TRUE;
 }
 
 /**
@@ -495,25 +634,32 @@ fail_peer_stopped (gpointer key, gpointer value, gpointer user_data)
   fail_waiting (value, user_data);
 }
 
-static void
-fail_enrollment_stopped (gpointer key, gpointer value, gpointer user_data)
-{
-  inf_links_op_fail (value, user_data);
-}
-
 void
 inf_links_peers_stop (InfLinks *links)
 {
   g_autoptr (GError) error
       = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "this node is shutting down");
 
+  g_hash_table_foreach (links->peers, clear_sessions, NULL);
+  /* A relayed link needs the link to its relay in order to notify the peer. */
+  for (guint i = links->sessions->len; i-- > 0;)
+    if (is_relayed (links->sessions->pdata[i]))
+      {
+        inf_link_session_close (links->sessions->pdata[i], error->message);
+        g_ptr_array_remove_index (links->sessions, i);
+      }
   for (guint i = 0; i < links->sessions->len; i++)
     inf_link_session_close (links->sessions->pdata[i], error->message);
   g_ptr_array_set_size (links->sessions, 0);
-  g_hash_table_foreach (links->peers, clear_sessions, NULL);
   g_hash_table_foreach (links->peers, fail_peer_stopped, error);
-  g_hash_table_foreach (links->enrolling, fail_enrollment_stopped, error);
-  g_hash_table_remove_all (links->enrolling);
+  while (links->dials->len > 0)
+    {
+      InfLinksDial *pending = g_ptr_array_steal_index (links->dials, 0);
+
+      if (pending->op)
+        inf_links_op_fail (pending->op, error);
+      inf_links_dial_free (pending);
+    }
   g_hash_table_remove_all (links->peers);
 }
 

@@ -2,6 +2,8 @@
 
 #include "discovery/link/session/inf-link-session.h"
 #include "discovery/link/inf-link-admission.h"
+#include "discovery/link/transport/inf-link-circuits.h"
+#include "discovery/link/transport/inf-link-dialer.h"
 
 typedef struct _InfLinksOp InfLinksOp;
 
@@ -41,6 +43,7 @@ struct _InfLinksOp
   guint64 transferred_bytes;      /* of the session, when it last made progress */
   GSource *cancel_watch;
   GQueue *queue;
+  gboolean needs_direct; /* it must not run on a relayed link */
   InfLinkSession *session;
 
   InfLinkExchange *exchange;
@@ -67,6 +70,30 @@ typedef struct
   GDestroyNotify destroy;
 } InfLinksService;
 
+typedef struct _InfLinksDial InfLinksDial;
+
+/**
+ * InfLinksDial:
+ * @link: (nullable): the link that gets the connection as a replacement
+ * @op: (nullable): the enrollment that waits for the connection
+ * @secret: (nullable): the invite's secret, if there is an @op
+ * @failed: (nullable): called if no handshake succeeds; the dial is freed afterward
+ * @name: of the latest handshake
+ *
+ * The search for one connection to a peer. Without @link and @op, it makes a new link.
+ */
+struct _InfLinksDial
+{
+  InfLinks *links;
+  InfEndpoint *endpoint;
+  InfLinkSession *link;
+  InfLinksOp *op;
+  GBytes *secret;
+  void (*failed) (InfLinksDial *dial, const GError *error);
+  InfLinkName name;
+  InfLinkDialer *dialer;
+};
+
 struct _InfLinks
 {
   GObject parent_instance;
@@ -91,13 +118,14 @@ struct _InfLinks
   gpointer list_relays_data;
 
   InfLinkSessionFuncs session_funcs;
-  GHashTable *methods;   /* name → InfLinksMethod */
-  GHashTable *services;  /* name → InfLinksService */
-  GHashTable *peers;     /* InfPeerId → Peer (inf-links-peers.c) */
-  GPtrArray *sessions;   /* all started sessions */
-  GHashTable *enrolling; /* InfLinkSession → InfLinksOp waiting to join a grid */
-  GList *holds;          /* of InfLinkHold (keepalive extensions), not owned */
+  GHashTable *methods;  /* name → InfLinksMethod */
+  GHashTable *services; /* name → InfLinksService */
+  GHashTable *peers;    /* InfPeerId → Peer (inf-links-peers.c) */
+  GPtrArray *sessions;  /* all started sessions */
+  GPtrArray *dials;     /* all unfinished InfLinksDial; removing one cancels it */
+  GList *holds;         /* of InfLinkHold (keepalive extensions), not owned */
   InfLinkAdmission *admission;
+  InfLinkCircuits *circuits;
   GSocket *listener;
   GSource *listener_source;
   guint16 port;
@@ -123,8 +151,13 @@ void inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id);
 InfEndpoint *inf_links_locate (InfLinks *links, const InfPeerId *peer_id);
 InfEndpoint *inf_links_update_endpoint (InfLinks *links, InfEndpoint *known);
 void inf_links_start_session (InfLinks *links, InfLinkSession *session);
-InfLinkSession *inf_links_dial (InfLinks *links, InfEndpoint *endpoint, const InfLinkName *name,
-                                GBytes *credential);
+InfLinkSession *inf_links_shake_hands (InfLinks *links, int fd, const InfLinkRoute *route,
+                                       InfEndpoint *endpoint, const InfLinkName *name,
+                                       GBytes *credential);
+InfLinksDial *inf_links_dial (InfLinks *links, InfEndpoint *endpoint);
+void inf_links_dial_add_relays (InfLinksDial *dial);
+void inf_links_dial_free (InfLinksDial *dial);
+InfLinksDial *inf_links_find_dial (InfLinks *links, InfLinkSession *session);
 
 /* Defined in inf-links-resume.c. */
 void inf_links_resume (InfLinks *links, InfLinkSession *link);
@@ -133,13 +166,15 @@ void inf_links_check_remote_address (InfLinks *links, InfLinkSession *link, InfE
 gboolean inf_links_is_attempt (InfLinkSession *session);
 InfLinkSession *inf_links_find_resumed (InfLinks *links, InfLinkSession *attempt,
                                         const InfPeerId *peer_id);
-void inf_links_attempt_ended (InfLinks *links, InfLinkSession *attempt, const GError *error);
+void inf_links_try_direct (InfLinks *links, InfLinkSession *link);
 void inf_links_cancel_attempts (InfLinks *links, InfLinkSession *link);
 
 /* Defined in inf-links-peers.c. */
 void inf_links_submit (InfLinks *links, InfLinksOp *op);
 void inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret);
-void inf_links_accept_fd (InfLinks *links, int fd);
+gboolean inf_links_accept_fd (InfLinks *links, int fd, const InfLinkRoute *route);
+InfLinkSession *inf_links_find_link (InfLinks *links, const InfPeerId *peer_id,
+                                     gboolean needs_direct);
 void inf_links_peers_init (InfLinks *links, const InfLinkSessionFuncs *request_funcs);
 void inf_links_peers_stop (InfLinks *links);
 
@@ -152,6 +187,14 @@ void inf_links_abandon_call (InfLinkSession *session, InfLinkExchange *exchange)
 
 /* Defined in inf-links-channel.c. */
 void inf_links_handle_channel (InfLinkSession *session, InfLinkPort *port);
+gboolean inf_link_incoming_is_direct (InfLinkIncoming *incoming);
+void inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer_id,
+                                          const char *service, GBytes *header, int fd,
+                                          guint timeout_ms, GCancellable *cancellable,
+                                          GAsyncReadyCallback callback, gpointer user_data);
+
+/* Defined in inf-links-relay.c. */
+void inf_links_relay_init (InfLinks *links);
 
 /* Makes new links rekey after every @size_bytes. Only tests use this. */
 void inf_links_set_rekey_bytes (InfLinks *links, guint64 size_bytes);

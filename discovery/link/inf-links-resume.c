@@ -9,7 +9,7 @@
 /* Decides when a link needs a replacement connection, and dials it. Each *attempt* is a session
  * that ends after its handshake; see inf-link-replacement.c. */
 
-#define MAX_ATTEMPTS_PER_LINK 4
+#define MAX_DIALS_PER_LINK 4
 
 gboolean
 inf_links_is_attempt (InfLinkSession *session)
@@ -40,28 +40,10 @@ inf_links_find_resumed (InfLinks *links, InfLinkSession *attempt, const InfPeerI
   return NULL;
 }
 
-/* Returns: (transfer container): the unfinished attempts that this node dialed for @link */
-static GPtrArray *
-list_attempts (InfLinks *links, InfLinkSession *link)
-{
-  GPtrArray *attempts = g_ptr_array_new ();
-
-  for (guint i = 0; i < links->sessions->len; i++)
-    {
-      InfLinkSession *session = links->sessions->pdata[i];
-
-      if (inf_link_session_is_dialed (session) && inf_links_is_attempt (session)
-          && is_same_link (session, inf_link_session_get_peer_id (link),
-                           inf_link_session_get_name (link)))
-        g_ptr_array_add (attempts, session);
-    }
-  return attempts;
-}
-
 /* Returns: (transfer full): those addresses of @endpoint that have the IP address of the peer's end
- *   of @link */
+ *   of @link, and with @keeps_names also the DNS names, which may have it */
 static InfEndpoint *
-filter_connected (InfEndpoint *endpoint, InfLinkSession *link)
+filter_connected (InfEndpoint *endpoint, InfLinkSession *link, gboolean keeps_names)
 {
   const char *const *all = inf_endpoint_get_addresses (endpoint);
   g_autoptr (GSocketAddress) remote = inf_link_session_dup_address (link, TRUE);
@@ -73,11 +55,47 @@ filter_connected (InfEndpoint *endpoint, InfLinkSession *link)
       struct in6_addr remote_host = inf_link_host_from_address (remote);
       struct in6_addr host = address ? inf_link_host_from_address (address) : in6addr_any;
 
-      if (IN6_ARE_ADDR_EQUAL (&host, &remote_host))
+      if (address ? IN6_ARE_ADDR_EQUAL (&host, &remote_host) : keeps_names)
         g_strv_builder_add (builder, all[i]);
     }
   g_auto (GStrv) addresses = g_strv_builder_end (builder);
   return inf_endpoint_new (inf_endpoint_get_peer_id (endpoint), (const char *const *)addresses);
+}
+
+/* Returns: (transfer none) (nullable): a dial of the peer's addresses, if @link may have another */
+static InfLinksDial *
+dial_replacement (InfLinks *links, InfLinkSession *link)
+{
+  InfEndpoint *dialed = inf_link_session_get_endpoint (link);
+  guint n_dials = 0;
+  InfLinkName name;
+
+  for (guint i = 0; i < links->dials->len; i++)
+    n_dials += ((InfLinksDial *)links->dials->pdata[i])->link == link;
+  if (n_dials >= MAX_DIALS_PER_LINK || inf_link_session_is_ending (link)
+      || !inf_link_session_name_replacement (link, &name))
+    return NULL;
+  g_autoptr (InfEndpoint) endpoint
+      = dialed ? inf_links_update_endpoint (links, dialed)
+               : inf_links_locate (links, inf_link_session_get_peer_id (link));
+  /* A reset usually means that the peer was killed. Trying other addresses would delay the error.
+   */
+  g_autoptr (InfEndpoint) chosen = inf_link_session_is_reset (link)
+                                       ? filter_connected (endpoint, link, TRUE)
+                                       : inf_endpoint_ref (endpoint);
+  InfLinksDial *dial = inf_links_dial (links, chosen);
+  dial->link = inf_link_session_ref (link);
+  dial->name = name;
+  return dial;
+}
+
+static void
+on_resume_failed (InfLinksDial *dial, const GError *error)
+{
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
+    inf_link_session_close (dial->link, "the peer closed the connection");
+  else
+    inf_link_session_replacement_ended (dial->link, &dial->name);
 }
 
 /**
@@ -89,31 +107,28 @@ filter_connected (InfEndpoint *endpoint, InfLinkSession *link)
 void
 inf_links_resume (InfLinks *links, InfLinkSession *link)
 {
-  g_autoptr (GPtrArray) attempts = list_attempts (links, link);
-  InfEndpoint *dialed = inf_link_session_get_endpoint (link);
-  InfLinkName name;
+  InfLinksDial *dial = dial_replacement (links, link);
 
-  if (attempts->len >= MAX_ATTEMPTS_PER_LINK || inf_link_session_is_ending (link)
-      || !inf_link_session_name_replacement (link, &name))
+  if (!dial)
     return;
-  g_autoptr (InfEndpoint) endpoint
-      = dialed ? inf_links_update_endpoint (links, dialed)
-               : inf_links_locate (links, inf_link_session_get_peer_id (link));
-  /* A reset usually means that the peer was killed. Trying other addresses would delay the error.
-   */
-  g_autoptr (InfEndpoint) chosen = inf_link_session_is_reset (link)
-                                       ? filter_connected (endpoint, link)
-                                       : inf_endpoint_ref (endpoint);
-  inf_links_dial (links, chosen, &name, links->certificate);
+  dial->failed = on_resume_failed;
+  inf_links_dial_add_relays (dial);
+}
+
+/* Tries to move the relayed @link to a direct connection. A failure does not affect the link. */
+void
+inf_links_try_direct (InfLinks *links, InfLinkSession *link)
+{
+  dial_replacement (links, link);
 }
 
 /* Resumes @link if the peer's end of its connection is not at one of the addresses in @current. */
 void
 inf_links_check_remote_address (InfLinks *links, InfLinkSession *link, InfEndpoint *current)
 {
-  g_autoptr (InfEndpoint) connected = filter_connected (current, link);
+  g_autoptr (InfEndpoint) connected = filter_connected (current, link, FALSE);
 
-  if (!inf_endpoint_get_addresses (connected)[0])
+  if (!inf_link_session_get_route (link).is_relayed && !inf_endpoint_get_addresses (connected)[0])
     inf_links_resume (links, link);
 }
 
@@ -137,27 +152,20 @@ inf_links_check_local_address (InfLinks *links, InfLinkSession *link)
     inf_links_resume (links, link);
 }
 
-/* Handles the end of @attempt, with or without success. */
-void
-inf_links_attempt_ended (InfLinks *links, InfLinkSession *attempt, const GError *error)
-{
-  InfLinkSession *link
-      = inf_links_find_resumed (links, attempt, inf_link_session_get_peer_id (attempt));
-
-  if (!link || !inf_link_session_is_dialed (attempt))
-    return;
-  if (g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
-    inf_link_session_close (link, "the peer closed the connection");
-  else
-    inf_link_session_replacement_ended (link, inf_link_session_get_name (attempt));
-}
-
 /* Ends the attempts for @link, which is down. */
 void
 inf_links_cancel_attempts (InfLinks *links, InfLinkSession *link)
 {
-  g_autoptr (GPtrArray) attempts = list_attempts (links, link);
+  for (guint i = links->dials->len; i-- > 0;)
+    if (((InfLinksDial *)links->dials->pdata[i])->link == link)
+      g_ptr_array_remove_index (links->dials, i);
+  for (guint i = 0; i < links->sessions->len; i++)
+    {
+      InfLinkSession *session = links->sessions->pdata[i];
 
-  for (guint i = 0; i < attempts->len; i++)
-    inf_link_session_close (attempts->pdata[i], "the link has ended");
+      if (inf_link_session_is_dialed (session) && inf_links_is_attempt (session)
+          && is_same_link (session, inf_link_session_get_peer_id (link),
+                           inf_link_session_get_name (link)))
+        inf_link_session_close (session, "the link has ended");
+    }
 }

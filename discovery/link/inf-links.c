@@ -40,7 +40,8 @@ inf_links_finalize (GObject *object)
   g_hash_table_unref (self->services);
   g_hash_table_unref (self->peers);
   g_ptr_array_unref (self->sessions);
-  g_hash_table_unref (self->enrolling);
+  g_ptr_array_unref (self->dials);
+  inf_link_circuits_free (self->circuits);
   g_clear_pointer (&self->certificate, g_bytes_unref);
   g_clear_pointer (&self->keypair, inf_keypair_unref);
   inf_link_admission_free (self->admission);
@@ -80,6 +81,7 @@ inf_links_init (InfLinks *self)
   self->methods = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, free_method);
   self->services = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, free_service);
   inf_links_peers_init (self, &request_funcs);
+  inf_links_relay_init (self);
 }
 
 /**
@@ -110,6 +112,7 @@ inf_links_stop (InfLinks *links)
   links->is_stopped = TRUE;
   inf_links_stop_listening (links);
   inf_links_peers_stop (links);
+  inf_links_set_relay_policy (links, NULL);
   inf_links_set_authorize (links, NULL, NULL, NULL);
   inf_links_set_enroll (links, NULL, NULL, NULL);
   inf_links_set_locate_func (links, NULL, NULL);

@@ -152,6 +152,3 @@ void inf_link_port_ready (InfLinkSession *session, InfLinkDescriptor *descriptor
 gsize inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer,
                           gsize capacity);
 void inf_link_port_fail_all (InfLinkSession *session, const GError *error);
-
-gboolean inf_link_dial_and_authenticate (InfLinkSession *session,
-                                         const InfLinkHandshakeOptions *options);

@@ -469,7 +469,8 @@ establish (InfLinkSession *session)
     .user_data = session,
   };
 
-  if (!inf_link_dial_and_authenticate (session, &options))
+  if (!inf_link_connection_authenticate (session->connection, &options, &session->login,
+                                         &session->error))
     return FALSE;
   if (session->login.name.generation > 0)
     {

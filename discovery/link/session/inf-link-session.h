@@ -69,7 +69,6 @@ const InfPublicKey *inf_link_session_get_public_key (InfLinkSession *session);
 const struct in6_addr *inf_link_session_get_remote_host (InfLinkSession *session);
 InfLinkRoute inf_link_session_get_route (InfLinkSession *session);
 GSocketAddress *inf_link_session_dup_address (InfLinkSession *session, gboolean is_remote);
-GSocketAddress *inf_link_parse_address (const char *text);
 
 void inf_link_session_set_remote_host (InfLinkSession *session, const struct in6_addr *host);
 void inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes);

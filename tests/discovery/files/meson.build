@@ -1,4 +1,4 @@
-foreach path : ['inf-fetch-plan', 'inf-object-stream', 'inf-owner-files', 'inf-store', 'inf-traffic',
+foreach path : ['inf-fetch-plan', 'inf-object-stream', 'inf-owner-files', 'inf-store',
     'swarm/inf-swarm-plan']
   name = fs.name(path)
   test(name,

@@ -2,7 +2,7 @@ link_fixture = static_library('link-fixture', 'link-fixture.c',
   dependencies: [link_dep, ssh_dep])
 
 foreach path : ['inf-links-call', 'inf-links-channel', 'inf-links-handshake', 'inf-links-hostile',
-    'inf-links-resume', 'mux/inf-link-mux']
+    'inf-links-relay', 'inf-links-resume', 'mux/inf-link-mux']
   name = fs.name(path)
   program = executable('test-' + name, fs.parent(path) / 'test-' + name + '.c',
     link_with: link_fixture, dependencies: [link_dep, ssh_dep])
@@ -11,6 +11,9 @@ foreach path : ['inf-links-call', 'inf-links-channel', 'inf-links-handshake', 'i
   if name == 'inf-links-call'
     test('inf-links-stall', program,
       args: ['-m', 'slow', '-p', '/links/call/survives-stalled-main-loop'],
+      suite: 'long', protocol: 'tap', env: test_env, timeout: 60)
+  elif name == 'inf-links-relay'
+    test('inf-links-relay-stall', program, args: ['-m', 'slow', '-p', '/links/relay/stalls'],
       suite: 'long', protocol: 'tap', env: test_env, timeout: 60)
   endif
 endforeach

@@ -446,6 +446,7 @@ test_stop_during_handshake (void)
   client->override = endpoint;
   inf_links_call_async (client->links, server->id, "echo", NULL, TIMEOUT_MS, NULL, on_result,
                         &result);
+  wait_until (client->links->sessions->len > 0);
   int accepted = accept (listener, NULL, NULL);
   g_assert_cmpint (accepted, >=, 0);
   inf_links_stop (client->links);

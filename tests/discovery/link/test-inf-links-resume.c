@@ -116,7 +116,8 @@ test_both_sides_dial (void)
                             &result);
       inf_links_resume (client->links, dialed);
       inf_links_resume (server->links, accepted);
-      wait_until (result && client->links->sessions->len == 1 && server->links->sessions->len == 1);
+      wait_until (result && client->links->dials->len + server->links->dials->len == 0
+                  && client->links->sessions->len == 1 && server->links->sessions->len == 1);
       g_autoptr (GBytes) reply = inf_links_call_finish (client->links, result, &error);
       g_assert_no_error (error);
       g_assert_true (g_bytes_equal (reply, request));
@@ -178,8 +179,12 @@ test_other_member_is_refused (void)
   g_autoptr (Node) thief = node_new ();
   g_autoptr (InfLinkSession) dialed = connect_nodes (client, server);
   const InfLinkName name = { inf_link_session_get_name (dialed)->id, 1 };
+  int fds[2];
 
-  inf_links_dial (thief->links, server->endpoint, &name, thief->certificate);
+  stream_pair (fds);
+  inf_links_accept_fd (server->links, fds[0], &(InfLinkRoute){ TRUE });
+  inf_links_shake_hands (thief->links, fds[1], &(InfLinkRoute){ TRUE }, server->endpoint, &name,
+                         thief->certificate);
   wait_until (thief->links->sessions->len == 0);
   g_assert_cmpuint (server->n_authorizations, ==, 1);
   g_autoptr (GBytes) reply = call (client, server, "echo", "mine", 0, NULL);
