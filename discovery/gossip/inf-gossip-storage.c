@@ -214,8 +214,9 @@ append_peer (GPtrArray *peers, const InfPeer *peer)
 /* Chooses which of the peers that are alive to save, starting at a random one so that nodes save
  * different peers. If there are none, the previous list is retained. */
 static void
-choose_peers (InfGossipStorage *storage, const InfRoster *roster)
+choose_peers (InfGossipStorage *storage, const InfSwim *swim)
 {
+  const InfRoster *roster = inf_swim_get_roster (swim);
   g_autoptr (GPtrArray) peers = inf_record_list_new ();
   guint n_alive = inf_roster_count_in_state (roster, INF_PEER_ALIVE);
   guint first = n_alive > 0 ? (guint)g_random_int () % n_alive : 0;
@@ -234,8 +235,18 @@ choose_peers (InfGossipStorage *storage, const InfRoster *roster)
           && !inf_peer_record_is_relay (peer->record))
         append_peer (peers, peer);
     }
-  if (peers->len > 0)
-    set_peers (storage, peers);
+  if (peers->len == 0)
+    return;
+  /* A whole home may restart while its relay is absent, which then is in no roster. */
+  g_autoptr (GPtrArray) unseen = inf_swim_list_unseen_relays (swim);
+  for (guint i = 0; i < storage->peers->len && peers->len < INF_GOSSIP_STATE_MAX_PEERS; i++)
+    {
+      InfGossipStatePeer *saved = storage->peers->pdata[i];
+      for (guint k = 0; k < unseen->len; k++)
+        if (g_bytes_equal (saved->record, inf_peer_record_get_bytes (unseen->pdata[k])))
+          g_ptr_array_add (peers, inf_record_ref (saved));
+    }
+  set_peers (storage, peers);
 }
 
 /* Returns: (transfer full): a snapshot that another thread may read */
@@ -250,7 +261,7 @@ gather_state (InfGossipStorage *storage, InfGossipCore *core)
   state->session = storage->session = MAX (storage->session, inf_swim_get_session (swim));
   state->place = storage->place;
   inf_sealer_save_windows (inf_gossip_core_get_sealer (core), state->windows);
-  choose_peers (storage, inf_swim_get_roster (swim));
+  choose_peers (storage, swim);
   for (guint i = 0; i < storage->peers->len; i++)
     g_ptr_array_add (state->peers, inf_record_ref (storage->peers->pdata[i]));
   for (guint i = 0; i < storage->seeds->len; i++)

@@ -187,6 +187,22 @@ inf_swim_get_saved_peer (const InfSwim *swim, guint64 hint)
   return g_hash_table_lookup (swim->seeds->saved, &hint);
 }
 
+/* Returns: (transfer container) (element-type InfPeerRecord): the relays that an earlier run saved
+ *   and this run has not heard of */
+GPtrArray *
+inf_swim_list_unseen_relays (const InfSwim *swim)
+{
+  GPtrArray *records = g_ptr_array_new ();
+  GHashTableIter iter;
+  InfSwimSavedPeer *saved;
+
+  g_hash_table_iter_init (&iter, swim->seeds->saved);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&saved))
+    if (inf_peer_record_is_relay (saved->record) && !inf_roster_find (swim->roster, saved->hint))
+      g_ptr_array_add (records, saved->record);
+  return records;
+}
+
 /**
  * inf_swim_choose_absent_relay:
  *
@@ -197,9 +213,7 @@ InfPeerRecord *
 inf_swim_choose_absent_relay (InfSwim *swim)
 {
   static const InfPeerState states[] = { INF_PEER_DEAD, INF_PEER_LEFT, INF_PEER_AWAY };
-  g_autoptr (GPtrArray) records = g_ptr_array_new ();
-  GHashTableIter iter;
-  InfSwimSavedPeer *saved;
+  g_autoptr (GPtrArray) records = inf_swim_list_unseen_relays (swim);
 
   for (guint k = 0; k < G_N_ELEMENTS (states); k++)
     for (guint i = 0; i < inf_roster_count_in_state (swim->roster, states[k]); i++)
@@ -208,10 +222,6 @@ inf_swim_choose_absent_relay (InfSwim *swim)
         if (!peer->is_self && inf_peer_record_is_relay (peer->record))
           g_ptr_array_add (records, peer->record);
       }
-  g_hash_table_iter_init (&iter, swim->seeds->saved);
-  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&saved))
-    if (inf_peer_record_is_relay (saved->record) && !inf_roster_find (swim->roster, saved->hint))
-      g_ptr_array_add (records, saved->record);
   return records->len > 0 ? records->pdata[inf_swim_random (swim) % records->len] : NULL;
 }
 

@@ -137,6 +137,7 @@ void inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gboolean is_
                              gint64 now_us);
 void inf_swim_set_public_address (InfSwim *swim, const char *text, const InfAddress *ip,
                                   gint64 now_us);
+GPtrArray *inf_swim_list_unseen_relays (const InfSwim *swim);
 InfPeerRecord *inf_swim_choose_absent_relay (InfSwim *swim);
 void inf_swim_greet (InfSwim *swim, guint64 hint, const InfAddress *address, gint64 now_us);
 void inf_swim_greet_dead (InfSwim *swim, guint n_peers, gint64 now_us);

@@ -305,6 +305,24 @@ test_first_offer_has_an_address (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_absent_relay_is_sought_after_a_restart (Fixture *fixture, gconstpointer data)
+{
+  meet (fixture);
+  inf_gossip_set_supernode (fixture->nodes[2].gossip, INF_SUPERNODE_ELECTED, TRUE);
+  inf_gossip_leave (fixture->nodes[0].gossip);
+  wait_until (fixture, 1, 0, INF_PEER_LEFT);
+  g_assert_false (inf_gossip_seek_relay (fixture->nodes[1].gossip));
+
+  inf_gossip_leave (fixture->nodes[2].gossip);
+  wait_until (fixture, 1, 2, INF_PEER_LEFT);
+  g_assert_true (inf_gossip_seek_relay (fixture->nodes[1].gossip));
+
+  g_clear_object (&fixture->nodes[1].gossip);
+  start_node (fixture, 1);
+  g_assert_true (inf_gossip_seek_relay (fixture->nodes[1].gossip));
+}
+
+static void
 add (const char *path, void (*test) (Fixture *, gconstpointer))
 {
   g_test_add (path, Fixture, NULL, set_up, test, tear_down);
@@ -323,5 +341,7 @@ main (int argc, char **argv)
   add ("/gossip/port-in-use-is-reported", test_port_in_use_is_reported);
   add ("/gossip/oversized-multicast-falls-back-to-unicast",
        test_oversized_multicast_falls_back_to_unicast);
+  add ("/gossip/absent-relay-is-sought-after-a-restart",
+       test_absent_relay_is_sought_after_a_restart);
   return g_test_run ();
 }
