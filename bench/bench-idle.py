@@ -1,51 +1,82 @@
 #!/usr/bin/env python3
-"""Measures the memory and CPU use of an idle infinityd in a grid of five nodes."""
+"""Measures the memory, CPU use, threads, descriptors and wakeups of an idle infinityd."""
 
+import os
 import sys
 import time
 
 import rows
 from lab_grid import LabGrid, core_seconds
 
-SETTLE_S = 5
-WINDOW_S = 30
+SAMPLE_INTERVAL_S = 0.5  # shorter than the life of a link's thread
+FIGURES = [("resident memory", "MiB", "<= 25"), ("CPU use", "% of a core", "<= 0.5"),
+           ("threads", "threads", "<= 16"), ("descriptors", "descriptors", "<= 100"),
+           ("wakeups", "per second", "<= 15")]
 
 
-def resident_mib(pid):
-    with open(f"/proc/{pid}/status", encoding="utf-8") as file:
-        for line in file:
-            if line.startswith("VmRSS:"):
-                return int(line.split()[1]) / 1024
-    return 0
+def read_status(task, field):
+    """Returns 0 if the thread has exited."""
+    try:
+        with open(f"/proc/{task}/status", encoding="utf-8") as file:
+            return next(int(line.split()[1]) for line in file if line.startswith(field + ":"))
+    except OSError:
+        return 0
 
 
-def measure(lab, settle_s, window_s):
-    pids = {host: lab.daemon_pid(host) for host in lab.hosts}
-    time.sleep(settle_s)
-    began = time.monotonic()
-    before = {host: core_seconds(pid) for host, pid in pids.items()}
-    time.sleep(window_s)
-    took = time.monotonic() - began
-    return {host: (resident_mib(pid), 100 * (core_seconds(pid) - before[host]) / took)
-            for host, pid in pids.items()}
+class Daemon:
+    """The resources that one process has used since this object was created."""
+
+    def __init__(self, pid):
+        self.pid = pid
+        self.wakeups = {}
+        self.n_threads = self.n_descriptors = 0
+        self.sample()
+        self.earlier_wakeups = sum(self.wakeups.values())
+        self.earlier_core_s = core_seconds(pid)
+        self.began = time.monotonic()
+
+    def sample(self):
+        threads = os.listdir(f"/proc/{self.pid}/task")
+        self.n_threads = max(self.n_threads, len(threads))
+        self.n_descriptors = max(self.n_descriptors, len(os.listdir(f"/proc/{self.pid}/fd")))
+        for thread in threads:
+            if count := read_status(f"{self.pid}/task/{thread}", "voluntary_ctxt_switches"):
+                self.wakeups[thread] = count
+
+    def figures(self):
+        """Returns the values of FIGURES."""
+        took = time.monotonic() - self.began
+        return (read_status(self.pid, "VmRSS") / 1024,
+                100 * (core_seconds(self.pid) - self.earlier_core_s) / took,
+                self.n_threads, self.n_descriptors,
+                (sum(self.wakeups.values()) - self.earlier_wakeups) / took)
+
+
+def measure(lab, window_s):
+    daemons = {host: Daemon(lab.daemon_pid(host)) for host in lab.hosts}
+    deadline = time.monotonic() + window_s
+    while time.monotonic() < deadline:
+        time.sleep(SAMPLE_INTERVAL_S)
+        for daemon in daemons.values():
+            daemon.sample()
+    return {host: daemon.figures() for host, daemon in daemons.items()}
 
 
 def main():
     parser = rows.parser(__doc__)
-    parser.add_argument("--settle", type=float, default=SETTLE_S, help="seconds to wait before measuring (default: 5)")
-    parser.add_argument("--window", type=float, default=WINDOW_S, help="seconds to measure for (default: 30)")
+    parser.add_argument("--nodes", type=int, default=40, help="size of the grid (default: 40)")
+    parser.add_argument("--settle", type=float, default=100, help="seconds to wait for idle links to close (default: 100)")
+    parser.add_argument("--window", type=float, default=30, help="seconds to measure for (default: 30)")
     options = parser.parse_args()
-    with LabGrid(options.build_dir) as lab:
-        found = measure(lab, options.settle, options.window)
-    for host, (mib, percent) in found.items():
-        print(f"{host}: {mib:.1f} MiB, {percent:.3f} % of a core", file=sys.stderr)
-    n = len(found)
-    table = [
-        rows.Row(f"idle infinityd, resident memory, maximum of {n} nodes", "MiB",
-                 max(mib for mib, _ in found.values()), None, None, "<= 25"),
-        rows.Row(f"idle infinityd, CPU use, maximum of {n} nodes", "% of a core",
-                 max(percent for _, percent in found.values()), None, None, "<= 0.5"),
-    ]
+    with LabGrid(options.build_dir, options.nodes) as lab:
+        time.sleep(options.settle)
+        found = measure(lab, options.window)
+    for host, values in found.items():
+        print(f"{host}:", ", ".join(f"{name} {value:.3g}" for (name, _, _), value in zip(FIGURES, values)),
+              file=sys.stderr)
+    table = [rows.Row(f"idle infinityd, {name}, maximum of {len(found)} nodes", unit, max(values),
+                      None, None, target)
+             for (name, unit, target), values in zip(FIGURES, zip(*found.values()))]
     return rows.finish(table, options.json)
 
 

@@ -92,7 +92,11 @@ inf_links_handle_call (InfLinkSession *session, InfLinkExchange *exchange, GByte
   call->session = inf_link_session_ref (session);
   call->exchange = exchange;
   exchange->handler_data = call;
-  dispatch (inf_link_session_get_owner (session), exchange->method, call);
+  InfLinks *links = inf_link_session_get_owner (session);
+  if (!call->is_enrollment && inf_links_handle_idle_call (links, session, exchange))
+    call_free (call);
+  else
+    dispatch (links, exchange->method, call);
 }
 
 void

@@ -39,8 +39,8 @@ inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id)
  * @peer_id: a peer whose links carry streams that cannot be reopened
  * @timeout_us: how long the links may stay silent, at most one day
  *
- * Extends the keepalive timeout of the links to @peer_id. A link that the peer closes still ends
- * immediately.
+ * Extends the keepalive timeout of the links to @peer_id, and keeps both sides from closing them as
+ * idle. A link that the peer closes still ends immediately.
  *
  * Returns: (transfer full): the hold; release it with inf_link_hold_release()
  */

@@ -250,6 +250,7 @@ on_member_up (InfLinks *links, InfLinkSession *session)
   if (peer->sessions->len >= MAX_SESSIONS_PER_PEER)
     inf_link_session_close (peer->sessions->pdata[0], "the peer opened too many links");
   g_ptr_array_add (peer->sessions, session);
+  inf_links_track_usage (links, session);
   inf_links_apply_holds (links, &peer->id);
   restart_direct_tries (peer);
   start_waiting (peer, session);
@@ -332,9 +333,9 @@ on_member_down (InfLinks *links, InfLinkSession *session)
     return;
   inf_links_cancel_attempts (links, session);
   gboolean was_up = g_ptr_array_remove (peer->sessions, session);
-  gboolean is_last = was_up && peer->sessions->len == 0;
+  gboolean is_lost = was_up && peer->sessions->len == 0 && !inf_links_is_retired (links, session);
   remove_idle_peer (links, peer);
-  if (is_last)
+  if (is_lost)
     emit_for_peer (links, "link-down", &id);
   else if (was_up)
     emit_for_peer (links, "route-changed", &id);
@@ -351,6 +352,7 @@ on_down (InfLinkSession *session, const GError *error)
     inf_link_dialer_handshake_failed (pending->dialer, session, error);
   else if (!inf_links_is_attempt (session))
     on_member_down (links, session);
+  g_hash_table_remove (links->usages, session);
   g_ptr_array_remove_fast (links->sessions, session);
 }
 
@@ -380,6 +382,7 @@ on_peer_unreachable (InfLinksDial *failed, const GError *error)
   if (!peer || peer->dialing != failed)
     return;
   peer->dialing = NULL;
+  g_hash_table_remove (failed->links->dialable, id);
   fail_waiting (peer, error);
   if ((peer = g_hash_table_lookup (failed->links->peers, id)))
     remove_idle_peer (failed->links, peer);
@@ -416,7 +419,7 @@ inf_links_find_link (InfLinks *links, const InfPeerId *peer_id, gboolean needs_d
       InfLinkSession *link = peer->sessions->pdata[i];
 
       if (!inf_link_session_is_ending (link) && !inf_link_session_is_reset (link)
-          && !(needs_direct && is_relayed (link)))
+          && !inf_links_is_retired (links, link) && !(needs_direct && is_relayed (link)))
         return link;
     }
   return NULL;
@@ -479,6 +482,7 @@ inf_links_network_changed (InfLinks *links)
   GHashTableIter iter;
   Peer *peer;
 
+  g_hash_table_remove_all (links->dialable);
   g_hash_table_iter_init (&iter, links->peers);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&peer))
     {
@@ -650,6 +654,7 @@ inf_links_peers_stop (InfLinks *links)
       }
   for (guint i = 0; i < links->sessions->len; i++)
     inf_link_session_close (links->sessions->pdata[i], error->message);
+  g_hash_table_remove_all (links->usages);
   g_ptr_array_set_size (links->sessions, 0);
   g_hash_table_foreach (links->peers, fail_peer_stopped, error);
   while (links->dials->len > 0)

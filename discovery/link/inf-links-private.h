@@ -124,6 +124,9 @@ struct _InfLinks
   GPtrArray *sessions;  /* all started sessions */
   GPtrArray *dials;     /* all unfinished InfLinksDial; removing one cancels it */
   GList *holds;         /* of InfLinkHold (keepalive extensions), not owned */
+  GHashTable *usages;   /* InfLinkSession → Usage (inf-links-idle.c) */
+  GHashTable *dialable; /* of InfPeerId: the peers that this node last dialed with success */
+  GSource *idle_timer;  /* not owned */
   InfLinkAdmission *admission;
   InfLinkCircuits *circuits;
   GSocket *listener;
@@ -168,6 +171,14 @@ InfLinkSession *inf_links_find_resumed (InfLinks *links, InfLinkSession *attempt
                                         const InfPeerId *peer_id);
 void inf_links_try_direct (InfLinks *links, InfLinkSession *link);
 void inf_links_cancel_attempts (InfLinks *links, InfLinkSession *link);
+
+/* Defined in inf-links-idle.c. */
+void inf_links_idle_init (InfLinks *links);
+void inf_links_track_usage (InfLinks *links, InfLinkSession *link);
+gboolean inf_links_check_idle (gpointer links);
+gboolean inf_links_is_retired (InfLinks *links, InfLinkSession *link);
+gboolean inf_links_handle_idle_call (InfLinks *links, InfLinkSession *link,
+                                     InfLinkExchange *exchange);
 
 /* Defined in inf-links-peers.c. */
 void inf_links_submit (InfLinks *links, InfLinksOp *op);

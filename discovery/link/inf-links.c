@@ -39,6 +39,8 @@ inf_links_finalize (GObject *object)
   g_hash_table_unref (self->methods);
   g_hash_table_unref (self->services);
   g_hash_table_unref (self->peers);
+  g_hash_table_unref (self->usages);
+  g_hash_table_unref (self->dialable);
   g_ptr_array_unref (self->sessions);
   g_ptr_array_unref (self->dials);
   inf_link_circuits_free (self->circuits);
@@ -81,6 +83,7 @@ inf_links_init (InfLinks *self)
   self->methods = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, free_method);
   self->services = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, free_service);
   inf_links_peers_init (self, &request_funcs);
+  inf_links_idle_init (self);
   inf_links_relay_init (self);
 }
 
@@ -110,6 +113,7 @@ void
 inf_links_stop (InfLinks *links)
 {
   links->is_stopped = TRUE;
+  g_clear_pointer (&links->idle_timer, g_source_destroy);
   inf_links_stop_listening (links);
   inf_links_peers_stop (links);
   inf_links_set_relay_policy (links, NULL);

@@ -16,11 +16,11 @@ G_DECLARE_FINAL_TYPE (InfLinks, inf_links, INF, LINKS, GObject)
  * Manages a node's links: the incoming and outgoing SSH connections to its peers. A link carries
  * calls (a request and a reply) and channels (byte streams).
  *
- * Use it only from the main context in which it was created. Each SSH session runs in its own
- * thread.
+ * Use it only from the main context in which it was created.
  *
  * Signals: `link-up`, `link-down` and `route-changed`, each with an `InfPeerId *peer`. The last one
- * means that the result of inf_links_get_relay() may have changed while the peer stayed connected.
+ * means that the result of inf_links_get_relay() may have changed. Closing an idle link is not a
+ * loss, and does not emit `link-down`.
  */
 
 /**

@@ -183,6 +183,7 @@ send_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 void
 inf_link_session_send (InfLinkSession *session, InfLinkExchange *exchange)
 {
+  g_atomic_int_inc (&session->n_opened);
   inf_link_session_run_anywhere (session, send_command, inf_link_exchange_ref (exchange));
 }
 

@@ -75,6 +75,7 @@ on_opened (InfLinkStream *stream, const InfLinkOpen *open, gpointer user_data)
   InfLinkSession *session = user_data;
   g_autoptr (GError) error = NULL;
 
+  g_atomic_int_inc (&session->n_opened);
   if (open->kind == INF_LINK_STREAM_CALL)
     inf_link_exchange_opened (session, stream, open, &error);
   else if (session->login.mode == INF_LINK_SESSION_MEMBER)

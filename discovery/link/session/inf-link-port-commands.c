@@ -80,6 +80,7 @@ inf_link_session_open_port (InfLinkSession *session, InfLinkPort *port, GBytes *
   PortCommand *command = command_new (port, splice);
 
   command->header = g_bytes_ref (header);
+  g_atomic_int_inc (&session->n_opened);
   inf_link_session_run (session, open_command, command);
 }
 

@@ -49,6 +49,7 @@ struct _InfLinkSession
   gboolean is_hung_up;  /* the peer has closed its end; accessed atomically */
   gboolean is_reset;    /* the connection was reset and has no replacement yet; likewise */
   gboolean is_tick_due; /* likewise */
+  guint n_opened;       /* streams of both sides so far; likewise */
   GThread *thread;
   InfLinkThreadState thread_state;
   int wake_fd;                       /* -1 while no thread runs the loop */

@@ -349,6 +349,28 @@ inf_link_session_run_commands (InfLinkSession *session)
   return !is_closing;
 }
 
+/* Returns: the number of streams that either side has opened, which may wrap around */
+guint
+inf_link_session_count_opened (InfLinkSession *session)
+{
+  return g_atomic_int_get (&session->n_opened);
+}
+
+/* Returns whether the link is connected, and has no work except for @n_calls open calls. A link
+ * counts as busy while another thread runs its loop. */
+gboolean
+inf_link_session_is_idle (InfLinkSession *session, guint n_calls)
+{
+  if (!g_mutex_trylock (&session->loop_lock))
+    return FALSE;
+  g_mutex_lock (&session->lock);
+  gboolean is_idle = session->is_in_main && !session->is_lost && session->commands.length == 0
+                     && session->ports.length == 0 && session->exchanges.length == n_calls;
+  g_mutex_unlock (&session->lock);
+  g_mutex_unlock (&session->loop_lock);
+  return is_idle;
+}
+
 /* Returns: the number of bytes that have arrived at either end of the link */
 guint64
 inf_link_session_get_transferred_bytes (InfLinkSession *session)

@@ -60,6 +60,8 @@ gboolean inf_link_session_is_dialed (InfLinkSession *session);
 gboolean inf_link_session_is_up (InfLinkSession *session);
 gboolean inf_link_session_is_ending (InfLinkSession *session);
 gboolean inf_link_session_is_reset (InfLinkSession *session);
+gboolean inf_link_session_is_idle (InfLinkSession *session, guint n_calls);
+guint inf_link_session_count_opened (InfLinkSession *session);
 const InfLinkName *inf_link_session_get_name (InfLinkSession *session);
 InfEndpoint *inf_link_session_get_endpoint (InfLinkSession *session);
 InfLinkSessionMode inf_link_session_get_mode (InfLinkSession *session);
