@@ -112,9 +112,19 @@ format_rtt (gconstpointer record)
   return g_strconcat ("~", text, NULL);
 }
 
+static char *
+format_route (gconstpointer record)
+{
+  const InfPeerView *peer = record;
+
+  if (*peer->via)
+    return g_strconcat ("via ", peer->via, NULL);
+  return *peer->address ? g_strdup (peer->address) : NULL;
+}
+
 const InfColumn inf_peer_list_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
-  { "address", "ADDRESS", INF_CELL_TEXT },
+  { "address", "ADDRESS", INF_CELL_TEXT, .format_record = format_route },
   { "cores", "CORES", INF_CELL_NUMBER },
   { "memory-bytes", "MEMORY", INF_CELL_SIZE },
   { "slots-free", "FREE", INF_CELL_NUMBER, .format_record = format_slots },
@@ -148,6 +158,7 @@ const InfColumn inf_peer_record_columns[] = {
   { "away-until-unix", "Away until", INF_CELL_TIME },
   { "address", "Address", INF_CELL_TEXT },
   { "observed-address", "External address", INF_CELL_TEXT },
+  { "via", "Connected via", INF_CELL_TEXT },
   { "cores", "Cores", INF_CELL_NUMBER },
   { "memory-bytes", "Memory", INF_CELL_SIZE },
   { "slots-free", "Free slots", INF_CELL_NUMBER, .format_record = format_slots },

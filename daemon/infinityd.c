@@ -107,7 +107,7 @@ raise_descriptor_limit (void)
   setrlimit (RLIMIT_NOFILE, &limit);
 }
 
-/* Lowers the daemon's scheduling weight to a tenth, so that ranking job traffic does not slow
+/* Lowers the daemon's scheduling weight to a tenth, so that forwarding job traffic does not slow
  * down the owner's programs. Does nothing if infinityd shares its POSIX session, for example
  * with a terminal. */
 static gboolean

@@ -1,5 +1,6 @@
 #include "views/inf-cause.h"
 
+#include "common/inf-network-advice.h"
 #include "common/inf-credits.h"
 
 #include <glib/gi18n.h>
@@ -14,7 +15,7 @@
 
 static const char *const remedy_names[]
     = { "",        "slots",         "nodes", "ranks",    "max-price", "memory", "separate-folders",
-        "program", "cpus-per-rank", "hosts", "internet", NULL };
+        "program", "cpus-per-rank", "hosts", "internet", "network",   NULL };
 
 static const InfField unusable_host_fields[] = {
   { "name", INF_STRING (InfUnusableHost, name) },
@@ -570,6 +571,8 @@ describe_remedy (const InfCause *cause)
       return g_strdup (
           "hosts must allow the domains in --allow-domains, or all domains without it; their "
           "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
+    case INF_REMEDY_NETWORK:
+      return g_strdup (INF_NETWORK_ADVICE);
     case INF_REMEDY_NONE:
       break;
     }

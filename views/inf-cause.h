@@ -98,6 +98,7 @@ typedef enum
   INF_REMEDY_CPUS_PER_RANK,
   INF_REMEDY_HOSTS,
   INF_REMEDY_INTERNET,
+  INF_REMEDY_NETWORK,
 } InfRemedy;
 
 typedef struct _InfCause InfCause;

@@ -46,6 +46,8 @@ static const InfField peer_fields[] = {
   { "address", INF_STRING (InfPeerView, address), .help = "IP:PORT, or empty if unknown" },
   { "observed-address", INF_STRING (InfPeerView, observed_address),
     .help = "The address at which others see it, if that is not one of its own" },
+  { "via", INF_STRING (InfPeerView, via),
+    .help = "The name of the relay that carries this node's link to it, or empty" },
   { "cores", INF_UINT32 (InfPeerView, cores), .help = "The number of cores" },
   { "memory-bytes", INF_UINT64 (InfPeerView, memory_bytes), .unit = INF_UNIT_BYTES,
     .help = "The memory available to jobs" },

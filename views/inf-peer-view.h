@@ -39,6 +39,7 @@ typedef struct
   gint64 expires_unix;
   const char *address;
   const char *observed_address;
+  const char *via;
   guint cores;
   guint64 memory_bytes;
   guint slots_total;

@@ -28,6 +28,9 @@ typedef struct
   gboolean has_separate_folders;
   gboolean is_on_submitter;
   char **overpriced;
+  char **far_hosts;
+  guint far_rtt_us;
+  gboolean has_slow_folder;
   guint n_tasks;
   guint n_input_files;
   guint64 input_bytes;

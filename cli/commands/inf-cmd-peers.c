@@ -138,6 +138,7 @@ const InfCommand inf_commands_peers[] = {
   { .name = "peers",
     .summary = "List the nodes of the grid and their resources",
     .details = "Columns:\n"
+               "  ADDRESS    IP address and port, or 'via' and the node that relays the link\n"
                "  FREE       free slots out of all shared slots\n"
                "  PRICE      credits per second for the whole node\n"
                "  RTT        round-trip time; '~' marks an estimate\n"

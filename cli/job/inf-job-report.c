@@ -510,6 +510,21 @@ print_prepayment (const InfPlanView *plan)
 }
 
 static void
+print_far_hosts (const InfPlanView *plan)
+{
+  g_autofree char *names = g_strjoinv (" and ", plan->far_hosts);
+  g_autofree char *safe_names = inf_text_make_safe (names);
+  g_autofree char *rtt = inf_quantity_format_duration (plan->far_rtt_us);
+
+  inf_terminal_message ("Warning: %s are far apart or connected through a relay (round trip: %s), "
+                        "so MPI will be slow.",
+                        safe_names, plan->far_rtt_us ? rtt : "unknown");
+  if (plan->has_slow_folder)
+    inf_terminal_message (
+        "The shared folder will be slow too. If the ranks share no files, use --separate-folders.");
+}
+
+static void
 print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStart start)
 {
   gboolean is_dry_run = start == INF_JOB_START_DRY_RUN;
@@ -546,6 +561,8 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStar
     inf_terminal_message (plan->n_tasks > 0
                               ? "The hosts are busy, so the job waits."
                               : "These hosts are busy, so the job waits and may get others.");
+  if (plan->far_hosts && plan->far_hosts[0])
+    print_far_hosts (plan);
   if (plan->has_separate_folders)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");

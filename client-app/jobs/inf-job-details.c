@@ -106,6 +106,11 @@ find_remedy (InfJobItem *job)
     };
   if (inf_cause_is (job->view.cause, INF_CAUSE_DEPENDENCY_FAILED))
     return (Remedy){ failure, again, N_ ("Check the outcome of that job first.") };
+  for (const InfCause *cause = job->view.cause; cause; cause = cause->then)
+    if (cause->remedy == INF_REMEDY_NETWORK)
+      return (Remedy){ failure, again,
+                       N_ ("A router or firewall probably blocks the connection. Open or forward "
+                           "the port of one node and set its public address, or use a VPN.") };
   if (inf_job_item_get_lost_host (job) || (job->view.is_array && job->view.can_retry))
     return (Remedy){ failure, again, NULL };
   if (job->view.state == INF_JOB_FAILED)

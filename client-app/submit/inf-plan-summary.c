@@ -140,6 +140,21 @@ describe_warnings (const InfPlanView *plan)
       g_string_append_printf (
           text, _ ("It is paid for %s, and topped up while this node is online."), duration);
     }
+  if (plan->far_hosts && g_strv_length (plan->far_hosts) == 2)
+    {
+      g_autofree char *rtt = inf_ui_format_round_trip (plan->far_rtt_us);
+
+      g_string_append (text, text->len ? " " : "");
+      /* Translators: two node names and a time */
+      g_string_append_printf (text,
+                              _ ("%s and %s are far apart or connected through a relay (round "
+                                 "trip: %s), so MPI will be slow."),
+                              plan->far_hosts[0], plan->far_hosts[1],
+                              plan->far_rtt_us ? rtt : _ ("unknown"));
+    }
+  if (plan->has_slow_folder)
+    g_string_append_printf (text, " %s",
+                            _ ("If the processes share no files, separate folders are faster."));
   if (plan->has_separate_folders)
     g_string_append_printf (
         text, "%s%s", text->len ? " " : "",

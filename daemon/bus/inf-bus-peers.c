@@ -22,7 +22,7 @@ describe_peer (const InfPeerId *id, gpointer user_data)
   InfGossip *gossip = inf_node_get_gossip (peers->node);
   g_autoptr (InfPeerInfo) info = gossip ? inf_gossip_lookup (gossip, id) : NULL;
 
-  return info ? inf_view_describe_peer (info) : NULL;
+  return info ? inf_view_describe_peer (peers->node, info) : NULL;
 }
 
 static void

@@ -346,5 +346,5 @@ inf_ops_get_peer (InfNode *node, const char *text, GError **error)
 {
   g_autoptr (InfPeerInfo) info = inf_node_find_peer (node, text, error);
 
-  return info ? inf_view_describe_peer (info) : NULL;
+  return info ? inf_view_describe_peer (node, info) : NULL;
 }

@@ -1,5 +1,6 @@
 #include "daemon/ops/inf-ops.h"
 
+#include "common/inf-network-advice.h"
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store-pins.h"
@@ -236,6 +237,29 @@ suggest_sources (InfTransferQueue *transfers, guint transfer, GPtrArray *finding
     }
 }
 
+/* A peer that has never replied to this node cannot have answered the search either. */
+static void
+mention_unreached_peer (InfNode *node, GError *error)
+{
+  InfGossip *gossip = inf_node_get_gossip (node);
+  g_autoptr (GPtrArray) peers = gossip ? inf_gossip_list (gossip) : NULL;
+
+  for (guint i = 0; peers && i < peers->len; i++)
+    {
+      const InfPeerInfo *peer = peers->pdata[i];
+      gboolean was_tried
+          = peer->state == INF_PEER_SUSPECT || peer->state == INF_PEER_DEAD
+            || (peer->state == INF_PEER_ALIVE && peer->loss_permille != INF_LOSS_UNKNOWN);
+
+      if (peer->is_self || peer->last_seen_us != 0 || !was_tried)
+        continue;
+      inf_set_string (&error->message,
+                      g_strdup_printf ("%s, but this node cannot reach %s; " INF_NETWORK_ADVICE,
+                                       error->message, peer->name));
+      return;
+    }
+}
+
 static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -257,6 +281,8 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (!transfer)
     {
+      if (findings && findings->len == 0 && inf_error_is_not_found (error))
+        mention_unreached_peer (fetch->node, error);
       inf_op_return (op, NULL, error);
       return;
     }

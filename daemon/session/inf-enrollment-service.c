@@ -1,5 +1,6 @@
 #include "daemon/session/inf-enrollment-service.h"
 
+#include "common/inf-network-advice.h"
 #include "common/inf-error.h"
 #include "common/inf-host-port.h"
 #include "daemon/session/inf-recovery-delivery.h"
@@ -200,8 +201,7 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       g_autoptr (GError) cause = g_steal_pointer (&error);
       g_set_error (&error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                   "%s; check that the inviting node is running and that its port is open",
-                   cause->message);
+                   "%s; " INF_NETWORK_ADVICE ", and then get a new invite", cause->message);
     }
   g_prefix_error (&error, "cannot join the grid '%s': ", join->invite->grid_name);
   g_task_return_error (task, error);

@@ -228,6 +228,22 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
   check_whether_removed (user_data, gossip, id);
 }
 
+static gboolean
+is_peer_alive (const InfPeerId *peer_id, gpointer gossip)
+{
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, peer_id);
+
+  return info && !info->is_self && info->state == INF_PEER_ALIVE;
+}
+
+/* A peer's description names the relay of its link. */
+static void
+on_route_changed (InfSession *self, const InfPeerId *id)
+{
+  if (self->gossip && is_peer_alive (id, self->gossip))
+    g_signal_emit (self, signals[SIGNAL_PEER_CHANGED], 0, id);
+}
+
 static void
 create_gossip (InfSession *self)
 {
@@ -243,15 +259,11 @@ create_gossip (InfSession *self)
   g_signal_connect_object (gossip, "network-changed", G_CALLBACK (inf_links_network_changed),
                            self->links, G_CONNECT_SWAPPED);
   inf_port_check_serve (self->links, gossip);
+  g_signal_connect_object (self->links, "link-up", G_CALLBACK (on_route_changed), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->links, "route-changed", G_CALLBACK (on_route_changed), self,
+                           G_CONNECT_SWAPPED);
   self->gossip = gossip;
-}
-
-static gboolean
-is_peer_alive (const InfPeerId *peer_id, gpointer gossip)
-{
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, peer_id);
-
-  return info && !info->is_self && info->state == INF_PEER_ALIVE;
 }
 
 static gboolean

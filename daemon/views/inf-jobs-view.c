@@ -260,6 +260,10 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     = spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN && may_span_hosts,
     .is_on_submitter = plan->uses_submitter && !spec->is_attached && !inf_job_spec_is_array (spec),
     .overpriced = plan->overpriced,
+    .far_hosts = plan->far_hosts,
+    .far_rtt_us = plan->far_rtt_us,
+    .has_slow_folder
+    = plan->far_hosts && !spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN,
     .n_tasks = spec->n_tasks,
     .n_input_files = inputs->n_files,
     .input_bytes = inputs->size_bytes,

@@ -56,11 +56,16 @@ choose_address (const InfPeerInfo *info)
 }
 
 GVariant *
-inf_view_describe_peer (const InfPeerInfo *info)
+inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
 {
   g_autofree char *id = inf_peer_id_to_text (&info->id);
   g_autoptr (GPtrArray) neighbors = list_neighbors (info);
   const InfCoordinate *at = &info->coordinate;
+  const InfJobContext *context = inf_node_get_context (node);
+  InfPeerId relay;
+  g_autofree char *via = context && inf_links_get_relay (context->links, &info->id, &relay)
+                             ? inf_view_get_peer_name (node, &relay)
+                             : NULL;
   const InfPeerView view = {
     .id = id,
     .name = info->name,
@@ -69,6 +74,7 @@ inf_view_describe_peer (const InfPeerInfo *info)
     .expires_unix = info->expires_unix_us,
     .address = choose_address (info),
     .observed_address = info->observed_address,
+    .via = via,
     .cores = info->cores,
     .memory_bytes = info->memory_bytes,
     .slots_total = info->slots_total,
@@ -134,6 +140,6 @@ inf_view_list_peers (InfNode *node, GError **error)
     return NULL;
   g_autoptr (GPtrArray) peers = inf_gossip_list (inf_node_get_gossip (node));
   for (guint i = 0; i < peers->len; i++)
-    g_variant_builder_add_value (&builder, inf_view_describe_peer (peers->pdata[i]));
+    g_variant_builder_add_value (&builder, inf_view_describe_peer (node, peers->pdata[i]));
   return g_variant_builder_end (&builder);
 }

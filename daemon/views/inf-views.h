@@ -22,7 +22,7 @@ guint inf_view_count_peers (InfNode *node);
 InfCreditsView inf_view_get_credits (InfNode *node);
 gboolean inf_view_require_grid (InfNode *node, GError **error);
 
-GVariant *inf_view_describe_peer (const InfPeerInfo *info);
+GVariant *inf_view_describe_peer (InfNode *node, const InfPeerInfo *info);
 GVariant *inf_view_list_peers (InfNode *node, GError **error);
 char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 

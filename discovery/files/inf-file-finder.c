@@ -1,5 +1,7 @@
 #include "discovery/files/inf-file-finder.h"
 
+#include "common/inf-network-advice.h"
+
 #define MAX_CONCURRENT_QUERIES 32
 
 struct _InfFileFinder
@@ -8,6 +10,7 @@ struct _InfFileFinder
   InfObjectId object;
   GQueue waiting_peers; /* of InfTransferPeer */
   guint n_pending;      /* queries awaiting a reply */
+  char *unreachable;    /* the name of the first peer that did not reply */
   GCancellable *cancellable;
   InfFileFinderFunc on_result;
   gpointer user_data;
@@ -36,6 +39,10 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (!inf_rpc_call_finish (result, &found, &error))
     g_info ("cannot query %s for a file: %s", peer->name, error->message);
+  if (!self->unreachable
+      && (inf_error_is_unreachable (error)
+          || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT)))
+    self->unreachable = g_strdup (peer->name);
   self->n_pending--;
   query_next (self);
   self->on_result (found && found->is_present ? g_steal_pointer (&peer) : NULL, found,
@@ -81,6 +88,7 @@ inf_file_finder_free (InfFileFinder *finder)
   g_cancellable_cancel (finder->cancellable);
   g_object_unref (finder->cancellable);
   g_queue_clear_full (&finder->waiting_peers, (GDestroyNotify)inf_transfer_peer_free);
+  g_free (finder->unreachable);
   g_free (finder);
 }
 
@@ -101,4 +109,15 @@ gboolean
 inf_file_finder_is_busy (const InfFileFinder *finder)
 {
   return finder->n_pending > 0;
+}
+
+/* Returns: (transfer full): the message for a search that has found no source */
+char *
+inf_file_finder_explain_failure (const InfFileFinder *finder)
+{
+  if (!finder->unreachable)
+    return g_strdup ("no connected peer has this file");
+  return g_strdup_printf (
+      "no connected peer has this file, but this node cannot reach %s; " INF_NETWORK_ADVICE,
+      finder->unreachable);
 }

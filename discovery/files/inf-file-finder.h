@@ -28,3 +28,4 @@ void inf_file_finder_free (InfFileFinder *finder);
 
 void inf_file_finder_query (InfFileFinder *finder, InfTransferPeer *peer);
 gboolean inf_file_finder_is_busy (const InfFileFinder *finder);
+char *inf_file_finder_explain_failure (const InfFileFinder *finder);

@@ -558,9 +558,9 @@ continue_search (Work *work)
     query_all (work);
   if (!inf_file_finder_is_busy (work->finder))
     {
-      g_autofree char *failure = g_steal_pointer (&work->info.message);
-      end_transfer (work, INF_TRANSFER_FAILED,
-                    failure ? failure : "no connected peer has this file");
+      g_autofree char *failure
+          = g_steal_pointer (&work->info.message) ?: inf_file_finder_explain_failure (work->finder);
+      end_transfer (work, INF_TRANSFER_FAILED, failure);
     }
   else if (work->info.state != INF_TRANSFER_SEARCHING)
     {

@@ -1,5 +1,7 @@
 #include "grid/chat/inf-chat-locator.h"
 
+#include "common/inf-network-advice.h"
+
 /* A new session reopens a room that has no server at once. After a server is lost, the guest that
  * entered first reopens the room. The next guest does so 3 s later if the first has not, and so on.
  */
@@ -115,7 +117,7 @@ report_not_found (InfChatLocator *locator, gboolean is_complete)
   g_autofree char *reason = NULL;
 
   if (!is_complete)
-    reason = g_strdup ("no room was found, but some nodes did not reply; try again");
+    reason = g_strdup ("no room was found, but some nodes did not reply; " INF_NETWORK_ADVICE);
   else if (locator->name)
     reason = g_strdup_printf ("no room named '%s' is open; open it with 'infinity chat serve %s'",
                               locator->name, locator->name);

@@ -15,14 +15,23 @@ inf_job_transition_lack_hosts (InfJobTransition *transition, InfError code, cons
   InfJob *job = transition->job;
   gboolean can_wait = inf_job_is_requeued (job)
                       || (code == INF_ERROR_BUSY ? !job->spec->no_wait : job->spec->wait_for_hosts);
-  InfCause named;
+  InfCause adapted;
 
   /* The remedy names the job, but equal jobs share a plan. */
   if (inf_cause_is (cause, INF_CAUSE_ABOVE_MAX_COST))
     {
-      named = *cause;
-      named.other = job->name;
-      cause = &named;
+      adapted = *cause;
+      adapted.other = job->name;
+      cause = &adapted;
+    }
+  /* The planner knows only that a host has failed, and would suggest a smaller job. */
+  if (code == INF_ERROR_NO_HOSTS && cause && inf_cause_is (job->problem, INF_CAUSE_HOST_REFUSED)
+      && job->problem_code == INF_ERROR_UNREACHABLE && job->excluded->len > 0)
+    {
+      adapted = *cause;
+      adapted.remedy = INF_REMEDY_NETWORK;
+      adapted.value = 0;
+      cause = &adapted;
     }
   if (can_wait && job->state == INF_JOB_QUEUED)
     inf_job_set_wait_cause (job, code, cause);

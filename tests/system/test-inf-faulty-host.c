@@ -30,6 +30,8 @@ test_unreachable_hosts_are_separated (void)
   /* This message appears only if the scheduler remembers the pair when it plans again. */
   grid_refused (grid, 125, "not enough hosts: 1 of 2 available", "oak", "run", "--nodes", "2",
                 "--host", "elm,ash", "--retries", "0", "/bin/true", NULL);
+  grid_refused (grid, 125, "router or firewall", "oak", "run", "--host", "elm,ash", "/bin/true",
+                NULL);
   grid_refused (grid, 125, "ash: cannot reach elm", "oak", "run", "--host", "elm,ash", "/bin/true",
                 NULL);
 }

@@ -93,7 +93,8 @@ derive (gpointer item)
   /* A node that does not share reports no free slots, although none may be in use. */
   self->slots_busy
       = self->is_sharing ? peer->slots_total - MIN (peer->slots_free, peer->slots_total) : 0;
-  self->ip = get_ip (peer->address);
+  /* Translators: replaces an IP address; %s is the node that relays the connection */
+  self->ip = *peer->via ? g_strdup_printf (_ ("via %s"), peer->via) : get_ip (peer->address);
   self->ip_order = get_ip_order (self->ip);
   self->capacity = format_capacity (self);
   self->style = g_strdup (get_style (self));

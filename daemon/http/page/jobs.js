@@ -128,6 +128,7 @@ function describePlan(plan) {
       : plan["worst-case"] ? `Free, or at most ${credits(plan["worst-case"])} on other nodes` : "Free",
     "funded-us" in plan && "Your credits may run out before the time limit.",
     plan["on-submitter"] && "This node is one of the hosts. Keep it on until the job ends.",
+    plan["far-hosts"]?.length && `${plan["far-hosts"].join(" and ")} are far apart or connected through a relay, so MPI will be slow.`,
     plan.overpriced?.length && `Skipping ${plan.overpriced.join(", ")}: over ten times the usual price.`,
     plan["large-result-bytes"] && `The result will need about ${size(plan["large-result-bytes"])} of disk space.`,
   ].filter(Boolean).join("\n");

@@ -97,7 +97,7 @@ function showPeer(row, peer) {
   const offer = peer.hosting ? `${peer["slots-free"]} of ${count(peer["slots-total"], "core", "cores")} free`
                              : "Not sharing";
   const trip = peer["rtt-us"] > 0 ? ` · ${number.format(peer["rtt-us"] / 1000)} ms` : "";
-  describe(row, peer.name, offer + trip, state, style);
+  describe(row, peer.name, offer + trip + (peer.via ? ` · via ${peer.via}` : ""), state, style);
 }
 
 function showFile(row, file) {

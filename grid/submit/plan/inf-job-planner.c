@@ -15,14 +15,17 @@ open_mpi_series (const char *version)
 }
 
 static InfPlanCandidate
-candidate_of (const InfPeerInfo *info, const InfPeerInfo *self, gint64 now_unix_us)
+candidate_of (const InfJobPlanner *planner, const InfPeerInfo *info, gint64 now_unix_us)
 {
+  InfPeerId relay;
+  gboolean is_relayed = inf_links_get_relay (planner->context->links, &info->id, &relay);
+
   return (InfPlanCandidate){
     .id = info->id,
     .name = info->name,
     .is_self = info->is_self,
     .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
-    .lacks_address = !inf_peer_info_has_usable_address (info, self),
+    .lacks_address = !is_relayed && !inf_peer_info_has_usable_address (info, planner->self),
     .is_hosting = info->hosting,
     .asks_owner = info->asks_owner && !info->is_self,
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
@@ -36,6 +39,8 @@ candidate_of (const InfPeerInfo *info, const InfPeerInfo *self, gint64 now_unix_
     .stops_jobs = info->stops_jobs_unix_us > 0,
     .stops_in_us = MAX (info->stops_jobs_unix_us - now_unix_us, 0),
     .rtt_us = info->rtt_us > 0 ? (gint64)info->rtt_us : -1,
+    .is_relayed = is_relayed,
+    .info = info,
     .offers = (const char *const *)info->offers,
     .internet = info->internet,
     .can_share_folder = info->can_share_folder,
@@ -118,7 +123,7 @@ inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context)
   planner->n_candidates = planner->peers->len;
   planner->candidates = g_new (InfPlanCandidate, planner->n_candidates);
   for (guint i = 0; i < planner->n_candidates; i++)
-    planner->candidates[i] = candidate_of (planner->peers->pdata[i], planner->self, now_unix_us);
+    planner->candidates[i] = candidate_of (planner, planner->peers->pdata[i], now_unix_us);
   planner->default_max_price_ucredits
       = inf_plan_get_default_max_price (planner->candidates, planner->n_candidates);
 }

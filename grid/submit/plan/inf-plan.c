@@ -5,6 +5,7 @@
 #include "discovery/identity/inf-node-name.h"
 #include "grid/lease/inf-lease-request.h"
 #include "grid/lease/inf-price.h"
+#include "grid/submit/plan/inf-plan-nearby.h"
 #include "spec/inf-job-spec.h"
 
 #include <string.h>
@@ -516,6 +517,9 @@ set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
   cause.n_more_unusable = rejections->len - unusable->len;
   if (do_separate_folders_help (request, candidates, n_candidates))
     advise (&cause, INF_REMEDY_SEPARATE_FOLDERS, 1);
+  for (guint i = 0; i < n_candidates; i++)
+    if (candidates[i].unreachable)
+      advise (&cause, INF_REMEDY_NETWORK, 0);
   set_impossible (plan, INF_ERROR_NO_HOSTS, &cause);
 }
 
@@ -881,7 +885,11 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
   plan->overpriced = list_overpriced (request, candidates, n_candidates);
   for (guint i = 0; plan->hosts->len == 0 && i < n_candidates; i++)
     plan->uses_submitter |= candidates[i].is_self && inf_plan_can_use (&chosen, &candidates[i]);
-  return inf_plan_ref (plan);
+  if (plan->hosts->len < 2 || !inf_plan_is_possible (plan))
+    return inf_plan_ref (plan);
+  chosen.expected_us = request->expected_us;
+  g_autoptr (GPtrArray) usable = filter_usable (&chosen, candidates, n_candidates);
+  return inf_plan_choose_nearby (plan, &chosen, usable);
 }
 
 /* Returns: (transfer full): a plan that is impossible until other jobs end */
@@ -993,6 +1001,7 @@ plan_clear (gpointer data)
 
   g_ptr_array_unref (plan->hosts);
   g_strfreev (plan->overpriced);
+  g_strfreev (plan->far_hosts);
   g_free (plan->reason);
   inf_record_unref (plan->cause);
 }

@@ -35,6 +35,8 @@
  * @stops_jobs: whether the node stops running jobs when its sharing hours end
  * @stops_in_us: the time until then
  * @rtt_us: the round-trip time, or -1 if unknown
+ * @is_relayed: whether the submitter's link to the node goes through a relay
+ * @info: (nullable): the node's place in the network; without it, the node is near all others
  * @offers: (nullable) (array zero-terminated=1): the installed programs that jobs may run
  * @internet: how much internet access the node allows jobs
  * @can_share_folder: whether the node can share one job folder with other hosts
@@ -64,6 +66,8 @@ typedef struct
   gboolean stops_jobs;
   gint64 stops_in_us;
   gint64 rtt_us;
+  gboolean is_relayed;
+  const InfPeerInfo *info;
   const char *const *offers;
   InfPeerInternet internet;
   gboolean can_share_folder;
@@ -162,6 +166,8 @@ typedef struct
  * @uses_submitter: whether the submitter is one of @hosts, or may be once there are enough
  * @overpriced: (nullable): the names of the nodes that were skipped for exceeding the default
  *   maximum price
+ * @far_hosts: (nullable): the names of the two most distant hosts, unless all are near each other
+ * @far_rtt_us: the round-trip time between them, or 0 if unknown
  * @code: the error code, if the plan is impossible
  * @reason: (nullable): why the plan is impossible and what would help, or %NULL if it is possible
  * @cause: (nullable): the source of @reason. A possible plan has one
@@ -178,6 +184,8 @@ typedef struct
   gboolean is_underfunded;
   gboolean uses_submitter;
   char **overpriced;
+  char **far_hosts;
+  guint far_rtt_us;
   InfError code;
   char *reason;
   InfCause *cause;

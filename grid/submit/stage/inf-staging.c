@@ -263,8 +263,10 @@ report_unreachable (InfStaging *self, const InfPeerId *host, const InfLeaseCheck
   const InfJobHost *other = inf_peer_id_equal (&checked->unreachable, host)
                                 ? NULL
                                 : inf_job_get_host (self->driver->job, &checked->unreachable);
-  g_autofree char *text = g_strdup_printf ("cannot reach %s: %s",
-                                           other ? other->name : "the submitter", checked->reason);
+  g_autofree char *prefix
+      = g_strdup_printf ("cannot reach %s: ", other ? other->name : "the submitter");
+  g_autofree char *text = g_strconcat (g_str_has_prefix (checked->reason, prefix) ? "" : prefix,
+                                       checked->reason, NULL);
   InfJobEvent event = { INF_JOB_EVENT_CHECK_FAILED, self->round, host,
                         .failure = { INF_ERROR_UNREACHABLE, text } };
 

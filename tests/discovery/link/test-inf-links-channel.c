@@ -691,7 +691,7 @@ run_ended_before_attached (Node *client, Node *server)
   g_autoptr (InfLinkChannel) channel = open_bare (client, server, &service, &serving);
   write_text (serving, "bye");
   close (serving);
-  if (client != server) /* a local loopback does not start before the attach */
+  if (client != server) /* a loopback does not start before the attach */
     while (inf_link_channel_get_received_bytes (channel) < 3)
       g_usleep (1000);
   assert_reads_all (attach_stream (channel), "bye");

@@ -699,6 +699,67 @@ test_hosts_are_chosen_by_name (void)
 
 #define ADD(name, func) g_test_add_func ("/plan/" name, func)
 
+static void
+report_rtt (InfPeerInfo *from, const InfPeerInfo *to, guint rtt_us, guint16 loss_permille)
+{
+  g_array_set_size (from->neighbors, 0);
+  g_array_append_vals (from->neighbors, &(InfNeighbor){ to->id, rtt_us, loss_permille }, 1);
+}
+
+static void
+assert_placement (const InfPlanRequest *request, const InfPlanCandidate peers[3],
+                  const char *expected, guint far_rtt_us)
+{
+  g_autoptr (InfPlan) plan = inf_plan_new (request, peers, 3);
+  g_autofree char *names = names_of (plan);
+
+  g_assert_true (inf_plan_is_possible (plan));
+  g_assert_cmpstr (names, ==, expected);
+  g_assert_cmpuint (plan->far_rtt_us, ==, far_rtt_us);
+  g_assert_cmpint (plan->far_hosts != NULL, ==, far_rtt_us > 0);
+}
+
+static void
+test_hosts_are_near_each_other (void)
+{
+  InfPlanCandidate peers[] = { candidate ("far", 1), candidate ("ash", 2), candidate ("elm", 3) };
+  g_autoptr (InfPeerInfo) far = inf_peer_info_new (), ash = inf_peer_info_new (),
+                          elm = inf_peer_info_new ();
+  InfPeerInfo *infos[] = { far, ash, elm };
+  InfPlanRequest one = request_for (1), two = request_for (2), three = request_for (3), named = two,
+                 frugal = two;
+
+  for (guint i = 0; i < 3; i++)
+    {
+      peers[i].info = infos[i];
+      infos[i]->id = peers[i].id;
+      infos[i]->coordinate = (InfCoordinate){ .x_us = i == 0 ? 40000 : 0, .error = 0.25f };
+    }
+  peers[0].price_ucredits = 0;
+  named.hosts = (const char *const[]){ "far", "ash", "elm", NULL };
+  frugal.balance_ucredits = 60 * 1000;
+  assert_placement (&one, peers, "far", 0);
+  assert_placement (&two, peers, "ash elm", 0);
+  assert_placement (&three, peers, "far ash elm", 30000);
+  assert_placement (&named, peers, "far ash", 30000);
+  assert_placement (&frugal, peers, "far ash", 30000);
+
+  /* A measurement counts if it has several samples, and no other one contradicts it. */
+  report_rtt (far, ash, 41000, INF_LOSS_UNKNOWN);
+  assert_placement (&named, peers, "far ash", 0);
+  report_rtt (far, ash, 41000, 0);
+  assert_placement (&named, peers, "far ash", 41000);
+  report_rtt (ash, far, 300, 0);
+  assert_placement (&two, peers, "far ash", 0);
+
+  /* A fast relay is still a relay. */
+  inf_set_string (&far->observed_address, g_strdup ("203.0.113.1:7848"));
+  inf_set_string (&ash->observed_address, g_strdup ("203.0.113.1:1024"));
+  assert_placement (&two, peers, "far ash", 0);
+  inf_set_string (&ash->observed_address, g_strdup ("203.0.113.11:7848"));
+  assert_placement (&two, peers, "ash elm", 0);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -732,5 +793,6 @@ main (int argc, char **argv)
   ADD ("hosts-should-stay-available", test_hosts_should_stay_available);
   ADD ("one-host-cannot-raise-the-usual-price", test_one_host_cannot_raise_the_usual_price);
   ADD ("ranks-take-several-slots", test_ranks_take_several_slots);
+  ADD ("hosts-are-near-each-other", test_hosts_are_near_each_other);
   return g_test_run ();
 }
