@@ -30,7 +30,7 @@ static const InfField entry_fields[] = {
   { "object", INF_RECORD (InfTreeEntry, object, inf_object_type) },
   { "modified-unix-ns", INF_INT64 (InfTreeEntry, mtime_unix_ns) },
 };
-static const InfRecordType entry_type = { "file", INF_FIELDS (InfTreeEntry, entry_fields) };
+static const InfRecordType entry_type = { "merged file", INF_FIELDS (InfTreeEntry, entry_fields) };
 
 static const InfField output_fields[] = {
   { "entry", INF_RECORD (Output, entry, entry_type) },
@@ -44,7 +44,7 @@ static const InfField output_fields[] = {
   { "note", INF_UINT32 (Output, merge.note), .max = INF_EXPORT_N_NOTES - 1 },
   { "exported", INF_RECORD (Output, merge.exported, inf_object_type) },
 };
-static const InfRecordType output_type = { "output", INF_FIELDS (Output, output_fields) };
+static const InfRecordType output_type = { "merged output", INF_FIELDS (Output, output_fields) };
 
 static const InfField fields[] = {
   { "batch", INF_UINT32 (InfMergeRecord, batch) },

@@ -84,7 +84,8 @@ def drive(infinity_client, infinity):
             with steps.step("opens a job file and plans it"):
                 # The second instance passes the file to the first and exits.
                 subprocess.run([infinity_client, write_job(folder)], check=True, timeout=30)
-                app.wait_shows("Opened sum.infinity-job")
+                # The toast can expire while a busy machine reads the window. The job's name stays.
+                app.wait_shows("1 other setting")
                 app.wait_shows("· 3 cores")
             with steps.step("runs the job and notifies when it is done"):
                 app.press("Run")
