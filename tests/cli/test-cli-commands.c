@@ -357,7 +357,9 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Jobs when paused:     finish\n"
                    "Inhibit suspend:      no\n"
                    "Internet access:      none\n"
-                   "Supernode:            auto\n");
+                   "Supernode:            auto\n"
+                   "Relay:                yes\n"
+                   "Public address:       automatic\n");
   g_assert_cmpint (json_object_get_int_member (json_node_get_object (node), "price"), ==, 2000);
 }
 
