@@ -164,8 +164,9 @@ inf_links_track_usage (InfLinks *links, InfLinkSession *link)
 {
   g_hash_table_insert (links->usages, link, g_new0 (Usage, 1));
   if (inf_link_session_is_dialed (link))
-    g_hash_table_add (links->dialable,
-                      g_memdup2 (inf_link_session_get_peer_id (link), sizeof (InfPeerId)));
+    g_hash_table_insert (links->dialable,
+                         g_memdup2 (inf_link_session_get_peer_id (link), sizeof (InfPeerId)),
+                         g_new0 (InfLinkRoute, 1));
 }
 
 void
@@ -174,7 +175,7 @@ inf_links_idle_init (InfLinks *links)
   g_autoptr (GSource) timer = g_timeout_source_new_seconds (CHECK_INTERVAL_S);
 
   links->usages = g_hash_table_new_full (NULL, NULL, NULL, g_free);
-  links->dialable = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  links->dialable = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   links->idle_timer = timer;
   g_source_set_callback (timer, inf_links_check_idle, links, NULL);
   g_source_attach (timer, links->context);

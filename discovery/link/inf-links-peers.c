@@ -333,7 +333,11 @@ on_member_down (InfLinks *links, InfLinkSession *session)
     return;
   inf_links_cancel_attempts (links, session);
   gboolean was_up = g_ptr_array_remove (peer->sessions, session);
-  gboolean is_lost = was_up && peer->sessions->len == 0 && !inf_links_is_retired (links, session);
+  gboolean was_idle = inf_links_is_retired (links, session);
+  InfLinkRoute *idle_route = g_hash_table_lookup (links->dialable, &id);
+  if (was_up && idle_route)
+    *idle_route = was_idle ? inf_link_session_get_route (session) : (InfLinkRoute){ 0 };
+  gboolean is_lost = was_up && peer->sessions->len == 0 && !was_idle;
   remove_idle_peer (links, peer);
   if (is_lost)
     emit_for_peer (links, "link-down", &id);

@@ -125,8 +125,10 @@ struct _InfLinks
   GPtrArray *dials;     /* all unfinished InfLinksDial; removing one cancels it */
   GList *holds;         /* of InfLinkHold (keepalive extensions), not owned */
   GHashTable *usages;   /* InfLinkSession → Usage (inf-links-idle.c) */
-  GHashTable *dialable; /* of InfPeerId: the peers that this node last dialed with success */
-  GSource *idle_timer;  /* not owned */
+  /* The peers that this node last dialed with success: InfPeerId → the InfLinkRoute of the last
+   * link if it closed as idle, or else zeros */
+  GHashTable *dialable;
+  GSource *idle_timer; /* not owned */
   InfLinkAdmission *admission;
   InfLinkCircuits *circuits;
   GSocket *listener;

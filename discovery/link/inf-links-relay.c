@@ -191,13 +191,16 @@ inf_links_set_relay_policy (InfLinks *links, InfTraffic *traffic)
  * inf_links_get_relay:
  * @ret_relay: (out) (optional): the relay
  *
- * Returns: whether there is a link to @peer_id, and new streams would pass through a relay
+ * Returns: whether the link to @peer_id passes through a relay, or did until it closed as idle
  */
 gboolean
 inf_links_get_relay (InfLinks *links, const InfPeerId *peer_id, InfPeerId *ret_relay)
 {
   InfLinkSession *link = inf_links_find_link (links, peer_id, FALSE);
-  InfLinkRoute route = link ? inf_link_session_get_route (link) : (InfLinkRoute){ 0 };
+  const InfLinkRoute *idle_route = g_hash_table_lookup (links->dialable, peer_id);
+  InfLinkRoute route = link         ? inf_link_session_get_route (link)
+                       : idle_route ? *idle_route
+                                    : (InfLinkRoute){ 0 };
 
   if (route.is_relayed && ret_relay)
     *ret_relay = route.relay;

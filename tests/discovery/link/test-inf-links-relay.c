@@ -116,6 +116,24 @@ uses_relay (Grid *grid, Node *relay)
   return relay && inf_peer_id_equal (&id, relay->id);
 }
 
+static void
+test_idle (Grid *grid, gconstpointer data)
+{
+  assert_echo (grid->homes[0], grid->homes[1]);
+  while (grid->homes[0]->links->sessions->len + grid->homes[1]->links->sessions->len > 0)
+    {
+      for (guint i = 0; i < 2; i++)
+        {
+          inf_links_check_idle (grid->homes[i]->links);
+          inf_links_check_idle (grid->relays[i]->links);
+        }
+      if (!g_main_context_iteration (NULL, FALSE))
+        g_usleep (1000);
+    }
+  g_assert_cmpuint (grid->homes[0]->n_down + grid->homes[1]->n_down, ==, 0);
+  g_assert_false (uses_relay (grid, NULL));
+}
+
 /* Sends a request that is larger than all buffers. finish_call() echoes it. */
 static void
 start_call (Grid *grid, GAsyncResult **ret_result)
@@ -329,6 +347,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
+  add_test ("idle", test_idle, 0);
   g_test_add_func ("/links/relay/limits", test_limits);
   add_test ("killed", test_relay_fails, KILLED);
   add_test ("switched-off", test_relay_fails, SWITCHED_OFF);
