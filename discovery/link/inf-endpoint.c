@@ -11,8 +11,7 @@ struct _InfEndpoint
  * inf_endpoint_new:
  * @peer_id: the expected peer; a connection to any other key is rejected
  * @addresses: (array zero-terminated=1) (nullable): the addresses to try in order, such as
- *   "192.0.2.1:7848" or "[2001:db8::1]:7848"; without any, only an existing link or this node
- *   itself can be reached
+ *   "192.0.2.1:7848", "[2001:db8::1]:7848" or "oak.example.org:7848"
  *
  * Returns: (transfer full): the endpoint
  */

@@ -7,7 +7,7 @@
 /**
  * InfEndpoint:
  *
- * A peer's id and its "ip:port" addresses. It is reference counted and immutable.
+ * A peer's id and its "host:port" addresses. It is reference counted and immutable.
  */
 typedef struct _InfEndpoint InfEndpoint;
 

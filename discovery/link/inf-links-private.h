@@ -137,7 +137,8 @@ struct _InfLinks
   gboolean is_stopped;
 };
 
-/* Each file below uses only those before it, and inf-links.c uses them all. */
+/* Each file below uses only those before it, and inf-links.c uses them all. Dialing reaches
+ * inf-links-relay.c only through #InfLinkTransport. */
 
 /* Defined in inf-links-op.c. */
 InfLinksOp *inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *endpoint,

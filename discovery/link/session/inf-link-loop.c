@@ -32,6 +32,7 @@
 #define SOCKET_EVENTS (EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET)
 #define LINGER_MS 1000  /* how long a thread without channels waits for more work */
 #define STALLED_TICKS 2 /* a ping has had no reply for one tick */
+#define MORE_THAN_PINGS_BYTES 256
 #define MAX_SILENT_TICKS 3
 #define MAX_OUTPUT_BYTES (8 * 1024 * 1024)
 #define MAX_BACKLOG_INPUT_BYTES (64 * 1024 * 1024)
@@ -157,6 +158,7 @@ feed_arrived (InfLinkSession *session)
 
   if (arrived->len == 0)
     return;
+  session->has_new_packet = TRUE;
   if (!session->error && !inf_link_mux_feed (session->mux, arrived->data, arrived->len, &error))
     inf_link_session_fail (session, error);
   g_byte_array_set_size (arrived, 0);
@@ -391,9 +393,13 @@ check_keepalive (InfLinkSession *session)
   guint64 in_bytes = inf_link_connection_get_received_bytes (session->connection);
   gboolean is_receiving = in_bytes - session->in_bytes_at_tick >= BULK_BYTES_PER_TICK;
 
-  /* A partial packet also counts as activity. */
-  if (in_bytes != session->in_bytes_at_tick)
+  /* A partial packet also counts as activity. But if a relay has corrupted a packet's length, the
+   * peer's pings would look like the rest of that packet for hours. */
+  guint least_bytes
+      = inf_link_connection_get_route (session->connection).is_relayed ? MORE_THAN_PINGS_BYTES : 1;
+  if (session->has_new_packet || in_bytes - session->in_bytes_at_tick >= least_bytes)
     session->n_silent_ticks = 0;
+  session->has_new_packet = FALSE;
   session->in_bytes_at_tick = in_bytes;
   if ((int)session->n_silent_ticks * INF_LINK_TICK_MS >= get_silence_limit_ms (session))
     inf_link_session_fail (session,

@@ -90,6 +90,7 @@ struct _InfLinkSession
   int previous_hold_timeout_ms; /* at the last tick */
   int recovery_timeout_ms;      /* replaces a hold that ended while the link was silent */
   guint64 in_bytes_at_tick;
+  gboolean has_new_packet; /* since the last tick */
   GError *error;
 };
 

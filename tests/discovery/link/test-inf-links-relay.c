@@ -224,6 +224,20 @@ test_relay_fails (Grid *grid, gconstpointer data)
   g_assert_cmpuint (inf_traffic_get_month_bytes (grid->traffic), >, 2 * INF_LINK_CALL_MAX_BYTES);
 }
 
+/* Both ends wait for the rest of a long packet, and receive only pings. */
+static void
+test_false_length (Grid *grid, gconstpointer data)
+{
+  const guint32 length = GUINT32_TO_BE (128 * 1024);
+
+  inf_links_add_service (grid->relays[0]->links, "relay", serve_badly, grid, NULL);
+  assert_echo (grid->homes[0], grid->homes[1]);
+  for (guint i = 0; i < 2; i++)
+    g_assert_cmpint (write (grid->fds[i], &length, sizeof length), ==, sizeof length);
+  assert_echo (grid->homes[0], grid->homes[1]);
+  g_assert_true (uses_relay (grid, grid->relays[1]));
+}
+
 static void
 test_direct_and_back (Grid *grid, gconstpointer data)
 {
@@ -354,7 +368,10 @@ main (int argc, char **argv)
   add_test ("corrupts", test_relay_fails, CORRUPTS);
   add_test ("reflects", test_relay_fails, REFLECTS);
   if (g_test_slow ())
-    add_test ("stalls", test_relay_fails, STALLS);
+    {
+      add_test ("stalls/silence", test_relay_fails, STALLS);
+      add_test ("stalls/false-length", test_false_length, 0);
+    }
   add_test ("direct-and-back", test_direct_and_back, 0);
   add_test ("reversed-and-back", test_direct_and_back, 1);
   add_test ("no-relay-through-relay", test_no_relay_through_relay, 0);
