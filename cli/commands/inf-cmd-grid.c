@@ -127,11 +127,10 @@ run_invite (char **arguments, GError **error)
                         : "no starting credits; add --grant to include them");
   if (is_local)
     inf_terminal_message (
-        "This invite works only on this network or its VPN. For a friend elsewhere, forward "
-        "TCP and UDP port %u to this node, run 'infinity host set --address HOST' with the "
-        "router's "
-        "public address, and invite again. Or invite from an administrator's node that is "
-        "reachable from the internet.",
+        "This invite works only on this network or its VPN. For a friend elsewhere, invite from "
+        "an administrator's node that is reachable from the internet. Or forward TCP and UDP port "
+        "%u to this node, run 'infinity host set --address HOST' with the router's public address, "
+        "and invite again.",
         inf_dbus_node1_get_port (node));
   return INF_EXIT_SUCCESS;
 }

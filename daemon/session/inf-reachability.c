@@ -221,7 +221,8 @@ inf_reachability_is_local_only (InfReachability *self)
   InfAddress address;
 
   if (self->own && *self->own->public_address)
-    return FALSE;
+    return inf_address_from_text (self->own->public_address, self->own->port, &address)
+           && inf_address_is_private (&address);
   if (self->remoteness == INF_REMOTENESS_INTERNET && (self->is_dialable || self->n_failed > 0))
     return !self->is_dialable;
   for (char **text = addresses; *text; text++)
