@@ -77,9 +77,6 @@ class DhtGrid(Lab):
     def shell(self, host, script):
         return self.on(host, "sh", "-ec", script)
 
-    def lab(self, action, *arguments):
-        run([self.infinity, "lab", action, "--name", self.name, *arguments])
-
     def call_each(self, host, commands):
         """Runs `infinity` with each list of arguments in turn, and returns the results."""
         printed = run(self.command(host, sys.executable, "-ISc", RUNNER),

@@ -92,7 +92,7 @@ def off_and_back():
         with grid.measure("4 of 7 go off"), grid.traffic(writer, KEYS[:100]):
             for i, host in enumerate(["oak", "elm", "ash", "fir"]):
                 if i % 2:
-                    grid.lab("kill", host)
+                    grid.control("kill", host)
                 else:
                     stop(grid, host)
                 grid.put("yew", KEYS[100 + 10 * i:110 + 10 * i])
@@ -100,7 +100,7 @@ def off_and_back():
         with grid.measure("they return"), grid.traffic(writer, KEYS[:100]):
             for host in ["elm", "oak", "fir", "ash"]:
                 if host in ["elm", "fir"]:
-                    grid.lab("boot", host)
+                    grid.control("boot", host)
                 start(grid, host)
                 grid.check([host], KEYS[100:170:3])
         grid.await_replicated(grid.hosts)
@@ -145,12 +145,12 @@ def slow_link():
 
         import_keys("oak")
         grid.await_replicated(grid.hosts)
-        grid.lab("rate", slow, "1")
-        grid.lab("delay", slow, "150")
+        grid.control("rate", slow, "1")
+        grid.control("delay", slow, "150")
         records = map(json.loads, grid.must(slow, "dht", "export").splitlines())
         assert {record["key"]: record["value"] for record in records} == grid.values
         import_keys(slow)
-        grid.lab("kill", slow)
+        grid.control("kill", slow)
         wrong = grid.find_mismatches(others[0], grid.values)
         assert not wrong, list(wrong)
 
@@ -172,7 +172,7 @@ def power_failure():
         grid.put(victims[0], sorted(KEYS, key=lambda key: set(replicas[key][:2]) <= set(victims)))
         for host in victims:
             os.kill(grid.pids[host], signal.SIGKILL)  # `lab kill` does this too, but takes longer to start
-        at_once(functools.partial(grid.lab, "kill"), victims)
+        at_once(functools.partial(grid.control, "kill"), victims)
         with grid.measure("5 of 8 lose power"):
             unreadable = grid.find_mismatches(survivors[1], KEYS)
             grid.put(survivors[2], [f"user/new/{i}" for i in range(20)])
@@ -187,7 +187,7 @@ def power_failure():
             assert "may be incomplete" in grid.call(survivors[1], "dht", "export").err
 
         for host in victims:
-            grid.lab("boot", host)
+            grid.control("boot", host)
             start(grid, host)
         grid.await_replicated(grid.hosts)
         grid.check(grid.hosts)
@@ -265,8 +265,8 @@ def one_node():
     with DhtGrid(1) as grid, grid.measure("a grid of one"):
         grid.put("oak", KEYS)
         grid.delete("oak", KEYS[:5])
-        grid.lab("kill", "oak")
-        grid.lab("boot", "oak")
+        grid.control("kill", "oak")
+        grid.control("boot", "oak")
         start(grid, "oak")
         assert grid.call("oak", "get", KEYS[-1]).err == ""
         grid.check(["oak"])
@@ -293,7 +293,7 @@ def two_nodes():
         assert grid.call("oak", "get", KEYS[0]).err == ""
 
         grid.put("elm", KEYS[20:30])
-        grid.lab("kill", "elm")
+        grid.control("kill", "elm")
         with grid.measure("the other node loses power"):
             grid.put("oak", KEYS[30:35])
             grid.check(["oak"], KEYS[:40])
@@ -344,8 +344,8 @@ def full_disk():
             grid.shell(host, f"rm {STATE_DIR}/fill")
         grid.put("elm", KEYS[:5])
         grid.await_replicated(grid.hosts)
-        grid.lab("kill", "oak")
-        grid.lab("kill", "ash")
+        grid.control("kill", "oak")
+        grid.control("kill", "ash")
         grid.await_stats(["elm"], lambda stats: stats["nodes"] == 1)
         grid.check(["elm"], KEYS[::3])
 
@@ -366,7 +366,7 @@ def damaged_file():
         grid.shell("oak", f"head -c 65536 /dev/urandom | tee {database} >/dev/null")
         start(grid, "oak")
         grid.await_replicated(grid.hosts)
-        grid.lab("kill", "elm")
+        grid.control("kill", "elm")
         grid.check(["oak"])
 
         stop(grid, "oak")
