@@ -228,6 +228,13 @@ test('grid-array-faults', find_program('test-array-faults.py'), args: meson.proj
 test('grid-array-software', software_test, args: [meson.project_build_root(), 'array_retries', 'array_sweep'],
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 
+# Nodes behind routers.
+foreach lab : ['kinds', 'near', 'owner', 'changes', 'forward', 'ipv6', 'two-relays']
+  test('grid-homes-' + lab, find_program('test-homes.py'), args: [meson.project_build_root(), lab],
+    suite: ['lab', 'long', lab == 'near' ? 'timed' : []],
+    protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs)
+endforeach
+
 test('grid-software-transfer', find_program('test-software-transfer.py'), args: meson.project_build_root(),
   suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 1)
 
