@@ -1,5 +1,5 @@
 #include "common/inf-fd.h"
-#include "discovery/link/inf-links.h"
+#include "discovery/link/inf-links-private.h"
 #include "tests/system/lying/lying-message.h"
 #include "tests/system/lying/lying-plan.h"
 #include "tests/system/lying/lying-wrap.h"
@@ -11,11 +11,14 @@
 #include <unistd.h>
 
 /* Lies about channels. The sites are "open SERVICE" (the header), "accept SERVICE",
- * and the data that this node sends as the "client SERVICE" or the "server SERVICE". */
+ * and the data that this node sends as the "client SERVICE" or the "server SERVICE". A relay can
+ * also lie about any large block in a "circuit", and about the "route". */
 
 #define N_FLOODED_BLOCKS 16
+#define LARGE_BLOCK_BYTES 8192
 
 LYING_WRAP (inf_links_open_channel_async);
+LYING_WRAP (inf_links_open_direct_channel_async);
 LYING_WRAP (inf_links_add_service);
 LYING_WRAP (inf_link_incoming_accept);
 
@@ -26,6 +29,7 @@ typedef struct
 {
   const char *lie;
   int from_fd, to_fd;
+  gboolean is_circuit;
 } Forwarder;
 
 typedef struct
@@ -35,6 +39,19 @@ typedef struct
   gpointer user_data;
   GDestroyNotify destroy;
 } Service;
+
+static InfPeerId last_client;
+
+/* Returns: the lie to tell at @site, or "" */
+static const char *
+take_stream_lie (const char *site)
+{
+  if (lying_plan_covers (site))
+    for (guint i = 0; i < G_N_ELEMENTS (stream_lies); i++)
+      if (lying_plan_take (site, "%s", stream_lies[i]))
+        return stream_lies[i];
+  return "";
+}
 
 /* Returns: 0 at the end of the data, or once the channel has closed */
 static gsize
@@ -59,24 +76,32 @@ forwarder_in_thread (gpointer user_data)
   guint8 data[65536] = { 0 };
   gsize size = read_block (self, data, sizeof data);
 
-  if (g_str_equal (self->lie, "truncate"))
-    send (to_fd, data, size / 2, MSG_NOSIGNAL);
-  if (g_str_equal (self->lie, "truncate") || g_str_equal (self->lie, "empty"))
-    return NULL;
-  if (g_str_equal (self->lie, "corrupt"))
-    data[size * 3 / 4] ^= 0x81;
-  else if (g_str_equal (self->lie, "corrupt-header"))
-    memset (data + 1, 0xff, 8);
-  else if (g_str_equal (self->lie, "drop"))
-    size = read_block (self, data, sizeof data);
-  else if (g_str_equal (self->lie, "replay"))
-    send (to_fd, data, size, MSG_NOSIGNAL);
-  for (guint i = 0; g_str_equal (self->lie, "flood") && i < N_FLOODED_BLOCKS; i++)
-    send (to_fd, data, sizeof data, MSG_NOSIGNAL);
-  while (g_str_equal (self->lie, "stall") && lying_plan_is_stalling ())
-    g_usleep (G_USEC_PER_SEC / 10);
-  while (size > 0 && send (to_fd, data, size, MSG_NOSIGNAL) > 0)
-    size = read_block (self, data, sizeof data);
+  do
+    {
+      if (self->is_circuit)
+        lying_plan_record (data, size);
+      if (self->is_circuit && size >= LARGE_BLOCK_BYTES)
+        self->lie = take_stream_lie ("circuit");
+      if (g_str_equal (self->lie, "truncate"))
+        send (to_fd, data, size / 2, MSG_NOSIGNAL);
+      if (g_str_equal (self->lie, "truncate") || g_str_equal (self->lie, "empty"))
+        return NULL;
+      if (g_str_equal (self->lie, "corrupt"))
+        data[size * 3 / 4] ^= 0x81;
+      else if (g_str_equal (self->lie, "corrupt-header"))
+        memset (data + 1, 0xff, 8);
+      else if (g_str_equal (self->lie, "drop"))
+        size = read_block (self, data, sizeof data);
+      else if (g_str_equal (self->lie, "replay"))
+        send (to_fd, data, size, MSG_NOSIGNAL);
+      for (guint i = 0; g_str_equal (self->lie, "flood") && i < N_FLOODED_BLOCKS; i++)
+        send (to_fd, data, sizeof data, MSG_NOSIGNAL);
+      while (g_str_equal (self->lie, "stall") && lying_plan_is_stalling ())
+        g_usleep (G_USEC_PER_SEC / 10);
+      self->lie = "";
+    }
+  while (send (to_fd, data, size, MSG_NOSIGNAL) > 0
+         && (size = read_block (self, data, sizeof data)) > 0);
   return NULL;
 }
 
@@ -85,15 +110,13 @@ static const InfSplice *
 intercept (const char *side, const char *service, const InfSplice *splice, InfSplice *buffer)
 {
   g_autofree char *site = g_strjoin (" ", side, service, NULL);
-  Forwarder forwarder = { NULL };
+  Forwarder forwarder = { .is_circuit = g_str_equal (site, "server relay") };
   int fds[2];
 
-  if (!splice || splice->in_fd < 0 || !lying_plan_covers (site))
+  if (!splice || splice->in_fd < 0)
     return splice;
-  for (guint i = 0; i < G_N_ELEMENTS (stream_lies) && !forwarder.lie; i++)
-    if (lying_plan_take (site, "%s", stream_lies[i]))
-      forwarder.lie = stream_lies[i];
-  if (!forwarder.lie)
+  forwarder.lie = take_stream_lie (site);
+  if (!*forwarder.lie && !forwarder.is_circuit)
     return splice;
   g_assert_no_errno (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds));
   forwarder.from_fd
@@ -124,6 +147,19 @@ __wrap_inf_links_open_channel_async (InfLinks *links, const InfPeerId *peer_id, 
                                          NULL, NULL, NULL);
 }
 
+/* Misroutes a circuit to the node that requested it, which is a member, but the wrong one. */
+void
+__wrap_inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer_id,
+                                            const char *service, GBytes *header, int fd,
+                                            guint timeout_ms, GCancellable *cancellable,
+                                            GAsyncReadyCallback callback, gpointer user_data)
+{
+  if (g_str_equal (service, "relayed") && lying_plan_take ("route", "misroute"))
+    peer_id = &last_client;
+  __real_inf_links_open_direct_channel_async (links, peer_id, service, header, fd, timeout_ms,
+                                              cancellable, callback, user_data);
+}
+
 static void
 on_incoming (InfLinkIncoming *incoming, gpointer user_data)
 {
@@ -131,6 +167,7 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
   g_autofree char *site = g_strconcat ("accept ", service->name, NULL);
   g_autoptr (GError) error = lying_plan_covers (site) ? lying_plan_take_error (site) : NULL;
 
+  last_client = *inf_link_incoming_get_peer_id (incoming);
   g_dataset_set_data (incoming, "service", (char *)service->name);
   if (error)
     inf_link_incoming_reject (incoming, error);

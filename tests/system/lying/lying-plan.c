@@ -12,6 +12,7 @@
  *   planned/SITE/LIE   the node tells this lie at the next opportunity, and removes the file
  *   planned/SITE/LIE/  the node tells this lie every time
  *   possible/SITE/LIE  while possible/ exists, the node lists every lie that it could have told
+ *   relayed            the bytes that the node has relayed to dialing nodes
  *   stall              stalled messages are held while this file exists */
 
 static char *
@@ -69,4 +70,14 @@ lying_plan_take_error (const char *site)
     if (lying_plan_take (site, "error=%s", inf_error_code_name (code)))
       return g_error_new_literal (INF_ERROR, code, LYING_CONTROL_TEXT);
   return NULL;
+}
+
+void
+lying_plan_record (const guint8 *data, gsize size)
+{
+  g_autofree char *path = build_path ("relayed", NULL, NULL);
+  int fd = open (path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+
+  g_assert_no_errno (write (fd, data, size));
+  close (fd);
 }

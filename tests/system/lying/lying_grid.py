@@ -13,7 +13,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "bench"))
-from lab_grid import HOME, Lab
+from lab_grid import HOME, Lab, skip_without_routers
 
 HONEST = ("oak", "elm")
 LIAR = "ash"
@@ -33,7 +33,10 @@ def one_at_a_time(action):
 
 class LyingGrid(Lab):
     def __init__(self, options):
-        super().__init__(options.build_dir, 3, name=f"lying-{os.getpid()}")
+        routers = ["public oak", "random-nat elm", "public ash"] if options.role == "relay" else []
+        if routers:
+            skip_without_routers(options.build_dir)
+        super().__init__(options.build_dir, 3, name=f"lying-{os.getpid()}", routers=routers)
         self.options = options
         self._pool = concurrent.futures.ThreadPoolExecutor(256)
         self._actions = []

@@ -3,7 +3,7 @@ foreach function : ['inf_chat_wire_send', 'inf_dht_item_sign', 'inf_link_call_re
   'inf_link_incoming_accept', 'inf_links_add_method',
   'inf_links_add_service', 'inf_links_call_async', 'inf_links_call_bulk_async',
   'inf_links_open_channel_async', 'inf_manifest_encode', 'inf_message_encode', 'inf_signed_encode',
-  'inf_wire_encode']
+  'inf_links_open_direct_channel_async', 'inf_wire_encode']
   lying_link_args += '-Wl,--wrap=' + function
 endforeach
 lying_node = executable('lying-node', '../../../daemon/infinityd.c',
@@ -15,6 +15,8 @@ lying_options = {'protocol': 'tap', 'env': test_env, 'depends': [grid_programs, 
 
 test('grid-lying-regressions', lying_test, args: [meson.project_build_root(), 'regressions'],
   suite: ['lab', 'long'], timeout: 240, kwargs: lying_options)
+test('grid-lying-relay', lying_test, args: [meson.project_build_root(), 'relay'],
+  suite: ['lab', 'long', 'sanitized'], timeout: 400, kwargs: lying_options)
 
 # Most of the faults that the sweeps provoke are visible only to a sanitizer.
 foreach role : get_option('sanitize') ? ['host', 'submitter', 'prepaid', 'replica', 'supernode', 'chat', 'member'] : []

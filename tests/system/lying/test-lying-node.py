@@ -311,6 +311,36 @@ def regressions(grid):
     request_outputs_during_staging(grid)
 
 
+def relay(grid):
+    """A relay that lies once may delay a job, but must not change or fail it."""
+    def echo():
+        grid.must("oak", f"seq -f plaintext-%g 30000 >sent\n"
+                         f"{RUN.replace('20s', '5m')} --wait --retries 0 --host elm /bin/cat <sent >received\n"
+                         "cmp sent received")
+
+    def tell(*lies):
+        for site, lie in lies:
+            grid.plan(site, lie)
+        grid.poll(lambda: echo() or not any(grid.list_planned(site) for site, _ in lies), f"{lies} are told")
+        print(f"# {lies}", flush=True)
+
+    grid.must("oak", "infinity host set --relay no")
+    grid.poll(lambda: "is now a relay" in grid.read_log(LIAR), "ash is a relay")
+    grid.control("router", "random-nat", "oak")
+    grid.await_success("oak", "infinity files list elm && infinity peers | grep 'via ash'")
+    # Each lie breaks the circuit, so the second one hits the handshake of its replacement.
+    tell(("circuit", "corrupt"), ("route", "misroute"))
+    tell(("circuit", "truncate"), ("server relay", "replay"))
+    tell(("circuit", "replay"), ("accept relay", "error=Refused"))
+    tell(("circuit", "drop"))
+    tell(("circuit", "stall"))
+    relayed = (grid.files / "relayed").read_bytes()
+    assert len(relayed) > 1000000 and b"plaintext" not in relayed
+    grid.control("router", "public", "oak")
+    for node, other in (HONEST, HONEST[::-1]):
+        grid.await_success(node, f"infinity files list {other} && ! infinity peers | grep 'via ash'")
+
+
 def await_idle(grid):
     for node in HONEST:
         grid.poll(lambda: all(peer["slots-free"] == peer["slots-total"] for peer in grid.query(node, "peers")
@@ -336,7 +366,7 @@ def check_honest_nodes(grid):
 
 def main():
     roles = {role.__name__: role
-             for role in (host, submitter, prepaid, replica, supernode, chat, member, regressions)}
+             for role in (host, submitter, prepaid, replica, supernode, chat, member, relay, regressions)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build_dir")
     parser.add_argument("role", choices=roles)
@@ -348,11 +378,11 @@ def main():
     options = parser.parse_args()
     options.seed = options.seed or (random.randrange(1, 1000000) if options.slow else 1)
     options.lies = options.lies or (20 if options.slow else 3)
-    print(f"1..1\n# seed {options.seed}", flush=True)
+    print(f"# seed {options.seed}", flush=True)
     with LyingGrid(options) as grid:
         roles[options.role](grid)
         check_honest_nodes(grid)
-    print(f"ok 1 {options.role}")
+    print(f"1..1\nok 1 {options.role}")
 
 
 if __name__ == "__main__":
