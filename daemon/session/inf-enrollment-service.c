@@ -201,7 +201,8 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       g_autoptr (GError) cause = g_steal_pointer (&error);
       g_set_error (&error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                   "%s; " INF_NETWORK_ADVICE ", and then get a new invite", cause->message);
+                   "%s; " INF_NETWORK_ADVICE "; or get an invite from a node that is reachable",
+                   cause->message);
     }
   g_prefix_error (&error, "cannot join the grid '%s': ", join->invite->grid_name);
   g_task_return_error (task, error);

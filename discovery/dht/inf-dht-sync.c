@@ -96,6 +96,16 @@ ensure_partner (InfDhtSync *self, InfDhtPeer *peer)
   return partner;
 }
 
+/* With equal intervals, a node would open links to all its partners at once. */
+static gint64
+choose_interval_us (const Partner *partner)
+{
+  guint64 jitter
+      = (guint64)inf_peer_id_hash (&partner->peer->id) * (guint64)get_now (partner->sync);
+
+  return INTERVAL_US - (gint64)(jitter % (INTERVAL_US / 2 - 1));
+}
+
 static void
 end_session (Partner *partner, gboolean has_succeeded)
 {
@@ -103,7 +113,8 @@ end_session (Partner *partner, gboolean has_succeeded)
   InfDhtPeer *peer = partner->peer;
 
   partner->is_running = FALSE;
-  partner->next_us = get_now (self) + (partner->is_follow_up_needed ? FOLLOW_UP_US : INTERVAL_US);
+  partner->next_us = get_now (self)
+                     + (partner->is_follow_up_needed ? FOLLOW_UP_US : choose_interval_us (partner));
   partner->n_failed_sessions = has_succeeded ? 0 : partner->n_failed_sessions + 1;
   /* Also back off from a peer that responds to hellos but not to requests. */
   guint n_failures = MAX (partner->n_failed_sessions, peer->n_failures);

@@ -208,8 +208,8 @@ inf_membership_check_authority (const InfMembership *membership, InfStatementKin
                                 GError **error)
 {
   static const char *const messages[] = {
-    [INF_STATEMENT_ADMISSION]
-    = "only administrators can invite nodes; run 'infinity grid members' to list them",
+    [INF_STATEMENT_ADMISSION] = "only administrators can invite nodes; run 'infinity grid members' "
+                                "to list them, or ask the founder to run 'infinity grid appoint'",
     [INF_STATEMENT_REMOVAL]
     = "only administrators can remove nodes; run 'infinity grid members' to list them",
     [INF_STATEMENT_APPOINTMENT]
