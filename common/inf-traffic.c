@@ -192,6 +192,19 @@ inf_traffic_get_month_bytes (InfTraffic *traffic)
   return traffic->month_bytes;
 }
 
+/* @ret_month: (out): the month being counted, as YYYYMM
+ *
+ * Returns: the monthly limit in bytes, or 0 if there is none */
+guint64
+inf_traffic_get_month_limit (InfTraffic *traffic, guint *ret_month)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&traffic->lock);
+
+  turn_month_locked (traffic);
+  *ret_month = traffic->month;
+  return traffic->limits.month_bytes;
+}
+
 /**
  * inf_traffic_check_month:
  * @error: #INF_ERROR_REFUSED

@@ -43,6 +43,7 @@ void inf_traffic_pace (InfTraffic *traffic, InfTrafficDirection direction, gsize
 void inf_traffic_save (InfTraffic *traffic);
 
 guint64 inf_traffic_get_month_bytes (InfTraffic *traffic);
+guint64 inf_traffic_get_month_limit (InfTraffic *traffic, guint *ret_month);
 gboolean inf_traffic_check_month (InfTraffic *traffic, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTraffic, inf_traffic_unref)

@@ -49,6 +49,8 @@ struct _InfLinkCircuits
   InfTraffic *traffic; /* NULL while relaying is off */
   GPtrArray *circuits;
   gsize unsaved_bytes;
+  guint month;
+  GHashTable *month_bytes; /* InfPeerId → guint64 */
 };
 
 static void
@@ -137,6 +139,30 @@ charge_member (InfLinkCircuits *self, Member *member, gsize n_bytes)
   g_task_run_in_thread (task, save_in_thread);
 }
 
+/* Counts @n_bytes, as downloaded and uploaded, toward the monthly share of @peer_id. Both ends of a
+ * circuit pay, because either can cause its traffic, and either redials when it ends.
+ *
+ * Returns: whether the peer has used less than half of the monthly limit */
+static gboolean
+use_share (InfLinkCircuits *self, const InfPeerId *peer_id, gsize n_bytes)
+{
+  guint earlier_month = self->month;
+  guint64 limit = inf_traffic_get_month_limit (self->traffic, &self->month);
+
+  if (self->month != earlier_month)
+    g_hash_table_remove_all (self->month_bytes);
+  guint64 *used = g_hash_table_lookup (self->month_bytes, peer_id);
+  if (!used && (limit == 0 || n_bytes == 0))
+    return TRUE;
+  if (!used)
+    {
+      used = g_new0 (guint64, 1);
+      g_hash_table_insert (self->month_bytes, g_memdup2 (peer_id, sizeof *peer_id), used);
+    }
+  *used += 2 * n_bytes;
+  return limit == 0 || *used < limit / 2;
+}
+
 static gboolean
 dispatch_member (GSource *source, GSourceFunc callback, gpointer data)
 {
@@ -159,8 +185,13 @@ dispatch_member (GSource *source, GSourceFunc callback, gpointer data)
     n_bytes += copy_portion (circuit, side, MIN (down_bytes, up_bytes));
   if (n_bytes > 0)
     charge_member (self, member, n_bytes);
+  const InfPeerId from = member->id, to = circuit->target;
+  gboolean from_has_share = use_share (self, &from, n_bytes);
+  gboolean to_has_share = use_share (self, &to, n_bytes);
   if (!inf_traffic_check_month (self->traffic, NULL))
     g_ptr_array_set_size (self->circuits, 0);
+  else if (!from_has_share || !to_has_share)
+    inf_link_circuits_close_peer (self, from_has_share ? &to : &from);
   else if ((circuit->flows[0] == FLOW_ENDED && circuit->flows[1] == FLOW_ENDED)
            || !watch_socket (circuit, 0, EPOLL_CTL_MOD)
            || !watch_socket (circuit, 1, EPOLL_CTL_MOD))
@@ -190,6 +221,7 @@ inf_link_circuits_new (GMainContext *context)
 
   self->context = context;
   self->circuits = g_ptr_array_new_with_free_func (circuit_free);
+  self->month_bytes = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   return self;
 }
 
@@ -197,6 +229,7 @@ void
 inf_link_circuits_free (InfLinkCircuits *self)
 {
   g_ptr_array_unref (self->circuits);
+  g_hash_table_unref (self->month_bytes);
   inf_traffic_unref (self->traffic);
   g_free (self);
 }
@@ -245,6 +278,9 @@ inf_link_circuits_open (InfLinkCircuits *self, const InfPeerId *from, const InfP
     return inf_error_set (error, INF_ERROR_REFUSED, "relaying is switched off");
   if (!inf_traffic_check_month (self->traffic, error))
     return FALSE;
+  if (!use_share (self, from, 0) || !use_share (self, to, 0))
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "one of the two nodes has used its share of the relay's monthly limit");
   for (guint i = 0; i < self->circuits->len; i++)
     {
       Circuit *other = self->circuits->pdata[i];
