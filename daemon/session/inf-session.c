@@ -1,6 +1,7 @@
 #include "daemon/session/inf-session.h"
 
 #include "common/inf-error.h"
+#include "common/inf-host-port.h"
 #include "discovery/files/guest/inf-guest-proxy.h"
 #include "daemon/session/inf-port-check.h"
 
@@ -96,7 +97,16 @@ locate_peer (const InfPeerId *peer_id, gpointer user_data)
   InfSession *self = user_data;
   g_autoptr (InfPeerInfo) info = self->gossip ? inf_gossip_lookup (self->gossip, peer_id) : NULL;
 
-  return info ? inf_endpoint_new (peer_id, (const char *const *)info->addresses) : NULL;
+  if (!info)
+    return NULL;
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  g_autofree char *configured
+      = *info->public_address ? inf_host_port_complete (info->public_address, info->port) : NULL;
+  g_strv_builder_addv (builder, (const char **)info->addresses);
+  if (configured)
+    g_strv_builder_add (builder, configured);
+  g_auto (GStrv) addresses = g_strv_builder_end (builder);
+  return inf_endpoint_new (peer_id, (const char *const *)addresses);
 }
 
 static GPtrArray *

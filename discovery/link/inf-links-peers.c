@@ -392,23 +392,30 @@ on_peer_unreachable (InfLinksDial *failed, const GError *error)
     remove_idle_peer (failed->links, peer);
 }
 
+static void
+extend_dial (gpointer data, gpointer user_data)
+{
+  InfLinksOp *op = data;
+  InfLinksDial *pending = user_data;
+
+  inf_link_dialer_add_addresses (pending->dialer, op->endpoint);
+  if (!op->needs_direct)
+    inf_links_dial_add_relays (pending);
+}
+
 /* Dials a new link for the operations that wait for @peer. An earlier dial continues, and may still
  * succeed. */
 static void
 dial (InfLinks *links, Peer *peer)
 {
   InfLinksOp *op = g_queue_peek_head (&peer->waiting);
-  gboolean needs_direct = TRUE;
 
   if (!op)
     return;
   g_autoptr (InfEndpoint) endpoint = inf_links_update_endpoint (links, op->endpoint);
   peer->dialing = inf_links_dial (links, endpoint);
   peer->dialing->failed = on_peer_unreachable;
-  for (GList *each = peer->waiting.head; each; each = each->next)
-    needs_direct &= ((InfLinksOp *)each->data)->needs_direct;
-  if (!needs_direct)
-    inf_links_dial_add_relays (peer->dialing);
+  g_queue_foreach (&peer->waiting, extend_dial, peer->dialing);
 }
 
 /* Returns: (transfer none) (nullable): the link to @peer_id on which new streams start */
@@ -422,7 +429,7 @@ inf_links_find_link (InfLinks *links, const InfPeerId *peer_id, gboolean needs_d
     {
       InfLinkSession *link = peer->sessions->pdata[i];
 
-      if (!inf_link_session_is_ending (link) && !inf_link_session_is_reset (link)
+      if (!inf_link_session_is_ending (link) && !inf_link_session_is_lost (link)
           && !inf_links_is_retired (links, link) && !(needs_direct && is_relayed (link)))
         return link;
     }
@@ -470,8 +477,8 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
   g_queue_push_tail (op->queue, inf_links_op_ref (op));
   if (!peer->dialing)
     dial (links, peer);
-  else if (!op->needs_direct)
-    inf_links_dial_add_relays (peer->dialing);
+  else
+    extend_dial (op, peer->dialing);
 }
 
 /**

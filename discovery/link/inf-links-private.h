@@ -79,6 +79,7 @@ typedef struct _InfLinksDial InfLinksDial;
  * @secret: (nullable): the invite's secret, if there is an @op
  * @failed: (nullable): called if no handshake succeeds; the dial is freed afterward
  * @name: of the latest handshake
+ * @follows_reset: whether the connection of @link had been reset when the dial began
  *
  * The search for one connection to a peer. Without @link and @op, it makes a new link.
  */
@@ -91,6 +92,7 @@ struct _InfLinksDial
   GBytes *secret;
   void (*failed) (InfLinksDial *dial, const GError *error);
   InfLinkName name;
+  gboolean follows_reset;
   InfLinkDialer *dialer;
 };
 

@@ -67,11 +67,19 @@ static InfLinksDial *
 dial_replacement (InfLinks *links, InfLinkSession *link)
 {
   InfEndpoint *dialed = inf_link_session_get_endpoint (link);
+  gboolean is_reset = inf_link_session_is_reset (link);
   guint n_dials = 0;
   InfLinkName name;
 
   for (guint i = 0; i < links->dials->len; i++)
-    n_dials += ((InfLinksDial *)links->dials->pdata[i])->link == link;
+    {
+      InfLinksDial *other = links->dials->pdata[i];
+
+      /* Only the failure of the newest dial ends a reset link. */
+      if (other->link == link && other->follows_reset && is_reset)
+        return NULL;
+      n_dials += other->link == link;
+    }
   if (n_dials >= MAX_DIALS_PER_LINK || inf_link_session_is_ending (link)
       || !inf_link_session_name_replacement (link, &name))
     return NULL;
@@ -80,12 +88,12 @@ dial_replacement (InfLinks *links, InfLinkSession *link)
                : inf_links_locate (links, inf_link_session_get_peer_id (link));
   /* A reset usually means that the peer was killed. Trying other addresses would delay the error.
    */
-  g_autoptr (InfEndpoint) chosen = inf_link_session_is_reset (link)
-                                       ? filter_connected (endpoint, link, TRUE)
-                                       : inf_endpoint_ref (endpoint);
+  g_autoptr (InfEndpoint) chosen
+      = is_reset ? filter_connected (endpoint, link, TRUE) : inf_endpoint_ref (endpoint);
   InfLinksDial *dial = inf_links_dial (links, chosen);
   dial->link = inf_link_session_ref (link);
   dial->name = name;
+  dial->follows_reset = is_reset;
   return dial;
 }
 
@@ -115,21 +123,23 @@ inf_links_resume (InfLinks *links, InfLinkSession *link)
   inf_links_dial_add_relays (dial);
 }
 
-/* Tries to move the relayed @link to a direct connection. A failure does not affect the link. */
+/* Tries to move @link to a new direct connection. A failure does not affect the link. */
 void
 inf_links_try_direct (InfLinks *links, InfLinkSession *link)
 {
-  dial_replacement (links, link);
+  if (!inf_link_session_is_reset (link))
+    dial_replacement (links, link);
 }
 
-/* Resumes @link if the peer's end of its connection is not at one of the addresses in @current. */
+/* Redials @link if the peer's end of its connection is not at one of the addresses in @current.
+ * The connection may still work, so relays are tried only once it stalls. */
 void
 inf_links_check_remote_address (InfLinks *links, InfLinkSession *link, InfEndpoint *current)
 {
   g_autoptr (InfEndpoint) connected = filter_connected (current, link, FALSE);
 
   if (!inf_link_session_get_route (link).is_relayed && !inf_endpoint_get_addresses (connected)[0])
-    inf_links_resume (links, link);
+    inf_links_try_direct (links, link);
 }
 
 /* Resumes @link if this node no longer has the address of its end of the connection. */

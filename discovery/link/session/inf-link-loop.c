@@ -33,6 +33,7 @@
 #define LINGER_MS 1000  /* how long a thread without channels waits for more work */
 #define STALLED_TICKS 2 /* a ping has had no reply for one tick */
 #define MORE_THAN_PINGS_BYTES 256
+#define TRICKLE_TICKS 3u
 #define MAX_SILENT_TICKS 3
 #define MAX_OUTPUT_BYTES (8 * 1024 * 1024)
 #define MAX_BACKLOG_INPUT_BYTES (64 * 1024 * 1024)
@@ -192,7 +193,7 @@ notify_stalled (InfLinkSession *session, gpointer data)
 static void
 lose_connection (InfLinkSession *session)
 {
-  session->is_lost = TRUE;
+  g_atomic_int_set (&session->is_lost, TRUE);
   session->is_readable = FALSE;
   if (inf_link_replay_is_resuming (get_replay (session)))
     return;
@@ -381,6 +382,22 @@ get_silence_limit_ms (InfLinkSession *session)
               MAX (hold_timeout_ms, session->recovery_timeout_ms));
 }
 
+/* Leaves a relay whose bytes do not add up to a packet. A replacement discards the partial packet,
+ * so the limit doubles each time, until it suffices for a relay that is merely slow. */
+static void
+check_trickle (InfLinkSession *session)
+{
+  if (session->has_new_packet || !inf_link_connection_get_route (session->connection).is_relayed)
+    session->n_trickle_ticks = 0;
+  else if (session->n_silent_ticks == 0
+           && ++session->n_trickle_ticks >= TRICKLE_TICKS << session->n_trickles)
+    {
+      session->n_trickle_ticks = 0;
+      session->n_trickles++;
+      inf_link_session_post (session, notify_stalled, NULL);
+    }
+}
+
 /* Runs every INF_LINK_TICK_MS. Sends a ping if the peer has been silent since the last run, then
  * requests a replacement connection, and fails the link on timeout.
  *
@@ -399,6 +416,7 @@ check_keepalive (InfLinkSession *session)
       = inf_link_connection_get_route (session->connection).is_relayed ? MORE_THAN_PINGS_BYTES : 1;
   if (session->has_new_packet || in_bytes - session->in_bytes_at_tick >= least_bytes)
     session->n_silent_ticks = 0;
+  check_trickle (session);
   session->has_new_packet = FALSE;
   session->in_bytes_at_tick = in_bytes;
   if ((int)session->n_silent_ticks * INF_LINK_TICK_MS >= get_silence_limit_ms (session))
@@ -629,7 +647,7 @@ void
 inf_link_loop_attach (InfLinkSession *session)
 {
   session->in_bytes_at_tick = 0;
-  session->is_lost = FALSE;
+  g_atomic_int_set (&session->is_lost, FALSE);
   session->is_readable = TRUE;
   g_atomic_int_set (&session->is_hung_up, FALSE);
   g_atomic_int_set (&session->is_reset, FALSE);

@@ -70,7 +70,7 @@ struct _InfLinkSession
    * inf_link_loop(), they are guarded by @loop_lock, which is taken before @lock. */
   GMutex loop_lock;
   gboolean is_in_main; /* the socket is in the epoll set of @source instead of @epoll_fd */
-  gboolean is_lost;    /* the connection has ended, and the link waits for a replacement */
+  gboolean is_lost;    /* the connection has ended and has no replacement yet; set atomically */
   GQueue retired;      /* earlier connections, which the peer may still be using */
   InfLinkMux *mux;
   int epoll_fd;
@@ -91,6 +91,8 @@ struct _InfLinkSession
   int recovery_timeout_ms;      /* replaces a hold that ended while the link was silent */
   guint64 in_bytes_at_tick;
   gboolean has_new_packet; /* since the last tick */
+  guint n_trickle_ticks;   /* with bytes from a relay, since the last whole packet */
+  guint n_trickles;        /* how often those ticks reached their limit */
   GError *error;
 };
 

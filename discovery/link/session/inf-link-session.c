@@ -148,6 +148,13 @@ inf_link_session_is_ending (InfLinkSession *session)
   return session->is_ending;
 }
 
+/* Returns whether the connection has ended and has no replacement yet. */
+gboolean
+inf_link_session_is_lost (InfLinkSession *session)
+{
+  return g_atomic_int_get (&session->is_lost);
+}
+
 /* Returns whether the connection was reset. The link then ends unless it is replaced at once. */
 gboolean
 inf_link_session_is_reset (InfLinkSession *session)
@@ -526,9 +533,10 @@ run_thread (gpointer data)
   take_commands (session, &commands);
   g_mutex_unlock (&session->lock);
   run_queue (session, &commands, FALSE);
-  inf_link_session_post (session, notify_down, g_error_copy (error));
+  /* Close first: after `down`, the owner shuts the socket down, which would lose the goodbye. */
   if (session->connection)
     inf_link_connection_close (session->connection);
+  inf_link_session_post (session, notify_down, g_error_copy (error));
   inf_link_session_unref (session);
   return NULL;
 }

@@ -59,6 +59,7 @@ gpointer inf_link_session_get_owner (InfLinkSession *session);
 gboolean inf_link_session_is_dialed (InfLinkSession *session);
 gboolean inf_link_session_is_up (InfLinkSession *session);
 gboolean inf_link_session_is_ending (InfLinkSession *session);
+gboolean inf_link_session_is_lost (InfLinkSession *session);
 gboolean inf_link_session_is_reset (InfLinkSession *session);
 gboolean inf_link_session_is_idle (InfLinkSession *session, guint n_calls);
 guint inf_link_session_count_opened (InfLinkSession *session);

@@ -49,6 +49,7 @@ struct _InfLinkDialer
   const InfLinkDialerFuncs *funcs;
   gpointer user_data;
   GPtrArray *candidates;
+  GHashTable *addresses; /* owns those of the candidates */
   gint64 last_start_us;
 };
 
@@ -215,9 +216,8 @@ inf_link_dialer_new (InfLinks *links, GMainContext *context, InfEndpoint *endpoi
   self->funcs = funcs;
   self->user_data = user_data;
   self->candidates = g_ptr_array_new_with_free_func (candidate_free);
-  for (const char *const *address = inf_endpoint_get_addresses (endpoint); *address; address++)
-    add_candidate (self, &inf_link_tcp_transport, (InfLinkTarget){ .address = *address });
-  g_source_set_ready_time (&self->source, 0);
+  self->addresses = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  inf_link_dialer_add_addresses (self, endpoint);
   g_source_attach (&self->source, context);
   return self;
 }
@@ -227,9 +227,25 @@ void
 inf_link_dialer_free (InfLinkDialer *self)
 {
   g_ptr_array_unref (self->candidates);
+  g_hash_table_unref (self->addresses);
   inf_endpoint_unref (self->endpoint);
   g_source_destroy (&self->source);
   g_source_unref (&self->source);
+}
+
+/* Adds those addresses of @endpoint that are not targets yet. */
+void
+inf_link_dialer_add_addresses (InfLinkDialer *self, InfEndpoint *endpoint)
+{
+  for (const char *const *each = inf_endpoint_get_addresses (endpoint); *each; each++)
+    if (!g_hash_table_contains (self->addresses, *each))
+      {
+        char *address = g_strdup (*each);
+
+        g_hash_table_add (self->addresses, address);
+        add_candidate (self, &inf_link_tcp_transport, (InfLinkTarget){ .address = address });
+      }
+  g_source_set_ready_time (&self->source, 0);
 }
 
 /* Adds @relay as the last target, unless it is one already. */

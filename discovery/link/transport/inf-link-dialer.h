@@ -26,6 +26,7 @@ typedef struct
 InfLinkDialer *inf_link_dialer_new (InfLinks *links, GMainContext *context, InfEndpoint *endpoint,
                                     const InfLinkDialerFuncs *funcs, gpointer user_data);
 void inf_link_dialer_free (InfLinkDialer *self);
+void inf_link_dialer_add_addresses (InfLinkDialer *self, InfEndpoint *endpoint);
 void inf_link_dialer_add_relay (InfLinkDialer *self, const InfPeerId *relay);
 gboolean inf_link_dialer_has_session (InfLinkDialer *self, InfLinkSession *session);
 void inf_link_dialer_handshake_failed (InfLinkDialer *self, InfLinkSession *session,

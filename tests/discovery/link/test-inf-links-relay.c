@@ -224,7 +224,17 @@ test_relay_fails (Grid *grid, gconstpointer data)
   g_assert_cmpuint (inf_traffic_get_month_bytes (grid->traffic), >, 2 * INF_LINK_CALL_MAX_BYTES);
 }
 
-/* Both ends wait for the rest of a long packet, and receive only pings. */
+static gboolean
+send_junk (gpointer grid)
+{
+  static const char junk[100];
+
+  for (guint i = 0; i < 2; i++)
+    send (((Grid *)grid)->fds[i], junk, sizeof junk, MSG_NOSIGNAL | MSG_DONTWAIT);
+  return G_SOURCE_CONTINUE;
+}
+
+/* Both ends wait for the rest of a long packet, and receive only pings or junk. */
 static void
 test_false_length (Grid *grid, gconstpointer data)
 {
@@ -234,6 +244,8 @@ test_false_length (Grid *grid, gconstpointer data)
   assert_echo (grid->homes[0], grid->homes[1]);
   for (guint i = 0; i < 2; i++)
     g_assert_cmpint (write (grid->fds[i], &length, sizeof length), ==, sizeof length);
+  if (data)
+    g_timeout_add (200, send_junk, grid);
   assert_echo (grid->homes[0], grid->homes[1]);
   g_assert_true (uses_relay (grid, grid->relays[1]));
 }
@@ -335,7 +347,7 @@ test_limits (void)
   inf_link_circuits_set_traffic (circuits, traffic);
   while (inf_link_circuits_open (circuits, &greedy, &target, fds[n], NULL))
     g_assert_cmpuint (++n, <, G_N_ELEMENTS (fds));
-  g_assert_true (inf_link_circuits_open (circuits, &modest, &target, fds[0], NULL));
+  g_assert_true (inf_link_circuits_open (circuits, &modest, &(InfPeerId){ { 4 } }, fds[0], NULL));
   for (guint i = 0; i < n; i++)
     g_assert_cmpint (write (fds[i][0], block, sizeof block), ==, sizeof block);
   gint64 start_us = g_get_monotonic_time ();
@@ -347,6 +359,43 @@ test_limits (void)
   for (guint i = 0; i < n; i++)
     inf_splice_close (&(InfSplice){ fds[i][0], fds[i][1] });
   inf_link_circuits_free (circuits);
+}
+
+static void
+test_monthly_share (void)
+{
+  static const InfPeerId greedy = { { 1 } }, others[] = { { { 2 } }, { { 3 } }, { { 4 } } };
+  static char block[1000];
+  g_autoptr (InfTraffic) traffic = inf_traffic_new (NULL);
+  InfLinkCircuits *circuits = inf_link_circuits_new (NULL);
+  int fds[2];
+
+  inf_traffic_set_limits (traffic, &(InfTrafficLimits){ .month_bytes = 4 * sizeof block });
+  inf_link_circuits_set_traffic (circuits, traffic);
+  g_assert_true (inf_link_circuits_open (circuits, &greedy, &others[0], fds, NULL));
+  g_assert_cmpint (write (fds[0], block, sizeof block), ==, sizeof block);
+  wait_until (read (fds[0], block, 1) == 0);
+  inf_splice_close (&(InfSplice){ fds[0], fds[1] });
+  g_assert_false (inf_link_circuits_open (circuits, &greedy, &others[1], fds, NULL));
+  g_assert_false (inf_link_circuits_open (circuits, &others[1], &greedy, fds, NULL));
+  g_assert_true (inf_link_circuits_open (circuits, &others[1], &others[2], fds, NULL));
+  inf_splice_close (&(InfSplice){ fds[0], fds[1] });
+  inf_link_circuits_free (circuits);
+}
+
+static void
+test_address_during_dial (Grid *grid, gconstpointer data)
+{
+  InfLinks *links = grid->homes[0]->links;
+  g_autoptr (InfEndpoint) right
+      = endpoint_of (grid->homes[1], inf_links_get_port (grid->homes[1]->links));
+  g_autoptr (GAsyncResult) result = NULL;
+
+  inf_links_set_relays_func (links, NULL, NULL);
+  inf_links_connect_async (links, grid->hidden[0], NULL, NULL, NULL);
+  inf_links_connect_async (links, right, NULL, on_result, &result);
+  wait_until (result);
+  g_assert_true (inf_links_connect_finish (links, result, NULL));
 }
 
 static void
@@ -363,6 +412,8 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   add_test ("idle", test_idle, 0);
   g_test_add_func ("/links/relay/limits", test_limits);
+  g_test_add_func ("/links/relay/monthly-share", test_monthly_share);
+  add_test ("address-during-dial", test_address_during_dial, 0);
   add_test ("killed", test_relay_fails, KILLED);
   add_test ("switched-off", test_relay_fails, SWITCHED_OFF);
   add_test ("corrupts", test_relay_fails, CORRUPTS);
@@ -371,6 +422,7 @@ main (int argc, char **argv)
     {
       add_test ("stalls/silence", test_relay_fails, STALLS);
       add_test ("stalls/false-length", test_false_length, 0);
+      add_test ("stalls/trickle", test_false_length, 1);
     }
   add_test ("direct-and-back", test_direct_and_back, 0);
   add_test ("reversed-and-back", test_direct_and_back, 1);
