@@ -10,6 +10,7 @@
 /* The delay before this node becomes a supernode (an index server for shared files). A node that
  * has just started knows no peers yet and would otherwise elect itself. */
 #define PROMOTION_DELAY_US (2 * G_USEC_PER_SEC)
+#define MAX_RELAY_DELAY_US (8 * G_USEC_PER_SEC)
 
 /* The delay before this node stops being a supernode (an index server for shared files).
  * Stopping forces other nodes to register their files elsewhere, so wait in case this node is
@@ -170,6 +171,25 @@ inf_election_decide (InfElection *election, InfSupernodeMode mode, gint64 now_us
   return election->is_elected ? INF_SUPERNODE_ELECTED : INF_SUPERNODE_READY;
 }
 
+/* Peers may be waiting for the first relay. For a further one, older nodes go first: on a routed
+ * campus, all nodes can relay, and they see the vacancy at the same moment. */
+static gint64
+get_relay_delay_us (const InfElection *election)
+{
+  const InfPeerInfo *self = inf_election_lookup (election, &election->self), *member;
+  gboolean has_relay = FALSE;
+  guint n_older = 0;
+  GHashTableIter iter;
+
+  g_hash_table_iter_init (&iter, election->members);
+  while (self && g_hash_table_iter_next (&iter, NULL, (gpointer *)&member))
+    {
+      has_relay |= member->is_relay;
+      n_older += !member->is_relay && member->session < self->session;
+    }
+  return has_relay ? MIN (n_older * G_TIME_SPAN_SECOND, MAX_RELAY_DELAY_US) : 0;
+}
+
 /**
  * inf_election_get_deadline_us:
  *
@@ -181,9 +201,8 @@ inf_election_get_deadline_us (const InfElection *election)
 {
   if (election->is_needed == election->is_elected)
     return G_MAXINT64;
-  /* A node that can relay knows its peers already, and they may be waiting for it. */
   if (election->is_needed && election->can_relay)
-    return election->since_us;
+    return election->since_us + get_relay_delay_us (election);
   return election->since_us + (election->is_needed ? PROMOTION_DELAY_US : DEMOTION_DELAY_US);
 }
 

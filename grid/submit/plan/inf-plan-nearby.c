@@ -68,6 +68,10 @@ have_same_prefix (const char *a, const char *b, char separator)
 static gboolean
 share_subnet (const InfPeerInfo *a, const InfPeerInfo *b)
 {
+  /* Many homes use the same private addresses. */
+  if (*a->observed_address && *b->observed_address
+      && !have_same_prefix (a->observed_address, b->observed_address, ':'))
+    return FALSE;
   for (char **one = a->addresses; *one; one++)
     for (char **other = b->addresses; *other; other++)
       if (have_same_prefix (*one, *other, '.'))
