@@ -237,7 +237,7 @@ suggest_sources (InfTransferQueue *transfers, guint transfer, GPtrArray *finding
     }
 }
 
-/* A peer that has never replied to this node cannot have answered the search either. */
+/* A peer that has never replied to this node, or seldom does, has probably missed the search. */
 static void
 mention_unreached_peer (InfNode *node, GError *error)
 {
@@ -251,7 +251,9 @@ mention_unreached_peer (InfNode *node, GError *error)
           = peer->state == INF_PEER_SUSPECT || peer->state == INF_PEER_DEAD
             || (peer->state == INF_PEER_ALIVE && peer->loss_permille != INF_LOSS_UNKNOWN);
 
-      if (peer->is_self || peer->last_seen_us != 0 || !was_tried)
+      if (peer->is_self || !was_tried
+          || (peer->last_seen_us != 0
+              && (peer->state != INF_PEER_ALIVE || peer->loss_permille < 500)))
         continue;
       inf_set_string (&error->message,
                       g_strdup_printf ("%s, but this node cannot reach %s; " INF_NETWORK_ADVICE,

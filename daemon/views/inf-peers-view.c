@@ -55,13 +55,14 @@ choose_address (const InfPeerInfo *info)
   return info->addresses ? info->addresses[0] : NULL;
 }
 
+/* @node: (nullable): knows the route to the peer */
 GVariant *
 inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
 {
   g_autofree char *id = inf_peer_id_to_text (&info->id);
   g_autoptr (GPtrArray) neighbors = list_neighbors (info);
   const InfCoordinate *at = &info->coordinate;
-  const InfJobContext *context = inf_node_get_context (node);
+  const InfJobContext *context = node ? inf_node_get_context (node) : NULL;
   InfPeerId relay;
   g_autofree char *via = context && inf_links_get_relay (context->links, &info->id, &relay)
                              ? inf_view_get_peer_name (node, &relay)

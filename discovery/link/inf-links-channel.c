@@ -322,7 +322,7 @@ inf_links_open_channel_async (InfLinks *links, const InfPeerId *peer_id, const c
 /* Like inf_links_open_channel_async() for the socket @fd, but never through a relay. */
 void
 inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer_id, const char *service,
-                                     GBytes *header, int fd, guint timeout_ms,
+                                     GBytes *header, const InfSplice *splice, guint timeout_ms,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
                                      gpointer user_data)
 {
@@ -331,7 +331,7 @@ inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer_id, 
   InfLinksOp *op = inf_links_op_new (links, &open_funcs, endpoint, timeout_ms, task, service);
 
   op->request = header ? g_bytes_ref (header) : g_bytes_new (NULL, 0);
-  op->splice = (InfSplice){ fd, fd };
+  op->splice = *splice;
   op->owns_splice = op->needs_direct = TRUE;
   inf_links_submit (links, op);
   inf_links_op_unref (op);

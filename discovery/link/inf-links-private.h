@@ -205,9 +205,10 @@ void inf_links_abandon_call (InfLinkSession *session, InfLinkExchange *exchange)
 void inf_links_handle_channel (InfLinkSession *session, InfLinkPort *port);
 gboolean inf_link_incoming_is_direct (InfLinkIncoming *incoming);
 void inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer_id,
-                                          const char *service, GBytes *header, int fd,
-                                          guint timeout_ms, GCancellable *cancellable,
-                                          GAsyncReadyCallback callback, gpointer user_data);
+                                          const char *service, GBytes *header,
+                                          const InfSplice *splice, guint timeout_ms,
+                                          GCancellable *cancellable, GAsyncReadyCallback callback,
+                                          gpointer user_data);
 
 /* Defined in inf-links-relay.c. */
 void inf_links_relay_init (InfLinks *links);

@@ -23,14 +23,17 @@ typedef struct
   int fd;
   GTask *task;               /* at the dialer */
   InfLinkIncoming *incoming; /* at the relay */
+  gboolean is_slow;          /* likewise */
 } Opening;
 
 static gboolean
 open_socket_pair (int ret_fds[2], GError **error)
 {
-  return socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ret_fds) == 0
-         || inf_error_set (error, INF_ERROR_FAILED, "cannot create a socket: %s",
-                           g_strerror (errno));
+  if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ret_fds) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create a socket");
+  setsockopt (ret_fds[0], SOL_SOCKET, SO_SNDBUF, &(int){ INF_LINK_CIRCUIT_BUFFER_BYTES },
+              sizeof (int));
+  return TRUE;
 }
 
 static void
@@ -65,9 +68,9 @@ connect_through_relay (InfLinks *links, const InfLinkTarget *target, GTask *task
       return;
     }
   Opening opening = { fds[0], .task = task };
-  inf_links_open_direct_channel_async (links, &target->route.relay, RELAY_SERVICE, header, fds[1],
-                                       0, g_task_get_cancellable (task), on_relay_answered,
-                                       g_memdup2 (&opening, sizeof opening));
+  inf_links_open_direct_channel_async (
+      links, &target->route.relay, RELAY_SERVICE, header, &(InfSplice){ fds[1], fds[1] }, 0,
+      g_task_get_cancellable (task), on_relay_answered, g_memdup2 (&opening, sizeof opening));
 }
 
 static char *
@@ -95,8 +98,8 @@ on_target_answered (GObject *links, GAsyncResult *result, gpointer data)
 
   if (channel)
     {
-      g_object_unref (
-          inf_link_incoming_accept (opening->incoming, &(InfSplice){ opening->fd, opening->fd }));
+      g_object_unref (inf_link_incoming_accept (
+          opening->incoming, &(InfSplice){ opening->fd, opening->fd, opening->is_slow }));
       return;
     }
   /* The details would only repeat the addresses that the dialer has tried itself. */
@@ -141,12 +144,13 @@ serve_as_relay (InfLinkIncoming *incoming, gpointer data)
       inf_link_incoming_reject (incoming, error);
       return;
     }
-  Opening opening = { fds[0], .incoming = incoming };
+  Opening opening
+      = { fds[0], .incoming = incoming, .is_slow = inf_link_circuits_are_slow (links->circuits) };
   guint timeout_ms
       = inf_links_find_link (links, &target, TRUE) ? OPEN_TIMEOUT_MS : UNLINKED_TIMEOUT_MS;
-  inf_links_open_direct_channel_async (links, &target, TARGET_SERVICE, NULL, fds[1], timeout_ms,
-                                       NULL, on_target_answered,
-                                       g_memdup2 (&opening, sizeof opening));
+  inf_links_open_direct_channel_async (
+      links, &target, TARGET_SERVICE, NULL, &(InfSplice){ fds[1], fds[1], opening.is_slow },
+      timeout_ms, NULL, on_target_answered, g_memdup2 (&opening, sizeof opening));
 }
 
 static void

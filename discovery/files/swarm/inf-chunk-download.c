@@ -292,7 +292,7 @@ inf_chunk_download_open (InfLinks *links, InfTraffic *traffic, const InfPeerId *
 {
   InfChunkDownload *self = g_atomic_rc_box_new0 (InfChunkDownload);
   g_autoptr (GBytes) header = inf_message_encode (&inf_chunk_request_type, request);
-  InfSplice splice;
+  InfSplice splice = { -1, -1 };
 
   self->request = *request;
   self->traffic = inf_traffic_ref (traffic);

@@ -47,6 +47,7 @@ open_command (InfLinkSession *session, gpointer data, gboolean is_alive)
     stream = inf_link_mux_open (session->mux, &open);
   if (stream)
     {
+      port->is_slow = command->has_splice && command->splice.is_slow;
       inf_link_port_hold (session, port, stream);
       if (command->has_splice)
         inf_link_port_attach (session, port, &command->splice);
@@ -122,6 +123,7 @@ accept_command (InfLinkSession *session, gpointer data, gboolean is_alive)
   PortCommand *command = data;
   InfLinkPort *port = command->port;
 
+  port->is_slow = command->splice.is_slow;
   port->is_accepted = TRUE;
   if (!is_alive || port->is_finished)
     {

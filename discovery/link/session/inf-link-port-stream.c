@@ -101,7 +101,7 @@ inf_link_port_widen (InfLinkSession *session, InfLinkPort *port)
 {
   const gsize more = WINDOW_BYTES - INF_LINK_INITIAL_CREDIT_BYTES;
 
-  if (port->is_widened || session->window_budget_bytes < more)
+  if (port->is_slow || port->is_widened || session->window_budget_bytes < more)
     return;
   port->is_widened = TRUE;
   session->window_budget_bytes -= more;

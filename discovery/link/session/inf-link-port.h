@@ -49,6 +49,7 @@ struct _InfLinkPort
   gboolean is_output_ended;
   gboolean is_draining;
   gboolean is_finished;
+  gboolean is_slow; /* see #InfSplice */
   gboolean is_widened;
   gint64 sent_bytes;
   gint64 received_bytes;

@@ -254,6 +254,8 @@ open_side (Circuit *circuit, guint side)
 
   if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair) < 0)
     return -1;
+  setsockopt (pair[1], SOL_SOCKET, SO_SNDBUF, &(int){ INF_LINK_CIRCUIT_BUFFER_BYTES },
+              sizeof (int));
   circuit->fds[side] = pair[0];
   if (watch_socket (circuit, side, EPOLL_CTL_ADD))
     return pair[1];
@@ -325,4 +327,14 @@ inf_link_circuits_close_peer (InfLinkCircuits *self, const InfPeerId *peer_id)
           || inf_peer_id_equal (&circuit->target, peer_id))
         g_ptr_array_remove_index_fast (self->circuits, i);
     }
+}
+
+/* Returns whether the owner's rate limit needs a good part of a second for a channel's window. */
+gboolean
+inf_link_circuits_are_slow (InfLinkCircuits *self)
+{
+  return self->traffic
+         && MIN (inf_traffic_get_portion (self->traffic, INF_TRAFFIC_UP),
+                 inf_traffic_get_portion (self->traffic, INF_TRAFFIC_DOWN))
+                < INF_LINK_CIRCUIT_BUFFER_BYTES;
 }

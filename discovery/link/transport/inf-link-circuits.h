@@ -3,6 +3,9 @@
 #include "common/inf-traffic.h"
 #include "discovery/identity/inf-peer-id.h"
 
+/* The calls of a relayed link wait behind all the data that its sockets hold. */
+#define INF_LINK_CIRCUIT_BUFFER_BYTES (32 * 1024)
+
 /**
  * InfLinkCircuits:
  *
@@ -17,3 +20,4 @@ void inf_link_circuits_set_traffic (InfLinkCircuits *self, InfTraffic *traffic);
 gboolean inf_link_circuits_open (InfLinkCircuits *self, const InfPeerId *from, const InfPeerId *to,
                                  int ret_fds[2], GError **error);
 void inf_link_circuits_close_peer (InfLinkCircuits *self, const InfPeerId *peer_id);
+gboolean inf_link_circuits_are_slow (InfLinkCircuits *self);

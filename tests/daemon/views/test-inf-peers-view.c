@@ -9,7 +9,7 @@ assert_shown (const char *const *addresses, const char *expected)
   const char *shown = NULL;
 
   inf_set_strv (&info->addresses, g_strdupv ((char **)addresses));
-  g_autoptr (GVariant) view = g_variant_take_ref (inf_view_describe_peer (info));
+  g_autoptr (GVariant) view = g_variant_take_ref (inf_view_describe_peer (NULL, info));
   g_variant_lookup (view, "address", "&s", &shown);
   g_assert_cmpstr (shown, ==, expected);
 }

@@ -197,7 +197,8 @@ serve_badly (InfLinkIncoming *incoming, gpointer data)
       g_unix_fd_add (grid->fds[i], G_IO_IN, forward_badly, grid);
     }
   inf_links_open_direct_channel_async (grid->relays[0]->links, grid->homes[1]->id, "relayed", NULL,
-                                       pairs[1][1], 0, NULL, NULL, NULL);
+                                       &(InfSplice){ pairs[1][1], pairs[1][1] }, 0, NULL, NULL,
+                                       NULL);
   g_object_unref (inf_link_incoming_accept (incoming, &(InfSplice){ pairs[0][1], pairs[0][1] }));
 }
 

@@ -129,11 +129,13 @@ test_dialable_nodes_come_first (Fixture *f, gconstpointer data)
   pass (f, 4);
   f->can_relay[3] = f->can_relay[4] = f->can_relay[5] = TRUE;
   pass (f, 1);
+  assert_roles (f, "SS-S--");
+  pass (f, 4);
   assert_roles (f, "SS-SS-");
   pass (f, 35);
   assert_roles (f, "S--SS-");
   f->is_alive[3] = FALSE;
-  pass (f, 1);
+  pass (f, 5);
   assert_roles (f, "S--xSS");
   f->can_relay[4] = f->can_relay[5] = FALSE;
   pass (f, 35);

@@ -137,7 +137,7 @@ __wrap_inf_links_open_channel_async (InfLinks *links, const InfPeerId *peer_id, 
   g_autofree char *site = g_strconcat ("open ", service, NULL);
   gboolean is_covered = header && lying_plan_covers (site);
   g_autoptr (GBytes) changed = is_covered ? lying_message_mutate (site, header) : NULL;
-  InfSplice buffer;
+  InfSplice buffer = { -1, -1 };
 
   __real_inf_links_open_channel_async (links, peer_id, service, changed ?: header,
                                        intercept ("client", service, splice, &buffer), cancellable,
@@ -150,13 +150,14 @@ __wrap_inf_links_open_channel_async (InfLinks *links, const InfPeerId *peer_id, 
 /* Misroutes a circuit to the node that requested it, which is a member, but the wrong one. */
 void
 __wrap_inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer_id,
-                                            const char *service, GBytes *header, int fd,
-                                            guint timeout_ms, GCancellable *cancellable,
-                                            GAsyncReadyCallback callback, gpointer user_data)
+                                            const char *service, GBytes *header,
+                                            const InfSplice *splice, guint timeout_ms,
+                                            GCancellable *cancellable, GAsyncReadyCallback callback,
+                                            gpointer user_data)
 {
   if (g_str_equal (service, "relayed") && lying_plan_take ("route", "misroute"))
     peer_id = &last_client;
-  __real_inf_links_open_direct_channel_async (links, peer_id, service, header, fd, timeout_ms,
+  __real_inf_links_open_direct_channel_async (links, peer_id, service, header, splice, timeout_ms,
                                               cancellable, callback, user_data);
 }
 
@@ -198,7 +199,7 @@ InfLinkChannel *
 __wrap_inf_link_incoming_accept (InfLinkIncoming *incoming, const InfSplice *splice)
 {
   const char *service = g_dataset_get_data (incoming, "service");
-  InfSplice buffer;
+  InfSplice buffer = { -1, -1 };
 
   return __real_inf_link_incoming_accept (incoming, intercept ("server", service, splice, &buffer));
 }

@@ -433,7 +433,7 @@ reply_with_frame (InfLinkIncoming *incoming, gpointer user_data)
 {
   const InfChunkFrame *frame = user_data;
   g_autoptr (GBytes) list = make_list (content);
-  InfSplice splice;
+  InfSplice splice = { -1, -1 };
   int fd = inf_chunk_socket_open (&splice, NULL);
 
   inf_chunk_socket_write_head (fd, INF_CHUNK_LIST, 1, g_bytes_get_size (list));
