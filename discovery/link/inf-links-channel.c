@@ -319,7 +319,7 @@ inf_links_open_channel_async (InfLinks *links, const InfPeerId *peer_id, const c
   inf_links_op_unref (op);
 }
 
-/* Like inf_links_open_channel_async() for the socket @fd, but never through a relay. */
+/* Like inf_links_open_channel_async(), but never through a relay. */
 void
 inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer_id, const char *service,
                                      GBytes *header, const InfSplice *splice, guint timeout_ms,
