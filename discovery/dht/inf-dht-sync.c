@@ -13,6 +13,8 @@
  * positions that the peer lacks. */
 
 #define INTERVAL_US (5 * G_TIME_SPAN_MINUTE)
+/* Keeps an idle node's rate of sessions, and so of new links, the same in any larger grid. */
+#define INTERVAL_PER_PARTNER_US G_TIME_SPAN_MINUTE
 /* After a change of placement, a second session collects the writes of nodes that learned of the
  * change late. */
 #define FOLLOW_UP_US (10 * G_TIME_SPAN_SECOND)
@@ -102,8 +104,10 @@ choose_interval_us (const Partner *partner)
 {
   guint64 jitter
       = (guint64)inf_peer_id_hash (&partner->peer->id) * (guint64)get_now (partner->sync);
+  gint64 max_us
+      = MAX (INTERVAL_US, g_hash_table_size (partner->sync->partners) * INTERVAL_PER_PARTNER_US);
 
-  return INTERVAL_US - (gint64)(jitter % (INTERVAL_US / 2 - 1));
+  return max_us - (gint64)(jitter % (guint64)(max_us - INTERVAL_US / 2 - 1));
 }
 
 static void
