@@ -300,8 +300,13 @@ static gboolean
 update_own_addresses (InfGossip *self, const InfAddress *addresses, guint n_addresses)
 {
   g_autoptr (GBytes) now = g_bytes_new (addresses, n_addresses * sizeof *addresses);
-  gboolean is_same = self->own_addresses && g_bytes_equal (self->own_addresses, now);
+  gboolean is_same
+      = self->own_addresses && g_bytes_get_size (self->own_addresses) == g_bytes_get_size (now);
 
+  /* The bytes would also differ in the padding. */
+  for (guint i = 0; is_same && i < n_addresses; i++)
+    is_same = inf_address_equal (
+        (const InfAddress *)g_bytes_get_data (self->own_addresses, NULL) + i, &addresses[i]);
   g_clear_pointer (&self->own_addresses, g_bytes_unref);
   self->own_addresses = g_steal_pointer (&now);
   return is_same;
