@@ -12,6 +12,11 @@
 #define PUBLISH_DELAY_MS 500
 
 /* A node that has just started may not reach all replicas yet. */
+/* After the first few refreshes, members take turns. All at once would open a link to most peers.
+ */
+#define N_FULL_REFRESHES 4
+#define MEMBERS_PER_REFRESH 6
+
 static const InfBackoff refresh_backoff
     = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 4, .max_us = 5 * G_TIME_SPAN_MINUTE };
 static const InfBackoff retry_backoff
@@ -32,6 +37,7 @@ struct _InfPairSync
   GHashTable *peers; /* InfPeerId → Peer */
   guint refresh_timer;
   guint n_refreshes;
+  guint next_member; /* for refresh_some() */
 };
 
 /* Each running operation holds a reference to @sync. */
@@ -345,7 +351,7 @@ refresh_peer (InfPairSync *self, const InfPeerId *id)
   inf_dht_get_async (self->dht, key, on_expense_read, hold (peer));
 }
 
-/* Compares all of this node's records with the DHT now, instead of within five minutes. */
+/* Compares all of this node's records with the DHT now. */
 void
 inf_pair_sync_refresh (InfPairSync *self)
 {
@@ -357,12 +363,25 @@ inf_pair_sync_refresh (InfPairSync *self)
   check_rebuild (self);
 }
 
+static void
+refresh_some (InfPairSync *self)
+{
+  g_autoptr (GPtrArray) members = inf_membership_list (self->membership);
+
+  for (guint i = 0; self->dht && i < MIN (members->len, MEMBERS_PER_REFRESH); i++)
+    refresh_peer (self,
+                  &((const InfMember *)members->pdata[self->next_member++ % members->len])->id);
+}
+
 static gboolean
 on_refresh_timer (gpointer user_data)
 {
   InfPairSync *self = user_data;
 
-  inf_pair_sync_refresh (self);
+  if (self->n_refreshes < N_FULL_REFRESHES || inf_ledger_is_rebuilding (self->ledger))
+    inf_pair_sync_refresh (self);
+  else
+    refresh_some (self);
   self->refresh_timer
       = inf_backoff_add_timeout (&refresh_backoff, &self->n_refreshes, on_refresh_timer, self);
   return G_SOURCE_REMOVE;

@@ -337,7 +337,7 @@ static void
 test_limits (void)
 {
   static const InfPeerId modest = { { 1 } }, greedy = { { 2 } }, target = { { 3 } };
-  static char block[100000];
+  static char block[60000];
   g_autoptr (InfTraffic) traffic = inf_traffic_new (NULL);
   InfLinkCircuits *circuits = inf_link_circuits_new (NULL);
   int fds[64][2];
