@@ -49,7 +49,7 @@ inf_remoteness_of_peer (const InfPeerInfo *peer, const InfPeerInfo *own)
   for (char **text = own->addresses; *text && !peer->is_behind_nat; text++)
     if ((text == own->addresses || !g_str_equal (*text, own->observed_address))
         && inf_address_from_text (*text, 0, &own_address) && is_same_site (&address, &own_address))
-      return INF_REMOTENESS_SAME_SITE;
+      return peer->is_udp_blocked ? INF_REMOTENESS_PRIVATE : INF_REMOTENESS_SAME_SITE;
   return inf_address_is_private (&address) ? INF_REMOTENESS_PRIVATE : INF_REMOTENESS_INTERNET;
 }
 

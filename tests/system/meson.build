@@ -229,7 +229,7 @@ test('grid-array-software', software_test, args: [meson.project_build_root(), 'a
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 
 # Nodes behind routers.
-foreach lab : ['kinds', 'near', 'owner', 'changes', 'forward', 'ipv6', 'two-relays']
+foreach lab : ['kinds', 'near', 'owner', 'changes', 'forward', 'campus', 'ipv6', 'two-relays']
   test('grid-homes-' + lab, find_program('test-homes.py'), args: [meson.project_build_root(), lab],
     suite: ['lab', 'long', lab == 'near' ? 'timed' : []],
     protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs)

@@ -184,6 +184,11 @@ def lose_a_relay(grid):
     grid.hosts.remove(victim)
 
 
+def firewalls_at_one_site(grid):
+    expect(get_relay(grid, "ash", "elm"), "oak")
+    check_job(grid, "ash", "elm")
+
+
 # Each lab has its number of initial members, its routers and its cases.
 LABS = {
     "kinds": (5, ["public oak", "nat elm yew", "random-nat ash", "firewall fir"], [routes, services]),
@@ -191,6 +196,7 @@ LABS = {
     "owner": (3, ["public oak", "nat elm", "nat ash"], [limits, relaying_off]),
     "changes": (3, ["public oak", "random-nat elm", "firewall ash"], [absence, move_to_direct]),
     "forward": (2, ["forward oak elm", "nat ash"], [forwarded_port]),
+    "campus": (3, ["public oak", "firewall elm", "firewall ash"], [firewalls_at_one_site]),
     "ipv6": (3, ["ipv6 oak", "ipv6 elm", "ipv6 ash"], [direct_over_ipv6]),
     "two-relays": (8, ["public oak", "public elm", "nat ash fir", "random-nat h5 h6", "firewall h7", "nat h8"],
                    [lose_a_relay]),

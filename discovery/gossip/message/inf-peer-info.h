@@ -118,6 +118,7 @@ typedef struct
  * @loss_permille: unanswered pings from the local node per thousand, or %INF_LOSS_UNKNOWN
  * @last_seen_us: the monotonic time of the last datagram from the peer, or 0 if there was none
  * @is_behind_nat: whether its datagrams come from an address that none of its interfaces has
+ * @is_udp_blocked: whether all its datagrams have arrived over a link
  *
  * A snapshot of a peer, as shown by `infinity peers`. @state and the fields from
  * @rtt_us on are local observations; the other fields are signed. The structure is reference
@@ -166,6 +167,7 @@ typedef struct
   guint16 loss_permille;
   gint64 last_seen_us;
   gboolean is_behind_nat;
+  gboolean is_udp_blocked;
 
   /*< private >*/
   gatomicrefcount ref_count;

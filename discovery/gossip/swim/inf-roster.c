@@ -499,6 +499,8 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
   info->loss_permille = contact->n_pings > 0 ? contact->loss_permille : INF_LOSS_UNKNOWN;
   info->last_seen_us = contact->last_seen_us;
   info->is_behind_nat = is_behind_nat (peer);
+  info->is_udp_blocked = contact->is_confirmed && inf_address_is_link (&contact->address)
+                         && contact->udp_seen_us == 0;
   for (guint i = 0; i < n_neighbors; i++)
     {
       const InfPeer *neighbor = inf_roster_find (roster, neighbors[i].hint);
