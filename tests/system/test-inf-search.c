@@ -178,10 +178,9 @@ test_only_shared_files (void)
   g_autofree char *program = grid_built ("tests/system/system-mpi");
 
   /* Keep the job off elm, so that the searching node has no copy. */
-  grid_must (grid, "elm", "host", "stop", NULL);
   grid_write (grid, "oak", "secret.txt", "secret");
-  g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", "--input", "/tmp/secret.txt",
-                                      program, "hang", NULL);
+  g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", "--host", "oak,ash", "--input",
+                                      "/tmp/secret.txt", program, "hang", NULL);
   grid_await_state (grid, "oak", job, "running");
   g_autoptr (JsonNode) files = grid_json (grid, "oak", "files", NULL);
   const char *sha256 = NULL;
