@@ -210,7 +210,7 @@ test_issuer_offline (void)
 
   grid_must (grid, "oak", "daemon", "stop", NULL);
   grid_refused (grid, 3, "cannot reach the inviting node: ", "elm", "grid", "join", token, NULL);
-  grid_refused (grid, 3, "check that the inviting node is running", "elm", "grid", "join", token,
+  grid_refused (grid, 3, "if both nodes are running, a router or", "elm", "grid", "join", token,
                 NULL);
 }
 
