@@ -24,27 +24,70 @@ inf_link_parse_address (const char *text)
       g_network_address_get_hostname (G_NETWORK_ADDRESS (parsed)), port);
 }
 
+/* Fails @task without GIO's prefix in @message, which would repeat the address. */
 static void
-on_connected (GObject *client, GAsyncResult *result, gpointer data)
+return_unreachable (GTask *task, const char *message)
+{
+  const char *colon = g_strrstr (message, ": ");
+
+  g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNREACHABLE, "%s",
+                           colon ? colon + 2 : message);
+}
+
+static void
+on_connected (GObject *source, GAsyncResult *result, gpointer data)
+{
+  GSocketConnection *connection = G_SOCKET_CONNECTION (source);
+  g_autoptr (GTask) task = data;
+  g_autoptr (GError) error = NULL;
+  int fd = -1;
+
+  if (g_socket_connection_connect_finish (connection, result, &error))
+    fd = fcntl (g_socket_get_fd (g_socket_connection_get_socket (connection)), F_DUPFD_CLOEXEC, 3);
+  if (fd >= 0)
+    g_task_return_int (task, fd);
+  else
+    return_unreachable (task, error ? error->message : g_strerror (errno));
+}
+
+/* This avoids GSocketClient, which leaks memory in GLib 2.74 when an address does not answer. */
+static void
+connect_address (GSocketAddress *address, GTask *task)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GSocket) socket = g_socket_new (g_socket_address_get_family (address),
+                                             G_SOCKET_TYPE_STREAM, G_SOCKET_PROTOCOL_TCP, &error);
+
+  if (!socket)
+    {
+      return_unreachable (task, error->message);
+      return;
+    }
+  g_autoptr (GSocketConnection) connection = g_socket_connection_factory_create_connection (socket);
+  g_socket_connection_connect_async (connection, address, g_task_get_cancellable (task),
+                                     on_connected, g_object_ref (task));
+}
+
+/* Prefers a name's IPv4 address, because that is where a router forwards a port. */
+static void
+on_resolved (GObject *resolver, GAsyncResult *result, gpointer data)
 {
   g_autoptr (GTask) task = data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GSocketConnection) connection
-      = g_socket_client_connect_finish (G_SOCKET_CLIENT (client), result, &error);
-  int fd = -1;
+  g_autolist (GInetAddress) found
+      = g_resolver_lookup_by_name_finish (G_RESOLVER (resolver), result, &error);
+  GList *ipv4 = found;
 
-  if (connection)
-    fd = fcntl (g_socket_get_fd (g_socket_connection_get_socket (connection)), F_DUPFD_CLOEXEC, 3);
-  if (fd >= 0)
+  if (!found)
     {
-      g_task_return_int (task, fd);
+      return_unreachable (task, error->message);
       return;
     }
-  /* GIO's prefix would repeat the address. */
-  const char *message = error ? error->message : g_strerror (errno);
-  const char *colon = g_strrstr (message, ": ");
-  g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNREACHABLE, "%s",
-                           colon ? colon + 2 : message);
+  while (ipv4 && g_inet_address_get_family (ipv4->data) != G_SOCKET_FAMILY_IPV4)
+    ipv4 = ipv4->next;
+  g_autoptr (GSocketAddress) address = g_inet_socket_address_new (
+      ipv4 ? ipv4->data : found->data, g_network_address_get_port (g_task_get_task_data (task)));
+  connect_address (address, task);
 }
 
 static void
@@ -52,17 +95,21 @@ connect_tcp (InfLinks *links, const InfLinkTarget *target, GTask *task)
 {
   g_autoptr (GSocketConnectable) name = g_network_address_parse (target->address, 0, NULL);
   g_autoptr (GSocketAddress) numeric = inf_link_parse_address (target->address);
-  g_autoptr (GSocketClient) client = g_socket_client_new ();
 
-  if (!name || g_network_address_get_port (G_NETWORK_ADDRESS (name)) == 0)
+  if (numeric)
+    connect_address (numeric, task);
+  else if (!name || g_network_address_get_port (G_NETWORK_ADDRESS (name)) == 0)
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_INVALID, "expected HOST:PORT");
+  else
     {
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_INVALID, "expected HOST:PORT");
-      g_object_unref (task);
-      return;
+      g_autoptr (GResolver) resolver = g_resolver_get_default ();
+      const char *host = g_network_address_get_hostname (G_NETWORK_ADDRESS (name));
+
+      g_task_set_task_data (task, g_object_ref (name), g_object_unref);
+      g_resolver_lookup_by_name_async (resolver, host, g_task_get_cancellable (task), on_resolved,
+                                       g_object_ref (task));
     }
-  g_socket_client_set_enable_proxy (client, FALSE);
-  g_socket_client_connect_async (client, numeric ? G_SOCKET_CONNECTABLE (numeric) : name,
-                                 g_task_get_cancellable (task), on_connected, task);
+  g_object_unref (task);
 }
 
 static char *
