@@ -247,9 +247,10 @@ static void
 test_time_limit_of_ranks (Fixture *f, gconstpointer data)
 {
   f->batch.grace_us = f->batch.task_limit_us - 5 * G_TIME_SPAN_SECOND;
-  begin (
-      f, RUN_LINE,
-      WORDS ("trap 'echo saved; exit' TERM; sleep 1000 & wait", "! grep -sx sleep /proc/*/comm"));
+  /* The ranks linger, because mpiexec kills the others as soon as one exits. */
+  begin (f, RUN_LINE,
+         WORDS ("trap 'echo saved; sleep 1; exit' TERM; sleep 1000 & wait",
+                "! grep -sx sleep /proc/*/comm"));
   assert_report (f, "[start 0]saved\nsaved\n*[timeout 137][start 1][end 0][done]");
 }
 
