@@ -551,6 +551,11 @@ set_field (Reader *reader, const InfField *field, GVariant *value, GError **erro
            || inf_error_set (error, INF_ERROR_DENIED,
                              "a script cannot overwrite your files; give --force on the command "
                              "line");
+  if (g_str_equal (field->name, "unencrypted"))
+    return reader->given->is_unencrypted
+           || inf_error_set (error, INF_ERROR_DENIED,
+                             "a script cannot turn off encryption; give --unencrypted on the "
+                             "command line");
   if ((reader->given->array && g_str_equal (field->name, "array"))
       || ((reader->given->each || reader->given->each_line)
           && g_str_has_prefix (field->name, "each")))

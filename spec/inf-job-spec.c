@@ -217,6 +217,10 @@ static const InfField fields[] = {
     INF_PRESENCE (InfJobSpec, has_separate_folders), .key = "SeparateFolders",
     .option = "separate-folders", .help = "Give each host its own job folder",
     .default_help = "one shared folder" },
+  /* It has no key, because someone else may have written a job file. */
+  { "unencrypted", INF_BOOLEAN (InfJobSpec, is_unencrypted), .flags = INF_FIELD_OPTIONAL,
+    .option = "unencrypted",
+    .help = "Don't encrypt traffic between ranks in one subnet; others there can read and change it" },
   { "internet", INF_STRING (InfJobSpec, internet), INF_PRESENCE (InfJobSpec, has_internet),
     .flags = INF_FIELD_NULLABLE, .key = "Internet", .option = "allow-domains",
     .placeholder = "NAMES",

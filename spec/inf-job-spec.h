@@ -109,6 +109,7 @@ typedef struct
   char *image;
   gboolean no_software;
   gboolean separate_folders;
+  gboolean is_unencrypted;
   char *internet;        /* see inf-name-list.c */
   gboolean is_script;    /* @program runs once, on the first host, and starts the ranks itself */
   char *output_file;     /* of a batch script, with Slurm's %j and so on; NULL for slurm-%j.out */

@@ -58,9 +58,10 @@ handle_get_spec (InfNode *node, const char *text, GError **error)
 
   if (!job)
     return NULL;
-  /* A client that repeats the job does not wait for it as 'infinity run' did. */
+  /* A client that repeats the job does not wait for it as 'infinity run' did, and
+   * --unencrypted applies to one job only. */
   InfJobSpec spec = *job->spec;
-  spec.is_attached = FALSE;
+  spec.is_attached = spec.is_unencrypted = FALSE;
   return inf_job_spec_to_dictionary (&spec);
 }
 

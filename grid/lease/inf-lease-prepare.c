@@ -117,6 +117,7 @@ static const InfField prepare_fields[] = {
     .max = INF_JOB_SPEC_MAX_TIME_US },
   { "shares-folder", INF_BOOLEAN (InfLeasePrepare, shares_folder) },
   { "streams-output", INF_BOOLEAN (InfLeasePrepare, streams_output) },
+  { "unencrypted", INF_BOOLEAN (InfLeasePrepare, is_unencrypted) },
   { "checkpoint-files", INF_STRV (InfLeasePrepare, checkpoint_files),
     .max = INF_JOB_SPEC_MAX_OUTPUTS },
   { "checkpoint-interval-us", INF_UINT64 (InfLeasePrepare, checkpoint_interval_us),

@@ -52,6 +52,7 @@ typedef struct
  * @shares_folder: whether all hosts share the first host's job folder
  * @streams_output: whether each `lease.follow` discards the output before its offset. The program
  *   then blocks while its submitter does not read
+ * @is_unencrypted: whether the direct sockets between ranks are used without TLS
  * @checkpoint_files: (nullable): the patterns of the files to copy while the program runs
  *
  * The body of `lease.prepare`, which describes the job and makes the host download its files.
@@ -79,6 +80,7 @@ typedef struct
   guint64 time_limit_us;
   gboolean shares_folder;
   gboolean streams_output;
+  gboolean is_unencrypted;
   char **checkpoint_files;
   guint64 checkpoint_interval_us;
 } InfLeasePrepare;

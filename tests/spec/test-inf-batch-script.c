@@ -238,6 +238,7 @@ test_script_is_not_trusted (void)
     "#INFINITY --to link/new",
     "#INFINITY --to new/.git",
     "#INFINITY --force",
+    "#INFINITY --unencrypted",
     "#INFINITY -o .git/hooks/pre-commit",
     "#INFINITY --each link/passw?",
     "#INFINITY --each-line link/passwd",

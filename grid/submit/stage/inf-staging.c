@@ -148,6 +148,7 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
   prepare.checkpoint_interval_us = spec->checkpoint_interval_us;
   prepare.time_limit_us = (guint64)inf_job_get_time_left_us (self->driver->job);
   prepare.streams_output = spec->is_attached;
+  prepare.is_unencrypted = spec->is_unencrypted;
   prepare.shares_folder = !spec->separate_folders && self->driver->job->hosts->len > 1;
   inf_lease_client_prepare_async (client, &prepare, self->driver->cancellable, on_staged,
                                   g_object_ref (self));
