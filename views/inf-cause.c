@@ -407,8 +407,8 @@ format_more (guint n)
 }
 
 /* Returns: (transfer full): a text such as "elm and oak" or "ash, elm, oak and 2 more" */
-static char *
-format_names (char **names)
+char *
+inf_cause_format_names (char **names)
 {
   guint n_names = g_strv_length (names);
   guint n_leading = n_names > MAX_NAMED_HOSTS ? MAX_NAMED_HOSTS : n_names - 1;
@@ -473,7 +473,7 @@ format_field (const InfCause *cause, guint index, InfCauseStyle style)
     case STATUS:
       return g_strdup_printf ("%d", cause->status);
     case HOSTS:
-      return format_names (cause->hosts);
+      return inf_cause_format_names (cause->hosts);
     case FIRST:
       return describe (cause->first, style);
     case THEN:

@@ -3,6 +3,7 @@
 #include "views/inf-array-view.h"
 #include "views/inf-cause.h"
 #include "views/inf-job-state.h"
+#include "views/inf-network-use.h"
 #include "views/inf-software-view.h"
 
 /* A job's use of one host. */
@@ -18,6 +19,8 @@ typedef struct
   gint64 cpu_milli;
   gboolean is_idle;
   gint64 memory_used_bytes;
+  gint64 network_bytes_s;
+  InfNetworkUse network;
   gint64 run_us;
   gint64 paid_us;
 } InfUsageView;
@@ -65,6 +68,8 @@ typedef struct
   guint n_nodes;
   char **hosts;
   GPtrArray *usage; /* of InfUsageView */
+  const char *network;
+  gboolean is_unencrypted;
   guint64 price;
   guint64 spent;
   GPtrArray *host_costs; /* of InfHostCostView */

@@ -39,6 +39,8 @@ static const InfField lease_fields[] = {
     .help = "The cores in use, times 1000; -1 if unknown" },
   { "memory-used", INF_INT64 (InfLeaseView, memory_used_bytes), .initial = -1,
     .unit = INF_UNIT_BYTES, .help = "The memory in use; -1 if unknown" },
+  { "network-rate", INF_INT64 (InfLeaseView, network_bytes_s), .initial = -1, .unit = INF_UNIT_BYTES_PER_SECOND,
+    .help = "The traffic to and from the job's other hosts; -1 if unknown" },
   { "memory-bytes", INF_UINT64 (InfLeaseView, memory_bytes),
     INF_PRESENCE (InfLeaseView, is_current), .unit = INF_UNIT_BYTES,
     .help = "Its memory limit; missing in the history" },

@@ -46,6 +46,7 @@ typedef struct
   guint64 earned;
   gint64 cpu_milli;
   gint64 memory_used_bytes;
+  gint64 network_bytes_s;
   guint64 memory_bytes;
   guint64 time_limit_us;
   guint64 disk_bytes;

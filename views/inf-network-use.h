@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "common/record/inf-record.h"
 
 /**
  * InfForwardReason:
@@ -41,3 +41,9 @@ typedef struct
   gboolean has_direct;
   InfForwardReason reason;
 } InfNetworkUse;
+
+extern const InfRecordType inf_network_use_type;
+extern const char *const inf_forward_reason_names[];
+
+gboolean inf_network_use_merge (InfNetworkUse *use, InfNetworkUse other);
+char *inf_network_use_describe (GPtrArray *usage, gboolean is_unencrypted);

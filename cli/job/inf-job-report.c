@@ -187,6 +187,7 @@ const InfColumn inf_job_record_columns[] = {
   { "exit-status", "Exit status", INF_CELL_NUMBER },
   { "nodes", "Nodes", INF_CELL_NUMBER },
   { "hosts", "Hosts", INF_CELL_TEXT },
+  { "network", "Network", INF_CELL_TEXT },
   { "attempt", "Attempt", INF_CELL_NUMBER, .format_record = format_attempt },
   { "spent", "Spent", INF_CELL_CREDITS },
   { "worst-case", "Max. cost", INF_CELL_CREDITS },

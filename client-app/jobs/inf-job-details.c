@@ -39,6 +39,7 @@ struct _InfJobDetails
   char *time;
   char *time_limit;
   char *checkpoint;
+  char *network;
   char *answer;
   char *answer_label;
   char **answer_classes;
@@ -365,6 +366,8 @@ derive (gpointer item)
   self->time = format_time (&job->view, job->fraction, self->now_unix);
   self->time_limit = format_time_limit (&job->view, self->now_unix);
   self->checkpoint = format_checkpoint (&job->view, self->now_unix);
+  g_autofree char *network = inf_network_use_describe (job->view.usage, job->view.is_unencrypted);
+  self->network = *network ? g_strdup_printf (_ ("Network · %s"), network) : g_strdup ("");
   self->nodes_heading = job->is_active || !*job->cost
                             ? g_strdup (_ ("Nodes"))
                             /* Translators: %s is a cost, such as “2.4 credits” */
@@ -400,6 +403,7 @@ static const InfField derived[] = {
   { "offers-download", INF_BOOLEAN (InfJobDetails, offers_download) },
   { "offers-folder", INF_BOOLEAN (InfJobDetails, offers_folder) },
   { "delivery", INF_STRING (InfJobDetails, delivery) },
+  { "network", INF_STRING (InfJobDetails, network) },
   { "nodes-heading", INF_STRING (InfJobDetails, nodes_heading) },
   { "has-log", INF_BOOLEAN (InfJobDetails, has_log) },
   { "footer", INF_STRING (InfJobDetails, footer) },

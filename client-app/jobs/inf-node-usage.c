@@ -40,6 +40,10 @@ derive (gpointer item)
       = self->is_active && usage->memory_used_bytes >= 0
             ? inf_ui_format_size (usage->memory_used_bytes)
             : g_strdup_printf (ngettext ("%u process", "%u processes", usage->slots), usage->slots);
+  g_autofree char *traffic = inf_ui_format_size (MAX (usage->network_bytes_s, 0));
+  /* Translators: %s is an amount of data */
+  self->network_label = g_strdup_printf (_ ("Network %s/s"), traffic);
+  self->has_traffic = self->is_active && usage->network_bytes_s >= 0;
   self->price_label = inf_ui_format_price (usage->price);
   self->cost_label = inf_ui_format_balance (MIN (usage->spent, G_MAXINT64));
   /* The node's dot is green while the node reports measurements. */
@@ -56,6 +60,8 @@ static const InfField derived[] = {
   { "capacity", INF_DOUBLE (InfNodeUsage, capacity) },
   { "processor-label", INF_STRING (InfNodeUsage, processor_label) },
   { "memory-label", INF_STRING (InfNodeUsage, memory_label) },
+  { "network-label", INF_STRING (InfNodeUsage, network_label) },
+  { "has-traffic", INF_BOOLEAN (InfNodeUsage, has_traffic) },
   { "price-label", INF_STRING (InfNodeUsage, price_label) },
   { "cost-label", INF_STRING (InfNodeUsage, cost_label) },
   { "css-classes", INF_STRV (InfNodeUsage, css_classes) },

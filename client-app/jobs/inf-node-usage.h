@@ -27,6 +27,8 @@ struct _InfNodeUsage
   double capacity;
   char *processor_label;
   char *memory_label;
+  char *network_label;
+  gboolean has_traffic;
   char *price_label;
   char *cost_label;
   char **css_classes;

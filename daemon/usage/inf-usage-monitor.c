@@ -19,9 +19,12 @@ typedef struct
 {
   guint64 ticks;
   gint64 at_us;
-  gint64 cpu_milli;
-  gint64 memory_bytes;
+  guint64 traffic_bytes;
+  gint64 traffic_at_us;
+  InfLeaseUsage values;
 } Usage;
+
+static const InfLeaseUsage unknown = { -1, -1, -1 };
 
 /* The counters at the start of a sampling interval. */
 typedef struct
@@ -76,10 +79,10 @@ update_usage (Usage *usage, const InfProcessTotal *total, gint64 now_us)
   gint64 passed_us = now_us - usage->at_us;
   guint64 more = more_than (total->cpu_ticks, usage->ticks);
 
-  usage->memory_bytes = (gint64)total->memory_bytes;
+  usage->values.memory_bytes = (gint64)total->memory_bytes;
   if (passed_us < MIN_MEASURE_INTERVAL_US)
     return;
-  usage->cpu_milli = (gint64)((double)more * 1000 * G_USEC_PER_SEC
+  usage->values.cpu_milli = (gint64)((double)more * 1000 * G_USEC_PER_SEC
                               / ((double)sysconf (_SC_CLK_TCK) * (double)passed_us));
   usage->ticks = total->cpu_ticks;
   usage->at_us = now_us;
@@ -93,8 +96,8 @@ usage_of (InfUsageMonitor *self, InfHostLease *lease)
   if (usage)
     return usage;
   usage = g_new0 (Usage, 1);
-  usage->cpu_milli = usage->memory_bytes = -1;
-  usage->at_us = g_get_monotonic_time ();
+  usage->values = unknown;
+  usage->at_us = usage->traffic_at_us = g_get_monotonic_time ();
   g_hash_table_insert (self->usages, g_object_ref (lease), usage);
   return usage;
 }
@@ -184,9 +187,8 @@ static void
 return_usage (InfUsageMonitor *self, InfHostLease *lease, InfRpcCall *call)
 {
   const Usage *usage = g_hash_table_lookup (self->usages, lease);
-  InfLeaseUsage reply = { usage ? usage->cpu_milli : -1, usage ? usage->memory_bytes : -1 };
 
-  inf_rpc_return (call, &reply);
+  inf_rpc_return (call, usage ? &usage->values : &unknown);
 }
 
 static void
@@ -442,21 +444,15 @@ inf_usage_monitor_get_jobs_ticks (InfUsageMonitor *resources)
   return resources->jobs_ticks;
 }
 
-/**
- * inf_usage_monitor_measure_lease:
- * @ret_cpu_milli: (out): the number of cores in use, times 1000; -1 if unknown
- * @ret_memory_bytes: (out): the memory in use; -1 if unknown
- */
-void
-inf_usage_monitor_measure_lease (InfUsageMonitor *resources, InfHostLease *lease,
-                                 gint64 *ret_cpu_milli, gint64 *ret_memory_bytes)
+/* Returns the resources that the processes of @lease use now. */
+InfLeaseUsage
+inf_usage_monitor_measure_lease (InfUsageMonitor *resources, InfHostLease *lease)
 {
   Usage *usage;
 
   measure_leases (resources);
   usage = g_hash_table_lookup (resources->usages, lease);
-  *ret_cpu_milli = usage ? usage->cpu_milli : -1;
-  *ret_memory_bytes = usage ? usage->memory_bytes : -1;
+  return usage ? usage->values : unknown;
 }
 
 /* Returns the earnings of the leases that have not ended. */

@@ -32,8 +32,7 @@ void inf_usage_monitor_set_live (InfUsageMonitor *resources, InfUsageMonitorFunc
                                  gpointer user_data);
 
 guint64 inf_usage_monitor_get_jobs_ticks (InfUsageMonitor *resources);
-void inf_usage_monitor_measure_lease (InfUsageMonitor *resources, InfHostLease *lease,
-                                      gint64 *ret_cpu_milli, gint64 *ret_memory_bytes);
+InfLeaseUsage inf_usage_monitor_measure_lease (InfUsageMonitor *resources, InfHostLease *lease);
 guint64 inf_usage_monitor_get_earned_today (InfUsageMonitor *resources);
 GArray *inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_days, GError **error);
 GArray *inf_usage_monitor_list_samples (InfUsageMonitor *resources, gint64 since_unix_us,

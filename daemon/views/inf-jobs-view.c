@@ -77,6 +77,8 @@ list_usage (InfJob *job)
         .cpu_milli = host->in_state.cpu_milli,
         .is_idle = host->in_state.is_idle,
         .memory_used_bytes = host->in_state.memory_used_bytes,
+.network_bytes_s = host->in_state.network_bytes_s,
+.network = host->network,
         .run_us = is_running ? MAX (running_us, 0) : host->run_us,
       };
 
@@ -163,6 +165,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
   g_autofree char *notice = join_notices (job);
   g_autoptr (InfCause) silence = inf_job_describe_silence (job, inf_job_get_silent_host (job));
   g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
+  g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
@@ -183,6 +186,8 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .n_nodes = spec->nodes > 0 ? spec->nodes : job->hosts->len,
     .hosts = hosts,
     .usage = usage,
+.network = network,
+.is_unencrypted = spec->is_unencrypted,
     .price = inf_job_get_price_ucredits (job),
     .spent = inf_job_get_spent_ucredits (job),
     .host_costs = costs,

@@ -43,19 +43,21 @@ make_past_view (const InfPastLease *lease, const char *title)
     .earned = lease->earned_ucredits,
     .cpu_milli = -1,
     .memory_used_bytes = -1,
+.network_bytes_s = -1,
   };
 }
 
 static void
 add_lease (InfNode *node, InfLeaseView *view, InfHostLease *lease)
 {
-  gint64 cpu_milli, memory_bytes;
+  InfLeaseUsage usage = inf_usage_monitor_measure_lease (inf_node_get_resources (node), lease);
 
-  inf_usage_monitor_measure_lease (inf_node_get_resources (node), lease, &cpu_milli, &memory_bytes);
-  if (cpu_milli >= 0)
-    view->cpu_milli = MAX (view->cpu_milli, 0) + cpu_milli;
-  if (memory_bytes >= 0)
-    view->memory_used_bytes = MAX (view->memory_used_bytes, 0) + memory_bytes;
+  if (usage.cpu_milli >= 0)
+    view->cpu_milli = MAX (view->cpu_milli, 0) + usage.cpu_milli;
+  if (usage.memory_bytes >= 0)
+    view->memory_used_bytes = MAX (view->memory_used_bytes, 0) + usage.memory_bytes;
+  if (usage.network_bytes_s >= 0)
+    view->network_bytes_s = MAX (view->network_bytes_s, 0) + usage.network_bytes_s;
   view->memory_bytes += inf_host_lease_get_terms (lease)->memory_bytes;
   view->disk_bytes += inf_host_lease_get_disk_bytes (lease);
   view->kept_until_unix = view->kept_until_unix ?: inf_host_lease_get_kept_until_unix_us (lease);

@@ -212,6 +212,7 @@ write_state (InfHostLease *self)
     .served_ms = inf_meter_host_get_served_ms (self->parts.meter, g_get_monotonic_time ()),
     .end_reason = self->machine.end_reason,
     .fault = self->machine.fault,
+.network = inf_host_lease_get_network_use (self),
     .is_over_disk_limit = inf_host_lease_is_over_disk_limit (self),
     .is_end_confirmed = inf_host_lease_is_end_confirmed (self),
     .discarded = (char **)inf_host_lease_get_discarded (self),
@@ -387,6 +388,13 @@ const InfHostFault *
 inf_host_lease_get_fault (InfHostLease *lease)
 {
   return &lease->machine.fault;
+}
+
+/* Returns how the ranks have reached the other hosts, also after a restart. */
+InfNetworkUse
+inf_host_lease_get_network_use (InfHostLease *lease)
+{
+  return lease->restored ? lease->restored->network : (InfNetworkUse){ 0 };
 }
 
 /* See inf_lease_heartbeat_is_end_confirmed(). The value is saved across restarts. */

@@ -124,6 +124,7 @@ count_host (InfJob *array, const InfJob *batch, const InfJobHost *host)
       += host->lease == INF_JOB_LEASE_CLOSED || host->lease == INF_JOB_LEASE_NONE
              ? MAX (host->spent_ucredits, host->promised_ucredits)
              : inf_job_host_get_cost_ucredits (host, inf_job_get_time_left_us (batch));
+  inf_network_use_merge (&total->network, host->network);
   if (!inf_job_uses_leases (batch))
     return;
   total->price_ucredits += host->price_ucredits;
@@ -135,6 +136,8 @@ count_host (InfJob *array, const InfJob *batch, const InfJobHost *host)
   if (host->in_state.memory_used_bytes >= 0)
     usage->memory_used_bytes = MAX (usage->memory_used_bytes, 0)
                                + MIN (host->in_state.memory_used_bytes, G_MAXINT64 >> 20);
+  if (host->in_state.network_bytes_s >= 0)
+ usage->network_bytes_s = MAX (usage->network_bytes_s, 0) + host->in_state.network_bytes_s;
 }
 
 /* Sets the hosts, cost, progress and status of @array from its current @batches (of #InfJob). */

@@ -18,12 +18,13 @@ static const InfField fields[] = {
   { "seen-unix", INF_INT64 (InfJobHost, seen_unix_us) },
   { "cores", INF_UINT32 (InfJobHost, cores) },
   { "run-us", INF_INT64 (InfJobHost, run_us) },
+  { "network", INF_RECORD (InfJobHost, network, inf_network_use_type) },
 };
 
 void
 inf_job_host_reset_state (InfJobHost *host)
 {
-  host->in_state = (InfJobHostStateData){ .cpu_milli = -1, .memory_used_bytes = -1 };
+  host->in_state = (InfJobHostStateData){ .cpu_milli = -1, .memory_used_bytes = -1, .network_bytes_s = -1 };
 }
 
 static gboolean

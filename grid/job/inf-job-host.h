@@ -3,6 +3,7 @@
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
 #include "grid/job/inf-job-id.h"
+#include "views/inf-network-use.h"
 
 #include <glib.h>
 
@@ -48,6 +49,7 @@ typedef struct
   /* Only reported in RUNNING. */
   gint64 cpu_milli;         /* the cores that the job uses, times 1000; -1 if unknown */
   gint64 memory_used_bytes; /* -1 if unknown */
+  gint64 network_bytes_s; /* likewise */
   gint64 busy_us;           /* the time of the last report of processor use, or of the first one */
   gboolean is_idle;         /* the job has had almost no processor time for a minute */
 } InfJobHostStateData;
@@ -93,6 +95,7 @@ typedef struct
   gint64 run_us;
   gint64 seen_unix_us;
   gint64 served_us;
+  InfNetworkUse network;
   InfJobHostStateData in_state;
 } InfJobHost;
 

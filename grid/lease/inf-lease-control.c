@@ -11,6 +11,7 @@
 /* No host reaches these limits. They keep sums over all hosts from overflowing. */
 #define MAX_CPU_MILLI ((gint64)1000 << 16)
 #define MAX_MEMORY_BYTES ((gint64)1 << 50)
+#define MAX_NETWORK_BYTES_S ((gint64)1 << 42)
 
 static const InfField ref_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseRef, lease_id) },
@@ -78,6 +79,7 @@ static const InfField followed_fields[] = {
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
   { "fault", INF_RECORD (InfLeaseFollowed, fault, inf_host_fault_type) },
   { "served-ms", INF_UINT64 (InfLeaseFollowed, served_ms) },
+  { "network", INF_RECORD (InfLeaseFollowed, network, inf_network_use_type) },
 };
 const InfRecordType inf_lease_followed_type
     = { "lease follow reply", INF_FIELDS (InfLeaseFollowed, followed_fields),
@@ -96,6 +98,7 @@ static const InfField stopped_fields[] = {
   { "over-limit", INF_BOOLEAN (InfLeaseStopped, is_over_limit) },
   { "reason", INF_STRING (InfLeaseStopped, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+  { "network", INF_RECORD (InfLeaseStopped, network, inf_network_use_type) },
 };
 const InfRecordType inf_lease_stopped_type
     = { "lease stop reply", INF_FIELDS (InfLeaseStopped, stopped_fields) };
@@ -142,6 +145,7 @@ const InfRecordType inf_lease_status_type
 static const InfField usage_fields[] = {
   { "cpu-milli", INF_INT64 (InfLeaseUsage, cpu_milli), .min = -1, .max = MAX_CPU_MILLI },
   { "memory-bytes", INF_INT64 (InfLeaseUsage, memory_bytes), .min = -1, .max = MAX_MEMORY_BYTES },
+  { "network-rate", INF_INT64 (InfLeaseUsage, network_bytes_s), .min = -1, .max = MAX_NETWORK_BYTES_S },
 };
 const InfRecordType inf_lease_usage_type
     = { "lease usage", INF_FIELDS (InfLeaseUsage, usage_fields) };

@@ -68,6 +68,7 @@ typedef struct
  * @bill: (nullable): the signed bill; %NULL if the host never received a payment
  * @reason: (nullable): why the host ended the lease; %NULL if the submitter ended it
  * @is_over_limit: see #InfHostFault
+ * @network: the final value; a short job can end before this host replies to `lease.follow`
  *
  * The reply to `lease.stop`.
  */
@@ -76,6 +77,7 @@ typedef struct
   GBytes *bill;
   char *reason;
   gboolean is_over_limit;
+  InfNetworkUse network;
 } InfLeaseStopped;
 
 /**
@@ -115,6 +117,7 @@ typedef struct
  * InfLeaseUsage:
  * @cpu_milli: the number of cores in use, times 1000; -1 if unknown
  * @memory_bytes: the memory in use; -1 if unknown
+ * @network_bytes_s: the traffic to and from the job's other hosts; -1 until there is some
  *
  * The reply to `job.status`: the resources that the lease's processes use.
  */
@@ -122,6 +125,7 @@ typedef struct
 {
   gint64 cpu_milli;
   gint64 memory_bytes;
+  gint64 network_bytes_s;
 } InfLeaseUsage;
 
 /* The most bytes of a file that one `lease.browse` request returns. */
@@ -210,6 +214,7 @@ typedef struct
   char *reason;
   InfHostFault fault;
   guint64 served_ms;
+  InfNetworkUse network;
 } InfLeaseFollowed;
 
 extern const InfRecordType inf_lease_follow_type, inf_lease_followed_type;

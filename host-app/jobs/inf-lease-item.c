@@ -35,6 +35,12 @@ format_status (const InfLeaseView *lease)
 
       g_string_append_printf (text, " · %s", memory);
     }
+  if (is_running && lease->network_bytes_s >= 0)
+    {
+      g_autofree char *size = inf_ui_format_size (lease->network_bytes_s);
+
+      g_string_append_printf (g_string_append (text, " · "), _ ("Network %s/s"), size);
+    }
   if (lease->state == INF_HOST_LEASE_STOPPED)
     {
       g_autofree char *size = g_format_size_full (lease->disk_bytes, G_FORMAT_SIZE_IEC_UNITS);

@@ -356,6 +356,7 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Submitters:           all\n"
                    "Jobs when paused:     finish\n"
                    "Inhibit suspend:      no\n"
+                   "Direct sockets:       yes\n"
                    "Internet access:      none\n"
                    "Supernode:            auto\n"
                    "Relay:                yes\n"

@@ -99,6 +99,7 @@ typedef struct
   InfAllowList allowed;
   InfPauseAction when_paused;
   gboolean inhibits_suspend;
+  gboolean allows_direct_sockets;
   InfInternetPolicy internet;
   InfSupernodeMode supernode;
   gboolean relays;

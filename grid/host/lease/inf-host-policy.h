@@ -3,6 +3,7 @@
 #include "grid/host/lease/inf-pay-deadlines.h"
 #include "views/host/inf-settings.h"
 #include "grid/lease/inf-lease.h"
+#include "views/inf-network-use.h"
 
 #include <glib.h>
 
@@ -20,6 +21,7 @@
  * @allowed_submitters: (nullable) (element-type InfPeerId InfPeerId): a set that uses
  *   inf_peer_id_hash(); %NULL allows every member
  * @internet: (nullable): the internet access that jobs may have; %NULL allows none
+ * @forward_reason: why jobs get no direct sockets on this host, if so
  *
  * The owner's hosting settings. All pointers are borrowed.
  */
@@ -36,6 +38,7 @@ typedef struct
   gint64 grace_us;
   GHashTable *allowed_submitters;
   const InfInternetPolicy *internet;
+  InfForwardReason forward_reason;
 } InfHostPolicy;
 
 /**

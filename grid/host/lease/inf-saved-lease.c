@@ -62,6 +62,7 @@ static const InfField saved_fields[] = {
   { "end-reason", INF_STRING (InfSavedLease, end_reason), .max = MAX_TEXT_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
   { "fault", INF_RECORD (InfSavedLease, fault, inf_host_fault_type) },
+  { "network", INF_RECORD (InfSavedLease, network, inf_network_use_type) },
   { "over-disk-limit", INF_BOOLEAN (InfSavedLease, is_over_disk_limit) },
   { "end-confirmed", INF_BOOLEAN (InfSavedLease, is_end_confirmed) },
   { "discarded", INF_STRV (InfSavedLease, discarded) },

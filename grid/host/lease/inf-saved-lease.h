@@ -36,6 +36,7 @@ typedef struct
   InfHostFault fault;
   gboolean is_over_disk_limit;
   gboolean is_end_confirmed;
+  InfNetworkUse network;
   char **discarded;
 
   InfLease *lease;

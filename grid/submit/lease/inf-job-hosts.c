@@ -55,9 +55,10 @@ inf_job_hosts_report_spent (InfJobHosts *self, const InfJobHost *host)
                          });
 }
 
-/* The time is shown to the minute, and must outlast a crash of this node. */
+/* A host's network use and the time of its last report must outlast a crash of this node. The time
+ * is shown to the minute. */
 static void
-save_seen_times (InfJobHosts *self)
+save_host_reports (InfJobHosts *self)
 {
   InfJob *job = self->driver->job;
   gboolean has_changed = FALSE;
@@ -68,6 +69,8 @@ save_seen_times (InfJobHosts *self)
       InfLeaseClient *client = inf_job_hosts_get_client (self, host);
       gint64 seen_unix_us = client ? inf_lease_client_get_seen_unix_us (client) : 0;
 
+      if (client && job->hosts->len > 1 && job->run.is_metered)
+ has_changed |= inf_network_use_merge (&host->network, inf_lease_client_get_network_use (client));
       if (seen_unix_us == 0)
         continue;
       has_changed |= seen_unix_us / G_TIME_SPAN_MINUTE != host->seen_unix_us / G_TIME_SPAN_MINUTE;
@@ -139,7 +142,7 @@ follow_state (InfJobHosts *self)
   GHashTableIter iter;
   gpointer client;
 
-  save_seen_times (self);
+  save_host_reports (self);
   /* Hosts start to return outputs at different times. Until then, their uploads must not count. */
   g_hash_table_iter_init (&iter, self->clients);
   while (state == INF_JOB_LAUNCHING && g_hash_table_iter_next (&iter, NULL, &client))
@@ -321,6 +324,7 @@ on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfJobHosts *self)
     .host = inf_lease_client_get_host_id (client),
     .usage.cpu_milli = usage->cpu_milli,
     .usage.memory_bytes = usage->memory_bytes,
+.usage.network_bytes_s = usage->network_bytes_s,
   };
 
   if (self->driver->job->state == INF_JOB_RUNNING)

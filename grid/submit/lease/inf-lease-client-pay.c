@@ -162,6 +162,7 @@ inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *
   payments->served_ms = MIN (reply->served_ms, payments->schedule.covers_ms);
   payments->seen_unix_us = g_get_real_time ();
   payments->has_ended = reply->is_stopped && !reply->has_more;
+  inf_network_use_merge (&client->network, reply->network);
   if (reply->is_stopped)
     inf_lease_client_stop_paying (client);
 }

@@ -46,6 +46,7 @@ struct _InfLeaseClient
   InfLeaseStatus *next_status; /* to send after that request, or NULL */
   gboolean is_restored;        /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
+  InfNetworkUse network;
   InfLeasePayments payments;
 };
 

@@ -473,10 +473,17 @@ inf_lease_client_terminate_finish (InfLeaseClient *client, GAsyncResult *result,
   return g_task_propagate_boolean (G_TASK (result), error);
 }
 
+/* Returns what the host has reported to this client. */
+InfNetworkUse
+inf_lease_client_get_network_use (InfLeaseClient *client)
+{
+  return client->network;
+}
+
 static void
 on_status_sent (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  static const InfLeaseUsage unknown = { .cpu_milli = -1, .memory_bytes = -1 };
+  static const InfLeaseUsage unknown = { -1, -1, -1 };
   g_autoptr (InfLeaseClient) self = user_data;
   g_autoptr (InfLeaseUsage) usage = NULL;
   g_autoptr (GError) error = NULL;
@@ -529,6 +536,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!inf_lease_client_take_reply (task, result, &stopped))
     return;
   self->is_stopped = TRUE;
+  inf_network_use_merge (&self->network, stopped->network);
   if (stopped->bill)
     {
       g_bytes_unref (self->bill);

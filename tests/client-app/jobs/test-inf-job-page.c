@@ -82,6 +82,22 @@ test_running_job (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_network (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  g_assert_false (inf_gui_test_shows (fixture->root, "Network"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+      "{'unencrypted': <true>, 'usage': <["
+      "{'id': <'a'>, 'name': <'ash'>, 'direct-sockets': <true>, 'network-rate': <@x 5242880>},"
+      "{'id': <'e'>, 'name': <'elm'>, 'forward-reason': <'dial-failed'>},"
+      "{'id': <'o'>, 'name': <'oak'>, 'forward-reason': <'refused'>}]>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "direct sockets, unencrypted; partly forwarded: on oak, the owner has "
+  "turned off direct sockets; on elm, a direct connection failed"));
+  inf_client_fixture_shoot (fixture, "job-network");
+}
+
+static void
 test_log_is_appended (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_set_log (fixture->node, "first\n");
@@ -539,6 +555,7 @@ main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
   INF_CLIENT_TEST ("/job-page/running-job", test_running_job);
+  INF_CLIENT_TEST ("/job-page/network", test_network);
   INF_CLIENT_TEST ("/job-page/log-is-appended", test_log_is_appended);
   INF_CLIENT_TEST ("/job-page/log-is-opened-when-it-appears", test_log_is_opened_when_it_appears);
   INF_CLIENT_TEST ("/job-page/long-log-loads-completely", test_long_log_loads_completely);

@@ -71,6 +71,7 @@ test_policy_is_applied_and_saved (NodeFixture *fixture, gconstpointer data)
     { "allowed", "<['" PEER_ID "']>", "['" PEER_ID "']" },
     { "when-paused", "<'stop'>", "'stop'" },
     { "inhibit-suspend", "<true>", "true" },
+    { "direct-sockets", "<false>", "false" },
     { "supernode", "<'no'>", "'no'" },
     { "relay", "<false>", "false" },
     { "address", "<'203.0.113.1:99'>", "'203.0.113.1:99'" },

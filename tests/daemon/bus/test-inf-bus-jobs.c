@@ -129,8 +129,12 @@ test_a_spec_can_be_submitted_again (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *id = submit (fixture, "sum");
   g_autoptr (GVariant) spec = get_spec (fixture, "sum-1");
+  GVariantDict unencrypted = G_VARIANT_DICT_INIT (spec);
+
+  /* A job that repeats this one must not inherit the option. */
+  g_variant_dict_insert (&unencrypted, "unencrypted", "b", TRUE);
   g_autoptr (GVariant) reply
-      = node_fixture_call (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", spec, ""));
+      = node_fixture_call (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", g_variant_dict_end (&unencrypted), ""));
   g_autoptr (GVariant) again = get_spec (fixture, "sum-2");
   g_autoptr (GVariant) args = g_variant_lookup_value (spec, "args", NULL);
   g_autofree char *text = g_variant_print (args, FALSE);
