@@ -52,18 +52,6 @@ inf_link_admission_remember (InfLinkAdmission *self, const InfPeerId *member,
                        g_memdup2 (host, sizeof *host));
 }
 
-/* @address: a #GInetSocketAddress */
-struct in6_addr
-inf_link_host_from_address (GSocketAddress *address)
-{
-  GInetAddress *ip = g_inet_socket_address_get_address (G_INET_SOCKET_ADDRESS (address));
-  gsize size = g_inet_address_get_native_size (ip);
-  struct in6_addr host = { .s6_addr = { [10] = 0xff, 0xff } };
-
-  memcpy (host.s6_addr + sizeof host - size, g_inet_address_to_bytes (ip), size);
-  return host;
-}
-
 static void
 add_host (GArray *hosts, const char *text)
 {

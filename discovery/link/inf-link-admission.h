@@ -1,14 +1,13 @@
 #pragma once
 
+#include "discovery/link/inf-link-host.h"
 #include "discovery/link/inf-links.h"
-
-#include <netinet/in.h>
 
 /**
  * InfLinkAdmission:
  *
  * Limits the unauthenticated connections. Anyone can fill the shared slots, so each member also
- * has a few that only its last known addresses can use. Hosts are IPv6 or IPv4-mapped addresses.
+ * has a few that only its last known addresses can use.
  */
 typedef struct _InfLinkAdmission InfLinkAdmission;
 
@@ -21,5 +20,3 @@ void inf_link_admission_remember (InfLinkAdmission *admission, const InfPeerId *
                                   const struct in6_addr *host);
 gboolean inf_link_admission_allows (InfLinkAdmission *admission, const struct in6_addr *host,
                                     const GArray *pending, gint64 now_us);
-
-struct in6_addr inf_link_host_from_address (GSocketAddress *address);

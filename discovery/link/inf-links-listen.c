@@ -66,8 +66,14 @@ on_incoming (GSocket *socket, GIOCondition condition, gpointer user_data)
   int fd = 0;
 
   for (guint i = 0; i < MAX_ACCEPTS_AT_ONCE && fd >= 0; i++)
-    if ((fd = accept4 (g_socket_get_fd (socket), NULL, NULL, SOCK_CLOEXEC)) >= 0)
-      inf_links_accept_fd (links, fd, &(InfLinkRoute){ 0 });
+    {
+      struct sockaddr_in6 remote;
+
+      fd = accept4 (g_socket_get_fd (socket), (struct sockaddr *)&remote,
+                    &(socklen_t){ sizeof remote }, SOCK_CLOEXEC);
+      if (fd >= 0 && !inf_links_intercept_socket (links, fd, (struct sockaddr *)&remote))
+        inf_links_accept_fd (links, fd, &(InfLinkRoute){ 0 });
+    }
   if (fd < 0 && errno != EAGAIN && errno != EINTR && errno != ECONNABORTED)
     pause_listening (links);
   return G_SOURCE_CONTINUE;

@@ -564,8 +564,7 @@ get_remote_host (int fd, struct in6_addr *ret_host)
 
   if (getpeername (fd, (struct sockaddr *)&native, &length) != 0)
     return FALSE;
-  g_autoptr (GSocketAddress) address = g_socket_address_new_from_native (&native, length);
-  *ret_host = inf_link_host_from_address (address);
+  *ret_host = inf_link_host_from_native ((struct sockaddr *)&native);
   return TRUE;
 }
 

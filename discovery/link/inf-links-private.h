@@ -133,6 +133,7 @@ struct _InfLinks
   GSource *idle_timer; /* not owned */
   InfLinkAdmission *admission;
   InfLinkCircuits *circuits;
+  GPtrArray *tickets, *callers; /* see inf-links-socket.c */
   GSocket *listener;
   GSource *listener_source;
   guint16 port;
@@ -194,9 +195,6 @@ InfLinkSession *inf_links_find_link (InfLinks *links, const InfPeerId *peer_id,
 void inf_links_peers_init (InfLinks *links, const InfLinkSessionFuncs *request_funcs);
 void inf_links_peers_stop (InfLinks *links);
 
-/* Defined in inf-links-listen.c. */
-void inf_links_stop_listening (InfLinks *links);
-
 /* Defined in inf-links-call.c. */
 void inf_links_handle_call (InfLinkSession *session, InfLinkExchange *exchange, GBytes *request);
 void inf_links_abandon_call (InfLinkSession *session, InfLinkExchange *exchange);
@@ -209,6 +207,13 @@ void inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer
                                           const InfSplice *splice, guint timeout_ms,
                                           GCancellable *cancellable, GAsyncReadyCallback callback,
                                           gpointer user_data);
+
+/* Defined in inf-links-socket.c. */
+void inf_links_socket_init (InfLinks *links);
+gboolean inf_links_intercept_socket (InfLinks *links, int fd, const struct sockaddr *remote);
+
+/* Defined in inf-links-listen.c. */
+void inf_links_stop_listening (InfLinks *links);
 
 /* Defined in inf-links-relay.c. */
 void inf_links_relay_init (InfLinks *links);

@@ -43,6 +43,8 @@ inf_links_finalize (GObject *object)
   g_hash_table_unref (self->dialable);
   g_ptr_array_unref (self->sessions);
   g_ptr_array_unref (self->dials);
+  g_ptr_array_unref (self->tickets);
+  g_ptr_array_unref (self->callers);
   inf_link_circuits_free (self->circuits);
   g_clear_pointer (&self->certificate, g_bytes_unref);
   g_clear_pointer (&self->keypair, inf_keypair_unref);
@@ -85,6 +87,7 @@ inf_links_init (InfLinks *self)
   inf_links_peers_init (self, &request_funcs);
   inf_links_idle_init (self);
   inf_links_relay_init (self);
+  inf_links_socket_init (self);
 }
 
 /**
@@ -115,6 +118,8 @@ inf_links_stop (InfLinks *links)
   links->is_stopped = TRUE;
   g_clear_pointer (&links->idle_timer, g_source_destroy);
   inf_links_stop_listening (links);
+  g_ptr_array_set_size (links->callers, 0);
+  g_ptr_array_set_size (links->tickets, 0);
   inf_links_peers_stop (links);
   inf_links_set_relay_policy (links, NULL);
   inf_links_set_authorize (links, NULL, NULL, NULL);

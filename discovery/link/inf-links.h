@@ -172,3 +172,15 @@ const InfPeerId *inf_link_incoming_get_peer_id (InfLinkIncoming *incoming);
 GBytes *inf_link_incoming_get_header (InfLinkIncoming *incoming);
 InfLinkChannel *inf_link_incoming_accept (InfLinkIncoming *incoming, const InfSplice *splice);
 void inf_link_incoming_reject (InfLinkIncoming *incoming, const GError *error);
+
+/* Names a TCP connection beside a link. It is random, and valid once. */
+typedef struct
+{
+  guint8 bytes[16];
+} InfSocketToken;
+
+void inf_links_open_socket_async (InfLinks *links, const InfPeerId *peer_id,
+                                  InfSocketToken *ret_token, GAsyncReadyCallback callback,
+                                  gpointer user_data);
+int inf_links_open_socket_finish (InfLinks *links, GAsyncResult *result, GError **error);
+int inf_links_claim_socket (InfLinks *links, const InfPeerId *peer_id, const InfSocketToken *token);

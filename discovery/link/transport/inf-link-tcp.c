@@ -50,9 +50,10 @@ on_connected (GObject *source, GAsyncResult *result, gpointer data)
     return_unreachable (task, error ? error->message : g_strerror (errno));
 }
 
-/* This avoids GSocketClient, which leaks memory in GLib 2.74 when an address does not answer. */
-static void
-connect_address (GSocketAddress *address, GTask *task)
+/* Completes @task, which it borrows, with a connected descriptor. This avoids GSocketClient, which
+ * leaks memory in GLib 2.74 when an address does not answer. */
+void
+inf_link_connect_address (GSocketAddress *address, GTask *task)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GSocket) socket = g_socket_new (g_socket_address_get_family (address),
@@ -87,7 +88,7 @@ on_resolved (GObject *resolver, GAsyncResult *result, gpointer data)
     ipv4 = ipv4->next;
   g_autoptr (GSocketAddress) address = g_inet_socket_address_new (
       ipv4 ? ipv4->data : found->data, g_network_address_get_port (g_task_get_task_data (task)));
-  connect_address (address, task);
+  inf_link_connect_address (address, task);
 }
 
 static void
@@ -97,7 +98,7 @@ connect_tcp (InfLinks *links, const InfLinkTarget *target, GTask *task)
   g_autoptr (GSocketAddress) numeric = inf_link_parse_address (target->address);
 
   if (numeric)
-    connect_address (numeric, task);
+    inf_link_connect_address (numeric, task);
   else if (!name || g_network_address_get_port (G_NETWORK_ADDRESS (name)) == 0)
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_INVALID, "expected HOST:PORT");
   else

@@ -38,3 +38,4 @@ extern const InfLinkTransport inf_link_tcp_transport;
 extern const InfLinkTransport inf_link_relay_transport;
 
 GSocketAddress *inf_link_parse_address (const char *text);
+void inf_link_connect_address (GSocketAddress *address, GTask *task);
