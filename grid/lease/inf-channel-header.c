@@ -23,3 +23,14 @@ static const InfField net_header_fields[] = {
 const InfRecordType inf_net_header_type
     = { "job network header", INF_FIELDS (InfNetHeader, net_header_fields), .max_size_bytes = 256,
         .check = check_header };
+
+static const InfField direct_request_fields[] = {
+  { "header", INF_RECORD (InfDirectRequest, header, inf_net_header_type) },
+  { "token", INF_FIXED_BYTES (InfDirectRequest, token.bytes) },
+  { "unencrypted", INF_BOOLEAN (InfDirectRequest, is_unencrypted) },
+  { "source-key", INF_FIXED_BYTES (InfDirectRequest, source_key) },
+  { "destination-key", INF_FIXED_BYTES (InfDirectRequest, destination_key) },
+};
+const InfRecordType inf_direct_request_type
+    = { "direct socket request", INF_FIELDS (InfDirectRequest, direct_request_fields),
+        .max_size_bytes = 1024 };

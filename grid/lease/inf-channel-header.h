@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/record/inf-record.h"
+#include "discovery/link/inf-links.h"
 #include "grid/job/inf-job-id.h"
 
 /**
@@ -21,6 +22,25 @@ typedef struct
   guint16 destination_port;
 } InfNetHeader;
 
-extern const InfRecordType inf_net_header_type;
+/* An AES-128 key and its 96-bit initialization vector. */
+#define INF_DIRECT_KEY_BYTES 28
+
+/**
+ * InfDirectRequest:
+ * @is_unencrypted: must agree with what the submitter has told the receiver
+ * @source_key: encrypts the data from the source
+ *
+ * The body of `net.direct`, which offers the socket of @token as the connection in @header.
+ */
+typedef struct
+{
+  InfNetHeader header;
+  InfSocketToken token;
+  gboolean is_unencrypted;
+  guint8 source_key[INF_DIRECT_KEY_BYTES];
+  guint8 destination_key[INF_DIRECT_KEY_BYTES];
+} InfDirectRequest;
+
+extern const InfRecordType inf_net_header_type, inf_direct_request_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfNetHeader, inf_record_unref)

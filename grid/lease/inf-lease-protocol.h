@@ -18,7 +18,8 @@ extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request,
     inf_method_lease_outputs, inf_method_lease_close, inf_method_job_pack, inf_method_host_ping,
     inf_method_lease_notice;
 extern const InfRpcMethod inf_method_lease_extend, inf_method_lease_put;
-extern const InfRpcMethod inf_method_lease_follow, inf_method_lease_heartbeat;
+extern const InfRpcMethod inf_method_lease_follow, inf_method_lease_heartbeat,
+    inf_method_net_direct;
 
 extern const InfRpcMethod inf_method_checkpoint_request, inf_method_checkpoint_confirm,
     inf_method_checkpoint_submit, inf_method_checkpoint_replicate;

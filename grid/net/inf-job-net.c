@@ -1,6 +1,7 @@
 #include "grid/net/inf-job-net.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/net/inf-stream-limit.h"
@@ -57,8 +58,11 @@ struct _InfJobNetMember
   GHashTable *participants;  /* index in the job's network → InfPeerId */
   InfSandbox *sandbox;       /* this participant's sandbox, or NULL if it runs nothing */
   GHashTable *requests;      /* set of Request: outgoing connections being set up */
-  GCancellable *cancellable; /* cancels open and pending connections */
+  GCancellable *cancellable; /* cancelled before the member is freed */
   int stdin_fd;              /* the job's input until rank 0 connects to read it, or -1 */
+  InfDirectSockets *direct;  /* borrowed; NULL if all connections are forwarded */
+  GHashTable *channels;      /* open InfLinkChannel → its InfStreamPermit */
+  guint64 closed_bytes;      /* the traffic of earlier channels */
 };
 
 static guint
@@ -89,34 +93,42 @@ find_member (InfJobNet *net, const guint8 *job_id, guint index)
   return g_hash_table_lookup (net->members, &key);
 }
 
-static void
-on_closed (InfLinkChannel *channel, InfStreamPermit *permit)
+static guint64
+count_bytes (InfLinkChannel *channel)
 {
-  g_signal_handlers_disconnect_by_data (channel, permit); /* This frees the permit. */
+  return inf_link_channel_get_sent_bytes (channel) + inf_link_channel_get_received_bytes (channel);
 }
 
 static void
-free_permit (gpointer data, GClosure *closure)
+on_closed (InfLinkChannel *channel, InfJobNetMember *member)
 {
-  inf_stream_permit_free (data);
+  member->closed_bytes += count_bytes (channel);
+  g_hash_table_remove (member->channels, channel);
 }
 
-/* Keeps a connection counted toward its job's limit (@permit) until @channel closes. Also closes
- * the channel when the participant leaves the job's network: the other end of the local socket
- * disappears with the sandbox, and TCP would take 15 minutes to notice. */
+/* The other end of the local socket disappears with the sandbox, and TCP would take 15 minutes to
+ * notice. */
 static void
-hold_until_closed (InfStreamPermit *permit, InfLinkChannel *channel, GCancellable *member)
+abort_channel (gpointer channel, gpointer permit, gpointer member)
 {
-  if (inf_link_channel_is_closed (channel))
+  g_signal_handlers_disconnect_by_data (channel, member);
+  inf_link_channel_close (channel);
+}
+
+/* Keeps a connection counted toward its job's limit (@permit) until @channel closes. @member has
+ * been freed if its @cancellable is cancelled. */
+static void
+hold_until_closed (InfStreamPermit *permit, InfLinkChannel *channel, InfJobNetMember *member,
+                   GCancellable *cancellable)
+{
+  if (inf_link_channel_is_closed (channel) || g_cancellable_is_cancelled (cancellable))
     {
+      inf_link_channel_close (channel);
       inf_stream_permit_free (permit);
       return;
     }
-  g_signal_connect_data (channel, "closed", G_CALLBACK (on_closed), permit, free_permit, 0);
-  g_signal_connect_object (member, "cancelled", G_CALLBACK (inf_link_channel_close), channel,
-                           G_CONNECT_SWAPPED);
-  if (g_cancellable_is_cancelled (member))
-    inf_link_channel_close (channel);
+  g_hash_table_insert (member->channels, g_object_ref (channel), permit);
+  g_signal_connect (channel, "closed", G_CALLBACK (on_closed), member);
 }
 
 /* An outgoing connection that has not been accepted or refused yet. */
@@ -124,6 +136,7 @@ hold_until_closed (InfStreamPermit *permit, InfLinkChannel *channel, GCancellabl
 typedef struct
 {
   InfTcpSyn syn;
+  InfJobNetMember *member;
   InfSandbox *sandbox;
   GHashTable *requests; /* the set that holds this request; a strong reference */
   GCancellable *cancellable;
@@ -156,6 +169,7 @@ request_new (InfJobNetMember *member, const InfTcpSyn *syn, InfStreamPermit *per
   Request *request = g_new0 (Request, 1);
 
   request->syn = *syn;
+  request->member = member;
   request->sandbox = g_object_ref (member->sandbox);
   request->requests = g_hash_table_ref (member->requests);
   request->cancellable = g_object_ref (member->cancellable);
@@ -240,9 +254,9 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   request->channel = inf_links_open_channel_finish (INF_LINKS (source), result, &error);
   if (request->channel)
     {
-      hold_until_closed (g_steal_pointer (&request->permit), request->channel,
+      hold_until_closed (g_steal_pointer (&request->permit), request->channel, request->member,
                          request->cancellable);
-      inf_sandbox_connect_async (sandbox, syn->peer_index, syn->peer_port, syn->own_port, NULL,
+      inf_sandbox_connect_async (sandbox, syn->peer_index, syn->peer_port, syn->own_port, -1,
                                  on_connected, g_steal_pointer (&request));
       return;
     }
@@ -250,7 +264,7 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
            syn->peer_index, error->message);
   /* A refusal counts too, because a submitter that has just restarted does not know the job yet. */
   if (request->timeout)
-    inf_sandbox_connect_async (sandbox, syn->peer_index, syn->peer_port, syn->own_port, NULL,
+    inf_sandbox_connect_async (sandbox, syn->peer_index, syn->peer_port, syn->own_port, -1,
                                on_connected_without_dht, g_steal_pointer (&request));
   else if (is_refusal (error))
     inf_sandbox_refuse (sandbox, syn);
@@ -307,6 +321,7 @@ typedef struct
 {
   InfStreamPermit *permit;
   InfLinkIncoming *incoming;
+  InfJobNetMember *member;
   GCancellable *cancellable; /* cancelled when the receiver leaves the job's network */
 } Delivery;
 
@@ -326,7 +341,7 @@ deliver (Delivery *taken, int in_fd, int out_fd, const GError *error)
     }
   g_autoptr (InfLinkChannel) channel
       = inf_link_incoming_accept (delivery->incoming, &(InfSplice){ in_fd, out_fd });
-  hold_until_closed (delivery->permit, channel, cancellable);
+  hold_until_closed (delivery->permit, channel, delivery->member, cancellable);
 }
 
 static void
@@ -356,8 +371,7 @@ deliver_stdin (Delivery *delivery, InfJobNetMember *member, guint source_index)
 }
 
 static InfJobNetMember *
-find_receiver (InfJobNet *net, InfLinkIncoming *incoming, const InfNetHeader *header,
-               GError **error)
+find_receiver (InfJobNet *net, const InfPeerId *sender, const InfNetHeader *header, GError **error)
 {
   InfJobNetMember *member = find_member (net, header->job_id, header->destination_index);
   InfPeerId *from
@@ -365,7 +379,7 @@ find_receiver (InfJobNet *net, InfLinkIncoming *incoming, const InfNetHeader *he
                : NULL;
   /* Use the same error for an unknown job and for a wrong sender, so that outsiders cannot learn
    * which jobs run here. */
-  if (from && inf_peer_id_equal (from, inf_link_incoming_get_peer_id (incoming)))
+  if (from && inf_peer_id_equal (from, sender))
     return member;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                        "the sender is not a participant of a job with this id on this node");
@@ -379,7 +393,9 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
   g_autoptr (GError) error = NULL;
   g_autoptr (InfNetHeader) header
       = inf_message_decode (&inf_net_header_type, inf_link_incoming_get_header (incoming), &error);
-  InfJobNetMember *member = header ? find_receiver (net, incoming, header, &error) : NULL;
+  InfJobNetMember *member
+      = header ? find_receiver (net, inf_link_incoming_get_peer_id (incoming), header, &error)
+               : NULL;
   InfStreamPermit *permit
       = member ? inf_stream_limit_take (net->limit, member->job_id, INF_STREAM_IN, &error) : NULL;
 
@@ -389,7 +405,7 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
       return;
     }
   Delivery *delivery = g_new (Delivery, 1);
-  *delivery = (Delivery){ permit, incoming, g_object_ref (member->cancellable) };
+  *delivery = (Delivery){ permit, incoming, member, g_object_ref (member->cancellable) };
   gboolean is_submitter = member->own_index == INF_SANDBOX_SUBMITTER_INDEX;
   if (is_submitter && header->destination_port == INF_JOB_STDIN_PORT)
     deliver_stdin (delivery, member, header->source_index);
@@ -400,14 +416,33 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
     }
   else if (member->sandbox)
     inf_sandbox_connect_async (member->sandbox, header->source_index, header->source_port,
-                               header->destination_port, member->cancellable, on_delivered,
-                               delivery);
+                               header->destination_port, -1, on_delivered, delivery);
   else
     {
       g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED,
                            "nothing is listening on that port");
       deliver (delivery, -1, -1, error);
     }
+}
+
+static void
+on_direct (InfRpcCall *call, gpointer body, gpointer user_data)
+{
+  InfJobNet *net = user_data;
+  const InfDirectRequest *request = body;
+  const InfPeerId *sender = inf_rpc_get_peer_id (call);
+  g_autoptr (GError) error = NULL;
+  inf_autofd int fd = inf_links_claim_socket (net->links, sender, &request->token);
+  InfJobNetMember *member = find_receiver (net, sender, &request->header, &error);
+
+  if (!member)
+    inf_rpc_return_error (call, error);
+  else if (!member->direct)
+    inf_rpc_return_new_error (call, INF_ERROR_UNSUPPORTED, "this host uses no direct sockets");
+  else if (fd < 0)
+    inf_rpc_return_new_error (call, INF_ERROR_TIMED_OUT, "the token is unknown or has expired");
+  else
+    inf_direct_sockets_serve (member->direct, call, g_steal_fd (&fd));
 }
 
 static guint
@@ -436,6 +471,7 @@ inf_job_net_new (InfLinks *links)
   net->members = g_hash_table_new (member_hash, member_equal);
   net->limit = inf_stream_limit_new (choose_max_streams ());
   inf_links_add_service (links, INF_SERVICE_NET, on_incoming, net, NULL);
+  inf_rpc_add_handler (links, &inf_method_net_direct, on_direct, net, NULL);
   return net;
 }
 
@@ -528,6 +564,8 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
   g_set_object (&member->sandbox, sandbox);
   member->requests = g_hash_table_new (request_hash, request_equal);
   member->cancellable = g_cancellable_new ();
+  member->channels
+      = g_hash_table_new_full (NULL, NULL, g_object_unref, (GDestroyNotify)inf_stream_permit_free);
   member->participants = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   for (guint i = 0; i < participants->len; i++)
     {
@@ -556,6 +594,25 @@ inf_job_net_member_offer_stdin (InfJobNetMember *member, int fd)
   member->stdin_fd = fd;
 }
 
+/* Passes the direct sockets that other hosts offer to @direct, which must outlast @member. */
+void
+inf_job_net_member_set_direct (InfJobNetMember *member, InfDirectSockets *direct)
+{
+  member->direct = direct;
+}
+
+/* Returns the bytes that have been forwarded for @member, in both directions. */
+guint64
+inf_job_net_member_count_forwarded_bytes (InfJobNetMember *member)
+{
+  g_autoptr (GList) channels = g_hash_table_get_keys (member->channels);
+  guint64 total_bytes = member->closed_bytes;
+
+  for (GList *each = channels; each; each = each->next)
+    total_bytes += count_bytes (each->data);
+  return total_bytes;
+}
+
 /**
  * inf_job_net_member_leave:
  *
@@ -569,6 +626,8 @@ inf_job_net_member_leave (InfJobNetMember *member)
   if (member->sandbox)
     inf_sandbox_set_connect_func (member->sandbox, NULL, NULL, NULL);
   g_cancellable_cancel (member->cancellable);
+  g_hash_table_foreach (member->channels, abort_channel, member);
+  g_hash_table_unref (member->channels);
   if (member->net && g_hash_table_lookup (member->net->members, member) == member)
     g_hash_table_remove (member->net->members, member);
   if (member->stdin_fd >= 0)

@@ -2,6 +2,7 @@
 
 #include "discovery/link/inf-links.h"
 #include "grid/lease/inf-lease-prepare.h"
+#include "grid/net/inf-direct-sockets.h"
 #include "grid/sandbox/inf-sandbox.h"
 
 #include <glib.h>
@@ -38,6 +39,8 @@ InfJobNetMember *inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_I
                                    guint own_index, GPtrArray *participants, InfSandbox *sandbox,
                                    GError **error);
 void inf_job_net_member_offer_stdin (InfJobNetMember *member, int fd);
+void inf_job_net_member_set_direct (InfJobNetMember *member, InfDirectSockets *direct);
+guint64 inf_job_net_member_count_forwarded_bytes (InfJobNetMember *member);
 void inf_job_net_member_leave (InfJobNetMember *member);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobNet, inf_job_net_unref)

@@ -63,6 +63,7 @@ static const InfField config_fields[] = {
   { "file-bytes", INF_UINT64 (InfSandboxConfig, limits.file_bytes) },
   { "lowest-priority", INF_BOOLEAN (InfSandboxConfig, limits.lowest_priority), .initial = TRUE },
   { "folder-program", INF_FILENAME (InfSandboxConfig, folder_program) },
+  { "guards-sockets", INF_BOOLEAN (InfSandboxConfig, guards_sockets) },
   { "one-slot", INF_BOOLEAN (InfSandboxConfig, has_one_slot) },
   { "software-tree", INF_FILENAME (InfSandboxConfig, software_tree) },
   { "layer", INF_BOOLEAN (InfSandboxConfig, is_layer) },

@@ -72,7 +72,8 @@ typedef struct _InfSandboxConfig
   char **software_mounts;
   char **shared_paths;
   char *home;
-  gboolean polls_memory; /* not sent: the supervisor sets it if no cgroup limits memory */
+  gboolean guards_sockets; /* whether the job may get direct sockets */
+  gboolean polls_memory;   /* not sent: the supervisor sets it if no cgroup limits memory */
 } InfSandboxConfig;
 
 extern const InfRecordType inf_sandbox_config_type;

@@ -1,6 +1,7 @@
 #include "grid/sandbox/inf-sandbox-probe.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-namespaces-remedy.h"
 #include "common/inf-paths.h"
 #include "grid/sandbox/inf-sandbox-probe-private.h"
@@ -9,6 +10,9 @@
 #include <glib/gi18n.h>
 #include <glib/gstdio.h>
 #include <string.h>
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -22,6 +26,9 @@
 #define PURPOSE_FOLDER                                                                             \
   N_ ("used to share /job between hosts; otherwise this host runs only single-host jobs and jobs " \
       "with --separate-folders")
+#define PURPOSE_DIRECT N_ ("used to connect ranks directly; otherwise MPI between hosts is slower")
+#define PURPOSE_TLS                                                                                \
+  N_ ("used to encrypt direct connections between ranks; otherwise MPI between hosts is slower")
 #define INSTALL "sudo apt install "
 
 static void
@@ -154,6 +161,15 @@ find_folder_remedy (void)
   return "sudo modprobe fuse; sudo chmod 666 /dev/fuse";
 }
 
+/* Returns whether the kernel has loaded its `tls` module. For root, asking loads it. */
+gboolean
+inf_sandbox_has_kernel_tls (void)
+{
+  inf_autofd int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+  return setsockopt (fd, SOL_TCP, TCP_ULP, "tls", sizeof "tls") < 0 && errno == ENOTCONN;
+}
+
 static gboolean
 probe_helper (InfSandboxReport *report, const char *layer_dir)
 {
@@ -166,6 +182,7 @@ probe_helper (InfSandboxReport *report, const char *layer_dir)
   g_autofree char *cgroups = NULL;
   g_autofree char *folder = NULL;
   g_autofree char *overlay = NULL;
+  g_autofree char *guard = NULL;
   g_autofree char *remedy = inf_namespaces_remedy ();
   const char *printed = output ? output : "";
   gboolean has_namespaces = inf_sandbox_probe_parse_line (printed, "user-namespaces", &namespaces);
@@ -182,6 +199,13 @@ probe_helper (InfSandboxReport *report, const char *layer_dir)
   add_finding (report, "shared-folder", report->can_share_folder, FALSE,
                error ? error->message : folder, PURPOSE_FOLDER,
                has_namespaces ? find_folder_remedy () : remedy);
+  report->can_guard_sockets = inf_sandbox_probe_parse_line (printed, "direct-sockets", &guard);
+  add_finding (report, "direct-sockets", report->can_guard_sockets, FALSE,
+               error ? error->message : guard, PURPOSE_DIRECT, has_namespaces ? "" : remedy);
+  gboolean has_tls = inf_sandbox_has_kernel_tls ();
+  add_finding (report, "kernel-tls", has_tls, FALSE,
+               has_tls ? "the tls module" : "the tls module is not loaded", PURPOSE_TLS,
+               "sudo modprobe tls");
   /* This is not a capability to show, because jobs run equally well without it. */
   report->can_overlay = inf_sandbox_probe_parse_line (printed, "overlay", &overlay);
   if (has_namespaces && !report->can_overlay)

@@ -4,7 +4,8 @@
 
 /**
  * InfSandboxCapability:
- * @name: "user-namespaces", "job-network", "bubblewrap", "cgroups", "shared-folder" or "open-mpi"
+ * @name: "user-namespaces", "job-network", "bubblewrap", "cgroups", "shared-folder",
+ *   "direct-sockets", "kernel-tls" or "open-mpi"
  * @works: whether the test succeeded
  * @needed: whether hosting jobs requires the feature
  * @found: the one-line test result, such as "bubblewrap 0.8.0" or "unshare: Operation not
@@ -30,6 +31,7 @@ typedef struct
  * @can_sandbox: whether this machine can run untrusted jobs
  * @can_share_folder: whether it can mount another host's /job
  * @can_overlay: whether it can lay a software environment over its /usr
+ * @can_guard_sockets: whether it can give jobs direct sockets
  * @open_mpi_version: for example "4.1.4", or "" if not installed; see inf_open_mpi_probe()
  */
 typedef struct
@@ -38,10 +40,12 @@ typedef struct
   gboolean can_sandbox;
   gboolean can_share_folder;
   gboolean can_overlay;
+  gboolean can_guard_sockets;
   char *open_mpi_version;
 } InfSandboxReport;
 
 InfSandboxReport *inf_sandbox_probe (const char *state_dir);
+gboolean inf_sandbox_has_kernel_tls (void);
 InfSandboxReport *inf_sandbox_report_new (void);
 void inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean works,
                              gboolean needed, const char *found, const char *purpose,

@@ -66,6 +66,7 @@ G_DEFINE_FINAL_TYPE (InfSandbox, inf_sandbox, G_TYPE_OBJECT)
 enum
 {
   ENDED_SIGNAL,
+  DIAL_SIGNAL,
   N_SIGNALS,
 };
 
@@ -129,6 +130,8 @@ inf_sandbox_class_init (InfSandboxClass *klass)
   object_class->finalize = inf_sandbox_finalize;
   signals[ENDED_SIGNAL] = g_signal_new ("ended", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                                         NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  signals[DIAL_SIGNAL] = g_signal_new ("dial", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                                       NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
 }
 
 static void
@@ -327,6 +330,8 @@ handle_message (InfSandbox *self, InfSocketMessage *message)
       inf_record_unref (self->discarded);
       self->discarded = inf_record_ref (message->record);
     }
+  else if (message->type == &inf_sandbox_dial_type && message->n_fds == 1)
+    g_signal_emit (self, signals[DIAL_SIGNAL], 0, message);
   else if (message->type == &inf_sandbox_syn_type && self->connect_func
            && inf_sandbox_is_running (self))
     self->connect_func (self, message->record, self->connect_data);
@@ -573,25 +578,27 @@ inf_sandbox_refuse (InfSandbox *self, const InfTcpSyn *syn)
  * @src_index: the number of the job's sandbox that the connection comes from
  * @src_port: the source port that the sandboxed process sees
  * @dst_port: a port on which a sandboxed process is listening or waiting in connect()
- * @cancellable: (nullable): does not abort the request
+ * @direct_fd: (transfer full): a direct socket that a listening rank gets instead, or -1
  * @callback: called within 10 s
  *
  * Opens a TCP connection to a process in the sandbox.
  */
 void
 inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, guint dst_port,
-                           GCancellable *cancellable, GAsyncReadyCallback callback,
-                           gpointer user_data)
+                           int direct_fd, GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (self, cancellable, callback, user_data);
+  g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
   const InfSandboxConnect request = { ++self->last_request_id, src_index, src_port, dst_port };
+  g_autoptr (InfSocketMessage) message
+      = inf_socket_message_new (&inf_sandbox_connect_type, &request);
 
   g_task_set_source_tag (task, inf_sandbox_connect_async);
-  g_task_set_check_cancellable (task, FALSE); /* Otherwise cancelling would leak the socket. */
+  if (direct_fd >= 0)
+    inf_socket_message_add_fd (message, direct_fd);
   if (!require_running (self, task))
     return;
   inf_sandbox_requests_add_connection (self->requests, request.id, task, self->context);
-  send_record (self, &inf_sandbox_connect_type, &request);
+  send_message (self, g_steal_pointer (&message));
 }
 
 /**
@@ -606,6 +613,14 @@ int
 inf_sandbox_connect_finish (InfSandbox *self, GAsyncResult *result, GError **error)
 {
   return (int)g_task_propagate_int (G_TASK (result), error);
+}
+
+/* Sends an #InfSandboxSockets. Its buffers count toward the memory limit. */
+void
+inf_sandbox_report_sockets (InfSandbox *self, guint64 buffer_bytes, GBytes *closed)
+{
+  if (self->state == STATE_RUNNING)
+    send_record (self, &inf_sandbox_sockets_type, &(InfSandboxSockets){ buffer_bytes, closed });
 }
 
 static void

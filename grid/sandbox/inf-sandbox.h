@@ -18,6 +18,7 @@ G_DECLARE_FINAL_TYPE (InfSandbox, inf_sandbox, INF, SANDBOX, GObject)
  * `ended` (char *reason): all processes in the sandbox have ended. @reason is NULL after
  * inf_sandbox_stop_async(), and otherwise one line, such as "over its memory limit: 612 of 512
  * MiB".
+ * `dial` (InfSocketMessage *message): an #InfSandboxDial has arrived, with one descriptor.
  */
 
 /**
@@ -58,9 +59,10 @@ gboolean inf_sandbox_start_finish (InfSandbox *sandbox, GAsyncResult *result, GE
 
 void inf_sandbox_refuse (InfSandbox *sandbox, const InfTcpSyn *syn);
 void inf_sandbox_connect_async (InfSandbox *sandbox, guint src_index, guint src_port,
-                                guint dst_port, GCancellable *cancellable,
-                                GAsyncReadyCallback callback, gpointer user_data);
+                                guint dst_port, int direct_fd, GAsyncReadyCallback callback,
+                                gpointer user_data);
 int inf_sandbox_connect_finish (InfSandbox *sandbox, GAsyncResult *result, GError **error);
+void inf_sandbox_report_sockets (InfSandbox *sandbox, guint64 buffer_bytes, GBytes *closed);
 
 void inf_sandbox_exec_async (InfSandbox *sandbox, const char *const *argv, const char *const *env,
                              const char *cwd, const int fds[3], GCancellable *cancellable,

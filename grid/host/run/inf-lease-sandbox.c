@@ -5,6 +5,7 @@
 #include "grid/mpi/inf-batch-protocol.h"
 #include "grid/mpi/inf-launch.h"
 #include "grid/mpi/inf-step-protocol.h"
+#include "grid/sandbox/inf-sandbox-probe.h"
 #include "grid/software/inf-software-cache.h"
 
 #include <errno.h>
@@ -27,6 +28,8 @@ struct _InfLeaseSandbox
   InfLeaseInternet *internet; /* NULL without internet access */
   InfSandbox *sandbox;
   InfJobNetMember *net_member;
+  InfDirectSockets *direct; /* NULL with one host, or with a @forward_reason */
+  InfForwardReason forward_reason;
   GSList *holds;        /* InfLinkHold: keeps links to the job's nodes open */
   InfLeaseSpool *spool; /* set while the program runs */
   gboolean withholds_status;
@@ -41,6 +44,7 @@ inf_lease_sandbox_finalize (GObject *object)
   InfLeaseSandbox *self = INF_LEASE_SANDBOX (object);
 
   inf_lease_sandbox_disconnect (self);
+  g_clear_object (&self->direct);
   g_clear_object (&self->sandbox);
   g_object_unref (self->cancellable);
   inf_lease_log_free (self->log);
@@ -87,6 +91,13 @@ inf_lease_sandbox_allow_internet (InfLeaseSandbox *self, const InfInternetPolicy
                                            self->log);
 }
 
+/* Rules out direct sockets, unless @reason is none. Call this before inf_lease_sandbox_create(). */
+void
+inf_lease_sandbox_set_forward_reason (InfLeaseSandbox *self, InfForwardReason reason)
+{
+  self->forward_reason = reason;
+}
+
 static void
 add_software (InfSandboxConfig *config, InfCachedSoftware *software, InfManifest *manifest)
 {
@@ -121,7 +132,7 @@ inf_lease_sandbox_set_controls (InfLeaseSandbox *self, GBytes *controls)
 }
 
 static InfSandbox *
-make_sandbox (InfLeaseSandbox *self, const char *controls_path)
+make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_sockets)
 {
   const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
@@ -185,6 +196,7 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path)
   if (software)
     add_software (config, software, manifest);
   inf_sandbox_config_set_limits (config, &limits);
+  config->guards_sockets = guards_sockets;
   InfSandbox *sandbox = inf_sandbox_new (config);
   if (self->internet)
     inf_lease_internet_attach (self->internet, sandbox, config, manifest);
@@ -196,6 +208,12 @@ on_sandbox_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
 {
   if (reason)
     g_signal_emit_by_name (user_data, "ended", reason, inf_sandbox_is_over_limit (sandbox));
+}
+
+static void
+on_socket_broken (InfDirectSockets *direct, const char *reason, gpointer user_data)
+{
+  g_signal_emit_by_name (user_data, "ended", reason, FALSE);
 }
 
 /**
@@ -215,11 +233,22 @@ inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
 
   if (!open_controls (self, controls_path, error))
     return NULL;
-  g_autoptr (InfSandbox) sandbox = make_sandbox (self, controls_path);
+  if (!self->forward_reason && !prepare->is_unencrypted && !inf_sandbox_has_kernel_tls ())
+    self->forward_reason = INF_FORWARD_NO_TLS;
+  gboolean is_direct
+      = !self->forward_reason && prepare->participants->len > INF_SANDBOX_FIRST_HOST_INDEX;
+  g_autoptr (InfSandbox) sandbox = make_sandbox (self, controls_path, is_direct);
   self->net_member = inf_job_net_join (self->context->net, prepare->job_id, prepare->own_index,
                                        prepare->participants, sandbox, error);
   if (!self->net_member)
     return NULL;
+  if (is_direct)
+    {
+      self->direct = inf_direct_sockets_new (self->context->links, sandbox, prepare,
+                                             inf_lease_get_terms (self->lease)->grace_us);
+      g_signal_connect_object (self->direct, "broken", G_CALLBACK (on_socket_broken), self, 0);
+      inf_job_net_member_set_direct (self->net_member, self->direct);
+    }
   g_signal_connect_object (sandbox, "ended", G_CALLBACK (on_sandbox_ended), self, 0);
   self->sandbox = g_steal_pointer (&sandbox);
   return self->sandbox;
@@ -381,12 +410,15 @@ inf_lease_sandbox_withhold_status (InfLeaseSandbox *self)
   self->withholds_status = TRUE;
 }
 
-/* Cuts the sandbox off from the job's nodes and the internet. Its processes keep running. */
+/* Cuts the sandbox off from the job's nodes and the internet. Its processes keep running, and keep
+ * their direct sockets, until the sandbox is stopped. */
 void
 inf_lease_sandbox_disconnect (InfLeaseSandbox *self)
 {
   g_cancellable_cancel (self->cancellable);
   g_clear_pointer (&self->net_member, inf_job_net_member_leave);
+  if (self->direct)
+    inf_direct_sockets_stop (self->direct);
   g_clear_slist (&self->holds, (GDestroyNotify)inf_link_hold_release);
   g_clear_pointer (&self->internet, inf_lease_internet_free);
   if (self->controls_fd >= 0)
@@ -417,4 +449,21 @@ gboolean
 inf_lease_sandbox_is_running_program (InfLeaseSandbox *self)
 {
   return self->spool != NULL;
+}
+
+InfNetworkUse
+inf_lease_sandbox_get_network_use (InfLeaseSandbox *self)
+{
+  return self->direct ? inf_direct_sockets_get_use (self->direct)
+                      : (InfNetworkUse){ .reason = self->forward_reason };
+}
+
+/* Returns the bytes that a running job has sent and received in its network, and otherwise 0. */
+guint64
+inf_lease_sandbox_get_traffic_bytes (InfLeaseSandbox *self)
+{
+  if (!self->net_member)
+    return 0;
+  return inf_job_net_member_count_forwarded_bytes (self->net_member)
+         + (self->direct ? inf_direct_sockets_get_traffic_bytes (self->direct) : 0);
 }

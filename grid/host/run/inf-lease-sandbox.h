@@ -22,6 +22,7 @@ InfLeaseSandbox *inf_lease_sandbox_new (InfJobContext *context, InfLease *lease,
                                         InfLeaseFiles *files);
 void inf_lease_sandbox_allow_internet (InfLeaseSandbox *sandbox, const InfInternetPolicy *policy,
                                        const char *names, const char *submitter_name);
+void inf_lease_sandbox_set_forward_reason (InfLeaseSandbox *sandbox, InfForwardReason reason);
 
 InfSandbox *inf_lease_sandbox_create (InfLeaseSandbox *sandbox, GError **error);
 gboolean inf_lease_sandbox_exec (InfLeaseSandbox *sandbox, InfLinkIncoming *incoming,
@@ -37,3 +38,5 @@ InfSandbox *inf_lease_sandbox_get_sandbox (InfLeaseSandbox *sandbox);
 GCancellable *inf_lease_sandbox_get_cancellable (InfLeaseSandbox *sandbox);
 InfLeaseLog *inf_lease_sandbox_get_log (InfLeaseSandbox *sandbox);
 gboolean inf_lease_sandbox_is_running_program (InfLeaseSandbox *sandbox);
+InfNetworkUse inf_lease_sandbox_get_network_use (InfLeaseSandbox *sandbox);
+guint64 inf_lease_sandbox_get_traffic_bytes (InfLeaseSandbox *sandbox);

@@ -73,10 +73,11 @@ struct _InfMemoryWatch
   GMutex lock; /* for the fields below */
   GCond wakeup;
   gboolean wants_scan;
-  GArray *paused;         /* of pid_t */
-  pid_t scanning_tid;     /* 0 between scans */
-  gint64 stalled_us;      /* how long scans were blocked since the last conclusive one */
-  guint64 kernel_bytes;   /* what checks miss, as of the last scan */
+  GArray *paused;       /* of pid_t */
+  pid_t scanning_tid;   /* 0 between scans */
+  gint64 stalled_us;    /* how long scans were blocked since the last conclusive one */
+  guint64 kernel_bytes; /* what checks miss, as of the last scan */
+  guint64 direct_bytes;
   guint64 exceeded_bytes; /* the usage that scans found above the limit, or 0 */
 };
 
@@ -235,6 +236,7 @@ scan_all (InfMemoryWatch *self, ScanMode mode, gboolean *ret_is_complete)
   g_mutex_lock (&self->lock);
   scan.kernel_bytes = mode == SCAN_BOUND ? inf_socket_memory_get_bound (&self->sockets)
                                          : inf_socket_memory_measure (&self->sockets);
+  scan.kernel_bytes += self->direct_bytes;
   if (mode != SCAN_RESIDENT)
     self->scanning_tid = gettid ();
   g_mutex_unlock (&self->lock);
@@ -461,12 +463,14 @@ inf_memory_watch_new (guint64 limit_bytes, GError **error)
 /**
  * inf_memory_watch_check:
  * @usage: from inf_process_usage_of_others()
+ * @direct_bytes: the buffers of direct sockets, which are in another network namespace
  * @ret_wait_ms: (out): the longest delay until the next check
  *
  * Returns: the bytes that the sandbox is known to use, to compare with the limit
  */
 guint64
-inf_memory_watch_check (InfMemoryWatch *self, const InfProcessUsage *usage, guint *ret_wait_ms)
+inf_memory_watch_check (InfMemoryWatch *self, const InfProcessUsage *usage, guint64 direct_bytes,
+                        guint *ret_wait_ms)
 {
   guint64 scratch_bytes = inf_staging_count_scratch_bytes ();
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
@@ -483,6 +487,7 @@ inf_memory_watch_check (InfMemoryWatch *self, const InfProcessUsage *usage, guin
   /* The scan may be waiting for the shared folder process, which is paused too. */
   if (is_blocked && self->stalled_us > PAUSED_STALL_US)
     resume_locked (self);
+  self->direct_bytes = direct_bytes;
   self->checked_us = now_us;
   self->checked_bytes = bound_bytes;
   *ret_wait_ms = CLAMP (free_bytes / FILL_BYTES_PER_MS,

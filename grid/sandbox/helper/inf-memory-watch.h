@@ -11,4 +11,4 @@ typedef struct _InfMemoryWatch InfMemoryWatch;
 
 InfMemoryWatch *inf_memory_watch_new (guint64 limit_bytes, GError **error);
 guint64 inf_memory_watch_check (InfMemoryWatch *self, const InfProcessUsage *usage,
-                                guint *ret_wait_ms);
+                                guint64 direct_bytes, guint *ret_wait_ms);

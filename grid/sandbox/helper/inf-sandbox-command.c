@@ -24,7 +24,7 @@
 /* The descriptor from which bubblewrap reads the seccomp filter. */
 #define SECCOMP_FD 3
 /* The exit status for a failure of Infinity itself. */
-#define EXIT_NO_ROOT 125
+#define EXIT_SETUP_FAILED 125
 
 static void
 limit (int resource, guint64 value)
@@ -98,8 +98,8 @@ install_fds (const int fds[3], int seccomp_fd)
 }
 
 static void G_GNUC_NORETURN
-run_child (InfSandboxConfig *config, InfSandboxRoot *root, char **argv, const int fds[3],
-           int seccomp_fd)
+run_child (InfSandboxConfig *config, InfSandboxRoot *root, InfSocketGuard *guard, char **argv,
+           const int fds[3], int seccomp_fd)
 {
   char path[] = "PATH=/usr/local/bin:/usr/bin:/bin";
   char *env[] = { path, NULL };
@@ -110,10 +110,11 @@ run_child (InfSandboxConfig *config, InfSandboxRoot *root, char **argv, const in
   sigemptyset (&none);
   sigprocmask (SIG_SETMASK, &none, NULL);
   signal (SIGPIPE, SIG_DFL);
-  if (root && !inf_sandbox_root_wait (root, &error))
+  if ((root && !inf_sandbox_root_wait (root, &error))
+      || (guard && !inf_socket_guard_enter (guard, &error)))
     {
       dprintf (fds[2], "infinity-sandbox: %s\n", error->message);
-      _exit (EXIT_NO_ROOT);
+      _exit (EXIT_SETUP_FAILED);
     }
   install_fds (fds, seccomp_fd);
   raise_oom_score ();
@@ -127,8 +128,8 @@ run_child (InfSandboxConfig *config, InfSandboxRoot *root, char **argv, const in
 
 /* @root is NULL for the shared folder process, which has its own. */
 static pid_t
-start_bubblewrap (InfSandboxConfig *config, InfSandboxRoot *root, char **argv, const int fds[3],
-                  GError **error)
+start_bubblewrap (InfSandboxConfig *config, InfSandboxRoot *root, InfSocketGuard *guard,
+                  char **argv, const int fds[3], GError **error)
 {
   int seccomp_fd = open (INF_STAGING_SECCOMP, O_RDONLY | O_CLOEXEC);
   if (seccomp_fd < 0)
@@ -138,7 +139,7 @@ start_bubblewrap (InfSandboxConfig *config, InfSandboxRoot *root, char **argv, c
     }
   pid_t pid = fork ();
   if (pid == 0)
-    run_child (config, root, argv, fds, seccomp_fd);
+    run_child (config, root, guard, argv, fds, seccomp_fd);
   if (pid < 0)
     inf_error_set_errno (error, INF_ERROR_FAILED, "cannot start a command");
   close (seccomp_fd);
@@ -156,20 +157,21 @@ check_request (const char *const *argv, const char *cwd, GError **error)
 
 /**
  * inf_sandbox_command_start:
+ * @guard: (nullable): makes the command's socket calls
  * @fds: (array fixed-size=3): stdin, stdout and stderr; all must be open
  * @error: #INF_ERROR_INVALID or #INF_ERROR_FAILED
  *
  * Returns: the pid of the bubblewrap process that runs the command, or -1 on failure
  */
 pid_t
-inf_sandbox_command_start (InfSandboxConfig *config, InfSandboxRoot *root,
+inf_sandbox_command_start (InfSandboxConfig *config, InfSandboxRoot *root, InfSocketGuard *guard,
                            const InfSandboxExec *request, const int fds[3], GError **error)
 {
   if (!check_request (request->argv, request->cwd, error))
     return -1;
   g_auto (GStrv) argv
       = inf_bubblewrap_argv (config, request->cwd, SECCOMP_FD, request->env, request->argv);
-  return start_bubblewrap (config, root, argv, fds, error);
+  return start_bubblewrap (config, root, guard, argv, fds, error);
 }
 
 /**
@@ -190,9 +192,11 @@ inf_sandbox_command_start_folder (InfSandboxConfig *config, int fd, GError **err
   g_auto (InfFolderFd) null_fd = open ("/dev/null", O_RDWR | O_CLOEXEC);
 
   if (inf_sandbox_config_mounts_folder (config))
-    return start_bubblewrap (config, NULL, argv, (int[]){ owned_fd, null_fd, null_fd }, error);
+    return start_bubblewrap (config, NULL, NULL, argv, (int[]){ owned_fd, null_fd, null_fd },
+                             error);
   g_auto (InfFolderFd) inputs_fd = inf_folder_inputs_survey (INF_STAGING_JOB, error);
   if (inputs_fd < 0)
     return -1;
-  return start_bubblewrap (config, NULL, argv, (int[]){ owned_fd, inputs_fd, null_fd }, error);
+  return start_bubblewrap (config, NULL, NULL, argv, (int[]){ owned_fd, inputs_fd, null_fd },
+                           error);
 }

@@ -1,6 +1,7 @@
 #include "grid/sandbox/helper/inf-sandbox-helper.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "grid/folder/inf-folder-mount.h"
 #include "grid/sandbox/inf-autogroup.h"
 #include "grid/sandbox/helper/inf-cgroup.h"
@@ -17,6 +18,7 @@
 #include "grid/sandbox/helper/inf-staging.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -24,6 +26,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -63,6 +66,9 @@ typedef struct
   const InfHelperSetup *setup;
   InfSandboxRoot *root;
   InfJobNetwork network;
+  InfSocketGuard *guard;  /* NULL if the job gets no direct sockets */
+  GHashTable *stand_ins;  /* local connections for direct sockets: descriptor → request id */
+  guint64 direct_bytes;   /* the buffers of the direct sockets */
   GHashTable *commands;   /* running commands: pid → request id */
   GHashTable *connecting; /* sockets that are connecting: descriptor → request id */
   GQueue outgoing;        /* of InfSocketMessage: not sent to infinityd yet */
@@ -178,34 +184,72 @@ reply_to_connect (Helper *helper, guint id, int fd, const GError *error)
 }
 
 static void
-handle_connect (Helper *helper, const InfSandboxConnect *request)
+handle_connect (Helper *helper, InfSocketMessage *message)
 {
+  const InfSandboxConnect *request = message->record;
+  gboolean is_direct = message->n_fds == 1 && helper->guard;
   g_autoptr (GError) error = NULL;
+  inf_autofd int fd = -1;
 
   note_connection (helper, request->dst_port);
-  int fd = inf_job_network_connect (&helper->network, request->src_index, request->src_port,
-                                    request->dst_port, &error);
-  if (fd < 0 || !watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLOUT))
-    reply_to_connect (helper, request->id, fd, error);
+  if (is_direct
+      && !inf_socket_guard_expect (helper->guard, request, inf_socket_message_steal_fd (message)))
+    inf_error_set (&error, INF_ERROR_REFUSED, "no rank listens on that port");
   else
-    g_hash_table_insert (helper->connecting, GINT_TO_POINTER (fd), GUINT_TO_POINTER (request->id));
+    fd = inf_job_network_connect (&helper->network, request->src_index, request->src_port,
+                                  request->dst_port, &error);
+  if (fd >= 0 && !watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLOUT))
+    inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot watch a socket");
+  if (error)
+    {
+      if (is_direct)
+        inf_socket_guard_withdraw (helper->guard, request->id);
+      reply_to_connect (helper, request->id, -1, error);
+      return;
+    }
+  if (is_direct)
+    g_hash_table_insert (helper->stand_ins, GINT_TO_POINTER (fd), GUINT_TO_POINTER (request->id));
+  g_hash_table_insert (helper->connecting, GINT_TO_POINTER (g_steal_fd (&fd)),
+                       GUINT_TO_POINTER (request->id));
+}
+
+/* Called when a connection to the job is made or has failed. A stand-in for a direct socket comes
+ * here again when the job has accepted it, or has closed the listener. */
+static void
+advance_connection (Helper *helper, int fd)
+{
+  g_autoptr (GError) error = NULL;
+  gpointer key = GINT_TO_POINTER (fd), id;
+  gboolean is_new = g_hash_table_steal_extended (helper->connecting, key, NULL, &id);
+  gboolean is_made = is_new && inf_job_network_connected (fd, &error);
+
+  epoll_ctl (helper->epoll_fd, EPOLL_CTL_DEL, fd, NULL);
+  if (is_made && !g_hash_table_contains (helper->stand_ins, key))
+    {
+      reply_to_connect (helper, GPOINTER_TO_UINT (id), fd, NULL);
+      return;
+    }
+  if (is_new)
+    reply_to_connect (helper, GPOINTER_TO_UINT (id), is_made ? fcntl (fd, F_DUPFD_CLOEXEC, 0) : -1,
+                      error);
+  if (is_made)
+    {
+      /* TCP resends the FIN, which completes a handshake that a full backlog has dropped. */
+      shutdown (fd, SHUT_WR);
+      watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLRDHUP);
+      return;
+    }
+  if (g_hash_table_steal_extended (helper->stand_ins, key, NULL, &id))
+    inf_socket_guard_withdraw (helper->guard, GPOINTER_TO_UINT (id));
+  close (fd);
 }
 
 static void
-finish_connect (Helper *helper, int fd)
+handle_sockets (Helper *helper, const InfSandboxSockets *report)
 {
-  g_autoptr (GError) error = NULL;
-  gpointer id;
-
-  if (!g_hash_table_steal_extended (helper->connecting, GINT_TO_POINTER (fd), NULL, &id))
-    return;
-  epoll_ctl (helper->epoll_fd, EPOLL_CTL_DEL, fd, NULL);
-  if (!inf_job_network_connected (fd, &error))
-    {
-      close (fd);
-      fd = -1;
-    }
-  reply_to_connect (helper, GPOINTER_TO_UINT (id), fd, error);
+  helper->direct_bytes = report->buffer_bytes;
+  if (helper->guard)
+    inf_socket_guard_forget (helper->guard, report->closed);
 }
 
 static void
@@ -216,8 +260,8 @@ handle_exec (Helper *helper, InfSocketMessage *message)
   pid_t pid = -1;
 
   if (message->n_fds == 3)
-    pid = inf_sandbox_command_start (helper->setup->config, helper->root, request, message->fds,
-                                     &error);
+    pid = inf_sandbox_command_start (helper->setup->config, helper->root, helper->guard, request,
+                                     message->fds, &error);
   else
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
                          "a command needs three standard streams");
@@ -332,7 +376,9 @@ handle_message (Helper *helper, InfSocketMessage *message)
   if (message->type == &inf_sandbox_syn_type)
     inf_job_network_refuse (&helper->network, message->record);
   else if (message->type == &inf_sandbox_connect_type)
-    handle_connect (helper, message->record);
+    handle_connect (helper, message);
+  else if (message->type == &inf_sandbox_sockets_type)
+    handle_sockets (helper, message->record);
   else if (message->type == &inf_sandbox_exec_type)
     handle_exec (helper, message);
   else if (message->type == &inf_sandbox_kill_type)
@@ -447,9 +493,10 @@ check_usage (Helper *helper)
   if (end_if_out_of_memory (helper))
     return 0;
   inf_process_usage_of_others (&usage);
-  guint64 used_bytes = helper->memory_watch
-                           ? inf_memory_watch_check (helper->memory_watch, &usage, &wait_ms)
-                           : inf_cgroup_count_with_tcp (helper->setup->cgroup);
+  guint64 used_bytes
+      = helper->memory_watch
+            ? inf_memory_watch_check (helper->memory_watch, &usage, helper->direct_bytes, &wait_ms)
+            : inf_cgroup_count_with_tcp (helper->setup->cgroup) + helper->direct_bytes;
   if (used_bytes > limits->memory_bytes)
     reason = g_strdup_printf ("over its memory limit: %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
                               " MiB",
@@ -479,7 +526,7 @@ dispatch (Helper *helper, const struct epoll_event *event)
   else if (tag == NETWORK)
     report_syns (helper);
   else if (tag >= CONNECTING)
-    finish_connect (helper, (int)(tag - CONNECTING));
+    advance_connection (helper, (int)(tag - CONNECTING));
 }
 
 static void
@@ -576,8 +623,13 @@ set_up (Helper *helper, GError **error)
         return FALSE;
     }
   helper->root = inf_sandbox_root_new (config, error);
-  if (!helper->root || !inf_namespaces_drop_capabilities (0, error)
-      || !watch_everything (helper, error))
+  if (!helper->root)
+    return FALSE;
+  if (config->guards_sockets
+      && !(helper->guard
+           = inf_socket_guard_new (config->own_index, helper->setup->control_fd, error)))
+    return FALSE;
+  if (!inf_namespaces_drop_capabilities (0, error) || !watch_everything (helper, error))
     return FALSE;
   if (config->polls_memory
       && !(helper->memory_watch = inf_memory_watch_new (config->limits.memory_bytes, error)))
@@ -602,6 +654,7 @@ inf_sandbox_helper_run (const InfHelperSetup *setup)
 
   helper.commands = g_hash_table_new (NULL, NULL);
   helper.connecting = g_hash_table_new (NULL, NULL);
+  helper.stand_ins = g_hash_table_new (NULL, NULL);
   prctl (PR_SET_PDEATHSIG, SIGKILL);
   signal (SIGPIPE, SIG_IGN);
   if (!set_up (&helper, &error))

@@ -6,6 +6,7 @@
 #include "grid/sandbox/helper/inf-job-network.h"
 #include "grid/sandbox/helper/inf-lease-uid.h"
 #include "grid/sandbox/helper/inf-namespaces.h"
+#include "grid/sandbox/helper/inf-socket-guard.h"
 #include "grid/sandbox/helper/inf-staging.h"
 #include "grid/sandbox/helper/inf-system-tree.h"
 #include "grid/sandbox/inf-sandbox-config.h"
@@ -15,6 +16,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -75,6 +77,19 @@ try_connecting (InfJobNetwork *network, int fd, GError **error)
   return remote_fd >= 0 && wait_for (fd, POLLOUT, error) && inf_job_network_connected (fd, error);
 }
 
+/* Continues the step in a child, and exits when that has. */
+static void
+continue_in_child (void)
+{
+  pid_t child = fork ();
+
+  if (child > 0)
+    {
+      waitpid (child, NULL, 0);
+      _exit (0);
+    }
+}
+
 static gboolean
 try_network (char **ret_found, GError **error)
 {
@@ -83,16 +98,35 @@ try_network (char **ret_found, GError **error)
   *ret_found = g_strdup ("veth pair, routes and a test connection");
   if (!enter_as_a_lease_would (error))
     return FALSE;
-  /* Run the test in a child. Only children enter the new PID namespace, and this process can no
-   * longer create the thread that the job network needs. */
-  pid_t child = fork ();
-  if (child > 0)
-    {
-      waitpid (child, NULL, 0);
-      _exit (0);
-    }
+  /* Only children enter the new PID namespace, and this process can no longer create threads. */
+  continue_in_child ();
   return inf_job_network_set_up (&network, 2, error)
          && try_connecting (&network, socket (AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), error);
+}
+
+/* Uses each of the guard's privileges: it copies a descriptor, reads memory and changes its root.
+ */
+static gboolean
+try_guard (char **ret_found, GError **error)
+{
+  const struct sockaddr unnamed = { AF_UNIX };
+
+  *ret_found = g_strdup ("seccomp user notification");
+  if (!enter_as_a_lease_would (error))
+    return FALSE;
+  continue_in_child ();
+  if (mount ("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0
+      || chdir ("/") < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount /proc");
+  InfSocketGuard *guard = inf_socket_guard_new (2, -1, error);
+  if (!guard || !inf_namespaces_drop_capabilities (0, error))
+    return FALSE;
+  continue_in_child ();
+  alarm (CONNECT_TIMEOUT_MS / 1000);
+  return inf_socket_guard_enter (guard, error)
+         && (bind (socket (AF_UNIX, SOCK_STREAM, 0), &unnamed, sizeof unnamed) == 0
+             || inf_error_set_errno (error, INF_ERROR_UNSUPPORTED,
+                                     "cannot make a job's socket calls"));
 }
 
 static gboolean
@@ -158,6 +192,7 @@ inf_self_test_run (const char *layer_dir)
 {
   run_step ("user-namespaces", try_namespaces);
   run_step ("job-network", try_network);
+  run_step ("direct-sockets", try_guard);
   run_step ("cgroups", try_cgroup);
   run_step ("shared-folder", try_folder);
   if (chdir (layer_dir) == 0)

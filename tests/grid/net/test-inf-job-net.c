@@ -80,8 +80,7 @@ complete (InfSandbox *self, GTask *task)
 
 void
 inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, guint dst_port,
-                           GCancellable *cancellable, GAsyncReadyCallback callback,
-                           gpointer user_data)
+                           int direct_fd, GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
 
@@ -89,6 +88,12 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
     g_queue_push_tail (&self->requests, g_steal_pointer (&task));
   else
     complete (self, task);
+}
+
+void
+inf_sandbox_report_sockets (InfSandbox *self, guint64 buffer_bytes, GBytes *closed)
+{
+  g_assert_not_reached ();
 }
 
 int

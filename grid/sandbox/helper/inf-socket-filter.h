@@ -1,0 +1,3 @@
+#pragma once
+
+int inf_socket_filter_install (void);
