@@ -12,6 +12,8 @@
 /* The minimum time between two measurements. CPU use computed over a shorter interval is too
  * noisy. */
 #define MIN_MEASURE_INTERVAL_US (G_USEC_PER_SEC / 2)
+/* Traffic is counted only once a second, so a rate needs about two measurements. */
+#define MIN_TRAFFIC_INTERVAL_US (1900 * G_TIME_SPAN_MILLISECOND)
 #define READ_TIMEOUT_US (100 * G_TIME_SPAN_MILLISECOND)
 
 /* The resource use of a lease's processes at the last measurement. */
@@ -88,6 +90,20 @@ update_usage (Usage *usage, const InfProcessTotal *total, gint64 now_us)
   usage->at_us = now_us;
 }
 
+static void
+update_traffic (Usage *usage, InfHostLease *lease, gint64 now_us)
+{
+  guint64 bytes = inf_lease_sandbox_get_traffic_bytes (inf_host_lease_get_parts (lease)->sandbox);
+  gint64 passed_us = now_us - usage->traffic_at_us;
+
+  if (passed_us < MIN_TRAFFIC_INTERVAL_US)
+    return;
+  if (bytes > 0)
+    usage->values.network_bytes_s = (gint64)((double)more_than (bytes, usage->traffic_bytes) * G_USEC_PER_SEC / (double)passed_us);
+  usage->traffic_bytes = bytes;
+  usage->traffic_at_us = now_us;
+}
+
 static Usage *
 usage_of (InfUsageMonitor *self, InfHostLease *lease)
 {
@@ -158,6 +174,7 @@ update_usages (InfUsageMonitor *self, InfProcessTree *tree)
 
       inf_process_tree_sum (tree, inf_host_lease_get_pid (leases->pdata[i]), &total);
       update_usage (usage, &total, self->measured_us);
+update_traffic (usage, leases->pdata[i], self->measured_us);
       self->jobs_ticks += more_than (usage->ticks, before);
       self->jobs_memory_bytes += total.memory_bytes;
     }

@@ -13,9 +13,12 @@ inf_view_list_capabilities (InfNode *node)
   for (guint i = 0; report && i < report->capabilities->len; i++)
     {
       const InfSandboxCapability *each = report->capabilities->pdata[i];
-      const InfCapabilityView view
+      InfCapabilityView view
           = { each->name, each->works, each->found, each->purpose, each->remedy };
 
+      /* Loading this module takes effect without a restart. */
+      if (!each->works && g_str_equal (each->name, "kernel-tls") && inf_sandbox_has_kernel_tls ())
+        view = (InfCapabilityView){ each->name, TRUE, "the tls module", each->purpose, "" };
       inf_record_list_add (list, &inf_capability_view_type, &view);
     }
   return list;

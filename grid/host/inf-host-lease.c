@@ -394,7 +394,7 @@ inf_host_lease_get_fault (InfHostLease *lease)
 InfNetworkUse
 inf_host_lease_get_network_use (InfHostLease *lease)
 {
-  return lease->restored ? lease->restored->network : (InfNetworkUse){ 0 };
+  return lease->restored ? lease->restored->network : inf_lease_sandbox_get_network_use (lease->parts.sandbox);
 }
 
 /* See inf_lease_heartbeat_is_end_confirmed(). The value is saved across restarts. */

@@ -82,6 +82,7 @@ make_lease (const char *id, const char *client, const char *program, const char 
   g_variant_dict_insert (&dict, "earned", "t", earned);
   g_variant_dict_insert (&dict, "cpu-milli", "x", (gint64)(ended_unix ? -1 : 1930));
   g_variant_dict_insert (&dict, "memory-used", "x", (gint64)(ended_unix ? -1 : 431 << 20));
+  g_variant_dict_insert (&dict, "network-rate", "x", (gint64)(ended_unix ? -1 : 5 << 20));
   g_variant_dict_insert (&dict, "memory-bytes", "t", (guint64)2 << 30);
   g_variant_dict_insert (&dict, "time-limit-us", "t", (guint64)(ended_unix ? 0 : G_TIME_SPAN_HOUR));
   g_variant_dict_insert (&dict, "progress", "d", g_str_equal (state, "running") ? 0.64 : -1.0);

@@ -345,6 +345,22 @@ test_the_owner_sees_job_output (void)
   g_free (printed.log);
 }
 
+/* elm is not the first host, so the short job can end before elm has reported on it. */
+static void
+test_the_owner_refuses_direct_sockets (void)
+{
+  grid_must (grid, "elm", "host", "set", "--direct-sockets", "no", NULL);
+  grid_set_hosting (grid, "oak", TRUE);
+  grid_assert_prints (grid,
+      "run='infinity run -q --unencrypted --separate-folders'\n"
+      "$run --name alone --host elm /bin/true; $run --name pair --host oak,elm /bin/true\n"
+      "infinity job show alone-1 | grep -c Network; infinity job show pair-1 | grep Network",
+      "0\nNetwork: * forwarded: on elm, the owner has turned off direct sockets*");
+  grid_set_hosting (grid, "oak", FALSE);
+  grid_must (grid, "elm", "host", "set", "--direct-sockets", "yes", NULL);
+  grid_await_clean (grid);
+}
+
 static void
 add_tests (void)
 {
@@ -363,6 +379,7 @@ add_tests (void)
   ADD ("pause-can-stop-jobs", test_pause_can_stop_jobs);
   ADD ("a-program-saves-before-it-is-stopped", test_a_program_saves_before_it_is_stopped);
   ADD ("the-owner-sees-job-output", test_the_owner_sees_job_output);
+  ADD ("the-owner-refuses-direct-sockets", test_the_owner_refuses_direct_sockets);
   ADD ("the-owner-accepts", test_the_owner_accepts);
   ADD ("the-owner-declines", test_the_owner_declines);
   ADD ("disconnecting-asks-first-and-waits", test_disconnecting_asks_first_and_waits);

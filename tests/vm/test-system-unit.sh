@@ -24,6 +24,7 @@ ip link set eth1 up
 ip address add 192.0.2.1/24 dev eth0
 modprobe -a fuse overlay
 chmod 666 /dev/fuse
+cp "$(modinfo -n tls)" /opt/
 umount /lib/modules # a mount below /usr prevents overlays
 mkdir -p /opt/build /usr/libexec/infinity /etc/infinity
 mount --bind "$1" /opt/build
@@ -40,7 +41,12 @@ joins() {
     sudo systemctl start infinity && wait_for 120 is_available
 }
 
-# The node tests control groups, FUSE and overlays when it starts.
+notices_kernel_tls() {
+  prints 'sudo modprobe tls' system_node status && sudo insmod /opt/tls.ko* &&
+    ! system_node status 2>&1 | grep kernel-tls >&2
+}
+
+# The node tests control groups, FUSE, direct sockets and overlays when it starts.
 has_all_features() {
   system_node status >report 2>&1 && journalctl --unit infinity >>report &&
     ! grep -E 'is missing|more disk space' report >&2
@@ -83,10 +89,11 @@ restarts() {
     wait_for 60 system_node peers && has_all_features && grep -q memory "$group/cgroup.subtree_control"
 }
 
-echo 1..8
+echo 1..9
 install_unit >&2
 check "the system node joins a grid" joins
-check "it has control groups, shared folders and overlays" has_all_features
+check "it asks for the tls module until that is loaded" notices_kernel_tls
+check "it has control groups, shared folders, direct sockets and overlays" has_all_features
 check "it has no privileges and a read-only system" is_hardened
 check "the kernel enforces a job's memory limit" enforces_memory_limit
 check "the node survives that, and removes its jobs' control groups" runs_next_job

@@ -199,6 +199,7 @@ add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *reque
                                            info ? info->name : shortened, request->array_id);
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (held);
 
+  inf_lease_sandbox_set_forward_reason (parts->sandbox, self->policy.forward_reason);
   if (request->internet)
     inf_lease_sandbox_allow_internet (parts->sandbox, self->policy.internet, request->internet,
                                       inf_host_lease_get_submitter_name (held));

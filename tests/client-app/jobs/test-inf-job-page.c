@@ -93,7 +93,7 @@ test_network (InfClientFixture *fixture, gconstpointer data)
       "{'id': <'o'>, 'name': <'oak'>, 'forward-reason': <'refused'>}]>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "direct sockets, unencrypted; partly forwarded: on oak, the owner has "
-  "turned off direct sockets; on elm, a direct connection failed"));
+  "turned off direct sockets (ask them, or use other hosts); on elm, a direct connection failed"));
   inf_client_fixture_shoot (fixture, "job-network");
 }
 
