@@ -348,15 +348,15 @@ test_probe_reports_capabilities (void)
 {
   g_autoptr (InfSandboxReport) report = inf_sandbox_probe (g_get_tmp_dir ());
 
-  g_assert_cmpuint (report->capabilities->len, ==, 5);
+  g_assert_cmpuint (report->capabilities->len, ==, 7);
   for (guint i = 0; i < report->capabilities->len; i++)
     {
       InfSandboxCapability *each = g_ptr_array_index (report->capabilities, i);
 
       g_test_message ("%s: %s", each->name, each->found);
       g_assert_true (each->works || !each->needed);
-      /* Without a systemd user instance, there is no known fix for missing cgroups. */
-      if (each->works || !g_str_equal (each->name, "cgroups"))
+      /* No command fixes an old kernel, or cgroups without a systemd user instance. */
+      if (each->works || !(g_str_equal (each->name, "cgroups") || g_str_equal (each->name, "direct-sockets")))
         g_assert_true (each->works == (*each->remedy == '\0'));
     }
   g_assert_true (report->can_sandbox);
