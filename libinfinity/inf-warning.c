@@ -83,7 +83,9 @@ add_missing_capabilities (GPtrArray *warnings, InfDBusNode1 *node)
       if (each->is_available)
         continue;
       gboolean is_optional = g_str_equal (name, "cgroups") || g_str_equal (name, "shared-folder")
-                             || g_str_equal (name, "open-mpi") || g_str_equal (name, "direct-sockets") || g_str_equal (name, "kernel-tls");
+                             || g_str_equal (name, "open-mpi")
+                             || g_str_equal (name, "direct-sockets")
+                             || g_str_equal (name, "kernel-tls");
       /* Translators: %s is a program or a feature of the system, such as "bubblewrap" */
       g_autofree char *title = g_strdup_printf (
           is_optional ? _ ("Missing optional feature: %s") : _ ("Missing requirement: %s"), name);

@@ -220,7 +220,8 @@ static const InfField fields[] = {
   /* It has no key, because someone else may have written a job file. */
   { "unencrypted", INF_BOOLEAN (InfJobSpec, is_unencrypted), .flags = INF_FIELD_OPTIONAL,
     .option = "unencrypted",
-    .help = "Don't encrypt traffic between ranks in one subnet; others there can read and change it" },
+    .help
+    = "Don't encrypt traffic between ranks in one subnet; others there can read and change it" },
   { "internet", INF_STRING (InfJobSpec, internet), INF_PRESENCE (InfJobSpec, has_internet),
     .flags = INF_FIELD_NULLABLE, .key = "Internet", .option = "allow-domains",
     .placeholder = "NAMES",

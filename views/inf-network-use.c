@@ -4,7 +4,9 @@
 
 #include <glib/gi18n.h>
 
-const char *const inf_forward_reason_names[] = { "none", "shared-socket", "too-many", "dial-failed", "other-subnet", "no-tls", "unsupported", "refused", NULL };
+const char *const inf_forward_reason_names[]
+    = { "none",   "shared-socket", "too-many", "dial-failed", "other-subnet",
+        "no-tls", "unsupported",   "refused",  NULL };
 
 static const InfField fields[] = {
   { "direct", INF_BOOLEAN (InfNetworkUse, has_direct) },
@@ -12,7 +14,7 @@ static const InfField fields[] = {
 };
 const InfRecordType inf_network_use_type = { "network use", INF_FIELDS (InfNetworkUse, fields) };
 
-/* Adds @other to @use, so that the order of reports does not matter. Returns whether @use changed. */
+/* Adds @other to @use, so reports may arrive in any order. Returns whether @use changed. */
 gboolean
 inf_network_use_merge (InfNetworkUse *use, InfNetworkUse other)
 {
@@ -23,13 +25,15 @@ inf_network_use_merge (InfNetworkUse *use, InfNetworkUse other)
 }
 
 static const char *const explanations[] = {
-  [INF_FORWARD_SHARED_SOCKET] = N_ ("the program duplicated a socket or added it to epoll before connecting it"),
+  [INF_FORWARD_SHARED_SOCKET]
+  = N_ ("the program duplicated a socket or added it to epoll before connecting it"),
   [INF_FORWARD_TOO_MANY] = N_ ("the job reached the limit of direct sockets"),
   [INF_FORWARD_DIAL_FAILED] = N_ ("a direct connection failed (check the firewalls)"),
   [INF_FORWARD_OTHER_SUBNET] = N_ ("another host is in a different subnet or behind a relay"),
   [INF_FORWARD_NO_TLS] = N_ ("kernel TLS is not loaded (run 'sudo modprobe tls' there)"),
   [INF_FORWARD_UNSUPPORTED] = N_ ("direct sockets are not supported (see 'infinity status' there)"),
-  [INF_FORWARD_REFUSED] = N_ ("the owner has turned off direct sockets (ask them, or use other hosts)"),
+  [INF_FORWARD_REFUSED]
+  = N_ ("the owner has turned off direct sockets (ask them, or use other hosts)"),
 };
 
 /**
@@ -46,7 +50,7 @@ inf_network_use_describe (GPtrArray *usage, gboolean is_unencrypted)
 
   for (guint i = 0; i < usage->len; i++)
     inf_network_use_merge (&all, ((InfUsageView *)usage->pdata[i])->network);
-  GString *text = g_string_new (!all.has_direct ? (all.reason ? _ ("forwarded") : "")
+  GString *text = g_string_new (!all.has_direct  ? (all.reason ? _ ("forwarded") : "")
                                 : is_unencrypted ? _ ("direct sockets, unencrypted")
                                                  : _ ("direct sockets, encrypted"));
   if (all.has_direct && all.reason)

@@ -168,8 +168,9 @@ apply_policy (InfCapacity *self)
     .grace_us = (gint64)self->settings->submitter_timeout_s * G_USEC_PER_SEC,
     .allowed_submitters = self->settings->submitters == INF_ADMIT_LISTED ? self->allowed : NULL,
     .internet = &self->settings->internet,
-    .forward_reason = !self->settings->allows_direct_sockets ? INF_FORWARD_REFUSED : !self->machine->report->can_guard_sockets ? INF_FORWARD_UNSUPPORTED
- : INF_FORWARD_NONE,
+    .forward_reason = !self->settings->allows_direct_sockets      ? INF_FORWARD_REFUSED
+                      : !self->machine->report->can_guard_sockets ? INF_FORWARD_UNSUPPORTED
+                                                                  : INF_FORWARD_NONE,
   };
 
   inf_host_admission_set_policy (self->host->admission, &policy);

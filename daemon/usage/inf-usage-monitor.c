@@ -85,7 +85,7 @@ update_usage (Usage *usage, const InfProcessTotal *total, gint64 now_us)
   if (passed_us < MIN_MEASURE_INTERVAL_US)
     return;
   usage->values.cpu_milli = (gint64)((double)more * 1000 * G_USEC_PER_SEC
-                              / ((double)sysconf (_SC_CLK_TCK) * (double)passed_us));
+                                     / ((double)sysconf (_SC_CLK_TCK) * (double)passed_us));
   usage->ticks = total->cpu_ticks;
   usage->at_us = now_us;
 }
@@ -99,7 +99,8 @@ update_traffic (Usage *usage, InfHostLease *lease, gint64 now_us)
   if (passed_us < MIN_TRAFFIC_INTERVAL_US)
     return;
   if (bytes > 0)
-    usage->values.network_bytes_s = (gint64)((double)more_than (bytes, usage->traffic_bytes) * G_USEC_PER_SEC / (double)passed_us);
+    usage->values.network_bytes_s = (gint64)((double)more_than (bytes, usage->traffic_bytes)
+                                             * G_USEC_PER_SEC / (double)passed_us);
   usage->traffic_bytes = bytes;
   usage->traffic_at_us = now_us;
 }
@@ -174,7 +175,7 @@ update_usages (InfUsageMonitor *self, InfProcessTree *tree)
 
       inf_process_tree_sum (tree, inf_host_lease_get_pid (leases->pdata[i]), &total);
       update_usage (usage, &total, self->measured_us);
-update_traffic (usage, leases->pdata[i], self->measured_us);
+      update_traffic (usage, leases->pdata[i], self->measured_us);
       self->jobs_ticks += more_than (usage->ticks, before);
       self->jobs_memory_bytes += total.memory_bytes;
     }

@@ -77,8 +77,8 @@ list_usage (InfJob *job)
         .cpu_milli = host->in_state.cpu_milli,
         .is_idle = host->in_state.is_idle,
         .memory_used_bytes = host->in_state.memory_used_bytes,
-.network_bytes_s = host->in_state.network_bytes_s,
-.network = host->network,
+        .network_bytes_s = host->in_state.network_bytes_s,
+        .network = host->network,
         .run_us = is_running ? MAX (running_us, 0) : host->run_us,
       };
 
@@ -186,8 +186,8 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .n_nodes = spec->nodes > 0 ? spec->nodes : job->hosts->len,
     .hosts = hosts,
     .usage = usage,
-.network = network,
-.is_unencrypted = spec->is_unencrypted,
+    .network = network,
+    .is_unencrypted = spec->is_unencrypted,
     .price = inf_job_get_price_ucredits (job),
     .spent = inf_job_get_spent_ucredits (job),
     .host_costs = costs,

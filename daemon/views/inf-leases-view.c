@@ -43,7 +43,7 @@ make_past_view (const InfPastLease *lease, const char *title)
     .earned = lease->earned_ucredits,
     .cpu_milli = -1,
     .memory_used_bytes = -1,
-.network_bytes_s = -1,
+    .network_bytes_s = -1,
   };
 }
 

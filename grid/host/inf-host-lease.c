@@ -212,7 +212,7 @@ write_state (InfHostLease *self)
     .served_ms = inf_meter_host_get_served_ms (self->parts.meter, g_get_monotonic_time ()),
     .end_reason = self->machine.end_reason,
     .fault = self->machine.fault,
-.network = inf_host_lease_get_network_use (self),
+    .network = inf_host_lease_get_network_use (self),
     .is_over_disk_limit = inf_host_lease_is_over_disk_limit (self),
     .is_end_confirmed = inf_host_lease_is_end_confirmed (self),
     .discarded = (char **)inf_host_lease_get_discarded (self),
@@ -394,7 +394,8 @@ inf_host_lease_get_fault (InfHostLease *lease)
 InfNetworkUse
 inf_host_lease_get_network_use (InfHostLease *lease)
 {
-  return lease->restored ? lease->restored->network : inf_lease_sandbox_get_network_use (lease->parts.sandbox);
+  return lease->restored ? lease->restored->network
+                         : inf_lease_sandbox_get_network_use (lease->parts.sandbox);
 }
 
 /* See inf_lease_heartbeat_is_end_confirmed(). The value is saved across restarts. */

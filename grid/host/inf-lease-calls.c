@@ -311,7 +311,7 @@ on_spool_read (GObject *source, GAsyncResult *result, gpointer user_data)
     .is_stopped = follow->is_stopped,
     .reason = (char *)inf_host_lease_get_end_reason (lease),
     .fault = *inf_host_lease_get_fault (lease),
-.network = inf_host_lease_get_network_use (lease),
+    .network = inf_host_lease_get_network_use (lease),
     .served_ms = inf_meter_host_get_served_ms (parts->meter, g_get_monotonic_time ()),
   };
 
@@ -482,7 +482,8 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer call)
       = inf_host_payments_make_bill (inf_host_lease_get_parts (lease)->payments);
 
   inf_rpc_return (call, &(InfLeaseStopped){ bill, (char *)inf_host_lease_get_end_reason (lease),
-                                            inf_host_lease_get_fault (lease)->is_over_limit, inf_host_lease_get_network_use (lease) });
+                                            inf_host_lease_get_fault (lease)->is_over_limit,
+                                            inf_host_lease_get_network_use (lease) });
 }
 
 void

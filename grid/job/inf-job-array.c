@@ -137,7 +137,7 @@ count_host (InfJob *array, const InfJob *batch, const InfJobHost *host)
     usage->memory_used_bytes = MAX (usage->memory_used_bytes, 0)
                                + MIN (host->in_state.memory_used_bytes, G_MAXINT64 >> 20);
   if (host->in_state.network_bytes_s >= 0)
- usage->network_bytes_s = MAX (usage->network_bytes_s, 0) + host->in_state.network_bytes_s;
+    usage->network_bytes_s = MAX (usage->network_bytes_s, 0) + host->in_state.network_bytes_s;
 }
 
 /* Sets the hosts, cost, progress and status of @array from its current @batches (of #InfJob). */

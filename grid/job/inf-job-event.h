@@ -219,8 +219,8 @@ typedef struct
     } report;
     struct
     {
-      gint64 cpu_milli;    /* cores times 1000; -1 if unknown */
-      gint64 memory_bytes; /* -1 if unknown */
+      gint64 cpu_milli;       /* cores times 1000; -1 if unknown */
+      gint64 memory_bytes;    /* -1 if unknown */
       gint64 network_bytes_s; /* likewise */
     } usage;
     struct

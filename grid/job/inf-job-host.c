@@ -24,7 +24,8 @@ static const InfField fields[] = {
 void
 inf_job_host_reset_state (InfJobHost *host)
 {
-  host->in_state = (InfJobHostStateData){ .cpu_milli = -1, .memory_used_bytes = -1, .network_bytes_s = -1 };
+  host->in_state
+      = (InfJobHostStateData){ .cpu_milli = -1, .memory_used_bytes = -1, .network_bytes_s = -1 };
 }
 
 static gboolean

@@ -49,7 +49,7 @@ typedef struct
   /* Only reported in RUNNING. */
   gint64 cpu_milli;         /* the cores that the job uses, times 1000; -1 if unknown */
   gint64 memory_used_bytes; /* -1 if unknown */
-  gint64 network_bytes_s; /* likewise */
+  gint64 network_bytes_s;   /* likewise */
   gint64 busy_us;           /* the time of the last report of processor use, or of the first one */
   gboolean is_idle;         /* the job has had almost no processor time for a minute */
 } InfJobHostStateData;

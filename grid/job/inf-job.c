@@ -496,7 +496,7 @@ record_status (InfJob *job, const InfJobEvent *event, gint64 now_us)
       host->in_state.is_idle = now_us - host->in_state.busy_us >= G_TIME_SPAN_MINUTE;
       host->in_state.cpu_milli = event->usage.cpu_milli;
       host->in_state.memory_used_bytes = event->usage.memory_bytes;
-host->in_state.network_bytes_s = event->usage.network_bytes_s;
+      host->in_state.network_bytes_s = event->usage.network_bytes_s;
     }
   if (event->type != INF_JOB_EVENT_REPORTED)
     return;

@@ -145,7 +145,8 @@ const InfRecordType inf_lease_status_type
 static const InfField usage_fields[] = {
   { "cpu-milli", INF_INT64 (InfLeaseUsage, cpu_milli), .min = -1, .max = MAX_CPU_MILLI },
   { "memory-bytes", INF_INT64 (InfLeaseUsage, memory_bytes), .min = -1, .max = MAX_MEMORY_BYTES },
-  { "network-rate", INF_INT64 (InfLeaseUsage, network_bytes_s), .min = -1, .max = MAX_NETWORK_BYTES_S },
+  { "network-rate", INF_INT64 (InfLeaseUsage, network_bytes_s), .min = -1,
+    .max = MAX_NETWORK_BYTES_S },
 };
 const InfRecordType inf_lease_usage_type
     = { "lease usage", INF_FIELDS (InfLeaseUsage, usage_fields) };

@@ -230,18 +230,12 @@ static void
 test_script_is_not_trusted (void)
 {
   static const char *const lines[] = {
-    "#INFINITY --input ../x",
-    "#INFINITY --input .env",
-    "#INFINITY -i link/passwd=x",
-    "#INFINITY --with /opt",
-    "#INFINITY --image link/x",
-    "#INFINITY --to link/new",
-    "#INFINITY --to new/.git",
-    "#INFINITY --force",
-    "#INFINITY --unencrypted",
-    "#INFINITY -o .git/hooks/pre-commit",
-    "#INFINITY --each link/passw?",
-    "#INFINITY --each-line link/passwd",
+    "#INFINITY --input ../x",       "#INFINITY --input .env",
+    "#INFINITY -i link/passwd=x",   "#INFINITY --with /opt",
+    "#INFINITY --image link/x",     "#INFINITY --to link/new",
+    "#INFINITY --to new/.git",      "#INFINITY --force",
+    "#INFINITY --unencrypted",      "#INFINITY -o .git/hooks/pre-commit",
+    "#INFINITY --each link/passw?", "#INFINITY --each-line link/passwd",
     "#INFINITY --env TOKEN",
   };
   g_autofree char *link = g_build_filename (dir, "link", NULL);

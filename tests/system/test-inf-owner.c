@@ -351,7 +351,8 @@ test_the_owner_refuses_direct_sockets (void)
 {
   grid_must (grid, "elm", "host", "set", "--direct-sockets", "no", NULL);
   grid_set_hosting (grid, "oak", TRUE);
-  grid_assert_prints (grid,
+  grid_assert_prints (
+      grid,
       "run='infinity run -q --unencrypted --separate-folders'\n"
       "$run --name alone --host elm /bin/true; $run --name pair --host oak,elm /bin/true\n"
       "infinity job show alone-1 | grep -c Network; infinity job show pair-1 | grep Network",

@@ -70,7 +70,8 @@ save_host_reports (InfJobHosts *self)
       gint64 seen_unix_us = client ? inf_lease_client_get_seen_unix_us (client) : 0;
 
       if (client && job->hosts->len > 1 && job->run.is_metered)
- has_changed |= inf_network_use_merge (&host->network, inf_lease_client_get_network_use (client));
+        has_changed
+            |= inf_network_use_merge (&host->network, inf_lease_client_get_network_use (client));
       if (seen_unix_us == 0)
         continue;
       has_changed |= seen_unix_us / G_TIME_SPAN_MINUTE != host->seen_unix_us / G_TIME_SPAN_MINUTE;
@@ -324,7 +325,7 @@ on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfJobHosts *self)
     .host = inf_lease_client_get_host_id (client),
     .usage.cpu_milli = usage->cpu_milli,
     .usage.memory_bytes = usage->memory_bytes,
-.usage.network_bytes_s = usage->network_bytes_s,
+    .usage.network_bytes_s = usage->network_bytes_s,
   };
 
   if (self->driver->job->state == INF_JOB_RUNNING)

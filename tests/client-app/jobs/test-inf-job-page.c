@@ -86,14 +86,17 @@ test_network (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
   g_assert_false (inf_gui_test_shows (fixture->root, "Network"));
-  inf_jobs_scenario_tell (fixture->node, RUNNING,
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
       "{'unencrypted': <true>, 'usage': <["
       "{'id': <'a'>, 'name': <'ash'>, 'direct-sockets': <true>, 'network-rate': <@x 5242880>},"
       "{'id': <'e'>, 'name': <'elm'>, 'forward-reason': <'dial-failed'>},"
       "{'id': <'o'>, 'name': <'oak'>, 'forward-reason': <'refused'>}]>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "direct sockets, unencrypted; partly forwarded: on oak, the owner has "
-  "turned off direct sockets (ask them, or use other hosts); on elm, a direct connection failed"));
+  INF_GUI_WAIT (inf_gui_test_shows (
+      fixture->root, "direct sockets, unencrypted; partly forwarded: on oak, the owner has "
+                     "turned off direct sockets (ask them, or use other hosts); on elm, a direct "
+                     "connection failed"));
   inf_client_fixture_shoot (fixture, "job-network");
 }
 

@@ -133,8 +133,8 @@ test_a_spec_can_be_submitted_again (NodeFixture *fixture, gconstpointer data)
 
   /* A job that repeats this one must not inherit the option. */
   g_variant_dict_insert (&unencrypted, "unencrypted", "b", TRUE);
-  g_autoptr (GVariant) reply
-      = node_fixture_call (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", g_variant_dict_end (&unencrypted), ""));
+  g_autoptr (GVariant) reply = node_fixture_call (
+      fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", g_variant_dict_end (&unencrypted), ""));
   g_autoptr (GVariant) again = get_spec (fixture, "sum-2");
   g_autoptr (GVariant) args = g_variant_lookup_value (spec, "args", NULL);
   g_autofree char *text = g_variant_print (args, FALSE);

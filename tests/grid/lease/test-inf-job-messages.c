@@ -355,7 +355,8 @@ test_channel_headers_reject_invalid_endpoints (void)
 static void
 test_status_and_usage_are_bounded (void)
 {
-  const InfLeaseUsage invalid[] = { { -2, 0 }, { 0, -2 }, { G_MAXINT64, 0 }, { 0, G_MAXINT64 }, { 0, 0, G_MAXINT64 } };
+  const InfLeaseUsage invalid[]
+      = { { -2, 0 }, { 0, -2 }, { G_MAXINT64, 0 }, { 0, G_MAXINT64 }, { 0, 0, G_MAXINT64 } };
   InfLeaseStatus half = { .progress = 0.5, .text = (char *)"two\nlines" };
   g_autoptr (InfLeaseStatus) status = round_trip (&inf_lease_status_type, &half, NULL);
 

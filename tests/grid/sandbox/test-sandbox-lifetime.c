@@ -356,7 +356,8 @@ test_probe_reports_capabilities (void)
       g_test_message ("%s: %s", each->name, each->found);
       g_assert_true (each->works || !each->needed);
       /* No command fixes an old kernel, or cgroups without a systemd user instance. */
-      if (each->works || !(g_str_equal (each->name, "cgroups") || g_str_equal (each->name, "direct-sockets")))
+      if (each->works
+          || !(g_str_equal (each->name, "cgroups") || g_str_equal (each->name, "direct-sockets")))
         g_assert_true (each->works == (*each->remedy == '\0'));
     }
   g_assert_true (report->can_sandbox);
