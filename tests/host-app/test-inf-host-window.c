@@ -12,7 +12,6 @@ test_status_and_reason (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Ready for Jobs"));
   g_assert_true (inf_gui_test_shows (
       fixture->root, "Sharing 6 of 8 cores and 8.0\u00a0GiB at 1 credit per second"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
   inf_host_fixture_shoot (fixture, "overview-ready");
   inf_desktop_node_set (fixture->node, "Host1.State",
                         "{'state': <'paused'>, 'reason': <'in-use'>, 'until-unix': <@x 0>,"
@@ -35,6 +34,7 @@ test_overview_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "41.6 credits"));
   g_assert_true (inf_gui_test_shows (fixture->root, "25 %"));
   g_assert_true (inf_gui_test_shows (fixture->root, "431.0\u00a0MiB of 8.0\u00a0GiB"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
   g_assert_true (inf_gui_test_shows (fixture->root, "+3.8"));
   inf_host_fixture_shoot (fixture, "overview-hosting");
 }
