@@ -97,7 +97,7 @@ def main():
     parser.add_argument("--rank-rounds", type=int, default=21, help="number of rounds for the MPI measurements (default: 21)")
     options = parser.parse_args()
     openssh.ensure(options.install)
-    with LabGrid(options.build_dir, n_hosts=3) as lab:
+    with LabGrid(options.build_dir, n_hosts=3, policy=["--direct-sockets", "no"]) as lab:
         with openssh.Servers(lab, lab.hosts[1:]) as servers:
             rounds = measure(options, lab, servers.client_config)
         ranks = measure_ranks(options, lab)

@@ -64,12 +64,12 @@ class Row:
                 number(self.ratio, ""), self.limit, "yes" if self.holds else "NO")
 
 
-def parser(description: str) -> argparse.ArgumentParser:
+def parser(description: str, rounds: int = 5) -> argparse.ArgumentParser:
     """Returns a parser with the common options --build-dir, --json and --rounds."""
     options = argparse.ArgumentParser(description=description)
     options.add_argument("--build-dir", default="build", help="build directory (default: build)")
     options.add_argument("--json", action="store_true", help="print one JSON object per line")
-    options.add_argument("--rounds", type=int, default=5, help="number of runs of each side (default: 5)")
+    options.add_argument("--rounds", type=int, default=rounds, help=f"number of runs of each side (default: {rounds})")
     return options
 
 

@@ -7,7 +7,7 @@ release=$1 dir=${XDG_CACHE_HOME:-$HOME/.cache}/infinity
 # The name includes a hash of this script, so that a change to it creates a new image.
 disk=$dir/vm-$release-$(sha256sum "$0" | cut -c 1-12).ext2
 
-packages=(systemd-sysv dbus-user-session libpam-systemd sudo kmod iproute2 iptables procps iputils-ping less
+packages=(systemd-sysv dbus-user-session libpam-systemd sudo kmod iproute2 iptables procps iputils-ping less python3
   # Infinity's run-time dependencies
   bubblewrap openmpi-bin libarchive13 libglib2.0-0 libgmp10 libjson-glib-1.0-0 libseccomp2 libsodium23 libsqlite3-0 libzstd1
   libcurl4 libedit2 libmicrohttpd12 libmnl0 libsoup-3.0-0 libssh-4 libssl3 libwayland-client0 libxcb-screensaver0)

@@ -6,7 +6,7 @@ test('refused', find_program('test-refused.sh'), args: [refuse_namespaces, infin
 test('advice', find_program('test-advice.sh'), args: [refuse_namespaces, infinity_exe],
   suite: 'lab', env: test_env, depends: grid_programs)
 
-# These two boot a virtual machine. The first run also has to build its disk image.
+# These three boot a virtual machine. The first run also has to build its disk image.
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),
   suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 300, priority: 2,
   depends: [infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, grid_payload])
@@ -14,6 +14,10 @@ test('service', find_program('test-service.sh'), args: meson.project_build_root(
 test('system-unit', find_program('test-system-unit.sh'), args: meson.project_build_root(),
   suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 400, priority: 2,
   depends: [demo_programs, hold_memory])
+
+test('kernel-tls', find_program('test-kernel-tls.sh'), args: meson.project_build_root(),
+  suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 600, priority: 2,
+  depends: [demo_programs, mpi_hello])
 
 # These test the output of `./dev package --image`, and are skipped without it.
 test('package', find_program('test-package.sh'), args: meson.project_build_root() / 'package',

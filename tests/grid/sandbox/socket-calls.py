@@ -99,8 +99,8 @@ def test_closed_listener_ends_its_backlog_and_refuses():
 
 def test_both_sides_can_send_before_reading():
     with pair() as connection:
-        connection.sendall(bytes(500_000))
-        assert len(connection.recv(500_000, socket.MSG_WAITALL)) == 500_000
+        connection.sendall(b"plaintext" * 50_000)
+        assert connection.recv(450_000, socket.MSG_WAITALL) == b"plaintext" * 50_000
 
 
 def test_close_with_a_full_buffer_loses_nothing():
