@@ -37,7 +37,7 @@ def in_turn(options, lab, hosts, path, command, text_input=""):
     """Returns the output of both sides for each round. `hosts` has an entry for each rank."""
     sides = by_infinity(lab, hosts, command), by_mpiexec(lab, hosts, command)
     rounds = [[run(side, text_input) for side in sides] for _ in range(options.rounds)]
-    job = max(json.loads(lab.on(SUBMITTER, lab.infinity, "jobs", "--all", "--json")), key=lambda each: each["submitted"])
+    job = max(json.loads(lab.on(SUBMITTER, lab.infinity, "jobs", "--all", "--json")), key=lambda each: each["submitted-unix"])
     job = json.loads(lab.on(SUBMITTER, lab.infinity, "job", "show", "--json", job["id"]))
     if len(set(hosts)) > 1 and not job["network"].startswith(path):
         sys.exit(f"expected {path}, but the job's network was {job['network']}")

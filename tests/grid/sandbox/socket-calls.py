@@ -106,7 +106,7 @@ def test_both_sides_can_send_before_reading():
 def test_close_with_a_full_buffer_loses_nothing():
     """Kernel TLS can accept a record that TCP has no space for."""
     with pair() as control:
-        for size in (1000, 5000, 16384, 20000, 65536, 100_000, 1 << 20):
+        for size in range(1000, 120_000, 3000):
             with pair() as connection:
                 if IS_SERVER:
                     sent = int(exchange(control, 0))
