@@ -28,7 +28,7 @@ def by_mpiexec(lab, hosts, command):
     when they outnumber the cores, and poll their sockets as often as a job's ranks do."""
     is_crowded = len(hosts) > len(os.sched_getaffinity(0))
     return [*lab.enter(SUBMITTER, "--net", "--uts"), f"TMPDIR={lab.directory}", "mpiexec", "--allow-run-as-root",
-            *remote_shell(write_agent(lab)), "--mca", "mpi_event_tick_rate", "5",
+            *remote_shell(write_agent(lab)), "--mca", "mpi_event_tick_rate", "5" if len(set(hosts)) > 1 else "-1",
             "--bind-to", "none", "--mca", "pml", "ob1", "--mca", "btl", "self,vader,tcp", "--mca", "mpi_yield_when_idle", str(int(is_crowded)),
             "-x", "OMP_NUM_THREADS=1", "--wdir", lab.directory, "--host", ",".join(hosts), *command]
 

@@ -81,7 +81,7 @@ check_mca (const char *name, const char *value)
       || (g_str_equal (name, "osc") && g_str_equal (value, "ucx")))
     return "ranks communicate over TCP, which this component does not use";
   if (g_str_has_suffix (name, "_single_copy_mechanism") && !g_str_equal (value, "none"))
-    return "the sandbox does not let ranks access each other's memory";
+    return "each host chooses the mechanism that works in its sandbox";
   return NULL;
 }
 

@@ -501,7 +501,9 @@ on_dialed_for_peer (GObject *source, GAsyncResult *result, gpointer call)
   g_autoptr (GError) error = NULL;
   inf_autofd int fd = inf_links_open_socket_finish (links, result, &error);
 
-  if (ticket && ticket->fd < 0)
+  if (ticket && error)
+    remove_ticket (ticket);
+  else if (ticket && ticket->fd < 0)
     ticket->fd = g_steal_fd (&fd);
   if (error)
     inf_link_call_return_error (call, error);

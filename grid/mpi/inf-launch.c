@@ -185,6 +185,9 @@ add_mpi_env (GString *setup, const InfLaunch *launch)
 
   add_words (setup, (const char *const *)env);
   add_words (setup, launch->mpi->job_parameters);
+  /* Frequent polling for sockets only delays messages in shared memory. */
+  if (launch->n_hosts == 1)
+    add_word (setup, "OMPI_MCA_mpi_event_tick_rate=-1");
   /* Open MPI 4 would take the first orted in PATH. Open MPI 5 finds its own daemon. */
   if (launch->mpi->major == 4 && g_path_is_absolute (launch->launcher))
     {

@@ -44,8 +44,8 @@ const InfOpenMpi inf_open_mpi_4 = {
   .daemon = "orted",
   .parameters = (const char *const[]){
     "OMPI_MCA_btl=self,vader,tcp",
-    /* The sandbox denies process_vm_readv(). With "none", windows on one host would fall back to
-     * pt2pt, which does not support MPI_THREAD_MULTIPLE. */
+    /* infinity-tee chooses "cma" where it works. With "none", windows on one host would fall back
+     * to pt2pt, which does not support MPI_THREAD_MULTIPLE. */
     "OMPI_MCA_btl_vader_single_copy_mechanism=emulated",
     "OMPI_MCA_oob_tcp_if_include=" JOB_NETWORK,
     "OMPI_MCA_oob_tcp_disable_ipv6_family=1",

@@ -41,6 +41,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
@@ -746,6 +747,24 @@ run_alone (char **words)
   return WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : 128 + WTERMSIG (status);
 }
 
+/* Lets Open MPI 4 copy large messages straight from another rank's memory, if this host allows it.
+ * It would not notice by itself that the kernel, a container or Yama denies that. */
+static void
+enable_single_copy (void)
+{
+  static const char name[] = "OMPI_MCA_btl_vader_single_copy_mechanism";
+  int fd = open ("/proc/sys/kernel/yama/ptrace_scope", O_RDONLY | O_CLOEXEC);
+  const char *chosen = getenv (name);
+  char scope = '0';
+  struct iovec byte = { &scope, 1 };
+
+  if (chosen && strcmp (chosen, "emulated") == 0 && (fd < 0 || read (fd, &scope, 1) == 1)
+      && scope < '2' && process_vm_readv (getpid (), &byte, 1, &byte, 1, 0) == 1)
+    setenv (name, "cma", 1);
+  if (fd >= 0)
+    close (fd);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -771,6 +790,7 @@ main (int argc, char **argv)
   if (argc > 2 && strcmp (argv[1], "--alone") == 0)
     return run_alone (argv + 2);
   disable_other_mpi ();
+  enable_single_copy ();
   if (getenv ("PMI_FD"))
     preload_ucx_fix ();
   int ranks_fd = record_start ();

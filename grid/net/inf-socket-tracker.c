@@ -15,9 +15,6 @@
 /* sock_diag(7) describes a socket while it is connected, even after its last descriptor has closed.
  * An epoll set lists it while any process has it open, even after a reset. */
 
-/* The value of TCP_ESTABLISHED, whose header conflicts with <linux/tcp.h>. */
-#define ESTABLISHED 1
-
 typedef struct
 {
   guint64 cookie;
@@ -166,7 +163,7 @@ add_sample (InfSocketTotals *totals, Socket *tracked, const Sample *sample, gboo
 {
   const struct tcp_info *info = &sample->info;
   guint64 traffic_bytes = info->tcpi_bytes_acked + info->tcpi_bytes_received;
-  gboolean is_in_use = info->tcpi_state == ESTABLISHED;
+  gboolean is_in_use = info->tcpi_state != 0 && (tracked->is_open || sample->buffer_bytes > 0);
   gint64 now_us = g_get_monotonic_time ();
 
   /* A peer that does not read still answers each window probe. */

@@ -1,7 +1,6 @@
 #include "grid/sandbox/inf-sandbox-probe.h"
 
 #include "common/inf-error.h"
-#include "common/inf-fd.h"
 #include "common/inf-namespaces-remedy.h"
 #include "common/inf-paths.h"
 #include "grid/sandbox/inf-sandbox-probe-private.h"
@@ -10,9 +9,6 @@
 #include <glib/gi18n.h>
 #include <glib/gstdio.h>
 #include <string.h>
-#include <errno.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -161,13 +157,11 @@ find_folder_remedy (void)
   return "sudo modprobe fuse; sudo chmod 666 /dev/fuse";
 }
 
-/* Returns whether the kernel has loaded its `tls` module. For root, asking loads it. */
+/* Returns whether the kernel has loaded its `tls` module. */
 gboolean
 inf_sandbox_has_kernel_tls (void)
 {
-  inf_autofd int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-  return setsockopt (fd, SOL_TCP, TCP_ULP, "tls", sizeof "tls") < 0 && errno == ENOTCONN;
+  return g_file_test ("/proc/net/tls_stat", G_FILE_TEST_EXISTS);
 }
 
 static gboolean

@@ -636,6 +636,7 @@ write_job_messages (void)
   write_job_message (&inf_lease_stopped_type, &(InfLeaseStopped){ data, text });
   write_job_message (&inf_lease_usage_type, &(InfLeaseUsage){ 1, 2 });
   write_job_message (&inf_net_header_type, &(InfNetHeader){ { 1 }, 1, 4000, 2, 5000 });
+  write_job_message (&inf_direct_request_type, &(InfDirectRequest){ { { 1 }, 2, 4000, 3, 5000 } });
   write_job_message (&inf_pack_request_type, &(InfPackRequest){ .indexes = indexes });
   write_job_message (&inf_object_type, &prepare->program);
 }

@@ -247,9 +247,8 @@ advance_connection (Helper *helper, int fd)
 static void
 handle_sockets (Helper *helper, const InfSandboxSockets *report)
 {
-  helper->direct_bytes = report->buffer_bytes;
-  if (helper->guard)
-    inf_socket_guard_forget (helper->guard, report->closed);
+  inf_socket_guard_forget (helper->guard, report->closed);
+  helper->direct_bytes = report->buffer_bytes + inf_socket_guard_get_hidden_bytes (helper->guard);
 }
 
 static void

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/close_range.h>
+#include <linux/kcmp.h>
 #include <netinet/in.h>
 #include <sched.h>
 #include <seccomp.h>
@@ -38,7 +39,6 @@ static const char *const refused[] = {
   "io_uring_setup",
   "ioperm",
   "iopl",
-  "kcmp",
   "kexec_file_load",
   "kexec_load",
   "keyctl",
@@ -58,8 +58,6 @@ static const char *const refused[] = {
   "pidfd_getfd",
   "pivot_root",
   "process_madvise",
-  "process_vm_readv",
-  "process_vm_writev",
   "ptrace",
   "query_module",
   "quotactl",
@@ -120,6 +118,11 @@ static const Rule rules[] = {
   /* The sandbox cannot fully inspect a non-dumpable process. Programs do not check whether this
    * call had an effect. */
   { SCMP_SYS (prctl), 0, { IS_INT (0, PR_SET_DUMPABLE) } },
+  /* Ranks copy large messages from each other's memory, and Open MPI 5 tests that with kcmp().
+   * Process 1 is bubblewrap, which may not have installed this filter yet. */
+  { SCMP_SYS (process_vm_readv), EPERM, { IS_INT (0, 1) } },
+  { SCMP_SYS (process_vm_writev), EPERM, { IS_INT (0, 1) } },
+  { SCMP_SYS (kcmp), EPERM, { { 2, SCMP_CMP_NE, KCMP_VM } } },
   { SCMP_SYS (socketpair), EAFNOSUPPORT, { { 0, SCMP_CMP_NE, AF_UNIX } } },
   /* Protocols such as SCTP and MPTCP have their own buffers. */
   { SCMP_SYS (socket),

@@ -61,6 +61,10 @@ inf_socket_filter_install (void)
     WHEN_FLAG (SYS_sendto, 3, MSG_FASTOPEN, DENY (EOPNOTSUPP)),
     WHEN_FLAG (SYS_sendmsg, 2, MSG_FASTOPEN, DENY (EOPNOTSUPP)),
     WHEN_FLAG (SYS_sendmmsg, 3, MSG_FASTOPEN, DENY (EOPNOTSUPP)),
+    /* Kernel TLS keeps the records that a program peeks at, without a limit. */
+    WHEN_FLAG (SYS_recvfrom, 3, MSG_PEEK, TRAP),
+    WHEN_FLAG (SYS_recvmsg, 2, MSG_PEEK, TRAP),
+    WHEN_FLAG (SYS_recvmmsg, 3, MSG_PEEK, DENY (EOPNOTSUPP)),
 
     IF (JEQ, SYS_ioctl, 8),
     LOAD (args[1]),
@@ -102,12 +106,17 @@ inf_socket_filter_install (void)
     OPTION (SOL_TCP, TCP_SYNCNT, ALLOW),
     /* A job may not tune these on the owner's network, but some programs exit if they fail. */
     OPTION (SOL_SOCKET, SO_PRIORITY, IGNORE),
+    OPTION (SOL_IP, IP_MTU_DISCOVER, IGNORE),
     OPTION (SOL_IP, IP_MULTICAST_ALL, IGNORE),
+    OPTION (SOL_IP, IP_MULTICAST_LOOP, IGNORE),
+    OPTION (SOL_IP, IP_MULTICAST_TTL, IGNORE),
     OPTION (SOL_IP, IP_TOS, IGNORE),
+    OPTION (SOL_IP, IP_TTL, IGNORE),
     OPTION (SOL_IPV6, IPV6_MULTICAST_HOPS, IGNORE),
     OPTION (SOL_IPV6, IPV6_TCLASS, IGNORE),
     OPTION (SOL_TCP, TCP_CONGESTION, IGNORE),
     OPTION (SOL_TCP, TCP_DEFER_ACCEPT, IGNORE),
+    OPTION (SOL_TCP, TCP_FASTOPEN, IGNORE),
     OPTION (SOL_TCP, TCP_MAXSEG, IGNORE),
     OPTION (SOL_TCP, TCP_NOTSENT_LOWAT, IGNORE),
     /* The daemons decide when an outage ends a job, as they do for forwarded connections. */

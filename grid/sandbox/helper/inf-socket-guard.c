@@ -31,13 +31,15 @@
  * still stall the guard, but that delays only its own calls. */
 
 /* A handler's result, besides those of inf_trapped_call_finish(). */
-#define WAIT 1
+#define WAIT G_MAXINT
 /* How often waiting calls are checked for signals and timeouts, plus 1 ms for each of them. */
 #define CHECK_MS 50
 #define N_PORTS 65536
 /* The source ports that direct sockets appear to have. The kernel's ephemeral ports end below. */
 #define FIRST_SOURCE_PORT 61000
 #define MAX_INTERFACES 8
+#define MAX_PEEK_BYTES 65536
+#define MAX_ENCRYPTED_PEEK_BYTES 1024
 
 G_STATIC_ASSERT (N_PORTS - FIRST_SOURCE_PORT > INF_SANDBOX_MAX_DIRECT_SOCKETS);
 
@@ -53,11 +55,12 @@ typedef struct
   socklen_t size;
 } Address;
 
-/* The addresses in the job's network that a direct socket appears to have. */
+/* A direct socket, with the addresses in the job's network that it appears to have. */
 typedef struct
 {
   guint64 cookie;
   Address own, peer;
+  guint peeked_bytes; /* the longest MSG_PEEK, if the socket is encrypted */
 } Names;
 
 /* A direct socket that the job has not accepted yet. */
@@ -88,9 +91,10 @@ struct _InfSocketGuard
   GPtrArray *waiting; /* of Call */
   guint n_source_ports;
 
-  GMutex lock;       /* for the fields below */
-  GHashTable *names; /* set of Names, by cookie */
-  GArray *arrivals;  /* of Arrival */
+  GMutex lock;        /* for the fields below */
+  GHashTable *names;  /* set of Names, by cookie */
+  GArray *arrivals;   /* of Arrival */
+  guint peeked_bytes; /* the sum over @names */
   guint8 takes_direct[N_PORTS];
   guint n_names_at_port[N_PORTS];
 };
@@ -165,8 +169,9 @@ static gboolean
 is_launcher (Call *call)
 {
   static const char *const patterns[] = {
-    "/infinity/step", "/infinity/tee", "*/mpiexec", "*/mpiexec.*", "*/mpirun",  "*/orted",
-    "*/orterun",      "*/orte-*",      "*/prte",    "*/prted",     "*/prterun", "*/hydra_pmi_proxy",
+    "/infinity/step", "/infinity/tee",   "*/mpiexec",   "*/mpiexec.*", "*/mpirun",
+    "*/orted",        "*/orterun",       "*/orte-*",    "*/prte",      "*/prted",
+    "*/prterun",      "*/hydra_*_proxy", "*/pmi_proxy",
   };
   g_autofree char *link = g_strconcat (call->trapped.proc_dir, "/exe", NULL);
   g_autofree char *program = g_file_read_link (link, NULL);
@@ -362,19 +367,23 @@ handle_aim (InfSocketGuard *self, Call *call)
                                   call->address.size))
         return -EFAULT;
     }
-  return number == SYS_bind ? apply_address (self, call) : handle_connect (self, call);
+  int result = number == SYS_bind ? apply_address (self, call) : handle_connect (self, call);
+  if (result != WAIT)
+    inf_trapped_call_commit (&call->trapped);
+  return result;
 }
 
+/* @buffer and @size are pointers of the caller, as for accept(). */
 static int
-write_address (Call *call, const Address *address)
+write_address (Call *call, const Address *address, guint64 buffer, guint64 size)
 {
   socklen_t space;
 
-  if (inf_trapped_call_read (&call->trapped, get_argument (call, 2), &space, sizeof space)
-      && inf_trapped_call_write (&call->trapped, get_argument (call, 1), &address->storage,
-                                 MIN (space, address->size))
-      && inf_trapped_call_write (&call->trapped, get_argument (call, 2), &address->size,
-                                 sizeof space))
+  if (!buffer
+      || (inf_trapped_call_read (&call->trapped, size, &space, sizeof space)
+          && inf_trapped_call_write (&call->trapped, buffer, &address->storage,
+                                     MIN (space, address->size))
+          && inf_trapped_call_write (&call->trapped, size, &address->size, sizeof space)))
     return 0;
   return -EFAULT;
 }
@@ -415,9 +424,9 @@ handle_accept (InfSocketGuard *self, Call *call)
   inf_autofd int direct_fd = take_arrival (self, &own, &peer);
   if (direct_fd >= 0)
     disguise (self, direct_fd, local_fd, own, peer);
-  if (get_argument (call, 1) && write_address (call, &peer) < 0)
+  if (write_address (call, &peer, get_argument (call, 1), get_argument (call, 2)) < 0)
     return -EFAULT;
-  return inf_trapped_call_return_fd (&call->trapped, direct_fd >= 0 ? direct_fd : local_fd, flags);
+  return inf_trapped_call_give_fd (&call->trapped, direct_fd >= 0 ? direct_fd : local_fd, flags);
 }
 
 /* By a race, the job can learn a direct socket's real addresses, as it can with SO_PEERNAME. */
@@ -431,7 +440,66 @@ handle_name (InfSocketGuard *self, Call *call, gboolean is_peer)
   if (found)
     names = *found;
   g_mutex_unlock (&self->lock);
-  return found ? write_address (call, is_peer ? &names.peer : &names.own) : INF_TRAPPED_CONTINUE;
+  return found ? write_address (call, is_peer ? &names.peer : &names.own, get_argument (call, 1),
+                                get_argument (call, 2))
+               : INF_TRAPPED_CONTINUE;
+}
+
+static void
+count_peek (InfSocketGuard *self, int fd, guint size_bytes)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  Names *names = g_hash_table_lookup (self->names, &(guint64){ get_cookie (fd, SO_COOKIE) });
+
+  if (!names || size_bytes <= names->peeked_bytes)
+    return;
+  self->peeked_bytes += size_bytes - names->peeked_bytes;
+  names->peeked_bytes = size_bytes;
+}
+
+/* Handles MSG_PEEK in recvfrom() and recvmsg(). It fills one buffer, and no control messages. */
+static int
+handle_peek (InfSocketGuard *self, Call *call, gboolean has_header)
+{
+  InfTrappedCall *trapped = &call->trapped;
+  int flags = (int)get_argument (call, has_header ? 2 : 3);
+  guint64 at = get_argument (call, 1);
+  struct iovec buffer = { GSIZE_TO_POINTER (at), has_header ? 0 : get_argument (call, 2) };
+  struct msghdr header = { .msg_name = GSIZE_TO_POINTER (get_argument (call, 4)) };
+  char layer[4] = "", data[MAX_PEEK_BYTES] = "";
+  Address sender = { .storage = { 0 } };
+
+  if (has_header
+      && (!inf_trapped_call_read (trapped, at, &header, sizeof header)
+          || (header.msg_iovlen > 0
+              && !inf_trapped_call_read (trapped, (gsize)header.msg_iov, &buffer, sizeof buffer))))
+    return -EFAULT;
+  getsockopt (trapped->fd, SOL_TCP, TCP_ULP, layer, &(socklen_t){ sizeof layer });
+  gssize wanted = MIN (buffer.iov_len, *layer ? MAX_ENCRYPTED_PEEK_BYTES : MAX_PEEK_BYTES);
+  struct msghdr own
+      = { &sender.storage, sizeof sender.storage, &(struct iovec){ data, wanted }, 1 };
+  gssize size = recvmsg (trapped->fd, &own, flags | MSG_DONTWAIT);
+  int result = size < 0 ? -errno : size;
+  if (*layer && size > 0)
+    count_peek (self, trapped->fd, size);
+
+  struct pollfd more = { trapped->fd, size < 0 ? POLLIN : POLLRDHUP };
+  gboolean is_short = (flags & MSG_WAITALL) && size > 0 && size < wanted && poll (&more, 1, 0) == 0;
+  if ((result == -EAGAIN || is_short) && !(flags & MSG_DONTWAIT)
+      && !(fcntl (trapped->fd, F_GETFL) & O_NONBLOCK))
+    return await_socket (call, more, SO_RCVTIMEO, -EAGAIN);
+  sender.size = own.msg_namelen;
+  header.msg_flags = own.msg_flags;
+  header.msg_controllen = 0;
+  if (size >= 0
+      && (!inf_trapped_call_write (trapped, (gsize)buffer.iov_base, data, MIN (size, wanted))
+          || (has_header && !inf_trapped_call_write (trapped, at, &header, sizeof header))
+          || write_address (call, &sender, (gsize)header.msg_name,
+                            has_header ? at + offsetof (struct msghdr, msg_namelen)
+                                       : get_argument (call, 5))
+                 < 0))
+    return -EFAULT;
+  return result;
 }
 
 static int
@@ -492,6 +560,10 @@ handle_call (InfSocketGuard *self, Call *call)
       return handle_name (self, call, FALSE);
     case SYS_getpeername:
       return handle_name (self, call, TRUE);
+    case SYS_recvfrom:
+      return handle_peek (self, call, FALSE);
+    case SYS_recvmsg:
+      return handle_peek (self, call, TRUE);
     case SYS_ioctl:
       return handle_ioctl (self, call);
     default:
@@ -679,8 +751,20 @@ inf_socket_guard_forget (InfSocketGuard *self, GBytes *cookies)
       const Names *names
           = g_hash_table_lookup (self->names, memcpy (&cookie, data + i, sizeof cookie));
 
-      if (names)
-        self->n_names_at_port[get_port (&names->own)]--;
+      if (!names)
+        continue;
+      self->peeked_bytes -= names->peeked_bytes;
+      self->n_names_at_port[get_port (&names->own)]--;
       g_hash_table_remove (self->names, &cookie);
     }
+}
+
+/* Returns the most memory that kernel TLS can hold because of MSG_PEEK. No counter shows it, and
+ * each byte may be a record with a page of its own. */
+guint64
+inf_socket_guard_get_hidden_bytes (InfSocketGuard *self)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+
+  return (guint64)self->peeked_bytes * getpagesize ();
 }

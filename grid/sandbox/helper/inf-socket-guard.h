@@ -16,3 +16,4 @@ gboolean inf_socket_guard_enter (InfSocketGuard *guard, GError **error);
 gboolean inf_socket_guard_expect (InfSocketGuard *guard, const InfSandboxConnect *request, int fd);
 void inf_socket_guard_withdraw (InfSocketGuard *guard, guint request_id);
 void inf_socket_guard_forget (InfSocketGuard *guard, GBytes *cookies);
+guint64 inf_socket_guard_get_hidden_bytes (InfSocketGuard *guard);

@@ -65,7 +65,7 @@ inf_trapped_call_receive (InfTrappedCall *call, int listener_fd)
   return call->fd >= 0;
 }
 
-/* @result: 0, a negated errno, %INF_TRAPPED_CONTINUE or %INF_TRAPPED_RESTART */
+/* @result: a value, a negated errno, %INF_TRAPPED_CONTINUE or %INF_TRAPPED_RESTART */
 void
 inf_trapped_call_finish (InfTrappedCall *call, int result)
 {
@@ -73,8 +73,10 @@ inf_trapped_call_finish (InfTrappedCall *call, int result)
 
   if (result == INF_TRAPPED_CONTINUE)
     response.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
-  else
+  else if (result < 0)
     response.error = result;
+  else
+    response.val = result;
   /* The caller may close the socket at once, and expect its port to be free. */
   inf_fd_clear (&call->fd);
   ioctl (call->listener_fd, SECCOMP_IOCTL_NOTIF_SEND, &response);
@@ -160,9 +162,18 @@ add_fd (InfTrappedCall *call, guint32 mode, int fd, int number, int flags)
 {
   struct seccomp_notif_addfd request
       = { call->notification.id, mode, fd, number, flags & O_CLOEXEC };
+  int added = ioctl (call->listener_fd, SECCOMP_IOCTL_NOTIF_ADDFD, &request);
 
-  fcntl (fd, F_SETFL, flags & O_NONBLOCK);
-  return ioctl (call->listener_fd, SECCOMP_IOCTL_NOTIF_ADDFD, &request) < 0 ? -errno : 0;
+  return added < 0 ? -errno : added;
+}
+
+/* Ensures that the caller gets the result. Older kernels discard it and restart the call if a
+ * signal has woken the caller, but the caller has not run yet. This invalid request waits until it
+ * has. */
+void
+inf_trapped_call_commit (InfTrappedCall *call)
+{
+  add_fd (call, SECCOMP_ADDFD_FLAG_SETFD, call->fd, G_MAXINT, 0);
 }
 
 /* Puts a copy of @fd in the place of the caller's descriptor, with the same flags. */
@@ -170,16 +181,22 @@ int
 inf_trapped_call_replace_fd (InfTrappedCall *call, int fd)
 {
   g_autofree char *name = g_strdup_printf ("fdinfo/%d", get_fd_number (call));
+  int flags = read_field (call, name, "flags:", 8);
+  struct stat original;
 
-  return add_fd (call, SECCOMP_ADDFD_FLAG_SETFD, fd, get_fd_number (call),
-                 read_field (call, name, "flags:", 8));
+  /* Another thread may have closed the descriptor, and opened a file under its number. */
+  if (fstat (call->fd, &original) < 0
+      || read_field (call, name, "\nino:", 10) != (int)original.st_ino)
+    return -EBADF;
+  fcntl (fd, F_SETFL, flags & O_NONBLOCK);
+  int added = add_fd (call, SECCOMP_ADDFD_FLAG_SETFD, fd, get_fd_number (call), flags);
+  return MIN (added, 0);
 }
 
-/* Makes the call return a copy of @fd with @flags, O_CLOEXEC and O_NONBLOCK. After success,
- * inf_trapped_call_finish() only cleans up. */
+/* Gives the caller a copy of @fd with @flags, O_CLOEXEC and O_NONBLOCK, and returns its number. */
 int
-inf_trapped_call_return_fd (InfTrappedCall *call, int fd, int flags)
+inf_trapped_call_give_fd (InfTrappedCall *call, int fd, int flags)
 {
-  inf_fd_clear (&call->fd);
-  return add_fd (call, SECCOMP_ADDFD_FLAG_SEND, fd, 0, flags);
+  fcntl (fd, F_SETFL, flags & O_NONBLOCK);
+  return add_fd (call, 0, fd, 0, flags);
 }

@@ -31,6 +31,7 @@ typedef struct
 } InfTrappedCall;
 
 gboolean inf_trapped_call_receive (InfTrappedCall *call, int listener_fd);
+void inf_trapped_call_commit (InfTrappedCall *call);
 void inf_trapped_call_finish (InfTrappedCall *call, int result);
 
 gboolean inf_trapped_call_is_pending (InfTrappedCall *call);
@@ -41,4 +42,4 @@ gboolean inf_trapped_call_write (InfTrappedCall *call, guint64 address, const vo
                                  gsize n_bytes);
 int inf_trapped_call_enter_root (InfTrappedCall *call);
 int inf_trapped_call_replace_fd (InfTrappedCall *call, int fd);
-int inf_trapped_call_return_fd (InfTrappedCall *call, int fd, int flags);
+int inf_trapped_call_give_fd (InfTrappedCall *call, int fd, int flags);

@@ -102,6 +102,7 @@ make_calls (void)
   report ("chroot", chroot ("/tmp") < 0);
   report ("pivot_root", syscall (SYS_pivot_root, "/tmp", "/tmp") < 0);
   report ("ptrace", ptrace (PTRACE_TRACEME, 0, NULL, NULL) < 0);
+  report ("write to process 1", syscall (SYS_process_vm_writev, 1, NULL, 0, NULL, 0, 0) < 0);
   report ("keyctl", syscall (SYS_keyctl, KEYCTL_GET_KEYRING_ID, KEY_SPEC_USER_KEYRING, 1) < 0);
   report ("add_key", syscall (SYS_add_key, "user", "x", "y", 1, KEY_SPEC_PROCESS_KEYRING) < 0);
   report ("bpf", syscall (SYS_bpf, 0, NULL, 0) < 0 && errno == EPERM);

@@ -123,6 +123,25 @@ def test_close_with_a_full_buffer_loses_nothing():
             exchange(control, sent)
 
 
+def test_peek():
+    with pair() as connection:
+        connection.send(b"ab")
+        assert connection.recv(1, socket.MSG_PEEK) == b"a"
+        connection.send(b"cd")
+        assert connection.recvmsg(4, 0, socket.MSG_PEEK | socket.MSG_WAITALL)[0] == b"abcd"
+        assert connection.recv(4) == b"abcd"
+
+
+def test_frequent_signals_repeat_no_call():
+    signal.signal(signal.SIGALRM, lambda *_: None)
+    signal.siginterrupt(signal.SIGALRM, False)
+    signal.setitimer(signal.ITIMER_REAL, 0.002, 0.002)
+    for _ in range(50):
+        with socket.create_server(("127.0.0.1", 0)) as local, connect(local.getsockname()):
+            local.accept()
+    signal.setitimer(signal.ITIMER_REAL, 0)
+
+
 def test_accept_handles_signals_and_timeouts():
     libc = ctypes.CDLL(None, use_errno=True)  # Python would retry after EINTR.
     wakeup, writer = socket.socketpair()

@@ -156,6 +156,21 @@ def prepaid(grid):
     get_balance(grid)
 
 
+def direct(grid):
+    """Each rank connects to the other, so the liar both dials and listens."""
+    ranks = ("import os, socket, time\n"
+             "listener = socket.create_server((\"\", 5000))\n"
+             "other = \"job-%d\" % (3 - int(os.environ[\"OMPI_COMM_WORLD_RANK\"]))\n"
+             "while socket.socket().connect_ex((other, 5000)): time.sleep(0.1)\n"
+             "listener.accept()")
+
+    def connect(_):
+        grid.shell("oak", f"{RUN} --unencrypted --host elm,{LIAR} /usr/bin/python3 -c '{ranks}'")
+
+    grid.sweep(connect, ["request net.direct", "reply net.direct"], r".* (net\.direct|socket\.)")
+    Jobs(grid, "oak", LIAR).await_end(should_cancel=True)
+
+
 def replica(grid):
     def use_from_oak(number):
         printed = grid.must("oak", f"infinity put user/{number} {number}; infinity get user/{number} || true")
@@ -366,7 +381,7 @@ def check_honest_nodes(grid):
 
 def main():
     roles = {role.__name__: role
-             for role in (host, submitter, prepaid, replica, supernode, chat, member, relay, regressions)}
+             for role in (host, submitter, prepaid, direct, replica, supernode, chat, member, relay, regressions)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build_dir")
     parser.add_argument("role", choices=roles)
