@@ -2,7 +2,7 @@ link_fixture = static_library('link-fixture', 'link-fixture.c',
   dependencies: [link_dep, ssh_dep])
 
 foreach path : ['inf-links-call', 'inf-links-channel', 'inf-links-handshake', 'inf-links-hostile',
-    'inf-links-idle', 'inf-links-relay', 'inf-links-resume', 'mux/inf-link-mux']
+    'inf-links-idle', 'inf-links-relay', 'inf-links-resume', 'inf-links-socket', 'mux/inf-link-mux']
   name = fs.name(path)
   program = executable('test-' + name, fs.parent(path) / 'test-' + name + '.c',
     link_with: link_fixture, dependencies: [link_dep, ssh_dep])
