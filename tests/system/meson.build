@@ -172,6 +172,7 @@ test('grid-lease-cheats',
   executable('test-inf-lease-cheats', 'test-inf-lease-cheats.c', dependencies: grid_fixture_dep),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, grid_lease_cheat])
 
+subdir('direct')
 subdir('lying')
 
 test('grid-old-results',
@@ -192,6 +193,8 @@ mpi_features = executable('mpi-features', 'mpi-features.c', dependencies: [mpi_d
 mpi_features_test = executable('test-inf-mpi-features', 'test-inf-mpi-features.c', dependencies: grid_fixture_dep)
 foreach name, args : {'grid-mpi-features': [], 'grid-mpi-features-trixie': ['trixie']}
   test(name, mpi_features_test, args: args, suite: ['lab', 'fuse', args == [] ? 'root' : []],
+    protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features], priority: 1)
+  test(name + '-direct', mpi_features_test, args: [args, 'direct'], suite: ['lab', 'long', args == [] ? 'root' : 'fuse'],
     protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features], priority: 1)
 endforeach
 

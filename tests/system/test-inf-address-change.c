@@ -104,6 +104,8 @@ test_two_hosts (void)
 {
   g_autofree char *program = grid_built ("tests/system/system-mpi");
 
+  /* Only forwarded connections can move. */
+  grid_must (grid, "elm", "host", "set", "--direct-sockets", "no", NULL);
   check_echo ("elm,ash", program, "echo", (const char *[]){ "ash", "elm", "oak", NULL });
 }
 

@@ -3,7 +3,8 @@
 #include <string.h>
 
 /* Runs each family of mpi-features.c on oak and elm. On ash and fir, /dev/fuse is closed. With the
- * argument "trixie", all hosts run Debian 13, which has Open MPI 5. */
+ * argument "trixie", all hosts run Debian 13, which has Open MPI 5. With "direct", the ranks use
+ * direct sockets. */
 
 #define SEPARATE_FOLDERS "The hosts have separate folders"
 /* Ranks yield their core while they wait, so a job of one second can take 30 on a busy machine. */
@@ -12,6 +13,7 @@
 static Grid *grid;
 static char *debian_13; /* NULL for this machine's system */
 static char *program;
+static gboolean is_direct;
 
 static gboolean
 has_open_mpi_4 (void)
@@ -29,12 +31,20 @@ assert_family_passes (const char *family, const char *hosts, guint n_ranks)
   g_autofree char *ranks = g_strdup_printf ("%u", n_ranks);
   g_autofree char *expected = g_strdup_printf ("%s: %u ranks on %d hosts\n", family, n_ranks,
                                                strchr (hosts, ',') && n_ranks > 1 ? 2 : 1);
-  g_autoptr (GridResult) result = grid_call (
-      grid, "oak", "run", "--host", hosts, "--slots", "2", "-n", ranks, "--time-limit", TIME_LIMIT,
-      grid_has_shared_folder () ? "--" : "--separate-folders", program, family, NULL);
+  g_autoptr (GridResult) result
+      = grid_call (grid, "oak", "run", "--host", hosts, "--slots", "2", "-n", ranks, "--time-limit",
+                   TIME_LIMIT, "--unencrypted", "--name", family,
+                   grid_has_shared_folder () ? "--" : "--separate-folders", program, family, NULL);
 
   g_assert_cmpint (result->status, ==, 0);
   g_assert_cmpstr (result->out, ==, expected);
+  if (strchr (hosts, ','))
+    {
+      g_autoptr (JsonNode) shown = grid_job (grid, "oak", family);
+
+      g_assert_true (g_pattern_match_simple (
+          is_direct ? "direct sockets, unencrypted" : "forwarded*", grid_text (shown, "network")));
+    }
   /* An ordinary job has no discarded files. */
   g_assert_cmpstr (strstr (result->err, "Warning:"), ==, NULL);
   if (grid_has_shared_folder ())
@@ -146,6 +156,8 @@ start_grid (void)
   grid_await_peers (grid);
   for (guint i = 1; i <= grid->n_members; i++)
     grid_set (grid, grid_host (grid, i), "--slots", "2", "slots-total", 2);
+  if (!is_direct)
+    grid_must (grid, "elm", "host", "set", "--direct-sockets", "no", NULL);
 }
 
 static void
@@ -165,8 +177,10 @@ add_tests (void)
     }
   g_test_add_func ("/mpi-features/one-sided-with-threads", test_one_sided_with_threads);
   g_test_add_func ("/mpi-features/spawn", test_spawn);
-  g_test_add_func ("/mpi-features/session-files", test_session_files_are_not_reported);
   g_test_add_func ("/mpi-features/io", test_io);
+  if (is_direct)
+    return;
+  g_test_add_func ("/mpi-features/session-files", test_session_files_are_not_reported);
   g_test_add_func ("/separate-folders/plan-reports-them", test_plan_reports_separate_folders);
   g_test_add_func ("/separate-folders/io-is-refused", test_io_is_refused_without_fuse);
   g_test_add_func ("/separate-folders/io-fails", test_io_fails_in_separate_folders);
@@ -177,6 +191,7 @@ main (int argc, char **argv)
 {
   int status = 0;
 
+  is_direct = g_strv_contains ((const char *const *)argv, "direct");
   if (g_strv_contains ((const char *const *)argv, "trixie"))
     debian_13 = g_build_filename (g_get_user_cache_dir (), "infinity", "tree-trixie", NULL);
   if (debian_13 && !g_file_test (debian_13, G_FILE_TEST_IS_DIR))

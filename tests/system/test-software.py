@@ -72,6 +72,14 @@ def run_script(case, text, first="true", shell="bash"):
     return case.type(f"{first}; infinity run -q job.sh 2>&1 || echo status $?")
 
 
+def run_direct(case, arguments, first="true"):
+    """Returns the output of a job, which must use direct sockets."""
+    printed = case.type(f"{first}; infinity run -q --unencrypted --name {case.folder.name} {arguments}")
+    shown = case.type(f"infinity job show {case.folder.name}")
+    assert " direct sockets, unencrypted\n" in shown, shown
+    return printed
+
+
 def libraries(case):
     """A library in the home directory, found in each of the loader's ways."""
     case.write("solver.c", SOLVER)
@@ -386,6 +394,7 @@ def conda(case):
     case.write("sim.py", SIMULATION)
     found = case.compare("-n 4 python3 sim.py", r"result .*", first=f"export CONDA_PREFIX={prefix} PATH={prefix}/bin:$PATH")
     assert re.fullmatch(rf"result 14 \S+ \('Open MPI', \(5, .*\) {prefix}", found[0]), found
+    assert found[0] in run_direct(case, "-n 4 python3 sim.py", f"export CONDA_PREFIX={prefix} PATH={prefix}/bin:$PATH")
     case.write("app.py", "from mpi4py import MPI\nprint(f'app {MPI.COMM_WORLD.Get_attr(MPI.APPNUM)}')\n")
     assert case.compare("-n 1 python3 app.py : -n 3 python3 app.py", r"app \d",
                         first=f"export CONDA_PREFIX={prefix} PATH={prefix}/bin:$PATH") == ["app 0"] + ["app 1"] * 3
@@ -401,6 +410,8 @@ def real_conda_activate(case):
     printed = run_script(case, "#SBATCH -n 2\nsource $(conda info --base)/etc/profile.d/conda.sh\n"
                          "conda activate sim\nmpirun python sim.py", f". {root}/etc/profile.d/conda.sh; conda activate")
     assert printed == f"2 {root}/envs/sim\n" * 2, printed
+    case.write("sim.py", "from mpi4py import MPI\nprint(MPI.COMM_WORLD.allreduce(1))\n")
+    assert run_direct(case, "-n 4 python sim.py", f". {root}/etc/profile.d/conda.sh; conda activate sim") == "4\n" * 4
 
 
 def images(case):
@@ -420,6 +431,7 @@ def images(case):
         assert case.compare("-n 4 ./solver", r"sum (\d+)", options=option) == ["42"] * 4
         printed = case.type(f"infinity run {option} -n 1 sh -c 'command -v apt-get; echo $GREETING'")
         assert printed.split() == ["/usr/bin/apt-get"] + (["hello"] if name != "root" else []), printed
+    assert run_direct(case, f"{option} -n 4 ./solver") == "sum 42\n" * 4
     assert "Debian" in case.type(f"infinity run {option} -n 2 /usr/bin/cat /etc/os-release")
     refused = case.type(f"infinity run {option} /usr/bin/lmp 2>&1 || echo status $?")
     assert refused.startswith("infinity: cannot find the program") and "status 127" in refused, refused

@@ -1,0 +1,13 @@
+direct_programs = [executable('socket-ranks', 'socket-ranks.c', dependencies: threads_dep,
+  c_args: static_c_args, link_args: static_link_args, pie: true)]
+foreach name, is_racy : {'sandbox-unchecked': '0', 'sandbox-racy': '1'}
+  direct_programs += executable(name, 'weak-guard.c', '../../../grid/sandbox/helper/infinity-sandbox.c',
+    c_args: '-DIS_RACY=' + is_racy, dependencies: grid_sandbox_helper_dep,
+    link_args: '-Wl,--wrap=inf_trapped_call_finish,--wrap=inf_trapped_call_enter_root,--wrap=inf_seccomp_write,--wrap=syscall')
+endforeach
+
+foreach group, suites : {'attacks': 'root', 'programs': 'sanitized', 'mpi': 'batch', 'faults': []}
+  test('grid-direct-' + group, find_program('test-direct-sockets.py'), args: [meson.project_build_root(), group],
+    suite: ['lab', 'long', suites], protocol: 'tap', env: test_env, timeout: 400,
+    depends: [grid_programs, direct_programs], priority: 1)
+endforeach
