@@ -74,6 +74,7 @@ typedef struct _InfSandboxConfig
   char *home;
   gboolean guards_sockets; /* whether the job may get direct sockets */
   gboolean polls_memory;   /* not sent: the supervisor sets it if no cgroup limits memory */
+  int cpu_group_fd;        /* not sent: from inf_cgroup_open_cpu_group() */
 } InfSandboxConfig;
 
 extern const InfRecordType inf_sandbox_config_type;

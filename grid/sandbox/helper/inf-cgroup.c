@@ -7,6 +7,7 @@
 #include "grid/sandbox/inf-process-usage.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,6 +19,8 @@
 /* A group with a CPU controller competes by its own weight, whatever the priority of its processes.
  * This is the weight of nice 19 in cgroup v1. */
 #define LOWEST_CPU_SHARES 15
+/* The index of cgroup v1's CPU hierarchy among the directories, where it is last. */
+#define CPU_DIR 2
 
 /* The cgroup of one sandbox. With cgroup v2 it is a child of the daemon's delegated group, or else
  * a systemd scope. With v1 it is a child of the daemon's group in each hierarchy. */
@@ -118,7 +121,7 @@ try_version_1 (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limi
   g_autofree char *cpu_parent = limits->n_cpus > 0 ? inf_cgroup_find_own_dir ("cpu") : NULL;
   char *memory = cgroup->dirs[0] = make_dir (memory_parent, name);
   char *pids = cgroup->dirs[1] = make_dir (pids_parent, name);
-  char *cpu = cgroup->dirs[2] = make_dir (cpu_parent, name);
+  char *cpu = cgroup->dirs[CPU_DIR] = make_dir (cpu_parent, name);
 
   if (memory && write_number (memory, "memory.limit_in_bytes", limits->memory_bytes))
     {
@@ -166,16 +169,34 @@ inf_cgroup_new (const char *name, const InfSandboxLimits *limits, GError **error
  * inf_cgroup_enter:
  * @error: #INF_ERROR_UNSUPPORTED
  *
- * Moves this process, and thereby its future children, into the group in every hierarchy.
+ * Moves this process, and thereby its future children, into the group; but see
+ * inf_cgroup_open_cpu_group().
  */
 gboolean
 inf_cgroup_enter (InfCgroup *cgroup, GError **error)
 {
-  for (guint i = 0; i < G_N_ELEMENTS (cgroup->dirs); i++)
+  for (guint i = 0; i < CPU_DIR; i++)
     if (cgroup->dirs[i] && !inf_cgroup_write (cgroup->dirs[i], "cgroup.procs", "0"))
       return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot enter control group '%s'",
                                   cgroup->dirs[i]);
   return TRUE;
+}
+
+/**
+ * inf_cgroup_open_cpu_group:
+ *
+ * In cgroup v1, only commands enter the CPU hierarchy, by writing "0" to this descriptor. With the
+ * much heavier helper in their group, ranks that share a core with another job run at half speed.
+ *
+ * Returns: (transfer full): the descriptor, or -1 if there is no such group or @cgroup is %NULL
+ */
+int
+inf_cgroup_open_cpu_group (InfCgroup *cgroup)
+{
+  if (!cgroup || !cgroup->dirs[CPU_DIR])
+    return -1;
+  g_autofree char *path = g_build_filename (cgroup->dirs[CPU_DIR], "tasks", NULL);
+  return open (path, O_WRONLY | O_CLOEXEC);
 }
 
 /**

@@ -110,7 +110,9 @@ run_child (InfSandboxConfig *config, InfSandboxRoot *root, InfSocketGuard *guard
   sigemptyset (&none);
   sigprocmask (SIG_SETMASK, &none, NULL);
   signal (SIGPIPE, SIG_DFL);
-  if ((root && !inf_sandbox_root_wait (root, &error))
+  if (config->cpu_group_fd >= 0 && write (config->cpu_group_fd, "0", 1) != 1)
+    inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot enter the job's control group");
+  if (error || (root && !inf_sandbox_root_wait (root, &error))
       || (guard && !inf_socket_guard_enter (guard, &error)))
     {
       dprintf (fds[2], "infinity-sandbox: %s\n", error->message);

@@ -204,6 +204,7 @@ supervise (Supervisor *supervisor, const sigset_t *signals)
   if (take_user (supervisor, &error))
     {
       supervisor->cgroup = inf_cgroup_new (name, &supervisor->config->limits, NULL);
+      supervisor->config->cpu_group_fd = inf_cgroup_open_cpu_group (supervisor->cgroup);
       if (!inf_cgroup_limits_memory (supervisor->cgroup))
         enable_memory_polling (supervisor->config);
       pid_t helper = start_helper (supervisor);
