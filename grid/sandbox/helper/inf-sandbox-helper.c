@@ -19,6 +19,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/tcp.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -208,7 +209,11 @@ handle_connect (Helper *helper, InfSocketMessage *message)
       return;
     }
   if (is_direct)
-    g_hash_table_insert (helper->stand_ins, GINT_TO_POINTER (fd), GUINT_TO_POINTER (request->id));
+    {
+      /* The caller is blocked, so don't retry if the backlog is full. */
+      setsockopt (fd, SOL_TCP, TCP_USER_TIMEOUT, &(int){ 1 }, sizeof (int));
+      g_hash_table_insert (helper->stand_ins, GINT_TO_POINTER (fd), GUINT_TO_POINTER (request->id));
+    }
   g_hash_table_insert (helper->connecting, GINT_TO_POINTER (g_steal_fd (&fd)),
                        GUINT_TO_POINTER (request->id));
 }
@@ -235,6 +240,7 @@ advance_connection (Helper *helper, int fd)
   if (is_made)
     {
       /* TCP resends the FIN, which completes a handshake that a full backlog has dropped. */
+      setsockopt (fd, SOL_TCP, TCP_USER_TIMEOUT, &(int){ 0 }, sizeof (int));
       shutdown (fd, SHUT_WR);
       watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLRDHUP);
       return;

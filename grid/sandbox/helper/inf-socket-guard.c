@@ -415,8 +415,14 @@ handle_accept (InfSocketGuard *self, Call *call)
 
   if (get_tcp_state (listener.fd) != TCP_LISTEN || (flags & ~(SOCK_CLOEXEC | SOCK_NONBLOCK)))
     return INF_TRAPPED_CONTINUE;
-  if (!(fcntl (listener.fd, F_GETFL) & O_NONBLOCK) && poll (&listener, 1, 0) < 1)
-    return await_socket (call, listener, SO_RCVTIMEO, -EAGAIN);
+  if (poll (&listener, 1, 0) < 1)
+    return fcntl (listener.fd, F_GETFL) & O_NONBLOCK
+               ? -EAGAIN
+               : await_socket (call, listener, SO_RCVTIMEO, -EAGAIN);
+  /* After EMFILE, the connection must still be queued. */
+  int number = inf_trapped_call_reserve_fd (&call->trapped);
+  if (number < 0)
+    return number;
   inf_autofd int local_fd = accept4 (listener.fd, &peer.any, &peer.size, SOCK_CLOEXEC);
   if (local_fd < 0)
     return -errno;
@@ -426,7 +432,8 @@ handle_accept (InfSocketGuard *self, Call *call)
     disguise (self, direct_fd, local_fd, own, peer);
   if (write_address (call, &peer, get_argument (call, 1), get_argument (call, 2)) < 0)
     return -EFAULT;
-  return inf_trapped_call_give_fd (&call->trapped, direct_fd >= 0 ? direct_fd : local_fd, flags);
+  return inf_trapped_call_set_fd (&call->trapped, number, direct_fd >= 0 ? direct_fd : local_fd,
+                                  flags);
 }
 
 /* By a race, the job can learn a direct socket's real addresses, as it can with SO_PEERNAME. */
@@ -723,7 +730,7 @@ inf_socket_guard_expect (InfSocketGuard *self, const InfSandboxConnect *request,
   return TRUE;
 }
 
-/* Closes the direct socket of a request, unless the job has accepted it. */
+/* Resets the direct socket of a request, unless the job has accepted it. */
 void
 inf_socket_guard_withdraw (InfSocketGuard *self, guint request_id)
 {
@@ -732,7 +739,10 @@ inf_socket_guard_withdraw (InfSocketGuard *self, guint request_id)
   for (guint i = self->arrivals->len; i-- > 0;)
     if (g_array_index (self->arrivals, Arrival, i).request.id == request_id)
       {
-        inf_fd_clear (&g_array_index (self->arrivals, Arrival, i).fd);
+        inf_autofd int fd = g_array_index (self->arrivals, Arrival, i).fd;
+
+        if (fd >= 0)
+          setsockopt (fd, SOL_SOCKET, SO_LINGER, &(struct linger){ 1 }, sizeof (struct linger));
         g_array_remove_index (self->arrivals, i);
       }
 }

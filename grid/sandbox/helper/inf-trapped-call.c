@@ -110,17 +110,20 @@ inf_trapped_call_is_fd_shared (InfTrappedCall *call)
   g_autofree char *fds_dir = g_strconcat (call->proc_dir, "/fd", NULL);
   g_autofree char *infos_dir = g_strconcat (call->proc_dir, "/fdinfo", NULL);
   g_autoptr (GDir) dir = g_dir_open (fds_dir, 0, NULL);
+  inf_autofd int dir_fd = open_in_proc (call, "fd", O_PATH);
   struct stat info;
   guint n_uses = 0;
 
-  if (!dir || fstat (call->fd, &info) < 0)
+  if (!dir || dir_fd < 0 || fstat (call->fd, &info) < 0)
     return TRUE;
   g_autofree char *socket = g_strdup_printf ("socket:[%lu]", (gulong)info.st_ino);
   g_autofree char *watch = g_strdup_printf ("tfd: %8d events:", get_fd_number (call));
   for (const char *name; (name = g_dir_read_name (dir));)
     {
-      g_autofree char *path = g_strconcat (fds_dir, "/", name, NULL);
-      g_autofree char *target = g_file_read_link (path, NULL);
+      char target[32] = "";
+
+      if (readlinkat (dir_fd, name, target, sizeof target - 1) < 0)
+        continue;
       g_autofree char *watches = g_strcmp0 (target, "anon_inode:[eventpoll]") == 0
                                      ? inf_proc_read (infos_dir, name)
                                      : NULL;
@@ -188,15 +191,21 @@ inf_trapped_call_replace_fd (InfTrappedCall *call, int fd)
   if (fstat (call->fd, &original) < 0
       || read_field (call, name, "\nino:", 10) != (int)original.st_ino)
     return -EBADF;
-  fcntl (fd, F_SETFL, flags & O_NONBLOCK);
-  int added = add_fd (call, SECCOMP_ADDFD_FLAG_SETFD, fd, get_fd_number (call), flags);
+  int added = inf_trapped_call_set_fd (call, get_fd_number (call), fd, flags);
   return MIN (added, 0);
 }
 
-/* Gives the caller a copy of @fd with @flags, O_CLOEXEC and O_NONBLOCK, and returns its number. */
+/* Returns the number of a new descriptor of the caller, for inf_trapped_call_set_fd(). */
 int
-inf_trapped_call_give_fd (InfTrappedCall *call, int fd, int flags)
+inf_trapped_call_reserve_fd (InfTrappedCall *call)
+{
+  return add_fd (call, 0, call->fd, 0, O_CLOEXEC);
+}
+
+/* Gives the caller a copy of @fd with @flags, O_CLOEXEC and O_NONBLOCK. Returns @number. */
+int
+inf_trapped_call_set_fd (InfTrappedCall *call, int number, int fd, int flags)
 {
   fcntl (fd, F_SETFL, flags & O_NONBLOCK);
-  return add_fd (call, 0, fd, 0, flags);
+  return add_fd (call, SECCOMP_ADDFD_FLAG_SETFD, fd, number, flags);
 }

@@ -42,4 +42,5 @@ gboolean inf_trapped_call_write (InfTrappedCall *call, guint64 address, const vo
                                  gsize n_bytes);
 int inf_trapped_call_enter_root (InfTrappedCall *call);
 int inf_trapped_call_replace_fd (InfTrappedCall *call, int fd);
-int inf_trapped_call_give_fd (InfTrappedCall *call, int fd, int flags);
+int inf_trapped_call_reserve_fd (InfTrappedCall *call);
+int inf_trapped_call_set_fd (InfTrappedCall *call, int number, int fd, int flags);

@@ -7,6 +7,7 @@ import ctypes
 import errno
 import faulthandler
 import os
+import resource
 import select
 import signal
 import socket
@@ -94,6 +95,7 @@ def test_closed_listener_ends_its_backlog_and_refuses():
     unaccepted = connect((SERVER, 5003))
     pair()
     assert select.select([unaccepted], [], [])
+    assert unaccepted.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNRESET
     assert socket.socket().connect_ex((SERVER, 5003)) == errno.ECONNREFUSED
 
 
@@ -121,6 +123,15 @@ def test_close_with_a_full_buffer_loses_nothing():
                 except BlockingIOError:
                     pass
             exchange(control, sent)
+
+
+def test_accept_without_a_free_descriptor_keeps_the_connection():
+    if IS_SERVER:
+        limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (3, limits[1]))
+        assert ctypes.CDLL(None).accept(listener.fileno(), None, None) == -1
+        resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+    assert exchange(pair(), 1) == "1"
 
 
 def test_peek():
