@@ -299,6 +299,17 @@
     <method name="ListLeases">
       <arg name="leases" type="aa{sv}" direction="out"/>
     </method>
+    <!-- Sends a "remote request" to TARGET, which is a node's name or id, or "all". Returns one
+         "remote reply" per node, sorted by name, including the nodes that are off. -->
+    <method name="CallNodes">
+      <arg name="target" type="s" direction="in"/>
+      <arg name="request" type="a{sv}" direction="in"/>
+      <arg name="replies" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Returns each "remote change" to this host, newest first. -->
+    <method name="ListChanges">
+      <arg name="changes" type="aa{sv}" direction="out"/>
+    </method>
     <!-- Stops a lease. Returns once all its processes have exited. -->
     <method name="StopLease">
       <arg name="id" type="s" direction="in"/>

@@ -27,6 +27,8 @@ typedef struct
 {
   const char *id;
   const char *job;
+  const char *job_name;
+  const char *node;
   const char *submitter;
   const char *submitter_name;
   gboolean is_submitter_away;

@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/record/inf-field.h"
 
+#define MAX_CHANGES 10000
 #define RETENTION_US (7 * 24 * 3600 * (gint64)G_USEC_PER_SEC)
 
 struct _InfHistory
@@ -16,7 +17,9 @@ static const char tables[]
       "CREATE TABLE leases (id TEXT PRIMARY KEY, job TEXT, client TEXT,"
       "  client_name TEXT, program TEXT, end_reason TEXT, slots INTEGER, since INTEGER,"
       "  ended INTEGER, price INTEGER, earned INTEGER, closed INTEGER);"
-      "CREATE INDEX leases_by_end ON leases (ended);";
+      "CREATE INDEX leases_by_end ON leases (ended);"
+      "CREATE TABLE changes (id INTEGER PRIMARY KEY, time INTEGER, administrator TEXT, command "
+      "TEXT);";
 
 /* A table of the ids of running leases. Their records are saved but left out of listings. The
  * table is temporary, so after a crash it is empty and those leases are listed. */
@@ -188,4 +191,47 @@ inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError 
       INF_DB_INT (MIN (limit, INF_HISTORY_MAX_LISTED)), INF_DB_INT (offset));
 
   return read_leases (&query);
+}
+
+/* Adds an #InfRemoteChange with the current time, and deletes the oldest if there are too many. */
+gboolean
+inf_history_add_change (InfHistory *history, const char *administrator, const char *command,
+                        GError **error)
+{
+  return inf_db_execute (history->db, error,
+                         "DELETE FROM changes WHERE id <= (SELECT max(id) FROM changes) - ?",
+                         INF_DB_INT (MAX_CHANGES))
+         && inf_db_execute (history->db, error, "INSERT INTO changes VALUES (NULL, ?, ?, ?)",
+                            INF_DB_INT (g_get_real_time ()), INF_DB_TEXT (administrator),
+                            INF_DB_TEXT (command));
+}
+
+/* Undoes inf_history_add_change(), for a change that then failed. */
+gboolean
+inf_history_remove_last_change (InfHistory *history, GError **error)
+{
+  return inf_db_run (history->db, "DELETE FROM changes WHERE id = (SELECT max(id) FROM changes)",
+                     error);
+}
+
+/* Returns: (transfer full) (element-type InfRemoteChange) (nullable): the changes, newest first */
+GPtrArray *
+inf_history_list_changes (InfHistory *history, GError **error)
+{
+  g_auto (InfDbQuery) query
+      = inf_db_query (history->db, error,
+                      "SELECT time, administrator, command FROM changes ORDER BY id DESC LIMIT ?",
+                      INF_DB_INT (MAX_CHANGES));
+  g_autoptr (GPtrArray) changes = inf_record_list_new ();
+  InfRemoteChange row = { 0 };
+
+  while (inf_db_next (&query, INF_DB_INTO (row.time_unix_us), INF_DB_INTO (row.administrator),
+                      INF_DB_INTO (row.command)))
+    {
+      inf_set_string (&row.administrator, g_utf8_make_valid (row.administrator ?: "", -1));
+      inf_set_string (&row.command, g_utf8_make_valid (row.command ?: "", -1));
+      inf_record_list_add (changes, &inf_remote_change_type, &row);
+      inf_record_clear (&inf_remote_change_type, &row);
+    }
+  return query.has_failed ? NULL : g_steal_pointer (&changes);
 }

@@ -7,8 +7,8 @@
 /**
  * InfHistory:
  *
- * The usage history in `history.db`: one sample per minute for a week, and past leases. It is only
- * used for display.
+ * The usage history in `history.db`: one sample per minute for a week, past leases and remote
+ * changes. It is only used for display.
  */
 typedef struct _InfHistory InfHistory;
 
@@ -56,5 +56,9 @@ gboolean inf_history_put_lease (InfHistory *history, const InfPastLease *lease, 
 GPtrArray *inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError **error);
 InfPastLease *inf_history_find_lease (InfHistory *history, const char *id);
 void inf_past_lease_free (InfPastLease *lease);
+gboolean inf_history_add_change (InfHistory *history, const char *administrator,
+                                 const char *command, GError **error);
+gboolean inf_history_remove_last_change (InfHistory *history, GError **error);
+GPtrArray *inf_history_list_changes (InfHistory *history, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHistory, inf_history_close)

@@ -18,6 +18,7 @@ free_job (InfHostedJob *job)
   inf_past_lease_free (job->summary);
   g_ptr_array_unref (job->leases);
   g_free (job->progress_text);
+  g_free (job->name);
   g_free (job);
 }
 
@@ -184,6 +185,7 @@ note_lease (InfHostedJobs *self, InfHostLease *lease)
         return NULL;
       job = job ?: add_job (self, id, lease);
       g_ptr_array_add (job->leases, g_object_ref (lease));
+      inf_set_string (&job->name, g_strdup (inf_host_lease_get_job_name (lease)));
     }
   if (!job->is_array || inf_host_lease_get_ended_unix_us (lease) >= job->summary->ended_unix_us)
     {

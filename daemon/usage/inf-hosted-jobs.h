@@ -20,6 +20,7 @@ typedef struct
   InfPastLease *summary; /* with the largest size so far */
   GPtrArray *leases;     /* of InfHostLease, oldest first; empty between two batches */
   InfPeerId submitter;
+  char *name; /* nullable */
   gboolean is_array;
   InfHostLeaseState state;
   InfHostedSize size; /* zero once it has stopped */

@@ -15,6 +15,7 @@ struct _InfHostLease
   InfPeerId submitter;
   char *submitter_name;
   char *array_id;
+  char *job_name;
   double progress_fraction; /* as reported by the submitter; -1 if unknown */
   char *progress_text;      /* as reported by the submitter, or NULL */
 
@@ -62,6 +63,7 @@ inf_host_lease_finalize (GObject *object)
   inf_lease_unref (self->lease);
   g_free (self->submitter_name);
   g_free (self->array_id);
+  g_free (self->job_name);
   inf_lease_machine_clear (&self->machine);
   g_free (self->progress_text);
   g_clear_pointer (&self->parts.context, inf_job_context_unref);
@@ -144,12 +146,13 @@ on_overdrawn (const char *reason, gpointer user_data)
  * @submitter: the node from which input files are downloaded
  * @submitter_name: shown to the owner
  * @array_id: (nullable): as in #InfLeaseRequest
+ * @job_name: (nullable): likewise
  *
  * Returns: (transfer full): a lease that ends automatically if it is not used or not paid
  */
 InfHostLease *
 inf_host_lease_new (InfJobContext *context, InfLease *lease, const InfPeerId *submitter,
-                    const char *submitter_name, const char *array_id)
+                    const char *submitter_name, const char *array_id, const char *job_name)
 {
   InfHostLease *self = g_object_new (INF_TYPE_HOST_LEASE, NULL);
   InfHostLeaseParts *parts = &self->parts;
@@ -174,6 +177,7 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, const InfPeerId *su
   self->submitter = *submitter;
   self->submitter_name = g_strdup (submitter_name);
   self->array_id = g_strdup (array_id);
+  self->job_name = g_strdup (job_name);
   self->granted_boottime_us = inf_clock_get_boottime_us ();
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
   self->since_unix_us = inf_lease_get_terms (lease)->signed_unix_us;
@@ -245,7 +249,7 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
     return NULL;
   const InfLeaseParticipant *submitter = saved->prepare->participants->pdata[0];
   InfHostLease *self = inf_host_lease_new (context, saved->lease, &submitter->peer_id,
-                                           saved->submitter_name, saved->array_id);
+                                           saved->submitter_name, saved->array_id, NULL);
   self->restored = inf_record_ref (saved);
   self->since_unix_us = saved->since_unix_us;
   self->ended_unix_us = saved->ended_unix_us ? saved->ended_unix_us : now_unix_us;
@@ -284,6 +288,13 @@ const char *
 inf_host_lease_get_array_id (InfHostLease *lease)
 {
   return lease->array_id;
+}
+
+/* Returns: (nullable): the name that the submitter claims; %NULL for a restored lease */
+const char *
+inf_host_lease_get_job_name (InfHostLease *lease)
+{
+  return lease->job_name;
 }
 
 InfLease *

@@ -40,7 +40,7 @@ typedef struct
 
 InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease,
                                   const InfPeerId *submitter, const char *submitter_name,
-                                  const char *array_id);
+                                  const char *array_id, const char *job_name);
 InfHostLease *inf_host_lease_restore (InfJobContext *context, const char *path, GError **error);
 
 const InfHostLeaseParts *inf_host_lease_get_parts (InfHostLease *lease);
@@ -49,6 +49,7 @@ InfLease *inf_host_lease_get_lease (InfHostLease *lease);
 const InfLeaseTerms *inf_host_lease_get_terms (InfHostLease *lease);
 InfHostLeaseState inf_host_lease_get_state (InfHostLease *lease);
 const char *inf_host_lease_get_array_id (InfHostLease *lease);
+const char *inf_host_lease_get_job_name (InfHostLease *lease);
 const char *inf_host_lease_get_submitter_name (InfHostLease *lease);
 const char *inf_host_lease_get_program (InfHostLease *lease);
 GPtrArray *inf_host_lease_list_hosts (InfHostLease *lease);

@@ -43,6 +43,8 @@ static const InfField request_fields[] = {
     .max = INF_LEASE_MAX_DURATION_US, .flags = INF_FIELD_OPTIONAL },
   { "turn-us", INF_INT64 (InfLeaseRequest, turn_us), .max = INF_LEASE_MAX_DURATION_US,
     .flags = INF_FIELD_OPTIONAL },
+  { "job-name", INF_STRING (InfLeaseRequest, job_name), .max = MAX_WORD_BYTES,
+    .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_request_type
     = { "lease request", INF_FIELDS (InfLeaseRequest, request_fields), .max_size_bytes = 3072 };

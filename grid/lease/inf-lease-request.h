@@ -23,6 +23,7 @@
  * @array_id: (nullable): the id of the array, if the job is one of its batches
  * @min_duration_us: for a batch, the shortest duration that the host may grant instead
  * @turn_us: for a batch, how long it expects to keep its slots while other jobs wait
+ * @job_name: the name of the job or its array, which the host shows to all members
  * @is_extension: whether the host made this request from an #InfLeaseExtension; not sent
  *
  * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
@@ -44,6 +45,7 @@ typedef struct
   char *array_id;
   gint64 min_duration_us;
   gint64 turn_us;
+  char *job_name;
   gboolean is_extension;
 } InfLeaseRequest;
 

@@ -357,6 +357,7 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Jobs when paused:     finish\n"
                    "Inhibit suspend:      no\n"
                    "Direct sockets:       yes\n"
+                   "Managed:              no\n"
                    "Internet access:      none\n"
                    "Supernode:            auto\n"
                    "Relay:                yes\n"

@@ -138,3 +138,16 @@ static const InfField earning_day_fields[] = {
 
 const InfRecordType inf_earning_day_type
     = { "day of earnings", INF_FIELDS (InfEarningDay, earning_day_fields) };
+
+static const InfField remote_change_fields[] = {
+  { "time-unix", INF_INT64 (InfRemoteChange, time_unix_us), .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "when it was made" },
+  { "administrator", INF_STRING (InfRemoteChange, administrator),
+    .help = "the name of the node that made it" },
+  { "command", INF_STRING (InfRemoteChange, command),
+    .help = "the change, as a subcommand of 'infinity host'" },
+};
+
+const InfRecordType inf_remote_change_type
+    = { "remote change", INF_FIELDS (InfRemoteChange, remote_change_fields),
+        .form = INF_RECORD_DICTIONARY };

@@ -64,6 +64,14 @@ typedef struct
   gboolean is_in_use;
 } InfCacheEntryView;
 
+/* A change that an administrator made to this host. */
+typedef struct
+{
+  gint64 time_unix_us;
+  char *administrator;
+  char *command;
+} InfRemoteChange;
+
 /**
  * InfSampleKind:
  * @INF_SAMPLE_CPU: total CPU use, in percent of all processors
@@ -104,7 +112,7 @@ typedef struct
 } InfEarningDay;
 
 extern const InfRecordType inf_sharing_view_type, inf_sensors_view_type, inf_request_view_type,
-    inf_cache_entry_view_type, inf_sample_type, inf_earning_day_type;
+    inf_cache_entry_view_type, inf_sample_type, inf_earning_day_type, inf_remote_change_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSensorsView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSharingView, inf_record_unref)

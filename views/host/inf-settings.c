@@ -319,6 +319,9 @@ static const InfField fields[] = {
     .key = "host/direct-sockets", .option = "direct-sockets", .placeholder = "yes|no",
     .label = "Direct sockets",
     .help = "Let a job's ranks connect directly to its other hosts in this subnet" },
+  { "managed", INF_BOOLEAN (InfSettings, is_managed), .key = "host/managed", .option = "managed",
+    .placeholder = "yes|no", .label = "Managed",
+    .help = "Let the grid's administrators manage this host with --on" },
   { "internet", INF_MEMBER (InfSettings, internet.names, names_type, TRUE), .key = "internet/names",
     .option = "internet", .placeholder = "no|yes|NAMES", .parse_option = parse_internet_option,
     .label = "Internet access", .zero_help = "none", .default_help = "no",
@@ -388,6 +391,8 @@ check_rates (gpointer record, GError **error)
 const InfRecordType inf_settings_type
     = { "settings", INF_FIELDS (InfSettings, fields), .form = INF_RECORD_STRICT_DICTIONARY,
         .check = check_rates };
+const InfRecordType inf_remote_settings_type
+    = { "remote settings", INF_FIELDS (InfSettings, fields), .form = INF_RECORD_DICTIONARY };
 
 /* Returns: the number of slots on a machine with @cores */
 guint

@@ -100,6 +100,7 @@ typedef struct
   InfPauseAction when_paused;
   gboolean inhibits_suspend;
   gboolean allows_direct_sockets;
+  gboolean is_managed;
   InfInternetPolicy internet;
   InfSupernodeMode supernode;
   gboolean relays;
@@ -113,6 +114,8 @@ typedef struct
 } InfSettings;
 
 extern const InfRecordType inf_settings_type;
+/* The same, but it ignores unknown keys, because another node may run a newer release. */
+extern const InfRecordType inf_remote_settings_type;
 
 guint inf_settings_get_slots (const InfSettings *settings, guint cores);
 guint64 inf_settings_get_default_disk_bytes (guint64 total_bytes);

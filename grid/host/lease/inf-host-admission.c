@@ -195,8 +195,9 @@ add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *reque
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, submitter);
   g_autofree char *shortened = inf_peer_id_to_short (submitter);
-  InfHostLease *held = inf_host_lease_new (self->context, lease, submitter,
-                                           info ? info->name : shortened, request->array_id);
+  InfHostLease *held
+      = inf_host_lease_new (self->context, lease, submitter, info ? info->name : shortened,
+                            request->array_id, request->job_name);
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (held);
 
   inf_lease_sandbox_set_forward_reason (parts->sandbox, self->policy.forward_reason);

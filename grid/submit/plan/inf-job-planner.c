@@ -325,6 +325,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
   if (inf_job_spec_uses_host_software (spec))
     request->open_mpi_series = open_mpi_series (self->open_mpi_version);
   request->internet = g_strdup (spec->internet);
+  request->job_name = g_strdup (job->batch.array_name ?: job->name);
   request->array_id = g_strdup (job->batch.array_id);
   request->min_duration_us = MIN ((gint64)job->batch.task_limit_us, request->duration_us);
   request->turn_us = CLAMP (job->batch.turn_us, 0, request->duration_us);

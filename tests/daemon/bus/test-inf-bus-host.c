@@ -72,6 +72,7 @@ test_policy_is_applied_and_saved (NodeFixture *fixture, gconstpointer data)
     { "when-paused", "<'stop'>", "'stop'" },
     { "inhibit-suspend", "<true>", "true" },
     { "direct-sockets", "<false>", "false" },
+    { "managed", "<true>", "true" },
     { "supernode", "<'no'>", "'no'" },
     { "relay", "<false>", "false" },
     { "address", "<'203.0.113.1:99'>", "'203.0.113.1:99'" },
