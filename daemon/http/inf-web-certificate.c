@@ -14,7 +14,7 @@
  * key, because browsers do not accept Ed25519 and HTTP must work while the identity is locked. */
 
 #define FILE_NAME "web-certificate"
-#define DAYS 3650
+#define NO_EXPIRY "99991231235959Z" /* RFC 5280, section 4.1.2.5 */
 #define MAX_ADDRESSES 16
 
 /* Returns the subject alternative names: the host's names, @address, and the newest addresses of
@@ -59,7 +59,7 @@ make_certificate (EVP_PKEY *key, const char *names)
   BN_to_ASN1_INTEGER (number, X509_get_serialNumber (certificate));
   BN_free (number);
   X509_gmtime_adj (X509_getm_notBefore (certificate), -24L * 3600);
-  X509_gmtime_adj (X509_getm_notAfter (certificate), DAYS * 24L * 3600);
+  ASN1_TIME_set_string (X509_getm_notAfter (certificate), NO_EXPIRY);
   name = X509_get_subject_name (certificate);
   X509_NAME_add_entry_by_txt (name, "CN", MBSTRING_UTF8, (const guint8 *)"Infinity", -1, -1, 0);
   X509_set_issuer_name (certificate, name);

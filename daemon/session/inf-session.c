@@ -59,7 +59,7 @@ authorize (const InfPublicKey *key, GBytes *bytes, gpointer user_data, GError **
 {
   InfSession *self = user_data;
   g_autoptr (InfCertificate) certificate
-      = inf_membership_check (self->parts.membership, bytes, g_get_real_time (), error);
+      = inf_membership_check (self->parts.membership, bytes, error);
 
   if (!certificate)
     return FALSE;

@@ -58,7 +58,7 @@ inf_dht_signer_free (InfDhtSigner *self)
   g_free (self);
 }
 
-/* Items outlive their writer's membership, so this ignores expiry and revocation.
+/* Items outlive their writer's membership, so this ignores revocation.
  *
  * Returns: (transfer none) (nullable): the certificate, valid until the next call */
 static const InfCertificate *
@@ -72,8 +72,7 @@ verify_certificate (InfDhtSigner *self, GBytes *bytes, GError **error)
   g_autoptr (GBytes) copy = g_bytes_new (g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
   g_autoptr (InfCertificate) certificate = inf_certificate_from_bytes (copy, error);
   if (!certificate
-      || !inf_certificate_verify (certificate, inf_membership_get_grid (self->membership), 0,
-                                  error))
+      || !inf_certificate_verify (certificate, inf_membership_get_grid (self->membership), error))
     return NULL;
   if (g_hash_table_size (self->certificates) >= MAX_CACHED_CERTIFICATES)
     g_hash_table_remove_all (self->certificates);

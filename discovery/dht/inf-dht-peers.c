@@ -241,7 +241,7 @@ static gboolean
 is_removed (InfDhtPeers *self, const InfDhtPeer *peer)
 {
   g_autoptr (InfCertificate) certificate
-      = inf_membership_check (self->membership, peer->certificate, 0, NULL);
+      = inf_membership_check (self->membership, peer->certificate, NULL);
 
   return certificate == NULL;
 }

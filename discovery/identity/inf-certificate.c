@@ -27,7 +27,6 @@ static const InfField certificate_fields[] = {
   { "subject", INF_FIXED_BYTES (InfCertificate, terms.subject) },
   { "name", INF_STRING (InfCertificate, terms.name), .is_valid = inf_name_is_valid },
   { "issued", INF_INT64 (InfCertificate, terms.issued_unix_us) },
-  { "expires", INF_INT64 (InfCertificate, terms.expires_unix_us) },
   { "generation", INF_UINT32 (InfCertificate, terms.generation) },
   { "gives-grant", INF_BOOLEAN (InfCertificate, terms.gives_grant) },
   { "issuer", INF_FIXED_BYTES (InfCertificate, terms.issuer) },
@@ -116,18 +115,17 @@ inf_certificate_from_bytes (GBytes *bytes, GError **error)
 
 /**
  * inf_certificate_verify:
- * @error: #INF_ERROR_DENIED if it is for another grid, #INF_ERROR_CORRUPT if no administrator
- *   signed it, or #INF_ERROR_EXPIRED
+ * @error: #INF_ERROR_DENIED if it is for another grid, or #INF_ERROR_CORRUPT if no administrator
+ *   signed it
  *
- * Verifies the grid, signature and expiry of an untrusted certificate. Most callers should use
+ * Verifies the grid and signature of an untrusted certificate. Most callers should use
  * inf_membership_check(), which also checks for removals and dismissals.
  *
  * An issue time in the future is accepted, because volunteers' clocks are often wrong and rejecting
  * it would add no security.
  */
 gboolean
-inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid, gint64 now_unix_us,
-                        GError **error)
+inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid, GError **error)
 {
   const InfCertificateTerms *terms = &certificate->terms;
 
@@ -139,9 +137,5 @@ inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid, 
     return inf_error_set (error, INF_ERROR_CORRUPT,
                           "the certificate of '%s' is not signed by an administrator of grid '%s'",
                           terms->name, grid->name);
-  if (now_unix_us >= terms->expires_unix_us)
-    return inf_error_set (
-        error, INF_ERROR_EXPIRED,
-        "the certificate of '%s' has expired; join the grid again with a new invite", terms->name);
   return TRUE;
 }

@@ -14,7 +14,6 @@
  * @name: the name that the issuer gave the node; prefer inf_membership_get_name()
  * @generation: starts at 0, and is raised when a removed node is admitted again
  * @issued_unix_us: the time of signing
- * @expires_unix_us: the expiry time
  * @gives_grant: whether the node gets the grid's welcome grant
  * @issuer: the administrator that signed it; set by inf_certificate_issue()
  * @endorsement: (nullable): see inf_certificate_endorse(); the founder needs none
@@ -29,7 +28,6 @@ typedef struct
   const char *name;
   guint32 generation;
   gint64 issued_unix_us;
-  gint64 expires_unix_us;
   gboolean gives_grant;
   InfPublicKey issuer;
   GBytes *endorsement;
@@ -40,7 +38,7 @@ typedef struct
  * InfCertificate:
  *
  * An administrator's signed statement that a key belongs to a grid. It is reference counted and
- * immutable, and stores the exact bytes that were signed.
+ * immutable, and stores the exact bytes that were signed. It does not expire: removal revokes it.
  */
 typedef struct
 {
@@ -57,6 +55,6 @@ InfCertificate *inf_certificate_issue (const InfKeypair *issuer, const InfCertif
 InfCertificate *inf_certificate_from_bytes (GBytes *bytes, GError **error);
 
 gboolean inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid,
-                                 gint64 now_unix_us, GError **error);
+                                 GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCertificate, inf_record_unref)

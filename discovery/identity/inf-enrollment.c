@@ -125,8 +125,7 @@ inf_enrollment_admit (InfMembership *membership, InfInviteStore *store, GBytes *
   g_autoptr (GBytes) earlier = inf_invite_store_get_certificate (store, parsed->secret, &peer_id);
   if (earlier)
     {
-      g_autoptr (InfCertificate) current
-          = inf_membership_check (membership, earlier, now_unix_us, error);
+      g_autoptr (InfCertificate) current = inf_membership_check (membership, earlier, error);
       return current ? reply_new (membership, earlier) : NULL;
     }
   g_autoptr (InfCertificate) certificate = inf_membership_issue (

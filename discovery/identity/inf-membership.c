@@ -10,9 +10,6 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* Certificates are never renewed, so they have a long lifetime. */
-#define CERTIFICATE_LIFETIME_US (G_GINT64_CONSTANT (5) * 365 * 24 * 3600 * G_USEC_PER_SEC)
-
 struct _InfMembership
 {
   InfKeypair *keypair;
@@ -105,10 +102,9 @@ inf_membership_create_grid (InfKeypair *keypair, const InfPublicKey *recovery,
 
 /* Returns the certificate in @bytes if it is valid and for this node's key, or NULL otherwise. */
 static InfCertificate *
-check_own (const InfMembership *membership, GBytes *bytes, gint64 now_unix_us, GError **error)
+check_own (const InfMembership *membership, GBytes *bytes, GError **error)
 {
-  g_autoptr (InfCertificate) certificate
-      = inf_membership_check (membership, bytes, now_unix_us, error);
+  g_autoptr (InfCertificate) certificate = inf_membership_check (membership, bytes, error);
 
   if (!certificate)
     return NULL;
@@ -138,7 +134,7 @@ inf_membership_join (InfKeypair *keypair, const InfGrid *grid, GBytes *certifica
 
   if (batch && !inf_membership_merge (membership, batch, now_unix_us, NULL, error))
     return NULL;
-  membership->certificate = check_own (membership, certificate, now_unix_us, error);
+  membership->certificate = check_own (membership, certificate, error);
   if (!membership->certificate
       || !inf_membership_merge (membership, certificate, now_unix_us, NULL, error))
     return NULL;
@@ -287,18 +283,17 @@ inf_membership_unwatch (InfMembership *membership, gulong watch_id)
 /**
  * inf_membership_check:
  * @certificate: an untrusted certificate
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CORRUPT (forged), #INF_ERROR_EXPIRED
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CORRUPT (forged)
  *   or #INF_ERROR_DENIED (another grid, or revoked)
  *
  * Returns: (transfer full) (nullable): the parsed certificate, if its subject is a current member
  */
 InfCertificate *
-inf_membership_check (const InfMembership *membership, GBytes *certificate, gint64 now_unix_us,
-                      GError **error)
+inf_membership_check (const InfMembership *membership, GBytes *certificate, GError **error)
 {
   g_autoptr (InfCertificate) parsed = inf_certificate_from_bytes (certificate, error);
 
-  if (!parsed || !inf_membership_check_certificate (membership, parsed, now_unix_us, error))
+  if (!parsed || !inf_membership_check_certificate (membership, parsed, error))
     return NULL;
   return g_steal_pointer (&parsed);
 }
@@ -307,20 +302,17 @@ inf_membership_check (const InfMembership *membership, GBytes *certificate, gint
  * inf_membership_check_certificate:
  * @error: see inf_membership_check()
  *
- * Checks an already parsed certificate, which may have expired or been revoked since its last
- * check.
+ * Checks an already parsed certificate, which may have been revoked since its last check.
  *
- * Returns: whether the subject of @certificate is a member at @now_unix_us
+ * Returns: whether the subject of @certificate is a current member
  */
 gboolean
 inf_membership_check_certificate (const InfMembership *membership,
-                                  const InfCertificate *certificate, gint64 now_unix_us,
-                                  GError **error)
+                                  const InfCertificate *certificate, GError **error)
 {
-  gboolean is_verified = inf_statement_set_contains (membership->statements, &certificate->hash)
-                         && now_unix_us < certificate->terms.expires_unix_us;
+  gboolean is_verified = inf_statement_set_contains (membership->statements, &certificate->hash);
 
-  if (!is_verified && !inf_certificate_verify (certificate, membership->grid, now_unix_us, error))
+  if (!is_verified && !inf_certificate_verify (certificate, membership->grid, error))
     return FALSE;
   if (inf_membership_is_revoked (membership, certificate))
     return inf_error_set (error, INF_ERROR_DENIED, "'%s' was removed from grid '%s'",
@@ -368,7 +360,6 @@ inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, co
     .name = name,
     .generation = (guint32)inf_member_table_get_min_generation (membership->members, &id),
     .issued_unix_us = now_unix_us,
-    .expires_unix_us = now_unix_us + CERTIFICATE_LIFETIME_US,
     .gives_grant = gives_grant,
     .endorsement = appointment ? appointment->endorsement : NULL,
     .is_endorsed_by_recovery
@@ -377,7 +368,7 @@ inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, co
   g_autoptr (InfCertificate) certificate
       = inf_certificate_issue (membership->keypair, &terms, error);
   /* The endorsement is another node's work, and may be invalid. */
-  if (!certificate || !inf_certificate_verify (certificate, membership->grid, now_unix_us, error))
+  if (!certificate || !inf_certificate_verify (certificate, membership->grid, error))
     return NULL;
   if (inf_member_table_is_revoked (membership->members, certificate))
     {
@@ -484,7 +475,7 @@ decode_file (GBytes *bytes, InfKeypair *keypair, GError **error)
  * @error: #INF_ERROR_NOT_FOUND if the node is not in a grid, #INF_ERROR_INVALID, #INF_ERROR_CORRUPT
  *   or #INF_ERROR_FAILED
  *
- * Loads the membership even if it has expired or was revoked. Use
+ * Loads the membership even if it was revoked. Use
  * inf_membership_check_certificate() to detect that.
  *
  * Returns: (transfer full) (nullable): the membership

@@ -47,10 +47,9 @@ gboolean inf_membership_save (const InfMembership *membership, const char *state
 gboolean inf_membership_delete (const char *state_dir, GError **error);
 
 InfCertificate *inf_membership_check (const InfMembership *membership, GBytes *certificate,
-                                      gint64 now_unix_us, GError **error);
+                                      GError **error);
 gboolean inf_membership_check_certificate (const InfMembership *membership,
-                                           const InfCertificate *certificate, gint64 now_unix_us,
-                                           GError **error);
+                                           const InfCertificate *certificate, GError **error);
 gboolean inf_membership_is_revoked (const InfMembership *membership,
                                     const InfCertificate *certificate);
 

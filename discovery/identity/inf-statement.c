@@ -132,7 +132,7 @@ gboolean
 inf_statement_verify (const InfStatement *statement, const InfGrid *grid)
 {
   if (statement->certificate)
-    return inf_certificate_verify (statement->certificate, grid, G_MININT64, NULL);
+    return inf_certificate_verify (statement->certificate, grid, NULL);
   return inf_grid_id_equal (&statement->grid, &grid->id)
          && inf_statement_proof_verify (&statement->proof, &statement->signer);
 }

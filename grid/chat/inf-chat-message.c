@@ -191,8 +191,8 @@ check_author (const InfChatEntry *entry, const InfGrid *grid, GHashTable *known,
 
   if (before && g_bytes_equal (before->bytes, entry->author->bytes))
     return TRUE;
-  /* Verify as of the message's time, because the author may have left the grid since. */
-  if (!inf_certificate_verify (entry->author, grid, entry->time_unix_us, error))
+  /* Ignore revocation, because the author may have left the grid since. */
+  if (!inf_certificate_verify (entry->author, grid, error))
     return FALSE;
   if (known)
     g_hash_table_replace (known, inf_peer_id_copy (id), inf_record_ref (entry->author));
@@ -204,7 +204,7 @@ check_author (const InfChatEntry *entry, const InfGrid *grid, GHashTable *known,
  * @entry: untrusted input
  * @known: (nullable) (element-type InfPeerId InfCertificate): a cache of verified certificates,
  *   updated by this call
- * @error: #INF_ERROR_INVALID, #INF_ERROR_CORRUPT, #INF_ERROR_DENIED, #INF_ERROR_EXPIRED
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_CORRUPT, #INF_ERROR_DENIED
  *
  * Verifies that a member of @grid signed the message for this room. The entry's number and time
  * come from the server and cannot be verified.

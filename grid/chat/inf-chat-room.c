@@ -340,10 +340,10 @@ matches_challenge (const InfChatRoom *room, const Guest *guest, const InfChatRes
 /* Authenticates a guest. Returns its certificate (transfer full), or NULL if it may not enter. */
 static InfCertificate *
 identify (const InfChatRoom *room, const Guest *guest, const InfChatFrame *frame,
-          const InfChatResponse *response, gint64 now_us, GError **error)
+          const InfChatResponse *response, GError **error)
 {
-  g_autoptr (InfCertificate) certificate = inf_membership_check (
-      room->membership, frame->certificate, now_us + room->unix_offset_us, error);
+  g_autoptr (InfCertificate) certificate
+      = inf_membership_check (room->membership, frame->certificate, error);
 
   if (!certificate)
     return NULL;
@@ -418,8 +418,7 @@ enter (InfChatRoom *room, Guest *guest, const InfChatFrame *frame, gint64 now_us
   g_autoptr (GError) error = NULL;
   g_autoptr (InfChatResponse) response
       = inf_signed_decode (&inf_chat_response_type, frame->response, &error);
-  InfCertificate *certificate
-      = response ? identify (room, guest, frame, response, now_us, &error) : NULL;
+  InfCertificate *certificate = response ? identify (room, guest, frame, response, &error) : NULL;
 
   if (!certificate)
     {
@@ -555,8 +554,7 @@ publish (InfChatRoom *room, Guest *guest, InfChatMessage *queued, gint64 now_us)
 
   /* Check that the author still belongs to the grid. Guests disconnect from a room that forwards
    * a message from a node outside the grid. */
-  if (!inf_membership_check_certificate (room->membership, guest->certificate,
-                                         now_us + room->unix_offset_us, &error))
+  if (!inf_membership_check_certificate (room->membership, guest->certificate, &error))
     {
       disconnect_with_error (room, guest, error->code, error->message);
       return;

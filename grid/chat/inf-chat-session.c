@@ -398,7 +398,7 @@ handle_presence (Connection *connection, const InfChatFrame *frame, GError **err
   /* Ignore a member whose certificate is invalid instead of disconnecting. This node may learn
    * that a grid membership was revoked before the room's server does. */
   if (!inf_membership_check_certificate (inf_chat_get_membership (self->chat), certificate,
-                                         g_get_real_time (), &reason))
+                                         &reason))
     {
       g_debug ("chat: ignoring a member with an invalid certificate: %s", reason->message);
       return TRUE;

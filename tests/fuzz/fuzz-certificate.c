@@ -16,7 +16,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   if (certificate)
     {
       g_assert (g_bytes_equal (certificate->bytes, bytes));
-      inf_membership_check_certificate (membership, certificate, FUZZ_NOW_UNIX_US, NULL);
+      inf_membership_check_certificate (membership, certificate, NULL);
     }
   inf_membership_merge (membership, bytes, FUZZ_NOW_UNIX_US, NULL, NULL);
   g_bytes_unref (

@@ -33,7 +33,6 @@ fuzz_certificate (guint8 number)
     .subject = *inf_keypair_get_public_key (subject),
     .name = name,
     .issued_unix_us = FUZZ_NOW_UNIX_US,
-    .expires_unix_us = FUZZ_NOW_UNIX_US + G_USEC_PER_SEC * G_GINT64_CONSTANT (1000000),
   };
 
   return inf_certificate_issue (founder, &terms, NULL);

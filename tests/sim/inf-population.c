@@ -2,8 +2,6 @@
 
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
-#define LIFETIME_US (G_GINT64_CONSTANT (365) * 24 * 3600 * G_USEC_PER_SEC)
-
 typedef struct
 {
   InfMembership *membership;
@@ -47,8 +45,7 @@ make_membership (InfGrid *grid, InfKeypair *founder, guint number)
     .grid = grid->id,
     .subject = *inf_keypair_get_public_key (keypair),
     .name = name,
-    .issued_unix_us = INF_POPULATION_UNIX_US - LIFETIME_US / 2,
-    .expires_unix_us = INF_POPULATION_UNIX_US + LIFETIME_US / 2,
+    .issued_unix_us = INF_POPULATION_UNIX_US,
   };
   g_autoptr (InfCertificate) certificate = inf_certificate_issue (founder, &terms, &error);
   g_assert_no_error (error);

@@ -207,7 +207,7 @@ inf_swim_check_hello (InfSwim *swim, GBytes *payload, gint64 now_us)
 
   if (!inf_hello_decode (payload, &hello))
     return NULL;
-  g_autoptr (InfCertificate) certificate = inf_swim_check_member (swim, hello.certificate, now_us);
+  g_autoptr (InfCertificate) certificate = inf_swim_check_member (swim, hello.certificate);
   if (!certificate)
     return NULL;
   swim->bootstrap->checked_key = certificate->terms.subject;

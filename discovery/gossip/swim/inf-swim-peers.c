@@ -163,29 +163,22 @@ inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfPeerRecord *r
   contact->address = *address;
 }
 
-static gboolean
-is_certificate_void (const InfSwim *swim, const InfCertificate *certificate, gint64 now_us)
-{
-  return now_us + swim->unix_offset_us >= certificate->terms.expires_unix_us
-         || inf_membership_is_revoked (swim->membership, certificate);
-}
-
 /* Works like inf_membership_check(), but uses the verification cache. */
 InfCertificate *
-inf_swim_check_member (InfSwim *swim, GBytes *bytes, gint64 now_us)
+inf_swim_check_member (InfSwim *swim, GBytes *bytes)
 {
   g_autoptr (InfCertificate) certificate
       = inf_verify_cache_check_certificate (swim->verify_cache, bytes);
 
-  if (!certificate || is_certificate_void (swim, certificate, now_us))
+  if (!certificate || inf_membership_is_revoked (swim->membership, certificate))
     return NULL;
   return g_steal_pointer (&certificate);
 }
 
 static InfCertificate *
-check_certificate (InfSwim *swim, GBytes *bytes, const InfPeerRecord *record, gint64 now_us)
+check_certificate (InfSwim *swim, GBytes *bytes, const InfPeerRecord *record)
 {
-  g_autoptr (InfCertificate) certificate = inf_swim_check_member (swim, bytes, now_us);
+  g_autoptr (InfCertificate) certificate = inf_swim_check_member (swim, bytes);
 
   if (!certificate
       || !inf_peer_id_equal (&certificate->peer_id, inf_peer_record_get_peer_id (record)))
@@ -218,7 +211,7 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
     return NULL;
   g_autoptr (InfCertificate) certificate
       = knows_certificate ? inf_record_ref (peer->certificate)
-                          : check_certificate (swim, certificate_bytes, record, now_us);
+                          : check_certificate (swim, certificate_bytes, record);
   if (!certificate)
     return NULL;
   gboolean is_newer = !peer || inf_peer_record_is_newer (record, peer->record);
@@ -232,7 +225,7 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
       *ret_is_new = TRUE;
       return add_peer (swim, certificate, verified, now_us);
     }
-  if (certificate->terms.expires_unix_us > peer->certificate->terms.expires_unix_us)
+  if (certificate->terms.issued_unix_us > peer->certificate->terms.issued_unix_us)
     {
       g_clear_pointer (&peer->certificate, inf_record_unref);
       peer->certificate = g_steal_pointer (&certificate);
@@ -288,7 +281,7 @@ static gboolean
 is_former_member (InfSwim *swim, const InfPeer *peer, gint64 now_us)
 {
   return !peer->is_self
-         && (is_certificate_void (swim, peer->certificate, now_us)
+         && (inf_membership_is_revoked (swim->membership, peer->certificate)
              || inf_peer_record_has_expired (peer->record, now_us + swim->unix_offset_us));
 }
 
@@ -329,7 +322,7 @@ review_peers (InfSwim *swim, guint64 first, guint64 last, gint64 now_us)
     remove_peer (swim, g_ptr_array_index (expired, i), now_us);
 }
 
-/* Removes the peers that were revoked or whose certificate or record has expired. */
+/* Removes the peers that were revoked or whose record has expired. */
 void
 inf_swim_drop_former_members (InfSwim *swim, gint64 now_us)
 {

@@ -127,7 +127,7 @@ guint inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPe
 void inf_swim_emit_message (InfSwim *swim, const InfPeer *sender, GBytes *payload);
 
 /* Adding, updating and removing peers; see inf-swim-peers.c. */
-InfCertificate *inf_swim_check_member (InfSwim *swim, GBytes *certificate, gint64 now_us);
+InfCertificate *inf_swim_check_member (InfSwim *swim, GBytes *certificate);
 InfPeer *inf_swim_admit (InfSwim *swim, GBytes *certificate, GBytes *record, gint64 now_us,
                          gboolean *ret_is_new);
 void inf_swim_admit_record (InfSwim *swim, const InfPeer *sender, GBytes *record, gint64 now_us);

@@ -134,13 +134,12 @@ inf_swim_add_late_seed (InfSwim *swim, const InfAddress *address, gint64 delay_u
 
 /* Validates a saved certificate and record as if they had come from the network. */
 static InfSwimSavedPeer *
-check_saved_peer (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, gint64 now_us)
+check_saved_peer (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes)
 {
-  gint64 now_unix_us = now_us + swim->unix_offset_us;
   g_autoptr (InfPeerRecord) record
       = inf_peer_record_from_bytes (record_bytes, inf_membership_get_grid (swim->membership), NULL);
   g_autoptr (InfCertificate) certificate
-      = inf_membership_check (swim->membership, certificate_bytes, now_unix_us, NULL);
+      = inf_membership_check (swim->membership, certificate_bytes, NULL);
 
   if (!record || !certificate || !inf_peer_record_verify (record)
       || !inf_peer_id_equal (inf_peer_record_get_peer_id (record), &certificate->peer_id)
@@ -170,7 +169,7 @@ inf_swim_add_saved_peer (InfSwim *swim, GBytes *certificate, GBytes *record,
 
   if (n_known >= MAX_SAVED_PEERS)
     return;
-  InfSwimSavedPeer *saved = check_saved_peer (swim, certificate, record, now_us);
+  InfSwimSavedPeer *saved = check_saved_peer (swim, certificate, record);
   if (!saved)
     return;
   g_hash_table_replace (swim->seeds->saved, &saved->hint, saved);

@@ -159,8 +159,7 @@ inf_verify_cache_check_record (InfVerifyCache *cache, InfPeerRecord *record)
 /**
  * inf_verify_cache_check_certificate:
  *
- * Parses an untrusted certificate and verifies the issuer's signature. Expiry and revocation are
- * not checked.
+ * Parses an untrusted certificate and verifies the issuer's signature. Revocation is not checked.
  *
  * Returns: (transfer full) (nullable): the cached instance, or %NULL if the certificate is invalid
  */
@@ -175,7 +174,7 @@ inf_verify_cache_check_certificate (InfVerifyCache *cache, GBytes *bytes)
   if (!certificate)
     return NULL;
   cache->n_verified++;
-  if (!inf_certificate_verify (certificate, cache->grid, G_MININT64, NULL))
+  if (!inf_certificate_verify (certificate, cache->grid, NULL))
     return NULL;
   pool_add (&cache->certificates, certificate->bytes, inf_record_ref (certificate),
             certificate_is_unused);

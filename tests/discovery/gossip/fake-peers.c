@@ -57,8 +57,7 @@ fake_peers_new (guint n_peers)
       g_autofree char *name = g_strdup_printf ("node %u", i);
       peers->keypairs[i] = keypair_number (i);
       const InfCertificateTerms terms = { inf_membership_get_grid (peers->founder)->id,
-                                          *inf_keypair_get_public_key (peers->keypairs[i]), name,
-                                          .expires_unix_us = G_MAXINT64 };
+                                          *inf_keypair_get_public_key (peers->keypairs[i]), name };
       peers->certificates[i] = inf_certificate_issue (founder, &terms, NULL);
       peers->records[i] = fake_peers_sign (peers, i, 1, 1);
     }

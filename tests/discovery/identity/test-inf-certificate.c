@@ -39,7 +39,6 @@ issue (Fixture *fixture, InfKeypair *issuer, const char *name)
     .name = name,
     .generation = 7,
     .issued_unix_us = NOW_US,
-    .expires_unix_us = NOW_US + 100,
   };
 
   return inf_certificate_issue (issuer, &terms, NULL);
@@ -53,7 +52,7 @@ test_round_trip (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCertificate) read = inf_certificate_from_bytes (issued->bytes, &error);
 
   g_assert_no_error (error);
-  g_assert_true (inf_certificate_verify (read, fixture->grid, NOW_US, &error));
+  g_assert_true (inf_certificate_verify (read, fixture->grid, &error));
   g_assert_no_error (error);
   g_assert_cmpstr (read->terms.name, ==, "oak");
   g_assert_cmpuint (read->terms.generation, ==, 7);
@@ -61,26 +60,24 @@ test_round_trip (Fixture *fixture, gconstpointer data)
 }
 
 static void
-assert_verify_fails (const InfCertificate *certificate, const InfGrid *grid, gint64 now_us,
-                     InfError code)
+assert_verify_fails (const InfCertificate *certificate, const InfGrid *grid, InfError code)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_false (inf_certificate_verify (certificate, grid, now_us, &error));
+  g_assert_false (inf_certificate_verify (certificate, grid, &error));
   g_assert_error (error, INF_ERROR, (int)code);
 }
 
 static void
-test_refuses_forged_expired_and_foreign (Fixture *fixture, gconstpointer data)
+test_refuses_forged_and_foreign (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCertificate) genuine = issue (fixture, fixture->founder, "oak");
   g_autoptr (InfCertificate) self_made = issue (fixture, fixture->member, "oak");
   g_autoptr (InfGrid) other
       = inf_grid_create (inf_keypair_get_public_key (fixture->founder), NULL, "lab", NULL, 0, NULL);
 
-  assert_verify_fails (self_made, fixture->grid, NOW_US, INF_ERROR_CORRUPT);
-  assert_verify_fails (genuine, fixture->grid, NOW_US + 100, INF_ERROR_EXPIRED);
-  assert_verify_fails (genuine, other, NOW_US, INF_ERROR_DENIED);
+  assert_verify_fails (self_made, fixture->grid, INF_ERROR_CORRUPT);
+  assert_verify_fails (genuine, other, INF_ERROR_DENIED);
 }
 
 /* Flipping a bit in any byte must make the certificate invalid. */
@@ -97,7 +94,7 @@ test_refuses_every_flipped_bit (Fixture *fixture, gconstpointer data)
       damaged[i] ^= (guint8)(1u << (i % 8));
       g_autoptr (GBytes) flipped = g_bytes_new_take (damaged, size);
       g_autoptr (InfCertificate) read = inf_certificate_from_bytes (flipped, NULL);
-      g_assert_false (read && inf_certificate_verify (read, fixture->grid, NOW_US, NULL));
+      g_assert_false (read && inf_certificate_verify (read, fixture->grid, NULL));
     }
 }
 
@@ -121,7 +118,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   add ("/certificate/round-trip", test_round_trip);
-  add ("/certificate/refuses-forged-expired-and-foreign", test_refuses_forged_expired_and_foreign);
+  add ("/certificate/refuses-forged-and-foreign", test_refuses_forged_and_foreign);
   add ("/certificate/refuses-every-flipped-bit", test_refuses_every_flipped_bit);
   add ("/certificate/rejects-invalid-names", test_rejects_invalid_names);
   return g_test_run ();

@@ -94,8 +94,7 @@ test_token_makes_a_member (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_membership_is_founder (joined));
 
   InfCertificate *certificate = inf_membership_get_certificate (joined);
-  g_assert_true (
-      inf_membership_check_certificate (fixture->membership, certificate, NOW_US, &error));
+  g_assert_true (inf_membership_check_certificate (fixture->membership, certificate, &error));
   g_assert_no_error (error);
   g_assert_cmpstr (certificate->terms.name, ==, "oak");
 }

@@ -34,8 +34,7 @@ key_of (const InfMembership *node)
 static gboolean
 accepts (const InfMembership *node, const InfMembership *peer)
 {
-  return inf_membership_check_certificate (node, inf_membership_get_certificate (peer), NOW_US,
-                                           NULL);
+  return inf_membership_check_certificate (node, inf_membership_get_certificate (peer), NULL);
 }
 
 static void
@@ -137,13 +136,13 @@ test_removed_member_may_return (Fixture *f, gconstpointer data)
   pull (f->oak, f->elm, NOW_US);
   g_autoptr (InfCertificate) second
       = inf_membership_issue (f->oak, key_of (f->ash), "ash", TRUE, NOW_US, NULL);
-  g_assert_true (inf_membership_check_certificate (f->elm, second, NOW_US, NULL));
+  g_assert_true (inf_membership_check_certificate (f->elm, second, NULL));
   g_assert_false (accepts (f->oak, f->ash));
   g_assert_cmpstr (second->terms.name, ==, "ash");
   g_assert_cmpuint (inf_membership_get_granted (f->oak, id_of (f->ash), NOW_US), ==, GRANT);
 
   g_assert_true (inf_administration_remove (f->elm, f->recovery, id_of (f->ash), NOW_US, NULL));
-  g_assert_false (inf_membership_check_certificate (f->elm, second, NOW_US, NULL));
+  g_assert_false (inf_membership_check_certificate (f->elm, second, NULL));
   g_assert_null (inf_membership_issue (f->elm, key_of (f->ash), "ash", TRUE, NOW_US, NULL));
 }
 
@@ -230,7 +229,7 @@ test_forgeries_are_rejected (Fixture *f, gconstpointer data)
   InfCertificate *genuine = inf_membership_get_certificate (fir);
   g_autoptr (InfCertificate) copied
       = inf_certificate_issue (inf_membership_get_keypair (fir), &genuine->terms, NULL);
-  g_assert_false (inf_membership_check_certificate (f->ash, copied, NOW_US, NULL));
+  g_assert_false (inf_membership_check_certificate (f->ash, copied, NULL));
   g_assert_null (inf_membership_join (f->recovery, grid, genuine->bytes, NULL, NOW_US, NULL));
 }
 
