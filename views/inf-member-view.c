@@ -7,6 +7,9 @@ static const InfField member_fields[] = {
   { "name", INF_STRING (InfMemberView, name), .help = "Unique in the grid" },
   { "role", INF_ENUM (InfMemberView, role, role_names), .help = "A dismissed founder is a member" },
   { "online", INF_BOOLEAN (InfMemberView, is_online), .help = "Whether the node is connected" },
+  { "last-seen-unix", INF_INT64 (InfMemberView, last_seen_unix_us),
+    .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "When it was last seen; 0 if never, or while this node is disconnected" },
   { "granted", INF_UINT64 (InfMemberView, granted_ucredits), .unit = INF_UNIT_MICROCREDITS,
     .help = "The sum of its grants" },
 };

@@ -16,6 +16,7 @@ typedef struct
   InfRole role;
   gboolean is_online;
   guint64 granted_ucredits;
+  gint64 last_seen_unix_us;
 } InfMemberView;
 
 typedef struct

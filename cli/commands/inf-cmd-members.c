@@ -14,9 +14,22 @@ static gboolean opt_force;
 static gboolean opt_all;
 static char *opt_since;
 
+static char *
+format_last_seen (gconstpointer record)
+{
+  const InfMemberView *member = record;
+
+  if (member->is_online)
+    return g_strdup ("now");
+  return member->last_seen_unix_us ? inf_quantity_format_time (member->last_seen_unix_us) : NULL;
+}
+
 static const InfColumn member_columns[] = {
-  { "name", "NAME", INF_CELL_TEXT },     { "id", "ID", INF_CELL_ID },
-  { "role", "ROLE", INF_CELL_TEXT },     { "online", "ONLINE", INF_CELL_YES_NO },
+  { "name", "NAME", INF_CELL_TEXT },
+  { "id", "ID", INF_CELL_ID },
+  { "role", "ROLE", INF_CELL_TEXT },
+  { "online", "ONLINE", INF_CELL_YES_NO },
+  { "last-seen-unix", "LAST SEEN", INF_CELL_TEXT, .format_record = format_last_seen },
   { .row_type = &inf_member_view_type },
 };
 

@@ -59,6 +59,7 @@ GVariant *
 inf_ops_list_members (InfNode *node)
 {
   const InfMembership *membership = inf_node_get_account (node)->membership;
+  InfSession *session = inf_connector_get_session (inf_node_get_connector (node));
   InfGossip *gossip = inf_node_get_gossip (node);
   g_autoptr (GPtrArray) members = membership ? inf_membership_list (membership) : NULL;
   g_autoptr (GPtrArray) views = inf_record_list_new ();
@@ -72,6 +73,13 @@ inf_ops_list_members (InfNode *node)
       g_autofree char *id = inf_peer_id_to_text (&member->id);
       InfMemberView view = { id, member->name, .granted_ucredits = member->granted_ucredits,
                              .is_online = peer && peer->state == INF_PEER_ALIVE };
+      if (view.is_online)
+        view.last_seen_unix_us = g_get_real_time ();
+      else if (session)
+        view.last_seen_unix_us
+            = MAX (peer ? MIN (peer->last_seen_unix_us, g_get_real_time ()) : 0,
+                   inf_recovery_delivery_get_last_seen_unix_us (
+                       inf_membership_sync_get_delivery (session->membership_sync), &member->id));
       if (member->is_administrator)
         view.role
             = inf_public_key_equal (&member->key, &inf_membership_get_grid (membership)->founder)

@@ -1,7 +1,6 @@
 #include "daemon/session/inf-membership-sync.h"
 
 #include "common/inf-backoff.h"
-#include "daemon/session/inf-recovery-delivery.h"
 #include "discovery/identity/inf-secret-file.h"
 #include "discovery/identity/inf-statement-batch.h"
 #include "discovery/rpc/inf-rpc.h"
@@ -206,6 +205,13 @@ gboolean
 inf_membership_sync_is_pulling (InfMembershipSync *self)
 {
   return g_hash_table_size (self->pulls) > 0;
+}
+
+/* Returns: (transfer none): the owner of the saved contacts */
+InfRecoveryDelivery *
+inf_membership_sync_get_delivery (InfMembershipSync *self)
+{
+  return self->delivery;
 }
 
 static void

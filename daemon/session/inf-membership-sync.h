@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/session/inf-recovery-delivery.h"
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/link/inf-links.h"
 
@@ -15,3 +16,4 @@ void inf_membership_sync_add_certificate (InfMembershipSync *sync, InfCertificat
 gboolean inf_membership_sync_publish (InfMembershipSync *sync, GError **error);
 gboolean inf_membership_sync_catch_up (InfMembershipSync *sync, gint64 since_us);
 gboolean inf_membership_sync_is_pulling (InfMembershipSync *sync);
+InfRecoveryDelivery *inf_membership_sync_get_delivery (InfMembershipSync *sync);

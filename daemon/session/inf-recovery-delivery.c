@@ -9,14 +9,17 @@
  * certificate. The password proves that the caller has a statement of the recovery key that the
  * receiver lacks.
  *
- * Gossip forgets removed nodes, so this file keeps the last addresses of every member. */
+ * Gossip forgets removed and absent nodes, so this file saves where and when every member was
+ * last seen. */
 #define MAX_PROOFS 16
 #define MAX_CALLS 8
+#define REFRESH_INTERVAL_US G_TIME_SPAN_HOUR
 
 typedef struct
 {
   InfPeerId id;
   char **addresses;
+  gint64 last_seen_unix_us;
   guint32 n_delivered; /* this node's count of proofs when the member was last up to date */
   gboolean is_pending;
 } Contact;
@@ -36,6 +39,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (ContactsFile, inf_record_unref)
 static const InfField contact_fields[] = {
   { "id", INF_FIXED_BYTES (Contact, id) },
   { "addresses", INF_STRV (Contact, addresses) },
+  { "last-seen", INF_INT64 (Contact, last_seen_unix_us) },
 };
 static const InfRecordType contact_type = { "contact", INF_FIELDS (Contact, contact_fields) };
 
@@ -60,6 +64,7 @@ struct _InfRecoveryDelivery
   GPtrArray *contacts;
   GHashTable *by_id;
   gboolean has_changes;
+  gint64 refreshed_us;
   GArray *proofs; /* InfStatementProof, of the statements that can undo a removal */
   guint n_scanned;
   guint next_contact;
@@ -147,7 +152,7 @@ needs_delivery (InfRecoveryDelivery *self, const Contact *contact)
   const InfMember *member = inf_membership_lookup (self->membership, &contact->id);
 
   if (contact->is_pending || contact->n_delivered == self->proofs->len || !member
-      || member->is_removed)
+      || member->is_removed || !contact->addresses[0])
     return FALSE;
   g_autoptr (InfPeerInfo) peer = inf_gossip_lookup (self->gossip, &contact->id);
   return !peer || peer->state != INF_PEER_ALIVE;
@@ -202,22 +207,52 @@ add_contact (InfRecoveryDelivery *self, Contact *contact)
   g_hash_table_insert (self->by_id, &contact->id, contact);
 }
 
+/* The time of a live peer changes constantly, so it alone does not cause a save. */
 static void
 on_peer_changed (InfRecoveryDelivery *self, const InfPeerId *id)
 {
   g_autoptr (InfPeerInfo) peer = inf_gossip_lookup (self->gossip, id);
   Contact *contact = g_hash_table_lookup (self->by_id, id);
 
-  if (!peer || peer->is_self || !peer->addresses[0]
-      || (contact
-          && g_strv_equal ((const char *const *)contact->addresses,
-                           (const char *const *)peer->addresses)))
+  if (!peer || peer->is_self)
     return;
-  if (contact)
-    inf_set_strv (&contact->addresses, g_strdupv (peer->addresses));
-  else
-    add_contact (self, inf_record_copy (&contact_type, &(Contact){ *id, peer->addresses }));
-  self->has_changes = TRUE;
+  if (!contact)
+    {
+      contact = inf_record_copy (&contact_type, &(Contact){ *id, peer->addresses });
+      add_contact (self, contact);
+      self->has_changes = TRUE;
+    }
+  if (peer->addresses[0]
+      && !g_strv_equal ((const char *const *)contact->addresses,
+                        (const char *const *)peer->addresses))
+    {
+      inf_set_strv (&contact->addresses, g_strdupv (peer->addresses));
+      self->has_changes = TRUE;
+    }
+  gint64 seen_unix_us = MAX (contact->last_seen_unix_us, peer->last_seen_unix_us);
+  contact->last_seen_unix_us = MIN (seen_unix_us, g_get_real_time ());
+  self->has_changes |= peer->state == INF_PEER_DEAD || peer->state == INF_PEER_LEFT;
+}
+
+/* Notes when each peer that gossip knows was last seen, for the next save. */
+void
+inf_recovery_delivery_refresh_contacts (InfRecoveryDelivery *self)
+{
+  g_autoptr (GPtrArray) peers = inf_gossip_list (self->gossip);
+
+  for (guint i = 0; i < peers->len; i++)
+    on_peer_changed (self, &((const InfPeerInfo *)peers->pdata[i])->id);
+  self->has_changes |= peers->len > 1;
+  self->refreshed_us = g_get_monotonic_time ();
+}
+
+/* Returns: when the member @id was last known to run, or 0 if this node has never seen it */
+gint64
+inf_recovery_delivery_get_last_seen_unix_us (InfRecoveryDelivery *self, const InfPeerId *id)
+{
+  const Contact *contact = g_hash_table_lookup (self->by_id, id);
+
+  return contact ? contact->last_seen_unix_us : 0;
 }
 
 /* Returns: (transfer full) (nullable): the contents of the file %INF_CONTACTS_FILE_NAME, if they
@@ -225,6 +260,8 @@ on_peer_changed (InfRecoveryDelivery *self, const InfPeerId *id)
 GBytes *
 inf_recovery_delivery_take_changes (InfRecoveryDelivery *self)
 {
+  if (g_get_monotonic_time () - self->refreshed_us > REFRESH_INTERVAL_US)
+    inf_recovery_delivery_refresh_contacts (self);
   if (!self->has_changes)
     return NULL;
   self->has_changes = FALSE;
@@ -255,6 +292,8 @@ inf_recovery_delivery_new (InfLinks *links, InfGossip *gossip, InfMembership *me
     }
   g_signal_connect_swapped (gossip, "peer-joined", G_CALLBACK (on_peer_changed), self);
   g_signal_connect_swapped (gossip, "peer-changed", G_CALLBACK (on_peer_changed), self);
+  g_signal_connect_swapped (gossip, "peer-dead", G_CALLBACK (on_peer_changed), self);
+  g_signal_connect_swapped (gossip, "peer-left", G_CALLBACK (on_peer_changed), self);
   inf_rpc_add_handler (links, &recover_method, on_recover, g_rc_box_acquire (self),
                        g_rc_box_release);
   return self;

@@ -17,3 +17,7 @@ void inf_recovery_delivery_run (InfRecoveryDelivery *delivery);
 void inf_recovery_delivery_mark_current (InfRecoveryDelivery *delivery, const InfPeerId *id);
 GBytes *inf_recovery_delivery_take_changes (InfRecoveryDelivery *delivery);
 gboolean inf_recovery_delivery_check_password (const InfMembership *membership, GBytes *password);
+
+void inf_recovery_delivery_refresh_contacts (InfRecoveryDelivery *delivery);
+gint64 inf_recovery_delivery_get_last_seen_unix_us (InfRecoveryDelivery *delivery,
+                                                    const InfPeerId *id);

@@ -454,6 +454,9 @@ inf_session_close (InfSession *self)
     {
       /* Announce that this node is leaving, so that peers do not have to wait for a timeout. */
       self->is_announced = FALSE;
+      if (self->membership_sync)
+        inf_recovery_delivery_refresh_contacts (
+            inf_membership_sync_get_delivery (self->membership_sync));
       inf_gossip_leave (self->gossip);
       inf_gossip_stop (self->gossip);
       inf_links_stop (self->links);

@@ -454,7 +454,7 @@ test_members (Fixture *fixture, gconstpointer data)
       g_variant_new_parsed (
           "[{'name': <'oak'>, 'id': <'aaaa'>, 'role': <'founder'>, 'online': <true>}]"));
   run = inf_cli_run (fixture->dir, "grid", "members", NULL);
-  inf_cli_assert_contains (run->out->str, "oak   aaaa  founder  yes\n");
+  inf_cli_assert_contains (run->out->str, "oak   aaaa  founder  yes     now\n");
 }
 
 static void

@@ -45,6 +45,9 @@ test_name_stays_bound (void)
   join_as (grid, "fir", "ash", "ash-2");
   join_as (grid, "elm", "\u0410sh", "\u0410sh-3");
 
+  grid_assert_prints_on (grid, "oak", "infinity grid members | grep '^ash '",
+                         "* no  *2???-??-?? *");
+
   grid_write (grid, "oak", "secret", "for ash");
   grid_refused (grid, 125, "ash: offline", "oak", "run", "--host", "ash", "--no-software",
                 "/bin/true", NULL);

@@ -117,6 +117,7 @@ typedef struct
  * @rtt_us: the round-trip time from the local node, or 0 if unknown
  * @loss_permille: unanswered pings from the local node per thousand, or %INF_LOSS_UNKNOWN
  * @last_seen_us: the monotonic time of the last datagram from the peer, or 0 if there was none
+ * @last_seen_unix_us: the calendar time of that datagram, or @signed_unix_us if that is later
  * @is_behind_nat: whether its datagrams come from an address that none of its interfaces has
  * @is_udp_blocked: whether all its datagrams have arrived over a link
  *
@@ -166,6 +167,7 @@ typedef struct
   guint rtt_us;
   guint16 loss_permille;
   gint64 last_seen_us;
+  gint64 last_seen_unix_us;
   gboolean is_behind_nat;
   gboolean is_udp_blocked;
 

@@ -498,6 +498,7 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
   info->rtt_us = contact->rtt.smoothed_us;
   info->loss_permille = contact->n_pings > 0 ? contact->loss_permille : INF_LOSS_UNKNOWN;
   info->last_seen_us = contact->last_seen_us;
+  info->last_seen_unix_us = MAX (contact->last_seen_unix_us, info->signed_unix_us);
   info->is_behind_nat = is_behind_nat (peer);
   info->is_udp_blocked = contact->is_confirmed && inf_address_is_link (&contact->address)
                          && contact->udp_seen_us == 0;

@@ -19,6 +19,7 @@
  * @n_pings: the number of samples in @loss_permille, capped at 16
  * @loss_permille: the moving average of lost pings per thousand
  * @last_seen_us: when the peer's last authenticated datagram arrived, or 0 if none has
+ * @last_seen_unix_us: the same in calendar time, which includes suspension
  * @udp_seen_us: like @last_seen_us, but not counting datagrams that came over a TCP link
  *
  * Data from direct traffic with a peer. It is allocated on demand, because a node in a large grid
@@ -33,6 +34,7 @@ typedef struct
   guint16 loss_permille;
   InfRtt rtt;
   gint64 last_seen_us;
+  gint64 last_seen_unix_us;
   gint64 udp_seen_us;
 } InfContact;
 

@@ -268,6 +268,7 @@ inf_swim_note_contact (InfSwim *swim, InfPeer *peer, const InfAddress *from, gin
   InfContact *contact = inf_peer_ensure_contact (peer);
 
   contact->last_seen_us = now_us;
+  contact->last_seen_unix_us = now_us + swim->unix_offset_us;
   inf_swim_update_address (swim, peer, from, FALSE, now_us);
   inf_swim_probe_succeeded (swim, peer);
   inf_swim_ack_indirect (swim, peer->hint);
