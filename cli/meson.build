@@ -74,7 +74,7 @@ cli_lib = static_library('inf-cli', cli_src,
 cli_dep = declare_dependency(
   link_with: cli_lib, include_directories: root_inc, dependencies: cli_deps)
 
-infinity_exe = executable('infinity', 'main.c',
+infinity_exe = executable('infinity', 'main.c', commit_src,
   dependencies: cli_dep, install: true, install_dir: bin_dir)
 
 install_man('infinity.1')

@@ -52,6 +52,6 @@ client_dep = declare_dependency(
   include_directories: [root_inc, include_directories('.')],
   dependencies: widgets_dep)
 
-infinity_client = executable('infinity-client', 'main.c',
+infinity_client = executable('infinity-client', 'main.c', commit_src,
   dependencies: client_dep, install: true, install_dir: bin_dir)
 install_man('infinity-client.1')

@@ -27,6 +27,7 @@ common_lib = static_library('inf-common',
   'inf-tree.c',
   'inf-tree-remove.c',
   'inf-tree-writer.c',
+  'inf-version.c',
   'inf-wire.c',
   'record/inf-field.c',
   'record/inf-field-filename.c',
@@ -49,6 +50,10 @@ common_dep = declare_dependency(
   link_with: common_lib,
   include_directories: root_inc,
   dependencies: [gio_dep, crypto_dep, json_dep])
+
+# For executables only; see inf-version.c.
+commit_src = vcs_tag(input: 'inf-commit.c.in', output: 'inf-commit.c', fallback: '',
+  command: ['sh', meson.project_source_root() / 'packaging/commit.sh'])
 
 # A separate library, so that clients do not link SQLite.
 db_lib = static_library('inf-db',

@@ -7,7 +7,7 @@
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "common/inf-signal.h"
-#include "config.h"
+#include "common/inf-version.h"
 #include "grid/sandbox/inf-autogroup.h"
 
 #include <errno.h>
@@ -243,7 +243,7 @@ main (int argc, char **argv)
     }
   if (version)
     {
-      g_print ("infinityd %s\n", INF_VERSION);
+      g_print ("infinityd %s\n", inf_version_get ());
       return EXIT_SUCCESS;
     }
   signal (SIGPIPE, SIG_IGN);

@@ -132,7 +132,7 @@ infinity_idle = executable('infinity-idle',
   dependencies: [glib_dep, systemd_dep, wayland_dep, xcb_deps],
   install: true, install_dir: libexec_dir)
 
-infinityd = executable('infinityd', 'infinityd.c',
+infinityd = executable('infinityd', 'infinityd.c', commit_src,
   dependencies: daemon_dep,
   link_depends: infinity_idle,
   install: true)

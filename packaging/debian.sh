@@ -25,6 +25,7 @@ source=$out/source
 rm -rf "$source"
 mkdir -p "$source"
 git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - 2>/dev/null | tar -x -C "$source"
+packaging/commit.sh >"$source/packaging/commit"
 cp -r "$source/packaging/debian" "$source/debian"
 cat >"$source/debian/changelog" <<CHANGELOG
 infinity ($version+$ID$VERSION_ID) unstable; urgency=medium

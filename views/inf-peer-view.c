@@ -62,7 +62,7 @@ static const InfField peer_fields[] = {
   { "arch", INF_STRING (InfPeerView, arch), .help = "Such as x86_64" },
   { "os", INF_STRING (InfPeerView, os), .help = "Such as Debian GNU/Linux 12" },
   { "version", INF_STRING (InfPeerView, version),
-    .help = "The Infinity version; empty if unknown" },
+    .help = "The release and commit, as in 0.9.0+1a2b3c4d; empty if unknown" },
   { "offers", INF_STRV (InfPeerView, offers), .help = "The installed programs that jobs may run" },
   { "supernode", INF_BOOLEAN (InfPeerView, is_supernode),
     .help = "Whether it holds a registry of shared files" },

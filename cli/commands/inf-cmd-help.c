@@ -4,7 +4,7 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
-#include "config.h"
+#include "common/inf-version.h"
 
 static int
 run_help (char **arguments, GError **error)
@@ -36,7 +36,9 @@ run_help (char **arguments, GError **error)
 static int
 run_version (char **arguments, GError **error)
 {
-  inf_terminal_print ("infinity " INF_VERSION "\n");
+  g_autofree char *line = g_strdup_printf ("infinity %s\n", inf_version_get ());
+
+  inf_terminal_print (line);
   return INF_EXIT_SUCCESS;
 }
 

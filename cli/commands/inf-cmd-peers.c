@@ -43,22 +43,30 @@ print_graph (GPtrArray *peers)
   return INF_EXIT_SUCCESS;
 }
 
+/* Returns the version without the commit, because commits have no order. */
+static char *
+dup_release (const InfPeerView *peer)
+{
+  return g_strndup (peer->version, strcspn (peer->version, "+"));
+}
+
 static void
 print_outdated (const GPtrArray *peers)
 {
   g_autoptr (GString) list = g_string_new (NULL);
-  const char *newest = "";
+  g_autofree char *newest = g_strdup ("");
 
   for (guint i = 0; i < peers->len; i++)
     {
-      const InfPeerView *peer = peers->pdata[i];
-      if (strverscmp (peer->version, newest) > 0)
-        newest = peer->version;
+      g_autofree char *release = dup_release (peers->pdata[i]);
+      if (strverscmp (release, newest) > 0)
+        inf_set_string (&newest, g_steal_pointer (&release));
     }
   for (guint i = 0; i < peers->len; i++)
     {
       const InfPeerView *peer = peers->pdata[i];
-      if (!g_str_equal (peer->version, newest))
+      g_autofree char *release = dup_release (peer);
+      if (!g_str_equal (release, newest))
         g_string_append_printf (list, "%s%s (%s)", list->len ? ", " : "", peer->name,
                                 *peer->version ? peer->version : "unknown");
     }
@@ -144,6 +152,7 @@ const InfCommand inf_commands_peers[] = {
                "  RTT        round-trip time; '~' marks an estimate\n"
                "  LOSS       percentage of this node's probes that got no reply\n"
                "  LAST SEEN  time since the last contact\n"
+               "  VERSION    release and commit of Infinity\n"
                "\n"
                "States:\n"
                "  self       this node\n"

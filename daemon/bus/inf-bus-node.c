@@ -1,6 +1,6 @@
 #include "daemon/bus/inf-bus-views.h"
 
-#include "config.h"
+#include "common/inf-version.h"
 #include "daemon/inf-node-grid.h"
 #include "daemon/session/inf-port-check.h"
 #include "views/inf-identity-view.h"
@@ -192,7 +192,7 @@ inf_bus_node_new (InfNode *node, GMainLoop *loop)
   InfDBusNode1 *skeleton = inf_dbus_node1_skeleton_new ();
   InfIdentity *identity = inf_node_get_account (node)->identity;
 
-  inf_dbus_node1_set_version (skeleton, INF_VERSION);
+  inf_dbus_node1_set_version (skeleton, inf_version_get ());
   inf_dbus_node1_set_state_directory (skeleton, inf_node_get_storage (node)->state_dir);
   inf_bus_add_methods (skeleton, methods, node, loop);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_properties), skeleton, 0);

@@ -1,6 +1,6 @@
 #include "daemon/http/inf-web-private.h"
 
-#include "config.h"
+#include "common/inf-version.h"
 #include "daemon/views/inf-views.h"
 
 #include <stdio.h>
@@ -45,7 +45,7 @@ add_info (GString *out, InfNode *node)
                           "# HELP infinity_node_info The name, grid and version of this node.\n"
                           "# TYPE infinity_node_info gauge\n"
                           "infinity_node_info{name=\"%s\",grid=\"%s\",version=\"%s\"} 1\n",
-                          name, grid, INF_VERSION);
+                          name, grid, inf_version_get ());
 }
 
 static void

@@ -1,7 +1,7 @@
 #include "daemon/views/inf-views.h"
 
 #include "common/inf-damaged-file.h"
-#include "config.h"
+#include "common/inf-version.h"
 
 /* Returns: (transfer full) (element-type InfCapabilityView): the machine's capabilities */
 GPtrArray *
@@ -95,7 +95,7 @@ inf_view_describe_node (InfNode *node)
     .detail = *detail,
     .grid = grid ? grid->name : "",
     .grid_id = grid_id,
-    .version = INF_VERSION,
+    .version = inf_version_get (),
     .state_dir = inf_node_get_storage (node)->state_dir,
     .warnings = warnings,
     .is_founder = membership && inf_membership_is_founder (membership),

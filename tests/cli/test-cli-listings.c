@@ -33,12 +33,14 @@ add_peers (InfFakeNode *fake)
       &fake->peers,
       g_variant_new_parsed (
           "[{'id': <'aaaaaaaaaaaaaaaaaaaa'>, 'name': <'oak'>, 'state': <'self'>,"
+          "  'version': <'0.9.0+a'>,"
           "  'address': <'10.0.0.1:7848'>, 'cores': <@u 8>, 'memory-bytes': <@t 17179869184>,"
           "  'slots-total': <@u 8>, 'slots-free': <@u 6>, 'load-milli': <@u 1250>,"
           "  'price': <@t 2000>, 'hosting': <true>, 'rtt-us': <@x -1>, 'last-seen-ms': <@x 0>,"
           "  'open-mpi': <'4.1.4'>, 'arch': <'x86_64'>, 'os': <'Debian GNU/Linux 12'>,"
           "  'offers': <['gromacs']>, 'neighbors': <[('bbbbbbbbbbbbbbbbbbbb', @x 400, 15)]>},"
           " {'id': <'bbbbbbbbbbbbbbbbbbbb'>, 'name': <'elm\\u001b[2J'>, 'state': <'alive'>,"
+          "  'version': <'0.9.0+b'>,"
           "  'address': <'10.0.0.2:7848'>, 'cores': <@u 2>, 'memory-bytes': <@t 2147483648>,"
           "  'slots-total': <@u 2>, 'slots-free': <@u 0>, 'load-milli': <@u 0>,"
           "  'price': <@t 1500000>, 'hosting': <false>, 'rtt-us': <@x 400>, 'last-seen-ms': <@x "
@@ -69,13 +71,13 @@ test_peers (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->out->str, ==,
                    "NAME        ADDRESS        CORES    MEMORY  FREE  LOAD  PRICE  STATE     RTT  "
-                   "LOSS  LAST SEEN  "
+                   "LOSS  LAST SEEN  VERSION  "
                    "NEIGHBORS\n"
                    "oak         10.0.0.1:7848      8  16.0 GiB   6/8  1.25  0.002  self        -   "
-                   "  -          -  "
+                   "  -          -  0.9.0+a  "
                    "elm\\x1b[2J\n"
                    "elm\\x1b[2J  10.0.0.2:7848      2   2.0 GiB   0/2  0.00    1.5  alive  0.4 ms  "
-                   "1.5%   900.0 ms  "
+                   "1.5%   900.0 ms  0.9.0+b  "
                    "oak, unknownpee\n");
   g_assert_cmpstr (run->err->str, ==, "");
 }
@@ -105,7 +107,8 @@ test_peers_behind (Fixture *fixture, gconstpointer data)
 {
   inf_fake_node_take (&fixture->fake->peers,
                       g_variant_new_parsed ("[{'name': <'oak'>, 'version': <'0.9.0'>},"
-                                            " {'name': <'elm'>, 'version': <'0.10.0'>},"
+                                            " {'name': <'elm'>, 'version': <'0.10.0+1a2b3c4d'>},"
+                                            " {'name': <'fir'>, 'version': <'0.10.0+ffffffff'>},"
                                             " {'name': <'ash'>, 'version': <''>}]"));
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "peers", NULL);
   inf_cli_assert_contains (run->err->str, "Not yet updated to 0.10.0: oak (0.9.0), ash (unknown).");

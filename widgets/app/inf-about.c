@@ -1,6 +1,6 @@
 #include "widgets/app/inf-about.h"
 
-#include "config.h"
+#include "common/inf-version.h"
 
 #include <glib/gi18n.h>
 
@@ -14,7 +14,7 @@ inf_about_show (GtkWindow *parent, const char *application_id, const char *name,
                 const char *summary)
 {
   adw_show_about_window (parent, "application-icon", application_id, "application-name", name,
-                         "version", INF_VERSION, "comments", summary, "developer-name",
+                         "version", inf_version_get (), "comments", summary, "developer-name",
                          _ ("The Infinity project"), "license-type", GTK_LICENSE_MIT_X11,
                          "copyright", _ ("© The Infinity authors"), "translator-credits",
                          /* Translators: replace with your names, one per line */

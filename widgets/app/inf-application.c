@@ -1,6 +1,6 @@
 #include "widgets/app/inf-application.h"
 
-#include "config.h"
+#include "common/inf-version.h"
 #include "widgets/app/inf-about.h"
 #include "widgets/app/inf-help.h"
 #include "widgets/app/inf-unlock.h"
@@ -168,7 +168,7 @@ inf_application_handle_local_options (GApplication *application, GVariantDict *d
 {
   if (!g_variant_dict_contains (dict, "version"))
     return -1;
-  g_print ("%s %s\n", g_get_prgname (), INF_VERSION);
+  g_print ("%s %s\n", g_get_prgname (), inf_version_get ());
   return 0;
 }
 

@@ -96,7 +96,7 @@ typedef struct
  * @observed_address: the "ip:port" that other nodes see if the peer is behind NAT, otherwise ""
  * @public_address: the "HOST[:PORT]" that the peer's owner configured, or ""
  * @coordinate: the peer's Vivaldi coordinate, which predicts round-trip times; may be unknown
- * @version: the peer's Infinity version, such as "0.1.0", or ""
+ * @version: the peer's Infinity version, such as "0.9.0+1a2b3c4d", or ""
  * @protocols: the protocol versions that the peer supports
  * @is_relay: whether the peer is a supernode that other networks can dial, and relays links now
  * @slots_total: the most ranks that the peer will run, or 0 if it is not hosting
@@ -143,7 +143,7 @@ typedef struct
   char *observed_address;
   char public_address[INF_PEER_PUBLIC_ADDRESS_MAX_BYTES + 1];
   InfCoordinate coordinate;
-  char version[16];
+  char version[32];
   InfProtocols protocols;
   InfSupernode supernode;
   gboolean is_relay;

@@ -1,7 +1,7 @@
 #include "common/inf-little-endian.h"
 #include "common/inf-protocols.h"
 #include "common/inf-wire.h"
-#include "config.h"
+#include "common/inf-version.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-peer-record-private.h"
 #include "discovery/identity/inf-signed.h"
@@ -105,7 +105,8 @@ extensions_to_variant (const InfPeerRecordDraft *draft)
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(yay)"));
   inf_protocols_to_bytes (inf_protocols_get_own (), protocols);
   add_extension (&builder, INF_PEER_RECORD_EXTENSION_PROTOCOLS, protocols, sizeof protocols);
-  add_extension (&builder, INF_PEER_RECORD_EXTENSION_VERSION, INF_VERSION, sizeof INF_VERSION - 1);
+  add_extension (&builder, INF_PEER_RECORD_EXTENSION_VERSION, inf_version_get (),
+                 strlen (inf_version_get ()));
   if (draft->supernode != INF_SUPERNODE_NEVER)
     {
       guint8 supernode = (guint8)draft->supernode;

@@ -51,7 +51,7 @@ typedef enum
 #define INF_PEER_RECORD_EXTENSION_OBSERVED 3   /* as in inf_address_to_bytes() */
 #define INF_PEER_RECORD_EXTENSION_PROTOCOLS 4  /* as in inf_protocols_to_bytes() */
 #define INF_PEER_RECORD_EXTENSION_SUPERNODE 5  /* an #InfSupernode, 1 byte */
-#define INF_PEER_RECORD_EXTENSION_VERSION 6    /* the Infinity version, like "0.1.0" */
+#define INF_PEER_RECORD_EXTENSION_VERSION 6    /* see inf_version_get() */
 #define INF_PEER_RECORD_EXTENSION_STOPS_JOBS 7 /* when sharing ends; Unix seconds, 4 bytes */
 #define INF_PEER_RECORD_EXTENSION_PUBLIC 8     /* the configured "HOST[:PORT]" */
 

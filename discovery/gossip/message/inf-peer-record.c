@@ -316,7 +316,7 @@ read_version (GVariant *body, InfPeerInfo *info)
   const guint8 *data = extension_data (value, &size);
 
   size = MIN (size, sizeof info->version - 1);
-  for (; length < size && (g_ascii_isdigit (data[length]) || data[length] == '.'); length++)
+  for (; length < size && data[length] && strchr ("0123456789abcdef.+", data[length]); length++)
     info->version[length] = (char)data[length];
   info->version[length] = '\0';
 }

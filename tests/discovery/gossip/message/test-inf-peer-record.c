@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+const char inf_commit[] = "1a2b3c4d";
+
 typedef struct
 {
   InfKeypair *keypair;
@@ -124,6 +126,7 @@ test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
   g_assert_true (g_utf8_validate (info->os, -1, NULL));
   g_assert_cmpuint (strlen (info->os), ==, 39);
   g_assert_cmpstr (info->public_address, ==, name);
+  g_assert_true (g_str_has_suffix (info->version, "+1a2b3c4d"));
   g_assert_cmpstr (info->arch, ==, "");
   g_assert_cmpuint (g_strv_length (info->offers), >, 5);
   g_assert_false (g_strv_contains ((const char *const *)info->offers, "a\nline"));

@@ -1,0 +1,3 @@
+#pragma once
+
+const char *inf_version_get (void);
