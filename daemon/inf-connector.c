@@ -56,6 +56,22 @@ count_found (InfConnector *self, guint *ret_known)
   return n;
 }
 
+/* Returns: (nullable): the name of a live peer that has dropped a protocol version of this node */
+static char *
+find_newer_peer (InfSession *session)
+{
+  g_autoptr (GPtrArray) peers = inf_gossip_list (session->gossip);
+
+  for (guint i = 0; i < peers->len; i++)
+    {
+      const InfPeerInfo *info = peers->pdata[i];
+      for (guint kind = 0; info->state == INF_PEER_ALIVE && kind < INF_N_PROTOCOLS; kind++)
+        if (inf_protocols_compare (&info->protocols, kind) > 0)
+          return g_strdup (info->name);
+    }
+  return NULL;
+}
+
 static gboolean
 is_reachable (InfConnector *self)
 {
@@ -136,10 +152,12 @@ inf_connector_describe_state (InfConnector *self)
   gboolean is_going = self->departure.stage != INF_DISCONNECTING_NOT;
   guint known;
   guint found = count_found (self, &known);
+  g_autofree char *newer_peer = self->session ? find_newer_peer (self->session) : NULL;
   const InfConnectionView view = {
     .reason = connection->reason,
     .message = connection->error,
     .is_removed = self->session && self->session->is_removed,
+    .newer_peer = newer_peer,
     .since_unix = connection->since_unix_us,
     .n_peers_found = found,
     .n_peers_known = known,

@@ -54,6 +54,11 @@ check_connection (InfDBusNode1 *node)
   if (g_str_equal (detail->reason, "failed"))
     return warning_new (TRUE, _ ("Could not connect to the grid"), "",
                         _ ("The connection failed: %s."), detail->message);
+  if (*detail->newer_peer)
+    return warning_new (TRUE, _ ("This node needs an update"), "",
+                        _ ("This node cannot work with %s, which runs a newer release. Update "
+                           "Infinity on this node."),
+                        detail->newer_peer);
   return NULL;
 }
 

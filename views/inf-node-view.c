@@ -18,6 +18,8 @@ static const InfField connection_fields[] = {
     .help = "The leases that a disconnect is waiting for" },
   { "jobs-left", INF_UINT32 (InfConnectionView, n_jobs_left),
     .help = "The jobs that a disconnect is waiting for" },
+  { "newer-peer", INF_STRING (InfConnectionView, newer_peer),
+    .help = "A live peer whose release is too new to work with this node; empty if none" },
 };
 const InfRecordType inf_connection_view_type
     = { "connection detail", INF_FIELDS (InfConnectionView, connection_fields),

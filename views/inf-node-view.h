@@ -13,6 +13,7 @@ typedef struct
   guint n_peers_known;
   guint n_leases_left;
   guint n_jobs_left;
+  const char *newer_peer;
 } InfConnectionView;
 
 typedef struct

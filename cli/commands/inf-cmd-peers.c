@@ -99,7 +99,14 @@ run_peers (char **arguments, GError **error)
       error);
   inf_peer_columns_clear ();
   if (status == INF_EXIT_SUCCESS && !inf_list_options.is_json && !inf_list_options.is_quiet)
-    print_outdated (peers);
+    {
+      g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
+
+      print_outdated (peers);
+      if (*detail->newer_peer)
+        inf_terminal_message ("This node cannot work with %s until you update this node.",
+                              detail->newer_peer);
+    }
   return status;
 }
 
