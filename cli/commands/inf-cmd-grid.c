@@ -1,3 +1,4 @@
+#include "views/inf-member-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-handover.h"
@@ -151,6 +152,24 @@ run_revoke_invites (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+/* Returns: (nullable): "ash" for the name "ash-2", if there is such a member */
+static char *
+find_namesake (InfDBusNode1 *node, const char *name)
+{
+  const char *dash = strrchr (name, '-');
+  g_autoptr (GVariant) reply = NULL;
+
+  if (!dash || !g_ascii_isdigit (dash[1])
+      || !inf_dbus_node1_call_list_members_sync (node, &reply, NULL, NULL))
+    return NULL;
+  g_autofree char *base = g_strndup (name, (gsize)(dash - name));
+  g_autoptr (GPtrArray) members = inf_record_list_from_variant (&inf_member_view_type, reply, NULL);
+  for (guint i = 0; members && i < members->len; i++)
+    if (g_str_equal (((const InfMemberView *)members->pdata[i])->name, base))
+      return g_steal_pointer (&base);
+  return NULL;
+}
+
 static gboolean
 join_grid (InfDBusNode1 *node, char **arguments, GError **error)
 {
@@ -168,8 +187,13 @@ join_grid (InfDBusNode1 *node, char **arguments, GError **error)
     return FALSE;
   g_variant_get (reply, "(v)", &value);
   const char *name = g_variant_get_string (value, NULL);
-  if (opt_node_name && *opt_node_name && !g_str_equal (name, opt_node_name))
-    inf_terminal_message ("The name '%s' belongs to another node.", opt_node_name);
+  g_autofree char *wanted
+      = opt_node_name && *opt_node_name ? g_strdup (opt_node_name) : find_namesake (node, name);
+  if (wanted && !g_str_equal (name, wanted))
+    inf_terminal_message ("The name '%s' belongs to another node. If this node replaces it, ask an "
+                          "administrator to run 'infinity grid remove %s'. Then run 'infinity grid "
+                          "leave' here, and join with a new invite.",
+                          wanted, wanted);
   inf_terminal_message ("Joined the grid as '%s'. Run 'infinity peers' to list its nodes.", name);
   return TRUE;
 }

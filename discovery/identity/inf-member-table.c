@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-/* A name belongs to the first key that this node saw with it, even after that key was removed or
- * renamed. Issue times would let an administrator take over a name by backdating a certificate.
- * Everything else is independent of the order of the statements. */
+/* A name belongs to the first key that this node saw with it, until that key is removed. Issue
+ * times would let an administrator take over a name by backdating a certificate. Everything else is
+ * independent of the order of the statements. */
 
 #define MAX_NUMERIC_SUFFIX 99
 /* Limits signed dates, so that adding days to them cannot overflow. */
@@ -83,9 +83,7 @@ claim_name (InfMemberTable *table, Row *row, const char *wanted, gint64 issued_u
   g_autofree char *unique = make_unique (table, &row->member.id, wanted);
 
   g_hash_table_insert (table->names, inf_node_name_fold (unique), &row->member.id);
-  if (!row->member.name)
-    g_ptr_array_add (table->listed, &row->member);
-  else if (issued_unix_us < row->named_unix_us)
+  if (row->member.name && issued_unix_us < row->named_unix_us)
     return;
   row->member.name = g_string_chunk_insert (table->strings, unique);
   row->named_unix_us = issued_unix_us;
@@ -124,7 +122,8 @@ apply_statement (InfMemberTable *table, const InfStatement *statement, const Inf
   if (statement->kind == INF_STATEMENT_ADMISSION)
     {
       const InfCertificateTerms *terms = &statement->certificate->terms;
-      claim_name (table, row, terms->name, terms->issued_unix_us);
+      if (member->next_generation == 0)
+        g_ptr_array_add (table->listed, member);
       member->next_generation = MAX (member->next_generation, (guint64)terms->generation + 1);
       row->has_welcome_grant |= terms->gives_grant;
       /* Any administrator can sign any date. */
@@ -163,6 +162,31 @@ date_removals (InfMemberTable *table, const InfStatementSet *set, const InfGrid 
     }
 }
 
+/* Names either the current or the removed members. */
+static void
+assign_names (InfMemberTable *table, const InfStatementSet *set, gboolean are_removed)
+{
+  for (guint i = 0; i < inf_statement_set_get_size (set); i++)
+    {
+      const InfStatement *statement = inf_statement_set_get (set, i);
+
+      if (!statement->certificate || !inf_statement_set_is_in_force (set, statement))
+        continue;
+      const InfCertificateTerms *terms = &statement->certificate->terms;
+      Row *row = g_hash_table_lookup (table->rows, &statement->certificate->peer_id);
+      /* A node that was admitted again has no claim to its name from before the removal. */
+      if (row->member.is_removed == are_removed
+          && terms->generation >= MIN (row->member.min_generation, row->member.next_generation - 1))
+        claim_name (table, row, terms->name, terms->issued_unix_us);
+    }
+}
+
+static gboolean
+is_name_released (gpointer name, gpointer owner, gpointer table)
+{
+  return inf_member_table_lookup (table, owner)->is_removed;
+}
+
 InfMemberTable *
 inf_member_table_new (const InfStatementSet *set, const InfGrid *grid)
 {
@@ -185,18 +209,31 @@ inf_member_table_new (const InfStatementSet *set, const InfGrid *grid)
       InfMember *member = &row->member;
       member->is_administrator
           = inf_statement_set_may_sign (set, &member->key, INF_STATEMENT_ADMISSION);
-      member->is_removed = !member->name || is_revoked (member, member->next_generation - 1);
+      member->is_removed
+          = member->next_generation == 0 || is_revoked (member, member->next_generation - 1);
       if (row->has_welcome_grant)
         {
           add_grant (member, grid->credits.grant_ucredits);
           member->allowance_ucredits
               = MIN (grid->credits.allowance_ucredits, INF_MEMBER_MAX_GRANTED_UCREDITS);
         }
+    }
+
+  /* Removed nodes get the names that are left, and do not reserve them. */
+  assign_names (table, set, FALSE);
+  assign_names (table, set, TRUE);
+  g_hash_table_foreach_remove (table->names, is_name_released, table);
+
+  g_hash_table_iter_init (&iter, table->rows);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&row))
+    {
+      InfMember *member = &row->member;
       /* An administrator without a certificate must be visible, so that it can be dismissed. */
       if (!member->name && member->is_administrator)
         {
           g_autofree char *short_id = inf_peer_id_to_short (&member->id);
           claim_name (table, row, short_id, 0);
+          g_ptr_array_add (table->listed, member);
         }
     }
   return table;

@@ -26,8 +26,11 @@ inf_node_name_get (const InfMembership *membership, const InfCertificate *certif
   /* A node can arrive before the statement that admits it. */
   g_autoptr (GPtrArray) members = inf_membership_list (membership);
   for (guint i = 0; i < members->len; i++)
-    if (g_str_equal (((const InfMember *)members->pdata[i])->name, certificate->terms.name))
-      return "(new node)";
+    {
+      const InfMember *member = members->pdata[i];
+      if (!member->is_removed && g_str_equal (member->name, certificate->terms.name))
+        return "(new node)";
+    }
   return certificate->terms.name;
 }
 

@@ -95,6 +95,7 @@ test_founder_is_off (void)
   g_autoptr (GridResult) joined
       = grid_call (grid, "ash", "grid", "join", token, "--node-name", "elm", NULL);
   g_assert_nonnull (strstr (joined->err, "as 'elm-2'"));
+  g_assert_nonnull (strstr (joined->err, "grid remove elm"));
   await_member (grid, "fir", "elm-2", "member", 1);
 }
 

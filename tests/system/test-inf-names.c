@@ -45,8 +45,7 @@ test_name_stays_bound (void)
   join_as (grid, "fir", "ash", "ash-2");
   join_as (grid, "elm", "\u0410sh", "\u0410sh-3");
 
-  grid_assert_prints_on (grid, "oak", "infinity grid members | grep '^ash '",
-                         "* no  *2???-??-?? *");
+  grid_assert_prints_on (grid, "oak", "infinity grid members | grep '^ash '", "* no  *2*-*-* *:*");
 
   grid_write (grid, "oak", "secret", "for ash");
   grid_refused (grid, 125, "ash: offline", "oak", "run", "--host", "ash", "--no-software",
@@ -54,6 +53,15 @@ test_name_stays_bound (void)
   grid_refused (grid, 3, "ash is offline", "oak", "send", "/tmp/secret", "ash", NULL);
   grid_must (grid, "ash", "daemon", "start", NULL);
   assert_runs_on (grid, "ash", "oak", "ash");
+
+  /* fir replaces ash, but does not inherit its permissions. */
+  grid_must (grid, "oak", "host", "set", "--allow", "ash", NULL);
+  grid_must (grid, "oak", "grid", "remove", "ash", NULL);
+  grid_must (grid, "fir", "grid", "leave", "--force", NULL);
+  join_as (grid, "fir", "ash", "ash");
+  g_autofree char *id = get_status (grid, "fir", "id");
+  g_autoptr (GridResult) shown = grid_call (grid, "oak", "host", "show", "--json", NULL);
+  g_assert_null (strstr (shown->out, id));
 }
 
 static void

@@ -304,10 +304,50 @@ test_name_stays_with_its_key (Fixture *f, gconstpointer data)
 
   g_assert_cmpstr (inf_membership_get_name (f->oak, id_of (second)), ==, "Ash-2");
   pull (f->oak, f->elm, NOW_US);
-  g_assert_true (inf_administration_remove (f->oak, NULL, id_of (fir), NOW_US, NULL));
   pull (f->ash, f->oak, NOW_US);
   g_assert_cmpstr (inf_membership_get_name (f->ash, id_of (fir)), ==, "fir");
   g_assert_true (g_str_has_prefix (inf_membership_get_name (f->ash, id_of (backdated)), "fir-"));
+}
+
+static void
+assert_name_owner (InfMembership *node, const char *name, const InfMembership *owner)
+{
+  InfPeerId id;
+
+  g_assert_true (inf_node_name_resolve (node, name, &id, NULL));
+  g_assert_true (inf_peer_id_equal (&id, id_of (owner)));
+}
+
+static void
+test_removal_releases_name (Fixture *f, gconstpointer data)
+{
+  g_assert_true (inf_administration_remove (f->oak, NULL, id_of (f->ash), NOW_US, NULL));
+  assert_name_owner (f->oak, "ash", f->ash);
+  g_autoptr (InfMembership) successor = admit (f->oak, "ash", NOW_US);
+  assert_name_owner (successor, "ash", successor);
+  g_assert_false (accepts (successor, f->ash));
+
+  /* elm receives the admission before the removal. */
+  inf_membership_merge (f->elm, inf_membership_get_certificate (successor)->bytes, NOW_US, NULL,
+                        NULL);
+  pull (f->elm, f->oak, NOW_US);
+  assert_name_owner (f->elm, "ash", successor);
+
+  inf_record_unref (inf_membership_issue (f->oak, key_of (f->ash), "ash", TRUE, NOW_US, NULL));
+  g_assert_true (inf_administration_appoint (f->oak, NULL, id_of (f->ash), NOW_US, NULL));
+  assert_name_owner (f->oak, "ash", successor);
+  assert_name_owner (f->oak, "ash-2", f->ash);
+}
+
+static void
+test_dismissal_restores_name (Fixture *f, gconstpointer data)
+{
+  g_assert_true (inf_administration_remove (f->elm, NULL, id_of (f->ash), NOW_US, NULL));
+  g_autoptr (InfMembership) thief = admit (f->elm, "ash", NOW_US);
+  g_assert_true (
+      inf_administration_dismiss (f->oak, f->recovery, id_of (f->elm), NULL, NOW_US, NULL));
+  pull (thief, f->oak, NOW_US);
+  assert_name_owner (thief, "ash", f->ash);
 }
 
 static void
@@ -389,6 +429,8 @@ main (int argc, char **argv)
   add ("/membership/backdating-does-not-help-a-thief", test_backdating_does_not_help_a_thief);
   add ("/membership/recovery-after-flood", test_recovery_after_flood);
   add ("/membership/name-stays-with-its-key", test_name_stays_with_its_key);
+  add ("/membership/removal-releases-name", test_removal_releases_name);
+  add ("/membership/dismissal-restores-name", test_dismissal_restores_name);
   add ("/membership/name-admitted-twice-is-ambiguous", test_name_admitted_twice_is_ambiguous);
   add ("/membership/repeated-dismissal-keeps-members", test_repeated_dismissal_keeps_members);
   add ("/membership/largest-certificate", test_largest_certificate);
