@@ -11,7 +11,7 @@
 /**
  * InfPeerWindow:
  *
- * The details of one node, with Send File, Browse Files and Remove from Grid.
+ * The details of one node, with Send File, Browse Files and the actions of administrators.
  */
 struct _InfPeerWindow
 {
@@ -22,6 +22,7 @@ struct _InfPeerWindow
   InfPeerItem *peer;
   GCancellable *cancellable;
   GtkListBox *details;
+  GtkWidget *appoint;
   GtkWidget *remove;
   GtkLabel *error;
 };
@@ -93,12 +94,30 @@ on_browse_clicked (InfPeerWindow *self)
 }
 
 static void
+show_outcome (InfPeerWindow *self, GtkWidget *button, const char *message, gboolean has_failed)
+{
+  GtkWidget *toasts = gtk_widget_get_ancestor (self->parent, ADW_TYPE_TOAST_OVERLAY);
+  gboolean is_closed = g_cancellable_is_cancelled (self->cancellable);
+
+  if (has_failed && !is_closed)
+    {
+      gtk_label_set_text (self->error, message);
+      gtk_widget_set_visible (GTK_WIDGET (self->error), TRUE);
+      gtk_widget_set_sensitive (button, TRUE);
+      return;
+    }
+  g_autofree char *markup = g_markup_escape_text (message, -1);
+  if (toasts)
+    inf_toast_show (ADW_TOAST_OVERLAY (toasts), adw_toast_new (markup));
+  if (!is_closed)
+    gtk_window_destroy (GTK_WINDOW (self));
+}
+
+static void
 on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfPeerWindow) self = user_data;
-  GtkWidget *toasts = gtk_widget_get_ancestor (self->parent, ADW_TYPE_TOAST_OVERLAY);
   const char *name = self->peer->view.name;
-  gboolean is_closed = g_cancellable_is_cancelled (self->cancellable);
   g_autoptr (GError) error = NULL;
   g_autofree char *message = NULL;
 
@@ -113,18 +132,7 @@ on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
       /* Translators: a node's name, an error message */
       message = g_strdup_printf (_ ("Could not remove %s: %s"), name, error->message);
     }
-  if (error && !is_closed)
-    {
-      gtk_label_set_text (self->error, message);
-      gtk_widget_set_visible (GTK_WIDGET (self->error), TRUE);
-      gtk_widget_set_sensitive (self->remove, TRUE);
-      return;
-    }
-  g_autofree char *markup = g_markup_escape_text (message, -1);
-  if (toasts)
-    inf_toast_show (ADW_TOAST_OVERLAY (toasts), adw_toast_new (markup));
-  if (!is_closed)
-    gtk_window_destroy (GTK_WINDOW (self));
+  show_outcome (self, self->remove, message, error != NULL);
 }
 
 static void
@@ -150,7 +158,50 @@ on_remove_clicked (InfPeerWindow *self)
   gtk_window_present (GTK_WINDOW (dialog));
 }
 
-/* An administrator may remove any node that is not an administrator. */
+static void
+on_appointed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfPeerWindow) self = user_data;
+  const char *name = self->peer->view.name;
+  g_autoptr (GError) error = NULL;
+  g_autofree char *message = NULL;
+
+  if (inf_dbus_node1_call_appoint_administrator_finish (INF_DBUS_NODE1 (source), result, &error))
+    message = g_strdup_printf (_ ("%s is now an administrator"), name);
+  else
+    {
+      g_dbus_error_strip_remote_error (error);
+      /* Translators: a node's name, an error message */
+      message = g_strdup_printf (_ ("Could not appoint %s: %s"), name, error->message);
+    }
+  show_outcome (self, self->appoint, message, error != NULL);
+}
+
+static void
+on_appoint_confirmed (InfPeerWindow *self)
+{
+  gtk_widget_set_sensitive (self->appoint, FALSE);
+  inf_dbus_node1_call_appoint_administrator (get_node (self), self->peer->view.id, "", NULL,
+                                             on_appointed, g_object_ref (self));
+}
+
+static void
+on_appoint_clicked (InfPeerWindow *self)
+{
+  g_autofree char *heading
+      = g_strdup_printf (_ ("Appoint %s as Administrator?"), self->peer->view.name);
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      GTK_WINDOW (self), heading,
+      _ ("Administrators can invite and remove nodes, and control managed nodes. You need the "
+         "recovery key to undo this."),
+      _ ("_Appoint"), ADW_RESPONSE_SUGGESTED);
+
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_appoint_confirmed), self,
+                           G_CONNECT_SWAPPED);
+  gtk_window_present (GTK_WINDOW (dialog));
+}
+
+/* An ordinary member can be removed by any administrator, and appointed by the founder. */
 static void
 on_members_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -170,6 +221,8 @@ on_members_listed (GObject *source, GAsyncResult *result, gpointer user_data)
       if (g_strcmp0 (member->id, inf_dbus_node1_get_peer_id (node)) == 0)
         own_role = member->role;
     }
+  gtk_widget_set_visible (self->appoint,
+                          own_role == INF_ROLE_FOUNDER && peer_role == INF_ROLE_MEMBER);
   gtk_widget_set_visible (self->remove,
                           own_role != INF_ROLE_MEMBER && peer_role == INF_ROLE_MEMBER);
 }
@@ -205,10 +258,12 @@ inf_peer_window_class_init (InfPeerWindowClass *klass)
                                                "/org/infinitygrid/widgets/inf-peer-window.ui");
   gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, details);
   gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, remove);
+  gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, appoint);
   gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, error);
   gtk_widget_class_bind_template_callback (widget_class, on_send_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_browse_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_remove_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, on_appoint_clicked);
 }
 
 static void

@@ -282,6 +282,7 @@ test_administrator_removes_node (Fixture *fixture, gconstpointer data)
   GtkWidget *details = open_dialog (fixture->window, "elm");
   INF_GUI_WAIT (inf_gui_test_shows (details, "Remove from Grid"));
   inf_gui_test_screenshots (GTK_WINDOW (details), "grid-details");
+  g_assert_false (inf_gui_test_shows (details, "Appoint as"));
   GtkWidget *question = open_dialog (details, "_Remove from Grid");
   g_assert_null (inf_desktop_node_find_call (fixture->node, "Node1.RemoveMember"));
   inf_gui_test_click (question, "_Remove");
@@ -294,6 +295,25 @@ test_administrator_removes_node (Fixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (details, "Remove from Grid"));
   inf_gui_test_click (open_dialog (details, "_Remove from Grid"), "_Remove");
   INF_GUI_WAIT (inf_gui_test_shows (details, "Could not remove ash: the disk is full"));
+}
+
+static void
+test_founder_appoints (Fixture *fixture, gconstpointer data)
+{
+  set_nodes (fixture, 5);
+  inf_desktop_node_answer (fixture->node, "Node1.ListMembers",
+                           g_variant_new_parsed ("([{'id': <'id0'>, 'role': <'founder'>}],)"));
+  open_page (fixture, "5 nodes");
+
+  GtkWidget *details = open_dialog (fixture->window, "elm");
+  INF_GUI_WAIT (inf_gui_test_shows (details, "Appoint as"));
+  inf_gui_test_screenshot (GTK_WINDOW (details), "grid-appoint");
+  GtkWidget *question = open_dialog (details, "_Appoint as");
+  g_assert_null (inf_desktop_node_find_call (fixture->node, "Node1.AppointAdministrator"));
+  inf_gui_test_click (question, "_Appoint");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "elm is now an administrator"));
+  g_assert_nonnull (
+      inf_desktop_node_find_call (fixture->node, "Node1.AppointAdministrator ('id1', '')"));
 }
 
 static void
@@ -364,6 +384,7 @@ main (int argc, char **argv)
   ADD ("embedded-graph-shows-lease", test_embedded_graph_shows_lease);
   ADD ("large-grid", test_large_grid);
   ADD ("joining-node-moves-nothing", test_joining_node_moves_nothing);
+  ADD ("founder-appoints", test_founder_appoints);
   ADD ("administrator-removes-node", test_administrator_removes_node);
   ADD ("invite-many", test_invite_many);
   ADD ("add-by-address-while-alone", test_add_by_address_while_alone);
