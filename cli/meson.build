@@ -68,6 +68,12 @@ cli_src = files(
 # libinfinity/.
 cli_deps = [node_client_dep, edit_dep, json_dep, lab_dep, math_dep]
 
+# `infinity daemon enable` writes its own copy of the user service, with the program's real path.
+user_unit = configuration_data()
+user_unit.set_quoted('INF_USER_UNIT',
+  import('fs').read('../assets/infinityd.service.in').replace('\n', '\\n'))
+configure_file(output: 'inf-user-unit.h', configuration: user_unit)
+
 cli_lib = static_library('inf-cli', cli_src,
   c_pch: gio_pch,
   include_directories: root_inc, dependencies: cli_deps)

@@ -2,10 +2,16 @@
 #include "cli/inf-command.h"
 #include "cli/inf-handover.h"
 #include "cli/inf-terminal.h"
+#include "cli/inf-user-unit.h"
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "libinfinity/inf-reply.h"
+
+#include <unistd.h>
+
+/* The variables that choose the state directory. */
+static const char *const state_variables[] = { "INFINITY_HOME", "XDG_STATE_HOME", NULL };
 
 static int
 run_start (char **arguments, GError **error)
@@ -73,6 +79,124 @@ run_stop (char **arguments, GError **error)
   return inf_handover_wait_for_exit (client, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
+/* Returns: (transfer full): @text as one word in a unit file; see systemd.syntax(7) */
+static char *
+quote_for_systemd (const char *text)
+{
+  g_autofree char *escaped = g_strescape (text, NULL);
+  GString *word = g_string_new (escaped);
+
+  g_string_replace (word, "%", "%%", 0);
+  return g_string_free (g_string_append_c (g_string_prepend_c (word, '"'), '"'), FALSE);
+}
+
+/* Returns: (transfer full) (nullable): the NAME=VALUE that has chosen the state directory */
+static char *
+find_state_assignment (void)
+{
+  for (const char *const *name = state_variables; *name; name++)
+    if (g_getenv (*name) && *g_getenv (*name))
+      {
+        g_autofree char *path = g_canonicalize_filename (g_getenv (*name), NULL);
+        return g_strconcat (*name, "=", path, NULL);
+      }
+  return NULL;
+}
+
+static char *
+quote_program (const char *name, char *(*quote) (const char *))
+{
+  g_autofree char *found = inf_paths_helper (name);
+  g_autofree char *path = g_canonicalize_filename (found, NULL);
+
+  return quote (path);
+}
+
+static int
+print_boot_command (void)
+{
+  g_autofree char *program = quote_program ("infinity", g_shell_quote);
+  g_autofree char *assignment = find_state_assignment ();
+  g_autofree char *quoted = assignment ? g_shell_quote (assignment) : NULL;
+
+  inf_terminal_message ("Nothing was enabled, because this system does not use systemd. Run this "
+                        "command as %s at boot, for example after '@reboot' in 'crontab -e':",
+                        g_get_user_name ());
+  g_autofree char *command = g_strjoin (" ", "env", quoted, NULL);
+  g_autofree char *line = g_strdup_printf ("%s %s daemon start\n", command, program);
+  inf_terminal_print (line);
+  return INF_EXIT_FAILURE;
+}
+
+static gboolean
+write_unit (const char *path, GError **error)
+{
+  g_autofree char *dir = g_path_get_dirname (path);
+  g_autofree char *program = quote_program ("infinityd", quote_for_systemd);
+  g_autofree char *assignment = find_state_assignment ();
+  g_autofree char *quoted = assignment ? quote_for_systemd (assignment) : NULL;
+  g_autofree char *start = g_strjoin ("\nEnvironment=", program, quoted, NULL);
+  g_autoptr (GString) unit = g_string_new (INF_USER_UNIT);
+
+  g_string_replace (unit, "@bindir@/infinityd", start, 1);
+  if (g_mkdir_with_parents (dir, 0700) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dir);
+  return g_file_set_contents (path, unit->str, -1, error);
+}
+
+/* The tool prints its own errors, and may ask for a password. */
+static gboolean
+run_tool (const char *const *argv)
+{
+  g_autoptr (GSubprocess) tool = g_subprocess_newv (argv, G_SUBPROCESS_FLAGS_STDIN_INHERIT, NULL);
+
+  return tool && g_subprocess_wait_check (tool, NULL, NULL);
+}
+
+static gboolean
+enable_user_unit (GError **error)
+{
+  g_autofree char *path
+      = g_build_filename (g_get_user_config_dir (), "systemd/user/infinityd.service", NULL);
+  g_autofree char *runtime_dir = g_strdup_printf ("/run/user/%u", (guint)getuid ());
+  const char *user = g_get_user_name ();
+  g_autofree char *linger_mark = g_build_filename ("/var/lib/systemd/linger", user, NULL);
+
+  if (inf_paths_is_system_node ())
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "this is the system service's node; run 'sudo systemctl enable --now infinity'");
+  /* After su or sudo, this is unset, and only lingering starts the user's service manager. */
+  g_setenv ("XDG_RUNTIME_DIR", runtime_dir, FALSE);
+  gboolean lingers = g_file_test (linger_mark, G_FILE_TEST_EXISTS)
+                     || run_tool ((const char *[]){ "loginctl", "enable-linger", user, NULL });
+  /* A running node may have jobs, so the service takes over only at the next boot. */
+  g_autoptr (InfClient) running = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, NULL);
+  if (!write_unit (path, error))
+    return FALSE;
+  if (!run_tool ((const char *[]){ "systemctl", "--user", "--quiet", "--force", "enable", path,
+                                   running ? NULL : "--now", NULL }))
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot enable '%s'; log in as %s and retry",
+                          path, user);
+  return lingers
+         || inf_error_set (
+             error, INF_ERROR_DENIED,
+             "the node will start at login, but not at boot; run 'sudo loginctl enable-linger %s'",
+             user);
+}
+
+static int
+run_enable (char **arguments, GError **error)
+{
+  if (!g_file_test ("/run/systemd/system", G_FILE_TEST_IS_DIR))
+    return print_boot_command ();
+  if (!enable_user_unit (error))
+    return INF_EXIT_FAILURE;
+  inf_terminal_message (
+      "The node will start at boot. To undo this, run 'systemctl --user disable infinityd'.");
+  return INF_EXIT_SUCCESS;
+}
+
 const InfCommand inf_commands_daemon[] = {
   { .name = "daemon start",
     .summary = "Start infinityd (other commands start it when needed)",
@@ -82,5 +206,9 @@ const InfCommand inf_commands_daemon[] = {
     .summary = "Stop infinityd and the jobs that need it; queued jobs resume later",
     .examples = "infinity daemon stop",
     .run = run_stop },
+  { .name = "daemon enable",
+    .summary = "Start infinityd at boot, with a systemd user service",
+    .examples = "infinity daemon enable",
+    .run = run_enable },
   { NULL },
 };

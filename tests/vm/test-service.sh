@@ -14,16 +14,10 @@ enter_vm "$build"
 
 main_pid() { systemctl --user show --property MainPID --value infinityd; }
 
-install_unit() {
-  local program
-  program=$(sed -n 's/^ExecStart=//p' "$build/assets/infinityd.service")
-  sudo mkdir -p /etc/systemd/user "$(dirname "$program")"
-  sudo cp "$build/assets/infinityd.service" /etc/systemd/user/
-  sudo ln -s "$build/daemon/infinityd" "$program"
-}
+starts() { infinity daemon enable && wait_for 60 infinity status && [ "$(main_pid)" != 0 ]; }
 
-starts() {
-  systemctl --user enable --now infinityd && wait_for 60 infinity status
+prints_boot_command() {
+  prints "/infinity' daemon start" unshare --map-root-user --mount sh -c 'mount -t tmpfs none /run/systemd; infinity daemon enable'
 }
 
 restarts() {
@@ -46,15 +40,17 @@ enforces_memory_limit() {
   sudo dmesg | grep -q 'Memory cgroup out of memory: Killed process .*(grid-payload)'
 }
 
-# A user logs in, starts the node and logs out again.
+# A user logs in, enables the node and logs out. Their service manager then starts, as at boot.
 outlives_login() {
   as_guest() {
     sudo systemd-run --quiet --collect --pipe --wait --property User=guest --property PAMName=login "$@"
   }
   is_logged_out() { [ "$(loginctl show-user guest --property State --value)" = lingering ]; }
-  sudo useradd --create-home guest && sudo loginctl enable-linger guest || return 1
-  as_guest systemctl --user enable --now infinityd && wait_for 30 is_logged_out || return 1
-  pgrep --uid guest infinityd >/dev/null
+  local enable=(env "INFINITY_HOME=/home/guest/100% node" "$build/cli/infinity" daemon enable)
+  # Without polkit, only root can turn on lingering.
+  sudo useradd --create-home guest && prints 'sudo loginctl enable-linger guest' as_guest "${enable[@]}" || return 1
+  sudo loginctl enable-linger guest && as_guest "${enable[@]}" && wait_for 30 is_logged_out || return 1
+  sudo systemctl restart "user@$(id -u guest)" && wait_for 60 sudo -u guest "${enable[@]:0:3}" status
 }
 
 # The machine has one CPU. While the owner's program uses 2 s of it, a busy job may use at most 5%
@@ -76,11 +72,11 @@ yields_to_owner() {
   systemctl --user stop owner && infinity job cancel "$job" >/dev/null 2>&1 && [ "$taken" -le 10 ]
 }
 
-echo 1..6
-install_unit
+echo 1..7
+check "without systemd, a command for the boot is printed" prints_boot_command
 check "the user's service starts" starts
 check "it restarts after a crash" restarts
 check "it has control groups for its jobs" has_control_groups
 check "the kernel enforces a job's memory limit" enforces_memory_limit
 check "a job has a CPU limit, and yields the CPU to the owner's programs" yields_to_owner
-check "it keeps running after its user logs out" outlives_login
+check "it starts while its user is logged out" outlives_login
