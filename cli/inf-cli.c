@@ -242,6 +242,21 @@ reserve_standard_fds (void)
   return TRUE;
 }
 
+/* Rewrites "host --on NAME COMMAND" as "host COMMAND --on NAME". */
+static void
+move_target_option (int argc, char **argv)
+{
+  if (argc < 4 || !g_str_equal (argv[1], "host"))
+    return;
+  int n_words = g_str_equal (argv[2], "--on") ? 2 : g_str_has_prefix (argv[2], "--on=") ? 1 : 0;
+  char *command = argv[2 + n_words];
+
+  if (!command)
+    return;
+  memmove (argv + 3, argv + 2, n_words * sizeof *argv);
+  argv[2] = command;
+}
+
 /**
  * inf_cli_main:
  *
@@ -266,6 +281,7 @@ inf_cli_main (int argc, char **argv)
   setlocale (LC_NUMERIC, "C");
   g_set_prgname ("infinity");
   inf_cli_register_commands ();
+  move_target_option (argc, argv);
   command = inf_command_find (argv + 1, &n_words);
   if (!check_text (argc, argv))
     return command && command->gives_program_status

@@ -55,6 +55,7 @@ cli_src = files(
   'inf-peer-columns.c',
   'inf-passphrase.c',
   'inf-progress.c',
+  'inf-remote-call.c',
   'job/inf-path-warnings.c',
   'job/inf-run-input.c',
   'job/inf-software-request.c',

@@ -169,7 +169,10 @@ run_node (const char *path, gboolean *ret_restarts, GError **error)
     return FALSE;
   inf_autostart_set_wanted (state_dir, TRUE);
   g_autoptr (InfNode) node = inf_node_new (state_dir, error);
-  if (!node || !inf_node_start (node, error))
+  if (!node)
+    return FALSE;
+  inf_ops_serve_remote_calls (node);
+  if (!inf_node_start (node, error))
     return FALSE;
   g_autoptr (InfWeb) web = inf_web_new (node, error);
   if (!web)

@@ -36,10 +36,8 @@ inf_warning_free (InfWarning *warning)
 }
 
 static InfWarning *
-check_connection (InfDBusNode1 *node)
+check_connection (const InfConnectionView *detail)
 {
-  g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
-
   if (detail->is_removed)
     return warning_new (TRUE, _ ("This node was removed from the grid"), "",
                         _ ("Other nodes reject this node. Run 'infinity grid leave' (in the apps: "
@@ -63,11 +61,8 @@ check_connection (InfDBusNode1 *node)
 }
 
 static void
-add_damaged_files (GPtrArray *warnings, InfDBusNode1 *node)
+add_damaged_files (GPtrArray *warnings, char **texts)
 {
-  const char *state_dir = inf_dbus_node1_get_state_directory (node);
-  g_auto (GStrv) texts = state_dir ? inf_damaged_file_list_warnings (state_dir) : NULL;
-
   for (guint i = 0; texts && texts[i]; i++)
     {
       texts[i][0] = g_ascii_toupper (texts[i][0]);
@@ -76,10 +71,8 @@ add_damaged_files (GPtrArray *warnings, InfDBusNode1 *node)
 }
 
 static void
-add_missing_capabilities (GPtrArray *warnings, InfDBusNode1 *node)
+add_missing_capabilities (GPtrArray *warnings, GPtrArray *capabilities)
 {
-  g_autoptr (GPtrArray) capabilities = inf_client_read_capabilities (node);
-
   for (guint i = 0; capabilities && i < capabilities->len; i++)
     {
       const InfCapabilityView *each = capabilities->pdata[i];
@@ -102,6 +95,25 @@ add_missing_capabilities (GPtrArray *warnings, InfDBusNode1 *node)
     }
 }
 
+static GPtrArray *
+list_warnings (const InfNodeView *node, guint configured_port)
+{
+  GPtrArray *warnings = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_warning_free);
+  guint port = node->port;
+  InfWarning *connection = check_connection (&node->detail);
+
+  if (connection)
+    g_ptr_array_add (warnings, connection);
+  add_damaged_files (warnings, node->warnings);
+  add_missing_capabilities (warnings, node->capabilities);
+  if (port && configured_port && port != configured_port)
+    g_ptr_array_add (warnings, warning_new (FALSE, _ ("Using a different port"), "",
+                                            _ ("Port %u is in use, probably by another local "
+                                               "node. This node uses port %u instead."),
+                                            configured_port, port));
+  return warnings;
+}
+
 /**
  * inf_warning_list:
  *
@@ -113,21 +125,16 @@ add_missing_capabilities (GPtrArray *warnings, InfDBusNode1 *node)
 GPtrArray *
 inf_warning_list (InfDBusNode1 *node)
 {
-  GPtrArray *warnings = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_warning_free);
-  guint port = inf_dbus_node1_get_port (node);
-  guint configured_port = inf_dbus_node1_get_configured_port (node);
-  InfWarning *connection = check_connection (node);
+  g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
+  const char *state_dir = inf_dbus_node1_get_state_directory (node);
+  g_auto (GStrv) texts = state_dir ? inf_damaged_file_list_warnings (state_dir) : NULL;
+  g_autoptr (GPtrArray) capabilities = inf_client_read_capabilities (node);
+  const InfNodeView view = { .detail = *detail,
+                             .warnings = texts,
+                             .capabilities = capabilities,
+                             .port = inf_dbus_node1_get_port (node) };
 
-  if (connection)
-    g_ptr_array_add (warnings, connection);
-  add_damaged_files (warnings, node);
-  add_missing_capabilities (warnings, node);
-  if (port && configured_port && port != configured_port)
-    g_ptr_array_add (warnings, warning_new (FALSE, _ ("Using a different port"), "",
-                                            _ ("Port %u is in use, probably by another local "
-                                               "node. This node uses port %u instead."),
-                                            configured_port, port));
-  return warnings;
+  return list_warnings (&view, inf_dbus_node1_get_configured_port (node));
 }
 
 /* Returns the command that opens @port in the active firewall, or NULL if none is detected. Only
@@ -192,20 +199,10 @@ inf_warning_check_port_finish (InfDBusNode1 *node, GAsyncResult *result)
   return NULL;
 }
 
-/**
- * inf_warning_check_disk_finish:
- * @result: the result of inf_dbus_node1_call_check_disk()
- *
- * Returns: (transfer full) (nullable): a warning if finished jobs take a tenth of the disk
- */
-InfWarning *
-inf_warning_check_disk_finish (InfDBusNode1 *node, GAsyncResult *result)
+static InfWarning *
+check_disk (guint64 results_bytes, guint64 jobs_bytes, guint64 disk_bytes)
 {
-  guint64 results_bytes, jobs_bytes, disk_bytes;
-
-  if (!inf_dbus_node1_call_check_disk_finish (node, &results_bytes, &jobs_bytes, &disk_bytes,
-                                              result, NULL)
-      || disk_bytes == 0 || results_bytes + jobs_bytes < disk_bytes / 10)
+  if (disk_bytes == 0 || results_bytes + jobs_bytes < disk_bytes / 10)
     return NULL;
 
   g_autofree char *results = inf_quantity_format_size (results_bytes);
@@ -219,4 +216,33 @@ inf_warning_check_disk_finish (InfDBusNode1 *node, GAsyncResult *result)
       FALSE, title, "infinity results rm --older-than 30d; infinity job rm --older-than 30d",
       _ ("Results use %s of the %s disk, and failed or cancelled jobs use another %s."), results,
       disk, jobs);
+}
+
+/**
+ * inf_warning_check_disk_finish:
+ * @result: the result of inf_dbus_node1_call_check_disk()
+ *
+ * Returns: (transfer full) (nullable): a warning if finished jobs take a tenth of the disk
+ */
+InfWarning *
+inf_warning_check_disk_finish (InfDBusNode1 *node, GAsyncResult *result)
+{
+  guint64 results_bytes, jobs_bytes, disk_bytes;
+
+  if (!inf_dbus_node1_call_check_disk_finish (node, &results_bytes, &jobs_bytes, &disk_bytes,
+                                              result, NULL))
+    return NULL;
+  return check_disk (results_bytes, jobs_bytes, disk_bytes);
+}
+
+/* Like inf_warning_list() plus the disk check, for a node's reply to %INF_REMOTE_STATUS. */
+GPtrArray *
+inf_warning_list_remote (const InfRemoteReply *reply)
+{
+  GPtrArray *warnings = list_warnings (&reply->status, reply->configured_port);
+  InfWarning *disk = check_disk (reply->results_bytes, reply->jobs_bytes, reply->disk_bytes);
+
+  if (disk)
+    g_ptr_array_add (warnings, disk);
+  return warnings;
 }

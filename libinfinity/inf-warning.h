@@ -1,6 +1,7 @@
 #pragma once
 
 #include "inf-dbus.h"
+#include "views/host/inf-remote.h"
 
 /**
  * InfWarning:
@@ -23,6 +24,7 @@ typedef struct
 void inf_warning_free (InfWarning *warning);
 
 GPtrArray *inf_warning_list (InfDBusNode1 *node);
+GPtrArray *inf_warning_list_remote (const InfRemoteReply *reply);
 InfWarning *inf_warning_check_port_finish (InfDBusNode1 *node, GAsyncResult *result);
 InfWarning *inf_warning_check_disk_finish (InfDBusNode1 *node, GAsyncResult *result);
 

@@ -21,6 +21,7 @@ views_lib = static_library('inf-views',
   'inf-web-view.c',
   'host/inf-host-views.c',
   'host/inf-hours-text.c',
+  'host/inf-remote.c',
   'host/inf-settings.c',
   c_pch: gio_pch,
   dependencies: common_dep)

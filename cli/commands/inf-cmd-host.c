@@ -5,6 +5,7 @@
 #include "cli/inf-connection.h"
 #include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
+#include "cli/inf-remote-call.h"
 #include "cli/job/inf-log-output.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -31,9 +32,8 @@ set_hosting (gboolean hosting, GError **error)
 
 /* Formats the hosting state, such as "paused (in-use) until 2026-01-05 18:00:00". */
 static char *
-format_state (InfDBusHost1 *host)
+format_state (const InfSharingView *view)
 {
-  g_autoptr (InfSharingView) view = inf_sharing_view_new (inf_dbus_host1_get_state (host));
   g_autofree char *until = inf_quantity_format_time (view->until_unix_us);
   GString *text = g_string_new (view->state);
 
@@ -57,7 +57,7 @@ run_start (char **arguments, GError **error)
   g_autoptr (InfSharingView) view = inf_sharing_view_new (inf_dbus_host1_get_state (host));
   if (*view->reason)
     {
-      g_autofree char *text = format_state (host);
+      g_autofree char *text = format_state (view);
       inf_terminal_message ("Hosting is enabled, but this node cannot accept jobs right now: %s.",
                             text);
     }
@@ -90,6 +90,8 @@ run_set (char **arguments, GError **error)
                            "no settings given; pass at least one option, such as --slots");
       return INF_EXIT_USAGE;
     }
+  if (inf_remote_target)
+    return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_SET, policy }, NULL, error);
   host = inf_client_get_host (inf_connection_open (error), error);
   if (!host || !inf_dbus_host1_call_set_policy_sync (host, policy, NULL, error))
     return INF_EXIT_FAILURE;
@@ -139,19 +141,18 @@ add_line (GArray *columns, GVariantDict *row, const char *label, const char *tex
 }
 
 static void
-add_lines (GArray *columns, GVariantDict *row, InfDBusHost1 *host, const char *blocked_reason)
+add_lines (GArray *columns, GVariantDict *row, const InfSharingView *view,
+           const InfSettings *settings, const char *blocked_reason)
 {
-  g_autofree char *state = format_state (host);
-  InfSettings settings;
+  g_autofree char *state = format_state (view);
 
-  inf_reply_decode_policy (&settings, inf_dbus_host1_get_policy (host));
   add_line (columns, row, "State", state);
-  add_line (columns, row, "Accepts jobs", settings.hosting && !*blocked_reason ? "yes" : "no");
+  add_line (columns, row, "Accepts jobs", settings->hosting && !*blocked_reason ? "yes" : "no");
   add_line (columns, row, "Blocked by", blocked_reason);
   for (guint i = 0; i < inf_settings_type.n_fields; i++)
     if (inf_settings_type.fields[i].label)
       {
-        g_autofree char *text = format_setting (&inf_settings_type.fields[i], &settings);
+        g_autofree char *text = format_setting (&inf_settings_type.fields[i], settings);
         add_line (columns, row, inf_settings_type.fields[i].label, text);
       }
 }
@@ -173,9 +174,42 @@ insert_all (GVariantDict *dict, GVariant *dictionary)
     }
 }
 
+/* Prints all settings of one node, or a table of the main settings of all nodes. */
+static void
+print_remote_settings (GPtrArray *replies)
+{
+  static const InfColumn table[] = {
+    { "Node", "NODE" },         { "State", "STATE" }, { "Slots", "SLOTS" },
+    { "Memory", "MEMORY" },     { "Disk", "DISK" },   { "Whole-node price", "PRICE" },
+    { "Idle minutes", "IDLE" }, { "Hours", "HOURS" }, { NULL },
+  };
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  g_autoptr (GArray) columns = g_array_new (TRUE, TRUE, sizeof (InfColumn));
+
+  for (guint i = 0; i < replies->len; i++)
+    {
+      const InfRemoteReply *reply = replies->pdata[i];
+      g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+
+      add_line (columns, &dict, "Node", reply->node);
+      add_lines (columns, &dict, &reply->status.sharing, &reply->settings,
+                 reply->status.blocked_reason);
+      g_variant_builder_add_value (&builder, g_variant_dict_end (&dict));
+    }
+  g_autoptr (GVariant) rows = g_variant_ref_sink (g_variant_builder_end (&builder));
+  g_autoptr (GVariant) first = g_variant_get_child_value (rows, 0);
+  if (g_str_equal (inf_remote_target, INF_REMOTE_ALL))
+    inf_list_print (table, "Node", rows, "", NULL);
+  else
+    inf_list_print_record (&g_array_index (columns, InfColumn, 0), first);
+}
+
 static int
 run_show (char **arguments, GError **error)
 {
+  if (inf_remote_target)
+    return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_SHOW }, print_remote_settings, error);
+
   g_autoptr (GArray) columns = g_array_new (TRUE, TRUE, sizeof (InfColumn));
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
@@ -190,7 +224,13 @@ run_show (char **arguments, GError **error)
       g_variant_dict_insert (&dict, "blocked-reason", "s", blocked_reason);
     }
   else
-    add_lines (columns, &dict, host, blocked_reason);
+    {
+      g_autoptr (InfSharingView) view = inf_sharing_view_new (inf_dbus_host1_get_state (host));
+      InfSettings settings;
+
+      inf_reply_decode_policy (&settings, inf_dbus_host1_get_policy (host));
+      add_lines (columns, &dict, view, &settings, blocked_reason);
+    }
   g_autoptr (GVariant) row = g_variant_ref_sink (g_variant_dict_end (&dict));
   return inf_list_print_record (&g_array_index (columns, InfColumn, 0), row);
 }
@@ -222,6 +262,13 @@ static const InfColumn lease_columns[] = {
 static int
 run_leases (char **arguments, GError **error)
 {
+  int status;
+
+  if (inf_remote_target)
+    return inf_remote_call_list (INF_REMOTE_LEASES, error);
+  if (!inf_list_begin (lease_columns, &status, error))
+    return status;
+
   g_autoptr (GVariant) leases = NULL;
   InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
@@ -233,6 +280,10 @@ run_leases (char **arguments, GError **error)
 static int
 run_stop_lease (char **arguments, GError **error)
 {
+  if (inf_remote_target)
+    return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_STOP_LEASE, .lease = arguments[0] },
+                            NULL, error);
+
   InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
   if (!host || !inf_dbus_host1_call_stop_lease_sync (host, arguments[0], NULL, error))
@@ -285,19 +336,22 @@ const InfCommand inf_commands_host[] = {
   { .name = "host set",
     .summary = "Change the price, resource limits and schedule of this host",
     .examples = "infinity host set --slots 4 --memory 8G --price 2\n"
+                "infinity host set --on all --idle-minutes 10\n"
                 "infinity host set --hours 'mon-fri 18:00-8:00, sat sun'",
     .record_options = &set_options,
+    .shared_options = inf_remote_options,
     .run = run_set },
   { .name = "host show",
     .summary = "Show the state and settings of this host",
     .examples = "infinity host show",
     .options = show_options,
+    .shared_options = inf_remote_options,
     .run = run_show },
   { .name = "host leases",
     .summary = "List the active leases on this host",
     .examples = "infinity host leases",
     .options = leases_options,
-    .columns = lease_columns,
+    .shared_options = inf_remote_options,
     .run = run_leases },
   { .name = "host log",
     .arguments = "ID",
@@ -314,6 +368,7 @@ const InfCommand inf_commands_host[] = {
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_LEASES,
+    .shared_options = inf_remote_options,
     .run = run_stop_lease },
   { NULL },
 };

@@ -5,6 +5,7 @@
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-watch.h"
 #include "cli/inf-list.h"
+#include "cli/inf-remote-call.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-log-output.h"
 #include "cli/job/inf-log-reader.h"
@@ -26,6 +27,7 @@
 #define EXPLAIN_AFTER_S 3 /* delay before explaining a slow request */
 
 static gboolean opt_all;
+static gboolean opt_grid;
 static char *opt_state;
 static gboolean opt_follow;
 static gboolean opt_failed;
@@ -34,10 +36,11 @@ static char *opt_host;
 static const char *
 choose_filter (GError **error)
 {
-  if (opt_all && opt_state)
+  if (opt_all + opt_grid + (opt_state != NULL) > 1)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "use either --all or --state");
+                           opt_grid ? "--grid lists only running jobs; omit --all and --state"
+                                    : "use either --all or --state");
       return NULL;
     }
   if (opt_state && !g_strv_contains (inf_job_state_names, opt_state))
@@ -120,6 +123,8 @@ run_rows (char **arguments, GError **error)
 
   if (!filter)
     return INF_EXIT_USAGE;
+  if (opt_grid)
+    return inf_remote_call_list (INF_REMOTE_JOBS, error);
   if (!inf_list_begin (inf_job_columns, &status, error))
     return status;
   jobs = inf_client_get_jobs (inf_connection_open (error), error);
@@ -634,6 +639,8 @@ run_save (char **arguments, GError **error)
 
 static const GOptionEntry list_options[] = {
   { "all", 'a', 0, G_OPTION_ARG_NONE, &opt_all, "Include finished jobs", NULL },
+  { "grid", 0, 0, G_OPTION_ARG_NONE, &opt_grid,
+    "List the jobs of all members that are running in the grid", NULL },
   { "state", 0, 0, G_OPTION_ARG_STRING, &opt_state,
     "Show only jobs in STATE, such as running or failed (default: all active states)", "STATE" },
   INF_LIST_ENTRIES,
@@ -669,6 +676,7 @@ const InfCommand inf_commands_jobs[] = {
   { .name = "jobs",
     .summary = "List the active jobs submitted from this node",
     .examples = "infinity jobs\n"
+                "infinity jobs --grid\n"
                 "infinity jobs --all --columns name,state,spent",
     .options = list_options,
     .run = run_rows },

@@ -3,6 +3,7 @@
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
+#include "cli/inf-remote-call.h"
 #include "common/inf-credits.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -33,6 +34,7 @@ run_pause (char **arguments, GError **error)
 {
   InfDBusHost1 *host;
   const char *until;
+  const char *running = opt_stop ? "stop" : opt_finish ? "finish" : "";
   guint seconds;
 
   if (opt_stop && opt_finish)
@@ -43,13 +45,12 @@ run_pause (char **arguments, GError **error)
     }
   if (!read_until (arguments[0], &until, &seconds, error))
     return INF_EXIT_USAGE;
+  if (inf_remote_target)
+    return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_PAUSE, .until = until,
+                                                 .seconds = seconds, .running = running },
+                            NULL, error);
   host = inf_client_get_host (inf_connection_open (error), error);
-  if (!host
-      || !inf_dbus_host1_call_pause_sync (host, until, seconds,
-                                          opt_stop     ? "stop"
-                                          : opt_finish ? "finish"
-                                                       : "",
-                                          NULL, error))
+  if (!host || !inf_dbus_host1_call_pause_sync (host, until, seconds, running, NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Hosting is paused. Run 'infinity host resume' to resume it.");
   return INF_EXIT_SUCCESS;
@@ -58,6 +59,9 @@ run_pause (char **arguments, GError **error)
 static int
 run_resume (char **arguments, GError **error)
 {
+  if (inf_remote_target)
+    return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_RESUME }, NULL, error);
+
   InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
   if (!host || !inf_dbus_host1_call_resume_sync (host, NULL, error))
@@ -170,6 +174,25 @@ run_past (char **arguments, GError **error)
   return inf_list_print (past_columns, "id", leases, "No jobs have run on this host yet.", error);
 }
 
+static const InfColumn change_columns[] = {
+  { "time-unix", "TIME", INF_CELL_TIME },
+  { "administrator", "ADMINISTRATOR", INF_CELL_TEXT },
+  { "command", "CHANGE", INF_CELL_TEXT },
+  { .row_type = &inf_remote_change_type },
+};
+
+static int
+run_changes (char **arguments, GError **error)
+{
+  g_autoptr (GVariant) changes = NULL;
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
+
+  if (!host || !inf_dbus_host1_call_list_changes_sync (host, &changes, NULL, error))
+    return INF_EXIT_FAILURE;
+  return inf_list_print (change_columns, "time-unix", changes,
+                         "No administrator has changed this host.", error);
+}
+
 static char *
 format_day (GVariant *row)
 {
@@ -223,7 +246,7 @@ static const GOptionEntry accept_options[] = {
     "Also accept future requests from this submitter", NULL },
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry requests_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
+static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry past_options[] = {
   INF_LIST_ENTRIES,
   { "limit", 0, 0, G_OPTION_ARG_INT, &opt_limit, "Show at most N leases, up to 1000 (default: 50)",
@@ -245,15 +268,17 @@ const InfCommand inf_commands_sharing[] = {
                 "infinity host pause tomorrow --stop",
     .options = pause_options,
     .max_arguments = 1,
+    .shared_options = inf_remote_options,
     .run = run_pause },
   { .name = "host resume",
     .summary = "Resume hosting after a pause",
     .examples = "infinity host resume",
+    .shared_options = inf_remote_options,
     .run = run_resume },
   { .name = "host requests",
     .summary = "List the job requests that are waiting for your approval",
     .examples = "infinity host requests",
-    .options = requests_options,
+    .options = list_options,
     .columns = request_columns,
     .run = run_requests },
   { .name = "host accept",
@@ -277,6 +302,12 @@ const InfCommand inf_commands_sharing[] = {
     .options = past_options,
     .columns = past_columns,
     .run = run_past },
+  { .name = "host changes",
+    .summary = "List the changes that administrators made to this host",
+    .examples = "infinity host changes",
+    .options = list_options,
+    .columns = change_columns,
+    .run = run_changes },
   { .name = "host earnings",
     .summary = "List this host's earnings per day",
     .examples = "infinity host earnings --days 30",

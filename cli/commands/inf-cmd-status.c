@@ -3,6 +3,7 @@
 #include "cli/inf-command.h"
 #include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
+#include "cli/inf-remote-call.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-damaged-file.h"
@@ -28,7 +29,8 @@ format_hosting (gconstpointer record)
   if (*node->blocked_reason)
     return g_strdup_printf ("no: %s", node->blocked_reason);
   if (!node->is_hosting)
-    return g_strdup ("no; run 'infinity host start' to enable hosting");
+    return g_strdup (inf_remote_target ? "no: stopped by its owner"
+                                       : "no; run 'infinity host start' to enable hosting");
   if (!node->has_account || g_str_equal (node->connection, "offline"))
     return g_strdup ("no: not connected");
   if (!g_str_equal (node->sharing.state, "paused"))
@@ -255,6 +257,37 @@ print_offers (InfClient *client)
     }
 }
 
+static void
+print_remote_status (GPtrArray *replies)
+{
+  static const InfColumn table[] = {
+    { "name", "NODE", INF_CELL_TEXT },
+    { "version", "VERSION", INF_CELL_TEXT },
+    { "peers-alive", "PEERS", INF_CELL_NUMBER },
+    { "leases", "LEASES", INF_CELL_NUMBER },
+    { "hosting", "ACCEPTS JOBS", INF_CELL_TEXT, .format_record = format_hosting },
+    { .row_type = &inf_node_view_type },
+  };
+  g_autoptr (GPtrArray) nodes = g_ptr_array_new ();
+
+  for (guint i = 0; i < replies->len; i++)
+    g_ptr_array_add (nodes, &((InfRemoteReply *)replies->pdata[i])->status);
+  g_autoptr (GVariant) rows
+      = g_variant_ref_sink (inf_record_list_to_variant (&inf_node_view_type, nodes));
+  inf_list_print (table, "name", rows, "", NULL);
+  inf_terminal_flush ();
+  for (guint i = 0; i < replies->len; i++)
+    {
+      const InfRemoteReply *reply = replies->pdata[i];
+      g_autoptr (GPtrArray) warnings = inf_warning_list_remote (reply);
+
+      /* The fix is left out, because another node must not suggest commands to run. */
+      for (guint j = 0; j < warnings->len; j++)
+        inf_terminal_message ("%s: %s", reply->node,
+                              g_strdelimit (((InfWarning *)warnings->pdata[j])->text, "\n", ' '));
+    }
+}
+
 static int
 run_status (char **arguments, GError **error)
 {
@@ -262,6 +295,8 @@ run_status (char **arguments, GError **error)
 
   if (!client)
     return INF_EXIT_UNREACHABLE;
+  if (inf_remote_target)
+    return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_STATUS }, print_remote_status, error);
   g_autoptr (GVariant) row = collect_status (client, error);
   if (!row)
     return INF_EXIT_FAILURE;
@@ -284,8 +319,10 @@ const InfCommand inf_commands_status[] = {
     .summary = "Show the status of this node, its grid, jobs and credits",
     .details = "This is the default command. The exit status is 3 if infinityd is not running.",
     .examples = "infinity status\n"
+                "infinity status --on all\n"
                 "infinity status --json",
     .options = options,
+    .shared_options = inf_remote_options,
     .run = run_status },
   { NULL },
 };

@@ -55,6 +55,8 @@ static const InfBusMethod methods[] = {
   { "SetPolicy", G_CALLBACK (inf_ops_set_policy) },
   { "ListLeases", G_CALLBACK (inf_view_list_leases) },
   { "StopLease", G_CALLBACK (inf_ops_stop_lease), INF_BUS_OP },
+  { "CallNodes", G_CALLBACK (inf_ops_call_nodes), INF_BUS_OP },
+  { "ListChanges", G_CALLBACK (inf_ops_list_changes) },
   { "ReadLeaseLog", G_CALLBACK (inf_ops_read_lease_log) },
   { "Pause", G_CALLBACK (inf_ops_pause) },
   { "Resume", G_CALLBACK (inf_ops_resume) },

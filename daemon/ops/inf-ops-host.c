@@ -144,8 +144,9 @@ find_job (InfNode *node, const char *prefix, GError **error)
   return NULL;
 }
 
+/* Stops a lease, and reports @reason to its submitter. */
 void
-inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error)
+inf_ops_withdraw_lease (InfOp *op, const char *prefix, const char *reason, GError **error)
 {
   InfHostService *host = inf_node_get_host_service (op->node);
   InfHostedJob *job = find_job (op->node, prefix, error);
@@ -157,8 +158,14 @@ inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error)
   else
     inf_host_admission_refuse_job (host->admission,
                                    inf_host_lease_get_terms (job->leases->pdata[0])->job_id);
-  inf_lease_table_withdraw_async (host->leases, job->leases, "the owner stopped it",
+  inf_lease_table_withdraw_async (host->leases, job->leases, reason,
                                   inf_node_get_settings (op->node)->grace_s, inf_op_on_done, op);
+}
+
+void
+inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error)
+{
+  inf_ops_withdraw_lease (op, prefix, "the owner stopped it", error);
 }
 
 GVariant *

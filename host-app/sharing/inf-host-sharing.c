@@ -1,5 +1,6 @@
 #include "host-app/sharing/inf-host-sharing.h"
 
+#include "common/inf-quantity.h"
 #include "host-app/inf-host-status.h"
 #include "host-app/sharing/inf-hours.h"
 #include "host-app/sharing/inf-policy-editor.h"
@@ -15,6 +16,7 @@
 
 #define GIB (1024.0 * 1024 * 1024)
 #define TIME_STEP_MINUTES 15
+#define MAX_SHOWN_CHANGES 10
 
 /**
  * InfHostSharing:
@@ -43,6 +45,7 @@ struct _InfHostSharing
   GtkDropDown *from;
   GtkDropDown *to;
   GtkListBox *allowed;
+  AdwActionRow *changes;
   AdwComboRow *internet;
   GtkWidget *internet_names;
   GtkEditable *address;
@@ -319,12 +322,39 @@ on_peers (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
+on_changes (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostSharing) self = user_data;
+  g_autoptr (GVariant) value = NULL;
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  if (!inf_dbus_host1_call_list_changes_finish (INF_DBUS_HOST1 (source), &value, result, NULL)
+      || !self->model)
+    return;
+  g_autoptr (GPtrArray) changes = inf_reply_decode_list (&inf_remote_change_type, value);
+  for (guint i = 0; changes && i < MIN (changes->len, MAX_SHOWN_CHANGES); i++)
+    {
+      const InfRemoteChange *change = changes->pdata[i];
+      g_autofree char *time = inf_quantity_format_time (change->time_unix_us);
+
+      g_string_append_printf (text, "%s%s · %s · %s", i > 0 ? "\n" : "", time,
+                              change->administrator, change->command);
+    }
+  g_autofree char *markup = g_markup_escape_text (text->str, -1);
+  adw_action_row_set_subtitle (self->changes, markup);
+  gtk_widget_set_visible (GTK_WIDGET (self->changes), text->len > 0);
+}
+
+static void
 inf_host_sharing_map (GtkWidget *widget)
 {
   InfHostSharing *self = INF_HOST_SHARING (widget);
   InfDBusNode1 *node = inf_service_get_node (inf_host_model_get_service (self->model));
+  InfDBusHost1 *host = inf_service_get_host (inf_host_model_get_service (self->model));
 
   GTK_WIDGET_CLASS (inf_host_sharing_parent_class)->map (widget);
+  if (host)
+    inf_dbus_host1_call_list_changes (host, NULL, on_changes, g_object_ref (self));
   if (node && gtk_widget_get_visible (GTK_WIDGET (self->allowed)))
     inf_dbus_node1_call_list_peers (node, NULL, on_peers, g_object_ref (self));
 }
@@ -370,6 +400,7 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, from);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, to);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, allowed);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, changes);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, internet);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, internet_names);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, address);

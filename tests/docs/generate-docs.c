@@ -1,4 +1,5 @@
 #include "cli/inf-cli.h"
+#include "views/host/inf-remote.h"
 #include "views/host/inf-host-views.h"
 #include "views/host/inf-settings.h"
 #include "spec/inf-job-spec.h"
@@ -88,6 +89,9 @@ static const InfRecordType *const records[] = {
   &inf_share_view_type,
   &inf_transaction_view_type,
   &inf_lease_view_type,
+  &inf_remote_request_type,
+  &inf_remote_reply_type,
+  &inf_remote_change_type,
   &inf_node_view_type,
   &inf_connection_view_type,
   &inf_capability_view_type,

@@ -273,9 +273,78 @@ test_recovery_on_stale_node (void)
                          "Removed oak*");
 }
 
+/* Checks the output of `infinity ARGUMENTS`, followed by its exit status in brackets. */
+static void
+check_command (Grid *grid, const char *host, const char *arguments, const char *pattern)
+{
+  g_autofree char *script = g_strdup_printf ("infinity %s 2>&1; printf '[%%s]' $?", arguments);
+
+  grid_assert_prints_on (grid, host, script, pattern);
+}
+
+static void
+test_remote_management (void)
+{
+  g_autoptr (Grid) grid = start_with_members (3, 3);
+
+  check_command (grid, "oak", "host --on all pause", "Skipped ash, elm, oak: not managed*[1]");
+  grid_must (grid, "ash", "host", "set", "--managed", "yes", NULL);
+  check_command (grid, "elm", "host --on ash pause", "*ash: only administrators*[1]");
+  check_command (grid, "elm", "status --on ash", "*ash: only administrators*[1]");
+  check_command (grid, "oak", "host --on ash set --slots 1 --internet yes",
+                 "*only a node's owner can change 'internet'*[1]");
+  check_command (grid, "oak", "host --on ash stop-lease zzz", "*no lease id*[1]");
+  check_command (grid, "ash", "host changes", "No administrator*[0]");
+
+  check_command (grid, "oak", "host --on all set --slots 7 --price 0 --memory 1G --hours mon-sun",
+                 "ash: done*Skipped elm, oak*[0]");
+  check_command (grid, "oak", "host show --on ash", "*Slots: * 7\n*[0]");
+  check_command (grid, "oak", "host --on=all show", "NODE*\nash * 7 *[0]");
+  check_command (grid, "oak", "status --on all", "NODE*VERSION*\nash *[0]");
+
+  grid_must (grid, "oak", "grid", "appoint", "elm", NULL);
+  await_member (grid, "ash", "elm", "administrator", 1);
+  check_command (grid, "elm", "host --on ash pause 2h", "ash: done; state: paused*[0]");
+  grid_must (grid, "ash", "host", "stop", NULL);
+  check_command (grid, "elm", "host --on ash resume", "ash: done; state: off*[0]");
+  check_command (grid, "oak", "grid dismiss elm </tmp/key", "*[0]");
+  await_member (grid, "ash", "elm", "member", 1);
+  check_command (grid, "elm", "host --on ash pause", "*only administrators*[1]");
+
+  grid_must (grid, "ash", "host", "set", "--managed", "no", NULL);
+  check_command (grid, "oak", "host --on ash leases", "Skipped ash: not managed*[1]");
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  check_command (grid, "oak", "status --on all", "*ash: off or not responding*[3]");
+  check_command (grid, "ash", "host changes",
+                 "*elm*resume\n*elm*pause for 2h*oak*set --slots 7 --memory 1*[0]");
+}
+
+static void
+test_grid_jobs (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+  g_autofree char *job = grid_submit (grid, "elm", "--name", "wave", "-n", "2", "--host", "oak,ash",
+                                      "--time-limit", "10m", "sleep", "599.5", NULL);
+
+  grid_await_state (grid, "elm", job, "running");
+  grid_must (grid, "ash", "host", "set", "--managed", "yes", NULL);
+  check_command (grid, "ash", "jobs --grid", "NAME*\nwave-1  elm * 2 *10 minutes*ash,oak\n[0]");
+  check_command (grid, "ash", "jobs --grid --json | grep -E 'sleep|599[.]5'", "[1]");
+  check_command (grid, "oak", "host --on ash leases --json | grep -E 'sleep|599[.]5'", "[1]");
+
+  grid_signal_node (grid, "elm", SIGSTOP);
+  check_command (grid, "ash", "jobs --grid", "*wave-1  elm*elm: off or not responding\n[3]");
+  grid_signal_node (grid, "elm", SIGCONT);
+  check_command (grid, "oak", "host --on ash stop-lease $(infinity host --on ash leases -q)",
+                 "ash: done*[0]");
+  check_command (grid, "ash", "host history", "*an administrator stopped it*[0]");
+}
+
 static void
 add_tests (void)
 {
+  g_test_add_func ("/system/administrators/remote-management", test_remote_management);
+  g_test_add_func ("/system/administrators/grid-jobs", test_grid_jobs);
   g_test_add_func ("/system/administrators/founder-is-off", test_founder_is_off);
   g_test_add_func ("/system/administrators/restored-backup", test_restored_backup);
   g_test_add_func ("/system/administrators/stolen-founder", test_stolen_founder);

@@ -1,10 +1,12 @@
 #include "widgets/peers/inf-peer-window.h"
 
+#include "views/host/inf-remote.h"
 #include "views/inf-member-view.h"
 #include "widgets/files/inf-send-file.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-toast.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -21,6 +23,7 @@ struct _InfPeerWindow
   InfPeerList *list;
   InfPeerItem *peer;
   GCancellable *cancellable;
+  AdwPreferencesGroup *jobs;
   GtkListBox *details;
   GtkWidget *appoint;
   GtkWidget *remove;
@@ -75,6 +78,48 @@ add_detail (InfPeerWindow *self, const char *title, const char *property,
                                NULL, NULL, NULL);
   adw_action_row_add_suffix (ADW_ACTION_ROW (row), label);
   gtk_list_box_append (self->details, row);
+}
+
+static void
+add_job (InfPeerWindow *self, const InfLeaseView *job)
+{
+  g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (job->since_unix / G_USEC_PER_SEC);
+  g_autofree char *since = time ? g_date_time_format (time, "%x %R") : g_strdup ("?");
+  g_autofree char *limit = inf_ui_format_duration ((gint64)job->time_limit_us);
+  /* Translators: a node's name, a number, a date and time */
+  g_autofree char *use = g_strdup_printf (
+      ngettext ("From %s · %u core · since %s", "From %s · %u cores · since %s", job->slots),
+      job->submitter_name, job->slots, since);
+  g_autofree char *end = job->is_array ? g_strdup (_ ("Runs until its tasks are done"))
+                                       : g_strdup_printf (_ ("Time limit: %s"), limit);
+  g_autofree char *title = g_markup_escape_text (job->job_name, -1);
+  g_autofree char *subtitle = g_markup_printf_escaped ("%s\n%s", use, end);
+
+  adw_preferences_group_add (
+      self->jobs, g_object_new (ADW_TYPE_ACTION_ROW, "title", title, "subtitle", subtitle, NULL));
+}
+
+static void
+on_jobs_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfPeerWindow) self = user_data;
+  g_autoptr (GVariant) value = NULL;
+  g_autoptr (GPtrArray) replies = NULL;
+
+  if (inf_dbus_host1_call_call_nodes_finish (INF_DBUS_HOST1 (source), &value, result, NULL))
+    replies = inf_record_list_from_variant (&inf_remote_reply_type, value, NULL);
+  if (g_cancellable_is_cancelled (self->cancellable))
+    return;
+  const InfRemoteReply *reply = replies && replies->len == 1 ? replies->pdata[0] : NULL;
+  if (!reply || reply->outcome != INF_REMOTE_DONE)
+    {
+      adw_preferences_group_set_description (self->jobs, _ ("The node did not report its jobs"));
+      return;
+    }
+  adw_preferences_group_set_description (self->jobs,
+                                         reply->leases->len > 0 ? "" : _ ("No jobs are running"));
+  for (guint i = 0; i < reply->leases->len; i++)
+    add_job (self, reply->leases->pdata[i]);
 }
 
 static void
@@ -256,6 +301,7 @@ inf_peer_window_class_init (InfPeerWindowClass *klass)
   inf_property_install_object (klass, "peer", INF_TYPE_PEER_ITEM, offsetof (InfPeerWindow, peer));
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-peer-window.ui");
+  gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, jobs);
   gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, details);
   gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, remove);
   gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, appoint);
@@ -298,6 +344,10 @@ inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
   add_detail (self, _ ("Node ID"), "short-id", NULL);
   g_signal_connect_object (service, "notify::state", G_CALLBACK (gtk_window_close), self,
                            G_CONNECT_SWAPPED);
+  inf_dbus_host1_call_call_nodes (
+      inf_service_get_host (service), peer->view.id,
+      inf_record_to_variant (&inf_remote_request_type, &(InfRemoteRequest){ INF_REMOTE_JOBS }),
+      self->cancellable, on_jobs_listed, g_object_ref (self));
   if (peer->is_remote)
     inf_dbus_node1_call_list_members (node, self->cancellable, on_members_listed, self);
   gtk_window_present (GTK_WINDOW (self));
