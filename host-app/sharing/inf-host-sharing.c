@@ -9,6 +9,7 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
+#include "views/host/inf-host-views.h"
 #include "views/inf-peer-view.h"
 
 #include <glib/gi18n.h>
