@@ -5,6 +5,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/inf-portable.h"
 #include "libinfinity/inf-reply.h"
 
 #include <fcntl.h>
@@ -277,6 +278,7 @@ inf_cli_main (int argc, char **argv)
       return INF_EXIT_FAILURE;
     }
   setlocale (LC_ALL, "");
+  inf_portable_ensure_locale ();
   /* Messages are in English, where a comma separates thousands: "1,560 credits". */
   setlocale (LC_NUMERIC, "C");
   g_set_prgname ("infinity");

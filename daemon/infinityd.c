@@ -6,6 +6,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "common/inf-portable.h"
 #include "common/inf-signal.h"
 #include "common/inf-version.h"
 #include "grid/sandbox/inf-autogroup.h"
@@ -227,6 +228,7 @@ main (int argc, char **argv)
   g_autoptr (GError) error = NULL;
 
   setlocale (LC_CTYPE, "");
+  inf_portable_ensure_locale ();
   g_option_context_set_summary (
       options, "Run this user's node of an Infinity compute grid.\n"
                "State is stored in $INFINITY_HOME, or else in $XDG_STATE_HOME/infinity\n"
@@ -251,6 +253,12 @@ main (int argc, char **argv)
     }
   signal (SIGPIPE, SIG_IGN);
   raise_descriptor_limit ();
+  g_autofree char *tls_modules = inf_portable_find ("runtime/gio");
+  if (tls_modules)
+    {
+      g_io_extension_point_register (G_TLS_BACKEND_EXTENSION_POINT_NAME);
+      g_io_modules_scan_all_in_directory (tls_modules);
+    }
   g_autofree char *path = g_file_read_link ("/proc/self/exe", NULL);
   gboolean ok = run_node (path ? path : argv[0], &restarts, &error);
   inf_db_wait_saved ();

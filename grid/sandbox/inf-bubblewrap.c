@@ -1,6 +1,5 @@
 #include "grid/sandbox/inf-bubblewrap.h"
 
-#include "grid/software/inf-confined.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
@@ -13,6 +12,12 @@ add_args (GPtrArray *argv, const char *first, ...)
   for (const char *word = first; word; word = va_arg (args, const char *))
     g_ptr_array_add (argv, g_strdup (word));
   va_end (args);
+}
+
+static gboolean
+is_portable (void)
+{
+  return g_file_test (INF_STAGING_PORTABLE, G_FILE_TEST_IS_DIR);
 }
 
 /* With a merged /usr, /lib is a link to usr/lib. On older systems it is a directory. */
@@ -81,10 +86,10 @@ add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
   g_autofree char *seccomp = g_strdup_printf ("%d", seccomp_fd);
   const InfSandboxHost *own = config->hosts->pdata[0];
 
-  add_args (argv, INF_BUBBLEWRAP_PROGRAM, "--unshare-user", "--uid", "1000", "--gid", "1000",
-            "--unshare-pid", "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try", "--hostname",
-            own->name, "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp",
-            seccomp, NULL);
+  add_args (argv, is_portable () ? INF_STAGING_PORTABLE "/bwrap" : "bwrap", NULL);
+  add_args (argv, "--unshare-user", "--uid", "1000", "--gid", "1000", "--unshare-pid",
+            "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try", "--hostname", own->name,
+            "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp", seccomp, NULL);
 }
 
 /**
@@ -139,7 +144,10 @@ inf_bubblewrap_folder_argv (InfSandboxConfig *config, int seccomp_fd)
   GPtrArray *argv = g_ptr_array_new ();
 
   add_isolation (argv, config, seccomp_fd);
-  add_programs (argv);
+  if (is_portable ())
+    add_args (argv, "--ro-bind", INF_STAGING_PORTABLE "/runtime", "/runtime", NULL);
+  else
+    add_programs (argv);
   add_args (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB, INF_SANDBOX_JOB_DIR, NULL);
   add_args (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", NULL);
   /* The shared folder's client needs /proc to detect killed ranks. This is safe: it is the

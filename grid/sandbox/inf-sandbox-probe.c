@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-namespaces-remedy.h"
 #include "common/inf-paths.h"
+#include "common/inf-portable.h"
 #include "grid/sandbox/inf-sandbox-probe-private.h"
 #include "grid/sandbox/inf-sandbox.h"
 
@@ -281,7 +282,8 @@ try_sandbox (GError **error)
 static void
 probe_bubblewrap (InfSandboxReport *report, gboolean helper_works)
 {
-  const char *argv[] = { "bwrap", "--version", NULL };
+  g_autofree char *program = inf_portable_find_bubblewrap ();
+  const char *argv[] = { program, "--version", NULL };
   g_autoptr (GError) error = NULL;
   g_autofree char *version = capture_output (argv, &error);
   gboolean works = version && helper_works && try_sandbox (&error);

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-#define INF_BUBBLEWRAP_PROGRAM "bwrap"
-
 /* The only writable directory of a confined program, and its TMPDIR. It starts empty. */
 #define INF_CONFINED_TMPDIR "/run/tmp"
 

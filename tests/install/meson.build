@@ -6,3 +6,11 @@ test('install', find_program('python3'),
 
 test('hardening', find_program('test-hardening.sh'),
   args: [is_fortified.to_string('yes', 'no'), infinityd, infinity_exe, infinity_sandbox], suite: 'unit')
+
+# The archive cannot bundle the sanitizers.
+if host_machine.cpu_family() == 'x86_64' and not get_option('sanitize')
+  foreach group, suite : {'basic': ['lab', 'long'], 'conda': 'slow'}
+    test('portable-' + group, find_program('test-portable.py'), args: [meson.project_build_root(), group],
+      suite: suite, protocol: 'tap', env: test_env, timeout: 600, depends: demo_programs)
+  endforeach
+endif

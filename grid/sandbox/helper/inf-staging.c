@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-portable.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/helper/inf-job-network.h"
 #include "grid/sandbox/helper/inf-seccomp.h"
@@ -18,6 +19,7 @@
  *
  *   /tmp/job         the job directory
  *   /tmp/folder      infinity-folder, if /job is shared
+ *   /tmp/helpers     the portable archive's bubblewrap and libraries, if any
  *   /tmp/shared      the mount point for the first host's job directory
  *   /tmp/system      the cache entry, if any; see inf-system-tree.c
  *   /tmp/usr         the mount point for the overlay of a layer and the host's /usr
@@ -265,14 +267,19 @@ inf_staging_mount (InfSandboxConfig *config, GError **error)
 {
   g_autoptr (GArray) fds = g_array_new (FALSE, FALSE, sizeof (int));
   Sources staging = { config, fds };
+  g_autofree char *portable = inf_portable_find (".");
+  inf_autofd int portable_fd = -1;
 
   g_array_set_clear_func (fds, close_source);
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stop mount propagation for '/'");
-  if (!open_sources (&staging, error))
+  if (!open_sources (&staging, error)
+      || (portable && (portable_fd = open_source (portable, error)) < 0))
     return FALSE;
   if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", INF_STAGING_DIR);
+  if (portable && !mount_one (portable_fd, INF_STAGING_PORTABLE, error))
+    return FALSE;
   return bind_sources (&staging, error) && write_files (&staging, error)
          && mount_scratch (&config->limits, error) && write_filter (config->polls_memory, error);
 }

@@ -12,6 +12,7 @@
 #define INF_STAGING_EMPTY INF_STAGING_DIR "/empty"
 #define INF_STAGING_INTERFACES INF_STAGING_DIR "/net"
 #define INF_STAGING_FOLDER_PROGRAM INF_STAGING_DIR "/folder"
+#define INF_STAGING_PORTABLE INF_STAGING_DIR "/helpers"
 #define INF_STAGING_PRELOAD_LIST INF_STAGING_DIR "/etc/ld.so.preload"
 /* The path of infinity-mmap.so inside the sandbox. */
 #define INF_MMAP_LIBRARY_PATH "/infinity/mmap.so"

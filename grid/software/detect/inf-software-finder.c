@@ -1,6 +1,7 @@
 #include "grid/software/detect/inf-software-finder.h"
 
 #include "common/inf-error.h"
+#include "common/inf-portable.h"
 #include "grid/software/detect/inf-closure.h"
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/detect/inf-mpi-installation.h"
@@ -9,6 +10,7 @@
 #include "grid/software/detect/inf-package-set.h"
 #include "grid/software/detect/inf-script-scan.h"
 #include "grid/software/detect/inf-source-cache.h"
+#include "grid/software/inf-image.h"
 
 #include <elf.h>
 #include <errno.h>
@@ -152,7 +154,9 @@ add_base (Search *search)
         {
           g_autofree char *path = g_build_filename ("/usr/bin", *name, NULL);
 
-          inf_closure_add_path (search->closure, path, INF_USE_SUPPORT);
+          /* Without a merged /usr, some commands are only in /bin. */
+          if (!inf_closure_add_path (search->closure, path, INF_USE_SUPPORT))
+            inf_closure_add_path (search->closure, path + strlen ("/usr"), INF_USE_SUPPORT);
         }
       for (guint i = 0; i < G_N_ELEMENTS (paths_without_dpkg); i++)
         inf_closure_add_path (search->closure, paths_without_dpkg[i], INF_USE_SUPPORT);
@@ -712,9 +716,12 @@ inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
                           const char *const *programs, const char *const *extra, InfCopy *progress,
                           GError **error)
 {
+  g_autofree char *task_image
+      = spec->kind == INF_PROGRAM_BUILTIN ? inf_portable_find ("runtime/tasks.tar") : NULL;
   InfSoftware *software
-      = spec->image ? inf_image_find_for_job (spec, programs, self->images, progress, error)
-                    : find_installed (self, spec, programs, extra, progress, error);
+      = task_image    ? inf_image_read (task_image, self->images, progress, error)
+        : spec->image ? inf_image_find_for_job (spec, programs, self->images, progress, error)
+                      : find_installed (self, spec, programs, extra, progress, error);
 
   /* A search allocates many small blocks, which glibc would keep. */
   if (!software || software->manifest->entries->len > TRIM_ABOVE_ENTRIES)

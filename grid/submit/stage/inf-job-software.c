@@ -1,6 +1,6 @@
 #include "grid/submit/stage/inf-job-software.h"
 
-#include "common/inf-paths.h"
+#include "common/inf-portable.h"
 #include "grid/software/detect/inf-learned-software.h"
 
 static void
@@ -32,7 +32,7 @@ inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const 
 {
   g_autoptr (GPtrArray) programs = g_ptr_array_new ();
   g_autofree char *task
-      = spec->kind == INF_PROGRAM_BUILTIN ? inf_paths_helper (spec->program) : NULL;
+      = spec->kind == INF_PROGRAM_BUILTIN ? inf_portable_find_task (spec->program) : NULL;
 
   if (spec->kind != INF_PROGRAM_INSTALLED)
     g_ptr_array_add (programs, task ? task : spec->program);

@@ -1,6 +1,6 @@
 #include "grid/submit/stage/inf-job-stager.h"
 
-#include "common/inf-paths.h"
+#include "common/inf-portable.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/job/inf-job-store.h"
 #include "grid/software/inf-pack.h"
@@ -193,7 +193,7 @@ inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot, 
   hashing->spec = inf_record_ref (spec);
   hashing->snapshot = g_bytes_ref (snapshot);
   if (spec->kind == INF_PROGRAM_BUILTIN)
-    hashing->task_path = inf_paths_helper (spec->program);
+    hashing->task_path = inf_portable_find_task (spec->program);
   hashing->earlier = earlier ? g_ptr_array_ref (earlier) : NULL;
   hashing->copy = inf_copy_ref (copy);
   hashing->staged = g_new0 (InfStagedFiles, 1);
