@@ -112,6 +112,7 @@ def upgrade(grid):
     grid.type("elm", "kill $(pidof sleep)")
     grid.type("oak", f"infinity job wait {job}")
     await_value(is_old, False)
+    await_value(lambda: sum(peer["hosting"] for peer in grid.query("oak", "peers")), 3)
     expect(grid.type("oak", "infinity run -q --wait --host elm echo upgraded"), "upgraded\n")
 
 
