@@ -24,6 +24,9 @@ grid_corrupt = shared_module('grid-corrupt', 'fixture/grid-corrupt.c', name_pref
 grid_faulty_host = executable('grid-faulty-host', '../../daemon/infinityd.c', 'fixture/grid-faulty-host.c',
   link_args: '-Wl,--wrap=inf_message_encode',
   dependencies: daemon_dep)
+grid_newer_node = executable('grid-newer-node', '../../daemon/infinityd.c', 'fixture/grid-newer-node.c',
+  link_args: '-Wl,--wrap=inf_protocols_get_own,--wrap=inf_protocols_compare',
+  dependencies: daemon_dep)
 grid_guest = executable('grid-guest', 'fixture/grid-guest.c', dependencies: grid_chat_dep)
 grid_halt = shared_module('grid-halt', 'fixture/grid-halt.c', name_prefix: '', dependencies: glib_dep)
 grid_liar = executable('grid-liar', 'fixture/grid-liar.c', dependencies: gossip_dep)
@@ -99,7 +102,7 @@ system_tests = {
   'inf-verify': [],
 }
 system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, grid_payload, grid_replayer,
-  grid_faulty_host, grid_corrupt, grid_halt, grid_outsider, reference_sum_product, script_ranks, system_mpi]
+  grid_faulty_host, grid_newer_node, grid_corrupt, grid_halt, grid_outsider, reference_sum_product, script_ranks, system_mpi]
 
 # Tests that behave differently when infinityd runs as root: the job's user, the enforcement of
 # limits and file ownership all change.

@@ -341,6 +341,51 @@ test_grid_jobs (void)
 }
 
 static void
+test_decades_later (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+  const char *last_seen = "infinity grid members --columns name,last-seen-unix | grep '^ash  *2'";
+  g_autofree char *save = g_strconcat (last_seen, " | tee seen", NULL);
+  g_autofree char *compare = g_strconcat (last_seen, " | diff - seen", NULL);
+
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  grid_await_peer_state (grid, "oak", "ash", "left");
+  grid_assert_prints (grid, save, "ash *");
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_shift_clocks (grid, NULL, GRID_CLOCK_WALL, 20 * 365 * 24 * 3600);
+  grid_restart_with_clocks (grid, "oak");
+  grid_restart_with_clocks (grid, "elm");
+  grid_await_peer_state (grid, "oak", "elm", "alive");
+  grid_must (grid, "oak", "files", "list", "elm", NULL);
+  grid_assert_prints (grid, compare, "");
+}
+
+static void
+test_newer_peer (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_await_peer_state (grid, "oak", "elm", "left");
+  grid_assert_prints_on (grid, "elm",
+                         "INFINITY_LIBEXEC_DIR=\"$root/grid\" setsid "
+                         "\"$root/tests/system/grid-newer-node\" >log 2>&1 &",
+                         "");
+  grid_await_peer_state (grid, "oak", "elm", "alive");
+  grid_assert_prints (grid, "await 'infinity peers 2>&1 | grep cannot'", "*cannot work with elm*");
+  grid_assert_prints (grid, "infinity status", "*cannot work with elm*");
+  grid_refused (grid, 125, "update this node", "oak", "run", "--host", "elm", "--no-software",
+                "/bin/true", NULL);
+  /* Either side may be the first to notice. */
+  for (guint i = 0; i < 10; i++)
+    {
+      grid_assert_prints (grid, "infinity files list elm", "*update this node*");
+      grid_assert_prints_on (grid, "elm", "infinity files list oak", "*update the peer*");
+    }
+}
+
+static void
 add_tests (void)
 {
   g_test_add_func ("/system/administrators/remote-management", test_remote_management);

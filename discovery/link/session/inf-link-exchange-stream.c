@@ -166,7 +166,7 @@ send_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
   if (!is_alive || !session->mux)
     {
-      error = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "the connection was lost");
+      error = inf_link_session_new_ended_error (session);
       post_event (session, notify_finished, exchange, NULL, error);
       return;
     }

@@ -712,6 +712,9 @@ inf_link_loop (InfLinkSession *session)
   while (!session->error)
     if (!run_round (session) && try_park (session))
       return TRUE;
+  /* The peer needs this node's HELLO to report which side must be updated. */
+  if (g_error_matches (session->error, INF_ERROR, INF_ERROR_UNSUPPORTED) && has_more (session))
+    send_chunk (session);
   inf_link_source_remove_ticked (session->source, session);
   inf_link_loop_detach (session);
   return FALSE;

@@ -57,8 +57,7 @@ open_command (InfLinkSession *session, gpointer data, gboolean is_alive)
       error = is_alive ? g_error_new (INF_ERROR, INF_ERROR_TOO_LARGE,
                                       "too many open channels to this peer (the limit is %d)",
                                       INF_LINK_MAX_CHANNELS)
-                       : g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                              "the connection was lost");
+                       : inf_link_session_new_ended_error (session);
       inf_splice_close (&command->splice);
       port->is_finished = TRUE;
       inf_link_port_post_opened (session, port, error);

@@ -94,6 +94,7 @@ struct _InfLinkSession
   guint n_trickle_ticks;   /* with bytes from a relay, since the last whole packet */
   guint n_trickles;        /* how often those ticks reached their limit */
   GError *error;
+  GError *version_error; /* set before is_ended, and constant afterward */
 };
 
 void inf_link_session_run (InfLinkSession *session, InfLinkCommandFunc func, gpointer data);
@@ -105,6 +106,7 @@ void inf_link_session_post (InfLinkSession *session, InfLinkEventFunc func, gpoi
 gboolean inf_link_session_run_commands (InfLinkSession *session);
 gboolean inf_link_session_authorize (const InfLinkLogin *login, GBytes *credential,
                                      gpointer session);
+GError *inf_link_session_new_ended_error (InfLinkSession *session);
 void inf_link_session_fail (InfLinkSession *session, GError *error);
 void inf_link_session_schedule (InfLinkSession *session, InfLinkEnd *end);
 

@@ -115,6 +115,7 @@ inf_link_session_unref (InfLinkSession *session)
   inf_keypair_unref (session->keypair);
   g_main_context_unref (session->context);
   inf_link_source_unref (session->source);
+  g_clear_error (&session->version_error);
   g_mutex_clear (&session->lock);
   g_mutex_clear (&session->loop_lock);
   g_cond_clear (&session->cond);
@@ -440,6 +441,16 @@ inf_link_session_fail (InfLinkSession *session, GError *error)
     session->error = error;
 }
 
+/* Returns: (transfer full): the error for a command that runs after the session has ended. A link
+ *   between incompatible releases usually ends before its first command. */
+GError *
+inf_link_session_new_ended_error (InfLinkSession *session)
+{
+  if (session->version_error)
+    return g_error_copy (session->version_error);
+  return g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "the connection was lost");
+}
+
 static void
 notify_up (InfLinkSession *session, gpointer data)
 {
@@ -522,6 +533,8 @@ run_thread (gpointer data)
     return NULL;
 
   g_autoptr (GError) error = take_close_error (session);
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_UNSUPPORTED))
+    session->version_error = g_error_copy (error);
   g_mutex_lock (&session->lock);
   session->is_ending = TRUE;
   g_mutex_unlock (&session->lock);
