@@ -31,7 +31,7 @@ test_commands (void)
 static void
 test_options (void)
 {
-  assert_offers ("jobs --", "--all --state --json --columns --quiet --help");
+  assert_offers ("jobs --", "--all --grid --state --json --columns --quiet --help");
   assert_offers ("run --na", "--name");
   assert_offers ("grid join --", "--node-name --force --help");
 }
