@@ -3,6 +3,7 @@
 #include "common/inf-damaged-file.h"
 #include "common/inf-db-sync.h"
 #include "common/inf-error.h"
+#include "common/inf-state-file.h"
 
 #include <errno.h>
 #include <glib/gstdio.h>
@@ -13,7 +14,8 @@ static const char settings[] = "PRAGMA synchronous = NORMAL;"
                                "PRAGMA foreign_keys = ON;"
                                "PRAGMA cell_size_check = ON;";
 
-#define SCHEMA_VERSION 1
+/* The position of user_version in an SQLite file. */
+#define VERSION_OFFSET_BYTES 60
 /* How long to wait for a locked database. An exiting infinityd may hold its files a moment
  * longer than its socket. */
 #define OPEN_TIMEOUT_MS 3000
@@ -302,6 +304,17 @@ disconnect (InfDb *db)
   db->db = NULL;
 }
 
+static int
+get_version (const InfDbSchema *schema)
+{
+  int version = 1;
+
+  for (const InfDbMigration *step = schema->migrations; step && (step->sql || step->convert);
+       step++)
+    version++;
+  return version;
+}
+
 /* Returns: (transfer full) (nullable): an in-memory database with the tables of @schema and no
  *   rows */
 static InfDb *
@@ -310,7 +323,7 @@ make_template (const char *path, const InfDbSchema *schema, GError **error)
   g_autoptr (InfDb) db = db_new (path, schema);
   g_autofree char *sql
       = g_strdup_printf ("PRAGMA application_id = %d; PRAGMA user_version = %d; %s",
-                         schema->application_id, SCHEMA_VERSION, schema->sql);
+                         schema->application_id, get_version (schema), schema->sql);
 
   sqlite3_open (":memory:", &db->db);
   return inf_db_run (db, sql, error) ? g_steal_pointer (&db) : NULL;
@@ -320,8 +333,6 @@ make_template (const char *path, const InfDbSchema *schema, GError **error)
 static gboolean
 create_if_missing (InfDb *template, GError **error)
 {
-  g_autoptr (GError) local_error = NULL;
-
   if (g_file_test (template->path, G_FILE_TEST_EXISTS))
     return TRUE;
   g_autoptr (GBytes) bytes = inf_db_serialize (template, error);
@@ -330,12 +341,7 @@ create_if_missing (InfDb *template, GError **error)
   /* SQLite would otherwise apply a stale WAL from a deleted database. */
   g_autofree char *wal = g_strconcat (template->path, "-wal", NULL);
   g_unlink (wal);
-  if (g_file_set_contents_full (
-          template->path, g_bytes_get_data (bytes, NULL), (gssize)g_bytes_get_size (bytes),
-          G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600, &local_error))
-    return TRUE;
-  return inf_error_set (error, INF_ERROR_FAILED, "cannot create '%s': %s", template->path,
-                        local_error->message);
+  return inf_state_file_write (template->path, bytes, error);
 }
 
 /* Returns: (transfer full) (nullable): the first value that @sql selects */
@@ -355,57 +361,172 @@ report_damage (InfDb *db, const char *reason, GError **error)
   return inf_error_set (error, INF_ERROR_CORRUPT, "%s %s: %s", db->schema->label, db->path, reason);
 }
 
-/* Verifies the file's schema and integrity, which reads the whole file. Damage is reported as
- * INF_ERROR_CORRUPT. */
+/* Reads the whole file. Damage is reported as INF_ERROR_CORRUPT. */
 static gboolean
-check_file (InfDb *db, InfDb *template, GError **error)
+check_integrity (InfDb *db, GError **error)
 {
-  static const char list_schema[]
-      = "SELECT group_concat (sql) FROM (SELECT sql FROM sqlite_schema ORDER BY name)";
-  gint64 version = 0, application_id = 0;
-
-  if (!inf_db_run (db, settings, error) || !read_number (db, "PRAGMA user_version", &version, error)
-      || !read_number (db, "PRAGMA application_id", &application_id, error))
-    return FALSE;
-  if (application_id != db->schema->application_id || version <= 0)
-    return report_damage (db, "the file is empty or is the wrong kind of database", error);
-  if (version != SCHEMA_VERSION)
-    return inf_error_set (error, INF_ERROR_UNSUPPORTED,
-                          "%s '%s' was written by another version of Infinity", db->schema->label,
-                          db->path);
-  g_autofree char *expected = read_text (template, list_schema, error);
-  g_autofree char *found = expected ? read_text (db, list_schema, error) : NULL;
-  if (!found)
-    return FALSE;
-  if (!g_str_equal (found, expected))
-    return report_damage (db, "unexpected tables", error);
   g_autofree char *verdict = read_text (db, "PRAGMA integrity_check (1)", error);
+
+  /* SQLite returns this code for an invalid format number in the header. */
+  if (!verdict && error && sqlite3_errcode (db->db) == SQLITE_ERROR)
+    (*error)->code = INF_ERROR_CORRUPT;
   return verdict
          && (g_str_equal (verdict, "ok")
              || report_damage (db, g_strdelimit (verdict, "\n", ' '), error));
 }
 
 static gboolean
-connect_to_file (InfDb *db, InfDb *template, GError **error)
+check_tables (InfDb *db, InfDb *template, GError **error)
 {
-  g_autoptr (GError) local_error = NULL;
+  /* ALTER TABLE chooses its own spacing and quoting, and ANALYZE adds tables. */
+  static const char list_schema[]
+      = "SELECT replace (replace (replace (group_concat (sql), ' ', ''), '\n', ''), '\"', '')"
+        " FROM (SELECT sql FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*' ORDER BY name)";
+  g_autofree char *expected = read_text (template, list_schema, error);
+  g_autofree char *found = expected ? read_text (db, list_schema, error) : NULL;
 
-  if (!create_if_missing (template, error))
+  if (!found || g_str_equal (found, expected))
+    return found != NULL;
+  return inf_error_set (error, INF_ERROR_UNSUPPORTED, "its tables differ from those of version %d",
+                        get_version (db->schema));
+}
+
+static gboolean
+apply_migrations (InfDb *db, InfDb *template, int version, GError **error)
+{
+  for (; version < get_version (db->schema); version++)
+    {
+      const InfDbMigration *step = &db->schema->migrations[version - 1];
+
+      if ((step->sql && !inf_db_run (db, step->sql, error))
+          || (step->convert && !step->convert (db, error)))
+        return FALSE;
+    }
+  g_autofree char *set_version = g_strdup_printf ("PRAGMA user_version = %d", version);
+  g_autofree char *table = read_text (db, "PRAGMA foreign_key_check", error);
+  if (table && *table)
+    return inf_error_set (error, INF_ERROR_FAILED, "table '%s' violates a foreign key", table);
+  return table && check_tables (db, template, error) && inf_db_run (db, set_version, error);
+}
+
+static gboolean
+migrate (InfDb *db, InfDb *template, int version, gboolean is_dry_run, GError **error)
+{
+  if (!is_dry_run)
+    {
+      g_autofree char *dir = g_path_get_dirname (db->path);
+      g_autofree char *name = g_path_get_basename (db->path);
+      g_autoptr (GBytes) image = inf_db_serialize (db, error);
+
+      if (!image || !inf_state_file_back_up (dir, name, version, image, error))
+        return FALSE;
+    }
+  /* With foreign keys on, rebuilding a table would delete the rows that refer to it. */
+  if (!inf_db_run (db, "PRAGMA foreign_keys = OFF; PRAGMA synchronous = FULL", error)
+      || !inf_db_begin (db, error))
     return FALSE;
+  gboolean is_applied = apply_migrations (db, template, version, error);
+  gboolean is_committed = inf_db_end (db, is_applied && !is_dry_run, error);
+  return is_dry_run ? is_applied : is_committed && inf_db_run (db, settings, error);
+}
+
+/* Brings an intact file to the current schema. No failure here counts as damage. */
+static gboolean
+match_schema (InfDb *db, InfDb *template, int version, gboolean is_dry_run, GError **error)
+{
+  g_autoptr (GError) reason = NULL;
+  gboolean is_current = version == get_version (db->schema);
+
+  if (is_current ? check_tables (db, template, &reason)
+                 : migrate (db, template, version, is_dry_run, &reason))
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                        "cannot %s %s '%s': %s; the file is unchanged: use the release of Infinity "
+                        "that wrote it, or move it away to start without its data",
+                        is_current ? "open" : "upgrade", db->schema->label, db->path,
+                        reason->message);
+}
+
+/* Opens the file and reads only its header, because a newer release's tables may need a newer
+ * SQLite. */
+static gboolean
+open_file (InfDb *db, int *ret_version, GError **error)
+{
+  gint64 version = 0, application_id = 0;
+
   if (sqlite3_open_v2 (db->path, &db->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_FULLMUTEX, INF_DB_VFS)
       != SQLITE_OK)
     return inf_db_fail (db, error);
   sqlite3_busy_timeout (db->db, OPEN_TIMEOUT_MS);
-  /* Don't checkpoint on close, so that a file that fails the check is left unchanged. */
+  /* Don't checkpoint on close, so that a file that fails a check is left unchanged. */
   sqlite3_db_config (db->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, TRUE, NULL);
-  if (!check_file (db, template, &local_error))
+  if (!read_number (db, "PRAGMA user_version", &version, error)
+      || !read_number (db, "PRAGMA application_id", &application_id, error))
+    return FALSE;
+  if (application_id != db->schema->application_id || version <= 0)
+    return report_damage (db, "the file is empty or is the wrong kind of database", error);
+  *ret_version = (int)version;
+  return inf_state_file_check_version (db->path, *ret_version, get_version (db->schema), error);
+}
+
+/**
+ * inf_db_check:
+ * @path: a database that is not open
+ * @ret_is_outdated: (out): whether inf_db_open() will migrate it
+ * @error: #INF_ERROR_UNSUPPORTED
+ *
+ * Checks that inf_db_open() will accept the file's schema, without changing the file: migrations
+ * are rolled back. A damaged or unreadable file passes, and is left to inf_db_open().
+ */
+gboolean
+inf_db_check (const char *path, const InfDbSchema *schema, gboolean *ret_is_outdated,
+              GError **error)
+{
+  g_autoptr (InfDb) template = make_template (path, schema, error);
+  g_autoptr (InfDb) db = db_new (path, schema);
+  g_autofree char *wal = g_strconcat (path, "-wal", NULL);
+  gboolean had_wal = g_file_test (wal, G_FILE_TEST_EXISTS);
+  g_autoptr (GError) reason = NULL;
+  int version = 0;
+
+  if (!template)
+    return FALSE;
+  if (open_file (db, &version, &reason) && !match_schema (db, template, version, TRUE, &reason)
+      && !check_integrity (db, NULL))
+    g_clear_error (&reason);
+  /* Let SQLite delete the WAL if it has just created it. */
+  sqlite3_db_config (db->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, had_wal, NULL);
+  if (g_error_matches (reason, INF_ERROR, INF_ERROR_UNSUPPORTED))
     {
-      /* SQLite returns this code for an invalid format number in the header. */
-      if (sqlite3_errcode (db->db) == SQLITE_ERROR)
-        local_error->code = INF_ERROR_CORRUPT;
-      g_propagate_error (error, g_steal_pointer (&local_error));
+      g_propagate_error (error, g_steal_pointer (&reason));
       return FALSE;
     }
+  *ret_is_outdated = version > 0 && version < get_version (schema);
+  return TRUE;
+}
+
+/* Fails with #INF_ERROR_UNSUPPORTED if a newer release has serialized the untrusted @image. */
+gboolean
+inf_db_check_image (GBytes *image, const InfDbSchema *schema, GError **error)
+{
+  gint32 version = 0;
+  const void *field = g_bytes_get_region (image, sizeof version, VERSION_OFFSET_BYTES, 1);
+
+  if (field)
+    memcpy (&version, field, sizeof version);
+  return inf_state_file_check_version (schema->label, GINT32_FROM_BE (version),
+                                       get_version (schema), error);
+}
+
+static gboolean
+connect_to_file (InfDb *db, InfDb *template, GError **error)
+{
+  int version = 0;
+
+  if (!create_if_missing (template, error) || !open_file (db, &version, error)
+      || !check_integrity (db, error) || !inf_db_run (db, settings, error)
+      || !match_schema (db, template, version, FALSE, error))
+    return FALSE;
   if (!inf_db_run (db, "PRAGMA journal_mode = WAL; PRAGMA user_version", error))
     return FALSE;
   int code = inf_db_sync_new (db->db, &db->sync);
@@ -435,10 +556,12 @@ claim_path (InfDb *db, GError **error)
  * inf_db_open:
  * @path: created with mode 0600 if it is missing
  * @schema: must be static
- * @error: as for inf_db_fail(), or #INF_ERROR_UNSUPPORTED for another schema version
+ * @error: as for inf_db_fail(), or #INF_ERROR_UNSUPPORTED if the file is too new, has other tables
+ *   or cannot be migrated. It is then unchanged.
  *
  * Opens a database and checks its integrity. A damaged file is quarantined with a warning and
  * replaced by an empty one. If @path is being closed in the background, waits for that first.
+ * An older file is backed up, and then migrated in one transaction.
  *
  * Returns: (transfer full) (nullable): the open database
  */

@@ -13,16 +13,32 @@
 typedef struct _InfDb InfDb;
 
 /**
+ * InfDbMigration:
+ * @sql: (nullable): statements that change the tables
+ * @convert: (nullable): runs after @sql, for example to rewrite encoded records
+ *
+ * The step from one schema version to the next. It runs in a transaction, with foreign keys off.
+ */
+typedef struct
+{
+  const char *sql;
+  gboolean (*convert) (InfDb *db, GError **error);
+} InfDbMigration;
+
+/**
  * InfDbSchema:
  * @label: the name of the database in messages, such as "ledger"
  * @application_id: identifies the kind of file
- * @sql: statements that create the tables and indexes
+ * @sql: statements that create the tables and indexes of the current version
+ * @migrations: (array zero-terminated=1) (nullable): oldest first. Each adds 1 to the version,
+ *   which starts at 1.
  */
 typedef struct
 {
   const char *label;
   gint32 application_id;
   const char *sql;
+  const InfDbMigration *migrations;
 } InfDbSchema;
 
 /**
@@ -31,6 +47,9 @@ typedef struct
  */
 typedef void (*InfDbSavedFunc) (gboolean is_saved, gpointer user_data);
 
+gboolean inf_db_check (const char *path, const InfDbSchema *schema, gboolean *ret_is_outdated,
+                       GError **error);
+gboolean inf_db_check_image (GBytes *image, const InfDbSchema *schema, GError **error);
 InfDb *inf_db_open (const char *path, const InfDbSchema *schema, GError **error);
 InfDb *inf_db_open_in_memory (const InfDbSchema *schema, GError **error);
 void inf_db_close (InfDb *db);

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/record/inf-record.h"
+#include "daemon/inf-state.h"
 #include "discovery/identity/inf-sealed-identity.h"
 #include "discovery/identity/inf-secret-file.h"
 
@@ -31,6 +32,12 @@ is_exported (const char *name)
   return g_str_equal (name, "membership") || g_str_equal (name, "invites") || is_ledger_name (name);
 }
 
+static gboolean
+is_imported (const char *name)
+{
+  return is_exported (name) || g_str_equal (name, INF_STATE_VERSION_FILE);
+}
+
 typedef struct
 {
   char *name;
@@ -38,10 +45,10 @@ typedef struct
 } StateFile;
 
 static const InfField file_fields[] = {
-  { "name", INF_STRING (StateFile, name), .is_valid = is_exported },
+  { "name", INF_STRING (StateFile, name), .is_valid = is_imported },
   { "contents", INF_BYTES (StateFile, contents) },
 };
-static const InfRecordType file_type
+static const InfRecordType exported_file_type
     = { "file in the exported identity", INF_FIELDS (StateFile, file_fields) };
 
 static GPtrArray *
@@ -94,18 +101,22 @@ inf_identity_export_pack (const char *state_dir, InfLedger *open_ledger, GError 
 {
   g_autoptr (GPtrArray) names = list_names (state_dir);
   g_autoptr (GPtrArray) files = inf_record_list_new ();
+  g_autoptr (GBytes) version = inf_state_encode_version (inf_state_migrations);
   gsize total = 0;
 
+  inf_record_list_add (files, &exported_file_type,
+                       &(StateFile){ (char *)INF_STATE_VERSION_FILE, version });
   for (guint i = 0; i < names->len; i++)
     {
       g_autoptr (GBytes) bytes = read_file (state_dir, names->pdata[i], open_ledger, error);
       if (!bytes)
         return NULL;
       total += g_bytes_get_size (bytes);
-      g_ptr_array_add (files, inf_record_copy (&file_type, &(StateFile){ names->pdata[i], bytes }));
+      g_ptr_array_add (
+          files, inf_record_copy (&exported_file_type, &(StateFile){ names->pdata[i], bytes }));
     }
   if (total <= INF_SEALED_IDENTITY_MAX_BYTES / 4 * 3)
-    return g_variant_ref_sink (inf_record_list_to_variant (&file_type, files));
+    return g_variant_ref_sink (inf_record_list_to_variant (&exported_file_type, files));
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
                "cannot export the identity: its ledger is too large (%" G_GSIZE_FORMAT " MiB)",
                total >> 20);
@@ -137,15 +148,30 @@ back_up (const char *state_dir, const char *name, GError **error)
 /**
  * inf_identity_export_unpack:
  * @files: untrusted, of type %INF_SEALED_IDENTITY_FILES_TYPE
- * @error: #INF_ERROR_INVALID, #INF_ERROR_FAILED
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_FAILED, or #INF_ERROR_UNSUPPORTED for a newer release
  *
  * Writes @files to @state_dir, after backing up existing files with the same names.
  */
 gboolean
 inf_identity_export_unpack (GVariant *files, const char *state_dir, GError **error)
 {
-  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&file_type, files, error);
+  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&exported_file_type, files, error);
+  g_autoptr (GBytes) version = NULL;
 
+  if (list && list->len > 0 && !is_exported (((StateFile *)list->pdata[0])->name))
+    {
+      version = g_bytes_ref (((StateFile *)list->pdata[0])->contents);
+      g_ptr_array_remove_index (list, 0);
+    }
+  for (guint i = 0; list && i < list->len; i++)
+    {
+      StateFile *file = list->pdata[i];
+
+      if (!is_exported (file->name))
+        return inf_error_set (error, INF_ERROR_INVALID, "unexpected file in the exported identity");
+      if (!inf_state_convert_import (file->name, version, &file->contents, error))
+        return FALSE;
+    }
   for (guint i = 0; list && i < list->len; i++)
     {
       const StateFile *file = list->pdata[i];

@@ -1,5 +1,6 @@
 #include "daemon/bus/inf-bus-views.h"
 #include "daemon/inf-invite-file.h"
+#include "daemon/inf-state.h"
 #include "daemon/inf-update-watch.h"
 
 #include "common/inf-autostart.h"
@@ -166,7 +167,7 @@ run_node (const char *path, gboolean *ret_restarts, GError **error)
   /* Do this first, because the socket's lock keeps a second infinityd out of the state
    * directory. */
   g_autoptr (InfBus) bus = inf_bus_new (socket_path, error);
-  if (!bus)
+  if (!bus || !inf_state_upgrade (state_dir, inf_state_migrations, error))
     return FALSE;
   inf_autostart_set_wanted (state_dir, TRUE);
   g_autoptr (InfNode) node = inf_node_new (state_dir, error);
@@ -271,6 +272,7 @@ main (int argc, char **argv)
     }
   g_printerr ("infinityd: %s\n", error->message);
   gboolean is_permanent = g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)
-                          || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID);
+                          || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID)
+                          || g_error_matches (error, INF_ERROR, INF_ERROR_UNSUPPORTED);
   exit_without_cleanup (is_permanent ? EXIT_NO_RESTART : EXIT_FAILURE);
 }

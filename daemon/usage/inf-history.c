@@ -25,7 +25,7 @@ static const char tables[]
  * table is temporary, so after a crash it is empty and those leases are listed. */
 static const char running_table[] = "CREATE TEMP TABLE running (id TEXT PRIMARY KEY)";
 
-static const InfDbSchema schema
+const InfDbSchema inf_history_schema
     = { .label = "history", .application_id = 0x496e6648 /* "InfH" */, .sql = tables };
 
 /**
@@ -40,7 +40,7 @@ inf_history_open (const char *path, GError **error)
 {
   g_autoptr (InfHistory) history = g_new0 (InfHistory, 1);
 
-  history->db = inf_db_open (path, &schema, error);
+  history->db = inf_db_open (path, &inf_history_schema, error);
   if (!history->db || !inf_db_run (history->db, running_table, error))
     return NULL;
   return g_steal_pointer (&history);

@@ -12,7 +12,7 @@ struct _InfChatMailbox
   InfDb *db;
 };
 
-static const InfDbSchema schema = {
+const InfDbSchema inf_chat_mailbox_schema = {
   .label = "direct messages",
   .application_id = 0x496e664d, /* "InfM" */
   .sql = "CREATE TABLE mail ("
@@ -52,7 +52,7 @@ mail_new (const InfChatMail *fields, GError **error)
 InfChatMailbox *
 inf_chat_mailbox_open (const char *path, GError **error)
 {
-  const InfChatMailbox mailbox = { inf_db_open (path, &schema, error) };
+  const InfChatMailbox mailbox = { inf_db_open (path, &inf_chat_mailbox_schema, error) };
 
   return mailbox.db ? g_memdup2 (&mailbox, sizeof mailbox) : NULL;
 }

@@ -44,7 +44,7 @@ static const char tables[]
       "CREATE INDEX moderation ON entries (room, subject, written) WHERE verb > 0;"
       "CREATE INDEX undelivered ON entries (room, sequence) WHERE NOT delivered;";
 
-static const InfDbSchema schema
+const InfDbSchema inf_chat_store_schema
     = { .label = "chat history", .application_id = 0x496e6643 /* "InfC" */, .sql = tables };
 
 /* Takes ownership of @moderation, which may be NULL. */
@@ -268,7 +268,7 @@ inf_chat_store_open (const char *path, InfGrid *grid, GError **error)
   store->grid = inf_record_ref (grid);
   store->rooms = g_ptr_array_new_with_free_func (room_free);
   store->thread = g_thread_pool_new (do_work, store, 1, FALSE, NULL);
-  store->db = inf_db_open (path, &schema, error);
+  store->db = inf_db_open (path, &inf_chat_store_schema, error);
   if (!store->db || !load_rooms (store, error) || !load_moderation (store, error))
     return NULL;
   return g_steal_pointer (&store);

@@ -47,7 +47,7 @@ static const char tables[]
       "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
       "  PRIMARY KEY (job, host, round, is_copy));";
 
-static const InfDbSchema schema
+const InfDbSchema inf_job_store_schema
     = { .label = "job store", .application_id = 0x496e664a /* "InfJ" */, .sql = tables };
 
 /* Deletes the rows that a crash may have left behind for jobs that no longer need them. */
@@ -71,7 +71,7 @@ inf_job_store_open (const char *path, GError **error)
   g_autoptr (InfJobStore) store = g_new0 (InfJobStore, 1);
 
   g_atomic_ref_count_init (&store->ref_count);
-  store->db = inf_db_open (path, &schema, error);
+  store->db = inf_db_open (path, &inf_job_store_schema, error);
   if (!store->db)
     return NULL;
   /* If the disk is full, the cleanup is left for the next start. */

@@ -85,7 +85,7 @@ static const char tables[]
       "  served INTEGER NOT NULL"
       ") STRICT, WITHOUT ROWID;";
 
-static const InfDbSchema schema
+const InfDbSchema inf_ledger_schema
     = { .label = "ledger", .application_id = 0x496e664c /* "InfL" */, .sql = tables };
 
 static gboolean
@@ -143,7 +143,7 @@ static gboolean
 open_file (InfLedger *ledger, GError **error)
 {
   ledger->is_rebuilding = !g_file_test (ledger->path, G_FILE_TEST_EXISTS);
-  ledger->db = inf_db_open (ledger->path, &schema, error);
+  ledger->db = inf_db_open (ledger->path, &inf_ledger_schema, error);
   return ledger->db && ensure_account (ledger, error) && load_account (ledger, error);
 }
 

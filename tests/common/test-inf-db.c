@@ -48,6 +48,62 @@ test_a_newer_file_is_refused (Fixture *fixture, gconstpointer unused)
   g_assert_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED);
 }
 
+static gboolean
+capitalize (InfDb *db, GError **error)
+{
+  return inf_db_run (db, "UPDATE words SET word = upper (word)", error);
+}
+
+static void
+assert_word (const char *path, const InfDbSchema *schema, const char *expected)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfDb) db = inf_db_open (path, schema, &error);
+  g_auto (InfDbQuery) query = inf_db_query (db, NULL, "SELECT word FROM words");
+  g_autofree char *word = NULL;
+
+  g_assert_no_error (error);
+  inf_db_next (&query, INF_DB_INTO (word));
+  g_assert_cmpstr (word, ==, expected);
+}
+
+static void
+test_migrations_are_atomic (Fixture *fixture, gconstpointer unused)
+{
+  static const InfDbMigration good[]
+      = { { .convert = capitalize }, { "ALTER TABLE words ADD n INT" }, { 0 } };
+  static const InfDbMigration bad[][3] = {
+    { { 0 } }, /* other tables with the same version */
+    { { .convert = capitalize } },
+    { { .convert = capitalize }, { "no SQL" } },
+    { { .convert = capitalize }, { "UPDATE words SET word = x'00'" } },
+  };
+  InfDbSchema next = { "word list", 7, "CREATE TABLE words (word TEXT,\n  n INT) STRICT" };
+  g_autofree char *backup = g_build_filename (fixture->dir, "backups", "words.1", NULL);
+  InfDb *db = inf_db_open (fixture->path, &of_first, NULL);
+  gboolean is_outdated = FALSE;
+
+  g_assert_true (inf_db_run (db, "INSERT INTO words VALUES ('oak')", NULL));
+  inf_db_close (db);
+  for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
+    {
+      g_autoptr (GError) error = NULL;
+
+      next.migrations = bad[i];
+      g_assert_false (inf_db_check (fixture->path, &next, &is_outdated, NULL));
+      g_assert_null (inf_db_open (fixture->path, &next, &error));
+      g_assert_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED);
+      assert_word (fixture->path, &of_first, "oak");
+    }
+  next.migrations = good;
+  g_assert_true (inf_db_check (fixture->path, &next, &is_outdated, NULL) && is_outdated);
+  assert_word (fixture->path, &of_first, "oak");
+  assert_word (fixture->path, &next, "OAK");
+  g_assert_null (inf_db_open (fixture->path, &of_first, NULL));
+  assert_word (fixture->path, &next, "OAK");
+  assert_word (backup, &of_first, "oak");
+}
+
 static void
 test_a_file_is_open_once (Fixture *fixture, gconstpointer unused)
 {
@@ -409,10 +465,10 @@ test_damaged_file_is_quarantined (Fixture *fixture, gconstpointer unused)
   inf_db_close (db);
   g_assert_true (g_file_get_contents (fixture->path, &good, &size, NULL));
   const gsize offsets[] = {
-    0,                                                           /* the magic number */
-    47,                                                          /* the format number */
-    (gsize)((char *)memmem (good, size, "word TEXT", 9) - good), /* a column name */
-    size - 4096,                                                 /* the last page */
+    0,                                                        /* the magic number */
+    47,                                                       /* the format number */
+    (gsize)((char *)memmem (good, size, "CREATE", 6) - good), /* the syntax of the schema */
+    size - 4096,                                              /* the last page */
   };
   for (guint i = 0; i < G_N_ELEMENTS (offsets); i++)
     {
@@ -471,6 +527,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   fake_disk_install ();
   ADD ("/db/newer", test_a_newer_file_is_refused);
+  ADD ("/db/migrations", test_migrations_are_atomic);
   ADD ("/db/open-once", test_a_file_is_open_once);
   ADD ("/db/open-waits", test_opening_waits_for_a_process_that_exits);
   ADD ("/db/damaged", test_damaged_file_is_quarantined);

@@ -1,6 +1,7 @@
 #include "tests/daemon/node-fixture.h"
 
 #include "common/inf-error.h"
+#include "daemon/inf-identity-export.h"
 
 #include <glib/gstdio.h>
 #include <sodium.h>
@@ -412,6 +413,27 @@ test_dht_rejects_mistyped_options (NodeFixture *fixture, gconstpointer data)
                           INF_ERROR_INVALID);
 }
 
+static void
+test_import_refuses_a_newer_release (void)
+{
+  g_autofree char *high_version = g_strnfill (100, 'x');
+  GVariant *exports[] = {
+    g_variant_new_parsed ("[('state-version', b'999'), ('membership', b'new')]"),
+    g_variant_new_parsed ("[('membership', b'new'), ('ledger-aaaaaaaaaaaaaaaa.db', %^ay)]",
+                          high_version),
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (exports); i++)
+    {
+      g_autoptr (GVariant) files = g_variant_ref_sink (exports[i]);
+      g_autoptr (GError) error = NULL;
+
+      /* Writing a file would fail with another error. */
+      g_assert_false (inf_identity_export_unpack (files, "/dev/null", &error));
+      g_assert_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED);
+    }
+}
+
 int
 main (int argc, char **argv)
 {
@@ -445,5 +467,6 @@ main (int argc, char **argv)
   ADD ("an-import-backs-up-what-it-replaces", test_an_import_backs_up_what_it_replaces);
   ADD ("import-rejects-junk", test_import_rejects_junk);
   ADD ("an-unknown-option-is-an-error", test_an_unknown_option_is_an_error);
+  g_test_add_func ("/identity-export/refuses-a-newer-release", test_import_refuses_a_newer_release);
   return g_test_run ();
 }
