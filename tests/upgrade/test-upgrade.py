@@ -1,0 +1,128 @@
+#!/usr/bin/env python3
+"""This build reads what each release wrote, and a grid survives an upgrade.
+
+usage: test-upgrade.py BUILD_DIR CASE..."""
+
+import base64
+import json
+import lzma
+import os
+import subprocess
+import sys
+import time
+
+from upgrade_grid import BUILD, HERE, HOME, STATE_DIR, SUBMIT, UpgradeGrid, describe_messages, poll
+from array_grid import expect
+from lab_grid import preload
+
+RELEASES = sorted((HERE / "releases").iterdir())
+THIS, NEXT = "daemon/infinityd", "tests/upgrade/next-release"
+EXIT_NO_RESTART = 3
+
+
+def recorded_messages():
+    known, current = set(), set()
+    for release in RELEASES:
+        recorded = json.loads((release / "messages.json").read_bytes())
+        found = describe_messages({name: base64.b64decode(fields.pop("bytes"))
+                                   for name, fields in recorded.items() if "bytes" in fields})
+        for name, fields in recorded.items():
+            assert fields.items() <= found.get(name, {}).items(), \
+                f"'{name}' of {release.name} was {fields}, and is now {found.get(name)}"
+        known.update(recorded)
+        current.update(found)
+    assert current <= known, f"run 'ninja -C build record-release' to record {current - known}"
+
+
+def unpack(grid, release, host):
+    subprocess.run(grid.command(host, "tar", "-x", "--no-same-owner", "-C", HOME), check=True,
+                   input=lzma.decompress((release / f"{host}.tar.xz").read_bytes()))
+
+
+def saved_state():
+    for release in RELEASES:
+        saved = json.loads((release / "state.json").read_bytes())
+        # The nodes run at the time of the recording, so that nothing has expired.
+        clock = [f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0",
+                 *preload(BUILD / "tests/system/grid-clock.so"), f"GRID_CLOCK_AHEAD_S={saved['time'] - int(time.time())}"]
+        with UpgradeGrid(2) as grid:
+            for host in grid.hosts:
+                unpack(grid, release, host)
+                grid.on(host, "env", *clock, grid.infinity, "daemon", "start")
+            expect(grid.summarize(), saved["summary"])
+            grid.sh("elm", "infinity host start")
+            grid.sh("oak", "infinity job wait queued; infinity job log queued | grep -x 42")
+
+
+def assert_refused(grid, host, program, message, *variables):
+    list_files = f"find {STATE_DIR} -type f ! -name bus.lock -exec sha256sum {{}} + | sort"
+    before = grid.sh(host, list_files)
+    grid.install(host, program)
+    expect(grid.spawn(host, *variables).wait(), EXIT_NO_RESTART)
+    assert message in grid.read_log(host)
+    expect(set(grid.sh(host, list_files).splitlines()) ^ set(before.splitlines()), set())
+
+
+def refusals():
+    with UpgradeGrid(1) as grid:
+        unpack(grid, RELEASES[0], "oak")
+        for name in "ledger", "settings":
+            assert_refused(grid, "oak", NEXT, "cannot upgrade", f"FAIL_MIGRATION={name}")
+        # The DHT opens its database late, and could run without it. This byte is in the version.
+        set_byte = f"dd of=$(ls {STATE_DIR}/dht-*.db) bs=1 seek=62 conv=notrunc"
+        grid.sh("oak", f"printf '\\1' | {set_byte}")
+        assert_refused(grid, "oak", NEXT, "newer release")
+        grid.sh("oak", f"printf '\\0' | {set_byte}")
+        grid.start("oak")
+        grid.stop("oak")
+        # Simulate a crash between committing the upgrade and renaming its files.
+        grid.sh("oak", f"cd {STATE_DIR}; mv settings.ini settings.ini.upgrade-$(cat state-version)\n"
+                       "cp backups/settings.ini.1 settings.ini")
+        grid.start("oak")
+        expect(grid.sh("oak", f"grep -c migrated {STATE_DIR}/settings.ini"), "1\n")
+        grid.stop("oak")
+        grid.sh("oak", f"rm {STATE_DIR}/*.db")
+        assert_refused(grid, "oak", THIS, "newer release")
+
+
+def during_a_job():
+    with UpgradeGrid(3) as grid:
+        for host in grid.hosts:
+            grid.install(host, THIS)
+            grid.start(host)
+        grid.populate()
+        before = grid.summarize()
+        grid.sh("oak", f"{SUBMIT} --name running --retries 0 --host elm,ash /bin/sh -c 'echo began; sleep 1h; echo ended'")
+        grid.await_success("oak", "infinity job log running | grep began")
+        for host in grid.hosts:
+            grid.install(host, NEXT)
+        poll(lambda: all("was updated" in grid.read_log(host) for host in grid.hosts), lambda: "no update was noticed")
+        grid.stop("oak")
+        grid.start("oak")
+        grid.sh("oak", f"test -d {STATE_DIR}/backups")
+        poll(lambda: not any(peer["hosting"] and peer["slots-free"] for peer in grid.query("oak", "peers")),
+             lambda: "the hosts still accept jobs")
+        for host in "elm", "ash":
+            grid.sh(host, f"test ! -e {STATE_DIR}/backups; kill -PIPE $(pgrep -fx 'sleep 1h')")
+        grid.sh("oak", "infinity job wait running")
+        expect(sorted(grid.sh("oak", "infinity job log running").split()), ["began"] * 2 + ["ended"] * 2)
+        for host in grid.hosts:
+            grid.await_success(host, f"grep migrated {STATE_DIR}/settings.ini")
+            grid.sh(host, f"cd {STATE_DIR}; for db in *.db; do ls backups/$db.*; done")
+        grid.await_settled()
+
+        after = grid.summarize()
+        _, state, spent = after["jobs"].pop("running-1")
+        changes = [new[0] - old[0] for new, old in zip(after.pop("credits"), before.pop("credits"))]
+        expect((state, changes[0], sum(changes), after), ("done", -spent, 0, before))
+        for host in grid.hosts:
+            grid.stop(host)
+            assert_refused(grid, host, THIS, "newer release")
+
+
+if __name__ == "__main__":
+    assert RELEASES
+    print(f"1..{len(sys.argv) - 2}")
+    for number, case in enumerate(sys.argv[2:], 1):
+        globals()[case]()
+        print(f"ok {number} {case}", flush=True)
