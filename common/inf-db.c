@@ -440,6 +440,11 @@ match_schema (InfDb *db, InfDb *template, int version, gboolean is_dry_run, GErr
   if (is_current ? check_tables (db, template, &reason)
                  : migrate (db, template, version, is_dry_run, &reason))
     return TRUE;
+  if (reason->code == INF_ERROR_TOO_LARGE)
+    return inf_error_set (
+        error, INF_ERROR_TOO_LARGE,
+        "cannot upgrade %s '%s': %s; free some disk space and start infinityd again",
+        db->schema->label, db->path, reason->message);
   return inf_error_set (error, INF_ERROR_UNSUPPORTED,
                         "cannot %s %s '%s': %s; the file is unchanged: use the release of Infinity "
                         "that wrote it, or move it away to start without its data",

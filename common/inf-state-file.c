@@ -2,6 +2,8 @@
 
 #include "common/inf-error.h"
 
+#include <errno.h>
+
 /* Fails with #INF_ERROR_UNSUPPORTED if @version is newer than @supported. */
 gboolean
 inf_state_file_check_version (const char *name, int version, int supported, GError **error)
@@ -14,7 +16,8 @@ inf_state_file_check_version (const char *name, int version, int supported, GErr
                         name, version, supported);
 }
 
-/* Replaces @path atomically with a private file, and blocks until it is on disk. */
+/* Replaces @path atomically with a private file, and blocks until it is on disk. A full disk is
+ * #INF_ERROR_TOO_LARGE. */
 gboolean
 inf_state_file_write (const char *path, GBytes *contents, GError **error)
 {
@@ -23,7 +26,9 @@ inf_state_file_write (const char *path, GBytes *contents, GError **error)
   if (!g_file_set_contents_full (
           path, g_bytes_get_data (contents, NULL), (gssize)g_bytes_get_size (contents),
           G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600, &reason))
-    return inf_error_set (error, INF_ERROR_FAILED, "cannot create '%s': %s", path, reason->message);
+    return inf_error_set (
+        error, reason->code == G_FILE_ERROR_NOSPC ? INF_ERROR_TOO_LARGE : INF_ERROR_FAILED,
+        "cannot create '%s': %s", path, reason->message);
   return TRUE;
 }
 
@@ -36,6 +41,6 @@ inf_state_file_back_up (const char *state_dir, const char *name, int version, GB
   g_autofree char *dir = g_path_get_dirname (path);
 
   if (g_mkdir_with_parents (dir, 0700) != 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dir);
+    return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot create '%s'", dir);
   return inf_state_file_write (path, contents, error);
 }

@@ -137,8 +137,13 @@ write_unit (const char *path, GError **error)
   g_autofree char *quoted = assignment ? quote_for_systemd (assignment) : NULL;
   g_autofree char *start = g_strjoin ("\nEnvironment=", program, quoted, NULL);
   g_autoptr (GString) unit = g_string_new (INF_USER_UNIT);
+  g_autofree char *existing = NULL;
 
   g_string_replace (unit, "@bindir@/infinityd", start, 1);
+  if (g_file_get_contents (path, &existing, NULL, NULL) && !g_str_equal (existing, unit->str))
+    return inf_error_set (error, INF_ERROR_EXISTS,
+                          "'%s' has other settings, or starts another node; delete it and retry",
+                          path);
   if (g_mkdir_with_parents (dir, 0700) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dir);
   return g_file_set_contents (path, unit->str, -1, error);

@@ -12,6 +12,8 @@
 static const InfRpcMethod method
     = { "node.remote", &inf_remote_request_type, &inf_remote_reply_type, 10000 };
 
+#define MIN_LEASE_ID_LENGTH 8
+
 static const char *const managed_settings[] = { "slots", "memory-bytes", "disk-bytes",   "price",
                                                 "hours", "idle-minutes", "busy-percent", NULL };
 
@@ -335,6 +337,15 @@ inf_ops_call_nodes (InfOp *op, const char *target, GVariant *value, GError **err
   if (!request || !inf_view_require_grid (op->node, error)
       || (!is_all && !inf_node_name_resolve (membership, target, &id, error)))
     return;
+  /* Each node checks only its own leases for an ambiguous prefix. */
+  if (is_all && request->action == INF_REMOTE_STOP_LEASE
+      && strlen (request->lease) < MIN_LEASE_ID_LENGTH)
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "give at least %d characters of the lease id, or name its node with --on",
+                     MIN_LEASE_ID_LENGTH);
+      return;
+    }
   if (request->action == INF_REMOTE_STOP_LEASE)
     timeout_ms += INF_HOST_POLICY_MAX_NOTICE_S * 1000;
 

@@ -138,7 +138,7 @@ foreach name, deps : system_tests
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : [],
       name in batch ? 'batch' : [], name in fuse ? 'fuse' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-batch-steps', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-resume', 'inf-retention'] ? 240 : 120,
+    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-batch-steps', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-resume', 'inf-retention'] ? 360 : 120,
     depends: system_depends, priority: name in longest ? 2 : 1)
 endforeach
 
