@@ -43,7 +43,8 @@ is_available (const InfMemberTable *table, const InfPeerId *id, const char *name
   g_autofree char *folded = inf_node_name_fold (name);
   const InfPeerId *owner = g_hash_table_lookup (table->names, folded);
 
-  return !owner || inf_peer_id_equal (owner, id);
+  /* "all" means every node in `infinity host --on`. */
+  return owner ? inf_peer_id_equal (owner, id) : g_ascii_strcasecmp (name, "all") != 0;
 }
 
 /* Unlike a number, the id is a suffix that all nodes agree on. */

@@ -390,6 +390,8 @@ add_tests (void)
 {
   g_test_add_func ("/system/administrators/remote-management", test_remote_management);
   g_test_add_func ("/system/administrators/grid-jobs", test_grid_jobs);
+  g_test_add_func ("/system/administrators/decades-later", test_decades_later);
+  g_test_add_func ("/system/administrators/newer-peer", test_newer_peer);
   g_test_add_func ("/system/administrators/founder-is-off", test_founder_is_off);
   g_test_add_func ("/system/administrators/restored-backup", test_restored_backup);
   g_test_add_func ("/system/administrators/stolen-founder", test_stolen_founder);
