@@ -109,6 +109,11 @@ inf_node_leave_grid (InfNode *node, GError **error)
 {
   if (!check_can_leave (node, error))
     return FALSE;
+  /* The owner has consented only to this grid's administrators. */
+  InfSettings settings = *inf_node_get_settings (node);
+  settings.is_managed = FALSE;
+  if (inf_node_get_settings (node)->is_managed && !inf_node_set_settings (node, &settings, error))
+    return FALSE;
   /* The session saves the membership when it closes. */
   inf_connector_drop_membership (inf_node_get_connector (node));
   const char *state_dir = inf_node_get_storage (node)->state_dir;

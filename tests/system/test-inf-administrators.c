@@ -317,6 +317,10 @@ test_remote_management (void)
   check_command (grid, "oak", "status --on all", "*ash: off or not responding*[3]");
   check_command (grid, "ash", "host changes",
                  "*elm*resume\n*elm*pause for 2h*oak*set --slots 7 --memory 1*[0]");
+
+  grid_must (grid, "elm", "host", "set", "--managed", "yes", NULL);
+  grid_must (grid, "elm", "grid", "leave", "--force", NULL);
+  check_command (grid, "elm", "host show | grep -i managed", "* no\n[0]");
 }
 
 static void

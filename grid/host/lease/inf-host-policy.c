@@ -26,7 +26,7 @@ check_paused (const InfHostPolicy *policy, const InfHostState *state,
               const InfLeaseRequest *request, const InfPeerId *submitter)
 {
   if (state->is_draining)
-    return g_strdup ("the host is about to leave the grid; try other hosts");
+    return g_strdup ("the host is about to leave the grid or restart; try other hosts");
   if (policy->paused_reason)
     return g_strdup_printf ("%s; try again later or use other hosts", policy->paused_reason);
   return NULL;
