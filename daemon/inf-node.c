@@ -17,6 +17,7 @@ struct _InfNode
   InfAccount *account;
   InfConnector *connector;
   InfSharing *sharing;
+  gboolean is_draining;
 };
 
 G_DEFINE_FINAL_TYPE (InfNode, inf_node, G_TYPE_OBJECT)
@@ -264,8 +265,18 @@ inf_node_drain (InfNode *node)
 
   if (!session)
     return TRUE;
+  node->is_draining = TRUE;
   inf_capacity_set_draining (session->capacity, TRUE);
   return inf_session_is_idle (session);
+}
+
+/* Returns: (transfer none) (nullable): why the node cannot host jobs, whatever its settings are */
+const char *
+inf_node_get_blocked_reason (InfNode *node)
+{
+  return node->is_draining
+             ? "Infinity was updated or removed, and waits for this node's jobs to end"
+             : node->machine.blocked_reason;
 }
 
 static void

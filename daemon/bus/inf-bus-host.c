@@ -4,7 +4,7 @@ static void
 export_properties (InfNode *node, gpointer user_data)
 {
   InfDBusHost1 *skeleton = user_data;
-  const char *blocked_reason = inf_node_get_machine (node)->blocked_reason;
+  const char *blocked_reason = inf_node_get_blocked_reason (node);
 
   inf_dbus_host1_set_policy (
       skeleton, inf_record_to_variant (&inf_settings_type, inf_node_get_settings (node)));

@@ -103,7 +103,7 @@ inf_view_describe_node (InfNode *node)
     .port = inf_node_get_port (node),
     .capabilities = capabilities,
     .is_hosting = inf_node_get_settings (node)->hosting,
-    .blocked_reason = inf_node_get_machine (node)->blocked_reason,
+    .blocked_reason = inf_node_get_blocked_reason (node),
     .sharing = *sharing,
     .n_leases = sharing->n_leases,
     .chat_ranks = chat_ranks,

@@ -102,6 +102,7 @@ def during_a_job():
         grid.sh("oak", f"test -d {STATE_DIR}/backups")
         poll(lambda: not any(peer["hosting"] and peer["slots-free"] for peer in grid.query("oak", "peers")),
              lambda: "the hosts still accept jobs")
+        grid.await_success("elm", "infinity status | grep 'no: Infinity was updated'")
         for host in "elm", "ash":
             grid.sh(host, f"test ! -e {STATE_DIR}/backups; kill -PIPE $(pgrep -fx 'sleep 1h')")
         grid.sh("oak", "infinity job wait running")
