@@ -8,11 +8,11 @@ test('advice', find_program('test-advice.sh'), args: [refuse_namespaces, infinit
 
 # These three boot a virtual machine. The first run also has to build its disk image.
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),
-  suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 300, priority: 2,
+  suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 600, priority: 2,
   depends: [infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, grid_payload])
 
 test('system-unit', find_program('test-system-unit.sh'), args: meson.project_build_root(),
-  suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 400, priority: 2,
+  suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 600, priority: 2,
   depends: [demo_programs, hold_memory])
 
 test('kernel-tls', find_program('test-kernel-tls.sh'), args: meson.project_build_root(),
