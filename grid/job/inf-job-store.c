@@ -313,7 +313,7 @@ find_slurm_id (InfJobStore *store, const char *text)
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if the prefix is ambiguous
  *
  * Looks up a job. An exact match takes precedence over prefix matches. A batch is found only by its
- * full id.
+ * full id. An id prefix needs four characters, so that a short name does not match a random id.
  *
  * Returns: (transfer full) (nullable): the job
  */
@@ -334,8 +334,8 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
   g_auto (InfDbQuery) query
       = inf_db_query (store->db, error,
                       "SELECT " COLUMNS " FROM jobs "
-                      "WHERE id = ?1 OR is_batch = 0 AND (substr (id, 1, length (?1)) = lower (?1) "
-                      "OR substr (name, 1, length (?1)) = ?1) "
+                      "WHERE id = ?1 OR is_batch = 0 AND (substr (name, 1, length (?1)) = ?1 "
+                      "OR length (?1) >= 4 AND substr (id, 1, length (?1)) = lower (?1)) "
                       "ORDER BY (name = ?1 OR id = ?1) DESC, submitted_unix_us DESC LIMIT 5",
                       INF_DB_TEXT (text));
   g_autoptr (GPtrArray) jobs = read_jobs (&query);

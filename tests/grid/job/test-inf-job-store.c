@@ -137,6 +137,10 @@ test_finds_by_prefix (Fixture *f, gconstpointer data)
   assert_found (f, "taskadd-1", "taskadd-1");
   assert_found (f, "oth", "other");
   assert_found (f, short_id, "other");
+  short_id[3] = '\0';
+  g_autofree char *name = g_strconcat (short_id, "-1", NULL);
+  put_new (f, 3, name, FALSE);
+  assert_found (f, short_id, name);
   assert_not_found (f, "task", INF_ERROR_INVALID,
                     "job 'task' is ambiguous: it matches taskadd-10, taskadd-1");
   assert_not_found (f, "zzz", INF_ERROR_NOT_FOUND, "no such job 'zzz'");
