@@ -38,14 +38,16 @@ publish (InfCapacity *self)
 {
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
   const InfMachine *machine = self->machine;
-  gboolean hosting = self->settings->hosting && !machine->blocked_reason && !self->is_draining;
+  gboolean is_host = self->settings->hosting && !machine->blocked_reason;
+  gboolean hosting = is_host && !self->is_draining;
   gboolean is_paused = hosting && self->paused_reason;
   guint used = inf_host_admission_get_slots_used (self->host->admission);
 
   info->cores = machine->cores;
   info->memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes);
-  info->slots_total = hosting ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;
-  info->slots_free = info->slots_total > used && !is_paused ? info->slots_total - used : 0;
+  /* Submitters plan and quote for the return of a host that restarts or shuts down. */
+  info->slots_total = is_host ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;
+  info->slots_free = hosting && !is_paused ? info->slots_total - MIN (used, info->slots_total) : 0;
   info->load_milli = self->announced_load_milli = inf_machine_load_milli ();
   set_text (&info->arch, machine->arch);
   set_text (&info->os, machine->os);

@@ -61,6 +61,20 @@ test_printed_price_binds (void)
   set_price ("elm", 1);
 }
 
+/* The only slot of a host costs its whole price, however many cores it has. */
+static void
+test_quote_covers_absent_host (void)
+{
+  grid_must (grid, "elm", "host", "set", "--slots", "1", NULL);
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_await_peer_state (grid, "oak", "elm", "left");
+  g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "--retries", "0",
+                                      "--no-software", "/bin/true", NULL);
+  g_assert_cmpint (get_number (job, "worst-case"), ==, 3600 * CREDIT);
+  grid_must (grid, "elm", "daemon", "start", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+}
+
 /* One attempt at the new price would fit into the maximum, but its retry would not. */
 static void
 test_retry_stays_affordable (void)
@@ -156,6 +170,7 @@ add_tests (void)
   g_test_add_func ("/budget/long-script-starts", test_long_script_starts);
   g_test_add_func ("/budget/printed-price-binds", test_printed_price_binds);
   g_test_add_func ("/budget/retry-stays-affordable", test_retry_stays_affordable);
+  g_test_add_func ("/budget/quote-covers-absent-host", test_quote_covers_absent_host);
   g_test_add_func ("/budget/waits-for-reserved-credits", test_waits_for_reserved_credits);
   g_test_add_func ("/budget/topped-up-after-restart", test_topped_up_after_restart);
   g_test_add_func ("/budget/saves-and-resumes", test_saves_and_resumes);
