@@ -430,7 +430,7 @@ on_departure_timer (gpointer user_data)
 {
   InfConnector *self = user_data;
 
-  if (inf_session_is_idle (self->session))
+  if (inf_session_is_idle (self->session, TRUE))
     stop_session (self);
   g_signal_emit_by_name (self, "state-changed");
   return G_SOURCE_CONTINUE;

@@ -253,13 +253,14 @@ inf_node_disconnect_async (InfNode *node, const char *mode, GAsyncReadyCallback 
 
 /**
  * inf_node_drain:
+ * @counts_detached: as for inf_job_queue_is_idle()
  *
  * Stops accepting jobs, in preparation for a restart.
  *
  * Returns: whether the node is idle, with no leases and no running jobs of its own
  */
 gboolean
-inf_node_drain (InfNode *node)
+inf_node_drain (InfNode *node, gboolean counts_detached)
 {
   InfSession *session = get_session (node);
 
@@ -267,7 +268,7 @@ inf_node_drain (InfNode *node)
     return TRUE;
   node->is_draining = TRUE;
   inf_capacity_set_draining (session->capacity, TRUE);
-  return inf_session_is_idle (session);
+  return inf_session_is_idle (session, counts_detached);
 }
 
 /* Returns: (transfer none) (nullable): why the node cannot host jobs, whatever its settings are */

@@ -25,7 +25,7 @@ G_DECLARE_FINAL_TYPE (InfNode, inf_node, INF, NODE, GObject)
 
 InfNode *inf_node_new (const char *state_dir, GError **error);
 gboolean inf_node_start (InfNode *node, GError **error);
-gboolean inf_node_drain (InfNode *node);
+gboolean inf_node_drain (InfNode *node, gboolean counts_detached);
 const char *inf_node_get_blocked_reason (InfNode *node);
 void inf_node_shut_down_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data);
 

@@ -37,9 +37,11 @@
 typedef struct
 {
   InfNode *node;
+  InfBus *bus;
   GMainLoop *loop;
   guint n_signals;
   guint restart_timer;
+  gboolean is_removed;
   gboolean restarts; /* the executable was replaced or removed */
 } Program;
 
@@ -68,7 +70,8 @@ restart_when_idle (gpointer user_data)
 {
   Program *program = user_data;
 
-  if (!inf_node_drain (program->node))
+  /* A detached job survives a restart, but an `infinity job wait` for it would fail. */
+  if (!inf_node_drain (program->node, program->is_removed || inf_bus_has_clients (program->bus)))
     return G_SOURCE_CONTINUE;
   program->restart_timer = 0;
   program->restarts = TRUE;
@@ -92,7 +95,8 @@ on_updated (gboolean is_removed, gpointer user_data)
   if (is_removed)
     g_message ("Infinity was uninstalled; infinityd will exit when no jobs are running");
   else
-    g_message ("Infinity was updated; the new version will start when no jobs are running");
+    g_message ("Infinity was updated; the new version will start when no job needs this node");
+  program->is_removed = is_removed;
   program->restart_timer = g_timeout_add (RESTART_POLL_MS, restart_when_idle, program);
 }
 
@@ -183,7 +187,7 @@ run_node (const char *path, gboolean *ret_restarts, GError **error)
   inf_bus_start (bus);
   g_timeout_add (INF_AUTOGROUP_RETRY_MS, lower_priority, NULL);
 
-  Program program = { .node = node, .loop = loop };
+  Program program = { .node = node, .bus = bus, .loop = loop };
   g_autoptr (InfInviteFile) invite = inf_invite_file_new (node);
   g_autoptr (InfUpdateWatch) updates = inf_update_watch_new (path, on_updated, &program);
   guint sources[] = { g_unix_signal_add (SIGTERM, on_signal, &program),

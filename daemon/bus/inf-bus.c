@@ -74,6 +74,12 @@ inf_bus_set_client_func (InfBus *bus, GHookFunc func, gpointer user_data)
   bus->user_data = user_data;
 }
 
+gboolean
+inf_bus_has_clients (InfBus *bus)
+{
+  return bus->connections->len > 0;
+}
+
 /* The lock file contains the host name of the machine that holds it. */
 static void
 set_locked_error (int lock_fd, const char *socket_path, GError **error)

@@ -611,14 +611,16 @@ inf_session_stop_finish (GAsyncResult *result)
 
 /**
  * inf_session_is_idle:
+ * @counts_detached: as for inf_job_queue_is_idle()
  *
  * Returns: whether no lease or job is running and no submitter has output files left to download.
  *   Queued jobs do not count.
  */
 gboolean
-inf_session_is_idle (InfSession *session)
+inf_session_is_idle (InfSession *session, gboolean counts_detached)
 {
-  return inf_lease_table_is_idle (session->host->leases) && inf_job_queue_is_idle (session->jobs);
+  return inf_lease_table_is_idle (session->host->leases)
+         && inf_job_queue_is_idle (session->jobs, counts_detached);
 }
 
 /**

@@ -95,5 +95,5 @@ void inf_session_close (InfSession *session);
 void inf_session_apply_settings (InfSession *session);
 gboolean inf_session_check_not_removed (InfSession *session, GError **error);
 void inf_session_forget_rejection (InfSession *session, const InfPeerId *peer);
-gboolean inf_session_is_idle (InfSession *session);
+gboolean inf_session_is_idle (InfSession *session, gboolean counts_detached);
 guint inf_session_count_leases (InfSession *session);

@@ -792,21 +792,31 @@ inf_job_queue_count_active (InfJobQueue *jobs)
   return n_jobs;
 }
 
+/* Returns whether @job loses nothing if this node stops at once. */
+static gboolean
+can_be_left (InfJobQueue *self, const InfJob *job)
+{
+  return (inf_job_is_detached (job)
+          || (inf_job_waits_for_outputs (job) && inf_job_is_blocked (job)))
+         && !inf_job_get_host (job, inf_keypair_get_peer_id (self->context->keypair));
+}
+
 /**
  * inf_job_queue_is_idle:
+ * @counts_detached: whether to count jobs that would go on without this node
  *
- * Returns: whether stopping the node now would interrupt no job. Jobs that are only waiting for
- *   hosts do not count
+ * Returns: whether no job is running. Jobs that are only waiting for hosts do not count
  */
 gboolean
-inf_job_queue_is_idle (InfJobQueue *jobs)
+inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached)
 {
   GHashTableIter iter;
   InfJobRunner *runner;
 
   g_hash_table_iter_init (&iter, jobs->runners);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
-    if (!is_at_rest (runner->driver))
+    if (!is_at_rest (runner->driver)
+        && (counts_detached || !can_be_left (jobs, runner->driver->job)))
       return FALSE;
   return TRUE;
 }
@@ -900,15 +910,6 @@ on_stop_timeout (gpointer user_data)
     suspend_runner (self, runners->pdata[i]);
   complete_waiters (self);
   return G_SOURCE_REMOVE;
-}
-
-/* Returns whether @job loses nothing if this node stops at once. */
-static gboolean
-can_be_left (InfJobQueue *self, const InfJob *job)
-{
-  return (inf_job_is_detached (job)
-          || (inf_job_waits_for_outputs (job) && inf_job_is_blocked (job)))
-         && !inf_job_get_host (job, inf_keypair_get_peer_id (self->context->keypair));
 }
 
 static void

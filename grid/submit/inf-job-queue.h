@@ -38,7 +38,7 @@ InfJobRunner *inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, G
 gboolean inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error);
 gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
 guint inf_job_queue_count_active (InfJobQueue *jobs);
-gboolean inf_job_queue_is_idle (InfJobQueue *jobs);
+gboolean inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached);
 
 GPtrArray *inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state,
                                      guint offset, guint limit, guint *ret_total, GError **error);

@@ -97,9 +97,7 @@ def during_a_job():
         for host in grid.hosts:
             grid.install(host, NEXT)
         poll(lambda: all("was updated" in grid.read_log(host) for host in grid.hosts), lambda: "no update was noticed")
-        grid.stop("oak")
-        grid.start("oak")
-        grid.sh("oak", f"test -d {STATE_DIR}/backups")
+        grid.await_success("oak", f"grep migrated {STATE_DIR}/settings.ini")
         poll(lambda: not any(peer["hosting"] and peer["slots-free"] for peer in grid.query("oak", "peers")),
              lambda: "the hosts still accept jobs")
         grid.await_success("elm", "infinity status | grep 'no: Infinity was updated'")

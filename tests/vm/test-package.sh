@@ -91,7 +91,7 @@ upgrades_during_a_job() {
   wait_for 120 prints /begun sudo find /var/lib/infinity/leases || return 1
   folder=$(sudo find /var/lib/infinity/leases -name begun -printf %h)
   apt_get install /tmp/next.deb && wait_for 60 prints 'was updated' journalctl --unit infinity || return 1
-  prints 2 count_old_nodes && sudo rm "$folder/begun" && timeout 120 infinity job wait "$job" >&2
+  wait_for 120 prints 1 count_old_nodes && sudo rm "$folder/begun" && timeout 120 infinity job wait "$job" >&2
 }
 
 restarts_as_new() {
