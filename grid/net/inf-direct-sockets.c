@@ -110,11 +110,8 @@ encrypt_socket (int fd, const guint8 *send_key, const guint8 *receive_key)
 {
   /* A non-blocking send() reports a whole record as sent even if TCP takes only part of it, and
    * close() discards the rest. TCP checks for space only when it starts a segment, so with little
-   * unsent data each record is taken whole. The receiver makes up for the lost buffer: a high
-   * SO_RCVLOWAT enlarges its buffer and leaves autotuning on. */
+   * unsent data each record is taken whole. */
   if (!set_option (fd, SOL_TCP, TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES)
-      || !set_option (fd, SOL_SOCKET, SO_RCVLOWAT, RECEIVE_BUFFER_BYTES)
-      || !set_option (fd, SOL_SOCKET, SO_RCVLOWAT, 1)
       || setsockopt (fd, SOL_TCP, TCP_ULP, "tls", strlen ("tls")) < 0
       || !install_key (fd, TLS_TX, send_key) || !install_key (fd, TLS_RX, receive_key))
     return FALSE;
@@ -149,7 +146,11 @@ note_reason (InfDirectSockets *self, InfForwardReason reason)
 static gboolean
 adopt (InfDirectSockets *self, int fd, const guint8 *send_key, const guint8 *receive_key)
 {
-  if ((!self->prepare->is_unencrypted && !encrypt_socket (fd, send_key, receive_key))
+  /* Two ranks that both send before they read depend on buffers, and must work on every path. A
+   * high SO_RCVLOWAT enlarges the receive buffer and leaves autotuning on. */
+  if (!set_option (fd, SOL_SOCKET, SO_RCVLOWAT, RECEIVE_BUFFER_BYTES)
+      || !set_option (fd, SOL_SOCKET, SO_RCVLOWAT, 1)
+      || (!self->prepare->is_unencrypted && !encrypt_socket (fd, send_key, receive_key))
       || !inf_socket_tracker_add (self->tracker, fd))
     {
       note_reason (self, INF_FORWARD_DIAL_FAILED);
