@@ -51,6 +51,11 @@ def test_description(node):
 
 
 def test_same_as_the_command_line(node):
+    # The election must not fall between two queries.
+    deadline = time.monotonic() + TIMEOUT_S
+    while not node.get("/api/peers")[0]["supernode"]:
+        assert time.monotonic() < deadline, "the node did not become a supernode"
+        time.sleep(0.05)
     for words, path in SAME:
         shown, told = json.loads(node.run(*words, "--json")), node.get(path)
         for each in (shown, told):
