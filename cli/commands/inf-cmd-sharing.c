@@ -177,6 +177,7 @@ run_past (char **arguments, GError **error)
 static const InfColumn change_columns[] = {
   { "time-unix", "TIME", INF_CELL_TIME },
   { "administrator", "ADMINISTRATOR", INF_CELL_TEXT },
+  { "administrator-id", "NODE ID", INF_CELL_ID },
   { "command", "CHANGE", INF_CELL_TEXT },
   { .row_type = &inf_remote_change_type },
 };

@@ -3,6 +3,7 @@
 
 #include "common/inf-credits.h"
 #include "common/inf-quantity.h"
+#include "common/record/inf-record-key-file.h"
 #include "discovery/identity/inf-node-name.h"
 #include "views/host/inf-hours-text.h"
 #include "views/host/inf-remote.h"
@@ -123,18 +124,14 @@ static char *
 format_setting (const InfField *field, const InfSettings *settings)
 {
   g_autoptr (GVariant) value = inf_field_get (field, settings);
-  g_autofree gpointer zero = g_malloc0 (field->size);
 
-  if (field->zero_help
-      && memcmp (G_STRUCT_MEMBER_P (settings, field->offset), zero, field->size) == 0)
-    return g_strdup (field->zero_help);
   if (field->type == &inf_field_uint32)
     return g_variant_print (value, FALSE);
   if (field->unit == INF_UNIT_BYTES)
     return inf_quantity_format_size (g_variant_get_uint64 (value));
   if (field->unit == INF_UNIT_MICROCREDITS)
     return inf_credits_format_exact ((gint64)g_variant_get_uint64 (value));
-  return inf_hours_text_format (value);
+  return g_variant_n_children (value) > 0 ? inf_hours_text_format (value) : g_strdup ("always");
 }
 
 static char *
@@ -172,15 +169,28 @@ describe_change (const InfRemoteRequest *request)
   return g_string_free (text, FALSE);
 }
 
-/* Records the change first, so that a full disk cannot hide it from the owner. */
+static char *
+dup_settings_text (InfNode *node)
+{
+  g_autoptr (GKeyFile) file = g_key_file_new ();
+
+  inf_record_write_key_file (&inf_settings_type, inf_node_get_settings (node), file, NULL);
+  return g_key_file_to_data (file, NULL, NULL);
+}
+
+/* Records the change first, so that a full disk cannot hide it from the owner. A call that
+ * changes nothing is removed again, so that it cannot evict real changes. */
 static void
-apply_change (InfOp *op, const InfRemoteRequest *request, const char *administrator, GError **error)
+apply_change (InfOp *op, const InfRemoteRequest *request, const InfMember *caller, GError **error)
 {
   InfHistory *history = inf_usage_monitor_get_history (inf_node_get_resources (op->node));
   g_autofree char *command = describe_change (request);
+  g_autofree char *caller_id = inf_peer_id_to_text (&caller->id);
+  InfNode *node = op->node;
+  g_autofree char *before = dup_settings_text (node);
   g_autoptr (GError) undo_error = NULL;
 
-  if (!inf_history_add_change (history, administrator, command, error))
+  if (!inf_history_add_change (history, caller->name, caller_id, command, error))
     return;
   if (request->action == INF_REMOTE_STOP_LEASE)
     inf_ops_withdraw_lease (op, request->lease, "an administrator stopped it", error);
@@ -189,7 +199,10 @@ apply_change (InfOp *op, const InfRemoteRequest *request, const char *administra
                ? inf_ops_pause (op->node, request->until, request->seconds, request->running, error)
                : inf_ops_resume (op->node, error))
     inf_op_return (op, NULL, NULL);
-  if (*error && !inf_history_remove_last_change (history, &undo_error))
+  g_autofree char *after = dup_settings_text (node);
+  gboolean has_changed
+      = request->action == INF_REMOTE_STOP_LEASE ? !*error : !g_str_equal (before, after);
+  if (!has_changed && !inf_history_remove_last_change (history, &undo_error))
     g_warning ("%s", undo_error->message);
 }
 
@@ -211,7 +224,7 @@ serve (InfOp *op, const InfRemoteRequest *request, GError **error)
            || request->action == INF_REMOTE_SHOW)
     inf_op_return (op, NULL, NULL);
   else
-    apply_change (op, request, caller->name, error);
+    apply_change (op, request, caller, error);
 }
 
 static void

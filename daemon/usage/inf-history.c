@@ -18,8 +18,8 @@ static const char tables[]
       "  client_name TEXT, program TEXT, end_reason TEXT, slots INTEGER, since INTEGER,"
       "  ended INTEGER, price INTEGER, earned INTEGER, closed INTEGER);"
       "CREATE INDEX leases_by_end ON leases (ended);"
-      "CREATE TABLE changes (id INTEGER PRIMARY KEY, time INTEGER, administrator TEXT, command "
-      "TEXT);";
+      "CREATE TABLE changes (id INTEGER PRIMARY KEY, time INTEGER, administrator TEXT,"
+      "  administrator_id TEXT, command TEXT);";
 
 /* A table of the ids of running leases. Their records are saved but left out of listings. The
  * table is temporary, so after a crash it is empty and those leases are listed. */
@@ -195,18 +195,18 @@ inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError 
 
 /* Adds an #InfRemoteChange with the current time, and deletes the oldest if there are too many. */
 gboolean
-inf_history_add_change (InfHistory *history, const char *administrator, const char *command,
-                        GError **error)
+inf_history_add_change (InfHistory *history, const char *administrator,
+                        const char *administrator_id, const char *command, GError **error)
 {
   return inf_db_execute (history->db, error,
                          "DELETE FROM changes WHERE id <= (SELECT max(id) FROM changes) - ?",
                          INF_DB_INT (MAX_CHANGES))
-         && inf_db_execute (history->db, error, "INSERT INTO changes VALUES (NULL, ?, ?, ?)",
+         && inf_db_execute (history->db, error, "INSERT INTO changes VALUES (NULL, ?, ?, ?, ?)",
                             INF_DB_INT (g_get_real_time ()), INF_DB_TEXT (administrator),
-                            INF_DB_TEXT (command));
+                            INF_DB_TEXT (administrator_id), INF_DB_TEXT (command));
 }
 
-/* Undoes inf_history_add_change(), for a change that then failed. */
+/* Undoes inf_history_add_change(), for a change that then failed or had no effect. */
 gboolean
 inf_history_remove_last_change (InfHistory *history, GError **error)
 {
@@ -218,17 +218,18 @@ inf_history_remove_last_change (InfHistory *history, GError **error)
 GPtrArray *
 inf_history_list_changes (InfHistory *history, GError **error)
 {
-  g_auto (InfDbQuery) query
-      = inf_db_query (history->db, error,
-                      "SELECT time, administrator, command FROM changes ORDER BY id DESC LIMIT ?",
-                      INF_DB_INT (MAX_CHANGES));
+  g_auto (InfDbQuery) query = inf_db_query (
+      history->db, error,
+      "SELECT time, administrator, administrator_id, command FROM changes ORDER BY id DESC LIMIT ?",
+      INF_DB_INT (MAX_CHANGES));
   g_autoptr (GPtrArray) changes = inf_record_list_new ();
   InfRemoteChange row = { 0 };
 
   while (inf_db_next (&query, INF_DB_INTO (row.time_unix_us), INF_DB_INTO (row.administrator),
-                      INF_DB_INTO (row.command)))
+                      INF_DB_INTO (row.administrator_id), INF_DB_INTO (row.command)))
     {
       inf_set_string (&row.administrator, g_utf8_make_valid (row.administrator ?: "", -1));
+      inf_set_string (&row.administrator_id, g_utf8_make_valid (row.administrator_id ?: "", -1));
       inf_set_string (&row.command, g_utf8_make_valid (row.command ?: "", -1));
       inf_record_list_add (changes, &inf_remote_change_type, &row);
       inf_record_clear (&inf_remote_change_type, &row);

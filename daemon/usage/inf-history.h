@@ -57,7 +57,7 @@ GPtrArray *inf_history_list_leases (InfHistory *history, guint offset, guint lim
 InfPastLease *inf_history_find_lease (InfHistory *history, const char *id);
 void inf_past_lease_free (InfPastLease *lease);
 gboolean inf_history_add_change (InfHistory *history, const char *administrator,
-                                 const char *command, GError **error);
+                                 const char *administrator_id, const char *command, GError **error);
 gboolean inf_history_remove_last_change (InfHistory *history, GError **error);
 GPtrArray *inf_history_list_changes (InfHistory *history, GError **error);
 

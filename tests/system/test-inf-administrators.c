@@ -294,7 +294,16 @@ test_remote_management (void)
   check_command (grid, "oak", "host --on ash set --slots 1 --internet yes",
                  "*only a node's owner can change 'internet'*[1]");
   check_command (grid, "oak", "host --on ash stop-lease zzz", "*no lease id*[1]");
+  check_command (grid, "oak", "host --on ash resume", "ash: done*[0]");
+  check_command (grid, "oak", "host --on ash set --idle-minutes 0", "ash: done*[0]");
   check_command (grid, "ash", "host changes", "No administrator*[0]");
+
+  g_autoptr (JsonNode) status = grid_json (grid, "oak", "status", NULL);
+  g_autofree char *change
+      = g_strdup_printf ("*%s*--hours always --idle-minutes 0*", grid_text (status, "id"));
+  check_command (grid, "oak", "host --on ash set --slots 6 --hours always --idle-minutes 0",
+                 "*[0]");
+  check_command (grid, "ash", "host changes --json", change);
 
   check_command (grid, "oak", "host --on all set --slots 7 --price 0 --memory 1G --hours mon-sun",
                  "ash: done*Skipped elm, oak*[0]");

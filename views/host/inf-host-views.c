@@ -144,6 +144,8 @@ static const InfField remote_change_fields[] = {
     .help = "when it was made" },
   { "administrator", INF_STRING (InfRemoteChange, administrator),
     .help = "the name of the node that made it" },
+  { "administrator-id", INF_STRING (InfRemoteChange, administrator_id),
+    .help = "that node's id; its name may belong to another node later" },
   { "command", INF_STRING (InfRemoteChange, command),
     .help = "the change, as a subcommand of 'infinity host'" },
 };

@@ -69,6 +69,7 @@ typedef struct
 {
   gint64 time_unix_us;
   char *administrator;
+  char *administrator_id;
   char *command;
 } InfRemoteChange;
 
