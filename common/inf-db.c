@@ -409,18 +409,45 @@ apply_migrations (InfDb *db, InfDb *template, int version, GError **error)
   return table && check_tables (db, template, error) && inf_db_run (db, set_version, error);
 }
 
+/* Copies @db page by page to a private file, and blocks until that is on disk. */
+static gboolean
+copy_to_file (InfDb *db, const char *path, GError **error)
+{
+  g_autoptr (InfDb) copy = db_new (path, db->schema);
+  g_autoptr (GBytes) empty = g_bytes_new_static ("", 0);
+
+  if (!inf_state_file_write (path, empty, error))
+    return FALSE;
+  if (sqlite3_open_v2 (path, &copy->db, SQLITE_OPEN_READWRITE, INF_DB_VFS) != SQLITE_OK)
+    return inf_db_fail (copy, error);
+  if (!inf_db_run (copy, "PRAGMA journal_mode = OFF; PRAGMA synchronous = FULL", error))
+    return FALSE;
+  sqlite3_backup *backup = sqlite3_backup_init (copy->db, "main", db->db, "main");
+  gboolean is_copied = backup && sqlite3_backup_step (backup, -1) == SQLITE_DONE;
+  return (sqlite3_backup_finish (backup) == SQLITE_OK && is_copied) || inf_db_fail (copy, error);
+}
+
+static gboolean
+back_up (InfDb *db, int version, GError **error)
+{
+  g_autofree char *dir = g_path_get_dirname (db->path);
+  g_autofree char *name = g_path_get_basename (db->path);
+  g_autofree char *path = inf_state_file_prepare_backup (dir, name, version, error);
+
+  if (!path)
+    return FALSE;
+  g_autofree char *partial = g_strconcat (path, ".partial", NULL);
+  if (copy_to_file (db, partial, error) && inf_state_file_rename (partial, path, error))
+    return TRUE;
+  g_unlink (partial);
+  return FALSE;
+}
+
 static gboolean
 migrate (InfDb *db, InfDb *template, int version, gboolean is_dry_run, GError **error)
 {
-  if (!is_dry_run)
-    {
-      g_autofree char *dir = g_path_get_dirname (db->path);
-      g_autofree char *name = g_path_get_basename (db->path);
-      g_autoptr (GBytes) image = inf_db_serialize (db, error);
-
-      if (!image || !inf_state_file_back_up (dir, name, version, image, error))
-        return FALSE;
-    }
+  if (!is_dry_run && !back_up (db, version, error))
+    return FALSE;
   /* With foreign keys on, rebuilding a table would delete the rows that refer to it. */
   if (!inf_db_run (db, "PRAGMA foreign_keys = OFF; PRAGMA synchronous = FULL", error)
       || !inf_db_begin (db, error))

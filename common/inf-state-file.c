@@ -1,8 +1,12 @@
 #include "common/inf-state-file.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
 
 /* Fails with #INF_ERROR_UNSUPPORTED if @version is newer than @supported. */
 gboolean
@@ -32,15 +36,48 @@ inf_state_file_write (const char *path, GBytes *contents, GError **error)
   return TRUE;
 }
 
-/* Saves the @contents that a file has before its migration as backups/NAME.VERSION. */
+static gboolean
+sync_parent (const char *path, GError **error)
+{
+  g_autofree char *dir = g_path_get_dirname (path);
+  int fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  /* Some network file systems cannot sync a directory. */
+  gboolean is_synced
+      = (fd >= 0 && (fsync (fd) == 0 || errno == EINVAL))
+        || inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot sync '%s'", dir);
+
+  inf_fd_clear (&fd);
+  return is_synced;
+}
+
+/* Blocks until the new name is on disk. */
 gboolean
-inf_state_file_back_up (const char *state_dir, const char *name, int version, GBytes *contents,
-                        GError **error)
+inf_state_file_rename (const char *from, const char *to, GError **error)
+{
+  if (rename (from, to) != 0)
+    return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot create '%s'", to);
+  return sync_parent (to, error);
+}
+
+/* Returns: (transfer full) (nullable): the path backups/NAME.VERSION, whose directory now exists */
+char *
+inf_state_file_prepare_backup (const char *state_dir, const char *name, int version, GError **error)
 {
   g_autofree char *path = g_strdup_printf ("%s/backups/%s.%d", state_dir, name, version);
   g_autofree char *dir = g_path_get_dirname (path);
 
-  if (g_mkdir_with_parents (dir, 0700) != 0)
-    return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot create '%s'", dir);
-  return inf_state_file_write (path, contents, error);
+  if (g_mkdir_with_parents (dir, 0700) == 0)
+    return sync_parent (dir, error) ? g_steal_pointer (&path) : NULL;
+  inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot create '%s'", dir);
+  return NULL;
+}
+
+/* Saves the @contents that a file has before its migration. */
+gboolean
+inf_state_file_back_up (const char *state_dir, const char *name, int version, GBytes *contents,
+                        GError **error)
+{
+  g_autofree char *path = inf_state_file_prepare_backup (state_dir, name, version, error);
+
+  return path && inf_state_file_write (path, contents, error);
 }

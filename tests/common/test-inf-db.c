@@ -104,6 +104,55 @@ test_migrations_are_atomic (Fixture *fixture, gconstpointer unused)
   assert_word (backup, &of_first, "oak");
 }
 
+static gboolean
+fill_disk (InfDb *db, GError **error)
+{
+  fake_disk_set (&fake_disk.is_full, TRUE);
+  return capitalize (db, error);
+}
+
+static void
+test_migrating_with_little_space (Fixture *fixture, gconstpointer unused)
+{
+  InfDbMigration steps[] = { { .convert = fill_disk }, { 0 } };
+  const InfDbSchema next = { "word list", 7, first, .migrations = steps };
+  g_autofree char *backup = g_build_filename (fixture->dir, "backups", "words.1", NULL);
+  g_autofree char *partial = g_strconcat (backup, ".partial", NULL);
+  InfDb *db = inf_db_open (fixture->path, &of_first, NULL);
+  g_autofree char *before = NULL;
+  gsize size_before, size_after;
+  GStatBuf info;
+
+  /* The file has 16 MiB, and SQLite gets half as much memory. */
+  g_assert_true (inf_db_run (db, "INSERT INTO words VALUES ('oak')", NULL));
+  for (guint i = 0; i < 128; i++)
+    g_assert_true (inf_db_run (db, "INSERT INTO words VALUES (hex (zeroblob (65536)))", NULL));
+  inf_db_close (db);
+  sqlite3_hard_heap_limit64 (8 << 20);
+  g_assert_true (g_file_get_contents (fixture->path, &before, &size_before, NULL));
+  /* The disk fills up during the backup, the migration, and a second backup. */
+  for (guint i = 0; i < 3; i++)
+    {
+      g_autoptr (GError) error = NULL;
+      g_autofree char *after = NULL;
+
+      fake_disk_set (&fake_disk.is_full, i != 1);
+      g_assert_null (inf_db_open (fixture->path, &next, &error));
+      g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
+      g_assert_true (g_file_get_contents (fixture->path, &after, &size_after, NULL));
+      g_assert_cmpmem (before, size_before, after, size_after);
+      g_assert_false (g_file_test (partial, G_FILE_TEST_EXISTS));
+      g_assert_cmpint (g_stat (backup, &info) == 0 ? info.st_size : 0, ==, i ? size_before : 0);
+    }
+  g_assert_cmpint (info.st_mode & 0777, ==, 0600);
+  fake_disk_set (&fake_disk.is_full, FALSE);
+  g_assert_true (g_file_set_contents (partial, "left by a crash", -1, NULL));
+  steps[0].convert = capitalize;
+  assert_word (fixture->path, &next, "OAK");
+  assert_word (backup, &of_first, "oak");
+  sqlite3_hard_heap_limit64 (0);
+}
+
 static void
 test_a_file_is_open_once (Fixture *fixture, gconstpointer unused)
 {
@@ -528,6 +577,7 @@ main (int argc, char **argv)
   fake_disk_install ();
   ADD ("/db/newer", test_a_newer_file_is_refused);
   ADD ("/db/migrations", test_migrations_are_atomic);
+  ADD ("/db/migrating-with-little-space", test_migrating_with_little_space);
   ADD ("/db/open-once", test_a_file_is_open_once);
   ADD ("/db/open-waits", test_opening_waits_for_a_process_that_exits);
   ADD ("/db/damaged", test_damaged_file_is_quarantined);
