@@ -21,9 +21,9 @@ if [ ! -d "$tree" ]; then
   mkdir "$tree.new"
   mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io "$release" - |
     "${as_root[@]}" tar -x -C "$tree.new" --exclude='./dev/*'
-  # Save space when "dev setup" installs packages below.
+  # Save space when "dev setup" installs packages below. The portable archive needs the licenses.
   "${as_root[@]}" tee "$tree.new/etc/apt/apt.conf.d/infinity" <<<'APT::Keep-Downloaded-Packages "false";' >/dev/null
-  printf 'path-exclude=/usr/share/%s/*\n' doc man locale |
+  printf '%s\n' path-exclude=/usr/share/{doc,man,locale}/\* 'path-include=/usr/share/doc/*/copyright' |
     "${as_root[@]}" tee "$tree.new/etc/dpkg/dpkg.cfg.d/infinity" >/dev/null
   mv "$tree.new" "$tree"
 fi
