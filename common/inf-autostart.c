@@ -122,7 +122,7 @@ static gboolean
 spawn (Start *start, GError **error)
 {
   g_autofree char *helper = inf_paths_helper ("infinityd");
-  g_autofree char *program = g_canonicalize_filename (helper, NULL);
+  g_autofree char *program = inf_paths_unresolve (helper);
   g_auto (GStrv) env = make_environment (start->state_dir);
   const char *const argv[] = { program, NULL };
   g_autoptr (GError) reason = NULL;

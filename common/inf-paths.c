@@ -2,6 +2,7 @@
 
 #include "config.h"
 
+#include <errno.h>
 #include <linux/magic.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -179,6 +180,36 @@ inf_paths_helper (const char *program)
         path = find_trusted (dir, built, program, &info);
     }
   return path ? path : g_build_filename (INF_LIBEXEC_DIR, program, NULL);
+}
+
+/**
+ * inf_paths_unresolve:
+ * @program: the path of this program, or of one in the same directory
+ *
+ * Returns: (transfer full): an absolute path to @program. If possible, it has the symbolic links
+ *   through which this process was started, which the owner may switch to a new release.
+ */
+char *
+inf_paths_unresolve (const char *program)
+{
+  g_autofree char *name = g_path_get_basename (program);
+  g_autofree char *started = g_find_program_in_path (program_invocation_name);
+  struct stat real, found;
+
+  for (guint i = 0; started && i < _POSIX_SYMLOOP_MAX && stat (program, &real) == 0; i++)
+    {
+      g_autofree char *absolute = g_canonicalize_filename (started, NULL);
+      g_autofree char *dir = g_path_get_dirname (absolute);
+      g_autofree char *path = g_build_filename (dir, name, NULL);
+      g_autofree char *target = g_file_read_link (started, NULL);
+
+      if (is_trusted (path, &real) && stat (path, &found) == 0 && found.st_dev == real.st_dev
+          && found.st_ino == real.st_ino)
+        return g_steal_pointer (&path);
+      g_free (started);
+      started = target ? g_canonicalize_filename (target, dir) : NULL;
+    }
+  return g_canonicalize_filename (program, NULL);
 }
 
 /**

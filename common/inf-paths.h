@@ -8,4 +8,5 @@ char *inf_paths_state_dir (void);
 gboolean inf_paths_is_system_node (void);
 char *inf_paths_socket (const char *state_dir);
 char *inf_paths_helper (const char *program);
+char *inf_paths_unresolve (const char *program);
 char *inf_paths_data (const char *name);

@@ -1,44 +1,44 @@
 #include "daemon/inf-update-watch.h"
 
+#include <errno.h>
 #include <glib/gstdio.h>
 
-/* Wait after the last change, because the package manager may still be installing related files. */
-#define SETTLE_MS 5000
+/* A file monitor would miss a switched symbolic link in the path, and changes over NFS. */
+#define POLL_S 5
 
 struct _InfUpdateWatch
 {
   char *path;
-  GFileMonitor *monitor; /* NULL if the file cannot be monitored */
   GStatBuf first;
+  GStatBuf previous; /* zero if the file was missing */
   guint timer;
   InfUpdateWatchFunc updated;
   gpointer user_data;
 };
 
 static gboolean
-on_settled (gpointer user_data)
+is_same_file (const GStatBuf *a, const GStatBuf *b)
 {
-  InfUpdateWatch *watch = user_data;
-  GStatBuf now;
-
-  watch->timer = 0;
-  gboolean is_removed = g_stat (watch->path, &now) != 0;
-  if (is_removed || now.st_ino != watch->first.st_ino || now.st_mtime != watch->first.st_mtime)
-    {
-      g_clear_object (&watch->monitor);
-      watch->updated (is_removed, watch->user_data);
-    }
-  return G_SOURCE_REMOVE;
+  return a->st_ino == b->st_ino && a->st_mtime == b->st_mtime;
 }
 
-static void
-on_changed (GFileMonitor *monitor, GFile *file, GFile *other, GFileMonitorEvent event,
-            gpointer user_data)
+static gboolean
+poll_file (gpointer user_data)
 {
   InfUpdateWatch *watch = user_data;
+  GStatBuf now = { 0 };
+  gboolean is_removed = g_stat (watch->path, &now) != 0;
 
-  g_clear_handle_id (&watch->timer, g_source_remove);
-  watch->timer = g_timeout_add (SETTLE_MS, on_settled, watch);
+  if (is_removed && errno != ENOENT)
+    return G_SOURCE_CONTINUE;
+  /* Wait after a change, because the package manager may still be installing related files. */
+  gboolean is_settled = is_same_file (&now, &watch->previous);
+  watch->previous = now;
+  if (!is_settled || is_same_file (&now, &watch->first))
+    return G_SOURCE_CONTINUE;
+  watch->timer = 0;
+  watch->updated (is_removed, watch->user_data);
+  return G_SOURCE_REMOVE;
 }
 
 /**
@@ -51,15 +51,13 @@ InfUpdateWatch *
 inf_update_watch_new (const char *path, InfUpdateWatchFunc updated, gpointer user_data)
 {
   InfUpdateWatch *watch = g_new0 (InfUpdateWatch, 1);
-  g_autoptr (GFile) file = g_file_new_for_path (path);
 
   watch->path = g_strdup (path);
   watch->updated = updated;
   watch->user_data = user_data;
   if (g_stat (path, &watch->first) == 0)
-    watch->monitor = g_file_monitor_file (file, G_FILE_MONITOR_WATCH_MOVES, NULL, NULL);
-  if (watch->monitor)
-    g_signal_connect (watch->monitor, "changed", G_CALLBACK (on_changed), watch);
+    watch->timer = g_timeout_add_seconds (POLL_S, poll_file, watch);
+  watch->previous = watch->first;
   return watch;
 }
 
@@ -69,7 +67,6 @@ inf_update_watch_free (InfUpdateWatch *watch)
   if (!watch)
     return;
   g_clear_handle_id (&watch->timer, g_source_remove);
-  g_clear_object (&watch->monitor);
   g_free (watch->path);
   g_free (watch);
 }

@@ -264,14 +264,15 @@ main (int argc, char **argv)
       g_io_extension_point_register (G_TLS_BACKEND_EXTENSION_POINT_NAME);
       g_io_modules_scan_all_in_directory (tls_modules);
     }
-  g_autofree char *path = g_file_read_link ("/proc/self/exe", NULL);
-  gboolean ok = run_node (path ? path : argv[0], &restarts, &error);
+  g_autofree char *self = g_file_read_link ("/proc/self/exe", NULL);
+  g_autofree char *path = inf_paths_unresolve (self ? self : argv[0]);
+  gboolean ok = run_node (path, &restarts, &error);
   inf_db_wait_saved ();
   if (ok && !restarts)
     exit_without_cleanup (EXIT_SUCCESS);
   if (ok)
     {
-      execv (path ? path : argv[0], arguments);
+      execv (path, arguments);
       inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot start the new version");
     }
   g_printerr ("infinityd: %s\n", error->message);
