@@ -1,7 +1,9 @@
 #include "daemon/bus/inf-bus-views.h"
 
 #include "common/inf-error.h"
+#include "discovery/identity/inf-node-name.h"
 #include "grid/submit/run/inf-job-log.h"
+#include "spec/inf-host-slots.h"
 
 #include <gio/gunixfdlist.h>
 
@@ -51,6 +53,25 @@ handle_list_tasks (InfNode *node, const char *language, GError **error)
   return NULL;
 }
 
+/* A job stores its hosts by id. Restores each name that still refers to the same member. */
+static void
+restore_names (const InfMembership *membership, char **entries)
+{
+  for (char **entry = entries; *entry; entry++)
+    {
+      guint slots;
+      g_autofree char *text = inf_host_slots_parse (*entry, &slots);
+      InfPeerId id;
+      const InfMember *member
+          = inf_peer_id_from_text (text, &id) ? inf_membership_lookup (membership, &id) : NULL;
+
+      if (member && !member->is_removed && !strchr (member->name, ':')
+          && inf_node_name_resolve (membership, member->name, &id, NULL)
+          && inf_peer_id_equal (&id, &member->id))
+        inf_set_string (entry, g_strconcat (member->name, *entry + strlen (text), NULL));
+    }
+}
+
 static GVariant *
 handle_get_spec (InfNode *node, const char *text, GError **error)
 {
@@ -62,6 +83,9 @@ handle_get_spec (InfNode *node, const char *text, GError **error)
    * --unencrypted applies to one job only. */
   InfJobSpec spec = *job->spec;
   spec.is_attached = spec.is_unencrypted = FALSE;
+  g_auto (GStrv) hosts = g_strdupv (spec.hosts);
+  restore_names (inf_node_get_account (node)->membership, hosts);
+  spec.hosts = hosts;
   return inf_job_spec_to_dictionary (&spec);
 }
 

@@ -17,10 +17,11 @@
 #define MAX_LISTED 1000
 #define JOBS_PER_BATCH 20
 
-/* Replaces the abbreviated ids in a host list with full ids, which no name can imitate later. An
- * unknown name stays, because that node may join while the job is queued. */
+/* Replaces the abbreviated ids in a host list with full ids, which no name can imitate later. With
+ * @binds_names, also replaces the names of current members, which another node can take after a
+ * removal. Other names stay, because such a node may join while the job is queued. */
 static gboolean
-expand_ids (const InfMembership *membership, char **entries, GError **error)
+expand_ids (const InfMembership *membership, char **entries, gboolean binds_names, GError **error)
 {
   g_autoptr (GHashTable) seen
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
@@ -42,7 +43,8 @@ expand_ids (const InfMembership *membership, char **entries, GError **error)
       if (!g_hash_table_add (seen, inf_peer_id_copy (&id)))
         return inf_error_set (error, INF_ERROR_INVALID, "host '%s' is listed twice", text);
       g_autofree char *full = inf_peer_id_to_text (&id);
-      if (inf_base32_is_abbreviation (text, full))
+      const InfMember *member = inf_membership_lookup (membership, &id);
+      if (inf_base32_is_abbreviation (text, full) || (binds_names && member && !member->is_removed))
         inf_set_string (entry, g_strconcat (full, *entry + strlen (text), NULL));
     }
   return TRUE;
@@ -57,8 +59,8 @@ complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
   gboolean wants_all = inf_job_spec_wants_all_nodes (spec, inf_node_get_tasks (node));
 
   if (!inf_job_spec_complete (spec, inf_node_get_tasks (node), error)
-      || !expand_ids (membership, spec->hosts, error)
-      || !expand_ids (membership, spec->excluded, error))
+      || !expand_ids (membership, spec->hosts, TRUE, error)
+      || !expand_ids (membership, spec->excluded, FALSE, error))
     return FALSE;
   if (wants_all)
     {

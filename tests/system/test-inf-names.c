@@ -54,7 +54,11 @@ test_name_stays_bound (void)
   grid_must (grid, "ash", "daemon", "start", NULL);
   assert_runs_on (grid, "ash", "oak", "ash");
 
-  /* fir replaces ash, but does not inherit its permissions. */
+  /* fir replaces ash, but does not inherit its permissions or its queued jobs. */
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  grid_await_peer_state (grid, "oak", "ash", "left");
+  g_autofree char *queued
+      = grid_submit (grid, "oak", "--host", "ash", "--no-software", "/bin/true", NULL);
   grid_must (grid, "oak", "host", "set", "--allow", "ash", NULL);
   grid_must (grid, "oak", "grid", "remove", "ash", NULL);
   grid_must (grid, "fir", "grid", "leave", "--force", NULL);
@@ -62,6 +66,8 @@ test_name_stays_bound (void)
   g_autofree char *id = get_status (grid, "fir", "id");
   g_autoptr (GridResult) shown = grid_call (grid, "oak", "host", "show", "--json", NULL);
   g_assert_null (strstr (shown->out, id));
+  assert_runs_on (grid, "ash", "oak", "ash");
+  grid_await_state (grid, "oak", queued, "queued");
 }
 
 static void

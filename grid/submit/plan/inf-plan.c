@@ -451,8 +451,7 @@ find_member (const InfMembership *membership, const char *text)
 
   if (!membership || !inf_node_name_resolve (membership, text, &id, NULL))
     return NULL;
-  const InfMember *member = inf_membership_lookup (membership, &id);
-  return member && !member->is_removed ? member : NULL;
+  return inf_membership_lookup (membership, &id);
 }
 
 static gboolean
@@ -499,8 +498,9 @@ set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
       if (i < n_candidates)
         continue;
       const InfMember *member = find_member (request->membership, name);
-      g_array_append_vals (rejections,
-                           &(Rejection){ member ? member->name : name, NULL, member != NULL }, 1);
+      g_array_append_vals (
+          rejections,
+          &(Rejection){ member ? member->name : name, NULL, member && !member->is_removed }, 1);
     }
   g_array_sort (rejections, compare_rejections);
   for (guint i = 0; i < MIN (rejections->len, MAX_NAMED); i++)
