@@ -39,6 +39,20 @@ inf_record_find_key (const InfRecordType *type, const char *group, const char *k
   return NULL;
 }
 
+/* An #InfParseFunc that accepts the words of GKeyFile and those of the command line. */
+GVariant *
+inf_key_parse_boolean (const char *text, GError **error)
+{
+  g_autofree char *word = g_strstrip (g_strdup (text));
+
+  if (g_strv_contains ((const char *[]){ "true", "yes", "1", NULL }, word))
+    return g_variant_new_boolean (TRUE);
+  if (g_strv_contains ((const char *[]){ "false", "no", "0", NULL }, word))
+    return g_variant_new_boolean (FALSE);
+  inf_field_reject (error, "must be true or false");
+  return NULL;
+}
+
 /* Returns: (transfer floating) (nullable): the value of a key that exists */
 static GVariant *
 read_value (const InfField *field, GKeyFile *file, const char *group, GError **error)
@@ -58,14 +72,7 @@ read_value (const InfField *field, GKeyFile *file, const char *group, GError **e
         return g_variant_new_strv ((const char *const *)items, -1);
     }
   else if (g_strcmp0 (signature, "b") == 0)
-    {
-      gboolean value = g_key_file_get_boolean (file, group, key, &problem);
-
-      if (!problem)
-        return g_variant_new_boolean (value);
-      inf_field_reject (error, "must be true or false");
-      return NULL;
-    }
+    return inf_key_parse_boolean (raw, error);
   else if ((text = g_key_file_get_string (file, group, key, &problem)) && !problem)
     return *signature == 's' ? g_variant_new_string (text)
                              : inf_field_parse_integer (field, g_strstrip (text), error);

@@ -15,6 +15,10 @@ test_key_file_round_trip (void)
   g_assert_cmpstr (settings->shout, ==, "hey");
   g_assert_cmpstrv (settings->words, ((const char *[]){ "a;b", "", NULL }));
   g_assert_cmpstr (written, ==, text);
+
+  g_autoptr (Settings) yes = read_key_file ("[a]\nfast=yes \n", NULL);
+  g_autoptr (Settings) no = read_key_file ("[a]\nfast=no\n", NULL);
+  g_assert_true (yes->is_fast && !no->is_fast);
 }
 
 static void

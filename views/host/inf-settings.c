@@ -1,6 +1,7 @@
 #include "views/host/inf-settings.h"
 
 #include "views/host/inf-hours-text.h"
+#include "common/record/inf-record-key-file.h"
 #include "common/inf-base32.h"
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
@@ -205,14 +206,9 @@ static const InfFieldType allow_list_type = { "as", pack_allow_list, unpack_allo
 static GVariant *
 parse_pause_stops_key (const char *text, GError **error)
 {
-  g_autofree char *word = g_strstrip (g_strdup (text));
+  g_autoptr (GVariant) stops = inf_key_parse_boolean (text, error);
 
-  if (g_str_equal (word, "true") || g_str_equal (word, "1"))
-    return g_variant_new_string ("stop");
-  if (g_str_equal (word, "false") || g_str_equal (word, "0"))
-    return g_variant_new_string ("finish");
-  inf_field_reject (error, "must be true or false");
-  return NULL;
+  return stops ? g_variant_new_string (g_variant_get_boolean (stops) ? "stop" : "finish") : NULL;
 }
 
 static char *
