@@ -145,9 +145,10 @@ add_lines (GArray *columns, GVariantDict *row, const InfSharingView *view,
            const InfSettings *settings, const char *blocked_reason)
 {
   g_autofree char *state = format_state (view);
+  gboolean accepts = g_str_equal (view->state, "ready") || g_str_equal (view->state, "hosting");
 
   add_line (columns, row, "State", state);
-  add_line (columns, row, "Accepts jobs", settings->hosting && !*blocked_reason ? "yes" : "no");
+  add_line (columns, row, "Accepts jobs", accepts ? "yes" : "no");
   add_line (columns, row, "Blocked by", blocked_reason);
   for (guint i = 0; i < inf_settings_type.n_fields; i++)
     if (inf_settings_type.fields[i].label)

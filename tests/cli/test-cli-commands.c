@@ -337,7 +337,7 @@ test_host_show (Fixture *fixture, gconstpointer data)
 
   g_assert_cmpstr (text->out->str, ==,
                    "State:                paused (snoozed) until 2023-11-14 22:13:20\n"
-                   "Accepts jobs:         yes\n"
+                   "Accepts jobs:         no\n"
                    "Slots:                4\n"
                    "Memory:               75% of physical memory\n"
                    "Whole-node price:     0.002\n"

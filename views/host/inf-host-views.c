@@ -2,11 +2,11 @@
 
 static const InfField sharing_fields[] = {
   { "state", INF_STRING (InfSharingView, state),
-    .help = "hosting (a job is running), ready, paused (by a rule or the owner), off, or unable" },
+    .help = "hosting (a job is running), ready, paused (by a rule or manually), off, or unable" },
   { "reason", INF_STRING (InfSharingView, reason),
     .help = "a code that depends on state. hosting and ready: empty. off: sharing-off. unable: "
             "no-sandbox (see BlockedReason), or Node1.State if the node is not connected. paused: "
-            "snoozed (by the owner), outside-hours, on-battery, power-unknown, in-use, "
+            "snoozed (manually), outside-hours, on-battery, power-unknown, in-use, "
             "idle-unknown, busy, shared-by-other-node, traffic-limit" },
   { "until-unix", INF_INT64 (InfSharingView, until_unix_us), .unit = INF_UNIT_UNIX_MICROSECONDS,
     .zero_help = "unknown", .help = "when the pause is expected to end" },

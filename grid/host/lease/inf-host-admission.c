@@ -174,7 +174,7 @@ check_not_stopped (InfHostAdmission *self, const InfPeerId *submitter,
 
   if (array && g_hash_table_contains (self->declined_arrays, array))
     return inf_error_set (error, INF_ERROR_DECLINED,
-                          "the owner has stopped or declined this array");
+                          "this array was stopped or declined on this host");
   for (guint i = self->stopped_jobs->len; i-- > 0;)
     {
       const StoppedJob *job = &g_array_index (self->stopped_jobs, StoppedJob, i);
@@ -184,7 +184,7 @@ check_not_stopped (InfHostAdmission *self, const InfPeerId *submitter,
       else if (memcmp (job->id, request->job_id, sizeof job->id) == 0)
         return inf_error_set (
             error, INF_ERROR_REFUSED,
-            "lease refused: the owner stopped this job less than ten minutes ago");
+            "lease refused: this job was stopped on this host less than ten minutes ago");
     }
   return TRUE;
 }

@@ -10,7 +10,7 @@
 /**
  * InfHostPolicy:
  * @hosting: whether the host accepts jobs
- * @paused_reason: (nullable): a phrase such as "paused by its owner", or %NULL if not paused
+ * @paused_reason: (nullable): a phrase such as "paused manually", or %NULL if not paused
  * @slots: the number of ranks for all leases together
  * @memory_bytes: the memory for all leases together
  * @disk_bytes: the disk space for all leases together; 0 means the default

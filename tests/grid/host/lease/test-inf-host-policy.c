@@ -89,8 +89,8 @@ test_refuses_when_paused (void)
 {
   Case c = acceptable ();
 
-  c.policy.paused_reason = "paused by its owner";
-  assert_refused (&c, "paused by its owner; try again later");
+  c.policy.paused_reason = "paused manually";
+  assert_refused (&c, "paused manually; try again later");
 }
 
 static void
