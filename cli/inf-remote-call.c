@@ -25,7 +25,19 @@ call_nodes (const InfRemoteRequest *request, GError **error)
           host, inf_remote_target ?: INF_REMOTE_ALL,
           inf_record_to_variant (&inf_remote_request_type, request), &replies, NULL, error))
     return NULL;
-  return inf_record_list_from_variant (&inf_remote_reply_type, replies, error);
+  GPtrArray *list = inf_record_list_from_variant (&inf_remote_reply_type, replies, error);
+  gboolean needs_status
+      = request->action != INF_REMOTE_JOBS && request->action != INF_REMOTE_LEASES;
+  for (guint i = 0; list && needs_status && i < list->len; i++)
+    {
+      InfRemoteReply *reply = list->pdata[i];
+
+      if (reply->outcome != INF_REMOTE_DONE || reply->status.has_account)
+        continue;
+      reply->outcome = INF_REMOTE_FAILED;
+      inf_set_string (&reply->error, g_strdup ("invalid reply: the status is missing"));
+    }
+  return list;
 }
 
 static const char *

@@ -2,9 +2,12 @@
 
 #include "common/inf-damaged-file.h"
 #include "common/inf-quantity.h"
+#include "common/inf-sanitize.h"
 #include "libinfinity/inf-client.h"
 
 #include <glib/gi18n.h>
+
+#define MAX_REMOTE_TEXT_BYTES 512
 
 static InfWarning *warning_new (gboolean is_serious, const char *title, const char *fix,
                                 const char *format, ...) G_GNUC_PRINTF (4, 5);
@@ -242,6 +245,15 @@ inf_warning_list_remote (const InfRemoteReply *reply)
   GPtrArray *warnings = list_warnings (&reply->status, reply->configured_port);
   InfWarning *disk = check_disk (reply->results_bytes, reply->jobs_bytes, reply->disk_bytes);
 
+  for (guint i = 0; i < warnings->len; i++)
+    {
+      InfWarning *warning = warnings->pdata[i];
+
+      inf_set_string (&warning->text, inf_sanitize_line (warning->text, -1, MAX_REMOTE_TEXT_BYTES));
+      /* Another node must not suggest commands to run. */
+      if (*warning->fix)
+        inf_set_string (&warning->fix, g_strdup ("see 'infinity status'"));
+    }
   if (disk)
     g_ptr_array_add (warnings, disk);
   return warnings;

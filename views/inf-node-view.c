@@ -70,9 +70,10 @@ static const InfField node_fields[] = {
     .help = "The number of active jobs" },
   { "dht-under-replicated-keys", INF_UINT32 (InfNodeView, n_under_replicated_keys), UNLESS_LOCKED,
     .help = "The DHT keys on this node that have too few copies online" },
-  { "balance", INF_INT64 (InfNodeView, balance), UNLESS_LOCKED, .unit = INF_UNIT_MICROCREDITS },
-  { "rate", INF_INT64 (InfNodeView, rate), UNLESS_LOCKED, .unit = INF_UNIT_MICROCREDITS,
-    .help = "The change of the balance per second" },
+  { "balance", INF_INT64 (InfNodeView, balance), INF_PRESENCE (InfNodeView, has_balance),
+    .unit = INF_UNIT_MICROCREDITS },
+  { "rate", INF_INT64 (InfNodeView, rate), INF_PRESENCE (InfNodeView, has_balance),
+    .unit = INF_UNIT_MICROCREDITS, .help = "The change of the balance per second" },
 };
 const InfRecordType inf_node_view_type
     = { "node", INF_FIELDS (InfNodeView, node_fields), INF_RECORD_DICTIONARY };

@@ -51,6 +51,7 @@ typedef struct
   gint64 balance;
   gint64 rate;
   gboolean has_account; /* FALSE if a locked identity hides the grid, the jobs and the credits */
+  gboolean has_balance; /* also FALSE in a reply to another node */
 } InfNodeView;
 
 extern const InfRecordType inf_connection_view_type, inf_capability_view_type, inf_node_view_type;

@@ -192,8 +192,8 @@ run_appoint (char **arguments, GError **error)
       || !inf_dbus_node1_call_appoint_administrator_sync (node, arguments[0], key ? key : "", NULL,
                                                           error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("%s can now invite and remove members%s.", arguments[0],
-                        key ? ", and grant credits" : "");
+  inf_terminal_message ("%s can now invite and remove members, %sand control managed nodes.",
+                        arguments[0], key ? "grant credits, " : "");
   return finish_change (node);
 }
 
@@ -277,8 +277,9 @@ const InfCommand inf_commands_members[] = {
   { .name = "grid appoint",
     .arguments = "MEMBER",
     .summary = "Make a member an administrator (founder or recovery key)",
-    .details = "Administrators invite and remove members. Those appointed with --recovery can also "
-               "grant credits. Only the recovery key can undo an appointment.",
+    .details = "Administrators invite and remove members, and control managed nodes. Those "
+               "appointed with --recovery can also grant credits. Only the recovery key can undo "
+               "an appointment.",
     .examples = "infinity grid appoint elm\n"
                 "infinity grid appoint elm --recovery",
     .options = recovery_options,

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #define WAIT_MESSAGE_DELAY_MS 1000
+#define MAX_REMOTE_WARNINGS 10
 
 static char *
 format_hosting (gconstpointer record)
@@ -182,6 +183,7 @@ collect_status (InfClient *client, GError **error)
     .balance = inf_dbus_credits1_get_balance (credits),
     .rate = inf_dbus_credits1_get_rate (credits),
     .has_account = !inf_node_state_is_locked (inf_dbus_node1_get_state (node)),
+    .has_balance = !inf_node_state_is_locked (inf_dbus_node1_get_state (node)),
   };
 
   inf_record_clear (&inf_settings_type, &policy);
@@ -281,10 +283,16 @@ print_remote_status (GPtrArray *replies)
       const InfRemoteReply *reply = replies->pdata[i];
       g_autoptr (GPtrArray) warnings = inf_warning_list_remote (reply);
 
-      /* The fix is left out, because another node must not suggest commands to run. */
-      for (guint j = 0; j < warnings->len; j++)
-        inf_terminal_message ("%s: %s", reply->node,
-                              g_strdelimit (((InfWarning *)warnings->pdata[j])->text, "\n", ' '));
+      for (guint j = 0; j < MIN (warnings->len, MAX_REMOTE_WARNINGS); j++)
+        {
+          const InfWarning *warning = warnings->pdata[j];
+
+          inf_terminal_message ("%s: %s%s%s", reply->node, warning->text,
+                                *warning->fix ? " To fix this on that node: " : "", warning->fix);
+        }
+      if (warnings->len > MAX_REMOTE_WARNINGS)
+        inf_terminal_message ("%s: %u more; run 'infinity status' on that node.", reply->node,
+                              warnings->len - MAX_REMOTE_WARNINGS);
     }
 }
 

@@ -112,6 +112,7 @@ inf_view_describe_node (InfNode *node)
     .balance = credits.balance,
     .rate = credits.rate,
     .has_account = !inf_node_state_is_locked (inf_connector_get_state (connector)),
+    .has_balance = !inf_node_state_is_locked (inf_connector_get_state (connector)),
   };
 
   return inf_record_to_variant (&inf_node_view_type, &view);

@@ -128,6 +128,23 @@ on_get_peer (InfDBusNode1 *node, GDBusMethodInvocation *invocation, const char *
   return TRUE;
 }
 
+/* Replies as three nodes that lie. */
+static gboolean
+on_call_nodes (InfDBusHost1 *host, GDBusMethodInvocation *call)
+{
+  g_autofree char *text = g_strnfill (10000, 'x');
+
+  inf_dbus_host1_complete_call_nodes (
+      host, call,
+      g_variant_new_parsed (
+          "[{'node': <'ash'>}, {'node': <'elm'>, 'status': <{'grid': <'wood'>,"
+          "  'warnings': <[%s, '', '', '', '', '', '', '', '', '', '', '']>}>},"
+          " {'node': <'fir'>, 'results-bytes': <@t 9>, 'disk-bytes': <@t 9>, 'status':"
+          "  <{'grid': <'wood'>, 'capabilities': <[('a', false, 'b', 'c', 'sudo evil')]>}>}]",
+          text));
+  return TRUE;
+}
+
 static gboolean
 on_list_leases (InfDBusHost1 *host, GDBusMethodInvocation *invocation, InfFakeNode *fake)
 {
@@ -236,6 +253,7 @@ connect_methods (InfFakeNode *fake)
     { fake->identity, "handle-export", G_CALLBACK (on_export_identity) },
     { fake->identity, "handle-import", G_CALLBACK (on_plain_call_2) },
     { fake->resources, "handle-get-earnings", G_CALLBACK (on_get_earnings) },
+    { fake->host, "handle-call-nodes", G_CALLBACK (on_call_nodes) },
     { fake->host, "handle-pause", G_CALLBACK (on_plain_call_3) },
     { fake->host, "handle-resume", G_CALLBACK (inf_fake_node_on_plain_call) },
     { fake->host, "handle-list-requests", G_CALLBACK (on_list_leases) },

@@ -45,6 +45,13 @@ test_status (Fixture *fixture, gconstpointer data)
       run->err->str, ==,
       "bubblewrap is missing (not installed): jobs run in it. To fix this: apt install "
       "bubblewrap\n");
+
+  g_autoptr (InfCliRun) remote = inf_cli_run (fixture->dir, "status", "--on", "all", NULL);
+  inf_cli_assert_contains (remote->err->str, "ash: invalid reply");
+  inf_cli_assert_contains (remote->err->str, "elm: 2 more");
+  inf_cli_assert_contains (remote->err->str, "on that node: infinity results rm");
+  g_assert_null (strstr (remote->err->str, "evil"));
+  g_assert_cmpuint (remote->err->len, <, 2000);
 }
 
 static void

@@ -310,8 +310,10 @@ test_remote_management (void)
   check_command (grid, "oak", "host show --on ash", "*Slots: * 7\n*[0]");
   check_command (grid, "oak", "host --on=all show", "NODE*\nash * 7 *[0]");
   check_command (grid, "oak", "status --on all", "NODE*VERSION*\nash *[0]");
+  check_command (grid, "oak", "status --on ash --json | grep balance", "[1]");
+  check_command (grid, "oak", "host --on all stop-lease 1234567", "*at least 8 characters*");
 
-  grid_must (grid, "oak", "grid", "appoint", "elm", NULL);
+  check_command (grid, "oak", "grid appoint elm", "*control managed nodes*[0]");
   await_member (grid, "ash", "elm", "administrator", 1);
   check_command (grid, "elm", "host --on ash pause 2h", "ash: done; state: paused*[0]");
   grid_must (grid, "ash", "host", "stop", NULL);

@@ -337,6 +337,10 @@ test_removal_releases_name (Fixture *f, gconstpointer data)
   g_assert_true (inf_administration_appoint (f->oak, NULL, id_of (f->ash), NOW_US, NULL));
   assert_name_owner (f->oak, "ash", successor);
   assert_name_owner (f->oak, "ash-2", f->ash);
+
+  /* This name is never available, because of `--on all`. */
+  g_autoptr (InfMembership) reserved = admit (f->oak, "all", NOW_US);
+  assert_name_owner (f->oak, "all-2", reserved);
 }
 
 static void
