@@ -14,7 +14,7 @@ typedef struct
 } StatusText;
 
 static const StatusText pauses[] = {
-  { "snoozed", N_ ("Paused by You"), "" },
+  { "snoozed", N_ ("Paused Manually"), "" },
   { "outside-hours", N_ ("Paused: Outside Scheduled Hours"), "" },
   { "on-battery", N_ ("Paused: On Battery Power"),
     N_ ("Sharing will resume when this node is plugged in.") },

@@ -43,9 +43,9 @@ test_paused_shows_reason_and_end_time (void)
   g_autofree char *expected = g_date_time_format (later, "Sharing will resume at %H:%M.");
 
   check (&battery, "Paused: On Battery Power", "Sharing will resume when this node is plugged in.");
-  check (&snoozed, "Paused by You", "Press Resume to start sharing again.");
+  check (&snoozed, "Paused Manually", "Press Resume to start sharing again.");
   snoozed.until_unix = NOW + 60 * (gint64)G_USEC_PER_SEC;
-  check (&snoozed, "Paused by You", expected);
+  check (&snoozed, "Paused Manually", expected);
 }
 
 static void

@@ -113,7 +113,7 @@ function describeNode(node) {
   if (state === "hosting")
     return [`Running ${count(node.leases, "Job", "Jobs")}`, "", "busy"];
   if (state === "paused")
-    return [reason === "snoozed" ? "Paused by You" : `Paused: ${pauses[reason] || reason}`, "", "waiting"];
+    return [reason === "snoozed" ? "Paused Manually" : `Paused: ${pauses[reason] || reason}`, "", "waiting"];
   if (state === "unable")
     return ["Not Sharing", node["blocked-reason"], "waiting"];
   return state === "off" ? ["Sharing Is Off", "", "good"] : ["Ready for Jobs", "", "good"];
