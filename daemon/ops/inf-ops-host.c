@@ -144,15 +144,19 @@ find_job (InfNode *node, const char *prefix, GError **error)
   return NULL;
 }
 
-/* Stops a lease, and reports @reason to its submitter. */
-void
+/* Stops a lease, and reports @reason to its submitter.
+ *
+ * Returns: whether this is the first request to stop it */
+gboolean
 inf_ops_withdraw_lease (InfOp *op, const char *prefix, const char *reason, GError **error)
 {
   InfHostService *host = inf_node_get_host_service (op->node);
   InfHostedJob *job = find_job (op->node, prefix, error);
 
   if (!job)
-    return;
+    return FALSE;
+  gboolean is_first = !job->is_withdrawn;
+  job->is_withdrawn = TRUE;
   if (job->is_array)
     inf_host_admission_decline_array (host->admission, &job->submitter, job->summary->job);
   else
@@ -160,6 +164,7 @@ inf_ops_withdraw_lease (InfOp *op, const char *prefix, const char *reason, GErro
                                    inf_host_lease_get_terms (job->leases->pdata[0])->job_id);
   inf_lease_table_withdraw_async (host->leases, job->leases, reason,
                                   inf_node_get_settings (op->node)->grace_s, inf_op_on_done, op);
+  return is_first;
 }
 
 void

@@ -190,20 +190,20 @@ apply_change (InfOp *op, const InfRemoteRequest *request, const InfMember *calle
   InfNode *node = op->node;
   g_autofree char *before = dup_settings_text (node);
   g_autoptr (GError) undo_error = NULL;
+  gboolean has_stopped = FALSE;
 
   if (!inf_history_add_change (history, caller->name, caller_id, command, error))
     return;
   if (request->action == INF_REMOTE_STOP_LEASE)
-    inf_ops_withdraw_lease (op, request->lease, "an administrator stopped it", error);
+    has_stopped = inf_ops_withdraw_lease (op, request->lease, "an administrator stopped it", error);
   else if (request->action == INF_REMOTE_SET ? inf_ops_set_policy (op->node, request->policy, error)
            : request->action == INF_REMOTE_PAUSE
                ? inf_ops_pause (op->node, request->until, request->seconds, request->running, error)
                : inf_ops_resume (op->node, error))
     inf_op_return (op, NULL, NULL);
   g_autofree char *after = dup_settings_text (node);
-  gboolean has_changed
-      = request->action == INF_REMOTE_STOP_LEASE ? !*error : !g_str_equal (before, after);
-  if (!has_changed && !inf_history_remove_last_change (history, &undo_error))
+  if (!has_stopped && g_str_equal (before, after)
+      && !inf_history_remove_last_change (history, &undo_error))
     g_warning ("%s", undo_error->message);
 }
 

@@ -22,6 +22,7 @@ typedef struct
   InfPeerId submitter;
   char *name; /* nullable */
   gboolean is_array;
+  gboolean is_withdrawn; /* by `host stop-lease` */
   InfHostLeaseState state;
   InfHostedSize size; /* zero once it has stopped */
   double progress;

@@ -350,8 +350,11 @@ test_grid_jobs (void)
   grid_signal_node (grid, "elm", SIGSTOP);
   check_command (grid, "ash", "jobs --grid", "*wave-1  elm*elm: off or not responding\n[3]");
   grid_signal_node (grid, "elm", SIGCONT);
-  check_command (grid, "oak", "host --on ash stop-lease $(infinity host --on ash leases -q)",
-                 "ash: done*[0]");
+  check_command (
+      grid, "oak",
+      "host --on ash leases -q | sed p | xargs -n1 -P2 infinity host --on ash stop-lease",
+      "*ash: done*");
+  check_command (grid, "ash", "host changes | grep -c stop-lease", "1\n[0]");
   check_command (grid, "ash", "host history", "*an administrator stopped it*[0]");
 }
 
