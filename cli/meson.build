@@ -69,7 +69,7 @@ cli_src = files(
 # libinfinity/.
 cli_deps = [node_client_dep, edit_dep, json_dep, lab_dep, math_dep]
 
-# `infinity daemon enable` writes its own copy of the user service, with the program's real path.
+# `infinity daemon enable` writes its own copy of the user service, with the program's path.
 user_unit = configuration_data()
 user_unit.set_quoted('INF_USER_UNIT',
   import('fs').read('../assets/infinityd.service.in').replace('\n', '\\n'))

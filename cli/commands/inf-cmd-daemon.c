@@ -90,6 +90,31 @@ quote_for_systemd (const char *text)
   return g_string_free (g_string_append_c (g_string_prepend_c (word, '"'), '"'), FALSE);
 }
 
+/* Returns: (transfer full): the value of ExecStart. systemd accepts special characters only in
+ *   arguments, so a shell starts such a @path. Its status for a missing program is 127. */
+static char *
+format_exec_start (const char *path)
+{
+  g_autofree char *quoted = quote_for_systemd (path);
+
+  if (!strpbrk (path, "'\"\\$*?[\t\n"))
+    return g_steal_pointer (&quoted);
+  g_autoptr (GString) word = g_string_new (quoted);
+  g_string_replace (word, "$", "$$", 0);
+  return g_strdup_printf ("/bin/sh -c 'exec \"$$0\"' %s\nRestartPreventExitStatus=127", word->str);
+}
+
+/* Returns: (transfer full): @text as one word, both in a shell script and in a crontab */
+static char *
+quote_for_cron (const char *text)
+{
+  g_autofree char *quoted = g_shell_quote (text);
+  GString *word = g_string_new (quoted);
+
+  g_string_replace (word, "%", "'\\%'", 0);
+  return g_string_free (word, FALSE);
+}
+
 /* Returns: (transfer full) (nullable): the NAME=VALUE that has chosen the state directory */
 static char *
 find_state_assignment (void)
@@ -107,7 +132,7 @@ static char *
 quote_program (const char *name, char *(*quote) (const char *))
 {
   g_autofree char *found = inf_paths_helper (name);
-  g_autofree char *path = g_canonicalize_filename (found, NULL);
+  g_autofree char *path = inf_paths_unresolve (found);
 
   return quote (path);
 }
@@ -115,9 +140,9 @@ quote_program (const char *name, char *(*quote) (const char *))
 static int
 print_boot_command (void)
 {
-  g_autofree char *program = quote_program ("infinity", g_shell_quote);
+  g_autofree char *program = quote_program ("infinity", quote_for_cron);
   g_autofree char *assignment = find_state_assignment ();
-  g_autofree char *quoted = assignment ? g_shell_quote (assignment) : NULL;
+  g_autofree char *quoted = assignment ? quote_for_cron (assignment) : NULL;
 
   inf_terminal_message ("Nothing was enabled, because this system does not use systemd. Run this "
                         "command as %s at boot, for example after '@reboot' in 'crontab -e':",
@@ -132,7 +157,7 @@ static gboolean
 write_unit (const char *path, GError **error)
 {
   g_autofree char *dir = g_path_get_dirname (path);
-  g_autofree char *program = quote_program ("infinityd", quote_for_systemd);
+  g_autofree char *program = quote_program ("infinityd", format_exec_start);
   g_autofree char *assignment = find_state_assignment ();
   g_autofree char *quoted = assignment ? quote_for_systemd (assignment) : NULL;
   g_autofree char *start = g_strjoin ("\nEnvironment=", program, quoted, NULL);

@@ -7,6 +7,7 @@ usage: test-portable.py BUILD-DIR [GROUP|CASE…]"""
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import sys
 
@@ -44,14 +45,15 @@ class MixedGrid(Lab):
         self.type("oak", "infinity host set --slots 1; infinity grid create mixed --node-name oak")
         for host in PLACES:
             self.type(host, f"! '{self.infinity}' version")
-            self.unpack(host)
+            self.type(host, f"mkdir -p '{PLACES[host]}'; ln -s old/infinity '{PLACES[host]}'")
+            self.unpack(host, "old")
             token = self.type("oak", "infinity grid invite").split()[0]
             self.type(host, f"infinity host set --slots 1; infinity grid join {token} --node-name {host}")
         for host in self.hosts:
             await_value(lambda: sum(peer["hosting"] for peer in self.query(host, "peers")), 3)
 
-    def unpack(self, host):
-        self.type(host, f"mkdir -p '{PLACES[host]}'; tar -xzf '{self.archive}' -C '{PLACES[host]}'")
+    def unpack(self, host, name):
+        self.type(host, f"cd '{PLACES[host]}'; mkdir -p {name}; tar -xzf '{self.archive}' -C {name}")
 
     def type(self, host, line):
         programs = f"{PLACES[host]}/infinity/bin" if host in PLACES else os.path.dirname(self.infinity)
@@ -106,14 +108,37 @@ def upgrade(grid):
 
     job = grid.type("oak", "infinity submit -q --retries 0 --host elm sh -c 'sleep 1h || true'").strip()
     await_value(lambda: bool(grid.type("elm", "pidof sleep || true").strip()), True)
-    grid.unpack("elm")
+    grid.unpack("elm", "old")
+    grid.unpack("ash", "new")
+    grid.type("ash", f"ln -sfn new/infinity '{PLACES['ash']}/infinity'")
     await_value(lambda: "was updated" in grid.type("elm", 'cat "$INFINITY_HOME/daemon.log"'), True)
     assert is_old()
     grid.type("elm", "kill $(pidof sleep)")
     grid.type("oak", f"infinity job wait {job}")
     await_value(is_old, False)
+    await_value(lambda: "/new/infinity/bin/infinityd" in grid.type("ash", "readlink /proc/[0-9]*/exe || true"), True)
+    grid.type("ash", f"rm -r '{PLACES['ash']}/old'")
     await_value(lambda: sum(peer["hosting"] for peer in grid.query("oak", "peers")), 3)
-    expect(grid.type("oak", "infinity run -q --wait --host elm echo upgraded"), "upgraded\n")
+    expect(grid.type("oak", "infinity run -q --wait --host elm,ash echo upgraded"), "upgraded\n" * 2)
+
+
+def enable(grid):
+    link = shlex.quote("/tmp/Ada's 100% $x")
+    command = f"PATH=/tmp/fake XDG_CONFIG_HOME=/tmp/config {link}/bin/infinity daemon enable"
+    unit = "/tmp/config/systemd/user/infinityd.service"
+    line = grid.type("ash", f"ln -s '{PLACES['ash']}/infinity' {link}; ! {command}")
+    assert line.count("%") == line.count("\\%") == 1, line
+    # cron removes the backslash.
+    grid.type("ash", line + line.replace("\\%", "%"))
+
+    text = grid.type("ash", f"""mkdir -p /run/systemd/system /tmp/fake
+        for tool in systemctl loginctl; do ln -s /bin/true /tmp/fake/$tool; done
+        {command}; {command}; cat {unit}""")
+    assert """ "/tmp/Ada's 100%% $$x/bin/infinityd"\n""" in text, text
+    assert "starts another node" in grid.type("ash", f"! INFINITY_HOME=/tmp/other {command} 2>&1")
+    expect(grid.type("ash", f"rm -r /run/systemd/system; cat {unit}"), text)
+    if shutil.which("systemd-analyze"):
+        grid.type("oak", f"printf %s {shlex.quote(text)} >a.service; systemd-analyze verify --man=no ./a.service")
 
 
 def conda(grid):
@@ -127,7 +152,7 @@ def conda(grid):
 
 
 def main():
-    groups = {"basic": [tasks, own_program, outputs, variables, chat, https, upgrade],
+    groups = {"basic": [tasks, own_program, outputs, variables, chat, https, upgrade, enable],
               "conda": [conda] if MICROMAMBA else []}
     cases = [case for name, group in groups.items() for case in group
              if {name, case.__name__} & set(sys.argv[2:] or groups)]
