@@ -19,7 +19,8 @@
  * 3. This side passes its end to the guard.
  *
  * After any failure the guard gets no socket, and makes an ordinary connection that inf-job-net.c
- * forwards. That also gives the rank its ECONNREFUSED. */
+ * forwards. A closed port is refused instead: if it opened between the two attempts, the
+ * connection would stay on the slow path. */
 
 #define UPDATE_MS 1000
 #define MAX_PENDING 256
@@ -214,6 +215,8 @@ on_queued_there (GObject *source, GAsyncResult *result, gpointer data)
   if (inf_rpc_call_finish (result, NULL, &error))
     pending->self->use.has_direct
         |= inf_sandbox_send_descriptor (pending->reply_fd, g_steal_fd (&pending->fd));
+  else if (inf_error_is_refused (error))
+    inf_sandbox_send_descriptor (pending->reply_fd, -1);
   else if (g_error_matches (error, INF_ERROR, INF_ERROR_UNSUPPORTED))
     give_up (pending, INF_FORWARD_NONE); /* That host reports its reason. */
   else if (g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))

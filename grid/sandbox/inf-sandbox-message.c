@@ -95,13 +95,14 @@ const InfRecordType *const inf_sandbox_event_types[] = {
   &inf_sandbox_terminated_type, NULL,
 };
 
-/* Sends @fd, which it closes, over the SOCK_SEQPACKET socket @socket_fd. */
+/* Sends @fd, which it closes, over the SOCK_SEQPACKET socket @socket_fd. -1 sends none. */
 gboolean
 inf_sandbox_send_descriptor (int socket_fd, int fd)
 {
   g_autoptr (InfSocketMessage) message
       = inf_socket_message_new (&inf_sandbox_descriptor_type, NULL);
 
-  inf_socket_message_add_fd (message, fd);
+  if (fd >= 0)
+    inf_socket_message_add_fd (message, fd);
   return inf_socket_message_send (message, socket_fd, NULL);
 }

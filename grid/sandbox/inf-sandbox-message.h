@@ -20,7 +20,7 @@ typedef struct
 #define INF_SANDBOX_MAX_DIRECT_SOCKETS 4096
 
 /* A rank is connecting to another host. The message carries a socket, which the daemon closes, or
- * answers with inf_sandbox_send_descriptor() and a direct socket. */
+ * answers with inf_sandbox_send_descriptor(): a direct socket, or none if the port is closed. */
 typedef struct
 {
   guint peer_index;

@@ -193,10 +193,9 @@ handle_connect (Helper *helper, InfSocketMessage *message)
   inf_autofd int fd = -1;
 
   note_connection (helper, request->dst_port);
-  if (is_direct
-      && !inf_socket_guard_expect (helper->guard, request, inf_socket_message_steal_fd (message)))
-    inf_error_set (&error, INF_ERROR_REFUSED, "no rank listens on that port");
-  else
+  if (!is_direct
+      || inf_socket_guard_expect (helper->guard, request, inf_socket_message_steal_fd (message),
+                                  &error))
     fd = inf_job_network_connect (&helper->network, request->src_index, request->src_port,
                                   request->dst_port, &error);
   if (fd >= 0 && !watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLOUT))

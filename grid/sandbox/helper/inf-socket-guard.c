@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "grid/folder/inf-folder-mount.h"
 #include "grid/sandbox/helper/inf-namespaces.h"
 #include "grid/sandbox/helper/inf-socket-filter.h"
 #include "grid/sandbox/helper/inf-trapped-call.h"
@@ -80,6 +81,13 @@ typedef struct
   struct pollfd awaited; /* has no events until the call first waits */
 } Call;
 
+typedef enum
+{
+  LISTENER_NONE,
+  LISTENER_RANK,
+  LISTENER_LAUNCHER,
+} Listener;
+
 struct _InfSocketGuard
 {
   guint own_index;
@@ -91,11 +99,11 @@ struct _InfSocketGuard
   GPtrArray *waiting; /* of Call */
   guint n_source_ports;
 
-  GMutex lock;        /* for the fields below */
-  GHashTable *names;  /* set of Names, by cookie */
-  GArray *arrivals;   /* of Arrival */
-  guint peeked_bytes; /* the sum over @names */
-  guint8 takes_direct[N_PORTS];
+  GMutex lock;                      /* for the fields below */
+  GHashTable *names;                /* set of Names, by cookie */
+  GArray *arrivals;                 /* of Arrival */
+  guint peeked_bytes;               /* the sum over @names */
+  guint8 listener_at_port[N_PORTS]; /* the latest Listener */
   guint n_names_at_port[N_PORTS];
 };
 
@@ -303,13 +311,16 @@ request_direct (InfSocketGuard *self, Call *call)
   return TRUE;
 }
 
+/* Returns: (transfer full): the descriptor, -ECONNREFUSED for a message without one, or -EPIPE */
 static int
 receive_fd (int socket_fd)
 {
   static const InfRecordType *const types[] = { &inf_sandbox_descriptor_type, NULL };
   g_autoptr (InfSocketMessage) message = inf_socket_message_receive (socket_fd, types, NULL);
 
-  return message && message->n_fds == 1 ? inf_socket_message_steal_fd (message) : -1;
+  if (!message)
+    return -EPIPE;
+  return message->n_fds == 1 ? inf_socket_message_steal_fd (message) : -ECONNREFUSED;
 }
 
 static int
@@ -323,6 +334,12 @@ handle_connect (InfSocketGuard *self, Call *call)
     return WAIT;
   inf_autofd int direct_fd = receive_fd (call->reply_fd);
   inf_fd_clear (&call->reply_fd);
+  if (direct_fd == -ECONNREFUSED)
+    {
+      /* Nothing can listen on port 0, so the kernel reports the refusal in its usual way. */
+      call->address = call->source;
+      call->address.ipv4.sin_port = 0;
+    }
   if (direct_fd < 0)
     {
       call->start_us = g_get_monotonic_time ();
@@ -335,13 +352,13 @@ handle_connect (InfSocketGuard *self, Call *call)
 static int
 handle_listen (InfSocketGuard *self, Call *call)
 {
-  gboolean takes_direct = !is_launcher (call);
+  Listener listener = is_launcher (call) ? LISTENER_LAUNCHER : LISTENER_RANK;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   int result = result_of (listen (call->trapped.fd, (int)get_argument (call, 1)));
   Address own = get_own_address (call->trapped.fd);
 
   if (result == 0 && get_tcp_state (call->trapped.fd) == TCP_LISTEN)
-    self->takes_direct[get_port (&own)] = takes_direct;
+    self->listener_at_port[get_port (&own)] = listener;
   return result;
 }
 
@@ -669,6 +686,7 @@ inf_socket_guard_new (guint own_index, int control_fd, GError **error)
 
   self->own_index = own_index;
   self->control_fd = control_fd;
+  self->listener_at_port[INF_FOLDER_PORT] = LISTENER_LAUNCHER; /* listens outside the guard */
   if ((self->job_socket = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) < 0
       || (self->root_fd = open ("/", O_PATH | O_CLOEXEC)) < 0
       || socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, self->commands_fds) < 0)
@@ -710,21 +728,24 @@ inf_socket_guard_enter (InfSocketGuard *self, GError **error)
  * inf_socket_guard_expect:
  * @request: a connection that the caller is about to make to the job
  * @fd: (transfer full): the direct socket that accept() returns in its place
+ * @error: #INF_ERROR_REFUSED if nothing has listened on the port; #INF_ERROR_DENIED for a launcher
  *
  * That connection makes the listener ready, so poll(), backlogs and refusals need no emulation.
  * Call inf_socket_guard_withdraw() when it has ended or failed.
- *
- * Returns: %FALSE if no rank has listened on the port
  */
 gboolean
-inf_socket_guard_expect (InfSocketGuard *self, const InfSandboxConnect *request, int fd)
+inf_socket_guard_expect (InfSocketGuard *self, const InfSandboxConnect *request, int fd,
+                         GError **error)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  Listener listener
+      = request->dst_port < N_PORTS ? self->listener_at_port[request->dst_port] : LISTENER_NONE;
 
-  if (request->dst_port >= N_PORTS || !self->takes_direct[request->dst_port])
+  if (listener != LISTENER_RANK)
     {
       close (fd);
-      return FALSE;
+      return inf_error_set (error, listener == LISTENER_NONE ? INF_ERROR_REFUSED : INF_ERROR_DENIED,
+                            "no rank listens on that port");
     }
   g_array_append_vals (self->arrivals, &(Arrival){ *request, fd }, 1);
   return TRUE;

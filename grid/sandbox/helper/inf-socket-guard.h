@@ -13,7 +13,8 @@ typedef struct _InfSocketGuard InfSocketGuard;
 InfSocketGuard *inf_socket_guard_new (guint own_index, int control_fd, GError **error);
 gboolean inf_socket_guard_enter (InfSocketGuard *guard, GError **error);
 
-gboolean inf_socket_guard_expect (InfSocketGuard *guard, const InfSandboxConnect *request, int fd);
+gboolean inf_socket_guard_expect (InfSocketGuard *guard, const InfSandboxConnect *request, int fd,
+                                  GError **error);
 void inf_socket_guard_withdraw (InfSocketGuard *guard, guint request_id);
 void inf_socket_guard_forget (InfSocketGuard *guard, GBytes *cookies);
 guint64 inf_socket_guard_get_hidden_bytes (InfSocketGuard *guard);

@@ -21,12 +21,12 @@ SERVER, CLIENT = "10.77.0.2", "10.77.0.3"
 TARGET = (SERVER, 5000)
 
 
-def connect(address=TARGET):
+def connect(address=TARGET, pause_s=0.02):
     while True:
         try:
             return socket.create_connection(address)
         except ConnectionRefusedError:
-            time.sleep(0.02)
+            time.sleep(pause_s)
 
 
 def pair():
@@ -97,6 +97,18 @@ def test_closed_listener_ends_its_backlog_and_refuses():
     assert select.select([unaccepted], [], [])
     assert unaccepted.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNRESET
     assert socket.socket().connect_ex((SERVER, 5003)) == errno.ECONNREFUSED
+
+
+def test_port_that_opens_between_retries_gets_the_usual_path():
+    so_netns_cookie = 71
+    usual = pair().getsockopt(socket.SOL_SOCKET, so_netns_cookie, 8)
+    for port in range(5100, 5140):
+        if IS_SERVER:
+            time.sleep(0.02)  # Let the client's attempts begin.
+            connection = socket.create_server(("", port)).accept()[0]
+        else:
+            connection = connect((SERVER, port), pause_s=0)
+        assert connection.getsockopt(socket.SOL_SOCKET, so_netns_cookie, 8) == usual
 
 
 def test_both_sides_can_send_before_reading():
