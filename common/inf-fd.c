@@ -1,6 +1,7 @@
 #include "common/inf-fd.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
 /* Writes all of @data to the blocking descriptor @fd. Sets errno on failure, after which a part may
@@ -41,4 +42,14 @@ inf_fd_clear (int *fd)
   if (*fd >= 0)
     close (g_steal_fd (fd));
   errno = saved;
+}
+
+/* Blocks until the file or directory at @path is on disk. Sets errno on failure. */
+gboolean
+inf_fd_sync_path (const char *path)
+{
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
+
+  /* Some network file systems cannot sync a directory. */
+  return fd >= 0 && (fsync (fd) == 0 || errno == EINVAL);
 }

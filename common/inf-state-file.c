@@ -4,7 +4,6 @@
 #include "common/inf-fd.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -40,14 +39,9 @@ static gboolean
 sync_parent (const char *path, GError **error)
 {
   g_autofree char *dir = g_path_get_dirname (path);
-  int fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  /* Some network file systems cannot sync a directory. */
-  gboolean is_synced
-      = (fd >= 0 && (fsync (fd) == 0 || errno == EINVAL))
-        || inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot sync '%s'", dir);
 
-  inf_fd_clear (&fd);
-  return is_synced;
+  return inf_fd_sync_path (dir)
+         || inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot sync '%s'", dir);
 }
 
 /* Blocks until the new name is on disk. */

@@ -1035,14 +1035,6 @@ inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_size
   return -1;
 }
 
-static gboolean
-sync_path (const char *path, int flags)
-{
-  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | flags);
-
-  return fd >= 0 && fsync (fd) == 0;
-}
-
 /**
  * inf_store_sync:
  * @id: a pinned object
@@ -1057,7 +1049,7 @@ inf_store_sync (InfStore *store, const InfObjectId *id, GError **error)
   g_autofree char *path = inf_store_get_path (store, id);
   g_autofree char *dir = g_path_get_dirname (path);
 
-  if (sync_path (path, 0) && sync_path (dir, O_DIRECTORY) && sync_path (store->dir, O_DIRECTORY))
+  if (inf_fd_sync_path (path) && inf_fd_sync_path (dir) && inf_fd_sync_path (store->dir))
     return TRUE;
   return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
 }

@@ -78,14 +78,6 @@ inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
   return FALSE;
 }
 
-static gboolean
-sync_path (const char *path)
-{
-  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
-
-  return fd >= 0 && fsync (fd) == 0;
-}
-
 static void
 keep_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
@@ -93,7 +85,7 @@ keep_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   g_autofree char *dir = g_path_get_dirname (to), *parent = g_path_get_dirname (dir);
 
   if (g_mkdir_with_parents (dir, 0700) == 0 && (link (from, to) == 0 || errno == EEXIST)
-      && sync_path (to) && sync_path (dir) && sync_path (parent))
+      && inf_fd_sync_path (to) && inf_fd_sync_path (dir) && inf_fd_sync_path (parent))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "cannot save the tasks' output: %s",
