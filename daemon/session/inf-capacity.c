@@ -20,6 +20,7 @@ struct _InfCapacity
   const char *paused_reason; /* why sharing is paused; NULL if it is not */
   gint64 hours_end_unix_us;
   gboolean is_draining;
+  gboolean is_withdrawn;
 
   guint announced_load_milli;
   guint load_timer;
@@ -38,7 +39,7 @@ publish (InfCapacity *self)
 {
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
   const InfMachine *machine = self->machine;
-  gboolean is_host = self->settings->hosting && !machine->blocked_reason;
+  gboolean is_host = self->settings->hosting && !machine->blocked_reason && !self->is_withdrawn;
   gboolean hosting = is_host && !self->is_draining;
   gboolean is_paused = hosting && self->paused_reason;
   guint used = inf_host_admission_get_slots_used (self->host->admission);
@@ -228,4 +229,12 @@ inf_capacity_set_draining (InfCapacity *capacity, gboolean is_draining)
   capacity->is_draining = is_draining;
   inf_host_admission_set_draining (capacity->host->admission, is_draining);
   publish_soon (capacity);
+}
+
+/* Announces no slots from now on, so that no job waits for a node that has left the grid. */
+void
+inf_capacity_withdraw (InfCapacity *capacity)
+{
+  capacity->is_withdrawn = TRUE;
+  publish (capacity);
 }

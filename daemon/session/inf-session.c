@@ -575,6 +575,8 @@ inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms
 
   g_task_set_task_data (task, g_memdup2 (&stop, sizeof stop), g_free);
   inf_capacity_set_draining (session->capacity, TRUE);
+  if (is_leaving_grid)
+    inf_capacity_withdraw (session->capacity);
   inf_job_queue_stop_async (session->jobs, reason, on_jobs_stopped, task);
 }
 

@@ -87,6 +87,11 @@ test_leaving_needs_another_copy (void)
   grid_must (grid, "elm", "grid", "leave", NULL);
   await_statistic (grid, "copies", 1);
   grid_assert_prints (grid, "infinity get color", "blue");
+  /* Jobs do not wait for it either. */
+  grid_await_peer_state (grid, "oak", "elm", "left");
+  grid_must (grid, "oak", "host", "start", NULL);
+  grid_assert_prints (grid, "infinity job wait $(infinity submit --time-limit 1m true) && echo ran",
+                      "*ran\n");
 
   grid_refused (grid, 1, "may lose 1 DHT key", "oak", "grid", "leave", NULL);
   grid_must (grid, "oak", "disconnect", NULL);
