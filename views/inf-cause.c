@@ -152,7 +152,7 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_EXCLUDED] = { "excluded", 0, N_ ("excluded") },
   [INF_CAUSE_OWN_NODE]
   = { "own-node", 0, N_ ("your own node, used only if you name it as a host") },
-  [INF_CAUSE_UNKNOWN_HOST] = { "unknown-host", 0, N_ ("no node has this name") },
+  [INF_CAUSE_UNKNOWN_HOST] = { "unknown-host", 0, N_ ("unknown or removed node") },
   [INF_CAUSE_FAILED_BEFORE] = { "failed-before", 0, N_ ("refused or failed this job earlier") },
   [INF_CAUSE_DECLINED] = { "declined", 0, N_ ("the owner declined the job") },
   [INF_CAUSE_CANNOT_REACH] = { "cannot-reach", OTHER, N_ ("cannot reach {other}") },

@@ -38,7 +38,7 @@ test_ranks_and_hosts (void)
   grid_assert_prints (grid, "infinity run -q -N 1 --slots all ./size", "2\n2\n");
   grid_assert_prints (grid, "infinity run -n 2 --slots all ./size",
                       "*cannot set a number of ranks*");
-  grid_assert_prints (grid, "infinity run --host yew ./where", "*yew: no node has this name*");
+  grid_assert_prints (grid, "infinity run --host yew ./where", "*yew: unknown or removed node*");
   grid_assert_prints (grid, "infinity run -n 5 -N 2 --slots 2 ./where", "*5 ranks do not fit*");
 }
 

@@ -692,9 +692,10 @@ test_hosts_are_chosen_by_name (void)
 
   assert_planned ((InfPlanRequest){ .ranks = 2, .nodes = 2, .hosts = two }, "oak:1 ash:1");
   assert_planned ((InfPlanRequest){ .ranks = 2, .excluded = two }, "elm:2");
-  assert_planned ((InfPlanRequest){ .ranks = 1, .hosts = unknown },
-                  "not enough hosts: 0 of 1 available (yew: no node has this name); run 'infinity "
-                  "peers' to list the hosts");
+  assert_planned (
+      (InfPlanRequest){ .ranks = 1, .hosts = unknown },
+      "not enough hosts: 0 of 1 available (yew: unknown or removed node); run 'infinity "
+      "peers' to list the hosts");
 }
 
 #define ADD(name, func) g_test_add_func ("/plan/" name, func)
