@@ -25,7 +25,7 @@ client_test_dep = declare_dependency(link_with: client_test_lib,
 client_gui_env = gui_env
 client_gui_env.set('GSETTINGS_SCHEMA_DIR', meson.project_build_root() / 'assets' / 'apps')
 
-client_long = ['inf-client-chat', 'inf-client-credits', 'inf-client-files', 'inf-job-page']
+client_long = ['inf-client-chat', 'inf-client-credits', 'inf-client-files', 'inf-client-submit', 'inf-job-page']
 if xvfb_run.found()
   foreach path : ['inf-client-chat', 'inf-client-dialogs', 'inf-client-keyboard', 'inf-client-window',
       'credits/inf-client-credits', 'files/inf-client-files', 'jobs/inf-client-jobs', 'jobs/inf-job-page',

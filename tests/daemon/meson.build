@@ -31,7 +31,7 @@ test('idle-desktops', find_program('owner/test-idle.py'), args: 'Slow', suite: '
 test('bus-methods', find_program('bus/test-methods.py'), suite: 'unit')
 
 # Tests of the HTTP interface, from a script and from a browser.
-http_suites = { 'dht': 'dbus', 'http': 'dbus', 'web-page': 'gui' }
+http_suites = { 'dht': 'dbus', 'http': 'dbus', 'web-page': ['gui', 'long'] }
 foreach name, suite : http_suites
   test(name, find_program('python3'), args: [files('test-' + name + '.py'), infinity_exe],
     suite: suite, protocol: 'tap', env: test_env, timeout: 240, depends: infinityd, priority: 2)

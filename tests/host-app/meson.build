@@ -24,7 +24,7 @@ if xvfb_run.found()
     test(name, xvfb_run,
       args: [gui_command,
         executable('test-' + name, 'test-' + name + '.c', dependencies: host_test_dep)],
-      suite: ['gui', name == 'inf-host-window' ? 'long' : []], protocol: 'tap', env: host_gui_env,
+      suite: ['gui', name == 'inf-host-keyboard' ? [] : 'long'], protocol: 'tap', env: host_gui_env,
       depends: app_schemas, timeout: 180, priority: 1)
   endforeach
 endif

@@ -114,12 +114,12 @@ timed_case = '/usage/checkpoint-is-retrieved'
 longest = ['inf-accounts', 'inf-batch-steps', 'inf-chat', 'inf-cluster', 'inf-credits', 'inf-detached', 'inf-internet',
   'inf-killed', 'inf-run', 'inf-search', 'inf-usage']
 # Tests that a plain ./dev test skips.
-long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
-  'inf-dependencies', 'inf-planning', 'inf-requeue',
-  'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
-  'inf-budget',
-  'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-retention', 'inf-sharing', 'inf-suspend',
-  'inf-udp-blocked', 'inf-address-change', 'inf-clone', 'inf-resume']
+long = ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-batch-steps', 'inf-budget',
+  'inf-chat-faults', 'inf-chat-offline', 'inf-clone', 'inf-cluster', 'inf-credits', 'inf-dependencies', 'inf-dht',
+  'inf-dht-clients', 'inf-discovery', 'inf-every-state', 'inf-extend', 'inf-fetch', 'inf-folders', 'inf-impostor',
+  'inf-inputs', 'inf-internet', 'inf-join', 'inf-killed', 'inf-large-files', 'inf-node-loss', 'inf-outage',
+  'inf-partition', 'inf-peers', 'inf-planning', 'inf-queue', 'inf-refusal', 'inf-requeue', 'inf-resume',
+  'inf-retention', 'inf-sharing', 'inf-suspend', 'inf-udp-blocked']
 # Lab tests of batch jobs, which .ci/run repeats on the other Debian release.
 batch = ['inf-address-change', 'inf-batch-steps', 'inf-detached', 'inf-job-scripts']
 # Tests that skip some cases if the hosts cannot share a folder.
@@ -195,7 +195,7 @@ test('grid-mixed-releases',
 mpi_features = executable('mpi-features', 'mpi-features.c', dependencies: [mpi_dep, threads_dep])
 mpi_features_test = executable('test-inf-mpi-features', 'test-inf-mpi-features.c', dependencies: grid_fixture_dep)
 foreach name, args : {'grid-mpi-features': [], 'grid-mpi-features-trixie': ['trixie']}
-  test(name, mpi_features_test, args: args, suite: ['lab', 'fuse', args == [] ? 'root' : []],
+  test(name, mpi_features_test, args: args, suite: ['lab', 'fuse', args == [] ? 'root' : 'long'],
     protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features], priority: 1)
   test(name + '-direct', mpi_features_test, args: [args, 'direct'], suite: ['lab', 'long', args == [] ? 'root' : 'fuse'],
     protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features], priority: 1)
@@ -221,7 +221,7 @@ test('grid-software-large', software_test,
     'toolchain', 'graphviz', 'locale', 'tex',
     'real_conda_activate',
     'r_user_library', 'r_with_rmpi', 'conda', 'images'],
-  suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
 
 # Job arrays. Each group of cases shares one lab.
 foreach group : ['basics', 'tasks', 'sharing', 'hosts']
@@ -242,7 +242,7 @@ foreach lab : ['kinds', 'near', 'owner', 'changes', 'forward', 'campus', 'ipv6',
 endforeach
 
 test('grid-software-transfer', find_program('test-software-transfer.py'), args: meson.project_build_root(),
-  suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 1)
+  suite: ['lab', 'root', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 1)
 
 test('grid-software-upgrade', find_program('test-software-upgrade.py'), args: meson.project_build_root(),
   suite: 'long', protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs)
@@ -275,13 +275,14 @@ test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow']
 
 # Transfers that take three minutes each way.
 test('grid-large-files-slow', system_programs['inf-large-files'], args: ['-m', 'slow'], suite: 'slow',
-  protocol: 'tap', env: test_env, timeout: 900, depends: system_depends)
+  protocol: 'tap', env: test_env, timeout: 900, depends: system_depends, priority: 2)
 
 # The slow cases of these tests, such as forty queued jobs, every fault in every job state, a 30 s
 # outage and a chat room at 1 Mbit/s.
 foreach name : ['chat', 'chat-faults', 'detached', 'queue', 'every-state', 'outage', 'owner']
   test('grid-' + name + '-slow', system_programs['inf-' + name], args: ['-m', 'slow'], suite: 'slow',
-    protocol: 'tap', env: test_env, timeout: 600, depends: system_depends, is_parallel: name != 'queue')
+    protocol: 'tap', env: test_env, timeout: 600, depends: system_depends,
+    is_parallel: name != 'queue', priority: name == 'queue' ? -1 : 1)
 endforeach
 
 test('grid-week', find_program('test-week.py'), args: meson.project_build_root(), suite: 'slow',

@@ -7,5 +7,6 @@ endforeach
 foreach name : ['inf-hash-cache', 'inf-software-finder']
   test(name,
     executable('test-' + name, 'detect/test-' + name + '.c', dependencies: grid_software_dep),
-    suite: 'unit', protocol: 'tap', env: test_env, timeout: 120, priority: 1)
+    suite: ['unit', name == 'inf-software-finder' ? 'long' : []],
+    protocol: 'tap', env: test_env, timeout: 120, priority: 1)
 endforeach
