@@ -116,8 +116,8 @@ submit_next (gpointer unused)
   return TRUE;
 }
 
-/* Checks the outcome of a job and returns its cost. */
-static gint64
+/* Checks the outcome of a job. */
+static void
 check_job (guint number, guint *n_retried)
 {
   g_autoptr (JsonNode) job = grid_job (grid, "oak", jobs[number]);
@@ -126,10 +126,10 @@ check_job (guint number, guint *n_retried)
 
   *n_retried += grid_number (job, "attempt") > 1;
   if (is_cancelled[number] && g_str_equal (grid_text (job, "state"), "cancelled"))
-    return grid_number (job, "spent");
+    return;
   /* Occasionally a fault hits every attempt. */
   if (grid_number (job, "attempt") > N_RETRIES && g_str_equal (grid_text (job, "state"), "failed"))
-    return grid_number (job, "spent");
+    return;
   if (*grid_text (job, "save-error"))
     grid_must (grid, "oak", "job", "save", jobs[number], NULL);
   if (grid_wait (grid, "oak", jobs[number]) != 0)
@@ -139,11 +139,10 @@ check_job (guint number, guint *n_retried)
 
       g_test_message ("not done: %s\n%s", shown, log->out);
       g_test_fail ();
-      return grid_number (job, "spent");
+      return;
     }
   grid_must (grid, "oak", "results", "--verify", grid_text (job, "name"), NULL);
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", compare, NULL), ==, 0);
-  return grid_number (job, "spent");
 }
 
 static void
@@ -179,7 +178,7 @@ test_random_faults (void)
     }
   grid_await_jobs_finished (grid, "oak", 5 * GRID_TIMEOUT_MS);
   for (guint i = 0; i < N_JOBS; i++)
-    spent += check_job (i, &n_retried);
+    check_job (i, &n_retried);
   g_test_message ("%u jobs needed more than one attempt", n_retried);
   g_assert_cmpuint (n_retried, >, 0);
   for (guint i = 1; i <= N_NODES; i++)
@@ -190,6 +189,13 @@ test_random_faults (void)
       g_test_message ("account of %s: %s", grid_host (grid, i), text);
     }
   grid_await_clean (grid);
+  /* The costs are final only now, because a bill can arrive after its job has ended. */
+  for (guint i = 0; i < N_JOBS; i++)
+    {
+      g_autoptr (JsonNode) job = grid_job (grid, "oak", jobs[i]);
+
+      spent += grid_number (job, "spent");
+    }
   /* A job without a bill reports its last voucher, of which the unused part is refunded. */
   g_assert_cmpint (grid_credits (grid, "oak", "paid"), <=, spent);
 }

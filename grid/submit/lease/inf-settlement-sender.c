@@ -244,18 +244,23 @@ settle_overdue (InfSettlementSender *self, InfLease *lease, const InfPeerId *hos
   inf_dht_get_async (dht, key, on_record_read, g_memdup2 (&overdue, sizeof overdue));
 }
 
+/* The job's cost changes together with the ledger, because the host may not confirm the payment. */
 static void
-on_abandoned_closed (GObject *source, GAsyncResult *result, gpointer user_data)
+on_abandoned_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfSettlementSender) self = user_data;
-  const InfLeaseTerms *terms
-      = inf_lease_get_terms (inf_lease_client_get_lease (INF_LEASE_CLIENT (source)));
+  InfLeaseClient *client = INF_LEASE_CLIENT (source);
+  const InfLeaseTerms *terms = inf_lease_get_terms (inf_lease_client_get_lease (client));
+  InfLedgerSettlement settlement = { .host = *inf_lease_client_get_host_id (client) };
   g_autoptr (GError) error = NULL;
   guint64 paid_ucredits;
 
-  if (inf_lease_client_close_finish (INF_LEASE_CLIENT (source), result, &paid_ucredits, &error))
+  if (inf_lease_client_stop_finish (client, result, &error)
+      && inf_lease_client_close_locally (client, &paid_ucredits, &error))
     {
       record_late_payment (self, terms, paid_ucredits, FALSE);
+      memcpy (settlement.lease_id, terms->lease_id, sizeof settlement.lease_id);
+      deliver (self, &settlement);
       return;
     }
   /* The host has lost the lease. */
@@ -319,7 +324,8 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
         continue;
       g_autoptr (InfLeaseClient) client = inf_lease_client_new_held (
           self->context, &terms->host, "a host", lease, held->signed_ucredits);
-      inf_lease_client_close_async (client, on_abandoned_closed, g_object_ref (self));
+      inf_lease_client_stop_async (client, "the job has finished", 0, on_abandoned_stopped,
+                                   g_object_ref (self));
     }
   if (is_last_call)
     deliver_later (self);
