@@ -173,9 +173,22 @@ def queued_jobs_survive_a_restart(lab):
     assert submitted in type_on(lab, SUBMITTER, "infinity job wait changed; infinity job log changed")
 
 
+def packing_waits_for_disk_space(lab):
+    """The space that remains is enough for the databases, but not for a pack."""
+    directory, job = make_software(lab, "tight", 5 * MB)
+    type_on(lab, SUBMITTER, "infinity daemon stop; mv $INFINITY_HOME old; mkdir $INFINITY_HOME; "
+                            "mount -t tmpfs -o size=400m,mode=700 none $INFINITY_HOME; cp -a old/. $INFINITY_HOME; "
+                            f"infinity daemon start; infinity submit --name tight --host elm {job}; "
+                            "cd $INFINITY_HOME; fallocate -l $(($(df -m --output=avail . | tail -1) - 4))M fill")
+    type_on(lab, "elm", "infinity host start")
+    wait_until("packing fails", lambda: "cannot pack" in type_on(lab, SUBMITTER, "infinity job show tight"))
+    assert checksum(directory) in type_on(
+        lab, SUBMITTER, "rm $INFINITY_HOME/fill; infinity job wait tight; infinity job log tight")
+
+
 def main():
     cases = [content_is_downloaded_once, hosts_serve_packs, inputs_are_sent_once, damaged_inputs_are_replaced,
-             disk_limit_is_kept, queued_jobs_survive_a_restart]
+             disk_limit_is_kept, queued_jobs_survive_a_restart, packing_waits_for_disk_space]
     print(f"1..{len(cases)}")
     with LabGrid(sys.argv[1], n_hosts=3, policy=["--slots", "2"]) as lab:
         for number, case in enumerate(cases, 1):

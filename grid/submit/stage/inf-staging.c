@@ -154,6 +154,22 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
                                   g_object_ref (self));
 }
 
+/* If @error is a full disk that the job can wait for, marks the job as blocked and returns %TRUE.
+ */
+static gboolean
+wait_for_space (InfStaging *self, const GError *error)
+{
+  if (!g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
+      || !inf_job_driver_is_at (self->driver, self->round, INF_JOB_STAGING)
+      || !inf_job_waits_for_hosts (self->driver->job)
+      || inf_job_driver_get_time_in_state_us (self->driver) >= MAX_DISK_WAIT_US)
+    return FALSE;
+  g_autofree char *text = g_strdup_printf ("this node's disk is full: %s", error->message);
+  inf_job_driver_handle (self->driver,
+                         &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .reason = text });
+  return TRUE;
+}
+
 static InfTreeUpload *
 start_upload (InfStaging *self, InfTree *tree, InfSoftware *software)
 {
@@ -162,6 +178,8 @@ start_upload (InfStaging *self, InfTree *tree, InfSoftware *software)
   const GPtrArray *hosts = self->driver->job->hosts;
 
   g_signal_connect_object (upload, "failed", G_CALLBACK (on_upload_failed), self, 0);
+  g_signal_connect_object (upload, "should-retry", G_CALLBACK (wait_for_space), self,
+                           G_CONNECT_SWAPPED);
   for (guint i = 0; i < hosts->len; i++)
     inf_tree_upload_add_host (upload, &((InfJobHost *)hosts->pdata[i])->peer_id);
   return upload;
@@ -204,16 +222,8 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   self->staged = inf_job_stager_hash_finish (result, &error);
   if (self->staged)
     send_files (self);
-  else if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
-           && inf_job_waits_for_hosts (self->driver->job)
-           && inf_job_driver_get_time_in_state_us (self->driver) < MAX_DISK_WAIT_US)
-    {
-      g_autofree char *text = g_strdup_printf ("this node's disk is full: %s", error->message);
-
-      inf_job_driver_handle (self->driver,
-                             &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .reason = text });
-      g_timeout_add_once (RETRY_MS, retry_hashing, g_object_ref (self));
-    }
+  else if (wait_for_space (self, error))
+    g_timeout_add_once (RETRY_MS, retry_hashing, g_object_ref (self));
   else
     inf_job_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->round, NULL, error);
 }

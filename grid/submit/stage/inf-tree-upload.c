@@ -10,6 +10,7 @@
  * inf_pack_split() can produce, so it causes at most the work of a host with an empty cache. */
 
 #define MAX_THREADS 4
+#define RETRY_MS 2000
 /* Packs that no host is downloading are kept up to this size, for hosts that start later. */
 #define MAX_STORED_BYTES ((guint64)1 << 30)
 
@@ -90,6 +91,9 @@ inf_tree_upload_class_init (InfTreeUploadClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_tree_upload_finalize;
   g_signal_new ("failed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 1, G_TYPE_POINTER);
+  /* Gets the #GError of a request, and returns whether to retry it instead of failing. */
+  g_signal_new ("should-retry", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_BOOLEAN, 1, G_TYPE_POINTER);
 }
 
 static void
@@ -215,14 +219,32 @@ evict_packs (InfTreeUpload *self)
 static void start_threads (InfTreeUpload *self);
 
 static void
+release_thread (gpointer user_data)
+{
+  g_autoptr (InfTreeUpload) self = user_data;
+
+  self->n_threads--;
+  start_threads (self);
+}
+
+static void
 on_built (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfTreeUpload *self = INF_TREE_UPLOAD (source);
   Item *item = user_data;
   g_autoptr (GError) error = NULL;
+  gboolean should_retry = FALSE;
 
+  if (!g_task_propagate_boolean (G_TASK (result), &error))
+    g_signal_emit_by_name (self, "should-retry", error, &should_retry);
+  if (should_retry)
+    {
+      g_queue_push_head (&self->pending, item);
+      g_timeout_add_once (RETRY_MS, release_thread, g_object_ref (self));
+      return;
+    }
   self->n_threads--;
-  if (!g_task_propagate_boolean (G_TASK (result), &error) && !self->failure)
+  if (error && !self->failure)
     {
       self->failure = g_steal_pointer (&error);
       if (!inf_error_is_cancelled (self->failure))
