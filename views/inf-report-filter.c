@@ -121,8 +121,7 @@ get_banner_regex (void)
  * @log: the next piece of a log
  * @banners: collects Open MPI's notices about failed ranks, up to a limit
  *
- * Open MPI writes each banner at once. One that spans two pieces stays in the log, so that a
- * program's own line of dashes is never held back.
+ * A banner that spans two pieces stays in the log.
  *
  * Returns: (transfer full): @log without the text that was appended to @banners
  */

@@ -31,6 +31,8 @@
 #define CANCEL_TIMEOUT_S 45 /* includes 30 s for the program to exit */
 #define SETTLE_TIMEOUT_S 30
 #define ERROR_TAIL_BYTES 8192
+#define BANNER_WAIT_MS 500
+#define BANNER_FRAME_END "--------------------\n"
 
 struct _InfJobWatch
 {
@@ -56,6 +58,7 @@ struct _InfJobWatch
   GString *error_tail;
   InfLogReader *reader; /* NULL without @output, or until the job is known */
   guint read_source;
+  gboolean has_awaited_banner;
   gboolean is_drained;
 
   int signal; /* the first signal received, or 0 */
@@ -239,6 +242,12 @@ on_node_state (InfDBusNode1 *node, GParamSpec *property, InfJobWatch *watch)
       is_locked ? "identity unlock" : "connect");
 }
 
+static gboolean
+hides_banners (InfJobWatch *watch)
+{
+  return watch->errors && !(watch->flags & INF_JOB_WATCH_PROGRESS);
+}
+
 static void send_cancel (InfJobWatch *watch);
 
 static gboolean
@@ -249,7 +258,7 @@ write_log (InfJobWatch *watch, GBytes *bytes, gboolean is_error, GError **error)
       = watch->plan ? inf_client_fetch_job (watch->jobs, watch->id, NULL) : NULL;
   if (job)
     report_start (watch, job);
-  g_autoptr (GBytes) shown = is_error && watch->errors && !(watch->flags & INF_JOB_WATCH_PROGRESS)
+  g_autoptr (GBytes) shown = is_error && hides_banners (watch)
                                  ? inf_report_filter_take_banners (bytes, watch->banners)
                                  : g_bytes_ref (bytes);
 
@@ -282,6 +291,14 @@ handle_write_error (InfJobWatch *watch, GError *error)
   send_cancel (watch);
 }
 
+static void
+resume_reading (gpointer user_data)
+{
+  InfJobWatch *watch = user_data;
+
+  watch->read_source = g_idle_add (on_read_log, watch);
+}
+
 static gboolean
 on_read_log (gpointer user_data)
 {
@@ -289,7 +306,19 @@ on_read_log (gpointer user_data)
   GError *error = NULL;
   gboolean is_error;
   g_autoptr (GBytes) bytes = inf_log_reader_next (watch->reader, &is_error, &error);
+  gsize size_bytes = bytes ? g_bytes_get_size (bytes) : 0;
 
+  /* Open MPI 5 writes a banner line by line, so give it one chance to finish. */
+  watch->has_awaited_banner = !watch->has_awaited_banner && !watch->is_final && size_bytes > 0
+                              && is_error && hides_banners (watch)
+                              && memmem (g_bytes_get_data (bytes, NULL), size_bytes,
+                                         BANNER_FRAME_END, strlen (BANNER_FRAME_END))
+                              && inf_log_reader_unread_end (watch->reader, size_bytes);
+  if (watch->has_awaited_banner)
+    {
+      watch->read_source = g_timeout_add_once (BANNER_WAIT_MS, resume_reading, watch);
+      return G_SOURCE_REMOVE;
+    }
   if (!bytes)
     {
       /* on_closed() has a better message for a lost connection. */
@@ -298,7 +327,7 @@ on_read_log (gpointer user_data)
       else
         end_wait (watch, error);
     }
-  else if (g_bytes_get_size (bytes) == 0)
+  else if (size_bytes == 0)
     watch->is_drained = watch->is_final;
   else if (write_log (watch, bytes, is_error, &error))
     return G_SOURCE_CONTINUE;

@@ -15,6 +15,7 @@ struct _InfLogReader
   GUnixFDList *files; /* the log, and the offsets where its stream switches; NULL at first */
   guint64 offset;
   guint64 n_switches; /* how often the log has switched streams before @offset */
+  gboolean is_at_end; /* as of the last read */
 };
 
 /* @jobs must outlive the reader. @job is a name or id prefix. */
@@ -84,6 +85,17 @@ inf_log_reader_next (InfLogReader *reader, gboolean *ret_is_error, GError **erro
       return NULL;
     }
   reader->offset += (guint64)n_read;
+  reader->is_at_end = reader->offset == end;
   *ret_is_error = reader->n_switches % 2 == 1;
   return g_bytes_new_take (g_steal_pointer (&data), (gsize)n_read);
+}
+
+/* Puts the last piece, of @size_bytes, back if it reached the end of the log and so may still grow.
+ * Returns whether it did. */
+gboolean
+inf_log_reader_unread_end (InfLogReader *reader, gsize size_bytes)
+{
+  if (reader->is_at_end)
+    reader->offset -= size_bytes;
+  return reader->is_at_end;
 }
