@@ -417,13 +417,17 @@ def real_conda_activate(case):
 def images(case):
     """An image of this release with Open MPI, as a root file system and as podman saves it."""
     images_dir = case.folder.parent / "image-files"
-    images_dir.mkdir()
+    images_dir.mkdir(mode=0o700)
     create_root_file_system(images_dir / "root.tar", "openmpi-bin")
-    podman = ["podman", "--root", f"{images_dir}/storage", "--runroot", f"{images_dir}/run", "--storage-driver", "vfs"]
-    run([*podman, "import", "--change", "ENV GREETING=hello", f"{images_dir}/root.tar", "base"])
-    for form in ("docker-archive", "oci-archive"):
-        run([*podman, "save", "--format", form, "-o", f"{images_dir}/{form}.tar", "base"])
-    run([*podman, "rmi", "base"])
+    podman = ["env", f"XDG_RUNTIME_DIR={images_dir}", "podman", "--root", f"{images_dir}/storage",
+              "--runroot", f"{images_dir}/run", "--storage-driver", "vfs"]
+    try:
+        run([*podman, "import", "--change", "ENV GREETING=hello", f"{images_dir}/root.tar", "base"])
+        for form in ("docker-archive", "oci-archive"):
+            run([*podman, "save", "--format", form, "-o", f"{images_dir}/{form}.tar", "base"])
+        run([*podman, "rmi", "base"])
+    finally:
+        run([*podman, "system", "migrate"])  # ends the process that holds podman's user namespace
     case.write("solver.c", SOLVER + "int scale (int value) { return 7 * value; }\n")
     case.type("mpicc -o solver solver.c")
     for name in ("root", "docker-archive", "oci-archive"):
