@@ -24,7 +24,7 @@ endforeach
 python = find_program('python3')
 foreach name : ['task-results', 'task-failures', 'task-fetch', 'task-requests', 'task-ping']
   test(name, python, args: files('test-' + name + '.py'), env: test_env,
-    suite: ['mpi', name == 'task-requests' ? 'long' : []], depends: task_programs, timeout: 120,
+    suite: ['mpi', name in ['task-requests', 'task-results'] ? 'long' : []], depends: task_programs, timeout: 120,
     priority: 1)
 endforeach
 

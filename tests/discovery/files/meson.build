@@ -11,5 +11,5 @@ foreach path : ['inf-files', 'inf-transfer-queue', 'swarm/inf-swarm']
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c',
       link_with: link_fixture, dependencies: [files_dep, ssh_dep]),
-    suite: 'unit', protocol: 'tap', env: test_env, timeout: 120, priority: 2)
+    suite: ['unit', name == 'inf-swarm' ? 'long' : []], protocol: 'tap', env: test_env, timeout: 120, priority: 2)
 endforeach
