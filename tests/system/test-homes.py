@@ -85,14 +85,24 @@ def services(grid):
     grid.type("infinity run --wait --host elm,ash,fir taskadd --generate 1000")
 
 
+def warns_of_distance(grid, hosts):
+    output = grid.type(f"infinity run --wait --host {hosts} true 2>&1")
+    return "round trip" in output and ("--separate-folders" in output or not grid.shares_folders())
+
+
+def place_on_idle_hosts(grid):
+    """A host that still seems busy with the previous job would be avoided for the wrong reason."""
+    await_value(lambda: [find_peer(grid, "oak", name)["slots-free"] for name in ("elm", "fir", "ash")], [2, 2, 3])
+    return set(grid.type("infinity run -q --wait -n 4 printenv INFINITY_HOST").split())
+
+
 def near_hosts(grid):
     """The far host has the most slots, but the job fits into one home."""
     grid.control("delay", "ash", "20")
     grid.type("infinity host set --slots 3", "ash")
-    await_value(lambda: [find_peer(grid, "oak", name)["slots-free"] for name in ("elm", "fir", "ash")], [2, 2, 3])
-    await_value(lambda: set(grid.type("infinity run -q --wait -n 4 printenv INFINITY_HOST").split()), {"elm", "fir"})
-    warning = grid.type("infinity run --wait --host elm,ash true 2>&1")
-    assert "round trip" in warning and ("--separate-folders" in warning or not grid.shares_folders()), warning
+    for host in ("elm", "fir"):
+        poll(lambda: warns_of_distance(grid, f"{host},ash"), lambda: f"no warning for {host}:\n{grid.query('peers')}")
+    await_value(lambda: place_on_idle_hosts(grid), {"elm", "fir"})
     grid.control("delay", "ash", "0")
 
 
