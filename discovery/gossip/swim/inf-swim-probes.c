@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* A probe checks whether a peer (the target) is alive. An ack or any other datagram from the
- * target ends the probe. In this timeline, r is the target's retransmission timeout (0.2 s if
+ * target proves that it is. In this timeline, r is the target's retransmission timeout (0.2 s if
  * unknown):
  *
  *   0       ping the target, and repeat every r
@@ -39,7 +39,7 @@
 #define N_INDIRECT 3
 #define MAX_TIMED_PINGS 16
 
-/* A probe in progress. It ends when any datagram from the target arrives, or when another node
+/* A probe in progress. It succeeds when any datagram from the target arrives, or when another node
  * reports that the target replied to its ping. */
 typedef struct
 {
@@ -57,6 +57,7 @@ typedef struct
   gboolean has_helper_reply; /* whether any helper sent an ack or nack */
   gboolean has_resent_requests;
   gboolean only_measures;
+  gboolean is_acked;
   InfSwimTcpProbe tcp_probe;
 } Probe;
 
@@ -244,14 +245,23 @@ inf_swim_drop_probe (InfSwim *swim, guint64 target)
                                (guint)(probe - (Probe *)(void *)swim->probing->probes->data));
 }
 
-/* Ends the probe of @peer successfully. */
+/* Notes that the probe of @peer has found it alive. */
 void
 inf_swim_probe_succeeded (InfSwim *swim, InfPeer *peer)
 {
-  const Probe *probe = find_probe (swim, peer->hint);
+  Probe *probe = find_probe (swim, peer->hint);
 
   if (!probe)
     return;
+  /* Keep waiting for the ack. Otherwise, two nodes whose scheduled pings always cross would never
+   * measure their round-trip time. The wait ends before the next probe, so that a loss counts. */
+  if (!probe->is_acked)
+    {
+      probe->only_measures = TRUE;
+      probe->next_ping_us
+          = MIN (probe->give_up_us, probe->started_us + swim->timing.probe_period_us * 9 / 10);
+      return;
+    }
   if (probe->n_pings == 1)
     inf_local_health_improve (&swim->health);
   inf_swim_drop_probe (swim, peer->hint);
@@ -384,7 +394,8 @@ advance_probes (InfSwim *swim, gint64 now_us)
         g_array_remove_index_fast (swim->probing->probes, i);
       else if (now_us >= probe->next_ping_us && probe->only_measures)
         {
-          inf_swim_count_ping (target, FALSE);
+          if (probe->indirect_us != 0) /* otherwise escalate() has counted the loss */
+            inf_swim_count_ping (target, FALSE);
           g_array_remove_index_fast (swim->probing->probes, i);
         }
       else if (now_us >= probe->give_up_us && !extend (swim, probe, target, now_us))
@@ -487,12 +498,14 @@ inf_swim_postpone_probes (InfSwim *swim, gint64 by_us)
 void
 inf_swim_measure_ack (InfSwim *swim, InfPeer *sender, const InfProbe *ack, gint64 now_us)
 {
-  const Probe *probe = find_probe (swim, sender->hint);
+  Probe *probe = find_probe (swim, sender->hint);
   guint32 index = probe ? ack->sequence - probe->sequence : G_MAXUINT32;
   guint min_us = 0;
 
   if (ack->type != INF_PROBE_ACK || ack->target != 0)
     return;
+  if (probe)
+    probe->is_acked = TRUE;
   /* Pings beyond MAX_TIMED_PINGS reuse the last sequence number, so an ack with that number
    * gives no round-trip time. */
   if (probe && index < MIN (probe->n_pings, MAX_TIMED_PINGS - 1))
@@ -569,7 +582,7 @@ inf_swim_tcp_probed (InfSwim *swim, const InfPeerId *peer, InfSwimTcpProbe tcp_p
 
   swim->now_us = now_us;
   inf_swim_indirect_tcp_probed (swim, hint, tcp_probe, now_us);
-  if (!probe)
+  if (!probe || probe->only_measures)
     return;
   probe->tcp_probe = tcp_probe;
   if (tcp_probe == INF_SWIM_TCP_PROBE_REFUSED)

@@ -399,9 +399,7 @@ compensate_for_stall (InfSwim *swim, gint64 late_us)
 static void
 run_housekeeping (InfSwim *swim, gint64 now_us)
 {
-  /* Housekeeping pings peers to measure round-trip times. Without jitter, two nodes could ping
-   * each other simultaneously. Each would end its probe on receiving the other's ping, and get
-   * no measurement. */
+  /* Housekeeping pings peers. Jitter spreads out the pings of nodes that started together. */
   swim->next_housekeeping_us = now_us + inf_swim_jitter (swim, HOUSEKEEPING_US);
   if (swim->is_review_due)
     inf_swim_drop_former_members (swim, now_us);

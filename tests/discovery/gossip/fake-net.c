@@ -160,7 +160,7 @@ transmit (FakeNet *net, guint from, guint to, GBytes *datagram)
       || !is_reachable (net, from, to))
     return;
   flight = g_new0 (Flight, 1);
-  flight->at_us = net->now_us + g_rand_int_range (net->rand, 100, 1100);
+  flight->at_us = net->now_us + net->delay_us + g_rand_int_range (net->rand, 100, 1100);
   flight->to = to;
   flight->sender = from;
   flight->from = net->nodes[from].address;

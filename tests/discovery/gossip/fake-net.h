@@ -28,6 +28,7 @@ typedef struct
 {
   gint64 now_us;
   guint loss_percent;
+  gint64 delay_us; /* added to each datagram's travel time */
   guint64 seed;
   GRand *rand;
   gboolean has_multicast;

@@ -359,6 +359,26 @@ test_loss_is_measured (void)
   fake_net_free (net);
 }
 
+/* The seed decides when each node probes. With some seeds, the two nodes' pings always cross. */
+static void
+test_crossing_pings_are_measured (void)
+{
+  for (guint seed = 0; seed < 40; seed++)
+    {
+      FakeNet *net = settled_net (seed, 0, 2);
+
+      net->delay_us = (seed % 2 ? 40 : 150) * SECOND_US / 1000;
+      fake_net_run (net, 60 * SECOND_US);
+      for (guint i = 0; i < 2; i++)
+        {
+          g_autoptr (InfPeerInfo) info = info_of (net, i, 1 - i);
+          g_assert_cmpint (info->rtt_us, >, net->delay_us);
+          g_assert_cmpuint (info->loss_permille, <, 50);
+        }
+      fake_net_free (net);
+    }
+}
+
 /* Simulates NAT, where the node does not know its public address. */
 static void
 test_observed_address_is_published (void)
@@ -399,6 +419,7 @@ main (int argc, char **argv)
                    test_newcomers_measure_their_neighbors_soon);
   g_test_add_func ("/swim-self/coordinates-are-published", test_coordinates_are_published);
   g_test_add_func ("/swim-self/loss-is-measured", test_loss_is_measured);
+  g_test_add_func ("/swim-self/crossing-pings-are-measured", test_crossing_pings_are_measured);
   g_test_add_func ("/swim-self/observed-address-is-published", test_observed_address_is_published);
   return g_test_run ();
 }
