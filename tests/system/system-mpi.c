@@ -146,10 +146,10 @@ main (int argc, char **argv)
     status = atoi (argv[2]);
   else if (argc == 2 && strcmp (argv[1], "spawn") == 0)
     status = run_spawn (argv);
-  else if (argc == 3 && strcmp (argv[1], "abort") == 0 && rank == n_ranks - 1)
-    MPI_Abort (MPI_COMM_WORLD, atoi (argv[2]));
-  else if (argc == 3 && strcmp (argv[1], "signal") == 0 && rank == n_ranks - 1)
-    raise (atoi (argv[2]));
+  else if (argc == 3 && strcmp (argv[1], "abort") == 0)
+    status = rank == n_ranks - 1 ? MPI_Abort (MPI_COMM_WORLD, atoi (argv[2])) : 0;
+  else if (argc == 3 && strcmp (argv[1], "signal") == 0)
+    status = rank == n_ranks - 1 ? raise (atoi (argv[2])) : 0;
   else if (argc == 2 && strcmp (argv[1], "outlast") == 0)
     status = run_outlast ();
   else if (argc == 2 && strcmp (argv[1], "echo") == 0)

@@ -176,6 +176,8 @@ test_overdrawn_account_is_refused (void)
   grid_must (grid, "oak", "credits", "grant", "elm", "500", NULL);
   grid_poll (is_in_ledger, &(Expected){ grid, "elm", "balance", balance + 500 * CREDIT },
              GRID_TIMEOUT_MS, "the grant has arrived");
+  grid_assert_prints_on (grid, "ash",
+                         "await 'infinity credits audit | grep ^elm | grep -qv overdrawn'", "");
   run_short_job (grid);
 }
 

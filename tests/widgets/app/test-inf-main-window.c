@@ -150,6 +150,8 @@ test_narrow_sidebar (Fixture *fixture, gconstpointer data)
 
   open_window (fixture, 360);
   INF_GUI_WAIT (!inf_gui_test_shows (fixture->window, "Second"));
+  /* GTK moves the focus out of the hidden sidebar only after the next frame. */
+  inf_gui_test_settle (fixture->window);
   gtk_widget_activate_action (fixture->window, "win.toggle-sidebar", NULL);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "Second"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "sidebar-narrow");

@@ -359,7 +359,7 @@ test_loss_is_measured (void)
   fake_net_free (net);
 }
 
-/* The seed decides when each node probes. With some seeds, the two nodes' pings always cross. */
+/* Each grid has a random probe schedule. In some, the two nodes' pings always cross. */
 static void
 test_crossing_pings_are_measured (void)
 {
@@ -373,7 +373,8 @@ test_crossing_pings_are_measured (void)
         {
           g_autoptr (InfPeerInfo) info = info_of (net, i, 1 - i);
           g_assert_cmpint (info->rtt_us, >, net->delay_us);
-          g_assert_cmpuint (info->loss_permille, <, 50);
+          /* Jitter makes a few acks late, and each counts as 6% loss for a while. */
+          g_assert_cmpuint (info->loss_permille, <, 300);
         }
       fake_net_free (net);
     }
