@@ -20,6 +20,35 @@
 
 #include <adwaita.h>
 
+static GPtrArray *held_icons;
+static void (*icon_constructed) (GObject *icon);
+
+/* Takes a reference to a new icon, and frees the icons that nothing else uses. */
+static void
+hold_icon (GObject *icon)
+{
+  icon_constructed (icon);
+  for (guint i = held_icons->len; i > 0; i--)
+    if (g_atomic_int_get (&G_OBJECT (held_icons->pdata[i - 1])->ref_count) == 1)
+      g_ptr_array_remove_index_fast (held_icons, i - 1);
+  g_ptr_array_add (held_icons, g_object_ref (icon));
+}
+
+/* GTK 4.8 loads icons in threads. If such a thread drops the last reference, the main thread can
+ * find the icon in GTK's cache while it is being freed, and crash. */
+static void
+free_icons_in_main_thread (void)
+{
+  if (held_icons)
+    return;
+
+  GObjectClass *icon_class = g_type_class_ref (GTK_TYPE_ICON_PAINTABLE);
+
+  held_icons = g_ptr_array_new_with_free_func (g_object_unref);
+  icon_constructed = icon_class->constructed;
+  icon_class->constructed = hold_icon;
+}
+
 /**
  * inf_widgets_init:
  *
@@ -39,6 +68,7 @@ inf_widgets_init (void)
   gtk_css_provider_load_from_resource (provider, "/org/infinitygrid/widgets/style.css");
   gtk_style_context_add_provider_for_display (display, GTK_STYLE_PROVIDER (provider),
                                               GTK_STYLE_PROVIDER_PRIORITY_APPLICATION);
+  free_icons_in_main_thread ();
   inf_accessible_name_menu_items ();
   g_type_ensure (INF_TYPE_ADAPTIVE);
   g_type_ensure (INF_TYPE_CHAT_PAGE);

@@ -30,7 +30,7 @@ gui_env.set('ADW_DISABLE_PORTAL', '1')
 
 if xvfb_run.found()
   foreach path : ['inf-relative-time', 'inf-spinner', 'inf-toast', '../libinfinity/inf-service', 'app/inf-sign-in', 'log/inf-log-view',
-      'preview/inf-preview']
+      'inf-widgets', 'preview/inf-preview']
     name = fs.name(path)
     test(name, xvfb_run,
       args: [gui_command, executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: gui_test_dep)],
