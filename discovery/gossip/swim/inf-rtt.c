@@ -1,5 +1,8 @@
 #include "discovery/gossip/swim/inf-rtt.h"
 
+/* G in RFC 6298. Without it, a slightly late ack on a steady link would count as lost. */
+#define GRANULARITY_US (10 * G_TIME_SPAN_MILLISECOND)
+
 /**
  * inf_rtt_add:
  *
@@ -54,5 +57,5 @@ inf_rtt_get_min_us (const InfRtt *rtt)
 gint64
 inf_rtt_get_timeout_us (const InfRtt *rtt)
 {
-  return (gint64)rtt->smoothed_us + 4 * (gint64)rtt->deviation_us;
+  return (gint64)rtt->smoothed_us + MAX (GRANULARITY_US, 4 * (gint64)rtt->deviation_us);
 }

@@ -21,10 +21,10 @@ test_first_sample_has_high_deviation (void)
 {
   InfRtt rtt = { 0 };
 
-  inf_rtt_add (&rtt, 1000);
+  inf_rtt_add (&rtt, 100000);
   g_assert_true (inf_rtt_is_known (&rtt));
-  g_assert_cmpuint (inf_rtt_get_min_us (&rtt), ==, 1000);
-  g_assert_cmpint (inf_rtt_get_timeout_us (&rtt), ==, 1000 + 4 * 500);
+  g_assert_cmpuint (inf_rtt_get_min_us (&rtt), ==, 100000);
+  g_assert_cmpint (inf_rtt_get_timeout_us (&rtt), ==, 100000 + 4 * 50000);
 }
 
 static void
@@ -33,9 +33,8 @@ test_steady_samples_tighten_timeout (void)
   InfRtt rtt = { 0 };
 
   for (guint i = 0; i < 100; i++)
-    inf_rtt_add (&rtt, 1000);
-  g_assert_cmpint (inf_rtt_get_timeout_us (&rtt), <, 1100);
-  g_assert_cmpint (inf_rtt_get_timeout_us (&rtt), >=, 1000);
+    inf_rtt_add (&rtt, 100000);
+  g_assert_cmpint (inf_rtt_get_timeout_us (&rtt), ==, 100000 + 10000);
 }
 
 static void

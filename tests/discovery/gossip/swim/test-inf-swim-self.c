@@ -373,8 +373,7 @@ test_crossing_pings_are_measured (void)
         {
           g_autoptr (InfPeerInfo) info = info_of (net, i, 1 - i);
           g_assert_cmpint (info->rtt_us, >, net->delay_us);
-          /* Jitter makes a few acks late, and each counts as 6% loss for a while. */
-          g_assert_cmpuint (info->loss_permille, <, 300);
+          g_assert_cmpuint (info->loss_permille, <, 50);
         }
       fake_net_free (net);
     }
