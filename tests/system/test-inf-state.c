@@ -81,6 +81,33 @@ test_damaged_job_store (void)
 }
 
 static void
+test_retry_after_a_full_disk (void)
+{
+  grid_shrink_disk (grid, "elm");
+  grid_must (grid, "elm", "daemon", "start", NULL);
+  grid_await_peers (grid);
+  grid_assert_prints_on (
+      grid, "elm",
+      "job '#SBATCH -n 1\n"
+      "until [ $SLURM_RESTART_COUNT ]; do seq 2000; sleep 0.1; done; echo finished'\n"
+      "infinity submit -q --name full --host oak ./job >/dev/null",
+      "");
+  grid_poll_log (grid, "elm", "full-1", "2000");
+  /* The node's own log needs room for the warning that this test waits for. */
+  must_sh ("elm",
+           "cd $INFINITY_HOME && fallocate -n -o $(stat -c %%s daemon.log) -l 1M daemon.log");
+  grid_set_disk_full (grid, "elm", TRUE);
+  grid_assert_prints_on (
+      grid, "elm", "await 'grep -q \"cannot write a job log\" $INFINITY_HOME/daemon.log'", "");
+  grid_set_disk_full (grid, "elm", FALSE);
+  grid_signal_node (grid, "oak", SIGKILL);
+  grid_await_node_gone (grid, "oak");
+  grid_must (grid, "oak", "daemon", "start", NULL);
+  g_assert_cmpint (grid_wait (grid, "elm", "full-1"), ==, 0);
+  grid_poll_log (grid, "elm", "full-1", "finished");
+}
+
+static void
 test_restarted_on_a_full_disk (void)
 {
   grid_shrink_disk (grid, "oak");
@@ -174,6 +201,7 @@ add_tests (void)
   g_test_add_func ("/state/damaged-files", test_damaged_files);
   g_test_add_func ("/state/damaged-identity", test_damaged_identity);
   g_test_add_func ("/state/damaged-membership", test_damaged_membership);
+  g_test_add_func ("/state/retry-after-a-full-disk", test_retry_after_a_full_disk);
   g_test_add_func ("/state/restarted-on-a-full-disk", test_restarted_on_a_full_disk);
 }
 

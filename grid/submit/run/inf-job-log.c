@@ -1,6 +1,7 @@
 #include "grid/submit/run/inf-job-log.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "views/inf-report-filter.h"
 #include "common/inf-sanitize.h"
 #include "common/inf-tree.h"
@@ -22,6 +23,11 @@
 #define MAX_REPEATED_BYTES (64 * 1024)
 
 #define TURNS_SUFFIX ".turns"
+
+#define REPEATED_WARNING                                                                           \
+  "infinity: warning: the standard output so far is from the failed attempt\n"
+#define RESUMED_WARNING                                                                            \
+  "\ninfinity: warning: the output so far is from a failed attempt, and is incomplete\n"
 
 struct _InfJobLog
 {
@@ -156,47 +162,58 @@ inf_job_log_close (InfJobLog *log)
   g_free (log);
 }
 
-static void
-append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
+/* Returns: %FALSE with errno set if not all of @data was written */
+static gboolean
+write_to_stream (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
 {
   guint64 position = GUINT64_TO_LE (log->size_bytes);
 
-  if (is_error != (log->n_turns % 2 == 1)
-      && pwrite (log->turns_fd, &position, sizeof position, (off_t)(log->n_turns * sizeof position))
-             == sizeof position)
-    log->n_turns++;
+  if (is_error != (log->n_turns % 2 == 1))
+    {
+      if (!inf_fd_pwrite_all (log->turns_fd, &position, sizeof position,
+                              log->n_turns * sizeof position))
+        return FALSE;
+      log->n_turns++;
+    }
   while (size_bytes > 0)
     {
       gssize n = write (log->fd, data, size_bytes);
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        {
-          g_warning ("cannot write a job log: %s", g_strerror (errno));
-          log->is_truncated = TRUE;
-          return;
-        }
+        return FALSE;
       data += n;
       size_bytes -= (gsize)n;
       log->size_bytes += (guint64)n;
     }
+  return TRUE;
 }
 
-/* Appends one line from Infinity to the standard error. */
+static void
+append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
+{
+  if (write_to_stream (log, data, size_bytes, is_error))
+    return;
+  g_warning ("cannot write a job log: %s", g_strerror (errno));
+  log->is_truncated = TRUE;
+}
+
+/* Appends one line from Infinity to the standard error. Losing it does not truncate the log. */
 void
 inf_job_log_announce (InfJobLog *log, const char *message)
 {
   g_autofree char *line = g_strdup_printf ("infinity: %s\n", message);
 
-  if (!log->is_truncated)
-    append (log, line, strlen (line), TRUE);
+  if (!log->is_truncated && !write_to_stream (log, line, strlen (line), TRUE))
+    g_warning ("cannot write a job log: %s; the message was: %s", g_strerror (errno), message);
 }
 
 /* Writes the output that was held back, because it turned out not to repeat the failed attempt. */
 static void
 write_held_output (InfJobLog *log)
 {
-  inf_job_log_announce (log, "warning: the standard output so far is from the failed attempt");
+  if (!log->is_truncated)
+    append (log, REPEATED_WARNING, strlen (REPEATED_WARNING), TRUE);
   if (!log->is_truncated && log->output->len > 0)
     append (log, log->output->str, log->output->len, FALSE);
   g_string_free (g_steal_pointer (&log->repeatable), TRUE);
@@ -224,7 +241,8 @@ count_repeated (InfJobLog *log, const char *bytes, gsize size_bytes)
 /**
  * inf_job_log_begin_attempt:
  *
- * Forgets what the previous attempt printed. The log files keep it.
+ * Forgets what the previous attempt printed. The log files keep it. Writing resumes if an error
+ * had stopped it.
  */
 void
 inf_job_log_begin_attempt (InfJobLog *log)
@@ -233,6 +251,12 @@ inf_job_log_begin_attempt (InfJobLog *log)
   log->missing = (InfMissingReports){ 0 };
   g_string_truncate (log->output, 0);
   log->n_replayed_bytes = 0;
+  if (!log->is_truncated || get_used_bytes (log) > MAX_LOG_BYTES)
+    return;
+  if (log->repeatable)
+    g_string_free (g_steal_pointer (&log->repeatable), TRUE);
+  log->is_truncated = FALSE;
+  append (log, RESUMED_WARNING, strlen (RESUMED_WARNING), TRUE);
 }
 
 /**

@@ -398,6 +398,8 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   if (self->log)
     {
       inf_job_log_end_output (self->log);
+      if (inf_job_log_is_truncated (self->log))
+        inf_job_mark_log_truncated (self->job);
       self->has_lost_daemon |= inf_job_log_get_epilogue (self->log)->has_lost_daemon;
     }
   /* mpiexec 5.0 exits with status 0 when it loses a host. */
@@ -452,6 +454,9 @@ inf_job_program_launch (InfJobProgram *self)
     g_ptr_array_add (clients, inf_job_hosts_get_client (self->hosts, hosts->pdata[i]));
   if (self->log)
     inf_job_log_begin_attempt (self->log);
+  /* A program that starts over prints the lost output again. */
+  if (self->log && !inf_job_spec_resumes (self->job->spec))
+    self->job->is_log_truncated = inf_job_log_is_truncated (self->log);
   self->job->log_start_bytes = inf_job_program_get_log_size_bytes (self);
   self->is_running = TRUE;
   inf_job_launcher_run_async (self->launcher, clients, self->in != NULL, on_program_ended,

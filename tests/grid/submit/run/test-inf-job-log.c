@@ -2,7 +2,9 @@
 #include "grid/submit/run/inf-job-log.h"
 
 #include <glib/gstdio.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 typedef struct
@@ -283,6 +285,59 @@ test_truncation_is_reported (Fixture *fixture, gconstpointer data)
 }
 
 static void
+announce (Fixture *fixture, const char *text)
+{
+  inf_job_log_announce (fixture->log, text);
+}
+
+/* Calls @write_text while no file can grow beyond @limit_bytes. */
+static void
+fail_write (Fixture *fixture, void (*write_text) (Fixture *, const char *), rlim_t limit_bytes)
+{
+  struct rlimit old;
+
+  signal (SIGXFSZ, SIG_IGN);
+  g_test_expect_message (G_LOG_DOMAIN, G_LOG_LEVEL_WARNING, "cannot write a job log*");
+  g_assert_no_errno (getrlimit (RLIMIT_FSIZE, &old));
+  g_assert_no_errno (setrlimit (RLIMIT_FSIZE, &(struct rlimit){ limit_bytes, old.rlim_max }));
+  write_text (fixture, "lost");
+  g_assert_no_errno (setrlimit (RLIMIT_FSIZE, &old));
+  g_test_assert_expected_messages ();
+}
+
+static void
+test_lost_notice_is_not_lost_output (Fixture *fixture, gconstpointer data)
+{
+  add (fixture, "first attempt\n");
+  fail_write (fixture, announce, inf_job_log_get_size_bytes (fixture->log));
+  add (fixture, "retry\n");
+  assert_file (fixture, "first attempt\nretry\n");
+  g_assert_false (inf_job_log_is_truncated (fixture->log));
+}
+
+static void
+test_retry_recovers_from_write_error (Fixture *fixture, gconstpointer data)
+{
+  fail_write (fixture, add, 0);
+  g_assert_true (inf_job_log_is_truncated (fixture->log));
+  inf_job_log_announce_retry (fixture->log, "retrying");
+  inf_job_log_begin_attempt (fixture->log);
+  add (fixture, "lost and found");
+  assert_file (fixture, "\ninfinity: warning: the output so far is from a failed attempt, and is "
+                        "incomplete\nlost and found");
+  g_assert_false (inf_job_log_is_truncated (fixture->log));
+}
+
+/* There is room for the text, but not for the offset that marks it as standard error. */
+static void
+test_full_disk_does_not_mix_streams (Fixture *fixture, gconstpointer data)
+{
+  fail_write (fixture, add_error, sizeof (guint64) - 1);
+  assert_file (fixture, "");
+  g_assert_true (inf_job_log_is_truncated (fixture->log));
+}
+
+static void
 test_unfinished_replay_spares_the_retry (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "first attempt\n");
@@ -312,6 +367,9 @@ main (int argc, char **argv)
   ADD ("messages-are-found-in-any-chunk", test_messages_are_found_in_any_chunk);
   ADD ("unfinished-replay-spares-the-retry", test_unfinished_replay_spares_the_retry);
   ADD ("truncation-is-reported", test_truncation_is_reported);
+  ADD ("lost-notice-is-not-lost-output", test_lost_notice_is_not_lost_output);
+  ADD ("retry-recovers-from-write-error", test_retry_recovers_from_write_error);
+  ADD ("full-disk-does-not-mix-streams", test_full_disk_does_not_mix_streams);
   ADD ("missing-directory-is-an-error", test_missing_directory_is_an_error);
   return g_test_run ();
 }
