@@ -51,6 +51,45 @@ test_job_survives (void)
   g_assert_cmpint (unpaid, <, (cut_s - 4) * PRICE_UCREDITS);
 }
 
+/* Lets ash send nothing but its side of the TCP connections that oak dials. */
+static void
+set_ash_muted (gboolean is_muted)
+{
+  g_autofree char *script
+      = g_strdup_printf ("for tool in iptables ip6tables; do for match in udp 'tcp --syn'; do"
+                         "  $tool %s OUTPUT -p $match -j DROP || exit; done; done",
+                         is_muted ? "-A" : "-D");
+
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "ash", script, NULL), ==, 0);
+  g_assert_true ((is_muted ? inf_lab_block : inf_lab_unblock) (grid->lab, "ash", "elm", NULL));
+}
+
+static gboolean
+has_stopped_waiting (gpointer job)
+{
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+
+  return !g_str_has_prefix (grid_text (shown, "reason"), "waiting for ash");
+}
+
+/* ash has closed its link to oak by then, and oak learns that before gossip revives ash. */
+static void
+test_closed_link_is_dialed_again (void)
+{
+  g_autofree char *program = grid_built ("tests/system/system-mpi");
+  g_autofree char *job = start_and_cut (program, "outlast");
+
+  cut_s = 15;
+  grid_poll (has_been_silent, job, GRID_TIMEOUT_MS, "the job names the unresponsive host");
+  set_ash_muted (TRUE);
+  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  grid_poll (has_stopped_waiting, job, GRID_TIMEOUT_MS, "oak stops waiting for ash");
+  set_ash_muted (FALSE);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  grid_await_peer_state (grid, "oak", "ash", "alive");
+  grid_await_clean (grid);
+}
+
 /* The hosts reach each other again, and finish the job, before the submitter reaches ash. */
 static void
 test_download_waits_for_the_link (void)
@@ -115,6 +154,7 @@ add_tests (void)
   g_test_add_func ("/outage/job-survives", test_job_survives);
   if (!g_test_slow ())
     return;
+  g_test_add_func ("/outage/closed-link-is-dialed-again", test_closed_link_is_dialed_again);
   g_test_add_func ("/outage/download-waits-for-the-link", test_download_waits_for_the_link);
   g_test_add_func ("/outage/cancelled", test_a_cancel_does_not_wait);
   g_test_add_func ("/outage/restarted", test_a_restarted_host_is_not_waited_for);

@@ -14,6 +14,9 @@
 #define AWAY_US (10 * G_TIME_SPAN_SECOND)
 /* Long enough to connect again after this node's own outage. */
 #define UNREACHABLE_S 4
+/* The host of a prepaid job may close its links during an outage. They fail here only when it is
+ * back, possibly before gossip says so. Each side may have dialed one. */
+#define MAX_STALE_LINKS 2
 /* A host that replies at once with no output must not keep this node busy. */
 #define MAX_EMPTY_REPLIES_PER_TICK 4
 
@@ -98,7 +101,7 @@ on_followed (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_rpc_call_finish (result, &reply, &error);
   if (is_stopped (self))
     return;
-  self->is_disconnected = inf_error_is_unreachable (error);
+  self->n_link_failures = reply ? 0 : self->n_link_failures + inf_error_is_unreachable (error);
   if (reply)
     {
       inf_lease_client_note_followed (self->client, reply);
@@ -164,8 +167,9 @@ judge_silence (InfLeaseFollower *self)
   if (self->silent_s > 0)
     self->online_boottime_us = now_us;
   self->is_unreachable = self->silent_s >= UNREACHABLE_S;
-  /* A held link survives an outage, so a closed one means that more than the network failed. */
-  gboolean is_dead = self->is_disconnected && (!host || host->state > INF_PEER_SUSPECT);
+  /* A held link survives an outage, so failed ones mean that more than the network failed. */
+  gboolean is_dead
+      = self->n_link_failures > MAX_STALE_LINKS && (!host || host->state > INF_PEER_SUSPECT);
   self->is_lost = self->is_unreachable && !self->was_away
                   && (is_dead || self->silent_s * G_TIME_SPAN_SECOND > terms->grace_us);
   /* The host of a prepaid job keeps the result, however long this node is offline. */

@@ -45,7 +45,7 @@ struct _InfLeaseFollower
   guint64 offset;
   gint64 asked_us;       /* when the pending request was sent, or 0 */
   guint n_empty_replies; /* since the last tick */
-  gboolean is_disconnected;
+  guint n_link_failures; /* since the last reply */
   gboolean was_away;
   gint64 online_boottime_us; /* when this node last knew that it was online */
   guint unanswered_s;        /* how long the host has been silent */
