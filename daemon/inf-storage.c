@@ -14,6 +14,7 @@ inf_storage_open (const char *state_dir, GError **error)
   g_autofree char *software = g_build_filename (state_dir, "software", NULL);
   g_autofree char *local_software = g_build_filename (state_dir, "local-software", NULL);
   g_autofree char *jobs = g_build_filename (state_dir, "jobs.db", NULL);
+  g_autofree char *provenance = g_build_filename (state_dir, "provenance.db", NULL);
   g_autofree char *results = g_build_filename (state_dir, "results", NULL);
   g_autofree char *traffic = g_build_filename (state_dir, "traffic", NULL);
   g_autofree char *files = g_build_filename (state_dir, "files", NULL);
@@ -21,6 +22,7 @@ inf_storage_open (const char *state_dir, GError **error)
   self->state_dir = g_strdup (state_dir);
   if (!(self->store = inf_store_new (objects, error))
       || !(self->software_cache = inf_software_cache_new (software, self->store, error))
+      || !(self->provenance = inf_provenance_open (provenance, error))
       || !(self->job_store = inf_job_store_open (jobs, error)))
     return NULL;
   inf_store_defer_removal (self->store);
@@ -53,6 +55,7 @@ inf_storage_free (InfStorage *self)
   g_clear_pointer (&self->results, inf_results_unref);
   g_clear_pointer (&self->software_cache, inf_software_cache_unref);
   g_clear_pointer (&self->software_finder, inf_software_finder_unref);
+  g_clear_pointer (&self->provenance, inf_provenance_unref);
   g_clear_pointer (&self->job_store, inf_job_store_unref);
   g_clear_pointer (&self->store, inf_store_unref);
   g_free (self->state_dir);

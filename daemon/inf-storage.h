@@ -2,6 +2,7 @@
 
 #include "daemon/inf-copy-tracker.h"
 #include "daemon/session/inf-result-writer.h"
+#include "grid/job/inf-provenance.h"
 #include "grid/software/detect/inf-software-finder.h"
 #include "grid/software/inf-software-cache.h"
 #include "discovery/files/inf-shared-folders.h"
@@ -23,6 +24,7 @@ typedef struct
   InfSoftwareCache *software_cache;
   InfSoftwareFinder *software_finder;
   InfJobStore *job_store;
+  InfProvenance *provenance;
   InfResults *results;
   InfResultWriter *result_writer;
   InfTraffic *traffic;

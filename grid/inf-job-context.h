@@ -7,6 +7,7 @@
 #include "discovery/link/inf-links.h"
 #include "grid/credits/inf-balance-checker.h"
 #include "grid/job/inf-job-store.h"
+#include "grid/job/inf-provenance.h"
 #include "grid/ledger/inf-ledger.h"
 #include "grid/net/inf-job-net.h"
 #include "grid/software/detect/inf-software-finder.h"
@@ -19,6 +20,7 @@
  * @net: the job networks that this node takes part in
  * @ledger: the node's account
  * @job_store: the jobs submitted from this node
+ * @provenance: the files that those jobs wrote
  * @software_finder: finds the software of the jobs that this node submits
  * @software_cache: the software environments of the jobs that this node hosts
  * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host jobs
@@ -41,6 +43,7 @@ typedef struct
   InfPairSync *pair_sync;
   InfBalanceChecker *balances;
   InfJobStore *job_store;
+  InfProvenance *provenance;
   InfSoftwareFinder *software_finder;
   InfSoftwareCache *software_cache;
   const char *blocked_reason;

@@ -309,6 +309,7 @@ create_context (InfSession *self)
     .pair_sync = self->pair_sync,
     .balances = self->balances,
     .job_store = storage->job_store,
+    .provenance = storage->provenance,
     .software_finder = storage->software_finder,
     .software_cache = storage->software_cache,
     .blocked_reason = self->parts.machine->blocked_reason,

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "common/inf-tree.h"
+
+/**
+ * InfProvenance:
+ *
+ * Records which files came from jobs, and therefore from untrusted hosts. The record outlives the
+ * jobs and their results. All functions are thread-safe and block. They accept %NULL as a record
+ * that stays empty.
+ *
+ * A job id is in hexadecimal. The batches of an array use the array's id.
+ */
+typedef struct _InfProvenance InfProvenance;
+
+InfProvenance *inf_provenance_open (const char *path, GError **error);
+InfProvenance *inf_provenance_ref (InfProvenance *self);
+void inf_provenance_unref (InfProvenance *self);
+
+gboolean inf_provenance_add_software (InfProvenance *self, const char *job_id,
+                                      const char *const *places, GError **error);
+gboolean inf_provenance_add_outputs (InfProvenance *self, const char *job_id,
+                                     const InfTree *outputs, const InfTree *inputs, GError **error);
+gboolean inf_provenance_add_delivered (InfProvenance *self, const char *directory,
+                                       const InfTree *entries, GError **error);
+
+gboolean inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_places);
+gboolean inf_provenance_is_delivered (InfProvenance *self, const char *path);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfProvenance, inf_provenance_unref)
