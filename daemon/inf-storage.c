@@ -18,6 +18,7 @@ inf_storage_open (const char *state_dir, GError **error)
   g_autofree char *results = g_build_filename (state_dir, "results", NULL);
   g_autofree char *traffic = g_build_filename (state_dir, "traffic", NULL);
   g_autofree char *files = g_build_filename (state_dir, "files", NULL);
+  gboolean has_provenance = g_file_test (provenance, G_FILE_TEST_EXISTS);
 
   self->state_dir = g_strdup (state_dir);
   if (!(self->store = inf_store_new (objects, error))
@@ -27,7 +28,9 @@ inf_storage_open (const char *state_dir, GError **error)
     return NULL;
   inf_store_defer_removal (self->store);
   self->software_finder = inf_software_finder_new (local_software, self->software_cache);
-  self->results = inf_results_new (results);
+  self->results = inf_results_new (results, self->provenance);
+  if (!has_provenance && !inf_results_record_all (self->results, error))
+    return NULL;
   /* Create the result writer first, so that it protects the stored files that it still needs.
    * Loading the owner's files removes unused files from the store. */
   self->result_writer = inf_result_writer_new (self->results, self->store, self->job_store);

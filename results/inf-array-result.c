@@ -489,7 +489,9 @@ export_outputs (InfArrayResult *self, InfTree *outputs, InfExportReport **report
       InfTreeEntry *entry = outputs->pdata[i];
 
       if (entry->kind == INF_ENTRY_FILE && !inf_object_is_known (&entry->object)
-          && !inf_result_file_rehash (self->dir_fd, entry, error))
+          && !(inf_result_file_rehash (self->dir_fd, entry, error)
+               && inf_provenance_add_output (inf_results_get_provenance (self->results),
+                                             part.job_id, &entry->object, NULL, error)))
         return FALSE;
     }
   part.outputs = outputs;

@@ -1,7 +1,9 @@
 #include "results/inf-results-private.h"
 
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-sparse.h"
 #include "spec/inf-job-folder.h"
 #include "spec/inf-job-name.h"
 #include "results/inf-append-journal.h"
@@ -56,6 +58,7 @@ typedef struct
   GPtrArray *search_path; /* the folders in PATH, relative to the destination */
   GHashTable *created;    /* each new file, folder or link → the path that it resolves to */
   InfAppendJournal *journal;
+  InfProvenance *provenance;
 } Export;
 
 /* Held while outputs are renamed into the destination. Otherwise two concurrent exports could
@@ -343,6 +346,17 @@ stage_appended (Export *export, const Item *item, int staging_fd, GError **error
              staging_fd, path, error);
 }
 
+/* A file with appended lines differs from the output, but is the host's work too. */
+static gboolean
+record_appended (Export *export, int fd, GError **error)
+{
+  InfObject content;
+
+  return inf_sparse_copy (fd, -1, G_MAXUINT64, NULL, content.id.bytes, &content.size_bytes, error)
+         && inf_provenance_add_output (export->provenance, export->manifest->job_id, &content, NULL,
+                                       error);
+}
+
 /* Brings the decision and the staged file up to date. Returns whether @item is in the journal. */
 static gboolean
 prepare_move (Export *export, Item *item, int staging_fd)
@@ -364,7 +378,7 @@ prepare_move (Export *export, Item *item, int staging_fd)
   inf_autofd int fd = !appends || stage_appended (export, item, staging_fd, &error)
                           ? inf_result_file_open (staging_fd, item->output.entry.path, &error)
                           : -1;
-  if (fd >= 0
+  if (fd >= 0 && (!appends || record_appended (export, fd, &error))
       && inf_append_journal_add (export->journal, export->real_directory, item->output.entry.path,
                                  &item->output.entry.object, fd, &error))
     return TRUE;
@@ -512,6 +526,40 @@ set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directori
                                    inf_file_time_from_timespec (&info.st_mtim));
 }
 
+/* Creates the folders for @items, and records them and the files before any file appears. An
+ * export that is repeated after a crash then finds its own folders. */
+static gboolean
+record_delivery (Export *export, GPtrArray *items, GError **error)
+{
+  g_autoptr (InfTree) entries = inf_tree_new ();
+  struct stat info;
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      const Item *item = items->pdata[i];
+      gboolean is_file = item->facts.kind == INF_ENTRY_FILE;
+      g_autofree char *path = g_strconcat (item->facts.path, is_file ? "" : "/", NULL);
+
+      if (item->decision.action != INF_EXPORT_ACTION_WRITE)
+        continue;
+      for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
+        {
+          g_autofree char *name = g_strndup (path, (gsize)(slash - path));
+          const InfTreeEntry folder = { name, .kind = INF_ENTRY_DIRECTORY,
+                                        .mtime_unix_ns = item->output.entry.mtime_unix_ns };
+
+          if (inf_tree_stat (export->to_fd, name, &info) && info.st_mode == 0
+              && inf_tree_write (export->to_fd, INF_TREE_RESULT, &folder, NULL, NULL))
+            inf_tree_add (entries, &folder);
+        }
+      if (is_file)
+        inf_tree_add (entries, &item->output.entry);
+    }
+  return inf_provenance_add_delivered (export->provenance, export->real_directory, entries, error)
+         && (inf_db_wait_saved ()
+             || inf_error_set (error, INF_ERROR_FAILED, "cannot save state to disk"));
+}
+
 /* Moves the staged @items into the destination, with no other export running. */
 static gboolean
 commit (Export *export, GPtrArray *items, int staging_fd, GError **error)
@@ -522,6 +570,7 @@ commit (Export *export, GPtrArray *items, int staging_fd, GError **error)
     if (prepare_move (export, items->pdata[i], staging_fd))
       g_ptr_array_add (journaled, items->pdata[i]);
   if (!inf_result_file_sync (staging_fd, journaled, error)
+      || !record_delivery (export, items, error)
       || !inf_append_journal_save (export->journal, error))
     return FALSE;
   for (guint i = 0; i < items->len; i++)
@@ -852,7 +901,8 @@ export_result (InfResults *results, const char *name, const InfResultManifest *m
                     .staging_name = staging_name,
                     .search_path = search_path,
                     .created = created,
-                    .journal = journal };
+                    .journal = journal,
+                    .provenance = inf_results_get_provenance (results) };
   gboolean ok = journal && open_superseded_journals (&export, results, error)
                 && run_export (&export, error);
 

@@ -27,6 +27,7 @@ struct _InfResults
 {
   gatomicrefcount ref_count;
   char *dir;
+  InfProvenance *provenance;
   GMutex lock;       /* protects @sizes */
   GHashTable *sizes; /* "NAME/CTIME" of a manifest → guint64, as of the last total; or NULL */
 };
@@ -43,16 +44,18 @@ inf_result_file_free (InfResultFile *file)
 /**
  * inf_results_new:
  * @dir: the parent of the result folders, created on first use
+ * @provenance: (nullable): records what exports write
  *
  * Several threads may use the object at once, as long as they work on different results.
  */
 InfResults *
-inf_results_new (const char *dir)
+inf_results_new (const char *dir, InfProvenance *provenance)
 {
   InfResults *results = g_new0 (InfResults, 1);
 
   g_atomic_ref_count_init (&results->ref_count);
   results->dir = g_strdup (dir);
+  results->provenance = inf_provenance_ref (provenance);
   g_mutex_init (&results->lock);
   return results;
 }
@@ -70,9 +73,38 @@ inf_results_unref (InfResults *results)
   if (!results || !g_atomic_ref_count_dec (&results->ref_count))
     return;
   g_free (results->dir);
+  inf_provenance_unref (results->provenance);
   g_mutex_clear (&results->lock);
   g_clear_pointer (&results->sizes, g_hash_table_unref);
   g_free (results);
+}
+
+InfProvenance *
+inf_results_get_provenance (InfResults *results)
+{
+  return results->provenance;
+}
+
+/* Adds the outputs of all readable results to a new #InfProvenance. Blocks. */
+gboolean
+inf_results_record_all (InfResults *results, GError **error)
+{
+  g_auto (GStrv) names = inf_results_list (results, NULL);
+
+  for (char **name = names; name && *name; name++)
+    {
+      g_autoptr (InfResultManifest) manifest = inf_results_load (results, *name, NULL);
+      InfTreeEntry program = { "" };
+
+      if (!manifest)
+        continue;
+      if (inf_sha256_from_hex (manifest->program_sha256 ?: "", program.object.id.bytes))
+        inf_result_manifest_add_input (manifest, &program);
+      if (!inf_provenance_add_outputs (results->provenance, manifest->job_id, manifest->outputs,
+                                       manifest->inputs, error))
+        return FALSE;
+    }
+  return TRUE;
 }
 
 /**

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
+#include "grid/job/inf-provenance.h"
 #include "views/inf-result-view.h"
 #include "results/inf-export-report.h"
 #include "results/inf-result-manifest.h"
@@ -27,10 +28,12 @@ typedef struct
   InfResultCheck check;
 } InfResultFile;
 
-InfResults *inf_results_new (const char *dir);
+InfResults *inf_results_new (const char *dir, InfProvenance *provenance);
 InfResults *inf_results_ref (InfResults *results);
 void inf_results_unref (InfResults *results);
 
+InfProvenance *inf_results_get_provenance (InfResults *results);
+gboolean inf_results_record_all (InfResults *results, GError **error);
 char *inf_results_get_path (InfResults *results, const char *name);
 void inf_results_supersede (InfResults *results, const InfResultManifest *manifest);
 char *inf_results_prepare (InfResults *results, const char *name, GError **error);

@@ -208,7 +208,9 @@ merge_rows (Handover *self, Output *output, GError **error)
                       || !inf_result_file_extends (fd, &current->object)))))
         {
           output->source = NULL;
-          return store_joined (self, other, fd, base->object.size_bytes, object, error);
+          return store_joined (self, other, fd, base->object.size_bytes, object, error)
+                 && inf_provenance_add_output (inf_results_get_provenance (self->results),
+                                               output->job->id_text, object, NULL, error);
         }
     }
   if (is_changed && g_hash_table_lookup (self->sources, path)

@@ -507,6 +507,24 @@ count_space (const Writing *writing)
   return total_bytes;
 }
 
+/* Files that the result leaves out count too, because a later batch may get them as inputs. */
+static gboolean
+record_parts (Writing *writing, const GPtrArray *parts, GError **error)
+{
+  g_autoptr (InfTree) sent = inf_job_snapshot_list_contents (writing->snapshot);
+
+  for (guint i = 0; i < parts->len; i++)
+    {
+      g_autoptr (InfFileList) list = inf_job_part_decode (parts->pdata[i], writing->spec, error);
+
+      if (!list
+          || !inf_provenance_add_outputs (inf_results_get_provenance (writing->results),
+                                          writing->manifest->job_id, list->files, sent, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
 static gboolean
 fill_result (Writing *writing, GError **error)
 {
@@ -514,6 +532,9 @@ fill_result (Writing *writing, GError **error)
   g_autoptr (GPtrArray) lists
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_file_list_unref);
 
+  if (!record_parts (writing, writing->parts, error)
+      || !record_parts (writing, writing->earlier, error))
+    return FALSE;
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
       const InfResultManifestHost *host = manifest->hosts->pdata[i];

@@ -24,7 +24,9 @@ static const char tables[]
       "CREATE TABLE lists (id INTEGER PRIMARY KEY, places TEXT NOT NULL UNIQUE);"
       "CREATE TABLE software (job TEXT, list INTEGER, PRIMARY KEY (job, list)) WITHOUT ROWID;";
 
-const InfDbSchema inf_provenance_schema = { "record of job outputs", 0x494e4650, tables };
+const InfDbSchema inf_provenance_schema = { .label = "record of job outputs",
+                                            .application_id = 0x496e6650 /* "InfP" */,
+                                            .sql = tables };
 
 /* Returns: (transfer full) (nullable): the record in the file @path; see inf_db_open() */
 InfProvenance *
@@ -85,9 +87,9 @@ inf_provenance_add_outputs (InfProvenance *self, const char *job_id, const InfTr
 {
   if (!self)
     return TRUE;
-  g_autoptr (GHashTable) sent = g_hash_table_new (inf_object_hash, inf_object_equal);
+  g_autoptr (GHashTable) sent = g_hash_table_new (inf_object_id_hash, inf_object_id_equal);
   for (guint i = 0; inputs && i < inputs->len; i++)
-    g_hash_table_add (sent, &inf_tree_get (inputs, i)->object);
+    g_hash_table_add (sent, &inf_tree_get (inputs, i)->object.id);
 
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   gboolean ok = inf_db_begin (self->db, error);
@@ -95,12 +97,23 @@ inf_provenance_add_outputs (InfProvenance *self, const char *job_id, const InfTr
     {
       const InfObject *object = &inf_tree_get (outputs, i)->object;
 
-      if (object->size_bytes > 0 && !g_hash_table_contains (sent, object))
+      if (object->size_bytes > 0 && !g_hash_table_contains (sent, &object->id))
         ok = inf_db_execute (self->db, error, "INSERT OR IGNORE INTO outputs VALUES (?, ?, ?)",
                              INF_DB_UINT (object->size_bytes), INF_DB_ID (object->id),
                              INF_DB_TEXT (job_id));
     }
   return inf_db_end (self->db, ok, error);
+}
+
+/* Like inf_provenance_add_outputs(), for one file. */
+gboolean
+inf_provenance_add_output (InfProvenance *self, const char *job_id, const InfObject *content,
+                           const InfTree *inputs, GError **error)
+{
+  g_autoptr (InfTree) outputs = inf_tree_new ();
+
+  inf_tree_add (outputs, &(InfTreeEntry){ "", .object = *content });
+  return inf_provenance_add_outputs (self, job_id, outputs, inputs, error);
 }
 
 /* Hashes a file's content, or what distinguishes a folder from a later one at the same path. */

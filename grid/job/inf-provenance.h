@@ -9,7 +9,7 @@
  * jobs and their results. All functions are thread-safe and block. They accept %NULL as a record
  * that stays empty.
  *
- * A job id is in hexadecimal. The batches of an array use the array's id.
+ * A job id is an `InfJob.id_text`. The batches of an array use the array's id.
  */
 typedef struct _InfProvenance InfProvenance;
 
@@ -21,6 +21,9 @@ gboolean inf_provenance_add_software (InfProvenance *self, const char *job_id,
                                       const char *const *places, GError **error);
 gboolean inf_provenance_add_outputs (InfProvenance *self, const char *job_id,
                                      const InfTree *outputs, const InfTree *inputs, GError **error);
+gboolean inf_provenance_add_output (InfProvenance *self, const char *job_id,
+                                    const InfObject *content, const InfTree *inputs,
+                                    GError **error);
 gboolean inf_provenance_add_delivered (InfProvenance *self, const char *directory,
                                        const InfTree *entries, GError **error);
 

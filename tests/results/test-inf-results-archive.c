@@ -51,7 +51,7 @@ set_up (Fixture *f, gconstpointer data)
   f->dir = g_dir_make_tmp ("inf-archive-XXXXXX", NULL);
   f->out = g_dir_make_tmp ("inf-archive-XXXXXX", NULL);
   f->long_text = g_strnfill (LONG_SIZE, '7');
-  f->results = inf_results_new (f->dir);
+  f->results = inf_results_new (f->dir, NULL);
   manifest->ended_unix_us = 1700000000000000;
   InfResultManifestHost *oak
       = inf_result_manifest_add_host (manifest, &(InfPeerId){ { 1 } }, "oak");

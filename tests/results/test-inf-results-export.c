@@ -29,7 +29,7 @@ set_up (Fixture *f, gconstpointer data)
   f->dir = g_dir_make_tmp ("inf-export-XXXXXX", NULL);
   g_assert_no_errno (g_chdir (f->dir));
   g_assert_no_errno (g_mkdir ("to", 0700));
-  f->results = inf_results_new (f->dir);
+  f->results = inf_results_new (f->dir, NULL);
   f->manifest = inf_result_manifest_new ("abcdefgh", "job", "done", "solver");
   f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
   g_free (inf_results_prepare (f->results, "job", NULL));
@@ -468,7 +468,7 @@ test_other_directories_do_not_count (Fixture *f, gconstpointer data)
 static gpointer
 export_in_thread (gpointer name)
 {
-  g_autoptr (InfResults) results = inf_results_new (".");
+  g_autoptr (InfResults) results = inf_results_new (".", NULL);
   g_autoptr (GError) error = NULL;
   g_autoptr (InfExportReport) report
       = inf_results_export (results, name, NULL, "to", FALSE, NULL, &error);

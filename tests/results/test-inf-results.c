@@ -25,7 +25,7 @@ set_up (Fixture *f, gconstpointer data)
 
   isolated_dirs_set_up (f, data);
   f->dir = g_dir_make_tmp ("inf-results-XXXXXX", NULL);
-  f->results = inf_results_new (f->dir);
+  f->results = inf_results_new (f->dir, NULL);
   f->manifest = inf_result_manifest_new ("abcdefgh", "job-1", "done", "taskadd");
   f->manifest->submitted_unix_us = 1700000000000000;
   f->manifest->spent_ucredits = 12;

@@ -568,3 +568,17 @@ inf_job_snapshot_decode (GBytes *bytes, GError **error)
                          "the list of the job's inputs is damaged; submit the job again");
   return snapshot;
 }
+
+/* Returns: (transfer full): the inputs and programs of @snapshot (nullable), unsorted */
+InfTree *
+inf_job_snapshot_list_contents (const InfJobSnapshot *snapshot)
+{
+  InfTree *contents = inf_tree_new ();
+
+  for (guint i = 0; snapshot && i < snapshot->files->files->len; i++)
+    inf_tree_add (contents, snapshot->files->files->pdata[i]);
+  for (guint i = 0; snapshot && i < snapshot->programs->len; i++)
+    inf_tree_add (contents,
+                  &(InfTreeEntry){ "", .object = *(InfObject *)snapshot->programs->pdata[i] });
+  return contents;
+}

@@ -71,6 +71,7 @@ gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *s
 gboolean inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GError **error);
 
 void inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outputs);
+InfTree *inf_job_snapshot_list_contents (const InfJobSnapshot *snapshot);
 void inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins);
 gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *store,
                                             InfStorePins *pins, InfCopy *copy, GError **error);

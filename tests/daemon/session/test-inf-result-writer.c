@@ -41,7 +41,7 @@ start (Fixture *f)
   g_assert_no_error (error);
   f->job_store = inf_job_store_open (jobs, &error);
   g_assert_no_error (error);
-  f->results = inf_results_new (results);
+  f->results = inf_results_new (results, NULL);
   f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
   f->owner_files = inf_owner_files_new (files, f->store);
   f->result_store = inf_result_writer_get_store (f->writer);
