@@ -160,7 +160,8 @@ find_trusted (const char *base, const char *const *dirs, const char *program,
 char *
 inf_paths_helper (const char *program)
 {
-  static const char *const installed[] = { ".", "../libexec/infinity", "../../bin", NULL };
+  static const char *const installed[] = { ".", "../libexec/infinity", NULL };
+  static const char *const from_libexec[] = { "../../bin", NULL };
   static const char *const built[]
       = { "../daemon", "../grid", "../cli", "../tasks", "../lab", NULL };
   g_autofree char *self = g_file_read_link ("/proc/self/exe", NULL);
@@ -176,6 +177,9 @@ inf_paths_helper (const char *program)
       g_autofree char *mark = g_build_filename (dir, "..", "build.ninja", NULL);
 
       path = find_trusted (dir, installed, program, &info);
+      /* From bin/, this would lead out of the prefix, to where a job may have written. */
+      if (!path && !g_str_has_suffix (dir, "/bin"))
+        path = find_trusted (dir, from_libexec, program, &info);
       if (!path && g_file_test (mark, G_FILE_TEST_IS_REGULAR))
         path = find_trusted (dir, built, program, &info);
     }

@@ -46,7 +46,7 @@ is_code_file (const InfExportFacts *facts)
 {
   const char *slash = strrchr (facts->path, '/');
 
-  return has_code_name (facts->path) || is_path_file (facts)
+  return has_code_name (facts->path) || is_path_file (facts) || memcmp (facts->magic, "#!", 2) == 0
          || memcmp (facts->magic, "#%Module", sizeof facts->magic) == 0
          || g_strv_contains ((const char **)facts->manifest->shell_scripts,
                              slash ? slash + 1 : facts->path);
@@ -118,18 +118,24 @@ names_folder (char **patterns, const char *folder, const char *path)
 
 /* Whether the output is in a folder that was not sent, and that the user has not asked for. */
 static gboolean
-is_in_skipped_folder (const InfExportFacts *facts)
+is_in_unsent_folder (const InfExportFacts *facts)
 {
   const InfResultManifest *manifest = facts->manifest;
+  const char *folder = facts->unsent_folder;
 
-  for (char **folder = manifest->skipped_folders; *folder; folder++)
-    if (inf_path_is_within (facts->path, *folder)
-        && !names_folder (facts->names, *folder, facts->path)
-        && !names_folder (manifest->output_patterns, *folder, facts->path)
-        && !names_folder (manifest->checkpoint_patterns, *folder, facts->path)
-        && !names_folder (manifest->log_patterns, *folder, facts->path))
-      return TRUE;
-  return FALSE;
+  return folder && !names_folder (facts->names, folder, facts->path)
+         && !names_folder (manifest->output_patterns, folder, facts->path)
+         && !names_folder (manifest->checkpoint_patterns, folder, facts->path)
+         && !names_folder (manifest->log_patterns, folder, facts->path);
+}
+
+/* These names turn their folder into a venv or conda environment, which is sent as software. */
+static gboolean
+marks_environment (const char *path)
+{
+  g_autofree char *enclosed = g_strconcat ("/", path, "/", NULL);
+
+  return strstr (enclosed, "/pyvenv.cfg/") || strstr (enclosed, "/conda-meta/");
 }
 
 static InfExportDecision
@@ -158,11 +164,13 @@ inf_export_decide (const InfExportFacts *facts)
                         || memcmp (facts->local_magic, "#!", 2) == 0
                         || g_strcmp0 (path, manifest->program_path) == 0
                         || is_interpreted (manifest, path);
-  gboolean is_refused = is_in_version_control (path) || (is_link && !facts->has_new_target);
-  gboolean is_withheld = !is_trusted
-                         && (is_hidden (facts) || (!input && is_in_skipped_folder (facts))
-                             || (is_code && facts->local == INF_LOCAL_NOTHING)
-                             || (is_link && facts->is_in_search_path));
+  gboolean is_refused = facts->is_in_repository || is_in_version_control (path)
+                        || (is_link && !facts->has_new_target);
+  gboolean is_withheld
+      = !is_trusted
+        && (is_hidden (facts) || is_in_unsent_folder (facts) || marks_environment (path)
+            || (is_code && facts->local == INF_LOCAL_NOTHING)
+            || (is_link && facts->is_in_search_path));
   gboolean is_appendable = facts->extends_input && facts->local_extends_input && !is_program
                            && !facts->is_executable && facts->local != INF_LOCAL_SENT
                            && !facts->local_is_superseded

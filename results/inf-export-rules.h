@@ -18,6 +18,8 @@ typedef enum
  * @names: (array zero-terminated=1): the files and folders that the user asked to export
  * @path: relative to the destination
  * @job_path: the path in the job
+ * @unsent_folder: (nullable): the existing folder around the output that was neither sent nor
+ *   created by a job; the outermost one, if its parents are like that too
  * @magic: the first bytes of the output
  * @local_magic: the first bytes of the local file
  * @extends_input: the output starts with the input, and both are complete lines of text. Only the
@@ -35,6 +37,7 @@ typedef struct
 
   const char *path;
   const char *job_path;
+  const char *unsent_folder;
   InfEntryKind kind;
   guint64 size_bytes;
   char magic[4];
@@ -42,6 +45,7 @@ typedef struct
   gboolean is_selected;       /* @names has the output or a parent */
   gboolean is_requested;      /* @names has the output itself */
   gboolean is_in_search_path; /* its parent is in PATH, or it is or contains a folder in PATH */
+  gboolean is_in_repository;  /* with the outputs, Git would take a parent for a repository */
   gboolean has_new_target;    /* a link to a file or folder that this export created */
   gboolean extends_input;
   gboolean was_appended; /* an earlier export put the job's part into the local file */

@@ -231,6 +231,7 @@ static const InfField manifest_fields[] = {
   { "harmless-count", INF_UINT64 (Manifest, n_harmless), .flags = INF_FIELD_OPTIONAL },
   { "missing", INF_LIST (Manifest, missing, inf_result_missing_type),
     .max = INF_RESULT_MANIFEST_MAX_MISSING, .flags = INF_FIELD_OPTIONAL },
+  { "sent-paths", INF_STRV (Manifest, sent_paths), .max = G_MAXINT32, .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_result_manifest_type
     = { "manifest", INF_FIELDS (Manifest, manifest_fields), .check = check_manifest };

@@ -94,6 +94,8 @@ typedef struct
  * @hidden_names: (array zero-terminated=1): the hidden names that the job's script mentions
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @skipped_folders: (array zero-terminated=1): the folders that were left out of the inputs
+ * @sent_paths: (array zero-terminated=1): the folders that the user sent, and single inputs in
+ * skipped folders
  * @search_path: (array zero-terminated=1): the entries of the submitter's PATH
  * @software_changes: (array zero-terminated=1): the package upgrades since submission that it used
  * @nodes: the number of hosts
@@ -133,6 +135,7 @@ typedef struct
   char **hidden_names;
   char **shell_scripts;
   char **skipped_folders;
+  char **sent_paths;
   char **search_path;
   char **software_changes;
   guint nodes;

@@ -317,7 +317,7 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
     [INF_EXPORT_REBUILT]
     = "Programs that the job rebuilt stay in the result, and were not replaced in",
     [INF_EXPORT_WITHHELD] = "Warning: new scripts, hidden files, option-like names and files in "
-                            "skipped folders were not copied to",
+                            "unsent folders were not copied to",
     [INF_EXPORT_REFUSED] = "Warning: version control files, and links that lead to no new file or "
                            "folder, were not copied to",
     [INF_EXPORT_CONFLICT] = "Error: existing files differ and were not overwritten in",

@@ -57,6 +57,8 @@ typedef struct
   char *staging_name;
   GPtrArray *search_path; /* the folders in PATH, relative to the destination */
   GHashTable *created;    /* each new file, folder or link → the path that it resolves to */
+  GHashTable *writable;   /* the set of sent paths, and of folders known to be from a job */
+  GHashTable *planned;    /* the set of the paths and parents of all outputs */
   InfAppendJournal *journal;
   InfProvenance *provenance;
 } Export;
@@ -91,8 +93,9 @@ is_identical (Export *export, InfTreeEntry entry, const char *path, InfCopy *cop
 static void
 read_magic (int fd, char magic[4])
 {
-  if (fd < 0 || pread (fd, magic, 4, 0) != 4)
-    memset (magic, 0, 4);
+  gssize n = fd < 0 ? 0 : pread (fd, magic, 4, 0);
+
+  memset (magic + MAX (n, 0), 0, (gsize)(4 - MAX (n, 0)));
 }
 
 static InfObject
@@ -165,6 +168,29 @@ find_delivered_part (Export *export, Item *item, int fd)
   facts->delivered_bytes = end_bytes - item->input->object.size_bytes;
 }
 
+/* @length: of the start of @path that is a folder, including its slash */
+static gboolean
+will_have (Export *export, const char *path, int length, const char *name)
+{
+  g_autofree char *child = g_strdup_printf ("%.*s%s", length, path, name);
+  struct stat info;
+
+  return g_hash_table_contains (export->planned, child)
+         || fstatat (export->to_fd, child, &info, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+/* A repository needs no special name, and its configuration can run commands. The file "commondir"
+ * says that "refs" is elsewhere. */
+static gboolean
+is_in_repository (Export *export, const char *path)
+{
+  for (int i = 0; path[i]; i++)
+    if ((i == 0 || path[i - 1] == '/') && will_have (export, path, i, "HEAD")
+        && (will_have (export, path, i, "refs") || will_have (export, path, i, "commondir")))
+      return TRUE;
+  return FALSE;
+}
+
 /* Examines the destination of @item, and decides what to do. */
 static void
 decide (Export *export, Item *item, InfCopy *copy)
@@ -185,6 +211,7 @@ decide (Export *export, Item *item, InfCopy *copy)
     facts->local = INF_LOCAL_SENT;
   else
     facts->local = INF_LOCAL_DIFFERENT;
+  facts->is_in_repository = is_in_repository (export, facts->path);
   facts->local_is_superseded = is_superseded (export, item, copy);
   read_magic (fd, facts->local_magic);
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
@@ -211,6 +238,41 @@ is_in_search_path (Export *export, const char *path)
   return FALSE;
 }
 
+static gboolean
+is_writable (Export *export, const char *folder)
+{
+  if (g_hash_table_contains (export->writable, folder))
+    return TRUE;
+  g_autofree char *path = g_build_filename (export->real_directory, folder, NULL);
+  /* Another export may have created the folder, and not yet recorded it. */
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&G_LOCK_NAME (moving));
+  return inf_provenance_is_delivered (export->provenance, path)
+         && g_hash_table_add (export->writable, g_strdup (folder));
+}
+
+/* Returns: (transfer full) (nullable): see #InfExportFacts */
+static char *
+find_unsent_folder (Export *export, const char *path)
+{
+  char *unsent = NULL;
+  struct stat info;
+
+  if (g_hash_table_contains (export->writable, path))
+    return NULL;
+  for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
+    {
+      g_autofree char *folder = g_strndup (path, (gsize)(slash - path));
+
+      if (!inf_tree_stat (export->to_fd, folder, &info) || !S_ISDIR (info.st_mode))
+        break;
+      if (is_writable (export, folder))
+        g_clear_pointer (&unsent, g_free);
+      else if (!unsent)
+        unsent = g_steal_pointer (&folder);
+    }
+  return unsent;
+}
+
 /* Gathers the facts that don't depend on the destination's files.
  * Returns: the disk space that a copy of the output needs */
 static guint64
@@ -230,6 +292,7 @@ examine_output (Export *export, Item *item)
         || (export->is_merge && export->manifest->creating_attempt == export->manifest->attempt);
   facts->path = output->path;
   facts->job_path = inf_result_path_get_job_path (item->result_path);
+  facts->unsent_folder = find_unsent_folder (export, output->path);
   facts->kind = output->kind;
   facts->size_bytes = output->object.size_bytes;
   facts->is_executable = inf_tree_entry_is_executable (output);
@@ -364,7 +427,7 @@ prepare_move (Export *export, Item *item, int staging_fd)
   InfExportDecision before = item->decision;
   GError *error = NULL;
 
-  if (has_changed (export, item))
+  if (has_changed (export, item) || is_in_repository (export, item->facts.path))
     decide (export, item, NULL);
   /* The backup and the staged file's mode follow the first decision. */
   if ((item->decision.note == INF_EXPORT_REPLACED && before.note != INF_EXPORT_REPLACED)
@@ -623,6 +686,7 @@ item_free (gpointer data)
   g_autofree Item *item = data;
 
   g_free ((char *)item->output.entry.target);
+  g_free ((char *)item->facts.unsent_folder);
 }
 
 /* Returns: (transfer full) (element-type Item): one for each output */
@@ -804,7 +868,16 @@ run_export (Export *export, GError **error)
   InfExportReport *report = export->report;
   g_autoptr (GPtrArray) all = list_items (export->manifest);
   g_autoptr (GPtrArray) items = g_ptr_array_new ();
+  g_autoptr (GHashTable) writable = export->writable
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) planned = export->planned
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 
+  for (char **path = export->manifest->sent_paths; *path; path++)
+    g_hash_table_add (writable, g_strdup (*path));
+  for (guint i = 0; i < all->len; i++)
+    for (char *path = g_strdup (inf_tree_get (all, i)->path); g_hash_table_add (planned, path);)
+      path = g_path_get_dirname (path);
   report->is_partial = export->names[0] != NULL;
   if (!mark_requested (all, report->name, (const char *const *)export->names, error)
       || !open_destination (export, report->directory, error))

@@ -69,7 +69,7 @@ static const InfField export_fields[] = {
   { "not-executable", INF_STRV (InfExportView, not_executable),
     .help = "Copied without the execute permission" },
   { "withheld", INF_STRV (InfExportView, withheld),
-    .help = "Hidden files, new scripts and files in skipped folders; copied only if named" },
+    .help = "Hidden files, new scripts and files in unsent folders; copied only if named" },
   { "outside", INF_STRV (InfExportView, outside),
     .help = "Outputs outside the working directory, which were not copied" },
   { "conflicts", INF_STRV (InfExportView, conflicts),

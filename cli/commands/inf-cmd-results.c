@@ -309,7 +309,7 @@ const InfCommand inf_commands_results[] = {
     .details = "With --verify, the exit status is 1 if a file is missing or modified.\n"
                "\n"
                "--to copies the named files, or all files. The exit status is 125 if any conflict "
-               "with existing files. New scripts, hidden files and skipped folders are copied into "
+               "with existing files. New scripts, hidden files and unsent folders are copied into "
                "an existing directory only if you name the FILE. Ctrl+C cancels a copy or an "
                "archive and removes the partial output.",
     .examples = "infinity results\n"

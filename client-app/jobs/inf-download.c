@@ -72,7 +72,7 @@ format_report (const InfExportView *report)
     { report->blocked, N_ ("These files conflict with an existing link, folder, or file:") },
     { report->failed, N_ ("These files could not be written:") },
     { report->withheld,
-      N_ ("For safety, new scripts, hidden files, names such as “-rf”, and files in skipped "
+      N_ ("For safety, new scripts, hidden files, names such as “-rf”, and files in unsent "
           "folders are not saved to an existing folder. These files remain in the result:") },
     { report->refused, N_ ("Version control files, and links that lead to no new file or folder, "
                            "are never saved:") },

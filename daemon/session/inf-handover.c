@@ -104,6 +104,15 @@ is_delivered (const Output *output)
          && !is_listed (job->undelivered, output->path);
 }
 
+static const char *
+find_skipped_folder (Handover *self, const char *path)
+{
+  for (char **folder = self->snapshot->skipped_folders; *folder; folder++)
+    if (inf_path_is_within (path, *folder))
+      return *folder;
+  return NULL;
+}
+
 /* Applies the export rules as if the later job's folder were the destination.
  * @own: (nullable): the file that the user submitted at the output's path */
 static InfExportNote
@@ -123,19 +132,11 @@ classify (Handover *self, const Output *output, const InfTreeEntry *own)
   manifest.args = self->request->spec->args;
   manifest.program_path = self->snapshot->program_path;
   manifest.shell_scripts = self->snapshot->shell_scripts;
-  manifest.skipped_folders = self->snapshot->skipped_folders;
+  if (!inf_tree_lookup (manifest.inputs, facts.path))
+    facts.unsent_folder = find_skipped_folder (self, facts.path);
   if (fd >= 0 && read (fd, facts.local_magic, sizeof facts.local_magic) >= 0)
     facts.local_is_executable = inf_tree_entry_is_executable (own);
   return inf_export_decide (&facts).note;
-}
-
-static gboolean
-is_in_skipped_folder (Handover *self, const char *path)
-{
-  for (char **folder = self->snapshot->skipped_folders; *folder; folder++)
-    if (inf_path_is_within (path, *folder))
-      return TRUE;
-  return FALSE;
 }
 
 /* Returns whether an array would have other tasks if it were submitted with @output. */
@@ -253,7 +254,7 @@ add_output (Handover *self, Output *output, InfFileList *list, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "it rebuilt the program '%s'; start the program from a job script", path);
   if (own == &program || note == INF_EXPORT_PROTECTED || note == INF_EXPORT_REFUSED
-      || (note == INF_EXPORT_WITHHELD && is_in_skipped_folder (self, path)))
+      || (note == INF_EXPORT_WITHHELD && find_skipped_folder (self, path)))
     return is_same || warn (self, output, "is not used, for safety");
   if (!(is_old && is_delivered (output)) && changes_tasks (self, output))
     return inf_error_set (error, INF_ERROR_INVALID,

@@ -420,6 +420,7 @@ read_snapshot (Writing *writing)
   inf_set_strv (&writing->manifest->hidden_names, g_strdupv (snapshot->hidden_names));
   inf_set_strv (&writing->manifest->shell_scripts, g_strdupv (snapshot->shell_scripts));
   inf_set_strv (&writing->manifest->skipped_folders, g_strdupv (snapshot->skipped_folders));
+  inf_set_strv (&writing->manifest->sent_paths, g_strdupv (snapshot->sent_paths));
   inf_set_strv (&writing->manifest->software_changes, g_strdupv (snapshot->software_changes));
   if (*snapshot->program_path)
     writing->manifest->program_path = g_strdup (snapshot->program_path);

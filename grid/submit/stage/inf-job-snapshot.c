@@ -11,6 +11,7 @@
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/inf-pack.h"
 #include "grid/submit/stage/inf-input-scan.h"
+#include "spec/inf-job-folder.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -59,6 +60,8 @@ static const InfField snapshot_fields[] = {
   { "software-changes", INF_STRV (InfJobSnapshot, software_changes) },
   { "task-values", INF_BYTES (InfJobSnapshot, task_values), .flags = INF_FIELD_NULLABLE },
   { "task-paths", INF_STRV (InfJobSnapshot, task_paths) },
+  { "sent-paths", INF_STRV (InfJobSnapshot, sent_paths), .max = G_MAXINT32,
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 static const InfRecordType snapshot_type
@@ -211,6 +214,32 @@ list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan)
   return g_strdupv ((char **)keys);
 }
 
+/* Naming an input also names its folder, unless that was skipped. The list is fixed at submission,
+ * because outputs that become inputs later must not extend it. */
+static char **
+list_sent_paths (const InfInputScan *scan)
+{
+  g_autoptr (GHashTable) paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GList) scanned = g_hash_table_get_keys (scan->files->parent_times);
+
+  for (GList *link = scanned; link; link = link->next)
+    g_hash_table_add (paths, g_strdup (link->data));
+  for (guint i = 0; i < scan->files->files->len; i++)
+    {
+      const InfTreeEntry *file = scan->files->files->pdata[i];
+      g_autofree char *folder = g_path_get_dirname (file->path);
+      gboolean is_alone = file->kind == INF_ENTRY_DIRECTORY;
+
+      if (!is_alone && g_hash_table_contains (paths, folder))
+        continue;
+      for (guint k = 0; k < scan->skipped_folders->len; k++)
+        is_alone |= inf_path_is_within (folder, scan->skipped_folders->pdata[k]);
+      g_hash_table_add (paths, g_strdup (is_alone ? file->path : folder));
+    }
+  g_autofree gpointer *keys = g_hash_table_get_keys_as_array (paths, NULL);
+  return g_strdupv ((char **)keys);
+}
+
 static GBytes *
 join_values (const GPtrArray *values)
 {
@@ -259,6 +288,7 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
   inf_set_strv (&snapshot->shell_scripts, inf_batch_script_list_shell_scripts (spec));
   if (scan->skipped_folders->len > 0)
     inf_set_strv (&snapshot->skipped_folders, g_strdupv ((char **)scan->skipped_folders->pdata));
+  inf_set_strv (&snapshot->sent_paths, list_sent_paths (scan));
   if (scan->task_values)
     {
       snapshot->task_values = join_values (scan->task_values);

@@ -19,6 +19,7 @@
  * @program_path: the job path of the first program, or "" if it is not in the job folder
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @skipped_folders: (array zero-terminated=1): as in #InfInputScan
+ * @sent_paths: (array zero-terminated=1): as in #InfResultManifest
  * @hidden_names: (array zero-terminated=1): the hidden names in the command line and its scripts
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @taken_unix_us: when the first file was read
@@ -42,6 +43,7 @@ typedef struct
   char *program_path;
   char **shared_paths;
   char **skipped_folders;
+  char **sent_paths;
   char **hidden_names;
   char **shell_scripts;
   gint64 taken_unix_us;
