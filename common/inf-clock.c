@@ -6,6 +6,16 @@
  * same instant. */
 #define MIN_STEP_US G_TIME_SPAN_SECOND
 
+/* Returns: (transfer full) (nullable): a text that changes when the machine reboots */
+char *
+inf_clock_read_boot_id (void)
+{
+  char *id = NULL;
+
+  g_file_get_contents ("/proc/sys/kernel/random/boot_id", &id, NULL, NULL);
+  return id;
+}
+
 /* Returns: the time since this machine started, including time in suspend */
 gint64
 inf_clock_get_boottime_us (void)

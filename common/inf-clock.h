@@ -6,6 +6,7 @@
  * that are stored or sent. Measure durations with g_get_monotonic_time(), or with the boot time
  * if a suspend should count. */
 
+char *inf_clock_read_boot_id (void);
 gint64 inf_clock_get_boottime_us (void);
 gint64 inf_clock_get_suspended_us (void);
 gint64 inf_clock_get_boot_unix_us (void);

@@ -174,6 +174,8 @@ static const Code codes[INF_N_CAUSES] = {
                                 N_ ("costs {price} per second, your limit is {max-price}") },
   [INF_CAUSE_OVERPRICED]
   = { "overpriced", PRICE, N_ ("costs {price} per second, over ten times the usual price") },
+  [INF_CAUSE_OVERBILLED]
+  = { "overbilled", 0, N_ ("has overbilled you, used only if you name it as a host") },
   [INF_CAUSE_TOO_FEW_SLOTS] = { "too-few-slots", FREE_SLOTS | TOTAL_SLOTS | REQUESTED,
                                 N_ ("{free} of {total} cores free, {requested} needed") },
   [INF_CAUSE_TOO_LITTLE_MEMORY] = { "too-little-memory", MEMORY | REQUESTED_MEMORY,

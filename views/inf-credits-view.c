@@ -38,6 +38,8 @@ static const InfField account_fields[] = {
     .help = "Granted plus earned, minus paid and reserved" },
   { "overdrawn", INF_BOOLEAN (InfAccountView, is_overdrawn) },
   { "removed", INF_BOOLEAN (InfAccountView, is_removed) },
+  { "overbilled", INF_BOOLEAN (InfAccountView, has_overbilled),
+    .help = "It billed this node for more time than had passed" },
 };
 const InfRecordType inf_account_view_type
     = { "account", INF_FIELDS (InfAccountView, account_fields), INF_RECORD_DICTIONARY };

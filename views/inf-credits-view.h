@@ -61,6 +61,7 @@ typedef struct
   gint64 reserved;
   gint64 balance;
   gboolean is_overdrawn;
+  gboolean has_overbilled;
   gboolean is_removed;
 } InfAccountView;
 

@@ -144,10 +144,11 @@ static char *
 format_state (gconstpointer record)
 {
   const InfAccountView *account = record;
+  g_autofree char *list = g_strconcat (account->is_overdrawn ? ", overdrawn" : "",
+                                       account->has_overbilled ? ", overbilled you" : "",
+                                       account->is_removed ? ", removed" : "", NULL);
 
-  if (account->is_overdrawn)
-    return g_strdup (account->is_removed ? "overdrawn, removed" : "overdrawn");
-  return g_strdup (account->is_removed ? "removed" : "ok");
+  return g_strdup (*list ? list + strlen (", ") : "ok");
 }
 
 static const InfColumn audit_columns[] = {

@@ -154,6 +154,8 @@ inf_ops_audit_credits (InfOp *op, GError **error)
       account->granted
           = (gint64)inf_membership_get_granted (membership, &member->id, g_get_real_time ());
       account->is_removed = member->is_removed;
+      account->has_overbilled = inf_ledger_find_overbill (inf_node_get_account (op->node)->ledger,
+                                                          &member->id, NULL, &(InfOverbill){ 0 });
       g_ptr_array_add (audit->accounts, account);
       g_hash_table_insert (audit->by_id, account->id, account);
     }

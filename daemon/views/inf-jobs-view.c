@@ -1,6 +1,7 @@
 #include "daemon/views/inf-views.h"
 
 #include "common/inf-credits.h"
+#include "common/inf-quantity.h"
 #include <sys/wait.h>
 
 #define MAX_SKIPPED 100
@@ -21,19 +22,55 @@ list_steps (InfJob *job, InfStepView steps[INF_JOB_N_STEPS])
   return list;
 }
 
-/* This list and the next borrow from @job. Deep copies would slow down long listings. */
+/* Returns what the job has cost on @host, or on all hosts if that is %NULL. The ledger's @shares
+ * decide. The job's own estimate is for a locked node, a lost ledger or a former grid. */
+static guint64
+get_spent_ucredits (const InfJob *job, const GArray *shares, const InfPeerId *host)
+{
+  guint64 sum = 0;
+
+  if (shares->len == 0)
+    return host ? inf_job_get_spent_on_ucredits (job, host) : inf_job_get_spent_ucredits (job);
+  for (guint i = 0; i < shares->len; i++)
+    {
+      const InfTransactionShare *share = &g_array_index (shares, InfTransactionShare, i);
+
+      if (!host || inf_peer_id_equal (&share->peer, host))
+        sum += (guint64)-share->amount_ucredits;
+    }
+  return sum;
+}
+
+static gboolean
+has_peer_id (gconstpointer host, gconstpointer id)
+{
+  return inf_peer_id_equal (&((const InfJobHost *)host)->peer_id, id);
+}
+
 static GPtrArray *
-list_costs (InfJob *job)
+list_costs (InfNode *node, InfJob *job, const GArray *shares)
 {
   g_autoptr (GPtrArray) hosts = inf_job_list_paid_hosts (job);
-  GPtrArray *costs = g_ptr_array_new_with_free_func (g_free);
+  GPtrArray *costs = inf_record_list_new ();
 
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      InfHostCostView cost = { host->name, inf_job_get_spent_on_ucredits (job, &host->peer_id) };
+      InfHostCostView cost = { host->name, get_spent_ucredits (job, shares, &host->peer_id) };
 
-      g_ptr_array_add (costs, g_memdup2 (&cost, sizeof cost));
+      inf_record_list_add (costs, &inf_host_cost_view_type, &cost);
+    }
+  /* After a crash, the job may not know that it paid a host. */
+  for (guint i = 0; i < shares->len; i++)
+    {
+      const InfTransactionShare *share = &g_array_index (shares, InfTransactionShare, i);
+
+      if (share->amount_ucredits == 0
+          || g_ptr_array_find_with_equal_func (hosts, &share->peer, has_peer_id, NULL))
+        continue;
+      g_autofree char *name = inf_view_get_peer_name (node, &share->peer);
+      inf_record_list_add (costs, &inf_host_cost_view_type,
+                           &(InfHostCostView){ name, (guint64)-share->amount_ucredits });
     }
   return costs;
 }
@@ -55,8 +92,9 @@ usage_free (gpointer usage)
   g_free (usage);
 }
 
+/* The list borrows from @job. Deep copies would slow down long listings. */
 static GPtrArray *
-list_usage (InfJob *job)
+list_usage (InfJob *job, const GArray *shares)
 {
   g_autoptr (GPtrArray) hosts = inf_job_list_last_hosts (job);
   gboolean is_running = job->state == INF_JOB_RUNNING;
@@ -73,7 +111,7 @@ list_usage (InfJob *job)
         .slots = host->slots,
         .cores = host->cores,
         .price = inf_job_get_mean_rate_ucredits (job, host),
-        .spent = inf_job_get_spent_on_ucredits (job, &host->peer_id),
+        .spent = get_spent_ucredits (job, shares, &host->peer_id),
         .cpu_milli = host->in_state.cpu_milli,
         .is_idle = host->in_state.is_idle,
         .memory_used_bytes = host->in_state.memory_used_bytes,
@@ -130,7 +168,7 @@ inf_view_list_skipped (GPtrArray *skipped)
 }
 
 static char *
-join_notices (const InfJob *job)
+join_notices (InfNode *node, const InfJob *job, const GArray *shares)
 {
   const char *parts[] = { job->run.notice, job->export_notice, job->export_errors };
   GString *text = g_string_new (NULL);
@@ -138,6 +176,21 @@ join_notices (const InfJob *job)
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
     if (parts[i] && *parts[i])
       g_string_append_printf (text, "%s%s", text->len > 0 ? "\n" : "", parts[i]);
+  for (guint i = 0; i < shares->len; i++)
+    {
+      const InfPeerId *host = &g_array_index (shares, InfTransactionShare, i).peer;
+      InfOverbill bill;
+
+      if (!inf_ledger_find_overbill (inf_node_get_account (node)->ledger, host, job->id, &bill))
+        continue;
+      g_autofree char *name = inf_view_get_peer_name (node, host);
+      g_autofree char *billed = inf_quantity_format_duration (bill.billed_us);
+      g_autofree char *age = inf_quantity_format_duration (bill.age_us);
+      g_string_append_printf (text,
+                              "%sWarning: %s billed %s for a lease that lasted %s. It gets no more "
+                              "of your jobs unless --host names it.",
+                              text->len > 0 ? "\n" : "", name, billed, age);
+    }
   return g_string_free (text, FALSE);
 }
 
@@ -156,13 +209,15 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
       = spec->is_script || inf_job_is_array (job) ? inf_job_id_to_slurm (job->id_text) : NULL;
   InfStepView step_views[INF_JOB_N_STEPS];
   g_autoptr (GPtrArray) steps = list_steps (job, step_views);
-  g_autoptr (GPtrArray) usage = list_usage (job), costs = list_costs (job);
+  g_autoptr (GArray) shares = inf_ledger_list_job_shares (inf_node_get_account (node)->ledger,
+                                                          job->id, g_get_monotonic_time ());
+  g_autoptr (GPtrArray) usage = list_usage (job, shares), costs = list_costs (node, job, shares);
   g_autofree char **hosts = g_new0 (char *, job->hosts->len + 1);
   g_autofree char **skipped_paths = skipped ? inf_view_list_skipped (skipped) : NULL;
   g_autoptr (InfSoftwareView) software
       = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
                        : NULL;
-  g_autofree char *notice = join_notices (job);
+  g_autofree char *notice = join_notices (node, job, shares);
   g_autoptr (InfCause) silence = inf_job_describe_silence (job, inf_job_get_silent_host (job));
   g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
@@ -189,7 +244,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .network = network,
     .is_unencrypted = spec->is_unencrypted,
     .price = inf_job_get_price_ucredits (job),
-    .spent = inf_job_get_spent_ucredits (job),
+    .spent = get_spent_ucredits (job, shares, NULL),
     .host_costs = costs,
     .worst_case = job->max_cost_ucredits,
     .paid_until_unix = job->state == INF_JOB_RUNNING && inf_job_uses_leases (job)

@@ -1,5 +1,6 @@
 #include "grid/ledger/inf-ledger-private.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "grid/lease/inf-price.h"
 
@@ -90,6 +91,7 @@ reserve (InfLedger *ledger, const Escrow *escrow, guint64 ucredits, gint64 now_u
 static gboolean
 append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix_us, GError **error)
 {
+  g_autofree char *boot_id = inf_clock_read_boot_id ();
   Escrow escrow = { 0 };
   gboolean found;
 
@@ -102,11 +104,14 @@ append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix
          && inf_db_execute (
              ledger->db, error,
              "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name, number,"
-             " listed_job) VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6, ?7, ?8)",
+             " listed_job, price, boot_id, began_boottime, began)"
+             " VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)",
              INF_DB_ID (wanted->lease_id), INF_DB_ID (wanted->job_id), INF_DB_ID (wanted->host),
              INF_DB_UINT (wanted->amount_ucredits), INF_DB_BYTES (wanted->lease),
              INF_DB_TEXT (wanted->name), INF_DB_UINT (wanted->number),
-             INF_DB_ID (escrow.listed_job));
+             INF_DB_ID (escrow.listed_job), INF_DB_UINT (wanted->price_ucredits),
+             INF_DB_TEXT (boot_id), INF_DB_INT (inf_clock_get_boottime_us ()),
+             INF_DB_INT (now_unix_us));
 }
 
 /**
@@ -241,11 +246,14 @@ inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id, guint64 cumul
                          INF_DB_LEASE_ID (lease_id), INF_DB_UINT (cumulative_ucredits));
 }
 
+/* The lease's age is the greater by two clocks: the wall clock can be set back, and the boot time
+ * stops in a paused virtual machine. After a reboot, neither is reliable and the age is unknown. */
 static gboolean
 settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, gint64 now_unix_us,
         GError **error)
 {
   guint64 escrowed_ucredits = escrow->escrowed_ucredits;
+  g_autofree char *boot_id = inf_clock_read_boot_id ();
 
   if (amount_ucredits > escrowed_ucredits)
     return inf_error_set (error, INF_ERROR_NO_CREDITS,
@@ -257,12 +265,16 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, gint64 now_u
   const InfLedgerEntry entry
       = { INF_TRANSACTION_JOB, FALSE, escrow->listed_job, -(gint64)amount_ucredits, now_unix_us };
   ledger->sums.escrowed -= (gint64)escrowed_ucredits;
-  gboolean ok = (escrowed_ucredits == 0 || inf_ledger_append (ledger, &entry, error))
-                && inf_db_execute (
-                    ledger->db, error,
-                    "UPDATE escrows SET amount = 0, paid = ?2, lease_bytes = NULL WHERE lease = ?1",
-                    INF_DB_ID (escrow->lease_id), INF_DB_UINT (amount_ucredits))
-                && inf_ledger_correct_paid (ledger, &escrow->host, now_unix_us, error);
+  gboolean ok
+      = (escrowed_ucredits == 0 || inf_ledger_append (ledger, &entry, error))
+        && inf_db_execute (ledger->db, error,
+                           "UPDATE escrows SET amount = 0, paid = ?2, lease_bytes = NULL,"
+                           " age = iif (boot_id = ?3, max (?4 - began_boottime, ?5 - began), NULL),"
+                           " billed = max (billed, ?2) WHERE lease = ?1",
+                           INF_DB_ID (escrow->lease_id), INF_DB_UINT (amount_ucredits),
+                           INF_DB_TEXT (boot_id), INF_DB_INT (inf_clock_get_boottime_us ()),
+                           INF_DB_INT (now_unix_us))
+        && inf_ledger_correct_paid (ledger, &escrow->host, now_unix_us, error);
   return inf_ledger_end_settlement (ledger, escrow->lease_id, FALSE, ok, error);
 }
 
@@ -301,6 +313,28 @@ inf_ledger_settlement_delivered (InfLedger *ledger, const guint8 *lease_id, GErr
   return inf_db_execute (ledger->db, error,
                          "UPDATE escrows SET delivered = 1 WHERE lease = ?1 AND delivered = 0",
                          INF_DB_LEASE_ID (lease_id));
+}
+
+/**
+ * inf_ledger_find_overbill:
+ * @job_id: (nullable): a job or array; %NULL for any
+ * @ret_overbill: (out): the largest such bill
+ *
+ * Returns: whether @host has billed a lease for clearly more than the lease's age
+ */
+gboolean
+inf_ledger_find_overbill (InfLedger *ledger, const InfPeerId *host, const guint8 *job_id,
+                          InfOverbill *ret_overbill)
+{
+  g_auto (InfDbQuery) query
+      = inf_db_query (ledger->db, NULL,
+                      "SELECT billed * 1e6 / price, age FROM escrows INDEXED BY overbilled"
+                      " WHERE " INF_LEDGER_IS_OVERBILLED " AND host = ?1"
+                      " AND (?2 IS NULL OR listed_job = ?2) ORDER BY 1 DESC",
+                      INF_DB_ID (*host), INF_DB_JOB_ID (job_id));
+
+  return inf_db_next (&query, INF_DB_INTO (ret_overbill->billed_us),
+                      INF_DB_INTO (ret_overbill->age_us));
 }
 
 static void

@@ -276,6 +276,24 @@ inf_ledger_correct_paid (InfLedger *ledger, const InfPeerId *host, gint64 now_un
                                error);
 }
 
+/* A host can send a correct bill, and claim more in its record. */
+static gboolean
+note_bills (InfLedger *ledger, const InfPairRecord *record, GError **error)
+{
+  for (guint i = 0; i < record->leases->len; i++)
+    {
+      const InfPairLease *lease = record->leases->pdata[i];
+
+      if (!inf_db_execute (
+              ledger->db, error,
+              "UPDATE escrows SET billed = ?3 WHERE host = ?1 AND number = ?2 AND billed < ?3",
+              INF_DB_ID (record->pair.host), INF_DB_UINT (lease->number),
+              INF_DB_UINT (lease->served_ucredits)))
+        return FALSE;
+    }
+  return TRUE;
+}
+
 static gboolean
 is_later_expense (const InfPairRecord *record, const InfPairRecord *known)
 {
@@ -304,6 +322,7 @@ inf_ledger_merge_expense (InfLedger *ledger, const InfPairRecord *record, gint64
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
   gboolean ok = inf_ledger_save_record (ledger, record, FALSE, error)
+                && note_bills (ledger, record, error)
                 && inf_ledger_correct_paid (ledger, &record->pair.host, now_unix_us, error);
   return inf_ledger_end (ledger, ok, error);
 }
@@ -352,7 +371,8 @@ inf_ledger_sign_total (InfLedger *ledger, const InfPairRecord *record, gint64 no
     }
   g_autoptr (GBytes) total = inf_pair_record_sign_total (record, ledger->owner);
   g_autoptr (InfPairRecord) settled = inf_pair_record_apply_total (record, total, error);
-  if (!settled || !inf_ledger_merge_expense (ledger, settled, now_unix_us, error))
+  if (!settled || !note_bills (ledger, record, error)
+      || !inf_ledger_merge_expense (ledger, settled, now_unix_us, error))
     return NULL;
   return g_steal_pointer (&total);
 }

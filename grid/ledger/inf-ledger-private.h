@@ -50,6 +50,10 @@ typedef struct
   InfPeerId peer;
 } InfLedgerEntry;
 
+/* Whether an escrow's bill clearly exceeds its age. The margin of a tenth and 10 seconds covers
+ * clock drift, and the advance that a lost host keeps. */
+#define INF_LEDGER_IS_OVERBILLED "billed * 1e6 / price > age * 1.1 + 10e6"
+
 #define INF_DB_LEASE_ID(id) INF_DB_DATA (id, INF_LEASE_ID_SIZE_BYTES)
 #define INF_DB_JOB_ID(id) INF_DB_DATA (id, INF_JOB_ID_SIZE_BYTES)
 

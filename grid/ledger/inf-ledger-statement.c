@@ -74,6 +74,21 @@ read_leases (InfLedger *ledger, InfTransaction *transaction, gint64 now_us, GErr
   return !query.has_failed;
 }
 
+/* Returns: (transfer full) (element-type InfTransactionShare): the shares in the statement's row
+ * for a submitted job. Empty if @ledger is %NULL, cannot be read, or has no lease of the job */
+GArray *
+inf_ledger_list_job_shares (InfLedger *ledger, const guint8 *job_id, gint64 now_us)
+{
+  InfTransaction row = { .kind = INF_TRANSACTION_JOB,
+                         .shares = g_array_new (FALSE, FALSE, sizeof (InfTransactionShare)) };
+
+  memcpy (row.job_id, job_id, sizeof row.job_id);
+  if (ledger && !read_leases (ledger, &row, now_us, NULL))
+    g_array_set_size (row.shares, 0);
+  g_free (row.name);
+  return row.shares;
+}
+
 static void
 transaction_free (InfTransaction *transaction)
 {

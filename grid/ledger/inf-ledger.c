@@ -10,6 +10,17 @@
 /* The ledger is a node's own view of its account. Other nodes trust only the pair records, so
  * editing or deleting it gains nothing. Each operation is one database transaction. */
 
+/* A lease's price, this node's clocks when it began, its age in microseconds when it was settled,
+ * and the most that its host has claimed. */
+#define BILL_CHECK                                                                                 \
+  "ALTER TABLE escrows ADD price INTEGER;"                                                         \
+  "ALTER TABLE escrows ADD boot_id TEXT;"                                                          \
+  "ALTER TABLE escrows ADD began_boottime INTEGER;"                                                \
+  "ALTER TABLE escrows ADD began INTEGER;"                                                         \
+  "ALTER TABLE escrows ADD age INTEGER;"                                                           \
+  "ALTER TABLE escrows ADD billed INTEGER NOT NULL DEFAULT 0;"                                     \
+  "CREATE INDEX overbilled ON escrows (host) WHERE " INF_LEDGER_IS_OVERBILLED
+
 static const char tables[]
     = "CREATE TABLE account (owner BLOB NOT NULL) STRICT;"
       "CREATE TABLE transactions ("
@@ -83,10 +94,14 @@ static const char tables[]
       "  payer BLOB PRIMARY KEY,"
       "  elsewhere INTEGER NOT NULL,"
       "  served INTEGER NOT NULL"
-      ") STRICT, WITHOUT ROWID;";
+      ") STRICT, WITHOUT ROWID;" BILL_CHECK;
 
-const InfDbSchema inf_ledger_schema
-    = { .label = "ledger", .application_id = 0x496e664c /* "InfL" */, .sql = tables };
+static const InfDbMigration migrations[] = { { BILL_CHECK }, { 0 } };
+
+const InfDbSchema inf_ledger_schema = { .label = "ledger",
+                                        .application_id = 0x496e664c /* "InfL" */,
+                                        .sql = tables,
+                                        .migrations = migrations };
 
 static gboolean
 load_sums (InfLedger *ledger, GError **error)

@@ -20,6 +20,7 @@ typedef struct _InfLedger InfLedger;
  * @lease: (nullable): the lease's bytes, kept for settling after a restart
  * @name: (nullable): the job's name, for the statement
  * @array_id: (nullable): the array under which the statement lists a batch; %NULL in listings
+ * @price_ucredits: the rate per second, for checking the bill; 0 in listings
  *
  * Credits set aside for one lease, on the client's side.
  */
@@ -34,6 +35,7 @@ typedef struct
   GBytes *lease;
   const char *name;
   const char *array_id;
+  guint64 price_ucredits;
 } InfLedgerEscrow;
 
 /**
@@ -74,6 +76,13 @@ typedef struct
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   InfPeerId host;
 } InfLedgerSettlement;
+
+/* A lease whose host billed clearly more time than had passed. */
+typedef struct
+{
+  gint64 billed_us;
+  gint64 age_us;
+} InfOverbill;
 
 /* The income from one lease, and the time when it ended. */
 typedef struct
@@ -165,6 +174,7 @@ void inf_ledger_accrue (InfLedger *ledger, const InfLedgerAccrual *accrual);
 InfCreditsView inf_ledger_get_totals (InfLedger *ledger, gint64 now_us);
 GPtrArray *inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit,
                                          gint64 now_us, GError **error);
+GArray *inf_ledger_list_job_shares (InfLedger *ledger, const guint8 *job_id, gint64 now_us);
 GArray *inf_ledger_list_earnings (InfLedger *ledger, gint64 since_unix_us, GError **error);
 
 gboolean inf_ledger_set_granted (InfLedger *ledger, guint64 total_ucredits, gint64 now_unix_us,
@@ -187,6 +197,8 @@ gboolean inf_ledger_settlement_delivered (InfLedger *ledger, const guint8 *lease
                                           GError **error);
 GPtrArray *inf_ledger_list_escrows (InfLedger *ledger, GError **error);
 GPtrArray *inf_ledger_list_settlements (InfLedger *ledger, GError **error);
+gboolean inf_ledger_find_overbill (InfLedger *ledger, const InfPeerId *host, const guint8 *job_id,
+                                   InfOverbill *ret_overbill);
 gboolean inf_ledger_merge_expense (InfLedger *ledger, const InfPairRecord *record,
                                    gint64 now_unix_us, GError **error);
 GBytes *inf_ledger_sign_total (InfLedger *ledger, const InfPairRecord *record, gint64 now_unix_us,

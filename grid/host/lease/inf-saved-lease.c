@@ -1,5 +1,6 @@
 #include "grid/host/lease/inf-saved-lease.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-fd.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-price.h"
@@ -71,16 +72,6 @@ static const InfRecordType saved_type
     = { "saved lease", INF_FIELDS (InfSavedLease, saved_fields), .max_size_bytes = MAX_SIZE_BYTES,
         .check = check_saved, .clear = clear_saved };
 
-/* Returns: (transfer full) (nullable): a text that changes when the machine reboots */
-static char *
-read_boot_id (void)
-{
-  char *id = NULL;
-
-  g_file_get_contents ("/proc/sys/kernel/random/boot_id", &id, NULL, NULL);
-  return id;
-}
-
 /**
  * inf_saved_lease_write:
  * @dir: the lease's directory
@@ -95,7 +86,7 @@ inf_saved_lease_write (InfJobContext *context, const char *dir, const InfSavedLe
 {
   g_autofree char *path = g_build_filename (dir, lease->ended_unix_us ? STOPPED : STARTED, NULL);
   g_autofree char *temporary = g_strconcat (path, ".new", NULL);
-  g_autofree char *boot_id = read_boot_id ();
+  g_autofree char *boot_id = inf_clock_read_boot_id ();
   InfSavedLease complete = *lease;
 
   complete.grid_id = context->grid_id;
@@ -151,7 +142,7 @@ inf_saved_lease_read (InfJobContext *context, const char *dir, GError **error)
       return NULL;
     }
   g_autofree char *marker = g_build_filename (dir, SYNCED, NULL);
-  g_autofree char *boot_id = read_boot_id ();
+  g_autofree char *boot_id = inf_clock_read_boot_id ();
   InfSavedLease *stopped = read_state (context, dir, STOPPED, NULL);
   if (!stopped)
     {

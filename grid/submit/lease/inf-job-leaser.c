@@ -172,6 +172,7 @@ escrow (InfJobLeaser *self, InfLeaseClient *client, GError **error)
   memcpy (held.lease_id, terms->lease_id, sizeof held.lease_id);
   memcpy (held.job_id, terms->job_id, sizeof held.job_id);
   held.number = terms->number;
+  held.price_ucredits = terms->price_ucredits;
   held.name = self->driver->job->batch.array_name ?: self->driver->job->name;
   held.array_id = self->driver->job->batch.array_id;
   held.amount_ucredits = MIN (

@@ -29,6 +29,8 @@ candidate_of (const InfJobPlanner *planner, const InfPeerInfo *info, gint64 now_
     .is_hosting = info->hosting,
     .asks_owner = info->asks_owner && !info->is_self,
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
+    .has_overbilled
+    = inf_ledger_find_overbill (planner->context->ledger, &info->id, NULL, &(InfOverbill){ 0 }),
     .slots_total = info->slots_total,
     .slots_free = info->slots_free,
     .memory_bytes = info->memory_bytes,

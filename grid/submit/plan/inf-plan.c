@@ -176,6 +176,8 @@ inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
 {
   if (is_excluded (request, candidate))
     return (InfCause){ INF_CAUSE_EXCLUDED };
+  if (candidate->has_overbilled && !is_listed (request->hosts, candidate, NULL))
+    return (InfCause){ INF_CAUSE_OVERBILLED };
   if (candidate->has_declined)
     return (InfCause){ INF_CAUSE_DECLINED };
   if (candidate->has_failed)

@@ -25,6 +25,7 @@
  *   if the node's release is too old, positive if the submitter's is
  * @has_failed: whether the node has refused or failed this job
  * @has_declined: whether the node's owner declined this job
+ * @has_overbilled: whether the node has billed the submitter for more time than had passed
  * @unreachable: (nullable): the name of another host of this job that the node cannot reach
  * @memory_bytes: the memory available to jobs; 0 if unknown, which skips the check
  * @load_milli: the load average times 1000
@@ -55,6 +56,7 @@ typedef struct
   int release_order;
   gboolean has_failed;
   gboolean has_declined;
+  gboolean has_overbilled;
   const char *unreachable;
   guint slots_total;
   guint slots_free;

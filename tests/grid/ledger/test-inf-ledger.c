@@ -299,7 +299,7 @@ test_newer_file_is_left_alone (Fixture *f, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
-  tamper (f, "PRAGMA user_version = 2");
+  tamper (f, "PRAGMA user_version = 99");
   f->ledger = inf_ledger_open (f->path, f->owner, &error);
   g_assert_null (f->ledger);
   g_assert_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED);
