@@ -127,6 +127,7 @@ static const InfField fields[] = {
   { "batches", INF_UINT32 (InfJob, n_batches) },
   { "merged-outputs", INF_UINT32 (InfJob, n_merged_outputs) },
   { "parallel", INF_BOOLEAN (InfJob, is_parallel) },
+  { "log-truncated", INF_BOOLEAN (InfJob, is_log_truncated), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

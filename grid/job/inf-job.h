@@ -160,7 +160,7 @@ typedef struct _InfJob
   char *log_path;
   guint64 log_start_bytes;   /* where this attempt's output starts in the log */
   gint64 funded_us;          /* the running time that this attempt has credits for */
-  gboolean is_log_truncated; /* the log lacks some output; not saved */
+  gboolean is_log_truncated; /* the log lacks some output */
 
   gint64 checkpoint_unix_us; /* when the latest downloaded checkpoint was copied, or 0 */
   gint64 kept_us;            /* the running time in the checkpoint that this attempt starts from */

@@ -258,6 +258,7 @@ store_job (InfJobDriver *self)
 {
   g_autoptr (GError) error = NULL;
 
+  self->was_log_truncated = self->job->is_log_truncated;
   if (inf_job_store_put (self->context->job_store, self->job, &error))
     return TRUE;
   g_warning ("cannot write job %s to the job store: %s", self->job->name, error->message);
@@ -381,7 +382,7 @@ inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event)
   g_ptr_array_extend_and_steal (self->waiting_actions, g_steal_pointer (&actions));
   arm_timer (self);
   if (self->waiting_actions->len > 0 || self->job->state != before
-      || is_worth_storing (event->type))
+      || self->job->is_log_truncated != self->was_log_truncated || is_worth_storing (event->type))
     store_and_act (self);
   InfJobState after = self->job->state;
   if (after != INF_JOB_QUEUED)

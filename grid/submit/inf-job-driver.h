@@ -44,6 +44,7 @@ struct _InfJobDriver
 
   GPtrArray *waiting_actions; /* InfJobAction items to perform once the job is saved */
   guint store_timer;
+  gboolean was_log_truncated; /* when the job was last saved */
   gboolean is_flushing;
   gboolean must_flush_again;
   guint disk_timer;

@@ -482,6 +482,9 @@ inf_job_program_attach (InfJobProgram *self)
   inf_job_program_prepare (self, NULL, FALSE);
   if (self->log)
     inf_job_log_replay_from (self->log, self->job->log_start_bytes);
+  /* The host sends this attempt's output again. */
+  if (self->log && (self->job->attempt == 1 || !inf_job_spec_resumes (self->job->spec)))
+    self->job->is_log_truncated = inf_job_log_is_truncated (self->log);
   self->is_running = TRUE;
   inf_job_launcher_attach_async (self->launcher, clients, on_program_ended, g_object_ref (self));
 }
