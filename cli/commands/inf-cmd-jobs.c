@@ -616,8 +616,8 @@ wait_for_job (const char *name, GError **error)
       inf_terminal_message ("%s", text);
       inf_array_report_failures (job);
     }
-  else if (*job->notice)
-    inf_terminal_message ("%s", job->notice);
+  else
+    inf_job_report_quiet_end (job);
   return inf_exit_from_job (job);
 }
 

@@ -391,8 +391,8 @@ report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_task)
       inf_terminal_message ("%s", text);
       inf_array_report_failures (job);
     }
-  else if (*job->notice)
-    inf_terminal_message ("%s", job->notice);
+  else
+    inf_job_report_quiet_end (job);
   /* Follow the shell's convention for a process that was killed by a signal. */
   return number && job->state != INF_JOB_DONE ? 128 + number : inf_exit_from_job (job);
 }

@@ -417,6 +417,19 @@ inf_job_report_end (const InfJobView *job, const char *printed)
   return g_string_free (text, FALSE);
 }
 
+/* Prints the part of the outcome that --quiet keeps: the warnings, and the location of output files
+ * that had no destination. */
+void
+inf_job_report_quiet_end (const InfJobView *job)
+{
+  g_autofree char *result = inf_text_make_safe (job->result);
+
+  if (!*job->to && *result && has_outputs (job->result))
+    inf_terminal_message ("Output files are in %s", result);
+  if (*job->notice)
+    inf_terminal_message ("%s", job->notice);
+}
+
 /* Prints the limit and the maximum cost of a job that has just been extended by @extra_us. */
 void
 inf_job_report_extension (const InfJobView *job, guint64 extra_us)

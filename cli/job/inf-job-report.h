@@ -25,6 +25,7 @@ void inf_job_report_running (const InfPlanView *plan, const InfJobView *job,
                              gboolean shows_software);
 void inf_job_report_submitted (const InfJobView *job);
 void inf_job_report_retry (const InfJobView *job);
+void inf_job_report_quiet_end (const InfJobView *job);
 void inf_job_report_extension (const InfJobView *job, guint64 extra_us);
 void inf_job_report_details (const InfJobView *job);
 void inf_job_report_json (const InfJobView *job);
