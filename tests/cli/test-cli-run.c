@@ -109,7 +109,7 @@ test_quiet (Fixture *fixture, gconstpointer data)
   run = inf_cli_run (fixture->dir, "run", "--quiet", "true", "--", "-q", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->out->str, ==, "adding\nsum is 3\n");
-  g_assert_cmpstr (run->err->str, ==, "");
+  g_assert_cmpstr (run->err->str, ==, "Output files are in /out/sum-1\n");
 }
 
 static void
@@ -160,7 +160,8 @@ test_unknown_excluded (Fixture *fixture, gconstpointer data)
   run = inf_cli_run (fixture->dir, "run", "--quiet", "--exclude", "oak,okk", "true", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->err->str, ==,
-                   "--exclude okk: no known node has this name; run 'infinity peers' for a list\n");
+                   "--exclude okk: no known node has this name; run 'infinity peers' for a list\n"
+                   "Output files are in /out/sum-1\n");
 }
 
 static void

@@ -113,6 +113,7 @@ test_from_libexec (Fixture *fixture, gconstpointer data)
 {
   put_helper (fixture, "bin/helper");
   assert_finds (fixture, "libexec/infinity/self", "bin/helper");
+  assert_finds (fixture, "portable/bin/self", NULL);
 }
 
 static void

@@ -87,11 +87,14 @@ static const struct
   { "model.pth", { WRITE }, { .magic = { 'P', 'K', 3, 4 } } },
   { "site-packages/x.pth", { WITHHELD }, { .magic = { 'P', 'K', 3, 4 } } },
   { "venv/pyvenv.cfg", { WITHHELD } },
-  { "venv2/x", { WRITE } },
-  { "out/x", { WRITE } },
+  { "conda-meta", { WITHHELD } },
+  { "2", { WITHHELD }, { .magic = "#!" } },
+  { "a/config", { REFUSED }, { NAMED, .is_in_repository = TRUE } },
+  { "venv/x", { WITHHELD }, { .unsent_folder = "venv" } },
+  { "out/x", { WRITE }, { .unsent_folder = "out" } },
   { "out/x.py", { WITHHELD } },
-  { "logs/7.out", { WRITE } },
-  { "logs/x", { WITHHELD } },
+  { "logs/7.out", { WRITE }, { .unsent_folder = "logs" } },
+  { "logs/x", { WITHHELD }, { .unsent_folder = "logs" } },
 };
 
 static void
@@ -107,7 +110,6 @@ test_rules (void)
   inf_set_strv (&manifest->checkpoint_patterns, g_strsplit ("restart", " ", -1));
   inf_set_strv (&manifest->log_patterns, g_strsplit ("logs/*.out", " ", -1));
   inf_set_strv (&manifest->hidden_names, g_strsplit (".state .ssh .git", " ", -1));
-  inf_set_strv (&manifest->skipped_folders, g_strsplit ("venv out logs", " ", -1));
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
       InfExportFacts facts = cases[i].facts;

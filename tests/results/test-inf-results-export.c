@@ -29,7 +29,8 @@ set_up (Fixture *f, gconstpointer data)
   f->dir = g_dir_make_tmp ("inf-export-XXXXXX", NULL);
   g_assert_no_errno (g_chdir (f->dir));
   g_assert_no_errno (g_mkdir ("to", 0700));
-  f->results = inf_results_new (f->dir, NULL);
+  g_autoptr (InfProvenance) provenance = inf_provenance_open ("provenance.db", NULL);
+  f->results = inf_results_new (f->dir, provenance);
   f->manifest = inf_result_manifest_new ("abcdefgh", "job", "done", "solver");
   f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
   g_free (inf_results_prepare (f->results, "job", NULL));
@@ -38,11 +39,11 @@ set_up (Fixture *f, gconstpointer data)
 static void
 tear_down (Fixture *f, gconstpointer data)
 {
+  inf_results_unref (f->results);
   g_assert_no_errno (g_chdir ("/"));
   g_assert_true (inf_tree_remove (f->dir, NULL));
   inf_export_report_free (f->report);
   inf_record_unref (f->manifest);
-  inf_results_unref (f->results);
   g_free (f->dir);
 }
 
@@ -164,6 +165,7 @@ static void
 test_reserved_names_are_restored (Fixture *f, gconstpointer data)
 {
   g_assert_no_errno (g_mkdir ("to/from-a", 0700));
+  inf_set_strv (&f->manifest->sent_paths, g_strsplit ("from-a", " ", -1));
   add_changed_input (f, "from-a/job.sh", "old", 0644);
   add_changed_input (f, "from-a/state", "old", 0644);
   add_output (f, "from-a/.envrc", 0644);
@@ -545,6 +547,30 @@ test_caches_must_be_named (void)
   g_assert_cmpuint (both->files->len, ==, 2);
 }
 
+static void
+test_outputs_are_recognized (Fixture *f, gconstpointer data)
+{
+  InfProvenance *provenance = inf_results_get_provenance (f->results);
+  const char *sent[] = { "/opt/a", "/opt/b c", NULL };
+  g_auto (GStrv) places = NULL;
+
+  add_output (f, "out/x", 0644);
+  add_text (f, "empty", 0644, "");
+  export(f, NULL, FALSE);
+  g_assert_true (inf_results_record_all (f->results, NULL));
+  g_assert_true (inf_provenance_add_software (provenance, f->manifest->job_id, sent, NULL));
+  write_local ("copy", "new", 0644);
+  g_assert_true (inf_provenance_is_job_file (provenance, "to/copy", &places));
+  g_assert_cmpstrv (places, sent);
+  g_assert_false (inf_provenance_is_job_file (provenance, "to/empty", NULL));
+  g_assert_false (inf_provenance_is_delivered (provenance, "to/copy"));
+  g_assert_true (inf_provenance_is_delivered (provenance, "to/out/x"));
+  write_local ("out/x", "own", 0644);
+  g_assert_false (inf_provenance_is_job_file (provenance, "to/out/x", NULL));
+  g_assert_false (inf_provenance_is_delivered (provenance, "to/out/x"));
+  g_assert_true (inf_provenance_is_delivered (provenance, "to/out"));
+}
+
 #define ADD(path, func) g_test_add ("/export/" path, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -572,6 +598,7 @@ main (int argc, char **argv)
   ADD ("crash-before-rename", test_append_survives_a_crash);
   g_test_add ("/export/crash-after-rename", Fixture, "", set_up, test_append_survives_a_crash,
               tear_down);
+  ADD ("provenance", test_outputs_are_recognized);
   ADD ("quoting", test_commands_are_quoted);
   g_test_add_func ("/export/caches", test_caches_must_be_named);
   return g_test_run ();

@@ -25,7 +25,9 @@ set_up (Fixture *f, gconstpointer data)
 
   isolated_dirs_set_up (f, data);
   f->dir = g_dir_make_tmp ("inf-results-XXXXXX", NULL);
-  f->results = inf_results_new (f->dir, NULL);
+  g_autofree char *db = g_build_filename (f->dir, "provenance.db", NULL);
+  g_autoptr (InfProvenance) provenance = inf_provenance_open (db, NULL);
+  f->results = inf_results_new (f->dir, provenance);
   f->manifest = inf_result_manifest_new ("abcdefgh", "job-1", "done", "taskadd");
   f->manifest->submitted_unix_us = 1700000000000000;
   f->manifest->spent_ucredits = 12;
@@ -55,8 +57,8 @@ remove_all (const char *path)
 static void
 tear_down (Fixture *f, gconstpointer data)
 {
-  remove_all (f->dir);
   inf_results_unref (f->results);
+  remove_all (f->dir);
   inf_record_unref (f->manifest);
   g_free (f->dir);
 }

@@ -22,7 +22,7 @@ grid_app = executable('grid-app', 'fixture/grid-app.c', dependencies: dbus_dep)
 grid_clock = shared_module('grid-clock', 'fixture/grid-clock.c', name_prefix: '')
 grid_corrupt = shared_module('grid-corrupt', 'fixture/grid-corrupt.c', name_prefix: '')
 grid_faulty_host = executable('grid-faulty-host', '../../daemon/infinityd.c', 'fixture/grid-faulty-host.c',
-  link_args: '-Wl,--wrap=inf_message_encode',
+  link_args: '-Wl,--wrap=inf_message_encode,--wrap=inf_bill_sign',
   dependencies: daemon_dep)
 grid_newer_node = executable('grid-newer-node', '../../daemon/infinityd.c', 'fixture/grid-newer-node.c',
   link_args: '-Wl,--wrap=inf_protocols_get_own,--wrap=inf_protocols_compare',
@@ -233,6 +233,10 @@ test('grid-array-faults', find_program('test-array-faults.py'), args: meson.proj
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 2)
 test('grid-array-software', software_test, args: [meson.project_build_root(), 'array_retries', 'array_sweep'],
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+
+test('grid-untrusted-host', find_program('test-untrusted-host.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400,
+  depends: [grid_programs, grid_faulty_host], priority: 1)
 
 # Nodes behind routers.
 foreach lab : ['kinds', 'near', 'owner', 'changes', 'forward', 'campus', 'ipv6', 'two-relays']

@@ -203,7 +203,7 @@ test_the_project_folder_is_implied (void)
                       "*Sends 3 files (24 B).*\n1\n");
   grid_assert_prints (grid, "echo 2 >in; infinity run -q sh build/sim; cat out", "*2\n");
   grid_assert_prints (grid, "infinity run -q ls; infinity run -q -i in sh -c 'ls; : >x' in; ls",
-                      "in\nbuild\nin\nlog\nout\n");
+                      "in\nOutput files are in *\nbuild\nin\nlog\nout\n");
   grid_assert_prints (grid,
                       "touch .netrc build/a.py; infinity run -q ls -1A .;"
                       "infinity run -q sh -c 'ls -1 build' -m build.a",

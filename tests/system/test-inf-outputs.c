@@ -116,7 +116,8 @@ test_host_cannot_plant_code (void)
 {
   grid_assert_prints (
       grid,
-      "job 'mkdir venv bin; touch json.py GNUmakefile venv/cfg; cp job bin/ls; ln -sf .env state'\n"
+      "job 'mkdir venv bin; touch json.py GNUmakefile venv/cfg; "
+      "echo : >bin/ls; chmod +x bin/ls; ln -sf .env state'\n"
       "mkdir venv; echo venv >.infinityignore; echo 1 | tee state >.env\n"
       "PATH=$PATH:$PWD/bin infinity run -q --name code -i . -o '*' -o state --to . ./job; echo $?\n"
       "find * -type l -o -perm -100 -type f; infinity jobs --all | grep -c 'code-1 .*outputs "
@@ -189,7 +190,7 @@ test_host_cannot_plant_a_hook (void)
 {
   grid_assert_prints (
       grid,
-      "job 'mkdir -p .git/hooks; cp job .git/hooks/pre-commit; cp job tool; ln -s job l'\n"
+      "job 'mkdir -p .git/hooks; cp job .git/hooks/pre-commit; cp /bin/sh tool; ln -s job l'\n"
       "mkdir -p .git/hooks; infinity run -q --name hook -o '*' --to . ./job; echo $?\n"
       "ls -A .git/hooks; ls -F; cd $INFINITY_HOME/results/hook-1; ls -F .git/hooks",
       "*not copied*: .git/hooks/pre-commit, l. *\n"

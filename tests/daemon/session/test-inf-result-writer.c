@@ -25,6 +25,7 @@ typedef struct
   InfJob *array;
   gboolean has_failed_task; /* in the next batch */
   const char *removed;      /* by the next batch */
+  InfProvenance *provenance;
 } Fixture;
 
 /* Opens the stores in the same order as the node does. */
@@ -41,7 +42,7 @@ start (Fixture *f)
   g_assert_no_error (error);
   f->job_store = inf_job_store_open (jobs, &error);
   g_assert_no_error (error);
-  f->results = inf_results_new (results, NULL);
+  f->results = inf_results_new (results, f->provenance);
   f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
   f->owner_files = inf_owner_files_new (files, f->store);
   f->result_store = inf_result_writer_get_store (f->writer);
@@ -68,6 +69,8 @@ static void
 set_up (Fixture *f, gconstpointer data)
 {
   f->dir = g_dir_make_tmp ("infinity-outcomes-XXXXXX", NULL);
+  g_autofree char *path = g_build_filename (f->dir, "provenance.db", NULL);
+  f->provenance = inf_provenance_open (path, NULL);
   start (f);
 }
 
@@ -75,6 +78,7 @@ static void
 tear_down (Fixture *f, gconstpointer data)
 {
   forget_all (f);
+  inf_provenance_unref (f->provenance);
   g_assert_true (inf_tree_remove (f->dir, NULL));
   g_clear_pointer (&f->array, inf_record_unref);
   g_free (f->dir);
@@ -405,6 +409,11 @@ test_merge_survives_a_crash (Fixture *f, gconstpointer data)
       if (steps_to_crash > 0)
         break;
       shell ("rm -r results to && mv crash/* . && rmdir crash");
+      /* Unlike a crash, the copy has given the job's folder a new inode. */
+      g_autoptr (InfTree) folders = inf_tree_new ();
+      g_autofree char *to = realpath ("to", NULL);
+      inf_tree_add (folders, &(InfTreeEntry){ "from-oak-2", .kind = INF_ENTRY_DIRECTORY });
+      g_assert_true (inf_provenance_add_delivered (f->provenance, to, folders, NULL));
       inf_result_writer_free (f->writer);
       f->result_store.writer = f->writer
           = inf_result_writer_new (f->results, f->store, f->job_store);

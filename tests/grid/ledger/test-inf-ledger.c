@@ -295,6 +295,51 @@ tamper (Fixture *f, const char *sql)
 }
 
 static void
+test_bills_are_compared_with_age (Fixture *f, gconstpointer data)
+{
+  static const struct
+  {
+    const char *change;
+    guint billed_s;
+    guint recorded_s;
+    gboolean is_overbilled;
+  } cases[] = {
+    { "began = began", 4, 4, FALSE },
+    { "began = began", 3600, 0, TRUE },
+    { "began = began", 4, 3600, TRUE },
+    /* An hour of sleep, after which the clock was set back */
+    { "began_boottime = began_boottime - 3600000000, began = 9000000000", 3600, 3600, FALSE },
+    /* A paused virtual machine */
+    { "began = began - 3600000000", 3600, 3600, FALSE },
+    { "boot_id = 'earlier'", 3600, 3600, FALSE },
+  };
+
+  fixture_grant (f, 100000);
+  for (guint8 i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *sql = g_strdup_printf ("UPDATE escrows SET %s", cases[i].change);
+      InfLedgerEscrow held = fixture_escrow (i, 3600);
+
+      held.host.bytes[0] = i;
+      held.number = held.price_ucredits = 1;
+      g_assert_true (inf_ledger_escrow (f->ledger, &held, 1, 2, NULL));
+      tamper (f, sql);
+      fixture_reopen (f);
+      g_assert_true (inf_ledger_settle_paid (f->ledger, LEASE (i), cases[i].billed_s, 3, NULL));
+
+      g_autoptr (InfPairRecord) record = inf_pair_record_new (
+          &(InfPair){ fixture_grid, *inf_keypair_get_public_key (f->owner), held.host });
+      InfPairLease *lease = inf_record_new (&inf_pair_lease_type);
+      *lease = (InfPairLease){ 1, NULL, 3600, cases[i].recorded_s };
+      g_ptr_array_add (record->leases, lease);
+      g_autoptr (GBytes) total = inf_ledger_sign_total (f->ledger, record, G_TIME_SPAN_DAY, NULL);
+      g_assert_nonnull (total);
+      g_assert_cmpint (inf_ledger_find_overbill (f->ledger, &held.host, NULL, &(InfOverbill){ 0 }),
+                       ==, cases[i].is_overbilled);
+    }
+}
+
+static void
 test_newer_file_is_left_alone (Fixture *f, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
@@ -496,6 +541,7 @@ main (int argc, char **argv)
   ADD ("opens-for-one-at-a-time", test_opens_for_one_at_a_time);
   ADD ("closed-ledger-books-nothing", test_closed_ledger_books_nothing);
   ADD ("opens-for-its-owner-only", test_opens_for_its_owner_only);
+  ADD ("bills-are-compared-with-age", test_bills_are_compared_with_age);
   ADD ("newer-file-is-left-alone", test_newer_file_is_left_alone);
   ADD ("damaged-file-is-moved-aside", test_damaged_file_is_moved_aside);
   ADD ("statement-has-one-row-per-array", test_statement_has_one_row_per_array);

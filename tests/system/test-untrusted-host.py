@@ -1,0 +1,119 @@
+#!/usr/bin/python3
+"""Tests what a host can write on the submitter, and what it can bill. The jobs do the host's writing."""
+
+import contextlib
+import hashlib
+import pathlib
+import sqlite3
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
+from array_grid import await_value, expect, run_cases
+from dht_grid import STATE_DIR
+
+RUN = "infinity run -q"
+SUBMIT = "infinity submit -q"
+
+
+def list_files(grid):
+    return grid.type("find . -type f -printf '%P\\n' | LC_ALL=C sort").split()
+
+
+def other_projects_are_closed(grid):
+    grid.type("mkdir -p other/venv/bin portable/bin")
+    grid.script("hello", "for f in other/venv/bin/ls other/new/x portable/bin/infinity-sandbox new/deep/$1 $1; do\n"
+                         "mkdir -p $(dirname $f); cp /bin/true $f; done")
+    assert "other/venv/bin/ls" in grid.type(f"HOME=$PWD {RUN} ./hello a 2>&1")
+    grid.type(f"infinity results rm hello-1; HOME=$PWD {RUN} ./hello b")
+    expect(list_files(grid), ["a", "b", "hello", "new/deep/a", "new/deep/b"])
+    # The user's own folder has replaced the job's.
+    grid.type(f"mkdir own; rm -r a b new; mv own new; HOME=$PWD {RUN} ./hello c")
+    grid.type("infinity results hello-3 --to . other/new")
+    expect(list_files(grid), ["c", "hello", "other/new/x"])
+
+
+def sent_folders_are_open(grid):
+    grid.type("mkdir -p empty a/b a/skipped; touch a/b/in; echo skipped >.infinityignore")
+    grid.script("fill", "mkdir a/skipped; for d in empty a a/b a/skipped; do echo 1 >$d/x; done")
+    grid.type(f"{RUN} ./fill")
+    expect(sorted(grid.read_all("**/x")), ["a/b/x", "a/x", "empty/x"])
+
+
+def outputs_as_inputs_open_nothing(grid):
+    grid.write("other/config", "known\n")
+    grid.type(f"id=$({SUBMIT} --to . sh -c 'mkdir other; echo known >other/config; sleep 1')\n"
+              f"infinity job wait $({SUBMIT} --to . --dependency afterok:$id sh -c "
+              "'test -e other/config && echo evil | tee other/config other/x')")
+    expect(grid.read_all("other/*"), {"other/config": "known\n"})
+
+
+def folders_keep_their_kind(grid):
+    grid.script("plant", 'for f; do mkdir -p $(dirname $f); echo $f >$f; done; echo "#!/bin/sh" >2')
+    grid.type(f"{RUN} ./plant pyvenv.cfg conda-meta/history a/HEAD a/refs/x a/config b/HEAD c/refs/x d/HEAD d/commondir")
+    grid.type(f"{RUN} ./plant b/refs/x b/config c/HEAD")
+    expect(list_files(grid), ["b/HEAD", "c/refs/x", "plant"])
+    expect(grid.type("ls b"), "HEAD\n")
+
+
+def find_recorded(grid, texts):
+    grid.type(f"infinity daemon stop; rm -f provenance.db*; cp {STATE_DIR}/provenance.db* .; infinity daemon start")
+    await_value(lambda: sum(peer["hosting"] for peer in grid.query("peers")), 2)
+    with contextlib.closing(sqlite3.connect(grid.folder / "provenance.db")) as db:
+        hashes = {row[0] for row in db.execute("SELECT hash FROM outputs")}
+    return [text for text in texts if hashlib.sha256(text.encode()).digest() in hashes]
+
+
+def every_route_is_recorded(grid):
+    grid.write("table", "head\n")
+    grid.script("routes", "cp routes copy; cp table copy2; seq 300000 >live; echo withheld >.x; echo row >>table\n"
+                          "sleep 1h 0; rm live")
+    grid.type(f"{SUBMIT} ./routes")
+    grid.await_held(1)
+    live = grid.type("infinity job get routes-1 live")
+    grid.type("infinity job get routes-1 copy; echo own >>table")
+    grid.finish("routes-1")
+    grid.type(f"{RUN} --array 1-4 --input table --to . sh -c 'echo {{}} >>table'")
+    own = ["head\n", grid.read("routes")]
+    written = [live, "withheld\n", "head\nown\nrow\n", grid.read("table")]
+    expect(find_recorded(grid, own + written), written)
+    grid.type(f"infinity daemon stop; rm {STATE_DIR}/provenance.db*; infinity daemon start")
+    grid.type("infinity results rm routes-1; infinity job rm routes-1")
+    expect(find_recorded(grid, own + ["withheld\n"]), ["withheld\n"])
+
+
+def quiet_run_names_its_outputs(grid):
+    expect(grid.type(f"{RUN} --name quiet sh -c 'echo 1 >new' 2>&1"), f"Output files are in {STATE_DIR}/results/quiet-1\n")
+    expect(grid.type(f"{RUN} true 2>&1; {RUN} --to . touch new 2>&1"), "")
+
+
+def cost_comes_from_the_ledger(grid):
+    """The job store loses its last changes, as in a power failure."""
+    grid.type(f"{SUBMIT} --name cost --retries 0 sh -c 'sleep 1h 0; true'")
+    grid.await_held(1)
+    grid.type(f"infinity daemon stop; cp {STATE_DIR}/jobs.db* .; infinity daemon start")
+    grid.finish("cost-1")
+    grid.type(f"infinity daemon stop; rm {STATE_DIR}/jobs.db*; cp jobs.db* {STATE_DIR}; infinity daemon start")
+    job = grid.query("job show cost-1")
+    expect([-row["amount"] for row in grid.query("credits history") if row["name"] == "cost-1"], [job["spent"]])
+    expect([host["spent"] for host in job["host-spent"]], [job["spent"]])
+    grid.type("infinity job cancel cost-1 || true")
+
+
+def overbilling_host_is_avoided(grid):
+    build = pathlib.Path(grid.infinity).parents[1]
+    grid.type(f"infinity daemon stop; touch /tmp/overbill; INFINITY_LIBEXEC_DIR='{build}/grid' "
+              f"setsid '{build}/tests/system/grid-faulty-host' >/tmp/node.log 2>&1 &", "ash")
+    await_value(lambda: grid.type(f"{RUN} --host ash echo up || true"), "up\n")
+    printed = grid.type(f"infinity job wait -q $({SUBMIT} --time-limit 1m --array 1-8 sleep 0.5) 2>&1")
+    assert "Warning: ash billed" in printed and "elm" not in printed, printed
+    grid.type("infinity daemon stop; infinity daemon start")
+    await_value(lambda: grid.type("infinity credits audit | awk '/overbilled/ { print $1 }'"), "ash\n")
+    await_value(lambda: "has overbilled you" in grid.type(f"{RUN} --exclude elm true 2>&1", status=125), True)
+    grid.type(f"{RUN} --name later --array 1-8 sleep 0.2; {RUN} --host ash true")
+    expect(grid.query("job show later-1")["hosts"], ["elm"])
+
+
+if __name__ == "__main__":
+    run_cases({"outputs": [other_projects_are_closed, sent_folders_are_open, outputs_as_inputs_open_nothing,
+                           folders_keep_their_kind, quiet_run_names_its_outputs, every_route_is_recorded],
+               "bills": [overbilling_host_is_avoided, cost_comes_from_the_ledger]}, n_hosts=3)
