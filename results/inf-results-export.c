@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-paths.h"
 #include "common/inf-sparse.h"
 #include "spec/inf-job-folder.h"
 #include "spec/inf-job-name.h"
@@ -863,6 +864,23 @@ note_export (InfResultManifestOutput *output, InfExportNote note)
 }
 
 static gboolean
+is_within (gpointer path, gpointer value, gpointer folder)
+{
+  return inf_path_is_within (path, folder);
+}
+
+/* A portable archive may be sent with its project, and infinityd runs the programs in it. */
+static void
+protect_installation (Export *export, const char *program)
+{
+  g_autofree char *path = inf_paths_helper (program), *folder = g_path_get_dirname (path);
+  const char *below = inf_path_get_below (folder, export->real_directory);
+
+  if (below)
+    g_hash_table_foreach_remove (export->writable, is_within, (char *)below);
+}
+
+static gboolean
 run_export (Export *export, GError **error)
 {
   InfExportReport *report = export->report;
@@ -882,6 +900,8 @@ run_export (Export *export, GError **error)
   if (!mark_requested (all, report->name, (const char *const *)export->names, error)
       || !open_destination (export, report->directory, error))
     return FALSE;
+  protect_installation (export, "infinityd");
+  protect_installation (export, "infinity-sandbox");
   for (guint i = 0; i < all->len; i++)
     if (!report->is_partial || ((Item *)all->pdata[i])->facts.is_selected)
       g_ptr_array_add (items, all->pdata[i]);

@@ -571,6 +571,19 @@ test_outputs_are_recognized (Fixture *f, gconstpointer data)
   g_assert_true (inf_provenance_is_delivered (provenance, "to/out"));
 }
 
+static void
+test_installation_is_protected (Fixture *f, gconstpointer data)
+{
+  g_assert_no_errno (g_mkdir ("to/portable", 0700));
+  g_autofree char *helpers = realpath ("to/portable", NULL);
+  inf_set_strv (&f->manifest->sent_paths, g_strsplit ("portable", " ", -1));
+  add_output (f, "portable/bwrap", 0755);
+  g_setenv ("INFINITY_LIBEXEC_DIR", helpers, TRUE);
+  export(f, NULL, FALSE);
+  g_unsetenv ("INFINITY_LIBEXEC_DIR");
+  assert_noted (f, INF_EXPORT_WITHHELD, "portable/bwrap");
+}
+
 #define ADD(path, func) g_test_add ("/export/" path, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -599,6 +612,7 @@ main (int argc, char **argv)
   g_test_add ("/export/crash-after-rename", Fixture, "", set_up, test_append_survives_a_crash,
               tear_down);
   ADD ("provenance", test_outputs_are_recognized);
+  ADD ("installation", test_installation_is_protected);
   ADD ("quoting", test_commands_are_quoted);
   g_test_add_func ("/export/caches", test_caches_must_be_named);
   return g_test_run ();
