@@ -81,6 +81,8 @@ static const InfField preview_fields[] = {
     .help = "Local files that the arguments name, but that the job won't have" },
   { "plan", INF_RECORD (InfPreviewView, plan, inf_plan_view_type),
     .help = "The plan, which also considers an image's architecture" },
+  { "uses-mpi", INF_BOOLEAN (InfPreviewView, uses_mpi),
+    .help = "Whether the program is known to load an MPI library" },
 };
 const InfRecordType inf_preview_view_type
     = { "preview", INF_FIELDS (InfPreviewView, preview_fields), INF_RECORD_DICTIONARY };

@@ -56,6 +56,7 @@ typedef struct
   char **skipped;
   char **unsent;
   InfPlanView plan;
+  gboolean uses_mpi;
 } InfPreviewView;
 
 extern const InfRecordType inf_plan_host_view_type, inf_plan_view_type, inf_input_view_type,

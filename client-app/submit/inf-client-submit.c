@@ -155,6 +155,8 @@ on_preview_changed (InfClientSubmit *self)
   g_object_set (self->unsent_label, "label", warning, "visible", unsent != NULL, NULL);
   /* The user must see the warning before the job runs. */
   self->runs_when_planned &= !unsent;
+  if (preview && !self->draft->form->is_loaded)
+    inf_job_draft_set (self->draft, "suggested-run", preview->uses_mpi ? "mpi" : "once");
   on_plan_changed (self);
 }
 
@@ -178,6 +180,9 @@ on_draft_edited (InfClientSubmit *self)
 
   if (!self->planner)
     return;
+  /* Only a job file or an earlier job brings this choice. */
+  if (!inf_job_draft_is_excluded (self->draft, "each-line"))
+    inf_form_row_add_choice (self->run_row, "each-line", _ ("For Each Line"));
   cancel_pending_run (self);
   inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft),
                            inf_job_draft_get_task (self->draft));
@@ -549,10 +554,10 @@ inf_client_submit_init (InfClientSubmit *self)
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_plan_summary_set_message (self->plan, _ ("Looking for nodes…"), "", "");
   inf_task_tiles_set_draft (self->tiles, self->draft);
-  inf_form_row_add_choice (self->run_row, "", _ ("Once"));
+  inf_form_row_add_choice (self->run_row, "once", _ ("Once"));
+  inf_form_row_add_choice (self->run_row, "mpi", _ ("In Parallel (MPI)"));
   inf_form_row_add_choice (self->run_row, "each", _ ("For Each File"));
   inf_form_row_add_choice (self->run_row, "array", _ ("For Each Number"));
-  inf_form_row_add_choice (self->run_row, "each-line", _ ("For Each Line"));
   g_object_set (self->run_row, "draft", self->draft, NULL);
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   inf_accessible_name_inner (GTK_WIDGET (self->advanced), GTK_TYPE_SWITCH, _ ("Advanced"));

@@ -29,7 +29,7 @@ static const char *const not_settings[]
         "needs-stdin", "attached", NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[] = { "args", "nodes", "batch", "step-slots", NULL };
-/* The choices of "run". See uses_array_field(). */
+/* The choices of "run" that make an array. See uses_array_field(). */
 static const char *const array_fields[] = { "array", "each", "each-line", NULL };
 /* The advanced settings that have a row: for every job, for programs, and for built-in tasks. */
 static const char *const common_rows[]
@@ -47,6 +47,8 @@ static const InfField derived[] = {
   { "activates", INF_BOOLEAN (InfJobDraft, activates) },
   { "has-arguments", INF_BOOLEAN (InfJobDraft, has_arguments) },
   { "can-repeat", INF_BOOLEAN (InfJobDraft, can_repeat) },
+  { "asks-nodes", INF_BOOLEAN (InfJobDraft, asks_nodes) },
+  { "asks-ranks", INF_BOOLEAN (InfJobDraft, asks_ranks) },
   { "nodes-title", INF_STRING (InfJobDraft, nodes_title) },
   { "takes-files", INF_BOOLEAN (InfJobDraft, takes_files) },
   { "is-program", INF_BOOLEAN (InfJobDraft, is_program) },
@@ -78,7 +80,7 @@ has_advanced_setting (InfJobDraft *self, const char *field)
          && !g_strv_contains (basic_settings, field) && !inf_job_draft_is_array_field (field);
 }
 
-/* Returns whether @field is one of the choices of "run". */
+/* Returns whether @field makes the job an array. */
 gboolean
 inf_job_draft_is_array_field (const char *field)
 {
@@ -88,17 +90,21 @@ inf_job_draft_is_array_field (const char *field)
 static gboolean
 is_array (InfJobDraft *self)
 {
-  return *inf_job_draft_get (self, "run") != '\0';
+  return inf_job_draft_is_array_field (inf_job_draft_get (self, "run"));
+}
+
+static gboolean
+runs_as (InfJobDraft *self, const char *choice)
+{
+  return g_str_equal (inf_job_draft_get (self, "run"), choice);
 }
 
 /* Besides the chosen field, a loaded job keeps the numbers that select among its files or lines. */
 static gboolean
 uses_array_field (InfJobDraft *self, const char *field)
 {
-  const char *run = inf_job_draft_get (self, "run");
-
-  return g_str_equal (field, run)
-         || (*run && g_str_equal (field, inf_job_draft_get (self, "run-also")));
+  return runs_as (self, field)
+         || (is_array (self) && g_str_equal (field, inf_job_draft_get (self, "run-also")));
 }
 
 static gboolean
@@ -384,6 +390,10 @@ build_spec (InfJobDraft *self)
     add_error (self, "ranks", g_strdup (_ ("Enter the number of processes.")));
   spec->all_slots = spec->slots == 0 && spec->ranks == 0
                     && inf_host_slots_count ((const char *const *)spec->hosts) == 0;
+  if (runs_as (self, "once") && spec->all_slots)
+    add_error (self, "slots", g_strdup (_ ("Enter the number of cores for the process.")));
+  else if (runs_as (self, "once") && spec->slots != 1)
+    spec->ranks = 1;
   g_strv_builder_addv (args, (const char **)spec->args);
   inf_set_strv (&spec->args, g_strv_builder_end (args));
   if (*folder)
@@ -459,6 +469,9 @@ derive (gpointer item)
   /* Once shown, the row for a task's extra arguments stays while the user edits it. */
   self->has_arguments = !task || g_hash_table_contains (self->form->values, "args");
   self->can_repeat = !task || g_hash_table_contains (self->form->values, "run");
+  /* A job file can give each task of an array several nodes. */
+  self->asks_nodes = runs_as (self, "mpi") || get_number (self, "nodes") > 1;
+  self->asks_ranks = !task && !runs_as (self, "once");
   self->nodes_title = g_strdup (is_array (self) ? _ ("Nodes per Task") : _ ("Number of Nodes"));
   self->takes_files = !task || task->input;
   self->is_program = !task;
@@ -668,8 +681,12 @@ inf_job_draft_get (InfJobDraft *self, const char *field)
     return inf_activation_get_prefix ((const char *const *)self->form->environment) ?: "";
   if (g_str_equal (field, "internet") && task && task->uses_internet)
     return "*";
-  /* An array fills the grid with its tasks, so each needs only one core. */
-  if ((g_str_equal (field, "nodes") || g_str_equal (field, "slots")) && is_array (self)
+  if (g_str_equal (field, "run"))
+    return task ? "mpi" : inf_job_draft_get (self, "suggested-run");
+  if (g_str_equal (field, "suggested-run"))
+    return "once";
+  /* One process needs only one core, and an array fills the grid with such tasks. */
+  if ((g_str_equal (field, "nodes") || g_str_equal (field, "slots")) && !runs_as (self, "mpi")
       && get_number (self, "ranks") == 0 && !strchr (inf_job_draft_get (self, "hosts"), ':'))
     return "1";
   if (g_str_equal (field, "retries") && !has_side_effects (self))
@@ -713,6 +730,7 @@ inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
   if (g_str_equal (inf_job_draft_get (self, field), text))
     return;
   gboolean is_folder = g_str_equal (field, "folder"), is_program = g_str_equal (field, "program");
+  g_autofree char *run = g_strdup (inf_job_draft_get (self, "run"));
 
   if (is_folder && (self->form->is_loaded || *inf_job_draft_get (self, field)))
     clear_form (self->form);
@@ -720,6 +738,12 @@ inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
     set_program (self, text);
   else
     set_value (self, field, text);
+  /* The counts belong to the earlier choice, but an array repeats a loaded job as it is. */
+  if (!runs_as (self, run) && !(is_array (self) && self->form->is_loaded))
+    {
+      g_hash_table_remove (self->form->values, "nodes");
+      g_hash_table_remove (self->form->values, "ranks");
+    }
   update (self);
   g_autofree char *program = inf_job_draft_dup_program (self);
   if ((is_folder || is_program) && *program == '/' && inf_batch_script_is_script (program))
@@ -963,6 +987,8 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
   spec = stripped ?: spec;
   clear_form (self->form);
   self->form->is_loaded = TRUE;
+  if (!task)
+    set_value (self, "run", "mpi");
   self->form->loaded_program = g_strdup (spec->program);
   self->form->script_notice = g_strdup (spec->script_notice);
   if (g_str_equal (self->id, "own"))
@@ -1012,6 +1038,9 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
       if (!spec->has_nodes && !spec->hosts[0] && !(task && task->uses_all_nodes))
         set_value (self, "nodes", "1");
     }
+  if (!task && !is_array (self) && spec->commands->len == 0 && spec->nodes <= 1
+      && (spec->ranks ?: get_number (self, "nodes") * get_number (self, "slots")) == 1)
+    set_value (self, "run", "once");
   if (task)
     {
       read_task_arguments (self, task, spec);

@@ -29,7 +29,8 @@ typedef struct
  * A field is a field of the job spec, "parameter:NAME", or "folder", the project folder. "program"
  * is the name or path of the user's own program, and "activate" is its conda environment or venv.
  * The value of a task's main input is the name of one of the inputs; other file
- * parameters hold a local path. "run" names the field that makes the job an array, if any.
+ * parameters hold a local path. "run" is "once", "mpi", or the field that makes the job an array.
+ * Its default for a program is "suggested-run".
  *
  * Emits "edited" after every change, and "script-chosen" when "program" is set to a job script.
  */
@@ -53,6 +54,8 @@ struct _InfJobDraft
   gboolean activates;     /* whether it runs the user's software, not the hosts' or an image */
   gboolean has_arguments; /* whether the arguments need a row */
   gboolean can_repeat;    /* whether "run" needs a row */
+  gboolean asks_nodes;
+  gboolean asks_ranks;
   char *nodes_title;
   gboolean takes_files;
   gboolean has_inputs;

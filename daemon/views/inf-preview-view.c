@@ -174,7 +174,8 @@ inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec, In
                                 .withheld = (char *[]){ NULL },
                                 .inputs = inputs,
                                 .skipped = skipped,
-                                .unsent = unsent };
+                                .unsent = unsent,
+                                .uses_mpi = software && software->uses_mpi };
   InfPreviewView *preview = inf_record_copy (&inf_preview_view_type, &view);
 
   preview->has_software = software

@@ -103,7 +103,7 @@ def submit(lab, client, button="Run"):
     before = list_names()
     client.press(button)
     name, = client.wait("a new job", lambda: list_names() - before)
-    client.wait("the job's page", lambda: not client.shows("Number of Nodes"))
+    client.wait("the job's page", lambda: not client.shows("My Program"))
     return name
 
 
@@ -112,13 +112,15 @@ def run_projects(lab, client, steps):
         folder = choose_project(client, "python", "sim.py", {"sim.py": "import model\n", "model.py": COPY_PY})
         client.type("Arguments", "../numbers.txt")
         client.wait_shows("“../numbers.txt” is not sent")
-        client.set_number("Number of Nodes", 1)
+        assert not client.shows("Number of Nodes")
         assert submit(lab, client) == "sim.py-1"
         lab.on("oak", "job", "wait", "sim.py-1")
         assert (folder / "out.txt").read_text() == "python"
+        assert [host["slots"] for host in lab.json_on("oak", "job", "show", "sim.py-1")["usage"]] == [1]
     with steps.step("an MPI project runs in its folder, without the previous arguments"):
         folder = choose_project(client, "mpi", "solver", {"solver.c": COPY_C})
         client.wait_shows("Sends 3 files (")
+        client.wait_shows("Number of Nodes")
         lab.on("oak", "job", "wait", submit(lab, client))
         assert (folder / "out.txt").read_text() == "mpi"
     with steps.step("a Slurm script in a subfolder runs in the project folder"):

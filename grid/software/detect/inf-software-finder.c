@@ -437,6 +437,7 @@ add_launcher (Search *search, gboolean runs_other_code, GError **error)
   g_autofree char *path
       = g_strconcat (activated, ":", g_environ_getenv (search->env, "PATH"), NULL);
 
+  search->software->uses_mpi = library || mpich;
   if (mpich && library && is_script)
     return inf_error_set (error, INF_ERROR_UNSUPPORTED,
                           "the script's programs use both '%s' and '%s'; build them with one MPI",

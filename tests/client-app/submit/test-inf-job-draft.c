@@ -112,6 +112,37 @@ test_parameters_become_arguments (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_once_is_one_process (Fixture *fixture, gconstpointer data)
+{
+  InfJobDraft *draft = fixture->draft;
+
+  inf_job_draft_select (draft, "own");
+  inf_job_draft_set (draft, "program", "/bin/echo");
+  g_assert_true (inf_job_spec_is_one_process (wait_for_spec (fixture)) && !draft->asks_nodes);
+  inf_job_draft_set (draft, "suggested-run", "mpi");
+  g_assert_true (wait_for_spec (fixture)->all_slots && draft->asks_nodes);
+  inf_job_draft_set (draft, "nodes", "3");
+  inf_job_draft_set (draft, "ranks", "6");
+  g_autoptr (InfJobSpec) parallel = inf_record_ref (wait_for_spec (fixture));
+
+  inf_job_draft_set (draft, "run", "once");
+  inf_job_draft_set (draft, "slots", "4");
+  g_autoptr (InfJobSpec) once = inf_record_ref (wait_for_spec (fixture));
+  g_assert_true (inf_job_spec_is_one_process (once) && once->nodes == 1 && once->slots == 4);
+  g_assert_true (inf_job_spec_check (once, NULL));
+  inf_job_draft_set (draft, "slots", "0");
+  g_assert_nonnull (inf_job_draft_get_error (draft, "slots"));
+
+  inf_job_draft_load (draft, parallel);
+  g_assert_cmpstr (inf_job_draft_get (draft, "run"), ==, "mpi");
+  assert_key (fixture, "ranks", "6");
+  inf_job_draft_load (draft, once);
+  g_assert_cmpstr (inf_job_draft_get (draft, "run"), ==, "once");
+  inf_job_draft_set (draft, "run", "mpi");
+  g_assert_cmpuint (wait_for_spec (fixture)->ranks, ==, 0);
+}
+
+static void
 test_array (Fixture *fixture, gconstpointer data)
 {
   InfJobDraft *draft = fixture->draft;
@@ -129,7 +160,7 @@ test_array (Fixture *fixture, gconstpointer data)
   g_autoptr (InfJobSpec) spec = inf_record_ref (wait_for_spec (fixture));
   g_assert_true (spec->nodes == 1 && spec->slots == 1 && !spec->all_slots && !spec->each);
 
-  inf_job_draft_set (draft, "run", "");
+  inf_job_draft_set (draft, "run", "once");
   g_assert_false (inf_job_spec_is_array (wait_for_spec (fixture)));
   inf_job_draft_load (draft, spec);
   inf_job_draft_reset_advanced (draft);
@@ -418,6 +449,7 @@ main (int argc, char **argv)
   ADD ("editing-keeps-the-variables-of-a-job", test_editing_keeps_the_variables_of_a_job);
   ADD ("correcting-the-program-keeps-the-job", test_correcting_the_program_keeps_the_job);
   ADD ("home-folder-is-expanded-but-not-sent", test_home_folder_is_expanded_but_not_sent);
+  ADD ("once-is-one-process", test_once_is_one_process);
   ADD ("array", test_array);
   return g_test_run ();
 }
