@@ -209,6 +209,68 @@ read_start (const char *path)
   return text;
 }
 
+static gboolean
+is_shell_script (const char *text)
+{
+  return !g_str_has_prefix (text, "#!") || matches ("\\A#!.*[/ ](ba|da|k|z|t?c)?sh\\s", text);
+}
+
+/**
+ * inf_batch_script_find_paths:
+ * @is_shell: whether unquoted words count too
+ *
+ * Leaves out comments, and hidden files that @text sources, because those usually set secrets.
+ * A leading variable other than HOME is taken for the working directory.
+ *
+ * Returns: (transfer full): the strings in the code @text that may be paths
+ */
+char **
+inf_batch_script_find_paths (const char *text, gboolean is_shell)
+{
+  g_autoptr (GRegex) regex = g_regex_new (
+      "(?:^|\\s)#(?!SBATCH).*|--exclude[= ]\\S+"
+      "|(?<source>(?:\\bsource[ (]|(?:^|[;&|({\"']|\\b(?:then|else|do))[ \\t]*\\.[ \\t]) *[\"']?)?"
+      "(?:(?<home>~|\\$\\{?HOME\\}?)\"?/|\\$(?:\\w+|\\{.*?\\}|\\(.*?\\))\"?/|(?<![\\w$*?})]))"
+      "(?=(?<=[\"'])(?<quoted>[^\"'\\n{%*$]+)|)(?<word>[-+./\\w\\x80-\\xff]+)",
+      G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
+  g_autoptr (GHashTable) sourced = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  GPtrArray *paths = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+  g_autoptr (GMatchInfo) match = NULL;
+
+  for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
+       g_match_info_next (match, NULL))
+    {
+      g_autofree char *word = g_match_info_fetch_named (match, "word");
+      g_autofree char *quoted = g_match_info_fetch_named (match, "quoted");
+      g_autofree char *home = g_match_info_fetch_named (match, "home");
+      g_autofree char *source = g_match_info_fetch_named (match, "source");
+
+      if (!word || !*word)
+        continue;
+      if (*source && matches ("(^|/)\\.[^./]", word))
+        g_hash_table_add (sourced, g_path_get_basename (word));
+      if (*quoted)
+        g_ptr_array_add (paths, g_steal_pointer (&quoted));
+      if (is_shell)
+        g_ptr_array_add (paths, g_build_filename (*home ? g_get_home_dir () : "", word, NULL));
+    }
+  for (guint i = paths->len; i-- > 0;)
+    if (g_hash_table_contains (sourced, get_base_name (paths->pdata[i])))
+      g_ptr_array_remove_index (paths, i);
+  return (char **)g_ptr_array_free (paths, FALSE);
+}
+
+/* Like inf_batch_script_find_paths(), for the script at @path in any language. Blocks. */
+char **
+inf_batch_script_read_paths (const char *path)
+{
+  g_autofree char *text = read_start (path) ?: g_strdup ("");
+  gboolean may_be_shell
+      = g_str_has_prefix (text, "#!") || matches ("(/\\.?[^./]+|sh|\\.slurm|\\.sbatch)$", path);
+
+  return inf_batch_script_find_paths (text, may_be_shell && is_shell_script (text));
+}
+
 static void
 scan_file (Scan *scan, const char *path)
 {
@@ -219,8 +281,7 @@ scan_file (Scan *scan, const char *path)
     return;
   scan->file = get_base_name (path);
   scan->depth++;
-  if (!g_str_has_prefix (text, "#!")
-      || g_regex_match_simple ("\\A#!.*[/ ](ba|da|k|z|t?c)?sh\\s", text, G_REGEX_RAW, 0))
+  if (is_shell_script (text))
     inf_shell_lex (text, &scan_funcs, scan);
   else
     {
@@ -413,11 +474,12 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
   if (!inf_batch_directives_apply (spec, text, name, &notice, error))
     return FALSE;
   spec->is_script = TRUE;
-  if (spec->working_dir && !inf_project_folder_add (spec) && !has_inputs)
+  if (spec->working_dir && !inf_project_folder_add (spec) && !has_inputs
+      && !inf_project_folder_is_usable (spec->working_dir))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "a job script is sent with the current directory, but '%s' is a system "
-                          "directory, holds keys or contains your whole home directory; submit it "
-                          "from a directory of its own, or name its files with --input",
+                          "directory or holds keys; submit it from a directory of its own, or name "
+                          "its files with --input",
                           spec->working_dir);
   spec->step_slots = find_step_slots (spec, path);
   *ret_notice = g_steal_pointer (&notice);

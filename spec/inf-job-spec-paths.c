@@ -84,6 +84,24 @@ inf_job_spec_has_input (const InfJobSpec *spec, const char *path)
   return FALSE;
 }
 
+/* Returns: (transfer full) (nullable): the local path of the job's file @name */
+char *
+inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name)
+{
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+  g_autofree char *place = g_canonicalize_filename (name, working_dir);
+
+  for (guint i = spec->inputs->len; i-- > 0;)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      g_autofree char *top = g_canonicalize_filename (input->name, working_dir);
+
+      if (inf_path_is_within (place, top))
+        return g_build_filename (input->path, inf_path_get_below (place, top), NULL);
+    }
+  return NULL;
+}
+
 /* Returns: whether @program, one of the job's programs, is a file on the submitter */
 gboolean
 inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program)

@@ -86,7 +86,7 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
-#define N_STORED_ONLY 5
+#define N_STORED_ONLY 8
 #define N_INTERNAL (N_STORED_ONLY + 4)
 
 static const InfField fields[] = {
@@ -95,6 +95,9 @@ static const InfField fields[] = {
   { "software", INF_DICTIONARY (InfJobSpec, software), .flags = INF_FIELD_NULLABLE },
   { "tasks", INF_UINT32 (InfJobSpec, n_tasks), .max = INF_JOB_SPEC_MAX_TASKS },
   { "script-notice", INF_STRING (InfJobSpec, script_notice), .flags = UNSET },
+  { "skipped", INF_STRV (InfJobSpec, skipped), .flags = INF_FIELD_OPTIONAL },
+  { "skipped-count", INF_UINT32 (InfJobSpec, n_skipped), .flags = INF_FIELD_OPTIONAL },
+  { "skipped-visible", INF_UINT32 (InfJobSpec, n_skipped_visible), .flags = INF_FIELD_OPTIONAL },
 
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
   { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },
@@ -269,6 +272,7 @@ clear_stored_only (gpointer record)
 {
   g_clear_pointer (&((InfJobSpec *)record)->software, g_variant_unref);
   g_clear_pointer (&((InfJobSpec *)record)->script_notice, g_free);
+  g_clear_pointer (&((InfJobSpec *)record)->skipped, g_strfreev);
 }
 
 const InfRecordType inf_job_spec_stored_type

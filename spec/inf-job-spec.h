@@ -135,6 +135,9 @@ typedef struct
   gboolean is_attached; /* the job pays as it goes, and ends if its submitter is away */
   InfObject object;     /* the program's content, once known; zero if it is installed */
   GVariant *software;   /* from inf_software_summarize(), if the job has a software environment */
+  char **skipped;       /* the first of InfInputScan.skipped; set by infinityd, like the next two */
+  guint n_skipped;
+  guint n_skipped_visible;
 } InfJobSpec;
 
 /* Returns: (transfer full) (nullable): the replacement for the program at @index */
@@ -170,6 +173,7 @@ char *inf_job_spec_base_name (const InfJobSpec *spec);
 const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
 void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
 gboolean inf_job_spec_has_input (const InfJobSpec *spec, const char *path);
+char *inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name);
 gboolean inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);

@@ -20,14 +20,6 @@ resolve (const char *path)
   return realpath (path, NULL) ?: g_strdup (path);
 }
 
-static gboolean
-contains_home (const char *folder)
-{
-  g_autofree char *real = resolve (folder), *home = resolve (g_get_home_dir ());
-
-  return inf_path_is_within (home, real);
-}
-
 /* Returns: whether @path leads into a folder such as ~/.ssh, or into a node's state directory apart
  *   from its job results */
 static gboolean
@@ -41,6 +33,12 @@ is_private (const char *path)
         || (inf_dir_is_node_state (real) && !g_str_equal (child, "results")))
       return TRUE;
   return FALSE;
+}
+
+gboolean
+inf_project_folder_is_usable (const char *folder)
+{
+  return inf_job_folder_can_cover (folder) && !is_private (folder);
 }
 
 /* Returns: whether @folder is a place where unrelated files collect, such as Downloads, or is in a
@@ -103,8 +101,8 @@ add_named_files (InfJobSpec *spec)
  * inf_project_folder_add:
  * @spec: with its arguments, and the project folder as its working directory
  *
- * Sends the folder, or only the files that the arguments name if it is a general folder. A job
- * script names its files itself, so it gets any folder that doesn't contain the home directory.
+ * Sends the folder, or only the files that the arguments or the job script name if it is a general
+ * folder.
  *
  * Unless @spec has a destination, the outputs are copied to the folder, if that is writable.
  * A private folder is neither sent nor written to.
@@ -117,13 +115,13 @@ inf_project_folder_add (InfJobSpec *spec)
   const char *folder = spec->working_dir;
   InfJobInput top = { (char *)INF_JOB_INPUT_TOP, spec->working_dir };
 
-  if (!folder || !inf_job_folder_can_cover (folder) || is_private (folder))
+  if (!folder || !inf_project_folder_is_usable (folder))
     return FALSE;
   if (!spec->to && access (folder, W_OK) == 0)
     spec->to = g_strdup (folder);
   if (inf_job_spec_has_input (spec, folder))
     return TRUE;
-  if (spec->is_script ? contains_home (folder) : inf_project_folder_is_general (folder))
+  if (inf_project_folder_is_general (folder))
     {
       add_named_files (spec);
       return FALSE;

@@ -1,6 +1,7 @@
 #include "spec/inf-unsent-arguments.h"
 
 #include "spec/inf-array-tasks.h"
+#include "spec/inf-batch-script.h"
 #include "spec/inf-job-folder.h"
 
 #include <stdlib.h>
@@ -118,6 +119,10 @@ check_arguments (Search *search, char **args)
       check_value (search, i > 0 ? args[i - 1] : "", args[i]);
       if (search->is_inside_only && i > 0 && g_str_equal (args[i - 1], "-m"))
         check_module (search, args[i]);
+      /* A host can name an output "a=b", and the shell can match it. */
+      g_autofree char *local = g_canonicalize_filename (args[i], search->local_dir);
+      if (g_file_test (local, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
+        continue;
       if (option && !strchr (option, ' '))
         check_value (search, option, equals + 1);
 
@@ -196,6 +201,11 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_o
     check_arguments (&search, inf_job_spec_get_args (spec, i));
   for (guint i = 0; inf_job_spec_is_array (spec) && i <= spec->commands->len; i++)
     check_tasks (&search, spec, i);
+  g_auto (GStrv) words
+      = spec->is_script && is_inside_only ? inf_batch_script_read_paths (spec->program) : NULL;
+  for (char **word = words; word && *word; word++)
+    if (g_utf8_validate (*word, -1, NULL))
+      check_value (&search, "", *word);
   g_ptr_array_add (search.unsent, NULL);
   return (char **)g_ptr_array_free (search.unsent, FALSE);
 }

@@ -147,11 +147,11 @@ static const InfField job_fields[] = {
             "copied there" },
   { "log-bytes", INF_UINT64 (InfJobView, log_bytes), .unit = INF_UNIT_BYTES,
     .help = "The size of the log" },
-  { "skipped", INF_STRV (InfJobView, skipped), INF_PRESENCE (InfJobView, has_skipped),
-    .help = "The first 100 entries of input folders that were not sent. Only in the HTTP response "
-            "to a submission" },
-  { "skipped-count", INF_UINT32 (InfJobView, n_skipped), INF_PRESENCE (InfJobView, has_skipped),
-    .help = "The number of all such entries" },
+  { "skipped", INF_STRV (InfJobView, skipped),
+    .help = "The first 100 entries of input folders that were not sent" },
+  { "skipped-count", INF_UINT32 (InfJobView, n_skipped), .help = "The number of all such entries" },
+  { "skipped-visible", INF_UINT32 (InfJobView, n_skipped_visible),
+    .help = "How many of them are neither hidden nor excluded by the user; they come first" },
 };
 const InfRecordType inf_job_view_type
     = { "job", INF_FIELDS (InfJobView, job_fields), INF_RECORD_DICTIONARY };
@@ -190,4 +190,16 @@ inf_job_view_get_absence_us (const InfJobView *job)
         return MAX (step->end_unix - step->begin_unix - run_us, 0);
     }
   return 0;
+}
+
+/* Returns: (transfer full) (nullable): the first few of @n_paths skipped inputs, for a message */
+char *
+inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named)
+{
+  GString *text = g_string_new (NULL);
+  guint i;
+
+  for (i = 0; i < MIN (n_paths, max_named) && paths[i]; i++)
+    g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", paths[i]);
+  return g_string_free (g_string_append (text, i < n_paths ? ", …" : ""), n_paths == 0);
 }

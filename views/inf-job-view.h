@@ -102,8 +102,8 @@ typedef struct
   InfDelivery delivery;
   guint64 log_bytes;
   char **skipped;
-  gboolean has_skipped;
   guint n_skipped;
+  guint n_skipped_visible;
 } InfJobView;
 
 /* A file of a running job. */
@@ -117,6 +117,7 @@ typedef struct
 extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_step_view_type,
     inf_job_view_type, inf_job_file_view_type;
 
+char *inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named);
 gint64 inf_job_view_get_run_us (const InfJobView *job);
 gint64 inf_job_view_get_absence_us (const InfJobView *job);
 

@@ -53,6 +53,7 @@ typedef struct
   char **variables;
   char **withheld;
   GPtrArray *inputs; /* of InfInputView */
+  char **files;
   char **skipped;
   char **unsent;
   InfPlanView plan;

@@ -486,10 +486,10 @@ run_submit (char **arguments, GError **error)
   if (spec->no_wait && !await_hosts (jobs, id, error))
     return INF_EXIT_FAILURE;
   plan->is_busy &= !spec->no_wait;
-  if (!inf_list_options.is_quiet)
-    inf_job_report_skipped (reply);
   /* The job exists, so its id must be printed even if this call fails. */
   job = inf_client_fetch_job (jobs, id, NULL);
+  if (job)
+    inf_job_report_skipped (job);
   inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
                         !task && job && job->has_software ? &job->software : NULL,
                         spec->after[0] ? INF_JOB_START_SUBMIT_AFTER : INF_JOB_START_SUBMIT);
@@ -542,7 +542,8 @@ static const GOptionEntry submit_options[] = {
   "such as Downloads, only the named files are sent. With --input, only those inputs are sent, "   \
   "and only --to copies outputs back. "                                                            \
   "Inputs that the job changed are replaced; their old versions are saved in the result. Input "   \
-  "folders are sent without .git, .env, .ssh and similar, or paths listed in .infinityignore.\n"   \
+  "folders are sent without hidden files, small files that only you can read, venvs, and paths "   \
+  "listed in .infinityignore.\n"                                                                   \
   "\n"                                                                                             \
   "A job script has #SBATCH or #INFINITY lines, or calls mpirun, mpiexec or srun. It runs once, "  \
   "on "                                                                                            \

@@ -111,6 +111,7 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
   append_list (text, "VARIABLES", preview->variables);
   append_list (text, "WITHHELD VARIABLES", (char *[]){ *withheld ? withheld : NULL, NULL });
   append_table (text, input_columns, preview->inputs);
+  append_list (text, "FILES", preview->files);
   append_list (text, "SKIPPED", preview->skipped);
   inf_terminal_print (text->str);
   inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,

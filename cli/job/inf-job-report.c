@@ -14,6 +14,7 @@
 /* Formats jobs and plans as messages and as table columns. */
 
 #define MAX_PLAN_HOSTS 8
+#define MAX_SKIPPED 30
 
 static char *
 format_credits (guint64 ucredits)
@@ -176,6 +177,7 @@ const InfColumn inf_job_record_columns[] = {
   { "slurm-job-id", "Slurm ID", INF_CELL_TEXT },
   { "program", "Program", INF_CELL_TEXT },
   { "software", "Software", INF_CELL_TEXT, .format_record = format_software },
+  { "skipped", "Skipped", INF_CELL_TEXT },
   { "state", "State", INF_CELL_TEXT },
   { "reason", "Reason", INF_CELL_TEXT, .format_record = format_reason },
   { "unusable-hosts", "Unavailable", INF_CELL_TEXT, .format_record = format_unusable },
@@ -414,6 +416,10 @@ inf_job_report_end (const InfJobView *job, const char *printed)
     g_string_append_printf (text, " Summary: %s", summary);
   end_sentence (text);
   append_result (text, job);
+  g_autofree char *skipped = inf_job_view_join_skipped (job->skipped, job->n_skipped, MAX_SKIPPED);
+  if (skipped && job->state == INF_JOB_FAILED && job->started_unix > 0)
+    g_string_append_printf (text, "\nThe job ran without %s. If it needs one of them, use --input.",
+                            skipped);
   return g_string_free (text, FALSE);
 }
 
@@ -661,25 +667,14 @@ inf_job_report_json (const InfJobView *job)
   inf_terminal_print (json);
 }
 
-/**
- * inf_job_report_skipped:
- * @reply: the reply of Jobs1.Submit
- *
- * Prints the inputs that were skipped, if there are any.
- */
+/* Prints the inputs that were skipped. With --quiet, those are only the visible ones. */
 void
-inf_job_report_skipped (GVariant *reply)
+inf_job_report_skipped (const InfJobView *job)
 {
-  const guint max_named = 10;
-  g_autofree const char **paths = NULL;
-  g_autoptr (GString) text = g_string_new (NULL);
-  guint n_skipped, n_named;
+  g_autofree char *names = inf_job_view_join_skipped (
+      job->skipped, inf_list_options.is_quiet ? job->n_skipped_visible : job->n_skipped,
+      MAX_SKIPPED);
 
-  g_variant_get (reply, "(&s^a&su)", NULL, &paths, &n_skipped);
-  for (n_named = 0; paths[n_named] && n_named < max_named; n_named++)
-    g_string_append_printf (text, "%s%s", n_named > 0 ? ", " : "", paths[n_named]);
-  if (n_skipped > n_named)
-    g_string_append_printf (text, " and %u more", n_skipped - n_named);
-  if (n_skipped > 0)
-    inf_terminal_message ("Skipped %s (to send a skipped path, name it with --input).", text->str);
+  if (names)
+    inf_terminal_message ("Skipped %s (to send a skipped path, name it with --input).", names);
 }

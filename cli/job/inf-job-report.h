@@ -29,4 +29,4 @@ void inf_job_report_quiet_end (const InfJobView *job);
 void inf_job_report_extension (const InfJobView *job, guint64 extra_us);
 void inf_job_report_details (const InfJobView *job);
 void inf_job_report_json (const InfJobView *job);
-void inf_job_report_skipped (GVariant *reply);
+void inf_job_report_skipped (const InfJobView *job);

@@ -507,10 +507,6 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   g_variant_get_child (reply, 0, "s", &watch->id);
-  if (!watch->status)
-    return;
-  prepare_message (watch);
-  inf_job_report_skipped (reply);
 }
 
 static void
@@ -619,11 +615,11 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
   watch->id = g_strdup (info->id);
   if (watch->signal)
     send_cancel (watch);
+  prepare_message (watch);
+  if (watch->flags & INF_JOB_WATCH_CANCEL)
+    inf_job_report_skipped (info);
   if (watch->flags & INF_JOB_WATCH_SOFTWARE && info->has_software)
-    {
-      prepare_message (watch);
-      inf_job_report_start (NULL, &info->software, INF_JOB_START_RUN);
-    }
+    inf_job_report_start (NULL, &info->software, INF_JOB_START_RUN);
   if (watch->output)
     watch->reader = inf_log_reader_new (watch->jobs, watch->id);
   /* No D-Bus signal announces the output that was written before this client connected. */

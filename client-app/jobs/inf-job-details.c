@@ -272,7 +272,7 @@ format_delivery (const InfJobView *job)
 
 /* The details of a failure that its headline leaves out, and what to do about it. */
 static char *
-format_advice (const InfCause *cause, const char *advice)
+format_advice (const InfJobView *job, const InfCause *cause, const char *advice)
 {
   const char *detail = !cause ? "" : *cause->advice ? cause->advice : cause->detail;
   gboolean has_line = cause && *cause->error_line;
@@ -285,6 +285,12 @@ format_advice (const InfCause *cause, const char *advice)
                             detail);
   if (advice)
     g_string_append_printf (text, "%s%s", text->len ? "\n" : "", _ (advice));
+  g_autofree char *skipped = inf_job_view_join_skipped (job->skipped, job->n_skipped, 10);
+  if (skipped && job->state == INF_JOB_FAILED && job->started_unix > 0)
+    g_string_append_printf (
+        g_string_append (text, text->len ? "\n" : ""),
+        ngettext ("Skipped %u input: %s", "Skipped %u inputs: %s", job->n_skipped), job->n_skipped,
+        skipped);
   return g_string_free (text, FALSE);
 }
 
@@ -321,7 +327,7 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
   Remedy remedy = find_remedy (job);
   const char *retry = job->view.array.n_failed > 0 ? _ ("Re_try Failed") : _ ("Re_try");
 
-  self->advice = format_advice (cause, remedy.advice);
+  self->advice = format_advice (&job->view, cause, remedy.advice);
   self->unusable
       = inf_cause_list_unusable (job->view.state == INF_JOB_QUEUED ? job->view.cause : cause, "\n");
   /* An answer takes the place of the summary. */

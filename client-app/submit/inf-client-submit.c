@@ -150,6 +150,12 @@ on_preview_changed (InfClientSubmit *self)
       /* Translators: %s is a file name */
       = g_strdup_printf (_ ("“%s” is not sent. Add it if the program reads it."), unsent ?: "");
 
+  g_autofree char *skipped
+      = preview ? inf_job_view_join_skipped (preview->skipped, g_strv_length (preview->skipped), 5)
+                : NULL;
+  if (skipped)
+    /* Translators: “Sends 3 files (1 KiB)”, and a list of files */
+    inf_set_string (&files, g_strdup_printf (_ ("%s, but not %s"), files, skipped));
   g_object_set (self->files_label, "label", is_pending ? _ ("Checking files…") : files, "visible",
                 is_pending || n_files > 0, NULL);
   g_object_set (self->unsent_label, "label", warning, "visible", unsent != NULL, NULL);

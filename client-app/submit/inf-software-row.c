@@ -218,7 +218,7 @@ inf_software_row_init (InfSoftwareRow *self)
   clear (self);
 }
 
-/* Leaves out the fields that don't affect the software, so that editing them costs nothing. */
+/* Leaves out the fields that don't affect what is sent, so that editing them costs nothing. */
 static GVariant *
 select_fields (const InfJobSpec *spec)
 {
@@ -233,6 +233,9 @@ select_fields (const InfJobSpec *spec)
   selected.ranks = 1; /* a job with additional programs needs a number */
   selected.env = spec->env;
   selected.inputs = spec->inputs;
+  selected.array = spec->array;
+  selected.each = spec->each;
+  selected.each_line = spec->each_line;
   selected.with = spec->with;
   selected.image = spec->image;
   selected.no_software = spec->no_software;

@@ -43,9 +43,8 @@ const char *
 inf_submit_call_report (InfClientModel *model, GVariant *reply, GError *error)
 {
   g_autofree const char **paths = NULL;
-  g_autoptr (GString) names = g_string_new (NULL);
   const char *id;
-  guint n_skipped, n_named;
+  guint n_skipped;
 
   if (!reply)
     {
@@ -54,15 +53,11 @@ inf_submit_call_report (InfClientModel *model, GVariant *reply, GError *error)
       return NULL;
     }
   g_variant_get (reply, "(&s^a&su)", &id, &paths, &n_skipped);
-  for (n_named = 0; paths[n_named] && n_named < MAX_NAMED; n_named++)
-    g_string_append_printf (names, "%s%s", n_named > 0 ? ", " : "", paths[n_named]);
-  if (n_skipped > n_named)
-    g_string_append (names, ", …");
-  if (n_skipped > 0)
+  g_autofree char *names = inf_job_view_join_skipped ((char **)paths, n_skipped, MAX_NAMED);
+  if (names)
     {
-      g_autofree char *message
-          = g_strdup_printf (ngettext ("Skipped %u input: %s", "Skipped %u inputs: %s", n_skipped),
-                             n_skipped, names->str);
+      g_autofree char *message = g_strdup_printf (
+          ngettext ("Skipped %u input: %s", "Skipped %u inputs: %s", n_skipped), n_skipped, names);
       inf_client_model_show_toast (model, message);
     }
   return id;

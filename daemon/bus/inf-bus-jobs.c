@@ -10,11 +10,9 @@
 #define MAX_LANGUAGE_BYTES 64
 
 static GVariant *
-describe_submission (InfNode *node, InfJob *job, GPtrArray *skipped)
+describe_submission (InfNode *node, InfJob *job)
 {
-  g_autofree char **paths = inf_view_list_skipped (skipped);
-
-  return g_variant_new ("(s^asu)", job->id_text, paths, skipped->len);
+  return g_variant_new ("(s^asu)", job->id_text, job->spec->skipped, job->spec->n_skipped);
 }
 
 static void
@@ -153,7 +151,7 @@ on_job_changed (InfJobQueue *jobs, InfJob *job, gpointer user_data)
 
   if (!g_dbus_interface_skeleton_get_connection (user_data))
     return;
-  inf_dbus_jobs1_emit_job_changed (skeleton, job->id_text, inf_view_describe_job (node, job, NULL));
+  inf_dbus_jobs1_emit_job_changed (skeleton, job->id_text, inf_view_describe_job (node, job));
 }
 
 static void

@@ -123,12 +123,13 @@ read_script (InfOp *op, GError **error)
 /* A program's project folder must be counted, because its size may need consent. Other plans omit
  * the count after an error: their inputs may not exist yet, and the submission checks them. */
 static gboolean
-count_inputs (const InfJobSpec *spec, InfInputCheck *inputs, GError **error)
+count_inputs (const InfJobSpec *spec, InfProvenance *provenance, InfInputCheck *inputs,
+              GError **error)
 {
   g_autoptr (GError) local = NULL;
 
-  if (inf_input_scan_count (spec, &inputs->n_files, &inputs->size_bytes, &local) || spec->is_script
-      || !spec->working_dir || !inf_job_spec_has_input (spec, spec->working_dir))
+  if (inf_input_scan_count (spec, provenance, &inputs->n_files, &inputs->size_bytes, &local)
+      || spec->is_script || !spec->working_dir || !inf_job_spec_has_input (spec, spec->working_dir))
     return TRUE;
   g_propagate_error (error, g_steal_pointer (&local));
   return FALSE;
@@ -153,7 +154,7 @@ check_inputs (InfOp *op, GError **error)
   if (request->task)
     inf_input_check_task (inputs, request->spec, request->task);
   else if (!is_submission)
-    return count_inputs (request->spec, inputs, error);
+    return count_inputs (request->spec, inf_node_get_storage (op->node)->provenance, inputs, error);
   g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
   return !is_submission || !refusal || inf_error_set (error, INF_ERROR_INVALID, "%s", refusal);
 }
@@ -225,6 +226,7 @@ preview_in_thread (InfOp *op, GError **error)
   Request *preview = op->data;
 
   preview->view = inf_view_describe_preview (inf_node_get_storage (op->node)->software_finder,
+                                             inf_node_get_storage (op->node)->provenance,
                                              preview->spec, op->copy, error);
   return preview->view != NULL;
 }
@@ -286,15 +288,14 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   InfOp *op = user_data;
   const Request *request = op->data;
   GError *error = NULL;
-  g_autoptr (GPtrArray) skipped = NULL;
-  g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &skipped, &error);
+  g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &error);
 
   if (!job)
     {
       inf_op_return (op, NULL, error);
       return;
     }
-  inf_op_set_value (op, request->describe (op->node, job, skipped));
+  inf_op_set_value (op, request->describe (op->node, job));
   inf_db_when_saved (on_submission_saved, op);
 }
 
@@ -314,7 +315,7 @@ start_submission (InfOp *op, GError **error)
  * @spec: the client's spec, which this function completes
  * @in: (transfer full) (nullable): the job's standard input
  * @needs_stdin: whether the job fails if @in is lost
- * @describe: makes the result from the job and the input files that were skipped
+ * @describe: makes the result from the job
  *
  * Completes only after the job is synced to disk, so that it survives a power failure.
  */
@@ -341,7 +342,7 @@ inf_ops_get_job (InfNode *node, const char *text, GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
 
-  return job ? inf_view_describe_job (node, job, NULL) : NULL;
+  return job ? inf_view_describe_job (node, job) : NULL;
 }
 
 void
@@ -361,7 +362,7 @@ inf_ops_retry_job (InfOp *op, const char *text, GError **error)
 
   if (!job || !inf_job_queue_retry (inf_node_get_jobs (op->node), job, error))
     return;
-  inf_op_set_value (op, inf_view_describe_job (op->node, job, NULL));
+  inf_op_set_value (op, inf_view_describe_job (op->node, job));
   inf_db_when_saved (on_submission_saved, op);
 }
 
@@ -372,7 +373,7 @@ on_extended (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
 
   if (inf_job_extender_extend_finish (result, &error))
-    inf_op_return (op, inf_view_describe_job (op->node, op->data, NULL), NULL);
+    inf_op_return (op, inf_view_describe_job (op->node, op->data), NULL);
   else
     inf_op_return (op, NULL, error);
 }
@@ -537,7 +538,7 @@ describe_batch (gpointer user_data)
     {
       g_autoptr (InfJob) job = inf_job_queue_read (jobs, listing->rows, listing->next);
       if (job)
-        g_variant_builder_add_value (listing->builder, inf_view_describe_job (op->node, job, NULL));
+        g_variant_builder_add_value (listing->builder, inf_view_describe_job (op->node, job));
     }
   if (listing->next < n_rows)
     return G_SOURCE_CONTINUE;

@@ -66,7 +66,7 @@ void inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error);
 GVariant *inf_ops_read_lease_log (InfNode *node, const char *prefix, guint64 offset,
                                   GError **error);
 
-typedef GVariant *(*InfDescribeJobFunc) (InfNode *node, InfJob *job, GPtrArray *skipped);
+typedef GVariant *(*InfDescribeJobFunc) (InfNode *node, InfJob *job);
 
 InfJobSpec *inf_ops_read_spec (InfNode *node, GVariant *dictionary, GError **error);
 void inf_ops_plan (InfOp *op, GVariant *dictionary, GError **error);

@@ -4,8 +4,6 @@
 #include "common/inf-quantity.h"
 #include <sys/wait.h>
 
-#define MAX_SKIPPED 100
-
 /* Returns: (transfer container): @steps, filled with the steps that have begun */
 static GPtrArray *
 list_steps (InfJob *job, InfStepView steps[INF_JOB_N_STEPS])
@@ -151,22 +149,6 @@ is_on_node (InfJob *job, InfNode *node)
   return keypair && inf_job_get_host (job, inf_keypair_get_peer_id (keypair));
 }
 
-/**
- * inf_view_list_skipped:
- * @skipped: (element-type utf8): the input files that a submission skipped
- *
- * Returns: (transfer container): the first 100 of them
- */
-char **
-inf_view_list_skipped (GPtrArray *skipped)
-{
-  char **paths = g_new0 (char *, MAX_SKIPPED + 1);
-
-  for (guint i = 0; i < MIN (skipped->len, MAX_SKIPPED); i++)
-    paths[i] = skipped->pdata[i];
-  return paths;
-}
-
 static char *
 join_notices (InfNode *node, const InfJob *job, const GArray *shares)
 {
@@ -194,9 +176,8 @@ join_notices (InfNode *node, const InfJob *job, const GArray *shares)
   return g_string_free (text, FALSE);
 }
 
-/* @skipped: (nullable): as for inf_view_list_skipped(), if the job has just been submitted */
 GVariant *
-inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
+inf_view_describe_job (InfNode *node, InfJob *job)
 {
   const InfJobSpec *spec = job->spec;
   /* The node may have disconnected since the job was submitted. */
@@ -213,7 +194,6 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
                                                           job->id, g_get_monotonic_time ());
   g_autoptr (GPtrArray) usage = list_usage (job, shares), costs = list_costs (node, job, shares);
   g_autofree char **hosts = g_new0 (char *, job->hosts->len + 1);
-  g_autofree char **skipped_paths = skipped ? inf_view_list_skipped (skipped) : NULL;
   g_autoptr (InfSoftwareView) software
       = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
                        : NULL;
@@ -283,9 +263,9 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
                 : job->withheld[0]                           ? INF_DELIVERY_WITHHELD
                                                              : INF_DELIVERY_COMPLETE,
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
-    .skipped = skipped_paths,
-    .has_skipped = skipped != NULL,
-    .n_skipped = skipped ? skipped->len : 0,
+    .skipped = spec->skipped,
+    .n_skipped = spec->n_skipped,
+    .n_skipped_visible = spec->n_skipped_visible,
   };
 
   for (guint i = 0; i < job->hosts->len; i++)

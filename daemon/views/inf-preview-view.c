@@ -10,6 +10,8 @@
 
 /* The reply of Jobs1.Preview: everything that a job would send to its hosts. */
 
+#define MAX_LISTED 10000
+
 /* Packages come first, so that the user's own files are at the end, next to the inputs. */
 static int
 compare_parts (gconstpointer a, gconstpointer b)
@@ -125,6 +127,18 @@ list_inputs (const InfJobSpec *spec, const InfInputScan *scan)
   return inputs;
 }
 
+static char **
+list_files (const InfInputScan *scan)
+{
+  g_autoptr (GList) paths
+      = g_list_sort_with_data (g_hash_table_get_keys (scan->sources), compare_paths, NULL);
+  char **files = g_new0 (char *, MAX_LISTED + 1), **next = files;
+
+  for (GList *path = paths; path && next < files + MAX_LISTED; path = path->next)
+    *next++ = g_strdup (path->data);
+  return files;
+}
+
 /* Lists the local files that the arguments name, but that are neither inputs nor software. */
 static char **
 list_unsent (const InfJobSpec *spec, const InfSoftware *software)
@@ -153,8 +167,8 @@ list_unsent (const InfJobSpec *spec, const InfSoftware *software)
  * Returns: (transfer full) (nullable): the preview, without its plan
  */
 InfPreviewView *
-inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec, InfCopy *copy,
-                           GError **error)
+inf_view_describe_preview (InfSoftwareFinder *finder, InfProvenance *provenance,
+                           const InfJobSpec *spec, InfCopy *copy, GError **error)
 {
   g_autoptr (InfSoftware) software = NULL;
 
@@ -162,17 +176,18 @@ inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec, In
       && !(software = inf_job_software_find (finder, spec, NULL, copy, error)))
     return NULL;
   g_autoptr (InfInputScan) scan
-      = inf_input_scan_run (spec, software ? software->manifest : NULL, copy, error);
+      = inf_input_scan_run (spec, software ? software->manifest : NULL, provenance, copy, error);
   if (!scan || !inf_job_needs_check (spec, software, error))
     return NULL;
 
   g_autoptr (GPtrArray) parts = list_parts (software), inputs = list_inputs (spec, scan);
   g_auto (GStrv) variables = list_variables (spec, software), unsent = list_unsent (spec, software);
-  g_autofree char **skipped = inf_view_list_skipped (scan->skipped);
+  g_auto (GStrv) files = list_files (scan), skipped = inf_input_scan_dup_skipped (scan, MAX_LISTED);
   const InfPreviewView view = { .parts = parts,
                                 .variables = variables,
                                 .withheld = (char *[]){ NULL },
                                 .inputs = inputs,
+                                .files = files,
                                 .skipped = skipped,
                                 .unsent = unsent,
                                 .uses_mpi = software && software->uses_mpi };

@@ -222,6 +222,15 @@ find_delivered (InfProvenance *self, const char *path, InfObjectId *ret_id)
   return inf_db_next (&query, INF_DB_INTO_ID (*ret_id));
 }
 
+/* Returns: whether an export wrote what @path resolves to, even if it has changed since */
+gboolean
+inf_provenance_was_delivered (InfProvenance *self, const char *path)
+{
+  g_autofree char *real = self ? realpath (path, NULL) : NULL;
+
+  return real && find_delivered (self, real, &(InfObjectId){ 0 });
+}
+
 /* Returns: whether @path resolves to a folder that an export created, or to a file that an export
  *   wrote there and that is unchanged; %FALSE after an error */
 gboolean

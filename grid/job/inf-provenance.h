@@ -28,6 +28,7 @@ gboolean inf_provenance_add_delivered (InfProvenance *self, const char *director
                                        const InfTree *entries, GError **error);
 
 gboolean inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_places);
+gboolean inf_provenance_was_delivered (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_delivered (InfProvenance *self, const char *path);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfProvenance, inf_provenance_unref)

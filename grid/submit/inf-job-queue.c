@@ -434,7 +434,6 @@ typedef struct
   InfStorePins *pins;
   GBytes *snapshot;
   GBytes *task_values;
-  GPtrArray *skipped;
   InfJob *job;
 } Submission;
 
@@ -450,7 +449,6 @@ submission_free (gpointer data)
   inf_store_pins_free (submission->pins);
   g_clear_pointer (&submission->snapshot, g_bytes_unref);
   g_clear_pointer (&submission->task_values, g_bytes_unref);
-  g_clear_pointer (&submission->skipped, g_ptr_array_unref);
   g_clear_pointer (&submission->job, inf_record_unref);
   g_free (submission);
 }
@@ -473,7 +471,7 @@ take_snapshot (Submission *submission, GError **error)
     }
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
       spec, software ? software->manifest : NULL, context, submission->pins,
-      INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, &submission->skipped, error);
+      INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, error);
   if (!snapshot
       || (software
           && !inf_job_snapshot_set_software (snapshot, software, context, submission->pins,
@@ -632,21 +630,18 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
 
 /**
  * inf_job_queue_submit_finish:
- * @ret_skipped: (out) (transfer full) (element-type utf8): the inputs that were left out, as in
- *   #InfInputScan
  * @error: #INF_ERROR_INVALID, #INF_ERROR_REFUSED, or an error from inf_job_software_find(),
  *   inf_job_snapshot_take() or the job store
  *
  * Returns: (transfer full) (nullable): the submitted job
  */
 InfJob *
-inf_job_queue_submit_finish (GAsyncResult *result, GPtrArray **ret_skipped, GError **error)
+inf_job_queue_submit_finish (GAsyncResult *result, GError **error)
 {
   Submission *submission = g_task_get_task_data (G_TASK (result));
 
   if (!g_task_propagate_boolean (G_TASK (result), error))
     return NULL;
-  *ret_skipped = g_steal_pointer (&submission->skipped);
   return g_steal_pointer (&submission->job);
 }
 

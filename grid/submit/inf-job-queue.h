@@ -27,7 +27,7 @@ InfPlan *inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec);
 guint inf_job_queue_count_hosts (InfJobQueue *jobs, const InfJobSpec *spec);
 void inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in,
                                  InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data);
-InfJob *inf_job_queue_submit_finish (GAsyncResult *result, GPtrArray **ret_skipped, GError **error);
+InfJob *inf_job_queue_submit_finish (GAsyncResult *result, GError **error);
 InfJob *inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error);
 InfJobRows *inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint limit,
                                   guint *ret_total, GError **error);

@@ -220,7 +220,7 @@ test_refusals (void)
     { "#SBATCH -N 2 -n 9 --ntasks-per-node 4", "", "job.sh: 9 tasks need 3 nodes*" },
     { "#INFINITY --frob", "", "job.sh:2: *--frob*" },
     { "#INFINITY --retries 9999", "", "job.sh:2: --retries *" },
-    { "#SBATCH -n 1", "'working-dir': <'/'>", "*home directory*--input" },
+    { "#SBATCH -n 1", "'working-dir': <'/'>", "*system directory*--input" },
   };
 
   assert_cases (cases, G_N_ELEMENTS (cases));

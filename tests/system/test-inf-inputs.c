@@ -165,9 +165,9 @@ test_skipped_inputs_are_reported (void)
   grid_assert_prints (grid,
                       "mkdir .git; touch .git/config .env a.o a.c; echo '*.o' >.infinityignore;"
                       "infinity run --input . /bin/ls -A1 >/tmp/sent; cat /tmp/sent",
-                      "*Skipped .env, .git/, a.o (*\n.infinityignore\na.c\n");
+                      "*Skipped .env, .git/, .infinityignore, a.o (*\na.c\n");
   grid_assert_prints (grid, "infinity submit --input . --input .env /bin/true",
-                      "*Skipped .git/, a.o (*");
+                      "*Skipped .git/, .infinityignore, a.o (*");
   g_assert_cmpint (grid_wait (grid, "oak", "true-1"), ==, 0);
 }
 
@@ -238,9 +238,9 @@ test_a_large_folder_needs_consent (void)
                       "*Send the current directory*ran*");
   grid_assert_prints (
       grid,
-      "echo big >.infinityignore; mkdir env; (cd env; touch pyvenv.cfg $(seq 10000));"
-      "infinity run -q ./job; VIRTUAL_ENV=$PWD/env infinity run --dry-run ./job",
-      "*has more than 10000 files*Sends 2 files (23 B).*");
+      "echo big >.infinityignore; mkdir env; (cd env; mkdir conda-meta; touch $(seq 10000));"
+      "infinity run -q ./job; CONDA_PREFIX=$PWD/env infinity run --dry-run ./job",
+      "*has more than 10000 files*Sends 1 file (19 B).*");
 }
 
 static void

@@ -126,9 +126,10 @@ test_refusals_cost_nothing (void)
 {
   assert_prints ("infinity jobs --all -q >before; sed '3i#SBATCH --gpus=1' job.sh >gpu.sh\n"
                  "infinity submit gpu.sh || infinity run bash job.sh ||\n"
-                 "  HOME=$PWD infinity submit job.sh || infinity jobs --all -q | cmp - before",
+                 "  (mkdir .ssh; cd .ssh; infinity submit ../job.sh) ||\n"
+                 "  infinity jobs --all -q | cmp - before",
                  "*gpu.sh:3: --gpus is not supported*'infinity submit job.sh'\n"
-                 "*whole home directory*--input\n");
+                 "*holds keys*--input\n");
   assert_prints ("job '#SBATCH -n 2\nsrun -n 3 ./ranks'\n"
                  "infinity submit ./job || infinity jobs --all -q | cmp - before",
                  "*tasks for 3 slots, but the job has 2;*\n");

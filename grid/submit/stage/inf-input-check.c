@@ -1,7 +1,6 @@
 #include "grid/submit/stage/inf-input-check.h"
 
 #include "common/inf-fd.h"
-#include "spec/inf-job-folder.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -9,24 +8,6 @@
 #include <unistd.h>
 
 #define LARGE_RESULT_BYTES (G_GUINT64_CONSTANT (2) << 30)
-
-/* Returns: (transfer full) (nullable): the local path of the job's file @name */
-static char *
-find_local_path (const InfJobSpec *spec, const char *name)
-{
-  const char *working_dir = inf_job_spec_get_working_dir (spec);
-  g_autofree char *place = g_canonicalize_filename (name, working_dir);
-
-  for (guint i = spec->inputs->len; i-- > 0;)
-    {
-      const InfJobInput *input = spec->inputs->pdata[i];
-      g_autofree char *top = g_canonicalize_filename (input->name, working_dir);
-
-      if (inf_path_is_within (place, top))
-        return g_build_filename (input->path, inf_path_get_below (place, top), NULL);
-    }
-  return NULL;
-}
 
 /* An unreadable file passes, because the submission reports it with the reason. */
 static gboolean
@@ -49,7 +30,7 @@ inf_input_check_task (InfInputCheck *check, const InfJobSpec *spec, const InfTas
   const char *name = NULL;
   InfTaskSource source = inf_task_find_source (task, spec->args, &name);
   g_autofree char *path
-      = source == INF_TASK_SOURCE_FILE && name ? find_local_path (spec, name) : NULL;
+      = source == INF_TASK_SOURCE_FILE && name ? inf_job_spec_find_local_path (spec, name) : NULL;
   struct stat info = { 0 };
 
   if (path && stat (path, &info) == 0

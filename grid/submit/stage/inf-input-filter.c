@@ -1,6 +1,7 @@
 #include "grid/submit/stage/inf-input-filter.h"
 
 #include "common/inf-error.h"
+#include "spec/inf-job-folder.h"
 #include "spec/inf-private-files.h"
 #include "grid/submit/stage/inf-ignore-file.h"
 
@@ -10,6 +11,11 @@
 
 #define MAX_IGNORE_FILE_BYTES (1024 * 1024)
 #define MAX_LINK_HOPS 40 /* the limit on symbolic link chains in Linux */
+
+/* Hidden names without which programs would silently compute something else. */
+static const char *const needed_names[]
+    = { ".Rprofile", ".snakemake", ".snakemake_timestamp", ".nextflow", ".zarray",
+        ".zattrs",   ".zgroup",    ".zmetadata",           NULL };
 
 /* An ignore file cannot re-include these, because it may come from an untrusted project. */
 static gboolean
@@ -27,6 +33,8 @@ typedef struct
 
 struct _InfInputFilter
 {
+  const InfInputNames *names;
+  char *root;
   char *real_root;
   /* One Level per directory: first the parents of the input directory with links resolved, then
    * the directories from "/" down to the one being scanned. */
@@ -73,6 +81,8 @@ inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error)
         problem = local->message;
       else if (strlen (text) != size_bytes)
         problem = "not a text file; save it as UTF-8";
+      else if (size_bytes > 0 && inf_input_names_is_from_job (filter->names, path))
+        problem = "a job wrote it, so a host could choose what is sent; edit or remove it";
       else
         level.file = inf_ignore_file_parse (text);
     }
@@ -117,11 +127,13 @@ enter_parents (InfInputFilter *filter, const char *root, GError **error)
  * Returns: (transfer full) (nullable): a filter that has not entered @root yet
  */
 InfInputFilter *
-inf_input_filter_new (const char *root, GError **error)
+inf_input_filter_new (const char *root, const InfInputNames *names, GError **error)
 {
   g_autoptr (InfInputFilter) filter = g_new0 (InfInputFilter, 1);
   g_autofree char *real_root = realpath (root, NULL);
 
+  filter->names = names;
+  filter->root = g_strdup (root);
   filter->real_root = g_strdup (real_root ? real_root : root);
   filter->levels = g_array_new (FALSE, FALSE, sizeof (Level));
   g_array_set_clear_func (filter->levels, level_clear);
@@ -137,6 +149,7 @@ inf_input_filter_free (InfInputFilter *filter)
   if (!filter)
     return;
   g_array_unref (filter->levels);
+  g_free (filter->root);
   g_free (filter->real_root);
   g_free (filter);
 }
@@ -221,8 +234,7 @@ link_leads_to_ignored (const InfInputFilter *filter, const char *link, gboolean 
 
   for (; path && *path; *strrchr (path, '/') = '\0', is_directory = TRUE)
     {
-      if (g_str_has_prefix (filter->real_root, path)
-          && strchr ("/", filter->real_root[strlen (path)]))
+      if (inf_path_is_within (filter->real_root, path))
         break;
       if (match_levels (filter, path, TRUE, is_directory) == INF_IGNORE_EXCLUDED)
         return TRUE;
@@ -230,31 +242,88 @@ link_leads_to_ignored (const InfInputFilter *filter, const char *link, gboolean 
   return FALSE;
 }
 
+/* Returns whether @path is hidden, in a hidden folder or only for its owner, with no reason to send
+ * it. The input directory and its parents don't count. */
+static gboolean
+is_secret (const InfInputFilter *filter, const char *path, gboolean is_real,
+           const struct stat *info)
+{
+  g_autofree char *part = g_strdup (path), *parent = g_path_get_dirname (path);
+  gboolean has_secret_mode
+      = inf_input_names_has_secret_mode (filter->names, info)
+        && inf_input_names_lookup (filter->names, parent) != INF_NAMED_AS_ARGUMENT;
+  gboolean is_hidden = FALSE;
+
+  for (; *part && !inf_path_is_within (is_real ? filter->real_root : filter->root, part);
+       *strrchr (part, '/') = '\0')
+    {
+      const char *name = strrchr (part, '/') + 1;
+
+      if (inf_input_names_lookup (filter->names, part) >= INF_NAMED_IN_TEXT)
+        break;
+      if (*name == '.' && g_strv_contains (needed_names, name))
+        has_secret_mode = FALSE;
+      else if (*name == '.')
+        is_hidden |= match_levels (filter, part, is_real,
+                                   S_ISDIR (info->st_mode) || !g_str_equal (part, path))
+                     != INF_IGNORE_INCLUDED;
+    }
+  return (is_hidden || has_secret_mode) && !inf_input_names_allows (filter->names, path);
+}
+
+/* A job can create links within the project, so naming such a link does not name its target. */
+static gboolean
+link_leads_to_secret (const InfInputFilter *filter, const char *link, const struct stat *info)
+{
+  g_autofree char *real = realpath (link, NULL);
+
+  return real && is_secret (filter, real, TRUE, info)
+         && (inf_path_is_within (real, filter->real_root)
+             || inf_input_names_lookup (filter->names, link) == INF_NAMED_NOWHERE);
+}
+
+/* A host must not be able to hide a folder by returning the file that marks a venv. */
+static gboolean
+is_venv (const InfInputFilter *filter, const char *dir)
+{
+  g_autofree char *marker = g_build_filename (dir, "pyvenv.cfg", NULL);
+  struct stat info;
+
+  return lstat (marker, &info) == 0 && S_ISREG (info.st_mode)
+         && !inf_input_names_allows (filter->names, marker);
+}
+
 /**
- * inf_input_filter_skips:
+ * inf_input_filter_check:
  * @path: an entry of the directory that was entered last
  * @info: the status of @path; for a symbolic link, the status of its target if that exists
  * @is_link: whether @path is a symbolic link
- *
- * Returns: whether @path is left out of the job's inputs
  */
-gboolean
-inf_input_filter_skips (const InfInputFilter *filter, const char *path, const struct stat *info,
+InfInputVerdict
+inf_input_filter_check (const InfInputFilter *filter, const char *path, const struct stat *info,
                         gboolean is_link)
 {
   const Level *current = &g_array_index (filter->levels, Level, filter->levels->len - 1);
   const char *name = strrchr (path, '/') + 1;
   g_autofree char *real_path = g_strconcat (current->real_dir, name, NULL);
   gboolean is_directory = S_ISDIR (info->st_mode);
-
-  if (is_skipped_name (name)
-      || (is_directory ? inf_dir_is_node_state (path) : is_state_file (real_path))
-      || (is_link && link_leads_to_skipped (filter, path)))
-    return TRUE;
+  InfInputVerdict skipped = *name == '.' ? INF_INPUT_SKIPPED : INF_INPUT_SKIPPED_VISIBLE;
   InfIgnoreMatch match = match_levels (filter, path, FALSE, is_directory);
+
   if (match == INF_IGNORE_NO_MATCH && !g_str_equal (path, real_path))
     match = match_levels (filter, real_path, TRUE, is_directory);
-  if (match != INF_IGNORE_NO_MATCH)
-    return match == INF_IGNORE_EXCLUDED;
-  return is_link && link_leads_to_ignored (filter, path, is_directory);
+  if (is_skipped_name (name) || match == INF_IGNORE_EXCLUDED)
+    return INF_INPUT_SKIPPED;
+  if ((is_directory ? inf_dir_is_node_state (path) || is_venv (filter, path)
+                    : is_state_file (real_path))
+      || (is_link && link_leads_to_skipped (filter, path)))
+    return skipped;
+  if (match == INF_IGNORE_INCLUDED)
+    return INF_INPUT_SENT;
+  if (is_link && link_leads_to_ignored (filter, path, is_directory))
+    return INF_INPUT_SKIPPED;
+  if (is_secret (filter, path, FALSE, info)
+      || (is_link && link_leads_to_secret (filter, path, info)))
+    return skipped;
+  return INF_INPUT_SENT;
 }

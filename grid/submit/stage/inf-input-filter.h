@@ -1,7 +1,6 @@
 #pragma once
 
-#include <glib.h>
-#include <sys/stat.h>
+#include "grid/submit/stage/inf-input-names.h"
 
 /**
  * InfInputFilter:
@@ -11,12 +10,19 @@
  */
 typedef struct _InfInputFilter InfInputFilter;
 
-InfInputFilter *inf_input_filter_new (const char *root, GError **error);
+typedef enum
+{
+  INF_INPUT_SENT,
+  INF_INPUT_SKIPPED,
+  INF_INPUT_SKIPPED_VISIBLE, /* neither hidden nor excluded by the user, who may miss it */
+} InfInputVerdict;
+
+InfInputFilter *inf_input_filter_new (const char *root, const InfInputNames *names, GError **error);
 void inf_input_filter_free (InfInputFilter *filter);
 
 gboolean inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error);
 void inf_input_filter_leave (InfInputFilter *filter);
-gboolean inf_input_filter_skips (const InfInputFilter *filter, const char *path,
-                                 const struct stat *info, gboolean is_link);
+InfInputVerdict inf_input_filter_check (const InfInputFilter *filter, const char *path,
+                                        const struct stat *info, gboolean is_link);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputFilter, inf_input_filter_free)

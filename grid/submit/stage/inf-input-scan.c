@@ -5,6 +5,7 @@
 #include "common/inf-error.h"
 #include "spec/inf-job-folder.h"
 #include "spec/inf-job-name.h"
+#include "spec/inf-private-files.h"
 #include "spec/inf-project-folder.h"
 #include "common/inf-sanitize.h"
 #include "grid/mpi/inf-step-protocol.h"
@@ -22,6 +23,12 @@
 
 #define MAX_SKIPPED_PATH_BYTES 256
 
+typedef enum
+{
+  SKIPPED_DIRECTORY = 1 << 0,
+  SKIPPED_VISIBLE = 1 << 1,
+} SkipFlags;
+
 typedef struct
 {
   InfInputScan *scan;
@@ -30,11 +37,12 @@ typedef struct
   const char *working_dir;
   InfJobLayout *layout;
   GHashTable *entries;    /* a place → InfTreeEntry */
-  GHashTable *skipped;    /* a place → whether it is a directory */
+  GHashTable *skipped;    /* a place → SkipFlags */
   GHashTable *aliases;    /* the places of the links to the working and home directories */
   InfInputFilter *filter; /* for the input directory being scanned, or NULL */
   gboolean is_counting;   /* see inf_input_scan_count() */
   GHashTable *matches;    /* the sources that an array's pattern matches */
+  InfInputNames *names;
 } Walk;
 
 void
@@ -51,6 +59,16 @@ inf_input_scan_free (InfInputScan *scan)
   g_strfreev (scan->task_paths);
   inf_file_list_unref (scan->files);
   g_free (scan);
+}
+
+char **
+inf_input_scan_dup_skipped (const InfInputScan *scan, guint max_paths)
+{
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+
+  for (guint i = 0; i < MIN (scan->skipped->len, max_paths); i++)
+    g_strv_builder_add (paths, scan->skipped->pdata[i]);
+  return g_strv_builder_end (paths);
 }
 
 static char *
@@ -110,7 +128,7 @@ add_skipped_folder (Walk *walk, const char *place)
     g_ptr_array_add (walk->scan->skipped_folders, to_job_path (walk, place));
 }
 
-/* Returns: whether @dir is a venv or conda environment that detection will send as software */
+/* Returns: whether @dir is a conda environment that detection will send as software */
 static gboolean
 is_environment (const InfJobSpec *spec, const char *dir)
 {
@@ -119,9 +137,8 @@ is_environment (const InfJobSpec *spec, const char *dir)
   if (!inf_activation_is_used (spec)
       || (g_strcmp0 (active, dir) != 0 && !inf_path_is_within (spec->program, dir)))
     return FALSE;
-  g_autofree char *venv = g_build_filename (dir, "pyvenv.cfg", NULL);
   g_autofree char *conda = g_build_filename (dir, "conda-meta", NULL);
-  return g_file_test (venv, G_FILE_TEST_EXISTS) || g_file_test (conda, G_FILE_TEST_EXISTS);
+  return g_file_test (conda, G_FILE_TEST_EXISTS);
 }
 
 static gboolean add_path (Walk *walk, const char *source, const char *place, const char *below,
@@ -157,11 +174,13 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
   int stat_errno = is_link && stat (source, &info) != 0 ? errno : 0;
   if (!is_link || stat_errno != 0)
     info = own;
-  if (inf_input_filter_skips (walk->filter, source, &info, is_link)
-      || g_strcmp0 (source, walk->spec->image) == 0)
+  InfInputVerdict verdict = inf_input_filter_check (walk->filter, source, &info, is_link);
+  if (verdict != INF_INPUT_SENT || g_strcmp0 (source, walk->spec->image) == 0)
     {
-      g_hash_table_insert (walk->skipped, g_strdup (place),
-                           GINT_TO_POINTER (S_ISDIR (info.st_mode)));
+      g_hash_table_insert (
+          walk->skipped, g_strdup (place),
+          GINT_TO_POINTER ((S_ISDIR (info.st_mode) ? SKIPPED_DIRECTORY : 0)
+                           | (verdict == INF_INPUT_SKIPPED_VISIBLE ? SKIPPED_VISIBLE : 0)));
       return TRUE;
     }
 
@@ -174,7 +193,7 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
     }
   if (stat_errno == ENOENT)
     {
-      g_hash_table_insert (walk->skipped, g_strdup (place), GINT_TO_POINTER (FALSE));
+      g_hash_table_insert (walk->skipped, g_strdup (place), NULL);
       return TRUE;
     }
   errno = stat_errno;
@@ -281,7 +300,7 @@ add_named (Walk *walk, const char *source, const char *place, GError **error)
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "cannot read input '%s': not a regular file or directory", source);
-  if (S_ISDIR (info.st_mode) && !(filter = inf_input_filter_new (source, error)))
+  if (S_ISDIR (info.st_mode) && !(filter = inf_input_filter_new (source, walk->names, error)))
     return FALSE;
   if (S_ISDIR (info.st_mode) || !inf_job_layout_share_parent (walk->layout, place))
     inf_job_layout_share (walk->layout, place);
@@ -417,14 +436,27 @@ find_place (const Walk *walk, const char *path)
   return inf_job_layout_resolve (walk->layout, absolute);
 }
 
+/* Returns whether a pattern is no consent to send its match @source. A job can create links within
+ * the project. */
 static gboolean
-list_tasks (Walk *walk, GError **error)
+is_private_match (const Walk *walk, const char *source)
+{
+  g_autofree char *real = realpath (source, NULL);
+  struct stat info;
+
+  return inf_file_name_is_private (strrchr (source, '/') + 1)
+         || (real && !g_str_equal (real, source) && inf_path_is_within (real, walk->working_dir)
+             && stat (real, &info) == 0 && inf_input_names_has_secret_mode (walk->names, &info)
+             && !inf_input_names_allows (walk->names, real));
+}
+
+static gboolean
+list_matches (Walk *walk, GError **error)
 {
   const InfJobSpec *spec = walk->spec;
-  GPtrArray *values = walk->scan->task_values = inf_array_list_values (spec, error);
+  const GPtrArray *values = walk->scan->task_values;
 
-  for (guint i = 0; values && spec->each && !inf_array_matches_inputs (spec) && i < values->len;
-       i++)
+  for (guint i = 0; spec->each && !inf_array_matches_inputs (spec) && i < values->len; i++)
     {
       char *source = g_canonicalize_filename (values->pdata[i], walk->working_dir);
 
@@ -433,6 +465,10 @@ list_tasks (Walk *walk, GError **error)
         return inf_error_set (
             error, INF_ERROR_INVALID,
             "cannot send '%s': it contains your whole home directory; change the pattern", source);
+      if (is_private_match (walk, source) && !inf_job_spec_has_input (spec, source))
+        return inf_error_set (
+            error, INF_ERROR_INVALID,
+            "cannot send '%s': it is private; change the pattern, or name it with --input", source);
       if (is_valid_place (walk, source))
         continue;
       g_autofree char *shown = g_strescape (values->pdata[i], NULL);
@@ -441,7 +477,7 @@ list_tasks (Walk *walk, GError **error)
                             "it, or change the pattern",
                             shown);
     }
-  return values != NULL;
+  return TRUE;
 }
 
 static gboolean
@@ -558,7 +594,7 @@ add_all (Walk *walk, GError **error)
   const InfJobSpec *spec = walk->spec;
 
   add_directories (walk);
-  if ((spec->each || spec->each_line) && !list_tasks (walk, error))
+  if (!list_matches (walk, error))
     return FALSE;
   for (guint i = 0; i < spec->inputs->len; i++)
     if (!add_input (walk, spec->inputs->pdata[i], error))
@@ -668,7 +704,8 @@ static void
 list_skipped (Walk *walk)
 {
   GHashTableIter iter;
-  gpointer place, is_directory;
+  gpointer place, flags;
+  GPtrArray *others = g_ptr_array_new_with_free_func (g_free);
 
   for (guint i = 0; i < walk->spec->inputs->len; i++)
     {
@@ -678,21 +715,27 @@ list_skipped (Walk *walk)
       g_hash_table_remove (walk->skipped, named);
     }
   g_hash_table_iter_init (&iter, walk->skipped);
-  while (g_hash_table_iter_next (&iter, &place, &is_directory))
+  while (g_hash_table_iter_next (&iter, &place, &flags))
     if (!g_hash_table_contains (walk->entries, place))
       {
         g_autofree char *job_path = to_job_path (walk, place);
         g_autofree char *clean = inf_sanitize_line (job_path, -1, MAX_SKIPPED_PATH_BYTES);
-        g_ptr_array_add (walk->scan->skipped, g_strconcat (clean, is_directory ? "/" : "", NULL));
+        gboolean is_directory = GPOINTER_TO_INT (flags) & SKIPPED_DIRECTORY;
+
+        g_ptr_array_add (GPOINTER_TO_INT (flags) & SKIPPED_VISIBLE ? walk->scan->skipped : others,
+                         g_strconcat (clean, is_directory ? "/" : "", NULL));
         if (is_directory)
           add_skipped_folder (walk, place);
       }
   g_ptr_array_sort (walk->scan->skipped, compare_skipped);
+  g_ptr_array_sort (others, compare_skipped);
+  walk->scan->n_skipped_visible = walk->scan->skipped->len;
+  g_ptr_array_extend_and_steal (walk->scan->skipped, others);
 }
 
 static InfInputScan *
-run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy, gboolean is_counting,
-          GError **error)
+run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfProvenance *provenance,
+          InfCopy *copy, gboolean is_counting, GError **error)
 {
   g_autoptr (InfInputScan) scan = g_new0 (InfInputScan, 1);
   g_autoptr (InfJobLayout) layout = inf_job_layout_new (manifest);
@@ -709,7 +752,13 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy, gb
   scan->program_paths = g_ptr_array_new_with_free_func (g_free);
   scan->skipped = g_ptr_array_new_with_free_func (g_free);
   scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
-  gboolean is_added = add_all (&walk, error);
+  g_autoptr (GPtrArray) values = NULL;
+  if (inf_job_spec_is_array (spec) && !(values = inf_array_list_values (spec, error)))
+    return NULL;
+  scan->task_values = spec->each || spec->each_line ? g_ptr_array_ref (values) : NULL;
+  g_autoptr (InfInputNames) names = walk.names
+      = inf_input_names_new (spec, values, provenance, error);
+  gboolean is_added = names && add_all (&walk, error);
   if (is_counting && !*error)
     return g_steal_pointer (&scan);
   if (!is_added || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
@@ -729,25 +778,25 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy, gb
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CANCELLED,
  *   #INF_ERROR_FAILED, or a #GFileError
  *
- * Lists the input files without reading them. This function blocks.
+ * Lists the input files. This function blocks.
  *
  * Returns: (transfer full) (nullable): the inputs and the additional programs of @spec
  */
 InfInputScan *
-inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy,
-                    GError **error)
+inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest, InfProvenance *provenance,
+                    InfCopy *copy, GError **error)
 {
-  return run_scan (spec, manifest, copy, FALSE, error);
+  return run_scan (spec, manifest, provenance, copy, FALSE, error);
 }
 
 /* Counts the input files for a plan, without the cost of detecting the software. Stops as soon as
  * their number is large for a project folder. The files of an array's tasks don't count, because
  * the user has named them. @error must not be %NULL. Blocks. */
 gboolean
-inf_input_scan_count (const InfJobSpec *spec, guint *ret_n_files, guint64 *ret_size_bytes,
-                      GError **error)
+inf_input_scan_count (const InfJobSpec *spec, InfProvenance *provenance, guint *ret_n_files,
+                      guint64 *ret_size_bytes, GError **error)
 {
-  g_autoptr (InfInputScan) scan = run_scan (spec, NULL, NULL, TRUE, error);
+  g_autoptr (InfInputScan) scan = run_scan (spec, NULL, provenance, NULL, TRUE, error);
 
   if (!scan)
     return FALSE;

@@ -2,6 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "grid/job/inf-file-list.h"
+#include "grid/job/inf-provenance.h"
 #include "grid/software/inf-manifest.h"
 
 /**
@@ -14,6 +15,7 @@
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @skipped: (element-type utf8): the job paths of filtered entries and dangling links, those
  *   nearest to the top first. A directory ends with "/"
+ * @n_skipped_visible: how many are %INF_INPUT_SKIPPED_VISIBLE; these precede the others
  * @skipped_folders: (element-type utf8): the exact job paths of the skipped directories, and of
  *   those that are sent as software
  * @task_values: (nullable) (element-type utf8): the files or lines of an array
@@ -28,15 +30,17 @@ typedef struct
   GPtrArray *program_paths;
   char **shared_paths;
   GPtrArray *skipped;
+  guint n_skipped_visible;
   GPtrArray *skipped_folders;
   GPtrArray *task_values;
   char **task_paths;
 } InfInputScan;
 
 InfInputScan *inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest,
-                                  InfCopy *copy, GError **error);
-gboolean inf_input_scan_count (const InfJobSpec *spec, guint *ret_n_files, guint64 *ret_size_bytes,
-                               GError **error);
+                                  InfProvenance *provenance, InfCopy *copy, GError **error);
+gboolean inf_input_scan_count (const InfJobSpec *spec, InfProvenance *provenance,
+                               guint *ret_n_files, guint64 *ret_size_bytes, GError **error);
+char **inf_input_scan_dup_skipped (const InfInputScan *scan, guint max_paths);
 void inf_input_scan_free (InfInputScan *scan);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputScan, inf_input_scan_free)

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #define MAX_SCRIPT_BYTES (256 * 1024)
+#define MAX_SKIPPED 100
 
 typedef struct
 {
@@ -252,13 +253,11 @@ join_values (const GPtrArray *values)
 
 /**
  * inf_job_snapshot_take:
- * @spec: a valid job description
+ * @spec: a valid job description; receives the inputs that were skipped
  * @manifest: (nullable): the job's software, whose files are left out
  * @pins: keeps the copies in the store; it gains entries even on failure
  * @max_copy_bytes: the size of the largest input that is copied; programs are always copied
  * @copy: (nullable): reports progress, and can cancel the operation
- * @ret_skipped: (out) (transfer full) (element-type utf8): the inputs that were left out; see
- *   #InfInputScan
  * @error: as inf_input_scan_run(); #INF_ERROR_TOO_LARGE if the disk is full
  *
  * Copies the job's programs and inputs to the store, and caches them for later snapshots. Blocks
@@ -267,12 +266,12 @@ join_values (const GPtrArray *values)
  * Returns: (transfer full) (nullable): the snapshot
  */
 InfJobSnapshot *
-inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
-                       const InfJobContext *context, InfStorePins *pins, guint64 max_copy_bytes,
-                       InfCopy *copy, GPtrArray **ret_skipped, GError **error)
+inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest, const InfJobContext *context,
+                       InfStorePins *pins, guint64 max_copy_bytes, InfCopy *copy, GError **error)
 {
   gint64 now_unix_us = g_get_real_time ();
-  g_autoptr (InfInputScan) scan = inf_input_scan_run (spec, manifest, copy, error);
+  g_autoptr (InfInputScan) scan
+      = inf_input_scan_run (spec, manifest, context->provenance, copy, error);
 
   if (!scan)
     return NULL;
@@ -330,7 +329,9 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
     inf_software_cache_keep_inputs (context->software_cache, (const InfObject *)copied->data,
                                     copied->len, inf_keypair_get_peer_id (context->keypair), name,
                                     G_MAXUINT64);
-  *ret_skipped = g_ptr_array_ref (scan->skipped);
+  inf_set_strv (&spec->skipped, inf_input_scan_dup_skipped (scan, MAX_SKIPPED));
+  spec->n_skipped = scan->skipped->len;
+  spec->n_skipped_visible = scan->n_skipped_visible;
   return g_steal_pointer (&snapshot);
 }
 

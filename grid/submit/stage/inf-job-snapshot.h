@@ -62,10 +62,9 @@ typedef struct
   GBytes *saved_software; /* the InfObject of each copied file, to pin it without the manifest */
 } InfJobSnapshot;
 
-InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
+InfJobSnapshot *inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest,
                                        const InfJobContext *context, InfStorePins *pins,
-                                       guint64 max_copy_bytes, InfCopy *copy,
-                                       GPtrArray **ret_skipped, GError **error);
+                                       guint64 max_copy_bytes, InfCopy *copy, GError **error);
 
 gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software,
                                         const InfJobContext *context, InfStorePins *pins,

@@ -18,7 +18,6 @@ typedef struct
   InfCopy *copy;
   InfJobSpec *spec;
   InfManifest *manifest;
-  GPtrArray *skipped;
 } Fixture;
 
 static void
@@ -63,7 +62,6 @@ tear_down (Fixture *fixture, gconstpointer data)
   inf_store_pins_free (fixture->pins);
   while (!is_store_empty (fixture))
     g_thread_yield ();
-  g_clear_pointer (&fixture->skipped, g_ptr_array_unref);
   g_clear_pointer (&fixture->manifest, inf_manifest_unref);
   inf_record_unref (fixture->spec);
   inf_copy_unref (fixture->copy);
@@ -85,10 +83,9 @@ add_input (Fixture *fixture, const char *name, const char *relative)
 static GBytes *
 take (Fixture *fixture, GError **error)
 {
-  g_clear_pointer (&fixture->skipped, g_ptr_array_unref);
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
       fixture->spec, fixture->manifest, &(InfJobContext){ .store = fixture->store }, fixture->pins,
-      MAX_COPY_BYTES, fixture->copy, &fixture->skipped, error);
+      MAX_COPY_BYTES, fixture->copy, error);
 
   return snapshot ? inf_job_snapshot_encode (snapshot) : NULL;
 }
@@ -143,8 +140,7 @@ assert_sends (Fixture *fixture, const char *expected_files, const char *expected
         g_string_append_printf (text, "->%s", file->target);
     }
   g_assert_cmpstr (text->str, ==, expected_files);
-  g_ptr_array_add (fixture->skipped, NULL);
-  g_autofree char *skipped = g_strjoinv (" ", (char **)fixture->skipped->pdata);
+  g_autofree char *skipped = g_strjoinv (" ", fixture->spec->skipped);
   g_assert_cmpstr (skipped, ==, expected_skipped);
 }
 
@@ -281,8 +277,9 @@ test_private_files_are_skipped (Fixture *fixture, gconstpointer data)
                   "touch .git/config .env .envrc a/.env a/.git a/b/__pycache__/x.pyc a/kept;"
                   "echo '!.env' >.infinityignore");
   add_input (fixture, ".", "case");
-  assert_sends (fixture, ".envrc .infinityignore a/b/ a/kept",
-                ".env .git/ .hg/ .svn/ a/.env a/.git a/.gnupg/ a/.ssh/ a/b/__pycache__/");
+  assert_sends (fixture, "a/b/ a/kept",
+                ".env .envrc .git/ .hg/ .infinityignore .svn/ a/.env a/.git a/.gnupg/ a/.ssh/ "
+                "a/b/__pycache__/");
 }
 
 static void
@@ -297,7 +294,7 @@ test_links_disclose_nothing (Fixture *fixture, gconstpointer data)
          "ln -s ../hop c; ln -s .env d; ln -s ../other e; ln -s ../state f;"
          "ln -s ../state/identity g");
   add_input (fixture, ".", "case");
-  assert_sends (fixture, "e/kept", ".env a/ b c d f/ g node/ e/.git/");
+  assert_sends (fixture, "e/kept", "a/ b c d f/ g node/ .env e/.git/");
 }
 
 static void
