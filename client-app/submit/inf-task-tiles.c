@@ -147,7 +147,7 @@ inf_task_tiles_init (InfTaskTiles *self)
   g_menu_append_section (menu, NULL, G_MENU_MODEL (self->task_menu));
   g_menu_append_section (menu, _ ("Installed on Nodes"), G_MENU_MODEL (self->offer_menu));
   self->own_tile = create_tile ("own", "infinity-program-symbolic", _ ("My Program"),
-                                _ ("Run an MPI program from this node"));
+                                _ ("Run a program from this node"));
   self->more_tile = g_object_new (GTK_TYPE_MENU_BUTTON, "menu-model", menu, NULL);
   gtk_box_append (GTK_BOX (self), self->own_tile);
   gtk_box_append (GTK_BOX (self), self->more_tile);

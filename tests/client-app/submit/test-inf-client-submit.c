@@ -86,7 +86,7 @@ drop (InfClientFixture *fixture, const char *path)
 static void
 select_task (InfClientFixture *fixture, const char *id)
 {
-  GtkWidget *tile = inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Run an MPI program");
+  GtkWidget *tile = inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Run a program");
 
   g_assert_true (gtk_widget_activate_action (tile, "task.select", "s", id));
 }
@@ -340,7 +340,7 @@ test_job_script_is_refused (InfClientFixture *fixture, gconstpointer data)
   g_autofree char *script = make_script (fixture, "--gpus=1");
 
   open_ready (fixture);
-  inf_gui_test_click (fixture->root, "Run an MPI program");
+  inf_gui_test_click (fixture->root, "Run a program");
   type (fixture, "Program", script);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "--gpus"));
   g_assert_false (can_run (fixture));
@@ -353,7 +353,7 @@ test_custom_program (InfClientFixture *fixture, gconstpointer data)
   g_autofree char *program = make_file (fixture, "solver", "#!/bin/true\n");
 
   open_ready (fixture);
-  inf_gui_test_click (fixture->root, "Run an MPI program");
+  inf_gui_test_click (fixture->root, "Run a program");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Select a program to run."));
   drop (fixture, program);
   g_assert_true (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "solver") != NULL);
@@ -412,7 +412,7 @@ test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_fail (fixture->node, "Jobs1.Preview", "cannot find <libmesh.so>");
   open_ready (fixture);
-  inf_gui_test_click (fixture->root, "Run an MPI program");
+  inf_gui_test_click (fixture->root, "Run a program");
   type (fixture, "Program", "true");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cannot find <libmesh.so>"));
   INF_GUI_WAIT (has_planned (fixture, "/bin/true'>"));
