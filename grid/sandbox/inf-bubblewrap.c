@@ -81,15 +81,17 @@ add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
 }
 
 static void
-add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
+add_isolation (GPtrArray *argv, InfSandboxConfig *config)
 {
-  g_autofree char *seccomp = g_strdup_printf ("%d", seccomp_fd);
   const InfSandboxHost *own = config->hosts->pdata[0];
 
   add_args (argv, is_portable () ? INF_STAGING_PORTABLE "/bwrap" : "bwrap", NULL);
   add_args (argv, "--unshare-user", "--uid", "1000", "--gid", "1000", "--unshare-pid",
             "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try", "--hostname", own->name,
-            "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp", seccomp, NULL);
+            "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp",
+            G_STRINGIFY (INF_BUBBLEWRAP_SECCOMP_FD), "--info-fd",
+            G_STRINGIFY (INF_BUBBLEWRAP_INFO_FD), "--block-fd",
+            G_STRINGIFY (INF_BUBBLEWRAP_BLOCK_FD), NULL);
 }
 
 /**
@@ -105,12 +107,12 @@ add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
  * Returns: (transfer full): the command line
  */
 char **
-inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
-                     const char *const *env, const char *const *command)
+inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *const *env,
+                     const char *const *command)
 {
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();
 
-  add_isolation (argv, config, seccomp_fd);
+  add_isolation (argv, config);
   /* Bubblewrap follows links when it creates a mount point, so it may only use these paths, which
    * neither the job nor its software controls. */
   add_args (argv, "--bind", INF_STAGING_ROOT, "/", "--proc", "/proc", "--dev", "/dev", "--bind",
@@ -137,13 +139,13 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
  * Returns: (transfer full): the command line
  */
 char **
-inf_bubblewrap_folder_argv (InfSandboxConfig *config, int seccomp_fd)
+inf_bubblewrap_folder_argv (InfSandboxConfig *config)
 {
   g_autofree char *server = inf_sandbox_address_text (INF_SANDBOX_FIRST_HOST_INDEX);
   gboolean is_client = inf_sandbox_config_mounts_folder (config);
   GPtrArray *argv = g_ptr_array_new ();
 
-  add_isolation (argv, config, seccomp_fd);
+  add_isolation (argv, config);
   if (is_portable ())
     add_args (argv, "--ro-bind", INF_STAGING_PORTABLE "/runtime", "/runtime", NULL);
   else

@@ -6,10 +6,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <linux/nsfs.h>
 #include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define JOB_UID 1000
@@ -68,4 +73,25 @@ inf_namespaces_drop_capabilities (guint32 retained, GError **error)
   if (prctl (PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall (SYS_capset, &header, left) == 0)
     return TRUE;
   return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot drop capabilities");
+}
+
+/* Makes the PID namespace of @member continue at a random id, because programs use their ids as
+ * seeds. The caller enters the user namespace that owns it, and must exit afterwards. This has no
+ * effect without CONFIG_CHECKPOINT_RESTORE. */
+void
+inf_namespaces_randomize_pids (pid_t member)
+{
+  g_autofree char *path = g_strdup_printf ("/proc/%d/ns/pid", member);
+  g_autofree char *limit = NULL;
+  inf_autofd int fd = open (path, O_RDONLY);
+
+  if (setns (ioctl (fd, NS_GET_USERNS), CLONE_NEWUSER) < 0 || setns (fd, CLONE_NEWPID) < 0)
+    return;
+  /* Only a child is in the PID namespace. */
+  if (fork () == 0)
+    _exit (!g_file_get_contents ("/proc/sys/kernel/pid_max", &limit, NULL, NULL)
+           || dprintf (open ("/proc/sys/kernel/ns_last_pid", O_WRONLY), "%u",
+                       arc4random_uniform (atoi (limit)))
+                  < 0);
+  wait (NULL);
 }

@@ -5,6 +5,7 @@
 #include "grid/folder/inf-folder-inputs.h"
 #include "grid/sandbox/inf-bubblewrap.h"
 #include "grid/sandbox/inf-sandbox-config.h"
+#include "grid/sandbox/helper/inf-namespaces.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
 #include <errno.h>
@@ -15,14 +16,13 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #define DEFAULT_PROCESSES 1024
 #define MAX_FILES 4096
 /* Queued signals and timers use kernel memory. */
 #define MAX_PENDING_SIGNALS 8192
-/* The descriptor from which bubblewrap reads the seccomp filter. */
-#define SECCOMP_FD 3
 /* The exit status for a failure of Infinity itself. */
 #define EXIT_SETUP_FAILED 125
 
@@ -84,17 +84,32 @@ lower_priority (void)
   sched_setscheduler (0, SCHED_IDLE, &param);
 }
 
-static void
-install_fds (const int fds[3], int seccomp_fd)
+/* Starts a process that sets the command's first process id, and exits before the command starts.
+ * Returns its socket for bubblewrap, or -1. */
+static int
+start_pid_randomizer (void)
 {
-  /* Duplicate to high numbers first, so that dup2() does not overwrite a source. */
-  int high[4];
+  int ends[2];
+  pid_t pid = socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0 ? fork () : -1;
 
-  for (guint i = 0; i < 3; i++)
-    high[i] = fcntl (fds[i], F_DUPFD_CLOEXEC, 10);
-  high[3] = fcntl (seccomp_fd, F_DUPFD_CLOEXEC, 10);
-  for (guint i = 0; i < 4; i++)
-    dup2 (high[i], (int)i);
+  if (pid != 0)
+    return pid > 0 ? ends[0] : -1;
+  close (ends[0]);
+  if (fscanf (fdopen (ends[1], "r"), "{ \"child-pid\": %d%*[^}]", &pid) == 1)
+    inf_namespaces_randomize_pids (pid);
+  _exit (0);
+}
+
+static void
+install_fds (const int fds[3], int seccomp_fd, int randomizer_fd)
+{
+  int all[] = { fds[0], fds[1], fds[2], seccomp_fd, randomizer_fd, randomizer_fd };
+
+  /* Duplicate to high numbers first, so that dup2() does not overwrite a source. */
+  for (guint i = 0; i < G_N_ELEMENTS (all); i++)
+    all[i] = fcntl (all[i], F_DUPFD_CLOEXEC, 10);
+  for (guint i = 0; i < G_N_ELEMENTS (all); i++)
+    dup2 (all[i], (int)i);
 }
 
 static void G_GNUC_NORETURN
@@ -110,7 +125,10 @@ run_child (InfSandboxConfig *config, InfSandboxRoot *root, InfSocketGuard *guard
   sigemptyset (&none);
   sigprocmask (SIG_SETMASK, &none, NULL);
   signal (SIGPIPE, SIG_DFL);
-  if (config->cpu_group_fd >= 0 && write (config->cpu_group_fd, "0", 1) != 1)
+  int randomizer_fd = start_pid_randomizer ();
+  if (randomizer_fd < 0)
+    inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot start a process");
+  else if (config->cpu_group_fd >= 0 && write (config->cpu_group_fd, "0", 1) != 1)
     inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot enter the job's control group");
   if (error || (root && !inf_sandbox_root_wait (root, &error))
       || (guard && !inf_socket_guard_enter (guard, &error)))
@@ -118,7 +136,7 @@ run_child (InfSandboxConfig *config, InfSandboxRoot *root, InfSocketGuard *guard
       dprintf (fds[2], "infinity-sandbox: %s\n", error->message);
       _exit (EXIT_SETUP_FAILED);
     }
-  install_fds (fds, seccomp_fd);
+  install_fds (fds, seccomp_fd, randomizer_fd);
   raise_oom_score ();
   if (config->limits.lowest_priority)
     lower_priority ();
@@ -171,8 +189,7 @@ inf_sandbox_command_start (InfSandboxConfig *config, InfSandboxRoot *root, InfSo
 {
   if (!check_request (request->argv, request->cwd, error))
     return -1;
-  g_auto (GStrv) argv
-      = inf_bubblewrap_argv (config, request->cwd, SECCOMP_FD, request->env, request->argv);
+  g_auto (GStrv) argv = inf_bubblewrap_argv (config, request->cwd, request->env, request->argv);
   return start_bubblewrap (config, root, guard, argv, fds, error);
 }
 
@@ -189,7 +206,7 @@ inf_sandbox_command_start (InfSandboxConfig *config, InfSandboxRoot *root, InfSo
 pid_t
 inf_sandbox_command_start_folder (InfSandboxConfig *config, int fd, GError **error)
 {
-  g_auto (GStrv) argv = inf_bubblewrap_folder_argv (config, SECCOMP_FD);
+  g_auto (GStrv) argv = inf_bubblewrap_folder_argv (config);
   g_auto (InfFolderFd) owned_fd = fd;
   g_auto (InfFolderFd) null_fd = open ("/dev/null", O_RDWR | O_CLOEXEC);
 

@@ -128,9 +128,10 @@ make_calls (void)
 static int
 see_processes (void)
 {
-  int seen = 0;
+  const int n_tried = 400000; /* trying all ids would take seconds */
+  int seen = getpid () >= n_tried;
 
-  for (int pid = 1; pid < 400000; pid++)
+  for (int pid = 1; pid < n_tried; pid++)
     seen += kill (pid, 0) == 0 || errno == EPERM;
   printf ("processes seen: %d\n", seen);
   return 0;

@@ -195,6 +195,29 @@ test_sees_only_its_own_processes (void)
 }
 
 static void
+test_process_ids_differ (void)
+{
+  const char *print[]
+      = { "sh", "-c", "! grep '^Cap.*:.*[1-9a-f]' /proc/[0-9]*/status && echo $$", NULL };
+  g_autoptr (GHashTable) ids = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  if (!g_file_test ("/proc/sys/kernel/ns_last_pid", G_FILE_TEST_EXISTS))
+    {
+      g_test_skip ("the kernel lacks CONFIG_CHECKPOINT_RESTORE");
+      return;
+    }
+  for (guint i = 0; i < 8; i++)
+    {
+      g_autoptr (TestJob) job = test_job_new (0, 1, NULL);
+      char *output = NULL;
+
+      g_assert_cmpint (test_job_run (job, 1, print, &output), ==, 0);
+      g_hash_table_add (ids, output);
+    }
+  g_assert_cmpuint (g_hash_table_size (ids), >=, 7);
+}
+
+static void
 on_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
 {
   char **ret_reason = user_data;
@@ -325,6 +348,7 @@ main (int argc, char **argv)
   g_test_add_func ("/containment/new-session-has-lowest-weight",
                    test_new_session_has_lowest_weight);
   g_test_add_func ("/containment/sees-only-its-own-processes", test_sees_only_its_own_processes);
+  g_test_add_func ("/containment/process-ids-differ", test_process_ids_differ);
   g_test_add_func ("/containment/process-count-is-limited", test_process_count_is_limited);
   g_test_add_func ("/containment/a-fork-bomb-can-be-stopped", test_a_fork_bomb_can_be_stopped);
   g_test_add_func ("/containment/memory-limit-one-process", test_memory_limit_one_process);
