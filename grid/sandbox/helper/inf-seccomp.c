@@ -7,6 +7,7 @@
 #include <linux/close_range.h>
 #include <linux/kcmp.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sched.h>
 #include <seccomp.h>
 #include <sys/ioctl.h>
@@ -131,6 +132,8 @@ static const Rule rules[] = {
   { SCMP_SYS (socket),
     EPROTONOSUPPORT,
     { { 0, SCMP_CMP_EQ, AF_INET6 }, { 2, SCMP_CMP_GT, IPPROTO_UDP } } },
+  /* So does kernel TLS. */
+  { SCMP_SYS (setsockopt), ENOPROTOOPT, { IS_INT (1, SOL_TCP), IS_INT (2, TCP_ULP) } },
   /* Neither polling nor the memory controller counts reserved huge pages. */
   { SCMP_SYS (mmap), ENOMEM, { HAS_FLAGS (3, MAP_HUGETLB) } },
 };
