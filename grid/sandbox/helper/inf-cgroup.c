@@ -8,8 +8,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define DEFAULT_PROCESSES 1024
@@ -185,7 +187,7 @@ inf_cgroup_enter (InfCgroup *cgroup, GError **error)
 /**
  * inf_cgroup_open_cpu_group:
  *
- * In cgroup v1, only commands enter the CPU hierarchy, by writing "0" to this descriptor. With the
+ * In cgroup v1, only commands and the guard enter the CPU hierarchy, through this file. With the
  * much heavier helper in their group, ranks that share a core with another job run at half speed.
  *
  * Returns: (transfer full): the descriptor, or -1 if there is no such group or @cgroup is %NULL
@@ -197,6 +199,20 @@ inf_cgroup_open_cpu_group (InfCgroup *cgroup)
     return -1;
   g_autofree char *path = g_build_filename (cgroup->dirs[CPU_DIR], "tasks", NULL);
   return open (path, O_WRONLY | O_CLOEXEC);
+}
+
+/* Gives the calling thread the job's CPU priority and group. Sets errno on failure. */
+gboolean
+inf_cgroup_take_job_priority (const InfSandboxConfig *config)
+{
+  if (config->limits.lowest_priority)
+    {
+      setpriority (PRIO_PROCESS, 0, 19);
+      /* The kernel treats a core that runs only SCHED_IDLE processes as free. infinityd's threads
+       * and the owner's programs then wake up on that core instead of queuing on another one. */
+      sched_setscheduler (0, SCHED_IDLE, &(struct sched_param){ 0 });
+    }
+  return config->cpu_group_fd < 0 || write (config->cpu_group_fd, "0", 1) == 1;
 }
 
 /**

@@ -5,12 +5,12 @@
 #include "grid/folder/inf-folder-inputs.h"
 #include "grid/sandbox/inf-bubblewrap.h"
 #include "grid/sandbox/inf-sandbox-config.h"
+#include "grid/sandbox/helper/inf-cgroup.h"
 #include "grid/sandbox/helper/inf-namespaces.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -73,17 +73,6 @@ raise_oom_score (void)
   close (fd);
 }
 
-static void
-lower_priority (void)
-{
-  struct sched_param param = { 0 };
-
-  setpriority (PRIO_PROCESS, 0, 19);
-  /* The kernel treats a core that runs only SCHED_IDLE processes as free. infinityd's threads
-   * and the owner's programs then wake up on that core instead of queuing on another one. */
-  sched_setscheduler (0, SCHED_IDLE, &param);
-}
-
 /* Starts a process that sets the command's first process id, and exits before the command starts.
  * Returns its socket for bubblewrap, or -1. */
 static int
@@ -128,7 +117,7 @@ run_child (InfSandboxConfig *config, InfSandboxRoot *root, InfSocketGuard *guard
   int randomizer_fd = start_pid_randomizer ();
   if (randomizer_fd < 0)
     inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot start a process");
-  else if (config->cpu_group_fd >= 0 && write (config->cpu_group_fd, "0", 1) != 1)
+  else if (!inf_cgroup_take_job_priority (config))
     inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot enter the job's control group");
   if (error || (root && !inf_sandbox_root_wait (root, &error))
       || (guard && !inf_socket_guard_enter (guard, &error)))
@@ -138,8 +127,6 @@ run_child (InfSandboxConfig *config, InfSandboxRoot *root, InfSocketGuard *guard
     }
   install_fds (fds, seccomp_fd, randomizer_fd);
   raise_oom_score ();
-  if (config->limits.lowest_priority)
-    lower_priority ();
   apply_limits (&config->limits);
   execvpe (argv[0], argv, env);
   dprintf (STDERR_FILENO, "infinity-sandbox: cannot run '%s': %s\n", argv[0], strerror (errno));

@@ -630,8 +630,7 @@ set_up (Helper *helper, GError **error)
   if (!helper->root)
     return FALSE;
   if (config->guards_sockets
-      && !(helper->guard
-           = inf_socket_guard_new (config->own_index, helper->setup->control_fd, error)))
+      && !(helper->guard = inf_socket_guard_new (config, helper->setup->control_fd, error)))
     return FALSE;
   if (!inf_namespaces_drop_capabilities (0, error) || !watch_everything (helper, error))
     return FALSE;

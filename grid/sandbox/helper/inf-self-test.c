@@ -109,6 +109,7 @@ try_network (char **ret_found, GError **error)
 static gboolean
 try_guard (char **ret_found, GError **error)
 {
+  static const InfSandboxConfig config = { .own_index = 2, .cpu_group_fd = -1 };
   const struct sockaddr unnamed = { AF_UNIX };
 
   *ret_found = g_strdup ("seccomp user notification");
@@ -118,7 +119,7 @@ try_guard (char **ret_found, GError **error)
   if (mount ("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0
       || chdir ("/") < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount /proc");
-  InfSocketGuard *guard = inf_socket_guard_new (2, -1, error);
+  InfSocketGuard *guard = inf_socket_guard_new (&config, -1, error);
   if (!guard || !inf_namespaces_drop_capabilities (0, error))
     return FALSE;
   continue_in_child ();

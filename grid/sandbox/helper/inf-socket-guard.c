@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "grid/folder/inf-folder-mount.h"
+#include "grid/sandbox/helper/inf-cgroup.h"
 #include "grid/sandbox/helper/inf-namespaces.h"
 #include "grid/sandbox/helper/inf-socket-filter.h"
 #include "grid/sandbox/helper/inf-trapped-call.h"
@@ -90,7 +91,7 @@ typedef enum
 
 struct _InfSocketGuard
 {
-  guint own_index;
+  const InfSandboxConfig *config;
   int control_fd;
   int commands_fds[2]; /* carries each command's seccomp listener from [1] to [0] */
   int job_socket;      /* any socket in the job's network namespace */
@@ -289,7 +290,7 @@ request_direct (InfSocketGuard *self, Call *call)
   int ends[2];
 
   /* A program may repeat connect() to learn why an earlier one failed. */
-  if (dial.peer_index < INF_SANDBOX_FIRST_HOST_INDEX || dial.peer_index == self->own_index
+  if (dial.peer_index < INF_SANDBOX_FIRST_HOST_INDEX || dial.peer_index == self->config->own_index
       || dial.peer_port == 0 || bound.any.sa_family != call->address.any.sa_family
       || get_tcp_state (call->trapped.fd) != TCP_CLOSE || poll (&failed, 1, 0) < 0
       || (failed.revents & POLLERR) || is_launcher (call)
@@ -300,7 +301,7 @@ request_direct (InfSocketGuard *self, Call *call)
   call->address.size = bound.size;
   call->source = call->address;
   call->source.ipv4.sin_port = g_htons (dial.own_port);
-  *locate_ipv4 (&call->source) = g_htonl (inf_sandbox_address (self->own_index));
+  *locate_ipv4 (&call->source) = g_htonl (inf_sandbox_address (self->config->own_index));
   call->reply_fd = ends[0];
   call->awaited = (struct pollfd){ call->reply_fd, POLLIN };
 
@@ -660,13 +661,14 @@ serve_once (InfSocketGuard *self, gint64 *check_us)
 static gpointer
 serve (gpointer data)
 {
+  InfSocketGuard *self = data;
   gint64 check_us = 0;
 
-  if (unshare (CLONE_FS) < 0
+  if (unshare (CLONE_FS) < 0 || !inf_cgroup_take_job_priority (self->config)
       || !inf_namespaces_drop_capabilities (CAP_TO_MASK (CAP_SYS_CHROOT), NULL))
     _exit (1);
   for (;;)
-    serve_once (data, &check_us);
+    serve_once (self, &check_us);
 }
 
 /**
@@ -679,12 +681,12 @@ serve (gpointer data)
  * Returns: (transfer none) (nullable): the guard
  */
 InfSocketGuard *
-inf_socket_guard_new (guint own_index, int control_fd, GError **error)
+inf_socket_guard_new (const InfSandboxConfig *config, int control_fd, GError **error)
 {
   g_autofree InfSocketGuard *self = g_new0 (InfSocketGuard, 1);
   sigset_t all, original;
 
-  self->own_index = own_index;
+  self->config = config;
   self->control_fd = control_fd;
   self->listener_at_port[INF_FOLDER_PORT] = LISTENER_LAUNCHER; /* listens outside the guard */
   if ((self->job_socket = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) < 0

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/inf-sandbox-message.h"
 
 /**
@@ -10,7 +11,8 @@
  */
 typedef struct _InfSocketGuard InfSocketGuard;
 
-InfSocketGuard *inf_socket_guard_new (guint own_index, int control_fd, GError **error);
+InfSocketGuard *inf_socket_guard_new (const InfSandboxConfig *config, int control_fd,
+                                      GError **error);
 gboolean inf_socket_guard_enter (InfSocketGuard *guard, GError **error);
 
 gboolean inf_socket_guard_expect (InfSocketGuard *guard, const InfSandboxConnect *request, int fd,
