@@ -117,7 +117,9 @@ on_ended_elsewhere (const InfHostFault *fault, gpointer user_data)
       = fault->is_lost ? g_strdup_printf ("%s %s was lost", role, name)
                        : g_strdup_printf ("%s %s stopped the job: %s", role, name,
                                           fault->reason ? fault->reason : "no reason given");
-  handle (self, (InfLeaseEvent){ INF_LEASE_ON_END, reason, .fault = fault });
+  /* From now on, a checkpoint would lack that host's part. */
+  inf_lease_checkpoints_stop (self->parts.checkpoints);
+  handle (self, (InfLeaseEvent){ INF_LEASE_ON_HOST_FAULT, reason, .fault = fault });
 }
 
 /* Tells the job's other hosts how it has ended here. */
@@ -881,8 +883,8 @@ carry_out (InfHostLease *self, InfLeaseActions actions)
   if (actions & INF_LEASE_DO_TERMINATE)
     {
       inf_lease_checkpoints_note_sigterm (parts->checkpoints, NULL);
-      inf_lease_sandbox_terminate_all_async (parts->sandbox, on_all_hosts_saved,
-                                             g_object_ref (self));
+      inf_lease_sandbox_terminate_all_async (parts->sandbox, self->machine.fault.host_index,
+                                             on_all_hosts_saved, g_object_ref (self));
     }
   /* The reason for an unexpected exit is known only when the lease has stopped. */
   if (actions & (self->machine.is_exit_unexpected ? INF_LEASE_DO_SETTLE : INF_LEASE_DO_STOP_CLOCK))

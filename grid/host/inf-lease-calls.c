@@ -466,8 +466,10 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call)
 {
-  inf_lease_checkpoints_note_sigterm (inf_host_lease_get_parts (lease)->checkpoints,
-                                      inf_rpc_get_cancellable (call));
+  /* The submitter may notice a lost host first. The checkpoint would lack that host's part. */
+  if (!inf_lease_heartbeat_is_overdue (inf_host_lease_get_parts (lease)->heartbeat))
+    inf_lease_checkpoints_note_sigterm (inf_host_lease_get_parts (lease)->checkpoints,
+                                        inf_rpc_get_cancellable (call));
   if (get_sandbox (lease) && !inf_host_lease_is_stopping (lease))
     inf_sandbox_terminate_async (get_sandbox (lease), on_terminated, pending_new (lease, call));
   else

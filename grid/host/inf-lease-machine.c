@@ -7,8 +7,8 @@
 /* The life cycle of a lease on the host:
  *
  *  SIGNED ──prepare──▶ STAGING ──staged──▶ READY ──launch──▶ RUNNING ──────exit──────┐
- *    │  ▲────failed──────┘ │                 │                │  │ withdraw, notice  │
- *    │                     │                 │                │  ▼ or time over      ▼
+ *    │  ▲────failed──────┘ │                 │                │  │ withdraw, notice, │
+ *    │                     │                 │                │  ▼ loss, time over   ▼
  *    │                     │                 │                │ TERMINATING ─exit─▶ EXITING
  *    │                     │                 │                │  │                  │ │ sandbox
  *    │                     │                 │                │  │                  │ ▼ stopped
@@ -279,6 +279,12 @@ inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *reading
           && self->terminating.notice_end_us == G_MAXINT64)
         self->terminating.notice_end_us = now_us + NOTICE_TIMEOUT_US;
       break;
+    case INF_LEASE_ON_HOST_FAULT:
+      set_reason (self, event->reason, event->fault);
+      /* Nothing can be saved without the first host, which has the job's folder and its output. */
+      if (!readings->is_first_host || !event->fault->is_lost)
+        return begin_stopping (self, NULL);
+      return withdraw (self, NULL, now_us + INF_HOST_POLICY_NOTICE_S * G_TIME_SPAN_SECOND);
     case INF_LEASE_ON_FAILURE:
       set_reason (self, event->reason, NULL);
       break;

@@ -87,7 +87,8 @@ typedef enum
   INF_LEASE_ON_WITHDRAW,  /* with a reason and notice_s */
   INF_LEASE_ON_OVERDRAWN, /* with a reason */
   INF_LEASE_ON_NOTICE,
-  INF_LEASE_ON_FAILURE, /* records its reason, but ends nothing */
+  INF_LEASE_ON_HOST_FAULT, /* with a reason and its fault */
+  INF_LEASE_ON_FAILURE,    /* records its reason, but ends nothing */
   INF_LEASE_ON_EXIT,
   INF_LEASE_ON_FIRST_HOST_EXIT,
   INF_LEASE_ON_END,             /* with a reason unless the end is normal, and perhaps a fault */

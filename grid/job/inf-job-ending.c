@@ -270,7 +270,9 @@ inf_job_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
       if (!host)
         return;
       inf_job_host_note_loss (host, event->loss.kind);
-      inf_job_transition_stop_program (transition);
+      /* A loss is reported more than once, and hosts often lose power together. */
+      if (!event->loss.has_survivors || !job->cause || !*job->cause->host)
+        inf_job_transition_stop_program (transition);
       return;
     case INF_JOB_EVENT_TERMINATED:
     case INF_JOB_EVENT_TICK:
@@ -309,8 +311,9 @@ inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, Inf
     }
 }
 
-static InfJobOutcome
-outcome_of_failure (InfJob *job, const InfJobHost *host)
+/* Returns the outcome of an attempt that @host, or else this node, has made fail. */
+InfJobOutcome
+inf_job_note_failure (InfJob *job, const InfJobHost *host)
 {
   /* The files that are still to be downloaded may reset the count. */
   gboolean may_reset = job->spec->retries > 0 && inf_job_spec_resumes (job->spec);
@@ -329,7 +332,7 @@ void
 inf_job_transition_fail (InfJobTransition *transition, InfJobHost *host, InfError code,
                          const InfCause *cause)
 {
-  inf_job_transition_end (transition, outcome_of_failure (transition->job, host), code, cause);
+  inf_job_transition_end (transition, inf_job_note_failure (transition->job, host), code, cause);
 }
 
 /* Fails the attempt of a launched program because this node is shutting down. */
@@ -344,8 +347,8 @@ inf_job_transition_interrupt (InfJobTransition *transition, const InfCause *caus
       return;
     }
   if (job->run.outcome == INF_JOB_OUTCOME_NONE)
-    inf_job_transition_terminate (transition, outcome_of_failure (job, NULL), INF_ERROR_JOB_FAILED,
-                                  cause);
+    inf_job_transition_terminate (transition, inf_job_note_failure (job, NULL),
+                                  INF_ERROR_JOB_FAILED, cause);
   job->deadline_us = MIN (job->deadline_us, transition->now_us + SHUTDOWN_GRACE_US);
 }
 
@@ -387,7 +390,7 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
     }
   else if (host)
     {
-      job->run.outcome = outcome_of_failure (job, host);
+      job->run.outcome = inf_job_note_failure (job, host);
       inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
                          &(InfCause){ INF_CAUSE_HOST_ABORTED, .host = host->name,
                                       .detail = event->exit.detail, .missing = job->missing });
@@ -422,7 +425,7 @@ blame (InfJobTransition *transition, InfJobHost *host, InfCause cause, gboolean 
     }
   else if (job->run.outcome != INF_JOB_OUTCOME_DONE || job->state != INF_JOB_COLLECTING)
     return;
-  job->run.outcome = is_final ? INF_JOB_OUTCOME_FAILED : outcome_of_failure (job, host);
+  job->run.outcome = is_final ? INF_JOB_OUTCOME_FAILED : inf_job_note_failure (job, host);
   inf_job_set_cause (job, INF_ERROR_JOB_FAILED, &cause);
 }
 
@@ -438,7 +441,7 @@ collect_failed (InfJobTransition *transition, InfJobHost *host, InfError code, c
     blame (transition, host, cause, FALSE);
   else if (job->run.outcome == INF_JOB_OUTCOME_DONE)
     {
-      job->run.outcome = is_host_fault ? outcome_of_failure (job, host) : INF_JOB_OUTCOME_FAILED;
+      job->run.outcome = is_host_fault ? inf_job_note_failure (job, host) : INF_JOB_OUTCOME_FAILED;
       inf_job_set_cause (job, code, &cause);
     }
 }

@@ -146,6 +146,7 @@ typedef struct
   const char *detail;     /* the host's reason, or how the loss was detected */
   gboolean is_unpaid;     /* no voucher has reached the host for the lease's whole grace period */
   gboolean is_over_limit; /* see #InfHostFault; a retry would only fail again */
+  gboolean has_survivors; /* the program may still be running on the first host */
 } InfJobLoss;
 
 typedef struct

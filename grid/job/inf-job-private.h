@@ -63,6 +63,7 @@ void inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *ho
 /* Defined in inf-job-ending.c. */
 void inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
                              const InfCause *cause);
+InfJobOutcome inf_job_note_failure (InfJob *job, const InfJobHost *host);
 void inf_job_transition_fail (InfJobTransition *transition, InfJobHost *host, InfError code,
                               const InfCause *cause);
 void inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *event);

@@ -31,8 +31,8 @@
  *    downloaded output files, so that saving can be retried.
  *  - Every failure from LEASING on goes through SETTLING. Each lease that a host holds, or may hold
  *    because its reply is missing, is settled, released or abandoned before the job continues.
- *  - A program first receives SIGTERM if it is cancelled or this node shuts down. The job stays
- *    RUNNING, and keeps paying, during the grace period.
+ *  - A program first receives SIGTERM if it is cancelled, this node shuts down, or a host other
+ * than the first is lost. The job stays RUNNING, and keeps paying, during the grace period.
  *  - The hosts end the program at its time limit, or when its credits are used up.
  *  - A prepaid job stays RUNNING across restarts of this node.
  *  - The user can send a job from FAILED or CANCELLED back to PLANNING.
@@ -201,6 +201,13 @@ host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *los
   inf_job_host_note_loss (host, loss->kind);
   if (loss->is_over_limit)
     inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_JOB_FAILED, &cause);
+  else if (loss->has_survivors && transition->job->state == INF_JOB_RUNNING)
+    {
+      inf_job_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, transition->job->round,
+                                 host);
+      inf_job_transition_terminate (transition, inf_job_note_failure (transition->job, host),
+                                    INF_ERROR_JOB_FAILED, &cause);
+    }
   else
     inf_job_transition_fail (transition, host, INF_ERROR_JOB_FAILED, &cause);
 }

@@ -19,7 +19,8 @@
 /* A host that this one exchanges heartbeats with. */
 typedef struct
 {
-  gint64 deadline_us;    /* 0 if it is not expected to be heard from */
+  gint64 deadline_us; /* 0 if it is not expected to be heard from */
+  gint64 heard_us;
   gboolean is_cut_off;   /* its link has closed since it was last heard from */
   gboolean has_finished; /* it reported a normal end after the job had ended here */
   InfRpcCall *call;      /* its held call, or NULL */
@@ -117,13 +118,14 @@ inf_lease_heartbeat_free (InfLeaseHeartbeat *self)
   g_free (self);
 }
 
-/* The timeout is that of the held links, plus the time between two heartbeats. */
+/* The timeout is that of an outage, plus the time between two heartbeats. */
 static void
 note_heard (InfLeaseHeartbeat *self, guint index)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
 
   get_other (self, index)->is_cut_off = FALSE;
+  get_other (self, index)->heard_us = g_get_monotonic_time ();
   get_other (self, index)->deadline_us
       = g_get_monotonic_time () + TICK_MS * 1000 + INF_LEASE_STEP_US + terms->grace_us;
 }
@@ -179,6 +181,7 @@ on_tick (gpointer user_data)
 
       if (deadline_us > 0 && g_get_monotonic_time () >= deadline_us)
         {
+          get_other (self, i)->deadline_us = 0;
           self->on_ended (&(InfHostFault){ i, .is_lost = TRUE }, self->user_data);
           return G_SOURCE_CONTINUE;
         }
@@ -199,7 +202,7 @@ on_link_down (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
   other->deadline_us = MIN (other->deadline_us, g_get_monotonic_time () + LINK_DOWN_TIMEOUT_US);
 }
 
-/* Call this when the job is launched. The #InfJobEndedFunc must call inf_lease_heartbeat_stop(). */
+/* Call this when the job is launched. */
 void
 inf_lease_heartbeat_start (InfLeaseHeartbeat *self)
 {
@@ -228,6 +231,19 @@ inf_lease_heartbeat_check_links (InfLeaseHeartbeat *self)
   for (guint i = 0; self->timer && i < self->others->len; i++)
     if (get_other (self, i)->is_cut_off && get_other (self, i)->deadline_us > 0)
       self->on_ended (&(InfHostFault){ i, .is_lost = TRUE }, self->user_data);
+}
+
+/* Returns whether another host has missed a heartbeat, or has lost its link. */
+gboolean
+inf_lease_heartbeat_is_overdue (InfLeaseHeartbeat *self)
+{
+  gint64 due_us = g_get_monotonic_time () - 2 * TICK_MS * 1000;
+
+  for (guint i = 0; i < self->others->len; i++)
+    if (get_other (self, i)->deadline_us > 0
+        && (get_other (self, i)->is_cut_off || get_other (self, i)->heard_us < due_us))
+      return TRUE;
+  return FALSE;
 }
 
 /**

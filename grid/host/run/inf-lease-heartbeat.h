@@ -20,5 +20,6 @@ void inf_lease_heartbeat_free (InfLeaseHeartbeat *heartbeat);
 void inf_lease_heartbeat_start (InfLeaseHeartbeat *heartbeat);
 void inf_lease_heartbeat_check_links (InfLeaseHeartbeat *heartbeat);
 void inf_lease_heartbeat_stop (InfLeaseHeartbeat *heartbeat, const InfHostFault *fault);
+gboolean inf_lease_heartbeat_is_overdue (InfLeaseHeartbeat *self);
 gboolean inf_lease_heartbeat_is_end_confirmed (InfLeaseHeartbeat *heartbeat);
 void inf_lease_heartbeat_serve (InfLeaseHeartbeat *heartbeat, InfRpcCall *call);

@@ -322,12 +322,16 @@ hold_links (InfLeaseSandbox *self)
   for (guint i = 0; i < participants->len; i++)
     {
       const InfLeaseParticipant *other = participants->pdata[i];
+      gint64 timeout_us = INF_LEASE_STEP_US + terms->grace_us;
 
+      /* The heartbeats detect a lost host. If mpiexec did, it would cut the grace period short. */
+      if (inf_lease_files_get_prepare (self->files)->own_index == INF_SANDBOX_FIRST_HOST_INDEX
+          && other->index > INF_SANDBOX_FIRST_HOST_INDEX)
+        timeout_us += G_TIME_SPAN_MINUTE;
       if (other->index == INF_SANDBOX_SUBMITTER_INDEX && !needs_submitter (self))
         continue;
-      self->holds
-          = g_slist_prepend (self->holds, inf_links_hold (self->context->links, &other->peer_id,
-                                                          INF_LEASE_STEP_US + terms->grace_us));
+      self->holds = g_slist_prepend (
+          self->holds, inf_links_hold (self->context->links, &other->peer_id, timeout_us));
     }
 }
 
@@ -377,10 +381,10 @@ on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* Sends SIGTERM to the job's ranks on this host, and asks the other hosts to do the same. The
  * job cannot continue without this host, and all ranks must take part in a checkpoint. @callback is
- * called when they have all exited. */
+ * called when they have all exited. @lost_index: a host to leave out, or 0 */
 void
-inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, GAsyncReadyCallback callback,
-                                       gpointer user_data)
+inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, guint lost_index,
+                                       GAsyncReadyCallback callback, gpointer user_data)
 {
   const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
@@ -393,7 +397,8 @@ inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, GAsyncReadyCallbac
     {
       const InfLeaseParticipant *other = prepare->participants->pdata[i];
 
-      if (other->index == prepare->own_index || other->index == INF_SANDBOX_SUBMITTER_INDEX)
+      if (other->index == prepare->own_index || other->index == INF_SANDBOX_SUBMITTER_INDEX
+          || other->index == lost_index)
         continue;
       ++*n_saving;
       inf_rpc_call_async (self->context->links, &other->peer_id, &inf_method_lease_notice,

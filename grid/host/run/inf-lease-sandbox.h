@@ -28,8 +28,8 @@ InfSandbox *inf_lease_sandbox_create (InfLeaseSandbox *sandbox, GError **error);
 gboolean inf_lease_sandbox_exec (InfLeaseSandbox *sandbox, InfLinkIncoming *incoming,
                                  InfLeaseSpool *spool, GAsyncReadyCallback on_exit,
                                  gpointer user_data, GError **error);
-void inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *sandbox, GAsyncReadyCallback callback,
-                                            gpointer user_data);
+void inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *sandbox, guint lost_index,
+                                            GAsyncReadyCallback callback, gpointer user_data);
 void inf_lease_sandbox_set_controls (InfLeaseSandbox *sandbox, GBytes *controls);
 void inf_lease_sandbox_withhold_status (InfLeaseSandbox *sandbox);
 void inf_lease_sandbox_disconnect (InfLeaseSandbox *sandbox);

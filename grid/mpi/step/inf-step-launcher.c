@@ -159,8 +159,10 @@ check_failure (unsigned number, int status, int failures_fd)
       = are_independent () && poll (&(struct pollfd){ failures_fd, POLLIN }, 1, 0) == 1;
   InfStepRanks ranks;
 
-  /* After other failures, a host may be unreachable. */
-  if (!(is_like_signal || has_failed_task || inf_step_uses_hydra ())
+  /* Reading waits for a lost host until the job is stopped. A script needs that, because it would
+   * take the loss for a failure of its program. */
+  if (!(is_like_signal || has_failed_task || inf_step_uses_hydra ()
+        || access (INF_STEP_SCRIPT_FILE, F_OK) == 0)
       || !inf_step_ranks_read (number, INF_STEP_RANKS_COUNT, &ranks))
     return status;
   if (has_failed_task && ranks.highest_status > 0)

@@ -5,6 +5,7 @@
 #include "grid/mpi/step/inf-step-input.h"
 #include "grid/mpi/step/inf-step-mpirun.h"
 #include "grid/mpi/step/inf-step-output.h"
+#include "grid/mpi/step/inf-step-ranks.h"
 #include "grid/mpi/step/inf-step-slots.h"
 #include "grid/mpi/step/inf-step-srun-options.h"
 #include "grid/mpi/step/inf-step-task.h"
@@ -252,7 +253,11 @@ run_one_task (char **words, const unsigned *counts)
    */
   if (getenv (INF_STEP_SCHIZO_VARIABLE))
     unsetenv ("SLURM_NODELIST");
-  return inf_step_client_run (hosts.items[position].address, words, true);
+  int status = inf_step_client_run (hosts.items[position].address, words, true);
+  /* A lost host is no failure of the task. This waits for it until the job is stopped. */
+  if (status == INF_STEP_EXIT_FAILED)
+    inf_step_ranks_read (0, INF_STEP_RANKS_COUNT, &(InfStepRanks){ 0 });
+  return status;
 }
 
 static int

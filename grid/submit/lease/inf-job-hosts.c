@@ -200,7 +200,9 @@ inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean
    * with a terminal cannot outlive its link, which carries the standard input. */
   if (inf_job_is_detached (self->driver->job) || inf_job_waits_for_outputs (self->driver->job))
     return;
-  if (!inf_job_driver_is_waiting (self->driver) && inf_job_get_host (self->driver->job, peer_id))
+  const InfJobHost *host = inf_job_get_host (self->driver->job, peer_id);
+  event.loss.has_survivors = host && host != self->driver->job->hosts->pdata[0];
+  if (host && !inf_job_driver_is_waiting (self->driver))
     inf_job_hosts_report (self, &event);
 }
 

@@ -213,6 +213,13 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
       event.loss.kind = INF_JOB_LOSS_STOPPED;
       event.loss.detail = follower->end_reason ? follower->end_reason : "no reason given";
     }
+  /* The first host's output continues during the grace period. */
+  if (follower != self->followers->pdata[0])
+    {
+      event.loss.has_survivors = self->is_stopping = TRUE;
+      g_signal_emit (self, signals[SIGNAL_EVENT], 0, &event);
+      return;
+    }
   flush_errors (self);
   self->has_lost_host = TRUE;
   g_signal_emit (self, signals[SIGNAL_EVENT], 0, &event);
@@ -257,9 +264,9 @@ on_follower_changed (InfJobLauncher *self)
     end_followed_run (self);
   else if (first->has_ended || first->is_lost || (stopped && first->is_unreachable))
     blame_host (self, first);
-  else if (lost)
+  else if (lost && !self->is_stopping)
     blame_host (self, lost);
-  else if (stopped && first->current_us >= self->stop_seen_us)
+  else if (stopped && !self->is_stopping && first->current_us >= self->stop_seen_us)
     blame_host (self, stopped);
 }
 
