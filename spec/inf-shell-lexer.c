@@ -3,8 +3,8 @@
 #include <string.h>
 
 /* Splits a shell script into commands, following POSIX.1-2017, XCU 2.3 "Token Recognition". It
- * evaluates nothing and accepts any text. Here-documents, case patterns, arrays and arithmetic are
- * skipped. */
+ * evaluates nothing and accepts any text. Here-documents, patterns, arrays, arithmetic and the
+ * operators in `[[ … ]]` are skipped. */
 
 #define MAX_NESTING 32
 
@@ -208,19 +208,21 @@ static void
 read_list (Lexer *lexer, char end, gboolean is_data)
 {
   g_autoptr (GArray) words = g_array_new (FALSE, FALSE, sizeof (InfShellWord));
-  gboolean is_pattern = FALSE;
+  gboolean is_pattern = FALSE, is_test = FALSE;
 
   g_array_set_clear_func (words, word_clear);
   if (++lexer->nesting > MAX_NESTING)
     lexer->at += strlen (lexer->at);
-  while (*lexer->at && (*lexer->at != end || is_pattern))
+  while (*lexer->at && (*lexer->at != end || is_pattern || (is_test && end == ')')))
     {
-      gboolean is_array = lexer->at > lexer->start && lexer->at[-1] == '=';
+      gboolean is_array = lexer->at > lexer->start && strchr ("=@!?*+", lexer->at[-1]);
 
       if (skip (lexer, " ") || skip (lexer, "\t") || skip (lexer, "\r") || skip (lexer, "\\\n")
           || skip (lexer, "<<<") || (is_pattern && skip (lexer, "(")))
         continue;
-      if (*lexer->at == '#')
+      if (is_test && strchr ("&|()", *lexer->at))
+        lexer->at++;
+      else if (*lexer->at == '#')
         read_comment (lexer);
       else if (skip (lexer, "<<"))
         read_delimiter (lexer, end);
@@ -239,6 +241,7 @@ read_list (Lexer *lexer, char end, gboolean is_data)
                                    && (is_word_at (words, 1, "]") || is_word_at (words, 1, "]]")
                                        || is_word_at (words, words->len, "test"));
           end_command (lexer, words, is_data || is_pattern);
+          is_test = FALSE;
           if (separator == '\n')
             skip_here_documents (lexer);
           is_pattern = separator != ')' && (is_pattern || (separator == ';' && skip (lexer, ";")));
@@ -249,6 +252,7 @@ read_list (Lexer *lexer, char end, gboolean is_data)
 
           g_array_append_val (words, word);
           note_branches (lexer, words);
+          is_test = is_word_at (words, 1, "[[") || (is_test && !is_word_at (words, 1, "]]"));
           if (is_word_at (words, 1, "esac"))
             is_pattern = FALSE;
           else if (is_word_at (words, 3, "case") && is_word_at (words, 1, "in"))

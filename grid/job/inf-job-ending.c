@@ -387,6 +387,7 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
           g_autofree char *notice = g_strconcat ("Warning: ", event->exit.detail, NULL);
           inf_job_set_result (job, FALSE, notice);
         }
+      inf_job_add_not_found (job, event->exit.missing);
     }
   else if (host)
     {

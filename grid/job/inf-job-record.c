@@ -1,6 +1,7 @@
 #include "grid/job/inf-job-private.h"
 
 #include "common/inf-credits.h"
+#include "grid/job/inf-missing.h"
 #include "common/inf-sanitize.h"
 
 #include <string.h>
@@ -263,6 +264,42 @@ inf_job_id_to_slurm (const char *id_text)
 }
 
 #define MISSING_BILL_FORMAT "Warning: %s has not sent its bill; "
+#define NOT_FOUND_PREFIX "Warning: the job did not find the "
+#define MAX_NOT_FOUND_BYTES 1024
+
+/* Adds @line to the job's notice, unless it is there. */
+static void
+add_notice (InfJob *job, const char *line)
+{
+  if (!job->run.notice)
+    job->run.notice = g_strdup (line);
+  else if (!strstr (job->run.notice, line))
+    inf_set_string (&job->run.notice, g_strjoin ("\n", job->run.notice, line, NULL));
+}
+
+/* @items: (nullable): software that a program has reported as missing, although it succeeded */
+void
+inf_job_add_not_found (InfJob *job, const char *const *items)
+{
+  for (InfMissing missing; items && *items && inf_missing_from_text (*items, &missing); items++)
+    {
+      g_autofree char *label = inf_missing_describe (&missing);
+      g_autofree char *line = g_strconcat (NOT_FOUND_PREFIX, label, ".", NULL);
+
+      add_notice (job, line);
+    }
+}
+
+/* Copies those warnings from @batch. */
+void
+inf_job_add_batch_not_found (InfJob *array, const InfJob *batch)
+{
+  g_auto (GStrv) lines = g_strsplit (batch->run.notice ?: "", "\n", -1);
+
+  for (char **line = lines; *line && strlen (array->run.notice ?: "") < MAX_NOT_FOUND_BYTES; line++)
+    if (g_str_has_prefix (*line, NOT_FOUND_PREFIX))
+      add_notice (array, *line);
+}
 
 /* Adds a line about @host to the job's notice. */
 void
@@ -270,13 +307,12 @@ inf_job_add_missing_bill (InfJob *job, const InfJobHost *host, guint64 reserved_
 {
   g_autofree char *amount = inf_credits_format (
       (gint64)(reserved_ucredits - MIN (host->spent_ucredits, reserved_ucredits)));
+  g_autofree char *line
+      = g_strdup_printf (MISSING_BILL_FORMAT "%s %s will stay reserved until it "
+                                             "does, or for a week after the time limit.",
+                         host->name, amount, inf_credits_get_unit (amount));
 
-  inf_set_string (&job->run.notice,
-                  g_strdup_printf ("%s%s" MISSING_BILL_FORMAT "%s %s will stay reserved until it "
-                                   "does, or for a week after the time limit.",
-                                   job->run.notice ? job->run.notice : "",
-                                   job->run.notice ? "\n" : "", host->name, amount,
-                                   inf_credits_get_unit (amount)));
+  add_notice (job, line);
 }
 
 /* Undoes inf_job_add_missing_bill(). */

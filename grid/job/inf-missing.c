@@ -34,7 +34,7 @@ static const struct
 } messages[] = {
   { INF_MISSING_COMMAND, TRUE, "not found", ": " COMMAND ": command not found$" },
   { INF_MISSING_COMMAND, TRUE, "not found",
-    ": (?:line )?\\d++: (?:exec: |eval: )?" COMMAND ": not found$" },
+    ": (?:line )?\\d++: (?:exec: |eval: |[^:/]*+/[^:]*+: )?" COMMAND ": not found$" },
   { INF_MISSING_COMMAND, TRUE, "No such file",
     "(?:\\b(?:env|nice|xargs|find|execvp):|failed to run command|cannot run|Can't exec)"
     " " OPEN_QUOTE "?" COMMAND CLOSE_QUOTE "?: No such file" },

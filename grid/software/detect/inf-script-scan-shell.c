@@ -22,6 +22,8 @@ typedef struct
   GHashTable *functions;   /* their names, which hide commands */
   GHashTable *loops;       /* NAME -> the words of `for NAME in …`, until NAME is assigned */
   guint source_depth;
+  gboolean is_main;         /* whether the job's command line has this script or its text */
+  gboolean has_unread_code; /* which may define any command */
 } Shell;
 
 /* Words that can precede a command. */
@@ -35,6 +37,14 @@ static const char *const builtins[] = {
 };
 
 static const char *const declarations[] = { "export", "local", "readonly", "declare", NULL };
+
+/* The other names that need no file: those of the shell, and those that Infinity provides. */
+#define PROVIDED_COMMANDS                                                                          \
+  "^(alias|bg|break|builtin|caller|cd|compgen|complete|continue|coproc|deactivate|dirs|disown|"    \
+  "done|enable|esac|exit|fg|fi|getopts|hash|history|jobs|let|logout|mapfile|popd|print|pushd|"     \
+  "read|readarray|return|set|setopt|shift|shopt|times|trap|type|typeset|ulimit|umask|unalias|"     \
+  "unset|wait|conda|mamba|micromamba|module|ml|scontrol|sacct|sstat|seff|squeue|sinfo)$"
+#define LAUNCHERS "^(srun|mpirun|mpiexec|time|timeout|env|nice|nohup)\\b(?!-)"
 
 static void scan_file (Shell *shell, const char *path);
 
@@ -206,6 +216,7 @@ source_file (Shell *shell, const char *name)
   g_autofree char *path = inf_scan_add_script (shell->scan, &shell->context, name);
   g_autofree char *venv_config = g_canonicalize_filename ("../../pyvenv.cfg", path);
 
+  shell->has_unread_code |= !g_file_test (path, G_FILE_TEST_EXISTS);
   /* A venv's script also defines `deactivate`, whose assignments must not take effect. */
   if (g_str_has_suffix (path, "/bin/activate") && g_file_test (venv_config, G_FILE_TEST_EXISTS))
     {
@@ -243,6 +254,64 @@ scan_activation (Shell *shell, const char *const *argv)
   return is_handled;
 }
 
+static gboolean
+matches (const char *pattern, const char *word)
+{
+  return g_regex_match_simple (pattern, word, G_REGEX_RAW, 0);
+}
+
+/* Warns if this machine lacks the command @argv of the user's script, or the one that it launches.
+ * A relative path may be a program that the job creates, and so may any name after a build. */
+static void
+check_command (Shell *shell, const InfScanContext *context, char **argv)
+{
+  InfScan *scan = shell->scan;
+
+  if (scan->is_in_installed_script || scan->build || shell->has_unread_code
+      || (!shell->is_main && (!shell->path || scan->is_conditional))
+      || strpbrk (g_environ_getenv (context->env, "PATH") ?: "", "$`"))
+    return;
+  for (char **word = argv; *word; word++)
+    {
+      if (matches (LAUNCHERS, *word)
+          || (word > argv && matches ("^[-0-9]|^\\$\\{?SLURM_|=", *word)))
+        continue;
+      g_autofree char *path = inf_scan_context_find_command (context, *word);
+      g_autofree char *local = g_canonicalize_filename (*word, context->dir);
+      if (path || !matches ("^(/(opt|usr)/[\\w.+/-]+|\\w[\\w.+-]*)$", *word)
+          || matches (PROVIDED_COMMANDS, *word) || g_hash_table_contains (shell->functions, *word)
+          || g_strv_contains (prefixes, *word) || g_strv_contains (builtins, *word)
+          || (word > argv && g_file_test (local, G_FILE_TEST_EXISTS)))
+        return;
+      /* The value of a launcher's option. */
+      if (word - argv > 1
+          && (matches ("^-[^=0-9]*$", word[-1]) || matches ("^-.*(mca|env)$", word[-2])))
+        continue;
+      if (inf_scan_visit (scan, "known command", strrchr (local, '/') + 1))
+        inf_scan_warn (scan, "the command '%s' was not found on this machine, so it is not sent",
+                       *word);
+      return;
+    }
+}
+
+/* A script that tests for a command, defines it or installs it does not expect it to exist. */
+static void
+note_known_commands (InfScan *scan, char **words)
+{
+  static const char *const verbs[]
+      = { "command", "which",   "type", "hash", "[",  "[[",    "test", "alias",
+          "export",  "install", "cp",   "ln",   "mv", "chmod", NULL };
+
+  while (*words && !g_strv_contains (verbs, *words))
+    words++;
+  for (; *words; words++)
+    {
+      g_autofree char *name = g_strdelimit (g_path_get_basename (*words), "=", '\0');
+
+      inf_scan_visit (scan, "known command", name);
+    }
+}
+
 static void
 scan_simple_command (Shell *shell, char **assignments, char **argv, const char *stdin_path)
 {
@@ -252,6 +321,7 @@ scan_simple_command (Shell *shell, char **assignments, char **argv, const char *
   context.stdin_path = stdin_path ? stdin_path : shell->path;
   for (char **assignment = assignments; assignment < argv; assignment++)
     inf_scan_context_assign (&context, *assignment);
+  check_command (shell, &context, argv);
   inf_scan_command (shell->scan, &context, (const char *const *)argv);
 
   /* `time` is a keyword in bash, and a script behaves differently if `which` finds nothing. */
@@ -321,6 +391,8 @@ scan_words (Shell *shell, const InfShellWord *words, guint n_words)
   while (*argv && inf_environment_is_variable (*argv))
     argv++;
 
+  if (!shell->scan->is_in_installed_script)
+    note_known_commands (shell->scan, expanded);
   /* The job doesn't need module files. */
   if (!*argv || !g_strv_contains ((const char *[]){ ".", "source", "module", "ml", NULL }, *argv))
     for (char **word = first; *word; word++)
@@ -473,6 +545,8 @@ inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interp
     return;
 
   inf_scan_context_copy (&shell.context, context);
+  shell.is_main = g_str_equal (*args, scan->spec->program)
+                  || g_strv_contains ((const char *const *)scan->spec->args, *args);
   if (has_command && scan->spec->each_line && g_str_equal (*args, "{}"))
     {
       g_autoptr (GPtrArray) lines = inf_scan_visit (scan, "each-line", "")

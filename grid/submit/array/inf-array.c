@@ -288,6 +288,8 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
 
   if (is_fatal (job))
     report (self, INF_JOB_EVENT_ARRAY_FAILED, job->error_code, job->cause);
+  if (batch->verdict == INF_BATCH_ACCEPTED)
+    inf_job_add_batch_not_found (self->job, job);
   if (!inf_job_store_remove_batch (self->driver->context->job_store, self->job, job, error))
     return FALSE;
   blame_last_task (self, batch);

@@ -19,6 +19,7 @@ test_errors (void)
 {
   static const char *const cases[][2] = {
     { "./job.sh: 3: bc: not found", "command bc" },
+    { "/a b/job.sh: 3: /a b/job.sh: bc: not found", "command bc" },
     { "sh: 1: exec: g++: not found", "command g++" },
     { "sh: 1: /usr/bin/bc: not found", "command bc" },
     { "./job.sh: line 3: jq: command not found", "command jq" },
