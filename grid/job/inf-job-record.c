@@ -255,12 +255,13 @@ inf_job_set_result (InfJob *job, gboolean has_lost_outputs, const char *notice)
   job->run.notice = g_strdup (notice);
 }
 
-/* Returns: (transfer full): the nine digits that a job script gets as SLURM_JOB_ID. They name
- * output files, so they should differ between the jobs of all nodes */
+/* Returns: (transfer full): the eight digits that a job script gets as SLURM_JOB_ID. They name
+ * output files, so they should differ between the jobs of all nodes. Scripts use them as seeds, so
+ * they stay below Slurm's limit of 2^26, with space for an array's indices */
 char *
 inf_job_id_to_slurm (const char *id_text)
 {
-  return g_strdup_printf ("%u", 100000000 + g_str_hash (id_text) % 900000000);
+  return g_strdup_printf ("%u", 10000000 + g_str_hash (id_text) % 53000000);
 }
 
 #define MISSING_BILL_FORMAT "Warning: %s has not sent its bill; "

@@ -171,7 +171,7 @@ static void
 set_variables (long long index)
 {
   static char entries[3][64];
-  long long job_id = get_setting (INF_BATCH_WORD_ARRAY_ID) + index;
+  long long job_id = (get_setting (INF_BATCH_WORD_ARRAY_ID) + index) % (1 << 26); /* as in Slurm */
 
   sprintf (entries[0], "SLURM_ARRAY_TASK_ID=%lld", index);
   sprintf (entries[1], "SLURM_JOB_ID=%lld", job_id);
