@@ -18,9 +18,13 @@
 /* Lists of option names, without dashes and with a space on both sides of each. */
 #define QUERIES " h help V version info "
 #define RANK_COUNTS " n np c "
+#define WITHOUT_VALUE                                                                              \
+  " oversubscribe allow-run-as-root use-hwthread-cpus report-bindings display-map tag-output "     \
+  "bind-to-core bind-to-socket bynode pernode nolocal q quiet v verbose l "
 #define PLACEMENTS                                                                                 \
   " H host hosts hostlist hostfile machinefile machine default-hostfile f rf rankfile map-by N "   \
   "npernode pernode npersocket ppn perhost bynode nolocal app configfile "
+#define BINDINGS " bind-to bind-to-core bind-to-socket "
 #define WITH_TWO_VALUES " mca gmca omca pmixmca prtemca genv env "
 #define HYDRA_WITH_TWO_VALUES " genv env "
 #define HYDRA_WITH_ONE_VALUE                                                                       \
@@ -45,7 +49,8 @@ is_option (const char *word, const char *names)
 static bool
 may_be_value (char **args, char **word)
 {
-  bool follows_option = (word - args > 0 && *word[-1] == '-')
+  bool follows_option = (word - args > 0 && *word[-1] == '-' && !strchr (word[-1], '=')
+                         && !is_option (word[-1], WITHOUT_VALUE))
                         || (word - args > 1 && is_option (word[-2], WITH_TWO_VALUES));
   struct stat info;
 
@@ -62,6 +67,19 @@ find_option (char **args, const char *names)
     if (is_option (*word, names))
       return word;
   return NULL;
+}
+
+/* Each job sees all cores of a host, so two jobs would bind their ranks to the same ones. */
+static void
+remove_bindings (char **args)
+{
+  for (char **word; (word = find_option (args, BINDINGS));)
+    {
+      int n_words = is_option (*word, " bind-to ") && !strchr (*word, '=') && word[1] ? 2 : 1;
+
+      while ((*word = word[n_words]))
+        word++;
+    }
 }
 
 /* Hydra has no setting for a wrapper, so this inserts infinity-tee before each program. */
@@ -188,6 +206,7 @@ inf_step_mpirun (char **args)
       inf_step_fail ("the job has no MPI; install openmpi-bin on the submitting node");
       return EXIT_NOT_FOUND;
     }
+  remove_bindings (args);
   if (!args[0] || is_option (args[0], QUERIES))
     {
       args[-1] = (char *)"mpiexec";
