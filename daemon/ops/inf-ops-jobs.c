@@ -282,6 +282,34 @@ on_submission_saved (gboolean is_saved, gpointer op)
   inf_op_return (op, NULL, error);
 }
 
+/* Cancels the job of a killed 'infinity run'. A job that is already ending is left alone, because
+ * it would lose its grace period or its outputs. */
+static void
+on_client_closed (GObject *client, gboolean has_vanished, GError *error, const char *id)
+{
+  InfNode *node = g_object_get_data (client, "node");
+  g_autoptr (InfJob) job = has_vanished ? inf_ops_find_job (node, id, NULL) : NULL;
+
+  if (job && job->spec->is_attached && job->run.outcome != INF_JOB_OUTCOME_DONE
+      && job->run.outcome != INF_JOB_OUTCOME_FAILED
+      && job->run.outcome != INF_JOB_OUTCOME_CANCELLED)
+    inf_job_queue_cancel_async (inf_node_get_jobs (node), job, "its 'infinity run' was killed",
+                                NULL, NULL);
+}
+
+static void
+cancel_with_client (InfOp *op, InfJob *job)
+{
+  GClosure *closure = g_cclosure_new (G_CALLBACK (on_client_closed), g_strdup (job->id_text),
+                                      (GClosureNotify)G_CALLBACK (g_free));
+
+  g_object_set_data (op->client, "node", op->node);
+  g_object_watch_closure (G_OBJECT (op->node), closure);
+  g_signal_connect_closure (op->client, "closed", closure, FALSE);
+  if (g_cancellable_is_cancelled (op->cancellable))
+    on_client_closed (op->client, TRUE, NULL, job->id_text);
+}
+
 static void
 on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -295,6 +323,8 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_op_return (op, NULL, error);
       return;
     }
+  if (job->spec->is_attached && op->client)
+    cancel_with_client (op, job);
   inf_op_set_value (op, request->describe (op->node, job));
   inf_db_when_saved (on_submission_saved, op);
 }

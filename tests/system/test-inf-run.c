@@ -240,30 +240,6 @@ test_the_submitter_hosts_too (void)
 }
 
 static void
-test_a_job_outlives_its_command (void)
-{
-  g_autoptr (Grid) grid = grid_start (2);
-  g_autofree char *program = own_program ();
-  g_autoptr (InfLabProcess) run = NULL;
-  g_autoptr (GError) error = NULL;
-  g_autofree char *sum_job = NULL;
-  g_autoptr (JsonNode) job = NULL;
-
-  run = grid_spawn (grid, "oak", "run", "run", "--nodes", "2", "--name", "left", program, "hang",
-                    NULL);
-  grid_poll_log (grid, "oak", "left-1", "up\n");
-  g_assert_true (inf_lab_process_signal (run, SIGKILL, &error));
-  grid_await_exit (run);
-  sum_job = grid_submit (grid, "oak", "taskadd", "--generate", "1000", NULL);
-  g_assert_cmpint (grid_wait (grid, "oak", sum_job), ==, 0);
-  job = grid_job (grid, "oak", "left-1");
-  g_assert_cmpstr (grid_text (job, "state"), ==, "running");
-  grid_must (grid, "oak", "job", "cancel", "left-1", NULL);
-  grid_await_state (grid, "oak", "left-1", "cancelled");
-  grid_await_no_job_processes (grid);
-}
-
-static void
 test_two_jobs_at_once (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
@@ -297,7 +273,6 @@ add_tests (void)
   g_test_add_func ("/system/run/bad-data", test_bad_data);
   g_test_add_func ("/system/run/single-node", test_single_node);
   g_test_add_func ("/system/run/submitter-hosts", test_the_submitter_hosts_too);
-  g_test_add_func ("/system/run/outlives-its-command", test_a_job_outlives_its_command);
   g_test_add_func ("/system/run/two-jobs", test_two_jobs_at_once);
 }
 
