@@ -77,7 +77,7 @@ static const InfField command_fields[] = {
   { "ranks", INF_UINT32 (InfJobCommand, ranks), .min = 1, .max = INF_JOB_SPEC_MAX_RANKS,
     .key = "Ranks" },
   { "program", INF_STRING (InfJobCommand, program), .flags = INF_FIELD_PATH, .key = "Program" },
-  { "args", INF_STRV (InfJobCommand, args), .max = INF_JOB_SPEC_MAX_ARGS, .key = "Arguments" },
+  { "args", INF_STRV (InfJobCommand, args), .key = "Arguments" },
 };
 
 const InfRecordType inf_job_command_type
@@ -111,7 +111,7 @@ static const InfField fields[] = {
   { "kind", INF_ENUM (InfJobSpec, kind, inf_program_kind_names),
     INF_PRESENCE (InfJobSpec, has_kind), .initial = INF_PROGRAM_OWN, .key = "Kind",
     .help = "`installed` is a program of the hosts or the image", .default_help = "detected" },
-  { "args", INF_STRV (InfJobSpec, args), .max = INF_JOB_SPEC_MAX_ARGS, .key = "Arguments",
+  { "args", INF_STRV (InfJobSpec, args), .key = "Arguments",
     .help = "Arguments; up to 64 KiB with the environment" },
   { "commands", INF_LIST (InfJobSpec, commands, inf_job_command_type),
     .max = INF_JOB_SPEC_MAX_COMMANDS, .flags = INF_FIELD_OPTIONAL,

@@ -3,7 +3,6 @@
 #include "common/inf-object.h"
 #include "common/record/inf-record.h"
 
-#define INF_JOB_SPEC_MAX_ARGS 256
 #define INF_JOB_SPEC_MAX_ARGS_BYTES 65536 /* arguments and environment together */
 #define INF_JOB_SPEC_MAX_ENV 1024
 #define INF_JOB_SPEC_MAX_INPUTS 1000

@@ -72,19 +72,10 @@ check_programs (const InfJobSpec *spec, GError **error)
     return inf_error_set (error, INF_ERROR_TOO_LARGE,
                           "too many additional programs: %u (limit: %d)", spec->commands->len,
                           INF_JOB_SPEC_MAX_COMMANDS);
-  for (guint i = 0; i <= spec->commands->len; i++)
-    {
-      const InfJobCommand *command = i > 0 ? spec->commands->pdata[i - 1] : NULL;
-      guint n_args = g_strv_length (inf_job_spec_get_args (spec, i));
-
-      if (n_args > INF_JOB_SPEC_MAX_ARGS)
-        return inf_error_set (error, INF_ERROR_TOO_LARGE,
-                              "argument list too long: %u arguments (limit: %d)", n_args,
-                              INF_JOB_SPEC_MAX_ARGS);
-      if (command && command->ranks > INF_JOB_SPEC_MAX_RANKS)
-        return inf_error_set (error, INF_ERROR_INVALID, "the number of ranks must be at most %d",
-                              INF_JOB_SPEC_MAX_RANKS);
-    }
+  for (guint i = 0; i < spec->commands->len; i++)
+    if (((InfJobCommand *)spec->commands->pdata[i])->ranks > INF_JOB_SPEC_MAX_RANKS)
+      return inf_error_set (error, INF_ERROR_INVALID, "the number of ranks must be at most %d",
+                            INF_JOB_SPEC_MAX_RANKS);
   return TRUE;
 }
 

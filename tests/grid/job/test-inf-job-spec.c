@@ -118,18 +118,12 @@ test_limits_arguments_and_inputs (void)
   g_autoptr (GError) error = NULL;
 
   g_strfreev (spec->args);
-  spec->args = g_new0 (char *, INF_JOB_SPEC_MAX_ARGS + 2);
-  for (guint i = 0; i < INF_JOB_SPEC_MAX_ARGS; i++)
+  spec->args = g_new0 (char *, 10001);
+  for (guint i = 0; i < 10000; i++)
     spec->args[i] = g_strdup ("x");
   g_assert_true (inf_job_spec_validate (spec, NULL));
-  spec->args[INF_JOB_SPEC_MAX_ARGS] = g_strdup ("x");
-  g_assert_false (inf_job_spec_validate (spec, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
-  g_clear_error (&error);
 
-  g_clear_pointer (&spec->args[1], g_free);
-  for (guint i = 2; i <= INF_JOB_SPEC_MAX_ARGS; i++)
-    g_clear_pointer (&spec->args[i], g_free);
+  g_free (spec->args[1]);
   spec->args[1] = g_strnfill (INF_JOB_SPEC_MAX_ARGS_BYTES, 'x');
   g_assert_false (inf_job_spec_validate (spec, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
