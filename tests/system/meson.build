@@ -239,6 +239,11 @@ test('grid-array-software', software_test, args: [meson.project_build_root(), 'a
 test('grid-untrusted-host', find_program('test-untrusted-host.py'), args: meson.project_build_root(),
   suite: ['lab', 'long', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400,
   depends: [grid_programs, grid_faulty_host], priority: 1)
+foreach group : ['basics', 'lost-host']
+  test('grid-script-' + group, find_program('test-script-outcomes.py'), args: [meson.project_build_root(), group],
+    suite: ['lab', group == 'basics' ? ['sanitized', 'batch'] : 'long'],
+    protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+endforeach
 
 # Nodes behind routers.
 foreach lab : ['kinds', 'near', 'owner', 'changes', 'forward', 'campus', 'ipv6', 'two-relays']
