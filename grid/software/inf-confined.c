@@ -3,14 +3,12 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-portable.h"
-#include "spec/inf-job-folder.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <gio/gunixinputstream.h>
 #include <poll.h>
 #include <seccomp.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -49,8 +47,7 @@ add_option (GString *options, const char *word)
 /* The environment is not bubblewrap's own, which LD_PRELOAD would affect, and is not on the command
  * line, which other users can read. */
 static gboolean
-write_options (int fd, const char *const *environment, const char *working_dir,
-               const GString *mounts)
+write_options (int fd, const char *const *environment, const char *working_dir)
 {
   g_autoptr (GString) options = g_string_new (NULL);
   g_auto (GStrv) variables
@@ -58,7 +55,6 @@ write_options (int fd, const char *const *environment, const char *working_dir,
 
   for (guint i = 0; i < G_N_ELEMENTS (isolation); i++)
     add_option (options, isolation[i]);
-  g_string_append_len (options, mounts->str, (gssize)mounts->len);
   for (char **variable = variables; *variable; variable++)
     {
       char *equals = strchr (*variable, '=');
@@ -97,7 +93,7 @@ write_filter (int fd)
 
 static GSubprocess *
 spawn (const char *const *argv, const char *const *environment, const char *working_dir,
-       const GString *mounts, int status_fd, GError **error)
+       int status_fd, GError **error)
 {
   g_autoptr (GSubprocessLauncher) launcher
       = g_subprocess_launcher_new (G_SUBPROCESS_FLAGS_STDOUT_PIPE | G_SUBPROCESS_FLAGS_STDERR_PIPE);
@@ -106,7 +102,7 @@ spawn (const char *const *argv, const char *const *environment, const char *work
   inf_autofd int filter_fd = memfd_create ("filter", MFD_CLOEXEC);
   inf_autofd int status_copy = fcntl (status_fd, F_DUPFD_CLOEXEC, 0);
 
-  if (status_copy < 0 || !write_options (options_fd, environment, working_dir, mounts)
+  if (status_copy < 0 || !write_options (options_fd, environment, working_dir)
       || !write_filter (filter_fd))
     {
       inf_error_set_from_errno (error, INF_ERROR_FAILED, "cannot prepare the sandbox");
@@ -206,64 +202,9 @@ GBytes *
 inf_confined_run (const char *const *argv, const char *const *environment, const char *working_dir,
                   guint timeout_ms, GError **error)
 {
-  return inf_confined_run_hiding (argv, environment, working_dir, NULL, NULL, NULL, timeout_ms,
-                                  error);
-}
-
-/* Bubblewrap cannot mount on a path that has an absolute link in it. */
-static GString *
-list_mounts (const char *hidden_dir, const char *const *visible_paths)
-{
-  g_autofree char *hidden = hidden_dir ? realpath (hidden_dir, NULL) : NULL;
-  GString *mounts = g_string_new (NULL);
-
-  if (!hidden)
-    return mounts;
-  add_option (mounts, "--tmpfs");
-  add_option (mounts, hidden);
-  for (; *visible_paths; visible_paths++)
-    {
-      g_autofree char *path = realpath (*visible_paths, NULL);
-      const char *below = path ? inf_path_get_below (path, hidden) : NULL;
-
-      if (!below || !*below)
-        continue;
-      add_option (mounts, "--ro-bind");
-      add_option (mounts, path);
-      add_option (mounts, path);
-    }
-  add_option (mounts, "--remount-ro");
-  add_option (mounts, hidden);
-  return mounts;
-}
-
-static void
-add_mask (GString *mounts, const char *path)
-{
-  gboolean is_dir = g_file_test (path, G_FILE_TEST_IS_DIR);
-
-  add_option (mounts, is_dir ? "--tmpfs" : "--ro-bind");
-  add_option (mounts, is_dir ? path : "/dev/null");
-  if (is_dir)
-    add_option (mounts, "--remount-ro");
-  add_option (mounts, path);
-}
-
-/* Like inf_confined_run(), but the nullable @hidden_dir contains only the @visible_paths.
- * The nullable @masked_paths, which have no links in them, lose their content. */
-GBytes *
-inf_confined_run_hiding (const char *const *argv, const char *const *environment,
-                         const char *working_dir, const char *hidden_dir,
-                         const char *const *visible_paths, const char *const *masked_paths,
-                         guint timeout_ms, GError **error)
-{
-  g_autoptr (GString) mounts = list_mounts (hidden_dir, visible_paths);
-  for (; masked_paths && *masked_paths; masked_paths++)
-    add_mask (mounts, *masked_paths);
   inf_autofd int status_fd = memfd_create ("status", MFD_CLOEXEC);
   g_autoptr (GError) spawn_error = NULL;
-  g_autoptr (GSubprocess) process
-      = spawn (argv, environment, working_dir, mounts, status_fd, &spawn_error);
+  g_autoptr (GSubprocess) process = spawn (argv, environment, working_dir, status_fd, &spawn_error);
   g_autoptr (GString) output = g_string_new (NULL);
   g_autoptr (GString) messages = g_string_new (NULL);
 

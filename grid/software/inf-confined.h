@@ -7,7 +7,3 @@
 
 GBytes *inf_confined_run (const char *const *argv, const char *const *environment,
                           const char *working_dir, guint timeout_ms, GError **error);
-GBytes *inf_confined_run_hiding (const char *const *argv, const char *const *environment,
-                                 const char *working_dir, const char *hidden_dir,
-                                 const char *const *visible_paths, const char *const *masked_paths,
-                                 guint timeout_ms, GError **error);

@@ -1,11 +1,13 @@
 #include "grid/submit/inf-job-queue.h"
 
 #include "spec/inf-batch-script.h"
+#include "common/inf-base32.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-lease-protocol.h"
+#include "grid/software/detect/inf-trust.h"
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/inf-job-dependencies.h"
@@ -26,6 +28,8 @@
 /* Before that, arrays get some time to start their next batches. */
 #define ABSENCE_POLL_MS 250
 #define MAX_ABSENCE_POLLS 40
+#define SOFTWARE_BUSY_TIMEOUT_US (2 * G_TIME_SPAN_MINUTE)
+#define SOFTWARE_BUSY_DELAY_US (500 * G_TIME_SPAN_MILLISECOND)
 
 struct _InfJobQueue
 {
@@ -435,6 +439,7 @@ typedef struct
   GBytes *snapshot;
   GBytes *task_values;
   InfJob *job;
+  guint8 id[INF_JOB_ID_SIZE_BYTES];
 } Submission;
 
 static void
@@ -466,7 +471,8 @@ take_snapshot (Submission *submission, GError **error)
     {
       software
           = inf_job_software_find (context->software_finder, spec, NULL, submission->copy, error);
-      if (!software)
+      g_autofree char *id = inf_base32_encode (submission->id, sizeof submission->id);
+      if (!software || !inf_trust_record_sent (context->provenance, id, software, error))
         return FALSE;
     }
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
@@ -495,9 +501,18 @@ static void
 take_snapshot_in_thread (GTask *task, gpointer source, gpointer task_data,
                          GCancellable *cancellable)
 {
+  Submission *submission = task_data;
+  gint64 deadline_us = g_get_monotonic_time () + SOFTWARE_BUSY_TIMEOUT_US;
   GError *error = NULL;
 
-  if (take_snapshot (task_data, &error))
+  /* A package installation rewrites files such as /etc/ld.so.cache several times. */
+  while (!take_snapshot (submission, &error) && g_error_matches (error, INF_ERROR, INF_ERROR_BUSY)
+         && g_get_monotonic_time () < deadline_us)
+    {
+      g_clear_error (&error);
+      g_usleep (SOFTWARE_BUSY_DELAY_US);
+    }
+  if (!error)
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -520,7 +535,6 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   InfJobStore *store = self->context->job_store;
   g_autofree char *base = spec->name ? g_strdup (spec->name) : inf_job_spec_base_name (spec);
   g_autofree char *name = inf_job_store_next_name (store, base, error);
-  guint8 id[INF_JOB_ID_SIZE_BYTES];
 
   /* If the job store was recreated after corruption, a result with this name may still exist. */
   while (name && self->result_store.has_result (self->result_store.writer, name))
@@ -530,9 +544,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
     }
   if (!name)
     return FALSE;
-  G_STATIC_ASSERT (sizeof id == INF_OWNED_ID_SIZE_BYTES);
-  inf_owned_id_generate (inf_keypair_get_peer_id (self->context->keypair), id);
-  InfJob *job = submission->job = inf_job_new (id, name, spec, g_get_real_time ());
+  InfJob *job = submission->job = inf_job_new (submission->id, name, spec, g_get_real_time ());
   job->avoids_submitter = inf_job_planner_should_avoid_submitter (self->context, spec);
   job->is_held = spec->after[0] != NULL;
   /* A job that is submitted again needs a new quote. */
@@ -610,6 +622,8 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
   GError *error = NULL;
 
   submission->spec = inf_record_ref (spec);
+  G_STATIC_ASSERT (sizeof submission->id == INF_OWNED_ID_SIZE_BYTES);
+  inf_owned_id_generate (inf_keypair_get_peer_id (jobs->context->keypair), submission->id);
   submission->in = in;
   submission->copy = inf_copy_ref (copy);
   submission->context = inf_job_context_ref (jobs->context);

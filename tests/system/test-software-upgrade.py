@@ -64,6 +64,16 @@ def generated_and_own_files_are_saved(lab):
     type_on(lab, "echo 1 >/usr/share/labtool/generated")
 
 
+def submission_waits_for_ldconfig(lab):
+    """The file changes until the submission has copied two versions of it to the store, or has ended."""
+    type_on(lab, """umask 022; cp /etc/ld.so.cache cache; touch busy
+        while [ -e busy ]; do { cat cache; date +rewritten-%N; } >/etc/ld.so.cache~; mv /etc/ld.so.cache~ /etc/ld.so.cache; done &
+        while cmp -s cache /etc/ld.so.cache; do sleep 0.1; done
+        (while [ -e busy ] && [ $(grep -rls rewritten- infinity/objects | wc -l) -lt 2 ]; do sleep 0.1; done; rm -f busy) &
+        infinity submit --name busy -n 1 true || status=$?
+        rm -f busy; wait; cp cache /etc/ld.so.cache; infinity job cancel busy; exit $status""")
+
+
 def host_with_the_old_version_uses_it(lab):
     submit(lab, "old", 12)
     lab_packages.install(lab, SUBMITTER, 2)
@@ -117,7 +127,7 @@ def only_a_changed_venv_fails(lab):
 
 
 def main():
-    cases = [generated_and_own_files_are_saved, host_with_the_old_version_uses_it,
+    cases = [generated_and_own_files_are_saved, submission_waits_for_ldconfig, host_with_the_old_version_uses_it,
              queued_job_waits_for_the_whole_upgrade, missing_software_keeps_the_saved_files,
              last_retry_uses_the_new_version, only_a_changed_venv_fails]
     print(f"1..{len(cases)}")

@@ -61,7 +61,6 @@ prepend-path PATH $env(HOME)/sw/1.0/bin
 prepend-path LD_LIBRARY_PATH $env(HOME)/sw/1.0/lib
 setenv SOLVER_FLAGS "--a --long --list --of --flags"
 setenv SOLVER_TOKEN hunter2
-setenv SOLVER_SEES [expr {[file exists $env(HOME)/private] || [file isfile mods/.env] || [file exists .git/config]}]
 catch {close [open $env(HOME)/written w]}
 """
 
@@ -185,17 +184,19 @@ def conda_activate(case):
 def modules(case):
     case.write("solver.c", 'int scale (int); int main (void) { return scale (1); }\n')
     case.write("mods/solver/1.0", MODULE_FILE)
-    case.type("""mkdir -p ~/sw/1.0/bin ~/sw/1.0/lib; cp -r mods ~/modulefiles; touch ~/private
-              mkdir .git; touch .git/config mods/.env
+    case.type("""mkdir -p ~/sw/1.0/bin ~/sw/1.0/lib; cp -r mods ~/modulefiles
               echo 'int scale (int a) { return 7 * a; }' | cc -xc -shared -fPIC -o ~/sw/1.0/lib/libscale.so -
               cc -o ~/sw/1.0/bin/solver solver.c -L ~/sw/1.0/lib -lscale""")
-    show = 'echo "$SOLVER_FLAGS/$SOLVER_TOKEN/$SOLVER_SEES"'
+    show = 'echo "$SOLVER_FLAGS/$SOLVER_TOKEN"'
     printed = run_script(case, f"""source /etc/profile.d/lmod.sh; module use ~/modulefiles; {show}
                          module load cluster/2 solver 2>&1; solver; echo $?; {show}; ml purge; {show}""")
-    assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\n//\n.*'module load cluster/2 solver' fails.*\n7\n--a .* --flags//1\n//\n", printed), printed
+    assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\n/\n.*'module load cluster/2 solver' fails.*\n7\n--a .* --flags/\n/\n", printed), printed
+    printed = run_script(case, f"module use ~/modulefiles; for m in cluster solver; do module load $m; done; solver; echo $?; {show}")
+    assert "\n7\n--a --long --list --of --flags/\n" in printed, printed
     # A module file of the job's own could be someone else's.
-    printed = run_script(case, f"module use mods; for m in cluster solver; do module load $m; done; solver; echo $?; {show}")
-    assert "\n7\n--a --long --list --of --flags//0\n" in printed, printed
+    for line, first in (("module use mods; module load solver", "true"), ("ml solver", "export MODULEPATH=$PWD/mods")):
+        printed = run_script(case, line, first)
+        assert re.fullmatch("infinity: .*runs no conda or module file.*\nstatus 125\n", printed), printed
     case.type("test ! -e ~/written")
 
 

@@ -25,6 +25,7 @@ struct _InfClosure
   const InfDpkg *dpkg;
   InfFileTree *tree;
   InfLoader *loader;
+  InfTrust *trust;
   InfJobPlaces *places;
   InfSoftware *software;
   InfCopy *progress;
@@ -42,12 +43,12 @@ struct _InfClosure
 
 /* All arguments must outlive the closure. Parts and warnings are added to @software. */
 InfClosure *
-inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader, InfJobPlaces *places,
-                 InfSoftware *software, InfCopy *progress)
+inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader, InfTrust *trust,
+                 InfJobPlaces *places, InfSoftware *software, InfCopy *progress)
 {
   InfClosure *self = g_new (InfClosure, 1);
 
-  *self = (InfClosure){ dpkg, tree, loader, places, software, progress };
+  *self = (InfClosure){ dpkg, tree, loader, trust, places, software, progress };
   self->packages = inf_package_set_new (dpkg, tree, software);
   self->claimed = g_hash_table_new (NULL, NULL);
   self->queued = g_hash_table_new (NULL, NULL);
@@ -133,8 +134,7 @@ static gboolean
 is_private_within (const InfFile *file, const InfFile *top)
 {
   for (; file != top; file = file->parent)
-    if (inf_file_name_is_private (file->name)
-        || (S_ISDIR (file->mode) && inf_dir_is_node_state (file->path)))
+    if (inf_file_name_is_private (file->name) || file->is_secret)
       return TRUE;
   return FALSE;
 }
@@ -227,7 +227,7 @@ add_companions (InfClosure *self, InfFile *file)
 {
   g_autoptr (GPtrArray) paths = inf_list_companion_files (self->tree, file);
 
-  for (guint i = 0; i < paths->len; i++)
+  for (guint i = 0; i < paths->len && inf_trust_may_read (self->trust, file->path); i++)
     {
       g_autofree char *path = g_canonicalize_filename (paths->pdata[i], NULL);
 
@@ -258,7 +258,8 @@ claim_for_opt (InfClosure *self, InfFile *file)
   if (!is_own_tree || !(file->mode & 0111) || strstr (file->name, ".so")
       || inf_job_places_is_above_user_dir (self->places, top)
       || inf_file_is_inside (top, self->places->home)
-      || inf_file_is_inside (top, self->places->working_dir))
+      || inf_file_is_inside (top, self->places->working_dir)
+      || !inf_trust_may_read (self->trust, file->path))
     return FALSE;
   queue_prefix (self, &(InfPrefix){ top, INF_SOFTWARE_PART_DIRECTORY });
   return TRUE;
@@ -279,7 +280,8 @@ has_home_prefix (InfClosure *self, InfFile *file, const char *path)
   return S_ISREG (file->mode) && (file->mode & 0111) && g_str_equal (file->parent->name, "bin")
          && inf_program_has_home_prefix (path, self->places->home_path)
          && !inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
-         && !is_queued (self, file) && !inf_dpkg_find_owner (self->dpkg, file->path);
+         && !is_queued (self, file) && !inf_dpkg_find_owner (self->dpkg, file->path)
+         && inf_trust_may_read (self->trust, file->path);
 }
 
 /* Adds the directories that `make install` fills for the programs in @top/bin. The rest of @top may
@@ -738,7 +740,7 @@ follow_link (InfClosure *self, InfFile *link)
 static void
 include_prefix (InfClosure *self, const Pending *pending)
 {
-  g_autofree char *interpreter = inf_prefix_dup_base_interpreter (&pending->prefix);
+  g_autofree char *interpreter = inf_prefix_dup_base_interpreter (&pending->prefix, self->trust);
 
   if (may_send (self, pending->prefix.top))
     include_dir (self, pending, pending->prefix.top);
@@ -779,7 +781,7 @@ include_passed_dirs (InfClosure *self)
  * inf_closure_finish:
  * @error: #INF_ERROR_NOT_FOUND if a program lacks a library; #INF_ERROR_CANCELLED
  *
- * Includes the rest of what the added paths need.
+ * Includes the rest of what the added paths need. Call it again after adding more.
  */
 gboolean
 inf_closure_finish (InfClosure *self, GError **error)
@@ -836,6 +838,58 @@ inf_closure_add_libc_data (InfClosure *self, const char *path)
                                    ? inf_package_set_add (self->packages, libc)
                                    : add_part (self, INF_SOFTWARE_PART_FILE, step));
     }
+}
+
+static void
+warn_about_refusal (InfClosure *self, const InfFile *file, InfSendVerdict verdict)
+{
+  const char *name = file->part->name;
+
+  if (verdict == INF_SEND_SECRET)
+    warn (self, "'%s' is not sent, because keys and a node's state are never sent as software",
+          file->path);
+  else if (verdict == INF_SEND_NOT_CHOSEN && file->chooser == INF_CHOOSER_OUTPUT)
+    warn (self,
+          "'%s' is not sent, because only a job's output (such as '%s') uses it; if the hosts may "
+          "have it, add '--with %s'",
+          file->part->kind == INF_SOFTWARE_PART_PACKAGE ? file->path : name,
+          self->trust->first_output, name);
+}
+
+/**
+ * inf_closure_check:
+ * @error: #INF_ERROR_DENIED if a retry would get only part of its additions
+ *
+ * Removes the included files that inf_trust_check() refuses. Add nothing after this call.
+ */
+gboolean
+inf_closure_check (InfClosure *self, GError **error)
+{
+  GPtrArray *files = inf_file_tree_get_included (self->tree);
+  g_autoptr (GPtrArray) unverified = g_ptr_array_new ();
+  guint n_kept = 0;
+
+  for (guint i = 0; i < files->len; i++)
+    if (inf_trust_needs_checksum (files->pdata[i]))
+      g_ptr_array_add (unverified, files->pdata[i]);
+  inf_dpkg_verify (self->dpkg, unverified);
+  for (guint i = 0; i < files->len; i++)
+    {
+      InfFile *file = files->pdata[i];
+      InfSendVerdict verdict = inf_trust_check (self->trust, file);
+
+      if (verdict == INF_SEND_ALLOWED)
+        files->pdata[n_kept++] = file;
+      else if (file->chooser == INF_CHOOSER_RETRY && verdict != INF_SEND_LOGIN_FILE)
+        return inf_error_set (error, INF_ERROR_DENIED, "a retry cannot add '%s'", file->part->name);
+      else
+        {
+          warn_about_refusal (self, file, verdict);
+          file->part = NULL;
+        }
+    }
+  g_ptr_array_set_size (files, (int)n_kept);
+  return TRUE;
 }
 
 /* Call this after inf_closure_finish(), for a file that a script uses. Without the file, a shell

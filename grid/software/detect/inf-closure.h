@@ -33,7 +33,8 @@ typedef enum
 typedef struct _InfClosure InfClosure;
 
 InfClosure *inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader,
-                             InfJobPlaces *places, InfSoftware *software, InfCopy *progress);
+                             InfTrust *trust, InfJobPlaces *places, InfSoftware *software,
+                             InfCopy *progress);
 void inf_closure_free (InfClosure *self);
 
 gboolean inf_closure_add_package (InfClosure *self, const char *name, InfUse use);
@@ -44,6 +45,7 @@ void inf_closure_add_environment (InfClosure *self, const char *path);
 gboolean inf_closure_has_path (InfClosure *self, const char *path);
 gboolean inf_closure_finish (InfClosure *self, GError **error);
 void inf_closure_add_libc_data (InfClosure *self, const char *path);
+gboolean inf_closure_check (InfClosure *self, GError **error);
 void inf_closure_warn (InfClosure *self, const char *text);
 void inf_closure_warn_if_unsent (InfClosure *self, const char *path);
 void inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path);

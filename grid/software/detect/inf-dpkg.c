@@ -644,27 +644,29 @@ has_known_checksum (GHashTable *known, const char *path)
 
 /**
  * inf_dpkg_verify:
- * @package_names: a set
- * @paths: (element-type filename): regular files
- * @unlisted: (element-type filename): receives those of @paths that none of the packages has
+ * @files: (element-type InfFile): regular files that are included with packages
  *
- * Returns: whether the other files have the checksums that they were installed with
+ * Sets the `checksum` of each file that one of those packages lists. Reads the files.
  */
-gboolean
-inf_dpkg_verify (const InfDpkg *self, GHashTable *package_names, const GPtrArray *paths,
-                 GPtrArray *unlisted)
+void
+inf_dpkg_verify (const InfDpkg *self, const GPtrArray *files)
 {
   g_autoptr (GHashTable) known = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) package_names = g_hash_table_new (g_str_hash, g_str_equal);
 
+  for (guint i = 0; i < files->len; i++)
+    g_hash_table_add (package_names, ((InfFile *)files->pdata[i])->part->name);
   for (guint i = 0; i < self->packages->len; i++)
     if (g_hash_table_contains (package_names, ((InfPackage *)self->packages->pdata[i])->name))
       read_checksums (self, self->packages->pdata[i], known);
-  for (guint i = 0; i < paths->len; i++)
-    if (!g_hash_table_contains (known, get_key (paths->pdata[i])))
-      g_ptr_array_add (unlisted, paths->pdata[i]);
-    else if (!has_known_checksum (known, paths->pdata[i]))
-      return FALSE;
-  return TRUE;
+  for (guint i = 0; i < files->len; i++)
+    {
+      InfFile *file = files->pdata[i];
+
+      if (g_hash_table_contains (known, get_key (file->path)))
+        file->checksum
+            = has_known_checksum (known, file->path) ? INF_CHECKSUM_MATCHES : INF_CHECKSUM_DIFFERS;
+    }
 }
 
 /* Returns: (transfer none) (element-type filename): the links that update-alternatives manages */

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "grid/software/detect/inf-file-tree.h"
 
 /**
  * InfPackage:
@@ -48,8 +48,7 @@ GPtrArray *inf_dpkg_list_related (const InfDpkg *self, const InfPackage *package
 GPtrArray *inf_dpkg_list_add_ons (const InfDpkg *self, const InfPackage *package);
 char *inf_dpkg_read_file_list (const InfDpkg *self, const InfPackage *package);
 gint64 inf_dpkg_read_install_time (const InfDpkg *self, const InfPackage *package);
-gboolean inf_dpkg_verify (const InfDpkg *self, GHashTable *package_names, const GPtrArray *paths,
-                          GPtrArray *unlisted);
+void inf_dpkg_verify (const InfDpkg *self, const GPtrArray *files);
 const GPtrArray *inf_dpkg_get_alternatives (const InfDpkg *self);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDpkg, inf_dpkg_unref)

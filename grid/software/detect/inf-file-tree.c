@@ -1,6 +1,7 @@
 #include "grid/software/detect/inf-file-tree.h"
 
 #include "spec/inf-job-folder.h"
+#include "spec/inf-private-files.h"
 
 #include <limits.h>
 #include <string.h>
@@ -15,6 +16,7 @@ struct _InfFileTree
   GStringChunk *strings;
   GString *scratch;
   GPtrArray *included;
+  InfChooser chooser;
 };
 
 InfFileTree *
@@ -75,6 +77,9 @@ read_file (InfFileTree *self, InfFile *dir, const char *path)
   file->target = length > 0 ? g_string_chunk_insert_len (self->strings, target, length) : NULL;
   file->mode = info.st_mode;
   file->is_public = dir->is_public && (info.st_mode & (S_ISDIR (info.st_mode) ? S_IXOTH : S_IROTH));
+  file->is_secret = dir->is_secret
+                    || (*file->name == '.' && g_strv_contains (inf_credential_paths, file->name))
+                    || (S_ISDIR (info.st_mode) && inf_dir_is_node_state (path));
   file->version = inf_file_version_from_stat (&info);
   return file;
 }
@@ -179,6 +184,13 @@ inf_file_tree_list (InfFileTree *self, InfFile *dir)
   return children;
 }
 
+/* Sets the chooser of the files that are included from now on. At first, it is the user. */
+void
+inf_file_tree_set_chooser (InfFileTree *self, InfChooser chooser)
+{
+  self->chooser = chooser;
+}
+
 /* Selects @file to be sent as a member of @part, unless it already is selected. A directory is
  * selected without its contents. */
 void
@@ -187,10 +199,13 @@ inf_file_tree_include (InfFileTree *self, InfFile *file, InfSoftwarePart *part)
   if (file->part || !file->parent)
     return;
   file->part = part;
+  file->chooser = self->chooser;
+  if (self->chooser == INF_CHOOSER_USER && g_str_equal (file->name, "os.py"))
+    file->parent->is_chosen_python = TRUE;
   g_ptr_array_add (self->included, file);
 }
 
-/* Returns: (transfer none) (element-type InfFile): the selected files. The array only grows */
+/* Returns: (transfer none) (element-type InfFile): the selected files, in the order of selection */
 GPtrArray *
 inf_file_tree_get_included (InfFileTree *self)
 {

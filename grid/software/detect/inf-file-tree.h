@@ -18,6 +18,23 @@ typedef struct
   gint64 ctime_unix_ns;
 } InfFileVersion;
 
+/* The reason that a search has included a file. */
+typedef enum
+{
+  INF_CHOOSER_USER,
+  INF_CHOOSER_RETRY,   /* a host has reported software as missing */
+  INF_CHOOSER_OUTPUT,  /* a file that a job wrote uses it */
+  INF_CHOOSER_UPGRADE, /* it is new in one of the job's packages */
+} InfChooser;
+
+/* How a file compares with dpkg's record. */
+typedef enum
+{
+  INF_CHECKSUM_UNKNOWN,
+  INF_CHECKSUM_MATCHES,
+  INF_CHECKSUM_DIFFERS,
+} InfChecksumState;
+
 /**
  * InfFile:
  * @parent: (nullable): its directory; %NULL for "/"
@@ -26,6 +43,8 @@ typedef struct
  * @target: (nullable): the target of a symbolic link
  * @mode: as in `struct stat`
  * @is_public: whether every user can read it
+ * @is_secret: whether it is or lies in a store of credentials or a node's state
+ * @is_chosen_python: whether it is the standard library of a Python that the user chose
  * @is_unmodified: whether it is as an included package installed it
  * @is_stand_in: whether the job gets a link to its own `conda` or `module` instead
  * @part: (nullable): the part of the environment that includes it; %NULL if it is not sent
@@ -42,8 +61,12 @@ struct _InfFile
   const char *target;
   mode_t mode;
   gboolean is_public;
+  gboolean is_secret;
+  gboolean is_chosen_python;
   gboolean is_unmodified;
   gboolean is_stand_in;
+  InfChooser chooser;
+  InfChecksumState checksum;
   InfFileVersion version;
   InfSoftwarePart *part;
   InfObjectId id;
@@ -66,6 +89,7 @@ InfFile *inf_file_tree_resolve (InfFileTree *self, InfFile *dir, const char *pat
                                 GPtrArray *steps);
 GPtrArray *inf_file_tree_list (InfFileTree *self, InfFile *dir);
 
+void inf_file_tree_set_chooser (InfFileTree *self, InfChooser chooser);
 void inf_file_tree_include (InfFileTree *self, InfFile *file, InfSoftwarePart *part);
 GPtrArray *inf_file_tree_get_included (InfFileTree *self);
 

@@ -180,12 +180,12 @@ inf_hash_cache_close (InfHashCache *self)
 }
 
 static gboolean
-fail_to_read (const InfFile *file, const char *reason, GError **error)
+fail_to_read (const InfFile *file, InfError code, const char *reason, GError **error)
 {
   g_autofree char *path = g_filename_display_name (file->path);
 
-  return inf_error_set (error, INF_ERROR_FAILED,
-                        "cannot read '%s', which is part of the job's software: %s", path, reason);
+  return inf_error_set (error, code, "cannot read '%s', which is part of the job's software: %s",
+                        path, reason);
 }
 
 /* Sets the file's hash, and its version to the one that was hashed. */
@@ -201,7 +201,7 @@ hash_open_file (InfFile *file, int fd, guint8 *buffer, InfCopy *progress, GError
       for (guint64 offset = 0; n > 0 && offset < file->version.size_bytes; offset += (guint64)n)
         {
           if ((n = TEMP_FAILURE_RETRY (pread (fd, buffer, BUFFER_BYTES, (off_t)offset))) < 0)
-            return fail_to_read (file, g_strerror (errno), error);
+            return fail_to_read (file, INF_ERROR_FAILED, g_strerror (errno), error);
           inf_sha256_update (hash, buffer, (gsize)n);
           if (!inf_copy_advance (progress, (guint64)n, error))
             return FALSE;
@@ -216,7 +216,9 @@ hash_open_file (InfFile *file, int fd, guint8 *buffer, InfCopy *progress, GError
         }
       file->version = version;
     }
-  return fail_to_read (file, "it is being changed; try again later", error);
+  gboolean is_from_system = file->part && file->part->kind == INF_SOFTWARE_PART_PACKAGE;
+  return fail_to_read (file, is_from_system ? INF_ERROR_BUSY : INF_ERROR_FAILED,
+                       "it is being changed; try again later", error);
 }
 
 static gpointer
@@ -241,7 +243,7 @@ hash_batch (gpointer data)
 
       int fd = open (file->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
       if (fd < 0)
-        fail_to_read (file, g_strerror (errno), &error);
+        fail_to_read (file, INF_ERROR_FAILED, g_strerror (errno), &error);
       else
         {
           /* Most software belongs to root, and is too large to be read for every job. */
@@ -283,7 +285,8 @@ hash_in_parallel (InfHashCache *cache, GPtrArray *files, InfCopy *progress, GErr
  * @files: (element-type InfFile): all but regular files are ignored
  * @now_unix_us: the current time
  * @progress: (nullable): counts the bytes that have to be read
- * @error: #INF_ERROR_FAILED if a file cannot be read; #INF_ERROR_CANCELLED
+ * @error: #INF_ERROR_FAILED if a file cannot be read; #INF_ERROR_BUSY if a system file keeps
+ *   changing; #INF_ERROR_CANCELLED
  *
  * Sets the hash of each file, and reads only those that have changed. Blocks; thread-safe.
  */

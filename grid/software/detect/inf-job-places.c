@@ -1,5 +1,7 @@
 #include "grid/software/detect/inf-job-places.h"
 
+#include "spec/inf-private-files.h"
+
 #include <string.h>
 
 static InfFile *
@@ -8,6 +10,7 @@ resolve (InfFileTree *tree, const char *path)
   return path ? inf_file_tree_resolve (tree, NULL, path, NULL) : NULL;
 }
 
+/* @tree: must be new, because its files inherit `is_secret` when they are first read */
 InfJobPlaces *
 inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec)
 {
@@ -15,6 +18,14 @@ inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec)
 
   self->home_path = spec->home_dir ? spec->home_dir : g_get_home_dir ();
   self->home = resolve (tree, self->home_path);
+  /* These may be links to folders with other names. */
+  for (const char *const *path = inf_credential_paths; self->home && *path; path++)
+    {
+      InfFile *store = inf_file_tree_resolve (tree, self->home, *path, NULL);
+
+      if (store)
+        store->is_secret = TRUE;
+    }
   self->working_dir = resolve (tree, spec->working_dir);
   self->user_dirs = g_ptr_array_new ();
   if (self->home)

@@ -1,6 +1,8 @@
 #include "grid/software/detect/inf-learned-software.h"
 
-#include "grid/software/detect/inf-script-scan-private.h"
+#include "common/inf-error.h"
+#include "grid/software/detect/inf-script-scan.h"
+#include "grid/software/detect/inf-source-cache.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -137,77 +139,14 @@ inf_learned_software_clear (const char *cache_dir)
     }
 }
 
-/* A Python that is in no package or prefix, such as pyenv's, is sent with only the imported part of
- * its site-packages. Other active environments are sent whole, so there is nothing to add. */
-static gboolean
-is_in_active_environment (const InfManifest *base, const char *path)
-{
-  const char *site = strstr (path, "/site-packages/");
-  g_autofree char *landmark = g_strdup_printf ("%.*s/os.py", site ? (int)(site - path) : 0, path);
-
-  return site && inf_tree_lookup (base->entries, landmark);
-}
-
-/* Returns: whether @path, which no package lists, was sent with one, as byte code is. Such a file
- *   in /etc does not count, because the administrator may have written it */
-static gboolean
-is_generated (const InfSoftware *software, const char *path)
-{
-  g_autofree char *name = g_filename_display_name (path);
-
-  for (guint i = 0; i < software->parts->len; i++)
-    {
-      const InfSoftwarePart *part = software->parts->pdata[i];
-
-      if (part->kind != INF_SOFTWARE_PART_PACKAGE && inf_scan_is_below (name, part->name))
-        return FALSE;
-    }
-  return inf_scan_is_in_system (path) || inf_scan_is_below (path, "/var");
-}
-
-/* Decides what a host can obtain by lying. It checks the result of a search and not the items,
- * because packages, links and imports can lead anywhere.
- *
- * Returns: whether @software adds only unmodified packages and the active environment to @base */
-static gboolean
-may_add (const InfDpkg *dpkg, const InfManifest *base, const InfSoftware *software)
-{
-  g_autoptr (GHashTable) packages = g_hash_table_new (g_str_hash, g_str_equal);
-  g_autoptr (GPtrArray) paths = g_ptr_array_new ();
-  g_autoptr (GPtrArray) unlisted = g_ptr_array_new ();
-
-  for (guint i = 0; i < software->parts->len; i++)
-    {
-      const InfSoftwarePart *part = software->parts->pdata[i];
-
-      if (part->kind == INF_SOFTWARE_PART_PACKAGE)
-        g_hash_table_add (packages, part->name);
-    }
-  for (guint i = 0; i < software->manifest->entries->len; i++)
-    {
-      const InfTreeEntry *entry = software->manifest->entries->pdata[i];
-
-      if (entry->kind == INF_ENTRY_FILE && !inf_tree_lookup (base->entries, entry->path)
-          && !is_in_active_environment (base, entry->path))
-        g_ptr_array_add (paths, (char *)entry->path);
-    }
-  if (!inf_dpkg_verify (dpkg, packages, paths, unlisted))
-    return FALSE;
-  for (guint i = 0; i < unlisted->len; i++)
-    if (!is_generated (software, unlisted->pdata[i]))
-      return FALSE;
-  return TRUE;
-}
-
 typedef struct
 {
   InfSoftwareFinder *finder;
   const InfJobSpec *spec;
   const char *const *programs;
   InfCopy *copy;
-  InfSoftware *software; /* the result so far */
+  InfSoftware *software; /* the result so far, or NULL */
   GPtrArray *extra;      /* the paths that it was found with */
-  InfManifest *base;     /* the result without any */
 } Search;
 
 /* Adds all of @items to the result, or else as many as may be added. */
@@ -224,8 +163,9 @@ add_items (Search *search, char **items, guint n_items, GError **error)
 
       if (!inf_missing_from_text (items[i], &missing))
         continue;
-      g_autoptr (GPtrArray) paths
-          = inf_script_scan_missing (search->spec, dpkg, &missing, &path, search->copy, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
+          search->spec, dpkg, inf_software_finder_get_provenance (search->finder), &missing, &path,
+          search->copy, error);
       if (!paths)
         return FALSE;
       for (guint j = 0; path && j < paths->len; j++)
@@ -234,16 +174,20 @@ add_items (Search *search, char **items, guint n_items, GError **error)
   if (search->extra->len == n_accepted)
     return TRUE;
 
+  g_autoptr (GError) local = NULL;
   g_autoptr (InfSoftware) software
       = inf_software_finder_find (search->finder, search->spec, search->programs,
-                                  (const char *const *)search->extra->pdata, search->copy, error);
-  if (!software)
-    return FALSE;
-  if (may_add (dpkg, search->base, software))
+                                  (const char *const *)search->extra->pdata, search->copy, &local);
+  if (software)
     {
       inf_record_unref (search->software);
       search->software = g_steal_pointer (&software);
       return TRUE;
+    }
+  if (!g_error_matches (local, INF_ERROR, INF_ERROR_DENIED))
+    {
+      g_propagate_error (error, g_steal_pointer (&local));
+      return FALSE;
     }
   g_ptr_array_set_size (search->extra, (int)n_accepted);
   return n_items == 1
@@ -268,16 +212,15 @@ inf_learned_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec,
   g_autofree char *list_path = dup_path (inf_software_finder_get_cache_dir (finder), spec);
   g_autoptr (GPtrArray) items = read_list (list_path);
   g_autoptr (GPtrArray) extra = g_ptr_array_new_null_terminated (1, g_free, TRUE);
-  g_autoptr (InfSoftware) base
-      = inf_software_finder_find (finder, spec, programs, NULL, copy, error);
+  Search search = { finder, spec, programs, copy, NULL, extra };
 
-  if (!base || spec->image)
-    return g_steal_pointer (&base);
   for (; added && *added; added++)
     add_item (items, *added);
-
-  Search search = { finder, spec, programs, copy, inf_record_ref (base), extra, base->manifest };
-  if (!add_items (&search, (char **)items->pdata, items->len, error))
-    g_clear_pointer (&search.software, inf_record_unref);
-  return search.software;
+  if (items->len > 0 && !spec->image
+      && !add_items (&search, (char **)items->pdata, items->len, error))
+    {
+      inf_record_unref (search.software);
+      return NULL;
+    }
+  return search.software ?: inf_software_finder_find (finder, spec, programs, NULL, copy, error);
 }

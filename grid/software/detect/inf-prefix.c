@@ -116,14 +116,15 @@ inf_prefix_find (InfFileTree *tree, InfFile *file, const GPtrArray *user_dirs,
  * Returns: (transfer full) (nullable): the path of the Python that a venv was made from
  */
 char *
-inf_prefix_dup_base_interpreter (const InfPrefix *prefix)
+inf_prefix_dup_base_interpreter (const InfPrefix *prefix, InfTrust *trust)
 {
   g_autofree char *path = g_build_filename (prefix->top->path, "pyvenv.cfg", NULL);
   g_autofree char *text = NULL;
   const char *home = NULL;
   guint major = 0, minor = 0;
 
-  if (prefix->kind != INF_SOFTWARE_PART_VENV || !g_file_get_contents (path, &text, NULL, NULL))
+  if (prefix->kind != INF_SOFTWARE_PART_VENV || !g_file_get_contents (path, &text, NULL, NULL)
+      || !inf_trust_may_read (trust, path))
     return NULL;
   for (char *rest = text, *value; (value = strsep (&rest, "\n"));)
     {

@@ -11,11 +11,28 @@
 #define TIMEOUT_MS 20000
 #define MAX_QUERIES 64
 
-/* Each field is between two NULs, because startup code may print something too. */
+/* Python starts with -S, and runs its startup code only after the inputs have become unreadable: an
+ * editable installation puts them in sys.path. An environment among them stays readable.
+ *
+ * Each field is between two NULs, because startup code may print something too. */
 #define PRELUDE                                                                                    \
   "import sys\n"                                                                                   \
   "sys.path[:] = [entry for entry in sys.path if entry]\n"                                         \
   "import os, site\n"                                                                              \
+  "inputs = tuple(os.path.realpath(sys.argv.pop(1)) + '/' for _ in range(int(sys.argv.pop(1))))\n" \
+  "tops = sys.prefix, os.path.dirname(os.path.dirname(sys.executable))\n"                          \
+  "own = tuple(os.path.realpath(top) + name for top in tops\n"                                     \
+  "            for name in ('/lib/', '/lib64/', '/pyvenv.cfg/'))\n"                                \
+  "def guard(event, args):\n"                                                                      \
+  "  file = args[0] if event == 'open' else args[1] if event == 'import' else None\n"              \
+  "  real = os.path.realpath(file) + '/' if isinstance(file, str) else ''\n"                       \
+  "  if real.startswith(inputs) and not real.startswith(own):\n"                                   \
+  "    raise PermissionError(file)\n"                                                              \
+  "if hasattr(sys, 'addaudithook'):\n"                                                             \
+  "  sys.addaudithook(guard)\n"                                                                    \
+  "else:\n"                                                                                        \
+  "  sys.modules.update(sitecustomize=site, usercustomize=site)\n"                                 \
+  "site.main()\n"                                                                                  \
   "def reply(fields):\n"                                                                           \
   "  sys.stdout.buffer.write(os.fsencode('\\0'.join([''] + fields + [''])))\n"
 
@@ -46,21 +63,31 @@ static const char locate_query[] = PRELUDE
 
 /* Returns: (transfer full): "" and the fields of the reply, or only the reason for a failure */
 static char **
-run_query (const InfScanContext *context, char **argv)
+run_query (InfScan *scan, const InfScanContext *context, char **argv)
 {
+  if (!inf_scan_may_run (scan))
+    return g_strdupv ((char *[]){ (char *)"a job's output starts it", NULL });
+  if (inf_scan_is_job_code (scan, argv[0], TRUE))
+    return g_strdupv ((char *[]){ (char *)"it is one of the job's files", NULL });
+
+  g_auto (GStrv) env = inf_scan_mask_variables (scan, context, TRUE);
   /* A script may change into a directory that it creates. */
   const char *dir = g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir : "/";
   g_autoptr (GStrvBuilder) fields = g_strv_builder_new ();
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) output = inf_confined_run (
-      (const char *const *)argv, (const char *const *)context->env, dir, TIMEOUT_MS, &error);
+  g_autoptr (GBytes) output = inf_confined_run ((const char *const *)argv, (const char *const *)env,
+                                                dir, TIMEOUT_MS, &error);
   gsize size_bytes = 0;
   const char *start = output ? g_bytes_get_data (output, &size_bytes) : "";
 
   g_strv_builder_add (fields, error ? error->message : "");
   for (gsize at = strlen (start) + 1; at < size_bytes && at + strlen (start + at) < size_bytes;
        at += strlen (start + at) + 1)
-    g_strv_builder_add (fields, start + at);
+    {
+      g_autofree char *field = inf_scan_unmask (start + at);
+
+      g_strv_builder_add (fields, field);
+    }
   return g_strv_builder_end (fields);
 }
 
@@ -70,8 +97,12 @@ ask (InfScan *scan, const InfScanContext *context, const char *interpreter, cons
      const char *const *args, GError **error)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  const GPtrArray *inputs = scan->spec->inputs;
+  g_autofree char *n_inputs = g_strdup_printf ("%u", inputs->len);
 
-  g_strv_builder_add_many (builder, interpreter, "-c", query, NULL);
+  g_strv_builder_add_many (builder, interpreter, "-S", "-c", query, n_inputs, NULL);
+  for (guint i = 0; i < inputs->len; i++)
+    g_strv_builder_add (builder, ((InfJobInput *)inputs->pdata[i])->path);
   g_strv_builder_addv (builder, (const char **)args);
 
   g_auto (GStrv) argv = g_strv_builder_end (builder);
@@ -82,8 +113,9 @@ ask (InfScan *scan, const InfScanContext *context, const char *interpreter, cons
       g_string_append_printf (key, "\n%s\n%s", *entry, **entry == 'P' ? context->dir : "");
 
   char **reply = g_hash_table_lookup (scan->replies, key->str);
-  if (!reply && g_hash_table_size (scan->replies) < MAX_QUERIES && inf_scan_step (scan))
-    g_hash_table_insert (scan->replies, g_strdup (key->str), reply = run_query (context, argv));
+  if (!reply && scan->n_queries++ < MAX_QUERIES && inf_scan_step (scan))
+    g_hash_table_insert (scan->replies, g_strdup (key->str),
+                         reply = run_query (scan, context, argv));
   if (reply && !**reply)
     return reply + 1;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, reply ? *reply : "too many commands");
@@ -170,6 +202,8 @@ inf_python_path_init (InfPythonPath *path, InfScan *scan, const InfScanContext *
       path->user_site = *fields[0] ? g_canonicalize_filename (fields[0], context->dir) : NULL;
       path->has_finders = *fields[1] != '\0';
       path->dirs = g_strdupv (fields + 2);
+      for (char **dir = path->dirs; *dir; dir++)
+        inf_set_string (dir, g_canonicalize_filename (*dir, context->dir));
       return;
     }
   if (fields)

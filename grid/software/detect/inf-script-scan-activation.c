@@ -1,8 +1,9 @@
 #include "grid/software/inf-confined.h"
 #include "spec/inf-environment.h"
 #include "common/inf-error.h"
-#include "spec/inf-private-files.h"
 #include "grid/mpi/inf-step-protocol.h"
+#include "grid/software/detect/inf-job-places.h"
+#include "grid/software/detect/inf-prefix.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 
 #include <string.h>
@@ -11,7 +12,7 @@
  * scan, and records them for the job in an InfReplay.
  *
  * The script may be someone else's, and the recorded values go to the hosts. Code from the job's
- * directory therefore never runs with access to the home directory. */
+ * directory therefore never runs. */
 
 #define TIMEOUT_MS 60000
 #define MAX_EVALUATIONS 128
@@ -31,6 +32,8 @@
 /* Paths that are not software, and variables that may name any directory of the user's. */
 #define UNSENT_NAMES                                                                               \
   "^(MODULE|(MAN|INFO)PATH$|_?CONDA_(?!PREFIX$))|TMP|TEMP(?!L)|SCRATCH|WORK|CACHE"
+/* Variables that select code, and that the user's shell may point at the job's files. */
+#define CODE_NAMES "PATH$|^LD_|^PYTHON(HOME|PYCACHEPREFIX)$"
 
 static gboolean
 matches (const char *pattern, const char *text)
@@ -93,10 +96,52 @@ is_trusted (InfScan *scan, const char *name, const char *item)
   return g_hash_table_contains (scan->trusted, key);
 }
 
-/* Variables such as BASH_ENV and PYTHONPATH make a tool run code. Each entry that the script has
- * set is therefore encoded as the name of a missing file, unless it is a plain word. */
-static char **
-mask_variables (InfScan *scan, const InfScanContext *context)
+/* Returns: whether the scan may start programs, because no host has influenced it yet */
+gboolean
+inf_scan_may_run (const InfScan *scan)
+{
+  return !scan->trust || !scan->trust->reads_outputs;
+}
+
+/**
+ * inf_scan_is_job_code:
+ * @path: an absolute path, which need not exist
+ * @allows_environment: whether the user's own venv or conda environment may be among the inputs
+ *
+ * Returns: whether @path is an input or a job's output, from which detection must run nothing
+ */
+gboolean
+inf_scan_is_job_code (InfScan *scan, const char *path, gboolean allows_environment)
+{
+  InfProvenance *provenance = scan->trust ? scan->trust->provenance : NULL;
+  g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+  g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, scan->spec);
+  g_autofree char *existing = g_strdup (path);
+  InfPrefix prefix;
+  InfFile *file;
+
+  /* Python's search path can name a folder inside an archive. */
+  while (!(file = inf_file_tree_resolve (tree, NULL, existing, NULL)))
+    *strrchr (existing, '/') = '\0';
+  if (!inf_trust_may_read (scan->trust, file->path)
+      || inf_provenance_is_delivered (provenance, file->path))
+    return TRUE;
+  return inf_job_places_is_input (places, file)
+         && !(allows_environment && file != places->working_dir
+              && inf_prefix_find (tree, file, places->user_dirs, &prefix));
+}
+
+/**
+ * inf_scan_mask_variables:
+ * @trusts_script: %FALSE also masks each entry that the script has set, unless it is a plain word
+ *
+ * Variables such as BASH_ENV and PYTHONPATH make a tool run code. Their entries that lead to the
+ * job's files are therefore encoded as names of missing files. inf_scan_unmask() restores them.
+ *
+ * Returns: (transfer full): the environment for a program that detection runs
+ */
+char **
+inf_scan_mask_variables (InfScan *scan, const InfScanContext *context, gboolean trusts_script)
 {
   g_autoptr (GStrvBuilder) masked = g_strv_builder_new ();
 
@@ -105,14 +150,17 @@ mask_variables (InfScan *scan, const InfScanContext *context)
       g_auto (GStrv) pair = g_strsplit (*entry, "=", 2), items = g_strsplit (pair[1], ":", -1);
       gboolean is_setting
           = matches ("^(MODULEPATH|CONDA_ENVS_\\w+|CONDARC|MAMBA_ROOT_PREFIX)$", *pair);
+      gboolean selects_code = matches (CODE_NAMES, *pair);
 
       for (char **item = items; *item && !is_setting; item++)
         {
           g_autofree char *path = g_canonicalize_filename (*item, context->dir);
           g_autofree char *escaped = g_uri_escape_string (*item, NULL, FALSE);
+          gboolean is_scripts_path
+              = !trusts_script && !is_trusted (scan, *pair, *item)
+                && (!g_str_equal (escaped, *item) || g_file_test (path, G_FILE_TEST_EXISTS));
 
-          if (!is_trusted (scan, *pair, *item)
-              && (!g_str_equal (escaped, *item) || g_file_test (path, G_FILE_TEST_EXISTS)))
+          if (is_scripts_path || (selects_code && inf_scan_is_job_code (scan, path, TRUE)))
             inf_set_string (item, g_strconcat (MASK, escaped, "=", NULL));
         }
       g_autofree char *value = g_strjoinv (":", items);
@@ -132,19 +180,25 @@ append_unmasked (const GMatchInfo *match, GString *result, gpointer user_data)
   return FALSE;
 }
 
+char *
+inf_scan_unmask (const char *text)
+{
+  g_autoptr (GRegex) mask = g_regex_new (MASK "([^=/]*)=", G_REGEX_RAW, 0, NULL);
+
+  return g_regex_replace_eval (mask, text, -1, 0, 0, append_unmasked, NULL, NULL);
+}
+
 /* Returns: (transfer full): the items of one kind in the output of evaluate.sh */
 static char **
 list_items (GBytes *output, char kind)
 {
-  g_autoptr (GRegex) mask = g_regex_new (MASK "([^=/]*)=", G_REGEX_RAW, 0, NULL);
   GPtrArray *items = g_ptr_array_new ();
   gsize size_bytes;
   const char *data = g_bytes_get_data (output, &size_bytes);
 
   for (gsize at = 0; at < size_bytes; at += strlen (data + at) + 1)
     if (data[at] == kind && (!strchr ("AB", kind) || inf_environment_is_variable (data + at + 1)))
-      g_ptr_array_add (
-          items, g_regex_replace_eval (mask, data + at + 1, -1, 0, 0, append_unmasked, NULL, NULL));
+      g_ptr_array_add (items, inf_scan_unmask (data + at + 1));
   g_ptr_array_add (items, NULL);
   return (char **)g_ptr_array_free (items, FALSE);
 }
@@ -167,7 +221,7 @@ get_home (const InfScan *scan)
   return scan->spec->home_dir ?: g_get_home_dir ();
 }
 
-/* Returns: whether @name exists, and is in or above the job's directory */
+/* Returns: whether @name exists, and is a job's code or is in or above the job's directory */
 static gboolean
 is_jobs_file (InfScan *scan, const InfScanContext *context, const char *name)
 {
@@ -176,48 +230,38 @@ is_jobs_file (InfScan *scan, const InfScanContext *context, const char *name)
   g_autofree char *dir = inf_scan_dup_real_path (inf_job_spec_get_working_dir (scan->spec));
 
   return g_file_test (path, G_FILE_TEST_EXISTS)
-         && (inf_script_is_input (scan->spec, path) || inf_scan_is_below (dir, real)
+         && (inf_scan_is_job_code (scan, path, FALSE) || inf_scan_is_below (dir, real)
              || (inf_scan_is_below (real, dir) && !inf_scan_is_below (get_home (scan), dir)));
 }
 
 /* @argv: as for evaluate.sh
- * Returns: (transfer full) (nullable): if the command may run code from the job's directory, the
- *   directories that it needs to see */
-static char **
-list_visible_dirs (InfScan *scan, const InfScanContext *context, const char *const *argv)
+ * Returns: whether the command may run code from the job's files */
+static gboolean
+runs_job_code (InfScan *scan, const InfScanContext *context, const char *const *argv)
 {
   g_auto (GStrv) module_dirs = g_strsplit (get (context, "MODULEPATH") ?: "", ":", -1);
-  g_autoptr (GStrvBuilder) visible = g_strv_builder_new ();
-  const char *working_dir = inf_job_spec_get_working_dir (scan->spec);
   gboolean is_module = !g_str_equal (argv[0], "conda"), takes_paths = FALSE;
-  gboolean is_foreign
-      = (is_module && scan->has_foreign_modules) || is_jobs_file (scan, context, argv[1]);
 
-  for (const char *const *arg = argv + 2; is_module && *arg; arg++)
+  for (const char *const *arg = argv + 2; *arg; arg++)
     {
-      is_foreign |= (takes_paths || strchr ("./", **arg)) && is_jobs_file (scan, context, *arg);
+      g_autofree char *records = g_build_filename (*arg, "conda-meta", NULL);
+      g_autofree char *path = g_canonicalize_filename (records, context->dir);
+
+      if (is_module
+              ? (takes_paths || strchr ("./", **arg)) && is_jobs_file (scan, context, *arg)
+              : g_file_test (path, G_FILE_TEST_EXISTS) && inf_scan_is_job_code (scan, path, TRUE))
+        return TRUE;
       takes_paths |= matches ("^(use|source|source-sh|sh-to-mod)$", *arg);
     }
   for (char **dir = module_dirs; is_module && *dir; dir++)
     if (**dir && is_jobs_file (scan, context, *dir))
-      is_foreign |= !is_trusted (scan, "MODULEPATH", *dir);
-    else if (matches ("^/.*(?i:module|lmod)", *dir) && !strstr (*dir, ".."))
-      g_strv_builder_add (visible, *dir);
-  if (!is_foreign)
-    return NULL;
-  scan->has_foreign_modules |= is_module;
-  for (guint i = 0; i < scan->spec->inputs->len; i++)
-    g_strv_builder_add (visible, ((InfJobInput *)scan->spec->inputs->pdata[i])->path);
-  if (!inf_scan_is_below (get_home (scan), working_dir))
-    g_strv_builder_add (visible, working_dir);
-  if (g_environ_getenv (scan->spec->tool_env, "MODULESHOME"))
-    g_strv_builder_add (visible, g_environ_getenv (scan->spec->tool_env, "MODULESHOME"));
-  return g_strv_builder_end (visible);
+      return TRUE;
+  return is_jobs_file (scan, context, argv[1]);
 }
 
 /* Sends a file or directory that a variable names. A `bin` directory brings its prefix's data. */
 static void
-add_software (InfScan *scan, const char *item, gboolean is_foreign)
+add_software (InfScan *scan, const char *item)
 {
   static const char *const siblings[] = { "lib", "lib64", "libexec", "share", "include" };
   g_autofree char *path = inf_scan_dup_real_path (item);
@@ -227,12 +271,6 @@ add_software (InfScan *scan, const char *item, gboolean is_foreign)
   if (*item != '/' || matches ("^/(usr/local(/\\w+)?|\\w*)/?$", path)
       || inf_scan_is_in_system (path) || matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
     return;
-  if (is_foreign
-      && (strstr (below_home, "/.") || !matches ("/(bin|lib\\w*|share|include)(/|$)", path)))
-    {
-      inf_scan_add_own_file (scan, item);
-      return;
-    }
   g_ptr_array_add (scan->replay->paths, g_strdup (item));
   for (guint i = 0; i < G_N_ELEMENTS (siblings) && g_str_has_suffix (item, "/bin"); i++)
     {
@@ -240,7 +278,7 @@ add_software (InfScan *scan, const char *item, gboolean is_foreign)
       g_autofree char *sibling = g_build_filename (prefix, siblings[i], NULL);
 
       if (!inf_scan_is_below (get_home (scan), prefix))
-        add_software (scan, sibling, is_foreign);
+        add_software (scan, sibling);
     }
 }
 
@@ -249,8 +287,8 @@ typedef struct
 {
   const char *text;
   gboolean is_module;
-  gboolean is_foreign;
   GString *code;
+  GStrvBuilder *changes; /* NAME=VALUE */
 } Command;
 
 /* @before: (nullable): the old value
@@ -285,7 +323,7 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
         if (g_str_equal (name, "PATH"))
           g_ptr_array_insert (scan->replay->command_dirs, n_added++, g_strdup (*item));
         if (command->is_module && !matches (UNSENT_NAMES, name))
-          add_software (scan, *item, command->is_foreign);
+          add_software (scan, *item);
       }
 }
 
@@ -306,6 +344,8 @@ record_changes (InfScan *scan, InfScanContext *context, Command *command, GBytes
       g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
       const char *value = strchr (*entry, '=') + 1, *before = get (context, name);
 
+      if (g_strcmp0 (before, value) != 0)
+        g_strv_builder_add (command->changes, *entry);
       /* The job lacks some variables of the software that was active at submission. */
       if (g_strcmp0 (before, value) == 0 && *unloaded)
         before = g_environ_getenv (unloaded, name);
@@ -330,31 +370,11 @@ record_scripts (Command *command, char **scripts, gboolean is_before, GPtrArray 
       }
 }
 
-/* Finds the files below @path that are never sent, such as .env. Follows no link. */
-static void
-list_private_files (const char *path, GStrvBuilder *files)
-{
-  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
-
-  for (const char *name; dir && (name = g_dir_read_name (dir));)
-    {
-      g_autofree char *child = g_build_filename (path, name, NULL);
-
-      if (g_file_test (child, G_FILE_TEST_IS_SYMLINK))
-        continue;
-      if (inf_file_name_is_private (name))
-        g_strv_builder_add (files, child);
-      else
-        list_private_files (child, files);
-    }
-}
-
 static GBytes *
-run (InfScan *scan, const InfScanContext *context, const char *const *argv, char **visible,
-     GError **error)
+run (InfScan *scan, const InfScanContext *context, const char *const *argv, GError **error)
 {
   g_autofree char *script = inf_replay_dup_script ("evaluate.sh");
-  g_auto (GStrv) env = visible ? g_strdupv (context->env) : mask_variables (scan, context);
+  g_auto (GStrv) env = inf_scan_mask_variables (scan, context, FALSE);
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
   if (scan->n_evaluations++ >= MAX_EVALUATIONS)
@@ -362,25 +382,35 @@ run (InfScan *scan, const InfScanContext *context, const char *const *argv, char
       g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE, "too many such commands");
       return NULL;
     }
+  if (runs_job_code (scan, context, argv))
+    {
+      inf_error_set (
+          error, INF_ERROR_DENIED,
+          "Infinity runs no conda or module file from a job's folder or outputs; install "
+          "it in another folder");
+      return NULL;
+    }
   g_strv_builder_add_many (builder, "/bin/bash", "--norc", "-c", script, "evaluate.sh", NULL);
   g_strv_builder_addv (builder, (const char **)argv);
   g_auto (GStrv) command = g_strv_builder_end (builder);
   env = g_environ_setenv (env, "HOME", get_home (scan), TRUE);
-  g_autoptr (GStrvBuilder) private_files = g_strv_builder_new ();
-  for (char **path = visible; path && *path; path++)
-    {
-      g_autofree char *real = inf_scan_dup_real_path (*path);
+  return inf_confined_run ((const char *const *)command, (const char *const *)env,
+                           g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir : "/",
+                           TIMEOUT_MS, error);
+}
 
-      /* Nothing is visible in the home directory unless it has its own entry. */
-      if (!inf_scan_is_below (get_home (scan), real))
-        list_private_files (real, private_files);
-    }
-  g_auto (GStrv) masked = g_strv_builder_end (private_files);
-  return inf_confined_run_hiding ((const char *const *)command, (const char *const *)env,
-                                  g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir
-                                                                                 : "/",
-                                  visible ? get_home (scan) : NULL, (const char *const *)visible,
-                                  (const char *const *)masked, TIMEOUT_MS, error);
+/* Applies the saved changes of a command that one of the user's own scripts has too. */
+static void
+repeat (InfScan *scan, InfScanContext *context, const char *text)
+{
+  char **changes = g_hash_table_lookup (scan->replies, text);
+
+  if (!changes)
+    report_failure (scan, text,
+                    "a job's output cannot activate software; check the script that has this "
+                    "command, and edit it to make it yours");
+  for (; changes && *changes; changes++)
+    inf_scan_context_assign (context, *changes);
 }
 
 /* @tool: "conda", "module" or "ml"
@@ -397,11 +427,16 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   g_autoptr (GError) error = NULL;
   gboolean is_module = !g_str_equal (tool, "conda");
 
+  if (!inf_scan_may_run (scan))
+    {
+      repeat (scan, context, text);
+      return TRUE;
+    }
+  g_hash_table_insert (scan->replies, g_strdup (text), g_new0 (char *, 1));
   g_strv_builder_add_many (builder, tool, file, NULL);
   g_strv_builder_addv (builder, (const char **)args);
   g_auto (GStrv) argv = g_strv_builder_end (builder);
-  g_auto (GStrv) visible = list_visible_dirs (scan, context, (const char *const *)argv);
-  g_autoptr (GBytes) output = run (scan, context, (const char *const *)argv, visible, &error);
+  g_autoptr (GBytes) output = run (scan, context, (const char *const *)argv, &error);
   if (!output)
     {
       report_failure (scan, text, error->message);
@@ -413,9 +448,9 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   if (!*status || (!is_done && !is_module))
     return FALSE;
 
-  if (!visible)
-    trust_output (scan, output);
-  Command command = { text, is_module, visible != NULL, code };
+  trust_output (scan, output);
+  g_autoptr (GStrvBuilder) changes = g_strv_builder_new ();
+  Command command = { text, is_module, code, changes };
   g_autofree char *state = is_module ? g_strconcat (get (context, "LOADEDMODULES") ?: "", "|",
                                                     get (context, "MODULEPATH"), NULL)
                                      : g_strconcat (get (context, "CONDA_PREFIX") ?: "", "|",
@@ -423,6 +458,7 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   record_scripts (&command, scripts, TRUE, sourced);
   record_changes (scan, context, &command, output);
   record_scripts (&command, scripts, FALSE, sourced);
+  g_hash_table_insert (scan->replies, g_strdup (text), g_strv_builder_end (changes));
   g_autofree char *quoted = *printed ? g_shell_quote (*printed) : NULL;
   if (quoted)
     g_string_append_printf (code, "printf %%s %s\n", quoted);
@@ -550,7 +586,7 @@ activate (InfScan *scan, InfScanContext *context, const char *program, const cha
   else if (!evaluate (scan, context, "conda", program, args, sourced))
     report_failure (scan, text,
                     "conda cannot find that environment on this machine; see 'conda env list'");
-  else if (get (context, "CONDA_PREFIX"))
+  else if (inf_scan_is_conda (get (context, "CONDA_PREFIX") ?: MASK))
     g_ptr_array_add (scan->replay->paths, g_strdup (get (context, "CONDA_PREFIX")));
 }
 
@@ -621,8 +657,6 @@ gboolean
 inf_scan_activation (InfScan *scan, InfScanContext *context, const char *const *argv,
                      GPtrArray *sourced)
 {
-  if (scan->is_untrusted)
-    return FALSE;
   if (matches ("^(module|ml)$", argv[0]))
     return scan_module (scan, context, argv, sourced);
   return matches ("(^|/)(conda|mamba|micromamba)$", argv[0])
@@ -714,9 +748,9 @@ gboolean
 inf_scan_activation_file (InfScan *scan, InfScanContext *context, const char *const *argv,
                           const char *const *script_args, GPtrArray *sourced)
 {
-  g_autofree char *path = scan->is_untrusted ? NULL : find_sourced_file (context, argv[0]);
+  g_autofree char *path = find_sourced_file (context, argv[0]);
 
-  if (!scan->is_untrusted && matches ("(^|/)(de)?activate$", argv[0]))
+  if (matches ("(^|/)(de)?activate$", argv[0]))
     return scan_activate_file (scan, context, path, argv, script_args, sourced);
   if (!path)
     return FALSE;

@@ -125,8 +125,7 @@ add_installed (InfScan *scan, const char *path, const char *unpackaged_path)
 {
   gboolean is_packaged = inf_scan_is_packaged (scan, path);
 
-  if (inf_script_is_input (scan->spec, path)
-      || (!is_packaged && (scan->is_untrusted || !unpackaged_path)))
+  if (inf_script_is_input (scan->spec, path) || (!is_packaged && !unpackaged_path))
     return FALSE;
   inf_scan_add (scan, is_packaged ? path : unpackaged_path);
   return !is_packaged;
@@ -282,12 +281,11 @@ read_makefile (InfScan *scan, Makefile *makefile, const char *name, guint depth)
   g_autofree char *path = g_canonicalize_filename (name, makefile->dir);
   g_autofree char *raw
       = depth < MAX_MAKEFILE_DEPTH && inf_scan_visit (scan, makefile->goals->str, path)
-            ? inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES)
+            ? inf_scan_read (scan, path)
             : NULL;
 
   if (!raw)
     return;
-  scan->read_bytes += strlen (raw);
   g_autoptr (GRegex) reference = g_regex_new ("\\$\\((\\w+)\\)", G_REGEX_RAW, 0, NULL);
   g_autoptr (GRegex) statement
       = g_regex_new ("^(?:\\t[\\h@+-]*(.+)|-?include\\h+(\\S+)"
@@ -435,23 +433,16 @@ inf_scan_build_command (InfScan *scan, const InfScanContext *context, const char
     queue_file (scan, context->stdin_path);
   if (g_str_has_prefix (name, "mpi"))
     add_mpi_library (scan, context, path);
-  if ((g_str_equal (name, "make") || g_str_equal (name, "gmake")) && !scan->is_untrusted)
+  if (g_str_equal (name, "make") || g_str_equal (name, "gmake"))
     scan_make (scan, context, args);
   return TRUE;
 }
 
-/* A host can return a file that looks like a build file, so its paths count only in /usr and /opt.
- */
 static void
 scan_build_file (InfScan *scan, const char *path)
 {
   g_auto (GStrv) words = inf_scan_parse (scan, path, list_words);
-  gboolean is_installed = !inf_script_is_input (scan->spec, path);
 
-  for (char **word = words; *word; word++)
-    if (!is_installed && strchr (*word, '/')
-        && (strstr (*word, "..") || !matches ("^(-[IL])?/(usr|opt)/", *word)))
-      **word = '\0';
   scan_words (scan, &scan->build->context, (const char *const *)words);
 }
 
@@ -477,8 +468,7 @@ queue_tree (InfScan *scan, const char *path, const GRegex *wanted, guint *n_list
     }
 }
 
-/* A source may come from a host, so a header that is in no package must be in a directory called
- * "include". All of that directory is sent. */
+/* A header that is in no package is sent with all of its "include" directory, or not at all. */
 static void
 add_header (InfScan *scan, const char *name)
 {

@@ -9,20 +9,19 @@ typedef struct _InfScanBuild InfScanBuild;
  * InfScan:
  * @paths: (element-type filename): the result so far
  * @notes: (nullable): see inf_script_scan()
+ * @trust: (nullable): decides which files are read
  * @visited: keys of the work that is done, which also ends cycles
  * @ownership: caches inf_scan_is_packaged()
  * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
- * @replies: caches the interpreters' replies, as string arrays
+ * @replies: those of @notes, or else the scan's own
  * @is_optional: whether the job may not use what is being added
  * @build: (nullable): what the compilers and build tools have been called with
  * @sought: (nullable): a command or library to search for wherever the job would
  * @sought_path: (nullable): where it was found first
  * @replay: that of @notes, or else the scan's own
  * @trusted: NAME=ENTRY for each entry of a variable that no script has set
- * @has_foreign_modules: whether module files from the job's directory are in use
  * @is_in_installed_script: whether the current shell script is not one of the job's own
  * @is_conditional: whether the job may never reach the current command
- * @is_untrusted: whether a host, and not the user, has requested what is being scanned
  * @depth: how many commands enclose the current one
  */
 typedef struct
@@ -32,6 +31,7 @@ typedef struct
   InfCopy *copy;
   GPtrArray *paths;
   InfScanNotes *notes;
+  InfTrust *trust;
   GHashTable *visited;
   GHashTable *ownership;
   GPtrArray *interpreters;
@@ -43,10 +43,9 @@ typedef struct
   InfReplay *replay;
   GHashTable *trusted;
   guint n_evaluations;
-  gboolean has_foreign_modules;
+  guint n_queries;
   gboolean is_in_installed_script;
   gboolean is_conditional;
-  gboolean is_untrusted;
   guint depth;
   guint n_steps;
   guint64 read_bytes;
@@ -78,6 +77,7 @@ void inf_scan_add_optional_packages (InfScan *scan, const char *path);
 void inf_scan_warn (InfScan *scan, const char *format, ...) G_GNUC_PRINTF (2, 3);
 void inf_scan_add_own_file (InfScan *scan, const char *path);
 char *inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name);
+char *inf_scan_read (InfScan *scan, const char *path);
 char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);
 void inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv);
 
@@ -96,7 +96,13 @@ void inf_scan_context_list_dirs (const InfScanContext *context, const char *vari
                                  GPtrArray *dirs);
 char *inf_scan_context_find_command (const InfScanContext *context, const char *name);
 
+gboolean inf_scan_may_run (const InfScan *scan);
+gboolean inf_scan_is_job_code (InfScan *scan, const char *path, gboolean allows_environment);
+char **inf_scan_mask_variables (InfScan *scan, const InfScanContext *context,
+                                gboolean trusts_script);
+char *inf_scan_unmask (const char *text);
 void inf_scan_trust_variables (InfScan *scan, char **env);
+
 gboolean inf_scan_activation (InfScan *scan, InfScanContext *context, const char *const *argv,
                               GPtrArray *sourced);
 gboolean inf_scan_activation_file (InfScan *scan, InfScanContext *context, const char *const *argv,

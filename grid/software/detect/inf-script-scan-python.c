@@ -135,12 +135,24 @@ parse_lines (const char *text, GPtrArray *items)
       g_ptr_array_add (items, g_strdup (*line));
 }
 
+/* @dir: (nullable): the entry of sys.path that has @path */
 static char **
-parse_file (Python *python, const char *dir, const char *name, InfSourceParser parser)
+parse (Python *python, const SearchDir *dir, const char *path, InfSourceParser parser)
 {
-  g_autofree char *path = g_build_filename (dir, name, NULL);
+  InfScan *scan = python->scan;
 
-  return inf_scan_parse (python->scan, path, parser);
+  /* The interpreter's own modules stay the user's, even if a job has installed the same ones. */
+  if (dir && dir->kind >= DIR_STANDARD && !python->path.error && inf_scan_step (scan))
+    return inf_source_parse (path, parser, &scan->read_bytes);
+  return inf_scan_parse (scan, path, parser);
+}
+
+static char **
+parse_file (Python *python, const Module *distribution, const char *name, InfSourceParser parser)
+{
+  g_autofree char *path = g_build_filename (distribution->path, name, NULL);
+
+  return parse (python, distribution->dir, path, parser);
 }
 
 static gboolean
@@ -354,12 +366,10 @@ index_owners (Python *python)
 
       if (each->dir->kind == DIR_CONDA)
         continue;
-      g_auto (GStrv) recorded = parse_file (python, each->path, "RECORD", parse_record);
-      g_auto (GStrv) names = *recorded
-                                 ? g_steal_pointer (&recorded)
-                                 : parse_file (python, each->path, "top_level.txt", parse_lines);
-      g_auto (GStrv) project
-          = parse_file (python, each->path, "direct_url.json", parse_editable_project);
+      g_auto (GStrv) recorded = parse_file (python, each, "RECORD", parse_record);
+      g_auto (GStrv) names = *recorded ? g_steal_pointer (&recorded)
+                                       : parse_file (python, each, "top_level.txt", parse_lines);
+      g_auto (GStrv) project = parse_file (python, each, "direct_url.json", parse_editable_project);
       for (char **name = names; *name; name++)
         add_owner (python, each->dir->path, *name, each);
       if (*project)
@@ -420,9 +430,8 @@ add_requirement (Python *python, const char *required)
 static void
 add_distribution_files (Python *python, const Module *distribution, gboolean is_packaged)
 {
-  g_auto (GStrv) names = is_packaged
-                             ? g_strsplit ("METADATA PKG-INFO", " ", -1)
-                             : parse_file (python, distribution->path, "RECORD", parse_record);
+  g_auto (GStrv) names = is_packaged ? g_strsplit ("METADATA PKG-INFO", " ", -1)
+                                     : parse_file (python, distribution, "RECORD", parse_record);
 
   if (!is_packaged)
     inf_scan_add (python->scan, distribution->path);
@@ -446,8 +455,8 @@ scan_distribution (Python *python, const Module *distribution)
   gboolean is_packaged = inf_scan_is_packaged (python->scan, path);
   g_auto (GStrv) requirements
       = g_str_has_suffix (path, ".egg-info")
-            ? parse_file (python, path, "requires.txt", parse_egg_requirements)
-            : parse_file (python, path, "METADATA", parse_requirements);
+            ? parse_file (python, distribution, "requires.txt", parse_egg_requirements)
+            : parse_file (python, distribution, "METADATA", parse_requirements);
   if (distribution->dir->kind != DIR_VENV && !inf_script_is_input (python->scan->spec, path))
     add_distribution_files (python, distribution, is_packaged);
   g_ptr_array_add (python->used, dup_distribution_name (path));
@@ -472,6 +481,11 @@ static void
 add_top_level (Python *python, const SearchDir *dir, const char *file, gboolean is_packaged)
 {
   g_autofree char *path = dup_top_level (dir, file);
+
+  /* Any folder is a namespace package, even ~/Documents. */
+  if (inf_scan_is_below (python->scan->spec->home_dir ?: g_get_home_dir (), dir->path)
+      && !has_entry (path, "__init__.py"))
+    inf_set_string (&path, g_strdup (file));
   g_autofree char *key = g_strconcat (path, is_packaged ? "\npackaged" : "\n", NULL);
   const char *entry = strrchr (path, '/') + 1;
   g_autofree char *name = g_strndup (entry, strcspn (entry, "."));
@@ -606,7 +620,6 @@ locate (Python *python, const char *const *names)
       gboolean is_package = g_str_has_prefix (strrchr (file, '/'), "/__init__.");
       g_autofree char *parent = g_canonicalize_filename (is_package ? "../.." : "..", file);
       gboolean is_new = i == 0 || !g_str_equal (found[i], found[i - 2]);
-      /* The reply can come from code in the job's directory, and must not select other files. */
       gboolean is_module = g_regex_match_simple ("\\.(pyc?|so|zip|egg|whl)$", file, G_REGEX_RAW, 0)
                            && g_file_test (file, G_FILE_TEST_IS_REGULAR);
       SearchDir *dir
@@ -704,7 +717,7 @@ is_loader (char **imports)
 static void
 scan_module (Python *python, const Module *module)
 {
-  g_auto (GStrv) imports = inf_scan_parse (python->scan, module->path, inf_python_list_imports);
+  g_auto (GStrv) imports = parse (python, module->dir, module->path, inf_python_list_imports);
   gboolean is_installed = module->dir && module->dir->kind >= DIR_STANDARD;
   char *text = !python->scan->is_optional && is_loader (imports)
                    ? inf_source_read (module->path, INF_SOURCE_MAX_SIZE_BYTES)
@@ -774,7 +787,7 @@ is_group_used (Python *python, const char *group)
 static void
 add_if_plugin (Python *python, const Module *distribution, GPtrArray *names)
 {
-  g_auto (GStrv) lines = parse_file (python, distribution->path, "entry_points.txt", parse_lines);
+  g_auto (GStrv) lines = parse_file (python, distribution, "entry_points.txt", parse_lines);
   gboolean is_used = FALSE;
 
   for (char **line = lines; *line; line++)

@@ -216,7 +216,8 @@ source_file (Shell *shell, const char *name)
   g_autofree char *path = inf_scan_add_script (shell->scan, &shell->context, name);
   g_autofree char *venv_config = g_canonicalize_filename ("../../pyvenv.cfg", path);
 
-  shell->has_unread_code |= !g_file_test (path, G_FILE_TEST_EXISTS);
+  shell->has_unread_code
+      |= !g_file_test (path, G_FILE_TEST_EXISTS) || !inf_trust_may_read (shell->scan->trust, path);
   /* A venv's script also defines `deactivate`, whose assignments must not take effect. */
   if (g_str_has_suffix (path, "/bin/activate") && g_file_test (venv_config, G_FILE_TEST_EXISTS))
     {
@@ -514,10 +515,9 @@ scan_file (Shell *shell, const char *path)
 
   if (!inf_scan_visit (shell->scan, path, key))
     return;
-  g_autofree char *text = inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
+  g_autofree char *text = inf_scan_read (shell->scan, path);
   if (!text)
     return;
-  shell->scan->read_bytes += strlen (text);
   gboolean was_installed = shell->scan->is_in_installed_script;
   shell->scan->is_in_installed_script = !inf_script_is_input (shell->scan->spec, path)
                                         && !g_str_equal (path, shell->scan->spec->program);
@@ -553,6 +553,8 @@ inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interp
                                         ? inf_array_list_values (scan->spec, NULL)
                                         : NULL;
 
+      if (lines && !inf_trust_may_read (scan->trust, scan->spec->each_line))
+        g_ptr_array_set_size (lines, 0);
       /* Each line gets its own shell, so a `cd` doesn't affect the next one. */
       for (guint i = 0; lines && i < lines->len && inf_scan_step (scan); i++)
         inf_scan_shell (scan, context, interpreter,

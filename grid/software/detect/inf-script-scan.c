@@ -47,11 +47,24 @@ static const Language languages[] = {
   { "^perl[0-9.]*$", inf_scan_perl, inf_scan_perl_module, INF_MISSING_PERL_MODULE, "perl" },
 };
 
-/* Programs that run the command in their arguments. */
-static const char *const wrappers[] = {
-  "env",     "time",    "timeout", "nice",   "ionice", "nohup",    "stdbuf", "setsid",
-  "taskset", "numactl", "chrt",    "flock",  "xargs",  "parallel", "strace", "valgrind",
-  "mpirun",  "mpiexec", "orterun", "oshrun", "srun",   "xvfb-run", NULL,
+/* Programs that run the command in their arguments, and their options that are followed by a
+ * value. */
+static const struct
+{
+  const char *names;
+  const char *options;
+} wrappers[] = {
+  { "nice|ionice|nohup|stdbuf|setsid|taskset|numactl|chrt|flock|valgrind", "" },
+  { "env", "-[uC]|--(unset|chdir)" },
+  { "time", "-[fo]|--(format|output)" },
+  { "timeout", "-[ks]|--signal" },
+  { "strace", "-[eoP]" },
+  { "xargs|parallel", "-[adEI]|--(arg-file|joblog|results)" },
+  { "xvfb-run", "-[efs]" },
+  { "srun", "-[AeiJmopwx]|--(account|cpu.bind|distribution|error|exclude|export|gres|hint|input"
+            "|job-name|mem(-.*)?|mpi|nodelist|open-mode|output|partition)" },
+  { "(mpirun|mpiexec|orterun|oshrun)(\\.(openmpi|mpich|hydra))?",
+    "--?([fHx]|hosts?|\\w*(file|list|mca)|g?env|\\w+-(by|to|filename)|app|prefix|stdin)" },
 };
 
 /* A job script gets these from Infinity, whether or not this machine has them. */
@@ -165,11 +178,27 @@ inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *n
   return path;
 }
 
+/* Returns: (transfer full) (nullable): the text of a script, unless #InfTrust withholds it */
+char *
+inf_scan_read (InfScan *scan, const char *path)
+{
+  g_autofree char *text = inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
+
+  if (!text || !inf_trust_may_read (scan->trust, path))
+    return NULL;
+  scan->read_bytes += strlen (text);
+  return g_steal_pointer (&text);
+}
+
+/* Returns: (transfer full): the items in a file; none if #InfTrust withholds it */
 char **
 inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser)
 {
-  return inf_scan_step (scan) ? inf_source_parse (path, parser, &scan->read_bytes)
-                              : g_new0 (char *, 1);
+  g_auto (GStrv) items
+      = inf_scan_step (scan) ? inf_source_parse (path, parser, &scan->read_bytes) : NULL;
+
+  return items && *items && inf_trust_may_read (scan->trust, path) ? g_steal_pointer (&items)
+                                                                   : g_new0 (char *, 1);
 }
 
 /* Returns: whether @path is @dir or inside it */
@@ -398,15 +427,42 @@ scan_split_command (InfScan *scan, const InfScanContext *context, const char *wo
   inf_scan_command (scan, context, (const char *const *)argv);
 }
 
-/* Each wrapper has its own options, so the command is taken to start at the first argument that
- * names an executable. */
+static gboolean
+matches_whole (const char *pattern, const char *text)
+{
+  g_autofree char *anchored = g_strconcat ("^(", pattern, ")$", NULL);
+
+  return g_regex_match_simple (anchored, text, G_REGEX_RAW, 0);
+}
+
+/* Returns: (nullable): the pattern of the options with values, if @name is a wrapper */
+static const char *
+get_wrapper_options (const char *name)
+{
+  for (gsize i = 0; i < G_N_ELEMENTS (wrappers); i++)
+    if (matches_whole (wrappers[i].names, name))
+      return wrappers[i].options;
+  return NULL;
+}
+
+/* Returns: whether @arg, which points into the @args of @wrapper, is an amount or an option's value
+ */
+static gboolean
+is_value (const char *wrapper, const char *const *args, const char *const *arg)
+{
+  return matches_whole ("[\\d.,:-]+[smhd]?", *arg)
+         || (arg - args > 0 && matches_whole (get_wrapper_options (wrapper), arg[-1]))
+         || (arg - args > 1 && matches_whole ("--?\\w*mca", arg[-2]));
+}
+
+/* The command starts at the first argument that is no value, and names an executable. */
 static void
 scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, const char *const *args)
 {
   g_auto (InfScanContext) context = { 0 };
 
   inf_scan_context_copy (&context, outer);
-  for (; *args && inf_scan_step (scan); args++)
+  for (const char *const *first = args; *args && inf_scan_step (scan); args++)
     {
       g_autofree char *path = NULL;
 
@@ -420,7 +476,8 @@ scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, cons
         }
       if (inf_environment_is_variable (*args))
         inf_scan_context_assign (&context, *args);
-      else if (**args != '-' && (path = inf_scan_context_find_command (&context, *args)))
+      else if (**args != '-' && !is_value (name, first, args)
+               && (path = inf_scan_context_find_command (&context, *args)))
         {
           inf_scan_command (scan, &context, args);
           return;
@@ -446,10 +503,11 @@ scan_launched (InfScan *scan, const InfScanContext *context, const char *const *
   return path != NULL;
 }
 
-/* A word after an option may be its value and still name an executable, as in "srun -J test ./a".
- * The search therefore continues after such a word, and after the ":" between two programs. */
+/* A word after an unknown option may be its value and still name an executable. The search
+ * therefore continues after such a word, and after the ":" between two programs. */
 static void
-scan_launcher (InfScan *scan, const InfScanContext *outer, const char *const *argv)
+scan_launcher (InfScan *scan, const InfScanContext *outer, const char *name,
+               const char *const *argv)
 {
   static const char *const dir_options[]
       = { "-D", "--chdir", "-wd", "--wd", "-wdir", "--wdir", NULL };
@@ -474,7 +532,8 @@ scan_launcher (InfScan *scan, const InfScanContext *outer, const char *const *ar
         }
       else if (!is_found && dir)
         inf_set_string (&context.dir, g_canonicalize_filename (dir, outer->dir));
-      else if (!is_found && **arg != '-' && scan_launched (scan, &context, arg))
+      else if (!is_found && **arg != '-' && !is_value (name, argv, arg)
+               && scan_launched (scan, &context, arg))
         is_found = arg[-1][0] != '-' || strchr (arg[-1], '=');
     }
 }
@@ -489,7 +548,7 @@ scan_system_calls (InfScan *scan, const InfScanContext *context, const char *con
       "(?|\"([^\"\\n]+)|'([^'\\n]+))",
       G_REGEX_RAW, 0, NULL);
 
-  for (gboolean is_file = FALSE; *args && !is_file && !scan->is_untrusted; args++)
+  for (gboolean is_file = FALSE; *args && !is_file; args++)
     {
       g_autofree char *path = g_canonicalize_filename (*args, context->dir);
       g_autoptr (GMatchInfo) match = NULL;
@@ -497,11 +556,9 @@ scan_system_calls (InfScan *scan, const InfScanContext *context, const char *con
       is_file = g_file_test (path, G_FILE_TEST_IS_REGULAR);
       if (is_file && (inf_scan_is_in_system (path) || !inf_scan_visit (scan, "system calls", path)))
         return;
-      g_autofree char *text
-          = is_file ? inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES) : g_strdup (*args);
+      g_autofree char *text = is_file ? inf_scan_read (scan, path) : g_strdup (*args);
       if (!text)
         return;
-      scan->read_bytes += strlen (text);
       for (g_regex_match (call, text, 0, &match);
            g_match_info_matches (match) && inf_scan_step (scan); g_match_info_next (match, NULL))
         {
@@ -536,7 +593,7 @@ note_library_path (InfScan *scan, const InfScanContext *context, const char *pro
   if (scan->sought && scan->sought->kind == INF_MISSING_LIBRARY && !scan->sought_path)
     {
       g_autoptr (InfFileTree) tree = inf_file_tree_new ();
-      g_autoptr (InfLoader) loader = inf_loader_new (tree, NULL, value, NULL);
+      g_autoptr (InfLoader) loader = inf_loader_new (tree, NULL, NULL, value, NULL);
 
       scan->sought_path = inf_loader_find_library (
           loader, inf_file_tree_resolve (tree, NULL, program, NULL), scan->sought->name);
@@ -558,10 +615,9 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
     inf_scan_add (scan, path);
   if (is_binary)
     note_library_path (scan, context, path);
-  if (inf_scan_build_command (scan, context, path, argv + 1) && is_binary)
+  if (!inf_trust_may_read (scan->trust, path)
+      || (inf_scan_build_command (scan, context, path, argv + 1) && is_binary))
     return;
-  if (g_str_has_suffix (name, ".openmpi"))
-    *strrchr (name, '.') = '\0';
 
   /* R itself is a shell script, whose commands are covered by R's package or prefix. */
   if (language && (is_binary || language->scan == inf_scan_r))
@@ -571,7 +627,7 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
       if (language->scan != inf_scan_shell)
         scan_system_calls (scan, context, argv + 1);
     }
-  else if (g_strv_contains (wrappers, name))
+  else if (get_wrapper_options (name))
     scan_wrapper (scan, context, name, argv + 1);
   else if (g_str_equal (name, "find"))
     {
@@ -629,7 +685,7 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
   if (scan->spec->is_script && g_strv_contains (batch_launchers, name))
     {
       scan->depth++;
-      scan_launcher (scan, context, argv);
+      scan_launcher (scan, context, name, argv);
       scan->depth--;
       return;
     }
@@ -640,32 +696,40 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
   gboolean is_job_script = scan->spec->is_script && g_str_equal (argv[0], scan->spec->program);
   g_autofree char *path
       = is_job_script ? g_strdup (argv[0]) : find_job_command (scan, context, argv[0]);
-  /* A packaged script that a host has requested must not lead to the user's own commands. */
-  if (!path
-      || (scan->is_untrusted
-          && !(inf_scan_is_in_system (path) && inf_scan_is_packaged (scan, path))))
+  if (!path)
     return;
   scan->depth++;
   scan_executable (scan, context, path, argv);
   scan->depth--;
 }
 
+/* Returns: (nullable): the job's own variables, unless they may be from the directives of a script
+ *   that the nullable @trust withholds */
+char **
+inf_script_get_variables (const InfJobSpec *spec, InfTrust *trust)
+{
+  return !spec->is_script || inf_trust_may_read (trust, spec->program) ? spec->env : NULL;
+}
+
 static void
 scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, const InfDpkg *dpkg,
-           InfScanNotes *notes, InfCopy *copy)
+           InfScanNotes *notes, InfTrust *trust, InfCopy *copy)
 {
   *scan = (InfScan){
     .spec = spec,
     .dpkg = dpkg,
     .copy = copy,
     .notes = notes,
+    .trust = trust,
     .replay = notes && notes->replay ? notes->replay : inf_replay_new (),
     .trusted = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .paths = g_ptr_array_new_with_free_func (g_free),
     .visited = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .ownership = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .interpreters = g_ptr_array_new_with_free_func (interpreter_free),
-    .replies = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_strfreev),
+    .replies = notes && notes->replies ? g_hash_table_ref (notes->replies)
+                                       : g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
+                                                                (GDestroyNotify)g_strfreev),
   };
   context->dir = g_strdup (inf_job_spec_get_working_dir (spec));
   context->env = g_environ_setenv (NULL, "PATH", DEFAULT_PATH, TRUE);
@@ -676,7 +740,7 @@ scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, const
   for (char **entry = spec->tool_env; entry && *entry; entry++)
     inf_scan_context_assign (context, *entry);
   inf_scan_trust_variables (scan, context->env);
-  for (char **entry = spec->env; entry && *entry; entry++)
+  for (char **entry = inf_script_get_variables (spec, trust); entry && *entry; entry++)
     inf_scan_context_assign (context, *entry);
 }
 
@@ -735,7 +799,7 @@ inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *progra
   g_auto (InfScanContext) context = { 0 };
   InfScan scan;
 
-  scan_init (&scan, &context, spec, dpkg, notes, copy);
+  scan_init (&scan, &context, spec, dpkg, notes, notes ? notes->trust : NULL, copy);
   scan_program (&scan, &context, program, args);
   return scan_finish (&scan, error);
 }
@@ -767,7 +831,6 @@ scan_missing_command (InfScan *scan, InfScanContext *context, const char *name)
   inf_scan_context_assign (context, "PATH=/usr/bin:/bin:/usr/sbin:/sbin");
   if (!path)
     path = inf_scan_context_find_command (context, name);
-  scan->is_untrusted = TRUE;
   if (path)
     inf_scan_command (scan, context, (const char *const[]){ path, NULL });
   inf_scan_build_finish (scan);
@@ -830,6 +893,7 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
 
 /**
  * inf_script_scan_missing:
+ * @provenance: (nullable): identifies the files that jobs wrote, which are not read
  * @missing: untrusted
  * @ret_path: (out) (nullable): where this machine has @missing, or %NULL if it was not found
  * @error: #INF_ERROR_CANCELLED
@@ -837,27 +901,26 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
  * Searches for @missing the way the job would on this machine. Blocks, and is thread-safe.
  *
  * Returns: (transfer full) (element-type filename): like inf_script_scan(), for @missing and what
- *   it uses. This may include the user's own files; see inf_learned_software_find()
+ *   it uses. This may include the user's own files; see inf_trust_check()
  */
 GPtrArray *
-inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, const InfMissing *missing,
-                         char **ret_path, InfCopy *copy, GError **error)
+inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, InfProvenance *provenance,
+                         const InfMissing *missing, char **ret_path, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   g_autofree char *path = NULL;
+  g_auto (InfTrust) trust = { 0 };
   InfScan scan;
 
-  scan_init (&scan, &context, spec, dpkg, NULL, copy);
+  inf_trust_init (&trust, provenance);
+  scan_init (&scan, &context, spec, dpkg, NULL, &trust, copy);
   rehearse (&scan, &context, missing);
   if (missing->kind == INF_MISSING_COMMAND)
     path = scan_missing_command (&scan, &context, missing->name);
   else if (missing->kind == INF_MISSING_LIBRARY)
     path = scan_missing_library (&scan, &context, missing->name);
   else
-    {
-      scan.is_untrusted = TRUE;
-      path = scan_missing_module (&scan, &context, missing);
-    }
+    path = scan_missing_module (&scan, &context, missing);
 
   GPtrArray *paths = scan_finish (&scan, error);
   if (paths)
@@ -877,7 +940,7 @@ inf_script_identify (const InfJobSpec *spec)
   g_autofree char *name = g_path_get_basename (spec->program);
   const char *dir = inf_job_spec_get_working_dir (spec);
 
-  if (!find_language (name) && !g_strv_contains (wrappers, name))
+  if (!find_language (name) && !get_wrapper_options (name))
     return g_strdup (spec->program);
   for (char **arg = spec->args; *arg; arg++)
     {

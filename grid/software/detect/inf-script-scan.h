@@ -5,10 +5,13 @@
 #include "grid/job/inf-missing.h"
 #include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/detect/inf-replay.h"
+#include "grid/software/detect/inf-trust.h"
 
 /**
  * InfScanNotes:
  * @replay: (nullable): the commands that activate software
+ * @trust: (nullable): decides which files are read
+ * @replies: (nullable): caches the replies of Python, conda and the module system as string arrays
  * @own_files: (element-type filename): the user's own files and folders that a command uses, and
  *   that are neither inputs nor arguments
  * @overrides: (element-type filename utf8): maps the file of an installed Python module to its name
@@ -31,6 +34,8 @@ typedef struct
   GPtrArray *warnings;
   GHashTable *locale_files;
   InfReplay *replay;
+  InfTrust *trust;
+  GHashTable *replies;
   GHashTable *words;
   GHashTable *library_paths;
 } InfScanNotes;
@@ -39,7 +44,8 @@ GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const c
                             const char *const *args, InfScanNotes *notes, InfCopy *copy,
                             GError **error);
 GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg,
-                                    const InfMissing *missing, char **ret_path, InfCopy *copy,
-                                    GError **error);
+                                    InfProvenance *provenance, const InfMissing *missing,
+                                    char **ret_path, InfCopy *copy, GError **error);
+char **inf_script_get_variables (const InfJobSpec *spec, InfTrust *trust);
 char *inf_script_identify (const InfJobSpec *spec);
 gboolean inf_script_is_input (const InfJobSpec *spec, const char *path);

@@ -24,6 +24,7 @@ struct _InfSoftwareFinder
 {
   char *cache_dir;
   InfSoftwareCache *images;
+  InfProvenance *provenance;
   char *admin_dir;
   GMutex lock;   /* guards @dpkg */
   InfDpkg *dpkg; /* NULL until the first search */
@@ -36,11 +37,13 @@ typedef struct
   char **env;
   InfFileTree *tree;
   InfLoader *loader;
+  const InfJobPlaces *places;
   const InfDpkg *dpkg;
   InfClosure *closure;
   InfSoftware *software;
   InfCopy *progress;
   InfScanNotes notes;
+  gboolean runs_other_code;
 } Search;
 
 /* Debian packages may use these without depending on them, and so does system(). */
@@ -72,17 +75,19 @@ static const char *const paths_without_dpkg[] = {
  * inf_software_finder_new:
  * @cache_dir: where to save hashes; created when it is needed
  * @images: (nullable): where to unpack images; required for jobs that have one
+ * @provenance: (nullable): identifies the files that jobs wrote
  *
  * Does no I/O. Like dpkg's own tools, the finder honors `DPKG_ADMINDIR`.
  */
 InfSoftwareFinder *
-inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images)
+inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images, InfProvenance *provenance)
 {
   InfSoftwareFinder *self = g_atomic_rc_box_new0 (InfSoftwareFinder);
   const char *admin_dir = g_getenv ("DPKG_ADMINDIR");
 
   self->cache_dir = g_strdup (cache_dir);
   self->images = images ? inf_software_cache_ref (images) : NULL;
+  self->provenance = inf_provenance_ref (provenance);
   self->admin_dir = g_strdup (admin_dir ? admin_dir : "/var/lib/dpkg");
   g_mutex_init (&self->lock);
   return self;
@@ -108,6 +113,7 @@ clear (gpointer data)
 
   g_free (self->cache_dir);
   inf_software_cache_unref (self->images);
+  inf_provenance_unref (self->provenance);
   g_free (self->admin_dir);
   g_mutex_clear (&self->lock);
   inf_dpkg_unref (self->dpkg);
@@ -118,6 +124,12 @@ inf_software_finder_unref (InfSoftwareFinder *self)
 {
   if (self)
     g_atomic_rc_box_release_full (self, clear);
+}
+
+InfProvenance *
+inf_software_finder_get_provenance (InfSoftwareFinder *self)
+{
+  return self->provenance;
 }
 
 const char *
@@ -251,10 +263,18 @@ add_named (Search *search, const char *name, GError **error)
           name, name);
     }
   const InfFile *file = inf_file_tree_resolve (search->tree, NULL, name, NULL);
-  if (!file || !file->parent || inf_file_is_virtual (file))
+  const char *reason = NULL;
+  if (!file)
+    reason = g_strerror (ENOENT);
+  else if (!file->parent || inf_file_is_virtual (file))
+    reason = "each host has its own";
+  else if (inf_file_is_inside (search->places->home, file))
+    reason = "that would send your whole home directory; name a folder in it";
+  else if (file->is_secret)
+    reason = "keys and a node's state are never sent as software; use --input";
+  if (reason)
     return inf_error_set (error, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
-                          "cannot add '%s' to the job's software: %s", name,
-                          file ? "each host has its own" : g_strerror (ENOENT));
+                          "cannot add '%s' to the job's software: %s", name, reason);
   inf_closure_add_path (search->closure, name, INF_USE_NAMED);
   return TRUE;
 }
@@ -365,8 +385,9 @@ add_overrides (Search *search, GError **error)
 
       g_strlcpy (module.name, name, sizeof module.name);
       g_hash_table_foreach_remove (overrides, is_named, copy);
-      g_autoptr (GPtrArray) paths = inf_script_scan_missing (search->spec, search->dpkg, &module,
-                                                             &path, search->progress, error);
+      g_autoptr (GPtrArray) paths
+          = inf_script_scan_missing (search->spec, search->dpkg, search->notes.trust->provenance,
+                                     &module, &path, search->progress, error);
       if (!paths)
         return FALSE;
       for (guint i = 0; i < paths->len; i++)
@@ -402,7 +423,7 @@ add_library_overrides (Search *search)
 static void
 use_launcher (Search *search, char *launcher)
 {
-  search->software->launcher = launcher;
+  inf_set_string (&search->software->launcher, launcher);
   if (launcher)
     inf_closure_add_path (search->closure, launcher, INF_USE_SUPPORT);
   if (inf_software_has_hydra (search->software))
@@ -471,11 +492,11 @@ add_locale_files (Search *search)
 }
 
 static gboolean
-add_all (Search *search, const char *const *programs, const char *const *extra, GError **error)
+add_programs (Search *search, const char *const *programs, GError **error)
 {
   const InfJobSpec *spec = search->spec;
-  gboolean runs_other_code = g_environ_getenv (search->env, "LD_PRELOAD") != NULL;
 
+  search->runs_other_code = g_environ_getenv (search->env, "LD_PRELOAD") != NULL;
   for (char **name = spec->with; name && *name; name++)
     if (!add_named (search, *name, error))
       return FALSE;
@@ -484,16 +505,18 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
       inf_closure_add_path (search->closure, programs[i],
                             i == 0 && spec->kind == INF_PROGRAM_BUILTIN ? INF_USE_TASK
                                                                         : INF_USE_PROGRAM);
-      runs_other_code = runs_other_code || !is_self_contained (programs[i]);
+      search->runs_other_code |= !is_self_contained (programs[i]);
     }
-  if (runs_other_code && !add_scripts (search, programs[0], error))
-    return FALSE;
-  /* These were remembered from earlier jobs, so they may have been uninstalled since. */
-  for (const char *const *name = extra; name && *name; name++)
-    if (g_path_is_absolute (*name))
-      inf_closure_add_path (search->closure, *name, INF_USE_COMMAND);
-    else
-      inf_closure_add_package (search->closure, *name, INF_USE_SUPPORT);
+  return !search->runs_other_code || add_scripts (search, programs[0], error);
+}
+
+/* Adds all that the software found so far implies. */
+static gboolean
+complete (Search *search, GError **error)
+{
+  const InfJobSpec *spec = search->spec;
+  gboolean runs_other_code = search->runs_other_code;
+
   if (runs_other_code && spec->kind != INF_PROGRAM_BUILTIN)
     {
       inf_closure_add_environment (search->closure, g_environ_getenv (search->env, "VIRTUAL_ENV"));
@@ -516,17 +539,42 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
     return FALSE;
   if (spec->kind != INF_PROGRAM_BUILTIN)
     add_locale_files (search);
-  if (runs_other_code && spec->kind != INF_PROGRAM_BUILTIN)
+  return TRUE;
+}
+
+/* The user's choices are complete before a host has any influence. See #InfTrust. */
+static gboolean
+add_all (Search *search, const char *const *programs, const char *const *extra, GError **error)
+{
+  InfTrust *trust = search->notes.trust;
+
+  if (!add_programs (search, programs, error) || !complete (search, error))
+    return FALSE;
+
+  inf_file_tree_set_chooser (search->tree, INF_CHOOSER_RETRY);
+  for (const char *const *path = extra; path && *path; path++)
+    inf_closure_add_path (search->closure, *path, INF_USE_COMMAND);
+  if (extra && !complete (search, error))
+    return FALSE;
+
+  inf_file_tree_set_chooser (search->tree, INF_CHOOSER_OUTPUT);
+  trust->reads_outputs = TRUE;
+  if (trust->first_output && !(add_programs (search, programs, error) && complete (search, error)))
+    return FALSE;
+
+  if (!inf_closure_check (search->closure, error))
+    return FALSE;
+  if (search->runs_other_code && search->spec->kind != INF_PROGRAM_BUILTIN)
     inf_closure_warn_if_commands_differ (search->closure, g_environ_getenv (search->env, "PATH"));
   return TRUE;
 }
 
 static char **
-dup_job_env (const InfJobSpec *spec)
+dup_job_env (const InfJobSpec *spec, InfTrust *trust)
 {
   char **env = spec->software_env ? g_strdupv (spec->software_env) : g_new0 (char *, 1);
 
-  for (char **entry = spec->env; entry && *entry; entry++)
+  for (char **entry = inf_script_get_variables (spec, trust); entry && *entry; entry++)
     {
       g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
 
@@ -629,12 +677,15 @@ static InfSoftware *
 find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *const *programs,
                 const char *const *extra, InfCopy *progress, GError **error)
 {
-  g_auto (GStrv) env = dup_job_env (spec);
+  g_auto (InfTrust) trust = { 0 };
+
+  inf_trust_init (&trust, self->provenance);
+  g_auto (GStrv) env = dup_job_env (spec, &trust);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
   g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec);
-  g_autoptr (InfLoader) loader
-      = inf_loader_new (tree, places->working_dir, g_environ_getenv (env, "LD_LIBRARY_PATH"),
-                        g_environ_getenv (env, "LD_PRELOAD"));
+  g_autoptr (InfLoader) loader = inf_loader_new (tree, &trust, places->working_dir,
+                                                 g_environ_getenv (env, "LD_LIBRARY_PATH"),
+                                                 g_environ_getenv (env, "LD_PRELOAD"));
   g_autoptr (GPtrArray) own_files = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GHashTable) overrides
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
@@ -644,16 +695,20 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GPtrArray) optional = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) warnings = g_ptr_array_new_with_free_func (g_free);
-  Search search = { spec,
-                    env,
-                    tree,
-                    loader,
-                    .progress = progress,
-                    .notes = { own_files, overrides, optional, warnings, locale_files, replay } };
+  Search search
+      = { spec,
+          env,
+          tree,
+          loader,
+          places,
+          .progress = progress,
+          .notes = { own_files, overrides, optional, warnings, locale_files, replay, &trust } };
   g_autoptr (GHashTable) words = search.notes.words
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) library_paths = search.notes.library_paths
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  g_autoptr (GHashTable) replies = search.notes.replies
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_strfreev);
   struct utsname machine;
 
   if (!check_programs (&search, programs, error))
@@ -664,7 +719,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   g_autoptr (InfManifest) manifest = inf_manifest_new (machine.machine, release);
   g_autoptr (InfSoftware) software = inf_software_new (manifest);
   g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (self);
-  g_autoptr (InfClosure) closure = inf_closure_new (dpkg, tree, loader, places, software, progress);
+  g_autoptr (InfClosure) closure
+      = inf_closure_new (dpkg, tree, loader, &trust, places, software, progress);
 
   search.software = software;
   search.closure = closure;
@@ -701,11 +757,12 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
  * inf_software_finder_find:
  * @programs: (array zero-terminated=1): the absolute paths of the job's programs, starting with
  *   the one that `spec->program` names
- * @extra: (array zero-terminated=1) (nullable): package names and absolute paths to add besides
- *   `spec->with`. Those that don't exist are ignored
+ * @extra: (array zero-terminated=1) (nullable): the absolute paths of software that hosts have
+ *   reported as missing
  * @progress: (nullable): counts the bytes that are hashed, and can cancel the search
  * @error: #INF_ERROR_NOT_FOUND if a program, a library, Open MPI or an entry of `spec->with` is
- *   missing; #INF_ERROR_UNSUPPORTED; #INF_ERROR_TOO_LARGE; #INF_ERROR_CANCELLED
+ *   missing; #INF_ERROR_DENIED if a host may not select @extra; #INF_ERROR_UNSUPPORTED;
+ *   #INF_ERROR_TOO_LARGE; #INF_ERROR_CANCELLED
  *
  * Runs only Python, conda and module files, in a sandbox. A program that is in no package or prefix
  * is not in the manifest, and neither are loose files inside the job's inputs.
@@ -757,15 +814,19 @@ InfSoftware *
 inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
                              const InfSoftware *old, InfCopy *progress, GError **error)
 {
+  g_auto (InfTrust) trust = { 0 };
+
+  inf_trust_init (&trust, NULL);
   g_autofree char *release = inf_manifest_dup_local_release ();
   g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
   g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec);
-  g_autoptr (InfLoader) loader = inf_loader_new (tree, places->working_dir, NULL, NULL);
+  g_autoptr (InfLoader) loader = inf_loader_new (tree, &trust, places->working_dir, NULL, NULL);
   g_autoptr (InfSoftware) software = inf_record_copy (&inf_software_type, old);
   g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (self);
-  g_autoptr (InfClosure) closure = inf_closure_new (dpkg, tree, loader, places, software, progress);
-  InfSoftwarePart unlisted = { INF_SOFTWARE_PART_PACKAGE };
+  g_autoptr (InfClosure) closure
+      = inf_closure_new (dpkg, tree, loader, &trust, places, software, progress);
+  InfSoftwarePart unlisted = { INF_SOFTWARE_PART_PACKAGE, (char *)"" };
   InfFile *file;
 
   software->manifest = inf_manifest_new (old->manifest->arch, release);
@@ -788,8 +849,14 @@ inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
   for (guint i = 0; i < old->manifest->entries->len; i++)
     if ((file = find_left_out (tree, old, i)))
       inf_file_tree_include (tree, file, &unlisted);
-  if (!inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
-                            progress, error)
+  /* The packages may have edited files that @old was refused. */
+  GPtrArray *files = inf_file_tree_get_included (tree);
+  for (guint i = 0; i < files->len; i++)
+    if (!inf_tree_lookup (old->manifest->entries, (file = files->pdata[i])->path))
+      file->chooser = INF_CHOOSER_UPGRADE;
+  if (!inf_closure_check (closure, error)
+      || !inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
+                               progress, error)
       || !finish_manifest (software, places, tree, error)
       || !inf_software_restore_user_files (software, old, error))
     return NULL;

@@ -2,6 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "spec/inf-job-spec.h"
+#include "grid/job/inf-provenance.h"
 #include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/inf-software-cache.h"
 #include "grid/software/inf-software.h"
@@ -14,10 +15,12 @@
  */
 typedef struct _InfSoftwareFinder InfSoftwareFinder;
 
-InfSoftwareFinder *inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images);
+InfSoftwareFinder *inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images,
+                                            InfProvenance *provenance);
 InfSoftwareFinder *inf_software_finder_ref (InfSoftwareFinder *self);
 void inf_software_finder_unref (InfSoftwareFinder *self);
 char *inf_software_finder_dup_hashes_path (InfSoftwareFinder *self);
+InfProvenance *inf_software_finder_get_provenance (InfSoftwareFinder *self);
 const char *inf_software_finder_get_cache_dir (InfSoftwareFinder *self);
 
 InfSoftware *inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,

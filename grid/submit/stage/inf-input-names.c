@@ -1,6 +1,7 @@
 #include "grid/submit/stage/inf-input-names.h"
 
 #include "common/inf-error.h"
+#include "grid/software/detect/inf-source-cache.h"
 #include "spec/inf-array-tasks.h"
 #include "spec/inf-batch-script.h"
 #include "spec/inf-job-folder.h"
@@ -195,6 +196,19 @@ check_general_folder (const InfInputNames *self, GError **error)
   return TRUE;
 }
 
+/* Clients apply a script's options, such as --input, and cannot tell that a job wrote it. */
+static gboolean
+check_directives (const char *script, GError **error)
+{
+  g_autofree char *text = inf_source_read (script, INF_SOURCE_MAX_SIZE_BYTES);
+
+  return !strstr (text ?: "", "#INFINITY")
+         || inf_error_set (error, INF_ERROR_INVALID,
+                           "a job wrote '%s', so its #INFINITY lines could send your files; check "
+                           "the script, and edit it to make it yours",
+                           script);
+}
+
 /* @task_values: (nullable): from inf_array_list_values() */
 InfInputNames *
 inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values,
@@ -207,13 +221,16 @@ inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values,
                            g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL) };
   for (guint i = 0; i <= spec->commands->len; i++)
     add_command (self, i);
-  for (char **entry = spec->env; *entry; entry++)
+  if (spec->is_script && inf_input_names_is_from_job (self, spec->program))
+    self->job_file = spec->program;
+  if (self->job_file && !check_directives (spec->program, error))
+    return NULL;
+  /* A script's directives can set variables. */
+  for (char **entry = spec->env; *entry && !self->job_file; entry++)
     add_argument (self, *entry);
   for (char **entry = spec->software_env; *entry; entry++)
     if (g_regex_match_simple ("^(|LD_LIBRARY_|PYTHON)PATH=", *entry, G_REGEX_RAW, 0))
       add_argument (self, *entry);
-  if (spec->is_script && inf_input_names_is_from_job (self, spec->program))
-    self->job_file = spec->program;
   if (spec->each_line && inf_input_names_is_from_job (self, spec->each_line))
     self->job_file = spec->each_line;
   else

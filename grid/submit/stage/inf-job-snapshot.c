@@ -367,7 +367,9 @@ save_software (const InfSoftware *software, const InfJobContext *context, InfSto
         {
           g_autofree char *name = g_filename_display_name (file->path);
 
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
+          g_set_error (error, INF_ERROR,
+                       inf_software_is_from_system (software, i) ? INF_ERROR_BUSY
+                                                                 : INF_ERROR_FAILED,
                        "cannot copy '%s' for the job: it is being changed; try again later", name);
           return NULL;
         }
@@ -385,7 +387,8 @@ save_software (const InfSoftware *software, const InfJobContext *context, InfSto
  * inf_job_snapshot_set_software:
  * @pins: keeps the manifest and the saved files in the store
  * @copy: (nullable): reports progress, and can cancel the operation
- * @error: an error from the store, or from reading a file
+ * @error: #INF_ERROR_BUSY if a system file has changed since the search; an error from the store,
+ *   or from reading a file
  *
  * Sets or replaces the job's software environment. Blocks until its manifest and its own
  * files are on disk.
@@ -600,12 +603,21 @@ inf_job_snapshot_decode (GBytes *bytes, GError **error)
   return snapshot;
 }
 
-/* Returns: (transfer full): the inputs and programs of @snapshot (nullable), unsorted */
+/* Returns: (transfer full): the inputs, programs and saved software of @snapshot (nullable) */
 InfTree *
 inf_job_snapshot_list_contents (const InfJobSnapshot *snapshot)
 {
   InfTree *contents = inf_tree_new ();
+  GBytes *saved = snapshot ? snapshot->saved_software : NULL;
+  InfTreeEntry file = { "" };
+  gconstpointer object;
 
+  for (gsize at = 0; saved && (object = g_bytes_get_region (saved, sizeof file.object, at, 1));
+       at += sizeof file.object)
+    {
+      memcpy (&file.object, object, sizeof file.object);
+      inf_tree_add (contents, &file);
+    }
   for (guint i = 0; snapshot && i < snapshot->files->files->len; i++)
     inf_tree_add (contents, snapshot->files->files->pdata[i]);
   for (guint i = 0; snapshot && i < snapshot->programs->len; i++)

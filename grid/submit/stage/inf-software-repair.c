@@ -86,8 +86,8 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
 
       if (!inf_missing_from_text (*item, &missing))
         continue;
-      g_autoptr (GPtrArray) paths
-          = inf_script_scan_missing (query->spec, dpkg, &missing, &path, query->copy, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
+          query->spec, dpkg, query->context->provenance, &missing, &path, query->copy, error);
       if (!paths)
         return FALSE;
 

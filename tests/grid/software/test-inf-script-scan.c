@@ -153,6 +153,22 @@ test_job_script (void)
 }
 
 static void
+test_values_are_not_programs (void)
+{
+  g_autoptr (InfJobSpec) spec = make_spec ("work/job.sh", NULL);
+
+  put ("work/job.sh", "mpirun -n 2 --mca btl self --bind-to core bc\n"
+                      "srun -J core -o ./log -u dc\nenv -u jq awk\n");
+  put ("work/2", ELF);
+  put ("work/self", ELF);
+  put ("work/core", ELF);
+  put ("work/log", ELF);
+  spec->is_script = TRUE;
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program, NULL, NULL, NULL, NULL);
+  assert_paths (paths, "awk bc dc env");
+}
+
+static void
 test_functions_hide_commands (void)
 {
   put ("work/lib.sh", "function dc { :; }\n");
@@ -345,7 +361,8 @@ assert_missing (const char *item, gboolean is_found, const char *expected)
   InfMissing missing;
 
   g_assert_true (inf_missing_from_text (item, &missing));
-  g_autoptr (GPtrArray) paths = inf_script_scan_missing (spec, dpkg, &missing, &path, NULL, NULL);
+  g_autoptr (GPtrArray) paths
+      = inf_script_scan_missing (spec, dpkg, NULL, &missing, &path, NULL, NULL);
   g_assert_cmpint (path != NULL, ==, is_found);
   assert_paths (paths, expected);
 }
@@ -364,7 +381,7 @@ test_finds_missing_software (void)
   assert_missing ("python settings", TRUE, "");
   assert_missing ("perl Model", TRUE, "lib/Model.pm");
   assert_missing ("library notes.so", FALSE, "");
-  assert_missing ("command jq", TRUE, "");
+  assert_missing ("command jq", TRUE, "jq");
 }
 
 static void
@@ -384,7 +401,7 @@ test_missing_software_is_sought_as_the_job_would (void)
       InfMissing missing;
 
       g_assert_true (inf_missing_from_text (items[i][0], &missing));
-      g_ptr_array_unref (inf_script_scan_missing (spec, dpkg, &missing, &path, NULL, NULL));
+      g_ptr_array_unref (inf_script_scan_missing (spec, dpkg, NULL, &missing, &path, NULL, NULL));
       g_assert_cmpstr (path, ==, expected);
     }
 }
@@ -470,6 +487,7 @@ main (int argc, char **argv)
   isolated_dirs_add_test ("/script-scan/shebangs-and-wrappers", test_shebangs_and_wrappers);
   isolated_dirs_add_test ("/script-scan/shell", test_shell);
   isolated_dirs_add_test ("/script-scan/job-script", test_job_script);
+  g_test_add_func ("/script-scan/values-are-not-programs", test_values_are_not_programs);
   isolated_dirs_add_test ("/script-scan/functions-hide-commands", test_functions_hide_commands);
   isolated_dirs_add_test ("/script-scan/system-calls", test_system_calls);
   isolated_dirs_add_test ("/script-scan/own-scripts-are-not-software",

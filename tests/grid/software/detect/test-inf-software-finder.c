@@ -84,7 +84,7 @@ set_with (Fixture *f, const char *names)
 static GError *
 try_to_find (Fixture *f, const char *program, InfCopy *progress)
 {
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
   const char *programs[] = { expand (f, program), NULL };
   GError *error = NULL;
 
@@ -316,10 +316,10 @@ test_with (Fixture *f, gconstpointer data)
   assert_mount_points (f, "@/home/data");
 
   shell (f, "cd home/data; mkdir .git .ssh node; "
-            "touch .git/config .ssh/id .ssh/config .env node/identity node/jobs.db");
-  set_with (f, "@/home/data @/home/data/.ssh/config");
+            "touch .git/config .git/HEAD .ssh/id .env node/identity node/jobs.db");
+  set_with (f, "@/home/data @/home/data/.git/config");
   find (f, "/bin/true");
-  assert_sent (f, "@/home/data/.ssh/config !@/home/data/.ssh/id !@/home/data/.git "
+  assert_sent (f, "@/home/data/.git/config !@/home/data/.git/HEAD !@/home/data/.ssh "
                   "!@/home/data/.env !@/home/data/node");
 
   set_with (f, "no-such-package");
@@ -417,7 +417,7 @@ test_sends_overriding_modules (Fixture *f, gconstpointer data)
 static void
 retry (Fixture *f, const char *items)
 {
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
   g_auto (GStrv) added = g_strsplit (items, ",", -1);
   g_autoptr (GError) error = NULL;
 
@@ -626,11 +626,8 @@ test_compilers_get_headers_and_libraries (Fixture *f, gconstpointer data)
             "printf '#include <%s>\\n' x.h zstd.h secret ../../secret >src/a.c;"
             "printf 'X = @/home/x\\nCFLAGS = -I$(X)/include -I@/home `pkg-config --cflags zlib`\\n"
             "a: src/a.c\\n\\t$(CC) $< -L$(X)/lib -lx\\n' >Makefile");
-  shell (f,
-         "cd home; mkdir -p y/include; touch y/include/zstd.h; echo -I@/home/y/include >work/a.mk");
   inf_job_spec_add_input (f->spec, ".", f->spec->working_dir);
   find (f, "/usr/bin/make");
-  assert_sent (f, "!@/home/y");
   assert_sent (f, "/usr/bin/cc /usr/bin/ld /usr/include/stdio.h /usr/include/zstd.h "
                   "/usr/include/zlib.h @/home/x/include/x.h @/home/x/lib/libx.a "
                   "!/usr/include/sqlite3.h !@/home/x/lib/liby.a !@/home/x/notes !@/home/secret");
@@ -714,7 +711,7 @@ static void
 test_finds_owners (Fixture *f, gconstpointer data)
 {
   install (f, "app", "installed", "Section: x");
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
   assert_owner (f, finder, "@/p/app", "app");
   assert_owner (f, finder, "@/home/secret", NULL);
 
