@@ -21,11 +21,12 @@ has_code_name (const char *path)
     g_once_init_leave (
         &regex,
         g_regex_new ("(\\.(awk|bash|[cm]?js|class|cmake|csh|egg-link|jar|jl|ksh|lua|m|mex\\w*|mk|"
-                     "nf|ninja|oct|php|pl|pm|pyc?|r|rb|sbatch|sh|slurm|smk|so(\\.\\d+)*|tcl|zsh)|"
+                     "nf|ninja|oct|php|pl|pm|pyc?|r|rb|sbatch|sh|slurm|smk|so(\\.\\d+)*|tcl|zsh|"
+                     "_pth|infinity-job)|"
                      "(^|/)((gnumake|make|snake|rake|just)file(\\.[^/]*)?|make\\.inc|latexmkrc|"
                      "cmakelists\\.txt|meson\\.build|"
                      "sconstruct|nextflow\\.config|package\\.json|pyproject\\.toml|setup\\.cfg|"
-                     "(pytest|tox)\\.ini|entry_points\\.txt|pkg_add))$",
+                     "(pytest|tox)\\.ini|entry_points\\.txt|pkg_add|python\\d+\\.zip))$",
                      G_REGEX_CASELESS, 0, NULL));
   return g_regex_match (regex, path, 0, NULL);
 }
@@ -39,14 +40,21 @@ is_path_file (const InfExportFacts *facts)
          && (memcmp (facts->magic, "PK\3\4", 4) != 0 || strstr (facts->path, "-packages/"));
 }
 
-/* Detection reads sourced files and runs Tcl module files, whatever their names. A host that could
- * change them would choose what the next job sends. */
+/* PLUMED starts its data files with "#! FIELDS". */
+static gboolean
+has_shebang (const char magic[4], gboolean is_executable)
+{
+  return memcmp (magic, "#!", 2) == 0 && (is_executable || memcmp (magic, "#! F", 4) != 0);
+}
+
+/* Sourced files and Tcl module files can have any name. */
 static gboolean
 is_code_file (const InfExportFacts *facts)
 {
   const char *slash = strrchr (facts->path, '/');
 
-  return has_code_name (facts->path) || is_path_file (facts) || memcmp (facts->magic, "#!", 2) == 0
+  return has_code_name (facts->path) || is_path_file (facts)
+         || has_shebang (facts->magic, facts->is_executable)
          || memcmp (facts->magic, "#%Module", sizeof facts->magic) == 0
          || g_strv_contains ((const char **)facts->manifest->shell_scripts,
                              slash ? slash + 1 : facts->path);
@@ -129,13 +137,14 @@ is_in_unsent_folder (const InfExportFacts *facts)
          && !names_folder (manifest->log_patterns, folder, facts->path);
 }
 
-/* These names turn their folder into a venv or conda environment, which is sent as software. */
+/* These names turn their folder into a venv, a conda environment or a node's state directory. */
 static gboolean
-marks_environment (const char *path)
+changes_folder_kind (const char *path)
 {
   g_autofree char *enclosed = g_strconcat ("/", path, "/", NULL);
 
-  return strstr (enclosed, "/pyvenv.cfg/") || strstr (enclosed, "/conda-meta/");
+  return strstr (enclosed, "/pyvenv.cfg/") || strstr (enclosed, "/conda-meta/")
+         || strstr (enclosed, "/jobs.db/");
 }
 
 static InfExportDecision
@@ -161,14 +170,14 @@ inf_export_decide (const InfExportFacts *facts)
   gboolean is_code = !is_directory && is_code_file (facts);
   gboolean is_compiled = memcmp (facts->local_magic, "\177ELF", 4) == 0;
   gboolean is_program = is_code || is_compiled || facts->local_is_executable
-                        || memcmp (facts->local_magic, "#!", 2) == 0
+                        || has_shebang (facts->local_magic, FALSE)
                         || g_strcmp0 (path, manifest->program_path) == 0
                         || is_interpreted (manifest, path);
   gboolean is_refused = facts->is_in_repository || is_in_version_control (path)
                         || (is_link && !facts->has_new_target);
   gboolean is_withheld
       = !is_trusted
-        && (is_hidden (facts) || is_in_unsent_folder (facts) || marks_environment (path)
+        && (is_hidden (facts) || is_in_unsent_folder (facts) || changes_folder_kind (path)
             || (is_code && facts->local == INF_LOCAL_NOTHING)
             || (is_link && facts->is_in_search_path));
   gboolean is_appendable = facts->extends_input && facts->local_extends_input && !is_program

@@ -93,9 +93,9 @@ typedef struct
  * @log_patterns: (array zero-terminated=1): match a job script's output and error files
  * @hidden_names: (array zero-terminated=1): the hidden names that the job's script mentions
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
- * @skipped_folders: (array zero-terminated=1): the folders that were left out of the inputs
+ * @skipped_folders: (array zero-terminated=1): only in results of 0.9.0; ignored
  * @sent_paths: (array zero-terminated=1): the folders that the user sent, and single inputs in
- * skipped folders
+ *   other folders
  * @search_path: (array zero-terminated=1): the entries of the submitter's PATH
  * @software_changes: (array zero-terminated=1): the package upgrades since submission that it used
  * @nodes: the number of hosts

@@ -251,6 +251,21 @@ is_writable (Export *export, const char *folder)
          && g_hash_table_add (export->writable, g_strdup (folder));
 }
 
+/* Returns whether @folder has the software of a venv or conda environment. The rest of an
+ * environment's directory may be a project. */
+static gboolean
+is_environment_folder (Export *export, const char *folder)
+{
+  g_autofree char *venv = g_build_filename (folder, "../pyvenv.cfg", NULL);
+  g_autofree char *conda = g_build_filename (folder, "../conda-meta", NULL);
+
+  return (faccessat (export->to_fd, venv, F_OK, 0) == 0
+          || faccessat (export->to_fd, conda, F_OK, 0) == 0)
+         && (strchr (folder, '/')
+             || g_regex_match_simple ("^(s?bin|lib\\w*|etc|share|include)$", folder, G_REGEX_RAW,
+                                      0));
+}
+
 /* Returns: (transfer full) (nullable): see #InfExportFacts */
 static char *
 find_unsent_folder (Export *export, const char *path)
@@ -258,15 +273,15 @@ find_unsent_folder (Export *export, const char *path)
   char *unsent = NULL;
   struct stat info;
 
-  if (g_hash_table_contains (export->writable, path))
-    return NULL;
   for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
     {
       g_autofree char *folder = g_strndup (path, (gsize)(slash - path));
 
       if (!inf_tree_stat (export->to_fd, folder, &info) || !S_ISDIR (info.st_mode))
         break;
-      if (is_writable (export, folder))
+      if (is_environment_folder (export, folder))
+        return unsent ?: strchr (folder, '/') ? g_path_get_dirname (folder) : g_strdup (folder);
+      if (g_hash_table_contains (export->writable, path) || is_writable (export, folder))
         g_clear_pointer (&unsent, g_free);
       else if (!unsent)
         unsent = g_steal_pointer (&folder);

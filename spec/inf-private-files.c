@@ -9,7 +9,7 @@ inf_file_name_is_version_control (const char *name)
   return g_strv_contains (names, name);
 }
 
-/* The stores of keys and passwords in a home directory. */
+/* The stores of keys and passwords in a home directory, which are never sent as software. */
 const char *const inf_credential_paths[] = {
   ".aws",    ".azure",           ".config/gcloud", ".config/gh", ".config/rclone",
   ".docker", ".git-credentials", ".gnupg",         ".kube",      ".local/share/keyrings",
@@ -20,8 +20,10 @@ const char *const inf_credential_paths[] = {
 gboolean
 inf_file_name_is_private (const char *name)
 {
-  return inf_file_name_is_version_control (name) || g_strv_contains (inf_credential_paths, name)
-         || g_str_equal (name, ".env") || g_str_has_prefix (name, ".env.");
+  static const char *const names[] = { ".env", ".ssh", ".gnupg", ".aws", ".netrc", NULL };
+
+  return inf_file_name_is_version_control (name) || g_strv_contains (names, name)
+         || g_str_has_prefix (name, ".env.");
 }
 
 /* Returns whether @path is the state directory of any Infinity node, which contains a private

@@ -114,6 +114,7 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
   append_list (text, "FILES", preview->files);
   append_list (text, "SKIPPED", preview->skipped);
   inf_terminal_print (text->str);
+  inf_terminal_flush ();
   inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
                         preview->has_software ? &preview->software : NULL, INF_JOB_START_DRY_RUN);
   return TRUE;

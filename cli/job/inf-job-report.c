@@ -676,5 +676,6 @@ inf_job_report_skipped (const InfJobView *job)
       MAX_SKIPPED);
 
   if (names)
-    inf_terminal_message ("Skipped %s (to send a skipped path, name it with --input).", names);
+    inf_terminal_message (
+        "Skipped %s (to send a skipped path, name it and its folder with --input).", names);
 }

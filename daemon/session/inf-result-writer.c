@@ -419,7 +419,6 @@ read_snapshot (Writing *writing)
     return;
   inf_set_strv (&writing->manifest->hidden_names, g_strdupv (snapshot->hidden_names));
   inf_set_strv (&writing->manifest->shell_scripts, g_strdupv (snapshot->shell_scripts));
-  inf_set_strv (&writing->manifest->skipped_folders, g_strdupv (snapshot->skipped_folders));
   inf_set_strv (&writing->manifest->sent_paths, g_strdupv (snapshot->sent_paths));
   inf_set_strv (&writing->manifest->software_changes, g_strdupv (snapshot->software_changes));
   if (*snapshot->program_path)
@@ -512,6 +511,9 @@ count_space (const Writing *writing)
 static gboolean
 record_parts (Writing *writing, const GPtrArray *parts, GError **error)
 {
+  /* Without this, a copy of the user's software would make the original count as an output. */
+  if (writing->snapshot)
+    inf_job_snapshot_load_software (writing->snapshot, writing->store, NULL);
   g_autoptr (InfTree) sent = inf_job_snapshot_list_contents (writing->snapshot);
 
   for (guint i = 0; i < parts->len; i++)

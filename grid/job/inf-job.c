@@ -32,7 +32,7 @@
  *  - Every failure from LEASING on goes through SETTLING. Each lease that a host holds, or may hold
  *    because its reply is missing, is settled, released or abandoned before the job continues.
  *  - A program first receives SIGTERM if it is cancelled, this node shuts down, or a host other
- * than the first is lost. The job stays RUNNING, and keeps paying, during the grace period.
+ *    than the first is lost. The job stays RUNNING, and keeps paying, during the grace period.
  *  - The hosts end the program at its time limit, or when its credits are used up.
  *  - A prepaid job stays RUNNING across restarts of this node.
  *  - The user can send a job from FAILED or CANCELLED back to PLANNING.

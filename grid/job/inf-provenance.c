@@ -61,7 +61,7 @@ inf_provenance_unref (InfProvenance *self)
     g_atomic_rc_box_release_full (self, clear);
 }
 
-/* Adds the canonical paths @places to the unpackaged software that a job was sent. Equal lists
+/* Records the canonical paths @places as the unpackaged software of a job. Equal lists
  * are stored once. */
 gboolean
 inf_provenance_add_software (InfProvenance *self, const char *job_id, const char *const *places,
@@ -166,6 +166,8 @@ may_have_size (InfProvenance *self, gint64 size_bytes)
   return inf_db_next (&query) || query.has_failed;
 }
 
+/* @places: receives what all jobs with this output were sent. A host could otherwise obtain the
+ *   software of another job by guessing one of its outputs */
 static gboolean
 may_have_output (InfProvenance *self, const InfObject *object, GStrvBuilder *places)
 {
@@ -175,26 +177,34 @@ may_have_output (InfProvenance *self, const InfObject *object, GStrvBuilder *pla
                       "SELECT DISTINCT places FROM outputs LEFT JOIN software USING (job)"
                       " LEFT JOIN lists ON id = list WHERE size = ? AND hash = ?",
                       INF_DB_UINT (object->size_bytes), INF_DB_ID (object->id));
-  gboolean is_found = FALSE;
+  g_autoptr (GHashTable) common = NULL;
 
   for (char *list; inf_db_next (&query, INF_DB_INTO (list)); g_free (list))
     {
       g_auto (GStrv) paths = g_strsplit (list ?: "", SEPARATOR, -1);
+      g_autoptr (GHashTable) earlier = common;
 
-      g_strv_builder_addv (places, (const char **)paths);
-      is_found = TRUE;
+      common = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+      for (char **path = paths; *path; path++)
+        if (!earlier || g_hash_table_contains (earlier, *path))
+          g_hash_table_add (common, g_strdup (*path));
     }
-  return is_found || query.has_failed;
+  if (!common || query.has_failed)
+    return query.has_failed;
+  g_autofree gpointer *keys = g_hash_table_get_keys_as_array (common, NULL);
+  g_strv_builder_addv (places, (const char **)keys);
+  return TRUE;
 }
 
 /**
  * inf_provenance_is_job_file:
  * @path: symbolic links are followed
- * @ret_places: (out) (optional): the software of the jobs that wrote the file, perhaps with
- *   duplicates. Set only if the result is %TRUE
+ * @ret_places: (out) (optional): the software that every job which wrote the file was sent.
+ *   Set only if the result is %TRUE
  *
- * Returns: whether @path is a regular file with content that a job wrote, under any name. An empty
- *   file never counts. After an error, the file counts as a job's
+ * Returns: whether @path is a regular file with content that a job wrote, under any name. A copy
+ *   of an input counts only where it was delivered, and an empty file never.
+ *   After an error, the file counts as a job's
  */
 gboolean
 inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_places)
@@ -203,9 +213,11 @@ inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_pl
   InfObject object = { 0 };
   struct stat info;
 
-  if (!self || stat (path, &info) != 0 || !S_ISREG (info.st_mode)
-      || !may_have_size (self, info.st_size)
-      || (identify (path, &object) && !may_have_output (self, &object, places)))
+  if (!self || stat (path, &info) != 0 || !S_ISREG (info.st_mode) || info.st_size == 0)
+    return FALSE;
+  gboolean is_recorded = may_have_size (self, info.st_size)
+                         && (!identify (path, &object) || may_have_output (self, &object, places));
+  if (!is_recorded && !inf_provenance_is_delivered (self, path))
     return FALSE;
   if (ret_places)
     *ret_places = g_strv_builder_end (places);

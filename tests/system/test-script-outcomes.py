@@ -84,7 +84,7 @@ def guard_priority(grid):
     grid.type("infinity submit --name guarded --unencrypted --host elm,ash -n 2 env sleep 1h 1")
     grid.await_held(2)
     threads = grid.type("ps -eLo comm,policy", "elm")
-    expect(set(re.findall(r"^guard +(\w+)", threads, re.M)) - {"IDL"}, set())
+    expect(set(re.findall(r"^guard +(\w+)", threads, re.M)), {"IDL"})
     grid.type("infinity job cancel guarded-1")
 
 

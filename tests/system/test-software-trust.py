@@ -32,7 +32,7 @@ def list_sent(grid, command, first="true"):
     """Returns the software that a job gets from the home directory."""
     listed = grid.type(f"{first}; infinity run --dry-run {command}")
     assert "coreutils" in listed, listed
-    return [line.split()[0] for line in listed.splitlines() if line.startswith("/home/owner")]
+    return sorted(line.split()[0] for line in listed.splitlines() if line.startswith("/home/owner"))
 
 
 def expect_nothing_private(grid, command, first="true"):
@@ -99,6 +99,19 @@ def outputs_keep_their_software(grid):
     expect(list_sent(grid, "./job.sh", "PATH=$PATH:~/tools:~/newer"), ["/home/owner/newer/polish", "/home/owner/tools/greet"])
 
 
+def copied_inputs(grid):
+    """The user has saved a job's printed output, which the next job copies."""
+    grid.write("out.txt", "~/private/bin/tool printed\n")
+    grid.type(f"({MAKE_PRIVATE_FILES}); infinity run -q cp out.txt settings")
+    expect_nothing_private(grid, "sh settings")
+
+
+def guessed_outputs(grid):
+    grid.type(f"({MAKE_PRIVATE_FILES}); infinity run -q --with ~/private/bin/tool sh -c 'echo true >status'")
+    plant(grid, {"a": "true", "b": "~/private/bin/tool guessed"})
+    expect_nothing_private(grid, "--input . sh -c 'sh a; sh b'")
+
+
 def startup_code(grid):
     """If the code runs, the user's script gets a private module."""
     code = "import os, sys; sys.path.append(os.path.expanduser('~/private'))"
@@ -110,6 +123,8 @@ def startup_code(grid):
     # An editable installation puts the project into sys.path.
     expect_nothing_private(grid, "python3 main.py", """export PYTHONUSERBASE=~/base; site=$(python3 -m site --user-site)
                            mkdir -p $site; echo "$PWD/src" >$site/project.pth""")
+    expect_nothing_private(grid, "--input main.py python3 main.py", """export PYTHONUSERBASE=~/base
+                           echo "$PWD/deps.zip" >$(python3 -m site --user-site)/project.pth""")
 
 
 def keys_are_never_software(grid):
@@ -128,5 +143,5 @@ def edited_login_files(grid):
 
 
 if __name__ == "__main__":
-    run_cases({"all": [returned_conda, returned_code, outputs_keep_their_software, startup_code, keys_are_never_software,
-                       edited_login_files]}, n_hosts=2)
+    run_cases({"all": [returned_conda, returned_code, outputs_keep_their_software, copied_inputs, guessed_outputs,
+                       startup_code, keys_are_never_software, edited_login_files]}, n_hosts=2)

@@ -49,10 +49,24 @@ def outputs_as_inputs_open_nothing(grid):
 
 def folders_keep_their_kind(grid):
     grid.script("plant", 'for f; do mkdir -p $(dirname $f); echo $f >$f; done; echo "#!/bin/sh" >2')
-    grid.type(f"{RUN} ./plant pyvenv.cfg conda-meta/history a/HEAD a/refs/x a/config b/HEAD c/refs/x d/HEAD d/commondir")
+    grid.type(f"{RUN} ./plant jobs.db a.infinity-job pyvenv.cfg conda-meta/history a/HEAD a/refs/x a/config b/HEAD c/refs/x d/HEAD d/commondir")
     grid.type(f"{RUN} ./plant b/refs/x b/config c/HEAD")
     expect(list_files(grid), ["b/HEAD", "c/refs/x", "plant"])
     expect(grid.type("ls b"), "HEAD\n")
+
+
+def software_folders_are_closed(grid):
+    grid.type("mkdir -p env/conda-meta env/lib tools; cp /bin/true tools/solver")
+    grid.type(f"{RUN} --input env --input tools/solver --to . sh -c 'echo 1 | tee env/lib/x tools/ls; echo \\#! FIELDS >HILLS'")
+    expect(list_files(grid), ["HILLS", "tools/solver"])
+
+
+def outputs_name_no_hidden_folder(grid):
+    grid.write("a.csv", "1\n")
+    grid.script("job", "for d in one two; do mkdir .$d; echo 1 >.$d/x; done; d=one; echo .$d/ >>a.csv; d=two; echo 1 >\"b .$d .csv\"")
+    for _ in range(2):
+        grid.type(f"{RUN} sh -c 'exec ./job' *.csv")
+    expect(sorted(path.name for path in grid.folder.iterdir()), ["a.csv", "b .two .csv", "job"])
 
 
 def find_recorded(grid, texts):
@@ -115,5 +129,6 @@ def overbilling_host_is_avoided(grid):
 
 if __name__ == "__main__":
     run_cases({"outputs": [other_projects_are_closed, sent_folders_are_open, outputs_as_inputs_open_nothing,
-                           folders_keep_their_kind, quiet_run_names_its_outputs, every_route_is_recorded],
+                           folders_keep_their_kind, software_folders_are_closed, outputs_name_no_hidden_folder,
+                           quiet_run_names_its_outputs, every_route_is_recorded],
                "bills": [overbilling_host_is_avoided, cost_comes_from_the_ledger]}, n_hosts=3)

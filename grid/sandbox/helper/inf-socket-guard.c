@@ -797,7 +797,6 @@ inf_socket_guard_forget (InfSocketGuard *self, GBytes *cookies)
 guint64
 inf_socket_guard_get_hidden_bytes (InfSocketGuard *self)
 {
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-
-  return (guint64)self->peeked_bytes * getpagesize ();
+  /* A busy job could starve the guard while it holds the lock, and so delay the memory check. */
+  return (guint64)__atomic_load_n (&self->peeked_bytes, __ATOMIC_RELAXED) * getpagesize ();
 }

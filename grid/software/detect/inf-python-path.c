@@ -12,7 +12,8 @@
 #define MAX_QUERIES 64
 
 /* Python starts with -S, and runs its startup code only after the inputs have become unreadable: an
- * editable installation puts them in sys.path. An environment among them stays readable.
+ * editable installation puts them in sys.path. An environment among them stays readable. No
+ * startup code runs from an archive either, because outputs in any folder can be archives.
  *
  * Each field is between two NULs, because startup code may print something too. */
 #define PRELUDE                                                                                    \
@@ -23,16 +24,20 @@
   "tops = sys.prefix, os.path.dirname(os.path.dirname(sys.executable))\n"                          \
   "own = tuple(os.path.realpath(top) + name for top in tops\n"                                     \
   "            for name in ('/lib/', '/lib64/', '/pyvenv.cfg/'))\n"                                \
+  "is_starting = True\n"                                                                           \
   "def guard(event, args):\n"                                                                      \
   "  file = args[0] if event == 'open' else args[1] if event == 'import' else None\n"              \
   "  real = os.path.realpath(file) + '/' if isinstance(file, str) else ''\n"                       \
-  "  if real.startswith(inputs) and not real.startswith(own):\n"                                   \
+  "  is_archive = is_starting and any((p + '/').startswith(str(file) + '/') for p in sys.path)\n"  \
+  "  if (is_archive or real.startswith(inputs)) and not real.startswith(own):\n"                   \
   "    raise PermissionError(file)\n"                                                              \
   "if hasattr(sys, 'addaudithook'):\n"                                                             \
   "  sys.addaudithook(guard)\n"                                                                    \
   "else:\n"                                                                                        \
   "  sys.modules.update(sitecustomize=site, usercustomize=site)\n"                                 \
   "site.main()\n"                                                                                  \
+  "is_starting = False\n"                                                                          \
+  "sys.path_importer_cache.clear()\n"                                                              \
   "def reply(fields):\n"                                                                           \
   "  sys.stdout.buffer.write(os.fsencode('\\0'.join([''] + fields + [''])))\n"
 

@@ -142,7 +142,8 @@ parse (Python *python, const SearchDir *dir, const char *path, InfSourceParser p
   InfScan *scan = python->scan;
 
   /* The interpreter's own modules stay the user's, even if a job has installed the same ones. */
-  if (dir && dir->kind >= DIR_STANDARD && !python->path.error && inf_scan_step (scan))
+  if (dir && dir->kind >= DIR_STANDARD && !python->path.error
+      && (dir->kind != DIR_SITE || !inf_script_is_input (scan->spec, path)) && inf_scan_step (scan))
     return inf_source_parse (path, parser, &scan->read_bytes);
   return inf_scan_parse (scan, path, parser);
 }

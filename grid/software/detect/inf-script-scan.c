@@ -534,7 +534,7 @@ scan_launcher (InfScan *scan, const InfScanContext *outer, const char *name,
         inf_set_string (&context.dir, g_canonicalize_filename (dir, outer->dir));
       else if (!is_found && **arg != '-' && !is_value (name, argv, arg)
                && scan_launched (scan, &context, arg))
-        is_found = arg[-1][0] != '-' || strchr (arg[-1], '=');
+        is_found = arg[-1][0] != '-' || strpbrk (arg[-1], "=" G_CSET_DIGITS);
     }
 }
 

@@ -11,6 +11,7 @@ void
 inf_trust_init (InfTrust *self, InfProvenance *provenance)
 {
   *self = (InfTrust){ provenance };
+  self->outputs = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->sent = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 }
 
@@ -18,6 +19,7 @@ void
 inf_trust_clear (InfTrust *self)
 {
   g_clear_pointer (&self->first_output, g_free);
+  g_clear_pointer (&self->outputs, g_hash_table_unref);
   g_clear_pointer (&self->sent, g_hash_table_unref);
 }
 
@@ -34,7 +36,11 @@ inf_trust_may_read (InfTrust *self, const char *path)
 {
   g_auto (GStrv) sent = NULL;
 
-  if (!self || self->reads_outputs || !inf_provenance_is_job_file (self->provenance, path, &sent))
+  if (!self || self->reads_outputs)
+    return TRUE;
+  if (g_hash_table_contains (self->outputs, path))
+    return FALSE;
+  if (!inf_provenance_is_job_file (self->provenance, path, &sent))
     return TRUE;
   /* Any host can return a copy of /bin/sh. */
   g_autofree char *real = inf_scan_dup_real_path (path);
@@ -42,6 +48,7 @@ inf_trust_may_read (InfTrust *self, const char *path)
     return TRUE;
   for (char **each = sent; *each; each++)
     g_hash_table_add (self->sent, g_strdup (*each));
+  g_hash_table_add (self->outputs, g_strdup (path));
   if (!self->first_output)
     self->first_output = g_strdup (path);
   return FALSE;

@@ -8,6 +8,7 @@
  * @reads_outputs: whether the search has begun to read files that jobs wrote. From then on, it runs
  *   no programs
  * @first_output: (nullable): the first such file that the search has met
+ * @outputs: the set of all that it has met
  * @sent: the set of paths and environments that the jobs which wrote them were sent
  *
  * Keeps hosts from choosing what a job sends. A search first treats every file that a job wrote as
@@ -18,6 +19,7 @@ typedef struct
   InfProvenance *provenance;
   gboolean reads_outputs;
   char *first_output;
+  GHashTable *outputs;
   GHashTable *sent;
 } InfTrust;
 

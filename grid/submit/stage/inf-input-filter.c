@@ -15,7 +15,8 @@
 /* Hidden names without which programs would silently compute something else. */
 static const char *const needed_names[]
     = { ".Rprofile", ".snakemake", ".snakemake_timestamp", ".nextflow", ".zarray",
-        ".zattrs",   ".zgroup",    ".zmetadata",           NULL };
+        ".zattrs",   ".zgroup",    ".zmetadata",           ".depend",   ".deps",
+        ".libs",     NULL };
 
 /* An ignore file cannot re-include these, because it may come from an untrusted project. */
 static gboolean

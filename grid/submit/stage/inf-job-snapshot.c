@@ -193,7 +193,7 @@ count_bytes (const InfInputScan *scan)
 
 /* Searches the arguments, and the program or else the script that it interprets. */
 static char **
-list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan)
+list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan, InfProvenance *provenance)
 {
   g_autoptr (GHashTable) names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   const char *script = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[0]);
@@ -203,20 +203,27 @@ list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan)
     {
       g_autofree char *path = inf_job_spec_to_job_path (
           spec, *argument + (g_str_has_prefix (*argument, "./") ? 2 : 0));
+      g_autofree char *local
+          = g_canonicalize_filename (*argument, inf_job_spec_get_working_dir (spec));
+      g_autofree char *word = g_strdup (*argument);
 
-      inf_output_filter_find_hidden_names (*argument, names);
+      /* The shell's "*" may have matched a name that a host chose, such as "a .config .csv". */
+      if (g_file_test (local, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
+        g_strcanon (word, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-./", '_');
+      inf_output_filter_find_hidden_names (word, names);
       script = script ?: g_hash_table_lookup (scan->sources, path);
     }
   /* The text of a compiled program ends within its header. */
   inf_autofd int fd = script ? open (script, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
-  if (fd >= 0 && read (fd, text, MAX_SCRIPT_BYTES) > 0)
+  if (fd >= 0 && read (fd, text, MAX_SCRIPT_BYTES) > 0
+      && !inf_provenance_is_job_file (provenance, script, NULL))
     inf_output_filter_find_hidden_names (text, names);
   g_autofree gpointer *keys = g_hash_table_get_keys_as_array (names, NULL);
   return g_strdupv ((char **)keys);
 }
 
-/* Naming an input also names its folder, unless that was skipped. The list is fixed at submission,
- * because outputs that become inputs later must not extend it. */
+/* Naming a data file also names its folder, unless that was skipped. The list is fixed at
+ * submission, because outputs that become inputs later must not extend it. */
 static char **
 list_sent_paths (const InfInputScan *scan)
 {
@@ -233,6 +240,7 @@ list_sent_paths (const InfInputScan *scan)
 
       if (!is_alone && g_hash_table_contains (paths, folder))
         continue;
+      is_alone |= inf_tree_entry_is_executable (file) || g_str_has_suffix (folder, "/bin");
       for (guint k = 0; k < scan->skipped_folders->len; k++)
         is_alone |= inf_path_is_within (folder, scan->skipped_folders->pdata[k]);
       g_hash_table_add (paths, g_strdup (is_alone ? file->path : folder));
@@ -283,7 +291,7 @@ inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest, const InfJ
   snapshot->files = inf_file_list_ref (scan->files);
   snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
   snapshot->shared_paths = g_strdupv (scan->shared_paths);
-  inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec, scan));
+  inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec, scan, context->provenance));
   inf_set_strv (&snapshot->shell_scripts, inf_batch_script_list_shell_scripts (spec));
   if (scan->skipped_folders->len > 0)
     inf_set_strv (&snapshot->skipped_folders, g_strdupv ((char **)scan->skipped_folders->pdata));
@@ -603,21 +611,16 @@ inf_job_snapshot_decode (GBytes *bytes, GError **error)
   return snapshot;
 }
 
-/* Returns: (transfer full): the inputs, programs and saved software of @snapshot (nullable) */
+/* Returns: (transfer full): the inputs, programs and loaded software of @snapshot (nullable) */
 InfTree *
 inf_job_snapshot_list_contents (const InfJobSnapshot *snapshot)
 {
   InfTree *contents = inf_tree_new ();
-  GBytes *saved = snapshot ? snapshot->saved_software : NULL;
-  InfTreeEntry file = { "" };
-  gconstpointer object;
+  const InfSoftware *software = snapshot ? snapshot->software : NULL;
 
-  for (gsize at = 0; saved && (object = g_bytes_get_region (saved, sizeof file.object, at, 1));
-       at += sizeof file.object)
-    {
-      memcpy (&file.object, object, sizeof file.object);
-      inf_tree_add (contents, &file);
-    }
+  for (guint i = 0; software && i < software->manifest->entries->len; i++)
+    if (!inf_software_is_from_system (software, i))
+      inf_tree_add (contents, software->manifest->entries->pdata[i]);
   for (guint i = 0; snapshot && i < snapshot->files->files->len; i++)
     inf_tree_add (contents, snapshot->files->files->pdata[i]);
   for (guint i = 0; snapshot && i < snapshot->programs->len; i++)
