@@ -62,6 +62,7 @@ def returned_code(grid):
         "lines": "~/private/bin/tool 1",
         "rules.mk": "all:\n\t~/private/bin/tool",
         "extra.c": "#include <model.h>",
+        "a,-lf,.c": "",
         "next.sh": "#!/bin/sh\n#SBATCH --export=CONDA_PREFIX=/home/owner/private/env\ntrue",
         "with.sh": "#!/bin/sh\n#INFINITY --with ./env\ntrue",
         "env/pyvenv.cfg": "home = /home/owner/private/bin\nversion = 3.9",
@@ -71,9 +72,9 @@ def returned_code(grid):
     grid.write("main.py", "import helper")
     grid.write("Makefile", "include rules.mk\n")
     for command in ("sh run", "./job.sh", "python3 main.py", "python3 helper.py", "perl main.pl", "make", "./solver",
-                    "--each-line lines sh -c {}", "next.sh", "env/bin/start"):
+                    "--each-line lines sh -c {}", "next.sh", "env/bin/start", "cc *.c"):
         expect_nothing_private(grid, f"--input . {command}",
-                               "export PYTHONPATH=~/private PERL5LIB=~/private CPATH=~/private/include")
+                               "export PYTHONPATH=~/private PERL5LIB=~/private CPATH=~/private/include LIBRARY_PATH=~/private/lib")
     expect_refusal(grid, "with.sh", "a job wrote")
 
     # The advice works, and so does an edit.

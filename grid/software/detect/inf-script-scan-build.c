@@ -422,7 +422,16 @@ inf_scan_build_command (InfScan *scan, const InfScanContext *context, const char
       scan->build->libraries = g_ptr_array_new_with_free_func (g_free);
       scan->build->files = g_ptr_array_new_with_free_func (g_free);
     }
-  g_autofree char *line = g_strjoinv (" ", (char **)args);
+  g_auto (GStrv) words = g_strdupv ((char **)args);
+  /* A file stays one word, because "*.c" may have matched a host's "a -lprivate .c". */
+  for (char **word = words; *word; word++)
+    {
+      g_autofree char *file = g_canonicalize_filename (*word, context->dir);
+
+      if (g_file_test (file, G_FILE_TEST_EXISTS))
+        g_strcanon (*word, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "+-./", '_');
+    }
+  g_autofree char *line = g_strjoinv (" ", words);
   scan_text (scan, context, needs);
   scan_text (scan, context, line);
   for (const char *const *variable = flag_variables; *variable; variable++)
