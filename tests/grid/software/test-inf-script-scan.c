@@ -487,7 +487,7 @@ main (int argc, char **argv)
   isolated_dirs_add_test ("/script-scan/shebangs-and-wrappers", test_shebangs_and_wrappers);
   isolated_dirs_add_test ("/script-scan/shell", test_shell);
   isolated_dirs_add_test ("/script-scan/job-script", test_job_script);
-  g_test_add_func ("/script-scan/values-are-not-programs", test_values_are_not_programs);
+  isolated_dirs_add_test ("/script-scan/values-are-not-programs", test_values_are_not_programs);
   isolated_dirs_add_test ("/script-scan/functions-hide-commands", test_functions_hide_commands);
   isolated_dirs_add_test ("/script-scan/system-calls", test_system_calls);
   isolated_dirs_add_test ("/script-scan/own-scripts-are-not-software",
