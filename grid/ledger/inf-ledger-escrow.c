@@ -297,9 +297,14 @@ inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amoun
 
   if (!find_escrow (ledger, lease_id, &escrow, error))
     return FALSE;
-  if (escrow.is_closed)
-    return escrow.paid_ucredits == amount_ucredits || fail_closed (&escrow, error);
-  return settle (ledger, &escrow, amount_ucredits, now_unix_us, error);
+  if (!escrow.is_closed)
+    return settle (ledger, &escrow, amount_ucredits, now_unix_us, error);
+
+  /* After a crash, a job may have counted the lease as running again. */
+  InfLedgerAccrual none = { 0 };
+  memcpy (none.lease_id, lease_id, sizeof none.lease_id);
+  inf_ledger_accrue (ledger, &none);
+  return escrow.paid_ucredits == amount_ucredits || fail_closed (&escrow, error);
 }
 
 /**

@@ -104,6 +104,7 @@ def cost_comes_from_the_ledger(grid):
     """The job store loses its last changes, as in a power failure."""
     grid.type(f"{SUBMIT} --name cost --retries 0 sh -c 'sleep 1h 0; true'")
     grid.await_held(1)
+    await_value(lambda: grid.query("job show cost-1")["spent"] > 0, True)
     grid.type(f"infinity daemon stop; cp {STATE_DIR}/jobs.db* .; infinity daemon start")
     grid.finish("cost-1")
     grid.type(f"infinity daemon stop; rm {STATE_DIR}/jobs.db*; cp jobs.db* {STATE_DIR}; infinity daemon start")
