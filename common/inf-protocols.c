@@ -3,8 +3,14 @@
 /* The protocol versions that this release supports. Increment a protocol's newest version for an
  * incompatible change. Increment its oldest version when support for that version is removed. */
 static const InfProtocols own = {
-  .oldest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 1, [INF_PROTOCOL_FILES] = 1 },
-  .newest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 1, [INF_PROTOCOL_FILES] = 1 },
+  .oldest = { [INF_PROTOCOL_LINKS] = 1,
+              [INF_PROTOCOL_JOBS] = 2,
+              [INF_PROTOCOL_FILES] = 1,
+              [INF_PROTOCOL_CHAT] = 2 },
+  .newest = { [INF_PROTOCOL_LINKS] = 1,
+              [INF_PROTOCOL_JOBS] = 2,
+              [INF_PROTOCOL_FILES] = 1,
+              [INF_PROTOCOL_CHAT] = 2 },
 };
 
 /**
@@ -22,8 +28,8 @@ inf_protocols_get_own (void)
  * inf_protocols_compare:
  * @theirs: the versions that another node supports
  *
- * Returns: 0 if there is a common version of @protocol, a negative number if the other node is too
- *   old, or a positive number if this node is
+ * Returns: 0 if there is a common version of @protocol, -1 if the other node is too old, or 1 if
+ *   this node is
  */
 int
 inf_protocols_compare (const InfProtocols *theirs, InfProtocolKind protocol)

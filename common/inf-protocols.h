@@ -7,6 +7,7 @@
  * @INF_PROTOCOL_LINKS: link framing
  * @INF_PROTOCOL_JOBS: lease messages between a submitter and its hosts, and the job's network
  * @INF_PROTOCOL_FILES: object transfer
+ * @INF_PROTOCOL_CHAT: rooms and direct messages
  *
  * The protocols for which two nodes need a common version. Gossip is not versioned, because all
  * members receive it, so it may only be extended.
@@ -16,9 +17,10 @@ typedef enum
   INF_PROTOCOL_LINKS,
   INF_PROTOCOL_JOBS,
   INF_PROTOCOL_FILES,
+  INF_PROTOCOL_CHAT,
 } InfProtocolKind;
 
-#define INF_N_PROTOCOLS (INF_PROTOCOL_FILES + 1)
+#define INF_N_PROTOCOLS (INF_PROTOCOL_CHAT + 1)
 #define INF_PROTOCOLS_SIZE_BYTES (2 * INF_N_PROTOCOLS)
 
 /**

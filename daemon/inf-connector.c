@@ -56,9 +56,9 @@ count_found (InfConnector *self, guint *ret_known)
   return n;
 }
 
-/* Returns: (nullable): the name of a live peer that has dropped a protocol version of this node */
+/* Returns: (nullable): the name of a live peer for which inf_protocols_compare() returns @order */
 static char *
-find_newer_peer (InfSession *session)
+find_incompatible_peer (InfSession *session, int order)
 {
   g_autoptr (GPtrArray) peers = inf_gossip_list (session->gossip);
 
@@ -66,7 +66,7 @@ find_newer_peer (InfSession *session)
     {
       const InfPeerInfo *info = peers->pdata[i];
       for (guint kind = 0; info->state == INF_PEER_ALIVE && kind < INF_N_PROTOCOLS; kind++)
-        if (inf_protocols_compare (&info->protocols, kind) > 0)
+        if (inf_protocols_compare (&info->protocols, kind) == order)
           return g_strdup (info->name);
     }
   return NULL;
@@ -152,12 +152,14 @@ inf_connector_describe_state (InfConnector *self)
   gboolean is_going = self->departure.stage != INF_DISCONNECTING_NOT;
   guint known;
   guint found = count_found (self, &known);
-  g_autofree char *newer_peer = self->session ? find_newer_peer (self->session) : NULL;
+  g_autofree char *newer_peer = self->session ? find_incompatible_peer (self->session, 1) : NULL;
+  g_autofree char *older_peer = self->session ? find_incompatible_peer (self->session, -1) : NULL;
   const InfConnectionView view = {
     .reason = connection->reason,
     .message = connection->error,
     .is_removed = self->session && self->session->is_removed,
     .newer_peer = newer_peer,
+    .older_peer = older_peer,
     .since_unix = connection->since_unix_us,
     .n_peers_found = found,
     .n_peers_known = known,

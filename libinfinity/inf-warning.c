@@ -60,6 +60,11 @@ check_connection (const InfConnectionView *detail)
                         _ ("This node cannot work with %s, which runs a newer release. Update "
                            "Infinity on this node."),
                         detail->newer_peer);
+  if (*detail->older_peer)
+    return warning_new (FALSE, _ ("Another node needs an update"), "",
+                        _ ("This node cannot work with %s, which runs an older release. Update "
+                           "Infinity on that node."),
+                        detail->older_peer);
   return NULL;
 }
 

@@ -20,6 +20,8 @@ static const InfField connection_fields[] = {
     .help = "The jobs that a disconnect is waiting for" },
   { "newer-peer", INF_STRING (InfConnectionView, newer_peer),
     .help = "A live peer whose release is too new to work with this node; empty if none" },
+  { "older-peer", INF_STRING (InfConnectionView, older_peer),
+    .help = "A live peer whose release is too old to work with this node; empty if none" },
 };
 const InfRecordType inf_connection_view_type
     = { "connection detail", INF_FIELDS (InfConnectionView, connection_fields),

@@ -14,6 +14,7 @@ typedef struct
   guint n_leases_left;
   guint n_jobs_left;
   const char *newer_peer;
+  const char *older_peer;
 } InfConnectionView;
 
 typedef struct

@@ -106,6 +106,9 @@ run_peers (char **arguments, GError **error)
       if (*detail->newer_peer)
         inf_terminal_message ("This node cannot work with %s until you update this node.",
                               detail->newer_peer);
+      if (*detail->older_peer)
+        inf_terminal_message ("This node cannot work with %s until that node is updated.",
+                              detail->older_peer);
     }
   return status;
 }

@@ -393,6 +393,9 @@ test_newer_peer (void)
   grid_await_peer_state (grid, "oak", "elm", "alive");
   grid_assert_prints (grid, "await 'infinity peers 2>&1 | grep cannot'", "*cannot work with elm*");
   grid_assert_prints (grid, "infinity status", "*cannot work with elm*");
+  grid_assert_prints_on (grid, "elm", "await 'infinity peers 2>&1 | grep cannot'",
+                         "*oak until that node*");
+  grid_assert_prints_on (grid, "elm", "infinity status", "*cannot work with oak*");
   grid_refused (grid, 125, "update this node", "oak", "run", "--host", "elm", "--no-software",
                 "/bin/true", NULL);
   /* Either side may be the first to notice. */

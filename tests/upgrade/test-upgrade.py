@@ -7,6 +7,7 @@ import base64
 import json
 import lzma
 import os
+import re
 import subprocess
 import sys
 import time
@@ -18,19 +19,29 @@ from lab_grid import preload
 RELEASES = sorted((HERE / "releases").iterdir())
 THIS, NEXT = "daemon/infinityd", "tests/upgrade/next-release"
 EXIT_NO_RESTART = 3
+# Before 1.0, the job and chat protocols may change between releases. Records that are also saved
+# may not.
+UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
+    | chat\ (?!entry$|message$).* | lease\ (?!prepare\ request$).* | slot\ .*
+    | job\ (heartbeat|network\ header|reference) | checkpoint\ offer | (direct\ socket|pack)\ request
+    | transfer\ progress""", re.VERBOSE)
+
+
+def select_stable(messages):
+    return {name: fields for name, fields in messages.items() if not UNSTABLE.fullmatch(name)}
 
 
 def recorded_messages():
     known, current = set(), set()
     for release in RELEASES:
-        recorded = json.loads((release / "messages.json").read_bytes())
+        recorded = select_stable(json.loads((release / "messages.json").read_bytes()))
         found = describe_messages({name: base64.b64decode(fields.pop("bytes"))
                                    for name, fields in recorded.items() if "bytes" in fields})
         for name, fields in recorded.items():
             assert fields.items() <= found.get(name, {}).items(), \
                 f"'{name}' of {release.name} was {fields}, and is now {found.get(name)}"
         known.update(recorded)
-        current.update(found)
+        current.update(select_stable(found))
     assert current <= known, f"run 'ninja -C build record-release' to record {current - known}"
 
 
