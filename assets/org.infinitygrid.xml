@@ -872,25 +872,22 @@
   <!--
     org.infinitygrid.Chat1: chat rooms for the members of a grid.
 
-    A room is identified by its name and served by one node. If that node fails, another takes over.
+    A room is identified by its name and served by the node that opened it, while that is online.
     Message text is untrusted: clients must escape control characters and bidirectional overrides.
 
     An event is the view "chat event". These kinds are messages:
       message               sent to the whole room
-      direct-message        sent to one node, as soon as it is online
-      muted, unmuted, removed, readmitted
-                            actions of the room's moderator
+      direct-message        sent to one node; its sender gets the event once it has arrived
 
     The other kinds are:
-      entered               the session has entered the room, or reentered it after "lost";
-                            "text" warns of another room with its name
+      entered               the session has entered the room, or reentered it after "lost"
       transport             the session switched to another transport
       present, left, typing
                             the status of a member
-      delivered             another node has this node's message "number"
+      notice                "text" warns of skipped messages, or of two rooms with one name
       refused               the message "text" was rejected
-      lost                  the room's server is unreachable, and messages are queued until another
-                            is found
+      lost                  the room's server is unreachable, and messages are queued until it
+                            returns
       closed                the last event of the session
   -->
   <interface name="org.infinitygrid.Chat1">
@@ -902,12 +899,12 @@
     <method name="ListRanks">
       <arg name="nodes" type="as" direction="out"/>
     </method>
-    <!-- Opens a room on this node. If this node was in an earlier room with that name, its
+    <!-- Opens a room on this node. If this node served an earlier room with that name, its
          history is restored. Fails with Exists if a room with that name is open. -->
     <method name="Open">
       <arg name="room" type="s" direction="in"/>
     </method>
-    <!-- Stops serving a room, and closes it if this node created it. Its history is kept. -->
+    <!-- Closes a room that this node serves. Its history is kept. -->
     <method name="Close">
       <arg name="room" type="s" direction="in"/>
     </method>
@@ -921,27 +918,16 @@
     <method name="Leave">
       <arg name="session" type="u" direction="in"/>
     </method>
-    <!-- Sends a message of one of the kinds listed above. The target is a name or an id, or ""
+    <!-- Sends a message. TARGET is a node's name or id for a direct message, or ""
          for the whole room. TEXT has at most 65536 bytes. -->
     <method name="Send">
       <arg name="session" type="u" direction="in"/>
-      <arg name="verb" type="s" direction="in"/>
       <arg name="target" type="s" direction="in"/>
       <arg name="text" type="s" direction="in"/>
     </method>
     <!-- Reports that the user is typing. This is forwarded at most once a second. -->
     <method name="NotifyTyping">
       <arg name="session" type="u" direction="in"/>
-    </method>
-    <!-- Returns the latest LIMIT (at most 200) messages in this node's history of ROOM that
-         contain TEXT, ignoring case, oldest first. A ROOM of "" selects the room that was
-         entered or served last. A BEFORE_UNIX of 0 means now. -->
-    <method name="Search">
-      <arg name="room" type="s" direction="in"/>
-      <arg name="text" type="s" direction="in"/>
-      <arg name="before_unix" type="x" direction="in"/>
-      <arg name="limit" type="u" direction="in"/>
-      <arg name="events" type="aa{sv}" direction="out"/>
     </method>
     <!-- The owner's name in chat, or "" for none. -->
     <method name="GetDisplayName">

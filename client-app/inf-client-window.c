@@ -89,8 +89,6 @@ do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
     inf_files_page_search (self->files);
   else if (g_str_equal (page, "grid"))
     inf_peers_page_search (self->peers);
-  else if (g_str_equal (page, "chat"))
-    inf_chat_page_search (self->chat);
   else
     {
       inf_main_window_show_page (user_data, "jobs");

@@ -365,8 +365,8 @@ gboolean
 inf_identity_replace_cloned (InfIdentity *identity, InfKeypair *keypair, GError **error)
 {
   /* The key is last, so that an interrupted replacement can be repeated. */
-  static const char *const patterns[] = { "membership*", "invites",  "gossip",      "ledger-*",
-                                          "dht-*",       "chat.db*", "mailbox.db*", FILE_NAME };
+  static const char *const patterns[]
+      = { "membership*", "invites", "gossip", "ledger-*", "dht-*", "chat.db*", FILE_NAME };
   g_autofree char *backup = path_of (identity, "cloned-XXXXXX");
   g_autoptr (GDir) dir = g_dir_open (identity->state_dir, 0, NULL);
   const char *name;

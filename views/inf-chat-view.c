@@ -3,9 +3,8 @@
 #include <string.h>
 
 const char *const inf_chat_event_names[]
-    = { "message", "direct-message", "muted",   "unmuted", "removed", "readmitted",
-        "entered", "transport",      "present", "left",    "typing",  "delivered",
-        "refused", "lost",           "closed",  NULL };
+    = { "message", "direct-message", "entered", "transport", "present", "left",
+        "typing",  "notice",         "refused", "lost",      "closed",  NULL };
 
 static const InfField chat_event_fields[] = {
   { "event", INF_ENUM (InfChatEventView, kind, inf_chat_event_names), .flags = INF_FIELD_REQUIRED,
@@ -28,12 +27,7 @@ static const InfField chat_event_fields[] = {
     INF_PRESENCE (InfChatEventView, has_history),
     .help = "Whether the message is older than this session" },
   { "target", INF_STRING (InfChatEventView, target), .flags = INF_FIELD_OPTIONAL,
-    .help
-    = "The short id of a moderated member, or the recipient of a direct message from this node" },
-  { "target-name", INF_STRING (InfChatEventView, target_name), .flags = INF_FIELD_OPTIONAL,
-    .help = "The name of a moderated member, if known" },
-  { "away", INF_BOOLEAN (InfChatEventView, is_away), .flags = INF_FIELD_OPTIONAL,
-    .help = "Whether the recipient of a direct message is not in the room" },
+    .help = "The recipient of a direct message from this node" },
   { "transport", INF_STRING (InfChatEventView, transport), .flags = INF_FIELD_OPTIONAL,
     .help = "link or mpi" },
   { "reason", INF_STRING (InfChatEventView, reason), .flags = INF_FIELD_OPTIONAL,
@@ -42,19 +36,15 @@ static const InfField chat_event_fields[] = {
     .help = "The room that was entered" },
   { "server", INF_STRING (InfChatEventView, server), INF_PRESENCE (InfChatEventView, has_room),
     .help = "The node that serves it" },
-  { "moderator", INF_BOOLEAN (InfChatEventView, is_moderator),
-    INF_PRESENCE (InfChatEventView, has_room),
-    .help = "Whether this node may mute and remove members" },
-  { "muted", INF_BOOLEAN (InfChatEventView, is_muted), INF_PRESENCE (InfChatEventView, has_room),
-    .help = "Whether this node is muted" },
+  { "serving", INF_BOOLEAN (InfChatEventView, is_serving),
+    INF_PRESENCE (InfChatEventView, has_room), .help = "Whether that is this node" },
 };
 const InfRecordType inf_chat_event_view_type
     = { "chat event", INF_FIELDS (InfChatEventView, chat_event_fields), INF_RECORD_DICTIONARY };
 
 static const InfField chat_member_fields[] = {
   { "room", INF_STRING (InfChatMemberView, room), .help = "The room's name" },
-  { "server", INF_STRING (InfChatMemberView, server), .help = "The node that serves it, if any" },
-  { "moderator", INF_STRING (InfChatMemberView, moderator), .help = "The moderator's short id" },
+  { "server", INF_STRING (InfChatMemberView, server), .help = "The node that serves it" },
   { "member", INF_STRING (InfChatMemberView, member),
     .help = "The member's name; empty for a room without members" },
   { "transport", INF_STRING (InfChatMemberView, transport), .help = "link, mpi or empty" },

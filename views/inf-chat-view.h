@@ -6,16 +6,12 @@ typedef enum
 {
   INF_CHAT_EVENT_MESSAGE,
   INF_CHAT_EVENT_DIRECT_MESSAGE,
-  INF_CHAT_EVENT_MUTED,
-  INF_CHAT_EVENT_UNMUTED,
-  INF_CHAT_EVENT_REMOVED,
-  INF_CHAT_EVENT_READMITTED,
   INF_CHAT_EVENT_ENTERED,
   INF_CHAT_EVENT_TRANSPORT,
   INF_CHAT_EVENT_PRESENT,
   INF_CHAT_EVENT_LEFT,
   INF_CHAT_EVENT_TYPING,
-  INF_CHAT_EVENT_DELIVERED,
+  INF_CHAT_EVENT_NOTICE,
   INF_CHAT_EVENT_REFUSED,
   INF_CHAT_EVENT_LOST,
   INF_CHAT_EVENT_CLOSED,
@@ -36,14 +32,11 @@ typedef struct
   guint64 number;
   gboolean is_history;
   const char *target;
-  const char *target_name;
-  gboolean is_away;
   const char *transport;
   const char *reason;
   const char *room;
   const char *server;
-  gboolean is_moderator;
-  gboolean is_muted;
+  gboolean is_serving;
   gboolean has_person, has_text, has_history, has_room;
 } InfChatEventView;
 
@@ -51,7 +44,6 @@ typedef struct
 {
   const char *room;
   const char *server;
-  const char *moderator;
   const char *member;
   const char *transport;
   gint64 since_unix;

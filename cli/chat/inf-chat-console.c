@@ -24,7 +24,6 @@
 #define READ_SIZE_BYTES 65536
 #define TYPE_INTERVAL_US (2 * G_USEC_PER_SEC)
 #define TYPING_SHOWN_MS 4000
-#define FOUND_LIMIT 50
 /* When the user quits, wait this long for each pending message to be accepted. */
 #define LEAVING_MS 5000
 
@@ -45,13 +44,12 @@ typedef struct
   guint typing_timer;
   gint64 typing_sent_us;
   gboolean has_sent;
-  GHashTable *undelivered; /* set of guint64: our messages that no other node has yet */
 
   GString *input; /* unsent input from the pipe */
   gboolean input_ended;
   GQueue waiting; /* sent messages that the room has not confirmed yet */
   gboolean has_lost_lines;
-  gboolean is_busy; /* a search or a change of name is in progress */
+  gboolean is_busy; /* a change of name is in progress */
   guint source;
   guint leaving_timer;
 } Console;
@@ -93,8 +91,7 @@ show_status (Console *console)
 {
   if (!console->screen || !console->room)
     return;
-  gboolean is_delivered = console->has_sent && console->waiting.length == 0
-                          && g_hash_table_size (console->undelivered) == 0;
+  gboolean is_delivered = console->has_sent && console->waiting.length == 0;
   g_autofree char *status = g_strdup_printf ("%s%s%s%s", console->room, is_delivered ? " ✓" : "",
                                              console->typing ? " · typing: " : "",
                                              console->typing ? console->typing : "");
@@ -184,18 +181,13 @@ update_state (Console *console, const InfChatEventView *event)
     g_hash_table_remove (console->people, event->id);
   else if (event->kind == INF_CHAT_EVENT_TYPING)
     show_typing (console, label);
-  else if (event->kind == INF_CHAT_EVENT_DELIVERED)
-    g_hash_table_remove (console->undelivered, &event->number);
   else if (event->kind == INF_CHAT_EVENT_ENTERED)
     {
       console->is_in = TRUE;
       inf_set_string (&console->room, g_strdup (event->room));
     }
   else if (event->is_own && event->number && !event->is_history)
-    {
-      console->has_sent = TRUE;
-      g_hash_table_add (console->undelivered, g_memdup2 (&event->number, sizeof event->number));
-    }
+    console->has_sent = TRUE;
   else if (event->number && console->typing && g_str_equal (console->typing, label))
     g_clear_pointer (&console->typing, g_free);
 }
@@ -252,15 +244,11 @@ on_infinityd_gone (GDBusConnection *connection, gboolean vanished, GError *error
   g_main_loop_quit (console->loop);
 }
 
-static const char help[]
-    = "· /who                   List the members of this room\n"
-      "· /msg NODE TEXT         Send a direct message\n"
-      "· /name NAME             Set your display name\n"
-      "· /search TEXT           Search this room's history\n"
-      "· /mute NODE [REASON]    Mute a member (moderator only; undo: /unmute)\n"
-      "· /remove NODE [REASON]  Ban a member (moderator only; undo: /readmit)\n"
-      "· /quit                  Leave the room (or press Ctrl+D)\n"
-      "· //TEXT                 Send a message that starts with '/'";
+static const char help[] = "· /who            List the members of this room\n"
+                           "· /msg NODE TEXT  Send a direct message\n"
+                           "· /name NAME      Set your display name\n"
+                           "· /quit           Leave the room (or press Ctrl+D)\n"
+                           "· //TEXT          Send a message that starts with '/'";
 
 typedef struct
 {
@@ -285,14 +273,14 @@ on_sent (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-send_message (Console *console, const char *verb, const char *target, const char *text)
+send_message (Console *console, const char *target, const char *text)
 {
   const PendingSend pending = { console, g_strdup (text) };
 
   g_queue_push_tail (&console->waiting, g_strdup (text));
   console->has_sent = FALSE; /* until the room accepts the message */
   show_status (console);
-  inf_dbus_chat1_call_send (console->chat, console->session, verb, target, text, NULL, on_sent,
+  inf_dbus_chat1_call_send (console->chat, console->session, target, text, NULL, on_sent,
                             g_memdup2 (&pending, sizeof pending));
 }
 
@@ -309,48 +297,6 @@ print_people (Console *console)
           = g_strdup_printf ("· %s (%.4s-%.4s)", (char *)name, (char *)id, (char *)id + 4);
       print (console, line);
     }
-}
-
-static void
-print_found (Console *console, GVariant *events)
-{
-  for (gsize i = 0; i < g_variant_n_children (events); i++)
-    {
-      g_autoptr (GVariant) event = g_variant_get_child_value (events, i);
-      g_autofree char *text = inf_chat_text_of_event (event, g_get_real_time ());
-      if (text)
-        print (console, text);
-    }
-  print (console,
-         g_variant_n_children (events) ? "· end of search results" : "· no messages found");
-}
-
-static void
-on_search_done (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  Console *console = user_data;
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) events = NULL;
-
-  if (console->is_over)
-    return;
-  if (inf_dbus_chat1_call_search_finish (INF_DBUS_CHAT1 (source), &events, result, &error))
-    print_found (console, events);
-  else
-    {
-      g_dbus_error_strip_remote_error (error);
-      print_error (console, error->message);
-    }
-  console->is_busy = FALSE;
-  read_next (console);
-}
-
-static void
-search (Console *console, const char *text)
-{
-  console->is_busy = TRUE;
-  inf_dbus_chat1_call_search (console->chat, console->room, text, 0, FOUND_LIMIT, NULL,
-                              on_search_done, console);
 }
 
 static void
@@ -384,28 +330,16 @@ set_name (Console *console, const char *name)
 static gboolean
 run_command (Console *console, const char *line)
 {
-  static const char *const verbs[][2] = {
-    { "/msg", "direct-message" }, { "/mute", "muted" },         { "/unmute", "unmuted" },
-    { "/remove", "removed" },     { "/readmit", "readmitted" },
-  };
   g_auto (GStrv) words = g_strsplit (line, " ", 3);
   guint n_words = g_strv_length (words);
 
-  for (guint i = 0; i < G_N_ELEMENTS (verbs); i++)
-    if (g_str_equal (words[0], verbs[i][0]))
-      {
-        if (n_words < 2 || (i == 0 && n_words < 3))
-          print_error (console, "missing argument; type '/help' for usage");
-        else
-          send_message (console, verbs[i][1], words[1], n_words > 2 ? words[2] : "");
-        return TRUE;
-      }
   if (g_str_equal (words[0], "/who"))
     print_people (console);
-  else if (g_str_equal (words[0], "/search"))
-    search (console, n_words > 1 ? line + strlen ("/search ") : "");
-  else if (g_str_equal (words[0], "/name") && n_words < 2)
+  else if ((g_str_equal (words[0], "/name") && n_words < 2)
+           || (g_str_equal (words[0], "/msg") && (n_words < 3 || !*words[1])))
     print_error (console, "missing argument; type '/help' for usage");
+  else if (g_str_equal (words[0], "/msg"))
+    send_message (console, words[1], words[2]);
   else if (g_str_equal (words[0], "/name"))
     set_name (console, line + strlen ("/name "));
   else if (g_str_equal (words[0], "/quit"))
@@ -423,9 +357,9 @@ enter_line (Console *console, const char *line)
   gboolean is_path = line[0] == '/' && line[1 + strcspn (line + 1, "/ ")] == '/';
 
   if (g_str_has_prefix (line, "//"))
-    send_message (console, "message", "", line + 1);
+    send_message (console, "", line + 1);
   else if (line[0] != '/' || is_path)
-    send_message (console, "message", "", line);
+    send_message (console, "", line);
   else if (!run_command (console, line))
     {
       print_error (console,
@@ -525,7 +459,6 @@ console_clear (Console *console)
   g_signal_handlers_disconnect_by_data (console->chat, console);
   g_main_loop_unref (console->loop);
   g_hash_table_unref (console->people);
-  g_hash_table_unref (console->undelivered);
   g_string_free (console->input, TRUE);
   g_free (console->room);
   g_free (console->typing);
@@ -560,7 +493,6 @@ inf_chat_console (const char *room, gboolean is_json, GError **error)
   gulong closed = g_signal_connect (connection, "closed", G_CALLBACK (on_infinityd_gone), &console);
   console.loop = g_main_loop_new (NULL, FALSE);
   console.people = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  console.undelivered = g_hash_table_new_full (g_int64_hash, g_int64_equal, g_free, NULL);
   console.input = g_string_new (NULL);
   if (!is_json && isatty (STDIN_FILENO) && inf_terminal_is_stdout ())
     console.screen = inf_chat_screen_new (on_screen, &console);

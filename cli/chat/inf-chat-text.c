@@ -65,27 +65,20 @@ status_text (const InfChatEventView *event, const char *label)
   switch (event->kind)
     {
     case INF_CHAT_EVENT_ENTERED:
-      return g_strdup_printf ("· entered room '%s' on %s (transport: %s)%s%s%s", event->room,
-                              event->server, event->transport,
-                              event->is_muted ? "; the moderator has muted you" : "",
-                              *event->text ? "; " : "", event->text);
+      return g_strdup_printf ("· entered room '%s' on %s (transport: %s)", event->room,
+                              event->server, event->transport);
     case INF_CHAT_EVENT_PRESENT:
       return event->is_own ? NULL : g_strdup_printf ("· %s is here", label);
     case INF_CHAT_EVENT_LEFT:
       return g_strdup_printf ("· %s left", label);
     case INF_CHAT_EVENT_REFUSED:
       return g_strdup_printf ("· not sent: %s", event->reason);
+    case INF_CHAT_EVENT_NOTICE:
     case INF_CHAT_EVENT_LOST:
     case INF_CHAT_EVENT_CLOSED:
       return g_strdup_printf ("· %s", event->text);
-    case INF_CHAT_EVENT_TYPING:
-    case INF_CHAT_EVENT_DELIVERED:
-    case INF_CHAT_EVENT_TRANSPORT:
-      return NULL;
     default:
-      return g_strdup_printf ("· %s %s %s%s%s", label, inf_chat_event_names[event->kind],
-                              *event->target_name ? event->target_name : event->target,
-                              *event->text ? ": " : "", event->text);
+      return NULL;
     }
 }
 
@@ -110,8 +103,7 @@ inf_chat_text_of_event (GVariant *value, gint64 now_unix_us)
   if (event->kind == INF_CHAT_EVENT_MESSAGE)
     head = g_strdup_printf ("%s %s:", time, label);
   else if (event->kind == INF_CHAT_EVENT_DIRECT_MESSAGE && event->is_own)
-    head = g_strdup_printf ("%s you → %s%s:", time, event->target,
-                            event->is_away ? " (away; will see it later)" : "");
+    head = g_strdup_printf ("%s you → %s:", time, event->target);
   else if (event->kind == INF_CHAT_EVENT_DIRECT_MESSAGE)
     head = g_strdup_printf ("%s %s → you:", time, label);
   if (head)

@@ -1,28 +1,22 @@
 #include "cli/chat/inf-chat-console.h"
-#include "cli/chat/inf-chat-text.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "views/inf-chat-view.h"
 
 #include <string.h>
 
 #define DEFAULT_ROOM "lobby"
-#define FOUND_LIMIT 200
 
 static gboolean lists;
-static char *searched;
 
 static const InfColumn columns[] = {
-  { "room", "ROOM", INF_CELL_TEXT },
-  { "member", "MEMBER", INF_CELL_TEXT },
-  { "transport", "TRANSPORT", INF_CELL_TEXT },
-  { "since-unix", "SINCE", INF_CELL_TIME },
-  { "server", "SERVER", INF_CELL_TEXT },
-  { "moderator", "MODERATOR", INF_CELL_ID, .is_extra = TRUE },
-  { .row_type = &inf_chat_member_view_type },
+  { "room", "ROOM", INF_CELL_TEXT },           { "member", "MEMBER", INF_CELL_TEXT },
+  { "transport", "TRANSPORT", INF_CELL_TEXT }, { "since-unix", "SINCE", INF_CELL_TIME },
+  { "server", "SERVER", INF_CELL_TEXT },       { .row_type = &inf_chat_member_view_type },
 };
 
 static int
@@ -37,35 +31,16 @@ list_people (InfDBusChat1 *chat, GError **error)
 }
 
 static int
-search (InfDBusChat1 *chat, const char *room, GError **error)
-{
-  g_autoptr (GVariant) events = NULL;
-
-  if (!inf_dbus_chat1_call_search_sync (chat, room, searched, 0, FOUND_LIMIT, &events, NULL, error))
-    return INF_EXIT_FAILURE;
-  if (inf_list_options.is_json)
-    return inf_list_print (columns, "number", events, "", error);
-  for (gsize i = 0; i < g_variant_n_children (events); i++)
-    {
-      g_autoptr (GVariant) event = g_variant_get_child_value (events, i);
-      g_autofree char *text = inf_chat_text_of_event (event, g_get_real_time ());
-      inf_terminal_print (text);
-      inf_terminal_print ("\n");
-    }
-  return INF_EXIT_SUCCESS;
-}
-
-static int
 run_chat (char **arguments, GError **error)
 {
   const char *room = arguments[0] ? arguments[0] : "";
   InfDBusChat1 *chat;
   int status;
 
-  if (lists && (searched || arguments[0]))
+  if (lists && arguments[0])
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                           "--list cannot be combined with --search or a room name");
+                           "--list cannot be combined with a room name");
       return INF_EXIT_USAGE;
     }
   if (lists && !inf_list_begin (columns, &status, error))
@@ -75,8 +50,6 @@ run_chat (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   if (lists)
     return list_people (chat, error);
-  if (searched)
-    return search (chat, room, error);
   return inf_chat_console (room, inf_list_options.is_json, error);
 }
 
@@ -136,8 +109,6 @@ run_name (char **arguments, GError **error)
 static const GOptionEntry chat_options[] = {
   { "list", 'l', 0, G_OPTION_ARG_NONE, &lists,
     "List the open rooms, their members and each member's transport", NULL },
-  { "search", 0, 0, G_OPTION_ARG_STRING, &searched,
-    "Print the latest messages in ROOM that contain TEXT (default: the room last used)", "TEXT" },
   INF_LIST_ENTRIES,
   G_OPTION_ENTRY_NULL,
 };
@@ -153,7 +124,7 @@ const InfCommand inf_commands_chat[] = {
                "with '/'. With --json, each event is printed as one line.",
     .examples = "infinity chat\n"
                 "infinity chat --list\n"
-                "infinity chat physics --search deadline",
+                "infinity chat physics",
     .options = chat_options,
     .max_arguments = 1,
     .words = INF_WORDS_ROOMS,
@@ -161,14 +132,13 @@ const InfCommand inf_commands_chat[] = {
   { .name = "chat serve",
     .arguments = "[ROOM]",
     .summary = "Open a chat room on this node (default: lobby)",
+    .details = "The room is available while this node is online, and this node saves its history.",
     .examples = "infinity chat serve physics",
     .max_arguments = 1,
     .run = run_serve },
   { .name = "chat close",
     .arguments = "[ROOM]",
     .summary = "Close a chat room that this node serves",
-    .details = "Only the room's creator closes it for everyone. Any other node just stops serving "
-               "it, and a node in the room takes over.",
     .examples = "infinity chat close physics",
     .max_arguments = 1,
     .words = INF_WORDS_ROOMS,

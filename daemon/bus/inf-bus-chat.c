@@ -84,17 +84,11 @@ handle_leave (InfOp *op, guint id, GError **error)
 }
 
 static void
-handle_send (InfOp *op, guint id, const char *verb_name, const char *target, const char *text,
-             GError **error)
+handle_send (InfOp *op, guint id, const char *target, const char *text, GError **error)
 {
   InfChatSession *session = find_session (op, id, error);
-  InfChatVerb verb;
 
-  if (!session)
-    return;
-  if (!inf_enum_from_name (inf_chat_verb_names, verb_name, &verb))
-    inf_error_set (error, INF_ERROR_INVALID, "unknown chat message type '%s'", verb_name);
-  else if (inf_chat_session_send (session, verb, target, text, error))
+  if (session && inf_chat_session_send (session, *target ? target : NULL, text, error))
     inf_op_return (op, NULL, NULL);
 }
 
@@ -126,7 +120,6 @@ static const InfBusMethod methods[] = {
   { "Leave", G_CALLBACK (handle_leave), INF_BUS_OP },
   { "Send", G_CALLBACK (handle_send), INF_BUS_OP },
   { "NotifyTyping", G_CALLBACK (handle_notify_typing), INF_BUS_OP },
-  { "Search", G_CALLBACK (inf_ops_search_chat), INF_BUS_OP },
   { "GetDisplayName", G_CALLBACK (inf_ops_get_display_name), INF_BUS_OP },
   { "SetDisplayName", G_CALLBACK (inf_ops_set_display_name) },
   { NULL },

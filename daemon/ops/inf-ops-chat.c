@@ -1,7 +1,7 @@
 #include "daemon/ops/inf-ops.h"
 
 #include "common/inf-error.h"
-#include "grid/chat/inf-chat-event.h"
+#include "views/inf-chat-view.h"
 
 /* Returns: (transfer none) (nullable): the chat, if the node is connected and has one */
 InfChat *
@@ -10,26 +10,17 @@ inf_ops_require_chat (InfNode *node, GError **error)
   if (inf_view_require_grid (node, error) && !inf_node_get_chat (node))
     inf_error_set (
         error, INF_ERROR_FAILED,
-        "chat is unavailable: cannot open its databases; see daemon.log in the state directory");
+        "chat is unavailable: cannot open its database; see daemon.log in the state directory");
   return inf_node_get_chat (node);
-}
-
-/* Like inf_ops_require_chat(), but keeps the chat alive in `op->data`. */
-static InfChat *
-hold_chat (InfOp *op, GError **error)
-{
-  InfChat *chat = inf_ops_require_chat (op->node, error);
-
-  if (chat)
-    op->data = inf_op_own (op, inf_chat_ref (chat), (GDestroyNotify)inf_chat_unref);
-  return chat;
 }
 
 void
 inf_ops_open_room (InfOp *op, const char *room, GError **error)
 {
-  if (hold_chat (op, error))
-    inf_chat_open_async (op->data, room, inf_op_on_done, op);
+  InfChat *chat = inf_ops_require_chat (op->node, error);
+
+  if (chat)
+    inf_chat_open_async (chat, room, inf_op_on_done, op);
 }
 
 gboolean
@@ -64,11 +55,9 @@ inf_ops_set_display_name (InfNode *node, const char *name, GError **error)
 static void
 add_row (GVariantBuilder *rows, const InfChatListing *listing, const InfChatAttendee *attendee)
 {
-  g_autofree char *moderator = inf_peer_id_to_short (&listing->descriptor->moderator_id);
   const InfChatMemberView row = {
-    .room = listing->descriptor->name,
-    .server = listing->state == INF_CHAT_ROOM_SERVED ? listing->server_name : NULL,
-    .moderator = moderator,
+    .room = listing->name,
+    .server = listing->server_name,
     .member = attendee ? attendee->name : NULL,
     .transport = attendee ? inf_chat_transport_names[attendee->transport] : NULL,
     .since_unix = attendee ? attendee->since_unix_us : 0,
@@ -97,40 +86,6 @@ on_listed (GObject *source, GAsyncResult *result, gpointer op)
 void
 inf_ops_list_rooms (InfOp *op, GError **error)
 {
-  if (hold_chat (op, error))
-    inf_chat_find_async (inf_node_get_context (op->node), NULL,
-                         &inf_membership_get_grid (inf_node_get_account (op->node)->membership)->id,
-                         NULL, on_listed, op);
-}
-
-static void
-on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  InfOp *op = user_data;
-  const InfMembership *membership = inf_chat_get_membership (op->data);
-  GError *error = NULL;
-  g_autoptr (GPtrArray) entries = inf_chat_store_read_finish (result, &error);
-  GVariantBuilder events = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-
-  for (guint i = 0; entries && i < entries->len; i++)
-    g_variant_builder_add_value (
-        &events, inf_chat_event_new_entry (entries->pdata[i], (InfChatEventView){ 0 }, membership));
-  inf_op_return (op, g_variant_builder_end (&events), error);
-}
-
-void
-inf_ops_search_chat (InfOp *op, const char *room, const char *text, gint64 before_unix_us,
-                     guint limit, GError **error)
-{
-  if (!hold_chat (op, error))
-    return;
-  InfChatStore *store = inf_chat_get_store (op->data);
-  InfChatDescriptor *descriptor = inf_chat_store_find_room (store, *room ? room : NULL);
-  if (!descriptor)
-    inf_error_set (error, INF_ERROR_NOT_FOUND,
-                   *room ? "no chat history for room '%s'" : "no chat history yet%s", room);
-  else
-    inf_chat_store_search_async (store, descriptor, text,
-                                 before_unix_us ? before_unix_us : G_MAXINT64, limit, on_searched,
-                                 op);
+  if (inf_ops_require_chat (op->node, error))
+    inf_chat_find_async (inf_node_get_context (op->node), on_listed, op);
 }

@@ -15,8 +15,6 @@ gboolean inf_ops_close_room (InfNode *node, const char *room, GError **error);
 void inf_ops_list_rooms (InfOp *op, GError **error);
 void inf_ops_get_display_name (InfOp *op, GError **error);
 gboolean inf_ops_set_display_name (InfNode *node, const char *name, GError **error);
-void inf_ops_search_chat (InfOp *op, const char *room, const char *text, gint64 before_unix_us,
-                          guint limit, GError **error);
 
 typedef void (*InfSendProgressFunc) (InfOp *op, const char *copy_id, guint64 sent_bytes,
                                      guint64 size_bytes);

@@ -423,7 +423,7 @@ inf_session_open (const InfSessionParts *parts, GError **error)
                          inf_registry_has_guest_file, g_object_ref (self->registry),
                          g_object_unref);
   self->reachability = inf_reachability_new (self->gossip, self->links, update_relay_role, self);
-  self->chat = inf_chat_new (self->context, parts->membership, self->dht, &chat_error);
+  self->chat = inf_chat_new (self->context, parts->membership, &chat_error);
   if (!self->chat)
     g_warning ("chat is unavailable: %s", chat_error->message);
   inf_session_apply_settings (self);

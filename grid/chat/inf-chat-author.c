@@ -204,11 +204,3 @@ inf_chat_author_sign (InfChatAuthor *self, const guint8 *room, InfChatVerb verb,
   return inf_chat_message_new (self->keypair, room, verb, subject, self->last_number,
                                self->display_name, text, error);
 }
-
-/* Keeps message numbers above @number, even if the clock was set back. The numbers decide which of
- * two mute or removal entries is newer. */
-void
-inf_chat_author_skip_past (InfChatAuthor *self, guint64 number)
-{
-  self->last_number = MAX (self->last_number, number);
-}

@@ -24,7 +24,6 @@ gboolean inf_chat_author_set_display_name (InfChatAuthor *self, const char *text
 GBytes *inf_chat_author_sign_profile (InfChatAuthor *self);
 InfChatMessage *inf_chat_author_sign (InfChatAuthor *self, const guint8 *room, InfChatVerb verb,
                                       const InfPeerId *subject, const char *text, GError **error);
-void inf_chat_author_skip_past (InfChatAuthor *self, guint64 number);
 
 gboolean inf_chat_display_name_is_valid (const char *name);
 char *inf_chat_profile_read_display_name (GBytes *profile, const InfPublicKey *key);

@@ -1,7 +1,5 @@
 #include "grid/chat/inf-chat-direct.h"
 
-#include "common/inf-backoff.h"
-#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "discovery/rpc/inf-rpc.h"
 #include "grid/chat/inf-chat-frame.h"
@@ -17,18 +15,17 @@
  *    ▲───────────────────────────────────────────────────────────────────────────────────────┘
  *
  * Only one message is in flight at a time, so switching transports preserves the order. That
- * message is resent until the receiver confirms that it is on disk, and the receiver drops
- * duplicates by message number. */
+ * message is resent on the link if the pair fails, and the receiver drops the duplicate. */
 
 #define WIRE_TIMEOUT_MS 3000
 #define IDLE_S 300
-/* The longest delay must be below IDLE_S. */
-static const InfBackoff retry_backoff
-    = { .first_us = 200 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = G_TIME_SPAN_MINUTE };
+#define MAX_WAITING 64
+/* A message over the recipient's rate limit is retried. The largest has to wait 4 s. */
+#define RETRY_MS 200
+#define MAX_RETRIES 50
 
-static const InfRpcMethod direct_method
-    = { "chat.direct", &inf_chat_frame_types[INF_CHAT_SEND],
-        &inf_chat_frame_types[INF_CHAT_DIRECT_REPLY], 10000, INF_RPC_DURABLE };
+static const InfRpcMethod direct_method = { "chat.direct", &inf_chat_frame_types[INF_CHAT_SEND],
+                                            &inf_chat_frame_types[INF_CHAT_DIRECT_REPLY], 10000 };
 
 /* The all-zero room id. An MPI connection uses it to carry direct messages instead of a room's
  * messages. */
@@ -37,9 +34,7 @@ static const guint8 no_room[INF_CHAT_ROOM_ID_SIZE_BYTES];
 struct _InfChatDirect
 {
   InfJobContext *context;
-  InfChatPairs *pairs; /* not owned */
-  InfChatMailbox *mailbox;
-  InfChatStore *store;       /* not owned */
+  InfChatPairs *pairs;       /* not owned */
   GArray *listeners;         /* of Listener */
   GHashTable *conversations; /* InfPeerId → Conversation */
 };
@@ -55,13 +50,13 @@ typedef struct
   InfChatDirect *direct; /* the service; NULL once the conversation has ended */
   InfPeerId peer;
   InfChatRateLimit rate_limit; /* limits the peer's messages */
-  InfChatMail *sending;        /* the message in flight, or NULL */
+  guint64 last_received;       /* the number of the peer's latest message */
+  GQueue waiting;              /* of InfChatMessage */
+  gboolean is_sending;         /* the first of those is in flight */
   gboolean has_sent;           /* the peer accepted a message since MPI was last used */
   gboolean has_received;       /* this node accepted a message since MPI was last used */
   InfChatPair *pair;           /* the MPI program; set only on the node that started it */
   InfChatWire *wire;           /* the MPI connection; NULL while messages use the link */
-  guint n_wires;               /* counts the MPI connections, to tell them apart */
-  gboolean is_replying;        /* a reply over MPI waits for the disk */
   guint reply_timer;           /* timeout for the reply to a message sent over MPI */
   guint retry_timer;
   guint n_retries;
@@ -86,16 +81,9 @@ retry_send (gpointer conversation)
   return G_SOURCE_REMOVE;
 }
 
-static void
-retry_later (Conversation *self)
-{
-  g_clear_pointer (&self->sending, inf_record_unref);
-  self->retry_timer = inf_backoff_add_timeout (&retry_backoff, &self->n_retries, retry_send, self);
-}
-
-/* Returns whether a listener has shown @mail. */
+/* Returns whether a listener has shown @message. */
 static gboolean
-notify_listeners (InfChatDirect *direct, InfChatDirectEvent event, const InfChatMail *mail,
+notify_listeners (InfChatDirect *direct, InfChatDirectEvent event, const InfChatMessage *message,
                   const char *detail)
 {
   gboolean is_shown = FALSE;
@@ -105,7 +93,7 @@ notify_listeners (InfChatDirect *direct, InfChatDirectEvent event, const InfChat
     {
       const Listener listener = g_array_index (direct->listeners, Listener, i);
 
-      is_shown |= listener.func (event, mail, detail, listener.user_data);
+      is_shown |= listener.func (event, message, detail, listener.user_data);
     }
   return is_shown;
 }
@@ -124,7 +112,7 @@ fall_back_to_link (gpointer conversation)
   if (!self->reply_timer)
     return;
   g_clear_handle_id (&self->reply_timer, g_source_remove);
-  g_clear_pointer (&self->sending, inf_record_unref);
+  self->is_sending = FALSE;
   send_first (self);
 }
 
@@ -136,7 +124,7 @@ conversation_end (gpointer conversation)
   self->direct = NULL;
   g_clear_handle_id (&self->retry_timer, g_source_remove);
   g_clear_handle_id (&self->idle_timer, g_source_remove);
-  g_clear_pointer (&self->sending, inf_record_unref);
+  g_queue_clear_full (&self->waiting, inf_record_unref);
   fall_back_to_link (self);
   g_rc_box_release (self);
 }
@@ -174,54 +162,21 @@ static InfChatFrame *receive_message (InfChatDirect *direct, const InfPeerId *pe
 static void
 handle_reply (Conversation *self, InfChatTransport transport, const InfChatFrame *reply)
 {
-  InfChatDirect *direct = self->direct;
-  g_autoptr (InfChatMail) mail = g_steal_pointer (&self->sending);
-
+  self->is_sending = FALSE;
   g_clear_handle_id (&self->reply_timer, g_source_remove);
-  if (reply->should_retry
-      || !(*reply->reason ? inf_chat_mailbox_remove (direct->mailbox, mail)
-                          : inf_chat_mailbox_complete (direct->mailbox, mail)))
+  if (reply->should_retry && self->n_retries++ < MAX_RETRIES)
     {
-      retry_later (self);
+      self->retry_timer = g_timeout_add (RETRY_MS, retry_send, self);
       return;
     }
-  if (!*reply->reason)
-    notify_listeners (direct, INF_CHAT_DIRECT_DELIVERED, mail, inf_chat_transport_names[transport]);
-  else if (!notify_listeners (direct, INF_CHAT_DIRECT_REFUSED, mail, reply->reason))
-    g_warning ("%s has refused a direct message", mail->peer_name);
+  g_autoptr (InfChatMessage) message = g_queue_pop_head (&self->waiting);
+  if (*reply->reason)
+    notify_listeners (self->direct, INF_CHAT_DIRECT_REFUSED, message, reply->reason);
+  else
+    notify_listeners (self->direct, INF_CHAT_DIRECT_DELIVERED, message,
+                      inf_chat_transport_names[transport]);
   self->n_retries = 0;
   send_first (self);
-}
-
-typedef struct
-{
-  Conversation *conversation;
-  guint n_wires;
-  GBytes *frame;
-} WireReply;
-
-static void
-on_reply_saved (gboolean is_saved, gpointer user_data)
-{
-  g_autofree WireReply *reply = user_data;
-  g_autoptr (GBytes) frame = reply->frame;
-  Conversation *self = reply->conversation;
-
-  self->is_replying = FALSE;
-  if (is_saved && self->wire && self->n_wires == reply->n_wires)
-    inf_chat_wire_send (self->wire, frame);
-  g_rc_box_release (self);
-}
-
-static void
-reply_on_wire (Conversation *self, GBytes *message)
-{
-  g_autoptr (InfChatFrame) frame = receive_message (self->direct, &self->peer, message);
-  const WireReply reply
-      = { g_rc_box_acquire (self), self->n_wires, inf_message_encode (direct_method.reply, frame) };
-
-  self->is_replying = TRUE;
-  inf_db_when_saved (on_reply_saved, g_memdup2 (&reply, sizeof reply));
 }
 
 static void
@@ -230,8 +185,13 @@ on_frame (InfChatWire *wire, GBytes *bytes, gpointer user_data)
   Conversation *self = user_data;
   g_autoptr (InfChatFrame) frame = bytes ? inf_chat_frame_decode (bytes, NULL) : NULL;
 
-  if (frame && frame->kind == INF_CHAT_SEND && !self->is_replying)
-    reply_on_wire (self, frame->message);
+  if (frame && frame->kind == INF_CHAT_SEND)
+    {
+      g_autoptr (InfChatFrame) reply = receive_message (self->direct, &self->peer, frame->message);
+      g_autoptr (GBytes) encoded = inf_message_encode (direct_method.reply, reply);
+
+      inf_chat_wire_send (wire, encoded);
+    }
   else if (frame && frame->kind == INF_CHAT_DIRECT_REPLY && self->reply_timer)
     handle_reply (self, INF_CHAT_BY_MPI, frame);
   else
@@ -243,7 +203,6 @@ on_pair (int fd, gpointer user_data)
 {
   Conversation *self = user_data;
 
-  self->n_wires++;
   if (fd >= 0)
     self->wire = inf_chat_wire_new (fd, on_frame, self);
   else
@@ -294,7 +253,7 @@ inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerI
   /* The peer's request for an MPI connection can arrive before the peer's reply to this node's
    * first message, so a message in flight counts as sent. */
   if (memcmp (room, no_room, sizeof no_room) != 0 || !self || starts_pair (self)
-      || !self->has_received || !(self->has_sent || self->sending))
+      || !self->has_received || !(self->has_sent || self->is_sending))
     return FALSE;
   if (fd >= 0)
     {
@@ -311,7 +270,7 @@ reply_new (const char *reason, gboolean should_retry)
                           &(InfChatFrame){ .reason = reason, .should_retry = should_retry });
 }
 
-/* Checks a direct message from @peer, stores it and passes it to the listeners.
+/* Checks a direct message from @peer and passes it to the listeners.
  *
  * Returns: (transfer full): the reply */
 static InfChatFrame *
@@ -319,32 +278,24 @@ receive_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, &error);
-  g_autoptr (InfPeerInfo) sender = inf_gossip_lookup (direct->context->gossip, peer);
 
   if (!message)
     return reply_new (error->message, FALSE);
   if (message->verb != INF_CHAT_DIRECT_MESSAGE || !inf_peer_id_equal (&message->author_id, peer)
       || !inf_peer_id_equal (&message->subject, own_id (direct)))
     return reply_new ("the direct message has the wrong type, sender or recipient", FALSE);
-  if (inf_chat_mailbox_has_received (direct->mailbox, message))
-    return reply_new (NULL, FALSE);
-  if (inf_chat_store_is_removed (direct->store, message->room, peer))
-    return reply_new ("a moderator has removed you from the recipient's room", FALSE);
-  if (!sender)
-    return reply_new ("the sender is not known yet", TRUE);
   Conversation *self = use_conversation (direct, peer);
+  if (message->number == self->last_received)
+    return reply_new (NULL, FALSE);
   if (!inf_chat_rate_limit_take (&self->rate_limit, strlen (message->text),
                                  g_get_monotonic_time ()))
     return reply_new ("too many messages; wait a moment", TRUE);
   if (!inf_chat_message_verify (message, &error))
     return reply_new (error->message, FALSE);
-  g_autoptr (InfChatMail) mail
-      = inf_chat_mailbox_add (direct->mailbox, message, FALSE, sender->name, NULL);
-  if (!mail)
-    return reply_new ("the recipient cannot store more messages", TRUE);
-  if (notify_listeners (direct, INF_CHAT_DIRECT_RECEIVED, mail, NULL)
-      || notify_listeners (direct, INF_CHAT_DIRECT_UNCLAIMED, mail, NULL))
-    inf_chat_mailbox_complete (direct->mailbox, mail);
+  if (!notify_listeners (direct, INF_CHAT_DIRECT_RECEIVED, message, NULL)
+      && !notify_listeners (direct, INF_CHAT_DIRECT_UNCLAIMED, message, NULL))
+    return reply_new ("the recipient is not in any chat room", FALSE);
+  self->last_received = message->number;
   mark_direction (self, &self->has_received);
   return reply_new (NULL, FALSE);
 }
@@ -364,14 +315,14 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
   Conversation *self = user_data;
   g_autoptr (InfChatFrame) reply = NULL;
 
-  if (inf_rpc_call_finish (result, &reply, NULL) && self->direct)
+  if (!inf_rpc_call_finish (result, &reply, NULL))
+    reply = reply_new ("the recipient did not confirm the message, and may be offline", FALSE);
+  if (self->direct)
     {
       if (!*reply->reason)
         mark_direction (self, &self->has_sent);
       handle_reply (self, INF_CHAT_BY_LINK, reply);
     }
-  else if (self->direct)
-    retry_later (self);
   g_rc_box_release (self);
 }
 
@@ -379,27 +330,20 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 send_first (Conversation *self)
 {
-  if (!self->direct || self->sending)
+  const InfChatMessage *message = g_queue_peek_head (&self->waiting);
+
+  if (!message || self->is_sending || self->retry_timer)
     return;
-  g_clear_handle_id (&self->retry_timer, g_source_remove);
-  self->sending = inf_chat_mailbox_find_next (self->direct->mailbox, &self->peer);
-  if (!self->sending)
-    return;
+  self->is_sending = TRUE;
   use_conversation (self->direct, &self->peer);
   InfJobContext *context = self->direct->context;
-  const InfChatFrame request = { INF_CHAT_SEND, .message = self->sending->bytes };
+  const InfChatFrame request = { INF_CHAT_SEND, .message = message->bytes };
   if (self->wire)
     {
       g_autoptr (GBytes) frame = inf_chat_frame_encode (&request);
 
       inf_chat_wire_send (self->wire, frame);
       self->reply_timer = g_timeout_add_once (WIRE_TIMEOUT_MS, fall_back_to_link, self);
-      return;
-    }
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &self->peer);
-  if (!info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT))
-    {
-      retry_later (self);
       return;
     }
   inf_rpc_call_async (context->links, &self->peer, &direct_method, &request, NULL, on_reply,
@@ -409,67 +353,49 @@ send_first (Conversation *self)
 /**
  * inf_chat_direct_send:
  * @message: an %INF_CHAT_DIRECT_MESSAGE
- * @error: as for inf_chat_mailbox_add()
+ * @error: #INF_ERROR_UNREACHABLE if the recipient is offline, #INF_ERROR_INVALID,
+ *   #INF_ERROR_UNSUPPORTED, #INF_ERROR_REFUSED
  *
  * Queues @message for its recipient, the node in its `subject` field. The listeners learn the
  * outcome later.
- *
- * Returns: (transfer full) (nullable): the queued message
  */
-InfChatMail *
-inf_chat_direct_send (InfChatDirect *direct, const InfChatMessage *message,
-                      const char *recipient_name, GError **error)
+gboolean
+inf_chat_direct_send (InfChatDirect *direct, InfChatMessage *message, GError **error)
 {
-  InfChatMail *mail = inf_chat_mailbox_add (direct->mailbox, message, TRUE, recipient_name, error);
+  g_autoptr (InfPeerInfo) peer = inf_gossip_lookup (direct->context->gossip, &message->subject);
 
-  if (mail)
-    send_first (use_conversation (direct, &mail->peer));
-  return mail;
-}
-
-InfChatMailbox *
-inf_chat_direct_get_mailbox (InfChatDirect *direct)
-{
-  return direct->mailbox;
-}
-
-static void
-on_peer_joined (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
-{
-  InfChatDirect *direct = user_data;
-  Conversation *self = g_hash_table_lookup (direct->conversations, id);
-
-  if (!self)
-    return;
-  self->n_retries = 0;
+  if (peer && peer->is_self)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "cannot send a direct message to this node itself");
+  if (!peer || (peer->state != INF_PEER_ALIVE && peer->state != INF_PEER_SUSPECT))
+    return inf_error_set (error, INF_ERROR_UNREACHABLE,
+                          "cannot send the direct message: %s is offline",
+                          peer ? peer->name : "the recipient");
+  if (inf_protocols_compare (&peer->protocols, INF_PROTOCOL_CHAT) != 0)
+    return inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                          "%s runs an incompatible release of Infinity; see 'infinity peers'",
+                          peer->name);
+  Conversation *self = use_conversation (direct, &peer->id);
+  if (self->waiting.length >= MAX_WAITING)
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "too many messages are waiting for %s; wait a moment", peer->name);
+  g_queue_push_tail (&self->waiting, inf_record_ref (message));
   send_first (self);
+  return TRUE;
 }
 
-/**
- * inf_chat_direct_new:
- * @mailbox: (transfer full)
- * @store: (transfer none): lists the removed members; must outlive the service
- *
- * Starts accepting direct messages from grid members, and sending those that wait in @mailbox.
- */
+/* Starts accepting direct messages from grid members. */
 InfChatDirect *
-inf_chat_direct_new (InfJobContext *context, InfChatPairs *pairs, InfChatMailbox *mailbox,
-                     InfChatStore *store)
+inf_chat_direct_new (InfJobContext *context, InfChatPairs *pairs)
 {
   InfChatDirect *direct = g_new (InfChatDirect, 1);
-  g_autoptr (GArray) recipients = inf_chat_mailbox_list_recipients (mailbox);
 
   direct->pairs = pairs;
   direct->context = inf_job_context_ref (context);
-  direct->mailbox = mailbox;
-  direct->store = store;
   direct->listeners = g_array_new (FALSE, FALSE, sizeof (Listener));
   direct->conversations
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, conversation_end);
   inf_rpc_add_handler (context->links, &direct_method, on_direct_message, direct, NULL);
-  g_signal_connect (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), direct);
-  for (guint i = 0; i < recipients->len; i++)
-    retry_later (use_conversation (direct, &g_array_index (recipients, InfPeerId, i)));
   return direct;
 }
 
@@ -488,9 +414,7 @@ inf_chat_direct_free (InfChatDirect *direct)
       g_array_remove_index (direct->listeners, 0);
       listener.func (INF_CHAT_DIRECT_STOPPED, NULL, NULL, listener.user_data);
     }
-  g_signal_handlers_disconnect_by_data (direct->context->gossip, direct);
   g_hash_table_unref (direct->conversations);
-  inf_chat_mailbox_close (direct->mailbox);
   g_array_unref (direct->listeners);
   inf_job_context_unref (direct->context);
   g_free (direct);

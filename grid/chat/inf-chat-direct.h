@@ -1,16 +1,14 @@
 #pragma once
 
-#include "grid/chat/inf-chat-mailbox.h"
 #include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-room.h"
-#include "grid/chat/inf-chat-store.h"
 #include "grid/inf-job-context.h"
 
 /**
  * InfChatDirect:
  *
- * Sends and receives direct messages. A message waits in the sender's mailbox until the recipient's
- * node is online, and then in the recipient's until a client shows it. No third node sees it.
+ * Sends and receives direct messages. Both nodes must be online, and the recipient must be in a
+ * room. No third node sees a message, and none saves it.
  */
 typedef struct _InfChatDirect InfChatDirect;
 
@@ -18,9 +16,8 @@ typedef struct _InfChatDirect InfChatDirect;
  * InfChatDirectEvent:
  * @INF_CHAT_DIRECT_RECEIVED: a verified message has arrived
  * @INF_CHAT_DIRECT_UNCLAIMED: no listener accepted it; the listeners are called until one does
- * @INF_CHAT_DIRECT_DELIVERED: the recipient's node has stored the message; the detail is the
- * transport
- * @INF_CHAT_DIRECT_REFUSED: the recipient's node has rejected it; the detail is the reason
+ * @INF_CHAT_DIRECT_DELIVERED: the recipient has the message; the detail is the transport
+ * @INF_CHAT_DIRECT_REFUSED: it was rejected or not confirmed; the detail is the reason
  * @INF_CHAT_DIRECT_STOPPED: this node leaves its grid; the last call, without a message
  */
 typedef enum
@@ -32,12 +29,11 @@ typedef enum
   INF_CHAT_DIRECT_STOPPED,
 } InfChatDirectEvent;
 
-/* Returns whether this listener has shown @mail to its client. */
-typedef gboolean (*InfChatDirectFunc) (InfChatDirectEvent event, const InfChatMail *mail,
+/* Returns whether this listener has shown @message to its client. */
+typedef gboolean (*InfChatDirectFunc) (InfChatDirectEvent event, const InfChatMessage *message,
                                        const char *detail, gpointer user_data);
 
-InfChatDirect *inf_chat_direct_new (InfJobContext *context, InfChatPairs *pairs,
-                                    InfChatMailbox *mailbox, InfChatStore *store);
+InfChatDirect *inf_chat_direct_new (InfJobContext *context, InfChatPairs *pairs);
 void inf_chat_direct_free (InfChatDirect *direct);
 
 void inf_chat_direct_add_listener (InfChatDirect *direct, InfChatDirectFunc func,
@@ -47,6 +43,4 @@ void inf_chat_direct_remove_listener (InfChatDirect *direct, gpointer user_data)
 gboolean inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerId *peer,
                                 int fd);
 
-InfChatMailbox *inf_chat_direct_get_mailbox (InfChatDirect *direct);
-InfChatMail *inf_chat_direct_send (InfChatDirect *direct, const InfChatMessage *message,
-                                   const char *recipient_name, GError **error);
+gboolean inf_chat_direct_send (InfChatDirect *direct, InfChatMessage *message, GError **error);

@@ -1,6 +1,5 @@
 #include "grid/chat/inf-chat-event.h"
 
-#include "discovery/identity/inf-node-name.h"
 #include "grid/chat/inf-chat-author.h"
 
 GVariant *
@@ -11,8 +10,8 @@ inf_chat_event_new (InfChatEventView event)
   return inf_record_to_variant (&inf_chat_event_view_type, &event);
 }
 
-static GVariant *
-new_with_person (const InfPeerId *person, InfChatEventView event, const InfPeerId *own)
+GVariant *
+inf_chat_event_new_member (const InfPeerId *person, InfChatEventView event, const InfPeerId *own)
 {
   g_autofree char *id = inf_peer_id_to_text (person);
 
@@ -26,34 +25,14 @@ new_with_person (const InfPeerId *person, InfChatEventView event, const InfPeerI
 }
 
 GVariant *
-inf_chat_event_new_member (const InfChatMember *member, InfChatEventKind kind, const InfPeerId *own)
-{
-  return new_with_person (
-      &member->id,
-      (InfChatEventView){ kind, .name = member->name, .display_name = member->display_name }, own);
-}
-
-GVariant *
 inf_chat_event_new_message (const InfChatMessage *message, InfChatEventView event,
                             const InfPeerId *own)
 {
-  inf_enum_from_name (inf_chat_event_names, inf_chat_verb_names[message->verb], &event.kind);
+  event.kind
+      = message->verb == INF_CHAT_MESSAGE ? INF_CHAT_EVENT_MESSAGE : INF_CHAT_EVENT_DIRECT_MESSAGE;
+  event.has_history = TRUE;
   event.display_name = message->display_name;
   event.number = message->number;
   event.text = message->text;
-  return new_with_person (&message->author_id, event, own);
-}
-
-/* @entry must be verified. */
-GVariant *
-inf_chat_event_new_entry (const InfChatEntry *entry, InfChatEventView event,
-                          const InfMembership *membership)
-{
-  const InfPeerId *own = inf_keypair_get_peer_id (inf_membership_get_keypair (membership));
-  g_autofree char *subject = inf_peer_id_to_short (&entry->message->subject);
-
-  event.name = inf_node_name_get (membership, entry->author);
-  event.time_unix = entry->time_unix_us;
-  event.target = entry->message->verb != INF_CHAT_MESSAGE ? subject : NULL;
-  return inf_chat_event_new_message (entry->message, event, own);
+  return inf_chat_event_new_member (&message->author_id, event, own);
 }

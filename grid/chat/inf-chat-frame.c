@@ -6,6 +6,8 @@
 
 #define LENGTH_SIZE_BYTES 4
 #define MAX_PROFILE_BYTES 512
+/* In the year 6536, so that clients can format every time. */
+#define MAX_TIME_UNIX_US (G_GINT64_CONSTANT (1) << 57)
 
 struct _InfChatParser
 {
@@ -13,25 +15,22 @@ struct _InfChatParser
   gsize n_taken;       /* bytes of @pending already returned as frames */
 };
 
-static const InfField challenge_fields[] = {
-  { "descriptor", INF_BYTES (InfChatFrame, descriptor) },
-  { "nonce", INF_FIXED_BYTES (InfChatFrame, nonce) },
-};
 static const InfField enter_fields[] = {
   { "certificate", INF_BYTES (InfChatFrame, certificate) },
   { "profile", INF_BYTES (InfChatFrame, profile), .max = MAX_PROFILE_BYTES },
-  { "response", INF_BYTES (InfChatFrame, response) },
+  { "session", INF_UINT64 (InfChatFrame, session) },
+  { "resumes", INF_BOOLEAN (InfChatFrame, resumes) },
+  { "after", INF_UINT64 (InfChatFrame, number) },
 };
-static const InfField welcome_fields[] = { { "may-write", INF_BOOLEAN (InfChatFrame, may_write) } };
+static const InfField welcome_fields[] = { { "last", INF_UINT64 (InfChatFrame, number) } };
 static const InfField entry_fields[] = {
   { "number", INF_UINT64 (InfChatFrame, number), .min = 1, .max = G_MAXINT64 },
-  { "time", INF_INT64 (InfChatFrame, time_unix_us) },
+  { "time", INF_INT64 (InfChatFrame, time_unix_us), .min = 1, .max = MAX_TIME_UNIX_US },
   { "message", INF_BYTES (InfChatFrame, message) },
   { "certificate", INF_BYTES (InfChatFrame, certificate) },
 };
 static const InfField presence_fields[] = {
   { "certificate", INF_BYTES (InfChatFrame, certificate) },
-  { "time", INF_INT64 (InfChatFrame, time_unix_us) },
   { "profile", INF_BYTES (InfChatFrame, profile), .max = MAX_PROFILE_BYTES },
   { "present", INF_BOOLEAN (InfChatFrame, is_present) },
 };
@@ -56,7 +55,6 @@ static const InfField direct_reply_fields[] = {
   INF_FIELDS (InfChatFrame, table), .max_size_bytes = INF_CHAT_MAX_FRAME_BYTES
 
 const InfRecordType inf_chat_frame_types[] = {
-  [INF_CHAT_CHALLENGE] = { "chat challenge", FRAME_FIELDS (challenge_fields) },
   [INF_CHAT_ENTER] = { "chat enter", FRAME_FIELDS (enter_fields) },
   [INF_CHAT_WELCOME] = { "chat welcome", FRAME_FIELDS (welcome_fields) },
   [INF_CHAT_ENTRY] = { "chat entry", FRAME_FIELDS (entry_fields) },
@@ -68,17 +66,6 @@ const InfRecordType inf_chat_frame_types[] = {
   [INF_CHAT_GOODBYE] = { "chat goodbye", FRAME_FIELDS (goodbye_fields) },
   [INF_CHAT_DIRECT_REPLY] = { "chat direct reply", FRAME_FIELDS (direct_reply_fields) },
 };
-
-static const InfField response_fields[] = {
-  { "room", INF_FIXED_BYTES (InfChatResponse, room) },
-  { "nonce", INF_FIXED_BYTES (InfChatResponse, nonce) },
-  { "server", INF_FIXED_BYTES (InfChatResponse, server) },
-  { "session", INF_UINT64 (InfChatResponse, session) },
-  { "after", INF_UINT64 (InfChatResponse, after) },
-};
-const InfRecordType inf_chat_response_type
-    = { "chat challenge response", INF_FIELDS (InfChatResponse, response_fields),
-        .max_size_bytes = 512 };
 
 /* Returns: (transfer full): the frame, without the length prefix */
 GBytes *

@@ -1,18 +1,17 @@
 #pragma once
 
 #include "common/record/inf-message.h"
-#include "grid/chat/inf-chat-descriptor.h"
+#include "discovery/identity/inf-keypair.h"
 
 /* The size limit of one message's text. */
 #define INF_CHAT_MAX_TEXT_BYTES 65536
 #define INF_CHAT_MAX_FRAME_BYTES (INF_CHAT_MAX_TEXT_BYTES + 2048)
-#define INF_CHAT_NONCE_SIZE_BYTES 32
+#define INF_CHAT_ROOM_ID_SIZE_BYTES 32
 
 /**
  * InfChatFrameKind:
- * @INF_CHAT_CHALLENGE: the room's first frame
- * @INF_CHAT_ENTER: the guest's certificate, profile and signed #InfChatResponse
- * @INF_CHAT_WELCOME: ends the initial history and roster
+ * @INF_CHAT_ENTER: the guest's first frame, with its certificate and profile
+ * @INF_CHAT_WELCOME: ends the history and the member list; has the number of the last entry
  * @INF_CHAT_ENTRY: a message, its position and time, and its author's certificate
  * @INF_CHAT_PRESENCE: a member has entered, left or changed its profile
  * @INF_CHAT_SEND: a signed message
@@ -25,7 +24,6 @@
  */
 typedef enum
 {
-  INF_CHAT_CHALLENGE,
   INF_CHAT_ENTER,
   INF_CHAT_WELCOME,
   INF_CHAT_ENTRY,
@@ -41,7 +39,9 @@ typedef enum
 
 /**
  * InfChatFrame:
- * @time_unix_us: when the room accepted the message, or when the member entered
+ * @time_unix_us: when the room accepted the message
+ * @session: identifies a guest across reconnects and transports
+ * @resumes: the guest has all entries up to @number, and wants those that follow
  * @code: the name of an #InfError
  * @should_retry: the direct message should be sent again
  *
@@ -51,18 +51,16 @@ typedef enum
 typedef struct
 {
   InfChatFrameKind kind;
-  GBytes *descriptor;
   GBytes *certificate;
   GBytes *profile;
-  GBytes *response;
   GBytes *message;
-  guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
   InfPeerId member;
+  guint64 session;
   guint64 number;
   gint64 time_unix_us;
   const char *code;
   const char *reason;
-  gboolean may_write;
+  gboolean resumes;
   gboolean is_present;
   gboolean should_retry;
 } InfChatFrame;
@@ -71,27 +69,6 @@ extern const InfRecordType inf_chat_frame_types[INF_CHAT_N_FRAME_KINDS];
 
 GBytes *inf_chat_frame_encode (const InfChatFrame *frame);
 InfChatFrame *inf_chat_frame_decode (GBytes *bytes, GError **error);
-
-/**
- * InfChatResponse:
- * @room: the room id
- * @nonce: the nonce from the challenge
- * @server: the node that sent the challenge; prevents replaying the response to another server
- * @session: identifies the session across reconnects and transports
- * @after: the number of the last entry that the guest has, or 0
- *
- * A guest's response to a room's challenge. The guest signs it to prove its identity.
- */
-typedef struct
-{
-  guint8 room[INF_CHAT_ROOM_ID_SIZE_BYTES];
-  guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
-  InfPeerId server;
-  guint64 session;
-  guint64 after;
-} InfChatResponse;
-
-extern const InfRecordType inf_chat_response_type;
 
 /**
  * InfChatParser:
@@ -106,5 +83,4 @@ void inf_chat_parser_push (InfChatParser *parser, const void *data, gsize size_b
 gboolean inf_chat_parser_pop (InfChatParser *parser, GBytes **ret_frame, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatFrame, inf_record_unref)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatResponse, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatParser, inf_chat_parser_free)

@@ -1,9 +1,9 @@
 #include "grid/chat/inf-chat-message.h"
 
 #include "common/inf-error.h"
+#include "common/inf-sha256.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-author.h"
-#include "grid/chat/inf-chat-frame.h"
 
 #include <string.h>
 
@@ -11,8 +11,7 @@
  * could pad a message until its history entry is too large for a frame. */
 #define MAX_OVERHEAD_BYTES 512
 
-const char *const inf_chat_verb_names[]
-    = { "message", "direct-message", "muted", "unmuted", "removed", "readmitted", NULL };
+static const char *const verb_names[] = { "message", "direct-message", NULL };
 
 static gboolean
 check_message (gpointer record, GError **error)
@@ -33,7 +32,7 @@ message_clear (gpointer record)
 
 static const InfField message_fields[] = {
   { "room", INF_FIXED_BYTES (InfChatMessage, room) },
-  { "verb", INF_ENUM (InfChatMessage, verb, inf_chat_verb_names) },
+  { "verb", INF_ENUM (InfChatMessage, verb, verb_names) },
   { "author", INF_FIXED_BYTES (InfChatMessage, author) },
   { "subject", INF_FIXED_BYTES (InfChatMessage, subject) },
   { "number", INF_UINT64 (InfChatMessage, number), .max = G_MAXINT64 },
@@ -46,10 +45,22 @@ static const InfRecordType message_type
         .max_size_bytes = INF_CHAT_MAX_FRAME_BYTES, .check = check_message,
         .clear = message_clear };
 
+/* Authors sign the room id, so that a server cannot show their messages in a room of another name.
+ */
+void
+inf_chat_room_id_of_name (const InfGrid *grid, const char *name,
+                          guint8 ret_id[INF_CHAT_ROOM_ID_SIZE_BYTES])
+{
+  g_autoptr (GString) key = g_string_new_len ((const char *)&grid->id, sizeof grid->id);
+
+  g_string_append (key, name);
+  inf_sha256_of_data (key->str, key->len, ret_id);
+}
+
 /**
  * inf_chat_message_new:
  * @room: the room id
- * @subject: (nullable): the recipient or the moderated member; %NULL only for %INF_CHAT_MESSAGE
+ * @subject: (nullable): the recipient; %NULL only for %INF_CHAT_MESSAGE
  * @number: must be higher than that of the author's previous message
  * @display_name: (nullable): the author's display name
  * @text: valid UTF-8
@@ -126,10 +137,7 @@ inf_chat_message_verify (const InfChatMessage *message, GError **error)
 static InfChatEntry *
 entry_new (const InfChatEntry *fields)
 {
-  InfChatEntry *entry = g_memdup2 (fields, sizeof *fields);
-
-  g_atomic_ref_count_init (&entry->ref_count);
-  return entry;
+  return g_memdup2 (fields, sizeof *fields);
 }
 
 /**
@@ -210,47 +218,21 @@ check_author (const InfChatEntry *entry, const InfGrid *grid, GHashTable *known,
  * come from the server and cannot be verified.
  */
 gboolean
-inf_chat_entry_verify (const InfChatEntry *entry, const InfChatDescriptor *descriptor,
-                       const InfGrid *grid, GHashTable *known, GError **error)
+inf_chat_entry_verify (const InfChatEntry *entry, const guint8 *room, const InfGrid *grid,
+                       GHashTable *known, GError **error)
 {
   const InfChatMessage *message = entry->message;
 
-  if (memcmp (message->room, descriptor->id, sizeof descriptor->id) != 0
+  if (memcmp (message->room, room, sizeof message->room) != 0
       || message->verb == INF_CHAT_DIRECT_MESSAGE)
     return inf_error_set (error, INF_ERROR_INVALID, "the message does not belong to this room");
-  if (message->verb != INF_CHAT_MESSAGE
-      && (!inf_peer_id_equal (&message->author_id, &descriptor->moderator_id)
-          || inf_peer_id_equal (&message->subject, &descriptor->moderator_id)))
-    return inf_error_set (error, INF_ERROR_DENIED,
-                          "only the room's moderator can mute or remove, and only other members");
   return check_author (entry, grid, known, error) && inf_chat_message_verify (message, error);
 }
 
-/* Rejects implausible times and entry numbers. An entry far in the future would stay at the end of
- * the history, and a huge entry number would leave no numbers for the next server. A real room has
- * fewer entries than there are microseconds since 1970. */
-gboolean
-inf_chat_entry_check_time (const InfChatEntry *entry, gint64 now_unix_us, GError **error)
-{
-  if (entry->time_unix_us > 0 && entry->time_unix_us <= now_unix_us + INF_CHAT_MAX_CLOCK_LEAD_US
-      && entry->number <= (guint64)entry->time_unix_us)
-    return TRUE;
-  return inf_error_set (
-      error, INF_ERROR_INVALID,
-      "the room's server sent an invalid time or entry number; check the clocks of both nodes");
-}
-
-InfChatEntry *
-inf_chat_entry_ref (InfChatEntry *entry)
-{
-  g_atomic_ref_count_inc (&entry->ref_count);
-  return entry;
-}
-
 void
-inf_chat_entry_unref (InfChatEntry *entry)
+inf_chat_entry_free (InfChatEntry *entry)
 {
-  if (!entry || !g_atomic_ref_count_dec (&entry->ref_count))
+  if (!entry)
     return;
   inf_record_unref (entry->message);
   inf_record_unref (entry->author);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/chat/inf-chat-descriptor.h"
+#include "grid/chat/inf-chat-frame.h"
 #include "grid/inf-job-context.h"
 
 /* Connects the launchers of a pair, and lasts as long as the pair. The header is an

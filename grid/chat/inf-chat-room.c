@@ -3,21 +3,20 @@
 #include "common/inf-error.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-node-name.h"
-#include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-rate-limit.h"
 
 #include <string.h>
 
 /* The states of one connection:
  *
- *   connect ──▶ CHALLENGED ──ENTER──▶ ENTERED ──disconnect──▶ LOST ──timeout──▶ removed
+ *   connect ──▶ CONNECTING ──ENTER──▶ ENTERED ──disconnect──▶ LOST ──timeout──▶ removed
  *                   │                    │
  *                   └────── error ───────┴── GOODBYE ──▶ CLOSING ──disconnect──▶ removed
  *
  * A member can have several connections. Other guests see it arrive with the first and leave
  * with the last. They do not see it leave if it reconnects before the timeout. */
 
-#define RESPONSE_TIMEOUT_US (10 * G_USEC_PER_SEC)
+#define ENTER_TIMEOUT_US (10 * G_USEC_PER_SEC)
 #define RECONNECT_TIMEOUT_US (5 * G_USEC_PER_SEC)
 #define TYPING_INTERVAL_US G_USEC_PER_SEC
 /* Messages over the rate limit are queued, up to these limits per guest, so that pasting a page
@@ -29,10 +28,11 @@
  * room, and is banned for BAN_US. */
 #define MAX_REFUSALS 100
 #define BAN_US (60 * G_USEC_PER_SEC)
+#define TOO_MANY "too many messages or connections from this node; wait a minute"
 
 typedef enum
 {
-  CHALLENGED,
+  CONNECTING,
   ENTERED,
   LOST,
   CLOSING,
@@ -44,8 +44,7 @@ typedef struct
   GuestState state;
   InfPeerId peer;
   InfChatTransport transport;
-  guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
-  gint64 since_state_us; /* when the guest became CHALLENGED or LOST */
+  gint64 since_state_us; /* when the guest became CONNECTING or LOST */
 
   /* The remaining fields are set when the guest has entered. */
   InfCertificate *certificate;
@@ -61,10 +60,10 @@ typedef struct
 
 struct _InfChatRoom
 {
-  InfChatDescriptor *descriptor;
+  guint8 id[INF_CHAT_ROOM_ID_SIZE_BYTES];
   InfMembership *membership;
   GPtrArray *guests; /* of Guest, in order of arrival */
-  InfChatBacklog *backlog;
+  InfDb *db;
   gint64 unix_offset_us;   /* wall-clock time minus monotonic time */
   GHashTable *rate_limits; /* InfPeerId → InfChatRateLimit; survives reconnects */
   GHashTable *banned;      /* InfPeerId → gint64: end of the ban */
@@ -85,7 +84,6 @@ void
 inf_chat_action_clear (InfChatAction *action)
 {
   g_clear_pointer (&action->frame, g_bytes_unref);
-  g_clear_pointer (&action->entry, inf_chat_entry_unref);
 }
 
 static void
@@ -107,13 +105,12 @@ guest_free (gpointer data)
 }
 
 static void
-add_action (InfChatRoom *room, guint guest, GBytes *frame, InfChatEntry *entry)
+add_action (InfChatRoom *room, guint guest, GBytes *frame)
 {
   InfChatAction *action = g_new0 (InfChatAction, 1);
 
   action->guest = guest;
   action->frame = frame ? g_bytes_ref (frame) : NULL;
-  action->entry = entry ? inf_chat_entry_ref (entry) : NULL;
   g_queue_push_tail (&room->actions, action);
 }
 
@@ -122,7 +119,7 @@ send_frame (InfChatRoom *room, const Guest *guest, const InfChatFrame *frame)
 {
   g_autoptr (GBytes) bytes = inf_chat_frame_encode (frame);
 
-  add_action (room, guest->number, bytes, NULL);
+  add_action (room, guest->number, bytes);
 }
 
 /* Sends @frame to all guests but @except, which may be NULL. */
@@ -133,30 +130,27 @@ send_to_all (InfChatRoom *room, const Guest *except, GBytes *frame)
     {
       const Guest *guest = room->guests->pdata[i];
       if (guest != except && guest->state == ENTERED)
-        add_action (room, guest->number, frame, NULL);
+        add_action (room, guest->number, frame);
     }
 }
 
 /**
  * inf_chat_room_new:
- * @history: (nullable) (element-type InfChatEntry): verified entries, oldest first: all moderation
- *   entries and the most recent messages
+ * @db: (transfer none): has the history; must outlive the room
  *
  * Returns: (transfer full): a room with no guests
  */
 InfChatRoom *
-inf_chat_room_new (InfChatDescriptor *descriptor, InfMembership *membership, GPtrArray *history)
+inf_chat_room_new (const guint8 *id, InfMembership *membership, InfDb *db)
 {
   InfChatRoom *room = g_new0 (InfChatRoom, 1);
 
-  room->descriptor = inf_record_ref (descriptor);
+  memcpy (room->id, id, sizeof room->id);
   room->membership = inf_membership_ref (membership);
   room->guests = g_ptr_array_new_with_free_func (guest_free);
-  room->backlog = inf_chat_backlog_new ();
+  room->db = db;
   room->rate_limits = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   room->banned = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
-  for (guint i = 0; history && i < history->len; i++)
-    inf_chat_backlog_add (room->backlog, history->pdata[i]);
   return room;
 }
 
@@ -167,11 +161,9 @@ inf_chat_room_free (InfChatRoom *room)
     return;
   g_ptr_array_unref (room->guests);
   g_queue_clear_full (&room->actions, action_free);
-  inf_chat_backlog_free (room->backlog);
   g_hash_table_unref (room->rate_limits);
   g_hash_table_unref (room->banned);
   inf_membership_unref (room->membership);
-  inf_record_unref (room->descriptor);
   g_free (room);
 }
 
@@ -204,14 +196,14 @@ count_sessions (const InfChatRoom *room, const InfPeerId *peer)
 }
 
 static guint
-count_challenged (const InfChatRoom *room, const InfPeerId *peer)
+count_connecting (const InfChatRoom *room, const InfPeerId *peer)
 {
   guint n = 0;
 
   for (guint i = 0; i < room->guests->len; i++)
     {
       const Guest *guest = room->guests->pdata[i];
-      n += guest->state == CHALLENGED && inf_peer_id_equal (&guest->peer, peer);
+      n += guest->state == CONNECTING && inf_peer_id_equal (&guest->peer, peer);
     }
   return n;
 }
@@ -222,18 +214,11 @@ inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer)
   return count_sessions (room, peer) > 0;
 }
 
-const InfChatModeration *
-inf_chat_room_get_moderation (const InfChatRoom *room)
-{
-  return inf_chat_backlog_get_moderation (room->backlog);
-}
-
 static GBytes *
 encode_presence (const Guest *guest, gboolean is_here)
 {
-  const InfChatFrame frame
-      = { INF_CHAT_PRESENCE, .certificate = guest->certificate->bytes, .profile = guest->profile,
-          .time_unix_us = guest->since_unix_us, .is_present = is_here };
+  const InfChatFrame frame = { INF_CHAT_PRESENCE, .certificate = guest->certificate->bytes,
+                               .profile = guest->profile, .is_present = is_here };
 
   return inf_chat_frame_encode (&frame);
 }
@@ -257,7 +242,7 @@ drop (InfChatRoom *room, Guest *guest)
       g_ptr_array_remove (room->guests, guest);
       return;
     }
-  add_action (room, guest->number, NULL, NULL);
+  add_action (room, guest->number, NULL);
   guest->state = CLOSING;
 }
 
@@ -300,68 +285,21 @@ is_banned (InfChatRoom *room, const InfPeerId *peer, gint64 now_us)
  * inf_chat_room_connect:
  * @guest: a unique connection number above 0
  * @peer: the peer's id, as authenticated by the transport
- * @nonce: random bytes for the challenge
  * @now_us: the monotonic time
  */
 void
 inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer,
-                       InfChatTransport transport, const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES],
-                       gint64 now_us)
+                       InfChatTransport transport, gint64 now_us)
 {
-  InfChatFrame challenge = { INF_CHAT_CHALLENGE, .descriptor = room->descriptor->bytes };
   Guest *new_guest = g_new0 (Guest, 1);
 
   new_guest->number = guest;
   new_guest->peer = *peer;
   new_guest->transport = transport;
   new_guest->since_state_us = now_us;
-  memcpy (new_guest->nonce, nonce, sizeof new_guest->nonce);
-  memcpy (challenge.nonce, nonce, sizeof challenge.nonce);
   g_ptr_array_add (room->guests, new_guest);
-  if (room->guests->len > INF_CHAT_MAX_GUESTS)
-    disconnect_with_error (room, new_guest, INF_ERROR_REFUSED, "the room is full");
-  else if (is_banned (room, peer, now_us) || count_challenged (room, peer) > INF_CHAT_MAX_SESSIONS)
-    disconnect_with_error (room, new_guest, INF_ERROR_REFUSED,
-                           "too many messages or connections from this node; wait a minute");
-  else
-    send_frame (room, new_guest, &challenge);
-}
-
-static gboolean
-matches_challenge (const InfChatRoom *room, const Guest *guest, const InfChatResponse *response)
-{
-  const InfPeerId *own = inf_keypair_get_peer_id (inf_membership_get_keypair (room->membership));
-
-  return memcmp (response->room, room->descriptor->id, sizeof response->room) == 0
-         && memcmp (response->nonce, guest->nonce, sizeof response->nonce) == 0
-         && inf_peer_id_equal (&response->server, own);
-}
-
-/* Authenticates a guest. Returns its certificate (transfer full), or NULL if it may not enter. */
-static InfCertificate *
-identify (const InfChatRoom *room, const Guest *guest, const InfChatFrame *frame,
-          const InfChatResponse *response, GError **error)
-{
-  g_autoptr (InfCertificate) certificate
-      = inf_membership_check (room->membership, frame->certificate, error);
-
-  if (!certificate)
-    return NULL;
-  if (!inf_signed_is_from (&inf_chat_response_type, frame->response, &certificate->terms.subject))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                         "invalid signature on the challenge response");
-  else if (!matches_challenge (room, guest, response))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "the response does not match the challenge");
-  else if (!inf_peer_id_equal (&certificate->peer_id, &guest->peer))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "the certificate belongs to another node");
-  else if (inf_chat_moderation_is_removed (inf_chat_room_get_moderation (room), &guest->peer))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "the moderator has removed you from this room");
-  else
-    return g_steal_pointer (&certificate);
-  return NULL;
+  if (count_connecting (room, peer) > INF_CHAT_MAX_SESSIONS)
+    disconnect_with_error (room, new_guest, INF_ERROR_REFUSED, TOO_MANY);
 }
 
 /* Finds an earlier connection of the same session as @guest. When a guest reconnects or switches
@@ -381,13 +319,6 @@ find_former (const InfChatRoom *room, const Guest *guest)
 }
 
 static void
-replace (InfChatRoom *room, Guest *former, Guest *guest)
-{
-  guest->since_unix_us = former->since_unix_us;
-  drop (room, former);
-}
-
-static void
 send_roster (InfChatRoom *room, const Guest *newcomer)
 {
   g_autoptr (GHashTable) listed = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
@@ -395,59 +326,62 @@ send_roster (InfChatRoom *room, const Guest *newcomer)
   for (guint i = 0; i < room->guests->len; i++)
     {
       Guest *guest = room->guests->pdata[i];
-      if (guest->state == ENTERED && g_hash_table_add (listed, &guest->peer))
+      if (is_present (guest) && g_hash_table_add (listed, &guest->peer))
         {
           g_autoptr (GBytes) presence = encode_presence (guest, TRUE);
-          add_action (room, newcomer->number, presence, NULL);
+          add_action (room, newcomer->number, presence);
         }
     }
 }
 
-static void
-send_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
+static gboolean
+may_enter (InfChatRoom *room, const Guest *guest, gint64 now_us, GError **error)
 {
-  g_autoptr (GPtrArray) entries = inf_chat_backlog_list (room->backlog, after);
-
-  for (guint i = 0; i < entries->len; i++)
-    add_action (room, newcomer->number, ((InfChatEntry *)entries->pdata[i])->frame, NULL);
+  if (!inf_peer_id_equal (&guest->certificate->peer_id, &guest->peer))
+    return inf_error_set (error, INF_ERROR_DENIED, "the certificate belongs to another node");
+  if (is_banned (room, &guest->peer, now_us))
+    return inf_error_set (error, INF_ERROR_REFUSED, TOO_MANY);
+  if (find_former (room, guest))
+    return TRUE;
+  if (room->guests->len > INF_CHAT_MAX_GUESTS)
+    return inf_error_set (error, INF_ERROR_REFUSED, "the room is full");
+  return count_sessions (room, &guest->peer) < INF_CHAT_MAX_SESSIONS
+         || inf_error_set (error, INF_ERROR_REFUSED,
+                           "this node has too many sessions in the room; leave one first");
 }
 
+/* The history is read in the same step in which the guest starts to receive new messages, so no
+ * message can fall between the two. */
 static void
 enter (InfChatRoom *room, Guest *guest, const InfChatFrame *frame, gint64 now_us)
 {
+  guint max_entries = frame->resumes ? G_MAXUINT : INF_CHAT_RECENT_ENTRIES;
+  gsize max_bytes = frame->resumes ? INF_CHAT_RESUME_BYTES : INF_CHAT_RECENT_BYTES;
+  InfChatFrame welcome = { INF_CHAT_WELCOME };
+  g_autoptr (GPtrArray) history = NULL;
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfChatResponse) response
-      = inf_signed_decode (&inf_chat_response_type, frame->response, &error);
-  InfCertificate *certificate = response ? identify (room, guest, frame, response, &error) : NULL;
 
-  if (!certificate)
+  guest->session = frame->session;
+  guest->profile = g_bytes_ref (frame->profile);
+  guest->certificate = inf_membership_check (room->membership, frame->certificate, &error);
+  if (guest->certificate && may_enter (room, guest, now_us, &error))
+    history = inf_chat_store_read (room->db, room->id, frame->number, max_entries, max_bytes,
+                                   &welcome.number, &error);
+  if (!history)
     {
       disconnect_with_error (
           room, guest, error->domain == INF_ERROR ? error->code : INF_ERROR_DENIED, error->message);
       return;
     }
-  gboolean was_here = count_sessions (room, &guest->peer) > 0;
-  guest->certificate = certificate;
-  guest->session = response->session;
-  guest->since_unix_us = now_us + room->unix_offset_us;
-  guest->profile = g_bytes_ref (frame->profile);
   Guest *former = find_former (room, guest);
+  guest->since_unix_us = former ? former->since_unix_us : now_us + room->unix_offset_us;
   if (former)
-    replace (room, former, guest);
-  else if (count_sessions (room, &guest->peer) >= INF_CHAT_MAX_SESSIONS)
-    {
-      disconnect_with_error (room, guest, INF_ERROR_REFUSED,
-                             "this node has too many sessions in the room; leave one first");
-      return;
-    }
+    drop (room, former);
   guest->state = ENTERED;
-  send_history (room, guest, response->after);
+  for (guint i = history->len; i-- > 0;)
+    add_action (room, guest->number, history->pdata[i]);
   send_roster (room, guest);
-  gboolean is_muted
-      = inf_chat_moderation_is_muted (inf_chat_room_get_moderation (room), &guest->peer);
-  send_frame (room, guest, &(InfChatFrame){ INF_CHAT_WELCOME, .may_write = !is_muted });
-  if (was_here && !former)
-    return;
+  send_frame (room, guest, &welcome);
   g_autoptr (GBytes) presence = encode_presence (guest, TRUE);
   send_to_all (room, guest, presence);
 }
@@ -468,25 +402,12 @@ static gboolean
 may_publish (const InfChatRoom *room, const Guest *guest, const InfChatMessage *message,
              GError **error)
 {
-  const InfPeerId *moderator = &room->descriptor->moderator_id;
-
-  if (memcmp (message->room, room->descriptor->id, sizeof message->room) != 0
+  if (memcmp (message->room, room->id, sizeof message->room) != 0
       || !inf_peer_id_equal (&message->author_id, &guest->peer)
       || message->verb == INF_CHAT_DIRECT_MESSAGE)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "the message has the wrong room, author or type");
-  else if (message->verb == INF_CHAT_MESSAGE
-           && inf_chat_moderation_is_muted (inf_chat_room_get_moderation (room), &guest->peer))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the moderator has muted you");
-  else if (message->verb != INF_CHAT_MESSAGE && !inf_peer_id_equal (&guest->peer, moderator))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "only the room's moderator can mute or remove members");
-  else if (message->verb != INF_CHAT_MESSAGE && inf_peer_id_equal (&message->subject, moderator))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "the moderator cannot be muted or removed");
-  else
-    return inf_chat_message_verify (message, error);
-  return FALSE;
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the message has the wrong room, author or type");
+  return inf_chat_message_verify (message, error);
 }
 
 static void
@@ -501,48 +422,7 @@ refuse (InfChatRoom *room, Guest *guest, guint64 number, const char *reason, gin
   gint64 until_us = now_us + BAN_US;
   g_hash_table_replace (room->banned, inf_peer_id_copy (&guest->peer),
                         g_memdup2 (&until_us, sizeof until_us));
-  disconnect_with_error (room, guest, INF_ERROR_REFUSED,
-                         "too many messages or connections from this node; wait a minute");
-}
-
-static void
-disconnect_removed (InfChatRoom *room, const InfPeerId *peer)
-{
-  for (guint i = room->guests->len; i-- > 0;)
-    {
-      Guest *guest = room->guests->pdata[i];
-      if (inf_peer_id_equal (&guest->peer, peer))
-        disconnect_with_error (room, guest, INF_ERROR_DENIED,
-                               "the moderator has removed you from this room");
-    }
-}
-
-static void
-broadcast_entry (InfChatRoom *room, const InfChatEntry *entry)
-{
-  send_to_all (room, NULL, entry->frame);
-  if (entry->message->verb == INF_CHAT_REMOVED
-      && inf_chat_moderation_is_removed (inf_chat_room_get_moderation (room),
-                                         &entry->message->subject))
-    disconnect_removed (room, &entry->message->subject);
-}
-
-/**
- * inf_chat_room_merge:
- * @entry: a verified entry that another server of this room accepted
- *
- * Adds an entry to the history for new guests, and enforces it if it mutes or removes a member.
- * Messages are not forwarded: there can be thousands, and #InfChatSync copies them to the guests.
- */
-void
-inf_chat_room_merge (InfChatRoom *room, const InfChatEntry *entry)
-{
-  gboolean moderates
-      = inf_chat_moderation_is_newer (inf_chat_room_get_moderation (room), entry->message);
-  g_autoptr (InfChatEntry) merged = inf_chat_backlog_merge (room->backlog, entry);
-
-  if (merged && moderates)
-    broadcast_entry (room, merged);
+  disconnect_with_error (room, guest, INF_ERROR_REFUSED, TOO_MANY);
 }
 
 /* Publishes or refuses a message that has passed the rate limit. Takes ownership of @queued. */
@@ -565,11 +445,21 @@ publish (InfChatRoom *room, Guest *guest, InfChatMessage *queued, gint64 now_us)
       return;
     }
   guest->n_refusals = 0;
-  g_autoptr (InfChatEntry) entry = inf_chat_backlog_append (
-      room->backlog, g_steal_pointer (&message), guest->certificate, now_us + room->unix_offset_us);
   guest->typed_us = 0;
-  add_action (room, 0, NULL, entry);
-  broadcast_entry (room, entry);
+  /* Authors resend a message when they miss its acknowledgment. */
+  g_autoptr (GBytes) frame = inf_chat_store_find (room->db, message);
+  if (frame)
+    {
+      add_action (room, guest->number, frame);
+      return;
+    }
+  frame = inf_chat_store_append (room->db, message, guest->certificate,
+                                 now_us + room->unix_offset_us, NULL);
+  if (frame)
+    send_to_all (room, NULL, frame);
+  else
+    refuse (room, guest, message->number,
+            "the room's server cannot save the message; its disk may be full", now_us);
 }
 
 /* Publishes queued messages. The rate limit is checked first, because verifying a signature is
@@ -582,20 +472,11 @@ publish_held (InfChatRoom *room, Guest *guest, gint64 now_us)
 
   while (guest->state == ENTERED && (message = g_queue_peek_head (&guest->held)))
     {
-      /* Authors resend a message when they miss its acknowledgment. */
-      const InfChatEntry *known = inf_chat_backlog_find (room->backlog, message);
-
-      if (!known && !inf_chat_rate_limit_take (rate_limit, strlen (message->text), now_us))
+      if (!inf_chat_rate_limit_take (rate_limit, strlen (message->text), now_us))
         break;
       g_queue_pop_head (&guest->held);
       guest->held_bytes -= g_bytes_get_size (message->bytes);
-      if (!known)
-        {
-          publish (room, guest, message, now_us);
-          continue;
-        }
-      add_action (room, guest->number, known->frame, NULL);
-      inf_record_unref (message);
+      publish (room, guest, message, now_us);
     }
   guest->held_until_us = now_us + HELD_RETRY_US;
 }
@@ -622,8 +503,7 @@ handle_send (InfChatRoom *room, Guest *guest, GBytes *bytes, gint64 now_us)
 static void
 handle_typing (InfChatRoom *room, Guest *guest, gint64 now_us)
 {
-  if (ABS (now_us - guest->typed_us) < TYPING_INTERVAL_US
-      || inf_chat_moderation_is_muted (inf_chat_room_get_moderation (room), &guest->peer))
+  if (ABS (now_us - guest->typed_us) < TYPING_INTERVAL_US)
     return;
   guest->typed_us = now_us;
   g_autoptr (GBytes) frame
@@ -655,7 +535,7 @@ inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now
   if (!sender || sender->state == CLOSING)
     return;
   g_autoptr (InfChatFrame) body = inf_chat_frame_decode (frame, NULL);
-  if (body && sender->state == CHALLENGED && body->kind == INF_CHAT_ENTER)
+  if (body && sender->state == CONNECTING && body->kind == INF_CHAT_ENTER)
     enter (room, sender, body, now_us);
   else if (body && sender->state == ENTERED && body->kind == INF_CHAT_SEND)
     handle_send (room, sender, body->message, now_us);
@@ -693,7 +573,7 @@ inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_us)
 /**
  * inf_chat_room_close:
  * @reason: #INF_ERROR_NOT_FOUND if the room is closed permanently, #INF_ERROR_UNREACHABLE if
- *   another node may take it over
+ *   the guests should reconnect
  *
  * Disconnects all guests.
  */
@@ -707,7 +587,7 @@ inf_chat_room_close (InfChatRoom *room, const GError *reason)
         continue;
       guest->state = CLOSING;
       send_goodbye (room, guest, reason->code, reason->message);
-      add_action (room, guest->number, NULL, NULL);
+      add_action (room, guest->number, NULL);
     }
 }
 
@@ -716,7 +596,7 @@ deadline_of (const Guest *guest)
 {
   if (guest->state == ENTERED && guest->held.length > 0)
     return guest->held_until_us;
-  return guest->state == CHALLENGED ? guest->since_state_us + RESPONSE_TIMEOUT_US
+  return guest->state == CONNECTING ? guest->since_state_us + ENTER_TIMEOUT_US
          : guest->state == LOST     ? guest->since_state_us + RECONNECT_TIMEOUT_US
                                     : G_MAXINT64;
 }
@@ -747,19 +627,17 @@ inf_chat_room_get_deadline (const InfChatRoom *room)
 void
 inf_chat_room_expire (InfChatRoom *room, gint64 now_us)
 {
-  /* Publishing a queued message that removes a member from the room can delete several elements
-   * of room->guests, so check the index in each iteration. */
   for (guint i = room->guests->len; i-- > 0;)
     {
-      Guest *guest = i < room->guests->len ? room->guests->pdata[i] : NULL;
+      Guest *guest = room->guests->pdata[i];
 
-      if (!guest || deadline_of (guest) > now_us)
+      if (deadline_of (guest) > now_us)
         continue;
       if (guest->state == ENTERED)
         publish_held (room, guest, now_us);
       else
         disconnect_with_error (room, guest, INF_ERROR_TIMED_OUT,
-                               "timed out waiting for the guest's response");
+                               "timed out waiting for the guest to enter");
     }
 }
 
@@ -789,7 +667,7 @@ inf_chat_room_list_people (const InfChatRoom *room, GPtrArray *people)
   for (guint i = 0; i < room->guests->len; i++)
     {
       Guest *guest = room->guests->pdata[i];
-      if (guest->state != ENTERED || !g_hash_table_add (listed, &guest->peer))
+      if (!is_present (guest) || !g_hash_table_add (listed, &guest->peer))
         continue;
       const InfChatAttendee person = { inf_node_name_get (room->membership, guest->certificate),
                                        guest->transport, guest->since_unix_us };

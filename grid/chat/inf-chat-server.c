@@ -2,13 +2,12 @@
 
 #include "grid/chat/inf-chat-wire.h"
 
-#include <sodium.h>
-
 struct _InfChatServer
 {
-  InfChatDescriptor *descriptor;
+  char *name;
+  guint8 room_id[INF_CHAT_ROOM_ID_SIZE_BYTES];
+  gint64 opened_unix_us;
   InfChatRoom *room;
-  InfChatSync *sync;
   GPtrArray *guests; /* of Guest */
   guint last_guest;
   guint timer;
@@ -72,9 +71,7 @@ act (InfChatServer *server)
   while (inf_chat_room_pop_action (server->room, &action))
     {
       Guest *guest = find_guest (server, action.guest);
-      if (action.entry)
-        inf_chat_sync_publish (server->sync, action.entry);
-      else if (guest && action.frame)
+      if (guest && action.frame)
         inf_chat_wire_send (guest->wire, action.frame);
       else if (guest)
         {
@@ -115,28 +112,27 @@ on_frame (InfChatWire *wire, GBytes *frame, gpointer user_data)
 
 /**
  * inf_chat_server_new:
- * @sync: (transfer none): receives new entries; must outlive the server
- * @history: (element-type InfChatEntry): from inf_chat_store_load_async()
+ * @db: (transfer none): has the history; must outlive the server
  *
  * Returns: (transfer full): a server; free it with inf_chat_server_close()
  */
 InfChatServer *
-inf_chat_server_new (InfChatDescriptor *descriptor, InfMembership *membership, InfChatSync *sync,
-                     GPtrArray *history)
+inf_chat_server_new (const char *name, gint64 opened_unix_us, InfMembership *membership, InfDb *db)
 {
   InfChatServer *server = g_new0 (InfChatServer, 1);
 
-  server->descriptor = inf_record_ref (descriptor);
-  server->room = inf_chat_room_new (descriptor, membership, history);
-  server->sync = sync;
+  server->name = g_strdup (name);
+  server->opened_unix_us = opened_unix_us;
+  inf_chat_room_id_of_name (inf_membership_get_grid (membership), name, server->room_id);
+  server->room = inf_chat_room_new (server->room_id, membership, db);
   server->guests = g_ptr_array_new_with_free_func (guest_free);
   return server;
 }
 
 /**
  * inf_chat_server_close:
- * @code: #INF_ERROR_NOT_FOUND if the room is closed permanently, #INF_ERROR_UNREACHABLE if another
- *   node may take it over
+ * @code: #INF_ERROR_NOT_FOUND if the room is closed permanently, #INF_ERROR_UNREACHABLE if the
+ *   guests should reconnect
  * @reason: the message for the guests
  *
  * Disconnects all guests and frees @server.
@@ -151,14 +147,14 @@ inf_chat_server_close (InfChatServer *server, InfError code, const char *reason)
   g_clear_handle_id (&server->timer, g_source_remove);
   g_ptr_array_unref (server->guests);
   inf_chat_room_free (server->room);
-  inf_record_unref (server->descriptor);
+  g_free (server->name);
   g_free (server);
 }
 
-InfChatDescriptor *
-inf_chat_server_get_descriptor (InfChatServer *server)
+const guint8 *
+inf_chat_server_get_room_id (InfChatServer *server)
 {
-  return server->descriptor;
+  return server->room_id;
 }
 
 const InfChatRoom *
@@ -175,7 +171,7 @@ inf_chat_server_get_room (InfChatServer *server)
 InfChatListing *
 inf_chat_server_describe (InfChatServer *server)
 {
-  InfChatListing *listing = inf_chat_listing_new (server->descriptor);
+  InfChatListing *listing = inf_chat_listing_new (server->name, server->opened_unix_us);
 
   inf_chat_room_list_people (server->room, listing->people);
   return listing;
@@ -190,23 +186,12 @@ void
 inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer,
                        InfChatTransport transport)
 {
-  guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
   Guest *guest = g_new0 (Guest, 1);
 
-  randombytes_buf (nonce, sizeof nonce);
   guest->server = server;
   guest->number = ++server->last_guest;
   guest->wire = inf_chat_wire_new (fd, on_frame, guest);
   g_ptr_array_add (server->guests, guest);
-  inf_chat_room_connect (server->room, guest->number, peer, transport, nonce, read_clocks (server));
-  act (server);
-}
-
-/* Passes each of @entries to inf_chat_room_merge(). */
-void
-inf_chat_server_merge (InfChatServer *server, GPtrArray *entries)
-{
-  for (guint i = 0; i < entries->len; i++)
-    inf_chat_room_merge (server->room, entries->pdata[i]);
+  inf_chat_room_connect (server->room, guest->number, peer, transport, read_clocks (server));
   act (server);
 }

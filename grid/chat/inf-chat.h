@@ -4,7 +4,6 @@
 #include "grid/chat/inf-chat-author.h"
 #include "grid/chat/inf-chat-direct.h"
 #include "grid/chat/inf-chat-listing.h"
-#include "grid/chat/inf-chat-sync.h"
 
 #define INF_CHAT_DEFAULT_ROOM "lobby"
 
@@ -19,30 +18,19 @@
  */
 typedef struct _InfChat InfChat;
 
-InfChat *inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *dht,
-                       GError **error);
+InfChat *inf_chat_new (InfJobContext *context, InfMembership *membership, GError **error);
 InfChat *inf_chat_ref (InfChat *chat);
 void inf_chat_unref (InfChat *chat);
 void inf_chat_stop (InfChat *chat);
 
 InfJobContext *inf_chat_get_context (InfChat *chat);
 InfMembership *inf_chat_get_membership (InfChat *chat);
-InfChatStore *inf_chat_get_store (InfChat *chat);
-InfChatSync *inf_chat_get_sync (InfChat *chat);
 InfChatAuthor *inf_chat_get_author (InfChat *chat);
 InfChatDirect *inf_chat_get_direct (InfChat *chat);
 InfChatPairs *inf_chat_get_pairs (InfChat *chat);
-InfDht *inf_chat_get_dht (InfChat *chat);
 
 void inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callback,
                           gpointer user_data);
-void inf_chat_reopen_async (InfChat *chat, InfChatDescriptor *descriptor,
-                            GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **error);
 gboolean inf_chat_close (InfChat *chat, const char *name, GError **error);
-void inf_chat_remember_room (InfChat *chat, InfChatDescriptor *descriptor);
-void inf_chat_filter_listings (InfChat *chat, GPtrArray *listings);
-char *inf_chat_describe_split (InfChat *chat, const InfChatDescriptor *room);
-void inf_chat_merge_with (InfChat *chat, const InfPeerId *peer);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChat, inf_chat_unref)

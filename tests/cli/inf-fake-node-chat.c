@@ -29,23 +29,23 @@ on_enter (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, const char *roo
                     " 'time-unix': <@x 1700000000000000>, 'history': <true>}");
   emit_event (fake,
               "{'event': <'entered'>, 'room': <'lobby'>, 'server': <'oak'>, 'transport': <'link'>,"
-              " 'moderator': <false>, 'muted': <false>}");
+              " 'serving': <false>}");
   emit_event (fake,
               "{'event': <'present'>, 'id': <'ashid234567'>, 'name': <'ash'>, 'own': <false>}");
   return TRUE;
 }
 
 static gboolean
-on_send (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, guint session, const char *verb,
-         const char *target, const char *text, InfFakeNode *fake)
+on_send (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, guint session, const char *target,
+         const char *text, InfFakeNode *fake)
 {
   g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
 
-  inf_fake_node_record (fake, "Send %u %s “%s” “%s”", session, verb, target, text);
+  inf_fake_node_record (fake, "Send %u “%s” “%s”", session, target, text);
   if (inf_fake_node_fails (fake, invocation))
     return TRUE;
   inf_dbus_chat1_complete_send (chat, invocation);
-  g_variant_dict_insert (&event, "event", "s", verb);
+  g_variant_dict_insert (&event, "event", "s", *target ? "direct-message" : "message");
   g_variant_dict_insert (&event, "id", "s", "selfid");
   g_variant_dict_insert (&event, "name", "s", "oak");
   g_variant_dict_insert (&event, "target", "s", target);
@@ -60,11 +60,10 @@ on_send (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, guint session, c
 static gboolean
 on_list (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, InfFakeNode *fake)
 {
-  inf_dbus_chat1_complete_list (
-      chat, invocation,
-      g_variant_new_parsed ("[{'room': <'lobby'>, 'server': <'oak'>, 'moderator': <'abcd-efgh'>,"
-                            "  'member': <'ash'>, 'transport': <'mpi'>,"
-                            "  'since-unix': <@x 1700000000000000>}]"));
+  inf_dbus_chat1_complete_list (chat, invocation,
+                                g_variant_new_parsed ("[{'room': <'lobby'>, 'server': <'oak'>,"
+                                                      "  'member': <'ash'>, 'transport': <'mpi'>,"
+                                                      "  'since-unix': <@x 1700000000000000>}]"));
   return TRUE;
 }
 
@@ -75,7 +74,7 @@ on_list_ranks (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, InfFakeNod
   return TRUE;
 }
 
-/* Reports that the last message was delivered, then emits a message from "ash". */
+/* Emits a message from "ash". */
 void
 inf_fake_node_say_in_chat (InfFakeNode *fake, const char *text)
 {
@@ -83,10 +82,7 @@ inf_fake_node_say_in_chat (InfFakeNode *fake, const char *text)
       = g_strdup_printf ("{'event': <'message'>, 'id': <'ashid234567'>, 'name': <'ash'>,"
                          " 'own': <false>, 'text': <'%s'>, 'number': <@t 99>}",
                          text);
-  g_autofree char *delivered = g_strdup_printf (
-      "{'event': <'delivered'>, 'number': <@t %" G_GUINT64_FORMAT ">}", last_number);
 
-  emit_event (fake, delivered);
   emit_event (fake, event_text);
 }
 

@@ -46,11 +46,10 @@ test_each_piped_line_is_sent (Fixture *fixture, gconstpointer data)
 
   g_assert_cmpint (run->status, ==, 0);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "Enter “lobby”"));
-  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 message “” “good morning”"));
-  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 message “” “/slash”"));
-  g_assert_true (
-      inf_fake_node_was_called (fixture->fake, "Send 7 direct-message “ash” “only you”"));
-  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 message “” “no newline”"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 “” “good morning”"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 “” “/slash”"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 “ash” “only you”"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 “” “no newline”"));
   inf_cli_assert_contains (run->out->str, "oak: good morning\n");
   inf_cli_assert_contains (run->out->str, "you → ash: only you\n");
 }
@@ -103,13 +102,13 @@ test_messages_appear_above_input (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = inf_cli_run_start_on_terminal (fixture->dir, 60, NULL, arguments);
 
   press (run, "", "lobby> ");
-  press (run, "good mornin\177\177ing\r", "oak: good morning\r\nlobby> ");
+  press (run, "good mornin\177\177ing\r", "oak: good morning\r\n");
   press (run, "/who\r", "· ash (");
   press (run, "/nothing\r", "unknown command");
   press (run, "draft", "draft");
   inf_fake_node_say_in_chat (fixture->fake, "hello");
   press (run, "", "ash: hello\r\nlobby ✓> draft");
-  press (run, "\r", "oak: draft\r\nlobby> ");
+  press (run, "\r", "oak: draft\r\n");
   press (run, "\003", "\033[?2004l");
   inf_cli_run_wait (run);
   g_assert_cmpint (run->status, ==, 0);

@@ -157,7 +157,8 @@ inf_client_scenario_chat (InfDesktopNode *node, const char *event)
       g_variant_new ("(u@a{sv})", INF_CLIENT_SCENARIO_VISIT, g_variant_new_parsed (event)));
 }
 
-/* The app has joined a room as its founder. ash has sent a message, and elm is also present. */
+/* The app has joined a room that its node serves. ash has sent a message, and elm is also present.
+ */
 void
 inf_client_scenario_talk (InfDesktopNode *node)
 {
@@ -167,7 +168,7 @@ inf_client_scenario_talk (InfDesktopNode *node)
             " https://example.org/plan?a=1&b=2.'>, 'number': <@t 1>, 'history': <true>}");
   inf_client_scenario_chat (
       node, "{'event': <'entered'>, 'room': <'lobby'>, 'server': <'oak'>, 'transport': <'link'>,"
-            " 'moderator': <true>, 'muted': <false>}");
+            " 'serving': <true>}");
   inf_client_scenario_chat (
       node, "{'event': <'present'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>}");
   inf_client_scenario_chat (

@@ -70,13 +70,12 @@ test_send_and_receive (InfClientFixture *fixture, gconstpointer data)
   gtk_editable_set_text (GTK_EDITABLE (entry), "Grüße <i>an alle</i>");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.NotifyTyping (7"));
   g_signal_emit_by_name (entry, "activate");
-  INF_GUI_WAIT (inf_client_fixture_was_called (
-      fixture, "Chat1.Send (7, 'message', '', 'Grüße <i>an alle</i>'"));
+  INF_GUI_WAIT (
+      inf_client_fixture_was_called (fixture, "Chat1.Send (7, '', 'Grüße <i>an alle</i>'"));
   g_assert_cmpstr (gtk_editable_get_text (GTK_EDITABLE (entry)), ==, "");
   g_assert_true (inf_gui_test_shows (fixture->root, "Grüße <i>an alle</i>"));
   tell (fixture, "{'event': <'message'>, 'id': <'birchid'>, 'name': <'birch'>, 'own': <true>,"
                  " 'text': <'Grüße <i>an alle</i>'>, 'number': <@t 2>}");
-  tell (fixture, "{'event': <'delivered'>, 'number': <@t 2>}");
   tell (fixture, "{'event': <'message'>, 'id': <'elmidelmid'>, 'name': <'elm'>, 'own': <false>,"
                  " 'text': <'Thanks. I need it for an hour from ten on,\\nand will say when I am"
                  " done.'>, 'number': <@t 3>}");
@@ -94,39 +93,16 @@ static void
 test_direct_message (InfClientFixture *fixture, gconstpointer data)
 {
   enter_lobby (fixture);
-  gtk_widget_activate_action (find_entry (fixture), "chat.send-to-member", "(ss)", "elmidelmid",
-                              "elm");
+  GtkWidget *people = inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Members");
+  gtk_menu_button_popup (GTK_MENU_BUTTON (people));
+  INF_GUI_WAIT (inf_gui_test_find (people, GTK_TYPE_BUTTON, "Send Direct Message to elm"));
+  inf_gui_test_click (people, "Send Direct Message to elm");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Sending only to elm"));
   gtk_editable_set_text (GTK_EDITABLE (find_entry (fixture)), "yes");
   g_signal_emit_by_name (find_entry (fixture), "activate");
-  INF_GUI_WAIT (inf_client_fixture_was_called (
-      fixture, "Chat1.Send (7, 'direct-message', 'elmidelmid', 'yes'"));
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.Send (7, 'elmidelmid', 'yes'"));
   inf_gui_test_click (fixture->root, "Send to _Everyone");
   g_assert_false (inf_gui_test_shows (fixture->root, "Sending only to elm"));
-}
-
-static void
-test_away_member (InfClientFixture *fixture, gconstpointer data)
-{
-  enter_lobby (fixture);
-  tell (fixture, "{'event': <'message'>, 'id': <'yewidyewid'>, 'name': <'yew'>, 'own': <false>,"
-                 " 'display-name': <'Ada Lovelace'>, 'text': <'Back on Monday'>}");
-  tell (fixture, "{'event': <'direct-message'>, 'id': <'birchid'>, 'own': <true>, 'away': <true>,"
-                 " 'target': <'yew'>, 'text': <'Your job is done'>, 'number': <@t 5>}");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_IMAGE, "Waiting for Another Node"));
-  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_IMAGE, "Delivered"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "(yew)"));
-  inf_client_fixture_shoot (fixture, "chat-away");
-
-  GtkWidget *people = inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Members");
-  gtk_menu_button_popup (GTK_MENU_BUTTON (people));
-  INF_GUI_WAIT (inf_gui_test_shows (people, "Away"));
-  inf_gui_test_screenshot ((GtkWindow *)gtk_menu_button_get_popover (GTK_MENU_BUTTON (people)),
-                           "client-chat-people-away");
-  inf_gui_test_click (people, "Send Direct Message to Ada Lovelace (yew)");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Sending only to Ada Lovelace (yew)"));
-  tell (fixture, "{'event': <'delivered'>, 'number': <@t 5>}");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_IMAGE, "Delivered"));
 }
 
 static void
@@ -147,53 +123,6 @@ test_display_name (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_moderation (InfClientFixture *fixture, gconstpointer data)
-{
-  GtkWidget *people;
-
-  enter_lobby (fixture);
-  people = inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Members");
-  gtk_menu_button_popup (GTK_MENU_BUTTON (people));
-  INF_GUI_WAIT (inf_gui_test_find (people, GTK_TYPE_BUTTON, "Mute elm"));
-  /* A popover can be captured like a window. */
-  inf_gui_test_screenshot ((GtkWindow *)gtk_menu_button_get_popover (GTK_MENU_BUTTON (people)),
-                           "client-chat-people");
-  inf_gui_test_click (people, "Mute elm");
-  INF_GUI_WAIT (
-      inf_client_fixture_was_called (fixture, "Chat1.Send (7, 'muted', 'elmidelmid', ''"));
-  gtk_menu_button_popup (GTK_MENU_BUTTON (people));
-  inf_gui_test_click (people, "Remove elm From Room");
-  INF_GUI_WAIT (
-      inf_client_fixture_was_called (fixture, "Chat1.Send (7, 'removed', 'elmidelmid', ''"));
-  inf_gui_test_click (fixture->root, "_Undo");
-  INF_GUI_WAIT (
-      inf_client_fixture_was_called (fixture, "Chat1.Send (7, 'readmitted', 'elmidelmid', ''"));
-}
-
-static void
-test_search_messages (InfClientFixture *fixture, gconstpointer data)
-{
-  GtkWidget *search;
-
-  enter_lobby (fixture);
-  inf_desktop_node_answer (
-      fixture->node, "Chat1.Search",
-      g_variant_new_parsed ("([{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>,"
-                            " 'text': <'the soup was good'>, 'number': <@t 1>,"
-                            " 'time-unix': <@x 1700000000000000>}],)"));
-  gtk_widget_activate_action (fixture->root, "win.search", NULL);
-  search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
-  gtk_editable_set_text (GTK_EDITABLE (search), "soup");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the soup was good"));
-  inf_desktop_node_answer (fixture->node, "Chat1.Search", g_variant_new_parsed ("(@aa{sv} [],)"));
-  gtk_editable_set_text (GTK_EDITABLE (search), "salad");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Results Found"));
-  inf_client_fixture_shoot (fixture, "chat-not-found");
-  g_signal_emit_by_name (search, "stop-search");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Good morning!"));
-}
-
-static void
 test_unread_messages_are_counted (InfClientFixture *fixture, gconstpointer data)
 {
   enter_lobby (fixture);
@@ -207,11 +136,11 @@ test_unread_messages_are_counted (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_removed_member_is_notified (InfClientFixture *fixture, gconstpointer data)
+test_closed_room (InfClientFixture *fixture, gconstpointer data)
 {
   enter_lobby (fixture);
-  tell (fixture, "{'event': <'closed'>, 'text': <'the moderator has removed you'>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the moderator has removed you"));
+  tell (fixture, "{'event': <'closed'>, 'text': <'the room was closed'>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the room was closed"));
   inf_client_fixture_shoot (fixture, "chat-over");
   inf_desktop_node_forget_calls (fixture->node);
   inf_gui_test_click (fixture->root, "_Rejoin");
@@ -279,12 +208,9 @@ main (int argc, char **argv)
   ADD ("room-error-shows-reason", test_room_error_shows_reason);
   ADD ("send-and-receive", test_send_and_receive);
   ADD ("direct-message", test_direct_message);
-  ADD ("away-member", test_away_member);
   ADD ("display-name", test_display_name);
-  ADD ("moderation", test_moderation);
-  ADD ("search-messages", test_search_messages);
   ADD ("unread-messages-are-counted", test_unread_messages_are_counted);
-  ADD ("removed-member-is-notified", test_removed_member_is_notified);
+  ADD ("closed-room", test_closed_room);
   ADD ("scrolls-to-newest-message", test_scrolls_to_newest_message);
   ADD ("rooms-are-rejoined", test_rooms_are_rejoined);
   return g_test_run ();

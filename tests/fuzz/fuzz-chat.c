@@ -1,26 +1,14 @@
-#include "discovery/identity/inf-signed.h"
 #include "fuzz-grid.h"
 #include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-listing.h"
 #include "grid/chat/inf-chat-room.h"
 #include "grid/chat/inf-chat-author.h"
-#include "grid/chat/inf-chat-sync.h"
 
 #include <string.h>
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
 /* Fuzzes the chat protocol. The first byte selects the decoder. */
-
-static const InfGridId *
-grid_id (void)
-{
-  static InfGrid *grid;
-
-  if (!grid)
-    grid = fuzz_grid ();
-  return &grid->id;
-}
 
 static void
 try_entry (GBytes *bytes)
@@ -35,22 +23,12 @@ try_entry (GBytes *bytes)
 }
 
 static void
-try_descriptor (GBytes *bytes)
-{
-  g_autoptr (InfChatDescriptor) descriptor
-      = inf_chat_descriptor_from_bytes (bytes, grid_id (), NULL);
-
-  g_assert_true (!descriptor || g_bytes_equal (descriptor->bytes, bytes));
-}
-
-static void
 try_listings (GBytes *bytes)
 {
   g_autoptr (InfChatRoomList) list = inf_message_decode (inf_chat_rooms_method.reply, bytes, NULL);
 
-  if (list && inf_chat_listings_verify (list->listings, grid_id (), NULL))
+  if (list)
     g_bytes_unref (inf_message_encode (inf_chat_rooms_method.reply, list));
-  inf_record_unref (inf_message_decode (inf_chat_entries_method.reply, bytes, NULL));
 }
 
 static void
@@ -60,44 +38,33 @@ try_pair (GBytes *bytes)
 }
 
 static void
-try_response (GBytes *bytes)
+try_profile (GBytes *bytes)
 {
   g_autoptr (InfKeypair) keypair = fuzz_keypair (2);
 
-  inf_record_unref (inf_signed_decode (&inf_chat_response_type, bytes, NULL));
-  inf_signed_is_from (&inf_chat_response_type, bytes, inf_keypair_get_public_key (keypair));
   g_free (inf_chat_profile_read_display_name (bytes, inf_keypair_get_public_key (keypair)));
 }
 
 static InfChatRoom *
-make_room (void)
+make_room (InfDb *db)
 {
-  g_autoptr (InfKeypair) founder = fuzz_keypair (1);
   g_autoptr (InfMembership) membership = fuzz_membership (1);
-  g_autoptr (InfChatDescriptor) descriptor
-      = inf_chat_descriptor_new (founder, grid_id (), "lobby", FUZZ_NOW_UNIX_US, NULL);
+  guint8 id[INF_CHAT_ROOM_ID_SIZE_BYTES];
 
-  return inf_chat_room_new (descriptor, membership, NULL);
+  inf_chat_room_id_of_name (inf_membership_get_grid (membership), "lobby", id);
+  return inf_chat_room_new (id, membership, db);
 }
 
-/* Connects a guest that responds correctly to an all-zero challenge. */
 static void
 admit_guest (InfChatRoom *room)
 {
-  g_autoptr (InfKeypair) founder = fuzz_keypair (1);
   g_autoptr (InfKeypair) keypair = fuzz_keypair (2);
   g_autoptr (InfCertificate) certificate = fuzz_certificate (2);
-  g_autoptr (InfChatDescriptor) descriptor
-      = inf_chat_descriptor_new (founder, grid_id (), "lobby", FUZZ_NOW_UNIX_US, NULL);
-  InfChatResponse response = { .server = *inf_keypair_get_peer_id (founder) };
+  g_autoptr (GBytes) frame = inf_chat_frame_encode (
+      &(InfChatFrame){ INF_CHAT_ENTER, .certificate = certificate->bytes });
 
-  memcpy (response.room, descriptor->id, sizeof response.room);
-  g_autoptr (GBytes) signed_response
-      = inf_signed_encode (&inf_chat_response_type, &response, keypair);
-  g_autoptr (GBytes) frame = inf_chat_frame_encode (&(InfChatFrame){
-      INF_CHAT_ENTER, .certificate = certificate->bytes, .response = signed_response });
   inf_chat_room_connect (room, 1, inf_keypair_get_peer_id (keypair), INF_CHAT_BY_LINK,
-                         response.nonce, FUZZ_NOW_UNIX_US);
+                         FUZZ_NOW_UNIX_US);
   inf_chat_room_receive (room, 1, frame, FUZZ_NOW_UNIX_US);
 }
 
@@ -105,15 +72,15 @@ admit_guest (InfChatRoom *room)
 static void
 try_room (GBytes *bytes)
 {
-  g_autoptr (InfChatRoom) room = make_room ();
+  g_autoptr (InfDb) db = inf_db_open_in_memory (&inf_chat_store_schema, NULL);
+  g_autoptr (InfChatRoom) room = make_room (db);
   g_autoptr (InfChatParser) parser = inf_chat_parser_new ();
   g_autoptr (InfKeypair) outsider = fuzz_keypair (3);
-  const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES] = { 0 };
   g_autoptr (GBytes) frame = NULL;
   g_auto (InfChatAction) action = { 0 };
 
   admit_guest (room);
-  inf_chat_room_connect (room, 2, inf_keypair_get_peer_id (outsider), INF_CHAT_BY_MPI, nonce,
+  inf_chat_room_connect (room, 2, inf_keypair_get_peer_id (outsider), INF_CHAT_BY_MPI,
                          FUZZ_NOW_UNIX_US);
   inf_chat_parser_push (parser, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
   while (inf_chat_parser_pop (parser, &frame, NULL) && frame)
@@ -130,7 +97,7 @@ int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
   static void (*const tries[]) (GBytes *)
-      = { try_room, try_entry, try_descriptor, try_listings, try_pair, try_response };
+      = { try_room, try_entry, try_listings, try_pair, try_profile };
 
   if (size == 0)
     return 0;

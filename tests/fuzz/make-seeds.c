@@ -23,7 +23,7 @@
 #include "grid/lease/inf-voucher.h"
 #include "grid/ledger/inf-pair-record.h"
 #include "fuzz-grid.h"
-#include "grid/chat/inf-chat-message.h"
+#include "grid/chat/inf-chat-author.h"
 #include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-listing.h"
 #include "grid/software/inf-manifest.h"
@@ -466,22 +466,21 @@ write_registry (void)
 static void
 write_chat (void)
 {
-  g_autoptr (InfKeypair) founder = fuzz_keypair (1);
   g_autoptr (InfKeypair) guest = fuzz_keypair (2);
   g_autoptr (InfCertificate) certificate = fuzz_certificate (2);
   g_autoptr (InfGrid) grid = fuzz_grid ();
-  g_autoptr (InfChatDescriptor) descriptor
-      = inf_chat_descriptor_new (founder, &grid->id, "lobby", FUZZ_NOW_UNIX_US, NULL);
-  InfChatMessage *message = inf_chat_message_new (guest, descriptor->id, INF_CHAT_MESSAGE, NULL, 1,
-                                                  NULL, "hello", NULL);
+  guint8 room[INF_CHAT_ROOM_ID_SIZE_BYTES];
+
+  inf_chat_room_id_of_name (grid, "lobby", room);
+  InfChatMessage *message
+      = inf_chat_message_new (guest, room, INF_CHAT_MESSAGE, NULL, 1, NULL, "hello", NULL);
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (1, FUZZ_NOW_UNIX_US, message, certificate);
   g_autoptr (GBytes) frame
       = inf_chat_frame_encode (&(InfChatFrame){ INF_CHAT_SEND, .message = message->bytes });
   g_autoptr (GByteArray) stream = g_byte_array_new ();
   const guint32 length = GUINT32_TO_LE ((guint32)g_bytes_get_size (frame));
   g_autoptr (GPtrArray) listings = inf_record_list_new ();
-  InfChatListing *listing = inf_chat_listing_new (descriptor);
-  const InfChatResponse response = { .server = *inf_keypair_get_peer_id (founder) };
+  InfChatListing *listing = inf_chat_listing_new ("lobby", FUZZ_NOW_UNIX_US);
   const InfChatAttendee elm = { "elm", INF_CHAT_BY_MPI, FUZZ_NOW_UNIX_US };
 
   g_byte_array_append (stream, (const guint8 *)&length, sizeof length);
@@ -493,13 +492,13 @@ write_chat (void)
       = inf_message_encode (inf_chat_rooms_method.reply, &(InfChatRoomList){ listings });
   g_autoptr (GBytes) pair
       = inf_message_encode (&inf_chat_pair_request_type, &(InfChatPairRequest){ { 1 } });
-  g_autoptr (GBytes) response_bytes = inf_signed_encode (&inf_chat_response_type, &response, guest);
+  g_autoptr (InfChatAuthor) author = inf_chat_author_new (guest, "/nonexistent");
+  g_autoptr (GBytes) profile = inf_chat_author_sign_profile (author);
   write_chosen_seed ("chat", 0, "stream", stream_bytes);
   write_chosen_seed ("chat", 1, "entry", entry->frame);
-  write_chosen_seed ("chat", 2, "descriptor", descriptor->bytes);
-  write_chosen_seed ("chat", 3, "listings", listings_bytes);
-  write_chosen_seed ("chat", 4, "pair", pair);
-  write_chosen_seed ("chat", 5, "response", response_bytes);
+  write_chosen_seed ("chat", 2, "listings", listings_bytes);
+  write_chosen_seed ("chat", 3, "pair", pair);
+  write_chosen_seed ("chat", 4, "profile", profile);
 }
 
 static void

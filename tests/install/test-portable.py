@@ -94,7 +94,7 @@ def chat(grid):
     grid.type("elm", "infinity chat serve")
     for host in ("oak", "ash"):
         await_value(lambda: grid.type(host, f"echo grüße-{host} | infinity chat lobby >&2 || echo failed"), "")
-        await_value(lambda: f"grüße-{host}" in grid.type("elm", f"infinity chat --search {host} || true"), True)
+        await_value(lambda: f"grüße-{host}" in grid.type("elm", "infinity chat </dev/null || true"), True)
 
 
 def https(grid):

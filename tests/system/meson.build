@@ -46,7 +46,6 @@ system_tests = {
   'inf-budget': [],
   'inf-chat': [],
   'inf-chat-faults': [],
-  'inf-chat-offline': [],
   'inf-checkpoint': [],
   'inf-checkpoint-copies': [],
   'inf-clone': [],
@@ -115,7 +114,7 @@ longest = ['inf-accounts', 'inf-batch-steps', 'inf-chat', 'inf-cluster', 'inf-cr
   'inf-killed', 'inf-run', 'inf-search', 'inf-usage']
 # Tests that a plain ./dev test skips.
 long = ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-batch-steps', 'inf-budget',
-  'inf-chat-faults', 'inf-chat-offline', 'inf-clone', 'inf-cluster', 'inf-credits', 'inf-dependencies', 'inf-dht',
+  'inf-chat-faults', 'inf-clone', 'inf-cluster', 'inf-credits', 'inf-dependencies', 'inf-dht',
   'inf-dht-clients', 'inf-discovery', 'inf-every-state', 'inf-extend', 'inf-fetch', 'inf-folders', 'inf-impostor',
   'inf-inputs', 'inf-internet', 'inf-join', 'inf-killed', 'inf-large-files', 'inf-node-loss', 'inf-outage',
   'inf-partition', 'inf-peers', 'inf-planning', 'inf-queue', 'inf-refusal', 'inf-requeue', 'inf-resume',
@@ -138,7 +137,7 @@ foreach name, deps : system_tests
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : [],
       name in batch ? 'batch' : [], name in fuse ? 'fuse' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-batch-steps', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-resume', 'inf-retention'] ? 360 : 120,
+    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-batch-steps', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-resume', 'inf-retention'] ? 360 : 120,
     depends: system_depends, priority: name in longest ? 2 : 1)
 endforeach
 
@@ -269,6 +268,10 @@ test('grid-programs', find_program('test-programs.py'), args: meson.project_buil
 test('grid-guest-files', find_program('test-guest-files.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240,
   depends: [grid_programs, grid_corrupt])
+
+# A busy chat room, two rooms with one name, and direct messages that cannot be delivered.
+test('grid-chat-rooms', find_program('test-chat-rooms.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
 
 # The shared folder: the core cases by default, and all cases in the slow suite.
 shared_folder_test = find_program('folder/test-shared-folder.py')

@@ -81,7 +81,7 @@ def services(grid):
         grid.type(f"infinity put key {one}", one)
         expect(grid.type("infinity get key", other), one)
         grid.type(f"echo greetings-{one} | infinity chat lobby", one)
-        await_success(grid, f"infinity chat --search greetings | grep greetings-{one}", "elm")
+        await_success(grid, f"infinity chat </dev/null | grep greetings-{one}", "elm")
     grid.type("infinity run --wait --host elm,ash,fir taskadd --generate 1000")
 
 

@@ -1,11 +1,13 @@
 #include "tests/system/fixture/grid-chatter.h"
 
+#include <string.h>
+
 /* Chat continues while nodes and networks fail. */
 
 static void
-test_server_failover (void)
+test_server_restarts (void)
 {
-  g_autoptr (Grid) grid = grid_start (4);
+  g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "chat", "serve", NULL);
   g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
@@ -13,21 +15,16 @@ test_server_failover (void)
   grid_chatter_send (elm, "before");
   grid_chatter_await (ash, "message", "text", "before");
   grid_signal_node (grid, "oak", SIGKILL);
+  grid_chatter_await (ash, "lost", NULL, NULL);
   grid_chatter_send (ash, "meanwhile");
+  grid_chatter_send (elm, "/msg ash no server needed");
+  grid_chatter_await (ash, "direct-message", "text", "no server needed");
+
+  grid_must (grid, "oak", "daemon", "start", NULL);
   grid_chatter_await (elm, "message", "text", "meanwhile");
-  grid_chatter_await (ash, "message", "text", "meanwhile");
-  grid_chatter_await (elm, "entered", "server", "elm");
-
-  /* A new user finds the room, with its full history. */
-  g_autoptr (GridChatter) fir = grid_chatter_enter (grid, "fir");
-  grid_chatter_await (fir, "message", "text", "before");
-  grid_chatter_await (fir, "message", "text", "meanwhile");
-
-  /* The former server also finds it after a restart. */
+  g_assert_cmpuint (grid_chatter_count (elm, "message", "text", "before"), ==, 1);
   g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
-  grid_chatter_await (oak, "message", "text", "meanwhile");
-  grid_chatter_send (oak, "back");
-  grid_chatter_await (elm, "message", "text", "back");
+  grid_chatter_await (oak, "message", "text", "before");
 }
 
 static void
@@ -43,7 +40,6 @@ test_partition (void)
   grid_chatter_await (oak, "present", "name", "ash");
   g_assert_true (inf_lab_cut (grid->lab, "oak", &error));
   grid_chatter_send (elm, "without oak");
-  grid_chatter_await (ash, "message", "text", "without oak");
   grid_chatter_await (oak, "left", "name", "ash");
   grid_chatter_send (oak, "alone");
   grid_chatter_await (oak, "message", "text", "alone");
@@ -102,69 +98,6 @@ test_guest_dies (void)
   grid_chatter_await (elm, "message", "text", "and on");
 }
 
-/* Otherwise the moderator would come back to a room that is served by a muted member. */
-static void
-test_muted_member_does_not_take_over (void)
-{
-  g_autoptr (Grid) grid = grid_start (3);
-
-  grid_must (grid, "oak", "chat", "serve", NULL);
-  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
-  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
-  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
-  grid_chatter_send (oak, "/mute ash");
-  grid_chatter_await (ash, "muted", NULL, NULL);
-  grid_chatter_await (elm, "muted", NULL, NULL);
-  grid_signal_node (grid, "oak", SIGKILL);
-  grid_chatter_await (ash, "entered", "server", "elm");
-  g_assert_cmpuint (grid_chatter_find (ash, "entered", "server", "ash"), ==, 0);
-}
-
-static void
-test_missed_moderation_commands (void)
-{
-  g_autoptr (Grid) grid = grid_start (3);
-
-  grid_must (grid, "oak", "chat", "serve", NULL);
-  grid_chatter_free (grid_chatter_enter (grid, "elm"));
-  grid_must (grid, "elm", "daemon", "stop", NULL);
-  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
-  grid_chatter_send (oak, "/remove ash");
-  grid_chatter_await (oak, "removed", NULL, NULL);
-  grid_must (grid, "oak", "daemon", "stop", NULL);
-
-  grid_must (grid, "elm", "daemon", "start", NULL);
-  grid_must (grid, "elm", "chat", "serve", NULL);
-  grid_await_peer_state (grid, "ash", "elm", "alive");
-  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
-  grid_must (grid, "oak", "daemon", "start", NULL);
-  grid_chatter_await (ash, "closed", "text", "the moderator has removed you from this room");
-  g_autoptr (GridChatter) founder = grid_chatter_enter (grid, "oak");
-  grid_chatter_send (founder, "/readmit ash");
-  grid_chatter_await (founder, "readmitted", NULL, NULL);
-  grid_chatter_free (grid_chatter_enter (grid, "ash"));
-}
-
-/* The muted member learns of its mute when the partition heals. */
-static void
-test_muted_during_partition (void)
-{
-  g_autoptr (Grid) grid = grid_start (3);
-
-  grid_must (grid, "oak", "chat", "serve", NULL);
-  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
-  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
-  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
-  g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
-  grid_chatter_send (oak, "/mute elm");
-  grid_chatter_await (ash, "entered", "server", "elm");
-  grid_chatter_await (oak, "left", "name", "ash");
-  g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
-  grid_chatter_send (ash, "together");
-  grid_chatter_await (oak, "message", "text", "together");
-  grid_chatter_await (elm, "muted", NULL, NULL);
-}
-
 /* Sending the history takes longer than any single timeout, and the MPI helpers fail while the
  * link is saturated. */
 static void
@@ -217,21 +150,67 @@ test_hung_mpi_helper (void)
 }
 
 static void
+test_full_disk_refuses_messages (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  grid_shrink_disk (grid, "oak");
+  grid_must (grid, "oak", "daemon", "start", NULL);
+  grid_await_peers (grid);
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  g_autofree char *large = g_strnfill (65536, 'x');
+  grid_set_disk_full (grid, "oak", TRUE);
+  grid_chatter_send (elm, large);
+  grid_chatter_await (elm, "refused", "text", large);
+  g_assert_cmpuint (grid_chatter_count (elm, "message", NULL, NULL), ==, 0);
+
+  grid_set_disk_full (grid, "oak", FALSE);
+  grid_chatter_send (elm, large);
+  grid_chatter_await (elm, "message", "text", large);
+}
+
+static void
+test_display_name (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  grid_refused (grid, 1, "another node", "elm", "chat", "name", "OAK", NULL);
+  grid_refused (grid, 1, "invalid display name", "elm", "chat", "name", "Ada (oak)", NULL);
+  grid_must (grid, "elm", "chat", "name", " Ada  Lovelace", NULL);
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_must (grid, "elm", "daemon", "start", NULL);
+  grid_await_peers (grid);
+  g_autoptr (GridResult) name = grid_call (grid, "elm", "chat", "name", NULL);
+  g_assert_cmpstr (name->out, ==, "Ada Lovelace\n");
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  grid_chatter_await (oak, "present", "display-name", "Ada Lovelace");
+  grid_chatter_send (elm, "hello");
+  grid_chatter_send (elm, "/name Grace Hopper");
+  grid_chatter_send (elm, "/msg oak psst");
+  grid_chatter_await (oak, "present", "display-name", "Grace Hopper");
+  grid_chatter_await (oak, "direct-message", "display-name", "Grace Hopper");
+  g_autoptr (GridResult) found = grid_call (grid, "oak", "chat", NULL);
+  g_assert_nonnull (strstr (found->out, " Ada Lovelace (elm): hello\n"));
+}
+
+static void
 add_tests (void)
 {
   if (g_test_slow ())
     {
       g_test_add_func ("/grid/chat-faults/slow-server", test_slow_server);
       g_test_add_func ("/grid/chat-faults/hung-mpi-helper", test_hung_mpi_helper);
-      g_test_add_func ("/grid/chat-faults/muted-during-partition", test_muted_during_partition);
       return;
     }
-  g_test_add_func ("/grid/chat-faults/missed-moderation-commands", test_missed_moderation_commands);
-  g_test_add_func ("/grid/chat-faults/muted-member-does-not-take-over",
-                   test_muted_member_does_not_take_over);
-  g_test_add_func ("/grid/chat-faults/server-failover", test_server_failover);
+  g_test_add_func ("/grid/chat-faults/server-restarts", test_server_restarts);
   g_test_add_func ("/grid/chat-faults/partition", test_partition);
   g_test_add_func ("/grid/chat-faults/guest-dies", test_guest_dies);
+  g_test_add_func ("/grid/chat-faults/full-disk", test_full_disk_refuses_messages);
+  g_test_add_func ("/grid/chat-faults/display-name", test_display_name);
 }
 
 int

@@ -38,15 +38,13 @@ test_broadcast (void)
   g_assert_cmpuint (positions[0], <, positions[2]);
   g_assert_cmpuint (positions[1], <, positions[3]);
   grid_chatter_await (ash, "message", "text", large);
-  grid_chatter_await (elm, "delivered", NULL, NULL);
 
-  /* A user who joins later receives the history, and the history can be searched. */
+  /* A user who joins later receives the history. */
   g_autoptr (GridChatter) late = grid_chatter_enter (grid, "ash");
   g_assert_cmpuint (grid_chatter_await (late, "message", "text", texts[0]), <,
                     grid_chatter_await (late, "entered", NULL, NULL));
-  g_autoptr (GridResult) found = grid_call (grid, "ash", "chat", "--search", "GRÜSSE", NULL);
-  g_assert_nonnull (strstr (found->out, "oak: Grüße aus 北京 👋\n"));
-  g_autoptr (GridResult) all = grid_call (grid, "ash", "chat", "--search", "", NULL);
+  g_autoptr (GridResult) all = grid_call (grid, "ash", "chat", NULL);
+  g_assert_nonnull (strstr (all->out, "oak: Grüße aus 北京 👋\n"));
   g_assert_nonnull (strstr (all->out, "gnihton"));
   g_assert_null (strstr (all->out, "\xe2\x80\xae"));
   g_assert_null (strchr (all->out, '\033'));
@@ -60,21 +58,17 @@ test_broadcast (void)
 }
 
 static gboolean
-is_announced (gpointer grid)
-{
-  g_autoptr (GridResult) result = grid_call (grid, "elm", "get", "service/chat/lobby", NULL);
-
-  return result->status == 0;
-}
-
-static gboolean
 sends_over_mpi (gpointer chatter)
 {
+  static guint n_sent;
+
   /* Send the next message only when all earlier ones are delivered. */
-  if (grid_chatter_count (chatter, "delivered", NULL, NULL)
-      == grid_chatter_count (chatter, "direct-message", "target", "ash"))
-    grid_chatter_send (chatter, "/msg ash ping");
-  return grid_chatter_find (chatter, "delivered", "transport", "mpi") > 0;
+  if (grid_chatter_count (chatter, "direct-message", "target", "ash") == n_sent)
+    {
+      grid_chatter_send (chatter, "/msg ash ping");
+      n_sent++;
+    }
+  return grid_chatter_find (chatter, "direct-message", "transport", "mpi") > 0;
 }
 
 static void
@@ -83,14 +77,13 @@ test_direct_messages_over_mpi (void)
   g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "chat", "serve", NULL);
-  grid_poll (is_announced, grid, GRID_TIMEOUT_MS, "the DHT lists the room's server");
   g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
   g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
   grid_chatter_await (elm, "present", "name", "ash");
   grid_chatter_send (ash, "/msg elm hello");
   grid_poll (sends_over_mpi, elm, GRID_TIMEOUT_MS, "a direct message is sent over MPI");
   grid_chatter_send (ash, "/msg elm yes");
-  grid_chatter_await (ash, "delivered", "transport", "mpi");
+  grid_chatter_await (ash, "direct-message", "transport", "mpi");
 
   /* A hung MPI helper is abandoned without losing the message that it was carrying. */
   g_assert_cmpint (lab_fixture_sh (grid->lab, "elm", "pkill -STOP infinity-chat-r", NULL), ==, 0);
@@ -111,33 +104,6 @@ test_direct_messages_over_mpi (void)
   g_clear_pointer (&elm, grid_chatter_free);
   g_clear_pointer (&ash, grid_chatter_free);
   grid_await_no_job_processes (grid);
-}
-
-static void
-test_moderation (void)
-{
-  g_autoptr (Grid) grid = grid_start (3);
-
-  grid_must (grid, "oak", "chat", "serve", NULL);
-  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
-  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
-  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
-  grid_chatter_await (oak, "present", "name", "ash");
-  grid_chatter_await (elm, "present", "name", "ash");
-  grid_chatter_send (elm, "/remove ash");
-  grid_chatter_await (elm, "refused", NULL, NULL);
-  grid_chatter_send (oak, "/mute ash be quiet");
-  grid_chatter_await (ash, "muted", "text", "be quiet");
-  grid_chatter_send (ash, "but");
-  grid_chatter_await (ash, "refused", "text", "but");
-  grid_chatter_send (oak, "/remove ash");
-  grid_chatter_await (ash, "closed", NULL, NULL);
-  grid_refused (grid, 1, "removed you", "ash", "chat", NULL);
-  grid_chatter_send (oak, "peace");
-  grid_chatter_await (elm, "message", "text", "peace");
-  grid_chatter_send (oak, "/readmit ash");
-  grid_chatter_await (elm, "readmitted", "target-name", "ash");
-  grid_chatter_free (grid_chatter_enter (grid, "ash"));
 }
 
 /* Nodes learn of the removal at different times. The other sessions must not be affected. */
@@ -239,7 +205,7 @@ test_misbehaving_guests (void)
   g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
   g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
   grid_must (grid, "ash", "daemon", "stop", NULL);
-  inf_lab_process_free (misbehave (grid, "impostor", "invalid signature"));
+  inf_lab_process_free (misbehave (grid, "impostor", "wrong room, author"));
 
   /* A guest stops reading while the others send more than its socket buffer holds. */
   g_autoptr (InfLabProcess) deaf = misbehave (grid, "deaf", "in");
@@ -259,7 +225,7 @@ test_misbehaving_guests (void)
 
   /* A guest that floods the room is disconnected and temporarily banned. */
   inf_lab_process_free (misbehave (grid, "flood", "\n"));
-  inf_lab_process_free (misbehave (grid, "flood", "wait a minute"));
+  inf_lab_process_free (misbehave (grid, "quiet", "wait a minute"));
   grid_chatter_send (elm, "quiet again");
   grid_chatter_await (oak, "message", "text", "quiet again");
 }
@@ -313,7 +279,6 @@ add_tests (void)
     }
   g_test_add_func ("/grid/chat/broadcast", test_broadcast);
   g_test_add_func ("/grid/chat/direct-messages-over-mpi", test_direct_messages_over_mpi);
-  g_test_add_func ("/grid/chat/moderation", test_moderation);
   g_test_add_func ("/grid/chat/member-removed-from-grid", test_member_removed_from_grid);
   g_test_add_func ("/grid/chat/only-limited-ranks-run", test_only_limited_ranks_run);
   g_test_add_func ("/grid/chat/misbehaving-guests", test_misbehaving_guests);

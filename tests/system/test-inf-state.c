@@ -143,8 +143,8 @@ static void
 test_damaged_files (void)
 {
   const char *const names[]
-      = { "settings.ini", "gossip",     "files", "folders", "traffic",           "web-token",
-          "chat.db",      "history.db", "dht-",  "ledger-", "identity.failures", "mailbox.db" };
+      = { "settings.ini", "gossip",     "files", "folders", "traffic",          "web-token",
+          "chat.db",      "history.db", "dht-",  "ledger-", "identity.failures" };
 
   grid_must (grid, "elm", "daemon", "stop", NULL);
   damage ("elm", "settings.ini gossip files folders traffic web-token identity.failures *.db");

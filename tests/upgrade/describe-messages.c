@@ -255,7 +255,7 @@ main (int argc, char **argv)
       else
         describe_record (symbol);
     }
-  for (int kind = INF_CHAT_CHALLENGE; kind <= INF_CHAT_DIRECT_REPLY; kind++)
+  for (int kind = INF_CHAT_ENTER; kind <= INF_CHAT_DIRECT_REPLY; kind++)
     describe_record (&inf_chat_frame_types[kind]);
   describe_datagrams ();
   describe_frames ();

@@ -107,7 +107,7 @@ class UpgradeGrid(Lab):
             infinity job wait sweep
             infinity put user/answer 42; infinity chat name Ada; infinity chat serve""")
         self.sh("elm", "infinity chat name Bob; infinity put user/color green")
-        self.await_success("elm", "printf 'hello there\n/msg oak psst\n' | infinity chat lobby")
+        self.await_success("elm", "printf 'hello there\n' | infinity chat lobby")
         self.await_settled()
 
     def await_settled(self):
@@ -121,7 +121,7 @@ class UpgradeGrid(Lab):
         """Checks the data from populate(), and returns the values that differ between grids."""
         self.await_success("elm", "infinity get user/answer | grep -x 42")
         self.await_success("oak", "infinity get user/color | grep -x green")
-        self.await_success("oak", "infinity chat lobby --search hello | grep 'Bob.*hello there'")
+        self.await_success("oak", "infinity chat lobby </dev/null | grep 'Bob.*hello there'")
         self.sh("oak", "infinity job log single | grep -x 42; infinity files list oak | grep input; infinity results single --verify")
         for host in self.hosts:
             assert ".damaged-" not in self.sh(host, f"ls -R {STATE_DIR}")

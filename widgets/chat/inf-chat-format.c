@@ -110,43 +110,6 @@ inf_chat_format_excerpt (const char *text)
   return *end ? g_strndup (text, (gsize)(end - text)) : NULL;
 }
 
-/**
- * inf_chat_format_moderation:
- * @verb: "muted", "unmuted", "removed" or "readmitted"
- * @name: the moderator's name
- * @target: the affected member's name
- * @reason: may be ""
- *
- * Returns: (transfer full): the status line for a moderation event
- */
-char *
-inf_chat_format_moderation (const char *verb, const char *name, const char *target,
-                            const char *reason)
-{
-  static const struct
-  {
-    const char *verb;
-    const char *sentence;
-  } sentences[] = {
-    /* Translators: chat status line; the moderator's name, then another member's name */
-    { "muted", N_ ("%s muted %s") },
-    { "unmuted", N_ ("%s unmuted %s") },
-    { "removed", N_ ("%s removed %s from the room") },
-    { "readmitted", N_ ("%s readmitted %s") },
-  };
-
-  for (guint i = 0; i < G_N_ELEMENTS (sentences); i++)
-    if (g_str_equal (verb, sentences[i].verb))
-      {
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wformat-nonliteral"
-        g_autofree char *sentence = g_strdup_printf (_ (sentences[i].sentence), name, target);
-#pragma GCC diagnostic pop
-        return *reason ? g_strdup_printf ("%s: %s", sentence, reason) : g_steal_pointer (&sentence);
-      }
-  return g_strdup ("");
-}
-
 /* Returns a summary of the other members of a room (transfer full). */
 char *
 inf_chat_format_people (const char *const *names)

@@ -5,7 +5,7 @@
 /**
  * InfChatLine:
  *
- * A message or status line in a transcript. It emits "changed" when its delivery state changes.
+ * A message or status line in a transcript.
  */
 struct _InfChatLine
 {
@@ -13,14 +13,6 @@ struct _InfChatLine
 
   InfChatLineInfo info;
 };
-
-enum
-{
-  CHANGED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
 
 G_DEFINE_FINAL_TYPE (InfChatLine, inf_chat_line, G_TYPE_OBJECT)
 
@@ -42,9 +34,6 @@ static void
 inf_chat_line_class_init (InfChatLineClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_chat_line_finalize;
-
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CHAT_LINE, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                   NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -68,12 +57,22 @@ inf_chat_line_new (const InfChatEventView *event)
   info->text = inf_chat_format_clean (event->text);
   info->time_unix_us = event->time_unix ? event->time_unix : g_get_real_time ();
   info->is_own = event->is_own;
-  info->number = event->number;
-  info->mark = INF_CHAT_UNMARKED;
   return self;
 }
 
-/* Creates a status line, such as "oak muted elm". */
+/* Creates the line that stands for a sent message until it is confirmed. */
+InfChatLine *
+inf_chat_line_new_pending (const char *text)
+{
+  const InfChatEventView event = { INF_CHAT_EVENT_MESSAGE, .id = "",     .is_own = TRUE, .name = "",
+                                   .display_name = "",     .text = text, .target = "" };
+  InfChatLine *self = inf_chat_line_new (&event);
+
+  self->info.is_pending = TRUE;
+  return self;
+}
+
+/* Creates a status line, such as the reason why a message was refused. */
 InfChatLine *
 inf_chat_line_new_status (const char *text)
 {
@@ -93,13 +92,4 @@ const InfChatLineInfo *
 inf_chat_line_get_info (InfChatLine *self)
 {
   return &self->info;
-}
-
-void
-inf_chat_line_set_mark (InfChatLine *self, InfChatMark mark)
-{
-  if (self->info.mark == mark)
-    return;
-  self->info.mark = mark;
-  g_signal_emit (self, signals[CHANGED], 0);
 }

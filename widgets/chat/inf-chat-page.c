@@ -349,11 +349,3 @@ inf_chat_page_show_room (InfChatPage *self, const char *room)
   if (conversation)
     show_conversation (self, conversation);
 }
-
-/* Focuses the search entry, if a room is shown. */
-void
-inf_chat_page_search (InfChatPage *self)
-{
-  if (self->shows_room)
-    inf_chat_view_search (self->view);
-}

@@ -10,4 +10,3 @@ G_DECLARE_FINAL_TYPE (InfChatPage, inf_chat_page, INF, CHAT_PAGE, AdwBin)
 
 void inf_chat_page_set_list (InfChatPage *self, InfConversationList *list);
 void inf_chat_page_show_room (InfChatPage *self, const char *room);
-void inf_chat_page_search (InfChatPage *self);

@@ -60,19 +60,18 @@ make_caption (const char *text)
   return label;
 }
 
-static void
-show_mark (InfChatLine *line, gpointer image)
+static GtkWidget *
+make_mark (gboolean is_pending)
 {
-  const InfChatLineInfo *info = inf_chat_line_get_info (line);
-  static const char *const icons[]
-      = { "content-loading-symbolic", "content-loading-symbolic", "object-select-symbolic", NULL };
-  static const char *const names[]
-      = { N_ ("Sending"), N_ ("Waiting for Another Node"), N_ ("Delivered"), NULL };
-  const char *name = names[info->mark] ? _ (names[info->mark]) : "";
+  const char *name = is_pending ? _ ("Sending") : _ ("Delivered");
+  GtkWidget *mark = gtk_image_new_from_icon_name (is_pending ? "content-loading-symbolic"
+                                                             : "object-select-symbolic");
 
-  gtk_image_set_from_icon_name (image, icons[info->mark]);
-  gtk_widget_set_tooltip_text (image, *name ? name : NULL);
-  gtk_accessible_update_property (GTK_ACCESSIBLE (image), GTK_ACCESSIBLE_PROPERTY_LABEL, name, -1);
+  gtk_widget_set_valign (mark, GTK_ALIGN_END);
+  gtk_widget_add_css_class (mark, "dim-label");
+  gtk_widget_set_tooltip_text (mark, name);
+  gtk_accessible_update_property (GTK_ACCESSIBLE (mark), GTK_ACCESSIBLE_PROPERTY_LABEL, name, -1);
+  return mark;
 }
 
 static GtkWidget *
@@ -128,14 +127,7 @@ make_message (InfChatLine *line)
     }
   gtk_box_append (GTK_BOX (box), column);
   if (info->is_own)
-    {
-      GtkWidget *mark = gtk_image_new ();
-      gtk_widget_set_valign (mark, GTK_ALIGN_END);
-      gtk_widget_add_css_class (mark, "dim-label");
-      g_signal_connect_object (line, "changed", G_CALLBACK (show_mark), mark, 0);
-      show_mark (line, mark);
-      gtk_box_append (GTK_BOX (box), mark);
-    }
+    gtk_box_append (GTK_BOX (box), make_mark (info->is_pending));
   return box;
 }
 

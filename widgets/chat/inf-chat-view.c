@@ -4,7 +4,6 @@
 #include "widgets/chat/inf-chat-person.h"
 #include "widgets/chat/inf-chat-format.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
 
@@ -24,24 +23,17 @@ struct _InfChatView
   InfConversation *conversation;
   char *target; /* id of the direct message's recipient, or NULL */
   gint64 typing_sent_us;
-  GCancellable *searching;
-  const char *search_page; /* stack page for search results; NULL if not searching */
-  GtkWindow *window;       /* the toplevel window; NULL while unmapped */
+  GtkWindow *window; /* the toplevel window; NULL while unmapped */
 
-  AdwToastOverlay *toasts;
   GtkLabel *room;
   GtkLabel *status;
   GtkMenuButton *people_button;
   GtkListBox *people;
-  GtkToggleButton *search_button;
-  GtkWidget *search_bar;
-  GtkSearchEntry *search;
   GtkWidget *notice;
   GtkLabel *problem;
   GtkWidget *rejoin;
   GtkStack *stack;
   InfChatTranscript *lines;
-  InfChatTranscript *found;
   GtkWidget *target_bar;
   GtkLabel *target_label;
   GtkEditable *entry;
@@ -62,8 +54,6 @@ choose_page (InfChatView *self)
 {
   GListModel *lines = inf_conversation_get_lines (self->conversation);
 
-  if (self->search_page)
-    return self->search_page;
   if (g_list_model_get_n_items (lines))
     return "lines";
   if (inf_conversation_get_state (self->conversation) == INF_CONVERSATION_ENTERING)
@@ -111,7 +101,7 @@ show_conversation (InfChatView *self)
   gtk_stack_set_visible_child_name (self->stack, choose_page (self));
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.leave", !is_over);
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.close",
-                                 !is_over && inf_conversation_is_moderator (self->conversation));
+                                 !is_over && inf_conversation_is_serving (self->conversation));
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.send",
                                  state == INF_CONVERSATION_IN || state == INF_CONVERSATION_LOST);
 }
@@ -157,7 +147,6 @@ add_button (GtkWidget *row, const char *icon, char *text, const char *action, GV
 static GtkWidget *
 make_person (gpointer item, gpointer user_data)
 {
-  InfChatView *self = user_data;
   const char *id = inf_chat_person_get_id (item), *name = inf_chat_person_get_name (item);
   GtkWidget *box = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);
   GtkWidget *label = gtk_label_new (name);
@@ -172,103 +161,13 @@ make_person (gpointer item, gpointer user_data)
   gtk_widget_set_hexpand (label, TRUE);
   gtk_box_append (GTK_BOX (box), adw_avatar_new (24, g_strchomp (short_name), TRUE));
   gtk_box_append (GTK_BOX (box), label);
-  if (inf_conversation_is_away (self->conversation, id))
-    {
-      /* Translators: the state of a member that is not in the chat room now */
-      GtkWidget *away = gtk_label_new (C_ ("member", "Away"));
-      gtk_widget_add_css_class (away, "caption");
-      gtk_widget_add_css_class (away, "dim-label");
-      gtk_box_append (GTK_BOX (box), away);
-    }
   /* Translators: %s is the name of a member of a chat room */
   add_button (box, "mail-unread-symbolic", g_strdup_printf (_ ("Send Direct Message to %s"), name),
               "chat.send-to-member", g_variant_new ("(ss)", id, name));
-  if (inf_conversation_is_moderator (self->conversation))
-    {
-      gboolean is_muted = inf_conversation_is_muted (self->conversation, id);
-      add_button (box, is_muted ? "audio-volume-high-symbolic" : "audio-volume-muted-symbolic",
-                  /* Translators: %s is the name of a member of a chat room */
-                  g_strdup_printf (is_muted ? _ ("Unmute %s") : _ ("Mute %s"), name),
-                  "chat.moderate",
-                  g_variant_new ("(sss)", is_muted ? "unmuted" : "muted", id, name));
-      add_button (box, "user-trash-symbolic",
-                  /* Translators: %s is the name of a member of a chat room */
-                  g_strdup_printf (_ ("Remove %s From Room"), name), "chat.moderate",
-                  g_variant_new ("(sss)", "removed", id, name));
-    }
   gtk_list_box_row_set_child (GTK_LIST_BOX_ROW (row), box);
   gtk_list_box_row_set_activatable (GTK_LIST_BOX_ROW (row), FALSE);
   gtk_accessible_update_property (GTK_ACCESSIBLE (row), GTK_ACCESSIBLE_PROPERTY_LABEL, name, -1);
   return row;
-}
-
-/* Rebuilds the member rows whenever the popover opens, so that their buttons are current. */
-static void
-on_people_shown (InfChatView *self)
-{
-  if (self->conversation)
-    gtk_list_box_bind_model (self->people, inf_conversation_get_contacts (self->conversation),
-                             make_person, self, NULL);
-}
-
-static void
-on_found (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GListModel) found = inf_conversation_list_search_finish (result, &error);
-  InfChatView *self = user_data;
-
-  /* The search text has changed, or the view was destroyed. */
-  if (!found && g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    return;
-  inf_chat_transcript_set_model (self->found, found);
-  self->search_page = found && g_list_model_get_n_items (found) ? "found" : "nothing-found";
-  show_conversation (self);
-}
-
-static void
-stop_searching (InfChatView *self)
-{
-  g_cancellable_cancel (self->searching);
-  g_clear_object (&self->searching);
-}
-
-static void
-on_search_changed (InfChatView *self)
-{
-  const char *text = gtk_editable_get_text (GTK_EDITABLE (self->search));
-
-  stop_searching (self);
-  if (!self->conversation)
-    return;
-  if (!*text || !gtk_toggle_button_get_active (self->search_button))
-    {
-      self->search_page = NULL;
-      show_conversation (self);
-      return;
-    }
-  self->searching = g_cancellable_new ();
-  inf_conversation_list_search_async (self->list, self->conversation, text, self->searching,
-                                      on_found, self);
-}
-
-static void
-on_search_toggled (InfChatView *self)
-{
-  gboolean is_on = gtk_toggle_button_get_active (self->search_button);
-
-  gtk_widget_set_visible (self->search_bar, is_on);
-  if (is_on)
-    gtk_widget_grab_focus (GTK_WIDGET (self->search));
-  else
-    gtk_editable_set_text (GTK_EDITABLE (self->search), "");
-  on_search_changed (self);
-}
-
-static void
-on_search_stopped (InfChatView *self)
-{
-  gtk_toggle_button_set_active (self->search_button, FALSE);
 }
 
 static void
@@ -293,9 +192,8 @@ do_send (GtkWidget *widget, const char *action, GVariant *parameter)
     return;
   /* Clear the entry before sending, because the text is put back if the message is refused. */
   gtk_editable_set_text (self->entry, "");
-  inf_conversation_list_send (self->list, self->conversation,
-                              self->target ? "direct-message" : "message",
-                              self->target ? self->target : "", text);
+  inf_conversation_list_send (self->list, self->conversation, self->target ? self->target : "",
+                              text);
 }
 
 static void
@@ -331,34 +229,6 @@ do_send_to_room (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   set_target (INF_CHAT_VIEW (widget), NULL, NULL);
   inf_chat_view_focus_entry (INF_CHAT_VIEW (widget));
-}
-
-/* A removed member is no longer in the member list, so offer to readmit it in a toast. */
-static void
-offer_undo (InfChatView *self, const char *id, const char *name)
-{
-  /* Translators: %s is the name of a member of a chat room */
-  g_autofree char *text = g_strdup_printf (_ ("Removed %s from the room"), name);
-  g_autofree char *escaped = g_markup_escape_text (text, -1);
-  AdwToast *toast = adw_toast_new (escaped);
-
-  adw_toast_set_button_label (toast, _ ("_Undo"));
-  adw_toast_set_action_name (toast, "chat.moderate");
-  adw_toast_set_action_target_value (toast, g_variant_new ("(sss)", "readmitted", id, name));
-  inf_toast_show (self->toasts, toast);
-}
-
-static void
-do_moderate (GtkWidget *widget, const char *action, GVariant *parameter)
-{
-  InfChatView *self = INF_CHAT_VIEW (widget);
-  const char *verb, *id, *name;
-
-  g_variant_get (parameter, "(&s&s&s)", &verb, &id, &name);
-  gtk_menu_button_popdown (self->people_button);
-  inf_conversation_list_send (self->list, self->conversation, verb, id, "");
-  if (g_str_equal (verb, "removed"))
-    offer_undo (self, id, name);
 }
 
 static void
@@ -438,27 +308,18 @@ inf_chat_view_class_init (InfChatViewClass *klass)
   g_type_ensure (INF_TYPE_CHAT_TRANSCRIPT);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-chat-view.ui");
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, toasts);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, room);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, status);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, people_button);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, people);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, search_button);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, search_bar);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, search);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, notice);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, problem);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, rejoin);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, stack);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, lines);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, found);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, target_bar);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, target_label);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, entry);
-  gtk_widget_class_bind_template_callback (widget_class, on_people_shown);
-  gtk_widget_class_bind_template_callback (widget_class, on_search_changed);
-  gtk_widget_class_bind_template_callback (widget_class, on_search_toggled);
-  gtk_widget_class_bind_template_callback (widget_class, on_search_stopped);
   gtk_widget_class_bind_template_callback (widget_class, on_text_changed);
   gtk_widget_class_bind_template_callback (widget_class, on_activated);
   gtk_widget_class_install_action (widget_class, "chat.back", NULL, do_back);
@@ -468,7 +329,6 @@ inf_chat_view_class_init (InfChatViewClass *klass)
   gtk_widget_class_install_action (widget_class, "chat.send", NULL, do_send);
   gtk_widget_class_install_action (widget_class, "chat.send-to-member", "(ss)", do_send_to_member);
   gtk_widget_class_install_action (widget_class, "chat.send-to-room", NULL, do_send_to_room);
-  gtk_widget_class_install_action (widget_class, "chat.moderate", "(sss)", do_moderate);
   gtk_widget_class_add_binding_action (widget_class, GDK_KEY_Left, GDK_ALT_MASK, "chat.back", NULL);
 }
 
@@ -490,7 +350,6 @@ inf_chat_view_set_conversation (InfChatView *self, InfConversationList *list,
 {
   if (self->conversation == conversation)
     return;
-  stop_searching (self);
   if (self->conversation)
     {
       inf_conversation_set_read (self->conversation, FALSE);
@@ -503,9 +362,10 @@ inf_chat_view_set_conversation (InfChatView *self, InfConversationList *list,
   g_signal_connect_object (conversation, "changed", G_CALLBACK (show_conversation), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (conversation, "refused", G_CALLBACK (on_refused), self, 0);
-  gtk_toggle_button_set_active (self->search_button, FALSE);
   gtk_editable_set_text (self->entry, "");
   set_target (self, NULL, NULL);
+  gtk_list_box_bind_model (self->people, inf_conversation_get_people (conversation), make_person,
+                           NULL, NULL);
   inf_chat_transcript_set_model (self->lines, inf_conversation_get_lines (conversation));
   show_conversation (self);
   update_read (self);
@@ -522,12 +382,4 @@ void
 inf_chat_view_focus_entry (InfChatView *self)
 {
   gtk_widget_grab_focus (GTK_WIDGET (self->entry));
-}
-
-/* Opens the search bar and focuses it. */
-void
-inf_chat_view_search (InfChatView *self)
-{
-  gtk_toggle_button_set_active (self->search_button, TRUE);
-  gtk_widget_grab_focus (GTK_WIDGET (self->search));
 }

@@ -13,4 +13,3 @@ InfConversation *inf_chat_view_get_conversation (InfChatView *self);
 void inf_chat_view_set_conversation (InfChatView *self, InfConversationList *list,
                                      InfConversation *conversation);
 void inf_chat_view_focus_entry (InfChatView *self);
-void inf_chat_view_search (InfChatView *self);

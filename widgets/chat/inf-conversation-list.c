@@ -9,7 +9,6 @@
 
 /* Each refresh queries every node in the grid, so refresh only while the list is visible. */
 #define REFRESH_S 10
-#define MAX_FOUND 200
 
 /**
  * InfConversationList:
@@ -290,7 +289,7 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
     report_error (self, error);
 }
 
-/* Closes a room that this node created and serves, for all members. */
+/* Closes a room that this node serves, for all members. */
 void
 inf_conversation_list_close (InfConversationList *self, InfConversation *conversation)
 {
@@ -307,37 +306,29 @@ on_sent (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (Call) call = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (inf_dbus_chat1_call_send_finish (INF_DBUS_CHAT1 (source), result, &error)
-      || !should_report (error))
-    return;
-  if (call->text)
+  if (!inf_dbus_chat1_call_send_finish (INF_DBUS_CHAT1 (source), result, &error)
+      && should_report (error))
     inf_conversation_fail (call->room, call->text, error->message);
-  else
-    g_signal_emit (call->list, signals[FAILED], 0, error->message);
 }
 
 /**
  * inf_conversation_list_send:
- * @verb: "message", "direct-message", or a moderation action such as "muted"
  * @target: a peer id, or "" for a message to the room
  *
  * Sends a message. Does nothing if this app has not entered the room.
  */
 void
 inf_conversation_list_send (InfConversationList *self, InfConversation *conversation,
-                            const char *verb, const char *target, const char *text)
+                            const char *target, const char *text)
 {
   InfDBusChat1 *chat = inf_service_get_chat (self->service);
-  gboolean is_to_room = g_str_equal (verb, "message");
-  gboolean is_text = is_to_room || g_str_equal (verb, "direct-message");
   guint session;
 
   if (!chat || !find_session (self, conversation, &session))
     return;
-  if (is_to_room)
-    inf_conversation_add_pending (conversation, text);
-  inf_dbus_chat1_call_send (chat, session, verb, target, text, self->cancellable, on_sent,
-                            call_new (self, conversation, is_text ? text : NULL));
+  inf_conversation_add_pending (conversation, text);
+  inf_dbus_chat1_call_send (chat, session, target, text, self->cancellable, on_sent,
+                            call_new (self, conversation, text));
 }
 
 /* Notifies the other members that the user is typing. */
@@ -349,64 +340,6 @@ inf_conversation_list_notify_typing (InfConversationList *self, InfConversation 
 
   if (chat && find_session (self, conversation, &session))
     inf_dbus_chat1_call_notify_typing (chat, session, NULL, NULL, NULL);
-}
-
-static void
-on_found (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  g_autoptr (GVariant) events = NULL;
-  GError *error = NULL;
-
-  if (!inf_dbus_chat1_call_search_finish (INF_DBUS_CHAT1 (source), &events, result, &error))
-    {
-      g_dbus_error_strip_remote_error (error);
-      g_task_return_error (task, error);
-      return;
-    }
-  GListStore *found = g_list_store_new (INF_TYPE_CHAT_LINE);
-  for (gsize i = 0; i < g_variant_n_children (events); i++)
-    {
-      g_autoptr (GVariant) event = g_variant_get_child_value (events, i);
-      g_autoptr (InfChatEventView) view = inf_reply_decode (&inf_chat_event_view_type, event);
-      if (!view)
-        continue;
-      g_autoptr (InfChatLine) line = inf_chat_line_new (view);
-      if (g_str_equal (inf_chat_line_get_info (line)->kind, "message"))
-        g_list_store_append (found, line);
-    }
-  g_task_return_pointer (task, found, g_object_unref);
-}
-
-/**
- * inf_conversation_list_search_async:
- *
- * Searches the messages that this node has received in the room during the past year. The search is
- * case-insensitive.
- */
-void
-inf_conversation_list_search_async (InfConversationList *self, InfConversation *conversation,
-                                    const char *text, GCancellable *cancellable,
-                                    GAsyncReadyCallback callback, gpointer user_data)
-{
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
-  GTask *task = g_task_new (self, cancellable, callback, user_data);
-
-  if (chat)
-    inf_dbus_chat1_call_search (chat, inf_conversation_get_room (conversation), text, 0, MAX_FOUND,
-                                cancellable, on_found, task);
-  else
-    {
-      g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "infinityd is not running");
-      g_object_unref (task);
-    }
-}
-
-/* Returns a model of InfChatLine, oldest first (transfer full), or NULL on error. */
-GListModel *
-inf_conversation_list_search_finish (GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_pointer (G_TASK (result), error);
 }
 
 static void
@@ -497,10 +430,11 @@ gather (const GPtrArray *rows)
       if (!known)
         {
           known = g_new0 (Known, 1);
-          known->server = *row->server ? row->server : NULL;
+          known->server = row->server;
           g_hash_table_insert (rooms, (gpointer)row->room, known);
         }
-      known->n_people += *row->member != '\0';
+      /* Of several rooms with one name, the first is the one that guests enter. */
+      known->n_people += *row->member && g_str_equal (row->server, known->server);
     }
   return rooms;
 }

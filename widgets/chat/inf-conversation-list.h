@@ -20,12 +20,8 @@ void inf_conversation_list_close (InfConversationList *self, InfConversation *co
 void inf_conversation_list_enter (InfConversationList *self, InfConversation *conversation);
 void inf_conversation_list_leave (InfConversationList *self, InfConversation *conversation);
 void inf_conversation_list_send (InfConversationList *self, InfConversation *conversation,
-                                 const char *verb, const char *target, const char *text);
+                                 const char *target, const char *text);
 void inf_conversation_list_notify_typing (InfConversationList *self, InfConversation *conversation);
-void inf_conversation_list_search_async (InfConversationList *self, InfConversation *conversation,
-                                         const char *text, GCancellable *cancellable,
-                                         GAsyncReadyCallback callback, gpointer user_data);
-GListModel *inf_conversation_list_search_finish (GAsyncResult *result, GError **error);
 
 void inf_conversation_list_get_display_name_async (InfConversationList *self,
                                                    GAsyncReadyCallback callback,

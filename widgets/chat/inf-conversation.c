@@ -6,17 +6,9 @@
 
 #include <glib/gi18n.h>
 
-/* The most messages kept per room. Older ones are dropped here, but remain in infinityd's
- * history. */
+/* The most messages kept per room. */
 #define MAX_LINES 500
 #define TYPING_SHOWN_MS 4000
-
-/* The latest mute or unmute of a member. Older ones can arrive later, when histories merge. */
-typedef struct
-{
-  guint64 number;
-  gboolean is_muted;
-} Muting;
 
 /**
  * InfConversation:
@@ -36,17 +28,14 @@ struct _InfConversation
   InfConversationState state;
   char *problem;
   char *server;
-  guint n_known;        /* member count from the room list, until we enter */
-  GListStore *lines;    /* of InfChatLine; unconfirmed messages come last */
-  GListStore *people;   /* of InfChatPerson: the other members that are in the room */
-  GListStore *contacts; /* of InfChatPerson: those, followed by the members that are away */
-  GHashTable *names;    /* abbreviated peer id → member name */
-  GHashTable *mutings;  /* abbreviated peer id → Muting */
-  char *typing;         /* name of the member that is typing */
+  guint n_known;      /* member count from the room list, until we enter */
+  GListStore *lines;  /* of InfChatLine; unconfirmed messages come last */
+  GListStore *people; /* of InfChatPerson: the other members that are in the room */
+  char *typing;       /* name of the member that is typing */
   guint typing_id;
   guint n_unread;
   gboolean is_read; /* the user is viewing the room */
-  gboolean is_moderator;
+  gboolean is_serving;
 };
 
 enum
@@ -75,9 +64,6 @@ inf_conversation_finalize (GObject *object)
   g_clear_handle_id (&self->typing_id, g_source_remove);
   g_object_unref (self->lines);
   g_object_unref (self->people);
-  g_object_unref (self->contacts);
-  g_hash_table_unref (self->names);
-  g_hash_table_unref (self->mutings);
   g_free (self->room);
   g_free (self->problem);
   g_free (self->server);
@@ -104,9 +90,6 @@ inf_conversation_init (InfConversation *self)
 {
   self->lines = g_list_store_new (INF_TYPE_CHAT_LINE);
   self->people = g_list_store_new (INF_TYPE_CHAT_PERSON);
-  self->contacts = g_list_store_new (INF_TYPE_CHAT_PERSON);
-  self->names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  self->mutings = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
 }
 
 InfConversation *
@@ -172,14 +155,6 @@ inf_conversation_get_people (InfConversation *self)
   return G_LIST_MODEL (self->people);
 }
 
-/* Returns the other members, including those that are away, as a model of InfChatPerson (transfer
- * none). */
-GListModel *
-inf_conversation_get_contacts (InfConversation *self)
-{
-  return G_LIST_MODEL (self->contacts);
-}
-
 static gboolean
 find_person (GListStore *people, const char *id, guint *ret_index)
 {
@@ -192,14 +167,6 @@ find_person (GListStore *people, const char *id, guint *ret_index)
       return TRUE;
     }
   return FALSE;
-}
-
-gboolean
-inf_conversation_is_away (InfConversation *self, const char *id)
-{
-  guint i;
-
-  return !find_person (self->people, id, &i);
 }
 
 /* Returns the number of members in the room, including this node. */
@@ -217,28 +184,11 @@ inf_conversation_get_n_unread (InfConversation *self)
   return self->n_unread;
 }
 
-/* Returns whether this node may mute and remove members. */
+/* Returns whether this node serves the room, and so can close it. */
 gboolean
-inf_conversation_is_moderator (InfConversation *self)
+inf_conversation_is_serving (InfConversation *self)
 {
-  return self->is_moderator;
-}
-
-/* Returns the short form of @id that moderation events use (transfer full). */
-static char *
-shorten (const char *id)
-{
-  return strlen (id) < 8 ? g_strdup (id) : g_strdup_printf ("%.4s-%.4s", id, id + 4);
-}
-
-/* Returns whether the peer @id is muted, according to the events received so far. */
-gboolean
-inf_conversation_is_muted (InfConversation *self, const char *id)
-{
-  g_autofree char *beginning = shorten (id);
-  const Muting *muting = g_hash_table_lookup (self->mutings, beginning);
-
-  return muting && muting->is_muted;
+  return self->is_serving;
 }
 
 /* Updates the server, which may be NULL, and the member count from the room list. */
@@ -280,7 +230,6 @@ inf_conversation_begin (InfConversation *self)
 {
   g_list_store_remove_all (self->lines);
   g_list_store_remove_all (self->people);
-  g_list_store_remove_all (self->contacts);
   set_state (self, INF_CONVERSATION_ENTERING, NULL);
 }
 
@@ -289,7 +238,6 @@ void
 inf_conversation_end (InfConversation *self, const char *reason)
 {
   g_list_store_remove_all (self->people);
-  g_list_store_remove_all (self->contacts);
   set_state (self, reason ? INF_CONVERSATION_ENDED : INF_CONVERSATION_AWAY, reason);
 }
 
@@ -308,29 +256,18 @@ find_waiting (InfConversation *self)
 {
   guint i = g_list_model_get_n_items (G_LIST_MODEL (self->lines));
 
-  while (i > 0)
-    {
-      const InfChatLineInfo *info = inf_chat_line_get_info (peek_line (self, i - 1));
-      if (!info->is_own || info->mark != INF_CHAT_WAITING)
-        break;
-      i--;
-    }
+  while (i > 0 && inf_chat_line_get_info (peek_line (self, i - 1))->is_pending)
+    i--;
   return i;
 }
 
-/* Inserts @line (transfer full) before the sent messages that the room has not confirmed yet. If
- * @is_late, it goes before all later lines. */
+/* Inserts @line (transfer full) before the sent messages that the room has not confirmed yet. */
 static void
-add_line (InfConversation *self, InfChatLine *line, gboolean is_late)
+add_line (InfConversation *self, InfChatLine *line)
 {
   guint n_lines = g_list_model_get_n_items (G_LIST_MODEL (self->lines));
-  gint64 time_unix_us = inf_chat_line_get_info (line)->time_unix_us;
-  guint i = find_waiting (self);
 
-  while (is_late && i > 0
-         && inf_chat_line_get_info (peek_line (self, i - 1))->time_unix_us > time_unix_us)
-    i--;
-  g_list_store_insert (self->lines, i, line);
+  g_list_store_insert (self->lines, find_waiting (self), line);
   g_object_unref (line);
   if (n_lines >= MAX_LINES)
     g_list_store_remove (self->lines, 0);
@@ -340,12 +277,8 @@ add_line (InfConversation *self, InfChatLine *line, gboolean is_late)
 void
 inf_conversation_add_pending (InfConversation *self, const char *text)
 {
-  const InfChatEventView pending
-      = { INF_CHAT_EVENT_MESSAGE, .id = "",     .is_own = TRUE, .name = "",
-          .display_name = "",     .text = text, .target = "" };
-  g_autoptr (InfChatLine) line = inf_chat_line_new (&pending);
+  g_autoptr (InfChatLine) line = inf_chat_line_new_pending (text);
 
-  inf_chat_line_set_mark (line, INF_CHAT_WAITING);
   g_list_store_append (self->lines, line);
   emit_changed (self);
 }
@@ -369,7 +302,8 @@ stop_waiting_for (InfConversation *self, const char *text)
 static void
 add_status (InfConversation *self, const char *text)
 {
-  add_line (self, inf_chat_line_new_status (text), FALSE);
+  add_line (self, inf_chat_line_new_status (text));
+  emit_changed (self);
 }
 
 /* Reports that the message @text was refused, and emits "refused" so that the view can restore
@@ -382,7 +316,6 @@ inf_conversation_fail (InfConversation *self, const char *text, const char *reas
 
   stop_waiting_for (self, text);
   add_status (self, status);
-  emit_changed (self);
   g_signal_emit (self, signals[REFUSED], 0, text);
 }
 
@@ -394,12 +327,8 @@ handle_presence (InfConversation *self, const char *id, const char *name, gboole
 
   if (find_person (self->people, id, &i))
     g_list_store_remove (self->people, i);
-  if (find_person (self->contacts, id, &i))
-    g_list_store_remove (self->contacts, i);
-  guint n_here = g_list_model_get_n_items (G_LIST_MODEL (self->people));
   if (is_here)
     g_list_store_append (self->people, person);
-  g_list_store_insert (self->contacts, n_here, person);
   emit_changed (self);
 }
 
@@ -408,35 +337,18 @@ handle_message (InfConversation *self, const InfChatEventView *event)
 {
   g_autoptr (InfChatLine) line = inf_chat_line_new (event);
   const InfChatLineInfo *info = inf_chat_line_get_info (line);
-  guint i;
 
-  inf_chat_line_set_mark (line, INF_CHAT_ACCEPTED);
   if (info->is_own && !event->is_history)
     stop_waiting_for (self, info->text);
-  if (!info->is_own && !find_person (self->contacts, event->id, &i))
-    handle_presence (self, event->id, info->author, FALSE);
   if (g_strcmp0 (self->typing, info->author) == 0)
     g_clear_pointer (&self->typing, g_free);
-  add_line (self, g_object_ref (line),
-            event->is_history && self->state != INF_CONVERSATION_ENTERING);
+  add_line (self, g_object_ref (line));
   if (!info->is_own && !event->is_history && !self->is_read)
     {
       self->n_unread++;
       g_signal_emit (self, signals[UNREAD_MESSAGE], 0, line);
     }
   emit_changed (self);
-}
-
-static void
-mark_delivered (InfConversation *self, guint64 number)
-{
-  for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self->lines)); i > 0; i--)
-    {
-      InfChatLine *line = peek_line (self, i - 1);
-      const InfChatLineInfo *info = inf_chat_line_get_info (line);
-      if (info->is_own && info->number == number)
-        inf_chat_line_set_mark (line, INF_CHAT_DELIVERED);
-    }
 }
 
 static gboolean
@@ -460,26 +372,6 @@ show_typing (InfConversation *self, const char *name)
   emit_changed (self);
 }
 
-static void
-handle_moderation (InfConversation *self, const InfChatEventView *event)
-{
-  const char *known
-      = *event->target_name ? event->target_name : g_hash_table_lookup (self->names, event->target);
-  g_autofree char *shown = inf_chat_format_clean (known ? known : event->target);
-  g_autofree char *status = inf_chat_format_moderation (inf_chat_event_names[event->kind],
-                                                        event->name, shown, event->text);
-  const Muting *former = g_hash_table_lookup (self->mutings, event->target);
-  const Muting muting = { event->number, event->kind == INF_CHAT_EVENT_MUTED };
-
-  if ((muting.is_muted || event->kind == INF_CHAT_EVENT_UNMUTED)
-      && (!former || former->number <= muting.number))
-    g_hash_table_replace (self->mutings, g_strdup (event->target),
-                          g_memdup2 (&muting, sizeof muting));
-  if (*status)
-    add_status (self, status);
-  emit_changed (self);
-}
-
 /* Applies a Chat1 event from this room's session. */
 void
 inf_conversation_handle_event (InfConversation *self, GVariant *value)
@@ -489,17 +381,13 @@ inf_conversation_handle_event (InfConversation *self, GVariant *value)
   if (!event)
     return;
   g_autofree char *label = inf_chat_label_new (event->display_name, event->name);
-  if (*event->id && *event->name)
-    g_hash_table_replace (self->names, shorten (event->id), g_strdup (label));
 
   if (event->kind == INF_CHAT_EVENT_MESSAGE || event->kind == INF_CHAT_EVENT_DIRECT_MESSAGE)
     handle_message (self, event);
   else if (event->kind == INF_CHAT_EVENT_ENTERED)
     {
-      self->is_moderator = event->is_moderator;
+      self->is_serving = event->is_serving;
       inf_set_string (&self->server, inf_chat_format_clean (event->server));
-      if (*event->text)
-        add_status (self, event->text);
       set_state (self, INF_CONVERSATION_IN, NULL);
     }
   else if (event->kind == INF_CHAT_EVENT_PRESENT || event->kind == INF_CHAT_EVENT_LEFT)
@@ -512,14 +400,12 @@ inf_conversation_handle_event (InfConversation *self, GVariant *value)
       if (!event->is_own)
         show_typing (self, label);
     }
-  else if (event->kind == INF_CHAT_EVENT_DELIVERED)
-    mark_delivered (self, event->number);
+  else if (event->kind == INF_CHAT_EVENT_NOTICE)
+    add_status (self, event->text);
   else if (event->kind == INF_CHAT_EVENT_REFUSED)
     inf_conversation_fail (self, event->text, event->reason);
   else if (event->kind == INF_CHAT_EVENT_LOST)
     set_state (self, INF_CONVERSATION_LOST, event->text);
   else if (event->kind == INF_CHAT_EVENT_CLOSED)
     inf_conversation_end (self, event->text);
-  else if (event->kind != INF_CHAT_EVENT_TRANSPORT)
-    handle_moderation (self, event);
 }

@@ -35,12 +35,9 @@ const char *inf_conversation_get_server (InfConversation *self);
 const char *inf_conversation_get_typing (InfConversation *self);
 GListModel *inf_conversation_get_lines (InfConversation *self);
 GListModel *inf_conversation_get_people (InfConversation *self);
-GListModel *inf_conversation_get_contacts (InfConversation *self);
-gboolean inf_conversation_is_away (InfConversation *self, const char *id);
 guint inf_conversation_count_people (InfConversation *self);
 guint inf_conversation_get_n_unread (InfConversation *self);
-gboolean inf_conversation_is_moderator (InfConversation *self);
-gboolean inf_conversation_is_muted (InfConversation *self, const char *id);
+gboolean inf_conversation_is_serving (InfConversation *self);
 
 void inf_conversation_set_known (InfConversation *self, const char *server, guint n_people);
 void inf_conversation_set_read (InfConversation *self, gboolean is_read);

@@ -22,9 +22,7 @@ chat_grid_new (void)
                                               certificate->bytes, NULL, CHAT_NOW_UNIX_US, &error);
       g_assert_no_error (error);
     }
-  grid->descriptor = inf_chat_descriptor_new (
-      founder, &inf_membership_get_grid (grid->members[0])->id, "lobby", CHAT_NOW_UNIX_US, &error);
-  g_assert_no_error (error);
+  inf_chat_room_id_of_name (inf_membership_get_grid (grid->members[0]), "lobby", grid->room_id);
   return grid;
 }
 
@@ -33,7 +31,6 @@ chat_grid_free (ChatGrid *grid)
 {
   for (guint i = 0; i < CHAT_N_MEMBERS; i++)
     inf_membership_unref (grid->members[i]);
-  inf_record_unref (grid->descriptor);
   g_free (grid);
 }
 
@@ -49,15 +46,13 @@ chat_id (ChatGrid *grid, guint member)
   return inf_keypair_get_peer_id (chat_keypair (grid, member));
 }
 
-/* @subject is a member's index, or -1 for none. */
 InfChatMessage *
-chat_message (ChatGrid *grid, guint author, InfChatVerb verb, int subject, guint64 number,
-              const char *text)
+chat_message (ChatGrid *grid, guint author, guint64 number, const char *text)
 {
   g_autoptr (GError) error = NULL;
-  InfChatMessage *message = inf_chat_message_new (
-      chat_keypair (grid, author), grid->descriptor->id, verb,
-      subject >= 0 ? chat_id (grid, (guint)subject) : NULL, number, NULL, text, &error);
+  InfChatMessage *message
+      = inf_chat_message_new (chat_keypair (grid, author), grid->room_id, INF_CHAT_MESSAGE, NULL,
+                              number, NULL, text, &error);
 
   g_assert_no_error (error);
   return message;
@@ -67,6 +62,6 @@ InfChatEntry *
 chat_entry (ChatGrid *grid, guint author, guint64 number, const char *text)
 {
   return inf_chat_entry_new (number, CHAT_NOW_UNIX_US + (gint64)number,
-                             chat_message (grid, author, INF_CHAT_MESSAGE, -1, number, text),
+                             chat_message (grid, author, number, text),
                              inf_membership_get_certificate (grid->members[author]));
 }

@@ -8,15 +8,15 @@
 
 /**
  * ChatGrid:
- * @members: the first is the grid's founder and the room's moderator
- * @descriptor: a room named "lobby"
+ * @members: the first is the grid's founder and the room's server
+ * @room_id: a room named "lobby"
  *
  * The members of one grid, without a network.
  */
 typedef struct
 {
   InfMembership *members[CHAT_N_MEMBERS];
-  InfChatDescriptor *descriptor;
+  guint8 room_id[INF_CHAT_ROOM_ID_SIZE_BYTES];
 } ChatGrid;
 
 ChatGrid *chat_grid_new (void);
@@ -24,8 +24,7 @@ void chat_grid_free (ChatGrid *grid);
 
 InfKeypair *chat_keypair (ChatGrid *grid, guint member);
 const InfPeerId *chat_id (ChatGrid *grid, guint member);
-InfChatMessage *chat_message (ChatGrid *grid, guint author, InfChatVerb verb, int subject,
-                              guint64 number, const char *text);
+InfChatMessage *chat_message (ChatGrid *grid, guint author, guint64 number, const char *text);
 InfChatEntry *chat_entry (ChatGrid *grid, guint author, guint64 number, const char *text);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (ChatGrid, chat_grid_free)

@@ -1,7 +1,6 @@
 chat_fixture = static_library('chat-fixture', 'chat-fixture.c', dependencies: grid_chat_dep)
 
-foreach name : ['inf-chat-author', 'inf-chat-listing', 'inf-chat-mailbox', 'inf-chat-message',
-  'inf-chat-roster', 'inf-chat-room', 'inf-chat-store', 'inf-chat-wire']
+foreach name : ['inf-chat-author', 'inf-chat-message', 'inf-chat-room', 'inf-chat-wire']
   test(name,
     executable('test-' + name, 'test-' + name + '.c',
       link_with: chat_fixture, dependencies: grid_chat_dep),

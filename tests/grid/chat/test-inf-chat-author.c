@@ -35,8 +35,8 @@ test_deceptive_names_are_hidden (void)
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     {
       g_autoptr (InfChatMessage) message
-          = inf_chat_message_new (chat_keypair (grid, 1), grid->descriptor->id, INF_CHAT_MESSAGE,
-                                  NULL, 1, names[i], "hello", NULL);
+          = inf_chat_message_new (chat_keypair (grid, 1), grid->room_id, INF_CHAT_MESSAGE, NULL, 1,
+                                  names[i], "hello", NULL);
       g_autoptr (GVariant) event = g_variant_ref_sink (inf_chat_event_new_message (
           message, (InfChatEventView){ .name = "elm" }, chat_id (grid, 0)));
 

@@ -21,7 +21,7 @@ test_entry_round_trip (void)
   g_autoptr (InfChatEntry) read = inf_chat_entry_parse (entry->frame, &error);
 
   g_assert_no_error (error);
-  g_assert_true (inf_chat_entry_verify (read, grid->descriptor, get_grid (grid), NULL, &error));
+  g_assert_true (inf_chat_entry_verify (read, grid->room_id, get_grid (grid), NULL, &error));
   g_assert_no_error (error);
   g_assert_cmpuint (read->number, ==, 7);
   g_assert_cmpint (read->time_unix_us, ==, CHAT_NOW_UNIX_US + 7);
@@ -34,7 +34,7 @@ assert_verify_fails (ChatGrid *grid, InfChatEntry *entry, InfError code)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_false (inf_chat_entry_verify (entry, grid->descriptor, get_grid (grid), NULL, &error));
+  g_assert_false (inf_chat_entry_verify (entry, grid->room_id, get_grid (grid), NULL, &error));
   g_assert_error (error, INF_ERROR, (int)code);
 }
 
@@ -60,9 +60,8 @@ test_non_member_is_rejected (void)
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autoptr (ChatGrid) other = chat_grid_new ();
   g_autoptr (GError) error = NULL;
-  InfChatMessage *message
-      = inf_chat_message_new (chat_keypair (other, 1), grid->descriptor->id, INF_CHAT_MESSAGE, NULL,
-                              1, NULL, "let me in", &error);
+  InfChatMessage *message = inf_chat_message_new (
+      chat_keypair (other, 1), grid->room_id, INF_CHAT_MESSAGE, NULL, 1, NULL, "let me in", &error);
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
       1, CHAT_NOW_UNIX_US, message, inf_membership_get_certificate (other->members[1]));
 
@@ -74,24 +73,9 @@ test_wrong_room_is_rejected (void)
 {
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autoptr (InfChatEntry) entry = chat_entry (grid, 1, 1, "hello");
-  g_autoptr (GError) error = NULL;
 
-  inf_record_unref (grid->descriptor);
-  grid->descriptor = inf_chat_descriptor_new (chat_keypair (grid, 0), &get_grid (grid)->id, "attic",
-                                              CHAT_NOW_UNIX_US, &error);
-  g_assert_no_error (error);
+  inf_chat_room_id_of_name (get_grid (grid), "attic", grid->room_id);
   assert_verify_fails (grid, entry, INF_ERROR_INVALID);
-}
-
-static void
-test_only_moderator_can_moderate (void)
-{
-  g_autoptr (ChatGrid) grid = chat_grid_new ();
-  InfChatMessage *message = chat_message (grid, 1, INF_CHAT_REMOVED, 2, 1, "");
-  g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
-      1, CHAT_NOW_UNIX_US, message, inf_membership_get_certificate (grid->members[1]));
-
-  assert_verify_fails (grid, entry, INF_ERROR_DENIED);
 }
 
 static void
@@ -101,8 +85,8 @@ test_text_size_is_limited (void)
   g_autofree char *text = g_strnfill (INF_CHAT_MAX_TEXT_BYTES + 1, 'x');
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (inf_chat_message_new (chat_keypair (grid, 1), grid->descriptor->id,
-                                       INF_CHAT_MESSAGE, NULL, 1, NULL, text, &error));
+  g_assert_null (inf_chat_message_new (chat_keypair (grid, 1), grid->room_id, INF_CHAT_MESSAGE,
+                                       NULL, 1, NULL, text, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   text[INF_CHAT_MAX_TEXT_BYTES] = '\0';
   g_autoptr (InfChatEntry) entry = chat_entry (grid, 1, 1, text);
@@ -149,14 +133,13 @@ test_frame_size_is_limited (void)
 static void
 test_room_list_is_limited (void)
 {
-  const InfRecordType *type = inf_chat_rooms_method.request;
-  g_autoptr (ChatGrid) grid = chat_grid_new ();
+  const InfRecordType *type = inf_chat_rooms_method.reply;
   g_autoptr (InfChatRoomList) list = inf_record_new (type);
 
-  for (guint i = 0; i < INF_CHAT_MAX_LISTINGS; i++)
-    g_ptr_array_add (list->listings, inf_chat_listing_new (grid->descriptor));
+  for (guint i = 0; i < INF_CHAT_MAX_ROOMS; i++)
+    g_ptr_array_add (list->listings, inf_chat_listing_new ("lobby", 1));
   g_assert_true (inf_record_validate (type, list, NULL));
-  g_ptr_array_add (list->listings, inf_chat_listing_new (grid->descriptor));
+  g_ptr_array_add (list->listings, inf_chat_listing_new ("lobby", 1));
   g_assert_false (inf_record_validate (type, list, NULL));
 }
 
@@ -168,7 +151,6 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-message/tampering", test_tampering_is_detected);
   g_test_add_func ("/chat-message/non-member", test_non_member_is_rejected);
   g_test_add_func ("/chat-message/other-room", test_wrong_room_is_rejected);
-  g_test_add_func ("/chat-message/moderation", test_only_moderator_can_moderate);
   g_test_add_func ("/chat-message/largest-text", test_text_size_is_limited);
   g_test_add_func ("/chat-frame/cut-anywhere", test_frames_survive_any_split);
   g_test_add_func ("/chat-frame/largest", test_frame_size_is_limited);

@@ -1,6 +1,5 @@
 #include "common/inf-error.h"
 #include "discovery/identity/inf-administration.h"
-#include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-room.h"
 #include "tests/grid/chat/chat-fixture.h"
 
@@ -13,6 +12,7 @@
 typedef struct
 {
   ChatGrid *grid;
+  InfDb *db;
   InfChatRoom *room;
   gint64 now_unix_us;
   GPtrArray *frames[MAX_GUESTS]; /* of GBytes: each guest's unread frames */
@@ -27,10 +27,11 @@ room_new (void)
 
   room->grid = chat_grid_new ();
   room->now_unix_us = CHAT_NOW_UNIX_US;
-  room->room = inf_chat_room_new (room->grid->descriptor, room->grid->members[0], NULL);
+  room->db = inf_db_open_in_memory (&inf_chat_store_schema, NULL);
+  room->room = inf_chat_room_new (room->grid->room_id, room->grid->members[0], room->db);
   for (guint i = 0; i < MAX_GUESTS; i++)
     room->frames[i] = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
-  room->stored = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_entry_unref);
+  room->stored = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_entry_free);
   return room;
 }
 
@@ -38,6 +39,7 @@ static void
 room_free (Room *room)
 {
   inf_chat_room_free (room->room);
+  inf_db_close (room->db);
   chat_grid_free (room->grid);
   for (guint i = 0; i < MAX_GUESTS; i++)
     g_ptr_array_unref (room->frames[i]);
@@ -51,12 +53,15 @@ static void
 run_actions (Room *room)
 {
   g_auto (InfChatAction) action = { 0 };
+  guint64 last;
+  g_autoptr (GPtrArray) saved = inf_chat_store_read (
+      room->db, room->grid->room_id, room->stored->len, G_MAXUINT, G_MAXSIZE, &last, NULL);
 
+  for (guint i = saved->len; i-- > 0;)
+    g_ptr_array_add (room->stored, inf_chat_entry_parse (saved->pdata[i], NULL));
   while (inf_chat_room_pop_action (room->room, &action))
     {
-      if (action.entry)
-        g_ptr_array_add (room->stored, inf_chat_entry_ref (action.entry));
-      else if (action.frame)
+      if (action.frame)
         g_ptr_array_add (room->frames[action.guest], g_bytes_ref (action.frame));
       else
         room->is_closed[action.guest] = TRUE;
@@ -92,36 +97,27 @@ receive (Room *room, guint guest, const InfChatFrame *body)
 static void
 connect_guest (Room *room, guint guest, guint member)
 {
-  const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES] = { (guint8)guest };
 
-  inf_chat_room_connect (room->room, guest, chat_id (room->grid, member), INF_CHAT_BY_LINK, nonce,
+  inf_chat_room_connect (room->room, guest, chat_id (room->grid, member), INF_CHAT_BY_LINK,
                          room->now_unix_us);
   run_actions (room);
 }
 
-/* Responds to the challenge with @signer's key and @certified's certificate. */
 static void
-respond (Room *room, guint guest, guint signer, guint certified, guint64 session)
+send_enter (Room *room, guint guest, guint member, guint64 session)
 {
-  InfChatResponse right = {
-    .nonce = { (guint8)guest },
-    .server = *chat_id (room->grid, 0),
-    .session = session,
-  };
-  memcpy (right.room, room->grid->descriptor->id, sizeof right.room);
-  g_autoptr (GBytes) bytes
-      = inf_signed_encode (&inf_chat_response_type, &right, chat_keypair (room->grid, signer));
-  InfCertificate *certificate = inf_membership_get_certificate (room->grid->members[certified]);
+  InfCertificate *certificate = inf_membership_get_certificate (room->grid->members[member]);
 
-  receive (room, guest,
-           &(InfChatFrame){ INF_CHAT_ENTER, .certificate = certificate->bytes, .response = bytes });
+  receive (
+      room, guest,
+      &(InfChatFrame){ INF_CHAT_ENTER, .certificate = certificate->bytes, .session = session });
 }
 
 static void
 enter (Room *room, guint guest, guint member)
 {
   connect_guest (room, guest, member);
-  respond (room, guest, member, member, guest);
+  send_enter (room, guest, member, guest);
   g_autoptr (InfChatFrame) welcome = next_frame (room, guest, INF_CHAT_WELCOME);
   g_assert_nonnull (welcome);
 }
@@ -136,7 +132,7 @@ send_message (Room *room, guint guest, InfChatMessage *message)
 static void
 send_text (Room *room, guint guest, guint member, guint64 number, const char *text)
 {
-  send_message (room, guest, chat_message (room->grid, member, INF_CHAT_MESSAGE, -1, number, text));
+  send_message (room, guest, chat_message (room->grid, member, number, text));
 }
 
 static void
@@ -186,15 +182,8 @@ test_impersonation_is_rejected (void)
 {
   g_autoptr (Room) room = room_new ();
 
-  /* Try another member's certificate, then its key, then both over the wrong link. */
-  connect_guest (room, 1, 1);
-  respond (room, 1, 1, 2, 1);
-  assert_disconnected (room, 1, INF_ERROR_CORRUPT);
-  connect_guest (room, 2, 1);
-  respond (room, 2, 2, 1, 1);
-  assert_disconnected (room, 2, INF_ERROR_CORRUPT);
   connect_guest (room, 3, 1);
-  respond (room, 3, 2, 2, 1);
+  send_enter (room, 3, 2, 1);
   assert_disconnected (room, 3, INF_ERROR_DENIED);
 }
 
@@ -206,7 +195,7 @@ test_revoked_member_cannot_enter (void)
   g_assert_true (
       inf_administration_remove (room->grid->members[0], NULL, chat_id (room->grid, 1), 0, NULL));
   connect_guest (room, 1, 1);
-  respond (room, 1, 1, 1, 1);
+  send_enter (room, 1, 1, 1);
   assert_disconnected (room, 1, INF_ERROR_DENIED);
 }
 
@@ -244,7 +233,7 @@ test_newcomer_receives_history (void)
   enter (room, 1, 1);
   send_text (room, 1, 1, 1, "before");
   connect_guest (room, 2, 2);
-  respond (room, 2, 2, 2, 2);
+  send_enter (room, 2, 2, 2);
   assert_received (room, 2, "before");
   g_autoptr (InfChatFrame) first = next_frame (room, 2, INF_CHAT_PRESENCE);
   g_autoptr (InfChatFrame) second = next_frame (room, 2, INF_CHAT_PRESENCE);
@@ -267,7 +256,7 @@ test_history_size_is_limited (void)
     }
   g_assert_cmpuint (room->stored->len, ==, 40);
   connect_guest (room, 2, 2);
-  respond (room, 2, 2, 2, 2);
+  send_enter (room, 2, 2, 2);
   for (guint i = 0; i < room->frames[2]->len; i++)
     size += g_bytes_get_size (room->frames[2]->pdata[i]);
   g_assert_cmpuint (size, >, INF_CHAT_RECENT_BYTES / 2);
@@ -283,7 +272,7 @@ test_transport_switch_keeps_presence (void)
   enter (room, 2, 2);
   connect_guest (room, 3, 2);
   g_ptr_array_set_size (room->frames[1], 0);
-  respond (room, 3, 2, 2, 2);
+  send_enter (room, 3, 2, 2);
   g_assert_true (room->is_closed[2]);
   inf_chat_room_disconnect (room->room, 2, room->now_unix_us);
   run_actions (room);
@@ -350,51 +339,6 @@ test_two_sessions_of_one_member (void)
 }
 
 static void
-test_moderator_mutes_and_removes (void)
-{
-  g_autoptr (Room) room = room_new ();
-
-  enter (room, 1, 0);
-  enter (room, 2, 1);
-  send_message (room, 1, chat_message (room->grid, 0, INF_CHAT_MUTED, 1, 1, "too loud"));
-  send_text (room, 2, 1, 1, "but");
-  g_autoptr (InfChatFrame) refused = next_frame (room, 2, INF_CHAT_REFUSED);
-  g_assert_nonnull (refused);
-  send_message (room, 1, chat_message (room->grid, 0, INF_CHAT_UNMUTED, 1, 2, ""));
-  send_text (room, 2, 1, 2, "thanks");
-  assert_received (room, 2, "");
-  assert_received (room, 2, "thanks");
-  send_message (room, 1, chat_message (room->grid, 0, INF_CHAT_REMOVED, 1, 3, "still"));
-  assert_disconnected (room, 2, INF_ERROR_DENIED);
-  connect_guest (room, 3, 1);
-  respond (room, 3, 1, 1, 3);
-  assert_disconnected (room, 3, INF_ERROR_DENIED);
-
-  /* The removal still applies on a new server. */
-  g_autoptr (InfChatRoom) successor
-      = inf_chat_room_new (room->grid->descriptor, room->grid->members[0], room->stored);
-  InfChatRoom *former = room->room;
-  room->room = successor;
-  connect_guest (room, 4, 1);
-  respond (room, 4, 1, 1, 4);
-  assert_disconnected (room, 4, INF_ERROR_DENIED);
-  room->room = former;
-}
-
-static void
-test_only_moderator_can_remove (void)
-{
-  g_autoptr (Room) room = room_new ();
-
-  enter (room, 1, 1);
-  enter (room, 2, 2);
-  send_message (room, 1, chat_message (room->grid, 1, INF_CHAT_REMOVED, 2, 1, ""));
-  g_autoptr (InfChatFrame) refused = next_frame (room, 1, INF_CHAT_REFUSED);
-  g_assert_nonnull (refused);
-  g_assert_false (room->is_closed[2]);
-}
-
-static void
 test_flooding_guest_is_banned (void)
 {
   g_autoptr (Room) room = room_new ();
@@ -406,6 +350,7 @@ test_flooding_guest_is_banned (void)
   g_assert_true (room->is_closed[1]);
   g_assert_cmpuint (room->stored->len, <=, 25);
   connect_guest (room, 3, 1);
+  send_enter (room, 3, 1, 3);
   assert_disconnected (room, 3, INF_ERROR_REFUSED);
   room->now_unix_us += 61 * G_USEC_PER_SEC;
   enter (room, 4, 1);
@@ -433,7 +378,7 @@ test_burst_is_queued (void)
 }
 
 static void
-test_challenge_times_out (void)
+test_enter_times_out (void)
 {
   g_autoptr (Room) room = room_new ();
 
@@ -457,25 +402,6 @@ test_invalid_frame_disconnects (void)
   connect_guest (room, 2, 2);
   send_text (room, 2, 2, 1, "before entering");
   assert_disconnected (room, 2, INF_ERROR_INVALID);
-}
-
-static void
-test_old_moderation_reaches_newcomers (void)
-{
-  g_autoptr (Room) room = room_new ();
-
-  enter (room, 1, 0);
-  send_message (room, 1, chat_message (room->grid, 0, INF_CHAT_REMOVED, 1, 1, "long ago"));
-  for (guint i = 0; i < INF_CHAT_RECENT_ENTRIES; i++)
-    {
-      room->now_unix_us += G_USEC_PER_SEC;
-      send_text (room, 1, 0, 2 + i, "since");
-    }
-  connect_guest (room, 2, 2);
-  respond (room, 2, 2, 2, 2);
-  assert_received (room, 2, "long ago");
-  g_assert_false (inf_chat_moderation_is_in_good_standing (
-      inf_chat_room_get_moderation (room->room), chat_id (room->grid, 1)));
 }
 
 static void
@@ -519,52 +445,66 @@ test_typing_is_forwarded (void)
 }
 
 static void
-merge_moderation (Room *room, InfChatVerb verb, guint64 number)
+send_numbers (Room *room, guint first, guint last)
 {
-  g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
-      1, CHAT_NOW_UNIX_US, chat_message (room->grid, 0, verb, 2, number, "so"),
-      inf_membership_get_certificate (room->grid->members[0]));
-
-  inf_chat_room_merge (room->room, entry);
-  run_actions (room);
+  for (guint i = first; i <= last; i++)
+    {
+      room->now_unix_us += G_USEC_PER_SEC;
+      send_text (room, 1, 1, i, "busy");
+    }
 }
 
 static void
-test_only_newer_moderation_is_merged (void)
+assert_numbers (Room *room, guint guest, guint first, guint last)
 {
-  g_autoptr (Room) room = room_new ();
-  const InfChatModeration *moderation = inf_chat_room_get_moderation (room->room);
+  for (guint i = first; i <= last; i++)
+    {
+      g_autoptr (InfChatFrame) entry = next_frame (room, guest, INF_CHAT_ENTRY);
 
-  enter (room, 1, 2);
-  merge_moderation (room, INF_CHAT_MUTED, 5);
-  merge_moderation (room, INF_CHAT_UNMUTED, 4);
-  g_assert_true (inf_chat_moderation_is_muted (moderation, chat_id (room->grid, 2)));
-  merge_moderation (room, INF_CHAT_UNMUTED, 6);
-  g_assert_false (inf_chat_moderation_is_muted (moderation, chat_id (room->grid, 2)));
-  merge_moderation (room, INF_CHAT_REMOVED, 7);
-  assert_disconnected (room, 1, INF_ERROR_DENIED);
+      g_assert_nonnull (entry);
+      g_assert_cmpuint (entry->number, ==, i);
+    }
+  g_assert_null (next_frame (room, guest, INF_CHAT_ENTRY));
 }
 
 static void
-test_merged_history_is_ordered_by_time (void)
+test_busy_room_has_no_gaps (void)
 {
   g_autoptr (Room) room = room_new ();
-  g_autoptr (InfChatEntry) earlier = chat_entry (room->grid, 2, 1, "earlier");
+  GBytes *certificate = inf_membership_get_certificate (room->grid->members[2])->bytes;
 
-  room->now_unix_us += G_USEC_PER_SEC;
   enter (room, 1, 1);
-  send_text (room, 1, 1, 1, "later");
-  inf_chat_room_merge (room->room, earlier);
-  inf_chat_room_merge (room->room, earlier);
   connect_guest (room, 2, 2);
-  respond (room, 2, 2, 2, 2);
-  assert_received (room, 2, "earlier");
-  assert_received (room, 2, "later");
+  send_numbers (room, 1, 250);
+  send_enter (room, 2, 2, 2);
+  send_numbers (room, 251, 260);
+  assert_numbers (room, 2, 251 - INF_CHAT_RECENT_ENTRIES, 260);
 
-  /* An author that resends a merged message gets its acknowledgment. */
-  send_message (room, 2, inf_record_ref (earlier->message));
-  assert_received (room, 2, "earlier");
-  g_assert_cmpuint (room->stored->len, ==, 1);
+  /* A guest that reconnects gets more than the history of a new one. */
+  inf_chat_room_disconnect (room->room, 2, room->now_unix_us);
+  send_numbers (room, 261, 600);
+  connect_guest (room, 3, 2);
+  receive (room, 3,
+           &(InfChatFrame){ INF_CHAT_ENTER, .certificate = certificate, .session = 2,
+                            .resumes = TRUE, .number = 260 });
+  send_numbers (room, 601, 610);
+  assert_numbers (room, 3, 261, 610);
+}
+
+static void
+test_oldest_messages_are_deleted (void)
+{
+  g_autoptr (Room) room = room_new ();
+
+  enter (room, 1, 1);
+  send_numbers (room, 1, 3);
+  /* Pretend that the third message was huge. */
+  g_assert_true (
+      inf_db_run (room->db, "UPDATE messages SET total = 1 << 30 WHERE number = 3", NULL));
+  send_numbers (room, 4, 4);
+  connect_guest (room, 2, 2);
+  send_enter (room, 2, 2, 2);
+  assert_numbers (room, 2, 3, 4);
 }
 
 int
@@ -582,17 +522,14 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-room/clock-step", test_a_clock_step_changes_only_timestamps);
   g_test_add_func ("/chat-room/lost", test_lost_guest_times_out);
   g_test_add_func ("/chat-room/two-sessions", test_two_sessions_of_one_member);
-  g_test_add_func ("/chat-room/moderator", test_moderator_mutes_and_removes);
-  g_test_add_func ("/chat-room/not-moderator", test_only_moderator_can_remove);
   g_test_add_func ("/chat-room/flood", test_flooding_guest_is_banned);
-  g_test_add_func ("/chat-room/challenge-timeout", test_challenge_times_out);
+  g_test_add_func ("/chat-room/enter-timeout", test_enter_times_out);
   g_test_add_func ("/chat-room/invalid-frame", test_invalid_frame_disconnects);
-  g_test_add_func ("/chat-room/old-moderation", test_old_moderation_reaches_newcomers);
   g_test_add_func ("/chat-room/reconnect", test_rate_limit_survives_reconnect);
   g_test_add_func ("/chat-room/silent-connections", test_silent_connections_do_not_fill_the_room);
   g_test_add_func ("/chat-room/typing", test_typing_is_forwarded);
   g_test_add_func ("/chat/room/pasted", test_burst_is_queued);
-  g_test_add_func ("/chat/room/merge-moderation", test_only_newer_moderation_is_merged);
-  g_test_add_func ("/chat/room/merge-order", test_merged_history_is_ordered_by_time);
+  g_test_add_func ("/chat-room/no-gaps", test_busy_room_has_no_gaps);
+  g_test_add_func ("/chat-room/retention", test_oldest_messages_are_deleted);
   return g_test_run ();
 }

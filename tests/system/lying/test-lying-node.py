@@ -261,11 +261,11 @@ def chat(grid):
         talk(LIAR, "honest", f"{number}\n/msg oak {number}")
 
     grid.sweep(as_server, ["server infinity-chat", "reply chat.rooms",
-                           *calls("frame chat", "challenge welcome entry presence")], ".*chat")
+                           *calls("frame chat", "welcome entry presence")], ".*chat")
     grid.must("oak", "infinity chat serve honest")
     grid.sweep(as_guest, ["client infinity-chat", *calls("frame chat", "enter send")], ".*chat")
     grid.must("elm", "echo works | infinity chat honest")
-    grid.await_success("oak", "infinity chat honest --search works | grep works")
+    grid.await_success("oak", "infinity chat honest </dev/null | grep works")
 
 
 def member(grid):

@@ -18,7 +18,7 @@ enter (void)
   inf_conversation_begin (room);
   take (room, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
               " 'text': <'before'>, 'number': <@t 1>, 'history': <true>}");
-  take (room, "{'event': <'entered'>, 'room': <'lobby'>, 'server': <'oak'>, 'moderator': <true>}");
+  take (room, "{'event': <'entered'>, 'room': <'lobby'>, 'server': <'oak'>, 'serving': <true>}");
   take (room, "{'event': <'present'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>}");
   take (room, "{'event': <'present'>, 'id': <'birchid'>, 'name': <'birch'>, 'own': <true>}");
   return room;
@@ -69,42 +69,13 @@ test_pending_message (void)
   g_autoptr (InfConversation) room = enter ();
 
   inf_conversation_add_pending (room, "hello");
-  g_assert_cmpint (get_line (room, 1)->mark, ==, INF_CHAT_WAITING);
+  g_assert_true (get_line (room, 1)->is_pending);
   take (room, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'text': <'first'>,"
               " 'number': <@t 2>}");
   g_assert_cmpstr (get_line (room, 1)->text, ==, "first");
   take (room, "{'event': <'message'>, 'own': <true>, 'text': <'hello'>, 'number': <@t 3>}");
   g_assert_cmpuint (g_list_model_get_n_items (inf_conversation_get_lines (room)), ==, 3);
-  g_assert_cmpint (get_line (room, 2)->mark, ==, INF_CHAT_ACCEPTED);
-  take (room, "{'event': <'delivered'>, 'number': <@t 2>}");
-  g_assert_cmpint (get_line (room, 2)->mark, ==, INF_CHAT_ACCEPTED);
-  take (room, "{'event': <'delivered'>, 'number': <@t 3>}");
-  g_assert_cmpint (get_line (room, 2)->mark, ==, INF_CHAT_DELIVERED);
-}
-
-/* A direct message to a node that is offline stays behind later messages. */
-static void
-test_delivery_is_per_message (void)
-{
-  g_autoptr (InfConversation) room = enter ();
-
-  take (room, "{'event': <'direct-message'>, 'own': <true>, 'text': <'a'>, 'number': <@t 2>}");
-  take (room, "{'event': <'message'>, 'own': <true>, 'text': <'b'>, 'number': <@t 3>}");
-  take (room, "{'event': <'delivered'>, 'number': <@t 3>}");
-  g_assert_cmpint (get_line (room, 1)->mark, ==, INF_CHAT_ACCEPTED);
-  g_assert_cmpint (get_line (room, 2)->mark, ==, INF_CHAT_DELIVERED);
-}
-
-static void
-test_merged_message_is_sorted_in (void)
-{
-  g_autoptr (InfConversation) room = enter ();
-
-  take (room, "{'event': <'message'>, 'id': <'yewidyewid'>, 'name': <'yew'>, 'text': <'old'>,"
-              " 'display-name': <'Ada'>, 'time-unix': <@x 1000>, 'history': <true>}");
-  g_assert_cmpstr (get_line (room, 0)->author, ==, "Ada (yew)");
-  g_assert_true (inf_conversation_is_away (room, "yewidyewid"));
-  g_assert_cmpuint (g_list_model_get_n_items (inf_conversation_get_contacts (room)), ==, 2);
+  g_assert_false (get_line (room, 2)->is_pending);
 }
 
 static void
@@ -128,20 +99,6 @@ test_refused_message (void)
 }
 
 static void
-test_moderation_shows_names (void)
-{
-  g_autoptr (InfConversation) room = enter ();
-
-  take (room, "{'event': <'muted'>, 'id': <'birchid'>, 'name': <'birch'>, 'own': <true>,"
-              " 'target': <'ashi-dash'>, 'text': <'be quiet'>}");
-  g_assert_cmpstr (get_line (room, 1)->text, ==, "birch muted ash: be quiet");
-  g_assert_true (inf_conversation_is_muted (room, "ashidashid"));
-  take (room, "{'event': <'muted'>, 'id': <'birchid'>, 'name': <'birch'>, 'own': <true>,"
-              " 'target': <'yewi-dyew'>, 'target-name': <'yew'>}");
-  g_assert_cmpstr (get_line (room, 2)->text, ==, "birch muted yew");
-}
-
-static void
 test_long_conversation_is_truncated (void)
 {
   g_autoptr (InfConversation) room = enter ();
@@ -158,9 +115,9 @@ test_end_has_reason (void)
 
   take (room, "{'event': <'lost'>, 'text': <'looking for the room'>}");
   g_assert_true (inf_conversation_is_active (room));
-  take (room, "{'event': <'closed'>, 'text': <'the moderator has removed you'>}");
+  take (room, "{'event': <'closed'>, 'text': <'the room was closed'>}");
   g_assert_false (inf_conversation_is_active (room));
-  g_assert_cmpstr (inf_conversation_get_problem (room), ==, "the moderator has removed you");
+  g_assert_cmpstr (inf_conversation_get_problem (room), ==, "the room was closed");
 }
 
 int
@@ -171,11 +128,8 @@ main (int argc, char **argv)
   g_test_add_func ("/conversation/unread-count", test_unread_count);
   g_test_add_func ("/conversation/pending-message", test_pending_message);
   g_test_add_func ("/conversation/refused-message", test_refused_message);
-  g_test_add_func ("/conversation/moderation-shows-names", test_moderation_shows_names);
   g_test_add_func ("/conversation/long-conversation-is-truncated",
                    test_long_conversation_is_truncated);
   g_test_add_func ("/conversation/end-has-reason", test_end_has_reason);
-  g_test_add_func ("/conversation/delivery-is-per-message", test_delivery_is_per_message);
-  g_test_add_func ("/conversation/merged-message", test_merged_message_is_sorted_in);
   return g_test_run ();
 }
