@@ -133,9 +133,9 @@ class Room:
 
 def ping_pong_ms(lab):
     """Returns the round-trip time between two ranks of a job on two hosts."""
-    ping = json.loads(run([*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--nodes", "2",
-                           os.path.join(os.path.dirname(lab.infinity), "..", "tasks", "taskping"), "--json"]))
-    return 1000 * ping["pairs"][0]["round_trip_s"][0]
+    probe = os.path.join(os.path.dirname(lab.infinity), "..", "bench", "job-network-probe")
+    printed = run([*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--nodes", "2", probe, "mpi"])
+    return float(dict(line.split() for line in printed.splitlines())["mpi_us"]) / 1000
 
 
 def has_dht_settled(lab):

@@ -69,8 +69,6 @@ static const InfField task_fields[] = {
     .help = "the name of a symbolic icon, or \"\"" },
   { "internet", INF_BOOLEAN (InfTask, uses_internet), .key = "Internet",
     .help = "whether its jobs request internet access by default" },
-  { "all-nodes", INF_BOOLEAN (InfTask, uses_all_nodes), .key = "AllNodes",
-    .help = "whether its jobs default to all available nodes" },
   { "parameters", INF_LIST (InfTask, parameters, inf_task_parameter_type),
     .max = INF_TASK_MAX_PARAMETERS, .help = "the fields of its form, in order" },
 };

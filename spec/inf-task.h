@@ -52,7 +52,6 @@ typedef struct
   char *description;
   char *icon;
   gboolean uses_internet;
-  gboolean uses_all_nodes;
   GPtrArray *parameters; /* InfTaskParameter */
 
   char *checkpoint_files; /* a pattern or NULL; only infinityd knows it */

@@ -10,8 +10,6 @@ tasks_pure_lib = static_library('inf-tasks-pure',
   'inf-option-error.c',
   'inf-option-number.c',
   'inf-output-file.c',
-  'ping/inf-ping-report.c',
-  'ping/inf-ping-schedule.c',
   'integers/inf-product.c',
   'integers/inf-random-integers.c',
   'integers/inf-short-decimal.c',
@@ -65,7 +63,7 @@ foreach language : import('fs').read('../po/LINGUAS').split()
 endforeach
 task_programs = []
 task_forms = []
-foreach name : ['taskadd', 'taskmult', 'taskping', 'taskfetch']
+foreach name : ['taskadd', 'taskmult', 'taskfetch']
   task_programs += executable(name, name + '.c', link_with: tasks_lib,
     dependencies: [name == 'taskfetch' ? tasks_fetch_dep : tasks_pure_dep, mpi_dep],
     install: true, install_dir: bin_dir)
@@ -75,4 +73,4 @@ foreach name : ['taskadd', 'taskmult', 'taskping', 'taskfetch']
     depend_files: translations, install: true, install_dir: data_dir / 'tasks')
 endforeach
 
-install_man('taskadd.1', 'taskmult.1', 'taskping.1', 'taskfetch.1')
+install_man('taskadd.1', 'taskmult.1', 'taskfetch.1')

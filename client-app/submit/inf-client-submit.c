@@ -190,8 +190,7 @@ on_draft_edited (InfClientSubmit *self)
   if (!inf_job_draft_is_excluded (self->draft, "each-line"))
     inf_form_row_add_choice (self->run_row, "each-line", _ ("For Each Line"));
   cancel_pending_run (self);
-  inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft),
-                           inf_job_draft_get_task (self->draft));
+  inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft));
   update_software (self);
   if (!problem)
     return;

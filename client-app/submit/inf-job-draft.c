@@ -1035,7 +1035,7 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
         set_value (self, "slots", "1");
       if (spec->all_slots && is_array (self))
         set_value (self, "slots", "");
-      if (!spec->has_nodes && !spec->hosts[0] && !(task && task->uses_all_nodes))
+      if (!spec->has_nodes && !spec->hosts[0])
         set_value (self, "nodes", "1");
     }
   if (!task && !is_array (self) && spec->commands->len == 0 && spec->nodes <= 1

@@ -28,7 +28,6 @@ struct _InfPlanner
 
   GPtrArray *hosts; /* the peers that accept jobs; NULL if they must be listed again */
   InfJobSpec *request;
-  gboolean uses_all_nodes;
   InfJobSpec *spec; /* the request with its number of nodes, as shown in the summary */
 
   guint timeout_id;
@@ -70,12 +69,8 @@ chooses_nodes (InfPlanner *self)
 static InfJobSpec *
 create_first_trial (InfPlanner *self)
 {
-  guint n_nodes = 0;
+  guint n_nodes = self->hosts ? CLAMP (self->hosts->len, 1, DEFAULT_NODES) : 1;
 
-  /* A job for all nodes must not wait for those that are busy. */
-  for (guint i = 0; self->hosts && i < self->hosts->len; i++)
-    n_nodes += !self->uses_all_nodes || ((InfPeerView *)self->hosts->pdata[i])->slots_free > 0;
-  n_nodes = CLAMP (n_nodes, 1, self->uses_all_nodes ? INF_JOB_SPEC_MAX_NODES : DEFAULT_NODES);
   if (self->request->hosts[0])
     n_nodes = g_strv_length (self->request->hosts);
   return chooses_nodes (self) ? with_nodes (self->request, n_nodes)
@@ -341,13 +336,12 @@ inf_planner_set_active (InfPlanner *self, gboolean is_active)
   follow_node (self);
 }
 
-/* @request is from inf_job_draft_get_spec(), or %NULL. @task is its built-in task, or %NULL. The
- * summary is outdated until the request is planned. */
+/* @request is from inf_job_draft_get_spec(), or %NULL. The summary is outdated until the
+ * request is planned. */
 void
-inf_planner_set_request (InfPlanner *self, InfJobSpec *request, const InfTask *task)
+inf_planner_set_request (InfPlanner *self, InfJobSpec *request)
 {
   cancel_round (self);
-  self->uses_all_nodes = task && task->uses_all_nodes;
   take_spec (&self->request, request ? inf_record_ref (request) : NULL);
   take_spec (&self->spec, request ? create_first_trial (self) : NULL);
   InfPlanText text = self->summary->text;

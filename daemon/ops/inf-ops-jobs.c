@@ -50,25 +50,15 @@ expand_ids (const InfMembership *membership, char **entries, gboolean binds_name
   return TRUE;
 }
 
-/* Like inf_job_spec_complete(), with the defaults that depend on the grid, which @node must have.
- */
+/* Like inf_job_spec_complete(), and expands the ids of hosts. @node must have a grid. */
 static gboolean
 complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
 {
   const InfMembership *membership = inf_node_get_account (node)->membership;
-  gboolean wants_all = inf_job_spec_wants_all_nodes (spec, inf_node_get_tasks (node));
 
-  if (!inf_job_spec_complete (spec, inf_node_get_tasks (node), error)
-      || !expand_ids (membership, spec->hosts, TRUE, error)
-      || !expand_ids (membership, spec->excluded, FALSE, error))
-    return FALSE;
-  if (wants_all)
-    {
-      guint n_hosts = inf_job_queue_count_hosts (inf_node_get_jobs (node), spec);
-
-      spec->nodes = CLAMP (n_hosts, 1, INF_JOB_SPEC_MAX_NODES);
-    }
-  return TRUE;
+  return inf_job_spec_complete (spec, inf_node_get_tasks (node), error)
+         && expand_ids (membership, spec->hosts, TRUE, error)
+         && expand_ids (membership, spec->excluded, FALSE, error);
 }
 
 /* Decodes a job spec. A node without a grid creates its own.

@@ -154,22 +154,6 @@ convert_paths (const InfJobSpec *spec, char **entries, gboolean has_key)
 }
 
 /**
- * inf_job_spec_wants_all_nodes:
- * @spec: not completed yet
- * @tasks: (nullable): the built-in tasks
- *
- * Returns: whether @spec leaves its size open, and its task defaults to all available nodes
- */
-gboolean
-inf_job_spec_wants_all_nodes (const InfJobSpec *spec, const InfTaskCatalog *tasks)
-{
-  const InfTask *task = tasks ? inf_task_catalog_find (tasks, spec->program) : NULL;
-
-  return task && task->uses_all_nodes && (!spec->has_kind || spec->kind == INF_PROGRAM_BUILTIN)
-         && !spec->has_nodes && spec->ranks == 0 && !spec->hosts[0];
-}
-
-/**
  * inf_job_spec_complete:
  * @spec: a client's untrusted spec, within the limits of its table
  * @tasks: (nullable): the built-in tasks

@@ -3,5 +3,4 @@
 #include "spec/inf-job-spec.h"
 #include "grid/job/inf-task-catalog.h"
 
-gboolean inf_job_spec_wants_all_nodes (const InfJobSpec *spec, const InfTaskCatalog *tasks);
 gboolean inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error);

@@ -597,13 +597,6 @@ inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec)
   return plan;
 }
 
-/* Returns: the number of nodes that could host @spec now */
-guint
-inf_job_queue_count_hosts (InfJobQueue *jobs, const InfJobSpec *spec)
-{
-  return inf_job_planner_count_hosts (jobs->context, spec);
-}
-
 /**
  * inf_job_queue_submit_async:
  * @spec: the job description, which must not be modified afterwards

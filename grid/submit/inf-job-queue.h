@@ -24,7 +24,6 @@ gboolean inf_job_queue_resume (InfJobQueue *jobs);
 void inf_job_queue_watch_peers (InfJobQueue *jobs);
 
 InfPlan *inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec);
-guint inf_job_queue_count_hosts (InfJobQueue *jobs, const InfJobSpec *spec);
 void inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in,
                                  InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data);
 InfJob *inf_job_queue_submit_finish (GAsyncResult *result, GError **error);

@@ -53,7 +53,6 @@ add_tasks (InfDesktopNode *node)
           " 'title': <'Random Integers'>, 'type': <'integer'>, 'default': <'1000000'>,"
           " 'option': <'--generate'>, 'excludes': <'input'>}]>},"
           " {'name': <'pi'>, 'title': <'Estimate Pi'>, 'description': <'By throwing darts.'>,"
-          " 'all-nodes': <true>,"
           " 'parameters': <[{'name': <'label'>, 'title': <'Label'>, 'type': <'text'>,"
           " 'required': <true>}, {'name': <'block'>, 'title': <'Block'>, 'type': <'size'>,"
           " 'minimum': <@x 1024>, 'maximum': <@x 1073741824>, 'default': <'1 MiB'>,"

@@ -16,13 +16,13 @@ import sys
 import tempfile
 
 TIMEOUT_S = 60
-PROGRAMS = ("infinity", "infinityd", "taskadd", "taskmult", "taskping", "taskfetch")
+PROGRAMS = ("infinity", "infinityd", "taskadd", "taskmult", "taskfetch")
 HELPERS = ("infinity-sandbox", "infinity-step", "infinity-tee", "infinity-folder", "infinity-chat-rank", "infinity-lab-supervisor",
            "infinity-lab-host", "infinity-idle", "infinity-mmap.so", "infinity-ucx.so")
 DATA = ("share/infinity/dbus/org.infinitygrid.xml", "share/infinity/tasks/taskadd.task",
-        "share/infinity/tasks/taskmult.task", "share/infinity/tasks/taskping.task", "share/infinity/tasks/taskfetch.task",
+        "share/infinity/tasks/taskmult.task", "share/infinity/tasks/taskfetch.task",
         "share/man/man1/infinity.1",
-        "share/man/man1/infinityd.1", "share/man/man1/taskadd.1", "share/man/man1/taskmult.1", "share/man/man1/taskping.1",
+        "share/man/man1/infinityd.1", "share/man/man1/taskadd.1", "share/man/man1/taskmult.1",
         "share/man/man1/taskfetch.1",
         "share/bash-completion/completions/infinity.bash", "share/zsh/site-functions/_infinity",
         "share/fish/vendor_completions.d/infinity.fish", "lib/systemd/user/infinityd.service")

@@ -28,7 +28,6 @@ test_unused_input_is_refused (void)
                       "*would not read input 'five'*\n125\n");
   grid_assert_prints (grid, "infinity run taskadd -g 5 <five; echo $?",
                       "*would be ignored*\n125\n");
-  grid_assert_prints (grid, "infinity run taskping <five; echo $?", "*would be ignored*\n125\n");
   grid_assert_prints (grid, "seq 5 | infinity submit taskadd; echo $?", "*would be ignored*\n2\n");
   grid_assert_prints (grid, "seq 5 | infinity submit /bin/cat; echo $?", "*would be ignored*\n2\n");
   grid_assert_prints (grid, "sleep 1 | infinity submit taskadd -o total; echo $?",

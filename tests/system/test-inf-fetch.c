@@ -1,6 +1,6 @@
 #include "tests/system/fixture/grid-checks.h"
 
-/* taskfetch and taskping as users type them. oak, ash and elm are hosts, and fir plays the
+/* taskfetch as users type it. oak, ash and elm are hosts, and fir plays the
  * internet. Python's http.server runs on fir and on ash. */
 
 #define WEB "http://example.org:8000"
@@ -82,22 +82,6 @@ test_refusal_names_the_options (void)
 }
 
 static void
-test_taskping_uses_all_available_nodes (void)
-{
-  grid_assert_prints (
-      grid, "await 'infinity run --dry-run taskping 2>&1 | grep oak | grep ash | grep -q elm'", "");
-  g_autoptr (GridResult) result = grid_call (grid, "oak", "run", "taskping", NULL);
-  g_assert_cmpint (result->status, ==, 0);
-  g_assert_true (g_str_has_prefix (result->out, "taskping: 3 ranks;"));
-  grid_assert_prints (
-      grid, "infinity run --dry-run -N 1 taskping 2>&1 | grep -ow 'oak\\|ash\\|elm'", "???\n");
-  grid_must (grid, "elm", "daemon", "stop", NULL);
-  grid_assert_prints (
-      grid, "await 'infinity run --dry-run taskping 2>&1 | grep oak | grep ash | grep -qv elm'",
-      "");
-}
-
-static void
 add_tests (void)
 {
   static const char *const outside[]
@@ -117,8 +101,6 @@ add_tests (void)
   g_test_add_func ("/fetch/international-names", test_international_names);
   g_test_add_func ("/fetch/post-with-files", test_post_with_files);
   g_test_add_func ("/fetch/refusal-names-the-options", test_refusal_names_the_options);
-  g_test_add_func ("/fetch/taskping-uses-all-available-nodes",
-                   test_taskping_uses_all_available_nodes);
 }
 
 int

@@ -11,8 +11,6 @@ unit_tests = {
   'integers/inf-integer-parser': tasks_pure_dep,
   'integers/inf-product': tasks_pure_dep,
   'integers/inf-sum': tasks_pure_dep,
-  'ping/inf-ping-report': tasks_pure_dep,
-  'ping/inf-ping-schedule': tasks_pure_dep,
 }
 foreach path, dep : unit_tests
   name = fs.name(path)
@@ -22,7 +20,7 @@ foreach path, dep : unit_tests
 endforeach
 
 python = find_program('python3')
-foreach name : ['task-results', 'task-failures', 'task-fetch', 'task-requests', 'task-ping']
+foreach name : ['task-results', 'task-failures', 'task-fetch', 'task-requests']
   test(name, python, args: files('test-' + name + '.py'), env: test_env,
     suite: ['mpi', name in ['task-requests', 'task-results'] ? 'long' : []], depends: task_programs, timeout: 120,
     priority: 1)

@@ -285,22 +285,6 @@ inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec, gin
   return inf_job_spec_quote (spec, rate_ucredits, time_us);
 }
 
-/* Returns: the number of nodes that could host @spec now. Nodes that are suspected to have failed
- *   don't count */
-guint
-inf_job_planner_count_hosts (const InfJobContext *context, const InfJobSpec *spec)
-{
-  g_auto (InfJobPlanner) planner = { 0 };
-  guint n_hosts = 0;
-
-  inf_job_planner_init (&planner, context);
-  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
-  for (guint i = 0; i < planner.n_candidates; i++)
-    n_hosts += ((InfPeerInfo *)planner.peers->pdata[i])->state == INF_PEER_ALIVE
-               && inf_plan_can_use (&request, &planner.candidates[i]);
-  return n_hosts;
-}
-
 /**
  * inf_job_planner_fill_request:
  * @request: (out): must be initialized

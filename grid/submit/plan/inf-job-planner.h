@@ -38,7 +38,6 @@ gboolean inf_job_planner_should_avoid_submitter (const InfJobContext *context,
 guint64 inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec,
                                gint64 time_us);
 gboolean inf_job_planner_is_online (const InfJobContext *context, const InfPeerId *silent);
-guint inf_job_planner_count_hosts (const InfJobContext *context, const InfJobSpec *spec);
 void inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
                                    const InfJobHost *host, InfLeaseRequest *request);
 

@@ -633,16 +633,6 @@ test_default_uses_only_suitable_nodes (InfClientFixture *fixture, gconstpointer 
   INF_GUI_WAIT (has_planned (fixture, "'nodes': <uint32 2>"));
 }
 
-static void
-test_task_defaults_to_all_nodes (InfClientFixture *fixture, gconstpointer data)
-{
-  open_ready (fixture);
-  select_task (fixture, "builtin:pi");
-  type (fixture, "Label", "a");
-  INF_GUI_WAIT (has_planned (fixture, "'program': <'pi'>"));
-  g_assert_true (has_planned (fixture, "'nodes': <uint32 4>"));
-}
-
 static gboolean
 has_chosen_file (GtkFileChooser *chooser, GFile *expected)
 {
@@ -702,7 +692,6 @@ main (int argc, char **argv)
   ADD ("job-file-asks-before-sending-private-files",
        test_job_file_asks_before_sending_private_files);
   ADD ("default-uses-only-suitable-nodes", test_default_uses_only_suitable_nodes);
-  ADD ("task-defaults-to-all-nodes", test_task_defaults_to_all_nodes);
   ADD ("save-job-file", test_save_job_file);
   return g_test_run ();
 }

@@ -272,7 +272,6 @@ test_task_inputs_are_used_or_refused (void)
   assert_refused (
       "{'program': <'taskadd'>, 'inputs': <[('.', '/d')]>, 'args': <['--generate', '5']>}",
       INF_ERROR_INVALID, "'.'");
-  assert_refused ("{'program': <'taskping'>, 'inputs': <[('a', '/a')]>}", INF_ERROR_INVALID, "'a'");
 }
 
 /* A retry would repeat the requests that a lost host has made, or the bodies already printed. */
