@@ -34,10 +34,10 @@ def select_stable(messages):
 def recorded_messages():
     known, current = set(), set()
     for release in RELEASES:
-        recorded = select_stable(json.loads((release / "messages.json").read_bytes()))
+        recorded = json.loads((release / "messages.json").read_bytes())
         found = describe_messages({name: base64.b64decode(fields.pop("bytes"))
                                    for name, fields in recorded.items() if "bytes" in fields})
-        for name, fields in recorded.items():
+        for name, fields in select_stable(recorded).items():
             assert fields.items() <= found.get(name, {}).items(), \
                 f"'{name}' of {release.name} was {fields}, and is now {found.get(name)}"
         known.update(recorded)
