@@ -279,9 +279,6 @@
     org.infinitygrid.Host1: running other nodes' jobs on this machine.
 
     A lease is the view "lease".
-
-    A request is a lease that awaits the owner's approval. Requests exist only if the policy key
-    "submitters" is "ask". A request is the view "pending request".
   -->
   <interface name="org.infinitygrid.Host1">
     <!-- The owner's hosting settings: the view "settings". infinityd enforces them whether or not
@@ -345,15 +342,6 @@
     <method name="GetSensors">
       <arg name="sensors" type="a{sv}" direction="out"/>
     </method>
-    <method name="ListRequests">
-      <arg name="requests" type="aa{sv}" direction="out"/>
-    </method>
-    <!-- RESPONSE is "accept", "decline", or "always", which also adds the submitter to the
-         allow list. Fails with NotFound if the request is no longer pending. -->
-    <method name="RespondToRequest">
-      <arg name="id" type="s" direction="in"/>
-      <arg name="response" type="s" direction="in"/>
-    </method>
     <!-- Returns leases that have ended, newest first. Skips OFFSET and returns up to LIMIT (at
          most 1000). -->
     <method name="ListPastLeases">
@@ -371,14 +359,6 @@
       <arg name="freed_bytes" type="t" direction="out"/>
       <arg name="kept" type="u" direction="out"/>
     </method>
-    <signal name="RequestAdded">
-      <arg name="request" type="a{sv}"/>
-    </signal>
-    <!-- OUTCOME is accepted, declined, withdrawn (by the submitter) or expired. -->
-    <signal name="RequestRemoved">
-      <arg name="id" type="s"/>
-      <arg name="outcome" type="s"/>
-    </signal>
   </interface>
 
   <!--
@@ -507,8 +487,7 @@
       <arg name="job" type="s" direction="in"/>
     </method>
     <!-- Adds time to the job's limit, for this and all later attempts, and returns the job. Fails
-         and changes nothing unless all of its hosts agree and the balance covers the new limit. A
-         host's owner may take two minutes to decide. -->
+         and changes nothing unless all of its hosts agree and the balance covers the new limit. -->
     <method name="Extend">
       <arg name="job" type="s" direction="in"/>
       <arg name="extra_us" type="t" direction="in"/>

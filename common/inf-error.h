@@ -21,8 +21,8 @@
  * @INF_ERROR_UNSUPPORTED: this machine or version does not support the operation
  * @INF_ERROR_BAD_DATA: a job's input is not what its program expects
  * @INF_ERROR_JOB_FAILED: the job ran and failed
- * @INF_ERROR_NEEDS_APPROVAL: the host's owner must accept the request first
- * @INF_ERROR_DECLINED: the host's owner declined the job, or the host has ended its lease
+ * @INF_ERROR_NEEDS_APPROVAL: the operation may lose data, so the user must confirm it
+ * @INF_ERROR_DECLINED: the host has ended the lease, or does not allow remote administration
  * @INF_ERROR_BUSY: the request could be granted once other jobs end
  *
  * The project's only error domain. A code distinguishes cases that a caller can act on. Details

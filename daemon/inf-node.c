@@ -13,7 +13,6 @@ struct _InfNode
   InfTaskCatalog *tasks;
   InfStorage *storage;
   InfUsageMonitor *resources;
-  InfApproval *requests; /* lease requests that await the owner's approval */
   InfAccount *account;
   InfConnector *connector;
   InfSharing *sharing;
@@ -32,7 +31,6 @@ inf_node_finalize (GObject *object)
   g_clear_pointer (&self->sharing, inf_sharing_free);
   g_clear_object (&self->connector);
   g_clear_pointer (&self->account, inf_account_free);
-  g_clear_pointer (&self->requests, inf_approval_free);
   g_clear_pointer (&self->resources, inf_usage_monitor_free);
   g_clear_pointer (&self->storage, inf_storage_free);
   g_clear_pointer (&self->tasks, inf_task_catalog_free);
@@ -63,7 +61,6 @@ static void
 inf_node_init (InfNode *self)
 {
   inf_machine_init (&self->machine);
-  self->requests = inf_approval_new (&self->settings);
 }
 
 static InfSession *
@@ -140,7 +137,6 @@ inf_node_new (const char *state_dir, GError **error)
     .storage = self->storage,
     .machine = &self->machine,
     .settings = &self->settings,
-    .requests = self->requests,
     .resources = self->resources,
   };
   self->tasks = inf_task_catalog_load (tasks);
@@ -367,12 +363,6 @@ InfUsageMonitor *
 inf_node_get_resources (InfNode *node)
 {
   return node->resources;
-}
-
-InfApproval *
-inf_node_get_requests (InfNode *node)
-{
-  return node->requests;
 }
 
 /**

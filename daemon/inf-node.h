@@ -43,7 +43,6 @@ InfSharing *inf_node_get_sharing (InfNode *node);
 const InfMachine *inf_node_get_machine (InfNode *node);
 const InfTaskCatalog *inf_node_get_tasks (InfNode *node);
 InfUsageMonitor *inf_node_get_resources (InfNode *node);
-InfApproval *inf_node_get_requests (InfNode *node);
 const char *inf_node_get_name (InfNode *node);
 
 /* These return NULL or 0 while the node is disconnected or not in a grid. */

@@ -14,8 +14,34 @@
  * Converted files wait in NAME.upgrade-VERSION. Writing the version file commits them, and they are
  * renamed then, or at the next start after a crash. */
 
+/* In 0.9.0, `submitters=ask` ran the jobs of unlisted submitters only with the owner's approval.
+ * All other bytes stay as they are, so that loading the settings still detects a damaged file. */
+static GBytes *
+replace_ask_with_listed (GBytes *contents, GError **error)
+{
+  g_autoptr (GRegex) regex = g_regex_new ("^\\s*submitters\\s*=\\s*(ask)\\s*$",
+                                          G_REGEX_MULTILINE | G_REGEX_RAW, 0, NULL);
+  GString *text
+      = g_string_new_len (g_bytes_get_data (contents, NULL), (gssize)g_bytes_get_size (contents));
+
+  for (;;)
+    {
+      g_autoptr (GMatchInfo) match = NULL;
+      int start, end;
+
+      if (!g_regex_match_full (regex, text->str, (gssize)text->len, 0, 0, &match, NULL))
+        return g_string_free_to_bytes (text);
+      g_match_info_fetch_pos (match, 1, &start, &end);
+      g_string_erase (text, start, end - start);
+      g_string_insert (text, start, "listed");
+    }
+}
+
 /* Oldest first. Each adds 1 to the version, which starts at 1. See CONTRIBUTING.md. */
-const InfStateMigration inf_state_migrations[] = { { 0 } };
+const InfStateMigration inf_state_migrations[] = {
+  { "settings.ini", replace_ask_with_listed },
+  { 0 },
+};
 
 /* These are not in the stores' headers, whose other users don't depend on SQLite. */
 extern const InfDbSchema inf_chat_store_schema, inf_dht_store_schema, inf_history_schema,

@@ -66,20 +66,6 @@ on_close_request (GtkWindow *window, gpointer user_data)
 }
 
 static void
-do_respond_to_request (GSimpleAction *action, GVariant *parameter, gpointer user_data)
-{
-  const char *id;
-  const char *response;
-
-  g_variant_get (parameter, "(&s&s)", &id, &response);
-  inf_host_model_respond (INF_HOST_APPLICATION (user_data)->model, id, response);
-}
-
-static const GActionEntry entries[] = {
-  { "respond-to-request", do_respond_to_request, "(ss)" },
-};
-
-static void
 inf_host_application_start (InfApplication *application)
 {
   InfHostApplication *self = INF_HOST_APPLICATION (application);
@@ -89,7 +75,6 @@ inf_host_application_start (InfApplication *application)
   inf_host_notifications_start (application, self->model);
   inf_transfer_notifications_start (application);
   inf_chat_notifications_start (application, inf_host_model_get_rooms (self->model));
-  g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
   if (can_run_in_background (self))
     g_application_hold (G_APPLICATION (self));
 }

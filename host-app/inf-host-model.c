@@ -2,7 +2,6 @@
 
 #include "views/host/inf-host-views.h"
 #include "host-app/inf-host-status.h"
-#include "host-app/inf-request-item.h"
 #include "host-app/jobs/inf-lease-item.h"
 #include "libinfinity/inf-client.h"
 #include "libinfinity/inf-reply.h"
@@ -23,7 +22,6 @@ static const InfField fields[] = {
   { "memory-shared", INF_UINT64 (InfHostModel, policy.memory_bytes) },
   { "disk-total", INF_UINT64 (InfHostModel, disk_total_bytes) },
   { "n-leases", INF_UINT32 (InfHostModel, n_leases) },
-  { "has-requests", INF_BOOLEAN (InfHostModel, has_requests) },
   { "past-loaded", INF_BOOLEAN (InfHostModel, is_past_loaded) },
   { "past-error", INF_STRING (InfHostModel, past_error) },
 };
@@ -31,8 +29,6 @@ static const InfField fields[] = {
 enum
 {
   FAILED,
-  REQUEST_ADDED,
-  REQUEST_REMOVED,
   LEASE_ENDED,
   N_SIGNALS
 };
@@ -105,7 +101,6 @@ derive (gpointer item)
 
       self->n_leases += ((InfLeaseItem *)lease)->can_stop;
     }
-  self->has_requests = g_list_model_get_n_items (G_LIST_MODEL (self->requests)) > 0;
   self->past_error = self->past_failure ? g_strdup (self->past_failure->message) : NULL;
   self->is_connected = FALSE;
   if (!host)
@@ -159,40 +154,6 @@ call (InfHostModel *self, gpointer proxy, const char *method, GVariant *argument
                        on_reply, g_object_ref (self));
   else if (arguments)
     g_variant_unref (g_variant_ref_sink (arguments));
-}
-
-static void
-add_request (InfHostModel *self, GVariant *request)
-{
-  InfRequestItem *item = inf_keyed_list_update (self->requests, request, INF_LIST_LAST);
-
-  if (item)
-    g_signal_emit (self, signals[REQUEST_ADDED], 0, item);
-}
-
-static void
-remove_request (InfHostModel *self, const char *id)
-{
-  InfRequestItem *item = inf_keyed_list_find (self->requests, id);
-
-  if (item)
-    g_signal_emit (self, signals[REQUEST_REMOVED], 0, item);
-  inf_keyed_list_remove (self->requests, id);
-}
-
-static void
-on_requests (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfHostModel) self = user_data;
-  g_autoptr (GVariant) requests = NULL;
-
-  if (!inf_dbus_host1_call_list_requests_finish (INF_DBUS_HOST1 (source), &requests, result, NULL))
-    return;
-  for (gsize i = 0; i < g_variant_n_children (requests); i++)
-    {
-      g_autoptr (GVariant) request = g_variant_get_child_value (requests, i);
-      add_request (self, request);
-    }
 }
 
 static void
@@ -285,12 +246,7 @@ on_service_up (InfHostModel *self)
                              G_CONNECT_SWAPPED | G_CONNECT_AFTER);
   g_signal_connect_object (host, "lease-changed", G_CALLBACK (update_lease), self,
                            G_CONNECT_SWAPPED);
-  g_signal_connect_object (host, "request-added", G_CALLBACK (add_request), self,
-                           G_CONNECT_SWAPPED);
-  g_signal_connect_object (host, "request-removed", G_CALLBACK (remove_request), self,
-                           G_CONNECT_SWAPPED);
   inf_dbus_host1_call_list_leases (host, self->cancellable, on_leases, g_object_ref (self));
-  inf_dbus_host1_call_list_requests (host, self->cancellable, on_requests, g_object_ref (self));
   if (self->wants_past)
     request_past_leases (self, 0);
   update_fields (self);
@@ -299,17 +255,10 @@ on_service_up (InfHostModel *self)
 static void
 on_service_down (InfHostModel *self)
 {
-  InfRequestItem *request;
-
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   inf_keyed_list_replace (self->leases, NULL);
   inf_keyed_list_replace (self->past_leases, NULL);
-  while ((request = g_list_model_get_item (G_LIST_MODEL (self->requests), 0)))
-    {
-      remove_request (self, request->view.id);
-      g_object_unref (request);
-    }
   set_past_state (self, FALSE, NULL);
 }
 
@@ -335,7 +284,6 @@ inf_host_model_finalize (GObject *object)
   g_clear_error (&self->past_failure);
   g_object_unref (self->leases);
   g_object_unref (self->past_leases);
-  g_object_unref (self->requests);
   G_OBJECT_CLASS (inf_host_model_parent_class)->finalize (object);
 }
 
@@ -352,8 +300,6 @@ inf_host_model_class_init (InfHostModelClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_host_model_finalize;
   inf_item_class_set_derived (klass, fields, G_N_ELEMENTS (fields), derive);
   signals[FAILED] = add_signal ("failed", G_TYPE_STRING);
-  signals[REQUEST_ADDED] = add_signal ("request-added", INF_TYPE_REQUEST_ITEM);
-  signals[REQUEST_REMOVED] = add_signal ("request-removed", INF_TYPE_REQUEST_ITEM);
   signals[LEASE_ENDED] = add_signal ("lease-ended", INF_TYPE_LEASE_ITEM);
 }
 
@@ -364,10 +310,7 @@ inf_host_model_init (InfHostModel *self)
       = inf_keyed_list_new (INF_TYPE_LEASE_ITEM, "id", inf_lease_item_new, inf_item_update);
   self->past_leases
       = inf_keyed_list_new (INF_TYPE_LEASE_ITEM, "id", inf_lease_item_new, inf_item_update);
-  self->requests = inf_keyed_list_new (INF_TYPE_REQUEST_ITEM, "id", inf_request_item_new, NULL);
   g_signal_connect_object (self->leases, "items-changed", G_CALLBACK (update_fields), self,
-                           G_CONNECT_SWAPPED);
-  g_signal_connect_object (self->requests, "items-changed", G_CALLBACK (update_fields), self,
                            G_CONNECT_SWAPPED);
 }
 
@@ -409,13 +352,6 @@ GListModel *
 inf_host_model_get_past_leases (InfHostModel *self)
 {
   return G_LIST_MODEL (self->past_leases);
-}
-
-/* Returns (transfer none) the requests awaiting approval as a list of #InfRequestItem. */
-GListModel *
-inf_host_model_get_requests (InfHostModel *self)
-{
-  return G_LIST_MODEL (self->requests);
 }
 
 /* Loads the ended leases and keeps them up to date. Later calls only retry after an error. */
@@ -469,15 +405,6 @@ void
 inf_host_model_stop_lease (InfHostModel *self, const char *id)
 {
   call (self, inf_service_get_host (self->service), "StopLease", g_variant_new ("(s)", id));
-}
-
-/* Responds to a submitter's request to run a job. @response is "accept", "decline", or "always" to
- * accept this submitter's future jobs too. */
-void
-inf_host_model_respond (InfHostModel *self, const char *request, const char *response)
-{
-  call (self, inf_service_get_host (self->service), "RespondToRequest",
-        g_variant_new ("(ss)", request, response));
 }
 
 /* Disconnects and locks the identity. @mode is "finish" or "stop" to decide what happens to

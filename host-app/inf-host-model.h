@@ -21,7 +21,6 @@ G_DECLARE_FINAL_TYPE (InfHostModel, inf_host_model, INF, HOST_MODEL, InfItem)
  * Signals:
  * - "changed": a field has changed
  * - "failed": a command failed; passes the error message
- * - "request-added", "request-removed": pass an #InfRequestItem
  * - "lease-ended": passes an #InfLeaseItem
  */
 struct _InfHostModel
@@ -40,7 +39,6 @@ struct _InfHostModel
   guint64 memory_total_bytes;
   guint64 disk_total_bytes;
   guint n_leases;
-  gboolean has_requests;
   gboolean is_past_loaded;
   char *past_error; /* why the ended leases could not be loaded, or NULL */
 
@@ -50,7 +48,6 @@ struct _InfHostModel
   InfConversationList *rooms;
   InfKeyedList *leases;
   InfKeyedList *past_leases;
-  InfKeyedList *requests;
   gboolean wants_past;
   guint past_offset;
   GError *past_failure;
@@ -62,7 +59,6 @@ InfService *inf_host_model_get_service (InfHostModel *self);
 InfConversationList *inf_host_model_get_rooms (InfHostModel *self);
 GListModel *inf_host_model_get_leases (InfHostModel *self);
 GListModel *inf_host_model_get_past_leases (InfHostModel *self);
-GListModel *inf_host_model_get_requests (InfHostModel *self);
 
 void inf_host_model_load_past_leases (InfHostModel *self);
 void inf_host_model_report_error (InfHostModel *self, GError *error);
@@ -73,5 +69,4 @@ void inf_host_model_pause (InfHostModel *self, const char *until, guint seconds)
 void inf_host_model_resume (InfHostModel *self);
 void inf_host_model_start_sharing (InfHostModel *self);
 void inf_host_model_stop_lease (InfHostModel *self, const char *id);
-void inf_host_model_respond (InfHostModel *self, const char *request, const char *response);
 void inf_host_model_sign_out (InfHostModel *self, const char *mode);

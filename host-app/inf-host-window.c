@@ -226,17 +226,6 @@ inf_host_window_init (InfHostWindow *self)
   g_signal_connect (self, "notify::narrow", G_CALLBACK (on_narrow), NULL);
 }
 
-/* A request can arrive while a page that doesn't list it is visible. */
-static void
-count_requests (InfHostWindow *self)
-{
-  AdwViewStack *pages = ADW_VIEW_STACK (gtk_widget_get_parent (GTK_WIDGET (self->jobs)));
-
-  adw_view_stack_page_set_badge_number (
-      adw_view_stack_get_page (pages, GTK_WIDGET (self->jobs)),
-      g_list_model_get_n_items (inf_host_model_get_requests (self->model)));
-}
-
 /**
  * inf_host_window_new:
  *
@@ -257,9 +246,6 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
   inf_peers_page_set_list (self->peers, self->peer_list);
   inf_files_page_set_service (self->files, inf_host_model_get_service (model));
   inf_chat_page_set_list (self->chat, inf_host_model_get_rooms (model));
-  g_signal_connect_object (inf_host_model_get_requests (model), "items-changed",
-                           G_CALLBACK (count_requests), self, G_CONNECT_SWAPPED);
-  count_requests (self);
   g_signal_connect_swapped (model, "changed", G_CALLBACK (update_actions), self);
   g_signal_connect_swapped (model, "failed", G_CALLBACK (inf_main_window_show_toast), self);
   g_signal_connect (self, "notify::ready", G_CALLBACK (update_actions), NULL);

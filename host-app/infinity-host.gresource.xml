@@ -7,7 +7,6 @@
     <file preprocess="xml-stripblanks" alias="inf-active-jobs.ui">jobs/inf-active-jobs.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-lease-row.ui">jobs/inf-lease-row.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-lease-window.ui">jobs/inf-lease-window.ui</file>
-    <file preprocess="xml-stripblanks" alias="inf-request-row.ui">jobs/inf-request-row.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-host-jobs.ui">jobs/inf-host-jobs.ui</file>
     <file preprocess="xml-stripblanks">inf-host-settings.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-host-sharing.ui">sharing/inf-host-sharing.ui</file>

@@ -36,30 +36,29 @@ enum
   ADVICE = 1 << 5,
   LIMIT = 1 << 6,
   MISSING = 1 << 7,
-  HOSTS = 1 << 8,
-  FOUND = 1 << 9,
-  FREE_SLOTS = 1 << 10,
-  TOTAL_SLOTS = 1 << 11,
-  REQUESTED = 1 << 12,
-  FREE_CREDITS = 1 << 13,
-  NEEDED_CREDITS = 1 << 14,
-  PRICE = 1 << 15,
-  MAX_PRICE = 1 << 16,
-  MEMORY = 1 << 17,
-  REQUESTED_MEMORY = 1 << 18,
-  ARCH = 1 << 19,
-  VERSION = 1 << 20,
-  NEEDED = 1 << 21,
-  PROGRAM = 1 << 22,
-  OTHER = 1 << 23,
-  UNUSABLE = 1 << 24,
-  MORE_UNUSABLE = 1 << 25,
-  REMEDY = 1 << 26,
-  VALUE = 1 << 27,
-  FIRST = 1 << 28,
-  THEN = 1 << 29,
-  ERROR_LINE = 1 << 30,
-  TIME = 1u << 31,
+  FOUND = 1 << 8,
+  FREE_SLOTS = 1 << 9,
+  TOTAL_SLOTS = 1 << 10,
+  REQUESTED = 1 << 11,
+  FREE_CREDITS = 1 << 12,
+  NEEDED_CREDITS = 1 << 13,
+  PRICE = 1 << 14,
+  MAX_PRICE = 1 << 15,
+  MEMORY = 1 << 16,
+  REQUESTED_MEMORY = 1 << 17,
+  ARCH = 1 << 18,
+  VERSION = 1 << 19,
+  NEEDED = 1 << 20,
+  PROGRAM = 1 << 21,
+  OTHER = 1 << 22,
+  UNUSABLE = 1 << 23,
+  MORE_UNUSABLE = 1 << 24,
+  REMEDY = 1 << 25,
+  VALUE = 1 << 26,
+  FIRST = 1 << 27,
+  THEN = 1 << 28,
+  ERROR_LINE = 1 << 29,
+  TIME = 1 << 30,
 
   SHORTAGE = FOUND | REQUESTED | UNUSABLE | MORE_UNUSABLE,
   LOSS = HOST | PHASE | DETAIL,
@@ -76,7 +75,6 @@ static const InfField fields[] = {
   { "advice", INF_STRING (InfCause, advice), .max = 1000, .flags = INF_FIELD_SANITIZED },
   { "us", INF_UINT64 (InfCause, limit_us), .unit = INF_UNIT_MICROSECONDS },
   { "missing", INF_STRV (InfCause, missing) },
-  { "hosts", INF_STRV (InfCause, hosts) },
   { "found", INF_UINT32 (InfCause, found) },
   { "free", INF_UINT32 (InfCause, free_slots) },
   { "total", INF_UINT32 (InfCause, total_slots) },
@@ -139,9 +137,6 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_ABOVE_MAX_COST] = { "above-max-cost", FREE_CREDITS | NEEDED_CREDITS | OTHER,
                                  N_ ("the hosts would cost up to {needed} credits, but the job's "
                                      "maximum cost leaves {free} for this attempt") },
-  [INF_CAUSE_AWAITING_APPROVAL]
-  = { "awaiting-approval", HOSTS, N_ ("the owner of {hosts} has not accepted the job yet"),
-      N_ ("the owners of {hosts} have not accepted the job yet") },
   [INF_CAUSE_CANNOT_LAUNCH] = { "cannot-launch", DETAIL, N_ ("this node cannot launch jobs") },
   [INF_CAUSE_UNSUITABLE_INPUT]
   = { "unsuitable-input", OTHER | DETAIL,
@@ -154,7 +149,6 @@ static const Code codes[INF_N_CAUSES] = {
   = { "own-node", 0, N_ ("your own node, used only if you name it as a host") },
   [INF_CAUSE_UNKNOWN_HOST] = { "unknown-host", 0, N_ ("unknown or removed node") },
   [INF_CAUSE_FAILED_BEFORE] = { "failed-before", 0, N_ ("refused or failed this job earlier") },
-  [INF_CAUSE_DECLINED] = { "declined", 0, N_ ("the owner declined the job") },
   [INF_CAUSE_CANNOT_REACH] = { "cannot-reach", OTHER, N_ ("cannot reach {other}") },
   [INF_CAUSE_OLDER_RELEASE]
   = { "older-release", 0, N_ ("runs an older release of Infinity, update that node") },
@@ -207,10 +201,6 @@ static const Code codes[INF_N_CAUSES] = {
   = { "host-forgot", HOST | DETAIL, N_ ("host {host} no longer has the job") },
   [INF_CAUSE_HOST_ABORTED]
   = { "host-aborted", HOST | DETAIL, N_ ("the program was aborted on {host}") },
-  [INF_CAUSE_APPROVAL_DECLINED]
-  = { "approval-declined", HOST | DETAIL, N_ ("the owner of {host} declined the job") },
-  [INF_CAUSE_APPROVAL_EXPIRED] = { "approval-expired", HOST | DETAIL,
-                                   N_ ("the owner of {host} did not accept the job in time") },
   [INF_CAUSE_PLANNING_FAILED] = { "planning-failed", DETAIL, N_ ("cannot choose hosts") },
   [INF_CAUSE_STAGING_FAILED]
   = { "staging-failed", HOST | DETAIL, N_ ("cannot send the job's files to {host}"),
@@ -389,8 +379,6 @@ wants_alternative (const InfCause *cause)
 {
   switch (cause->code)
     {
-    case INF_CAUSE_AWAITING_APPROVAL:
-      return g_strv_length (cause->hosts) > 1;
     case INF_CAUSE_MISSING_SOFTWARE:
       return cause->missing[0] != NULL;
     case INF_CAUSE_HOST_STOPPED: /* such a host still provides its output files */
@@ -474,8 +462,6 @@ format_field (const InfCause *cause, guint index, InfCauseStyle style)
       return g_strdup_printf ("%d (%s)", cause->signal, g_strsignal (cause->signal));
     case STATUS:
       return g_strdup_printf ("%d", cause->status);
-    case HOSTS:
-      return inf_cause_format_names (cause->hosts);
     case FIRST:
       return describe (cause->first, style);
     case THEN:

@@ -69,7 +69,7 @@ static const InfField job_fields[] = {
     .help = "0 to 1 while software, inputs or outputs are transferred; otherwise -1" },
   { "blocked", INF_BOOLEAN (InfJobView, is_blocked),
     .help = "Whether 'progress-text' instead says what the job is waiting for, such as an "
-            "unreachable host, a full disk or the approval of a host's owner" },
+            "unreachable host or a full disk" },
   { "summary", INF_STRING (InfJobView, summary), .help = "The program's last summary line" },
   { "answer", INF_STRING (InfJobView, answer),
     .help = "The short result that the program reported, such as '5050', or empty" },

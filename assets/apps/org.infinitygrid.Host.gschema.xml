@@ -21,9 +21,5 @@
       <default>false</default>
       <summary>Notify when a job on this node ends</summary>
     </key>
-    <key name="notify-requests" type="b">
-      <default>true</default>
-      <summary>Notify when a job request needs approval</summary>
-    </key>
   </schema>
 </schemalist>

@@ -370,24 +370,9 @@ run_cancel (char **arguments, GError **error)
   return INF_EXIT_FAILURE;
 }
 
-static void
-on_extended (GObject *source, GAsyncResult *result, gpointer ret_result)
-{
-  *(GAsyncResult **)ret_result = g_object_ref (result);
-}
-
-static gboolean
-on_extension_slow (gpointer user_data)
-{
-  inf_terminal_message ("Waiting for the hosts. An owner who approves each job has two minutes to "
-                        "decide.");
-  return G_SOURCE_REMOVE;
-}
-
 static int
 run_extend (char **arguments, GError **error)
 {
-  g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GVariant) reply = NULL;
   const char *duration = arguments[1] + (arguments[1][0] == '+');
   guint64 extra_s;
@@ -400,12 +385,8 @@ run_extend (char **arguments, GError **error)
   if (!jobs)
     return INF_EXIT_FAILURE;
   g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (jobs), G_MAXINT);
-  inf_dbus_jobs1_call_extend (jobs, arguments[0], MIN (extra_s, G_MAXUINT32) * G_USEC_PER_SEC, NULL,
-                              on_extended, &result);
-  g_timeout_add_seconds (EXPLAIN_AFTER_S, on_extension_slow, NULL);
-  while (!result)
-    g_main_context_iteration (NULL, TRUE);
-  if (!inf_dbus_jobs1_call_extend_finish (jobs, &reply, result, error))
+  if (!inf_dbus_jobs1_call_extend_sync (
+          jobs, arguments[0], MIN (extra_s, G_MAXUINT32) * G_USEC_PER_SEC, &reply, NULL, error))
     return INF_EXIT_FAILURE;
   g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, reply, error);
   if (!job)

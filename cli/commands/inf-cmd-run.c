@@ -26,7 +26,6 @@
 
 #include <string.h>
 
-/* Longer than a host's owner has to approve a job. */
 #define HOSTS_TIMEOUT_US (15 * G_TIME_SPAN_MINUTE)
 #define ARRAY_INPUT_REASON "the tasks of an array cannot read it; use --each-line FILE for a list"
 

@@ -11,7 +11,6 @@
 
 static gboolean opt_stop;
 static gboolean opt_finish;
-static gboolean opt_always;
 static int opt_days = 14;
 static int opt_limit = 50;
 
@@ -69,83 +68,6 @@ run_resume (char **arguments, GError **error)
   inf_terminal_message (
       "The pause has ended. Run 'infinity host show' to check whether this node accepts jobs.");
   return INF_EXIT_SUCCESS;
-}
-
-static char *
-format_request_type (gconstpointer record)
-{
-  const InfRequestView *request = record;
-
-  return g_strdup (request->is_extension ? "extension" : request->is_array ? "array" : "new job");
-}
-
-/* The approval of an array covers many leases, so the length of one says nothing. */
-static char *
-format_request_seconds (gconstpointer record)
-{
-  const InfRequestView *request = record;
-
-  return request->is_array ? g_strdup ("until done") : g_strdup_printf ("%u", request->duration_s);
-}
-
-static char *
-format_request_earnings (gconstpointer record)
-{
-  const InfRequestView *request = record;
-  guint64 ucredits
-      = request->is_array ? request->price_ucredits * 3600 : request->max_earnings_ucredits;
-  g_autofree char *amount = inf_credits_format ((gint64)MIN (ucredits, G_MAXINT64));
-
-  return g_strconcat (amount, request->is_array ? " per hour" : "", NULL);
-}
-
-static const InfColumn request_columns[] = {
-  { "id", "ID", INF_CELL_TEXT },
-  { "type", "TYPE", INF_CELL_TEXT, .format_record = format_request_type },
-  { "submitter-name", "SUBMITTER", INF_CELL_TEXT },
-  { "program", "PROGRAM", INF_CELL_TEXT },
-  { "slots", "SLOTS", INF_CELL_NUMBER },
-  { "memory-bytes", "MEMORY", INF_CELL_SIZE },
-  { "seconds", "SECONDS", INF_CELL_NUMBER, .format_record = format_request_seconds },
-  { "max-earnings", "MAX EARNINGS", INF_CELL_CREDITS, .format_record = format_request_earnings },
-  { "requested-unix", "REQUESTED", INF_CELL_TIME },
-  { "expires-unix", "EXPIRES", INF_CELL_TIME },
-  { "submitter", "PEER", INF_CELL_ID, .is_extra = TRUE },
-  { .row_type = &inf_request_view_type },
-};
-
-static int
-run_requests (char **arguments, GError **error)
-{
-  g_autoptr (GVariant) requests = NULL;
-  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
-
-  if (!host || !inf_dbus_host1_call_list_requests_sync (host, &requests, NULL, error))
-    return INF_EXIT_FAILURE;
-  return inf_list_print (request_columns, "id", requests, "No requests are waiting for approval.",
-                         error);
-}
-
-static int
-respond_to_request (const char *id, const char *word, GError **error)
-{
-  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
-
-  if (!host || !inf_dbus_host1_call_respond_to_request_sync (host, id, word, NULL, error))
-    return INF_EXIT_FAILURE;
-  return INF_EXIT_SUCCESS;
-}
-
-static int
-run_accept (char **arguments, GError **error)
-{
-  return respond_to_request (arguments[0], opt_always ? "always" : "accept", error);
-}
-
-static int
-run_decline (char **arguments, GError **error)
-{
-  return respond_to_request (arguments[0], "decline", error);
 }
 
 static const InfColumn past_columns[] = {
@@ -242,11 +164,6 @@ static const GOptionEntry pause_options[] = {
   { "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop running jobs", NULL },
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry accept_options[] = {
-  { "always", 0, 0, G_OPTION_ARG_NONE, &opt_always,
-    "Also accept future requests from this submitter", NULL },
-  G_OPTION_ENTRY_NULL,
-};
 static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry past_options[] = {
   INF_LIST_ENTRIES,
@@ -276,27 +193,6 @@ const InfCommand inf_commands_sharing[] = {
     .examples = "infinity host resume",
     .shared_options = inf_remote_options,
     .run = run_resume },
-  { .name = "host requests",
-    .summary = "List the job requests that are waiting for your approval",
-    .examples = "infinity host requests",
-    .options = list_options,
-    .columns = request_columns,
-    .run = run_requests },
-  { .name = "host accept",
-    .arguments = "ID",
-    .summary = "Accept a job request",
-    .examples = "infinity host accept 3 --always",
-    .options = accept_options,
-    .min_arguments = 1,
-    .max_arguments = 1,
-    .run = run_accept },
-  { .name = "host decline",
-    .arguments = "ID",
-    .summary = "Decline a job request",
-    .examples = "infinity host decline 3",
-    .min_arguments = 1,
-    .max_arguments = 1,
-    .run = run_decline },
   { .name = "host history",
     .summary = "List past leases on this host, newest first",
     .examples = "infinity host history --limit 10",

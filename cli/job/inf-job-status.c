@@ -85,8 +85,7 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
     }
   if (status->wait_reason
       && (g_str_equal (reason, status->wait_reason)
-          || (now_us - status->wait_reported_us < WAIT_INTERVAL_US
-              && !inf_cause_is (job->cause, INF_CAUSE_AWAITING_APPROVAL))))
+          || now_us - status->wait_reported_us < WAIT_INTERVAL_US))
     return NULL;
   g_free (status->wait_reason);
   status->wait_reason = g_strdup (reason);

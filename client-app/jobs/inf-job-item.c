@@ -38,8 +38,6 @@ static const State deliveries[] = {
 };
 static const State awaiting_host = { N_ ("Not Responding"), "infinity-paused-symbolic", "warning" };
 static const State cancelling = { N_ ("Cancelling…"), "process-stop-symbolic", "accent" };
-static const State awaiting_approval
-    = { N_ ("Waiting for Approval"), "infinity-paused-symbolic", "warning" };
 
 static const State *
 find_state (InfJobItem *self)
@@ -50,9 +48,6 @@ find_state (InfJobItem *self)
     return &deliveries[self->view.delivery];
   if (self->view.state < INF_JOB_DONE && inf_cause_is (self->view.cause, INF_CAUSE_CANCELLED))
     return &cancelling;
-  if (self->view.state < INF_JOB_DONE && self->view.is_blocked
-      && inf_cause_is (self->view.cause, INF_CAUSE_AWAITING_APPROVAL))
-    return &awaiting_approval;
   if (inf_cause_is (self->view.cause, INF_CAUSE_HOST_SILENT))
     return &awaiting_host;
   return &states[self->view.state];
@@ -90,8 +85,7 @@ inf_job_item_format_reason (InfJobItem *self)
 {
   const InfJobView *job = &self->view;
   gboolean is_queued = job->state == INF_JOB_QUEUED;
-  gboolean has_cause = !self->is_active || is_queued || find_state (self) == &awaiting_approval
-                       || find_state (self) == &awaiting_host;
+  gboolean has_cause = !self->is_active || is_queued || find_state (self) == &awaiting_host;
   char *text;
 
   if (job->is_array && !is_queued

@@ -30,21 +30,6 @@ on_leases_used (InfNode *node, gpointer user_data)
       on_job_changed (jobs, jobs->all->pdata[i], user_data);
 }
 
-static void
-on_request_added (const InfRequest *request, gpointer user_data)
-{
-  inf_dbus_host1_emit_request_added (
-      user_data, inf_view_describe_request (g_object_get_data (user_data, "node"), request));
-}
-
-static void
-on_request_removed (const InfRequest *request, const char *outcome, gpointer user_data)
-{
-  g_autofree char *id = g_strdup_printf ("%" G_GUINT64_FORMAT, request->id);
-
-  inf_dbus_host1_emit_request_removed (user_data, id, outcome);
-}
-
 static GVariant *
 handle_get_sensors (InfNode *node)
 {
@@ -61,8 +46,6 @@ static const InfBusMethod methods[] = {
   { "Pause", G_CALLBACK (inf_ops_pause) },
   { "Resume", G_CALLBACK (inf_ops_resume) },
   { "GetSensors", G_CALLBACK (handle_get_sensors) },
-  { "ListRequests", G_CALLBACK (inf_view_list_requests) },
-  { "RespondToRequest", G_CALLBACK (inf_ops_respond) },
   { "ListPastLeases", G_CALLBACK (inf_view_list_past_leases) },
   { "ListCache", G_CALLBACK (inf_ops_list_cache), INF_BUS_OP },
   { "ClearCache", G_CALLBACK (inf_ops_clear_cache), INF_BUS_OP },
@@ -73,9 +56,7 @@ GDBusInterfaceSkeleton *
 inf_bus_host_new (InfNode *node)
 {
   InfDBusHost1 *skeleton = inf_dbus_host1_skeleton_new ();
-  const InfApprovalFuncs funcs = { .added = on_request_added, .removed = on_request_removed };
 
-  inf_approval_set_funcs (inf_node_get_requests (node), &funcs, skeleton);
   inf_bus_add_methods (skeleton, methods, node, NULL);
   g_object_set_data (G_OBJECT (skeleton), "node", node);
   g_signal_connect_object (node, "leases-used", G_CALLBACK (on_leases_used), skeleton, 0);

@@ -98,28 +98,6 @@ inf_ops_resume (InfNode *node, GError **error)
   return set_pause (node, 0, FALSE, error);
 }
 
-/* The response "always" accepts the request and adds its submitter to the allow list. */
-gboolean
-inf_ops_respond (InfNode *node, const char *id_text, const char *response, GError **error)
-{
-  InfApproval *requests = inf_node_get_requests (node);
-  InfSettings settings = *inf_node_get_settings (node);
-  guint64 id = 0;
-
-  if (!g_str_equal (response, "accept") && !g_str_equal (response, "decline")
-      && !g_str_equal (response, "always"))
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "invalid response '%s'; use accept, decline or always", response);
-  /* No request has id 0, so invalid text is reported as not found. */
-  g_ascii_string_to_unsigned (id_text, 10, 1, G_MAXUINT64, &id, NULL);
-  const InfRequest *request = inf_approval_get (requests, id);
-  if (request && g_str_equal (response, "always")
-      && (!inf_allow_list_add (&settings.allowed, request->submitter.bytes, error)
-          || !inf_node_set_settings (node, &settings, error)))
-    return FALSE;
-  return inf_approval_decide (requests, id, !g_str_equal (response, "decline"), error);
-}
-
 /* Returns: (transfer none) (nullable): the only hosted job whose id starts with @prefix */
 static InfHostedJob *
 find_job (InfNode *node, const char *prefix, GError **error)
@@ -158,7 +136,7 @@ inf_ops_withdraw_lease (InfOp *op, const char *prefix, const char *reason, GErro
   gboolean is_first = !job->is_withdrawn;
   job->is_withdrawn = TRUE;
   if (job->is_array)
-    inf_host_admission_decline_array (host->admission, &job->submitter, job->summary->job);
+    inf_host_admission_refuse_array (host->admission, &job->submitter, job->summary->job);
   else
     inf_host_admission_refuse_job (host->admission,
                                    inf_host_lease_get_terms (job->leases->pdata[0])->job_id);

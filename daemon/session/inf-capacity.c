@@ -59,7 +59,6 @@ publish (InfCapacity *self)
   info->is_reclaimed = is_paused;
   if (self->settings->when_paused == INF_PAUSE_STOP)
     info->stops_jobs_unix_us = self->hours_end_unix_us;
-  info->asks_owner = self->settings->submitters == INF_ADMIT_ASK;
   info->can_share_folder = machine->report->can_share_folder;
   info->internet = inf_name_list_has_all (self->settings->internet.names) ? INF_PEER_INTERNET_ALL
                    : *self->settings->internet.names                      ? INF_PEER_INTERNET_SOME

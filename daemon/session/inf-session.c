@@ -333,7 +333,6 @@ start_hosting (InfSession *self)
   self->host = inf_host_service_new (self->context);
   self->capacity = inf_capacity_new (parts->machine, parts->settings, self->host, self->gossip,
                                      on_capacity_changed, self);
-  inf_approval_set_host (parts->requests, self->host);
   inf_usage_monitor_set_host (parts->resources, self->host);
 }
 
@@ -476,7 +475,6 @@ inf_session_close (InfSession *self)
       g_clear_object (&self->jobs);
       inf_result_writer_set_dht (self->parts.storage->result_writer, NULL);
       inf_usage_monitor_set_host (self->parts.resources, NULL);
-      inf_approval_set_host (self->parts.requests, NULL);
       g_clear_pointer (&self->capacity, inf_capacity_free);
       g_clear_object (&self->host);
     }

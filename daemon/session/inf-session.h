@@ -1,7 +1,6 @@
 #pragma once
 
 #include "daemon/inf-storage.h"
-#include "daemon/owner/inf-approval.h"
 #include "daemon/session/inf-capacity.h"
 #include "daemon/session/inf-enrollment-service.h"
 #include "daemon/session/inf-gossip-carrier.h"
@@ -26,7 +25,6 @@ typedef struct
   const InfStorage *storage;
   const InfMachine *machine;
   const InfSettings *settings;
-  InfApproval *requests;
   InfUsageMonitor *resources;
   InfKeypair *keypair;
   InfMembership *membership;

@@ -54,8 +54,6 @@ GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, 
 GVariant *inf_view_describe_lease (InfNode *node, InfHostedJob *job);
 GVariant *inf_view_list_leases (InfNode *node);
 GVariant *inf_view_list_past_leases (InfNode *node, guint offset, guint limit, GError **error);
-GVariant *inf_view_describe_request (InfNode *node, const InfRequest *request);
-GVariant *inf_view_list_requests (InfNode *node);
 
 GVariant *inf_view_list_samples (InfNode *node, const char *kind_text, gint64 since_unix_us,
                                  guint step_s, GError **error);

@@ -67,8 +67,7 @@ keep_checkpoint (InfJob *job)
   inf_job_set_newer_checkpoint (job, FALSE, 0);
   /* This job would run out of hosts, because it does not get them back by being queued. */
   for (guint i = job->excluded->len; job->spec->is_attached && i-- > 0;)
-    if (!inf_job_get_host (job, job->excluded->pdata[i])
-        && !inf_job_is_declined_by (job, job->excluded->pdata[i]))
+    if (!inf_job_get_host (job, job->excluded->pdata[i]))
       g_ptr_array_remove_index (job->excluded, i);
 }
 

@@ -167,7 +167,7 @@ inf_job_transition_settle (InfJobTransition *transition)
 static gboolean
 is_collected (const InfJobHost *host)
 {
-  return host->in_state.reply == INF_JOB_REPLY_RECEIVED || host->contact != INF_JOB_CONTACT_OK
+  return host->in_state.has_replied || host->contact != INF_JOB_CONTACT_OK
          || host->lease != INF_JOB_LEASE_HELD;
 }
 
@@ -437,7 +437,7 @@ collect_failed (InfJobTransition *transition, InfJobHost *host, InfError code, c
   InfJob *job = transition->job;
   const InfCause cause = { INF_CAUSE_COLLECTING_FAILED, .host = host->name, .detail = text };
 
-  host->in_state.reply = INF_JOB_REPLY_RECEIVED;
+  host->in_state.has_replied = TRUE;
   if (is_contact_lost (code))
     blame (transition, host, cause, FALSE);
   else if (job->run.outcome == INF_JOB_OUTCOME_DONE)
@@ -497,7 +497,7 @@ inf_job_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
       if (!host || job->in_state.phase == INF_JOB_PHASE_STOPPING || is_collected (host))
         return;
       if (event->type == INF_JOB_EVENT_COLLECTED)
-        host->in_state.reply = INF_JOB_REPLY_RECEIVED;
+        host->in_state.has_replied = TRUE;
       else
         collect_failed (transition, host, event->failure.code, event->failure.message,
                         event->type == INF_JOB_EVENT_LISTING_FAILED);

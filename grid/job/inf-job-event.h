@@ -87,7 +87,6 @@ typedef enum
   INF_JOB_EVENT_TICK,             /* #InfJob.deadline_us has passed */
   INF_JOB_EVENT_HOSTS_FOUND,      /* a queued job can be planned again */
   INF_JOB_EVENT_NO_HOSTS,         /* no_hosts: why there is no plan, also while the job is queued */
-  INF_JOB_EVENT_APPROVAL_NEEDED,  /* host: the lease request waits for its owner's decision */
   INF_JOB_EVENT_TRANSFER_PROGRESS, /* transfer: restarts the timeout of the job's state */
   INF_JOB_EVENT_BLOCKED,           /* reason: NULL if the job is no longer blocked */
   INF_JOB_EVENT_REPORTED,          /* report: the program printed report lines */

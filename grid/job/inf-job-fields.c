@@ -150,7 +150,6 @@ init_unsaved (InfJob *job, InfJobSpec *spec)
   job->spec = inf_record_ref (spec);
   job->deadline_us = G_MAXINT64;
   job->busy_hosts = g_ptr_array_new_with_free_func (g_free);
-  job->decliners = g_ptr_array_new_with_free_func (g_free);
 }
 
 static void
@@ -161,7 +160,6 @@ clear_unsaved (gpointer record)
   g_free (job->id_text);
   inf_record_unref (job->spec);
   g_clear_pointer (&job->busy_hosts, g_ptr_array_unref);
-  g_clear_pointer (&job->decliners, g_ptr_array_unref);
   g_free (job->in_state.status);
   g_bytes_unref (job->batch.list);
   g_bytes_unref (job->batch.skipped);

@@ -7,9 +7,6 @@
 
 #include <glib.h>
 
-/* How long a host's owner has to accept or decline a lease request. */
-#define INF_JOB_APPROVAL_TIMEOUT_US (120 * (gint64)G_USEC_PER_SEC)
-
 /**
  * InfJobLease:
  * @INF_JOB_LEASE_NONE: not requested yet, or refused
@@ -34,17 +31,10 @@ typedef enum
   INF_JOB_CONTACT_DEAD, /* it is known to be down, so no requests are sent to it */
 } InfJobContact;
 
-typedef enum
-{
-  INF_JOB_REPLY_PENDING,
-  INF_JOB_REPLY_NEEDS_APPROVAL, /* the lease request was passed to the host's owner */
-  INF_JOB_REPLY_RECEIVED,
-} InfJobReply;
-
 /* Reset whenever the job enters a state, and not saved. */
 typedef struct
 {
-  InfJobReply reply; /* to the request of that state */
+  gboolean has_replied; /* to the request of that state */
 
   /* Only reported in RUNNING. */
   gint64 cpu_milli;         /* the cores that the job uses, times 1000; -1 if unknown */

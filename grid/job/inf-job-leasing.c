@@ -157,32 +157,18 @@ is_clear_refusal (InfError code)
          && code != INF_ERROR_FAILED;
 }
 
-static InfCause
-describe_refusal (const InfJobHost *host, InfError code, const char *text)
-{
-  gboolean was_owner_asked = host->in_state.reply == INF_JOB_REPLY_NEEDS_APPROVAL;
-
-  /* A host that declines without asking its owner says why. */
-  if (code == INF_ERROR_DECLINED)
-    return (InfCause){ INF_CAUSE_APPROVAL_DECLINED, .host = host->name,
-                       .detail = was_owner_asked ? NULL : text };
-  if (code == INF_ERROR_EXPIRED && was_owner_asked)
-    return (InfCause){ INF_CAUSE_APPROVAL_EXPIRED, .host = host->name };
-  return (InfCause){ INF_CAUSE_HOST_REFUSED, .host = host->name, .detail = text };
-}
-
 static void
 refused (InfJobTransition *transition, InfJobHost *host, InfError code, const char *text)
 {
   InfJob *job = transition->job;
-  const InfCause cause = describe_refusal (host, code, text);
+  const InfCause cause = { INF_CAUSE_HOST_REFUSED, .host = host->name, .detail = text };
   gboolean is_first = TRUE;
 
   if (is_clear_refusal (code))
     host->lease = INF_JOB_LEASE_NONE;
   else
     inf_job_host_note_loss (host, INF_JOB_LOSS_UNREACHABLE);
-  host->in_state.reply = INF_JOB_REPLY_RECEIVED;
+  host->in_state.has_replied = TRUE;
   if (code == INF_ERROR_BUSY)
     {
       g_ptr_array_add (job->busy_hosts, inf_peer_id_copy (&host->peer_id));
@@ -194,8 +180,6 @@ refused (InfJobTransition *transition, InfJobHost *host, InfError code, const ch
   if (is_first || !job->problem)
     inf_job_set_problem (job, code, &cause);
   inf_job_exclude (job, &host->peer_id);
-  if (code == INF_ERROR_DECLINED)
-    g_ptr_array_add (job->decliners, inf_peer_id_copy (&host->peer_id));
 }
 
 static void
@@ -206,43 +190,9 @@ leasing_deadline (InfJobTransition *transition)
   for (guint i = 0; i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
-      if (host->in_state.reply != INF_JOB_REPLY_RECEIVED)
+      if (!host->in_state.has_replied)
         refused (transition, host, INF_ERROR_TIMED_OUT, "timed out waiting for a lease");
     }
-}
-
-/* Moves on once every host has replied, or blocks the job if only owners' decisions are missing.
- * After a refusal the job needs other hosts, so it does not wait for the remaining owners. */
-static void
-review_replies (InfJobTransition *transition)
-{
-  InfJob *job = transition->job;
-  g_autoptr (GPtrArray) waiting = g_ptr_array_new ();
-  gboolean is_refused = FALSE;
-
-  for (guint i = 0; i < job->hosts->len; i++)
-    {
-      const InfJobHost *host = job->hosts->pdata[i];
-
-      if (host->in_state.reply == INF_JOB_REPLY_PENDING)
-        return;
-      if (host->in_state.reply != INF_JOB_REPLY_RECEIVED)
-        g_ptr_array_add (waiting, host->name);
-      is_refused
-          = is_refused || host->lease == INF_JOB_LEASE_NONE || host->contact != INF_JOB_CONTACT_OK;
-    }
-  inf_job_set_cause (job, INF_ERROR_FAILED, NULL);
-  if (waiting->len == 0 || is_refused)
-    {
-      finish_leasing (transition);
-      return;
-    }
-  g_ptr_array_add (waiting, NULL);
-  job->cause = inf_cause_copy (
-      &(InfCause){ INF_CAUSE_AWAITING_APPROVAL, .hosts = (char **)waiting->pdata });
-  g_free (job->in_state.status);
-  job->in_state.status = inf_cause_explain (job->cause, INF_CAUSE_STYLE_MESSAGE);
-  job->in_state.is_blocked = TRUE;
 }
 
 void
@@ -257,24 +207,17 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
           transition, INF_JOB_OUTCOME_FAILED, event->failure.code,
           &(InfCause){ INF_CAUSE_INCOMPATIBLE_PROGRAM, .detail = event->failure.message });
       return;
-    case INF_JOB_EVENT_APPROVAL_NEEDED:
-      if (!host || host->in_state.reply != INF_JOB_REPLY_PENDING)
-        return;
-      host->in_state.reply = INF_JOB_REPLY_NEEDS_APPROVAL;
-      transition->job->deadline_us
-          = transition->now_us + INF_JOB_APPROVAL_TIMEOUT_US + LEASE_TIMEOUT_US;
-      break;
     case INF_JOB_EVENT_LEASED:
-      if (!host || host->in_state.reply == INF_JOB_REPLY_RECEIVED || !event->lease.id)
+      if (!host || host->in_state.has_replied || !event->lease.id)
         return;
       memcpy (host->lease_id, event->lease.id, sizeof host->lease_id);
       host->signed_lease
           = event->lease.signed_lease ? g_bytes_ref (event->lease.signed_lease) : NULL;
       host->lease = INF_JOB_LEASE_HELD;
-      host->in_state.reply = INF_JOB_REPLY_RECEIVED;
+      host->in_state.has_replied = TRUE;
       break;
     case INF_JOB_EVENT_LEASE_REFUSED:
-      if (!host || host->in_state.reply == INF_JOB_REPLY_RECEIVED)
+      if (!host || host->in_state.has_replied)
         return;
       refused (transition, host, event->failure.code, event->failure.message);
       break;
@@ -295,5 +238,8 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
     default:
       return;
     }
-  review_replies (transition);
+  if (!inf_job_are_hosts_ready (transition->job))
+    return;
+  inf_job_set_cause (transition->job, INF_ERROR_FAILED, NULL);
+  finish_leasing (transition);
 }

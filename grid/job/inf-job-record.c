@@ -161,13 +161,6 @@ inf_job_get_host (const InfJob *job, const InfPeerId *peer_id)
   return NULL;
 }
 
-/* Returns whether @peer_id is excluded because its owner declined the job. */
-gboolean
-inf_job_is_declined_by (const InfJob *job, const InfPeerId *peer_id)
-{
-  return g_ptr_array_find_with_equal_func (job->decliners, peer_id, inf_peer_id_equal, NULL);
-}
-
 /**
  * inf_job_is_excluded:
  *

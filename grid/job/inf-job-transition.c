@@ -117,7 +117,7 @@ gboolean
 inf_job_are_hosts_ready (const InfJob *job)
 {
   for (guint i = 0; i < job->hosts->len; i++)
-    if (((InfJobHost *)job->hosts->pdata[i])->in_state.reply != INF_JOB_REPLY_RECEIVED)
+    if (!((InfJobHost *)job->hosts->pdata[i])->in_state.has_replied)
       return FALSE;
   return TRUE;
 }
@@ -222,7 +222,7 @@ hides_problem (const InfJob *job, const InfCause *cause)
     {
       InfCauseCode code = ((InfUnusableHost *)cause->unusable->pdata[i])->cause->code;
 
-      if (code == INF_CAUSE_FAILED_BEFORE || code == INF_CAUSE_DECLINED)
+      if (code == INF_CAUSE_FAILED_BEFORE)
         return TRUE;
     }
   return FALSE;
@@ -248,10 +248,7 @@ inf_job_transition_queue (InfJobTransition *transition, InfError code, const Inf
   archive_hosts (job);
   g_ptr_array_set_size (job->busy_hosts, 0);
   if (inf_job_waits_for_hosts (job))
-    {
-      g_ptr_array_set_size (job->excluded, 0);
-      g_ptr_array_set_size (job->decliners, 0);
-    }
+    g_ptr_array_set_size (job->excluded, 0);
   job->refusals = 0;
   job->run.outcome = INF_JOB_OUTCOME_NONE;
   inf_job_set_wait_cause (job, code, cause);

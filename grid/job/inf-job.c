@@ -26,7 +26,6 @@
  *    For QUEUED it is a week from when the attempt was first queued, or this node started. SAVING
  *    waits only for the local disk.
  *  - A job that is held for other jobs stays QUEUED, without a deadline.
- *  - LEASING lasts longer, and the job is blocked, while it waits for an owner's approval.
  *  - DONE means that the result is on disk. If it cannot be written, the job fails but retains the
  *    downloaded output files, so that saving can be retried.
  *  - Every failure from LEASING on goes through SETTLING. Each lease that a host holds, or may hold
@@ -117,7 +116,7 @@ host_ready (InfJobTransition *transition, InfJobHost *host)
 {
   if (!host)
     return;
-  host->in_state.reply = INF_JOB_REPLY_RECEIVED;
+  host->in_state.has_replied = TRUE;
   if (transition->job->state == INF_JOB_STAGING)
     transition->job->deadline_us = transition->now_us + INF_JOB_STAGE_IDLE_TIMEOUT_US;
   if (inf_job_are_hosts_ready (transition->job))
@@ -164,7 +163,7 @@ static InfJobHost *
 first_unready (const InfJob *job)
 {
   for (guint i = 0; i < job->hosts->len; i++)
-    if (((InfJobHost *)job->hosts->pdata[i])->in_state.reply != INF_JOB_REPLY_RECEIVED)
+    if (!((InfJobHost *)job->hosts->pdata[i])->in_state.has_replied)
       return job->hosts->pdata[i];
   return NULL;
 }

@@ -147,7 +147,7 @@ typedef struct _InfJob
 
   InfError error_code; /* for `reason`; a program or host failure is INF_ERROR_JOB_FAILED */
   InfCause *cause;     /* why the job waits, has failed or was cancelled, or NULL */
-  char *reason;        /* @cause in words; NULL while the job only waits for approval */
+  char *reason;        /* @cause in words */
   char *save_error;    /* why the result was not saved */
 
   /* Software, as items for inf_missing_from_text(). */
@@ -188,7 +188,6 @@ typedef struct _InfJob
   guint n_earlier_results;  /* those saved before the user retried the job */
   guint n_failures;         /* the retries used since the last newer checkpoint */
   gint64 queue_deadline_us; /* monotonic; 0 until this attempt is queued; not saved */
-  GPtrArray *decliners;     /* the excluded hosts whose owners declined the job; not saved */
   GPtrArray *busy_hosts;    /* of InfPeerId: refused for now, but not excluded; not saved */
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
@@ -235,7 +234,6 @@ InfCause *inf_job_describe_silence (const InfJob *job, const InfJobHost *host);
 GPtrArray *inf_job_list_last_hosts (const InfJob *job);
 InfJobHost *inf_job_get_host (const InfJob *job, const InfPeerId *peer_id);
 void inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 ucredits);
-gboolean inf_job_is_declined_by (const InfJob *job, const InfPeerId *peer_id);
 gboolean inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id);
 
 void inf_job_set_save_error (InfJob *job, const char *text);

@@ -17,12 +17,6 @@ const InfRpcMethod inf_method_lease_request
     = { "lease.request", &inf_lease_request_type, &inf_lease_data_type, REQUEST_TIMEOUT_MS,
         INF_RPC_DURABLE };
 
-/* Follows a lease.request that failed with INF_ERROR_NEEDS_APPROVAL. The host replies after its
- * owner's decision. Cancelling the call withdraws the request. */
-const InfRpcMethod inf_method_lease_ask_owner
-    = { "lease.ask-owner", &inf_lease_request_type, &inf_lease_data_type,
-        INF_JOB_APPROVAL_TIMEOUT_US / 1000 + REQUEST_TIMEOUT_MS, INF_RPC_DURABLE };
-
 /* Frees a job's unused leases, whose ids the submitter may never have received. */
 const InfRpcMethod inf_method_lease_release
     = { "lease.release", &inf_job_ref_type, NULL, 10000, INF_RPC_DURABLE };
@@ -53,9 +47,8 @@ const InfRpcMethod inf_method_lease_follow
 const InfRpcMethod inf_method_job_status
     = { "job.status", &inf_lease_status_type, &inf_lease_usage_type, 5000 };
 
-/* The reply holds the lease, signed again with the new duration. If the call fails with
- * INF_ERROR_NEEDS_APPROVAL, it is repeated with `can-wait` and the timeout of lease.ask-owner. A
- * shorter duration undoes an extension that another host refused. */
+/* The reply holds the lease, signed again with the new duration. A shorter duration undoes an
+ * extension that another host refused. */
 const InfRpcMethod inf_method_lease_extend
     = { "lease.extend", &inf_lease_extension_type, &inf_lease_data_type, REQUEST_TIMEOUT_MS,
         INF_RPC_DURABLE };

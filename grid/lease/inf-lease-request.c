@@ -35,8 +35,6 @@ static const InfField request_fields[] = {
   { "internet", INF_STRING (InfLeaseRequest, internet), .is_valid = inf_name_list_is_valid,
     .flags = INF_FIELD_NULLABLE },
   { "libraries", INF_STRV (InfLeaseRequest, libraries), .is_valid = inf_library_name_is_plain },
-  { "task", INF_STRING (InfLeaseRequest, task), .max = MAX_WORD_BYTES, .is_valid = is_plain_word,
-    .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
   { "array-id", INF_STRING (InfLeaseRequest, array_id), .max = 2 * INF_JOB_ID_SIZE_BYTES,
     .is_valid = is_plain_word, .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
   { "min-duration-us", INF_INT64 (InfLeaseRequest, min_duration_us),
@@ -53,7 +51,6 @@ static const InfField extension_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseExtension, lease_id) },
   { "duration-us", INF_INT64 (InfLeaseExtension, duration_us), .min = 1,
     .max = INF_LEASE_MAX_DURATION_US },
-  { "can-wait", INF_BOOLEAN (InfLeaseExtension, can_wait) },
 };
 const InfRecordType inf_lease_extension_type
     = { "lease extension", INF_FIELDS (InfLeaseExtension, extension_fields) };

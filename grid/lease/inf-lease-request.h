@@ -19,12 +19,10 @@
  * @open_mpi_series: (nullable): the required Open MPI series, such as "4.1"
  * @internet: (nullable): the internet hosts that the job needs, see common/inf-name-list.c
  * @libraries: (array zero-terminated=1): required shared libraries
- * @task: (nullable): the built-in task that the submitter claims to run, for the owner's approval
  * @array_id: (nullable): the id of the array, if the job is one of its batches
  * @min_duration_us: for a batch, the shortest duration that the host may grant instead
  * @turn_us: for a batch, how long it expects to keep its slots while other jobs wait
  * @job_name: the name of the job or its array, which the host shows to all members
- * @is_extension: whether the host made this request from an #InfLeaseExtension; not sent
  *
  * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
  */
@@ -41,18 +39,15 @@ typedef struct
   char *open_mpi_series;
   char *internet;
   char **libraries;
-  char *task;
   char *array_id;
   gint64 min_duration_us;
   gint64 turn_us;
   char *job_name;
-  gboolean is_extension;
 } InfLeaseRequest;
 
 /**
  * InfLeaseExtension:
  * @duration_us: how long the program may run in total
- * @can_wait: whether the submitter waits for the owner's decision
  *
  * The body of `lease.extend`.
  */
@@ -60,7 +55,6 @@ typedef struct
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   gint64 duration_us;
-  gboolean can_wait;
 } InfLeaseExtension;
 
 extern const InfRecordType inf_lease_request_type, inf_lease_extension_type;

@@ -206,7 +206,7 @@ take_action (InfJobDriver *self, const InfJobAction *action)
   if (action->type == INF_JOB_ACTION_PLAN)
     abort_calls (self);
   /* Closing the leases aborts the downloads that are still running, and withdraws the requests
-   * that still wait for an owner's approval. */
+   * that have no reply yet. */
   if (action->type == INF_JOB_ACTION_SETTLE || action->type == INF_JOB_ACTION_FINISHED
       || (action->type == INF_JOB_ACTION_RELEASE && action->round == self->job->round))
     g_cancellable_cancel (self->cancellable);

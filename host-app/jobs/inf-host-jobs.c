@@ -9,7 +9,7 @@
 
 #include <glib/gi18n.h>
 
-/* The Jobs page: requests and running jobs above a sortable table of past jobs. */
+/* The Jobs page: running jobs above a sortable table of past jobs. */
 struct _InfHostJobs
 {
   AdwBin parent_instance;

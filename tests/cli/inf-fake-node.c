@@ -256,8 +256,6 @@ connect_methods (InfFakeNode *fake)
     { fake->host, "handle-call-nodes", G_CALLBACK (on_call_nodes) },
     { fake->host, "handle-pause", G_CALLBACK (on_plain_call_3) },
     { fake->host, "handle-resume", G_CALLBACK (inf_fake_node_on_plain_call) },
-    { fake->host, "handle-list-requests", G_CALLBACK (on_list_leases) },
-    { fake->host, "handle-respond-to-request", G_CALLBACK (on_plain_call_2) },
     { fake->host, "handle-list-past-leases", G_CALLBACK (on_list_past_leases) },
     { fake->host, "handle-set-policy", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->host, "handle-read-lease-log", G_CALLBACK (on_read_lease_log) },

@@ -150,16 +150,12 @@ def watch_a_running_job(lab, client, host, steps):
         client.wait_shows("exited with status 3")
         assert not any("last output" in text for text in client.texts())
         client.wait_shows("Open MPI Messages")
-    with steps.step("a job waits for the owner's approval, and says so"):
-        lab.on("elm", "host", "set", "--submitters", "ask")
+    with steps.step("both balances move while the job runs"):
         script = pathlib.Path(get_folder(), "wait.sh")
         script.write_text("#!/bin/sh\necho '@infinity progress 0.25 waiting'\nexec sleep 600\n")
         script.chmod(0o755)
         lab.on("oak", "submit", "--host", "elm,ash", "--name", "waiter", str(script))
         show_job(lab.json_on("oak", "job", "show", "waiter-1")["id"])
-        client.wait_shows("The owner of elm has not accepted")
-        host.press("Accept")
-    with steps.step("both balances move while the job runs"):
         for app, sign in ((client, -1), (host, 1)):
             for _ in range(2):
                 before = app.balance()

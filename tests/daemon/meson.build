@@ -10,7 +10,7 @@ test('update', find_program('python3'), args: [files('test-update.py'), infinity
 
 foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 'bus/inf-peer-notifier',
     'http/inf-web-key', 'http/inf-web-routes', 'owner/inf-machine-claim', 'owner/inf-owner-rules',
-    'owner/inf-request-queue', 'owner/inf-sensors', 'session/inf-reachability',
+    'owner/inf-sensors', 'session/inf-reachability',
     'session/inf-session', 'usage/inf-earnings', 'usage/inf-history', 'views/inf-peers-view']
   name = fs.name(path)
   test(name,

@@ -41,7 +41,6 @@
 
 static const InfRecordType *const records[] = {
   &inf_cache_entry_view_type,
-  &inf_request_view_type,
   &inf_sensors_view_type,
   &inf_settings_type,
   &inf_sharing_view_type,

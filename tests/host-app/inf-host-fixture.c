@@ -1,18 +1,5 @@
 #include "tests/host-app/inf-host-fixture.h"
 
-static void
-on_answer (GSimpleAction *action, GVariant *parameter, gpointer user_data)
-{
-  InfHostFixture *fixture = user_data;
-  const char *id;
-  const char *answer;
-
-  g_variant_get (parameter, "(&s&s)", &id, &answer);
-  inf_host_model_respond (fixture->model, id, answer);
-}
-
-static const GActionEntry app_actions[] = { { "respond-to-request", on_answer, "(ss)" } };
-
 void
 inf_host_fixture_set_up (InfHostFixture *fixture, gconstpointer data)
 {
@@ -26,9 +13,6 @@ inf_host_fixture_set_up (InfHostFixture *fixture, gconstpointer data)
   fixture->settings = g_settings_new ("org.infinitygrid.Host");
   g_settings_reset (fixture->settings, "window-width");
   g_settings_reset (fixture->settings, "window-height");
-  fixture->actions = g_simple_action_group_new ();
-  g_action_map_add_action_entries (G_ACTION_MAP (fixture->actions), app_actions,
-                                   G_N_ELEMENTS (app_actions), fixture);
 }
 
 /* Opens the window with the state that the mock node has been given so far. */
@@ -37,7 +21,6 @@ inf_host_fixture_open (InfHostFixture *fixture)
 {
   fixture->window = inf_host_window_new (NULL, fixture->model, fixture->settings);
   fixture->root = GTK_WIDGET (fixture->window);
-  gtk_widget_insert_action_group (fixture->root, "app", G_ACTION_GROUP (fixture->actions));
   gtk_window_present (GTK_WINDOW (fixture->window));
   inf_service_open (fixture->service);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_UP);
@@ -61,7 +44,6 @@ inf_host_fixture_tear_down (InfHostFixture *fixture, gconstpointer data)
   g_clear_object (&fixture->model);
   g_clear_object (&fixture->service);
   g_clear_object (&fixture->settings);
-  g_clear_object (&fixture->actions);
   inf_desktop_node_free (fixture->node);
   while (g_main_context_iteration (NULL, FALSE))
     ;

@@ -16,7 +16,6 @@ typedef struct
   InfService *service;
   InfHostModel *model;
   GSettings *settings;
-  GSimpleActionGroup *actions; /* stands in for the application's actions */
   InfHostWindow *window;
   GtkWidget *root; /* the window as a GtkWidget */
 } InfHostFixture;

@@ -24,7 +24,7 @@ set_policy (InfDesktopNode *node)
       " 'disk-bytes': <@t 21474836480>, 'price': <@t 1000000>, 'max-seconds': <@u 14400>,"
       " 'grace-seconds': <@u 30>, 'hours': <@a(uuu) []>, 'idle-minutes': <@u 10>, 'mains-only': "
       "<true>,"
-      " 'busy-percent': <@u 0>, 'internet': <'example.org'>, 'submitters': <'ask'>,"
+      " 'busy-percent': <@u 0>, 'internet': <'example.org'>, 'submitters': <'listed'>,"
       " 'allowed': <['" INF_HOST_SCENARIO_ALLOWED_ID "']>, 'when-paused': <'finish'>,"
       " 'inhibit-suspend': <true>}");
 }
@@ -182,19 +182,6 @@ inf_host_scenario_add_past (InfDesktopNode *node, guint n_leases)
                                                i % 5 == 4 ? "the owner stopped it" : ""));
     }
   inf_desktop_node_answer_pages (node, "Host1.ListPastLeases", g_variant_builder_end (&leases));
-}
-
-/* Adds a job request that awaits approval. */
-void
-inf_host_scenario_ask (InfDesktopNode *node)
-{
-  GVariant *request = g_variant_new_parsed (
-      "({'id': <'request1'>, 'submitter': <'ashid'>, 'submitter-name': <'ash'>, 'program': "
-      "<'lattice'>,"
-      " 'slots': <@u 4>, 'memory-bytes': <@t 0>, 'seconds': <@u 3600>, 'price': <@t 1000000>,"
-      " 'max-earnings': <@t 3600000000>},)");
-
-  inf_desktop_node_emit (node, "Host1.RequestAdded", request);
 }
 
 /* Emits the usage and earnings sample for @second seconds after the first one. */

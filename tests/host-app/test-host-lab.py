@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Drives the host app through AT-SPI on a real node.
 
-Registers, creates a grid, reboots, accepts, hosts and stops a job, disconnects, and survives a
+Registers, creates a grid, reboots, hosts and stops a job, disconnects, and survives a
 daemon crash.
 
 usage: test-host-lab.py INFINITY-HOST INFINITY PAYLOAD"""
@@ -13,7 +13,6 @@ import sys
 
 from desktop import App, KEY_ESCAPE, Steps, autostart_command
 from machines import Lab, Machines
-from notifications import Notifications
 
 PASSPHRASE = "correct horse battery"
 
@@ -26,15 +25,6 @@ def earned(app):
     return 0.0
 
 
-def await_request(app, notices):
-    """Waits for a job request and returns the ID of its notification."""
-    number = app.wait("a notification", lambda: notices.find("elm wants to run"))
-    assert "earning up to" in notices.shown[number].body
-    assert {"Accept", "Decline"} <= set(notices.shown[number].buttons)
-    app.wait_shows("elm wants to run")
-    return number
-
-
 def kill_service(lab):
     lab.on("oak", "kill", "-9", lab.on("oak", "pgrep", "-x", "infinityd").strip())
 
@@ -43,11 +33,9 @@ def list_rows(lab, host, *command):
     return json.loads(lab.infinity_on(host, *command, "--json"))
 
 
-def stop_array(app, lab, notices):
+def stop_array(app, lab):
     lab.infinity_on("oak", "host", "set", "--slots", "2")
     lab.infinity_on("elm", "submit", "--name", "endless", "--array", "1000-1009", "sleep", "{}")
-    app.wait_shows("until all of its tasks are done")
-    notices.press(app.wait("a notification", lambda: notices.find("elm wants to run")), "Accept")
     app.wait("one row", lambda: [(row["slots"], row["state"]) for row
                                  in list_rows(lab, "oak", "host", "leases")] == [(2, "running")])
     app.wait_shows("Running 1 Job")
@@ -65,7 +53,6 @@ def host_array_twice(app, lab):
     def has_failed():
         return list_rows(lab, "elm", "jobs", "--all")[0]["state"] == "failed"
 
-    lab.infinity_on("oak", "host", "set", "--submitters", "all")
     lab.infinity_on("elm", "submit", "--name", "twice", "--array", "1-4", "false")
     job = list_rows(lab, "elm", "jobs", "--all")[0]["id"]
     app.wait("the failure", has_failed)
@@ -97,7 +84,7 @@ def drive(infinity_host, infinity, payload):
             app.wait_shows("my-grid · 2 nodes")
     kill_service(lab)
     login = autostart_command(os.environ["HOME"])
-    with Notifications() as notices, App(login, {"LC_ALL": "C.UTF-8"}, is_hidden=True) as app:
+    with App(login, {"LC_ALL": "C.UTF-8"}, is_hidden=True) as app:
         with steps.step("hosts a job after a reboot, with nothing but Start at Login"):
             # Unlike other commands, status does not start the service.
             app.wait("the service", lambda: b'"connected"' in subprocess.run(
@@ -106,12 +93,10 @@ def drive(infinity_host, infinity, payload):
             lab.infinity_on("elm", "job", "wait", "first")
             lab.on("oak", infinity_host)
             app.await_window()
-        with steps.step("accepts a request from its notification"):
-            lab.infinity_on("oak", "host", "set", "--submitters", "ask")
+        with steps.step("shows the job of an allowed submitter"):
+            lab.infinity_on("oak", "host", "set", "--submitters", "listed", "--allow", "elm")
             lab.infinity_on("elm", "submit", "--no-requeue", "--name", "visit", "--nodes", "1", "--input", payload,
                             payload, "wait")
-            notices.press(await_request(app, notices), "Accept")
-        with steps.step("shows the job that arrives"):
             app.wait_shows("Running 1 Job")
             app.wait_shows("for elm")
         with steps.step("earns credits"):
@@ -145,16 +130,8 @@ def drive(infinity_host, infinity, payload):
             app.press("Stop Job")
             app.wait_shows("No jobs are running")
             app.wait_shows("Ready for Jobs")
-        with steps.step("accepts, shows and stops an array as one job"):
-            stop_array(app, lab, notices)
-        with steps.step("declines a request, and withdraws its notification"):
-            lab.infinity_on("elm", "submit", "--name", "unwanted", "--nodes", "1", "taskping")
-            await_request(app, notices)
-            app.wait_shows("elm wants to run Measure the Network")
-            app.wait_shows("The name is not verified")
-            app.press("Decline")
-            app.wait("no notification", lambda: not notices.find("elm wants to run"))
-            lab.infinity_on("elm", "job", "cancel", "unwanted")
+        with steps.step("shows and stops an array as one job"):
+            stop_array(app, lab)
         with steps.step("has one row in each history for an array that returns"):
             host_array_twice(app, lab)
         with steps.step("disconnects and connects"):

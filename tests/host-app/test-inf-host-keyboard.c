@@ -14,8 +14,6 @@ test_every_screen (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_add_peers (fixture->node, 9);
   inf_host_fixture_open (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
-  inf_host_scenario_ask (fixture->node);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
   for (guint i = 0; i < G_N_ELEMENTS (pages); i++)
     {
       inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), pages[i]);

@@ -138,26 +138,6 @@ test_shows_error (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_respond_to_request (InfHostFixture *fixture, gconstpointer data)
-{
-  inf_host_scenario_ready (fixture->node);
-  inf_host_fixture_open (fixture);
-  inf_host_scenario_ask (fixture->node);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
-  g_assert_true (
-      inf_gui_test_shows (fixture->root, "4 cores for up to 1 hour, earning up to 3,600 credits"));
-  g_assert_true (
-      inf_gui_test_shows (inf_gui_test_find (fixture->root, INF_TYPE_SIDEBAR, NULL), "1"));
-  inf_host_fixture_shoot (fixture, "request");
-  inf_gui_test_click (fixture->root, "_Accept");
-  INF_GUI_WAIT (
-      inf_host_fixture_was_called (fixture, "Host1.RespondToRequest ('request1', 'accept')"));
-  inf_desktop_node_emit (fixture->node, "Host1.RequestRemoved",
-                         g_variant_new ("(ss)", "request1", "accepted"));
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
-}
-
-static void
 test_jobs_are_listed (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_hosting (fixture->node);
@@ -446,7 +426,6 @@ main (int argc, char **argv)
   ADD ("other-states", test_other_states);
   ADD ("pauses-and-resumes", test_pauses_and_resumes);
   ADD ("shows-error", test_shows_error);
-  ADD ("respond-to-request", test_respond_to_request);
   ADD ("jobs-are-listed", test_jobs_are_listed);
   ADD ("empty-job-list", test_empty_job_list);
   ADD ("past-jobs-error", test_past_jobs_error);

@@ -282,24 +282,22 @@ test_program_saves_before_credits_run_out (void)
   check_accounts (grid);
 }
 
-/* A second job reserves the credits while elm's owner decides about the first. */
+/* A second job reserves the credits while the first waits for its lease. */
 static void
 test_lack_of_credits_is_no_refusal (void)
 {
   g_autoptr (Grid) grid = start_expensive (3, "30");
   g_autofree char *payload = grid_payload ();
 
-  grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
+  grid_signal_node (grid, "elm", SIGSTOP);
   g_autoptr (InfLabProcess) first
       = grid_spawn (grid, "oak", "first", "run", "--name", "first", "--host", "elm", "-t", "20s",
                     payload, "wait", NULL);
-  grid_assert_prints_on (
-      grid, "elm", "until infinity host requests --quiet | grep -q .; do sleep 0.05; done", "");
+  grid_assert_prints (grid, "await 'infinity jobs 2>&1 | grep -q first-1.*leasing'", "");
   g_autofree char *second
       = grid_submit (grid, "oak", "--host", "ash", "-t", "295s", payload, "wait", NULL);
   grid_await_state (grid, "oak", second, "running");
-  grid_assert_prints_on (grid, "elm", "infinity host accept $(infinity host requests --quiet)",
-                         "*");
+  grid_signal_node (grid, "elm", SIGCONT);
   grid_await_state (grid, "oak", "first-1", "queued");
   grid_assert_cause (grid, "first-1", "too-few-credits", NULL);
   grid_must (grid, "oak", "job", "cancel", "first-1", NULL);

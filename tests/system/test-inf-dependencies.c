@@ -145,22 +145,17 @@ test_wait_reports_disconnection (void)
                  "*resume after 'infinity connect'*\n0\n");
 }
 
-/* Owners decide on a whole array, although each of its batches requests a lease. */
+/* Owners stop a whole array, although each of its batches requests a lease. */
 static void
 test_owner_of_host (void)
 {
-  const char *accept = "await 'id=$(infinity host requests -q); [ -n \"$id\" ]'\n"
-                       "infinity host requests; infinity host accept $id; echo $?";
-
-  grid_assert_prints_on (grid, "elm", "infinity host set --submitters ask --max-time 40s", "*");
-  assert_prints ("sub asked 'sleep 0.1' --array 1-60 --time-limit 30s", "");
-  grid_assert_prints_on (grid, "elm", accept, "* array * until done * per hour *0\n");
-  assert_prints ("end asked; sub stopped 'sleep 25' --array 1-9%1 --time-limit 30s", "");
-  grid_assert_prints_on (grid, "elm", accept, "*0\n");
+  grid_assert_prints_on (grid, "elm", "infinity host set --max-time 40s", "*");
+  assert_prints ("sub short 'sleep 0.1' --array 1-60 --time-limit 30s", "");
+  assert_prints ("end short; sub stopped 'sleep 25' --array 1-9%1 --time-limit 30s", "");
   grid_await_state (grid, "oak", "stopped-1", "running");
   grid_assert_prints_on (grid, "elm",
                          "infinity host leases -q | xargs -n1 infinity host stop-lease", "*");
-  assert_prints ("await 'infinity job show stopped-1 | grep -q declined'; cancel stopped", "");
+  assert_prints ("await 'infinity job show stopped-1 | grep -q was.stopped'; cancel stopped", "");
 }
 
 static void

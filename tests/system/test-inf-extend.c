@@ -103,33 +103,6 @@ test_host_sees_submitter_away (void)
   cancel (job);
 }
 
-static int
-extend_and_decide (const char *job, const char *decision)
-{
-  g_autoptr (InfLabProcess) extend
-      = grid_spawn (grid, "oak", decision, "job", "extend", job, "1h", NULL);
-  g_autofree char *script
-      = g_strdup_printf ("await 'infinity host requests | grep -q extension' && "
-                         "infinity host %s $(infinity host requests --quiet)",
-                         decision);
-
-  grid_assert_prints_on (grid, "elm", script, "*");
-  return grid_await_exit (extend);
-}
-
-static void
-test_owner_decides (void)
-{
-  g_autofree char *job = start_on_both ();
-
-  grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
-  g_assert_cmpint (extend_and_decide (job, "accept"), ==, 0);
-  assert_hours (job, 2);
-  g_assert_cmpint (extend_and_decide (job, "decline"), ==, 1);
-  assert_hours (job, 2);
-  cancel (job);
-}
-
 static void
 test_running_program_gets_the_time (void)
 {
@@ -193,7 +166,6 @@ add_tests (void)
   g_test_add_func ("/extend/prepaid-job-and-restart", test_prepaid_job_and_restart);
   g_test_add_func ("/extend/queued-job-and-restart", test_queued_job_and_restart);
   g_test_add_func ("/extend/host-sees-submitter-away", test_host_sees_submitter_away);
-  g_test_add_func ("/extend/owner-decides", test_owner_decides);
 }
 
 int

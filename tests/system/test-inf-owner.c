@@ -130,96 +130,16 @@ test_a_program_saves_before_it_is_stopped (void)
   grid_await_clean (grid);
 }
 
-static gboolean
-has_request (gpointer data)
-{
-  char **ret_id = data;
-  g_autoptr (GridResult) listed = grid_call (grid, "elm", "host", "requests", "--quiet", NULL);
-
-  g_free (*ret_id);
-  *ret_id = g_strstrip (g_strdup (listed->out));
-  return **ret_id != '\0';
-}
-
-static gboolean
-has_no_request (gpointer data)
-{
-  g_autofree char *id = NULL;
-
-  return !has_request (&id);
-}
-
-static gboolean
-is_awaiting_approval (gpointer data)
-{
-  g_autoptr (JsonNode) job = grid_job (grid, "oak", data);
-
-  return strstr (grid_text (job, "progress-text"), "the owner of elm") != NULL;
-}
-
 static void
-test_the_owner_accepts (void)
+test_only_listed_submitters_run (void)
 {
-  g_autofree char *job = NULL;
-  g_autofree char *id = NULL;
-
   grid_refused (grid, 1, "no node has the name", "elm", "host", "set", "--allow=okk", NULL);
-  grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
-  g_autofree char *cancelled = grid_submit (grid, "oak", payload, "wait", NULL);
-  grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
-  grid_poll (is_awaiting_approval, cancelled, GRID_TIMEOUT_MS, "the job says whom it waits for");
-  grid_must (grid, "oak", "job", "cancel", cancelled, NULL);
-  grid_poll (has_no_request, NULL, GRID_TIMEOUT_MS, "the request is withdrawn");
-
-  job = grid_submit (grid, "oak", payload, "wait", NULL);
-  grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
-  g_assert_cmpint (grid_count_job_processes (grid, "elm"), ==, 0);
-  grid_must (grid, "elm", "host", "accept", id, NULL);
-  grid_await_waiting (grid, job, 1);
-  grid_must (grid, "oak", "job", "cancel", job, NULL);
+  grid_must (grid, "elm", "host", "set", "--submitters=listed", NULL);
+  grid_refused (grid, JOB_REFUSED, "only from listed submitters", "oak", "run", "/bin/true", NULL);
+  grid_must (grid, "elm", "host", "set", "--allow=oak", NULL);
+  grid_must (grid, "oak", "run", "/bin/true", NULL);
   grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
   grid_await_clean (grid);
-}
-
-static void
-test_the_owner_declines (void)
-{
-  g_autofree char *id = NULL;
-
-  grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
-  grid_assert_prints (
-      grid, "infinity run /bin/true >/tmp/asking 2>&1 & await 'grep -qs ^Waiting /tmp/asking'", "");
-  grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
-  grid_must (grid, "elm", "host", "decline", id, NULL);
-  grid_assert_prints (grid, "await 'grep -qs failed /tmp/asking'; cat /tmp/asking",
-                      "*Waiting: the owner of elm has not accepted the job yet.*the owner of elm "
-                      "declined the job*");
-  g_autofree char *job = grid_submit (grid, "oak", payload, "try", NULL);
-  grid_await_state (grid, "oak", job, "queued");
-  g_autoptr (JsonNode) queued = grid_job (grid, "oak", job);
-  g_assert_nonnull (strstr (grid_text (queued, "unusable-hosts"), "elm: the owner declined"));
-  grid_must (grid, "oak", "job", "cancel", job, NULL);
-  grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
-  grid_await_clean (grid);
-}
-
-static void
-test_an_unanswered_request_expires (void)
-{
-  g_autofree char *id = NULL;
-
-  grid_set_hosting (grid, "oak", TRUE);
-  grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
-  g_autoptr (InfLabProcess) run = grid_spawn (grid, "oak", "asking", "run", "--name", "asking",
-                                              "--host", "oak,elm", "/bin/true", NULL);
-  grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
-  grid_poll (has_no_request, NULL, 4 * GRID_TIMEOUT_MS, "the request has expired");
-  g_assert_cmpint (grid_await_exit (run), ==, JOB_REFUSED);
-  g_autoptr (JsonNode) job = grid_job (grid, "oak", "asking-1");
-  g_assert_true (g_str_has_prefix (grid_text (job, "reason"),
-                                   "the owner of elm did not accept the job in time"));
-  grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
-  grid_set_hosting (grid, "oak", FALSE);
 }
 
 static void
@@ -371,7 +291,6 @@ add_tests (void)
 #define ADD(path, func) g_test_add_func ("/system/owner/" path, func)
   if (g_test_slow ())
     {
-      ADD ("an-unanswered-request-expires", test_an_unanswered_request_expires);
       ADD ("disconnecting-waits-for-outputs", test_disconnecting_waits_for_outputs);
       ADD ("disconnecting-times-out-dead-submitter", test_disconnecting_times_out_dead_submitter);
       return;
@@ -381,8 +300,7 @@ add_tests (void)
   ADD ("a-program-saves-before-it-is-stopped", test_a_program_saves_before_it_is_stopped);
   ADD ("the-owner-sees-job-output", test_the_owner_sees_job_output);
   ADD ("the-owner-refuses-direct-sockets", test_the_owner_refuses_direct_sockets);
-  ADD ("the-owner-accepts", test_the_owner_accepts);
-  ADD ("the-owner-declines", test_the_owner_declines);
+  ADD ("only-listed-submitters-run", test_only_listed_submitters_run);
   ADD ("disconnecting-asks-first-and-waits", test_disconnecting_asks_first_and_waits);
   ADD ("disconnecting-stops-jobs", test_disconnecting_stops_jobs);
   ADD ("history-survives-a-crash", test_history_survives_a_crash);

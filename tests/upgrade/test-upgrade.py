@@ -65,6 +65,15 @@ def saved_state():
             grid.sh("oak", "infinity job wait queued; infinity job log queued | grep -x 42")
 
 
+def ask_becomes_listed():
+    """A node whose owner approved each job in 0.9.0 must not become open to all."""
+    with UpgradeGrid(1) as grid:
+        unpack(grid, HERE / "releases/0.9.0", "oak")
+        before = grid.sh("oak", f"cd {STATE_DIR}; sed -i 's/^submitters=all/submitters = ask/' settings.ini; cat settings.ini")
+        grid.sh("oak", "infinity daemon start; infinity host show | grep 'Submitters.*listed'")
+        expect(grid.sh("oak", f"cat {STATE_DIR}/backups/settings.ini.1"), before)
+
+
 def assert_refused(grid, host, program, message, *variables):
     list_files = f"find {STATE_DIR} -type f ! -name bus.lock -exec sha256sum {{}} + | sort"
     before = grid.sh(host, list_files)

@@ -48,12 +48,6 @@ test_hosts (void)
   check ("{'code': <'too-few-credits'>, 'free': <@t 1000000>, 'needed': <@t 2500000>,"
          " 'price': <@t 250000>}",
          "Not enough credits: 1 available, 2.5 needed to start (0.25 per second).");
-  check ("{'code': <'awaiting-approval'>, 'hosts': <['elm']>}",
-         "The owner of elm has not accepted the job yet.");
-  check ("{'code': <'awaiting-approval'>, 'hosts': <['ash', 'elm', 'fir']>}",
-         "The owners of ash, elm and fir have not accepted the job yet.");
-  check ("{'code': <'awaiting-approval'>, 'hosts': <['ash', 'elm', 'fir', 'oak', 'yew']>}",
-         "The owners of ash, elm, fir and 2 more have not accepted the job yet.");
   check ("{'code': <'cannot-launch'>, 'detail': <'open-mpi: missing'>}",
          "This node cannot launch jobs: open-mpi: missing.");
 }
@@ -69,9 +63,6 @@ test_losses (void)
          "Host elm stopped the job while receiving the input files (paused).");
   check ("{'code': <'host-stopped'>, 'host': <'elm'>, 'phase': <'collecting'>}",
          "Host elm stopped the job.");
-  check ("{'code': <'approval-declined'>, 'host': <'elm'>}", "The owner of elm declined the job.");
-  check ("{'code': <'approval-expired'>, 'host': <'elm'>}",
-         "The owner of elm did not accept the job in time.");
   check ("{'code': <'host-refused'>, 'host': <'{detail}'>, 'detail': <'too\\nbusy'>}",
          "Cannot get cores from {detail}: too busy.");
   check ("{'code': <'launching-timeout'>}", "Timed out starting the program.");

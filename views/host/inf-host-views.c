@@ -50,37 +50,6 @@ const InfRecordType inf_sensors_view_type
     = { "sensor readings", INF_FIELDS (InfSensorsView, sensors_fields),
         .form = INF_RECORD_DICTIONARY };
 
-static const InfField request_fields[] = {
-  { "id", INF_STRING (InfRequestView, id), .help = "the request id" },
-  { "submitter", INF_STRING (InfRequestView, submitter), .help = "the submitter's peer id" },
-  { "submitter-name", INF_STRING (InfRequestView, submitter_name), .help = "the submitter's name" },
-  { "program", INF_STRING (InfRequestView, program),
-    .help = "an installed program or built-in task, as the submitter claims; otherwise empty" },
-  { "title", INF_STRING (InfRequestView, title),
-    .help = "the English title of a built-in task; otherwise the program" },
-  { "slots", INF_UINT32 (InfRequestView, slots), .help = "the number of ranks" },
-  { "memory-bytes", INF_UINT64 (InfRequestView, memory_bytes), .unit = INF_UNIT_BYTES,
-    .help = "the requested memory" },
-  { "seconds", INF_UINT32 (InfRequestView, duration_s), .unit = INF_UNIT_SECONDS,
-    .help = "the maximum duration" },
-  { "extension", INF_BOOLEAN (InfRequestView, is_extension),
-    .help = "whether a job on this host asks to raise its time limit to 'seconds'" },
-  { "array", INF_BOOLEAN (InfRequestView, is_array),
-    .help = "whether it is for an array, which renews its leases until its tasks are done" },
-  { "price", INF_UINT64 (InfRequestView, price_ucredits), .unit = INF_UNIT_MICROCREDITS,
-    .help = "the price per second" },
-  { "max-earnings", INF_UINT64 (InfRequestView, max_earnings_ucredits),
-    .unit = INF_UNIT_MICROCREDITS, .help = "the price times the maximum duration" },
-  { "requested-unix", INF_INT64 (InfRequestView, requested_unix_us),
-    .unit = INF_UNIT_UNIX_MICROSECONDS, .help = "when it arrived" },
-  { "expires-unix", INF_INT64 (InfRequestView, expires_unix_us), .unit = INF_UNIT_UNIX_MICROSECONDS,
-    .help = "when it is declined automatically" },
-};
-
-const InfRecordType inf_request_view_type
-    = { "pending request", INF_FIELDS (InfRequestView, request_fields),
-        .form = INF_RECORD_DICTIONARY };
-
 static const InfField cache_entry_fields[] = {
   { "id", INF_STRING (InfCacheEntryView, id), .help = "a hash, in hexadecimal" },
   { "description", INF_STRING (InfCacheEntryView, description),

@@ -33,25 +33,6 @@ typedef struct
 /* The idle source until the first reading has arrived. */
 #define INF_IDLE_SOURCE_PENDING "pending"
 
-/* A lease that awaits the owner's approval. */
-typedef struct
-{
-  const char *id;
-  const char *submitter;
-  const char *submitter_name;
-  const char *program;
-  const char *title;
-  guint slots;
-  guint64 memory_bytes;
-  guint duration_s;
-  gboolean is_extension;
-  gboolean is_array;
-  guint64 price_ucredits;
-  guint64 max_earnings_ucredits;
-  gint64 requested_unix_us;
-  gint64 expires_unix_us;
-} InfRequestView;
-
 typedef struct
 {
   const char *id;
@@ -112,8 +93,8 @@ typedef struct
   guint n_leases;
 } InfEarningDay;
 
-extern const InfRecordType inf_sharing_view_type, inf_sensors_view_type, inf_request_view_type,
-    inf_cache_entry_view_type, inf_sample_type, inf_earning_day_type, inf_remote_change_type;
+extern const InfRecordType inf_sharing_view_type, inf_sensors_view_type, inf_cache_entry_view_type,
+    inf_sample_type, inf_earning_day_type, inf_remote_change_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSensorsView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSharingView, inf_record_unref)

@@ -142,8 +142,8 @@ format_schedule_key (GVariant *value)
 }
 
 /* @id is the bytes of a node's id. */
-gboolean
-inf_allow_list_has (const InfAllowList *list, const guint8 *id)
+static gboolean
+allow_list_has (const InfAllowList *list, const guint8 *id)
 {
   for (guint i = 0; i < list->n_ids; i++)
     if (memcmp (list->ids[i], id, sizeof list->ids[i]) == 0)
@@ -151,15 +151,10 @@ inf_allow_list_has (const InfAllowList *list, const guint8 *id)
   return FALSE;
 }
 
-/**
- * inf_allow_list_add:
- * @id: the bytes of a node's id, which may be on the list already
- * @error: #INF_ERROR_TOO_LARGE if the list is full
- */
-gboolean
-inf_allow_list_add (InfAllowList *list, const guint8 *id, GError **error)
+static gboolean
+allow_list_add (InfAllowList *list, const guint8 *id, GError **error)
 {
-  if (inf_allow_list_has (list, id))
+  if (allow_list_has (list, id))
     return TRUE;
   if (list->n_ids == INF_SETTINGS_MAX_ALLOWED)
     return inf_error_set (error, INF_ERROR_TOO_LARGE,
@@ -195,7 +190,7 @@ unpack_allow_list (const InfField *field, gpointer member, GVariant *value, GErr
             error,
             "needs full node ids, not '%s'; run 'infinity status' on that node to see its id",
             *text);
-      if (!inf_allow_list_add (member, id, error))
+      if (!allow_list_add (member, id, error))
         return FALSE;
     }
   return TRUE;
@@ -230,7 +225,7 @@ parse_grace_key (const char *text, GError **error)
   return NULL;
 }
 
-static const char *const admissions[] = { "all", "listed", "ask", NULL };
+static const char *const admissions[] = { "all", "listed", NULL };
 static const char *const pause_actions[] = { "finish", "stop", NULL };
 static const char *const supernode_modes[] = { "auto", "yes", "no", NULL };
 
@@ -299,7 +294,7 @@ static const InfField fields[] = {
     .help = "Pause while other programs use over N percent of the CPU" },
   { "submitters", INF_ENUM (InfSettings, submitters, admissions), .key = "host/submitters",
     .option = "submitters", .label = "Submitters",
-    .help = "Accept all submitters, only those in --allow, or ask about others" },
+    .help = "Accept all submitters, or only those in --allow" },
   { "allowed", INF_MEMBER (InfSettings, allowed, allow_list_type, TRUE),
     .max = INF_SETTINGS_MAX_ALLOWED, .key = "host/allowed", .option = "allow",
     .placeholder = "NAME,…", .parse_option = inf_option_parse_list, .label = "Allowed submitters",

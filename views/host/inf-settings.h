@@ -20,7 +20,6 @@ typedef enum
 {
   INF_ADMIT_ALL,
   INF_ADMIT_LISTED, /* only submitters on the allow list */
-  INF_ADMIT_ASK,    /* the owner must approve submitters that are not on the allow list */
 } InfAdmission;
 
 /* What a pause does to running jobs. */
@@ -120,6 +119,3 @@ extern const InfRecordType inf_remote_settings_type;
 guint inf_settings_get_slots (const InfSettings *settings, guint cores);
 guint64 inf_settings_get_default_disk_bytes (guint64 total_bytes);
 guint64 inf_settings_get_memory_bytes (const InfSettings *settings, guint64 physical_bytes);
-
-gboolean inf_allow_list_has (const InfAllowList *list, const guint8 *id);
-gboolean inf_allow_list_add (InfAllowList *list, const guint8 *id, GError **error);

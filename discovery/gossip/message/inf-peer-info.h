@@ -109,7 +109,6 @@ typedef struct
  * @hosting: whether the peer accepts jobs
  * @is_reclaimed: whether hosting is paused because the owner is using the machine
  * @stops_jobs_unix_us: when the end of its sharing hours will stop running jobs, or 0
- * @asks_owner: whether jobs may have to wait for the approval of the peer's owner
  * @can_share_folder: whether the peer supports a job folder that is shared between hosts
  * @offers: (array zero-terminated=1): the names of the peer's installed programs
  * @neighbors: (element-type InfNeighbor): the peer's latency and loss measurements to some other
@@ -160,7 +159,6 @@ typedef struct
   gboolean is_reclaimed;
   gint64 stops_jobs_unix_us;
   InfPeerInternet internet;
-  gboolean asks_owner;
   gboolean can_share_folder;
   char **offers;
   GArray *neighbors;

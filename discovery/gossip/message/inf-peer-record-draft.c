@@ -148,7 +148,6 @@ flags_of (const InfPeerRecordDraft *draft)
          | (draft->is_relay ? INF_PEER_RECORD_FLAG_RELAY : 0)
          | (draft->capacity->hosting ? INF_PEER_RECORD_FLAG_HOSTING : 0)
          | (draft->capacity->can_share_folder ? INF_PEER_RECORD_FLAG_SHARED_FOLDER : 0)
-         | (draft->capacity->asks_owner ? INF_PEER_RECORD_FLAG_ASKS_OWNER : 0)
          | (draft->capacity->is_reclaimed ? INF_PEER_RECORD_FLAG_RECLAIMED : 0);
 }
 

@@ -41,7 +41,7 @@ typedef enum
 #define INF_PEER_RECORD_FLAG_SOME_INTERNET 8
 #define INF_PEER_RECORD_FLAG_ALL_INTERNET 16
 #define INF_PEER_RECORD_FLAG_SHARED_FOLDER 32
-#define INF_PEER_RECORD_FLAG_ASKS_OWNER 64
+/* 64 is reserved: nodes of release 0.9.0 may set it. */
 #define INF_PEER_RECORD_FLAG_RELAY 128
 
 /* Optional fields are stored as extensions, each a number and a byte string. Readers ignore

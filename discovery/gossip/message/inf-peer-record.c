@@ -486,7 +486,6 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->is_reclaimed = (record->flags & INF_PEER_RECORD_FLAG_RECLAIMED) != 0;
   info->stops_jobs_unix_us
       = (gint64)read_unix_s (body, INF_PEER_RECORD_EXTENSION_STOPS_JOBS) * G_USEC_PER_SEC;
-  info->asks_owner = (record->flags & INF_PEER_RECORD_FLAG_ASKS_OWNER) != 0;
   info->can_share_folder = (record->flags & INF_PEER_RECORD_FLAG_SHARED_FOLDER) != 0;
   info->internet = record->flags & INF_PEER_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL
                    : record->flags & INF_PEER_RECORD_FLAG_SOME_INTERNET ? INF_PEER_INTERNET_SOME

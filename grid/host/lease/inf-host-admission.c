@@ -20,8 +20,8 @@ struct _InfHostAdmission
   InfJobContext *context;
   InfLeaseTable *leases;
   InfHostReservations *reservations;
-  GArray *stopped_jobs;        /* of StoppedJob */
-  GHashTable *declined_arrays; /* a set of the results of name_array() */
+  GArray *stopped_jobs;       /* of StoppedJob */
+  GHashTable *stopped_arrays; /* a set of the results of name_array() */
   InfHostPolicy policy;
   char *paused_reason;
   char *arch;
@@ -30,8 +30,6 @@ struct _InfHostAdmission
   char *blocked_reason; /* NULL if jobs can be sandboxed */
   gboolean can_overlay;
   gboolean is_draining;
-  InfLeaseApprovalFunc approve; /* NULL if no approval is needed */
-  gpointer approve_data;
 };
 
 /* Returns whether the slots of @lease are unavailable to @submitter, or to everyone if it is NULL.
@@ -158,12 +156,12 @@ name_array (const InfPeerId *submitter, const char *array_id)
   return g_strconcat (peer, array_id, NULL);
 }
 
-/* Declines all further batches of an array, until this node disconnects. */
+/* Refuses all further batches of an array, until this node disconnects. */
 void
-inf_host_admission_decline_array (InfHostAdmission *self, const InfPeerId *submitter,
-                                  const char *array_id)
+inf_host_admission_refuse_array (InfHostAdmission *self, const InfPeerId *submitter,
+                                 const char *array_id)
 {
-  g_hash_table_add (self->declined_arrays, name_array (submitter, array_id));
+  g_hash_table_add (self->stopped_arrays, name_array (submitter, array_id));
 }
 
 static gboolean
@@ -172,9 +170,9 @@ check_not_stopped (InfHostAdmission *self, const InfPeerId *submitter,
 {
   g_autofree char *array = request->array_id ? name_array (submitter, request->array_id) : NULL;
 
-  if (array && g_hash_table_contains (self->declined_arrays, array))
-    return inf_error_set (error, INF_ERROR_DECLINED,
-                          "this array was stopped or declined on this host");
+  if (array && g_hash_table_contains (self->stopped_arrays, array))
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "lease refused: this array was stopped on this host");
   for (guint i = self->stopped_jobs->len; i-- > 0;)
     {
       const StoppedJob *job = &g_array_index (self->stopped_jobs, StoppedJob, i);
@@ -207,27 +205,10 @@ add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *reque
   inf_lease_table_add (self->leases, held);
 }
 
-/* The owner's own jobs never need approval. */
-static gboolean
-is_approved (InfHostAdmission *self, InfRpcCall *call, const InfLeaseRequest *request,
-             gboolean can_wait)
-{
-  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, submitter);
-  g_autofree char *shortened = inf_peer_id_to_short (submitter);
-
-  return !self->approve
-         || inf_peer_id_equal (submitter, inf_keypair_get_peer_id (self->context->keypair))
-         || self->approve (call, request, info ? info->name : shortened, can_wait,
-                           self->approve_data);
-}
-
 static void
-serve_request (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
+serve_request (InfHostAdmission *self, InfRpcCall *call)
 {
   InfHostState state = current_state (self, inf_rpc_get_peer_id (call));
-  /* Fill in the defaults on a copy, because the policy may change while the request waits for
-   * approval. */
   InfLeaseRequest request = *(InfLeaseRequest *)inf_rpc_get_request (call);
   g_autoptr (GError) error = NULL;
 
@@ -258,18 +239,6 @@ serve_request (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
           "lease refused: too many open leases; wait for other jobs to finish");
       return;
     }
-  InfLeaseRequest shown = request;
-  /* One approval lets an array fill the host. */
-  if (request.array_id)
-    {
-      shown.slots = self->policy.slots;
-      shown.memory_bytes = self->policy.memory_bytes;
-    }
-  /* The owner must see what the lease earns, which may be less than the submitter offers. */
-  shown.max_price_ucredits
-      = inf_host_policy_get_rate (&self->policy, &state, &shown, inf_rpc_get_peer_id (call));
-  if (!is_approved (self, call, &shown, can_wait))
-    return;
   g_autoptr (InfLease) lease
       = sign_lease (self, &request, &state, inf_rpc_get_public_key (call), &error);
   if (!lease)
@@ -308,15 +277,11 @@ serve_extension (InfHostAdmission *self, InfRpcCall *call)
     .max_price_ucredits = inf_host_lease_get_terms (lease)->price_ucredits,
     .duration_us = extension->duration_us,
     .program = (char *)inf_host_lease_get_program (lease),
-    .is_extension = TRUE,
   };
-  memcpy (request.job_id, inf_host_lease_get_terms (lease)->job_id, sizeof request.job_id);
   if (!inf_host_lease_can_extend (lease))
     inf_error_set (&error, INF_ERROR_REFUSED, "the job is already ending on this host");
-  else if (is_longer (lease, extension)
-           && inf_host_policy_decide_extension (&self->policy, &state, &request, submitter, &error)
-           && !is_approved (self, call, &request, extension->can_wait))
-    return;
+  else if (is_longer (lease, extension))
+    inf_host_policy_decide_extension (&self->policy, &state, &request, submitter, &error);
   if (error)
     {
       inf_rpc_return_error (call, error);
@@ -327,12 +292,12 @@ serve_extension (InfHostAdmission *self, InfRpcCall *call)
 }
 
 static void
-serve (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
+serve (InfHostAdmission *self, InfRpcCall *call)
 {
   if (inf_rpc_get_method (call) == &inf_method_lease_extend)
     serve_extension (self, call);
   else
-    serve_request (self, call, can_wait);
+    serve_request (self, call);
 }
 
 /* A lease request that waits for the submitter's balance. */
@@ -340,10 +305,9 @@ typedef struct
 {
   InfHostAdmission *admission;
   InfRpcCall *call;
-  gboolean can_wait;
 } Unchecked;
 
-static void check_balance (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait);
+static void check_balance (InfHostAdmission *self, InfRpcCall *call);
 
 static void
 retry_balance_check (gpointer user_data)
@@ -353,14 +317,14 @@ retry_balance_check (gpointer user_data)
   if (g_cancellable_is_cancelled (inf_rpc_get_cancellable (unchecked->call)))
     inf_rpc_return_new_error (unchecked->call, INF_ERROR_CANCELLED, "the request was withdrawn");
   else
-    check_balance (unchecked->admission, unchecked->call, unchecked->can_wait);
+    check_balance (unchecked->admission, unchecked->call);
 }
 
 static void
-check_balance (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
+check_balance (InfHostAdmission *self, InfRpcCall *call)
 {
   const InfPeerId *submitter = inf_rpc_get_peer_id (call);
-  const Unchecked unchecked = { self, call, can_wait };
+  const Unchecked unchecked = { self, call };
   InfHostState state = current_state (self, submitter);
   guint64 price_ucredits
       = inf_peer_id_equal (submitter, &state.peer_id) ? 0 : self->policy.price_ucredits;
@@ -372,7 +336,7 @@ check_balance (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
     verdict = inf_balance_checker_poll (self->context->balances, submitter, price_ucredits, TRUE,
                                         &error);
   if (verdict == INF_BALANCE_ACCEPTED)
-    serve (self, call, can_wait);
+    serve (self, call);
   else if (verdict == INF_BALANCE_PENDING)
     inf_balance_checker_wait (self->context->balances, retry_balance_check,
                               g_memdup2 (&unchecked, sizeof unchecked));
@@ -383,13 +347,7 @@ check_balance (InfHostAdmission *self, InfRpcCall *call, gboolean can_wait)
 static void
 on_request (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  check_balance (user_data, call, FALSE);
-}
-
-static void
-on_ask_owner (InfRpcCall *call, gpointer request, gpointer user_data)
-{
-  check_balance (user_data, call, TRUE);
+  check_balance (user_data, call);
 }
 
 static void
@@ -400,7 +358,7 @@ on_extend (InfRpcCall *call, gpointer request, gpointer user_data)
   InfHostLease *lease = inf_lease_table_find_for (self->leases, call, extension->lease_id);
 
   if (lease && is_longer (lease, extension))
-    check_balance (self, call, extension->can_wait);
+    check_balance (self, call);
   else if (lease)
     serve_extension (self, call);
 }
@@ -434,9 +392,8 @@ inf_host_admission_new (InfJobContext *context, InfLeaseTable *leases)
                             self->reservations);
   g_signal_connect (context->links, "link-down", G_CALLBACK (on_link_down), self);
   self->stopped_jobs = g_array_new (FALSE, FALSE, sizeof (StoppedJob));
-  self->declined_arrays = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->stopped_arrays = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   inf_rpc_add_handler (context->links, &inf_method_lease_request, on_request, self, NULL);
-  inf_rpc_add_handler (context->links, &inf_method_lease_ask_owner, on_ask_owner, self, NULL);
   inf_rpc_add_handler (context->links, &inf_method_lease_extend, on_extend, self, NULL);
   inf_rpc_add_handler (context->links, &inf_method_slots_wait, on_wait, self, NULL);
   return self;
@@ -449,7 +406,7 @@ inf_host_admission_free (InfHostAdmission *self)
   g_signal_handlers_disconnect_by_data (self->leases, self->reservations);
   inf_host_reservations_free (self->reservations);
   g_array_unref (self->stopped_jobs);
-  g_hash_table_unref (self->declined_arrays);
+  g_hash_table_unref (self->stopped_arrays);
   g_free (self->paused_reason);
   g_free (self->arch);
   g_free (self->open_mpi_version);
@@ -490,30 +447,6 @@ inf_host_admission_set_machine (InfHostAdmission *self, const char *arch,
   inf_set_strv (&self->offers, g_strdupv ((char **)offers));
   self->can_overlay = can_overlay;
   inf_set_string (&self->blocked_reason, g_strdup (blocked_reason));
-}
-
-/**
- * inf_host_admission_set_approval_func:
- * @func: (nullable): called to approve each request that the policy accepts; %NULL approves all
- */
-void
-inf_host_admission_set_approval_func (InfHostAdmission *self, InfLeaseApprovalFunc func,
-                                      gpointer user_data)
-{
-  self->approve = func;
-  self->approve_data = user_data;
-}
-
-/**
- * inf_host_admission_serve_request:
- * @call: (transfer full): a request for a lease or an extension that was held for approval
- *
- * Processes @call as if it had just arrived.
- */
-void
-inf_host_admission_serve_request (InfHostAdmission *self, InfRpcCall *call)
-{
-  serve (self, call, TRUE);
 }
 
 void

@@ -80,13 +80,10 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
       else if (inf_job_is_excluded (job, &host->peer_id)
                || (cause && g_str_equal (cause->host, host->name)))
         {
-          self->n_failures
-              += avoid (self, &host->peer_id,
-                        inf_job_is_declined_by (job, &host->peer_id) ? INF_ERROR_DECLINED
-                                                                     : INF_ERROR_REFUSED)
-                 && (inf_cause_is (cause, INF_CAUSE_STAGING_FAILED)
-                     || inf_cause_is (cause, INF_CAUSE_CHECKING_FAILED)
-                     || inf_cause_is (cause, INF_CAUSE_COLLECTING_FAILED));
+          self->n_failures += avoid (self, &host->peer_id, INF_ERROR_REFUSED)
+                              && (inf_cause_is (cause, INF_CAUSE_STAGING_FAILED)
+                                  || inf_cause_is (cause, INF_CAUSE_CHECKING_FAILED)
+                                  || inf_cause_is (cause, INF_CAUSE_COLLECTING_FAILED));
           inf_record_unref (self->problem);
           self->problem = inf_cause_copy (cause);
         }

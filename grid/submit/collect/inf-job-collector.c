@@ -133,8 +133,7 @@ collect_failed (Collector *self, const GError *error)
       return;
     }
   /* Only the first host's list shows whether the deleted files are needed. */
-  if (is_deleted && first->contact == INF_JOB_CONTACT_OK
-      && first->in_state.reply != INF_JOB_REPLY_RECEIVED)
+  if (is_deleted && first->contact == INF_JOB_CONTACT_OK && !first->in_state.has_replied)
     {
       g_timeout_add_once (RETRY_MS, collect, self);
       return;

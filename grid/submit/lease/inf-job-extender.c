@@ -227,7 +227,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer task)
                on_restored);
 }
 
-/* Finds the job's leases and checks the balance, so that no owner is asked in vain. */
+/* Finds the job's leases and checks the balance, so that no host is asked in vain. */
 static gboolean
 prepare (Extension *extension, GError **error)
 {
@@ -298,8 +298,7 @@ advance (gpointer task)
  * @cancellable: (nullable)
  *
  * Raises the job's time limit. A job that has hosts needs a longer lease
- * from each, and credits for the whole new limit unless it depends on top-ups. A host's owner may
- * take two minutes to decide.
+ * from each, and credits for the whole new limit unless it depends on top-ups.
  */
 void
 inf_job_extender_extend_async (InfJobExtender *self, guint64 extra_us, GCancellable *cancellable,

@@ -312,17 +312,6 @@ on_payment_failed (InfLeaseClient *client, const char *reason, InfJobHosts *self
 }
 
 static void
-on_approval_needed (InfLeaseClient *client, InfJobHosts *self)
-{
-  InfJobEvent event = {
-    .type = INF_JOB_EVENT_APPROVAL_NEEDED,
-    .host = inf_lease_client_get_host_id (client),
-  };
-
-  inf_job_driver_handle (self->driver, &event);
-}
-
-static void
 on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfJobHosts *self)
 {
   InfJobEvent event = {
@@ -348,7 +337,6 @@ void
 inf_job_hosts_add (InfJobHosts *self, InfLeaseClient *client)
 {
   g_signal_connect_object (client, "payment-failed", G_CALLBACK (on_payment_failed), self, 0);
-  g_signal_connect_object (client, "approval-needed", G_CALLBACK (on_approval_needed), self, 0);
   g_signal_connect_object (client, "usage", G_CALLBACK (on_usage), self, 0);
   g_signal_connect_object (client, "progress", G_CALLBACK (on_progress), self, 0);
   g_hash_table_replace (self->clients, inf_peer_id_copy (inf_lease_client_get_host_id (client)),

@@ -41,7 +41,6 @@ struct _InfLeaseClient
   gboolean is_stopped;         /* the host confirmed that no process is left */
   gint64 keepalive_us;         /* when the last keepalive was sent */
   gboolean is_polling;         /* a progress request is pending */
-  gboolean is_asking_owner;    /* the request was passed to the host's owner */
   gboolean is_sending_status;  /* a status request is pending */
   InfLeaseStatus *next_status; /* to send after that request, or NULL */
   gboolean is_restored;        /* the lease dates from before this node restarted */

@@ -13,7 +13,6 @@ G_DEFINE_FINAL_TYPE (InfLeaseClient, inf_lease_client, G_TYPE_OBJECT)
 
 enum
 {
-  SIGNAL_APPROVAL_NEEDED,
   SIGNAL_PROGRESS,
   SIGNAL_USAGE,
   SIGNAL_PAYMENT_FAILED,
@@ -43,9 +42,6 @@ static void
 inf_lease_client_class_init (InfLeaseClientClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_client_finalize;
-  signals[SIGNAL_APPROVAL_NEEDED]
-      = g_signal_new ("approval-needed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL,
-                      NULL, NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_PROGRESS] = g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
                                            0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_USAGE] = g_signal_new ("usage", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
@@ -283,16 +279,6 @@ on_requested (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfLeaseData) reply = NULL;
 
   inf_rpc_call_finish (result, &reply, &error);
-  if (g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL) && !self->is_asking_owner
-      && !g_task_had_error (task))
-    {
-      g_error_free (error);
-      self->is_asking_owner = TRUE;
-      inf_lease_client_call (g_object_ref (task), &inf_method_lease_ask_owner, self->request,
-                             on_requested);
-      g_signal_emit (self, signals[SIGNAL_APPROVAL_NEEDED], 0);
-      return;
-    }
   /* The host knows of payments that this node's ledger lacks. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_NO_CREDITS))
     inf_pair_sync_refresh (self->context->pair_sync);
@@ -316,9 +302,7 @@ on_requested (GObject *source, GAsyncResult *result, gpointer user_data)
  * @request: from inf_record_new(); the client keeps a reference
  * @cancellable: (nullable)
  *
- * Requests a lease. Succeeds if the host signs terms that match @request. If the host's owner must
- * accept the request, waits for the decision; the error is then #INF_ERROR_DECLINED or
- * #INF_ERROR_EXPIRED.
+ * Requests a lease. Succeeds if the host signs terms that match @request.
  */
 void
 inf_lease_client_request_async (InfLeaseClient *client, InfLeaseRequest *request,
@@ -347,16 +331,6 @@ on_duration_set (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
 
   inf_rpc_call_finish (result, &reply, &error);
-  if (g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL) && !extension->can_wait)
-    {
-      g_error_free (error);
-      extension->can_wait = TRUE;
-      inf_rpc_call_with_timeout_async (
-          self->context->links, &self->host_id, &inf_method_lease_extend, extension,
-          inf_method_lease_ask_owner.timeout_ms, g_task_get_cancellable (task), on_duration_set,
-          g_object_ref (task));
-      return;
-    }
   g_autoptr (InfLease) extended = reply ? inf_lease_from_bytes (reply->data, &error) : NULL;
   if (extended && inf_lease_extend (self->lease, extended, extension->duration_us, &error))
     g_task_return_boolean (task, TRUE);
@@ -370,7 +344,7 @@ on_duration_set (GObject *source, GAsyncResult *result, gpointer user_data)
  * @duration_us: how long the program may run in total
  * @cancellable: (nullable)
  *
- * Asks the host to sign the lease with another duration, and waits for its owner if necessary.
+ * Asks the host to sign the lease with another duration.
  * Payments are not affected; see inf_lease_client_extend_payment().
  */
 void

@@ -16,7 +16,6 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
  * close, in that order.
  *
  * Signals:
- * `approval-needed`: the lease request now waits for the host's owner
  * `progress`: a file transfer has advanced; see inf_lease_client_get_progress()
  * `usage` (const InfLeaseUsage *usage): the host replied to inf_lease_client_send_status(), or
  * the call failed and the values are unknown

@@ -255,9 +255,7 @@ track_refusers (InfDispatcher *self, Entry *entry)
     }
   for (guint i = 0; i < excluded->len; i++)
     g_hash_table_insert (*refusers, inf_peer_id_copy (excluded->pdata[i]),
-                         GINT_TO_POINTER (inf_job_is_declined_by (entry->job, excluded->pdata[i])
-                                              ? INF_ERROR_DECLINED
-                                              : INF_ERROR_REFUSED));
+                         GINT_TO_POINTER (INF_ERROR_REFUSED));
   for (guint i = 0; i < busy->len; i++)
     g_hash_table_insert (*refusers, inf_peer_id_copy (busy->pdata[i]),
                          GINT_TO_POINTER (INF_ERROR_BUSY));

@@ -27,7 +27,6 @@ candidate_of (const InfJobPlanner *planner, const InfPeerInfo *info, gint64 now_
     .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
     .lacks_address = !is_relayed && !inf_peer_info_has_usable_address (info, planner->self),
     .is_hosting = info->hosting,
-    .asks_owner = info->asks_owner && !info->is_self,
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
     .has_overbilled
     = inf_ledger_find_overbill (planner->context->ledger, &info->id, NULL, &(InfOverbill){ 0 }),
@@ -306,7 +305,6 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
   request->duration_us = MIN (inf_job_get_time_left_us (job), INF_LEASE_MAX_DURATION_US);
   request->step_us = inf_job_get_step_us (job);
   request->program = g_strdup (get_required_program (spec));
-  request->task = g_strdup (spec->kind == INF_PROGRAM_BUILTIN ? spec->program : NULL);
   request->arch = g_strdup (get_required_arch (spec, self));
   if (inf_job_spec_uses_host_software (spec))
     request->open_mpi_series = open_mpi_series (self->open_mpi_version);

@@ -178,8 +178,6 @@ inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
     return (InfCause){ INF_CAUSE_EXCLUDED };
   if (candidate->has_overbilled && !is_listed (request->hosts, candidate, NULL))
     return (InfCause){ INF_CAUSE_OVERBILLED };
-  if (candidate->has_declined)
-    return (InfCause){ INF_CAUSE_DECLINED };
   if (candidate->has_failed)
     return (InfCause){ INF_CAUSE_FAILED_BEFORE };
   if (candidate->unreachable)
@@ -236,9 +234,9 @@ count_missing_us (const InfPlanCandidate *candidate, gint64 time_us)
   return candidate->stops_jobs ? (guint64)MAX (time_us - candidate->stops_in_us, 0) : 0;
 }
 
-/* Orders by availability for the expected time, then lowest cost, no need for approval,
- * availability for the time limit, most free slots, lowest load and lowest latency. The id breaks
- * ties, so that the same grid always gives the same plan. */
+/* Orders by availability for the expected time, then lowest cost, availability for the time limit,
+ * most free slots, lowest load and lowest latency. The id breaks ties, so that the same grid always
+ * gives the same plan. */
 static int
 compare_candidates (gconstpointer a, gconstpointer b, gpointer user_data)
 {
@@ -252,8 +250,6 @@ compare_candidates (gconstpointer a, gconstpointer b, gpointer user_data)
 
   if (order == 0)
     order = compare_numbers (comparable_rate (request, left), comparable_rate (request, right));
-  if (order == 0)
-    order = left->asks_owner - right->asks_owner;
   if (order == 0)
     order = compare_numbers (count_missing_us (left, request->time_limit_us),
                              count_missing_us (right, request->time_limit_us));
@@ -802,7 +798,6 @@ inf_plan_should_avoid_submitter (const InfPlanRequest *request, const InfPlanCan
   for (guint i = 0; i < n_candidates; i++)
     {
       nodes[i].has_failed &= !nodes[i].is_alive;
-      nodes[i].has_declined = FALSE;
       nodes[i].is_alive = !nodes[i].is_self;
       nodes[i].lacks_address = FALSE;
       nodes[i].is_hosting = nodes[i].slots_total > 0;

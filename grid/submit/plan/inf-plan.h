@@ -20,11 +20,9 @@
  * @lacks_address: whether the node has not yet published an address that the submitter can connect
  *   to
  * @is_hosting: whether the node accepts jobs
- * @asks_owner: whether the job may have to wait for the approval of the node's owner
  * @release_order: from inf_protocols_compare(): 0 if the Infinity releases are compatible, negative
  *   if the node's release is too old, positive if the submitter's is
  * @has_failed: whether the node has refused or failed this job
- * @has_declined: whether the node's owner declined this job
  * @has_overbilled: whether the node has billed the submitter for more time than had passed
  * @unreachable: (nullable): the name of another host of this job that the node cannot reach
  * @memory_bytes: the memory available to jobs; 0 if unknown, which skips the check
@@ -52,10 +50,8 @@ typedef struct
   gboolean is_alive;
   gboolean lacks_address;
   gboolean is_hosting;
-  gboolean asks_owner;
   int release_order;
   gboolean has_failed;
-  gboolean has_declined;
   gboolean has_overbilled;
   const char *unreachable;
   guint slots_total;

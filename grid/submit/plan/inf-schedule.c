@@ -226,8 +226,7 @@ view_host (const Host *host, const InfScheduleJob *job, Slots which, gint64 time
       view.slots_free = MIN (view.slots_free, count_free_slots (host, job, reserved));
     }
   int refusal = job->refusers ? GPOINTER_TO_INT (g_hash_table_lookup (job->refusers, &view.id)) : 0;
-  view.has_declined = refusal == INF_ERROR_DECLINED;
-  view.has_failed = refusal == INF_ERROR_REFUSED || view.has_declined;
+  view.has_failed = refusal == INF_ERROR_REFUSED;
   if (refusal == INF_ERROR_BUSY && which != SLOTS_ALL)
     view.slots_free = 0;
   return view;

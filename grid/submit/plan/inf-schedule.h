@@ -12,7 +12,7 @@ typedef struct _InfSchedule InfSchedule;
  * @can_defer: whether the decision may be put off until hosts have made their offers
  * @is_array: whether the job takes each slot again as soon as it has freed it
  * @refusers: (nullable) (element-type InfPeerId InfError): the hosts that recently refused the job
- *   and are avoided for now, with %INF_ERROR_BUSY, %INF_ERROR_DECLINED or %INF_ERROR_REFUSED
+ *   and are avoided for now, with %INF_ERROR_BUSY or %INF_ERROR_REFUSED
  */
 typedef struct
 {

@@ -431,19 +431,6 @@ test_pulses_only_while_mapped (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (!g_main_context_find_source_by_user_data (NULL, bar));
 }
 
-static void
-test_says_whose_approval_is_missing (InfClientFixture *fixture, gconstpointer data)
-{
-  open_job (fixture, "job6staging23456723456723456");
-  inf_jobs_scenario_tell (
-      fixture->node, "job6staging23456723456723456",
-      "{'state': <'leasing'>, 'blocked': <true>, 'progress-text': <'waiting for elm and fir'>,"
-      " 'cause': <{'code': <'awaiting-approval'>, 'hosts': <['elm', 'fir']>}>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Waiting for Approval"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "The owners of elm and fir have not"));
-  inf_client_fixture_shoot (fixture, "job-approval");
-}
-
 static GtkAdjustment *
 get_scroll_position (InfClientFixture *fixture)
 {
@@ -581,7 +568,6 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/log-survives-restart", test_log_survives_restart);
   INF_CLIENT_TEST ("/job-page/view-and-save-files", test_view_and_save_files);
   INF_CLIENT_TEST ("/job-page/pulses-only-while-mapped", test_pulses_only_while_mapped);
-  INF_CLIENT_TEST ("/job-page/says-whose-approval-is-missing", test_says_whose_approval_is_missing);
   INF_CLIENT_TEST ("/job-page/many-nodes-and-next-job-opens-at-top",
                    test_many_nodes_and_next_job_opens_at_top);
   return g_test_run ();

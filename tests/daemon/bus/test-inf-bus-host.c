@@ -67,7 +67,7 @@ test_policy_is_applied_and_saved (NodeFixture *fixture, gconstpointer data)
     { "internet-ports", "<'443, 8443'>", "'443,8443'" },
     { "internet-rate", "<uint64 1000>", "1000" },
     { "internet-volume", "<uint64 0>", "0" },
-    { "submitters", "<'ask'>", "'ask'" },
+    { "submitters", "<'listed'>", "'listed'" },
     { "allowed", "<['" PEER_ID "']>", "['" PEER_ID "']" },
     { "when-paused", "<'stop'>", "'stop'" },
     { "inhibit-suspend", "<true>", "true" },
@@ -235,21 +235,6 @@ test_get_sensors (NodeFixture *fixture, gconstpointer data)
   g_assert_cmpint (idle_s >= 0, ==, *source != '\0');
 }
 
-static void
-test_respond_to_unknown_request (NodeFixture *fixture, gconstpointer data)
-{
-  static const char *const ids[] = { "1", "", "oak", "-1", "99999999999999999999999" };
-  g_autoptr (GVariant) reply = node_fixture_call (fixture, "Host1.ListRequests", NULL);
-  g_autoptr (GVariant) requests = g_variant_get_child_value (reply, 0);
-
-  g_assert_cmpuint (g_variant_n_children (requests), ==, 0);
-  for (guint i = 0; i < G_N_ELEMENTS (ids); i++)
-    node_fixture_must_fail (fixture, "Host1.RespondToRequest",
-                            g_variant_new ("(ss)", ids[i], "accept"), INF_ERROR_NOT_FOUND);
-  node_fixture_must_fail (fixture, "Host1.RespondToRequest", g_variant_new ("(ss)", "1", "maybe"),
-                          INF_ERROR_INVALID);
-}
-
 int
 main (int argc, char **argv)
 {
@@ -267,6 +252,5 @@ main (int argc, char **argv)
   ADD ("schedule-is-enforced", test_schedule_is_enforced);
   ADD ("pause-is-announced-to-peers", test_pause_is_announced_to_peers);
   ADD ("get-sensors", test_get_sensors);
-  ADD ("respond-to-unknown-request", test_respond_to_unknown_request);
   return g_test_run ();
 }

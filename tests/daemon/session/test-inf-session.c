@@ -50,7 +50,6 @@ make_parts (Fixture *fixture)
   parts->machine = &fixture->machine;
   parts->settings = &fixture->settings;
   parts->ledger = inf_ledger_open (ledger, parts->keypair, NULL);
-  parts->requests = inf_approval_new (&fixture->settings);
   parts->resources = inf_usage_monitor_new (fixture->dir, NULL);
 }
 
@@ -83,7 +82,6 @@ disconnect_and_lock (Fixture *fixture)
 
   g_clear_object (&fixture->session);
   g_clear_pointer (&parts->resources, inf_usage_monitor_free);
-  g_clear_pointer (&parts->requests, inf_approval_free);
   g_clear_pointer (&fixture->storage, inf_storage_free);
   g_clear_pointer (&parts->ledger, inf_ledger_close);
   g_clear_pointer (&parts->membership, inf_membership_unref);

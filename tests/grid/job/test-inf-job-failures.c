@@ -590,44 +590,6 @@ test_owner_stops_before_launch (void)
       "{'code': <'host-stopped'>, 'host': <'ash'>, 'phase': <'staging'>, 'detail': <'paused'>}");
 }
 
-static void
-test_waits_for_approval (void)
-{
-  g_auto (JobFixture) f;
-
-  job_fixture_init (&f, 3, 0, FALSE);
-  job_fixture_advance (&f, INF_JOB_PLANNING);
-  job_fixture_plan (&f, "oak ash elm");
-  job_fixture_emit (&f, INF_JOB_EVENT_APPROVAL_NEEDED, "oak");
-  job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "ash");
-  job_fixture_emit (&f, INF_JOB_EVENT_APPROVAL_NEEDED, "elm");
-  g_assert_true (inf_job_is_blocked (f.job));
-  g_assert_cmpstr (inf_job_get_progress_text (f.job), ==,
-                   "the owners of oak and elm have not accepted the job yet");
-  g_assert_cmpint (f.job->deadline_us, >, f.now_us + INF_JOB_APPROVAL_TIMEOUT_US);
-  job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "oak");
-  assert_cause (&f, "{'code': <'awaiting-approval'>, 'hosts': <['elm']>}");
-  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "elm"), "stage oak ash elm");
-  g_assert_false (inf_job_is_blocked (f.job));
-  g_assert_null (f.job->cause);
-}
-
-static void
-test_decline_withdraws_other_requests (void)
-{
-  g_auto (JobFixture) f;
-
-  job_fixture_init (&f, 2, 0, FALSE);
-  job_fixture_advance (&f, INF_JOB_LEASING);
-  job_fixture_emit (&f, INF_JOB_EVENT_APPROVAL_NEEDED, "oak");
-  job_fixture_emit (&f, INF_JOB_EVENT_APPROVAL_NEEDED, "ash");
-  assert_actions (
-      job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "oak", INF_ERROR_DECLINED, "no"),
-      "release ash");
-  g_assert_false (inf_job_is_blocked (f.job));
-  assert_cause (&f, "{'code': <'approval-declined'>, 'host': <'oak'>, 'detail': <''>}");
-}
-
 /* Built-in tasks are never retried with more software. */
 static void
 init_own_program (JobFixture *f, guint retries)
@@ -782,9 +744,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job/node-stops", test_shutdown_cancels_nothing);
   g_test_add_func ("/job/restart-while-running", test_restart_while_running_fails_the_attempt);
   g_test_add_func ("/job/host-is-named", test_host_is_named_whatever_the_message_contains);
-  g_test_add_func ("/job-failures/waits-for-approval", test_waits_for_approval);
-  g_test_add_func ("/job-failures/decline-withdraws-other-requests",
-                   test_decline_withdraws_other_requests);
   g_test_add_func ("/job-failures/owner-stops-before-launch", test_owner_stops_before_launch);
   g_test_add_func ("/job-failures/software-retries-are-separate",
                    test_software_retries_are_separate);

@@ -414,7 +414,6 @@ static const InfJobEvent faults[] = {
   { INF_JOB_EVENT_NODE_STOPPING, .reason = "a fault" },
   { INF_JOB_EVENT_PAID_TIME_OVER },
   { INF_JOB_EVENT_TOPPED_UP, .limit_us = G_TIME_SPAN_DAY },
-  { INF_JOB_EVENT_APPROVAL_NEEDED },
 };
 
 static void

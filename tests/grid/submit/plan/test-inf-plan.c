@@ -78,7 +78,7 @@ test_order_is_price_slots_load_distance_id (void)
   InfPlanCandidate peers[] = {
     candidate ("id-high", 9), candidate ("id-low", 1), candidate ("near", 5),
     candidate ("idle", 6),    candidate ("roomy", 7),  candidate ("cheap", 8),
-    candidate ("unknown", 0), candidate ("asking", 2),
+    candidate ("unknown", 0),
   };
   InfPlanRequest request = request_for (G_N_ELEMENTS (peers));
 
@@ -90,12 +90,9 @@ test_order_is_price_slots_load_distance_id (void)
   peers[4].price_ucredits = 2000;
   peers[5].price_ucredits = 1;
   peers[6].rtt_us = -1;
-  peers[7].asks_owner = TRUE;
-  peers[7].slots_free = peers[7].slots_total = 16;
-  peers[7].price_ucredits = 4000;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, G_N_ELEMENTS (peers));
   g_autofree char *names = names_of (plan);
-  g_assert_cmpstr (names, ==, "cheap roomy idle near id-low id-high unknown asking");
+  g_assert_cmpstr (names, ==, "cheap roomy idle near id-low id-high unknown");
 }
 
 static gboolean
