@@ -1,5 +1,5 @@
 # The tasks depend only on MPI and GMP, so that they run on hosts without the rest of Infinity.
-# taskfetch also needs libcurl, and libcurl's own dependencies OpenSSL and zlib.
+# taskfetch also needs libcurl, and libcurl's own dependency OpenSSL.
 tasks_pure_lib = static_library('inf-tasks-pure',
   'integers/inf-block-reader.c',
   'integers/inf-decimal.c',
@@ -37,10 +37,9 @@ tasks_fetch_lib = static_library('inf-tasks-fetch',
   'fetch/inf-robots.c',
   'fetch/inf-robots-cache.c',
   'fetch/inf-text-table.c',
-  'fetch/inf-warc.c',
-  dependencies: [tasks_pure_dep, curl_dep, crypto_dep, zlib_dep])
+  dependencies: [tasks_pure_dep, curl_dep, crypto_dep])
 tasks_fetch_dep = declare_dependency(link_with: tasks_fetch_lib,
-  dependencies: [tasks_pure_dep, curl_dep, crypto_dep, zlib_dep])
+  dependencies: [tasks_pure_dep, curl_dep, crypto_dep])
 
 tasks_lib = static_library('inf-tasks',
   'fetch/inf-body-printer.c',

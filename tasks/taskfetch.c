@@ -228,13 +228,12 @@ fetch_list (const InfTask *task, const InfFetchRequest *request, InfFetchList *l
   if (options->to_files)
     inf_file_names_assign (list);
   inf_body_store_init (&store, options);
-  worker.fetcher = inf_fetcher_new (options, request, &store, task->rank, task->host, output->stem,
-                                    output->lines, error);
+  worker.fetcher
+      = inf_fetcher_new (options, request, &store, task->rank, task->host, output->lines);
   for (size_t i = 0; i < list->n_urls; i++)
     if (list->urls[i].is_malformed && !list->urls[i].is_done)
       inf_fetcher_reject (worker.fetcher, list->urls[i].text, list->urls[i].length);
-  if (error->status == INF_TASK_OK)
-    inf_fetch_output_flush (output, error);
+  inf_fetch_output_flush (output, error);
   if (inf_task_agree (task, error))
     {
       if (task->rank == 0)

@@ -2,8 +2,8 @@
 # usage: fetch-checkers.sh DIR
 #
 # Downloads third-party programs into DIR that tests use to validate our output formats. They are
-# not in packages.txt, because promtool's package starts a server on Debian 12 and warcio comes from
-# npm. A test is skipped if its checker is missing.
+# not in packages.txt, because promtool's package starts a server on Debian 12. A test is skipped
+# if its checker is missing.
 set -uo pipefail
 mkdir -p "$1" && cd "$1" || exit
 
@@ -15,11 +15,4 @@ fetch_promtool() {
     rm "$package"_*.deb
 }
 
-fetch_warcio() {
-  command -v npm >/dev/null &&
-    npm install --silent --ignore-scripts --no-audit --fetch-retries 0 --prefix . warcio@2.4.11 &&
-    ln -sf node_modules/.bin/warcio warcio
-}
-
 [ -x promtool ] || fetch_promtool || echo "cannot download promtool; its test will be skipped" >&2
-[ -x warcio ] || fetch_warcio || echo "cannot download warcio (needs npm); its test will be skipped" >&2

@@ -22,7 +22,6 @@ enum
 static const struct option long_options[] = {
   { "input", required_argument, NULL, 'i' },
   { "head", no_argument, NULL, 'I' },
-  { "bodies", no_argument, NULL, 'b' },
   { "remote-name", no_argument, NULL, 'O' },
   { "stdout", no_argument, NULL, OPTION_STDOUT },
   { "header", required_argument, NULL, 'H' },
@@ -55,9 +54,6 @@ take_option (int option, InfFetchOptions *options, InfTaskError *error)
       return true;
     case 'I':
       options->head = true;
-      return true;
-    case 'b':
-      options->bodies = true;
       return true;
     case 'O':
       options->to_files = true;
@@ -127,8 +123,7 @@ choose_method (InfFetchOptions *options, InfTaskError *error)
 static bool
 check_combination (const InfFetchOptions *options, InfTaskError *error)
 {
-  const char *with_body = options->bodies      ? "--bodies"
-                          : options->to_files  ? "--remote-name"
+  const char *with_body = options->to_files    ? "--remote-name"
                           : options->to_stdout ? "--stdout"
                                                : NULL;
 
@@ -197,7 +192,7 @@ inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options, In
                                 .max_size_bytes = 1 << 30 };
   optind = 0;
   opterr = 0;
-  while ((option = getopt_long (argc, argv, ":i:IbOH:d:X:r:c:t:R:" INF_OPTION_HELP_LETTERS,
+  while ((option = getopt_long (argc, argv, ":i:IOH:d:X:r:c:t:R:" INF_OPTION_HELP_LETTERS,
                                 long_options, NULL))
          != -1)
     if (!inf_option_check (option, argv, error) || !take_option (option, options, error))
@@ -228,7 +223,6 @@ inf_fetch_options_print_help (void)
         "  -i, --input FILE       Read URLs from FILE, one per line\n"
         "  -O, --remote-name      Save each body in files/, named after its URL\n"
         "      --stdout           Print the bodies at the end, in the order of the list\n"
-        "  -b, --bodies           Save the responses in fetch-RANK.warc.gz\n"
         "  -I, --head             Request only the headers\n"
         "  -H, --header HEADER    Send 'Name: value', or each line of @FILE, to the\n"
         "                         listed servers (may be repeated)\n"

@@ -30,7 +30,6 @@ typedef struct
   uint64_t retries;
   uint64_t max_size_bytes;
   bool head;
-  bool bodies;
   bool to_files;
   bool to_stdout;
   bool is_static;

@@ -143,10 +143,10 @@ inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList
   uint32_t n_taken = (uint32_t)list->n_done;
   MPI_Bcast (&n_taken, 1, MPI_UINT32_T, 0, task->comm);
   if (n_taken > 0)
-    snprintf (output->stem, sizeof output->stem, "fetch-%d-after-%" PRIu32, task->rank, n_taken);
+    snprintf (output->path, sizeof output->path, "fetch-%d-after-%" PRIu32 ".jsonl", task->rank,
+              n_taken);
   else
-    snprintf (output->stem, sizeof output->stem, "fetch-%d", task->rank);
-  snprintf (output->path, sizeof output->path, "%s.jsonl", output->stem);
+    snprintf (output->path, sizeof output->path, "fetch-%d.jsonl", task->rank);
   if (task->rank == 0 && rename (TAKEN_PATH, output->path) < 0)
     fail_to_write (output, error);
   output->fd

@@ -10,7 +10,6 @@
 /* This rank's output file. It contains only complete lines at all times. */
 typedef struct
 {
-  char stem[44]; /* the prefix of this rank's file names */
   char path[64];
   glob_t left;       /* rank 0: per-rank files left by an earlier run */
   uint64_t n_reused; /* rank 0: the URLs for which an earlier run has a response */

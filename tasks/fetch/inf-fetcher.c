@@ -8,7 +8,6 @@
 #include "tasks/fetch/inf-http-head.h"
 #include "tasks/fetch/inf-robots-cache.h"
 #include "tasks/inf-task-memory.h"
-#include "tasks/fetch/inf-warc.h"
 
 #include <curl/curl.h>
 #include <inttypes.h>
@@ -24,10 +23,10 @@
  *             ├── delayed ←── temporary error          │
  *             └─────────────────── redirect ←──────────┘
  *
- * Redirects are followed here and not by libcurl, so that each response gets a record, each
- * host's robots.txt is checked, and secret headers stay with their server. */
+ * Redirects are followed here and not by libcurl, so that each host's robots.txt is checked
+ * and secret headers stay with their server. */
 
-#define SOFTWARE "taskfetch/" INF_VERSION
+#define USER_AGENT "taskfetch/" INF_VERSION
 #define MAX_REDIRECTS 10
 #define MIN_SPEED_BYTES_S 1024L
 /* A URL is not retried if the server's Retry-After is longer than this. */
@@ -71,9 +70,6 @@ struct Transfer
 
   /* The remaining fields are used to save the response. A robots.txt also uses @body. */
   InfBodySpool body;
-  EVP_MD_CTX *block;
-  char *archived_head; /* headers for the WARC record; NULL until the body begins */
-  size_t archived_head_bytes;
   uint64_t n_saved_bytes;
   bool is_saving;
   bool is_stored; /* the body goes to the InfBodyStore */
@@ -97,7 +93,6 @@ struct InfFetcher
   EVP_MD *sha256;
   const InfFetchRequest *request;
   InfBodyStore *store;
-  InfWarc warc;
   InfTaskError error; /* a file error, which ends the run */
 
   Queue ready;
@@ -372,29 +367,10 @@ begin_transfer (InfFetcher *self, Fetch *fetch)
 static void
 release_transfer (Transfer *transfer)
 {
-  free (transfer->archived_head);
-  transfer->archived_head = NULL;
   transfer->fetch = NULL;
   inf_body_spool_reset (&transfer->body);
   transfer->next = transfer->fetcher->free_transfers;
   transfer->fetcher->free_transfers = transfer;
-}
-
-/* Formats the response headers for the WARC record, and starts the record's checksum
- * (WARC-Block-Digest) with them. The headers are complete once the body begins. */
-static bool
-begin_block (Transfer *transfer)
-{
-  FILE *memory = open_memstream (&transfer->archived_head, &transfer->archived_head_bytes);
-
-  if (!memory)
-    return inf_task_error_set (&transfer->fetcher->error, INF_TASK_IO,
-                               "cannot archive the response headers: out of memory");
-  inf_http_head_write_archived (&transfer->head, memory);
-  fclose (memory);
-  EVP_DigestInit_ex (transfer->block, transfer->fetcher->sha256, NULL);
-  EVP_DigestUpdate (transfer->block, transfer->archived_head, transfer->archived_head_bytes);
-  return true;
 }
 
 static size_t
@@ -437,13 +413,7 @@ on_body (char *data, size_t size, size_t n, void *user_data)
       return 0;
     }
   EVP_DigestUpdate (transfer->payload, data, size);
-  if (self->options->bodies)
-    {
-      if (!transfer->archived_head && !begin_block (transfer))
-        return 0;
-      EVP_DigestUpdate (transfer->block, data, size);
-    }
-  else if (!inf_body_store_is_used (self->store))
+  if (!inf_body_store_is_used (self->store))
     return size;
   return inf_body_spool_append (&transfer->body, data, size, &self->error) ? size : 0;
 }
@@ -536,32 +506,14 @@ end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
     }
   finish_sha256 (transfer->payload, transfer->payload_sha256);
   transfer->is_stored = inf_body_store_is_used (self->store) && get_status (transfer) / 100 == 2;
-  if (!self->options->bodies && !transfer->is_stored)
+  if (!transfer->is_stored)
     {
       handle_response (self, transfer);
       return;
     }
-  if (self->options->bodies && !transfer->archived_head && !begin_block (transfer))
-    return;
   transfer->next = NULL;
   *self->to_save_end = transfer;
   self->to_save_end = &transfer->next;
-}
-
-static bool
-begin_record (InfFetcher *self, Transfer *transfer)
-{
-  char block_sha256[SHA256_TEXT_SIZE];
-  InfWarcResponse response = { .url = transfer->fetch->location,
-                               .date = transfer->started,
-                               .head = transfer->archived_head,
-                               .head_size_bytes = transfer->archived_head_bytes,
-                               .body_size_bytes = transfer->body.size_bytes,
-                               .block_sha256 = block_sha256,
-                               .payload_sha256 = transfer->payload_sha256 };
-
-  finish_sha256 (transfer->block, block_sha256);
-  return inf_warc_begin_response (&self->warc, &response, &self->error);
 }
 
 static bool
@@ -571,9 +523,7 @@ begin_saving (InfFetcher *self, Transfer *transfer)
 
   transfer->n_saved_bytes = 0;
   transfer->is_saving = true;
-  return (!self->options->bodies || begin_record (self, transfer))
-         && (!transfer->is_stored
-             || inf_body_store_begin (self->store, fetch->index, fetch->file_name, &self->error));
+  return inf_body_store_begin (self->store, fetch->index, fetch->file_name, &self->error);
 }
 
 /* Saves up to MAX_WRITE_BYTES of completed responses. The limit stops a large body from
@@ -595,15 +545,13 @@ save_some (InfFetcher *self)
       n_left = transfer->body.size_bytes - transfer->n_saved_bytes;
       n = n_left < sizeof piece ? (size_t)n_left : sizeof piece;
       if (!inf_body_spool_read (&transfer->body, transfer->n_saved_bytes, piece, n, &self->error)
-          || (self->options->bodies && !inf_warc_add (&self->warc, piece, n, &self->error))
-          || (transfer->is_stored && !inf_body_store_add (self->store, piece, n, &self->error)))
+          || !inf_body_store_add (self->store, piece, n, &self->error))
         return;
       transfer->n_saved_bytes += n;
       n_written += n + 1024;
       if (n < n_left)
         continue;
-      if ((self->options->bodies && !inf_warc_end_record (&self->warc, &self->error))
-          || (transfer->is_stored && !inf_body_store_end (self->store, &self->error)))
+      if (!inf_body_store_end (self->store, &self->error))
         return;
       self->to_save = transfer->next;
       if (!self->to_save)
@@ -747,10 +695,8 @@ init_transfer (InfFetcher *self, Transfer *transfer)
   CURL *easy = curl_easy_init ();
   const char *authorities = getenv ("CURL_CA_BUNDLE");
 
-  *transfer = (Transfer){
-    .fetcher = self, .easy = easy, .payload = EVP_MD_CTX_new (), .block = EVP_MD_CTX_new ()
-  };
-  if (!easy || !transfer->payload || !transfer->block)
+  *transfer = (Transfer){ .fetcher = self, .easy = easy, .payload = EVP_MD_CTX_new () };
+  if (!easy || !transfer->payload)
     abort ();
   inf_body_spool_init (&transfer->body);
   curl_easy_setopt (easy, CURLOPT_PRIVATE, transfer);
@@ -759,7 +705,7 @@ init_transfer (InfFetcher *self, Transfer *transfer)
   curl_easy_setopt (easy, CURLOPT_HEADERDATA, transfer);
   curl_easy_setopt (easy, CURLOPT_WRITEFUNCTION, on_body);
   curl_easy_setopt (easy, CURLOPT_WRITEDATA, transfer);
-  curl_easy_setopt (easy, CURLOPT_USERAGENT, SOFTWARE);
+  curl_easy_setopt (easy, CURLOPT_USERAGENT, USER_AGENT);
   curl_easy_setopt (easy, CURLOPT_ACCEPT_ENCODING, ""); /* all encodings that libcurl supports */
   curl_easy_setopt (easy, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt (easy, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
@@ -784,16 +730,11 @@ init_transfer (InfFetcher *self, Transfer *transfer)
  * @store: receives the bodies of successful responses; must outlive the fetcher
  * @rank: recorded in each result line
  * @host: recorded in each result line
- * @stem: the prefix of the archive's file name
  * @lines: receives one line of JSON per URL
- * @error: set to %INF_TASK_IO if the archive cannot be created
- *
- * Returns: (transfer full): a fetcher, even on failure
  */
 InfFetcher *
 inf_fetcher_new (const InfFetchOptions *options, const InfFetchRequest *request,
-                 InfBodyStore *store, int rank, const char *host, const char *stem, FILE *lines,
-                 InfTaskError *error)
+                 InfBodyStore *store, int rank, const char *host, FILE *lines)
 {
   InfFetcher *self = inf_task_alloc (1, sizeof *self);
 
@@ -805,8 +746,7 @@ inf_fetcher_new (const InfFetchOptions *options, const InfFetchRequest *request,
                         .host = host,
                         .lines = lines,
                         .multi = curl_multi_init (),
-                        .sha256 = EVP_MD_fetch (NULL, "SHA256", NULL),
-                        .warc.fd = -1 };
+                        .sha256 = EVP_MD_fetch (NULL, "SHA256", NULL) };
   if (!self->multi || !self->sha256)
     abort ();
   /* By default, libcurl sizes its connection cache by the active transfers, and so closes
@@ -820,8 +760,6 @@ inf_fetcher_new (const InfFetchOptions *options, const InfFetchRequest *request,
   self->transfers = inf_task_alloc ((size_t)options->concurrency, sizeof *self->transfers);
   for (uint64_t i = 0; i < options->concurrency; i++)
     init_transfer (self, &self->transfers[i]);
-  if (options->bodies)
-    inf_warc_open (&self->warc, stem, SOFTWARE, error);
   return self;
 }
 
@@ -843,10 +781,8 @@ inf_fetcher_free (InfFetcher *self)
       curl_multi_remove_handle (self->multi, transfer->easy);
       curl_easy_cleanup (transfer->easy);
       EVP_MD_CTX_free (transfer->payload);
-      EVP_MD_CTX_free (transfer->block);
       inf_http_head_clear (&transfer->head);
       inf_body_spool_clear (&transfer->body);
-      free (transfer->archived_head);
       if (transfer->fetch)
         fetch_free (transfer->fetch);
     }
@@ -855,7 +791,6 @@ inf_fetcher_free (InfFetcher *self)
   free_queue (&self->ready);
   free_queue (&self->delayed);
   inf_robots_cache_clear (&self->robots);
-  inf_warc_close (&self->warc);
   EVP_MD_free (self->sha256);
   curl_multi_cleanup (self->multi);
   inf_curl_events_free (self->events);

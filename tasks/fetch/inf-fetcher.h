@@ -13,8 +13,7 @@
 typedef struct InfFetcher InfFetcher;
 
 InfFetcher *inf_fetcher_new (const InfFetchOptions *options, const InfFetchRequest *request,
-                             InfBodyStore *store, int rank, const char *host, const char *stem,
-                             FILE *lines, InfTaskError *error);
+                             InfBodyStore *store, int rank, const char *host, FILE *lines);
 void inf_fetcher_free (InfFetcher *fetcher);
 
 void inf_fetcher_add (InfFetcher *fetcher, const InfFetchWork *work, const char *text);

@@ -132,18 +132,6 @@ is_named (const Header *header, const char *name)
 }
 
 static bool
-has_header (const InfHttpHead *head, const char *name)
-{
-  size_t at = skip_status_line (head);
-  Header header;
-
-  while (next_header (head, &at, &header))
-    if (is_named (&header, name))
-      return true;
-  return false;
-}
-
-static bool
 has_nonce (const InfHttpHead *head, const char *nonce)
 {
   size_t at = skip_status_line (head);
@@ -184,30 +172,4 @@ inf_http_head_find_refusal (const InfHttpHead *head, const char *nonce, char *re
       return true;
     }
   return false;
-}
-
-/* Writes the status line and headers for a WARC record, whose body is stored decoded. Headers
- * that no longer apply to that body get the prefix X-Crawler-, as in Common Crawl. HTTP/2
- * responses are written as HTTP/1.1, which WARC readers expect. */
-void
-inf_http_head_write_archived (const InfHttpHead *head, FILE *file)
-{
-  size_t at = skip_status_line (head);
-  const char *reason = at > 0 ? memchr (head->text, ' ', at) : NULL;
-  bool is_encoded = has_header (head, "content-encoding");
-  Header header;
-
-  fputs ("HTTP/1.1", file);
-  for (const char *c = reason; c && c < head->text + at && *c != '\r' && *c != '\n'; c++)
-    putc_unlocked (*c, file);
-  fputs ("\r\n", file);
-  while (next_header (head, &at, &header))
-    {
-      if (is_named (&header, "content-encoding") || is_named (&header, "transfer-encoding")
-          || (is_encoded && is_named (&header, "content-length")))
-        fputs ("X-Crawler-", file);
-      fwrite (header.line, 1, (size_t)(header.end - header.line), file);
-      fputs ("\r\n", file);
-    }
-  fputs ("\r\n", file);
 }

@@ -22,4 +22,3 @@ void inf_http_head_clear (InfHttpHead *head);
 bool inf_http_head_find_refusal (const InfHttpHead *head, const char *nonce, char *ret_reason,
                                  size_t capacity);
 void inf_http_head_write_json (const InfHttpHead *head, FILE *file);
-void inf_http_head_write_archived (const InfHttpHead *head, FILE *file);

@@ -3,21 +3,18 @@
 #include <glib.h>
 #include <stdlib.h>
 
-/* Any response headers yield one line of valid UTF-8 JSON and a properly terminated archived
- * header. */
+/* Any response headers yield one line of valid UTF-8 JSON. */
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 
-typedef void (*Write) (const InfHttpHead *head, FILE *file);
-
 static GBytes *
-write_head (const InfHttpHead *head, Write write)
+write_head (const InfHttpHead *head)
 {
   char *text = NULL;
   size_t size;
   FILE *file = open_memstream (&text, &size);
 
-  write (head, file);
+  inf_http_head_write_json (head, file);
   fclose (file);
   return g_bytes_new_with_free_func (text, size, free, text);
 }
@@ -37,13 +34,10 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
       length = end ? (gsize)(end + 1 - data) - at : size_bytes - at;
       inf_http_head_add_line (&head, (const char *)data + at, length);
     }
-  g_autoptr (GBytes) json = write_head (&head, inf_http_head_write_json);
-  g_autoptr (GBytes) archived = write_head (&head, inf_http_head_write_archived);
+  g_autoptr (GBytes) json = write_head (&head);
   text = g_bytes_get_data (json, &size);
   g_assert_true (g_utf8_validate_len (text, size, NULL));
   g_assert_null (memchr (text, '\n', size));
-  text = g_bytes_get_data (archived, &size);
-  g_assert_cmpmem (text + size - 4, 4, "\r\n\r\n", 4);
   inf_http_head_find_refusal (&head, "12ab", reason, sizeof reason);
   inf_http_head_clear (&head);
   return 0;

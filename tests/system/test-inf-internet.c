@@ -230,7 +230,7 @@ test_a_host_dies_in_mid_list (void)
   grid_must (grid, "oak", "host", "set", "--internet=yes", NULL);
   g_autofree char *job
       = grid_submit (grid, "oak", "--nodes", "2", "--to", "/tmp/rest", "taskfetch", "-i",
-                     "/tmp/urls", "--bodies", "--concurrency", "1", "--timeout", "600", NULL);
+                     "/tmp/urls", "--concurrency", "1", "--timeout", "600", NULL);
   grid_poll (are_both_held, NULL, GRID_TIMEOUT_MS, "both ranks are in the middle of the list");
   request_gate ("open");
   grid_set_hosting (grid, "oak", TRUE);
@@ -241,9 +241,6 @@ test_a_host_dies_in_mid_list (void)
 
   g_assert_cmpuint (count_lines ("rest/fetch.jsonl"), ==, N_GATED);
   g_assert_cmpuint (request_gate ("count"), ==, N_GATED - N_BEFORE_GATE);
-  g_autofree char *before = grid_read (grid, "oak", "rest/fetch-1.warc.gz");
-  g_autofree char *after = grid_read (grid, "oak", "rest/fetch-1-after-20.warc.gz");
-  g_assert_true (before && after);
 }
 
 static void

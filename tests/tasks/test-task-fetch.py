@@ -1,7 +1,6 @@
-"""Tests taskfetch: result lines, misbehaving servers, WARC archives and resuming after a crash."""
+"""Tests taskfetch: result lines, misbehaving servers, a full disk and resuming after a crash."""
 
 import collections
-import gzip
 import hashlib
 import json
 import os
@@ -11,7 +10,6 @@ import signal
 import subprocess
 import unittest
 import unittest.mock
-import zlib
 
 from mpi_task import QUICK_ENVIRONMENT, TaskCase, command
 import http2_proxy
@@ -21,17 +19,10 @@ BAD_DATA = 65
 IO_ERROR = 74
 UNAVAILABLE = 69
 USAGE = 2
-WARCIO = os.path.join(os.environ.get("INFINITY_TEST_ROOT", "build"), "checkers", "warcio")
 
 
 def sha256(data):
     return hashlib.sha256(data).hexdigest()
-
-
-def false_digests(headers, block):
-    """Returns the names of the record's digests that do not match."""
-    parts = {"Block": block, "Payload": block.partition(b"\r\n\r\n")[2]}
-    return [name for name, data in parts.items() if headers[f"WARC-{name}-Digest"] != "sha256:" + sha256(data)]
 
 
 class FetchCase(TaskCase):
@@ -144,7 +135,7 @@ class OddServers(FetchCase):
     def test_bombs_are_defused(self):
         before_kib = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
         urls = [f"{self.server.url}/bomb/{i}" for i in range(2)]
-        lines = self.fetch(1, "--bodies", "--max-size", "100000000", *urls, status=UNAVAILABLE)
+        lines = self.fetch(1, "--remote-name", "--max-size", "100000000", *urls, status=UNAVAILABLE)
         for line in lines.values():
             self.assertEqual(line["error"], "the response body is larger than 100000000 bytes")
         after_kib = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
@@ -186,81 +177,16 @@ class Politeness(FetchCase):
         self.assertEqual(server.count("/a"), 1)
 
 
-class Archives(FetchCase):
-    def records(self, name):
-        """Yields (headers, block) for each record, and checks that each is a separate gzip
-        member."""
-        with open(self.path(name), "rb") as file:
-            data = file.read()
-        while data:
-            unpacker = zlib.decompressobj(16 + zlib.MAX_WBITS)
-            record = unpacker.decompress(data)
-            self.assertTrue(unpacker.eof)
-            data = unpacker.unused_data
-            head, _, rest = record.partition(b"\r\n\r\n")
-            version, *lines = head.decode().split("\r\n")
-            self.assertEqual(version, "WARC/1.1")
-            headers = dict(line.split(": ", 1) for line in lines)
-            length = int(headers["Content-Length"])
-            self.assertEqual(rest[length:], b"\r\n\r\n")
-            yield headers, rest[:length]
-
-    def test_records_match_responses(self):
-        bodies = {"/a": body_of("/a"), "/to/b": b"moved\n", "/b": body_of("/b"),
-                  "/chunked/x": body_of("/chunked/x") * 500, "/zeros/5000000": bytes(5000000), "/zeros/0": b""}
-        urls = [self.server.url + path for path in bodies if path != "/b"]
-        self.fetch(2, "--bodies", *urls)
-        found, ids = {}, set()
-        for rank in range(2):
-            (info, _), *responses = self.records(f"fetch-{rank}.warc.gz")
-            self.assertEqual(info["WARC-Type"], "warcinfo")
-            for headers, block in responses:
-                self.assertRegex(headers["WARC-Date"], r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$")
-                self.assertRegex(headers["WARC-Record-ID"], r"^<urn:uuid:[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}>$")
-                ids.add(headers["WARC-Record-ID"])
-                http_head, _, payload = block.partition(b"\r\n\r\n")
-                self.assertRegex(http_head, rb"^HTTP/1.1 (200 OK|301 Moved Permanently)\r\n")
-                self.assertEqual(false_digests(headers, block), [])
-                found[headers["WARC-Target-URI"].removeprefix(self.server.url)] = payload
-        self.assertEqual(found, bodies)
-        self.assertEqual(len(ids), len(bodies))
-
-    def test_a_tampered_file_fails(self):
-        self.fetch(1, "--bodies", self.server.url + "/a")
-        with gzip.open(self.path("fetch-0.warc.gz")) as file:
-            record = b"".join(file.read().rpartition(b"WARC/1.1\r\n")[1:])
-        for true, false, expected in ((b"This is", b"This as", ["Block", "Payload"]), (b"200 OK", b"201 OK", ["Block"])):
-            with gzip.open(self.path("tampered.warc.gz"), "wb") as file:
-                file.write(record.replace(true, false, 1))
-            self.assertEqual([false_digests(*each) for each in self.records("tampered.warc.gz")], [expected])
-
-    @unittest.skipUnless(os.path.exists(WARCIO), "there is no warcio; tests/fetch-checkers.sh fetches it")
-    def test_warcio_reads_it(self):
-        statuses = {self.server.url + path: 200 for path in ("/a", "/b", "/chunked/x", "/zeros/5000000", "/zeros/0")}
-        statuses[self.server.url + "/to/b"] = 301
-        self.fetch(1, "--bodies", *statuses)
-        done = subprocess.run([WARCIO, "index", self.path("fetch-0.warc.gz"), "--fields", "warc-type", "warc-target-uri", "http:status"],
-                              capture_output=True, text=True, check=True, timeout=60)
-        info, *responses = map(json.loads, done.stdout.splitlines())
-        self.assertEqual((info["warc-type"], done.stderr), ("warcinfo", ""))
-        self.assertEqual({each["warc-target-uri"]: each["http:status"] for each in responses}, statuses)
-
+class Saving(FetchCase):
     def test_a_full_disk_ends_all_ranks(self):
-        """One rank hits the file size limit while the other is idle. Complete records are
+        """One rank hits the file size limit while the other is idle. Complete files are
         preserved."""
-        words = command(2, "taskfetch", "--bodies", "--per-host", "1", self.server.url + "/a", self.server.url + "/zeros/40000000")
+        words = command(2, "taskfetch", "--remote-name", "--per-host", "1", self.server.url + "/a", self.server.url + "/zeros/40000000")
         words[-6:-6] = ["sh", "-c", 'trap "" XFSZ; ulimit -f 32768; exec "$@"', "sh"]
         done = subprocess.run(words, cwd=self.directory.name, env=QUICK_ENVIRONMENT, text=True, capture_output=True, timeout=60)
         self.assertEqual(done.returncode, IO_ERROR, done.stderr)
         self.assertIn("taskfetch: cannot write a response body to a temporary file: File too large\n", done.stderr)
-        kept = [headers["WARC-Target-URI"] for rank in range(2) for headers, _ in self.records(f"fetch-{rank}.warc.gz")
-                if headers["WARC-Type"] == "response"]
-        self.assertEqual(kept, [self.server.url + "/a"])
-
-    def test_archives_are_not_overwritten(self):
-        for i in range(2):
-            self.fetch(1, "--bodies", f"{self.server.url}/{i}")
-        self.assertEqual(self.files(), ["fetch-0-2.warc.gz", "fetch-0.warc.gz", "fetch.jsonl"])
+        self.assertIn("a", os.listdir(self.path("files")))
 
 
 class Resuming(FetchCase):
@@ -316,7 +242,7 @@ class InvalidInput(FetchCase):
 
     def test_options(self):
         self.check([], USAGE, "no URLs given; pass them as arguments, on standard input, or in a file with '--input'")
-        self.check(["--head", "--bodies", "http://a/"], USAGE, "cannot use '--head' with '--bodies': a response to HEAD has no body")
+        self.check(["--head", "--remote-name", "http://a/"], USAGE, "cannot use '--head' with '--remote-name': a response to HEAD has no body")
         self.check(["--input", "nowhere.txt"], IO_ERROR,
                    "cannot read input 'nowhere.txt': No such file or directory")
 

@@ -98,7 +98,7 @@ class Bodies(RequestCase):
                  ("a" + "ü" * 120 + ".txt", "a" + "ü" * 120 + ".txt", "a" + "ü" * 89 + ".txt")]
         for _, source, name in cases:
             self.publish(source, name)
-        self.fetch(3, "-O", "--bodies", self.url + "/missing", *[f"{self.url}/{path}" for path, _, _ in cases])
+        self.fetch(3, "-O", self.url + "/missing", *[f"{self.url}/{path}" for path, _, _ in cases])
         self.assertCountEqual(os.listdir(self.path("files")), [name for _, _, name in cases])
         files = {line["url"]: line.get("file") for line in self.lines()}
         for path, _, name in cases:

@@ -31,7 +31,7 @@ test_all (void)
   g_assert_cmpstr (options.resume[1], ==, "two");
   g_assert_cmpuint (options.per_host, ==, 7);
   g_assert_cmpuint (options.concurrency, ==, 32);
-  g_assert_true (options.head && options.is_static && !options.bodies && !options.ignore_robots);
+  g_assert_true (options.head && options.is_static && !options.to_files && !options.ignore_robots);
   inf_fetch_options_clear (&options);
 }
 
@@ -50,8 +50,8 @@ test_refuses (void)
     { "http://a --concurrency 0",
       "--concurrency: expected a whole number from 1 to 1000, found '0'" },
     { "http://a --timeout 1s", "--timeout: expected a whole number from 1 to 3600, found '1s'" },
-    { "--bodies --head http://a",
-      "cannot use '--head' with '--bodies': a response to HEAD has no body" },
+    { "--stdout --head http://a",
+      "cannot use '--head' with '--stdout': a response to HEAD has no body" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (lines); i++)

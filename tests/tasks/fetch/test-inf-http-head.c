@@ -3,10 +3,8 @@
 #include <glib.h>
 #include <stdlib.h>
 
-typedef void (*Write) (const InfHttpHead *head, FILE *file);
-
 static void
-check (const char *text, Write write, const char *expected)
+check (const char *text, const char *expected)
 {
   InfHttpHead head = { .text = NULL };
   char *written = NULL;
@@ -18,7 +16,7 @@ check (const char *text, Write write, const char *expected)
       next = strchr (text, '\n') + 1;
       g_assert_true (inf_http_head_add_line (&head, text, (gsize)(next - text)));
     }
-  write (&head, file);
+  inf_http_head_write_json (&head, file);
   fclose (file);
   g_assert_cmpstr (written, ==, expected);
   free (written);
@@ -30,20 +28,8 @@ test_json (void)
 {
   check ("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nSet-Cookie: a:b\r\nSET-cookie:c \r\n"
          " folded: no header\r\nnonsense\r\nX: \"\xfc\"\r\n\r\nTrailer: later\r\n",
-         inf_http_head_write_json,
          "[[\"set-cookie\", \"a:b\"], [\"set-cookie\", \"c\"], [\"x\", \"\\\"ü\\\"\"]]");
-  check ("", inf_http_head_write_json, "[]");
-}
-
-static void
-test_archived (void)
-{
-  check ("HTTP/2 200 \r\nContent-Length: 5\r\nA: b\r\n\r\n", inf_http_head_write_archived,
-         "HTTP/1.1 200 \r\nContent-Length: 5\r\nA: b\r\n\r\n");
-  check ("HTTP/1.1 404 Not Found\r\ncontent-length: 5\r\nContent-Encoding: gzip\r\n\r\n",
-         inf_http_head_write_archived,
-         "HTTP/1.1 404 Not Found\r\nX-Crawler-content-length: 5\r\n"
-         "X-Crawler-Content-Encoding: gzip\r\n\r\n");
+  check ("", "[]");
 }
 
 static void
@@ -64,7 +50,6 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/http-head/json", test_json);
-  g_test_add_func ("/http-head/archived", test_archived);
   g_test_add_func ("/http-head/is-bounded", test_is_bounded);
   return g_test_run ();
 }
