@@ -8,9 +8,9 @@
 #include "client-app/jobs/inf-live-file-group.h"
 #include "client-app/jobs/inf-node-card.h"
 #include "client-app/jobs/inf-output-file.h"
-#include "client-app/reports/inf-output-view.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
+#include "widgets/preview/inf-preview.h"
 
 #include <glib/gi18n.h>
 
@@ -44,7 +44,6 @@ struct _InfJobPage
   GtkFlowBox *cards;
   GtkWidget *all_nodes;
   AdwBin *tasks;
-  AdwBin *report;
   InfLogView *log;
   GtkLabel *banners;
   InfLiveFileGroup *live_files;
@@ -114,20 +113,6 @@ on_result_changed (InfJobPage *self)
   gtk_widget_action_set_enabled (widget, "result.open-folder", exists);
 }
 
-static GtkWidget *
-create_viewer (InfJobPage *self, const char *file)
-{
-  return inf_output_view_new (self->result->view.directory, file);
-}
-
-static void
-on_report_changed (InfJobPage *self)
-{
-  const char *file = self->result->report;
-
-  adw_bin_set_child (self->report, *file ? create_viewer (self, file) : NULL);
-}
-
 static void
 on_nodes_changed (InfJobPage *self)
 {
@@ -169,8 +154,9 @@ open_file (InfJobPage *self, const char *file)
       = gtk_builder_new_from_resource ("/org/infinitygrid/Client/inf-output-window.ui");
   GtkWindow *window = GTK_WINDOW (gtk_builder_get_object (builder, "window"));
 
-  gtk_box_append (GTK_BOX (gtk_builder_get_object (builder, "content")),
-                  create_viewer (self, file));
+  GtkWidget *preview = inf_preview_new ();
+  inf_preview_show_file (INF_PREVIEW (preview), self->result->view.directory, file);
+  gtk_box_append (GTK_BOX (gtk_builder_get_object (builder, "content")), preview);
   gtk_window_set_title (window, file);
   gtk_window_set_transient_for (window, get_window (GTK_WIDGET (self)));
   gtk_window_present (window);
@@ -298,14 +284,12 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, cards);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, all_nodes);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, tasks);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, report);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, log);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, banners);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, live_files);
   inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, choose_notice);
   gtk_widget_class_bind_template_callback (widget_class, on_result_changed);
-  gtk_widget_class_bind_template_callback (widget_class, on_report_changed);
   gtk_widget_class_bind_template_callback (widget_class, on_file_activated);
   gtk_widget_class_bind_template_callback (widget_class, show_all_nodes);
   gtk_widget_class_bind_template_callback (widget_class, inf_download_cancel);

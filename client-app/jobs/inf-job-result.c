@@ -1,7 +1,6 @@
 #include "client-app/jobs/inf-job-result.h"
 
 #include "client-app/jobs/inf-output-file.h"
-#include "client-app/reports/inf-output-view.h"
 #include "libinfinity/inf-reply.h"
 
 #include <glib/gi18n.h>
@@ -51,24 +50,13 @@ static void
 derive (gpointer item)
 {
   InfJobResult *self = item;
-  const char *report = "";
 
-  /* The last report is chosen, because the parts of a report come before the whole. */
-  for (guint i = 0; i < self->view.outputs->len; i++)
-    {
-      const InfOutputFileView *output = self->view.outputs->pdata[i];
-
-      if (inf_output_view_is_report (output->name))
-        report = output->name;
-    }
   self->has_files = self->view.outputs->len > 0;
-  self->report = g_strdup (report);
   self->warning = format_warning (self);
 }
 
 static const InfField derived[] = {
   { "has-files", INF_BOOLEAN (InfJobResult, has_files) },
-  { "report", INF_STRING (InfJobResult, report) },
   { "warning", INF_STRING (InfJobResult, warning) },
 };
 

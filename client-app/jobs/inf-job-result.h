@@ -23,7 +23,6 @@ struct _InfJobResult
   guint n_damaged;   /* found by the last verification */
 
   gboolean has_files;
-  char *report;
   char *warning;
 };
 

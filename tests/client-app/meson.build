@@ -1,6 +1,5 @@
 # Tests that need no display.
-foreach path : ['inf-task-reports',
-    'jobs/inf-job-details',
+foreach path : ['jobs/inf-job-details',
     'submit/inf-job-draft', 'submit/inf-plan-summary', 'submit/inf-size-text']
   name = fs.name(path)
   test(name,

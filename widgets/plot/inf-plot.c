@@ -43,8 +43,6 @@ format_value (InfPlot *self, double value)
       return inf_ui_format_size ((guint64)MAX (value, 0));
     case INF_PLOT_CREDITS:
       return inf_ui_format_rate ((gint64)value);
-    case INF_PLOT_PAST_RATE:
-      return g_strdup_printf (value < 10 ? "%.2g" : "%.0f", value);
     case INF_PLOT_PERCENT:
     default:
       return inf_ui_format_percent (value);
@@ -98,7 +96,6 @@ fit_axis (InfPlot *self)
     case INF_PLOT_CREDITS:
       inf_axis_fit (&axis, 0, highest >= 10 ? highest : INF_UCREDITS_PER_CREDIT, MAX_TICKS);
       break;
-    case INF_PLOT_PAST_RATE:
     default:
       inf_axis_fit (&axis, 0, highest, MAX_TICKS);
     }
@@ -119,11 +116,6 @@ update_summary (InfPlot *self)
 
   if (!self->layer.series || !inf_series_get_length (self->layer.series))
     summary = g_strdup (_ ("No data yet"));
-  else if (self->unit == INF_PLOT_PAST_RATE)
-    {
-      highest = format_value (self, inf_series_get_highest (self->layer.series));
-      summary = g_strdup_printf (_ ("Peak of %s per second"), highest);
-    }
   else
     {
       now = format_value (self, inf_series_get_latest (self->layer.series));
@@ -212,9 +204,8 @@ format_time (InfPlot *self, gint64 time_us, gint64 step_us)
 {
   g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (time_us / G_USEC_PER_SEC);
 
-  if (self->unit == INF_PLOT_PAST_RATE || !time)
-    /* Translators: a number of seconds */
-    return g_strdup_printf (_ ("%g s"), (double)time_us / G_USEC_PER_SEC);
+  if (!time)
+    return g_strdup ("");
   if (step_us >= G_TIME_SPAN_DAY)
     /* Translators: a g_date_time_format() string for a day on a time axis */
     return g_date_time_format (time, _ ("%b %-d"));
@@ -226,7 +217,7 @@ draw_time_axis (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *are
                 const GdkRGBA *text)
 {
   g_autoptr (GDateTime) now = g_date_time_new_now_local ();
-  gint64 offset_us = self->unit == INF_PLOT_PAST_RATE ? 0 : g_date_time_get_utc_offset (now);
+  gint64 offset_us = g_date_time_get_utc_offset (now);
   gint64 start_us = self->layer.end_us - self->layer.window_us;
   gint64 step_us = inf_axis_choose_time_step (
       self->layer.window_us,
@@ -322,12 +313,6 @@ inf_plot_init (InfPlot *self)
 {
   self->layer.window_us = DEFAULT_WINDOW_US;
   gtk_widget_add_css_class (GTK_WIDGET (self), "caption");
-}
-
-GtkWidget *
-inf_plot_new (void)
-{
-  return g_object_new (INF_TYPE_PLOT, NULL);
 }
 
 /**

@@ -9,7 +9,6 @@
  * @INF_PLOT_PERCENT: percent
  * @INF_PLOT_BYTES: ticks are powers of two apart
  * @INF_PLOT_CREDITS: microcredits per second
- * @INF_PLOT_PAST_RATE: events per second in a period that has ended; times count from its start
  *
  * The unit of a plot, which determines its axis and labels.
  */
@@ -18,14 +17,11 @@ typedef enum
   INF_PLOT_PERCENT,
   INF_PLOT_BYTES,
   INF_PLOT_CREDITS,
-  INF_PLOT_PAST_RATE,
 } InfPlotUnit;
 
 #define INF_TYPE_PLOT (inf_plot_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfPlot, inf_plot, INF, PLOT, GtkWidget)
-
-GtkWidget *inf_plot_new (void);
 
 void inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit);
 void inf_plot_set_window (InfPlot *self, gint64 window_us);

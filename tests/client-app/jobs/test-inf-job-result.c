@@ -79,59 +79,6 @@ open_product (InfClientFixture *fixture)
 }
 
 static void
-show_report (InfClientFixture *fixture, const char *program, const char *file, const GString *text)
-{
-  g_autofree char *outputs = g_strdup_printf (
-      "[('a.txt', @t 1, 'aa', 'oak'), ('%s', @t %zu, 'bb', 'oak')]", file, text->len);
-
-  write_file (fixture, file, text->str, -1);
-  open_result (fixture, make_result (fixture, "report-1", program, 300, TRUE, outputs));
-}
-
-static void
-test_ping_matrix (InfClientFixture *fixture, gconstpointer data)
-{
-  g_autoptr (GString) text
-      = g_string_new ("{'hosts': ['oak', 'elm', 'ash'], 'sizes_bytes': [1, 1048576], 'pairs': [\n"
-                      "{'ranks': [0, 1], 'round_trip_s': [0.0002, 0.02]},\n"
-                      "{'ranks': [0, 2], 'round_trip_s': [0.0005, 0.025]},\n"
-                      "{'ranks': [1, 2], 'round_trip_s': [0.012, 0.5]}]}\n");
-
-  g_strdelimit (text->str, "'", '"');
-  show_report (fixture, "taskping", "ping.json", text);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "4.0 MiB/s"));
-  g_assert_true (gtk_widget_has_css_class (
-      inf_gui_test_find (fixture->root, GTK_TYPE_LABEL, "12 ms"), "very-slow"));
-  inf_client_fixture_shoot (fixture, "result-ping");
-  gtk_widget_activate (inf_gui_test_find (fixture->root, GTK_TYPE_CHECK_BUTTON, NULL));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "sizes_bytes"));
-}
-
-static void
-test_request_plot_and_failure_table (InfClientFixture *fixture, gconstpointer data)
-{
-  g_autoptr (GString) text = g_string_new (NULL);
-
-  for (guint i = 0; i < 3000; i++)
-    {
-      guint time_ms = 5 * i + i * i / 300;
-      g_string_append_printf (text,
-                              "{\"url\": \"https://example.org/page/%u\", %s, \"time\": "
-                              "\"2026-01-01T00:00:%02u.%03uZ\", \"host\": \"elm\"}\n",
-                              i,
-                              i % 500    ? "\"status\": 200"
-                              : i % 1000 ? "\"status\": 404"
-                                         : "\"error\": \"Connection reset by peer\"",
-                              time_ms / 1000, time_ms % 1000);
-    }
-  show_report (fixture, "taskfetch", "fetch.jsonl", text);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "HTTP 404"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "6 of 3000 Requests Failed"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Requests per Second Over 44 seconds"));
-  inf_client_fixture_shoot (fixture, "result-fetch");
-}
-
-static void
 test_verify_progress_and_repeat (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_hold (fixture->node, "Results1.Verify");
@@ -439,8 +386,6 @@ main (int argc, char **argv)
   g_setenv ("XDG_DATA_HOME", desktop, TRUE);
   g_setenv ("XDG_CONFIG_HOME", desktop, TRUE);
   inf_client_fixture_init (&argc, &argv);
-  ADD ("ping-matrix", test_ping_matrix);
-  ADD ("request-plot-and-failure-table", test_request_plot_and_failure_table);
   ADD ("verify-progress-and-repeat", test_verify_progress_and_repeat);
   ADD ("save-all", test_save_all);
   ADD ("save-one-file", test_save_one_file);
