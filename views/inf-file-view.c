@@ -33,7 +33,7 @@ static const InfField transfer_fields[] = {
   { "sources", INF_UINT32 (InfTransferView, n_sources),
     .help = "The number of peers that are sending" },
   { "from", INF_STRING (InfTransferView, from),
-    .help = "The sending peer's or guest's name; empty until one is known" },
+    .help = "The sending peer's name; empty until one is known" },
   { "from-id", INF_STRING (InfTransferView, from_id), .help = "That peer's full id, or empty" },
   { "state", INF_ENUM (InfTransferView, state, inf_transfer_state_names),
     .initial = INF_TRANSFER_SEARCHING },

@@ -160,7 +160,7 @@ check_limits (InfWebDownloads *self, InfHttpCall *call, GError **error)
  * @send: called with the file's name once the file is in the store, where it stays until @call gets
  *   its response
  *
- * Begins the operation of @call, which downloads a file that another node or a guest shares.
+ * Begins the operation of @call, which downloads a file that another node shares.
  */
 void
 inf_web_downloads_begin (InfWebDownloads *downloads, InfHttpCall *call, InfNode *node,

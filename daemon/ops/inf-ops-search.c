@@ -211,27 +211,48 @@ choose_name (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
   return "";
 }
 
-/* Suggests each member and guest in @findings that has the file @id as a source for @transfer. */
+/* Fails with the file's URL if only guests have the file @id. A node never downloads from a guest,
+ * whose address is another node's claim and could point into this node's own network. */
+static gboolean
+check_not_only_on_guests (GPtrArray *findings, const InfObjectId *id, GError **error)
+{
+  g_autofree char *hex = inf_sha256_to_hex (id->bytes);
+  const InfResource *nearest = NULL;
+
+  for (guint i = 0; i < findings->len; i++)
+    {
+      const InfResource *resource = ((InfSearchMatch *)findings->pdata[i])->resource;
+
+      if (!inf_object_id_equal (&resource->id, id))
+        continue;
+      if (!*resource->address)
+        return TRUE;
+      nearest = nearest ?: resource;
+    }
+  if (!nearest)
+    return TRUE;
+  /* The URL may be pasted into a shell. */
+  g_autofree char *address = g_uri_escape_string (nearest->address, ":[]", FALSE);
+  return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                        "no node shares this file; download it from the guest '%s' at "
+                        "http://%s/api/node/resources/%s",
+                        nearest->guest, address, hex);
+}
+
+/* Suggests each member in @findings that has the file @id as a source for @transfer. */
 static void
 suggest_sources (InfTransferQueue *transfers, guint transfer, GPtrArray *findings,
                  const InfObjectId *id)
 {
-  g_autoptr (GHashTable) seen = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) seen = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
 
   for (guint i = 0; i < findings->len; i++)
     {
       const InfResource *resource = ((InfSearchMatch *)findings->pdata[i])->resource;
       const InfPeerInfo *peer = ((InfSearchMatch *)findings->pdata[i])->peer;
-      g_autofree char *peer_id = inf_peer_id_to_text (&peer->id);
-      if (!inf_object_id_equal (&resource->id, id)
-          || !g_hash_table_add (seen, g_strconcat (peer_id, resource->address, NULL)))
-        continue;
-      const InfGuestSource guest
-          = { peer->id, (char *)resource->guest, (char *)resource->address,
-              (char *)inf_file_path_get_name (resource->name), resource->size_bytes };
-      if (*resource->address)
-        inf_transfer_queue_suggest_guest (transfers, transfer, &guest);
-      else if (!peer->is_self)
+
+      if (inf_object_id_equal (&resource->id, id) && !*resource->address && !peer->is_self
+          && g_hash_table_add (seen, (gpointer)&peer->id))
         inf_transfer_queue_suggest (transfers, transfer,
                                     inf_transfer_peer_new (&peer->id, peer->name));
     }
@@ -275,7 +296,8 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GPtrArray) findings
       = inf_registry_search_finish (INF_REGISTRY (source), result, &has_more, &error);
 
-  if (findings && choose_object (findings, fetch->file, &id, &error))
+  if (findings && choose_object (findings, fetch->file, &id, &error)
+      && check_not_only_on_guests (findings, &id, &error))
     {
       g_autofree char *to = choose_path (fetch, findings, &id);
       transfer = inf_transfer_queue_begin (transfers, &id, choose_name (fetch, findings, &id), to,
@@ -332,7 +354,7 @@ on_found_for_client (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (findings && findings->len == 0)
     inf_error_set (&error, INF_ERROR_NOT_FOUND, "no connected node shares this file");
-  else if (findings)
+  else if (findings && check_not_only_on_guests (findings, &fetch->id, &error))
     {
       const InfResource *nearest = ((InfSearchMatch *)findings->pdata[0])->resource;
       inf_op_set_value (op, g_variant_new_string (inf_file_path_get_name (nearest->name)));
@@ -350,7 +372,7 @@ on_found_for_client (GObject *source, GAsyncResult *result, gpointer user_data)
                      G_SOURCE_FUNC (on_client_left));
 }
 
-/* Downloads a file that another node or a guest shares, and returns its name. The file is not
+/* Downloads a file that another node shares, and returns its name. The file is not
  * added to the owner's files, and stays in the store only until @op is freed. If @is_cached,
  * the store has the file from an earlier call, and this only checks that it is still shared. */
 void

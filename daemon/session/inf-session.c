@@ -2,7 +2,6 @@
 
 #include "common/inf-error.h"
 #include "common/inf-host-port.h"
-#include "discovery/files/guest/inf-guest-proxy.h"
 #include "daemon/session/inf-port-check.h"
 
 #include <string.h>
@@ -418,9 +417,6 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   inf_transfer_queue_open (storage->transfers, self->links, self->context->files, list_peers,
                            self->gossip);
   self->registry = inf_registry_new (self->gossip, self->links, storage->owner_files);
-  inf_guest_proxy_serve (self->links, inf_files_get_traffic (self->context->files),
-                         inf_registry_has_guest_file, g_object_ref (self->registry),
-                         g_object_unref);
   self->reachability = inf_reachability_new (self->gossip, self->links, update_relay_role, self);
   self->chat = inf_chat_new (self->context, parts->membership, &chat_error);
   if (!self->chat)

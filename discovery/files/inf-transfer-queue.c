@@ -19,7 +19,7 @@
  * The owner can cancel a transfer in either state. Suggested peers are queried first. All other
  * peers are queried if those fail or are too slow. Every peer that has the file becomes a
  * source. Each claimed size gets its own fetch, so a peer that lies about the size cannot block
- * the others. Suggested guests are added one by one, while the other sources fail or stall.
+ * the others.
  *
  * A file that a peer sends is OFFERED until the owner accepts it, and is then fetched only from
  * that peer. */
@@ -27,7 +27,6 @@
 #define MAX_ENDED 50
 #define MAX_LENGTHS 4
 #define MAX_OFFERS_PER_PEER 8
-#define MAX_GUESTS 8
 
 /* A peer that claims to have the file, and its name for the file. */
 typedef struct
@@ -52,7 +51,6 @@ typedef struct
   InfRpcCall *offer;       /* call of a peer that offers the file, else NULL */
   InfTransferPeer *sender; /* the offering peer; NULL once the offer is accepted */
   GSource *offer_watch;
-  GQueue guests;          /* of InfGuestSource: those not tried yet */
   gint64 last_attempt_us; /* when the newest attempt began */
   gboolean is_for_client; /* see inf_transfer_queue_begin_for_client() */
   GTask *client_task;
@@ -62,7 +60,6 @@ typedef struct
 {
   Work *work;
   guint fetch;
-  InfGuestSource *guest; /* set instead of @fetch for a download from a guest */
   guint64 size_bytes;
   guint64 got_bytes;
 } Attempt;
@@ -95,7 +92,6 @@ static guint signals[N_SIGNALS];
 
 static void continue_search (Work *work);
 static void query_all (Work *work);
-static void try_next_guest (Work *work);
 
 static void
 source_free (gpointer data)
@@ -118,7 +114,6 @@ work_clear (gpointer data)
   g_clear_pointer (&work->attempts, g_ptr_array_unref);
   g_clear_pointer (&work->saving, inf_copy_unref);
   inf_transfer_peer_free (work->sender);
-  g_queue_clear_full (&work->guests, (GDestroyNotify)inf_guest_source_free);
   g_free (work->info.name);
   g_free (work->info.from);
   g_free (work->info.message);
@@ -378,9 +373,6 @@ set_source (Work *work, const Source *source)
     inf_set_string (&work->info.name, g_strdup (source->name));
 }
 
-#define GUEST_SOURCE(guest)                                                                        \
-  (&(Source){ &(InfTransferPeer){ (guest)->proxy, (guest)->name }, (guest)->file_name })
-
 /* Peers may claim different sizes for the file, and each size has its own download. Only the
  * download that has received the most reports progress. */
 static void
@@ -391,8 +383,6 @@ on_progress (const InfFetchProgress *progress, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   attempt->got_bytes = progress->got_bytes;
-  if (attempt->guest)
-    attempt->size_bytes = progress->size_bytes;
   for (guint i = 0; i < work->attempts->len; i++)
     if (((Attempt *)work->attempts->pdata[i])->got_bytes > attempt->got_bytes)
       return;
@@ -411,11 +401,6 @@ on_progress (const InfFetchProgress *progress, gpointer user_data)
   gboolean is_trial_over = g_get_monotonic_time () - work->last_attempt_us > INF_FETCH_TRIAL_US;
   if (is_trial_over && progress->rate < INF_FETCH_MIN_RATE)
     query_all (work);
-  if (is_trial_over && work->guests.head
-      && inf_guest_source_is_worth_adding (work->guests.head->data, progress))
-    try_next_guest (work);
-  if (attempt->guest)
-    set_source (work, GUEST_SOURCE (attempt->guest));
   for (guint i = 0; i < work->sources->len; i++)
     {
       const Source *source = work->sources->pdata[i];
@@ -431,13 +416,8 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   Attempt *attempt = user_data;
   Work *work = attempt->work;
   g_autoptr (GError) error = NULL;
-  gboolean is_present = attempt->guest
-                            ? inf_guest_download_finish (result, &error)
-                            : inf_files_fetch_finish (INF_FILES (source), result, &error);
-  g_autoptr (InfGuestSource) guest = attempt->guest;
+  gboolean is_present = inf_files_fetch_finish (INF_FILES (source), result, &error);
 
-  if (guest && !has_ended (work) && !work->saving)
-    set_source (work, GUEST_SOURCE (guest));
   g_ptr_array_remove (work->attempts, attempt);
   g_free (attempt);
   /* The download may have completed just before it was cancelled. */
@@ -476,19 +456,6 @@ add_attempt (Work *work, const Source *source, guint64 size_bytes)
   return attempt;
 }
 
-static void
-try_next_guest (Work *work)
-{
-  InfTransferQueue *self = work->transfers;
-  InfGuestSource *guest = g_queue_pop_head (&work->guests);
-  Attempt *attempt = add_attempt (work, GUEST_SOURCE (guest), guest->size_bytes);
-
-  attempt->guest = guest;
-  inf_guest_download_async (self->links, self->store, inf_files_get_traffic (self->files), guest,
-                            &work->info.object, work->cancellable, on_progress, on_fetched,
-                            attempt);
-}
-
 /* @peer: (transfer full): a peer that claims to have the file
  *
  * Adds @peer to the download for the size that it claims, or starts such a download. */
@@ -505,7 +472,7 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
   for (guint i = 0; i < work->attempts->len; i++)
     {
       const Attempt *attempt = work->attempts->pdata[i];
-      if (attempt->guest || attempt->size_bytes != found->size_bytes)
+      if (attempt->size_bytes != found->size_bytes)
         continue;
       inf_files_add_source (files, attempt->fetch, &peer->id);
       return;
@@ -549,11 +516,6 @@ continue_search (Work *work)
 {
   if (work->attempts->len > 0)
     return;
-  if (!inf_file_finder_is_busy (work->finder) && work->guests.length > 0)
-    {
-      try_next_guest (work);
-      return;
-    }
   if (!inf_file_finder_is_busy (work->finder))
     query_all (work);
   if (!inf_file_finder_is_busy (work->finder))
@@ -702,17 +664,6 @@ inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPe
   if (work && work->finder)
     inf_file_finder_query (work->finder, g_steal_pointer (&peer));
   inf_transfer_peer_free (peer);
-}
-
-/* Like inf_transfer_queue_suggest(), for a guest. */
-void
-inf_transfer_queue_suggest_guest (InfTransferQueue *transfers, guint id,
-                                  const InfGuestSource *guest)
-{
-  Work *work = find_work (transfers, id);
-
-  if (work && work->guests.length < MAX_GUESTS)
-    g_queue_push_tail (&work->guests, inf_guest_source_copy (guest));
 }
 
 /**

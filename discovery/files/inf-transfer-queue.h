@@ -1,6 +1,5 @@
 #pragma once
 
-#include "discovery/files/guest/inf-guest-download.h"
 #include "discovery/files/inf-files.h"
 #include "discovery/files/inf-owner-files.h"
 #include "discovery/files/inf-transfer.h"
@@ -41,8 +40,6 @@ guint inf_transfer_queue_begin_for_client (InfTransferQueue *transfers, const In
                                            GAsyncReadyCallback callback, gpointer user_data,
                                            GError **error);
 void inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPeer *peer);
-void inf_transfer_queue_suggest_guest (InfTransferQueue *transfers, guint id,
-                                       const InfGuestSource *guest);
 gboolean inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const char *to,
                                     GError **error);
 gboolean inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error);

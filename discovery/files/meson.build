@@ -1,6 +1,4 @@
 files_lib = static_library('inf-files',
-  'guest/inf-guest-download.c',
-  'guest/inf-guest-proxy.c',
   'inf-chunk-list.c',
   'inf-download.c',
   'inf-fetch-plan.c',

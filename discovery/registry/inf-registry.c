@@ -420,15 +420,6 @@ on_list (InfRpcCall *call, gpointer data, gpointer user_data)
   inf_rpc_return (call, &(InfRegistryPage){ files });
 }
 
-/* An #InfGuestFileIsRegistered. Other nodes cannot add entries under this node's id. */
-gboolean
-inf_registry_has_guest_file (const char *address, const InfObjectId *id, gpointer registry)
-{
-  InfRegistry *self = registry;
-
-  return inf_resource_table_has_guest_file (self->table, &self->self, address, id);
-}
-
 /**
  * inf_registry_search_async:
  * @terms: (array zero-terminated=1): up to %INF_SEARCH_MAX_TERMS terms, each a hexadecimal hash, a

@@ -37,5 +37,3 @@ GPtrArray *inf_registry_search_finish (InfRegistry *registry, GAsyncResult *resu
  * searchable on its behalf, until the caller removes the guest or this node goes offline. */
 gboolean inf_registry_set_guest (InfRegistry *registry, const char *name, const char *address,
                                  GPtrArray *resources, GError **error);
-gboolean inf_registry_has_guest_file (const char *address, const InfObjectId *id,
-                                      gpointer registry);

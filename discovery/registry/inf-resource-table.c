@@ -222,19 +222,6 @@ inf_resource_table_list_after (InfResourceTable *table, const InfResource *after
   return list;
 }
 
-/* Returns whether @peer has registered the file @id for the guest at @address. */
-gboolean
-inf_resource_table_has_guest_file (InfResourceTable *table, const InfPeerId *peer,
-                                   const char *address, const InfObjectId *id)
-{
-  const InfResource first = { .peer = *peer, .id = *id, .name = "", .address = address };
-  GTreeNode *node = g_tree_lower_bound (table->by_peer, &first);
-  const InfResource *found = node ? g_tree_node_value (node) : NULL;
-
-  return *address && found && inf_peer_id_equal (&found->peer, peer)
-         && g_str_equal (found->address, address) && inf_object_id_equal (&found->id, id);
-}
-
 /* A source can share the same contents under several names, and those entries are adjacent in
  * by_id. Returns the first tree node after all entries with the contents and source of
  * @resource. */

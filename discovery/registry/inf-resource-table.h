@@ -31,8 +31,6 @@ GPtrArray *inf_resource_table_list_copies (InfResourceTable *table, const InfPee
                                            const InfObjectId *id);
 GPtrArray *inf_resource_table_list_after (InfResourceTable *table, const InfResource *after,
                                           guint max_found);
-gboolean inf_resource_table_has_guest_file (InfResourceTable *table, const InfPeerId *peer,
-                                            const char *address, const InfObjectId *id);
 gsize inf_resource_table_estimate_cost (InfResourceTable *table, const char *const *terms);
 GPtrArray *inf_resource_table_find (InfResourceTable *table, const char *const *terms,
                                     guint max_found, gboolean *ret_has_more);

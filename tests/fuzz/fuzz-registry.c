@@ -1,6 +1,5 @@
 #include "discovery/registry/inf-registry-messages.h"
 
-#include "discovery/files/guest/inf-guest-proxy.h"
 #include "discovery/files/inf-file-messages.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
@@ -68,12 +67,6 @@ try_list (GBytes *bytes)
 }
 
 static void
-try_guest_request (GBytes *bytes)
-{
-  inf_record_unref (inf_message_decode (&inf_guest_request_type, bytes, NULL));
-}
-
-static void
 try_query (GBytes *bytes)
 {
   guint64 number;
@@ -100,7 +93,7 @@ int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
   static void (*const tries[]) (GBytes *)
-      = { try_update, try_updated, try_query, try_response, try_list, try_guest_request };
+      = { try_update, try_updated, try_query, try_response, try_list };
 
   if (size == 0)
     return 0;

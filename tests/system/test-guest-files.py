@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Passes files between the members of a grid and HTTP guests, and searches and lists them.
+"""Searches and lists the files of members and HTTP guests, and lets guests download members' files.
 
 usage: test-guest-files.py BUILD-DIR [NAME…]
 
@@ -25,25 +25,7 @@ TIMEOUT_S = 60
 MEMBERS = ("oak", "elm", "ash")
 RESOURCES = "api/node/resources"
 # The last one is large enough for a transfer in chunks.
-SIZES = (0, 1000, 5 << 20)
-
-# A guest whose response for a file depends on the first digit of the hash.
-HOSTILE_GUEST = """
-import http.server, sys, time
-class Guest(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        digit = self.path.removeprefix("/api/node/resources/")[0]
-        self.send_response({"1": 302, "2": 404}.get(digit, 200))
-        self.send_header("Location", sys.argv[2])
-        if digit == "3":
-            self.send_header("Content-Length", "1000")
-        self.end_headers()
-        self.wfile.write(b"short")
-        while digit in "0456":
-            self.wfile.write(bytes(1000 if digit in "45" else 1))
-            time.sleep(0.01)
-http.server.ThreadingHTTPServer(("", int(sys.argv[1])), Guest).serve_forever()
-"""
+SIZES = (1000, 5 << 20)
 
 
 def eventually(condition):
@@ -150,30 +132,31 @@ class Grid(Lab):
 SERVERS = []
 
 
-def test_members_download_from_a_guest(grid):
-    """Only the node that the guest registered with connects to it, and that node stores nothing."""
-    files = {f"{host}/from-guest-{size}": os.urandom(size) for host in ("oak", "elm") for size in SIZES if size or host == "oak"}
-    log = grid.add_guest("station", files)
-    for path, content in files.items():
-        host, name = path.split("/")
-        before = grid.list_objects("elm")
-        grid.await_file(host, path)
-        (grid.folder / host).mkdir(exist_ok=True)
-        transfer = grid.list(host, "files", "get", path, "--to", grid.folder / host)
-        assert (grid.folder / path).read_bytes() == content
-        assert (transfer["from"], transfer["name"], transfer["size"]) == ("station", name, len(content)), transfer
-        assert host == "elm" or grid.list_objects("elm") == before
-    assert {line.split()[0] for line in log.read_text().splitlines() if RESOURCES in line} == {grid.addresses["elm"]}
+def test_a_search_returns_the_address_of_a_guest(grid):
+    content = b"rain"
+    log = grid.add_guest("station", {"rain.csv": content})
+    address = f"{grid.addresses['fir']}:{grid.last_port}"
+    url = f"http://{address}/{RESOURCES}/{sha256(content)}"
+    for host in ("oak", "elm"):
+        grid.await_file(host, "rain.csv")
+        assert f"station ({address})" in grid.run(host, "files", "search", "rain.csv")
+        assert url in grid.fail(host, "files", "get", "rain.csv", "--to", grid.folder)
+    assert address in grid.curl("api/supernode/search?file_name=rain.csv").stdout
+    assert url in grid.curl(f"{RESOURCES}/{sha256(content)}", "-H", "Accept: application/octet-stream", "--no-fail").stdout
+    assert RESOURCES not in log.read_text(), "no node downloads from a guest"
+    assert grid.call("oak", "curl", "-sSf", url).stdout == "rain"
+    # A guest's claim does not hide a member's copy.
+    grid.run("ash", "files", "add", write(grid.folder / "wet.csv", content))
+    grid.await_file("oak", "wet.csv")
+    grid.run("oak", "files", "get", sha256(content), "--to", grid.folder / "copy.csv")
 
 
-def test_a_guest_downloads_from_members_and_guests(grid):
+def test_a_guest_downloads_from_members(grid):
     """ash has the files, and the guest's token is valid only on elm."""
-    contents = [os.urandom(size + 1) for size in SIZES[1:]]
+    contents = [os.urandom(size + 1) for size in SIZES]
     before, transfers = grid.list_objects("elm"), grid.list("elm", "files", "transfers")
     for number, content in enumerate(contents):
         grid.run("ash", "files", "add", write(grid.folder / f"from-member-{number}", content))
-    contents.append(b"from one guest to another")
-    grid.add_guest("sensor", {"note": contents[-1]})
     for content in contents:
         grid.await_file("elm", sha256(content))
         done = grid.download(sha256(content), grid.folder / "got")
@@ -181,23 +164,6 @@ def test_a_guest_downloads_from_members_and_guests(grid):
     eventually(lambda: grid.list_objects("elm") == before)
     assert grid.list("elm", "files", "transfers") == transfers
     assert "404" in grid.download("0" * 64, grid.folder / "none").stderr
-
-
-def test_a_wrong_hash_leaves_no_file(grid):
-    content = os.urandom(SIZES[-1])
-    port, _ = grid.serve("liar", {sha256(content): content[:-1] + bytes([content[-1] ^ 1])})
-    grid.register("liar", port, [{"hash_id": sha256(content), "file_name": "forged", "size": len(content)}])
-    for host in ("oak", "elm"):
-        before = grid.list_objects(host)
-        grid.await_file(host, "forged")
-        assert "liar: checksum mismatch" in grid.fail(host, "files", "get", "forged", "--to", grid.folder / "forged")
-        assert host == "oak" or "502" in grid.download(sha256(content), grid.folder / "forged").stderr
-        assert not (grid.folder / "forged").exists() and grid.list_objects(host) == before
-    # The liar is tried first, because its name for the file sorts first.
-    grid.add_guest("honest", {"genuine": content})
-    grid.await_file("oak", "genuine")
-    grid.run("oak", "files", "get", sha256(content), "--to", grid.folder / "genuine")
-    assert (grid.folder / "genuine").read_bytes() == content
 
 
 def test_a_guest_cannot_claim_a_private_file(grid):
@@ -208,62 +174,33 @@ def test_a_guest_cannot_claim_a_private_file(grid):
     offer, = eventually(lambda: [each for each in grid.list("oak", "files", "transfers") if each["state"] == "offered"])
     assert "404" in grid.download(sha256(content), grid.folder / "stolen").stderr
     grid.register("thief", grid.serve("thief", {})[0], [{"hash_id": sha256(content), "size": len(content)}])
-    assert "502" in grid.download(sha256(content), grid.folder / "stolen").stderr
+    assert "404" in grid.download(sha256(content), grid.folder / "stolen").stderr
     grid.run("oak", "files", "cancel", offer["id"])
 
 
-def test_a_hostile_guest(grid):
-    victim_port, victim_log = grid.serve("victim", {})
-    victim = f"http://{grid.addresses['fir']}:{victim_port}/secret"
-    port, _ = grid.start_server(lambda port: ["-c", HOSTILE_GUEST, port, victim])
-    grid.register("hostile", port, [{"hash_id": digit * 64, "size": 3000 * (digit == "4")} for digit in "12345"])
-    grid.await_file("oak", "5555")
-    before = grid.list_objects("oak")
-    for digit, reason in (("1", "status 302"), ("2", "status 404"), ("3", "after 5 of 1000 bytes"), ("4", "more than the expected")):
-        assert reason in grid.fail("oak", "files", "get", digit * 64, "--to", grid.folder / "bad")
-    assert "secret" not in victim_log.read_text()
-    # An endless file of unknown size shows progress and can be cancelled.
-    SERVERS.append(subprocess.Popen(grid.command("oak", grid.infinity, "files", "get", "5555", "--to", str(grid.folder / "bad")),
-                                    stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-    running, = eventually(lambda: [each for each in grid.list("oak", "files", "transfers")
-                                   if each["state"] == "fetching" and each["received"] > 0])
-    grid.run("oak", "files", "cancel", running["id"])
-    eventually(lambda: grid.list_objects("oak") == before)
-    assert not (grid.folder / "bad").exists()
-
-
-def start_stalling_guest(grid, name, resources):
-    grid.register(name, grid.start_server(lambda port: ["-c", HOSTILE_GUEST, port, "/"])[0], resources)
-
-
-def test_a_stalling_guest_does_not_block_an_honest_one(grid):
-    content = b"worth the wait"
-    assert sha256(content)[0] == "0"
-    start_stalling_guest(grid, "sloth", [{"hash_id": sha256(content), "file_name": "stalled"}])
-    grid.add_guest("prompt", {"timely": content})
-    eventually(lambda: len(grid.search("oak", sha256(content))) == 2)
-    transfer = grid.list("oak", "files", "get", sha256(content), "--to", grid.folder / "timely")
-    assert (grid.folder / "timely").read_bytes() == content
-    assert (transfer["from"], transfer["name"]) == ("prompt", "timely"), transfer
-
-
 def test_stalled_downloads_block_only_their_client_and_end_with_it(grid):
-    start_stalling_guest(grid, "snail", [{"hash_id": "6" * 64}])
-    grid.add_guest("bystander", {"small": b"small"})
+    grid.run("ash", "host", "set", "--upload-rate", "1K")
+    slow = [grid.run("ash", "files", "add", write(grid.folder / f"slow-{i}", os.urandom(SIZES[-1]))).split()[0] for i in range(4)]
+    grid.run("oak", "files", "add", write(grid.folder / "small", b"small"))
+    for hash_id in *slow, sha256(b"small"):
+        grid.await_file("elm", hash_id)
     before, stop = grid.list_objects("elm"), grid.folder / "stop"
     request = ["curl", "-s", "--cacert", str(grid.certificate), "-H", f"Authorization: Bearer {grid.token}",
-               "-H", "Accept: application/octet-stream", f"{grid.url}/{RESOURCES}/{'6' * 64}"]
-    script = f'for i in 1 2 3 4; do "$@" & pids="$pids $!"; done; until [ -e {stop} ]; do sleep 0.1; done; kill $pids'
+               "-H", "Accept: application/octet-stream"]
+    script = (f'for hash in {" ".join(slow)}; do "$@" {grid.url}/{RESOURCES}/$hash & pids="$pids $!"; done; '
+              f'until [ -e {stop} ]; do sleep 0.1; done; kill $pids')
     SERVERS.append(subprocess.Popen(grid.command("fir", "sh", "-c", script, "sh", *request), stdin=subprocess.DEVNULL))
     try:
-        eventually(lambda: len(grid.list_objects("elm")) == len(before) + 4)
-        assert "409" in grid.download(sha256(b"small"), grid.folder / "small").stderr
+        eventually(lambda: len(grid.list_objects("elm")) >= len(before) + 4)
+        assert "409" in grid.download(sha256(b"small"), grid.folder / "got").stderr
         assert grid.curl(f"{RESOURCES}/{sha256(b'small')}", "-H", "Accept: application/octet-stream",
                          token=grid.make_token("other")).stdout == "small"
+        stop.touch()
+        eventually(lambda: grid.list_objects("elm") == before)
     finally:
         stop.touch()
-    eventually(lambda: grid.list_objects("elm") == before)
-    assert grid.download(sha256(b"small"), grid.folder / "small").returncode == 0
+        grid.run("ash", "host", "set", "--upload-rate", "0")
+    assert grid.download(sha256(b"small"), grid.folder / "got").returncode == 0
 
 
 def test_a_lying_member_cannot_serve_a_guest(grid):
@@ -288,22 +225,19 @@ def test_a_lying_member_cannot_serve_a_guest(grid):
     offer, = eventually(lambda: [each for each in grid.list("oak", "files", "transfers") if each["state"] == "offered"])
     check_refusal()
     grid.run("oak", "files", "cancel", offer["id"])
-    grid.add_guest("witness", {"undisputed": content})
-    assert grid.download(sha256(content), grid.folder / "got").returncode == 0
-    assert (grid.folder / "got").read_bytes() == content
     grid.on("ash", "rm", "/tmp/send-zeros")
 
 
-def test_ranges_download_the_file_once(grid):
+def test_ranges_are_served_while_the_file_is_shared(grid):
     content = b"0123456789"
-    log = grid.add_guest("library", {"digits": content})
+    grid.run("ash", "files", "add", write(grid.folder / "digits", content))
+    grid.await_file("elm", "digits")
 
     def get(first):
         return grid.curl(f"{RESOURCES}/{sha256(content)}", "-H", "Accept: application/octet-stream", "-r", f"{first}-{first + 3}")
 
     assert [get(first).stdout for first in (0, 4, 8)] == ["0123", "4567", "89"]
-    assert log.read_text().count(sha256(content)) == 1
-    grid.register("library", grid.last_port, [])
+    grid.run("ash", "files", "remove", sha256(content))
     eventually(lambda: "404" in get(0).stderr)
 
 

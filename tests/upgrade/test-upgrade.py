@@ -25,10 +25,12 @@ UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
     | chat\ (?!entry$|message$).* | lease\ (?!prepare\ request$).* | slot\ .*
     | job\ (heartbeat|network\ header|reference) | checkpoint\ offer | (direct\ socket|pack)\ request
     | transfer\ progress""", re.VERBOSE)
+# The messages of removed features. A node refuses the channels that carried them.
+REMOVED = {"guest file request"}
 
 
 def select_stable(messages):
-    return {name: fields for name, fields in messages.items() if not UNSTABLE.fullmatch(name)}
+    return {name: fields for name, fields in messages.items() if not UNSTABLE.fullmatch(name) and name not in REMOVED}
 
 
 def recorded_messages():

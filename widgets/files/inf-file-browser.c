@@ -111,7 +111,7 @@ is_shown (gpointer item, gpointer user_data)
 {
   InfFileBrowser *self = user_data;
   InfFileItem *file = item;
-  gboolean is_local = !file->can_download, is_remote = file->row.n_sources > 0;
+  gboolean is_local = file->is_folder || file->can_save, is_remote = file->row.n_sources > 0;
 
   if (file->is_removing || (*self->folded_text && !inf_file_item_matches (file, self->folded_text)))
     return FALSE;
@@ -152,6 +152,7 @@ typedef struct
   GHashTable *peers; /* set of the ids of other nodes and the addresses of guests */
   GString *names;
   gboolean is_local;
+  gboolean is_on_node;
 } Match;
 
 static void
@@ -193,6 +194,7 @@ group_results (InfFileBrowser *self, const GPtrArray *found, GPtrArray *order)
         }
       g_string_append_printf (match->names, "/%s%s%s\n", result->folder, *result->folder ? "/" : "",
                               result->name);
+      match->is_on_node |= !is_guest;
       match->is_local |= result->is_local;
       if (!result->is_local)
         g_hash_table_add (match->peers,
@@ -234,9 +236,12 @@ set_results (InfFileBrowser *self, const GPtrArray *found)
           row.size_bytes = match->nearest->size_bytes;
           row.is_size_unknown = *match->nearest->guest_address && row.size_bytes == 0;
         }
+      row.is_only_on_guests = !match->is_on_node;
       row.is_local = match->is_local;
       row.n_sources = g_hash_table_size (match->peers);
-      row.peer_name = *match->nearest->guest ? match->nearest->guest : match->nearest->peer_name;
+      g_autofree char *guest
+          = g_strdup_printf ("%s (%s)", match->nearest->guest, match->nearest->guest_address);
+      row.peer_name = *match->nearest->guest_address ? guest : match->nearest->peer_name;
       row.all_names = match->names->str;
       g_variant_builder_add_value (&builder, inf_record_to_variant (&inf_file_row_type, &row));
     }

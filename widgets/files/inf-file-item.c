@@ -15,6 +15,7 @@ static const InfField file_row_fields[] = {
   { "added-unix", INF_INT64 (InfFileRow, added_unix) },
   { "shared", INF_BOOLEAN (InfFileRow, is_shared) },
   { "local", INF_BOOLEAN (InfFileRow, is_local), .help = "Whether a search found it on this node" },
+  { "only-on-guests", INF_BOOLEAN (InfFileRow, is_only_on_guests) },
   { "sources", INF_UINT32 (InfFileRow, n_sources),
     .help = "The number of other nodes that have it" },
   { "peer-name", INF_STRING (InfFileRow, peer_name), .help = "The nearest of them" },
@@ -30,14 +31,14 @@ static char *
 format_subtitle (const InfFileItem *self)
 {
   const InfFileRow *row = &self->row;
-  g_autofree char *size = row->is_size_unknown && self->can_download
+  g_autofree char *size = row->is_size_unknown && !self->can_save
                               ? g_strdup (_ ("Unknown size"))
                               : inf_ui_format_size (row->size_bytes);
   guint n_others = MAX (row->n_sources, 1) - 1;
 
   if (self->is_folder)
     return g_strdup_printf ("%s · %s", row->folder_state, row->path);
-  if (!self->can_download)
+  if (self->can_save)
     /* Translators: %s is a file size */
     return g_strdup_printf (_ ("%s · on this node"), size);
   if (n_others == 0)
@@ -58,7 +59,7 @@ derive (gpointer item)
   self->is_folder = *row->path != '\0';
   self->is_file = !self->is_folder;
   self->can_save = self->is_file && (row->is_shared || row->is_local);
-  self->can_download = self->is_file && !self->can_save;
+  self->can_download = self->is_file && !self->can_save && !row->is_only_on_guests;
   self->title = self->is_folder ? g_filename_display_basename (row->path)
                                 : g_strdup (*row->name ? row->name : _ ("Unnamed File"));
   g_autofree char *subtitle = format_subtitle (self);

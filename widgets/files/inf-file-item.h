@@ -13,6 +13,7 @@ typedef struct
   gint64 added_unix;
   gboolean is_shared;
   gboolean is_local;
+  gboolean is_only_on_guests;
   guint n_sources;
   const char *peer_name;
   const char *all_names;

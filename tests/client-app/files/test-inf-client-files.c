@@ -136,9 +136,9 @@ test_folders_and_guests (InfClientFixture *f, gconstpointer data)
           " 'guest-address': <'192.0.2.7:8001'>}], false)"));
   open_files (f);
   search (f, "ther/MAY");
-  INF_GUI_WAIT (SHOWS ("Unknown size · on station · weather/may") && !SHOWS ("numbers.txt"));
-  inf_gui_test_click (find_row (f, "rain.csv"), "Download");
-  WAIT_CALL ("Files1.Fetch ('ff00', 'rain.csv', '/");
+  INF_GUI_WAIT (SHOWS ("Unknown size · on station (192.0.2.7:8001) · weather/may")
+                && !SHOWS ("numbers.txt"));
+  g_assert_null (inf_gui_test_find (find_row (f, "rain.csv"), GTK_TYPE_BUTTON, "Download"));
 }
 
 /* infinityd reports a downloaded file twice: first without a name, like the file of a job. */

@@ -153,21 +153,6 @@ test_names_follow_changes (void)
     }
 }
 
-/* A node connects only to the guests that it registered itself, and only for their files. */
-static void
-test_guest_files_of_one_node (void)
-{
-  g_autoptr (InfResourceTable) table = inf_resource_table_new ();
-  const InfResource draft = { .peer = elm, .id = { { 5 } }, .name = "a", .address = "host:80" };
-  g_autoptr (InfResource) resource = inf_resource_new (&draft);
-
-  g_assert_true (inf_resource_table_put (table, resource));
-  g_assert_true (inf_resource_table_has_guest_file (table, &elm, "host:80", &draft.id));
-  g_assert_false (inf_resource_table_has_guest_file (table, &oak, "host:80", &draft.id));
-  g_assert_false (inf_resource_table_has_guest_file (table, &elm, "host:8", &draft.id));
-  g_assert_false (inf_resource_table_has_guest_file (table, &elm, "host:80", &(InfObjectId){ 0 }));
-}
-
 static void
 test_one_resource_per_name (void)
 {
@@ -279,6 +264,5 @@ main (int argc, char **argv)
   g_test_add_func ("/resource-table/parts-of-names", test_finds_parts_of_names);
   g_test_add_func ("/resource-table/exact-names", test_exact_names_are_not_crowded_out);
   g_test_add_func ("/resource-table/changing-names", test_names_follow_changes);
-  g_test_add_func ("/resource-table/guest-files", test_guest_files_of_one_node);
   return g_test_run ();
 }
