@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares infinity-client with gnome-text-editor, and measures it with large data.
 
-The data are a result of 19 million digits, a log of a million lines, and ten thousand jobs.
+The data are a log of a million lines and ten thousand jobs.
 Probe programs show them in the app's own widgets, with a simulated infinityd. CPU use is
 also measured with a real job in a lab. Everything runs on a private display and session bus,
 with software rendering."""
@@ -13,9 +13,6 @@ import desktop
 import rows
 from lab_grid import SUBMITTER, LabGrid
 
-N_DIGITS = 19_000_000
-IMMEDIATE_MS = 100  # users perceive this as immediate
-MAX_GROWTH_MIB = 8  # the file is 18 MiB
 N_LINES = 1_000_000
 STALL_MS = 50
 N_JOBS = 10_000
@@ -30,15 +27,6 @@ def run(rounds, probe, n_items):
 def row(what, unit, runs, limit):
     """Returns a row for the worst run."""
     return rows.Row(what, unit, max(runs), None, None, f"<= {limit}", ours_runs=runs)
-
-
-def digits_rows(rounds, probe):
-    first, last, growth_kib = run(rounds, probe, N_DIGITS)
-    return [
-        row(f"open {N_DIGITS:,} digits and draw the first", "ms", first, IMMEDIATE_MS),
-        row("jump to the last digits", "ms", last, IMMEDIATE_MS),
-        row("memory growth for the preview", "MiB", [kib / 1024 for kib in growth_kib], MAX_GROWTH_MIB),
-    ]
 
 
 def log_rows(rounds, probe):
@@ -90,7 +78,6 @@ def main():
     sys.exit(rows.finish([
         *app_rows(given.rounds, build_dir),
         *lab_rows(build_dir),
-        *digits_rows(given.rounds, os.path.join(tests, "widgets", "preview-probe")),
         *log_rows(given.rounds, os.path.join(tests, "widgets", "log-probe")),
         *jobs_rows(given.rounds, os.path.join(tests, "client-app", "jobs-probe")),
     ], given.json))

@@ -1,5 +1,7 @@
 #include "widgets/inf-file-prompt.h"
 
+#include "widgets/inf-message-dialog.h"
+
 #include <glib/gi18n.h>
 
 #define PROMPT_KEY "inf-file-prompt"
@@ -110,4 +112,18 @@ inf_file_prompt_get_downloads (void)
   const char *folder = g_get_user_special_dir (G_USER_DIRECTORY_DOWNLOAD);
 
   return folder && g_file_test (folder, G_FILE_TEST_IS_DIR) ? folder : g_get_home_dir ();
+}
+
+/* Opens an untrusted file in the user's text editor. Neither the file's name nor its contents
+ * choose the app, which might run it. */
+void
+inf_file_prompt_open_as_text (GtkWidget *parent, const char *path)
+{
+  g_autoptr (GAppInfo) editor = g_app_info_get_default_for_type ("text/plain", FALSE);
+  g_autoptr (GFile) file = g_file_new_for_path (path);
+  g_autoptr (GError) error = NULL;
+
+  if (!editor || !g_app_info_launch (editor, &(GList){ file }, NULL, &error))
+    inf_message_dialog_show (GTK_WINDOW (gtk_widget_get_root (parent)), _ ("Could Not Open File"),
+                             error ? error->message : _ ("No text editor is installed"));
 }

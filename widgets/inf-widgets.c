@@ -14,7 +14,6 @@
 #include "widgets/peers/inf-peers-page.h"
 #include "widgets/plot/inf-plot.h"
 #include "widgets/plot/inf-sparkline.h"
-#include "widgets/preview/inf-preview.h"
 
 #include "inf-widgets-resources.h"
 
@@ -76,7 +75,6 @@ inf_widgets_init (void)
   g_type_ensure (INF_TYPE_GATE);
   g_type_ensure (INF_TYPE_PEERS_PAGE);
   g_type_ensure (INF_TYPE_PLOT);
-  g_type_ensure (INF_TYPE_PREVIEW);
   g_type_ensure (INF_TYPE_PROGRESS_BAR);
   g_type_ensure (INF_TYPE_RELATIVE_TIME);
   g_type_ensure (INF_TYPE_SERVICE_PAGE);

@@ -1,13 +1,14 @@
 #include "client-app/jobs/inf-client-log.h"
 
 #include "views/inf-report-filter.h"
-#include "widgets/log/inf-log-lines.h"
 
 #include <gio/gunixfdlist.h>
 #include <gio/gunixinputstream.h>
 #include <unistd.h>
 
 #define READ_SIZE_BYTES 65536
+/* More than the view shows, because progress reports and overwritten lines take no space there. */
+#define MAX_BACKLOG_BYTES (16 * 1024 * 1024)
 
 /**
  * InfClientLog:
@@ -89,6 +90,12 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (fd >= 0)
     {
+      g_autofree char *link = g_strdup_printf ("/proc/self/fd/%d", fd);
+      g_autofree char *path = g_file_read_link (link, NULL);
+
+      /* The files of a system service belong to another user. */
+      if (path && access (path, R_OK) == 0)
+        inf_log_view_set_path (self->view, path);
       lseek (fd, (off_t)self->skipped_bytes, SEEK_SET);
       self->file = g_unix_input_stream_new (fd, TRUE);
     }
@@ -139,10 +146,11 @@ inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, In
   self->view = view;
   self->banners = g_string_new (NULL);
   self->banner_label = banner_label;
-  self->skipped_bytes = size_bytes > INF_LOG_MAX_BYTES ? size_bytes - INF_LOG_MAX_BYTES : 0;
+  self->skipped_bytes = size_bytes > MAX_BACKLOG_BYTES ? size_bytes - MAX_BACKLOG_BYTES : 0;
   inf_log_view_clear (view);
   inf_log_view_set_error (view, NULL);
-  inf_log_view_set_skipped (view, self->skipped_bytes);
+  if (self->skipped_bytes > 0)
+    inf_log_view_mark_truncated (view);
   inf_log_view_set_loading (view, TRUE);
   g_signal_connect (self->jobs, "log-appended", G_CALLBACK (on_log_appended), self);
   read_more (self);

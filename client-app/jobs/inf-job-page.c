@@ -154,9 +154,8 @@ open_file (InfJobPage *self, const char *file)
       = gtk_builder_new_from_resource ("/org/infinitygrid/Client/inf-output-window.ui");
   GtkWindow *window = GTK_WINDOW (gtk_builder_get_object (builder, "window"));
 
-  GtkWidget *preview = inf_preview_new ();
-  inf_preview_show_file (INF_PREVIEW (preview), self->result->view.directory, file);
-  gtk_box_append (GTK_BOX (gtk_builder_get_object (builder, "content")), preview);
+  gtk_box_append (GTK_BOX (gtk_builder_get_object (builder, "content")),
+                  inf_preview_new (self->result->view.directory, file));
   gtk_window_set_title (window, file);
   gtk_window_set_transient_for (window, get_window (GTK_WIDGET (self)));
   gtk_window_present (window);

@@ -22,7 +22,6 @@ struct _InfHostLog
   GCancellable *cancellable; /* set while mapped */
   guint timeout_id;
   guint64 offset;
-  guint64 skipped_bytes;
   gboolean is_done;
   InfLogView *view;
 };
@@ -74,8 +73,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   if (start > self->offset)
-    self->skipped_bytes += start - self->offset;
-  inf_log_view_set_skipped (self->view, self->skipped_bytes);
+    inf_log_view_mark_truncated (self->view);
   bytes = g_variant_get_fixed_array (data, &size_bytes, 1);
   self->offset = MAX (self->offset, start) + size_bytes;
   if (size_bytes)

@@ -64,7 +64,7 @@ fuzz_targets = {
 }
 
 if has_apps
-  fuzz_targets += { 'log-lines': widgets_dep, 'preview': widgets_dep }
+  fuzz_targets += { 'log-sanitizer': widgets_dep, 'preview': widgets_dep }
 endif
 
 foreach name, dep : fuzz_targets

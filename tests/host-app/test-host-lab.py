@@ -112,7 +112,7 @@ def drive(infinity_host, infinity, payload):
             app.activate_row(app.wait("the job", lambda: next(
                 (text for text in app.texts() if text.endswith("for elm")), None)))
             app.wait_shows("Output")
-            app.wait("the job’s line", lambda: "waiting" in app.texts())
+            app.wait("the job’s line", lambda: "waiting" in (app.read("Log") or ""))
             app.key(KEY_ESCAPE)
             app.wait("the details gone", lambda: not app.shows("Output"))
         with steps.step("can schedule and cancel a disconnect after the job"):

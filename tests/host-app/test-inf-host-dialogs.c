@@ -77,7 +77,7 @@ serve_log (InfDesktopNode *node, const char *method, GVariant *arguments, gpoint
 static gboolean
 sees_line (GtkWidget *dialog, const char *line)
 {
-  return inf_gui_test_find (dialog, GTK_TYPE_INSCRIPTION, line) != NULL;
+  return inf_gui_test_find (dialog, GTK_TYPE_TEXT_VIEW, line) != NULL;
 }
 
 static void

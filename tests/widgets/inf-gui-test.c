@@ -86,16 +86,33 @@ inf_gui_test_remove_dir (char *dir)
   g_free (dir);
 }
 
+/* Returns the lines of @view that are scrolled into view. */
+static char *
+dup_visible_text (GtkTextView *view)
+{
+  GdkRectangle visible;
+  GtkTextIter start, end;
+
+  gtk_text_view_get_visible_rect (view, &visible);
+  gtk_text_view_get_line_at_y (view, &start, visible.y, NULL);
+  gtk_text_view_get_line_at_y (view, &end, visible.y + visible.height, NULL);
+  gtk_text_iter_forward_line (&end);
+  return gtk_text_iter_get_text (&start, &end);
+}
+
 /* Returns whether the label, title or tooltip of @widget contains @text. */
 static gboolean
 says (GtkWidget *widget, const char *text)
 {
+  g_autofree char *lines = NULL;
   const char *said = NULL;
 
   if (GTK_IS_LABEL (widget))
     said = gtk_label_get_text (GTK_LABEL (widget));
   else if (GTK_IS_INSCRIPTION (widget))
     said = gtk_inscription_get_text (GTK_INSCRIPTION (widget));
+  else if (GTK_IS_TEXT_VIEW (widget))
+    said = lines = dup_visible_text (GTK_TEXT_VIEW (widget));
   else if (ADW_IS_PREFERENCES_ROW (widget))
     said = adw_preferences_row_get_title (ADW_PREFERENCES_ROW (widget));
   else if (GTK_IS_BUTTON (widget))
@@ -133,11 +150,12 @@ inf_gui_test_find (GtkWidget *root, GType type, const char *text)
   return NULL;
 }
 
-/* Returns whether a visible label in @root contains @text. */
+/* Returns whether a visible label or text view in @root contains @text. */
 gboolean
 inf_gui_test_shows (GtkWidget *root, const char *text)
 {
-  return inf_gui_test_find (root, GTK_TYPE_LABEL, text) != NULL;
+  return inf_gui_test_find (root, GTK_TYPE_LABEL, text)
+         || inf_gui_test_find (root, GTK_TYPE_TEXT_VIEW, text);
 }
 
 /* Clicks the button whose label (with its mnemonic underscore) or tooltip contains @label. */

@@ -72,9 +72,10 @@ static double
 search_all (Log *log)
 {
   gint64 began_us = g_get_monotonic_time ();
+  g_autofree char *rare = g_strdup_printf ("step %u,", log->n_lines - 1000);
   double took_ms;
 
-  search (log, "step 777777,", "1 of 1");
+  search (log, rare, "1 of 1");
   took_ms = (double)(g_get_monotonic_time () - began_us) / 1000;
   search (log, "s", "1 of ");
   inf_gui_test_settle (log->window);

@@ -1,8 +1,8 @@
 # Tests that need no display.
 foreach path : ['../libinfinity/inf-item',
     'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
-    'log/inf-log-sanitizer', 'log/inf-log-lines', 'log/inf-log-search', 'plot/inf-axis', 'plot/inf-series',
-    'peers/inf-graph-layout', 'preview/inf-preview-kind', 'preview/inf-row-index']
+    'log/inf-log-sanitizer', 'plot/inf-axis', 'plot/inf-series',
+    'peers/inf-graph-layout', 'preview/inf-preview-kind']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: widgets_dep),
@@ -52,6 +52,3 @@ endif
 
 # Used by the benchmarks.
 executable('log-probe', 'log-probe.c', dependencies: gui_test_dep)
-
-# Used by the benchmarks.
-executable('preview-probe', 'preview-probe.c', dependencies: gui_test_dep)

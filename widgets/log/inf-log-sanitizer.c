@@ -34,10 +34,11 @@ flush_return (InfLogSanitizer *self, GString *out, gboolean is_line_end)
 static void
 put (InfLogSanitizer *self, GString *out, gunichar character)
 {
-  /* C1 controls and bidirectional overrides and isolates */
+  /* C1 controls, line separators, and bidirectional marks, overrides and isolates */
   gboolean is_hidden = (character >= 0x80 && character < 0xA0)
-                       || (character >= 0x202A && character <= 0x202E)
-                       || (character >= 0x2066 && character <= 0x2069);
+                       || (character >= 0x2028 && character <= 0x202E)
+                       || (character >= 0x2066 && character <= 0x2069) || character == 0x200E
+                       || character == 0x200F || character == 0x061C;
 
   flush_return (self, out, FALSE);
   g_string_append_unichar (out, is_hidden ? REPLACEMENT : character);

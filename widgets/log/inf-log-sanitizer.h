@@ -11,6 +11,8 @@
  */
 typedef struct
 {
+  InfLogStyle style; /* of the next text */
+
   /*< private >*/
   guint8 state;
   guint8 character[4]; /* an incomplete UTF-8 sequence */
@@ -18,7 +20,6 @@ typedef struct
   gboolean has_return; /* a '\r' was read and awaits the next byte */
   guint n_escape;      /* length of the current escape sequence */
   char parameters[INF_LOG_MAX_SEQUENCE_BYTES];
-  InfLogStyle style;
 } InfLogSanitizer;
 
 void inf_log_sanitizer_feed (InfLogSanitizer *self, const guint8 *data, gsize size_bytes,

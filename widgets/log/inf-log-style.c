@@ -7,15 +7,6 @@
 
 #define IS_SET 0x1000000u /* flag ORed with 0xRRGGBB, so that 0 means no color */
 
-/* The terminal's text style (SGR) codes, also used as bit numbers in InfLogStyle.effects. */
-enum
-{
-  BOLD = 1,
-  FAINT,
-  ITALIC,
-  UNDERLINED,
-};
-
 static guint32
 make_color (guint red, guint green, guint blue)
 {
@@ -81,10 +72,10 @@ inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters)
 
       if (code == 0)
         *style = (InfLogStyle){ 0 };
-      else if (code <= UNDERLINED)
+      else if (code <= INF_LOG_UNDERLINED)
         style->effects |= 1u << code;
       else if (code == 22)
-        style->effects &= ~(1u << BOLD | 1u << FAINT);
+        style->effects &= ~(1u << INF_LOG_BOLD | 1u << INF_LOG_FAINT);
       else if (code == 23 || code == 24)
         style->effects &= ~(1u << (code - 20));
       else if (code == 38 || code == 48)
@@ -99,16 +90,10 @@ inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters)
   while (*parameters);
 }
 
-static guint16
-get_channel (guint32 color, guint index)
-{
-  return (guint16)((color >> (16 - 8 * index) & 0xFF) * 0x101);
-}
-
 /* Picks a readable foreground color, because the program that wrote the log does not know
  * whether the theme is light or dark. */
-static guint32
-choose_foreground (const InfLogStyle *style)
+guint32
+inf_log_style_choose_foreground (const InfLogStyle *style)
 {
   guint32 black = make_color (0, 0, 0), white = make_color (255, 255, 255);
 
@@ -116,37 +101,5 @@ choose_foreground (const InfLogStyle *style)
     return style->foreground == black || style->foreground == white ? 0 : style->foreground;
   if (style->foreground && style->foreground != style->background)
     return style->foreground;
-  return get_channel (style->background, 1) > 0x8000 ? black : white;
-}
-
-/**
- * inf_log_style_add_attributes:
- *
- * Adds the attributes for @style to the byte range from @start to @end.
- */
-void
-inf_log_style_add_attributes (const InfLogStyle *style, guint start, guint end,
-                              PangoAttrList *attributes)
-{
-  guint32 front = choose_foreground (style), back = style->background;
-  PangoAttribute *all[] = {
-    front ? pango_attr_foreground_new (get_channel (front, 0), get_channel (front, 1),
-                                       get_channel (front, 2))
-          : NULL,
-    back ? pango_attr_background_new (get_channel (back, 0), get_channel (back, 1),
-                                      get_channel (back, 2))
-         : NULL,
-    style->effects & 1u << BOLD ? pango_attr_weight_new (PANGO_WEIGHT_BOLD) : NULL,
-    style->effects & 1u << FAINT ? pango_attr_foreground_alpha_new (0xA000) : NULL,
-    style->effects & 1u << ITALIC ? pango_attr_style_new (PANGO_STYLE_ITALIC) : NULL,
-    style->effects & 1u << UNDERLINED ? pango_attr_underline_new (PANGO_UNDERLINE_SINGLE) : NULL,
-  };
-
-  for (guint i = 0; i < G_N_ELEMENTS (all); i++)
-    if (all[i])
-      {
-        all[i]->start_index = start;
-        all[i]->end_index = end;
-        pango_attr_list_insert (attributes, all[i]);
-      }
+  return (style->background & 0xFF00) >= 0x8000 ? black : white;
 }

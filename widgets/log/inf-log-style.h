@@ -1,15 +1,25 @@
 #pragma once
 
-#include <pango/pango.h>
+#include <glib.h>
+
+/* The terminal's text style (SGR) codes, also used as bit numbers in InfLogStyle.effects. */
+enum
+{
+  INF_LOG_BOLD = 1,
+  INF_LOG_FAINT,
+  INF_LOG_ITALIC,
+  INF_LOG_UNDERLINED,
+};
 
 /**
  * InfLogStyle:
+ * @foreground: 0x1RRGGBB, or 0 for the default color
+ * @background: likewise
  *
  * Terminal text attributes. All zeros means unstyled, and styles can be compared with memcmp().
  */
 typedef struct
 {
-  /*< private >*/
   guint32 foreground;
   guint32 background;
   guint32 effects;
@@ -28,5 +38,4 @@ typedef struct
 } InfLogRun;
 
 void inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters);
-void inf_log_style_add_attributes (const InfLogStyle *style, guint start, guint end,
-                                   PangoAttrList *attributes);
+guint32 inf_log_style_choose_foreground (const InfLogStyle *style);

@@ -1,32 +1,37 @@
 #include "widgets/log/inf-log-view.h"
 
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-ui-format.h"
-#include "widgets/log/inf-log-rows.h"
+#include "widgets/inf-file-prompt.h"
+#include "widgets/log/inf-log-buffer.h"
 
 #include <glib/gi18n.h>
 
-/* The time to search per main loop iteration: half a frame. */
-#define SLICE_US 8000
+/* New output is searched at most this often. */
+#define SEARCH_INTERVAL_MS 250
+/* The number of matches that are highlighted on each side of the current one. */
+#define MAX_HIGHLIGHTS 200
 
 /**
  * InfLogView:
  *
- * Displays a log of any length, with search and an option to follow new output. The caller supplies
+ * Displays the end of a log, with search and an option to follow new output. The caller supplies
  * the text in chunks.
  */
 struct _InfLogView
 {
   AdwBin parent_instance;
 
-  InfLogLines *lines;
-  InfLogSearch *matches;
+  InfLogBuffer *buffer;
+  GtkTextMark *end;
+  GtkTextMark *top;   /* the first visible text */
+  GtkTextMark *match; /* the start of the current match, if @has_match */
+  gboolean has_match;
   guint search_id;
-  int direction;     /* match to jump to: -1 previous, 1 next, 0 none */
-  InfLogMatch match; /* the current match; its `number` is 0 if there is none */
+  guint follow_id;
+  guint reveal_id;
   gboolean is_loading;
   char *problem;
-  guint64 n_skipped_bytes;
+  char *path;
   GtkStack *stack;
   AdwStatusPage *empty;
   AdwStatusPage *failure;
@@ -35,8 +40,10 @@ struct _InfLogView
   GtkWidget *previous;
   GtkWidget *next;
   GtkToggleButton *follow;
-  GtkLabel *notice;
-  InfLogRows *rows;
+  GtkWidget *notice;
+  GtkWidget *open;
+  GtkAdjustment *adjustment;
+  GtkTextView *text;
 };
 
 G_DEFINE_FINAL_TYPE (InfLogView, inf_log_view, ADW_TYPE_BIN)
@@ -44,7 +51,7 @@ G_DEFINE_FINAL_TYPE (InfLogView, inf_log_view, ADW_TYPE_BIN)
 static void
 show_page (InfLogView *self)
 {
-  gboolean is_empty = inf_log_view_get_n_lines (self) == 0;
+  gboolean is_empty = inf_log_buffer_is_empty (self->buffer);
   const char *page = !is_empty          ? "log"
                      : self->problem    ? "problem"
                      : self->is_loading ? "loading"
@@ -55,116 +62,212 @@ show_page (InfLogView *self)
   gtk_widget_set_sensitive (GTK_WIDGET (self->follow), !is_empty);
 }
 
-static void
-show_notice (InfLogView *self)
+static gboolean
+scroll_to_end (gpointer user_data)
 {
-  guint64 n_bytes = self->n_skipped_bytes + inf_log_lines_get_dropped_bytes (self->lines);
-  g_autofree char *size = inf_ui_format_size (n_bytes);
-  /* Translators: %s is a size */
-  g_autofree char *text = g_strdup_printf (_ ("The first %s of the log is not shown"), size);
+  InfLogView *self = user_data;
 
-  gtk_label_set_text (self->notice, text);
-  gtk_widget_set_visible (GTK_WIDGET (self->notice), n_bytes > 0);
+  self->follow_id = 0;
+  if (gtk_toggle_button_get_active (self->follow))
+    gtk_adjustment_set_value (self->adjustment, gtk_adjustment_get_upper (self->adjustment));
+  return G_SOURCE_REMOVE;
+}
+
+/* GTK measures lines in the background, which moves the end. It would undo a scroll from here. */
+static void
+on_height_changed (InfLogView *self)
+{
+  if (!self->follow_id)
+    self->follow_id = g_idle_add_full (G_PRIORITY_HIGH_IDLE, scroll_to_end, self, NULL);
 }
 
 static void
-show_count (InfLogView *self)
+stop_following (InfLogView *self, const GdkRectangle *visible)
 {
-  guint n_matches = (guint)inf_log_search_get_n_matches (self->matches);
-  gboolean is_done = inf_log_search_is_done (self->matches);
-  g_autofree char *text = NULL;
+  GtkTextIter middle;
 
-  if (!inf_log_search_is_set (self->matches))
-    text = g_strdup ("");
-  else if (!n_matches)
-    text = g_strdup (is_done ? _ ("No matches") : _ ("Searching…"));
-  else if (self->match.number)
-    /* Translators: position of the current search match, total number of matches */
-    text = g_strdup_printf (_ ("%'u of %'u"), (guint)self->match.number, n_matches);
-  else
-    text = g_strdup_printf (ngettext ("%'u match", "%'u matches", n_matches), n_matches);
-  if (g_strcmp0 (text, gtk_label_get_text (self->count)) != 0)
-    gtk_label_set_text (self->count, text);
-  gtk_widget_set_visible (GTK_WIDGET (self->count), *text != '\0');
-  gtk_widget_set_sensitive (self->previous, n_matches > 0);
-  gtk_widget_set_sensitive (self->next, n_matches > 0);
-  if (inf_log_search_is_set (self->matches) && is_done && !n_matches)
+  gtk_toggle_button_set_active (self->follow, FALSE);
+  /* GTK may have queued a scroll to the end. Replace it with one that goes nowhere. */
+  gtk_text_view_get_iter_at_location (self->text, &middle, 0, visible->y + visible->height / 2);
+  GtkTextMark *mark
+      = gtk_text_buffer_create_mark (GTK_TEXT_BUFFER (self->buffer), NULL, &middle, TRUE);
+  gtk_text_view_scroll_mark_onscreen (self->text, mark);
+  gtk_text_buffer_delete_mark (GTK_TEXT_BUFFER (self->buffer), mark);
+}
+
+/* Starts following at the end, and stops when the user scrolls up. The position in pixels doesn't
+ * tell, because it also falls when old lines are dropped. A move that comes with a change
+ * of height is GTK's own. */
+static void
+on_scrolled (InfLogView *self)
+{
+  GtkTextBuffer *buffer = GTK_TEXT_BUFFER (self->buffer);
+  GtkTextIter top, earlier_top;
+  GdkRectangle visible;
+
+  gtk_text_view_get_visible_rect (self->text, &visible);
+  gtk_text_view_get_iter_at_location (self->text, &top, 0, visible.y);
+  gtk_text_buffer_get_iter_at_mark (buffer, &earlier_top, self->top);
+  gtk_text_buffer_move_mark (buffer, self->top, &top);
+  if (gtk_adjustment_get_value (self->adjustment) + gtk_adjustment_get_page_size (self->adjustment)
+      >= gtk_adjustment_get_upper (self->adjustment) - 1)
+    {
+      if (!self->has_match)
+        gtk_toggle_button_set_active (self->follow, TRUE);
+    }
+  else if (gtk_text_iter_compare (&top, &earlier_top) < 0 && !self->follow_id
+           && gtk_toggle_button_get_active (self->follow))
+    stop_following (self, &visible);
+}
+
+/* Unlike g_utf8_casefold(), this preserves the number of characters. */
+static char *
+to_lowercase (const char *text)
+{
+  GString *lower = g_string_sized_new (strlen (text));
+
+  for (; *text; text = g_utf8_next_char (text))
+    if ((guchar)*text < 0x80)
+      g_string_append_c (lower, g_ascii_tolower (*text));
+    else
+      g_string_append_unichar (lower, g_unichar_tolower (g_utf8_get_char (text)));
+  return g_string_free (lower, FALSE);
+}
+
+/* Returns the character offsets of all matches. gtk_text_iter_forward_search() is too slow to count
+ * them. */
+static GArray *
+find_matches (GtkTextBuffer *buffer, const char *query)
+{
+  GArray *matches = g_array_new (FALSE, FALSE, sizeof (int));
+  GtkTextIter start, end;
+  int offset = 0;
+
+  if (!*query)
+    return matches;
+  gtk_text_buffer_get_bounds (buffer, &start, &end);
+  g_autofree char *text = gtk_text_buffer_get_text (buffer, &start, &end, TRUE);
+  g_autofree char *haystack = to_lowercase (text);
+  g_autofree char *needle = to_lowercase (query);
+  gsize needle_bytes = strlen (needle);
+  for (const char *at = haystack, *next = at; *at; at = g_utf8_next_char (at), offset++)
+    if (at >= next && *at == *needle && strncmp (at, needle, needle_bytes) == 0)
+      {
+        g_array_append_val (matches, offset);
+        next = at + needle_bytes;
+      }
+  return matches;
+}
+
+static void
+highlight (InfLogView *self, GArray *matches, guint current, int n_characters)
+{
+  GtkTextBuffer *buffer = GTK_TEXT_BUFFER (self->buffer);
+  GtkTextIter start, end;
+
+  gtk_text_buffer_get_bounds (buffer, &start, &end);
+  gtk_text_buffer_remove_tag_by_name (buffer, "match", &start, &end);
+  gtk_text_buffer_remove_tag_by_name (buffer, "current", &start, &end);
+  for (guint i = current - MIN (current, MAX_HIGHLIGHTS);
+       i < MIN (matches->len, current + MAX_HIGHLIGHTS); i++)
+    {
+      gtk_text_buffer_get_iter_at_offset (buffer, &start, g_array_index (matches, int, i));
+      end = start;
+      gtk_text_iter_forward_chars (&end, n_characters);
+      gtk_text_buffer_apply_tag_by_name (buffer, i == current ? "current" : "match", &start, &end);
+      if (i == current)
+        gtk_text_buffer_move_mark (buffer, self->match, &start);
+    }
+}
+
+/* Searches the log, and moves the current match by @step, which is -1, 0 or 1. */
+static void
+update_matches (InfLogView *self, int step)
+{
+  const char *query = gtk_editable_get_text (GTK_EDITABLE (self->search));
+  g_autoptr (GArray) matches = find_matches (GTK_TEXT_BUFFER (self->buffer), query);
+  guint current = 0;
+
+  if (self->has_match && matches->len > 0)
+    {
+      GtkTextIter iter;
+
+      gtk_text_buffer_get_iter_at_mark (GTK_TEXT_BUFFER (self->buffer), &iter, self->match);
+      while (current < matches->len
+             && g_array_index (matches, int, current) < gtk_text_iter_get_offset (&iter))
+        current++;
+      current = (current + matches->len + (guint)step) % matches->len;
+    }
+  self->has_match = matches->len > 0;
+  highlight (self, matches, current, (int)g_utf8_strlen (query, -1));
+
+  /* Translators: position of the current search match, total number of matches */
+  g_autofree char *count = g_strdup_printf (_ ("%'u of %'u"), current + 1, matches->len);
+  gtk_label_set_text (self->count, self->has_match ? count : _ ("No matches"));
+  gtk_widget_set_visible (GTK_WIDGET (self->count), *query != '\0');
+  gtk_widget_set_sensitive (self->previous, self->has_match);
+  gtk_widget_set_sensitive (self->next, self->has_match);
+  if (*query && !self->has_match)
     gtk_widget_add_css_class (GTK_WIDGET (self->search), "error");
   else
     gtk_widget_remove_css_class (GTK_WIDGET (self->search), "error");
 }
 
-/* Jumps to the next or previous match that the user asked for, once the background search has
- * reached it. */
-static void
-go_to_match (InfLogView *self)
-{
-  gboolean is_forward = self->direction > 0;
-  guint64 row = self->match.number ? self->match.row : G_MAXUINT64;
-  InfLogMatch match;
-
-  if (!self->direction)
-    return;
-  switch (inf_log_search_find (self->matches, row, self->match.start, is_forward, &match))
-    {
-    case INF_LOG_FIND_FOUND:
-      self->match = match;
-      inf_log_rows_show_match (self->rows, &match);
-      self->direction = 0;
-      break;
-    case INF_LOG_FIND_NOTHING:
-      self->direction = 0;
-      break;
-    default:
-      break;
-    }
-}
-
 static gboolean
-on_search_idle (gpointer user_data)
+reveal_match (gpointer user_data)
 {
   InfLogView *self = user_data;
-  gint64 end_us = g_get_monotonic_time () + SLICE_US;
-  gboolean has_more;
 
-  while ((has_more = inf_log_search_step (self->matches)) && g_get_monotonic_time () < end_us)
-    ;
-  go_to_match (self);
-  show_count (self);
-  if (has_more)
-    return G_SOURCE_CONTINUE;
-  self->search_id = 0;
+  self->reveal_id = 0;
+  if (!gtk_toggle_button_get_active (self->follow))
+    gtk_text_view_scroll_to_mark (self->text, self->match, 0.2, FALSE, 0, 0);
   return G_SOURCE_REMOVE;
 }
 
 static void
-schedule_search (InfLogView *self)
+step_to_match (InfLogView *self, int step)
 {
-  if (!self->search_id && inf_log_search_is_set (self->matches))
-    self->search_id = g_idle_add (on_search_idle, self);
+  update_matches (self, step);
+  if (!self->has_match)
+    return;
+  gtk_toggle_button_set_active (self->follow, FALSE);
+  g_clear_handle_id (&self->reveal_id, g_source_remove);
+  reveal_match (self);
+  /* Measuring lines interrupts the scrolling, so repeat it when GTK has measured all of them. */
+  self->reveal_id = g_idle_add (reveal_match, self);
+}
+
+static gboolean
+on_search_due (gpointer user_data)
+{
+  InfLogView *self = user_data;
+
+  self->search_id = 0;
+  update_matches (self, 0);
+  return G_SOURCE_REMOVE;
+}
+
+static void
+on_buffer_updated (InfLogView *self)
+{
+  /* This makes GTK measure the last lines first. */
+  if (gtk_toggle_button_get_active (self->follow))
+    gtk_text_view_scroll_to_mark (self->text, self->end, 0, FALSE, 0, 0);
+  if (!self->search_id && *gtk_editable_get_text (GTK_EDITABLE (self->search)))
+    self->search_id = g_timeout_add (SEARCH_INTERVAL_MS, on_search_due, self);
+}
+
+static void
+on_open (InfLogView *self)
+{
+  inf_file_prompt_open_as_text (GTK_WIDGET (self), self->path);
 }
 
 static void
 on_search_changed (InfLogView *self)
 {
-  const char *text = gtk_editable_get_text (GTK_EDITABLE (self->search));
-
-  inf_log_search_set_text (self->matches, text);
-  self->match = (InfLogMatch){ 0 };
-  self->direction = *text ? 1 : 0;
-  inf_log_rows_highlight (self->rows);
-  show_count (self);
-  schedule_search (self);
-}
-
-static void
-step_to_match (InfLogView *self, int direction)
-{
-  if (!inf_log_search_is_set (self->matches))
-    return;
-  self->direction = direction;
-  go_to_match (self);
-  show_count (self);
+  self->has_match = FALSE;
+  step_to_match (self, 0);
 }
 
 static void
@@ -183,7 +286,7 @@ static void
 on_stop_search (InfLogView *self)
 {
   gtk_editable_set_text (GTK_EDITABLE (self->search), "");
-  gtk_widget_grab_focus (GTK_WIDGET (self->rows));
+  gtk_widget_grab_focus (GTK_WIDGET (self->text));
 }
 
 static void
@@ -192,9 +295,14 @@ inf_log_view_dispose (GObject *object)
   InfLogView *self = INF_LOG_VIEW (object);
 
   g_clear_handle_id (&self->search_id, g_source_remove);
-  if (self->rows)
-    inf_log_rows_set_log (self->rows, NULL, NULL);
-  self->rows = NULL;
+  g_clear_handle_id (&self->follow_id, g_source_remove);
+  g_clear_handle_id (&self->reveal_id, g_source_remove);
+  if (self->buffer)
+    {
+      g_signal_handlers_disconnect_by_data (self->buffer, self);
+      g_signal_handlers_disconnect_by_data (self->adjustment, self);
+    }
+  self->buffer = NULL;
   G_OBJECT_CLASS (inf_log_view_parent_class)->dispose (object);
 }
 
@@ -203,8 +311,7 @@ inf_log_view_finalize (GObject *object)
 {
   InfLogView *self = INF_LOG_VIEW (object);
 
-  inf_log_search_free (self->matches);
-  inf_log_lines_free (self->lines);
+  g_free (self->path);
   g_free (self->problem);
   G_OBJECT_CLASS (inf_log_view_parent_class)->finalize (object);
 }
@@ -216,7 +323,7 @@ inf_log_view_class_init (InfLogViewClass *klass)
 
   G_OBJECT_CLASS (klass)->dispose = inf_log_view_dispose;
   G_OBJECT_CLASS (klass)->finalize = inf_log_view_finalize;
-  g_type_ensure (INF_TYPE_LOG_ROWS);
+  g_type_ensure (INF_TYPE_LOG_BUFFER);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-log-view.ui");
   gtk_widget_class_bind_template_child (widget_class, InfLogView, stack);
@@ -228,7 +335,10 @@ inf_log_view_class_init (InfLogViewClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfLogView, next);
   gtk_widget_class_bind_template_child (widget_class, InfLogView, follow);
   gtk_widget_class_bind_template_child (widget_class, InfLogView, notice);
-  gtk_widget_class_bind_template_child (widget_class, InfLogView, rows);
+  gtk_widget_class_bind_template_child (widget_class, InfLogView, open);
+  gtk_widget_class_bind_template_child (widget_class, InfLogView, text);
+  gtk_widget_class_bind_template_child (widget_class, InfLogView, buffer);
+  gtk_widget_class_bind_template_callback (widget_class, on_open);
   gtk_widget_class_bind_template_callback (widget_class, on_search_changed);
   gtk_widget_class_bind_template_callback (widget_class, on_next);
   gtk_widget_class_bind_template_callback (widget_class, on_previous);
@@ -238,28 +348,35 @@ inf_log_view_class_init (InfLogViewClass *klass)
 static void
 inf_log_view_init (InfLogView *self)
 {
-  self->lines = inf_log_lines_new (INF_LOG_MAX_BYTES, INF_LOG_MAX_ROWS);
-  self->matches = inf_log_search_new (self->lines);
+  GtkTextIter start;
+
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
-  inf_log_rows_set_log (self->rows, self->lines, self->matches);
-  g_object_bind_property (self->rows, "following", self->follow, "active",
-                          G_BINDING_SYNC_CREATE | G_BINDING_BIDIRECTIONAL);
+
+  GtkTextBuffer *buffer = GTK_TEXT_BUFFER (self->buffer);
+  gtk_text_buffer_get_start_iter (buffer, &start);
+  self->end = gtk_text_buffer_create_mark (buffer, NULL, &start, FALSE);
+  self->top = gtk_text_buffer_create_mark (buffer, NULL, &start, TRUE);
+  self->match = gtk_text_buffer_create_mark (buffer, NULL, &start, TRUE);
+  /* Black on yellow and on orange works in any theme. */
+  gtk_text_buffer_create_tag (buffer, "match", "foreground", "black", "background", "#f6d32d",
+                              NULL);
+  gtk_text_buffer_create_tag (buffer, "current", "foreground", "black", "background", "#ff7800",
+                              NULL);
+
+  self->adjustment = gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (self->text));
+  g_signal_connect_swapped (self->adjustment, "changed", G_CALLBACK (on_height_changed), self);
+  g_signal_connect_swapped (self->adjustment, "value-changed", G_CALLBACK (on_scrolled), self);
+  g_signal_connect_swapped (self->follow, "toggled", G_CALLBACK (on_height_changed), self);
+  g_signal_connect_swapped (buffer, "updated", G_CALLBACK (on_buffer_updated), self);
   show_page (self);
-  show_count (self);
+  update_matches (self, 0);
 }
 
 GtkWidget *
 inf_log_view_new (void)
 {
   return g_object_new (INF_TYPE_LOG_VIEW, NULL);
-}
-
-/* Returns the number of rows. A very long line counts as several. */
-guint64
-inf_log_view_get_n_lines (InfLogView *self)
-{
-  return inf_log_lines_get_end_row (self->lines) - inf_log_lines_get_first_row (self->lines);
 }
 
 /**
@@ -271,25 +388,21 @@ inf_log_view_get_n_lines (InfLogView *self)
 void
 inf_log_view_append (InfLogView *self, const guint8 *data, gsize size_bytes)
 {
-  inf_log_lines_append (self->lines, data, size_bytes);
+  inf_log_buffer_append (self->buffer, data, size_bytes);
+  if (inf_log_buffer_is_truncated (self->buffer))
+    inf_log_view_mark_truncated (self);
   show_page (self);
-  show_notice (self);
-  inf_log_rows_update (self->rows);
-  schedule_search (self);
 }
 
 /* Clears the log but not the search text. */
 void
 inf_log_view_clear (InfLogView *self)
 {
-  inf_log_lines_clear (self->lines);
-  self->match = (InfLogMatch){ 0 };
-  self->n_skipped_bytes = 0;
-  inf_log_rows_set_log (self->rows, self->lines, self->matches);
-  inf_log_rows_set_following (self->rows, TRUE);
+  inf_log_buffer_clear (self->buffer);
+  inf_log_view_set_path (self, NULL);
+  gtk_widget_set_visible (self->notice, FALSE);
+  gtk_toggle_button_set_active (self->follow, TRUE);
   show_page (self);
-  show_notice (self);
-  schedule_search (self);
 }
 
 /* Sets the placeholder that is shown while the log is empty. */
@@ -320,12 +433,20 @@ inf_log_view_set_error (InfLogView *self, const char *problem)
   show_page (self);
 }
 
-/* Sets how many bytes at the start of the log the caller has left out. */
+/* Shows that the start of the log is left out. */
 void
-inf_log_view_set_skipped (InfLogView *self, guint64 skipped_bytes)
+inf_log_view_mark_truncated (InfLogView *self)
 {
-  self->n_skipped_bytes = skipped_bytes;
-  show_notice (self);
+  gtk_widget_set_visible (self->notice, TRUE);
+}
+
+/* Sets the file that has the whole log, for the Open File button. @path may be %NULL. */
+void
+inf_log_view_set_path (InfLogView *self, const char *path)
+{
+  g_free (self->path);
+  self->path = g_strdup (path);
+  gtk_widget_set_visible (self->open, path != NULL);
 }
 
 /* Focuses the search entry. */

@@ -57,8 +57,8 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   inf_log_view_append (self->view, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
-  g_input_stream_read_bytes_async (G_INPUT_STREAM (source), READ_SIZE_BYTES,
-                                   G_PRIORITY_DEFAULT_IDLE, self->cancellable, on_read, self);
+  g_input_stream_read_bytes_async (G_INPUT_STREAM (source), READ_SIZE_BYTES, GDK_PRIORITY_REDRAW,
+                                   self->cancellable, on_read, self);
 }
 
 static void
@@ -89,7 +89,7 @@ read_more (InfLogWindow *self)
   self->is_reading = TRUE;
   if (self->stream)
     g_input_stream_read_bytes_async (G_INPUT_STREAM (self->stream), READ_SIZE_BYTES,
-                                     G_PRIORITY_DEFAULT_IDLE, self->cancellable, on_read, self);
+                                     GDK_PRIORITY_REDRAW, self->cancellable, on_read, self);
   else
     g_file_read_async (self->file, G_PRIORITY_DEFAULT, self->cancellable, on_opened, self);
 }
@@ -150,6 +150,7 @@ inf_log_window_show (GtkWindow *parent, const char *title, const char *path)
   InfLogWindow *self
       = g_object_new (INF_TYPE_LOG_WINDOW, "transient-for", parent, "title", title, NULL);
 
+  inf_log_view_set_path (self->view, path);
   self->file = g_file_new_for_path (path);
   self->monitor = g_file_monitor_file (self->file, G_FILE_MONITOR_NONE, NULL, NULL);
   if (self->monitor)

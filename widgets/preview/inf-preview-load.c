@@ -1,8 +1,8 @@
 #include "widgets/preview/inf-preview-load.h"
 
-#include "widgets/preview/inf-row-model.h"
 #include "widgets/preview/inf-picture.h"
 
+#define HEAD_BYTES (256 * 1024)
 #define TAIL_BYTES 4096
 
 /* Reads both ends of a file and decodes images in a thread, because the disk may be slow. */
@@ -25,9 +25,9 @@ static void
 read_file (InfPreviewLoad *load, GCancellable *cancellable)
 {
   guint64 size_bytes = inf_untrusted_file_get_size (load->file);
-  g_autofree guint8 *head = g_malloc (INF_ROW_MODEL_HEAD_BYTES);
+  g_autofree guint8 *head = g_malloc (HEAD_BYTES);
   guint8 tail[TAIL_BYTES];
-  gsize n_head = inf_untrusted_file_read (load->file, 0, head, INF_ROW_MODEL_HEAD_BYTES);
+  gsize n_head = inf_untrusted_file_read (load->file, 0, head, HEAD_BYTES);
   gsize n_tail = (gsize)MIN (size_bytes, TAIL_BYTES);
   g_autoptr (GError) error = NULL;
   const char *mime_type;
@@ -91,7 +91,7 @@ inf_preview_load_free (InfPreviewLoad *load)
 {
   if (!load)
     return;
-  inf_untrusted_file_unref (load->file);
+  inf_untrusted_file_free (load->file);
   g_clear_pointer (&load->head, g_bytes_unref);
   g_clear_object (&load->picture);
   g_free (load->problem);

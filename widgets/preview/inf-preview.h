@@ -6,7 +6,4 @@
 
 G_DECLARE_FINAL_TYPE (InfPreview, inf_preview, INF, PREVIEW, AdwBin)
 
-GtkWidget *inf_preview_new (void);
-
-void inf_preview_show_file (InfPreview *self, const char *directory, const char *name);
-void inf_preview_clear (InfPreview *self);
+GtkWidget *inf_preview_new (const char *directory, const char *name);

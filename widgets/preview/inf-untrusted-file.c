@@ -12,7 +12,6 @@
 
 struct _InfUntrustedFile
 {
-  gatomicrefcount ref_count;
   int fd;
   struct stat opened;
 };
@@ -86,23 +85,15 @@ inf_untrusted_file_open (const char *directory, const char *name, GError **error
       return NULL;
     }
   file = g_new0 (InfUntrustedFile, 1);
-  g_atomic_ref_count_init (&file->ref_count);
   file->fd = fd;
   file->opened = opened;
   return file;
 }
 
-InfUntrustedFile *
-inf_untrusted_file_ref (InfUntrustedFile *file)
-{
-  g_atomic_ref_count_inc (&file->ref_count);
-  return file;
-}
-
 void
-inf_untrusted_file_unref (InfUntrustedFile *file)
+inf_untrusted_file_free (InfUntrustedFile *file)
 {
-  if (!file || !g_atomic_ref_count_dec (&file->ref_count))
+  if (!file)
     return;
   close (file->fd);
   g_free (file);
@@ -113,17 +104,6 @@ guint64
 inf_untrusted_file_get_size (const InfUntrustedFile *file)
 {
   return (guint64)file->opened.st_size;
-}
-
-/* Returns whether the size or modification time has changed since the file was opened. */
-gboolean
-inf_untrusted_file_has_changed (const InfUntrustedFile *file)
-{
-  struct stat now;
-
-  return fstat (file->fd, &now) != 0 || now.st_size != file->opened.st_size
-         || now.st_mtim.tv_sec != file->opened.st_mtim.tv_sec
-         || now.st_mtim.tv_nsec != file->opened.st_mtim.tv_nsec;
 }
 
 /**

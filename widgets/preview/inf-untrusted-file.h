@@ -5,12 +5,10 @@
 typedef struct _InfUntrustedFile InfUntrustedFile;
 
 InfUntrustedFile *inf_untrusted_file_open (const char *directory, const char *name, GError **error);
-InfUntrustedFile *inf_untrusted_file_ref (InfUntrustedFile *file);
-void inf_untrusted_file_unref (InfUntrustedFile *file);
+void inf_untrusted_file_free (InfUntrustedFile *file);
 
 guint64 inf_untrusted_file_get_size (const InfUntrustedFile *file);
-gboolean inf_untrusted_file_has_changed (const InfUntrustedFile *file);
 gsize inf_untrusted_file_read (const InfUntrustedFile *file, guint64 offset, gpointer buffer,
                                gsize n_bytes);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfUntrustedFile, inf_untrusted_file_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfUntrustedFile, inf_untrusted_file_free)

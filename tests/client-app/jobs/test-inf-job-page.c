@@ -23,7 +23,7 @@ open_job (InfClientFixture *fixture, const char *id)
 static gboolean
 prints (InfClientFixture *fixture, const char *text)
 {
-  return inf_gui_test_find (fixture->root, GTK_TYPE_INSCRIPTION, text) != NULL;
+  return inf_gui_test_find (fixture->root, GTK_TYPE_TEXT_VIEW, text) != NULL;
 }
 
 static void

@@ -1,7 +1,7 @@
 #include "widgets/log/inf-log-view.h"
 
 #include "tests/widgets/inf-gui-test.h"
-#include "widgets/log/inf-log-rows.h"
+#include "widgets/log/inf-log-buffer.h"
 #include "widgets/log/inf-log-window.h"
 
 #include <glib/gstdio.h>
@@ -49,10 +49,10 @@ set_up (Fixture *fixture, gconstpointer data)
 static void
 find_adjustment (Fixture *fixture)
 {
-  GtkWidget *rows = inf_gui_test_find (fixture->window, INF_TYPE_LOG_ROWS, NULL);
+  GtkWidget *view = inf_gui_test_find (fixture->window, GTK_TYPE_TEXT_VIEW, NULL);
 
-  g_assert_nonnull (rows);
-  fixture->adjustment = gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (rows));
+  g_assert_nonnull (view);
+  fixture->adjustment = gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (view));
   inf_gui_test_settle (fixture->window);
 }
 
@@ -65,7 +65,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 static gboolean
 sees (Fixture *fixture, const char *text)
 {
-  return inf_gui_test_find (fixture->window, GTK_TYPE_INSCRIPTION, text) != NULL;
+  return inf_gui_test_find (fixture->window, GTK_TYPE_TEXT_VIEW, text) != NULL;
 }
 
 static GtkToggleButton *
@@ -118,13 +118,14 @@ test_window_recovers_from_an_error (Fixture *fixture, gconstpointer data)
 static void
 test_follows_until_scrolled_away (Fixture *fixture, gconstpointer data)
 {
-  append_lines (fixture, 5000);
+  append_lines (fixture, 1300);
   find_adjustment (fixture);
-  INF_GUI_WAIT (sees (fixture, "step 4999,"));
+  INF_GUI_WAIT (sees (fixture, "step 1299,"));
   g_assert_true (gtk_toggle_button_get_active (get_follow (fixture)));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "log");
   append (fixture, "one more\n");
   INF_GUI_WAIT (sees (fixture, "one more"));
+  inf_gui_test_settle (fixture->window);
   gtk_adjustment_set_value (fixture->adjustment, 0);
   INF_GUI_WAIT (sees (fixture, "step 0,"));
   g_assert_false (gtk_toggle_button_get_active (get_follow (fixture)));
@@ -139,89 +140,77 @@ test_follows_until_scrolled_away (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_child_count_is_bounded (Fixture *fixture, gconstpointer data)
-{
-  GtkWidget *rows;
-  guint n_children = 0;
-
-  append_lines (fixture, 100000);
-  find_adjustment (fixture);
-  rows = inf_gui_test_find (fixture->window, INF_TYPE_LOG_ROWS, NULL);
-  for (GtkWidget *child = gtk_widget_get_first_child (rows); child;
-       child = gtk_widget_get_next_sibling (child))
-    n_children++;
-  g_assert_cmpuint (n_children, <, 100);
-  gtk_adjustment_set_value (fixture->adjustment,
-                            gtk_adjustment_get_upper (fixture->adjustment) / 2);
-  INF_GUI_WAIT (sees (fixture, "step 50000,"));
-}
-
-static void
-test_rows_are_accessible (Fixture *fixture, gconstpointer data)
-{
-  GtkWidget *row;
-
-  append (fixture, "a line\n");
-  find_adjustment (fixture);
-  INF_GUI_WAIT ((row = inf_gui_test_find (fixture->window, GTK_TYPE_INSCRIPTION, "a line"))
-                != NULL);
-  gtk_test_accessible_assert_role (GTK_ACCESSIBLE (row), GTK_ACCESSIBLE_ROLE_LIST_ITEM);
-  gtk_test_accessible_assert_property (GTK_ACCESSIBLE (row), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                       "a line");
-}
-
-static void
 test_searches (Fixture *fixture, gconstpointer data)
 {
-  append_lines (fixture, 20000);
+  append_lines (fixture, 1300);
+  INF_GUI_WAIT (sees (fixture, "step 1299,"));
   find_adjustment (fixture);
-  search (fixture, "STEP 1234");
+  search (fixture, "STEP 123");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "1 of 11"));
-  INF_GUI_WAIT (sees (fixture, "step 1234,"));
+  INF_GUI_WAIT (sees (fixture, "step 123,"));
   g_assert_false (gtk_toggle_button_get_active (get_follow (fixture)));
   inf_gui_test_click (fixture->window, "Next Match");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "2 of 11"));
-  INF_GUI_WAIT (sees (fixture, "step 12340,"));
+  INF_GUI_WAIT (sees (fixture, "step 1230,"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "log-search");
   inf_gui_test_click (fixture->window, "Previous Match");
   inf_gui_test_click (fixture->window, "Previous Match");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "11 of 11"));
-  append (fixture, "step 1234 again\n");
+  append (fixture, "step 123 again\n");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "11 of 12"));
   search (fixture, "nowhere");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "No matches"));
 }
 
-static void
-on_text (GObject *source, GAsyncResult *result, gpointer user_data)
+static GtkTextBuffer *
+get_buffer (Fixture *fixture)
 {
-  *(char **)user_data = gdk_clipboard_read_text_finish (GDK_CLIPBOARD (source), result, NULL);
+  return gtk_text_view_get_buffer (
+      GTK_TEXT_VIEW (inf_gui_test_find (fixture->window, GTK_TYPE_TEXT_VIEW, NULL)));
+}
+
+static gboolean
+is_red (Fixture *fixture, int offset)
+{
+  g_autoptr (GdkRGBA) color = NULL;
+  GtkTextIter iter;
+
+  gtk_text_buffer_get_iter_at_offset (get_buffer (fixture), &iter, offset);
+  g_autoptr (GSList) tags = gtk_text_iter_get_tags (&iter);
+  if (tags)
+    g_object_get (tags->data, "foreground-rgba", &color, NULL);
+  return color && gdk_rgba_equal (color, &(GdkRGBA){ 1, 0, 0, 1 });
 }
 
 static void
-assert_copied (Fixture *fixture, GtkWidget *rows, const char *expected)
+test_flood_leaves_the_last_lines (Fixture *fixture, gconstpointer data)
 {
-  g_autofree char *text = NULL;
+  inf_log_view_set_path (fixture->view, "/nonexistent");
+  append_lines (fixture, 100000);
+  INF_GUI_WAIT (sees (fixture, "step 99999,"));
+  /* Dropping lines must not count as scrolling up. */
+  for (guint i = 1; i <= 5; i++)
+    {
+      g_autofree char *text = g_strdup_printf ("round %u\n", i);
 
-  gtk_widget_activate_action (rows, "log.copy", NULL);
-  gdk_clipboard_read_text_async (gtk_widget_get_clipboard (rows), NULL, on_text, &text);
-  INF_GUI_WAIT (text != NULL);
-  g_assert_cmpstr (text, ==, expected);
+      append_lines (fixture, 100 * i);
+      append (fixture, text);
+      INF_GUI_WAIT (sees (fixture, text));
+      inf_gui_test_settle (fixture->window);
+    }
+  g_assert_cmpint (gtk_text_buffer_get_line_count (get_buffer (fixture)), ==,
+                   INF_LOG_MAX_LINES + 1);
+  g_assert_true (inf_gui_test_shows (fixture->window, "Open File"));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "log-truncated-light");
 }
 
 static void
-test_copies_whole_lines (Fixture *fixture, gconstpointer data)
+test_progress_bar_is_overwritten (Fixture *fixture, gconstpointer data)
 {
-  g_autofree char *filler = g_strnfill (5000, 'x');
-  g_autofree char *text = g_strconcat ("first\n", filler, "\nlast\n", NULL);
-  GtkWidget *rows;
-
-  append (fixture, text);
-  find_adjustment (fixture);
-  rows = inf_gui_test_find (fixture->window, INF_TYPE_LOG_ROWS, NULL);
-  gtk_widget_activate_action (rows, "log.select-all", NULL);
-  assert_copied (fixture, rows, text);
-  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "log-selected-light");
+  append (fixture, "a\u2029b\r\n10%\r");
+  INF_GUI_WAIT (sees (fixture, "b\n10%"));
+  append (fixture, "20%\r30%");
+  INF_GUI_WAIT (sees (fixture, "a\uFFFDb\n30%"));
 }
 
 static void
@@ -230,7 +219,7 @@ test_huge_line_and_binary_data (Fixture *fixture, gconstpointer data)
   g_autoptr (GRand) random = g_rand_new_with_seed (7);
   guint8 bytes[65536];
 
-  for (guint i = 0; i < 32; i++)
+  for (guint i = 0; i < 4; i++)
     {
       for (gsize j = 0; j < sizeof bytes; j++)
         bytes[j] = (guint8)g_rand_int (random);
@@ -241,6 +230,10 @@ test_huge_line_and_binary_data (Fixture *fixture, gconstpointer data)
   append (fixture, "\nthe end\n");
   find_adjustment (fixture);
   INF_GUI_WAIT (sees (fixture, "the end"));
+  GtkTextIter line;
+  gtk_text_buffer_get_start_iter (get_buffer (fixture), &line);
+  while (gtk_text_iter_forward_line (&line))
+    g_assert_cmpint (gtk_text_iter_get_bytes_in_line (&line), <=, INF_LOG_MAX_LINE_BYTES + 4);
   gtk_adjustment_set_value (fixture->adjustment, 5000);
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "log-rubbish-light");
 }
@@ -250,9 +243,8 @@ test_switch_log (Fixture *fixture, gconstpointer data)
 {
   append_lines (fixture, 1000);
   find_adjustment (fixture);
-  inf_log_view_set_skipped (fixture->view, 3 << 20);
-  g_assert_true (
-      inf_gui_test_shows (fixture->window, "The first 3.0\u00A0MiB of the log is not shown"));
+  inf_log_view_mark_truncated (fixture->view);
+  g_assert_true (inf_gui_test_shows (fixture->window, "Earlier output is not shown"));
   inf_log_view_clear (fixture->view);
   g_assert_false (inf_gui_test_shows (fixture->window, "is not shown"));
   append (fixture, "another\n");
@@ -265,51 +257,10 @@ test_colors_are_kept (Fixture *fixture, gconstpointer data)
   append (fixture, "\033[32mgone\r\033[mok \033[1;38;2;25");
   append (fixture, "5;0;0mred\nstill\033[0m plain\n");
   INF_GUI_WAIT (sees (fixture, "still plain"));
-  const char *const rows[][2]
-      = { { "ok red", "3 6 foreground #ffff00000000" }, { "still plain", "0 5 weight bold" } };
-  for (guint i = 0; i < G_N_ELEMENTS (rows); i++)
-    {
-      GtkWidget *row = inf_gui_test_find (fixture->window, GTK_TYPE_INSCRIPTION, rows[i][0]);
-      g_autofree char *text
-          = pango_attr_list_to_string (gtk_inscription_get_attributes (GTK_INSCRIPTION (row)));
-
-      g_assert_nonnull (strstr (text, rows[i][1]));
-      g_assert_null (strstr (text, "0 3 foreground"));
-    }
-}
-
-static GObject *
-find_gesture (GtkWidget *rows, GType type)
-{
-  g_autoptr (GListModel) controllers = gtk_widget_observe_controllers (rows);
-
-  for (guint i = 0; i < g_list_model_get_n_items (controllers); i++)
-    {
-      g_autoptr (GObject) each = g_list_model_get_item (controllers, i);
-      if (G_OBJECT_TYPE (each) == type
-          && gtk_gesture_single_get_button (GTK_GESTURE_SINGLE (each)) == GDK_BUTTON_PRIMARY)
-        return each;
-    }
-  g_assert_not_reached ();
-}
-
-static void
-test_words_are_selected (Fixture *fixture, gconstpointer data)
-{
-  int width, height;
-
-  append (fixture, "größe=-1.5e-3, done\nnext line\n");
-  INF_GUI_WAIT (sees (fixture, "next line"));
-  GtkWidget *rows = inf_gui_test_find (fixture->window, INF_TYPE_LOG_ROWS, NULL);
-  g_autoptr (PangoLayout) layout = gtk_widget_create_pango_layout (rows, "größe=-1");
-  pango_layout_get_pixel_size (layout, &width, &height);
-  double x = 12 + width, y = 12 + height / 2.0;
-  g_signal_emit_by_name (find_gesture (rows, GTK_TYPE_GESTURE_DRAG), "drag-begin", x, y);
-  g_signal_emit_by_name (find_gesture (rows, GTK_TYPE_GESTURE_DRAG), "drag-update", -width / 2.0,
-                         (double)height);
-  assert_copied (fixture, rows, ".5e-3, done\nnext");
-  g_signal_emit_by_name (find_gesture (rows, GTK_TYPE_GESTURE_CLICK), "released", 2, x, y);
-  assert_copied (fixture, rows, "-1.5e-3");
+  g_assert_true (sees (fixture, "ok red\n") && !sees (fixture, "gone"));
+  g_assert_false (is_red (fixture, 2));
+  g_assert_true (is_red (fixture, 3) && is_red (fixture, 11));
+  g_assert_false (is_red (fixture, 12));
 }
 
 static void
@@ -322,21 +273,16 @@ test_long_lines_wrap (Fixture *fixture, gconstpointer data)
       g_autofree char *line = g_strdup_printf ("\033[3%umline %u:\033[m %s.\n", i % 8, i, filler);
       append (fixture, line);
     }
-  INF_GUI_WAIT (sees (fixture, "line 99:"));
-  GtkWidget *rows = inf_gui_test_find (fixture->window, INF_TYPE_LOG_ROWS, NULL);
-  g_assert_false (sees (fixture, "line 88:"));
+  INF_GUI_WAIT (sees (fixture, "line 99:") && !sees (fixture, "line 88:"));
+  GtkWidget *view = inf_gui_test_find (fixture->window, GTK_TYPE_TEXT_VIEW, NULL);
   g_assert_cmpfloat (
-      gtk_adjustment_get_upper (gtk_scrollable_get_hadjustment (GTK_SCROLLABLE (rows))), ==,
-      gtk_widget_get_width (rows));
+      gtk_adjustment_get_upper (gtk_scrollable_get_hadjustment (GTK_SCROLLABLE (view))), ==,
+      gtk_widget_get_width (view));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "log-wrapped-light");
   search (fixture, "line 7:");
   INF_GUI_WAIT (sees (fixture, "line 7:"));
   search (fixture, "line 50:");
   INF_GUI_WAIT (sees (fixture, "line 50:"));
-
-  gtk_widget_activate_action (rows, "log.wrap", NULL);
-  INF_GUI_WAIT (gtk_adjustment_get_upper (gtk_scrollable_get_hadjustment (GTK_SCROLLABLE (rows)))
-                > gtk_widget_get_width (rows));
 }
 
 static void
@@ -352,14 +298,12 @@ main (int argc, char **argv)
   add ("/log-view/states-without-a-log", test_states_without_a_log);
   add ("/log-view/window-recovers-from-an-error", test_window_recovers_from_an_error);
   add ("/log-view/follows-until-scrolled-away", test_follows_until_scrolled_away);
-  add ("/log-view/child-count-is-bounded", test_child_count_is_bounded);
-  add ("/log-view/rows-are-accessible", test_rows_are_accessible);
+  add ("/log-view/flood-leaves-the-last-lines", test_flood_leaves_the_last_lines);
+  add ("/log-view/progress-bar-is-overwritten", test_progress_bar_is_overwritten);
   add ("/log-view/searches", test_searches);
-  add ("/log-view/copies-whole-lines", test_copies_whole_lines);
   add ("/log-view/huge-line-and-binary-data", test_huge_line_and_binary_data);
   add ("/log-view/switch-log", test_switch_log);
   add ("/log-view/colors-are-kept", test_colors_are_kept);
-  add ("/log-view/words-are-selected", test_words_are_selected);
   add ("/log-view/long-lines-wrap", test_long_lines_wrap);
   return g_test_run ();
 }

@@ -1,7 +1,5 @@
 #include "widgets/preview/inf-preview-kind.h"
 
-#include "widgets/preview/inf-row-text.h"
-
 #include <string.h>
 
 static InfPreviewKind
@@ -107,32 +105,6 @@ test_long_number (void)
       INF_PREVIEW_TEXT);
 }
 
-static void
-check_text (const char *bytes, gsize n_bytes, const char *expected)
-{
-  g_autofree char *text = inf_row_text_make ((const guint8 *)bytes, n_bytes);
-
-  g_assert_cmpstr (text, ==, expected);
-  g_assert_true (g_utf8_validate (text, -1, NULL));
-}
-
-static void
-test_text_of_rows (void)
-{
-  check_text ("plain", 5, "plain");
-  check_text ("dos\r", 4, "dos");
-  check_text ("a\0b\x1b[31m", 8,
-              "a\xe2\x90\x80"
-              "b\xe2\x90\x9b[31m");
-  check_text ("\xc3", 1, "\xef\xbf\xbd");
-  check_text ("\xc3(", 2, "\xef\xbf\xbd(");
-  /* U+202E would reverse the following text. */
-  check_text ("\xe2\x80\xae"
-              "gpj",
-              6, "\xef\xbf\xbdgpj");
-  check_text ("\xe4\xb8\xad", 3, "\xe4\xb8\xad");
-}
-
 /* Arbitrary bytes become valid text without any out-of-bounds read. */
 static void
 test_any_bytes (void)
@@ -143,13 +115,10 @@ test_any_bytes (void)
     {
       gsize n_bytes = (gsize)g_rand_int_range (rand, 0, 64);
       g_autofree char *bytes = g_malloc (n_bytes + 1);
-      g_autofree char *text = NULL;
 
       for (gsize i = 0; i < n_bytes; i++)
         bytes[i] = (char)g_rand_int_range (rand, 0, 256);
       guess (bytes, n_bytes);
-      text = inf_row_text_make ((const guint8 *)bytes, n_bytes);
-      g_assert_true (g_utf8_validate (text, -1, NULL));
     }
 }
 
@@ -161,7 +130,6 @@ main (int argc, char **argv)
   g_test_add_func ("/preview-kind/pictures", test_pictures);
   g_test_add_func ("/preview-kind/sizes-of-netpbm", test_sizes_of_netpbm);
   g_test_add_func ("/preview-kind/long-number", test_long_number);
-  g_test_add_func ("/preview-kind/text-of-rows", test_text_of_rows);
   g_test_add_func ("/preview-kind/any-bytes", test_any_bytes);
   return g_test_run ();
 }

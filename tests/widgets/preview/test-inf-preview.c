@@ -1,7 +1,6 @@
 #include "widgets/preview/inf-preview.h"
 
 #include "tests/widgets/inf-gui-test.h"
-#include "widgets/preview/inf-row-model.h"
 
 #include <gdk-pixbuf/gdk-pixbuf.h>
 #include <glib/gstdio.h>
@@ -14,7 +13,6 @@
 typedef struct
 {
   char *dir;
-  InfPreview *preview;
   GtkWidget *root;
 } Fixture;
 
@@ -22,10 +20,8 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->dir = inf_gui_test_make_dir ();
-  fixture->preview = INF_PREVIEW (inf_preview_new ());
   fixture->root = adw_window_new ();
   gtk_window_set_default_size (GTK_WINDOW (fixture->root), 800, 480);
-  adw_window_set_content (ADW_WINDOW (fixture->root), GTK_WIDGET (fixture->preview));
   gtk_window_present (GTK_WINDOW (fixture->root));
   inf_gui_test_settle (fixture->root);
 }
@@ -50,7 +46,7 @@ write_file (Fixture *fixture, const char *name, const char *contents, gssize len
 static void
 show (Fixture *fixture, const char *name)
 {
-  inf_preview_show_file (fixture->preview, fixture->dir, name);
+  adw_window_set_content (ADW_WINDOW (fixture->root), inf_preview_new (fixture->dir, name));
 }
 
 static void
@@ -66,12 +62,11 @@ test_text (Fixture *fixture, gconstpointer data)
               -1);
   show (fixture, "report.txt");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "35.9"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "6 rows"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Open File"));
   g_assert_true (inf_gui_test_shows (fixture->root, "wrong byte \xef\xbf\xbd"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-text");
 }
 
-/* Jumping to the end must not read the middle of the file. */
 static void
 test_huge_number (Fixture *fixture, gconstpointer data)
 {
@@ -84,16 +79,7 @@ test_huge_number (Fixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "27182818"));
   g_assert_true (inf_gui_test_shows (fixture->root, "19000000 digits"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-number");
-  inf_gui_test_click (fixture->root, "Go to End");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "31415926"));
-  inf_gui_test_screenshot (GTK_WINDOW (fixture->root), "preview-number-end");
-  gtk_editable_set_text (
-      GTK_EDITABLE (inf_gui_test_find (fixture->root, GTK_TYPE_ENTRY, "Go to Position")),
-      "9,500,000");
-  g_signal_emit_by_name (inf_gui_test_find (fixture->root, GTK_TYPE_ENTRY, "Go to Position"),
-                         "activate");
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "31415926"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "94999"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Open File"));
 }
 
 static void
@@ -105,10 +91,9 @@ test_many_lines (Fixture *fixture, gconstpointer data)
     g_string_append_printf (text, "line %u\n", i);
   write_file (fixture, "lines.txt", text->str, (gssize)text->len);
   show (fixture, "lines.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "100000 rows"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "line 0\n"));
   inf_gui_test_settle (fixture->root);
-  inf_gui_test_click (fixture->root, "Go to End");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "line 99999"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Open File"));
 }
 
 static void
@@ -143,7 +128,6 @@ test_huge_pictures (Fixture *fixture, gconstpointer data)
   write_file (fixture, "bomb.png", png, sizeof png - 1);
   show (fixture, "bomb.png");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "60000 × 60000"));
-  inf_preview_clear (fixture->preview);
   write_file (fixture, "bomb.ppm", "P6\n60000 60000\n255\n12345678", -1);
   show (fixture, "bomb.ppm");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "too large"));
@@ -172,8 +156,6 @@ test_unsupported_files (Fixture *fixture, gconstpointer data)
   inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-none");
   show (fixture, "empty.txt");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Empty File"));
-  inf_preview_clear (fixture->preview);
-  g_assert_true (inf_gui_test_shows (fixture->root, "No File Selected"));
 }
 
 /* Untrusted names must not escape the directory or block the app. */
@@ -194,7 +176,6 @@ test_unsafe_names (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (mkfifo (pipe_path, 0600), ==, 0);
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     {
-      inf_preview_clear (fixture->preview);
       show (fixture, names[i]);
       INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could Not Open File"));
     }
@@ -205,33 +186,7 @@ test_unsafe_names (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (g_rmdir (elsewhere), ==, 0);
 }
 
-static void
-test_changed_file (Fixture *fixture, gconstpointer data)
-{
-  g_autofree char *path = g_build_filename (fixture->dir, "lines.txt", NULL);
-  g_autoptr (GString) text = g_string_new (NULL);
-
-  for (guint i = 0; i < 50000; i++)
-    g_string_append_printf (text, "line %u\n", i);
-  write_file (fixture, "lines.txt", text->str, (gssize)text->len);
-  show (fixture, "lines.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "50000 rows"));
-  inf_gui_test_settle (fixture->root);
-  /* Truncate in place, so that the open file is affected. */
-  g_assert_cmpint (truncate (path, 100), ==, 0);
-  inf_gui_test_click (fixture->root, "Go to End");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Changed"));
-  inf_gui_test_screenshot (GTK_WINDOW (fixture->root), "preview-changed");
-  inf_gui_test_click (fixture->root, "_Reload Changed File");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "14 rows"));
-  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Changed"));
-  /* A deleted file stays visible while it is open. */
-  g_assert_cmpint (g_remove (path), ==, 0);
-  inf_gui_test_settle (fixture->root);
-  g_assert_true (inf_gui_test_shows (fixture->root, "line 3"));
-}
-
-/* Switches files and destroys the widget while a file is still being loaded or scanned. */
+/* Switches files and destroys the widget while a file is still being loaded. */
 static void
 test_leaving_early (Fixture *fixture, gconstpointer data)
 {
@@ -241,9 +196,9 @@ test_leaving_early (Fixture *fixture, gconstpointer data)
   write_file (fixture, "small.txt", "small\n", -1);
   show (fixture, "newlines.txt");
   show (fixture, "small.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 row"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "small"));
   show (fixture, "newlines.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "row"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Open File"));
 }
 
 #define ADD(path, function)                                                                        \
@@ -261,7 +216,6 @@ main (int argc, char **argv)
   ADD ("bad-pictures", test_bad_pictures);
   ADD ("unsupported-files", test_unsupported_files);
   ADD ("unsafe-names", test_unsafe_names);
-  ADD ("changed-file", test_changed_file);
   ADD ("leaving-early", test_leaving_early);
   return g_test_run ();
 }
