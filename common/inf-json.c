@@ -130,19 +130,3 @@ inf_json_parse_object (const char *text, gsize size_bytes)
   JsonNode *root = json_parser_get_root (parser);
   return root && JSON_NODE_HOLDS_OBJECT (root) ? json_node_dup_object (root) : NULL;
 }
-
-/**
- * inf_json_dup_text:
- * @node: (nullable): untrusted
- *
- * Returns: (transfer full) (nullable): valid UTF-8, truncated to @max_chars, or %NULL if @node is
- *   not a string
- */
-char *
-inf_json_dup_text (JsonNode *node, guint max_chars)
-{
-  if (!node || json_node_get_value_type (node) != G_TYPE_STRING)
-    return NULL;
-  g_autofree char *text = g_utf8_make_valid (json_node_get_string (node), -1);
-  return g_utf8_substring (text, 0, MIN (g_utf8_strlen (text, -1), max_chars));
-}

@@ -56,9 +56,3 @@ inf_spinner_init (InfSpinner *self)
   self->spinner = inf_accessible_new_hidden (GTK_TYPE_SPINNER);
   gtk_widget_set_parent (self->spinner, GTK_WIDGET (self));
 }
-
-GtkWidget *
-inf_spinner_new (void)
-{
-  return g_object_new (INF_TYPE_SPINNER, NULL);
-}

@@ -13,7 +13,7 @@ test_spins_only_when_visible (void)
 {
   GtkWidget *window = gtk_window_new ();
   GtkWidget *stack = gtk_stack_new ();
-  GtkWidget *spinner = inf_spinner_new ();
+  GtkWidget *spinner = g_object_new (INF_TYPE_SPINNER, NULL);
 
   gtk_stack_add_named (GTK_STACK (stack), spinner, "loading");
   gtk_stack_add_named (GTK_STACK (stack), gtk_label_new ("Loaded"), "loaded");

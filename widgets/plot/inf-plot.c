@@ -346,10 +346,3 @@ inf_plot_set_window (InfPlot *self, gint64 window_us)
   self->layer.window_us = MAX (window_us, 1);
   gtk_widget_queue_draw (GTK_WIDGET (self));
 }
-
-/* Sets the accessible name. */
-void
-inf_plot_set_label (InfPlot *self, const char *label)
-{
-  gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_LABEL, label, -1);
-}
