@@ -243,11 +243,6 @@
       <arg name="address" type="s" direction="in"/>
       <arg name="name" type="s" direction="out"/>
     </method>
-    <!-- Announces that this node will not respond until UNTIL_UNIX, at most 7 days from now, so
-         that peers do not declare it dead. 0 ends the absence. -->
-    <method name="SetAway">
-      <arg name="until_unix" type="x" direction="in"/>
-    </method>
     <!-- Stops and settles all jobs and leases, hands over the DHT keys, and then exits infinityd. -->
     <method name="Quit"/>
 

@@ -83,7 +83,6 @@ extern const InfCommand inf_commands_identity[];
 extern const InfCommand inf_commands_grid[];
 extern const InfCommand inf_commands_members[];
 extern const InfCommand inf_commands_peers[];
-extern const InfCommand inf_commands_away[];
 extern const InfCommand inf_commands_host[];
 extern const InfCommand inf_commands_sharing[];
 extern const InfCommand inf_commands_cache[];

@@ -42,7 +42,6 @@ static const struct
   { "identity", "Lock, unlock or move this node's identity", .heading = "Manage this node" },
   { "connect" },
   { "disconnect" },
-  { "away" },
   { "web", "Open this node's web page or set up its HTTP API" },
   { "cache", "List or clear cached software and inputs" },
   { "daemon", "Start or stop infinityd" },

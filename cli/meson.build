@@ -2,7 +2,6 @@ cli_src = files(
   'chat/inf-chat-screen.c',
   'chat/inf-chat-console.c',
   'chat/inf-chat-text.c',
-  'commands/inf-cmd-away.c',
   'commands/inf-cmd-cache.c',
   'commands/inf-cmd-chat.c',
   'commands/inf-cmd-credits.c',

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "views/inf-node-view.h"
-#include "daemon/inf-absence.h"
+#include "daemon/inf-sleep-watch.h"
 #include "daemon/inf-connection.h"
 
 #define STATE_INTERVAL_MS 1000
@@ -27,7 +27,7 @@ struct _InfConnector
   InfAccount *account;
   InfSessionParts parts;
   InfSession *session; /* NULL while disconnected or not in a grid */
-  InfAbsence *absence;
+  InfSleepWatch *sleep_watch;
   Departure departure;
   InfConnection connection;
   guint state_timer;
@@ -214,27 +214,14 @@ inf_connector_require_session (InfConnector *self, GError **error)
   return FALSE;
 }
 
+/* The length of a suspend is unknown in advance. After a day, peers treat the node as dead. */
 static void
-announce_absence (gint64 until_unix_us, gpointer user_data)
+on_sleep (gboolean sleeps, gpointer user_data)
 {
   InfConnector *self = user_data;
 
   if (self->session)
-    inf_gossip_set_away (self->session->gossip, until_unix_us);
-}
-
-/**
- * inf_connector_set_away:
- * @until_unix_us: when the node will be back; 0 ends the absence
- * @error: #INF_ERROR_NOT_FOUND if not connected, #INF_ERROR_INVALID
- */
-gboolean
-inf_connector_set_away (InfConnector *self, gint64 until_unix_us, GError **error)
-{
-  if (self->session)
-    return inf_absence_set (self->absence, until_unix_us, error);
-  return inf_error_set (error, INF_ERROR_NOT_FOUND,
-                        "cannot announce an absence: this node is not connected to a grid");
+    inf_gossip_set_away (self->session->gossip, sleeps ? g_get_real_time () + G_TIME_SPAN_DAY : 0);
 }
 
 /* Completes the waiting tasks, with an error if @problem is set. */
@@ -279,7 +266,6 @@ open_session (InfConnector *self, GError **error)
                                G_CONNECT_SWAPPED);
       g_signal_emit_by_name (self, "session-opened", self->session);
       inf_connection_started (&self->connection, g_get_monotonic_time ());
-      announce_absence (inf_absence_get_until_unix_us (self->absence), self);
     }
   else
     {
@@ -572,7 +558,7 @@ inf_connector_finalize (GObject *object)
   InfConnector *self = INF_CONNECTOR (object);
 
   inf_connector_close (self);
-  inf_absence_free (self->absence);
+  inf_sleep_watch_free (self->sleep_watch);
   g_clear_handle_id (&self->state_timer, g_source_remove);
   inf_connection_clear (&self->connection);
   G_OBJECT_CLASS (inf_connector_parent_class)->finalize (object);
@@ -594,7 +580,7 @@ static void
 inf_connector_init (InfConnector *self)
 {
   inf_connection_init (&self->connection);
-  self->absence = inf_absence_new (NULL, announce_absence, self);
+  self->sleep_watch = inf_sleep_watch_new (NULL, on_sleep, self);
 }
 
 /**

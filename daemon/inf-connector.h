@@ -33,7 +33,6 @@ gboolean inf_connector_finish (GAsyncResult *result, GError **error);
 guint inf_connector_get_n_unsaved_keys (InfConnector *connector);
 void inf_connector_drop_membership (InfConnector *connector);
 void inf_connector_close (InfConnector *connector);
-gboolean inf_connector_set_away (InfConnector *connector, gint64 until_unix_us, GError **error);
 
 InfSession *inf_connector_get_session (InfConnector *connector);
 gboolean inf_connector_require_session (InfConnector *connector, GError **error);

@@ -2,7 +2,6 @@ http_resources = gnome.compile_resources('inf-http-resources',
   'http/http.gresource.xml', source_dir: 'http', c_name: 'inf_http')
 
 daemon_lib = static_library('inf-daemon', http_resources,
-  'inf-absence.c',
   'inf-account.c',
   'inf-connection.c',
   'inf-connector.c',

@@ -137,12 +137,6 @@ handle_get_peer_at_address (InfNode *node, const char *address, GError **error)
   return g_variant_new_string (peer ? peer->name : "");
 }
 
-static gboolean
-handle_set_away (InfNode *node, gint64 until_unix_us, GError **error)
-{
-  return inf_connector_set_away (inf_node_get_connector (node), until_unix_us, error);
-}
-
 static void
 on_shut_down (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -175,7 +169,6 @@ static const InfBusMethod methods[] = {
   { "GetPeer", G_CALLBACK (inf_ops_get_peer) },
   { "AddPeerAddress", G_CALLBACK (handle_add_peer_address) },
   { "GetPeerAtAddress", G_CALLBACK (handle_get_peer_at_address) },
-  { "SetAway", G_CALLBACK (handle_set_away) },
   { "Quit", G_CALLBACK (handle_quit), INF_BUS_OP },
   { NULL },
 };

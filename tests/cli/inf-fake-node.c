@@ -54,13 +54,6 @@ inf_fake_node_on_plain_call_1 (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvo
 }
 
 static gboolean
-on_set_away (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invocation,
-             gint64 until_unix_us, InfFakeNode *fake)
-{
-  return inf_fake_node_on_plain_call (skeleton, invocation, fake);
-}
-
-static gboolean
 on_plain_call_2 (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invocation, gpointer a,
                  gpointer b, InfFakeNode *fake)
 {
@@ -239,7 +232,6 @@ connect_methods (InfFakeNode *fake)
     { fake->node, "handle-leave-grid", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->node, "handle-remove-member", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->node, "handle-add-peer-address", G_CALLBACK (inf_fake_node_on_plain_call_1) },
-    { fake->node, "handle-set-away", G_CALLBACK (on_set_away) },
     { fake->node, "handle-quit", G_CALLBACK (on_quit) },
     { fake->node, "handle-invite", G_CALLBACK (on_invite) },
     { fake->node, "handle-list-peers", G_CALLBACK (on_list_peers) },

@@ -105,7 +105,6 @@ test_calls (Fixture *fixture, gconstpointer data)
     { { "grid", "leave", "--force" }, "LeaveGrid (true,)" },
     { { "grid", "remove", "elm" }, "RemoveMember ('elm',)" },
     { { "peers", "add", "10.0.0.7:7848" }, "AddPeerAddress ('10.0.0.7:7848',)" },
-    { { "away", "--back" }, "SetAway (0,)" },
     { { "host", "start" }, "SetPolicy ({'hosting': <true>},)" },
     { { "host", "stop" }, "SetPolicy ({'hosting': <false>},)" },
     { { "host", "set", "--price", "0.25" }, "SetPolicy ({'price': <uint64 250000>},)" },
@@ -147,34 +146,6 @@ test_calls (Fixture *fixture, gconstpointer data)
     }
 }
 
-static gint64
-run_away (Fixture *fixture, const char *const *arguments)
-{
-  g_autoptr (InfCliRun) run = inf_cli_run_start (fixture->dir, arguments);
-  gint64 until_unix_us = 0;
-
-  inf_cli_run_wait (run);
-  g_assert_cmpint (run->status, ==, 0);
-  const char *call = fixture->fake->calls->pdata[fixture->fake->calls->len - 1];
-  g_assert_cmpint (sscanf (call, "SetAway (%" G_GINT64_FORMAT ",)", &until_unix_us), ==, 1);
-  return until_unix_us - g_get_real_time ();
-}
-
-static void
-test_away (Fixture *fixture, gconstpointer data)
-{
-  const gint64 hour_us = G_GINT64_CONSTANT (3600) * G_USEC_PER_SEC, late_us = hour_us / 60;
-  const char *const cases[][8] = { { "away", "2h" }, { "away" }, { "away", "until", "00:00" } };
-
-  gint64 in_us = run_away (fixture, cases[0]);
-  g_assert_true (in_us <= 2 * hour_us && in_us > 2 * hour_us - late_us);
-  in_us = run_away (fixture, cases[1]);
-  g_assert_true (in_us <= 24 * hour_us && in_us > 24 * hour_us - late_us);
-  /* A day has up to 25 hours when daylight saving time ends. */
-  in_us = run_away (fixture, cases[2]);
-  g_assert_true (in_us <= 25 * hour_us && in_us > -late_us);
-}
-
 static void
 test_usage (Fixture *fixture, gconstpointer data)
 {
@@ -185,11 +156,6 @@ test_usage (Fixture *fixture, gconstpointer data)
                                    { "grid", "create", "a", "--grnt", "1" },
                                    { "grid", "invite", "--lifetime", "0" },
                                    { "grid", "invite", "--uses", "0" },
-                                   { "away", "until" },
-                                   { "away", "until", "25:00" },
-                                   { "away", "until", "noon" },
-                                   { "away", "soon" },
-                                   { "away", "2h", "please" },
                                    { "host", "set" },
                                    { "host", "set", "--slots=-4" },
                                    { "host", "set", "--slots=many" },
@@ -530,7 +496,6 @@ main (int argc, char **argv)
   ADD ("status-json", test_status_json);
   ADD ("status-shows-blocked-reason", test_status_shows_blocked_reason);
   ADD ("calls", test_calls);
-  ADD ("away", test_away);
   ADD ("usage", test_usage);
   ADD ("amounts", test_amounts);
   ADD ("limits-too-small-for-a-job", test_limits_too_small_for_a_job);

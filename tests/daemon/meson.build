@@ -59,6 +59,6 @@ foreach path : ['bus/inf-bus-cache', 'bus/inf-bus-credits', 'bus/inf-bus-files',
 endforeach
 
 # This test runs a private D-Bus with a fake logind.
-test('inf-absence',
-  executable('test-inf-absence', 'test-inf-absence.c', dependencies: daemon_dep),
+test('inf-sleep-watch',
+  executable('test-inf-sleep-watch', 'test-inf-sleep-watch.c', dependencies: daemon_dep),
   suite: 'dbus', protocol: 'tap', env: test_env)

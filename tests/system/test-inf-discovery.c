@@ -1,3 +1,4 @@
+#include "tests/system/fixture/grid-checks.h"
 #include "tests/system/fixture/grid-fixture.h"
 
 /* Peer discovery: joins and failures are detected quickly, and no live node is declared dead. */
@@ -102,6 +103,21 @@ test_a_node_that_quits_has_left (void)
   grid_poll (all_agree, &expected, DEAD_WITHIN_MS, "all nodes see that only ash has left");
 }
 
+/* Restarts the node on a private bus, and sends logind's signal there. */
+static const char announce_suspend[]
+    = "export DBUS_SYSTEM_BUS_ADDRESS=$(dbus-daemon --session --fork --print-address)\n"
+      "infinity daemon stop; infinity daemon start\n"
+      "await 'infinity peers | grep -c alive | grep -x 4'\n"
+      "/usr/bin/python3 -c \"\n"
+      "from gi.repository import Gio, GLib\n"
+      "bus = Gio.bus_get_sync(Gio.BusType.SYSTEM)\n"
+      "bus.call_sync('org.freedesktop.DBus', '/', 'org.freedesktop.DBus', 'RequestName',\n"
+      "              GLib.Variant('(su)', ('org.freedesktop.login1', 0)), None, 0, -1)\n"
+      "bus.emit_signal(None, '/org/freedesktop/login1', 'org.freedesktop.login1.Manager',\n"
+      "                'PrepareForSleep', GLib.Variant('(b)', (True,)))\n"
+      "bus.flush_sync()\n"
+      "print('suspending')\"";
+
 /* Once fir is declared dead, yew would have been too, had it not announced its absence. */
 static void
 test_a_node_that_is_away_is_not_dead (void)
@@ -109,7 +125,7 @@ test_a_node_that_is_away_is_not_dead (void)
   g_autoptr (Grid) grid = start_five ();
   g_autoptr (GError) error = NULL;
 
-  grid_must (grid, "yew", "away", "2h", NULL);
+  grid_assert_prints_on (grid, "yew", announce_suspend, "*suspending\n");
   grid_await_peer_state (grid, "oak", "yew", "away");
   grid_await_peer_state (grid, "elm", "yew", "away");
   g_assert_true (inf_lab_kill (grid->lab, "yew", &error));

@@ -1,5 +1,4 @@
-#include "common/inf-error.h"
-#include "daemon/inf-absence.h"
+#include "daemon/inf-sleep-watch.h"
 
 #include <fcntl.h>
 #include <gio/gunixfdlist.h>
@@ -15,7 +14,6 @@
   "<arg name='mode' type='s' direction='in'/><arg name='fd' type='h' direction='out'/></method>"   \
   "<signal name='PrepareForSleep'><arg name='start' type='b'/></signal>"                           \
   "</interface></node>"
-#define HOUR_US (G_GINT64_CONSTANT (3600) * G_USEC_PER_SEC)
 
 typedef struct
 {
@@ -24,9 +22,9 @@ typedef struct
   guint object;
   int lock_fd; /* logind's end of the lock's pipe, or -1 */
   guint n_locks;
-  InfAbsence *absence;
+  InfSleepWatch *watch;
   guint n_reported;
-  gint64 announced_unix_us;
+  gboolean sleeps;
   gboolean was_locked_when_announced;
 } Fixture;
 
@@ -94,12 +92,12 @@ is_locked (const Fixture *fixture)
 }
 
 static void
-on_announced (gint64 until_unix_us, gpointer data)
+on_announced (gboolean sleeps, gpointer data)
 {
   Fixture *fixture = data;
 
   fixture->n_reported++;
-  fixture->announced_unix_us = until_unix_us;
+  fixture->sleeps = sleeps;
   fixture->was_locked_when_announced = is_locked (fixture);
 }
 
@@ -118,14 +116,14 @@ set_up (Fixture *fixture, gconstpointer data)
   g_test_dbus_up (fixture->dbus);
   start_logind (fixture);
   fixture->client = connect_to_bus (fixture);
-  fixture->absence = inf_absence_new (fixture->client, on_announced, fixture);
+  fixture->watch = inf_sleep_watch_new (fixture->client, on_announced, fixture);
   await (fixture, &fixture->n_locks, 1);
 }
 
 static void
 tear_down (Fixture *fixture, gconstpointer data)
 {
-  inf_absence_free (fixture->absence);
+  inf_sleep_watch_free (fixture->watch);
   g_dbus_connection_unregister_object (fixture->logind, fixture->object);
   g_clear_object (&fixture->logind);
   g_clear_object (&fixture->client);
@@ -154,56 +152,21 @@ await_unlocked (Fixture *fixture)
 }
 
 static void
-test_absence_is_announced_before_sleep (Fixture *fixture, gconstpointer data)
+test_delays_sleep (Fixture *fixture, gconstpointer data)
 {
-  gint64 now_unix_us = g_get_real_time ();
-
   announce (fixture, TRUE);
   g_assert_true (fixture->was_locked_when_announced);
-  g_assert_cmpint (fixture->announced_unix_us, >=, now_unix_us + 24 * HOUR_US);
+  g_assert_true (fixture->sleeps);
   await_unlocked (fixture);
   announce (fixture, FALSE);
-  g_assert_cmpint (fixture->announced_unix_us, ==, 0);
+  g_assert_false (fixture->sleeps);
   await (fixture, &fixture->n_locks, 2);
-}
-
-static void
-test_manual_absence_survives_a_sleep (Fixture *fixture, gconstpointer data)
-{
-  gint64 until_unix_us = g_get_real_time () + HOUR_US;
-
-  g_assert_true (inf_absence_set (fixture->absence, until_unix_us, NULL));
-  g_assert_cmpint (fixture->announced_unix_us, ==, until_unix_us);
-  announce (fixture, TRUE);
-  announce (fixture, FALSE);
-  g_assert_cmpint (fixture->announced_unix_us, ==, until_unix_us);
-  g_assert_true (inf_absence_set (fixture->absence, 0, NULL));
-  g_assert_cmpint (fixture->announced_unix_us, ==, 0);
-}
-
-static void
-test_absence_in_the_past_is_refused (Fixture *fixture, gconstpointer data)
-{
-  g_autoptr (GError) error = NULL;
-
-  g_assert_false (inf_absence_set (fixture->absence, g_get_real_time () - HOUR_US, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
-  g_assert_false (inf_absence_set (fixture->absence, g_get_real_time () + 1000 * HOUR_US, NULL));
-  g_assert_cmpuint (fixture->n_reported, ==, 0);
-}
-
-static void
-add (const char *path, void (*test) (Fixture *, gconstpointer))
-{
-  g_test_add (path, Fixture, NULL, set_up, test, tear_down);
 }
 
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  add ("/absence/absence-is-announced-before-sleep", test_absence_is_announced_before_sleep);
-  add ("/absence/manual-absence-survives-a-sleep", test_manual_absence_survives_a_sleep);
-  add ("/absence/absence-in-the-past-is-refused", test_absence_in_the_past_is_refused);
+  g_test_add ("/sleep-watch/delays-sleep", Fixture, NULL, set_up, test_delays_sleep, tear_down);
   return g_test_run ();
 }
