@@ -161,7 +161,7 @@ add_words (GPtrArray *candidates, const InfCommand *command, char **arguments, g
     }
 }
 
-/* Offers the choices listed in the option's argument description, such as "dot|json". File names
+/* Offers the choices listed in the option's argument description, such as "yes|no". File names
  * are left to the shell. */
 static void
 add_values (GPtrArray *candidates, const GOptionEntry *option, const char *prefix)

@@ -31,7 +31,6 @@ cli_src = files(
   'inf-completion.c',
   'inf-dht-transfer.c',
   'inf-exit.c',
-  'inf-grid-graph.c',
   'inf-handover.c',
   'inf-help.c',
   'job/inf-array-report.c',

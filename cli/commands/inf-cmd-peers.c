@@ -1,7 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
-#include "cli/inf-grid-graph.h"
 #include "cli/inf-list.h"
 #include "cli/inf-peer-columns.h"
 #include "cli/inf-terminal.h"
@@ -9,39 +8,6 @@
 #include "libinfinity/inf-reply.h"
 
 #include <string.h>
-
-static char *graph_format;
-
-static gboolean
-check_graph_format (int *ret_status, GError **error)
-{
-  if (!graph_format)
-    return TRUE;
-  *ret_status = INF_EXIT_USAGE;
-  gboolean is_dot = g_str_equal (graph_format, "dot");
-  if ((inf_list_options.is_json && is_dot) || inf_list_options.is_quiet || inf_list_options.columns)
-    {
-      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "--graph cannot be combined with --json, --quiet or --columns");
-      return FALSE;
-    }
-  if (is_dot || g_str_equal (graph_format, "json"))
-    return TRUE;
-  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-               "unknown graph format '%s'; valid formats: dot, json", graph_format);
-  return FALSE;
-}
-
-static int
-print_graph (GPtrArray *peers)
-{
-  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (peers);
-  g_autofree char *text = g_str_equal (graph_format, "dot") ? inf_grid_graph_to_dot (graph)
-                                                            : inf_grid_graph_to_json (graph);
-
-  inf_terminal_print (text);
-  return INF_EXIT_SUCCESS;
-}
 
 /* Returns the version without the commit, because commits have no order. */
 static char *
@@ -83,15 +49,12 @@ run_peers (char **arguments, GError **error)
   InfDBusNode1 *node;
   int status;
 
-  if (!inf_list_begin (inf_peer_list_columns, &status, error)
-      || !check_graph_format (&status, error))
+  if (!inf_list_begin (inf_peer_list_columns, &status, error))
     return status;
   node = inf_client_get_node (inf_connection_open (error), error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error)
       || !(peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error)))
     return INF_EXIT_FAILURE;
-  if (graph_format)
-    return print_graph (peers);
   inf_peer_columns_set_peers (peers);
   status = inf_list_print (
       inf_peer_list_columns, "id", rows,
@@ -145,10 +108,7 @@ run_show (char **arguments, GError **error)
 }
 
 static const GOptionEntry list_options[] = { INF_LIST_ENTRIES,
-                                             { "graph", 0, 0, G_OPTION_ARG_STRING, &graph_format,
-                                               "Print the graph of peers and their neighbors in "
-                                               "Graphviz or JSON format (default: print a table)",
-                                               "dot|json" },
+
                                              G_OPTION_ENTRY_NULL };
 static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 
@@ -173,8 +133,7 @@ const InfCommand inf_commands_peers[] = {
                "  dead       stopped replying\n"
                "  left       disconnected normally",
     .examples = "infinity peers\n"
-                "infinity peers --columns 'name,free,last seen'\n"
-                "infinity peers --graph dot | dot -Tsvg > grid.svg",
+                "infinity peers --columns 'name,free,last seen'",
     .options = list_options,
     .run = run_peers },
   { .name = "peers add",

@@ -3,7 +3,7 @@ cli_test_lib = static_library('inf-cli-test', 'inf-cli-run.c', 'inf-fake-node.c'
   dependencies: cli_dep)
 cli_test_dep = declare_dependency(link_with: cli_test_lib, dependencies: cli_dep)
 
-foreach path : ['inf-completion', 'inf-exit', 'inf-grid-graph', 'inf-progress',
+foreach path : ['inf-completion', 'inf-exit', 'inf-progress',
     'inf-table', 'inf-text', 'infinity-manual', 'chat/inf-chat-text',
     'job/inf-job-request', 'job/inf-job-status']
   name = fs.name(path)

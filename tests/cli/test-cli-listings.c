@@ -175,29 +175,6 @@ test_unmeasured_rtt_is_estimated (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_peers_graph (Fixture *fixture, gconstpointer data)
-{
-  g_autoptr (InfCliRun) dot = NULL, json = NULL, unknown = NULL, both = NULL;
-  g_autoptr (JsonNode) node = NULL;
-
-  add_peers (fixture->fake);
-  dot = inf_cli_run (fixture->dir, "peers", "--graph", "dot", NULL);
-  g_assert_cmpint (dot->status, ==, 0);
-  g_assert_true (g_str_has_prefix (dot->out->str, "graph grid {\n"));
-  inf_cli_assert_contains (dot->out->str, "\"aaaaaaaaaaaaaaaaaaaa\" -- \"bbbbbbbbbbbbbbbbbbbb\"");
-  json = inf_cli_run (fixture->dir, "peers", "--graph=json", NULL);
-  node = parse (json->out->str);
-  g_assert_cmpuint (
-      json_array_get_length (json_object_get_array_member (json_node_get_object (node), "edges")),
-      ==, 2);
-  unknown = inf_cli_run (fixture->dir, "peers", "--graph", "svg", NULL);
-  g_assert_cmpint (unknown->status, ==, 2);
-  inf_cli_assert_contains (unknown->err->str, "dot, json");
-  both = inf_cli_run (fixture->dir, "peers", "--graph", "dot", "--json", NULL);
-  g_assert_cmpint (both->status, ==, 2);
-}
-
-static void
 test_long_lists (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
@@ -502,7 +479,6 @@ main (int argc, char **argv)
   ADD ("peers-json", test_peers_json);
   ADD ("peers-quiet-and-columns", test_peers_quiet_and_columns);
   ADD ("unmeasured-rtt-is-estimated", test_unmeasured_rtt_is_estimated);
-  ADD ("peers-graph", test_peers_graph);
   ADD ("peer-show", test_peer_show);
   ADD ("long-lists", test_long_lists);
   ADD ("empty-list-message", test_empty_list_message);

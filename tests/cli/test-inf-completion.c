@@ -46,8 +46,8 @@ test_values_are_left_to_the_shell (void)
 static void
 test_values_that_are_words (void)
 {
-  assert_offers ("peers --graph ", "dot json");
-  assert_offers ("peers --graph j", "json");
+  assert_offers ("host set --mains-only ", "yes no");
+  assert_offers ("host set --mains-only y", "yes");
 }
 
 static void
@@ -68,7 +68,7 @@ test_skips_option_values (void)
   assert_offers ("run --mca btl -", "");
   assert_offers ("run -x -", "");
   assert_offers ("run -n4 ./solver --na", "");
-  assert_offers ("peers -graph ", "dot json");
+  assert_offers ("host set -mains-only ", "yes no");
 }
 
 static void

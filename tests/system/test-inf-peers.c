@@ -59,18 +59,12 @@ graph_is_complete (gpointer data)
 {
   Grid *grid = data;
   guint n_hosts = inf_lab_get_n_hosts (grid->lab);
-  g_autoptr (JsonNode) graph = grid_json (grid, "elm", "peers", "--graph", "json", NULL);
-  JsonObject *root = json_node_get_object (graph);
-  JsonArray *edges = json_object_get_array_member (root, "edges");
+  g_autoptr (JsonNode) peers = grid_json (grid, "elm", "peers", NULL);
 
-  g_assert_cmpuint (json_array_get_length (json_object_get_array_member (root, "peers")), ==,
-                    n_hosts);
-  if (json_array_get_length (edges) != n_hosts * (n_hosts - 1) / 2)
-    return FALSE;
-  for (guint i = 0; i < json_array_get_length (edges); i++)
+  for (guint i = 1; i <= n_hosts; i++)
     {
-      JsonObject *edge = json_array_get_object_element (edges, i);
-      if (!json_object_get_boolean_member (edge, "both-known"))
+      JsonObject *peer = grid_find (peers, "name", grid_host (grid, i));
+      if (json_array_get_length (json_object_get_array_member (peer, "neighbors")) != n_hosts - 1)
         return FALSE;
     }
   return TRUE;
