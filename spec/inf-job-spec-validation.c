@@ -3,7 +3,6 @@
 #include "spec/inf-array-tasks.h"
 #include "spec/inf-environment.h"
 #include "common/inf-error.h"
-#include "views/inf-dht-view.h"
 #include "spec/inf-host-slots.h"
 #include "spec/inf-job-folder.h"
 #include "common/inf-name-list.h"
@@ -13,7 +12,6 @@
 
 /* The rules for a complete job spec that its field table cannot express. */
 
-#define MAX_PUT_BYTES 1024
 /* The smallest memory limit that a job may request. With less, the sandbox may be killed as it
  * starts. A smaller value usually means that the user mistook the unit. */
 #define MIN_MEMORY_BYTES (16 << 20)
@@ -46,26 +44,6 @@ validate_program (InfProgramKind kind, const char *program, GError **error)
                             "invalid installed program '%s': expected a plain name without '/'",
                             program);
     }
-}
-
-/* Checks the KEY=OUTPUT entries, which name output files to store in the distributed hash table
- * (DHT). This only catches common mistakes at submission; the DHT validates the keys fully when
- * it stores them. */
-static gboolean
-validate_puts (char **puts, GError **error)
-{
-  for (; *puts; puts++)
-    if (strlen (*puts) > MAX_PUT_BYTES || !g_regex_match_simple ("^[^=]+=.", *puts, 0, 0))
-      return inf_error_set (error, INF_ERROR_INVALID,
-                            "invalid --put value '%s': expected KEY=OUTPUT, such as sum=sum.txt",
-                            *puts);
-    else if (inf_dht_key_is_reserved (*puts) || g_str_has_prefix (*puts, "job/"))
-      return inf_error_set (
-          error, INF_ERROR_INVALID,
-          "invalid --put value '%s': the key is reserved for Infinity; use another, such as "
-          "user/sum=sum.txt",
-          *puts);
-  return TRUE;
 }
 
 static gboolean
@@ -309,8 +287,6 @@ find_array_conflict (const InfJobSpec *spec)
     return "a built-in task cannot run as an array";
   if (spec->checkpoint_files[0])
     return "an array cannot have checkpoint files, because an interrupted task starts over";
-  if (spec->puts[0])
-    return "an array cannot use --put; run 'infinity dht put' when it has finished";
   return NULL;
 }
 
@@ -417,10 +393,10 @@ inf_job_spec_check (const InfJobSpec *spec, GError **error)
          && validate_args (spec, spec->args, error) && validate_env (spec->env, error)
          && validate_software (spec, error) && validate_inputs (spec, error)
          && validate_patterns (spec->outputs, error)
-         && validate_patterns (spec->checkpoint_files, error) && validate_puts (spec->puts, error)
-         && validate_commands (spec, error) && validate_ranks (spec, error)
-         && validate_names (spec->hosts, error) && validate_names (spec->excluded, error)
-         && validate_host_slots (spec, error) && validate_batch (spec, error)
+         && validate_patterns (spec->checkpoint_files, error) && validate_commands (spec, error)
+         && validate_ranks (spec, error) && validate_names (spec->hosts, error)
+         && validate_names (spec->excluded, error) && validate_host_slots (spec, error)
+         && validate_batch (spec, error)
          && validate_memory (inf_job_spec_get_memory_bytes (spec, MAX (spec->cpus_per_rank, 1)),
                              error);
 }

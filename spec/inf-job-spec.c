@@ -9,7 +9,6 @@
  * store, the client app's form and the reference pages are all derived from `fields`. See
  * CONTRIBUTING.md for how to add an option. */
 
-#define MAX_PUTS 16
 #define MAX_WITH 256
 
 /* The flags of a string that may be unset. */
@@ -180,9 +179,6 @@ static const InfField fields[] = {
     .default_help = "3, or 0 for 'run' without checkpoint files" },
   { "requeue", INF_BOOLEAN (InfJobSpec, requeue), .flags = INF_FIELD_OPTIONAL, .key = "Requeue",
     .help = "Pass all files that a stopped attempt left to the next one" },
-  { "put", INF_STRV (InfJobSpec, puts), .max = MAX_PUTS, .flags = INF_FIELD_OPTIONAL, .key = "Put",
-    .option = "put", .placeholder = "KEY=FILE",
-    .help = "Store the output FILE in the DHT under KEY when the job succeeds" },
   { "checkpoint-files", INF_STRV (InfJobSpec, checkpoint_files), .max = INF_JOB_SPEC_MAX_OUTPUTS,
     .flags = INF_FIELD_OPTIONAL, .key = "CheckpointFiles", .option = "checkpoint-files",
     .placeholder = "PATTERN",

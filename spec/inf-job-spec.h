@@ -95,7 +95,6 @@ typedef struct
   gboolean no_wait;
   guint retries;
   gboolean requeue;
-  char **puts;
   char **checkpoint_files;
   guint64 checkpoint_interval_us;
   char **env; /* overrides @software_env */

@@ -112,8 +112,6 @@ inf_job_review_confirm (const char *path, const InfJobSpec *spec, const InfJobOp
     }
   if (spec->each)
     add_line (listing, "sends the files that match", spec->each);
-  for (char **put = spec->puts; *put; put++)
-    add_line (listing, "stores in the DHT:", *put);
   if (spec->internet)
     add_line (listing, "requests internet access to",
               g_str_equal (spec->internet, "*") ? "any domain" : spec->internet);

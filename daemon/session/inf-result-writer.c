@@ -15,7 +15,6 @@
 #include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
 
-#include <gio/gunixinputstream.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -31,7 +30,6 @@ struct _InfResultWriter
   InfResults *results;
   InfStore *store;
   InfJobStore *job_store;
-  InfDht *dht; /* the DHT; NULL while the node is not connected */
   InfJobPins *pins;
   GHashTable *arrays; /* job id → InfArrayResult, between two merges */
 };
@@ -275,8 +273,6 @@ typedef struct
   GError *export_error;
   gboolean has_lost_data;
   GString *notice;
-  char **puts;        /* KEY=OUTPUT pairs for the DHT; NULL unless job succeeded */
-  GHashTable *values; /* DHT key → GBytes, read from the files in @puts */
 } Writing;
 
 static void
@@ -298,8 +294,6 @@ writing_free (gpointer data)
   g_free (writing->to);
   inf_export_report_free (writing->report);
   g_clear_error (&writing->export_error);
-  g_strfreev (writing->puts);
-  g_hash_table_unref (writing->values);
   inf_record_unref (writing->spec);
   g_string_free (writing->notice, TRUE);
   g_free (writing);
@@ -583,30 +577,6 @@ write_result (Writing *writing, GError **error)
   return FALSE;
 }
 
-static gboolean
-read_value (Writing *writing, const char *put, GError **error)
-{
-  g_auto (GStrv) words = g_strsplit (put, "=", 2);
-  guint64 size_bytes;
-  int fd = inf_results_open_output (writing->results, writing->manifest->job_name, words[1],
-                                    &size_bytes, error);
-  g_autoptr (GInputStream) stream = fd >= 0 ? g_unix_input_stream_new (fd, TRUE) : NULL;
-  g_autofree char *data = g_malloc (INF_DHT_VALUE_MAX_BYTES);
-  gsize n;
-
-  if (stream && size_bytes > INF_DHT_VALUE_MAX_BYTES)
-    g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                 "'%s' is larger than %d bytes; share it with 'infinity files add' instead",
-                 words[1], INF_DHT_VALUE_MAX_BYTES);
-  else if (stream && g_input_stream_read_all (stream, data, size_bytes, &n, NULL, error))
-    {
-      g_hash_table_replace (writing->values, g_strdup (words[0]), g_bytes_new (data, n));
-      return TRUE;
-    }
-  g_prefix_error (error, "cannot store '%s' in the DHT: ", words[0]);
-  return FALSE;
-}
-
 /* Adds the inputs that the job removed in @parts to its set. A retry gets the original
  * inputs again, so only the checkpoint files stay removed after an earlier attempt. */
 static void
@@ -754,8 +724,6 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
     }
   else
     g_prefix_error (&error, "cannot save the result of %s: ", writing->manifest->job_name);
-  for (char **put = writing->puts; put && *put && !error; put++)
-    read_value (writing, *put, &error);
   if (error)
     g_task_return_error (task, error);
   else
@@ -768,16 +736,12 @@ typedef struct
   InfResultWriter *writer;
   InfJob *job;
   GTask *task;
-  guint n_awaited; /* unfinished steps: the worker thread and DHT writes */
   GError *error;
 } Saving;
 
-/* Completes the save once its last step has finished. */
 static void
 finish_saving (Saving *saving)
 {
-  if (--saving->n_awaited > 0)
-    return;
   if (saving->error)
     g_task_return_error (saving->task, saving->error);
   else
@@ -786,26 +750,6 @@ finish_saving (Saving *saving)
   g_object_unref (saving->task);
   inf_result_writer_free (saving->writer);
   g_free (saving);
-}
-
-static void
-on_value_put (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  Saving *saving = user_data;
-  g_auto (InfDhtEntry) entry = { 0 };
-
-  if (!saving->error && !inf_dht_finish (result, &entry, &saving->error))
-    g_prefix_error (&saving->error, "cannot store an output file in the DHT: ");
-  finish_saving (saving);
-}
-
-static void
-put_value (gpointer key, gpointer value, gpointer user_data)
-{
-  Saving *saving = user_data;
-
-  saving->n_awaited++;
-  inf_dht_write_async (saving->writer->dht, &(InfDhtWrite){ key, value }, on_value_put, saving);
 }
 
 static void
@@ -838,12 +782,6 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_job_set_result (saving->job, writing->has_lost_data || is_log_truncated,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
       set_delivery (saving->job, writing);
-      if (saving->writer->dht)
-        g_hash_table_foreach (writing->values, put_value, saving);
-      else if (g_hash_table_size (writing->values) > 0)
-        g_set_error_literal (
-            &saving->error, INF_ERROR, INF_ERROR_UNREACHABLE,
-            "cannot store the output files in the DHT: this node was disconnected");
     }
   finish_saving (saving);
 }
@@ -986,10 +924,6 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
                            "Warning: the job took %u attempts. Only checkpoint files survive a "
                            "lost host, so other files may lack the output of earlier attempts.",
                            job->attempt);
-  if (inf_job_get_end_state (job) == INF_JOB_DONE)
-    writing->puts = g_strdupv (job->spec->puts);
-  writing->values
-      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_bytes_unref);
   describe_hosts (source, writing);
   for (guint i = 0; i < earlier->len; i++)
     describe_earlier_host (job, earlier, i, writing->manifest);
@@ -998,7 +932,6 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
   saving->writer = g_rc_box_acquire (self);
   saving->job = inf_record_ref (job);
   saving->task = task;
-  saving->n_awaited = 1;
   g_autoptr (GTask) thread
       = g_task_new (NULL, NULL, source == job ? on_written : on_merged, saving);
   g_task_set_task_data (thread, writing, writing_free);
@@ -1039,16 +972,6 @@ inf_result_writer_get_store (InfResultWriter *writer)
                               .merge = start_writing,
                               .has_result = has_result,
                               .writer = writer };
-}
-
-/**
- * inf_result_writer_set_dht:
- * @dht: (nullable) (transfer none): the DHT in which jobs can store their outputs
- */
-void
-inf_result_writer_set_dht (InfResultWriter *writer, InfDht *dht)
-{
-  writer->dht = dht;
 }
 
 /* Returns: (transfer full) (element-type InfObjectId): the files that finished jobs keep in the

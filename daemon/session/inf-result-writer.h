@@ -1,7 +1,6 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
-#include "discovery/dht/inf-dht.h"
 #include "grid/job/inf-job-store.h"
 #include "grid/submit/inf-job-result-store.h"
 #include "results/inf-results.h"
@@ -14,6 +13,5 @@ void inf_result_writer_free (InfResultWriter *writer);
 
 InfJobResultStore inf_result_writer_get_store (InfResultWriter *writer);
 GArray *inf_result_writer_list_retained (InfResultWriter *writer);
-void inf_result_writer_set_dht (InfResultWriter *writer, InfDht *dht);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultWriter, inf_result_writer_free)

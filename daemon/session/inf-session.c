@@ -341,7 +341,6 @@ start_jobs (InfSession *self)
   InfResultWriter *writer = self->parts.storage->result_writer;
   const InfJobResultStore result_store = inf_result_writer_get_store (writer);
 
-  inf_result_writer_set_dht (writer, self->dht);
   self->jobs = inf_job_queue_new (self->context, &result_store);
   inf_job_queue_watch_peers (self->jobs);
   self->settlements = inf_settlement_sender_new (self->context, self->jobs);
@@ -469,7 +468,6 @@ inf_session_close (InfSession *self)
                                 "this node was disconnected from its grid");
       g_clear_object (&self->settlements);
       g_clear_object (&self->jobs);
-      inf_result_writer_set_dht (self->parts.storage->result_writer, NULL);
       inf_usage_monitor_set_host (self->parts.resources, NULL);
       g_clear_pointer (&self->capacity, inf_capacity_free);
       g_clear_object (&self->host);

@@ -138,19 +138,12 @@ connect_task_inputs (InfJobSpec *spec, const InfTask *task, GError **error)
   return TRUE;
 }
 
-/* Converts each of @entries to a job path. With @has_key, they have the form KEY=PATH. */
+/* Converts each of @paths to a job path. */
 static void
-convert_paths (const InfJobSpec *spec, char **entries, gboolean has_key)
+convert_paths (const InfJobSpec *spec, char **paths)
 {
-  for (; *entries; entries++)
-    {
-      const char *equals = has_key ? strchr (*entries, '=') : NULL;
-      g_autofree char *old = *entries;
-      int key_length = equals ? (int)(equals + 1 - old) : 0;
-      g_autofree char *job_path = inf_job_spec_to_job_path (spec, old + key_length);
-
-      *entries = g_strdup_printf ("%.*s%s", key_length, old, job_path);
-    }
+  for (; *paths; paths++)
+    inf_set_string (paths, inf_job_spec_to_job_path (spec, *paths));
 }
 
 /**
@@ -199,9 +192,8 @@ inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **e
   if (!complete_internet (spec, task, error) || !inf_job_spec_check (spec, error)
       || (task && !connect_task_inputs (spec, task, error)))
     return FALSE;
-  convert_paths (spec, spec->outputs, FALSE);
-  convert_paths (spec, spec->checkpoint_files, FALSE);
-  convert_paths (spec, spec->puts, TRUE);
+  convert_paths (spec, spec->outputs);
+  convert_paths (spec, spec->checkpoint_files);
   /* A job path can be longer than the path that it was made from. */
   return inf_job_spec_validate (spec, error);
 }

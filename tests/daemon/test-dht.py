@@ -40,7 +40,6 @@ def test_keys_need_no_namespace(node):
     assert b"oak" in run(node, "dht", "where", "abc").stdout
     for key in ("account/a", "service/a", "peer/a/b", "job/a/b"):
         assert key.encode() in run(node, "put", key, "x", status=1).stderr
-    assert b"reserved" in run(node, "run", "--put", "service/a=sum.txt", "true", status=125).stderr
 
 
 def test_values_start_with_a_dash(node):

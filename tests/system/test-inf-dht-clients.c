@@ -142,16 +142,14 @@ test_ranks_keep_their_connection (void)
         "                       {'Content-Type': 'application/octet-stream'})\n"
         "    response = connection.getresponse()\n"
         "    response.read()\n"
-        "    print(response.status, connection.sock is first, end=',')\n"
-        "open('out', 'w').write('done')\n";
+        "    print(response.status, connection.sock is first, end=',')\n";
   g_autoptr (Grid) grid = grid_start (2);
-  g_autoptr (GridResult) result
-      = grid_call (grid, "oak", "run", "--quiet", "--host", "elm", "--put", "abc=out",
-                   "/usr/bin/python3", "-c", script, NULL);
+  g_autoptr (GridResult) result = grid_call (grid, "oak", "run", "--quiet", "--host", "elm",
+                                             "/usr/bin/python3", "-c", script, NULL);
 
   g_assert_cmpstr (result->out, ==, "200 True,204 True,404 True,200 True,204 True,404 True,");
   g_assert_cmpint (result->status, ==, 0);
-  grid_assert_prints (grid, "infinity get abc", "done");
+  grid_must (grid, "oak", "put", "abc", "done", NULL);
 
   /* The payment publishes account heads, which could not be imported again. */
   grid_assert_prints (

@@ -161,26 +161,6 @@ test_bench (void)
   grid_must (grid, "elm", "dht", "bench", "-n", "5", NULL);
 }
 
-static void
-test_job_outputs (void)
-{
-  g_autoptr (Grid) grid = grid_start (3);
-
-  grid_must (grid, "oak", "run", "--host", "elm", "--to", "/tmp/out", "--put", "user/sum=sum.txt",
-             "taskadd", "--generate", "10", NULL);
-  g_autofree char *sum = grid_read (grid, "oak", "out/sum.txt");
-  assert_value (grid, "ash", "user/sum", sum);
-
-  grid_refused (grid, 125, "reserved for Infinity", "oak", "run", "--put", "account/a=sum.txt",
-                "taskadd", "--generate", "10", NULL);
-  grid_refused (grid, 125, "cannot store 'user/a'", "oak", "run", "--put", "user/a=../../identity",
-                "taskadd", "--generate", "10", NULL);
-  grid_refused (grid, 125, "belongs to another node", "oak", "run", "--put", "peer/elm/a=sum.txt",
-                "taskadd", "--generate", "10", NULL);
-  grid_refused (grid, 125, "infinity files add", "oak", "run", "--host", "elm", "--put",
-                "user/a=product.txt", "taskmult", "--generate", "20000", NULL);
-}
-
 /* Two ranks race to create one key, using curl as a third-party program would. */
 static void
 test_ranks_use_the_dht (void)
@@ -238,7 +218,6 @@ add_tests (void)
 {
   g_test_add_func ("/system/dht/consistency", test_consistency);
   g_test_add_func ("/system/dht/limits", test_limits);
-  g_test_add_func ("/system/dht/job-outputs", test_job_outputs);
   g_test_add_func ("/system/dht/ranks", test_ranks_use_the_dht);
   g_test_add_func ("/system/dht/hostile-ranks", test_hostile_ranks);
   g_test_add_func ("/system/dht/expires", test_a_key_expires);

@@ -69,12 +69,16 @@ test_a_cancelled_job_keeps_the_copies_until_removal (void)
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the copies to be released");
 }
 
-/* The missing output causes a save error, after which the outputs are retained for a retry. */
+/* The read-only folder causes a save error, after which the outputs are retained for a retry. */
 static void
 test_removing_a_job_releases_its_outputs (void)
 {
   grid_write_script (grid, "unsaved", "echo 1 >out");
-  grid_assert_prints (grid, "infinity run -q --put user/key=missing ./unsaved; echo $?", "*125\n");
+  grid_assert_prints (
+      grid,
+      "results=$INFINITY_HOME/results; mkdir -p $results; mount -t tmpfs -o ro none $results\n"
+      "infinity run -q ./unsaved; status=$?; umount $results; echo $status",
+      "*125\n");
   g_assert_false (has_no_objects (NULL));
   grid_must (grid, "oak", "job", "rm", "unsaved-1", NULL);
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the outputs to be released");

@@ -310,7 +310,7 @@ test_specification_round_trip (Fixture *fixture, gconstpointer data)
           " 'env': <['A=b c', 'D=']>, 'inputs': <[('.', 'DIR')]>, 'ranks': <@u 1>,"
           " 'commands': <[(@u 7, '/my worker', [':', 'a b']), (1, '/io', [])]>,"
           " 'hosts': <['elm', 'ash']>, 'exclude': <['yew']>, 'checkpoint-files': <['restart.*']>,"
-          " 'put': <['user/a=b']>, 'separate-folders': <true>, 'nodes': <@u 0>,"
+          " 'separate-folders': <true>, 'nodes': <@u 0>,"
           " 'max-price-ucredits': <@t 10000000>}",
           "{'kind': <'own'>, 'program': <'/a/solver'>, 'with': <['libfftw3-dev', '/my lib']>,"
           " 'cpus-per-rank': <@u 4>, 'checkpoint-interval-us': <@t 5000000>}",

@@ -203,12 +203,11 @@ static void
 test_patterns_become_job_paths (void)
 {
   g_autoptr (InfJobSpec) spec
-      = parse ("{'program': <'/w/a/solve'>, 'working-dir': <'/w/a'>, 'put': <['user/k=/w/a/sum']>,"
+      = parse ("{'program': <'/w/a/solve'>, 'working-dir': <'/w/a'>,"
                " 'outputs': <['/w/a/*.txt']>, 'checkpoint-files': <['../state']>}",
                NULL);
 
   g_assert_cmpstr (spec->outputs[0], ==, "*.txt");
-  g_assert_cmpstr (spec->puts[0], ==, "user/k=sum");
   g_assert_true (inf_job_spec_is_checkpoint_file (spec, "outside-workdir/w/state/1"));
 }
 
