@@ -834,13 +834,6 @@
     <method name="Stats">
       <arg name="stats" type="a{sv}" direction="out"/>
     </method>
-    <!-- Times one kind of operation on NODE, or on this node if it is "". Takes a DHT benchmark
-         request and returns a DHT benchmark result. Run put before get and del. -->
-    <method name="Bench">
-      <arg name="node" type="s" direction="in"/>
-      <arg name="request" type="a{sv}" direction="in"/>
-      <arg name="result" type="a{sv}" direction="out"/>
-    </method>
   </interface>
 
   <!--

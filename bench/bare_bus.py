@@ -34,6 +34,18 @@ class Connection:
     def call(self, request):
         """Sends a request from encode() and returns the raw reply."""
         self._socket.sendall(request)
+        return self._receive()
+
+    def call_all(self, requests, in_flight):
+        """Returns the raw replies to all requests, in the order of their arrival."""
+        self._socket.sendall(b"".join(requests[:in_flight]))
+        replies = []
+        for request in requests[in_flight:]:
+            replies.append(self._receive())
+            self._socket.sendall(request)
+        return replies + [self._receive() for _ in requests[:in_flight]]
+
+    def _receive(self):
         while True:
             head = self._input.read(16)
             order = "little" if head.startswith(b"l") else "big"

@@ -3,7 +3,6 @@
 server, in memory), and measures the memory of infinityd."""
 
 import json
-import statistics
 import subprocess
 import sys
 import time
@@ -15,7 +14,7 @@ import rows
 
 N_NODES = 8
 CLIENT = lab_grid.SUBMITTER
-IN_FLIGHT = 64
+IN_FLIGHT = dht_clients.IN_FLIGHT
 N_THROUGHPUT_REQUESTS = 20_000
 N_MEMORY_KEYS = 100_000
 START_TIMEOUT_S = 120
@@ -44,11 +43,6 @@ class DhtGrid(lab_grid.LabGrid):
     def stats(self, host):
         return json.loads(self.on(host, self.infinity, "dht", "stats", "--json"))
 
-    def bench(self, *options):
-        """Returns the rows of `infinity dht bench` by operation."""
-        results = json.loads(self.on(CLIENT, self.infinity, "dht", "bench", "--json", *map(str, options)))
-        return {result["operation"]: result for result in results}
-
     def wait_until_replicated(self):
         def is_replicated(stats):
             return (stats["nodes"] == N_NODES and stats["current-shards"] == stats["shards"]
@@ -74,20 +68,19 @@ def start_etcd(lab, hosts):
 
 def latency(lab, options):
     """The references' clients are one network hop from a server, and so is infinityd from the
-    replicas. Each row also gives the latency for a client of infinityd, which is two hops away."""
+    replicas. Infinity's times also include the D-Bus call to infinityd."""
     keys = [f"bench/{i}" for i in range(options.keys)]
     server = lab.hosts[4]
     leader = start_etcd(lab, lab.hosts[1:4])
     lab.start(server, sys.executable, dht_clients.__file__, "serve_opendht").stdout.readline()
-    runs = [(lab.bench("--count", options.keys), lab.client("through_socket", *keys),
+    runs = [(lab.client("through_socket", *keys),
              {"put": lab.client("etcd", leader, *keys),
               "get": lab.client("query_opendht", lab.addresses[server], *keys)["get"]})
             for _ in range(options.rounds)]
     for operation, reference, limit in (("put", "etcd", "<= 2"), ("get", "OpenDHT", "<= 1.5")):
-        pairs = [(theirs[operation] * 1000, ours[operation]["median-us"] / 1000) for ours, _, theirs in runs]
+        pairs = [(theirs[operation] * 1000, ours[operation] * 1000) for ours, theirs in runs]
         theirs_ms, ours_ms, ratio = rows.medians(pairs)
-        dbus_ms = statistics.median(dbus[operation] for _, dbus, _ in runs) * 1000
-        yield rows.Row(f"{operation}, median (over D-Bus {dbus_ms:.2f}); {reference}", "ms", ours_ms, theirs_ms, ratio,
+        yield rows.Row(f"{operation}, median; {reference}", "ms", ours_ms, theirs_ms, ratio,
                        limit, [ours for _, ours in pairs], [theirs for theirs, _ in pairs])
 
 
@@ -101,8 +94,8 @@ def throughput(lab, options):
                         "-n", str(N_THROUGHPUT_REQUESTS), "-d", str(len(dht_clients.VALUE)), "-t", "set,get", "--csv")
         return float(report.splitlines()[-1].split('"')[3])
 
-    pairs = [(redis_gets_per_s() / 1000,
-              lab.bench("--count", N_THROUGHPUT_REQUESTS, "--concurrency", IN_FLIGHT)["get"]["per-second"] / 1000)
+    lab.client("fill", str(N_THROUGHPUT_REQUESTS))
+    pairs = [(redis_gets_per_s() / 1000, lab.client("gets_per_s", str(N_THROUGHPUT_REQUESTS)) / 1000)
              for _ in range(options.rounds)]
     theirs, ours, ratio = rows.medians(pairs)
     yield rows.Row(f"gets, {IN_FLIGHT} in flight; Redis", "thousand/s", ours, theirs, ratio, ">= 0.04",

@@ -13,6 +13,7 @@ import bare_bus
 from gi.repository import GLib
 
 VALUE = bytes(100)
+IN_FLIGHT = 64
 OPENDHT_PORT = 4222
 
 
@@ -26,11 +27,22 @@ def median_s(send, requests, check):
     return statistics.median(times)
 
 
+def calls_per_s(n_keys, method, signature, *arguments):
+    requests = [bare_bus.encode("Dht1", method, GLib.Variant(signature, (f"bench/{i}", *arguments))) for i in range(int(n_keys))]
+    began = time.monotonic()
+    replies = bare_bus.Connection().call_all(requests, IN_FLIGHT)
+    elapsed_s = time.monotonic() - began
+    for reply in replies:
+        bare_bus.decode(reply)
+    return len(replies) / elapsed_s
+
+
 def fill(n_keys):
-    """Runs only the puts of `infinity dht bench`."""
-    options = {"count": GLib.Variant("u", int(n_keys)), "concurrency": GLib.Variant("u", 256)}
-    request = bare_bus.encode("Dht1", "Bench", GLib.Variant("(sa{sv})", ("", options)))
-    return bare_bus.decode(bare_bus.Connection().call(request))
+    return calls_per_s(n_keys, "Put", "(saya{sv})", VALUE, {})
+
+
+def gets_per_s(n_keys):
+    return calls_per_s(n_keys, "Get", "(s)")
 
 
 def through_socket(*keys):

@@ -92,7 +92,6 @@ extern const InfCommand inf_commands_jobs[];
 extern const InfCommand inf_commands_results[];
 extern const InfCommand inf_commands_files[];
 extern const InfCommand inf_commands_dht[];
-extern const InfCommand inf_commands_dht_bench[];
 extern const InfCommand inf_commands_credits[];
 extern const InfCommand inf_commands_web[];
 extern const InfCommand inf_commands_chat[];

@@ -31,7 +31,6 @@ static const InfBusMethod methods[] = {
   { "List", G_CALLBACK (inf_ops_list_keys), INF_BUS_OP },
   { "ListReplicas", G_CALLBACK (inf_ops_list_replicas) },
   { "Stats", G_CALLBACK (inf_ops_get_dht_stats) },
-  { "Bench", G_CALLBACK (inf_ops_bench_dht), INF_BUS_OP },
   { NULL },
 };
 

@@ -111,7 +111,6 @@ void inf_ops_audit_credits (InfOp *op, GError **error);
 void inf_ops_list_keys (InfOp *op, const char *prefix, const char *after, GError **error);
 GVariant *inf_ops_list_replicas (InfNode *node, const char *key, GError **error);
 GVariant *inf_ops_get_dht_stats (InfNode *node, GError **error);
-void inf_ops_bench_dht (InfOp *op, const char *name, GVariant *options, GError **error);
 
 GVariant *inf_ops_invite (InfNode *node, guint lifetime_s, guint uses, gboolean gives_grant,
                           GError **error);

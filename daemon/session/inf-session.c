@@ -401,8 +401,6 @@ inf_session_open (const InfSessionParts *parts, GError **error)
     return NULL;
   self->dht = inf_dht_new (self->links, self->gossip, parts->membership, dht_namespaces,
                            storage->state_dir);
-  self->dht_bench
-      = inf_dht_bench_new (self->dht, self->links, inf_keypair_get_peer_id (parts->keypair));
   self->pair_sync
       = inf_pair_sync_new (parts->ledger, parts->membership, self->dht, self->links, self->gossip);
   self->balances = inf_balance_checker_new (parts->ledger, parts->membership, self->dht);
@@ -474,7 +472,6 @@ inf_session_close (InfSession *self)
     }
   g_clear_pointer (&self->enrollment, inf_enrollment_service_free);
   g_clear_pointer (&self->context, inf_job_context_unref);
-  g_clear_pointer (&self->dht_bench, inf_dht_bench_stop);
   g_clear_pointer (&self->pair_sync, inf_pair_sync_stop);
   g_clear_pointer (&self->dht, inf_dht_stop);
   g_clear_pointer (&self->membership_sync, inf_membership_sync_stop);

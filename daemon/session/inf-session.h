@@ -4,7 +4,6 @@
 #include "daemon/session/inf-capacity.h"
 #include "daemon/session/inf-enrollment-service.h"
 #include "daemon/session/inf-gossip-carrier.h"
-#include "daemon/session/inf-dht-bench.h"
 #include "daemon/session/inf-reachability.h"
 #include "daemon/session/inf-relay-keeper.h"
 #include "daemon/usage/inf-usage-monitor.h"
@@ -62,7 +61,6 @@ struct _InfSession
   InfRelayKeeper *relay_keeper;
   InfMembershipSync *membership_sync;
   InfDht *dht;
-  InfDhtBench *dht_bench;
   InfPairSync *pair_sync;
   InfBalanceChecker *balances;
   InfJobContext *context;

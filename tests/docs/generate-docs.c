@@ -6,7 +6,6 @@
 #include "spec/inf-task.h"
 #include "common/record/inf-field-text.h"
 #include "views/inf-credits-view.h"
-#include "views/inf-dht-bench-view.h"
 #include "views/inf-dht-view.h"
 #include "views/inf-job-view.h"
 #include "views/inf-lease-view.h"
@@ -81,8 +80,6 @@ static const InfRecordType *const records[] = {
   &inf_dismiss_options_type,
   &inf_unlock_options_type,
   &inf_export_options_type,
-  &inf_dht_bench_request_type,
-  &inf_dht_bench_view_type,
   &inf_credits_view_type,
   &inf_account_view_type,
   &inf_share_view_type,

@@ -116,51 +116,6 @@ test_one_of_two_writers_wins (void)
     }
 }
 
-/* Checks that @result has one row for each operation and each of @nodes, in this order. */
-static void
-assert_bench_rows (JsonNode *result, const char *const *nodes, guint n_nodes, guint n_keys)
-{
-  static const char *const operations[] = { "put", "get", "del" };
-  JsonArray *rows = json_node_get_array (result);
-
-  g_assert_cmpuint (json_array_get_length (rows), ==, G_N_ELEMENTS (operations) * n_nodes);
-  for (guint i = 0; i < json_array_get_length (rows); i++)
-    {
-      JsonNode *row = json_array_get_element (rows, i);
-
-      g_assert_cmpstr (grid_text (row, "operation"), ==, operations[i / n_nodes]);
-      g_assert_cmpstr (grid_text (row, "node"), ==, nodes[i % n_nodes]);
-      g_assert_cmpint (grid_number (row, "count"), ==, n_keys);
-      g_assert_cmpint (grid_number (row, "median-us"), >, 0);
-      g_assert_cmpint (grid_number (row, "p99-us"), >=, grid_number (row, "median-us"));
-      g_assert_cmpint (grid_number (row, "per-second"), >, 0);
-    }
-}
-
-static void
-test_bench (void)
-{
-  g_autoptr (Grid) grid = grid_start (3);
-  g_autoptr (JsonNode) one = grid_json (grid, "oak", "dht", "bench", "-n", "5", NULL);
-  g_autoptr (JsonNode) two
-      = grid_json (grid, "oak", "dht", "bench", "-n", "20", "-c", "8", "elm", "ash", NULL);
-
-  assert_bench_rows (one, (const char *const[]){ "oak" }, 1, 5);
-  assert_bench_rows (two, (const char *const[]){ "elm", "ash" }, 2, 20);
-  g_autoptr (JsonNode) keys = grid_json (grid, "oak", "dht", "list", "peer/", NULL);
-  g_assert_cmpuint (json_array_get_length (json_node_get_array (keys)), ==, 0);
-
-  grid_refused (grid, 1, "--count must be between", "oak", "dht", "bench", "-n", "0", NULL);
-  grid_refused (grid, 1, "'yew'", "oak", "dht", "bench", "yew", NULL);
-  grid_refused (grid, 1, "at most 10000 keys", "oak", "dht", "bench", "-n", "10001", "elm", NULL);
-
-  /* Interrupted runs count in full. The node's owner is not limited. */
-  grid_assert_prints (grid,
-                      "await 'timeout 0.5 infinity dht bench -n 10000 elm 2>&1 | grep -o per.hour'",
-                      "per hour\n");
-  grid_must (grid, "elm", "dht", "bench", "-n", "5", NULL);
-}
-
 /* Two ranks race to create one key, using curl as a third-party program would. */
 static void
 test_ranks_use_the_dht (void)
@@ -223,7 +178,6 @@ add_tests (void)
   g_test_add_func ("/system/dht/expires", test_a_key_expires);
   g_test_add_func ("/system/dht/watch", test_a_watcher_gets_a_line_for_each_change);
   g_test_add_func ("/system/dht/two-writers", test_one_of_two_writers_wins);
-  g_test_add_func ("/system/dht/bench", test_bench);
 }
 
 int

@@ -25,8 +25,8 @@ UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
     | chat\ (?!entry$|message$).* | lease\ (?!prepare\ request$).* | slot\ .*
     | job\ (heartbeat|network\ header|reference) | checkpoint\ offer | (direct\ socket|pack)\ request
     | transfer\ progress""", re.VERBOSE)
-# The messages of removed features. A node refuses the channels that carried them.
-REMOVED = {"guest file request"}
+# The messages of removed features. A node refuses the methods and channels that carried them.
+REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "DHT benchmark result"}
 
 
 def select_stable(messages):
