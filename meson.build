@@ -92,7 +92,6 @@ subdir('discovery')
 subdir('grid')
 subdir('results')
 subdir('tasks')
-subdir('lab')
 subdir('daemon')
 subdir('libinfinity')
 subdir('cli')
@@ -104,6 +103,7 @@ if has_apps
   subdir('po')
 endif
 if get_option('tests')
+  subdir('lab')
   subdir('bench')
 
   # The programs that `./dev demo` needs.

@@ -5,9 +5,11 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/inf-paths.h"
 #include "common/inf-portable.h"
 #include "libinfinity/inf-reply.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <gio/gio.h>
 #include <locale.h>
@@ -23,7 +25,7 @@ static const InfCommand *const groups[] = {
   inf_commands_host,    inf_commands_sharing,  inf_commands_run,   inf_commands_tasks,
   inf_commands_jobs,    inf_commands_results,  inf_commands_files, inf_commands_dht,
   inf_commands_credits, inf_commands_members,  inf_commands_chat,  inf_commands_web,
-  inf_commands_cache,   inf_commands_daemon,   inf_commands_lab,   inf_commands_help,
+  inf_commands_cache,   inf_commands_daemon,   inf_commands_help,
 };
 
 void
@@ -257,6 +259,28 @@ move_target_option (int argc, char **argv)
   argv[2] = command;
 }
 
+/* Returns whether @words start with "lab" or "help lab". */
+static gboolean
+is_for_lab (char **words)
+{
+  return words[0] && g_strcmp0 (words[g_str_equal (words[0], "help")], "lab") == 0;
+}
+
+/* The lab's commands are in a program that only a build tree has. Returns only on failure. */
+static int
+exec_lab (char **argv)
+{
+  g_autofree char *program = inf_paths_helper ("infinity-lab");
+
+  execv (program, argv);
+  if (errno == ENOENT)
+    inf_terminal_message (
+        "infinity: the lab comes with Infinity's source; run './dev run infinity lab' there");
+  else
+    inf_terminal_message ("infinity: cannot run '%s': %s", program, g_strerror (errno));
+  return INF_EXIT_FAILURE;
+}
+
 /**
  * inf_cli_main:
  *
@@ -282,6 +306,8 @@ inf_cli_main (int argc, char **argv)
   setlocale (LC_NUMERIC, "C");
   g_set_prgname ("infinity");
   inf_cli_register_commands ();
+  if (is_for_lab (argv + 1) && !inf_command_is_group ("lab"))
+    return exec_lab (argv);
   move_target_option (argc, argv);
   command = inf_command_find (argv + 1, &n_words);
   if (!check_text (argc, argv))

@@ -95,7 +95,6 @@ extern const InfCommand inf_commands_dht[];
 extern const InfCommand inf_commands_credits[];
 extern const InfCommand inf_commands_web[];
 extern const InfCommand inf_commands_chat[];
-extern const InfCommand inf_commands_lab[];
 extern const InfCommand inf_commands_help[];
 
 void inf_command_register (const InfCommand *group);

@@ -45,8 +45,7 @@ static const struct
   { "web", "Open this node's web page or set up its HTTP API" },
   { "cache", "List or clear cached software and inputs" },
   { "daemon", "Start or stop infinityd" },
-  { "lab", "Run a virtual network of test hosts on this machine", .heading = "Other commands" },
-  { "completion" },
+  { "completion", .heading = "Other commands" },
   { "version" },
   { "help" },
 };

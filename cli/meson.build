@@ -13,7 +13,6 @@ cli_src = files(
   'commands/inf-cmd-host.c',
   'commands/inf-cmd-identity.c',
   'commands/inf-cmd-jobs.c',
-  'commands/inf-cmd-lab.c',
   'commands/inf-cmd-peers.c',
   'commands/inf-cmd-results.c',
   'commands/inf-cmd-run.c',
@@ -62,9 +61,8 @@ cli_src = files(
   'inf-terminal.c',
   'inf-text.c',
   'inf-transfer-watch.c')
-# Apart from `infinity lab`, the CLI is a client of infinityd and uses only common/ and
-# libinfinity/.
-cli_deps = [node_client_dep, edit_dep, json_dep, lab_dep, math_dep]
+# The CLI is a client of infinityd and uses only common/ and libinfinity/.
+cli_deps = [node_client_dep, edit_dep, json_dep, math_dep]
 
 # `infinity daemon enable` writes its own copy of the user service, with the program's path.
 user_unit = configuration_data()

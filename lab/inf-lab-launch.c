@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Returns the paths that must stay visible in the hosts: this program's installation prefix or
- * build tree, the tests' build and source trees, the working directory, the display, and @more. */
+/* Returns the paths that must stay visible in the hosts: this program's build tree, the tests'
+ * build and source trees, the working directory, the display, and @more. */
 static char **
 shared_paths (const char *const *more)
 {

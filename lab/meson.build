@@ -30,9 +30,7 @@ lab_supervisor = executable('infinity-lab-supervisor',
   'supervisor/inf-lab-machine.c',
   'supervisor/inf-lab-cluster.c',
   'supervisor/inf-lab-namespace.c',
-  dependencies: lab_dep,
-  install: true,
-  install_dir: libexec_dir)
+  dependencies: lab_dep)
 
 lab_host = executable('infinity-lab-host',
   'host/infinity-lab-host.c',
@@ -40,13 +38,13 @@ lab_host = executable('infinity-lab-host',
   'host/inf-lab-link.c',
   'host/inf-lab-mounts.c',
   'host/inf-lab-spawn.c',
-  dependencies: lab_dep,
-  install: true,
-  install_dir: libexec_dir)
+  dependencies: lab_dep)
 
-lab_bare = import('fs').copyfile('infinity-lab-bare',
-  install: true, install_dir: libexec_dir, install_mode: 'rwxr-xr-x')
-lab_router = import('fs').copyfile('infinity-lab-router',
-  install: true, install_dir: libexec_dir, install_mode: 'rwxr-xr-x')
+lab_bare = import('fs').copyfile('infinity-lab-bare')
+lab_router = import('fs').copyfile('infinity-lab-router')
 
-lab_programs = [lab_supervisor, lab_host, lab_bare, lab_router]
+# `infinity lab` runs this program.
+lab_command = executable('infinity-lab', 'infinity-lab.c', commit_src,
+  dependencies: [lab_dep, cli_dep])
+
+lab_programs = [lab_command, lab_supervisor, lab_host, lab_bare, lab_router]

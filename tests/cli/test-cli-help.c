@@ -180,7 +180,6 @@ test_suggestions (void)
     { "help rnu", "did you mean 'infinity run'?" },
     { "grid craete a", "unknown command 'grid craete'; did you mean 'infinity grid create'?" },
     { "gird create a", "did you mean 'infinity grid create'?" },
-    { "lab strat", "did you mean 'infinity lab start'?" },
     { "cancel a", "did you mean 'infinity job cancel' or 'infinity files cancel'?" },
     { "invit", "did you mean 'infinity grid invite'?" },
     { "taskadd", "did you mean 'infinity run taskadd'?" },

@@ -25,7 +25,7 @@ test_commands (void)
   assert_offers ("credits h", "history");
   assert_offers ("peer", "peers");
   assert_offers ("compl", "completion");
-  assert_offers ("lab b", "block boot");
+  assert_offers ("lab b", "");
 }
 
 static void

@@ -17,8 +17,8 @@ import tempfile
 
 TIMEOUT_S = 60
 PROGRAMS = ("infinity", "infinityd", "taskadd", "taskmult", "taskfetch")
-HELPERS = ("infinity-sandbox", "infinity-step", "infinity-tee", "infinity-folder", "infinity-chat-rank", "infinity-lab-supervisor",
-           "infinity-lab-host", "infinity-idle", "infinity-mmap.so", "infinity-ucx.so")
+HELPERS = ("infinity-sandbox", "infinity-step", "infinity-tee", "infinity-folder", "infinity-chat-rank",
+           "infinity-idle", "infinity-mmap.so", "infinity-ucx.so")
 DATA = ("share/infinity/dbus/org.infinitygrid.xml", "share/infinity/tasks/taskadd.task",
         "share/infinity/tasks/taskmult.task", "share/infinity/tasks/taskfetch.task",
         "share/man/man1/infinity.1",
@@ -54,6 +54,8 @@ def check_files(root, prefix):
         assert os.access(os.path.join(root, name), os.X_OK), f"{name} was not installed"
     for name in DATA:
         assert os.path.getsize(os.path.join(root, name)) > 0, f"{name} was not installed"
+    assert not [name for _, _, names in os.walk(root) for name in names if "infinity-lab" in name]
+    assert "comes with Infinity's source" in run(["sh", "-c", '! "$0" lab list 2>&1', os.path.join(root, "bin/infinity")])
     unit = read(os.path.join(root, "lib/systemd/user/infinityd.service"))
     assert f"ExecStart={prefix}/bin/infinityd\n" in unit, unit
 
@@ -101,12 +103,12 @@ def check_solo(infinity, scratch):
         run([infinity, "daemon", "stop"], INFINITY_HOME=home)
 
 
-def check_lab(infinity, scratch):
+def check_lab(built, infinity, scratch):
     """Runs a job on two lab nodes with the installed programs, which the lab shares with them."""
     lab = ["lab", "exec", "oak", "--", infinity], ["lab", "exec", "elm", "--", infinity]
-    oak, elm = ([infinity, *words] for words in lab)
+    oak, elm = ([built, *words] for words in lab)
     environment = {"INFINITY_LAB": f"install-{os.getpid()}"}
-    run([infinity, "lab", "start", "--hosts", "2", "--share", scratch], **environment)
+    run([built, "lab", "start", "--hosts", "2", "--share", scratch], **environment)
     try:
         run([*oak, "grid", "create", "installed", "--node-name", "oak"], **environment)
         token = run([*oak, "grid", "invite"], **environment).splitlines()[0]
@@ -116,7 +118,7 @@ def check_lab(infinity, scratch):
              "taskadd", "--generate", "1000"], **environment)
         assert read(os.path.join(out, "sum.txt")) == read(os.path.join(scratch, "out", "sum.txt"))
     finally:
-        run([infinity, "lab", "stop"], **environment)
+        run([built, "lab", "stop"], **environment)
 
 
 def main():
@@ -134,7 +136,7 @@ def main():
         print("ok 1 all files are installed")
         check_solo(infinity, scratch)
         print("ok 2 a job runs on a single node")
-        check_lab(infinity, scratch)
+        check_lab(os.path.join(build, "cli", "infinity"), infinity, scratch)
         print("ok 3 a job runs on two lab nodes")
         if has_apps:
             check_apps(root, prefix, scratch)

@@ -1,4 +1,4 @@
-#include "cli/inf-command.h"
+#include "cli/inf-cli.h"
 #include "cli/inf-list.h"
 #include "common/inf-error.h"
 #include "common/record/inf-record-json.h"
@@ -8,7 +8,8 @@
 
 #include <sys/wait.h>
 
-/* `infinity lab` manages a virtual LAN of hosts on this machine. See docs/internals/lab.md. */
+/* `infinity lab` manages a virtual LAN of hosts on this machine. See docs/internals/lab.md.
+ * This program is `infinity` with the lab's commands added, and takes the same arguments. */
 
 static char *opt_name;
 static int opt_hosts = 5;
@@ -301,7 +302,7 @@ static const GOptionEntry list_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL
 static const GOptionEntry status_options[] = { NAME_ENTRY, INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry name_options[] = { NAME_ENTRY, G_OPTION_ENTRY_NULL };
 
-const InfCommand inf_commands_lab[] = {
+static const InfCommand commands[] = {
   { .name = "lab start",
     .summary = "Start a lab in the background",
     .details
@@ -439,3 +440,10 @@ const InfCommand inf_commands_lab[] = {
     .run = run_stop },
   { NULL },
 };
+
+int
+main (int argc, char **argv)
+{
+  inf_command_register (commands);
+  return inf_cli_main (argc, argv);
+}
