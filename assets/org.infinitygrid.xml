@@ -489,15 +489,11 @@
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
     <!-- Starts another attempt from the last checkpoint, and returns the job with its new maximum
-         cost. Fails unless the job has "can-retry". -->
+         cost. Fails unless the job has "can-retry". A job with a "save-error" does not run; it only
+         passes through the state "saving" again. -->
     <method name="Retry">
       <arg name="job" type="s" direction="in"/>
       <arg name="info" type="a{sv}" direction="out"/>
-    </method>
-    <!-- Retries saving the result of a finished job, for example after disk space was freed.
-         Returns immediately; the job passes through the state "saving" again. -->
-    <method name="RetrySave">
-      <arg name="job" type="s" direction="in"/>
     </method>
     <!-- Returns two read-only files, or none if the job has no log yet. The first is the log. The
          second has the offsets, as little-endian 64-bit integers, at which the log switches

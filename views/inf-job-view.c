@@ -102,7 +102,7 @@ static const InfField job_fields[] = {
   { "near-time-limit", INF_BOOLEAN (InfJobView, is_near_time_limit),
     .help = "Whether the program is in the last fifth, and the last hour, of its time limit" },
   { "can-retry", INF_BOOLEAN (InfJobView, can_retry),
-    .help = "Whether the user can start another attempt now" },
+    .help = "Whether the user can retry the job, or saving its result, now" },
   { "can-extend", INF_BOOLEAN (InfJobView, can_extend),
     .help = "Whether the time limit can still be raised" },
   { "prepaid-us", INF_UINT64 (InfJobView, prepaid_us), .unit = INF_UNIT_MICROSECONDS,

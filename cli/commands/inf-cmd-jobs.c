@@ -395,6 +395,51 @@ run_extend (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+/* Waits for a job to end and prints its outcome. */
+static int
+wait_for_job (const char *name, GError **error)
+{
+  g_autoptr (InfJobWatch) watch
+      = inf_job_watch_new (inf_list_options.is_quiet ? 0 : INF_JOB_WATCH_PROGRESS, error);
+  g_autoptr (InfJobView) job = NULL;
+
+  if (!watch || !inf_job_watch_attach (watch, name, error))
+    return INF_EXIT_FAILURE;
+  job = inf_job_watch_wait (watch, error);
+  if (!job)
+    return INF_EXIT_FAILURE;
+  if (inf_job_watch_get_signal (watch))
+    return 128 + inf_job_watch_get_signal (watch);
+  if (inf_list_options.is_json)
+    inf_job_report_json (job);
+  if (!inf_list_options.is_quiet)
+    {
+      g_autofree char *text = inf_job_report_end (job, "");
+      inf_terminal_message ("%s", text);
+      inf_array_report_failures (job);
+    }
+  else
+    inf_job_report_quiet_end (job);
+  return inf_exit_from_job (job);
+}
+
+/* Saves the job's result if that had failed, because another attempt would discard it. Returns
+ * whether the job must also run again. */
+static gboolean
+retry_saving (InfDBusJobs1 *jobs, const char *name, int *ret_status, GError **error)
+{
+  g_autoptr (InfJobView) before = inf_client_fetch_job (jobs, name, NULL);
+  g_autoptr (GVariant) reply = NULL;
+
+  if (!before || !*before->save_error)
+    return TRUE;
+  *ret_status = inf_dbus_jobs1_call_retry_sync (jobs, name, &reply, NULL, error)
+                    ? wait_for_job (name, error)
+                    : INF_EXIT_FAILURE;
+  g_autoptr (InfJobView) after = *error ? NULL : inf_client_fetch_job (jobs, name, error);
+  return after && after->can_retry && !*after->save_error;
+}
+
 static int
 run_retry (char **arguments, GError **error)
 {
@@ -413,6 +458,9 @@ run_retry (char **arguments, GError **error)
                      array->name, indices);
       return INF_EXIT_FAILURE;
     }
+  int status;
+  if (!retry_saving (jobs, arguments[0], &status, error))
+    return status;
   if (!confirm_discard (jobs, arguments[0], TRUE))
     {
       inf_error_set (error, INF_ERROR_CANCELLED, "job %s was not retried", arguments[0]);
@@ -574,47 +622,9 @@ run_rm (char **arguments, GError **error)
   return jobs ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
-/* Waits for a job to end and prints its outcome. */
-static int
-wait_for_job (const char *name, GError **error)
-{
-  g_autoptr (InfJobWatch) watch
-      = inf_job_watch_new (inf_list_options.is_quiet ? 0 : INF_JOB_WATCH_PROGRESS, error);
-  g_autoptr (InfJobView) job = NULL;
-
-  if (!watch || !inf_job_watch_attach (watch, name, error))
-    return INF_EXIT_FAILURE;
-  job = inf_job_watch_wait (watch, error);
-  if (!job)
-    return INF_EXIT_FAILURE;
-  if (inf_job_watch_get_signal (watch))
-    return 128 + inf_job_watch_get_signal (watch);
-  if (inf_list_options.is_json)
-    inf_job_report_json (job);
-  if (!inf_list_options.is_quiet)
-    {
-      g_autofree char *text = inf_job_report_end (job, "");
-      inf_terminal_message ("%s", text);
-      inf_array_report_failures (job);
-    }
-  else
-    inf_job_report_quiet_end (job);
-  return inf_exit_from_job (job);
-}
-
 static int
 run_wait (char **arguments, GError **error)
 {
-  return wait_for_job (arguments[0], error);
-}
-
-static int
-run_save (char **arguments, GError **error)
-{
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
-
-  if (!jobs || !inf_dbus_jobs1_call_retry_save_sync (jobs, arguments[0], NULL, error))
-    return INF_EXIT_FAILURE;
   return wait_for_job (arguments[0], error);
 }
 
@@ -702,7 +712,9 @@ const InfCommand inf_commands_jobs[] = {
     = "The job uses your files as they were at submission; submit a new job to use changed files. "
       "It starts from its last checkpoint, if it has one. It gets a new maximum cost at the "
       "current prices, so this also starts a job that waits because a price has risen. "
-      "An array runs only its failed and cancelled tasks again.",
+      "An array runs only its failed and cancelled tasks again.\n"
+      "A result that could not be saved is saved first. If only saving had failed, the job does "
+      "not run again.",
     .examples = "infinity job retry melt-1",
     JOB_ARGUMENT,
     .run = run_retry },
@@ -762,13 +774,5 @@ const InfCommand inf_commands_jobs[] = {
     JOB_ARGUMENT,
     .gives_program_status = TRUE,
     .run = run_wait },
-  { .name = "job save",
-    .arguments = "JOB",
-    .summary = "Retry saving a job's result, for example after freeing disk space",
-    .examples = "infinity job save melt-1",
-    .options = wait_options,
-    JOB_ARGUMENT,
-    .gives_program_status = TRUE,
-    .run = run_save },
   { NULL },
 };

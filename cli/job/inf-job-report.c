@@ -332,7 +332,7 @@ append_result (GString *text, const InfJobView *job)
   if (*save_error)
     g_string_append_printf (
         text,
-        " The output files were received but not saved. To retry, run 'infinity job save %s'.",
+        " The output files were received but not saved. To retry, run 'infinity job retry %s'.",
         name);
   else if (*result && has_files)
     g_string_append_printf (text, " Output files are in %s", result);

@@ -190,15 +190,6 @@ activate_retry (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 }
 
 static void
-activate_retry_save (GSimpleAction *action, GVariant *parameter, gpointer user_data)
-{
-  InfJobActions *self = user_data;
-
-  call (self, inf_service_get_jobs (get_service (self)), "RetrySave", self->job->view.id,
-        on_called);
-}
-
-static void
 on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (InfJobActions) self = user_data;
@@ -288,7 +279,6 @@ update_enabled (InfJobActions *self)
   enable (self, "extend", is_active && job->view.can_extend);
   enable (self, "remove", job && !is_active);
   enable (self, "retry", exists && job->view.can_retry);
-  enable (self, "retry-save", exists && !is_active);
   enable (self, "run-again", exists);
   enable (self, "edit", exists);
 }
@@ -314,10 +304,9 @@ static void
 inf_job_actions_init (InfJobActions *self)
 {
   static const GActionEntry entries[] = {
-    { "cancel", activate_cancel },       { "edit", activate_edit },
-    { "remove", activate_remove },       { "retry-save", activate_retry_save },
-    { "run-again", activate_run_again }, { "extend", activate_extend },
-    { "retry", activate_retry },
+    { "cancel", activate_cancel }, { "edit", activate_edit },
+    { "remove", activate_remove }, { "run-again", activate_run_again },
+    { "extend", activate_extend }, { "retry", activate_retry },
   };
 
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);

@@ -102,7 +102,7 @@ find_remedy (InfJobItem *job)
     return (Remedy){ failure, "", N_ ("The job was removed, but its output files were kept.") };
   if (*job->view.save_error)
     return (Remedy){
-      failure, "job.retry-save",
+      failure, "job.retry",
       N_ ("The output files are not lost. Free some disk space, then press Save Result.")
     };
   if (inf_cause_is (job->view.cause, INF_CAUSE_DEPENDENCY_FAILED))
@@ -338,10 +338,10 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
       g_utf8_strlen (self->answer, -1) > MAX_LARGE_ANSWER_CHARS ? "long-answer" : "answer", " ",
       -1);
   self->action = g_strdup (remedy.action);
-  self->action_label = g_strdup (g_str_equal (remedy.action, "job.retry-save") ? _ ("Sa_ve Result")
-                                 : g_str_equal (remedy.action, "job.edit")     ? _ ("_Edit Job")
-                                 : g_str_equal (remedy.action, "job.retry")    ? retry
-                                                                               : _ ("_Run Again"));
+  self->action_label = g_strdup (*job->view.save_error                      ? _ ("Sa_ve Result")
+                                 : g_str_equal (remedy.action, "job.edit")  ? _ ("_Edit Job")
+                                 : g_str_equal (remedy.action, "job.retry") ? retry
+                                                                            : _ ("_Run Again"));
   /* Open Folder or Download is the suggested action of a job that succeeded. */
   self->action_classes = g_strsplit (has_failed ? "pill suggested-action" : "pill", " ", -1);
   gboolean offers_files = job->view.state == INF_JOB_DONE || job->is_removed;

@@ -87,14 +87,6 @@ handle_get_spec (InfNode *node, const char *text, GError **error)
   return inf_job_spec_to_dictionary (&spec);
 }
 
-static gboolean
-handle_retry_save (InfNode *node, const char *text, GError **error)
-{
-  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
-
-  return job && inf_job_queue_retry_save (inf_node_get_jobs (node), job, error);
-}
-
 static void
 handle_remove (InfOp *op, const char *text, GError **error)
 {
@@ -131,7 +123,6 @@ static const InfBusMethod methods[] = {
   { "Cancel", G_CALLBACK (inf_ops_cancel_job), INF_BUS_OP },
   { "Extend", G_CALLBACK (inf_ops_extend_job), INF_BUS_OP },
   { "Retry", G_CALLBACK (inf_ops_retry_job), INF_BUS_OP },
-  { "RetrySave", G_CALLBACK (handle_retry_save) },
   { "OpenLog", G_CALLBACK (handle_open_log), INF_BUS_OP },
   { "ListFiles", G_CALLBACK (inf_ops_list_job_files), INF_BUS_OP },
   { "ReadFile", G_CALLBACK (inf_ops_read_job_file), INF_BUS_OP },

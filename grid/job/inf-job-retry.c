@@ -6,7 +6,7 @@
 gboolean
 inf_job_needs_inputs (const InfJob *job)
 {
-  return !inf_job_is_finished (job) || job->save_error || !inf_job_check_retry (job);
+  return !inf_job_is_finished (job) || !inf_job_check_retry (job);
 }
 
 /* Likewise for the files that were downloaded from its hosts, which include its checkpoint. */
@@ -46,7 +46,7 @@ inf_job_check_retry (const InfJob *job)
   if (!inf_job_is_finished (job))
     return "it is still active; cancel it first";
   if (job->save_error)
-    return "its result was not saved; run 'infinity job save' first";
+    return NULL;
   if (job->state == INF_JOB_DONE)
     return "it has succeeded; submit it again to repeat it";
   return job->spec->needs_stdin ? "its standard input was not stored; run it again" : NULL;
@@ -101,7 +101,7 @@ inf_job_transition_retry (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
 
-  if (inf_job_check_retry (job))
+  if (job->save_error || inf_job_check_retry (job))
     return;
   job->n_failures = 0;
   if (inf_job_is_finished (job))

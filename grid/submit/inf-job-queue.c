@@ -824,36 +824,12 @@ inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached)
 }
 
 /**
- * inf_job_queue_retry_save:
- * @error: #INF_ERROR_INVALID if there is nothing to save; #INF_ERROR_REFUSED during shutdown
- *
- * Retries saving the result of a finished job. The job becomes active again, and its next final
- * state shows whether saving worked.
- *
- * Returns: whether saving has started
- */
-gboolean
-inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error)
-{
-  if (g_hash_table_contains (jobs->runners, job->id_text))
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "job %s is still active; its result will be saved when it finishes",
-                          job->name);
-  if (!job->save_error)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "job %s has no unsaved result; see 'infinity results'", job->name);
-  if (!check_open (jobs, error))
-    return FALSE;
-  start_runner (jobs, job, NULL, INF_JOB_EVENT_SAVE_REQUESTED);
-  return TRUE;
-}
-
-/**
  * inf_job_queue_retry:
  * @job: from inf_job_queue_get()
  * @error: #INF_ERROR_INVALID as for inf_job_check_retry(); #INF_ERROR_REFUSED during shutdown
  *
- * Starts another attempt, from the job's last checkpoint and with a new maximum cost.
+ * Starts another attempt, from the job's last checkpoint and with a new maximum cost. If the job's
+ * result could not be saved, this only retries saving, because another attempt would discard it.
  */
 gboolean
 inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
@@ -862,13 +838,18 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
   const char *reason = inf_job_queue_is_finishing (jobs, job) ? "its result is still being saved"
                                                               : inf_job_check_retry (job);
 
-  if (!reason && job->array.n_done > 0
+  if (!reason && !job->save_error && job->array.n_done > 0
       && !jobs->result_store.has_result (jobs->result_store.writer, job->name))
     reason = "the result of its finished tasks was removed; submit it again";
   if (reason)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot retry job %s: %s", job->name, reason);
   if (!check_open (jobs, error))
     return FALSE;
+  if (job->save_error)
+    {
+      start_runner (jobs, job, NULL, INF_JOB_EVENT_SAVE_REQUESTED);
+      return TRUE;
+    }
   if (runner)
     inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_RETRY_REQUESTED });
   else

@@ -47,7 +47,6 @@ gboolean inf_job_queue_cancel_tasks (InfJobQueue *jobs, InfJob *job, const char 
                                      GError **error);
 
 gboolean inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error);
-gboolean inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error);
 void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
                                  GAsyncReadyCallback callback, gpointer user_data);
 void inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,

@@ -190,7 +190,7 @@ fill_submitters_disk (void)
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
   g_assert_cmpint (grid_number (shown, "attempt"), ==, 1);
   if (*grid_text (shown, "save-error"))
-    grid_must (grid, "oak", "job", "save", job, NULL);
+    grid_must (grid, "oak", "job", "retry", job, NULL);
 }
 
 static const struct

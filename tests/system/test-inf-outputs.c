@@ -145,7 +145,7 @@ test_full_disks (void)
       "results=$INFINITY_HOME/results; mkdir -p to $results\n"
       "for dir in to $results; do mount -t tmpfs -o size=1M small $dir; done\n"
       "infinity run -q --name full --to to ./job; echo $?; ls -A $results\n"
-      "umount $results; infinity job save full >/dev/null 2>&1; infinity job wait -q full; ls -A "
+      "umount $results; infinity job retry full >/dev/null 2>&1; infinity job wait -q full; ls -A "
       "to\n"
       "infinity jobs --all | grep -c 'full-1 .*not delivered'; umount to\n"
       "infinity results full --to to 2>/dev/null; infinity jobs --all | grep -c 'full-1 .*not "

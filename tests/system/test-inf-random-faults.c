@@ -131,7 +131,7 @@ check_job (guint number, guint *n_retried)
   if (grid_number (job, "attempt") > N_RETRIES && g_str_equal (grid_text (job, "state"), "failed"))
     return;
   if (*grid_text (job, "save-error"))
-    grid_must (grid, "oak", "job", "save", jobs[number], NULL);
+    grid_must (grid, "oak", "job", "retry", jobs[number], NULL);
   if (grid_wait (grid, "oak", jobs[number]) != 0)
     {
       g_autoptr (GridResult) log = grid_call (grid, "oak", "job", "log", jobs[number], NULL);

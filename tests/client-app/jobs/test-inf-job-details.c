@@ -79,7 +79,7 @@ test_action_depends_on_failure (void)
 {
   check ("{'state': <'failed'>, 'failure': <'BadData'>}", "action", "job.edit");
   check ("{'state': <'failed'>, 'failure': <'Unreachable'>}", "action", "job.run-again");
-  check ("{'state': <'failed'>, 'save-error': <'full'>}", "action", "job.retry-save");
+  check ("{'state': <'failed'>, 'save-error': <'full'>}", "action", "job.retry");
   check ("{'state': <'done'>, 'removed': <true>}", "action", "");
   check ("{'state': <'done'>, 'delivery': <'incomplete'>}", "subtitle", "Outputs Not Delivered");
 }

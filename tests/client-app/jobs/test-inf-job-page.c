@@ -238,10 +238,11 @@ test_retry_save (InfClientFixture *fixture, gconstpointer data)
   g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Sa_ve Result"));
   inf_jobs_scenario_tell (
       fixture->node, RUNNING,
-      "{'name': <'heat-flow'>, 'state': <'failed'>, 'save-error': <'the disk is full'>}");
+      "{'name': <'heat-flow'>, 'state': <'failed'>, 'save-error': <'the disk is full'>,"
+      " 'can-retry': <true>}");
   INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Sa_ve Result"));
   inf_gui_test_click (fixture->root, "Sa_ve Result");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.RetrySave ('" RUNNING));
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Retry ('" RUNNING));
 }
 
 static void
