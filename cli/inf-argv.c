@@ -44,11 +44,18 @@ find_foreign (const InfForeignOption *option, const char *name)
   return NULL;
 }
 
+/* Returns whether the placeholder of @entry has the form "[=VALUE]". Such a value must be attached
+ * to the option, and is "*" if it is left out. */
+gboolean
+inf_argv_has_optional_value (const GOptionEntry *entry)
+{
+  return entry->arg_description && g_str_has_prefix (entry->arg_description, "[=");
+}
+
 static gboolean
 takes_value (const GOptionEntry *entry)
 {
-  return entry->arg != G_OPTION_ARG_NONE
-         && !(entry->flags & (G_OPTION_FLAG_NO_ARG | G_OPTION_FLAG_OPTIONAL_ARG));
+  return entry->arg != G_OPTION_ARG_NONE && !inf_argv_has_optional_value (entry);
 }
 
 /* Adds an option to the rewritten arguments. @value is the value attached to the option, or
@@ -66,6 +73,8 @@ add_option (Reader *reader, const GOptionEntry *entry, const char *written, cons
                    written, entry->long_name);
       return FALSE;
     }
+  if (!value && inf_argv_has_optional_value (entry))
+    value = "*";
   if (!value && takes_value (entry) && *reader->next)
     value = *reader->next++;
   if (is_pair && value && !strchr (value, '=') && *reader->next)

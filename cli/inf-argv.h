@@ -26,4 +26,5 @@ char **inf_argv_normalize (char **argv, const GOptionEntry *entries,
 char **inf_argv_skip_option (char **words, const GOptionEntry *entries,
                              const InfForeignOption *foreign, const GOptionEntry **ret_incomplete);
 char **inf_argv_protect_value (char **argv, const GOptionEntry *entries);
+gboolean inf_argv_has_optional_value (const GOptionEntry *entry);
 gboolean inf_argv_is_help (const char *word);

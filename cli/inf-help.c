@@ -146,7 +146,8 @@ append_options (GString *out, const InfCommand *command)
         g_string_printf (label, "-%c, ", entry->short_name);
       g_string_append_printf (label, "--%s", entry->long_name);
       if (entry->arg_description)
-        g_string_append_printf (label, " %s", entry->arg_description);
+        g_string_append_printf (label, "%s%s", inf_argv_has_optional_value (entry) ? "" : " ",
+                                entry->arg_description);
       append_row (out, label->str, entry->description, DESCRIPTION_COLUMN);
     }
   append_row (out, "-h, --help", "Show this help", DESCRIPTION_COLUMN);

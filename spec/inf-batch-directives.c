@@ -601,7 +601,7 @@ read_infinity_words (Reader *reader, char ***words, GError **error)
 
   for (char **word = *words; *word; word++)
     if (g_str_equal (*word, "--internet"))
-      inf_set_string (word, g_strdup ("--allow-domains=*"));
+      inf_set_string (word, g_strdup ("--internet=*"));
   g_option_context_set_help_enabled (context, FALSE);
   g_option_context_add_main_entries (context, inf_record_options_get_entries (&fields), NULL);
   if (!g_option_context_parse_strv (context, words, error)

@@ -222,10 +222,10 @@ static const InfField fields[] = {
     .help
     = "Don't encrypt traffic between ranks in one subnet; others there can read and change it" },
   { "internet", INF_STRING (InfJobSpec, internet), INF_PRESENCE (InfJobSpec, has_internet),
-    .flags = INF_FIELD_NULLABLE, .key = "Internet", .option = "allow-domains",
-    .placeholder = "NAMES",
-    .help = "Request internet access to these domains only, such as 'example.org,*.example.net', "
-            "or '*' for all",
+    .flags = INF_FIELD_NULLABLE, .key = "Internet", .option = "internet",
+    .placeholder = "[=DOMAINS]",
+    .help = "Request internet access, to all domains or only to DOMAINS, such as "
+            "'example.org,*.example.net'",
     .default_help = "no access" },
   { "batch", INF_BOOLEAN (InfJobSpec, is_script), .flags = INF_FIELD_OPTIONAL, .key = "Batch",
     .help = "Run the program once, as a job script that starts the ranks itself" },

@@ -557,7 +557,7 @@ describe_remedy (const InfCause *cause)
       return g_strdup ("run 'infinity peers' to list the hosts");
     case INF_REMEDY_INTERNET:
       return g_strdup (
-          "hosts must allow the domains in --allow-domains, or all domains without it; their "
+          "hosts must allow the domains in --internet=DOMAINS, or all domains without it; their "
           "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
     case INF_REMEDY_NETWORK:
       return g_strdup (INF_NETWORK_ADVICE);

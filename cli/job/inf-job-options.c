@@ -17,8 +17,6 @@
 InfJobOptions inf_job_options = { .fields = { &inf_job_spec_type } };
 
 const GOptionEntry inf_job_option_entries[] = {
-  { "internet", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.internet,
-    "Request internet access through an HTTP proxy (default: no access)", NULL },
   { "hostfile", 0, 0, G_OPTION_ARG_FILENAME, &inf_job_options.hostfile,
     "Read the hosts from FILE, with one 'NAME slots=N' per line (default: any host)", "FILE" },
   { "time", 't', 0, G_OPTION_ARG_STRING, &inf_job_options.slurm_time,
@@ -238,7 +236,6 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
   if (!check_exclusive (options, "time-limit", "time", options->slurm_time != NULL, error)
       || !check_exclusive (options, "memory", "mem", options->slurm_memory != NULL, error)
       || !check_exclusive (options, "host", "hostfile", options->hostfile != NULL, error)
-      || !check_exclusive (options, "allow-domains", "internet", options->internet, error)
       || !apply_fields (options, spec, error))
     return FALSE;
 
@@ -257,11 +254,6 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
     }
   else if (is_given (options, "ranks"))
     spec->all_slots = FALSE;
-  if (options->internet)
-    {
-      inf_set_string (&spec->internet, g_strdup ("*"));
-      spec->has_internet = TRUE;
-    }
   spec->wait_for_hosts |= options->is_waiting;
   if (options->partition)
     inf_terminal_message ("Ignored --partition, because the grid has one queue.");

@@ -17,7 +17,6 @@ typedef struct
   char *partition; /* ignored */
   gboolean requeues;
   gboolean never_requeues;
-  gboolean internet;
   gboolean is_waiting;
 
   gboolean is_dry_run;

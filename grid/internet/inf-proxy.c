@@ -224,7 +224,7 @@ check_name (InfProxy *self, const InfProxyRequest *request, GError **error)
 {
   if (!inf_name_list_has (self->job_names, request->host))
     return inf_error_set (error, INF_ERROR_DENIED,
-                          "the job did not request access to %s; add it to --allow-domains",
+                          "the job did not request access to %s; add it to --internet=DOMAINS",
                           request->host);
   return inf_name_list_has (self->policy.names, request->host)
          || deny (self, request, "the host does not allow access to this name", FALSE, error);

@@ -71,6 +71,8 @@ test_accepted (Fixture *fixture, gconstpointer command)
     { "--ntasks=4", "ranks", "uint32 4" },
     { "-c4", "cpus-per-rank", "uint32 4" },
     { "--cpus-per-task=4", "cpus-per-rank", "uint32 4" },
+    { "--internet", "internet", "'*'" },
+    { "--internet=example.org", "internet", "'example.org'" },
     { "-host a,b", "hosts", "['a', 'b']" },
     { "-H a:2,b:3", "hosts", "['a:2', 'b:3']" },
     { "-host a,b,a", "hosts", "['a:2', 'b:1']" },

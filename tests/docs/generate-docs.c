@@ -156,7 +156,8 @@ write_options (GString *out, const char *command)
 
       g_string_append_c (out, '|');
       append_cell (out, "%s`--%s%s%s`", entry->short_name ? letter : "", entry->long_name,
-                   entry->arg_description ? " " : "", entry->arg_description ?: "");
+                   entry->arg_description && !inf_argv_has_optional_value (entry) ? " " : "",
+                   entry->arg_description ?: "");
       append_cell (out, "%s", parts[0]);
       append_cell (out, "%s", parts[1] ?: "");
       g_string_append_c (out, '\n');
@@ -189,9 +190,10 @@ write_manual (GString *out, const char *command, const char *old)
     {
       g_autofree char *letter = g_strdup_printf ("-%c, ", entry->short_name);
       g_autofree char *option = g_strconcat ("--", entry->long_name, NULL);
-      g_autofree char *text = g_strdup_printf ("%s%s%s%s\n%s.\n", entry->short_name ? letter : "",
-                                               option, entry->arg_description ? " " : "",
-                                               entry->arg_description ?: "", entry->description);
+      g_autofree char *text = g_strdup_printf (
+          "%s%s%s%s\n%s.\n", entry->short_name ? letter : "", option,
+          entry->arg_description && !inf_argv_has_optional_value (entry) ? " " : "",
+          entry->arg_description ?: "", entry->description);
       g_autofree char *roff = format_roff (text, entry->arg_description);
       g_autofree char *name = format_roff (option, NULL);
 

@@ -35,7 +35,7 @@ static void
 test_international_names (void)
 {
   grid_assert_prints (grid,
-                      "infinity run -q --wait --allow-domains bücher.example taskfetch --stdout"
+                      "infinity run -q --wait --internet=bücher.example taskfetch --stdout"
                       " http://bücher.example:8000/grün.txt 2>err || cat err",
                       "green\n");
 }

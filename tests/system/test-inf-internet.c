@@ -97,9 +97,9 @@ static void
 test_domain_allowlist (void)
 {
   grid_must (grid, "ash", "host", "set", "--internet=example.org", NULL);
-  grid_refused (grid, JOB_REFUSED, "ash: ", "oak", "run", "--allow-domains=example.net",
-                "taskfetch", "http://example.org/hello", NULL);
-  grid_must (grid, "oak", "run", "--allow-domains=example.org", "--force", "--to", "/tmp/out",
+  grid_refused (grid, JOB_REFUSED, "ash: ", "oak", "run", "--internet=example.net", "taskfetch",
+                "http://example.org/hello", NULL);
+  grid_must (grid, "oak", "run", "--internet=example.org", "--force", "--to", "/tmp/out",
              "taskfetch", "--ignore-robots", "http://example.org/hello", NULL);
   expect_in_output ("\"status\": 200,");
   grid_must (grid, "ash", "host", "set", "--internet=yes", NULL);

@@ -118,7 +118,7 @@ check_internet (const InfHostPolicy *policy, const InfHostState *state,
     return g_strdup ("the host does not allow internet access; try other hosts");
   if (g_str_equal (missing, INF_NAME_LIST_ALL))
     return g_strdup_printf ("the host allows internet access only to %s; list the names with "
-                            "--allow-domains or try other hosts",
+                            "--internet=DOMAINS or try other hosts",
                             allowed);
   return g_strdup_printf ("the host does not allow access to %s; try other hosts", missing);
 }

@@ -222,7 +222,7 @@ test_refuses (Fixture *fixture, gconstpointer data)
 {
   start (fixture, "127.0.0.1,other.test,0x7f000001");
   expect_refused (fixture, "127.0.0.1", "is not public");
-  expect_refused (fixture, "localhost", "--allow-domains");
+  expect_refused (fixture, "localhost", "--internet=DOMAINS");
   expect_refused (fixture, "other.test", "does not allow");
 }
 
