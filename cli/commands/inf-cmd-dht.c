@@ -302,12 +302,12 @@ run_list (char **arguments, GError **error)
 }
 
 static int
-run_where (char **arguments, GError **error)
+print_replicas (const char *key, GError **error)
 {
   g_autoptr (GVariant) replicas = NULL;
   InfDBusDht1 *dht = open_dht (error);
 
-  if (!dht || !inf_dbus_dht1_call_list_replicas_sync (dht, arguments[0], &replicas, NULL, error))
+  if (!dht || !inf_dbus_dht1_call_list_replicas_sync (dht, key, &replicas, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (replica_columns, "id", replicas, "The DHT has no replicas yet.", error);
 }
@@ -315,6 +315,9 @@ run_where (char **arguments, GError **error)
 static int
 run_stats (char **arguments, GError **error)
 {
+  if (arguments[0])
+    return print_replicas (arguments[0], error);
+
   g_autoptr (GVariant) stats = NULL;
   InfDBusDht1 *dht = open_dht (error);
 
@@ -408,10 +411,10 @@ const InfCommand inf_commands_dht[] = {
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_del },
-  { .name = "watch",
+  { .name = "dht watch",
     .arguments = "KEY",
     .summary = "Print the value of a key in the DHT whenever it changes",
-    .examples = "infinity watch color",
+    .examples = "infinity dht watch color",
     .options = json_options,
     .min_arguments = 1,
     .max_arguments = 1,
@@ -424,19 +427,13 @@ const InfCommand inf_commands_dht[] = {
     .max_arguments = 1,
     .columns = key_columns,
     .run = run_list },
-  { .name = "dht where",
-    .arguments = "KEY",
-    .summary = "List the nodes that store a key",
-    .examples = "infinity dht where color",
-    .options = list_options,
-    .min_arguments = 1,
-    .max_arguments = 1,
-    .columns = replica_columns,
-    .run = run_where },
   { .name = "dht stats",
-    .summary = "Show statistics for the DHT and this node's part of it",
-    .examples = "infinity dht stats",
+    .arguments = "[KEY]",
+    .summary = "Show how the DHT is replicated, or which nodes store KEY",
+    .examples = "infinity dht stats\n"
+                "infinity dht stats color",
     .options = json_options,
+    .max_arguments = 1,
     .run = run_stats },
   { .name = "dht export",
     .arguments = "[PREFIX]",

@@ -37,7 +37,7 @@ def test_keys_need_no_namespace(node):
     for key in ("abc", "keys", "job", "other/a"):
         run(node, "put", key, "def")
         assert get(node, key) == b"def" and node.get(f"/api/dht/{key}")["value"] == "def"
-    assert b"oak" in run(node, "dht", "where", "abc").stdout
+    assert b"oak" in run(node, "dht", "stats", "abc").stdout
     for key in ("account/a", "service/a", "peer/a/b", "job/a/b"):
         assert key.encode() in run(node, "put", key, "x", status=1).stderr
 

@@ -158,7 +158,7 @@ def slow_link():
 def power_failure():
     """With five copies, any five of eight nodes hold all copies of 1/56 of the keys on average."""
     with DhtGrid(8) as grid:
-        results = grid.call_each("oak", [["dht", "where", "--json", key] for key in KEYS])
+        results = grid.call_each("oak", [["dht", "stats", "--json", key] for key in KEYS])
         replicas = {key: [node["name"] for node in json.loads(result.out)] for key, result in zip(KEYS, results)}
         assert all(len(names) == N_COPIES for names in replicas.values())
         # The number varies with the nodes' ids. Take the median of the sets that lose some key.
@@ -222,7 +222,7 @@ def links_break():
     with DhtGrid(7) as grid:
         grid.put("oak", KEYS[:40])
         grid.await_replicated(grid.hosts)
-        key = next(key for key in KEYS[:40] if "oak" not in grid.must("oak", "dht", "where", "--columns", "name", key))
+        key = next(key for key in KEYS[:40] if "oak" not in grid.must("oak", "dht", "stats", key).split())
         ends = [line.split()[-2:] for line in grid.on("oak", "ss", "-Htn", "state", "established").splitlines()]
         assert len(ends) >= 6, ends
         rules = [f"INPUT -p tcp --dport {own.split(':')[-1]} --sport {other.split(':')[-1]} -j DROP" for own, other in ends]

@@ -84,7 +84,8 @@ static void
 test_a_watcher_gets_a_line_for_each_change (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
-  g_autoptr (InfLabProcess) watcher = grid_spawn (grid, "elm", "watch", "watch", "user/a", NULL);
+  g_autoptr (InfLabProcess) watcher
+      = grid_spawn (grid, "elm", "watch", "dht", "watch", "user/a", NULL);
 
   grid_must (grid, "oak", "put", "user/a", "1", NULL);
   awaited = "1\n";
@@ -93,7 +94,7 @@ test_a_watcher_gets_a_line_for_each_change (void)
   awaited = "1\n2\n";
   grid_poll (has_watched, grid, GRID_TIMEOUT_MS, "the second value");
 
-  g_autoptr (JsonNode) replicas = grid_json (grid, "elm", "dht", "where", "user/a", NULL);
+  g_autoptr (JsonNode) replicas = grid_json (grid, "elm", "dht", "stats", "user/a", NULL);
   g_assert_cmpuint (json_array_get_length (json_node_get_array (replicas)), ==, 3);
 }
 
