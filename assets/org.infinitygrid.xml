@@ -679,13 +679,6 @@
     <method name="GetSharing">
       <arg name="sharing" type="a{sv}" direction="out"/>
     </method>
-    <!-- Hashes all shared files and stops sharing damaged ones. DAMAGED has their names, or the
-         hashes of those without a name. -->
-    <method name="Check">
-      <arg name="copy" type="s" direction="in"/>
-      <arg name="checked" type="u" direction="out"/>
-      <arg name="damaged" type="as" direction="out"/>
-    </method>
     <!-- Offers a file to one peer only. Returns when the peer has received it, within a day.
          Fails with Refused if the peer declines. Cancelling COPY withdraws the offer. -->
     <method name="Send">

@@ -434,31 +434,6 @@ run_unshare (char **arguments, GError **error)
 }
 
 static int
-run_check (char **arguments, GError **error)
-{
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
-  g_autoptr (GVariant) reply = NULL;
-  g_auto (GStrv) damaged = NULL;
-  guint32 n_files;
-
-  if (!files
-      || !(reply = inf_copy_call (files, "Check", g_variant_new ("(s)", INF_COPY_ID), TRUE, error)))
-    return INF_EXIT_FAILURE;
-  g_variant_get (reply, "(u^as)", &n_files, &damaged);
-  if (!damaged[0])
-    {
-      inf_terminal_message ("%u checked, none damaged.", n_files);
-      return INF_EXIT_SUCCESS;
-    }
-  g_autofree char *names = g_strjoinv (", ", damaged);
-  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "these files are damaged and no longer shared: %s; run 'infinity files get' to "
-               "download them from another node",
-               names);
-  return INF_EXIT_FAILURE;
-}
-
-static int
 run_cancel (char **arguments, GError **error)
 {
   InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
@@ -551,10 +526,6 @@ const InfCommand inf_commands_files[] = {
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_unshare },
-  { .name = "files check",
-    .summary = "Verify the hashes of shared files and stop sharing damaged ones",
-    .examples = "infinity files check",
-    .run = run_check },
   { .name = "files search",
     .arguments = "HASH|NAME…",
     .summary = "Search the grid for shared files",

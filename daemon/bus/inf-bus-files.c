@@ -56,7 +56,6 @@ static const InfBusMethod methods[] = {
   { "Fetch", G_CALLBACK (inf_ops_fetch), INF_BUS_OP },
   { "SetShared", G_CALLBACK (inf_ops_set_shared), INF_BUS_OP },
   { "GetSharing", G_CALLBACK (inf_view_describe_shared_folders) },
-  { "Check", G_CALLBACK (inf_ops_check_files), INF_BUS_OP },
   { "Send", G_CALLBACK (handle_send), INF_BUS_OP },
   { "Accept", G_CALLBACK (handle_accept) },
   { "ListTransfers", G_CALLBACK (inf_view_list_transfers) },

@@ -220,13 +220,6 @@ test_partial_files_are_evicted (void)
   grid_refused (grid, 1, "not enough disk space", "elm", "files", "get", "numbers", NULL);
   shell (grid, "elm", "cd $INFINITY_HOME/objects; mv other partial/");
   grid_must (grid, "elm", "files", "get", "numbers", NULL);
-
-  grid_must (grid, "elm", "files", "check", NULL);
-  shell (grid, "elm",
-         "f=$(find $INFINITY_HOME/objects -size +9M); chmod u+w $f; "
-         "printf X | dd of=$f conv=notrunc status=none");
-  grid_refused (grid, 1, "no longer shared: numbers", "elm", "files", "check", NULL);
-  grid_must (grid, "elm", "files", "check", NULL);
 }
 
 static void
