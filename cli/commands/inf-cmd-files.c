@@ -111,14 +111,6 @@ make_path (const char *argument, GError **error)
   return NULL;
 }
 
-static gboolean
-check_not_folder (const char *path, const char *advice, GError **error)
-{
-  if (!g_file_test (path, G_FILE_TEST_IS_DIR))
-    return TRUE;
-  return inf_error_set (error, INF_ERROR_FAILED, "'%s' is a folder; %s", path, advice);
-}
-
 /* Returns the absolute destination. A trailing slash is preserved, because it marks a folder. */
 static char *
 make_target (GError **error)
@@ -130,13 +122,71 @@ make_target (GError **error)
   return g_build_filename (path, opt_to && g_str_has_suffix (opt_to, "/") ? "/" : NULL, NULL);
 }
 
+/* Describes the remaining hashing work, or returns NULL if there is none. */
+static char *
+describe_hashing (const InfFoldersView *sharing)
+{
+  g_autofree char *left = inf_quantity_format_size (sharing->left_bytes);
+
+  return sharing->is_busy ? g_strconcat (left, " left to hash", NULL) : NULL;
+}
+
+static InfFoldersView *
+get_sharing (InfDBusFiles1 *files, GError **error)
+{
+  g_autoptr (GVariant) value = NULL;
+
+  if (!inf_dbus_files1_call_get_sharing_sync (files, &value, NULL, error))
+    return NULL;
+  return inf_record_from_variant (&inf_folders_view_type, value, error);
+}
+
+static gboolean
+await_hashing (InfDBusFiles1 *files, GError **error)
+{
+  g_autoptr (InfProgress) progress = inf_progress_new ();
+
+  for (;; g_usleep (SHARING_POLL_US))
+    {
+      g_autoptr (InfFoldersView) sharing = get_sharing (files, error);
+      if (!sharing)
+        return FALSE;
+      g_autofree char *text = describe_hashing (sharing);
+      if (!text)
+        return TRUE;
+      inf_progress_update (progress, "hashing", INF_PROGRESS_UNKNOWN, text);
+    }
+}
+
+static gboolean
+report_folders (InfDBusFiles1 *files, GError **error)
+{
+  g_autoptr (InfFoldersView) sharing = get_sharing (files, error);
+
+  if (!sharing || !sharing->paths[0])
+    return sharing != NULL;
+  g_autofree char *paths = g_strjoinv (", ", sharing->paths);
+  g_autofree char *shown = inf_text_make_safe (paths);
+  g_autofree char *hashing = describe_hashing (sharing);
+  inf_terminal_message ("Sharing %u %s in %s%s%s.", sharing->n_files,
+                        sharing->n_files == 1 ? "file" : "files", shown, hashing ? "; " : "",
+                        hashing ? hashing : "");
+  if (sharing->n_skipped > 0)
+    inf_terminal_message (
+        "Skipped files: %u (unreadable, unprintable name, or over the limit of 100,000 files).",
+        sharing->n_skipped);
+  return TRUE;
+}
+
 static int
-run_list (char **arguments, GError **error)
+print_own_files (GError **error)
 {
   g_autoptr (GVariant) list = NULL;
   InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
 
   if (!files || !inf_dbus_files1_call_list_sync (files, &list, NULL, error))
+    return INF_EXIT_FAILURE;
+  if (!inf_list_options.is_json && !inf_list_options.is_quiet && !report_folders (files, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (file_columns, "sha256", list,
                          "No files. Run 'infinity files add FILE' to share one.", error);
@@ -182,15 +232,15 @@ list_shared (InfDBusFiles1 *files, const char *node, GError **error)
 }
 
 static int
-run_list_shared (char **arguments, GError **error)
+run_list (char **arguments, GError **error)
 {
   g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   int status;
 
-  if (!arguments[0])
-    return run_list (arguments, error);
-  if (!inf_list_begin (shared_columns, &status, error))
+  if (!inf_list_begin (arguments[0] ? shared_columns : file_columns, &status, error))
     return status;
+  if (!arguments[0])
+    return print_own_files (error);
   InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
   g_autoptr (GPtrArray) shared = files ? list_shared (files, arguments[0], error) : NULL;
   if (!shared)
@@ -240,6 +290,33 @@ run_search (char **arguments, GError **error)
   return status;
 }
 
+static gboolean
+add_folder (InfDBusFiles1 *files, const char *path, GError **error)
+{
+  return inf_dbus_files1_call_set_shared_sync (files, path, TRUE, NULL, error)
+         && await_hashing (files, error) && report_folders (files, error);
+}
+
+static gboolean
+add_file (InfDBusFiles1 *files, const char *path, const char *argument, GError **error)
+{
+  g_autoptr (GVariant) reply
+      = inf_copy_call (files, "Add", g_variant_new ("(ss)", path, INF_COPY_ID), TRUE, error);
+  g_autofree char *shown = inf_text_make_safe (argument);
+  const char *sha256;
+
+  if (!reply)
+    return FALSE;
+  g_variant_get (reply, "(&s)", &sha256);
+  if (strrchr (path, '/')[1] == '.' || !g_str_equal (shown, argument))
+    inf_terminal_message (
+        "The file name is hidden or unprintable, so the file can be found only by its hash.");
+  /* Use the same format as sha256sum. */
+  g_autofree char *line = g_strdup_printf ("%s  %s\n", sha256, shown);
+  inf_terminal_print (line);
+  return TRUE;
+}
+
 static int
 run_add (char **arguments, GError **error)
 {
@@ -248,24 +325,12 @@ run_add (char **arguments, GError **error)
   for (guint i = 0; files && arguments[i]; i++)
     {
       g_autofree char *path = make_path (arguments[i], error);
-      if (!path || !check_not_folder (path, "use 'infinity files share' to share a folder", error))
-        return INF_EXIT_FAILURE;
-      g_autoptr (GVariant) reply
-          = inf_copy_call (files, "Add", g_variant_new ("(ss)", path, INF_COPY_ID),
-                           !inf_list_options.is_quiet, error);
-      g_autofree char *line = NULL;
-      const char *sha256;
 
-      if (!reply)
+      if (!path
+          || !(g_file_test (path, G_FILE_TEST_IS_DIR)
+                   ? add_folder (files, path, error)
+                   : add_file (files, path, arguments[i], error)))
         return INF_EXIT_FAILURE;
-      g_variant_get (reply, "(&s)", &sha256);
-      g_autofree char *shown = inf_text_make_safe (arguments[i]);
-      if (strrchr (path, '/')[1] == '.' || !g_str_equal (shown, arguments[i]))
-        inf_terminal_message (
-            "The file name is hidden or unprintable, so the file can be found only by its hash.");
-      /* Use the same format as sha256sum. */
-      line = g_strdup_printf ("%s  %s\n", sha256, shown);
-      inf_terminal_print (line);
     }
   return files ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
@@ -291,6 +356,27 @@ report_transfer (const InfTransferView *transfer, int number, GError **error)
   return INF_EXIT_FAILURE;
 }
 
+/* Copies @file out of this node's store, which needs no grid. If it is not there, the command fails
+ * with @fetch_error. */
+static int
+save_own_copy (InfDBusFiles1 *files, const char *file, const char *to, const GError *fetch_error,
+               GError **error)
+{
+  g_autofree char *name = g_path_get_basename (opt_name ?: file);
+  g_autofree char *path
+      = g_build_filename (to, g_file_test (to, G_FILE_TEST_IS_DIR) ? name : NULL, NULL);
+  g_autoptr (GError) local = NULL;
+  g_autoptr (GVariant) reply
+      = inf_copy_call (files, "Save", g_variant_new ("(sss)", file, path, INF_COPY_ID),
+                       !inf_list_options.is_quiet, &local);
+
+  if (reply)
+    return report_transfer (
+        &(InfTransferView){ .name = name, .to = path, .state = INF_TRANSFER_DONE }, 0, error);
+  g_propagate_error (error, g_error_copy (inf_error_is_not_found (local) ? fetch_error : local));
+  return INF_EXIT_FAILURE;
+}
+
 static int
 run_get (char **arguments, GError **error)
 {
@@ -300,10 +386,16 @@ run_get (char **arguments, GError **error)
   InfDBusFiles1 *files = to ? inf_client_get_files (inf_connection_open (error), error) : NULL;
   int number;
 
-  if (!files
-      || !inf_dbus_files1_call_fetch_sync (files, arguments[0], opt_name ? opt_name : "", to, &id,
-                                           NULL, error))
+  if (!files)
     return INF_EXIT_FAILURE;
+  if (!inf_dbus_files1_call_fetch_sync (files, arguments[0], opt_name ?: "", to, &id, NULL, error))
+    {
+      /* An ambiguous name must not select this node's file. */
+      if (g_error_matches (*error, INF_ERROR, INF_ERROR_INVALID))
+        return INF_EXIT_FAILURE;
+      g_autoptr (GError) fetch_error = g_steal_pointer (error);
+      return save_own_copy (files, arguments[0], to, fetch_error, error);
+    }
   transfer = inf_transfer_watch (files, id, !inf_list_options.is_quiet, &number, error);
   return transfer ? report_transfer (transfer, number, error) : INF_EXIT_FAILURE;
 }
@@ -328,8 +420,14 @@ run_send (char **arguments, GError **error)
   g_autofree char *path = make_path (arguments[0], error);
   InfDBusFiles1 *files = path ? inf_client_get_files (inf_connection_open (error), error) : NULL;
 
-  if (!files || !check_not_folder (path, "create an archive and send that", error))
+  if (!files)
     return INF_EXIT_FAILURE;
+  if (g_file_test (path, G_FILE_TEST_IS_DIR))
+    {
+      inf_error_set (error, INF_ERROR_FAILED, "'%s' is a folder; create an archive and send that",
+                     path);
+      return INF_EXIT_FAILURE;
+    }
   if (access (path, R_OK) != 0)
     {
       inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read '%s'", path);
@@ -346,93 +444,6 @@ run_send (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-static gboolean
-set_shared (InfDBusFiles1 *files, char **arguments, gboolean is_shared, GError **error)
-{
-  for (guint i = 0; arguments[i]; i++)
-    {
-      g_autofree char *path = make_path (arguments[i], error);
-      if (!path || !inf_dbus_files1_call_set_shared_sync (files, path, is_shared, NULL, error))
-        return FALSE;
-    }
-  return TRUE;
-}
-
-/* Describes the remaining hashing work, or returns NULL if there is none. */
-static char *
-describe_hashing (const InfFoldersView *sharing)
-{
-  g_autofree char *left = inf_quantity_format_size (sharing->left_bytes);
-
-  return sharing->is_busy ? g_strconcat (left, " left to hash", NULL) : NULL;
-}
-
-static InfFoldersView *
-get_sharing (InfDBusFiles1 *files, GError **error)
-{
-  g_autoptr (GVariant) value = NULL;
-
-  if (!inf_dbus_files1_call_get_sharing_sync (files, &value, NULL, error))
-    return NULL;
-  return inf_record_from_variant (&inf_folders_view_type, value, error);
-}
-
-static gboolean
-await_hashing (InfDBusFiles1 *files, GError **error)
-{
-  g_autoptr (InfProgress) progress = inf_progress_new ();
-
-  for (;; g_usleep (SHARING_POLL_US))
-    {
-      g_autoptr (InfFoldersView) sharing = get_sharing (files, error);
-      if (!sharing)
-        return FALSE;
-      g_autofree char *text = describe_hashing (sharing);
-      if (!text)
-        return TRUE;
-      inf_progress_update (progress, "hashing", INF_PROGRESS_UNKNOWN, text);
-    }
-}
-
-static int
-run_share (char **arguments, GError **error)
-{
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
-  g_autoptr (InfFoldersView) sharing = NULL;
-
-  if (!files || !set_shared (files, arguments, TRUE, error)
-      || (arguments[0] && !await_hashing (files, error)) || !(sharing = get_sharing (files, error)))
-    return INF_EXIT_FAILURE;
-  if (!sharing->paths[0])
-    {
-      inf_terminal_message ("No shared folders. Run 'infinity files share FOLDER' to share one.");
-      return INF_EXIT_SUCCESS;
-    }
-  for (guint i = 0; sharing->paths[i]; i++)
-    {
-      g_autofree char *shown = inf_text_make_safe (sharing->paths[i]);
-      g_autofree char *line = g_strconcat (shown, "\n", NULL);
-      inf_terminal_print (line);
-    }
-  g_autofree char *hashing = describe_hashing (sharing);
-  inf_terminal_message ("Sharing %u %s with the grid%s%s.", sharing->n_files,
-                        sharing->n_files == 1 ? "file" : "files", hashing ? "; " : "",
-                        hashing ? hashing : "");
-  if (sharing->n_skipped > 0)
-    inf_terminal_message (
-        "Skipped files: %u (unreadable, unprintable name, or over the limit of 100,000 files).",
-        sharing->n_skipped);
-  return INF_EXIT_SUCCESS;
-}
-
-static int
-run_unshare (char **arguments, GError **error)
-{
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
-
-  return files && set_shared (files, arguments, FALSE, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
-}
-
 static int
 run_cancel (char **arguments, GError **error)
 {
@@ -443,25 +454,19 @@ run_cancel (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-static int
-run_save (char **arguments, GError **error)
+/* @name: a path that is shared in place, or else the name or hash of a copy in the store */
+static gboolean
+stop_sharing (InfDBusFiles1 *files, const char *name, GError **error)
 {
-  g_autofree char *destination = make_path (arguments[1], error);
+  g_autofree char *path = make_path (name, NULL);
+  g_autoptr (GError) local = NULL;
 
-  if (!destination)
-    return INF_EXIT_FAILURE;
-  g_autofree char *path = g_build_filename (
-      destination, g_file_test (destination, G_FILE_TEST_IS_DIR) ? arguments[0] : NULL, NULL);
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
-  g_autoptr (GVariant) reply = NULL;
-
-  if (files)
-    reply = inf_copy_call (files, "Save", g_variant_new ("(sss)", arguments[0], path, INF_COPY_ID),
-                           !inf_list_options.is_quiet, error);
-  if (!reply)
-    return INF_EXIT_FAILURE;
-  inf_terminal_message ("Saved '%s' as %s.", arguments[0], path);
-  return INF_EXIT_SUCCESS;
+  if (path && inf_dbus_files1_call_set_shared_sync (files, path, FALSE, NULL, &local))
+    return TRUE;
+  if (!path || inf_error_is_not_found (local))
+    return inf_dbus_files1_call_remove_sync (files, name, NULL, error);
+  g_propagate_error (error, g_steal_pointer (&local));
+  return FALSE;
 }
 
 static int
@@ -471,9 +476,9 @@ run_remove (char **arguments, GError **error)
 
   for (guint i = 0; files && arguments[i]; i++)
     {
-      if (!inf_dbus_files1_call_remove_sync (files, arguments[i], NULL, error))
+      if (!stop_sharing (files, arguments[i], error))
         return INF_EXIT_FAILURE;
-      inf_terminal_message ("Removed '%s'.", arguments[i]);
+      inf_terminal_message ("Stopped sharing '%s'.", arguments[i]);
     }
   return files ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
@@ -496,36 +501,18 @@ static const GOptionEntry accept_options[] = {
 };
 
 const InfCommand inf_commands_files[] = {
-  { .name = "files",
-    .summary = "List the files stored on this node",
-    .examples = "infinity files\n"
-                "infinity files --columns name,size",
-    .options = list_options,
-    .columns = file_columns,
-    .run = run_list },
   { .name = "files add",
-    .arguments = "FILE…",
-    .summary = "Copy files into the store, share them and print their hashes",
-    .details = "Ctrl+C cancels the copy and removes the partial file.",
-    .examples = "infinity files add mesh.dat",
+    .arguments = "FILE|FOLDER…",
+    .summary = "Share files or folders with the grid",
+    .details
+    = "A file is copied into this node's store, and its hash is printed. Ctrl+C cancels the copy.\n"
+      "A folder is shared in place, including new and changed files. Hidden files and links are "
+      "skipped. After Ctrl+C, hashing continues in the background.",
+    .examples = "infinity files add mesh.dat\n"
+                "infinity files add ~/datasets",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_add },
-  { .name = "files share",
-    .arguments = "[FOLDER|FILE…]",
-    .summary = "Share folders or files in place, or list the shared paths",
-    .details = "New and changed files are shared automatically. Hidden files and links are "
-               "skipped. If you press Ctrl+C, hashing continues in the background.",
-    .examples = "infinity files share ~/datasets",
-    .max_arguments = INF_ANY_NUMBER,
-    .run = run_share },
-  { .name = "files unshare",
-    .arguments = "FOLDER|FILE…",
-    .summary = "Stop sharing folders or files without deleting them",
-    .examples = "infinity files unshare ~/datasets",
-    .min_arguments = 1,
-    .max_arguments = INF_ANY_NUMBER,
-    .run = run_unshare },
   { .name = "files search",
     .arguments = "HASH|NAME…",
     .summary = "Search the grid for shared files",
@@ -538,18 +525,19 @@ const InfCommand inf_commands_files[] = {
     .run = run_search },
   { .name = "files list",
     .arguments = "[NODE]",
-    .summary = "List the files that a node or HTTP guest shares",
-    .details = "Without NODE, this is the same as 'infinity files'.",
-    .examples = "infinity files list elm",
+    .summary = "List this node's files, or those that NODE shares",
+    .examples = "infinity files list\n"
+                "infinity files list elm",
     .options = list_options,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
-    .run = run_list_shared },
+    .run = run_list },
   { .name = "files get",
     .arguments = "HASH|NAME",
     .summary = "Download a shared file",
     .details = "NAME may include folders. This node then shares the file too. Ctrl+C stops the "
-               "download; run the same command to resume it.",
+               "download; run the same command to resume it. A file in this node's store is "
+               "available without the grid.",
     .examples = "infinity files get mesh.dat --to data/",
     .options = get_options,
     .min_arguments = 1,
@@ -568,19 +556,11 @@ const InfCommand inf_commands_files[] = {
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_cancel },
-  { .name = "files save",
-    .arguments = "FILE PATH",
-    .summary = "Copy a stored file to PATH",
-    .details = "FILE is a name or the start of a hash. Ctrl+C cancels the copy and removes the "
-               "partial file.",
-    .examples = "infinity files save mesh.dat copy.dat",
-    .min_arguments = 2,
-    .max_arguments = 2,
-    .words = INF_WORDS_FILES,
-    .run = run_save },
   { .name = "files remove",
-    .arguments = "FILE…",
-    .summary = "Remove files from the store and stop sharing them",
+    .arguments = "FILE|FOLDER…",
+    .summary = "Stop sharing files or folders",
+    .details = "FILE is a name or the start of a hash. Only its copy in this node's store is "
+               "deleted, never an original.",
     .examples = "infinity files remove mesh.dat",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
@@ -596,12 +576,12 @@ const InfCommand inf_commands_files[] = {
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_accept },
-  { .name = "send",
+  { .name = "files send",
     .arguments = "FILE PEER",
     .summary = "Send a file to one node",
     .details = "Waits until the recipient has downloaded or declined the file. No other node can "
                "download it. Ctrl+C cancels the offer.",
-    .examples = "infinity send mesh.dat elm",
+    .examples = "infinity files send mesh.dat elm",
     .min_arguments = 2,
     .max_arguments = 2,
     .run = run_send },

@@ -292,7 +292,8 @@ inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GErro
   if (file->is_in_folder)
     return inf_error_set (
         error, INF_ERROR_REFUSED,
-        "cannot remove '%s': it is shared in place; move the file or unshare its folder", name);
+        "cannot remove '%s': it is shared in place; move the file or stop sharing its folder",
+        name);
   inf_store_stat (owner_files->store, id, &object);
   if (object.n_pins > 1)
     return inf_error_set (error, INF_ERROR_REFUSED,

@@ -345,7 +345,7 @@ change_roots (InfSharedFolders *self, const char *path, gboolean is_shared, GErr
     }
   if (!is_shared)
     g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                 "'%s' is not shared; 'infinity files share' lists the shared paths", path);
+                 "'%s' is not shared; 'infinity files list' shows the shared paths", path);
   else if (!real)
     g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s: %s", path, g_strerror (saved_errno));
   else if (!g_utf8_validate (real, -1, NULL))

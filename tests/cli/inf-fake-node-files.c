@@ -92,6 +92,23 @@ on_list_files (InfDBusFiles1 *files, GDBusMethodInvocation *invocation, InfFakeN
 }
 
 static gboolean
+on_set_shared (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invocation,
+               const char *path, gboolean is_shared, InfFakeNode *fake)
+{
+  if (is_shared)
+    return inf_fake_node_on_plain_call (skeleton, invocation, fake);
+  g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_NOT_FOUND, "not shared");
+  return TRUE;
+}
+
+static gboolean
+on_get_sharing (InfDBusFiles1 *files, GDBusMethodInvocation *invocation, InfFakeNode *fake)
+{
+  inf_fake_node_reply (invocation, g_variant_new ("a{sv}", NULL));
+  return TRUE;
+}
+
+static gboolean
 on_list_transfers (InfDBusFiles1 *files, GDBusMethodInvocation *invocation, InfFakeNode *fake)
 {
   GVariant *none[] = { NULL };
@@ -158,6 +175,8 @@ inf_fake_node_connect_files (InfFakeNode *fake)
     { fake->files, "handle-fetch", G_CALLBACK (on_fetch) },
     { fake->files, "handle-cancel-transfer", G_CALLBACK (on_cancel_transfer) },
     { fake->files, "handle-save", G_CALLBACK (on_copy_3) },
+    { fake->files, "handle-set-shared", G_CALLBACK (on_set_shared) },
+    { fake->files, "handle-get-sharing", G_CALLBACK (on_get_sharing) },
     { fake->files, "handle-remove", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->copies, "handle-cancel", G_CALLBACK (on_cancel_copy) },
   };

@@ -172,7 +172,6 @@ test_usage (Fixture *fixture, gconstpointer data)
                                    { "run", "--nodes", "x", "taskadd" },
                                    { "run", "taskadd", "--nodes", "4" },
                                    { "files", "get" },
-                                   { "files", "save", "a" },
                                    { "credits", "history", "--limit=-1" },
                                    { "completion", "csh" },
                                    { "help", "burn" },

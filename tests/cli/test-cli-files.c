@@ -32,7 +32,7 @@ test_list (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) empty = NULL, table = NULL, quiet = NULL, completed = NULL;
 
-  empty = inf_cli_run (fixture->dir, "files", NULL);
+  empty = inf_cli_run (fixture->dir, "files", "list", NULL);
   inf_cli_assert_contains (empty->err->str, "infinity files add");
   inf_fake_node_take (
       &fixture->fake->file_list,
@@ -42,12 +42,12 @@ test_list (Fixture *fixture, gconstpointer data)
                             " {'sha256': <'0123456789abcdef'>, 'name': <''>, 'size': <@t 5>,"
                             "  'added-unix': <@x 1700000000000000>, 'shared': <false>,"
                             "  'in-use': <true>}]"));
-  table = inf_cli_run (fixture->dir, "files", NULL);
+  table = inf_cli_run (fixture->dir, "files", "list", NULL);
   g_assert_cmpstr (table->out->str, ==,
                    "SHA-256     NAME            SIZE  ADDED                SHARED  IN USE\n"
                    "abcdef0123  numbers.txt  2.0 KiB  2023-11-14 22:13:20  yes     no\n"
                    "0123456789  -                5 B  2023-11-14 22:13:20  no      yes\n");
-  quiet = inf_cli_run (fixture->dir, "files", "-q", NULL);
+  quiet = inf_cli_run (fixture->dir, "files", "list", "-q", NULL);
   g_assert_cmpstr (quiet->out->str, ==, "abcdef0123456789\n0123456789abcdef\n");
   completed = inf_cli_run (fixture->dir, "complete", "files", "remove", "", NULL);
   g_assert_cmpstr (completed->out->str, ==, "numbers.txt\n0123456789\n");
@@ -56,24 +56,19 @@ test_list (Fixture *fixture, gconstpointer data)
 static void
 test_simple_commands (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfCliRun) add = NULL, save = NULL, drop = NULL, cancel = NULL;
+  g_autoptr (InfCliRun) add = NULL, drop = NULL, cancel = NULL;
 
   add = inf_cli_run (fixture->dir, "files", "add", "/a/../numbers.txt", "/b", NULL);
   g_assert_cmpstr (add->out->str, ==, "abcdef  /a/../numbers.txt\nabcdef  /b\n");
   g_assert_true (inf_fake_node_was_called (fixture->fake, "Add /numbers.txt"));
-  save = inf_cli_run (fixture->dir, "files", "save", "numbers.txt", "/tmp/./x", NULL);
-  g_assert_true (
-      inf_fake_node_was_called (fixture->fake, "Save ('numbers.txt', '/tmp/x', 'copy')"));
   drop = inf_cli_run (fixture->dir, "files", "remove", "abc", "def", NULL);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "Remove ('abc',)"));
   g_assert_true (inf_fake_node_was_called (fixture->fake, "Remove ('def',)"));
   cancel = inf_cli_run (fixture->dir, "files", "cancel", "7", NULL);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "CancelTransfer 7"));
-  g_assert_cmpint (add->status + save->status + drop->status + cancel->status, ==, 0);
-  g_autoptr (InfCliRun) into = inf_cli_run (fixture->dir, "files", "save", "n", "/tmp", NULL);
-  g_assert_true (inf_fake_node_was_called (fixture->fake, "Save ('n', '/tmp/n', 'copy')"));
+  g_assert_cmpint (add->status + drop->status + cancel->status, ==, 0);
   g_autoptr (InfCliRun) folder = inf_cli_run (fixture->dir, "files", "add", "/tmp", NULL);
-  inf_cli_assert_contains (folder->err->str, "files share");
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "SetShared ('/tmp', true)"));
   g_autoptr (InfCliRun) unknown = inf_cli_run (fixture->dir, "files", "rm", "n", NULL);
   inf_cli_assert_contains (unknown->err->str, "unknown command 'files rm'");
 }
@@ -81,8 +76,7 @@ test_simple_commands (Fixture *fixture, gconstpointer data)
 static void
 test_destination_must_be_utf8 (Fixture *fixture, gconstpointer data)
 {
-  const char *const commands[][5]
-      = { { "files", "get", "a" }, { "files", "accept", "7" }, { "files", "save", "a", "b" } };
+  const char *const commands[][5] = { { "files", "get", "a" }, { "files", "accept", "7" } };
   g_autofree char *previous = g_get_current_dir ();
   g_autofree char *folder = g_build_filename (fixture->dir, "caf\xe9", NULL);
 
@@ -205,7 +199,6 @@ test_a_signal_cancels_a_copy (Fixture *fixture, gconstpointer data)
 {
   const char *const commands[][8] = {
     { "files", "add", "/a", "/b" },
-    { "files", "save", "numbers.txt", "/tmp/x" },
     { "results", "sum-1", "--archive", "/tmp/x.zip" },
     { "results", "sum-1", "--to", "/tmp/x" },
     { "results", "sum-1", "a.txt", "--to", "/tmp/x" },

@@ -58,7 +58,7 @@ def in_host_app(host, infinity):
     """Runs on elm."""
     (HOME / "sets").mkdir(parents=True)
     (HOME / "sets" / "note.txt").write_bytes(NOTE)
-    subprocess.run([infinity, "files", "share", HOME / "sets"], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([infinity, "files", "add", HOME / "sets"], check=True, stdout=subprocess.DEVNULL)
     with Notifications() as notices, App([host], ENVIRONMENT) as app:
         app.select("Pages", "Files")
         app.wait_shows("Sharing 1 file")

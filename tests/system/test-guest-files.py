@@ -169,7 +169,7 @@ def test_a_guest_downloads_from_members(grid):
 def test_a_guest_cannot_claim_a_private_file(grid):
     """A file that elm is sending to one node is in its store, but knowing the hash is not enough."""
     content = b"for oak only"
-    SERVERS.append(subprocess.Popen(grid.command("elm", grid.infinity, "send", str(write(grid.folder / "private", content)), "oak"),
+    SERVERS.append(subprocess.Popen(grid.command("elm", grid.infinity, "files", "send", str(write(grid.folder / "private", content)), "oak"),
                                     stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
     offer, = eventually(lambda: [each for each in grid.list("oak", "files", "transfers") if each["state"] == "offered"])
     assert "404" in grid.download(sha256(content), grid.folder / "stolen").stderr
@@ -220,7 +220,7 @@ def test_a_lying_member_cannot_serve_a_guest(grid):
 
     check_refusal()
     eventually(lambda: grid.list_objects("elm") == before)
-    SERVERS.append(subprocess.Popen(grid.command("elm", grid.infinity, "send", str(grid.folder / "disputed"), "oak"),
+    SERVERS.append(subprocess.Popen(grid.command("elm", grid.infinity, "files", "send", str(grid.folder / "disputed"), "oak"),
                                     stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
     offer, = eventually(lambda: [each for each in grid.list("oak", "files", "transfers") if each["state"] == "offered"])
     check_refusal()
@@ -244,7 +244,7 @@ def test_ranges_are_served_while_the_file_is_shared(grid):
 def test_search_matches_any_part_and_shows_folders(grid):
     for path in ("run1/final-Mesh.dat", "run2/final-Mesh.dat", "Überblick.txt"):
         write(grid.folder / "study" / path, path.encode())
-    grid.run("ash", "files", "share", grid.folder / "study")
+    grid.run("ash", "files", "add", grid.folder / "study")
     meshes = [("study/run1", "final-Mesh.dat"), ("study/run2", "final-Mesh.dat")]
     eventually(lambda: len(grid.search("oak", "study")) == 3)
     assert grid.search("oak", "mesh") == meshes and grid.search("oak", "run2") == meshes[1:]
@@ -270,7 +270,7 @@ def test_list_is_complete(grid):
     paths = [f"many/{i % 7}/{i}" for i in range(1100)]
     for path in paths:
         write(grid.folder / path, b"the same content")
-    grid.run("oak", "files", "share", grid.folder / "many")
+    grid.run("oak", "files", "add", grid.folder / "many")
     for host in ("oak", "ash"):
         listed = [f"{file['folder']}/{file['name']}" for file in grid.list(host, "files", "list", "oak") if file["folder"]]
         assert listed == sorted(paths), len(listed)

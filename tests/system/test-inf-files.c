@@ -36,7 +36,7 @@ assert_is_the_file (Grid *grid, const char *host, const char *name)
 static void
 assert_listed (Grid *grid, const char *host, const char *sha256, gboolean is_listed)
 {
-  g_autoptr (JsonNode) list = grid_json (grid, host, "files", NULL);
+  g_autoptr (JsonNode) list = grid_json (grid, host, "files", "list", NULL);
   JsonObject *file = grid_find (list, "sha256", sha256);
 
   g_assert_true ((file != NULL) == is_listed);
@@ -147,7 +147,7 @@ test_job_cleanup_keeps_added_files (void)
   grid_check_result (grid, "oak", "sum", "numbers.txt", "out/sum.txt");
   assert_listed (grid, "oak", sha256, TRUE);
   assert_listed (grid, "elm", sha256, TRUE);
-  g_autoptr (JsonNode) list = grid_json (grid, "elm", "files", NULL);
+  g_autoptr (JsonNode) list = grid_json (grid, "elm", "files", "list", NULL);
   /* The files that the job brought along are removed. */
   g_assert_cmpuint (json_array_get_length (json_node_get_array (list)), ==, 1);
 }

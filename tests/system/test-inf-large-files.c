@@ -305,7 +305,7 @@ test_slow_source_is_bypassed (void)
 
   /* Open the link from ash to elm now, so that the delay does not affect its handshake. */
   grid_must (grid, "elm", "files", "add", "/etc/hostname", NULL);
-  g_autoptr (GridResult) listed = grid_call (grid, "elm", "files", "--json", NULL);
+  g_autoptr (GridResult) listed = grid_call (grid, "elm", "files", "list", "--json", NULL);
   g_autoptr (JsonNode) list = json_from_string (listed->out, NULL);
   JsonObject *small = grid_find (list, "name", "hostname");
   grid_must (grid, "ash", "files", "get", json_object_get_string_member (small, "sha256"), NULL);

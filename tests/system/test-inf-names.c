@@ -50,7 +50,7 @@ test_name_stays_bound (void)
   grid_write (grid, "oak", "secret", "for ash");
   grid_refused (grid, 125, "ash: offline", "oak", "run", "--host", "ash", "--no-software",
                 "/bin/true", NULL);
-  grid_refused (grid, 3, "ash is offline", "oak", "send", "/tmp/secret", "ash", NULL);
+  grid_refused (grid, 3, "ash is offline", "oak", "files", "send", "/tmp/secret", "ash", NULL);
   grid_must (grid, "ash", "daemon", "start", NULL);
   assert_runs_on (grid, "ash", "oak", "ash");
 

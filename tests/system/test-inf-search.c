@@ -182,7 +182,7 @@ test_only_shared_files (void)
   g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", "--host", "oak,ash", "--input",
                                       "/tmp/secret.txt", program, "hang", NULL);
   grid_await_state (grid, "oak", job, "running");
-  g_autoptr (JsonNode) files = grid_json (grid, "oak", "files", NULL);
+  g_autoptr (JsonNode) files = grid_json (grid, "oak", "files", "list", NULL);
   const char *sha256 = NULL;
   for (guint i = 0; i < json_array_get_length (json_node_get_array (files)); i++)
     {

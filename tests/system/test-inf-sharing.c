@@ -70,7 +70,7 @@ restart_node (Grid *grid, const char *host)
 {
   grid_signal_node (grid, host, SIGKILL);
   grid_await_node_gone (grid, host);
-  grid_must (grid, host, "files", NULL);
+  grid_must (grid, host, "files", "list", NULL);
   grid_await_peers (grid);
 }
 
@@ -92,7 +92,7 @@ test_folder_changes_are_detected (void)
          "mkdir -p pub/deep; seq 2000000 > pub/deep/numbers; : > pub/empty; echo a > pub/.hidden; "
          "ln -s /etc/passwd pub/link; ln -s .. pub/up; mkfifo pub/pipe; "
          "echo b > \"pub/$(printf 'bad\\377')\"");
-  g_autoptr (GridResult) shared = grid_call (grid, "oak", "files", "share", "/tmp/pub", NULL);
+  g_autoptr (GridResult) shared = grid_call (grid, "oak", "files", "add", "/tmp/pub", NULL);
   g_assert_nonnull (strstr (shared->err, "Sharing 2 files"));
   g_assert_nonnull (strstr (shared->err, "Skipped files: 1"));
   shell (grid, "oak", "test $(du -sm $INFINITY_HOME/objects | cut -f1) -le 1");
@@ -111,10 +111,11 @@ test_folder_changes_are_detected (void)
   shell (grid, "oak", "mv pub/new/note pub/memo");
   grid_refused (grid, 1, "no connected node shares", "elm", "files", "get", "--", "-dash", NULL);
   await_found (grid, "memo", 3);
-  grid_must (grid, "oak", "files", "unshare", "/tmp/pub", NULL);
+  grid_refused (grid, 1, "shared in place", "oak", "files", "remove", "memo", NULL);
+  grid_must (grid, "oak", "files", "remove", "/tmp/pub", NULL);
   await_found (grid, "numbers", -1);
   shell (grid, "oak", "test -s pub/memo; test -s pub/deep/numbers");
-  grid_refused (grid, 1, "keys", "oak", "files", "share", "infinity/identity", NULL);
+  grid_refused (grid, 1, "keys", "oak", "files", "add", "infinity", NULL);
 }
 
 static void
@@ -123,7 +124,7 @@ test_equal_files_keep_their_names (void)
   g_autoptr (Grid) grid = grid_start (2);
 
   shell (grid, "oak", "mkdir pub; for name in run-a run-b run-c; do echo 12 > pub/$name; done");
-  grid_must (grid, "oak", "files", "share", "/tmp/pub", NULL);
+  grid_must (grid, "oak", "files", "add", "/tmp/pub", NULL);
   await_found (grid, "run-a", 3);
   await_found (grid, "run-b", 3);
   await_found (grid, "run-c", 3);
@@ -135,8 +136,8 @@ test_equal_files_keep_their_names (void)
 
   grid_must (grid, "elm", "files", "get", "run-b", NULL);
   shell (grid, "elm", "grep -x 12 ~/run-b");
-  grid_must (grid, "elm", "files", "save", "run-b", "/tmp/copy", NULL);
-  grid_must (grid, "oak", "files", "save", "run-c", "/tmp/copy", NULL);
+  grid_must (grid, "elm", "files", "get", "run-b", "--to", "/tmp/copy", NULL);
+  grid_must (grid, "oak", "files", "get", "run-c", "--to", "/tmp/copy", NULL);
 
   shell (grid, "oak", "rm pub/run-a");
   await_found (grid, "run-a", -1);
@@ -145,9 +146,17 @@ test_equal_files_keep_their_names (void)
   grid_must (grid, "oak", "files", "add", "/tmp/copy", NULL);
   await_found (grid, "copy", 3);
   await_found (grid, "run-c", 3);
-  grid_must (grid, "oak", "files", "unshare", "/tmp/pub", NULL);
+  grid_must (grid, "oak", "files", "remove", "/tmp/pub", NULL);
   await_found (grid, "run-", -1);
   await_found (grid, "copy", 3);
+
+  /* Copies are available offline, and removing them keeps the originals. */
+  grid_must (grid, "oak", "disconnect", NULL);
+  g_autoptr (JsonNode) saved
+      = grid_json (grid, "oak", "files", "get", "copy", "--to", "/tmp/offline", NULL);
+  g_assert_cmpstr (grid_text (saved, "to"), ==, "/tmp/offline");
+  grid_must (grid, "oak", "files", "remove", "copy", NULL);
+  shell (grid, "oak", "cmp copy offline && cmp copy pub/run-b");
 }
 
 static void
@@ -155,8 +164,8 @@ test_file_changes_during_transfer (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
-  shell (grid, "oak", "seq 2000000 > numbers");
-  grid_must (grid, "oak", "files", "share", "/tmp/numbers", NULL);
+  shell (grid, "oak", "mkdir pub; seq 2000000 > pub/numbers");
+  grid_must (grid, "oak", "files", "add", "/tmp/pub", NULL);
   grid_must (grid, "oak", "host", "set", "--upload-rate", "200K", NULL);
   await_found (grid, "numbers", 14888896);
   g_autoptr (InfLabProcess) get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
@@ -172,7 +181,7 @@ test_file_changes_during_transfer (void)
       json_object_get_string_member (grid_find (peers, "name", "elm"), "id"), NULL);
   grid_poll (script_succeeds, &(Expected){ grid, "oak", is_recipient }, GRID_TIMEOUT_MS,
              "oak reports that it sends to elm");
-  shell (grid, "oak", "printf X | dd of=numbers bs=1 seek=14000000 conv=notrunc status=none");
+  shell (grid, "oak", "printf X | dd of=pub/numbers bs=1 seek=14000000 conv=notrunc status=none");
   grid_must (grid, "oak", "host", "set", "--upload-rate", "0", NULL);
   g_assert_cmpint (grid_await_exit (get), ==, 1);
   shell (grid, "elm", "test ! -e ~/numbers");
@@ -229,13 +238,13 @@ test_receiver_must_accept (void)
 
   shell (grid, "oak", "seq 2000000 > letter");
   g_autoptr (InfLabProcess) send
-      = grid_spawn (grid, "oak", "send", "send", "/tmp/letter", "elm", NULL);
+      = grid_spawn (grid, "oak", "send", "files", "send", "/tmp/letter", "elm", NULL);
   await_transfer (grid, "offered", 0);
   grid_must (grid, "elm", "files", "cancel", "1", NULL);
   g_assert_cmpint (grid_await_exit (send), !=, 0);
 
   inf_lab_process_free (send);
-  send = grid_spawn (grid, "oak", "send", "send", "/tmp/letter", "elm", NULL);
+  send = grid_spawn (grid, "oak", "send", "files", "send", "/tmp/letter", "elm", NULL);
   await_transfer (grid, "offered", 0);
   await_found (grid, "letter", -1);
   grid_refused (grid, 0, "files accept 2", "elm", "status", NULL);
@@ -247,7 +256,7 @@ test_receiver_must_accept (void)
   grid_await_clean (grid);
 
   inf_lab_process_free (send);
-  send = grid_spawn (grid, "oak", "send", "send", "/tmp/letter", "elm", NULL);
+  send = grid_spawn (grid, "oak", "send", "files", "send", "/tmp/letter", "elm", NULL);
   await_transfer (grid, "offered", 0);
   grid_signal_node (grid, "oak", SIGKILL);
   await_transfer (grid, "failed", 0);
@@ -304,7 +313,7 @@ test_host_must_prove_output_content (void)
   shell (grid, "oak", "touch send-zeros");
   shell (grid, "elm", "seq 1000000 > letter");
   g_autoptr (InfLabProcess) send
-      = grid_spawn (grid, "elm", "send", "send", "/tmp/letter", "ash", NULL);
+      = grid_spawn (grid, "elm", "send", "files", "send", "/tmp/letter", "ash", NULL);
   grid_poll (has_transfer, &(Expected){ grid, "ash", "offered" }, GRID_TIMEOUT_MS,
              "the file is offered");
   grid_refused (grid, 125, "checksum mismatch", "elm", "run", "--wait", "--host", "oak", "--",

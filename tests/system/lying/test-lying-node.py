@@ -228,7 +228,7 @@ def supernode(grid):
         transfer("oak", LIAR, number, 5 << 20)
 
     def offer(number):
-        grid.shell(LIAR, f"echo {number} >a; timeout 1 infinity send a oak")
+        grid.shell(LIAR, f"echo {number} >a; timeout 1 infinity files send a oak")
         grid.shell("oak", "infinity files transfers")
 
     def elect(chosen):
