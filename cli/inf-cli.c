@@ -7,6 +7,7 @@
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "common/inf-portable.h"
+#include "common/inf-version.h"
 #include "libinfinity/inf-reply.h"
 
 #include <errno.h>
@@ -21,11 +22,11 @@
 
 /* Subcommands and suggestions are listed in this order. */
 static const InfCommand *const groups[] = {
-  inf_commands_status,  inf_commands_identity, inf_commands_grid,  inf_commands_peers,
-  inf_commands_host,    inf_commands_sharing,  inf_commands_run,   inf_commands_tasks,
-  inf_commands_jobs,    inf_commands_results,  inf_commands_files, inf_commands_dht,
-  inf_commands_credits, inf_commands_members,  inf_commands_chat,  inf_commands_web,
-  inf_commands_cache,   inf_commands_daemon,   inf_commands_help,
+  inf_commands_status,  inf_commands_identity, inf_commands_grid, inf_commands_peers,
+  inf_commands_host,    inf_commands_sharing,  inf_commands_run,  inf_commands_jobs,
+  inf_commands_results, inf_commands_files,    inf_commands_dht,  inf_commands_credits,
+  inf_commands_members, inf_commands_chat,     inf_commands_web,  inf_commands_cache,
+  inf_commands_daemon,  inf_commands_help,
 };
 
 void
@@ -227,8 +228,6 @@ command_for_option (const char *word)
     return "status";
   if (inf_argv_is_help (word))
     return "help";
-  if (g_str_equal (word, "--version"))
-    return "version";
   return word[0] == '-' ? "status" : NULL;
 }
 
@@ -315,6 +314,12 @@ inf_cli_main (int argc, char **argv)
                ? (int)inf_exit_avoid_program_range (INF_EXIT_USAGE)
                : INF_EXIT_USAGE;
 
+  if (g_strcmp0 (argv[1], "--version") == 0)
+    {
+      g_autofree char *line = g_strdup_printf ("infinity %s\n", inf_version_get ());
+      inf_terminal_print (line);
+      return close_output (INF_EXIT_SUCCESS);
+    }
   implied = command_for_option (argc > 1 ? argv[1] : NULL);
   if (implied)
     {

@@ -5,6 +5,7 @@
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -22,7 +23,6 @@ static const struct
 } overview[] = {
   { "run", .heading = "Run programs" },
   { "submit" },
-  { "tasks" },
   { "jobs" },
   { "job", "Inspect, wait for, cancel or remove a job" },
   { "results" },
@@ -44,7 +44,6 @@ static const struct
   { "cache", "List or clear cached software and inputs" },
   { "daemon", "Start or stop infinityd" },
   { "completion", .heading = "Other commands" },
-  { "version" },
   { "help" },
 };
 
@@ -195,7 +194,8 @@ inf_help_format_overview (void)
                   OVERVIEW_COLUMN);
     }
   g_string_append (out, "\nExample: infinity run -n 4 taskadd --generate 1000\n"
-                        "Run 'infinity help COMMAND' for subcommands, options and examples.\n");
+                        "Run 'infinity help COMMAND' for subcommands, options and examples,\n"
+                        "'infinity help tasks' for the built-in tasks, or 'infinity --version'.\n");
   return g_string_free (out, FALSE);
 }
 
@@ -244,6 +244,31 @@ inf_help_format_command (const InfCommand *command)
   if (inf_command_is_group (command->name))
     append_subcommands (out, command->name);
   append_examples (out, command->examples);
+  return g_string_free (out, FALSE);
+}
+
+/* Returns: (transfer full): the output of `infinity help tasks` */
+char *
+inf_help_format_tasks (void)
+{
+  g_autofree char *directory = inf_paths_data ("tasks");
+  g_autofree struct dirent **entries = NULL;
+  int n_entries = scandir (directory, &entries, NULL, alphasort);
+  GString *out = g_string_new ("Built-in tasks for 'run' and 'submit':\n");
+
+  for (int i = 0; i < n_entries; i++)
+    {
+      g_autofree struct dirent *entry = entries[i];
+      g_autofree char *path = g_build_filename (directory, entry->d_name, NULL);
+      g_autoptr (GKeyFile) file = g_key_file_new ();
+
+      if (!g_str_has_suffix (path, ".task") || !g_key_file_load_from_file (file, path, 0, NULL))
+        continue;
+      g_autofree char *name = g_strndup (entry->d_name, strlen (entry->d_name) - strlen (".task"));
+      g_autofree char *description = g_key_file_get_string (file, "Task", "Comment", NULL);
+      append_row (out, name, description ?: "", OVERVIEW_COLUMN);
+    }
+  g_string_append (out, "\nRun 'infinity help TASK' for options and examples.\n");
   return g_string_free (out, FALSE);
 }
 

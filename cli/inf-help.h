@@ -3,6 +3,7 @@
 #include "cli/inf-command.h"
 
 char *inf_help_format_overview (void);
+char *inf_help_format_tasks (void);
 char *inf_help_format_group (const char *group);
 char *inf_help_format_command (const InfCommand *command);
 

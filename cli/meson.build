@@ -19,7 +19,6 @@ cli_src = files(
   'commands/inf-cmd-sharing.c',
   'commands/inf-cmd-status.c',
   'commands/inf-cmd-dht.c',
-  'commands/inf-cmd-tasks.c',
   'commands/inf-cmd-web.c',
   'inf-argv.c',
   'inf-cli.c',

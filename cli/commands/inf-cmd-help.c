@@ -4,8 +4,6 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
-#include "common/inf-version.h"
-
 static int
 run_help (char **arguments, GError **error)
 {
@@ -15,6 +13,8 @@ run_help (char **arguments, GError **error)
 
   if (!arguments[0])
     text = inf_help_format_overview ();
+  else if (g_str_equal (name, "tasks"))
+    text = inf_help_format_tasks ();
   else if (command)
     text = inf_help_format_command (command);
   else if (inf_command_is_group (name))
@@ -30,15 +30,6 @@ run_help (char **arguments, GError **error)
       return INF_EXIT_USAGE;
     }
   inf_terminal_print (text);
-  return INF_EXIT_SUCCESS;
-}
-
-static int
-run_version (char **arguments, GError **error)
-{
-  g_autofree char *line = g_strdup_printf ("infinity %s\n", inf_version_get ());
-
-  inf_terminal_print (line);
   return INF_EXIT_SUCCESS;
 }
 
@@ -106,18 +97,15 @@ complete_main (int argc, char **argv)
 
 const InfCommand inf_commands_help[] = {
   { .name = "help",
-    .arguments = "[COMMAND [SUBCOMMAND] | TASK]",
+    .arguments = "[COMMAND [SUBCOMMAND] | tasks | TASK]",
     .summary = "Show the help for a command or a built-in task",
     .examples = "infinity help run\n"
                 "infinity help grid join\n"
+                "infinity help tasks\n"
                 "infinity help taskadd",
     .max_arguments = 2,
     .words = INF_WORDS_COMMANDS,
     .run = run_help },
-  { .name = "version",
-    .summary = "Print the version",
-    .examples = "infinity version",
-    .run = run_version },
   { .name = "completion",
     .arguments = "SHELL",
     .summary = "Print the completion script for bash, zsh or fish",

@@ -526,7 +526,7 @@ static const GOptionEntry submit_options[] = {
 };
 
 #define PROGRAM_DETAILS                                                                            \
-  "PROGRAM is a path, a built-in task (see 'infinity tasks'), or a name in your PATH. Its "        \
+  "PROGRAM is a path, a built-in task (see 'infinity help tasks'), or a name in your PATH. Its "   \
   "packages and libraries, and your active conda environment or venv, are sent with it. "          \
   "Arguments after PROGRAM are passed to it unchanged, except that the FILE argument of a "        \
   "built-in task names a local file, which is sent with the job.\n"                                \

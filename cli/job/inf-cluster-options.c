@@ -15,7 +15,7 @@ const InfForeignOption inf_cluster_options[] = {
     = "each rank needs its own slot; remove the option, and lower -n if there are too few slots" },
   { "v verbose display-map display-allocation",
     .advice = "the plan lists the hosts, and 'infinity job show' has the details" },
-  { "V version", .advice = "use 'infinity version'" },
+  { "V version", .advice = "use 'infinity --version'" },
   { "nooversubscribe allow-run-as-root mpi parsable",
     .advice = "it is not needed; remove the option" },
   { "npernode ppn perhost ntasks-per-node tasks-per-node ntasks-per-socket ntasks-per-core",

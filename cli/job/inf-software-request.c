@@ -35,7 +35,7 @@ suggest_program (const char *name)
   g_autoptr (GPtrArray) similar = inf_suggestion_find (name, names);
   if (similar->len > 0 && similar->len <= MAX_SUGGESTIONS)
     return inf_suggestion_format ("", similar);
-  return g_strdup ("; see 'infinity tasks' for the built-in tasks, or add --no-software for a "
+  return g_strdup ("; see 'infinity help tasks' for the built-in tasks, or add --no-software for a "
                    "program that is installed on the hosts");
 }
 

@@ -212,6 +212,7 @@ test_help_for_every_task (void)
 {
   g_autofree char *path = g_test_build_filename (G_TEST_DIST, "..", "tasks", NULL);
   g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
+  g_autoptr (InfCliRun) list = run_line ("help tasks");
   guint n_tasks = 0;
 
   for (const char *file = g_dir_read_name (dir); file; file = g_dir_read_name (dir))
@@ -225,6 +226,7 @@ test_help_for_every_task (void)
       inf_cli_assert_contains (run->out->str, task);
       g_assert_true (g_regex_match_simple ("Examples?:\n  infinity run ", run->out->str, 0, 0));
       assert_fits_80_columns (run->out->str);
+      g_assert_cmpuint (count_rows (list->out->str, task), ==, 1);
       n_tasks++;
     }
   g_assert_cmpuint (n_tasks, >, 0);

@@ -44,7 +44,7 @@ class MixedGrid(Lab):
             for name in {HIDDEN}; do mount --bind /dev/null /usr/lib/x86_64-linux-gnu/lib$name.so; done""")
         self.type("oak", "infinity host set --slots 1; infinity grid create mixed --node-name oak")
         for host in PLACES:
-            self.type(host, f"! '{self.infinity}' version")
+            self.type(host, f"! '{self.infinity}' --version")
             self.type(host, f"mkdir -p '{PLACES[host]}'; ln -s old/infinity '{PLACES[host]}'")
             self.unpack(host, "old")
             token = self.type("oak", "infinity grid invite").split()[0]
