@@ -11,7 +11,8 @@
 
 static gboolean opt_stop;
 static gboolean opt_finish;
-static int opt_days = 14;
+static int opt_days;
+static gboolean opt_changes;
 static int opt_limit = 50;
 
 /* Parses the end of a pause: "tomorrow" or a duration. If @text is NULL, the pause lasts until
@@ -84,7 +85,7 @@ static const InfColumn past_columns[] = {
 };
 
 static int
-run_past (char **arguments, GError **error)
+print_leases (GError **error)
 {
   g_autoptr (GVariant) leases = NULL;
   InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
@@ -105,7 +106,7 @@ static const InfColumn change_columns[] = {
 };
 
 static int
-run_changes (char **arguments, GError **error)
+print_changes (GError **error)
 {
   g_autoptr (GVariant) changes = NULL;
   InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
@@ -145,7 +146,7 @@ make_earning_rows (GVariant *days, GError **error)
 }
 
 static int
-run_earnings (char **arguments, GError **error)
+print_earnings (GError **error)
 {
   g_autoptr (GVariant) days = NULL, rows = NULL;
   InfDBusResources1 *resources = inf_client_get_resources (inf_connection_open (error), error);
@@ -158,23 +159,41 @@ run_earnings (char **arguments, GError **error)
   return inf_list_print (earning_columns, "day-unix", rows, "No earnings in this period.", error);
 }
 
+static int
+run_history (char **arguments, GError **error)
+{
+  const InfColumn *columns = opt_changes ? change_columns
+                             : opt_days  ? earning_columns
+                                         : past_columns;
+  int status;
+
+  if (opt_changes && opt_days)
+    {
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                           "use either --days or --changes");
+      return INF_EXIT_USAGE;
+    }
+  if (!inf_list_begin (columns, &status, error))
+    return status;
+  return opt_changes ? print_changes (error)
+         : opt_days  ? print_earnings (error)
+                     : print_leases (error);
+}
+
 static const GOptionEntry pause_options[] = {
   { "finish", 0, 0, G_OPTION_ARG_NONE, &opt_finish,
     "Let running jobs finish (default: the --when-paused setting)", NULL },
   { "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop running jobs", NULL },
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
-static const GOptionEntry past_options[] = {
+static const GOptionEntry history_options[] = {
   INF_LIST_ENTRIES,
   { "limit", 0, 0, G_OPTION_ARG_INT, &opt_limit, "Show at most N leases, up to 1000 (default: 50)",
     "N" },
-  G_OPTION_ENTRY_NULL,
-};
-static const GOptionEntry earnings_options[] = {
-  INF_LIST_ENTRIES,
-  { "days", 0, 0, G_OPTION_ARG_INT, &opt_days, "Show the last N days, up to 366 (default: 14)",
-    "N" },
+  { "days", 0, 0, G_OPTION_ARG_INT, &opt_days,
+    "Sum the earnings of each of the last N days, up to 366 (default: list leases)", "N" },
+  { "changes", 0, 0, G_OPTION_ARG_NONE, &opt_changes,
+    "List the changes that administrators made to this host instead", NULL },
   G_OPTION_ENTRY_NULL,
 };
 
@@ -194,22 +213,10 @@ const InfCommand inf_commands_sharing[] = {
     .shared_options = inf_remote_options,
     .run = run_resume },
   { .name = "host history",
-    .summary = "List past leases on this host, newest first",
-    .examples = "infinity host history --limit 10",
-    .options = past_options,
-    .columns = past_columns,
-    .run = run_past },
-  { .name = "host changes",
-    .summary = "List the changes that administrators made to this host",
-    .examples = "infinity host changes",
-    .options = list_options,
-    .columns = change_columns,
-    .run = run_changes },
-  { .name = "host earnings",
-    .summary = "List this host's earnings per day",
-    .examples = "infinity host earnings --days 30",
-    .options = earnings_options,
-    .columns = earning_columns,
-    .run = run_earnings },
+    .summary = "List this host's past leases and what they earned",
+    .examples = "infinity host history --limit 10\n"
+                "infinity host history --days 30",
+    .options = history_options,
+    .run = run_history },
   { NULL },
 };

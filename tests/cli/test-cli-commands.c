@@ -124,7 +124,7 @@ test_calls (Fixture *fixture, gconstpointer data)
     { { "host", "pause", "tomorrow", "--finish" }, "Pause ('tomorrow', 0, 'finish')" },
     { { "host", "resume" }, "Resume ()" },
     { { "host", "history", "--limit=7" }, "ListPastLeases 0 7" },
-    { { "host", "earnings", "--days=3" }, "GetEarnings 3" },
+    { { "host", "history", "--days=3" }, "GetEarnings 3" },
     { { "host", "set", "--hours=sat 22:00-6:00" },
       "SetPolicy ({'hours': <[(uint32 6, uint32 1320, uint32 1440), (7, 0, 360)]>},)" },
     { { "host", "set", "--idle-minutes=5" }, "SetPolicy ({'idle-minutes': <uint32 5>},)" },

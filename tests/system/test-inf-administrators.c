@@ -296,14 +296,14 @@ test_remote_management (void)
   check_command (grid, "oak", "host --on ash stop-lease zzz", "*no lease id*[1]");
   check_command (grid, "oak", "host --on ash resume", "ash: done*[0]");
   check_command (grid, "oak", "host --on ash set --idle-minutes 0", "ash: done*[0]");
-  check_command (grid, "ash", "host changes", "No administrator*[0]");
+  check_command (grid, "ash", "host history --changes", "No administrator*[0]");
 
   g_autoptr (JsonNode) status = grid_json (grid, "oak", "status", NULL);
   g_autofree char *change
       = g_strdup_printf ("*%s*--hours always --idle-minutes 0*", grid_text (status, "id"));
   check_command (grid, "oak", "host --on ash set --slots 6 --hours always --idle-minutes 0",
                  "*[0]");
-  check_command (grid, "ash", "host changes --json", change);
+  check_command (grid, "ash", "host history --changes --json", change);
 
   check_command (grid, "oak", "host --on all set --slots 7 --price 0 --memory 1G --hours mon-sun",
                  "ash: done*Skipped elm, oak*[0]");
@@ -326,7 +326,7 @@ test_remote_management (void)
   check_command (grid, "oak", "host --on ash leases", "Skipped ash: not managed*[1]");
   grid_must (grid, "ash", "daemon", "stop", NULL);
   check_command (grid, "oak", "status --on all", "*ash: off or not responding*[3]");
-  check_command (grid, "ash", "host changes",
+  check_command (grid, "ash", "host history --changes",
                  "*elm*resume\n*elm*pause for 2h*oak*set --slots 7 --memory 1*[0]");
 
   grid_must (grid, "elm", "host", "set", "--managed", "yes", NULL);
@@ -354,7 +354,7 @@ test_grid_jobs (void)
       grid, "oak",
       "host --on ash leases -q | sed p | xargs -n1 -P2 infinity host --on ash stop-lease",
       "*ash: done*");
-  check_command (grid, "ash", "host changes | grep -c stop-lease", "1\n[0]");
+  check_command (grid, "ash", "host history --changes | grep -c stop-lease", "1\n[0]");
   check_command (grid, "ash", "host history", "*an administrator stopped it*[0]");
 }
 
