@@ -118,7 +118,7 @@ def main():
     with lab_grid.LabGrid(options.build_dir, N_SUPERNODES) as lab:
         for host in lab.hosts:
             lab.on(host, lab.infinity, "host", "set", "--supernode", "yes")
-        lab.on(SERVER, lab.infinity, "web", "listen", "--plain", lab.addresses[SERVER])
+        lab.on(SERVER, lab.infinity, "web", "address", "--plain", lab.addresses[SERVER])
         node_url, token = (lab.on(SERVER, lab.infinity, "web", what).strip() for what in ("address", "token"))
         nginx.start(lab, SERVER)
         nginx_url = f"http://{lab.addresses[SERVER]}:{nginx.PORT}"

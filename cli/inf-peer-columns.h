@@ -3,7 +3,7 @@
 #include "cli/inf-table.h"
 #include "views/inf-peer-view.h"
 
-/* The columns of `infinity peers` and `infinity peers show`. */
+/* The columns of `infinity peers` and `infinity peers NODE`. */
 extern const InfColumn inf_peer_list_columns[];
 extern const InfColumn inf_peer_record_columns[];
 

@@ -16,6 +16,7 @@ static char *opt_allowance;
 static char *opt_lifetime;
 static int opt_uses = 1;
 static gboolean opt_gives_grant;
+static gboolean opt_revoke;
 static gboolean opt_force;
 static InfGridOptions grid_options;
 static char *recovery_key;
@@ -80,6 +81,22 @@ run_create (char **arguments, GError **error)
 }
 
 static int
+revoke_invites (GError **error)
+{
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
+  guint n_uses;
+
+  if (!node || !inf_dbus_node1_call_withdraw_invites_sync (node, &n_uses, NULL, error))
+    return INF_EXIT_FAILURE;
+  if (n_uses == 0)
+    inf_terminal_message ("There are no open invites to revoke.");
+  else
+    inf_terminal_message ("Revoked invites for %u node%s. Existing members are not affected.",
+                          n_uses, n_uses == 1 ? "" : "s");
+  return INF_EXIT_SUCCESS;
+}
+
+static int
 run_invite (char **arguments, GError **error)
 {
   g_autofree char *token = NULL, *safe = NULL, *line = NULL, *expires = NULL;
@@ -88,6 +105,8 @@ run_invite (char **arguments, GError **error)
   gint64 expires_unix_us;
   gboolean is_local;
 
+  if (opt_revoke)
+    return revoke_invites (error);
   if (opt_lifetime && !inf_quantity_parse_duration (opt_lifetime, &lifetime_s, error))
     return INF_EXIT_USAGE;
   if (opt_lifetime && (lifetime_s == 0 || lifetime_s > G_MAXUINT32))
@@ -133,22 +152,6 @@ run_invite (char **arguments, GError **error)
         "%u to this node, run 'infinity host set --address HOST' with the router's public address, "
         "and invite again.",
         inf_dbus_node1_get_port (node));
-  return INF_EXIT_SUCCESS;
-}
-
-static int
-run_revoke_invites (char **arguments, GError **error)
-{
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
-  guint n_uses;
-
-  if (!node || !inf_dbus_node1_call_withdraw_invites_sync (node, &n_uses, NULL, error))
-    return INF_EXIT_FAILURE;
-  if (n_uses == 0)
-    inf_terminal_message ("There are no open invites to revoke.");
-  else
-    inf_terminal_message ("Revoked invites for %u node%s. Existing members are not affected.",
-                          n_uses, n_uses == 1 ? "" : "s");
   return INF_EXIT_SUCCESS;
 }
 
@@ -254,6 +257,8 @@ static const GOptionEntry invite_options[] = {
     "Let up to N nodes join with the invite (default: 1)", "N" },
   { "grant", 0, 0, G_OPTION_ARG_NONE, &opt_gives_grant,
     "Give starting credits even if --uses is more than 1", NULL },
+  { "revoke", 0, 0, G_OPTION_ARG_NONE, &opt_revoke, "Revoke all open invites of this node instead",
+    NULL },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry join_options[] = { NODE_NAME_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
@@ -272,15 +277,11 @@ const InfCommand inf_commands_grid[] = {
     .max_arguments = 1,
     .run = run_create },
   { .name = "grid invite",
-    .summary = "Create an invite and print its token",
+    .summary = "Create an invite and print its token, or revoke invites",
     .examples = "infinity grid invite\n"
                 "infinity grid invite --uses 30 --lifetime 7d --grant",
     .options = invite_options,
     .run = run_invite },
-  { .name = "grid revoke-invites",
-    .summary = "Revoke this node's open invites",
-    .examples = "infinity grid revoke-invites",
-    .run = run_revoke_invites },
   { .name = "grid join",
     .arguments = "[TOKEN]",
     .summary = "Join a grid with an invite token",

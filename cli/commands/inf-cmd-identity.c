@@ -2,7 +2,6 @@
 #include "cli/inf-command.h"
 #include "cli/inf-handover.h"
 #include "cli/inf-connection.h"
-#include "cli/inf-list.h"
 #include "cli/inf-passphrase.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
@@ -190,36 +189,6 @@ run_import (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-static const InfColumn columns[] = {
-  { "state", "State", INF_CELL_TEXT },
-  { "name", "Name", INF_CELL_TEXT },
-  { "id", "Node ID", INF_CELL_TEXT },
-  { "sealed", "Passphrase", INF_CELL_YES_NO },
-  { "failures", "Failed unlock attempts", INF_CELL_NUMBER },
-  { "retry-unix", "Next attempt allowed", INF_CELL_TIME },
-  { NULL },
-};
-
-static int
-run_show (char **arguments, GError **error)
-{
-  InfDBusIdentity1 *identity = inf_client_get_identity (inf_connection_open (error), error);
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  g_autoptr (GVariant) row = NULL;
-
-  if (!identity)
-    return INF_EXIT_FAILURE;
-  g_variant_dict_insert (&dict, "state", "s", inf_dbus_identity1_get_state (identity));
-  g_variant_dict_insert (&dict, "name", "s", inf_dbus_identity1_get_name (identity));
-  g_variant_dict_insert (&dict, "id", "s", inf_dbus_identity1_get_peer_id (identity));
-  g_variant_dict_insert (&dict, "sealed", "b", inf_dbus_identity1_get_sealed (identity));
-  g_variant_dict_insert (&dict, "failures", "u", inf_dbus_identity1_get_failures (identity));
-  if (inf_dbus_identity1_get_retry_unix (identity) > 0)
-    g_variant_dict_insert (&dict, "retry-unix", "x", inf_dbus_identity1_get_retry_unix (identity));
-  row = g_variant_ref_sink (g_variant_dict_end (&dict));
-  return inf_list_print_record (columns, row);
-}
-
 static int
 run_connect (char **arguments, GError **error)
 {
@@ -286,7 +255,6 @@ static const GOptionEntry export_options[] = {
 };
 static const GOptionEntry import_options[] = { PASSPHRASE_FD_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry stop_mode_options[] = { STOP_MODE_ENTRIES, G_OPTION_ENTRY_NULL };
-static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_identity[] = {
   { .name = "identity create",
@@ -329,11 +297,6 @@ const InfCommand inf_commands_identity[] = {
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_import },
-  { .name = "identity show",
-    .summary = "Show this node's identity and whether it is locked",
-    .examples = "infinity identity show",
-    .options = show_options,
-    .run = run_show },
   { .name = "connect",
     .summary = "Reconnect to the grid",
     .examples = "infinity connect",

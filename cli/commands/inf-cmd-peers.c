@@ -42,6 +42,26 @@ print_outdated (const GPtrArray *peers)
 }
 
 static int
+show_peer (const char *name, GError **error)
+{
+  g_autoptr (GVariant) peer = NULL, rows = NULL;
+  g_autoptr (GPtrArray) peers = NULL;
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
+  int status;
+
+  if (!node || !inf_dbus_node1_call_get_peer_sync (node, name, &peer, NULL, error))
+    return INF_EXIT_FAILURE;
+  /* The peer list provides the neighbors' names and the data to estimate the round-trip time. If
+   * the call fails, print the peer without them. */
+  if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, NULL)
+      && (peers = inf_reply_decode_list (&inf_peer_view_type, rows)))
+    inf_peer_columns_set_peers (peers);
+  status = inf_list_print_record (inf_peer_record_columns, peer);
+  inf_peer_columns_clear ();
+  return status;
+}
+
+static int
 run_peers (char **arguments, GError **error)
 {
   g_autoptr (GVariant) rows = NULL;
@@ -49,6 +69,8 @@ run_peers (char **arguments, GError **error)
   InfDBusNode1 *node;
   int status;
 
+  if (arguments[0])
+    return show_peer (arguments[0], error);
   if (!inf_list_begin (inf_peer_list_columns, &status, error))
     return status;
   node = inf_client_get_node (inf_connection_open (error), error);
@@ -87,34 +109,14 @@ run_add (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-static int
-run_show (char **arguments, GError **error)
-{
-  g_autoptr (GVariant) peer = NULL, rows = NULL;
-  g_autoptr (GPtrArray) peers = NULL;
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
-  int status;
-
-  if (!node || !inf_dbus_node1_call_get_peer_sync (node, arguments[0], &peer, NULL, error))
-    return INF_EXIT_FAILURE;
-  /* The peer list provides the neighbors' names and the data to estimate the round-trip time. If
-   * the call fails, print the peer without them. */
-  if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, NULL)
-      && (peers = inf_reply_decode_list (&inf_peer_view_type, rows)))
-    inf_peer_columns_set_peers (peers);
-  status = inf_list_print_record (inf_peer_record_columns, peer);
-  inf_peer_columns_clear ();
-  return status;
-}
-
 static const GOptionEntry list_options[] = { INF_LIST_ENTRIES,
 
                                              G_OPTION_ENTRY_NULL };
-static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_peers[] = {
   { .name = "peers",
-    .summary = "List the nodes of the grid and their resources",
+    .arguments = "[NODE]",
+    .summary = "List the nodes of the grid and their resources, or show one",
     .details = "Columns:\n"
                "  ADDRESS    IP address and port, or 'via' and the node that relays the link\n"
                "  FREE       free slots out of all shared slots\n"
@@ -133,8 +135,11 @@ const InfCommand inf_commands_peers[] = {
                "  dead       stopped replying\n"
                "  left       disconnected normally",
     .examples = "infinity peers\n"
+                "infinity peers elm\n"
                 "infinity peers --columns 'name,free,last seen'",
     .options = list_options,
+    .max_arguments = 1,
+    .words = INF_WORDS_PEERS,
     .run = run_peers },
   { .name = "peers add",
     .arguments = "ADDRESS",
@@ -143,14 +148,5 @@ const InfCommand inf_commands_peers[] = {
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_add },
-  { .name = "peers show",
-    .arguments = "PEER",
-    .summary = "Show the details of a node, given its name or id prefix",
-    .examples = "infinity peers show elm",
-    .options = show_options,
-    .min_arguments = 1,
-    .max_arguments = 1,
-    .words = INF_WORDS_PEERS,
-    .run = run_show },
   { NULL },
 };

@@ -78,7 +78,7 @@ run_web (char **arguments, GError **error)
 }
 
 static int
-run_address (char **arguments, GError **error)
+print_address (GError **error)
 {
   InfDBusWeb1 *web = inf_client_get_web (inf_connection_open (error), error);
 
@@ -111,7 +111,7 @@ run_token (char **arguments, GError **error)
 }
 
 static int
-run_listen (char **arguments, GError **error)
+run_address (char **arguments, GError **error)
 {
   static const struct
   {
@@ -121,6 +121,14 @@ run_listen (char **arguments, GError **error)
   const char *address = arguments[0];
   InfDBusWeb1 *web;
 
+  if (!address && opt_plain)
+    {
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                           "--plain needs an ADDRESS");
+      return INF_EXIT_USAGE;
+    }
+  if (!address)
+    return print_address (error);
   for (guint i = 0; i < G_N_ELEMENTS (words); i++)
     if (g_str_equal (address, words[i].word))
       address = words[i].address;
@@ -140,7 +148,7 @@ static const GOptionEntry token_options[] = {
     "NAME" },
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry listen_options[] = {
+static const GOptionEntry address_options[] = {
   { "plain", 0, 0, G_OPTION_ARG_NONE, &opt_plain,
     "Disable TLS; anyone on the network path can read and change the traffic", NULL },
   G_OPTION_ENTRY_NULL,
@@ -152,10 +160,6 @@ const InfCommand inf_commands_web[] = {
     .details = "Also prints the login address, in case no browser can be started.",
     .examples = "infinity web",
     .run = run_web },
-  { .name = "web address",
-    .summary = "Print the URL of this node's HTTP server",
-    .examples = "infinity web address",
-    .run = run_address },
   { .name = "web token",
     .summary = "Print an access token for the HTTP API",
     .details = "The token gives full access to this node's HTTP API, so keep it secret. Use --node "
@@ -164,16 +168,16 @@ const InfCommand inf_commands_web[] = {
                 "infinity web token --node sensor",
     .options = token_options,
     .run = run_token },
-  { .name = "web listen",
-    .arguments = "ADDRESS",
-    .summary = "Set the address on which the HTTP server listens",
+  { .name = "web address",
+    .arguments = "[ADDRESS]",
+    .summary = "Print the HTTP server's URL, or make it listen on ADDRESS",
     .details = "ADDRESS is an IP address of this machine, 'all' for every address, or 'local' to "
                "accept connections from this machine only (the default).",
-    .examples = "infinity web listen all\n"
-                "infinity web listen local",
-    .options = listen_options,
-    .min_arguments = 1,
+    .examples = "infinity web address\n"
+                "infinity web address all\n"
+                "infinity web address local",
+    .options = address_options,
     .max_arguments = 1,
-    .run = run_listen },
+    .run = run_address },
   { NULL },
 };

@@ -132,7 +132,7 @@ inf_invite_store_add (InfInviteStore *store, const guint8 secret[INF_INVITE_SECR
     return inf_error_set (
         error, INF_ERROR_TOO_LARGE,
         "too many open invites: %u more nodes can be invited, not %u; run 'infinity "
-        "grid revoke-invites' to cancel the open invites",
+        "grid invite --revoke' to cancel the open invites",
         INF_INVITE_STORE_MAX_ENTRIES - MIN (store->entries->len, INF_INVITE_STORE_MAX_ENTRIES),
         terms->n_uses);
 

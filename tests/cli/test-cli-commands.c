@@ -159,7 +159,7 @@ test_usage (Fixture *fixture, gconstpointer data)
                                    { "host", "set" },
                                    { "host", "set", "--slots=-4" },
                                    { "host", "set", "--slots=many" },
-                                   { "peers", "show" },
+                                   { "peers", "add" },
                                    { "jobs", "--all", "--state", "done" },
                                    { "jobs", "--state", "asleep" },
                                    { "results", "--verify" },
@@ -398,8 +398,8 @@ test_completes_from_the_node (Fixture *fixture, gconstpointer data)
                                             " {'id': <'bbbb'>, 'name': <'$(reboot)'>},"
                                             " {'id': <'cccc'>, 'name': <'-rf'>},"
                                             " {'id': <'dddddddddddddddd'>, 'name': <''>}]"));
-  run = inf_cli_run (fixture->dir, "complete", "peers", "show", "", NULL);
-  g_assert_cmpstr (run->out->str, ==, "oak\ndddddddddd\n");
+  run = inf_cli_run (fixture->dir, "complete", "peers", "", NULL);
+  g_assert_cmpstr (run->out->str, ==, "add\noak\ndddddddddd\n");
 }
 
 static void

@@ -71,6 +71,18 @@ test_every_command_is_reachable (void)
     }
 }
 
+/* A new command should replace one, or be worth raising this limit. */
+static void
+test_commands_are_few (void)
+{
+  guint n_commands = 0;
+
+  for (const InfCommand *command = inf_command_next (NULL); command;
+       command = inf_command_next (command))
+    n_commands += !command->is_hidden;
+  g_assert_cmpuint (n_commands, <=, 80);
+}
+
 static void
 test_group_lists_subcommands (void)
 {
@@ -185,9 +197,8 @@ test_suggestions (void)
     { "taskadd", "did you mean 'infinity run taskadd'?" },
     { "jobs rm a", "did you mean 'infinity job rm'?" },
     { "job list", "did you mean 'infinity jobs'?" },
-    { "peers list", "did you mean 'infinity peers'?" },
     { "files rm a", "did you mean 'infinity files remove'?" },
-    { "peer show a", "did you mean 'infinity peers show'?" },
+    { "peer add a", "did you mean 'infinity peers add'?" },
     { "run --nodse 4 ./a", "unknown option '--nodse'; did you mean '--nodes'?" },
     { "run --ntask=4 ./a", "did you mean '--ntasks'?" },
     { "run -hots elm ./a", "did you mean '--host'?" },
@@ -242,6 +253,7 @@ main (int argc, char **argv)
   state_dir = g_dir_make_tmp ("inf-cli-XXXXXX", NULL);
   g_test_add_func ("/cli/help/overview-fits-one-screen", test_overview_fits_one_screen);
   g_test_add_func ("/cli/help/every-command-is-reachable", test_every_command_is_reachable);
+  g_test_add_func ("/cli/help/commands-are-few", test_commands_are_few);
   g_test_add_func ("/cli/help/group-lists-subcommands", test_group_lists_subcommands);
   g_test_add_func ("/cli/help/options-have-defaults", test_options_have_defaults);
   g_test_add_func ("/cli/help/examples-parse", test_examples_parse);

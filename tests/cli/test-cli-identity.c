@@ -147,16 +147,6 @@ test_an_import_sends_the_file (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (last_call (fixture), ==, "Import ([0x41, 0x42], 'correct horse')");
 }
 
-static void
-test_show_reports_locked_state (Fixture *fixture, gconstpointer data)
-{
-  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "identity", "show", "--json", NULL);
-
-  g_assert_cmpint (run->status, ==, 0);
-  inf_cli_assert_contains (run->out->str, "\"locked\"");
-  inf_cli_assert_contains (run->out->str, "selfid234567");
-}
-
 int
 main (int argc, char **argv)
 {
@@ -170,6 +160,5 @@ main (int argc, char **argv)
   ADD ("export-file-is-private", test_export_file_is_private);
   ADD ("export-does-not-overwrite", test_export_does_not_overwrite);
   ADD ("an-import-sends-the-file", test_an_import_sends_the_file);
-  ADD ("show-reports-locked-state", test_show_reports_locked_state);
   return g_test_run ();
 }

@@ -143,7 +143,7 @@ test_peer_show (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = NULL;
 
   add_peers (fixture->fake);
-  run = inf_cli_run (fixture->dir, "peers", "show", "oak", NULL);
+  run = inf_cli_run (fixture->dir, "peers", "oak", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "GetPeer oak"));
   inf_cli_assert_contains (run->out->str, "Node ID:           aaaaaaaaaaaaaaaaaaaa\n");

@@ -43,7 +43,7 @@ static void
 test_some_commands_start_nothing (Fixture *fixture, gconstpointer data)
 {
   const char *const commands[][4]
-      = { { NULL }, { "status" }, { "daemon", "stop" }, { "complete", "peers", "show" } };
+      = { { NULL }, { "status" }, { "daemon", "stop" }, { "complete", "peers", "" } };
 
   write_program (fixture, "#!/bin/sh\ntouch \"$INFINITY_HOME/started\"\n");
   for (guint i = 0; i < G_N_ELEMENTS (commands); i++)
@@ -242,7 +242,7 @@ test_stalled_daemon (Fixture *fixture, gconstpointer data)
   stop = inf_cli_run_start (fixture->dir, (const char *const[]){ "daemon", "stop", NULL });
   gint64 start_us = g_get_monotonic_time ();
   for (guint i = 0; i < 2; i++)
-    inf_cli_run_free (inf_cli_run (fixture->dir, "complete", "peers", "show", "", NULL));
+    inf_cli_run_free (inf_cli_run (fixture->dir, "complete", "peers", "", NULL));
   kill (pid, SIGCONT);
   g_assert_cmpint (g_get_monotonic_time () - start_us, >=, 10 * G_TIME_SPAN_SECOND);
   inf_cli_run_wait (stop);

@@ -19,7 +19,7 @@ static void
 test_commands (void)
 {
   assert_offers ("gri", "grid");
-  assert_offers ("grid ", "create invite revoke-invites join leave members remove appoint dismiss");
+  assert_offers ("grid ", "create invite join leave members remove appoint dismiss");
   assert_offers ("job c", "cancel");
   assert_offers ("nothing ", "");
   assert_offers ("credits h", "history");

@@ -26,7 +26,7 @@ def get(lab, route):
 
 def set_price(lab, node, price):
     lab.on(node, "host", "set", "--slots", "4", "--price", str(price))
-    wait_for("the price", lambda: lab.json_on("oak", "peers", "show", node)["price"] == price * CREDIT)
+    wait_for("the price", lambda: lab.json_on("oak", "peers", node)["price"] == price * CREDIT)
 
 
 def check_figures(lab, client, name, before):

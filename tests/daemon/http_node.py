@@ -73,7 +73,7 @@ class Node:
         assert found[0] == status, (method, path, headers, found[0], found[2])
 
     def listen(self, place):
-        self.run("web", "listen", place)
+        self.run("web", "address", place)
         self.address = urllib.parse.urlsplit(self.run("web", "address"))
 
     def connect(self):

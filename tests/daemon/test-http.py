@@ -446,7 +446,7 @@ def test_anonymous_clients_do_not_evict_downloads(node):
 
 def test_tls(node):
     """A public listener uses TLS, and the reported fingerprint matches the certificate."""
-    node.run("web", "listen", "127.0.0.1")
+    node.run("web", "address", "127.0.0.1")
     address = urllib.parse.urlsplit(node.run("web", "address"))
     context = ssl.create_default_context(cafile=os.path.join(node.home, "web-certificate"))
     with contextlib.closing(http.client.HTTPSConnection("localhost", address.port, timeout=TIMEOUT_S, context=context)) as connection:
@@ -459,7 +459,7 @@ def test_tls(node):
         found = hashlib.sha256(connection.sock.getpeercert(binary_form=True)).hexdigest().upper()
     done = subprocess.run([node.infinity, "web"], env=node.environment, capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
     assert ":".join(found[i:i + 2] for i in range(0, 64, 2)) in done.stderr, done
-    node.run("web", "listen", "--plain", "127.0.0.1")
+    node.run("web", "address", "--plain", "127.0.0.1")
     assert node.run("web", "address").startswith("http://")
     node.listen("local")
     test_health_is_open(node)

@@ -54,7 +54,8 @@ class Infinity:
                               stdout=subprocess.PIPE, text=True).stdout
 
     def identity(self):
-        return json.loads(self("identity", "show", "--json"))
+        self("daemon", "start")
+        return json.loads(self("status", "--json"))
 
 
 class Keyring:
@@ -145,7 +146,7 @@ def log_in(steps, command, infinity, keyring, peer_id):
     infinity("daemon", "stop")
     with App(command, {}, is_hidden=True) as app:
         with steps.step("signs in at log-in, without a window"):
-            wait_for("an unlocked identity", lambda: infinity.identity()["state"] == "unlocked")
+            wait_for("an unlocked identity", lambda: infinity.identity()["connection"] != "locked")
             assert not app.find_root()
         with steps.step("shows its window when it is started again"):
             subprocess.run(["gapplication", "launch", APP], check=True)
@@ -159,7 +160,7 @@ def log_in(steps, command, infinity, keyring, peer_id):
     infinity("daemon", "stop")
     with App(command, {}, is_hidden=True) as app:
         with steps.step("asks for the forgotten passphrase"):
-            wait_for("the service", lambda: infinity.identity()["state"] == "locked")
+            wait_for("the service", lambda: infinity.identity()["connection"] == "locked")
             subprocess.run(["gapplication", "launch", APP], check=True)
             app.await_window()
             app.wait_shows("Enter your passphrase to sign in.")

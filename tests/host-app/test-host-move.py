@@ -22,7 +22,7 @@ OLD_STEPS, NEW_STEPS = 5, 4
 
 
 def identity(lab, host):
-    return json.loads(lab.infinity_on(host, "identity", "show", "--json"))
+    return json.loads(lab.infinity_on(host, "status", "--json"))
 
 
 def leave(infinity_host, infinity):

@@ -98,7 +98,7 @@ def chat(grid):
 
 
 def https(grid):
-    grid.type("elm", "infinity web listen all")
+    grid.type("elm", "infinity web address all")
     grid.type("oak", f"curl -fsSk --noproxy '*' https://{grid.addresses['elm']}:7849/api/node/health")
 
 

@@ -55,7 +55,7 @@ class Grid(Lab):
             self.run(host, "grid", "join", self.run("oak", "grid", "invite").split()[0], "--node-name", host)
         for host in MEMBERS:
             eventually(lambda: [peer["state"] for peer in self.list(host, "peers")].count("alive") == len(MEMBERS) - 1)
-        self.run("elm", "web", "listen", "all")
+        self.run("elm", "web", "address", "all")
         self.url = self.run("elm", "web", "address").strip()
         self.certificate = write(self.folder / "elm.pem",
                                  self.on("elm", "openssl", "x509", "-in", f"{HOME}/infinity/web-certificate").encode())

@@ -220,7 +220,7 @@ test_removed_founder (void)
   await_removal (grid, "oak");
   grid_assert_prints (grid, "infinity status 2>&1 | grep ^Grid:", "* test (removed)\n");
   grid_refused (grid, 1, reason, "oak", "grid", "invite", NULL);
-  grid_refused (grid, 1, reason, "oak", "grid", "revoke-invites", NULL);
+  grid_refused (grid, 1, reason, "oak", "grid", "invite", "--revoke", NULL);
   grid_refused (grid, 1, reason, "oak", "grid", "appoint", "elm", NULL);
   grid_refused (grid, 1, reason, "oak", "grid", "remove", "elm", NULL);
   grid_refused (grid, 1, reason, "oak", "grid", "join", token, NULL);

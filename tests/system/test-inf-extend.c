@@ -77,7 +77,7 @@ test_all_or_nothing (void)
   grid_refused (grid, 2, "needs the unit", "oak", "job", "extend", job, "4", NULL);
   assert_hours (job, 5);
 
-  grid_must (grid, "oak", "web", "listen", "--plain", "all", NULL);
+  grid_must (grid, "oak", "web", "address", "--plain", "all", NULL);
   grid_assert_prints (grid,
                       "curl -sS --max-time 20 -H \"Authorization: Bearer $(infinity web token)\" "
                       "--json '{\"extra-us\": 3600000000}' "

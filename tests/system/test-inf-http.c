@@ -100,7 +100,7 @@ start (void)
     {
       grid_must (grid, grid_host (grid, i), "host", "set", "--supernode", i <= 2 ? "yes" : "no",
                  NULL);
-      grid_must (grid, grid_host (grid, i), "web", "listen", "--plain", "all", NULL);
+      grid_must (grid, grid_host (grid, i), "web", "address", "--plain", "all", NULL);
     }
   return grid;
 }

@@ -32,7 +32,7 @@ test_queued_jobs_keep_their_files_through_a_restart (void)
                       "");
   grid_assert_prints (
       grid,
-      "infinity web listen --plain all >/dev/null 2>&1; echo T=3 >p.txt;"
+      "infinity web address --plain all >/dev/null 2>&1; echo T=3 >p.txt;"
       "printf '{\"program\": \"%s/copy\", \"inputs\": [[\"p.txt\", \"%s/p.txt\"]],"
       " \"to\": \"%s/run3\", \"wait-for-hosts\": true}' $PWD $PWD $PWD |"
       "curl -sS -H \"Authorization: Bearer $(infinity web token)\" --data-binary @- "
@@ -256,7 +256,7 @@ test_tasks_check_their_input (void)
                       "*'dir' is not a text file*'sim.py' is not a text*'sh' is not a text*");
   grid_assert_prints (
       grid,
-      "infinity web listen --plain all >/dev/null 2>&1;"
+      "infinity web address --plain all >/dev/null 2>&1;"
       "curl -sS -H \"Authorization: Bearer $(infinity web token)\" "
       "--json '{\"program\": \"taskadd\", \"inputs\": [[\"sh\", \"/bin/sh\"]]}' "
       "\"$(infinity web address | head -1)/api/jobs\"; infinity jobs --all | grep -c task",

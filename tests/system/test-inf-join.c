@@ -48,7 +48,7 @@ test_an_invite_works_once (void)
   join_and_be_refused (grid, "ash", token, "already been used");
 
   g_autofree char *withdrawn = grid_invite (grid);
-  grid_must (grid, "oak", "grid", "revoke-invites", NULL);
+  grid_must (grid, "oak", "grid", "invite", "--revoke", NULL);
   join_and_be_refused (grid, "ash", withdrawn, "has expired or was revoked");
 }
 
@@ -399,8 +399,8 @@ test_revoke_invites (void)
 
   g_assert_cmpint (parsed->expires_unix_us, >, g_get_real_time () + 6 * G_TIME_SPAN_DAY);
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  grid_refused (grid, 1, "grid revoke-invites", "oak", "grid", "invite", NULL);
-  grid_must (grid, "oak", "grid", "revoke-invites", NULL);
+  grid_refused (grid, 1, "grid invite --revoke", "oak", "grid", "invite", NULL);
+  grid_must (grid, "oak", "grid", "invite", "--revoke", NULL);
   join_and_be_refused (grid, "elm", invite->out, "has expired");
   grid_join (grid, "elm");
 }

@@ -360,11 +360,11 @@ static const InfField fields[] = {
   { "web-address", INF_CHARS (InfSettings, web_address),
     .flags = INF_FIELD_KEY_FILE_ONLY | INF_FIELD_NULLABLE, .is_valid = g_hostname_is_ip_address,
     .expected = "an IP address", .key = "web/address", .default_help = "this machine only",
-    .help = "IP address of the HTTP server, '::' for all; set by 'web listen'" },
+    .help = "IP address of the HTTP server, '::' for all; set by 'web address'" },
   { "web-port", INF_UINT16 (InfSettings, web_port), .flags = INF_FIELD_KEY_FILE_ONLY,
     .initial = 7849, .key = "web/port", .help = "HTTP port; a free one is used if it is taken" },
   { "web-plain", INF_BOOLEAN (InfSettings, web_is_plain), .flags = INF_FIELD_KEY_FILE_ONLY,
-    .key = "web/plain", .help = "Disable TLS; set by 'web listen --plain'" },
+    .key = "web/plain", .help = "Disable TLS; set by 'web address --plain'" },
 };
 
 /* This is not a range in the table, because settings.ini may have lower rates. */
