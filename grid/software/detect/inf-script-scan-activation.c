@@ -35,12 +35,6 @@
 /* Variables that select code, and that the user's shell may point at the job's files. */
 #define CODE_NAMES "PATH$|^LD_|^PYTHON(HOME|PYCACHEPREFIX)$"
 
-static gboolean
-matches (const char *pattern, const char *text)
-{
-  return g_regex_match_simple (pattern, text, G_REGEX_RAW, 0);
-}
-
 static const char *
 get (const InfScanContext *context, const char *name)
 {
@@ -149,8 +143,8 @@ inf_scan_mask_variables (InfScan *scan, const InfScanContext *context, gboolean 
     {
       g_auto (GStrv) pair = g_strsplit (*entry, "=", 2), items = g_strsplit (pair[1], ":", -1);
       gboolean is_setting
-          = matches ("^(MODULEPATH|CONDA_ENVS_\\w+|CONDARC|MAMBA_ROOT_PREFIX)$", *pair);
-      gboolean selects_code = matches (CODE_NAMES, *pair);
+          = inf_scan_matches ("^(MODULEPATH|CONDA_ENVS_\\w+|CONDARC|MAMBA_ROOT_PREFIX)$", *pair);
+      gboolean selects_code = inf_scan_matches (CODE_NAMES, *pair);
 
       for (char **item = items; *item && !is_setting; item++)
         {
@@ -251,7 +245,7 @@ runs_job_code (InfScan *scan, const InfScanContext *context, const char *const *
               ? (takes_paths || strchr ("./", **arg)) && is_jobs_file (scan, context, *arg)
               : g_file_test (path, G_FILE_TEST_EXISTS) && inf_scan_is_job_code (scan, path, TRUE))
         return TRUE;
-      takes_paths |= matches ("^(use|source|source-sh|sh-to-mod)$", *arg);
+      takes_paths |= inf_scan_matches ("^(use|source|source-sh|sh-to-mod)$", *arg);
     }
   for (char **dir = module_dirs; is_module && *dir; dir++)
     if (**dir && is_jobs_file (scan, context, *dir))
@@ -268,8 +262,8 @@ add_software (InfScan *scan, const char *item)
   const char *below_home
       = inf_scan_is_below (path, get_home (scan)) ? path + strlen (get_home (scan)) : "";
 
-  if (*item != '/' || matches ("^/(usr/local(/\\w+)?|\\w*)/?$", path)
-      || inf_scan_is_in_system (path) || matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
+  if (*item != '/' || inf_scan_matches ("^/(usr/local(/\\w+)?|\\w*)/?$", path)
+      || inf_scan_is_in_system (path) || inf_scan_matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
     return;
   g_ptr_array_add (scan->replay->paths, g_strdup (item));
   for (guint i = 0; i < G_N_ELEMENTS (siblings) && g_str_has_suffix (item, "/bin"); i++)
@@ -301,7 +295,7 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
   g_auto (GStrv) old = g_strsplit (before ?: "", ":", -1), new = g_strsplit (after ?: "", ":", -1);
   int n_added = 0;
 
-  if (matches (INTERNAL_NAMES, name))
+  if (inf_scan_matches (INTERNAL_NAMES, name))
     return;
   if (after && *after && inf_environment_is_secret (entry))
     {
@@ -314,7 +308,8 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
     }
   /* The job selects a record by these two variables, so they are replaced and not edited. */
   inf_replay_append_change (command->code, name,
-                            matches ("^(MODULEPATH|LOADEDMODULES)$", name) ? NULL : before, after);
+                            inf_scan_matches ("^(MODULEPATH|LOADEDMODULES)$", name) ? NULL : before,
+                            after);
   if (after)
     scan->replay->env = g_environ_setenv (scan->replay->env, name, after, TRUE);
   for (char **item = new; *item; item++)
@@ -322,7 +317,7 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
       {
         if (g_str_equal (name, "PATH"))
           g_ptr_array_insert (scan->replay->command_dirs, n_added++, g_strdup (*item));
-        if (command->is_module && !matches (UNSENT_NAMES, name))
+        if (command->is_module && !inf_scan_matches (UNSENT_NAMES, name))
           add_software (scan, *item);
       }
 }
@@ -463,7 +458,7 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   if (quoted)
     g_string_append_printf (code, "printf %%s %s\n", quoted);
   g_autofree char *quoted_text = g_shell_quote (text);
-  if (!is_done && matches ("(^| )is-", words))
+  if (!is_done && inf_scan_matches ("(^| )is-", words))
     g_string_append (code, "return 1\n");
   else if (!is_done)
     g_string_append_printf (code, "_infinity_skip %s\n", quoted_text);
@@ -600,9 +595,9 @@ scan_conda_run (InfScan *scan, const InfScanContext *outer, const char *program,
   const char *name = NULL;
 
   for (; *args && **args == '-'; args++)
-    if (matches ("^--(name|prefix)=", *args))
+    if (inf_scan_matches ("^--(name|prefix)=", *args))
       name = strchr (*args, '=') + 1;
-    else if (args[1] && matches ("^(-n|--name|-p|--prefix)$", *args))
+    else if (args[1] && inf_scan_matches ("^(-n|--name|-p|--prefix)$", *args))
       name = *++args;
     else if (args[1] && g_str_equal (*args, "--cwd"))
       args++;
@@ -620,19 +615,19 @@ scan_conda (InfScan *scan, InfScanContext *context, const char *name, const char
 {
   g_autofree char *words = g_strjoinv (" ", (char **)args);
   g_autofree char *program = find_conda (scan, context, name);
-  gboolean is_query = matches ("^(info|list|env list|--version|-V)( |$)", words);
+  gboolean is_query = inf_scan_matches ("^(info|list|env list|--version|-V)( |$)", words);
 
   /* A job that only installs packages gets the real program. */
-  if (!is_query && !matches ("^((de)?activate|run|init|shell\\S*|)( |$)", words)
+  if (!is_query && !inf_scan_matches ("^((de)?activate|run|init|shell\\S*|)( |$)", words)
       && !scan->replay->has_conda)
     return FALSE;
   if (program)
     replace_conda (scan, program);
-  if (matches ("^activate( |$)", words))
+  if (inf_scan_matches ("^activate( |$)", words))
     activate (scan, context, program, args, sourced);
   else if (g_str_has_prefix (words, "run "))
     scan_conda_run (scan, context, program, args + 1);
-  else if (program && matches ("^shell.*hook", words))
+  else if (program && inf_scan_matches ("^shell.*hook", words))
     {
       context->env = g_environ_setenv (context->env, CONDA_CHOICE, program, TRUE);
       evaluate (scan, context, "conda", program, (const char *const[]){ "hook", NULL }, sourced);
@@ -641,7 +636,7 @@ scan_conda (InfScan *scan, InfScanContext *context, const char *name, const char
     evaluate (scan, context, "conda", program, args, sourced);
   /* The hook and `deactivate` can activate the base environment. It is sent only if the script uses
    * it, and the job skips its missing scripts. */
-  if (!matches ("^activate( |$)", words))
+  if (!inf_scan_matches ("^activate( |$)", words))
     g_ptr_array_set_size (sourced, 0);
   return TRUE;
 }
@@ -657,9 +652,9 @@ gboolean
 inf_scan_activation (InfScan *scan, InfScanContext *context, const char *const *argv,
                      GPtrArray *sourced)
 {
-  if (matches ("^(module|ml)$", argv[0]))
+  if (inf_scan_matches ("^(module|ml)$", argv[0]))
     return scan_module (scan, context, argv, sourced);
-  return matches ("(^|/)(conda|mamba|micromamba)$", argv[0])
+  return inf_scan_matches ("(^|/)(conda|mamba|micromamba)$", argv[0])
          && scan_conda (scan, context, argv[0], argv + 1, sourced);
 }
 
@@ -750,18 +745,18 @@ inf_scan_activation_file (InfScan *scan, InfScanContext *context, const char *co
 {
   g_autofree char *path = find_sourced_file (context, argv[0]);
 
-  if (matches ("(^|/)(de)?activate$", argv[0]))
+  if (inf_scan_matches ("(^|/)(de)?activate$", argv[0]))
     return scan_activate_file (scan, context, path, argv, script_args, sourced);
   if (!path)
     return FALSE;
-  if (matches ("/profile\\.d/(conda|mamba|micromamba)\\.sh$", path))
+  if (inf_scan_matches ("/profile\\.d/(conda|mamba|micromamba)\\.sh$", path))
     {
       choose_conda (scan, context, path, "../../../bin/conda");
       scan->replay->has_conda = TRUE;
     }
-  else if (matches ("/profile\\.d/(z00_)?(lmod|modules)\\.sh$"
-                    "|(?i:lmod|modules).*/init/((ba|k|z)?sh|profile(\\.sh)?)$",
-                    path))
+  else if (inf_scan_matches ("/profile\\.d/(z00_)?(lmod|modules)\\.sh$"
+                             "|(?i:lmod|modules).*/init/((ba|k|z)?sh|profile(\\.sh)?)$",
+                             path))
     {
       context->env = g_environ_setenv (context->env, MODULE_CHOICE, path, TRUE);
       scan->replay->has_modules = TRUE;
@@ -769,7 +764,8 @@ inf_scan_activation_file (InfScan *scan, InfScanContext *context, const char *co
   else
     {
       /* Scripts read these to get `conda` or `module`. The submitting shell has run the rest. */
-      if (matches ("/\\.(bashrc|bash_profile|profile|zshrc)$|^/etc/(profile|bashrc)$", path))
+      if (inf_scan_matches ("/\\.(bashrc|bash_profile|profile|zshrc)$|^/etc/(profile|bashrc)$",
+                            path))
         add_stand_in (scan, path, INF_STEP_FUNCTIONS_FILE);
       return FALSE;
     }

@@ -53,12 +53,6 @@ struct _InfScanBuild
   gboolean is_guessing; /* whether a tool is only named in a file, and may never run */
 };
 
-static gboolean
-matches (const char *pattern, const char *text)
-{
-  return g_regex_match_simple (pattern, text, G_REGEX_RAW, 0);
-}
-
 /* Returns: (nullable): the words that the tool @name needs, or %NULL if it is no tool */
 static const char *
 get_needs (const char *name)
@@ -172,7 +166,7 @@ scan_words (InfScan *scan, const InfScanContext *context, const char *const *wor
         g_ptr_array_add (build->libraries, g_strdup (word + 2));
       else if (get_needs (slash ? slash + 1 : word))
         inf_scan_command (scan, context, (const char *const[]){ word, NULL });
-      else if (*word == '/' && matches (SOURCE, word))
+      else if (*word == '/' && inf_scan_matches (SOURCE, word))
         queue_file (scan, word);
       else if (*word == '/' && scan->notes)
         g_hash_table_add (scan->notes->words, g_strdup (word));
@@ -484,7 +478,7 @@ add_header (InfScan *scan, const char *name)
   g_autofree char *path = find_file (scan->build->include_dirs, name);
 
   /* Build tools ask MPI's compiler where its files are. */
-  if (!scan->build->has_mpi && matches ("^(mpif?\\.h|mpi(_f08)?\\.mod)$", name))
+  if (!scan->build->has_mpi && inf_scan_matches ("^(mpif?\\.h|mpi(_f08)?\\.mod)$", name))
     scan_text (scan, &scan->build->context, "mpicc");
   if (!path)
     {
@@ -566,11 +560,11 @@ inf_scan_build_finish (InfScan *scan)
     {
       const char *path = build->files->pdata[i];
 
-      if (matches (BUILD_FILE, path))
+      if (inf_scan_matches (BUILD_FILE, path))
         scan_build_file (scan, path);
-      else if (matches (CXX_SOURCE, path))
+      else if (inf_scan_matches (CXX_SOURCE, path))
         scan_text (scan, &build->context, "c++");
-      else if (matches (FORTRAN_SOURCE, path))
+      else if (inf_scan_matches (FORTRAN_SOURCE, path))
         scan_text (scan, &build->context, "gfortran");
     }
   add_default_dirs (build);

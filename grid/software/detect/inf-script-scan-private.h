@@ -130,4 +130,11 @@ char *inf_scan_perl_module (InfScan *scan, const InfScanContext *context, const 
                             const char *name);
 char *inf_scan_find_system_library (const char *name);
 
+/* @text need not be UTF-8. */
+static inline gboolean
+inf_scan_matches (const char *pattern, const char *text)
+{
+  return g_regex_match_simple (pattern, text, G_REGEX_RAW, 0);
+}
+
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfScanContext, inf_scan_context_clear)

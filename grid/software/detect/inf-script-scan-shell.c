@@ -255,12 +255,6 @@ scan_activation (Shell *shell, const char *const *argv)
   return is_handled;
 }
 
-static gboolean
-matches (const char *pattern, const char *word)
-{
-  return g_regex_match_simple (pattern, word, G_REGEX_RAW, 0);
-}
-
 /* Warns if this machine lacks the command @argv of the user's script, or the one that it launches.
  * A relative path may be a program that the job creates, and so may any name after a build. */
 static void
@@ -274,19 +268,21 @@ check_command (Shell *shell, const InfScanContext *context, char **argv)
     return;
   for (char **word = argv; *word; word++)
     {
-      if (matches (LAUNCHERS, *word)
-          || (word > argv && matches ("^[-0-9]|^\\$\\{?SLURM_|=", *word)))
+      if (inf_scan_matches (LAUNCHERS, *word)
+          || (word > argv && inf_scan_matches ("^[-0-9]|^\\$\\{?SLURM_|=", *word)))
         continue;
       g_autofree char *path = inf_scan_context_find_command (context, *word);
       g_autofree char *local = g_canonicalize_filename (*word, context->dir);
-      if (path || !matches ("^(/(opt|usr)/[\\w.+/-]+|\\w[\\w.+-]*)$", *word)
-          || matches (PROVIDED_COMMANDS, *word) || g_hash_table_contains (shell->functions, *word)
-          || g_strv_contains (prefixes, *word) || g_strv_contains (builtins, *word)
+      if (path || !inf_scan_matches ("^(/(opt|usr)/[\\w.+/-]+|\\w[\\w.+-]*)$", *word)
+          || inf_scan_matches (PROVIDED_COMMANDS, *word)
+          || g_hash_table_contains (shell->functions, *word) || g_strv_contains (prefixes, *word)
+          || g_strv_contains (builtins, *word)
           || (word > argv && g_file_test (local, G_FILE_TEST_EXISTS)))
         return;
       /* The value of a launcher's option. */
       if (word - argv > 1
-          && (matches ("^-[^=0-9]*$", word[-1]) || matches ("^-.*(mca|env)$", word[-2])))
+          && (inf_scan_matches ("^-[^=0-9]*$", word[-1])
+              || inf_scan_matches ("^-.*(mca|env)$", word[-2])))
         continue;
       if (inf_scan_visit (scan, "known command", strrchr (local, '/') + 1))
         inf_scan_warn (scan, "the command '%s' was not found on this machine, so it is not sent",
