@@ -11,9 +11,6 @@
 
 G_STATIC_ASSERT (INF_PEER_ID_SIZE_BYTES == INF_SHA256_SIZE_BYTES);
 
-static const InfField id_fields[] = { { "id", INF_FIXED_BYTES (InfPeerId, bytes) } };
-const InfRecordType inf_peer_id_type = { "peer id", INF_FIELDS (InfPeerId, id_fields) };
-
 void
 inf_peer_id_of_key (const InfPublicKey *key, InfPeerId *ret_id)
 {

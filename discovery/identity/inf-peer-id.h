@@ -24,7 +24,6 @@ typedef struct
 } InfPeerId;
 
 /* A record that is only an id, for lists. */
-extern const InfRecordType inf_peer_id_type;
 
 void inf_peer_id_of_key (const InfPublicKey *key, InfPeerId *ret_id);
 
