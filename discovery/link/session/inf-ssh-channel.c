@@ -28,9 +28,9 @@ read_limit (int priority, const char *function, const char *message, void *user_
 /**
  * inf_ssh_channel_open:
  * @channel: a new channel of an authenticated session
- * @ret_max_packet_bytes: (out): the peer's maximum packet size for @channel
- * @error: #INF_ERROR_UNREACHABLE if the peer refuses the channel, or #INF_ERROR_FAILED if libssh
- *   does not log the limit
+ * @ret_max_packet_bytes: (out): the peer's maximum packet size for @channel, or %G_MAXUINT if
+ *   libssh does not log it
+ * @error: #INF_ERROR_UNREACHABLE if the peer refuses the channel
  *
  * Opens @channel as a session channel, and blocks until the peer replies.
  *
@@ -41,7 +41,8 @@ read_limit (int priority, const char *function, const char *message, void *user_
 gboolean
 inf_ssh_channel_open (ssh_channel channel, guint *ret_max_packet_bytes, GError **error)
 {
-  PacketLimit limit = { 0 };
+  static int has_warned;
+  PacketLimit limit = { .max_packet_bytes = G_MAXUINT };
 
   ssh_set_log_userdata (&limit);
   ssh_set_log_callback (read_limit);
@@ -52,11 +53,9 @@ inf_ssh_channel_open (ssh_channel channel, guint *ret_max_packet_bytes, GError *
   if (status != SSH_OK)
     return inf_error_set (error, INF_ERROR_UNREACHABLE, "cannot open an SSH channel: %s",
                           ssh_get_error (ssh_channel_get_session (channel)));
-  if (!limit.is_found)
-    return inf_error_set (
-        error, INF_ERROR_FAILED,
-        "unsupported libssh version %s: it does not report the peer's maximum packet size",
-        ssh_version (0));
+  if (!limit.is_found && g_atomic_int_compare_and_exchange (&has_warned, FALSE, TRUE))
+    g_warning ("libssh %s does not report the maximum packet size of peers, so it is not checked",
+               ssh_version (0));
   *ret_max_packet_bytes = limit.max_packet_bytes;
   return TRUE;
 }

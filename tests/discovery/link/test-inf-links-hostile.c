@@ -229,6 +229,8 @@ test_libssh_logs_the_packet_limit (void)
   run_against (server, &stranger);
   g_assert_no_error (stranger.error);
   g_assert_cmpuint (stranger.max_packet_bytes, >=, 32768); /* RFC 4253, section 6.1 */
+  /* This fails if libssh rewords the log message that has the size. */
+  g_assert_cmpuint (stranger.max_packet_bytes, <, G_MAXUINT);
 }
 
 static void
