@@ -5,8 +5,8 @@
 #include "spec/inf-job-folder.h"
 #include "spec/inf-project-folder.h"
 #include "spec/inf-shell-lexer.h"
+#include "spec/inf-script-text.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -17,7 +17,6 @@
  * would fail. Calls that are not detected here fail the job at run time
  * (grid/mpi/infinity-tee.c). */
 
-#define MAX_SCRIPT_BYTES (1 << 20)
 #define MAX_SCRIPTS 32
 
 /* Patterns for the options of srun and mpirun. */
@@ -185,103 +184,17 @@ scan_launch (Scan *scan, Use *use, const InfShellWord *words, guint n_words)
   scan->step_slots = MAX (scan->step_slots, n_slots);
 }
 
-/* Returns: (transfer full) (nullable): the first MAX_SCRIPT_BYTES of a regular file, unless it is
- *   a compiled program */
-static char *
-read_start (const char *path)
-{
-  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  struct stat info;
-  char *text = NULL, magic[4];
-
-  if (fd < 0)
-    return NULL;
-  if (fstat (fd, &info) == 0 && S_ISREG (info.st_mode)
-      && (pread (fd, magic, 4, 0) != 4 || memcmp (magic, "\177ELF", 4) != 0))
-    {
-      gsize size_bytes = (gsize)MIN (info.st_size, MAX_SCRIPT_BYTES);
-
-      text = g_malloc0 (size_bytes + 1);
-      if (read (fd, text, size_bytes) < 0)
-        *text = '\0';
-    }
-  close (fd);
-  return text;
-}
-
-static gboolean
-is_shell_script (const char *text)
-{
-  return !g_str_has_prefix (text, "#!") || matches ("\\A#!.*[/ ](ba|da|k|z|t?c)?sh\\s", text);
-}
-
-/**
- * inf_batch_script_find_paths:
- * @is_shell: whether unquoted words count too
- *
- * Leaves out comments, and hidden files that @text sources, because those usually set secrets.
- * A leading variable other than HOME is taken for the working directory.
- *
- * Returns: (transfer full): the strings in the code @text that may be paths
- */
-char **
-inf_batch_script_find_paths (const char *text, gboolean is_shell)
-{
-  g_autoptr (GRegex) regex = g_regex_new (
-      "(?:^|\\s)#(?!SBATCH).*|--exclude[= ]\\S+"
-      "|(?<source>(?:\\bsource[ (]|(?:^|[;&|({\"']|\\b(?:then|else|do))[ \\t]*\\.[ \\t]) *[\"']?)?"
-      "(?:(?<home>~|\\$\\{?HOME\\}?)\"?/|\\$(?:\\w+|\\{.*?\\}|\\(.*?\\))\"?/|(?<![\\w$*?})]))"
-      "(?=(?<=[\"'])(?<quoted>[^\"'\\n{%*$]+)|)(?<word>[-+./\\w\\x80-\\xff]+)",
-      G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
-  g_autoptr (GHashTable) sourced = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  GPtrArray *paths = g_ptr_array_new_null_terminated (1, g_free, TRUE);
-  g_autoptr (GMatchInfo) match = NULL;
-
-  for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
-       g_match_info_next (match, NULL))
-    {
-      g_autofree char *word = g_match_info_fetch_named (match, "word");
-      g_autofree char *quoted = g_match_info_fetch_named (match, "quoted");
-      g_autofree char *home = g_match_info_fetch_named (match, "home");
-      g_autofree char *source = g_match_info_fetch_named (match, "source");
-
-      if (!word || !*word)
-        continue;
-      if (*source && matches ("(^|/)\\.[^./]", word))
-        g_hash_table_add (sourced, g_path_get_basename (word));
-      if (*quoted)
-        g_ptr_array_add (paths, g_steal_pointer (&quoted));
-      if (is_shell)
-        g_ptr_array_add (paths, g_build_filename (*home ? g_get_home_dir () : "", word, NULL));
-    }
-  for (guint i = paths->len; i-- > 0;)
-    if (g_hash_table_contains (sourced, get_base_name (paths->pdata[i])))
-      g_ptr_array_remove_index (paths, i);
-  return (char **)g_ptr_array_free (paths, FALSE);
-}
-
-/* Like inf_batch_script_find_paths(), for the script at @path in any language. Blocks. */
-char **
-inf_batch_script_read_paths (const char *path)
-{
-  g_autofree char *text = read_start (path) ?: g_strdup ("");
-  gboolean may_be_shell
-      = g_str_has_prefix (text, "#!") || matches ("(/\\.?[^./]+|sh|\\.slurm|\\.sbatch)$", path);
-
-  return inf_batch_script_find_paths (text, may_be_shell && is_shell_script (text));
-}
-
 static void
 scan_file (Scan *scan, const char *path)
 {
-  g_autofree char *text = scan->n_scripts++ < MAX_SCRIPTS ? read_start (path) : NULL;
+  g_autofree char *text = scan->n_scripts++ < MAX_SCRIPTS ? inf_script_text_read (path) : NULL;
   const char *outer = scan->file;
 
   if (!text)
     return;
   scan->file = get_base_name (path);
   scan->depth++;
-  if (is_shell_script (text))
+  if (inf_script_text_is_shell (text))
     inf_shell_lex (text, &scan_funcs, scan);
   else
     {
@@ -460,7 +373,7 @@ find_step_slots (const InfJobSpec *spec, const char *path)
 gboolean
 inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GError **error)
 {
-  g_autofree char *text = read_start (path), *name = g_filename_display_basename (path);
+  g_autofree char *text = inf_script_text_read (path), *name = g_filename_display_basename (path);
   g_autofree char *notice = NULL;
   gboolean has_inputs = spec->inputs->len > 0;
 
@@ -501,7 +414,7 @@ inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env)
   /* The job or its shell has its own values for these. */
   static const char own[] = "^(HOME|HOSTNAME|LOGNAME|(OLD)?PWD|SHELL|SHLVL|TMPDIR|USER|_|"
                             "OMP_NUM_THREADS|\\w*PATH|(SLURM|INFINITY)\\w*)$|\\W";
-  g_autofree char *text = read_start (spec->program);
+  g_autofree char *text = inf_script_text_read (spec->program);
   g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();
 
   for (; text && *env; env++)

@@ -8,5 +8,3 @@ gboolean inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_
 char **inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env);
 char **inf_batch_script_list_shell_scripts (const InfJobSpec *spec);
 gboolean inf_batch_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error);
-char **inf_batch_script_find_paths (const char *text, gboolean is_shell);
-char **inf_batch_script_read_paths (const char *path);

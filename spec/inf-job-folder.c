@@ -1,6 +1,7 @@
 #include "spec/inf-job-folder.h"
 
 #include <string.h>
+#include <stdlib.h>
 
 /* Leaves space within PATH_MAX for the files below a shared directory. */
 #define MAX_SHARED_PATH_BYTES 1000
@@ -26,6 +27,24 @@ gboolean
 inf_path_is_within (const char *path, const char *dir)
 {
   return inf_path_get_below (path, dir) != NULL;
+}
+
+/* Returns: whether @path is in the directories that the system's package manager installs into */
+gboolean
+inf_path_is_in_system (const char *path)
+{
+  return (inf_path_is_within (path, "/usr") || inf_path_is_within (path, "/bin")
+          || inf_path_is_within (path, "/sbin") || inf_path_is_within (path, "/lib"))
+         && !inf_path_is_within (path, "/usr/local");
+}
+
+/* Returns: (transfer full): @path without symbolic links, or unchanged if it doesn't exist */
+char *
+inf_path_resolve (const char *path)
+{
+  char *real = realpath (path, NULL);
+
+  return real ? real : g_strdup (path);
 }
 
 /**

@@ -22,6 +22,8 @@
 
 const char *inf_path_get_below (const char *path, const char *dir);
 gboolean inf_path_is_within (const char *path, const char *dir);
+gboolean inf_path_is_in_system (const char *path);
+char *inf_path_resolve (const char *path);
 char *inf_path_make_relative (const char *link_path, const char *path);
 
 char *inf_job_path_from_absolute (const char *working_dir, const char *path);

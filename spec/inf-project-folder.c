@@ -14,18 +14,12 @@
 #define LARGE_FILES 10000
 #define LARGE_BYTES (100 * 1024 * 1024)
 
-static char *
-resolve (const char *path)
-{
-  return realpath (path, NULL) ?: g_strdup (path);
-}
-
 /* Returns: whether @path leads into a folder such as ~/.ssh, or into a node's state directory apart
  *   from its job results */
 static gboolean
 is_private (const char *path)
 {
-  g_autofree char *real = resolve (path);
+  g_autofree char *real = inf_path_resolve (path);
   const char *child = "";
 
   for (char *slash; (slash = strrchr (real, '/')); *slash = '\0', child = slash + 1)
@@ -46,7 +40,7 @@ inf_project_folder_is_usable (const char *folder)
 gboolean
 inf_project_folder_is_general (const char *folder)
 {
-  g_autofree char *real = resolve (folder), *home = resolve (g_get_home_dir ());
+  g_autofree char *real = inf_path_resolve (folder), *home = inf_path_resolve (g_get_home_dir ());
   g_autofree char *downloads = g_build_filename (g_get_home_dir (), "Downloads", NULL);
   const char *others[G_USER_N_DIRECTORIES + 3] = { downloads, "/tmp", g_get_tmp_dir () };
 
@@ -54,7 +48,7 @@ inf_project_folder_is_general (const char *folder)
     others[3 + i] = g_get_user_special_dir (i);
   for (guint i = 0; i < G_N_ELEMENTS (others); i++)
     {
-      g_autofree char *other = others[i] ? resolve (others[i]) : NULL;
+      g_autofree char *other = others[i] ? inf_path_resolve (others[i]) : NULL;
 
       if (g_strcmp0 (other, real) == 0)
         return TRUE;

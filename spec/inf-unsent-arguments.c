@@ -1,8 +1,8 @@
 #include "spec/inf-unsent-arguments.h"
 
 #include "spec/inf-array-tasks.h"
-#include "spec/inf-batch-script.h"
 #include "spec/inf-job-folder.h"
+#include "spec/inf-script-text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -202,7 +202,7 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_o
   for (guint i = 0; inf_job_spec_is_array (spec) && i <= spec->commands->len; i++)
     check_tasks (&search, spec, i);
   g_auto (GStrv) words
-      = spec->is_script && is_inside_only ? inf_batch_script_read_paths (spec->program) : NULL;
+      = spec->is_script && is_inside_only ? inf_script_text_read_paths (spec->program) : NULL;
   for (char **word = words; word && *word; word++)
     if (g_utf8_validate (*word, -1, NULL))
       check_value (&search, "", *word);

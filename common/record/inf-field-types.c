@@ -370,4 +370,5 @@ init_list (const InfField *field, gpointer member)
   *(GPtrArray **)member = inf_record_list_new ();
 }
 
-const InfFieldType inf_field_list = { NULL, pack_list, unpack_list, clear_list, init_list };
+const InfFieldType inf_field_list
+    = { NULL, pack_list, unpack_list, clear_list, init_list, .is_record_list = TRUE };

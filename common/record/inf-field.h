@@ -12,6 +12,7 @@ typedef struct _InfRecordType InfRecordType;
  * @unpack: stores a checked value in a zeroed member; the error says what the value must be
  * @clear: (nullable): frees the member
  * @init: (nullable): sets a zeroed member to its default
+ * @is_record_list: whether a type without @signature holds a list of records, instead of one
  *
  * Converts one C type to a GVariant and back. A module can define its own, such as for an id.
  */
@@ -22,6 +23,7 @@ typedef struct
   gboolean (*unpack) (const InfField *field, gpointer member, GVariant *value, GError **error);
   void (*clear) (const InfField *field, gpointer member);
   void (*init) (const InfField *field, gpointer member);
+  gboolean is_record_list;
 } InfFieldType;
 
 /**

@@ -119,7 +119,7 @@ inf_field_dup_signature (const InfField *field)
   if (field->type->signature)
     return g_strdup (field->type->signature);
   g_autofree char *item = inf_record_dup_signature (field->record);
-  return g_strconcat (field->type == &inf_field_record ? "" : "a", item, NULL);
+  return g_strconcat (field->type->is_record_list ? "a" : "", item, NULL);
 }
 
 /* Appends the GVariant type string of @type to @out. */
@@ -136,7 +136,7 @@ inf_record_append_signature (const InfRecordType *type, GString *out)
     {
       for (const char *c = field->type->signature; c && *c; c++)
         g_string_append_c (out, *c);
-      if (field->type == &inf_field_list)
+      if (field->type->is_record_list)
         g_string_append_c (out, 'a');
       if (!field->type->signature)
         inf_record_append_signature (field->record, out);

@@ -44,10 +44,6 @@ struct _InfGossip
 
 void inf_gossip_run_actions (InfGossip *self);
 
-/* Defined in inf-gossip-remote.c. */
-void inf_gossip_refresh_public_address (InfGossip *self);
-void inf_gossip_resolve_invited_address (InfGossip *self, const char *text);
-
 /* Defined in inf-gossip-delivery.c. */
 void inf_gossip_deliver (InfGossip *self, const InfSwimAction *action);
 void inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action);

@@ -1,7 +1,6 @@
 #include "discovery/identity/inf-member-table.h"
 
 #include "discovery/identity/inf-name.h"
-#include "discovery/identity/inf-node-name.h"
 
 #include <string.h>
 
@@ -40,7 +39,7 @@ append_suffix (const char *name, const char *suffix)
 static gboolean
 is_available (const InfMemberTable *table, const InfPeerId *id, const char *name)
 {
-  g_autofree char *folded = inf_node_name_fold (name);
+  g_autofree char *folded = inf_name_fold (name);
   const InfPeerId *owner = g_hash_table_lookup (table->names, folded);
 
   /* "all" means every node in `infinity host --on`. */
@@ -83,7 +82,7 @@ claim_name (InfMemberTable *table, Row *row, const char *wanted, gint64 issued_u
 {
   g_autofree char *unique = make_unique (table, &row->member.id, wanted);
 
-  g_hash_table_insert (table->names, inf_node_name_fold (unique), &row->member.id);
+  g_hash_table_insert (table->names, inf_name_fold (unique), &row->member.id);
   if (row->member.name && issued_unix_us < row->named_unix_us)
     return;
   row->member.name = g_string_chunk_insert (table->strings, unique);

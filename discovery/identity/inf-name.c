@@ -43,3 +43,52 @@ inf_name_check (const char *name, const char *kind, GError **error)
       "invalid %s name: use 1 to %d printable characters, starting with a letter or digit", kind,
       INF_NAME_MAX_BYTES);
 }
+
+/* The Hangul fillers and the empty Braille pattern are invisible, but are not spaces. */
+#define BLANKS "\u115f\u1160\u2800"
+
+/* Covers the common confusables of Unicode Technical Standard #39. */
+static gunichar
+replace_look_alike (gunichar c)
+{
+  /* Cyrillic, Greek and other characters, and the ASCII characters that they resemble. */
+  static const char *const tables[][2] = {
+    { "АВЕЅІЈКМНОРСТУХԚԜҮӀаеѕіјорсухһԁԛԝӏѵ", "ABESIJKMHOPCTYXQWYlaesijopcyxhdqwlv" },
+    { "ΑΒΕΖΗΙΚΜΝΟΡΤΥΧαικνορυϳ", "ABEZHIKMNOPTYXaikvopuj" },
+    { "ɑɡıհոսօ‐‒–—−01", "agihnuo-----ol" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (tables); i++)
+    {
+      const char *found = g_utf8_strchr (tables[i][0], -1, c);
+      if (found)
+        return (gunichar)tables[i][1][g_utf8_pointer_to_offset (tables[i][0], found)];
+    }
+  return c;
+}
+
+/**
+ * inf_name_fold:
+ * @name: valid UTF-8
+ *
+ * Returns: (transfer full): a string that is the same for names that differ only in case, accents,
+ *   spaces or look-alike characters
+ */
+char *
+inf_name_fold (const char *name)
+{
+  g_autofree char *normal = g_utf8_normalize (name, -1, G_NORMALIZE_NFKD);
+  g_autoptr (GString) plain = g_string_new (NULL);
+  gunichar previous = 0;
+
+  for (const char *at = normal; *at; at = g_utf8_next_char (at))
+    {
+      gunichar c = replace_look_alike (g_utf8_get_char (at));
+
+      if (g_unichar_ismark (c) || g_unichar_isspace (c) || g_utf8_strchr (BLANKS, -1, c))
+        continue;
+      g_string_append_unichar (plain, c == 'I' && g_unichar_islower (previous) ? 'l' : c);
+      previous = c;
+    }
+  return g_utf8_casefold (plain->str, -1);
+}

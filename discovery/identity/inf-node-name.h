@@ -7,4 +7,3 @@
 const char *inf_node_name_get (const InfMembership *membership, const InfCertificate *certificate);
 gboolean inf_node_name_resolve (const InfMembership *membership, const char *text,
                                 InfPeerId *ret_id, GError **error);
-char *inf_node_name_fold (const char *name);

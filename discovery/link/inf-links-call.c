@@ -331,3 +331,21 @@ inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret, 
   inf_links_dial_to_enroll (links, op, secret);
   inf_links_op_unref (op);
 }
+
+/**
+ * inf_links_add_method:
+ * @method: the method's name, at most 64 bytes
+ * @func: called in the main context for each call
+ * @destroy: (nullable): frees @user_data
+ *
+ * Registers a method, replacing any method with the same name.
+ */
+void
+inf_links_add_method (InfLinks *links, const char *method, InfLinkMethodFlags flags,
+                      InfLinkMethodFunc func, gpointer user_data, GDestroyNotify destroy)
+{
+  InfLinksMethod *added = g_new (InfLinksMethod, 1);
+
+  *added = (InfLinksMethod){ flags, func, user_data, destroy };
+  g_hash_table_insert (links->methods, g_strdup (method), added);
+}

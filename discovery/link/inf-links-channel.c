@@ -350,3 +350,21 @@ inf_links_open_channel_finish (InfLinks *links, GAsyncResult *result, GError **e
 {
   return g_task_propagate_pointer (G_TASK (result), error);
 }
+
+/**
+ * inf_links_add_service:
+ * @service: the service's name, at most 64 bytes
+ * @func: called in the main context for each channel that a member opens
+ * @destroy: (nullable): frees @user_data
+ *
+ * Registers a service, replacing any service with the same name.
+ */
+void
+inf_links_add_service (InfLinks *links, const char *service, InfLinkServiceFunc func,
+                       gpointer user_data, GDestroyNotify destroy)
+{
+  InfLinksService *added = g_new (InfLinksService, 1);
+
+  *added = (InfLinksService){ func, user_data, destroy };
+  g_hash_table_insert (links->services, g_strdup (service), added);
+}

@@ -176,42 +176,6 @@ inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_da
   links->enroll_destroy = destroy;
 }
 
-/**
- * inf_links_add_method:
- * @method: the method's name, at most 64 bytes
- * @func: called in the main context for each call
- * @destroy: (nullable): frees @user_data
- *
- * Registers a method, replacing any method with the same name.
- */
-void
-inf_links_add_method (InfLinks *links, const char *method, InfLinkMethodFlags flags,
-                      InfLinkMethodFunc func, gpointer user_data, GDestroyNotify destroy)
-{
-  InfLinksMethod *added = g_new (InfLinksMethod, 1);
-
-  *added = (InfLinksMethod){ flags, func, user_data, destroy };
-  g_hash_table_insert (links->methods, g_strdup (method), added);
-}
-
-/**
- * inf_links_add_service:
- * @service: the service's name, at most 64 bytes
- * @func: called in the main context for each channel that a member opens
- * @destroy: (nullable): frees @user_data
- *
- * Registers a service, replacing any service with the same name.
- */
-void
-inf_links_add_service (InfLinks *links, const char *service, InfLinkServiceFunc func,
-                       gpointer user_data, GDestroyNotify destroy)
-{
-  InfLinksService *added = g_new (InfLinksService, 1);
-
-  *added = (InfLinksService){ func, user_data, destroy };
-  g_hash_table_insert (links->services, g_strdup (service), added);
-}
-
 void
 inf_links_set_rekey_bytes (InfLinks *links, guint64 size_bytes)
 {

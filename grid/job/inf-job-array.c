@@ -62,39 +62,6 @@ inf_job_transition_in_array (InfJobTransition *transition, const InfJobEvent *ev
   return TRUE;
 }
 
-/**
- * inf_job_new_batch:
- * @positions: (element-type guint32): of its tasks in @array
- * @limit_us: the time limit of all of them together
- *
- * Returns: (transfer full): the next batch of @array, as from inf_job_new()
- */
-InfJob *
-inf_job_new_batch (const guint8 id[INF_JOB_ID_SIZE_BYTES], InfJob *array, const GArray *positions,
-                   gint64 limit_us, gint64 unix_us)
-{
-  g_autoptr (InfJobSpec) spec = inf_record_copy (&inf_job_spec_stored_type, array->spec);
-  g_autofree char *name = g_strdup_printf ("%s.batch%u", array->name, ++array->n_batches);
-
-  spec->time_limit_us = (guint64)limit_us;
-  spec->retries = 0;
-  inf_set_strv (&spec->after, g_new0 (char *, 1));
-
-  InfJob *job = inf_job_new (id, name, spec, unix_us);
-  job->batch = (InfJobBatch){
-    .array_id = g_strdup (array->id_text),
-    .array_name = g_strdup (array->name),
-    .number = array->n_batches,
-    .positions = g_bytes_new (positions->data, positions->len * sizeof (guint32)),
-    .task_limit_us = array->spec->time_limit_us,
-    .n_allowed = positions->len,
-  };
-  job->n_software_retries = array->n_software_retries;
-  job->attempt = job->n_software_retries + 1;
-  inf_set_strv (&job->added, g_strdupv (array->added));
-  return job;
-}
-
 static InfJobHost *
 get_total (GPtrArray *totals, const InfJobHost *host)
 {

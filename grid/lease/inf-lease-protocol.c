@@ -76,11 +76,6 @@ const InfRpcMethod inf_method_lease_outputs
 const InfRpcMethod inf_method_lease_close
     = { "lease.close", &inf_lease_ref_type, NULL, 10000, INF_RPC_DURABLE };
 
-/* From a host to the submitter, during lease.prepare. Packing a huge file takes long, so only the
- * lease's unpaid wait limits it. */
-const InfRpcMethod inf_method_job_pack
-    = { "job.pack", &inf_pack_request_type, &inf_object_type, 0 };
-
 /* From a host whose ranks printed `@infinity checkpoint`, to the job's first host. */
 const InfRpcMethod inf_method_checkpoint_request
     = { "checkpoint.request", &inf_job_ref_type, NULL, 10000 };

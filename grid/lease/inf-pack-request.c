@@ -41,3 +41,8 @@ static const InfField pack_request_fields[] = {
 const InfRecordType inf_pack_request_type
     = { "pack request", INF_FIELDS (InfPackRequest, pack_request_fields),
         .max_size_bytes = INF_PACK_MAX_FILES * sizeof (guint32) + 256 };
+
+/* From a host to the submitter, during lease.prepare. Packing a huge file takes long, so only the
+ * lease's unpaid wait limits it. */
+const InfRpcMethod inf_method_job_pack
+    = { "job.pack", &inf_pack_request_type, &inf_object_type, 0 };

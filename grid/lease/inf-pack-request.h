@@ -3,6 +3,7 @@
 #include "grid/job/inf-file-list.h"
 #include "grid/job/inf-job-id.h"
 #include "grid/software/inf-pack.h"
+#include "discovery/rpc/inf-rpc.h"
 
 /* A host sends its requests in order, and at most this many, counted from the oldest one whose pack
  * it has not downloaded yet. The submitter may discard older packs. */
@@ -34,3 +35,4 @@ typedef struct
 } InfPackRequest;
 
 extern const InfRecordType inf_pack_request_type;
+extern const InfRpcMethod inf_method_job_pack;

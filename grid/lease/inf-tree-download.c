@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-chunk-list.h"
-#include "grid/lease/inf-lease-protocol.h"
+#include "grid/lease/inf-pack-request.h"
 
 #include <sodium.h>
 #include <string.h>

@@ -16,6 +16,16 @@ inf_ledger_get_settled_balance (InfLedger *ledger)
                           ledger->sums.earned - ledger->sums.paid);
 }
 
+/* Returns: the micro-credits that a new job can reserve; 0 if the account is overdrawn */
+guint64
+inf_ledger_get_balance (InfLedger *ledger)
+{
+  gint64 available
+      = inf_balance_add (inf_ledger_get_settled_balance (ledger), -ledger->sums.escrowed);
+
+  return (guint64)MAX (available, 0);
+}
+
 static guint64
 get_amount (const InfLedgerAccrual *accrual, gint64 now_us)
 {

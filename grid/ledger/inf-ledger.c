@@ -286,16 +286,6 @@ inf_ledger_set_changed (InfLedger *ledger, InfLedgerChanged changed, gpointer us
   ledger->changed_data = user_data;
 }
 
-/* Returns: the micro-credits that a new job can reserve; 0 if the account is overdrawn */
-guint64
-inf_ledger_get_balance (InfLedger *ledger)
-{
-  gint64 available
-      = inf_balance_add (inf_ledger_get_settled_balance (ledger), -ledger->sums.escrowed);
-
-  return (guint64)MAX (available, 0);
-}
-
 guint64
 inf_ledger_get_escrowed (InfLedger *ledger)
 {

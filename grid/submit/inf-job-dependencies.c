@@ -11,12 +11,12 @@
 
 /* Returns whether @name has the form ARRAY_INDEX. */
 static gboolean
-names_task (InfJobQueue *jobs, const char *name)
+names_task (InfJobStore *store, const char *name)
 {
   const char *end = strrchr (name, '_');
   g_autofree char *start
       = end && g_ascii_isdigit (end[1]) ? g_strndup (name, (gsize)(end - name)) : NULL;
-  g_autoptr (InfJob) job = start ? inf_job_queue_get (jobs, start, NULL) : NULL;
+  g_autoptr (InfJob) job = start ? inf_job_store_get (store, start, NULL) : NULL;
 
   return job && inf_job_is_array (job);
 }
@@ -28,7 +28,7 @@ names_task (InfJobQueue *jobs, const char *name)
  * Rewrites the dependencies of a new job, so that each has one condition and one full job id.
  */
 gboolean
-inf_job_dependencies_resolve (InfJobQueue *jobs, InfJobSpec *spec, GError **error)
+inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **error)
 {
   g_autofree char *text = g_strjoinv (",", spec->after);
 
@@ -46,13 +46,13 @@ inf_job_dependencies_resolve (InfJobQueue *jobs, InfJobSpec *spec, GError **erro
     {
       const char *name = inf_dependency_get_job (*item);
       g_autoptr (GError) problem = NULL;
-      g_autoptr (InfJob) job = inf_job_queue_get (jobs, name, &problem);
+      g_autoptr (InfJob) job = inf_job_store_get (store, name, &problem);
       g_autofree char *number = job ? inf_job_id_to_slurm (job->id_text) : NULL;
 
       /* A number from another cluster must not pass as the prefix of an id. */
       if (job && !name[strspn (name, G_CSET_DIGITS)] && !g_str_equal (name, number))
         inf_error_set (&problem, INF_ERROR_NOT_FOUND, "no such job '%s'", name);
-      if (!job && names_task (jobs, name))
+      if (!job && names_task (store, name))
         return inf_error_set (
             error, INF_ERROR_INVALID,
             "a dependency on one task ('%s') is not supported; name the whole array", name);
@@ -157,15 +157,16 @@ hand_over (InfJobRunner *runner, GPtrArray *earlier)
     runner->result_store.hand_over (runner->result_store.writer, task);
 }
 
+/* A job keeps its runner until its final state is on disk. */
 static gboolean
-has_ended (InfJobQueue *jobs, const InfJob *job)
+has_ended (GHashTable *runners, const InfJob *job)
 {
-  return inf_job_is_finished (job) && !inf_job_queue_is_finishing (jobs, job);
+  return inf_job_is_finished (job) && !g_hash_table_contains (runners, job->id_text);
 }
 
 /* Looks up the job's dependencies and, once those have ended, theirs. */
 static void
-review (InfJobQueue *jobs, InfJobRunner *runner, GPtrArray *awaited)
+review (GHashTable *runners, InfJobRunner *runner, GPtrArray *awaited)
 {
   g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
   g_autoptr (GPtrArray) earlier = inf_record_list_new ();
@@ -185,11 +186,12 @@ review (InfJobQueue *jobs, InfJobRunner *runner, GPtrArray *awaited)
 
           if (!g_hash_table_add (seen, (char *)id))
             continue;
-          g_autoptr (InfJob) found = inf_job_queue_get (jobs, id, &error);
+          g_autoptr (InfJob) found
+              = inf_job_runner_find_job (runners, runner->driver->context->job_store, id, &error);
           if (!found && is_needed)
             report (runner, INF_CAUSE_DEPENDENCY_FAILED, id,
                     inf_error_is_not_found (error) ? "it was removed" : error->message);
-          else if (found && has_ended (jobs, found) && check_end (runner, found))
+          else if (found && has_ended (runners, found) && check_end (runner, found))
             g_ptr_array_add (earlier, g_steal_pointer (&found));
           else if (is_needed)
             g_ptr_array_add (awaited, g_steal_pointer (&found));
@@ -209,32 +211,32 @@ is_same_job (gconstpointer a, gconstpointer b)
   return g_str_equal (((const InfJob *)a)->id_text, ((const InfJob *)b)->id_text);
 }
 
-static void
-on_job_changed (InfJobQueue *jobs, InfJob *changed, InfJobRunner *runner)
+/* Call this for a watched @runner whenever any job has changed. */
+void
+inf_job_dependencies_update (GHashTable *runners, InfJob *changed, InfJobRunner *runner)
 {
   GPtrArray *awaited = g_object_get_data (G_OBJECT (runner), AWAITED_KEY);
   guint index;
 
-  if (!is_held (runner) || !has_ended (jobs, changed)
+  if (!awaited || !is_held (runner) || !has_ended (runners, changed)
       || !g_ptr_array_find_with_equal_func (awaited, changed, is_same_job, &index)
       || !check_end (runner, changed))
     return;
   g_ptr_array_remove_index (awaited, index);
   if (awaited->len == 0)
-    review (jobs, runner, awaited);
+    review (runners, runner, awaited);
   else if (index == 0)
     report (runner, INF_CAUSE_AWAITING_JOB, ((InfJob *)awaited->pdata[0])->name, NULL);
 }
 
 /* Releases or fails the job of the started @runner when that is due, if the job is held. */
 void
-inf_job_dependencies_watch (InfJobQueue *jobs, InfJobRunner *runner)
+inf_job_dependencies_watch (GHashTable *runners, InfJobRunner *runner)
 {
   if (!is_held (runner))
     return;
   GPtrArray *awaited = inf_record_list_new ();
   g_object_set_data_full (G_OBJECT (runner), AWAITED_KEY, awaited,
                           (GDestroyNotify)g_ptr_array_unref);
-  g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), runner, 0);
-  review (jobs, runner, awaited);
+  review (runners, runner, awaited);
 }

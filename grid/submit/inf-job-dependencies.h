@@ -1,6 +1,9 @@
 #pragma once
 
-#include "grid/submit/inf-job-queue.h"
+#include "grid/submit/inf-job-runner.h"
 
-gboolean inf_job_dependencies_resolve (InfJobQueue *jobs, InfJobSpec *spec, GError **error);
-void inf_job_dependencies_watch (InfJobQueue *jobs, InfJobRunner *runner);
+/* @runners maps the ids of all active jobs to their #InfJobRunner. */
+
+gboolean inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **error);
+void inf_job_dependencies_watch (GHashTable *runners, InfJobRunner *runner);
+void inf_job_dependencies_update (GHashTable *runners, InfJob *changed, InfJobRunner *runner);

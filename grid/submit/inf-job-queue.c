@@ -284,6 +284,12 @@ on_batch_removed (InfArray *array, InfJobRunner *runner, InfJobQueue *self)
 }
 
 static void
+update_held_job (InfJobQueue *self, InfJob *changed, InfJobRunner *runner)
+{
+  inf_job_dependencies_update (self->runners, changed, runner);
+}
+
+static void
 start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
 {
   g_autoptr (InfJobRunner) runner
@@ -304,7 +310,9 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
   g_signal_connect_object (runner->driver, "log-grew", G_CALLBACK (on_log_grew), self, 0);
   g_signal_connect_object (runner->driver, "finished", G_CALLBACK (on_finished), self, 0);
   inf_job_driver_begin (runner->driver, type);
-  inf_job_dependencies_watch (self, runner);
+  if (job->is_held)
+    g_signal_connect_object (self, "job-changed", G_CALLBACK (update_held_job), runner, 0);
+  inf_job_dependencies_watch (self->runners, runner);
 }
 
 /* Starts the oldest first, to preserve the queue order. */
@@ -623,7 +631,7 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
   submission->pins = inf_store_pins_new (jobs->context->store);
   g_task_set_task_data (task, submission, submission_free);
   if (!inf_job_spec_validate (spec, &error) || !check_open (jobs, &error)
-      || !inf_job_dependencies_resolve (jobs, spec, &error))
+      || !inf_job_dependencies_resolve (jobs->context->job_store, spec, &error))
     {
       g_task_return_error (task, error);
       return;
@@ -670,12 +678,7 @@ running_job (InfJobQueue *self, const InfJob *stored)
 InfJob *
 inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error)
 {
-  g_autoptr (InfJob) stored = inf_job_store_get (jobs->context->job_store, text, error);
-
-  if (!stored)
-    return NULL;
-  InfJob *running = running_job (jobs, stored);
-  return running ? inf_record_ref (running) : g_steal_pointer (&stored);
+  return inf_job_runner_find_job (jobs->runners, jobs->context->job_store, text, error);
 }
 
 /**

@@ -298,3 +298,18 @@ inf_job_runner_suspend (InfJobRunner *self)
   stop_staging (self);
   g_clear_pointer (&self->search, inf_copy_watch_free);
 }
+
+/**
+ * inf_job_runner_find_job:
+ * @runners: (element-type utf8 InfJobRunner): by job id
+ *
+ * Works like inf_job_store_get(), but prefers the job of a runner, which may be newer.
+ */
+InfJob *
+inf_job_runner_find_job (GHashTable *runners, InfJobStore *store, const char *text, GError **error)
+{
+  g_autoptr (InfJob) stored = inf_job_store_get (store, text, error);
+  InfJobRunner *runner = stored ? g_hash_table_lookup (runners, stored->id_text) : NULL;
+
+  return runner ? inf_record_ref (runner->driver->job) : g_steal_pointer (&stored);
+}

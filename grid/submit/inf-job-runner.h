@@ -41,3 +41,5 @@ InfJobRunner *inf_job_runner_new (InfJobContext *context, InfJob *job, InfJobStd
                                   const InfJobResultStore *result_store);
 void inf_job_runner_suspend (InfJobRunner *self);
 char *inf_job_runner_dup_log_path (const InfJobContext *context, const InfJob *job);
+InfJob *inf_job_runner_find_job (GHashTable *runners, InfJobStore *store, const char *text,
+                                 GError **error);

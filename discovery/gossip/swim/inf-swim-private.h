@@ -64,6 +64,21 @@ typedef struct _InfSwimSync InfSwimSync;
 typedef struct _InfSwimSeeds InfSwimSeeds;
 typedef struct _InfSwimBootstrap InfSwimBootstrap;
 
+/* The files inf-swim*.c call each other. inf-swim.c initializes this struct. Afterward, any of
+ * them may queue @actions, set @now_us on entry, and call the functions of @roster, @rumors and
+ * @verify_cache. The other fields are written only by these files:
+ *
+ *   inf-swim.c                random_state, has_links, health, next_housekeeping_us, is_review_due
+ *   inf-swim-self.c           self, unix_offset_us
+ *   inf-swim-refutation.c     refutation, health; the incarnation, sequence and away time in self
+ *   inf-swim-probes.c         probing, health
+ *   inf-swim-indirect.c       indirect_probes
+ *   inf-swim-suspects.c       suspicion
+ *   inf-swim-peers.c          n_reviews
+ *   inf-swim-introductions.c  next_housekeeping_us, is_review_due
+ *   inf-swim-location.c       vivaldi, observed
+ *   inf-swim-NAME.c           the field NAME, for neighbors, spread, sync, seeds and bootstrap
+ */
 struct _InfSwim
 {
   InfMembership *membership;

@@ -18,6 +18,19 @@ typedef enum
   INF_LINK_THREAD_PARKED, /* has exited, although the session continues */
 } InfLinkThreadState;
 
+/* The files in this folder call each other. inf-link-session.c initializes this struct, and writes
+ * the fields that are not listed here. It also shares those marked with an asterisk.
+ *
+ *   inf-link-auth.c             public_name*
+ *   inf-link-replacement.c      connection*, offered, retired, newest_generation,
+ *                               earlier_transferred_bytes
+ *   inf-link-exchange-stream.c  exchanges, waiting_exchanges, deferred_bytes, n_opened
+ *   inf-link-port-stream.c      ports, released, window_budget_bytes
+ *   inf-link-port-commands.c    n_opened
+ *   inf-link-loop.c             is_hung_up, is_reset, is_tick_due, hold_timeout_ms, n_opened,
+ *                               thread_state*, wake_fd*, and all from is_in_main to n_trickles
+ *                               except the queues of exchanges and ports
+ */
 struct _InfLinkSession
 {
   gatomicrefcount ref_count;

@@ -2,6 +2,7 @@
 
 #include "grid/software/inf-confined.h"
 #include "common/inf-error.h"
+#include "spec/inf-job-folder.h"
 
 #include <string.h>
 
@@ -161,7 +162,7 @@ static void
 add_usual_dirs (InfPythonPath *path, InfScan *scan, const InfScanContext *context,
                 const char *interpreter, GPtrArray *dirs)
 {
-  g_autofree char *real_path = inf_scan_dup_real_path (interpreter);
+  g_autofree char *real_path = inf_path_resolve (interpreter);
   g_autofree char *venv = inf_scan_dup_prefix (interpreter);
   g_autofree char *config_path = g_build_filename (venv, "pyvenv.cfg", NULL);
   g_auto (GStrv) config = inf_scan_parse (scan, config_path, parse_settings);

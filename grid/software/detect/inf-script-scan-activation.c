@@ -5,6 +5,7 @@
 #include "grid/software/detect/inf-job-places.h"
 #include "grid/software/detect/inf-prefix.h"
 #include "grid/software/detect/inf-script-scan-private.h"
+#include "spec/inf-job-folder.h"
 
 #include <string.h>
 
@@ -220,8 +221,8 @@ static gboolean
 is_jobs_file (InfScan *scan, const InfScanContext *context, const char *name)
 {
   g_autofree char *path = g_canonicalize_filename (name, context->dir);
-  g_autofree char *real = inf_scan_dup_real_path (path);
-  g_autofree char *dir = inf_scan_dup_real_path (inf_job_spec_get_working_dir (scan->spec));
+  g_autofree char *real = inf_path_resolve (path);
+  g_autofree char *dir = inf_path_resolve (inf_job_spec_get_working_dir (scan->spec));
 
   return g_file_test (path, G_FILE_TEST_EXISTS)
          && (inf_scan_is_job_code (scan, path, FALSE) || inf_scan_is_below (dir, real)
@@ -258,12 +259,12 @@ static void
 add_software (InfScan *scan, const char *item)
 {
   static const char *const siblings[] = { "lib", "lib64", "libexec", "share", "include" };
-  g_autofree char *path = inf_scan_dup_real_path (item);
+  g_autofree char *path = inf_path_resolve (item);
   const char *below_home
       = inf_scan_is_below (path, get_home (scan)) ? path + strlen (get_home (scan)) : "";
 
   if (*item != '/' || inf_scan_matches ("^/(usr/local(/\\w+)?|\\w*)/?$", path)
-      || inf_scan_is_in_system (path) || inf_scan_matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
+      || inf_path_is_in_system (path) || inf_scan_matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
     return;
   g_ptr_array_add (scan->replay->paths, g_strdup (item));
   for (guint i = 0; i < G_N_ELEMENTS (siblings) && g_str_has_suffix (item, "/bin"); i++)
@@ -554,7 +555,7 @@ replace_conda (InfScan *scan, const char *program)
     { "etc/profile.d/conda.sh", INF_STEP_FUNCTIONS_FILE },
     { "etc/profile.d/mamba.sh", INF_STEP_FUNCTIONS_FILE },
   };
-  g_autofree char *real = inf_scan_dup_real_path (program);
+  g_autofree char *real = inf_path_resolve (program);
   g_autofree char *root = inf_scan_dup_prefix (real);
 
   scan->replay->has_conda = TRUE;
@@ -663,7 +664,7 @@ char *
 inf_scan_dup_conda_base (InfScan *scan, const InfScanContext *context)
 {
   g_autofree char *program = find_conda (scan, context, "conda");
-  g_autofree char *real = program ? inf_scan_dup_real_path (program) : NULL;
+  g_autofree char *real = program ? inf_path_resolve (program) : NULL;
 
   return real ? inf_scan_dup_prefix (real) : NULL;
 }
@@ -692,7 +693,7 @@ find_sourced_file (const InfScanContext *context, const char *name)
 static gboolean
 choose_conda (InfScan *scan, InfScanContext *context, const char *path, const char *relative)
 {
-  g_autofree char *real = inf_scan_dup_real_path (path);
+  g_autofree char *real = inf_path_resolve (path);
   g_autofree char *program = g_canonicalize_filename (relative, real);
 
   if (!g_file_test (program, G_FILE_TEST_IS_REGULAR))

@@ -1,5 +1,6 @@
 #include "spec/inf-environment.h"
 #include "grid/software/detect/inf-script-scan-private.h"
+#include "spec/inf-job-folder.h"
 
 #include <string.h>
 
@@ -368,7 +369,7 @@ scan_make (InfScan *scan, const InfScanContext *outer, const char *const *args)
 static void
 add_mpi_library (InfScan *scan, const InfScanContext *context, const char *compiler)
 {
-  g_autofree char *real = inf_scan_dup_real_path (compiler), *prefix = inf_scan_dup_prefix (real);
+  g_autofree char *real = inf_path_resolve (compiler), *prefix = inf_scan_dup_prefix (real);
   g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
   gboolean is_mpich = g_str_has_suffix (real, ".mpich");
 
@@ -491,12 +492,12 @@ add_header (InfScan *scan, const char *name)
         return;
       path = g_strdup (found->pdata[0]);
     }
-  g_autofree char *dir = inf_scan_dup_real_path (path);
+  g_autofree char *dir = inf_path_resolve (path);
   char *end = g_strrstr (dir, "/include/");
   if (end)
     end[strlen ("/include")] = '\0';
   /* Links such as /usr/local/cuda must work too. */
-  if (add_installed (scan, path, !end ? NULL : inf_scan_is_in_system (dir) ? path : dir))
+  if (add_installed (scan, path, !end ? NULL : inf_path_is_in_system (dir) ? path : dir))
     {
       inf_scan_add (scan, path);
       queue_file (scan, path);
@@ -536,7 +537,7 @@ add_library (InfScan *scan, const char *name)
       /* The program that the job builds loads it by a name such as libNAME.so.3. */
       g_autoptr (GPtrArray) versions = g_ptr_array_new_with_free_func (g_free);
       g_autofree char *pattern = g_strconcat (path, ".[0-9]*", NULL);
-      if (!inf_scan_is_in_system (path))
+      if (!inf_path_is_in_system (path))
         inf_scan_add_matches (versions, pattern);
       for (guint j = 0; j < versions->len; j++)
         add_installed (scan, versions->pdata[j], versions->pdata[j]);

@@ -1,4 +1,5 @@
 #include "grid/software/detect/inf-script-scan-private.h"
+#include "spec/inf-job-folder.h"
 
 #include <string.h>
 
@@ -51,7 +52,7 @@ static void
 add_installed_dirs (Perl *perl, const InfScanContext *context, const char *interpreter)
 {
   g_autoptr (GPtrArray) listed = g_ptr_array_new_with_free_func (g_free);
-  g_autofree char *real_path = inf_scan_dup_real_path (interpreter);
+  g_autofree char *real_path = inf_path_resolve (interpreter);
   g_autofree char *prefix = inf_scan_dup_prefix (real_path);
 
   perl->n_own_dirs = perl->dirs->len;

@@ -81,10 +81,8 @@ char *inf_scan_read (InfScan *scan, const char *path);
 char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);
 void inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv);
 
-gboolean inf_scan_is_in_system (const char *path);
 gboolean inf_scan_is_packaged (InfScan *scan, const char *path);
 gboolean inf_scan_is_below (const char *path, const char *dir);
-char *inf_scan_dup_real_path (const char *path);
 char *inf_scan_dup_prefix (const char *program);
 gboolean inf_scan_is_conda (const char *prefix);
 void inf_scan_add_matches (GPtrArray *paths, const char *pattern);

@@ -1,5 +1,6 @@
 #include "grid/software/detect/inf-python-imports.h"
 #include "grid/software/detect/inf-python-path.h"
+#include "spec/inf-job-folder.h"
 
 #include <string.h>
 
@@ -219,7 +220,7 @@ python_init (Python *python, InfScan *scan, const InfScanContext *context, const
   g_array_set_clear_func (python->installed, module_clear);
   inf_python_path_init (&python->path, scan, context, interpreter);
   inf_scan_context_list_dirs (context, "PYTHONPATH", sources);
-  add_dir (python, inf_scan_is_in_system (own_dir) ? DIR_SOURCE : DIR_OWN, own_dir);
+  add_dir (python, inf_path_is_in_system (own_dir) ? DIR_SOURCE : DIR_OWN, own_dir);
   for (char **path = python->path.dirs; *path; path++)
     if (g_path_is_absolute (*path))
       add_dir (python, classify (python, *path, sources), *path);
@@ -514,7 +515,7 @@ add_module (Python *python, const SearchDir *dir, const char *file)
   /* Looking up the owner of each module in a package would take too long. */
   g_autofree char *parent = g_path_get_dirname (file);
   gboolean is_top_level = dir->kind != DIR_STANDARD && g_str_equal (parent, dir->path);
-  gboolean is_packaged = inf_scan_is_in_system (file)
+  gboolean is_packaged = inf_path_is_in_system (file)
                          && inf_scan_is_packaged (python->scan, is_top_level ? file : parent);
   /* The libraries of an extension module are software, even if the module is an input. */
   if (is_packaged
@@ -729,7 +730,7 @@ scan_module (Python *python, const Module *module)
       python->scan->read_bytes += strlen (text);
       g_ptr_array_add (python->loaders, text);
     }
-  import_all (python, module, imports, !is_installed && !inf_scan_is_in_system (module->path));
+  import_all (python, module, imports, !is_installed && !inf_path_is_in_system (module->path));
 }
 
 static void
@@ -940,7 +941,7 @@ inf_scan_python (InfScan *scan, const InfScanContext *context, const char *inter
   const char *value;
   char mode = read_options (&args, &value);
   g_autofree char *script = !mode && value ? inf_scan_add_script (scan, context, value) : NULL;
-  g_autofree char *real_script = script ? inf_scan_dup_real_path (script) : NULL;
+  g_autofree char *real_script = script ? inf_path_resolve (script) : NULL;
   g_autofree char *own_dir = script ? g_path_get_dirname (real_script) : g_strdup (context->dir);
   Python python;
 
@@ -952,7 +953,7 @@ inf_scan_python (InfScan *scan, const InfScanContext *context, const char *inter
       if (dir->kind < DIR_STANDARD || !inf_scan_visit (scan, python.scope, dir->path))
         continue;
       add_whole_dir (&python, dir);
-      if (scan->notes && dir->kind == DIR_SITE && !inf_scan_is_in_system (dir->path))
+      if (scan->notes && dir->kind == DIR_SITE && !inf_path_is_in_system (dir->path))
         note_overrides (&python, i);
     }
   /* Python imports these at startup if they exist, so no error would reveal their absence. */

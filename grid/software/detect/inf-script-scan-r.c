@@ -1,4 +1,5 @@
 #include "grid/software/detect/inf-script-scan-private.h"
+#include "spec/inf-job-folder.h"
 
 #include <string.h>
 
@@ -103,7 +104,7 @@ add_user_libraries (R *r)
 static void
 r_init (R *r, InfScan *scan, const InfScanContext *context, const char *interpreter)
 {
-  g_autofree char *real_path = inf_scan_dup_real_path (interpreter);
+  g_autofree char *real_path = inf_path_resolve (interpreter);
   g_autofree char *prefix = inf_scan_dup_prefix (real_path);
   g_autofree char *home = g_build_filename (prefix, "lib/R", NULL);
 

@@ -2,6 +2,7 @@
 #include "spec/inf-environment.h"
 #include "spec/inf-shell-lexer.h"
 #include "grid/software/detect/inf-script-scan-private.h"
+#include "spec/inf-job-folder.h"
 
 #include <string.h>
 
@@ -343,7 +344,7 @@ note_named_path (Shell *shell, const char *word)
 
   /* The client checks the job's arguments itself. */
   if (!spec->is_script || !strchr (name, '/')
-      || (shell->path && inf_scan_is_in_system (shell->path)
+      || (shell->path && inf_path_is_in_system (shell->path)
           && !g_str_equal (shell->path, spec->program))
       || g_strv_contains ((const char *const *)spec->args, word))
     return;
@@ -353,7 +354,7 @@ note_named_path (Shell *shell, const char *word)
       g_autofree char *path = g_canonicalize_filename (*item, shell->context.dir);
 
       /* A search path has many directories that the job doesn't need. */
-      if ((**item == '/' || strstr (*item, "../")) && !inf_scan_is_in_system (path)
+      if ((**item == '/' || strstr (*item, "../")) && !inf_path_is_in_system (path)
           && (!items[1] || g_file_test (path, G_FILE_TEST_IS_REGULAR)))
         inf_scan_add_own_file (shell->scan, path);
     }

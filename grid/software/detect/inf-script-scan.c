@@ -126,7 +126,7 @@ void
 inf_scan_add_optional_packages (InfScan *scan, const char *path)
 {
   static const char modules[] = "^(python3-|r-(cran|bioc)-|lib.*-perl$)(?!(.*-)?(dev|doc|dbg)$)";
-  g_autofree char *real_path = inf_scan_dup_real_path (path);
+  g_autofree char *real_path = inf_path_resolve (path);
   const InfPackage *owner = scan->is_optional ? NULL : inf_dpkg_find_owner (scan->dpkg, real_path);
 
   if (!owner || !g_regex_match_simple (modules, owner->name, G_REGEX_RAW, 0)
@@ -170,7 +170,7 @@ inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *n
 {
   char *path = g_canonicalize_filename (name, context->dir);
 
-  if (inf_scan_is_in_system (path) && g_file_test (path, G_FILE_TEST_IS_REGULAR))
+  if (inf_path_is_in_system (path) && g_file_test (path, G_FILE_TEST_IS_REGULAR))
     inf_scan_add (scan, path);
   /* The client checks the job's arguments itself. */
   else if (!g_strv_contains ((const char *const *)scan->spec->args, name))
@@ -218,15 +218,6 @@ inf_script_is_input (const InfJobSpec *spec, const char *path)
   return FALSE;
 }
 
-/* Returns: whether @path is in the directories that the system's package manager installs into */
-gboolean
-inf_scan_is_in_system (const char *path)
-{
-  return (inf_scan_is_below (path, "/usr") || inf_scan_is_below (path, "/bin")
-          || inf_scan_is_below (path, "/sbin") || inf_scan_is_below (path, "/lib"))
-         && !inf_scan_is_below (path, "/usr/local");
-}
-
 /* Returns: whether a package owns @path, so that one file is enough to select all that it needs */
 gboolean
 inf_scan_is_packaged (InfScan *scan, const char *path)
@@ -235,22 +226,13 @@ inf_scan_is_packaged (InfScan *scan, const char *path)
 
   if (!g_hash_table_lookup_extended (scan->ownership, path, NULL, &is_owned))
     {
-      g_autofree char *real_path = inf_scan_dup_real_path (path);
+      g_autofree char *real_path = inf_path_resolve (path);
 
       is_owned = GINT_TO_POINTER (!inf_scan_is_below (real_path, "/usr/local")
                                   && inf_dpkg_find_owner (scan->dpkg, real_path));
       g_hash_table_insert (scan->ownership, g_strdup (path), is_owned);
     }
   return is_owned != NULL;
-}
-
-/* Returns: (transfer full): @path without symbolic links, or unchanged if it doesn't exist */
-char *
-inf_scan_dup_real_path (const char *path)
-{
-  char *real = realpath (path, NULL);
-
-  return real ? real : g_strdup (path);
 }
 
 /* Returns: (transfer full): PREFIX for PREFIX/bin/program */
@@ -554,7 +536,7 @@ scan_system_calls (InfScan *scan, const InfScanContext *context, const char *con
       g_autoptr (GMatchInfo) match = NULL;
 
       is_file = g_file_test (path, G_FILE_TEST_IS_REGULAR);
-      if (is_file && (inf_scan_is_in_system (path) || !inf_scan_visit (scan, "system calls", path)))
+      if (is_file && (inf_path_is_in_system (path) || !inf_scan_visit (scan, "system calls", path)))
         return;
       g_autofree char *text = is_file ? inf_scan_read (scan, path) : g_strdup (*args);
       if (!text)
@@ -573,7 +555,7 @@ scan_system_calls (InfScan *scan, const InfScanContext *context, const char *con
 static gboolean
 is_users_script (const InfScan *scan, const char *name, const char *path)
 {
-  if (inf_scan_is_in_system (path))
+  if (inf_path_is_in_system (path))
     return FALSE;
   if (inf_script_is_input (scan->spec, path))
     return TRUE;
@@ -948,7 +930,7 @@ inf_script_identify (const InfJobSpec *spec)
 
       if (g_strv_contains ((const char *const[]){ "-c", "-e", "-m", NULL }, *arg) && arg[1])
         return g_strjoin ("\n", spec->program, arg[0], arg[1], NULL);
-      if (g_file_test (path, G_FILE_TEST_IS_REGULAR) && !inf_scan_is_in_system (path))
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR) && !inf_path_is_in_system (path))
         return g_strjoin ("\n", spec->program, path, NULL);
     }
   return g_strdup (spec->program);

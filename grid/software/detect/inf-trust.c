@@ -1,6 +1,7 @@
 #include "grid/software/detect/inf-trust.h"
 
-#include "grid/software/detect/inf-script-scan-private.h"
+#include "common/inf-error.h"
+#include "spec/inf-job-folder.h"
 
 /* Administrators export proxy passwords and license keys in these files. */
 #define LOGIN_FILES "^/etc/(profile|bash|z(sh|log|profile)|t?csh|m?ksh|fish/|skel/|login|pam\\.)"
@@ -43,7 +44,7 @@ inf_trust_may_read (InfTrust *self, const char *path)
   if (!inf_provenance_is_job_file (self->provenance, path, &sent))
     return TRUE;
   /* Any host can return a copy of /bin/sh. */
-  g_autofree char *real = inf_scan_dup_real_path (path);
+  g_autofree char *real = inf_path_resolve (path);
   if (g_regex_match_simple (SYSTEM_DIRS, real, G_REGEX_RAW, 0))
     return TRUE;
   for (char **each = sent; *each; each++)
@@ -81,7 +82,7 @@ static gboolean
 is_published (const InfFile *file)
 {
   gboolean is_packaged = file->part->kind == INF_SOFTWARE_PART_PACKAGE;
-  gboolean is_in_system = inf_scan_is_in_system (file->path);
+  gboolean is_in_system = inf_path_is_in_system (file->path);
 
   if (!S_ISREG (file->mode))
     return is_packaged || is_in_system || inf_file_is_below_path (file, "/etc/alternatives");

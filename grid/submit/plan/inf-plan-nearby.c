@@ -11,8 +11,6 @@
 /* Within a subnet, a few milliseconds mean busy processors or Wi-Fi power saving. More than this
  * means that the subnet is a VPN. */
 #define MAX_SUBNET_RTT_US 15000
-/* Limits the search in a grid with many sites. */
-#define MAX_GROUPS 16
 
 /* Returns: (nullable): what @info has measured about the node @id */
 static const InfNeighbor *
@@ -112,8 +110,8 @@ are_near (const InfPlanCandidate *a, const InfPlanCandidate *b)
 }
 
 /* Records the two hosts of @plan that are farthest apart, unless all are near each other. */
-static void
-find_far_hosts (InfPlan *plan, GPtrArray *usable)
+void
+inf_plan_find_far_hosts (InfPlan *plan, GPtrArray *usable)
 {
   g_autoptr (GPtrArray) hosts = g_ptr_array_new ();
 
@@ -137,8 +135,8 @@ find_far_hosts (InfPlan *plan, GPtrArray *usable)
 
 /* Returns: (transfer full) (element-type InfPlanCandidate): the host at index @seed of @usable, and
  *   the best others that are near it and each other. They are marked in @is_grouped */
-static GArray *
-gather_group (GPtrArray *usable, guint seed, gboolean *is_grouped)
+GArray *
+inf_plan_gather_group (GPtrArray *usable, guint seed, gboolean *is_grouped)
 {
   GArray *group = g_array_new (FALSE, FALSE, sizeof (InfPlanCandidate));
 
@@ -154,43 +152,4 @@ gather_group (GPtrArray *usable, guint seed, gboolean *is_grouped)
       is_grouped[i] |= fits;
     }
   return group;
-}
-
-/**
- * inf_plan_choose_nearby:
- * @plan: a possible plan for @request that ignores distances
- * @usable: (element-type InfPlanCandidate): the usable hosts, best first
- *
- * Distance never makes a job wait, fail or run out of credits, and never overrides the user's list
- * of hosts.
- *
- * Returns: (transfer full): a plan whose hosts are near each other, or else @plan with its
- *   `far_hosts` set
- */
-InfPlan *
-inf_plan_choose_nearby (InfPlan *plan, const InfPlanRequest *request, GPtrArray *usable)
-{
-  find_far_hosts (plan, usable);
-  if (!plan->far_hosts || (request->hosts && request->hosts[0]))
-    return inf_plan_ref (plan);
-
-  g_autofree gboolean *is_grouped = g_new0 (gboolean, usable->len);
-  for (guint i = 0, n_groups = 0; i < usable->len && n_groups < MAX_GROUPS; i++)
-    {
-      if (is_grouped[i])
-        continue;
-      g_autoptr (GArray) group = gather_group (usable, i, is_grouped);
-      /* Without distances to compare, the planner does not search again. */
-      for (guint k = 0; k < group->len; k++)
-        g_array_index (group, InfPlanCandidate, k).info = NULL;
-      g_autoptr (InfPlan) nearby
-          = inf_plan_new (request, &g_array_index (group, InfPlanCandidate, 0), group->len);
-      if (inf_plan_is_possible (nearby) && (plan->is_underfunded || !nearby->is_underfunded))
-        {
-          inf_set_strv (&nearby->overpriced, g_strdupv (plan->overpriced));
-          return g_steal_pointer (&nearby);
-        }
-      n_groups++;
-    }
-  return inf_plan_ref (plan);
 }

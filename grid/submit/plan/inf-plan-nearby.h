@@ -2,4 +2,5 @@
 
 #include "grid/submit/plan/inf-plan.h"
 
-InfPlan *inf_plan_choose_nearby (InfPlan *plan, const InfPlanRequest *request, GPtrArray *usable);
+void inf_plan_find_far_hosts (InfPlan *plan, GPtrArray *usable);
+GArray *inf_plan_gather_group (GPtrArray *usable, guint seed, gboolean *is_grouped);

@@ -17,6 +17,8 @@
 /* A submitted job waits for reserved credits if the others pay for less than this. Otherwise the
  * jobs of a long queue would get ever smaller halves of the balance, and run out. */
 #define MIN_SHARED_RUN_MS (G_TIME_SPAN_HOUR / 1000)
+/* Limits the search in a grid with many sites. */
+#define MAX_GROUPS 16
 
 static void
 host_free (gpointer data)
@@ -855,6 +857,45 @@ grade_funding (const InfPlan *plan)
 }
 
 /**
+ * choose_nearby:
+ * @plan: a possible plan for @request that ignores distances
+ * @usable: (element-type InfPlanCandidate): the usable hosts, best first
+ *
+ * Distance never makes a job wait, fail or run out of credits, and never overrides the user's list
+ * of hosts.
+ *
+ * Returns: (transfer full): a plan whose hosts are near each other, or else @plan with its
+ *   `far_hosts` set
+ */
+static InfPlan *
+choose_nearby (InfPlan *plan, const InfPlanRequest *request, GPtrArray *usable)
+{
+  inf_plan_find_far_hosts (plan, usable);
+  if (!plan->far_hosts || (request->hosts && request->hosts[0]))
+    return inf_plan_ref (plan);
+
+  g_autofree gboolean *is_grouped = g_new0 (gboolean, usable->len);
+  for (guint i = 0, n_groups = 0; i < usable->len && n_groups < MAX_GROUPS; i++)
+    {
+      if (is_grouped[i])
+        continue;
+      g_autoptr (GArray) group = inf_plan_gather_group (usable, i, is_grouped);
+      /* Without distances to compare, the planner does not search again. */
+      for (guint k = 0; k < group->len; k++)
+        g_array_index (group, InfPlanCandidate, k).info = NULL;
+      g_autoptr (InfPlan) nearby
+          = inf_plan_new (request, &g_array_index (group, InfPlanCandidate, 0), group->len);
+      if (inf_plan_is_possible (nearby) && (plan->is_underfunded || !nearby->is_underfunded))
+        {
+          inf_set_strv (&nearby->overpriced, g_strdupv (plan->overpriced));
+          return g_steal_pointer (&nearby);
+        }
+      n_groups++;
+    }
+  return inf_plan_ref (plan);
+}
+
+/**
  * inf_plan_new:
  * @candidates: (array length=n_candidates): every known node, including the submitter
  *
@@ -886,7 +927,7 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
     return inf_plan_ref (plan);
   chosen.expected_us = request->expected_us;
   g_autoptr (GPtrArray) usable = filter_usable (&chosen, candidates, n_candidates);
-  return inf_plan_choose_nearby (plan, &chosen, usable);
+  return choose_nearby (plan, &chosen, usable);
 }
 
 /* Returns: (transfer full): a plan that is impossible until other jobs end */

@@ -3,9 +3,9 @@
 #include "common/inf-error.h"
 #include "grid/software/detect/inf-source-cache.h"
 #include "spec/inf-array-tasks.h"
-#include "spec/inf-batch-script.h"
 #include "spec/inf-job-folder.h"
 #include "spec/inf-project-folder.h"
+#include "spec/inf-script-text.h"
 
 #include <string.h>
 
@@ -96,7 +96,7 @@ add_script (InfInputNames *self, const char *path)
 {
   if (g_hash_table_add (self->scripts, g_strdup (path))
       && !inf_input_names_is_from_job (self, path))
-    add_words (self, inf_batch_script_read_paths (path));
+    add_words (self, inf_script_text_read_paths (path));
 }
 
 /* A file's name is not split into words, because "*" may have matched a name that a host chose. */
@@ -107,7 +107,7 @@ add_argument (InfInputNames *self, const char *arg)
 
   if (!add_name (self, arg, INF_NAMED_AS_ARGUMENT)
       && !g_file_test (path, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
-    add_words (self, inf_batch_script_find_paths (arg, TRUE));
+    add_words (self, inf_script_text_find_paths (arg, TRUE));
 }
 
 /* Returns: (transfer full): the script that the program interprets, or else the program */

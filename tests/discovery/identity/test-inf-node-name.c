@@ -1,9 +1,10 @@
 #include "discovery/identity/inf-node-name.h"
+#include "discovery/identity/inf-name.h"
 
 static gboolean
 looks_like_elm (const char *name)
 {
-  g_autofree char *folded = inf_node_name_fold (name);
+  g_autofree char *folded = inf_name_fold (name);
 
   return g_str_equal (folded, "elm");
 }
