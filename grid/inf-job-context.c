@@ -22,7 +22,6 @@ inf_job_context_new (const InfJobContext *parts)
     .grid_id = parts->grid_id,
     .pair_sync = inf_pair_sync_ref (parts->pair_sync),
     .balances = inf_balance_checker_ref (parts->balances),
-    .job_store = inf_job_store_ref (parts->job_store),
     .provenance = inf_provenance_ref (parts->provenance),
     .software_finder = inf_software_finder_ref (parts->software_finder),
     .software_cache = inf_software_cache_ref (parts->software_cache),
@@ -48,7 +47,6 @@ clear (gpointer data)
   inf_software_cache_unref (context->software_cache);
   inf_software_finder_unref (context->software_finder);
   inf_provenance_unref (context->provenance);
-  inf_job_store_unref (context->job_store);
   inf_balance_checker_unref (context->balances);
   inf_pair_sync_unref (context->pair_sync);
   inf_ledger_unref (context->ledger);

@@ -6,7 +6,6 @@
 #include "discovery/identity/inf-keypair.h"
 #include "discovery/link/inf-links.h"
 #include "grid/credits/inf-balance-checker.h"
-#include "grid/job/inf-job-store.h"
 #include "grid/job/inf-provenance.h"
 #include "grid/ledger/inf-ledger.h"
 #include "grid/net/inf-job-net.h"
@@ -19,8 +18,7 @@
  * @files: file transfer to and from peers
  * @net: the job networks that this node takes part in
  * @ledger: the node's account
- * @job_store: the jobs submitted from this node
- * @provenance: the files that those jobs wrote
+ * @provenance: the files that this node's jobs wrote
  * @software_finder: finds the software of the jobs that this node submits
  * @software_cache: the software environments of the jobs that this node hosts
  * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host jobs
@@ -42,7 +40,6 @@ typedef struct
   InfGridId grid_id;
   InfPairSync *pair_sync;
   InfBalanceChecker *balances;
-  InfJobStore *job_store;
   InfProvenance *provenance;
   InfSoftwareFinder *software_finder;
   InfSoftwareCache *software_cache;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/job/inf-job.h"
+#include <glib.h>
 
 /**
  * InfExportNote:
@@ -64,9 +64,6 @@ InfExportReport *inf_export_report_new (const char *name, const char *directory,
 void inf_export_report_free (InfExportReport *report);
 
 gboolean inf_export_report_is_complete (const InfExportReport *report);
-gboolean inf_export_report_update_job (const InfExportReport *report, InfJob *job,
-                                       gboolean is_first);
-void inf_export_report_add_to_array (const InfExportReport *report, InfJob *array);
 GVariant *inf_export_report_to_variant (const InfExportReport *report);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportReport, inf_export_report_free)

@@ -16,8 +16,7 @@ may_write_job (InfNode *node, const char *key, GError **error)
 {
   const char *id = key + strlen ("job/");
   g_autofree char *text = g_strndup (id, strcspn (id, "/"));
-  InfJobContext *context = inf_node_get_context (node);
-  g_autoptr (InfJob) job = context ? inf_job_store_get (context->job_store, text, NULL) : NULL;
+  g_autoptr (InfJob) job = inf_job_store_get (inf_node_get_storage (node)->job_store, text, NULL);
 
   if (job && g_str_equal (job->id_text, text) && !inf_job_is_finished (job))
     return TRUE;

@@ -1,4 +1,5 @@
 #include "daemon/ops/inf-ops.h"
+#include "grid/submit/collect/inf-job-delivery.h"
 
 #include <sys/statvfs.h>
 
@@ -86,8 +87,7 @@ update_job (InfOp *op, GError **error)
   g_autoptr (InfJob) job = inf_job_store_get (store, report->job_id, NULL);
 
   /* A superseded result has another name than its job. */
-  if (job && g_str_equal (job->name, report->name)
-      && inf_export_report_update_job (report, job, FALSE))
+  if (job && g_str_equal (job->name, report->name) && inf_job_delivery_update (report, job, FALSE))
     {
       if (!inf_job_store_put (store, job, error))
         return FALSE;

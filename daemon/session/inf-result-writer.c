@@ -14,6 +14,7 @@
 #include "results/inf-result-file.h"
 #include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
+#include "grid/submit/collect/inf-job-delivery.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -102,32 +103,37 @@ part_of (GPtrArray *parts, const InfPeerId *host)
   return found;
 }
 
-static void
-hold_inputs (InfResultWriter *self, InfJob *job, InfStorePins *pins)
+/* Takes ownership of the pins that keep a new job's input files in the store. The pins outlast the
+ * session and, while the job needs them, a restart. */
+void
+inf_result_writer_hold_inputs (InfResultWriter *self, InfJob *job, InfStorePins *pins)
 {
   inf_job_pins_set_inputs (self->pins, job, pins);
 }
 
-static void
-hand_over (InfResultWriter *self, GTask *task)
+/* Runs @task, whose data is an #InfJobHandover, and which returns a boolean. */
+void
+inf_result_writer_hand_over (InfResultWriter *self, GTask *task)
 {
   inf_handover_start (self->results, self->store, task);
 }
 
-static void
-release_inputs (InfResultWriter *self, InfJob *job)
+void
+inf_result_writer_release_inputs (InfResultWriter *self, InfJob *job)
 {
   inf_job_pins_set_inputs (self->pins, job, NULL);
 }
 
-static void
-release_outputs (InfResultWriter *self, InfJob *job)
+/* Deletes the recorded output files from the store. */
+void
+inf_result_writer_release_outputs (InfResultWriter *self, InfJob *job)
 {
   inf_job_pins_release_parts (self->pins, job);
 }
 
-static void
-prune_outputs (InfResultWriter *self, InfJob *job)
+/* Frees the files of earlier attempts that later ones have replaced. */
+void
+inf_result_writer_prune_outputs (InfResultWriter *self, InfJob *job)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GPtrArray) parts
@@ -143,8 +149,9 @@ prune_outputs (InfResultWriter *self, InfJob *job)
   inf_job_pins_replace_parts (self->pins, job, parts);
 }
 
-static gboolean
-has_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host)
+/* Returns: whether the outputs of @host were added since the job last chose hosts */
+gboolean
+inf_result_writer_has_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host)
 {
   if (!inf_job_pins_has_outputs (self->pins, job))
     return FALSE;
@@ -191,17 +198,20 @@ classify_outputs (const InfJobSpec *spec, const InfFileList *outputs, GBytes *st
   return stated && !stated->is_interrupted ? INF_JOB_PART_COMPLETE : INF_JOB_PART_INTERRUPTED;
 }
 
-static gboolean
-take_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfFileList *outputs,
-              GBytes *statement, GError **error)
+/* Records a host's output files, which are verified objects in the store, and its signed list of
+ * them. They survive a crash, so the host can delete its copy. Hosts are added in any order. */
+gboolean
+inf_result_writer_add_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host,
+                               InfFileList *outputs, GBytes *statement, GError **error)
 {
   return put_part (self, job, host, classify_outputs (job->spec, outputs, statement), outputs,
                    statement, error);
 }
 
-static gboolean
-set_checkpoint (InfResultWriter *self, InfJob *job, InfFileList *files, GBytes *statement,
-                GError **error)
+/* Likewise records a copy of the checkpoint files, in place of the round's last. */
+gboolean
+inf_result_writer_set_checkpoint (InfResultWriter *self, InfJob *job, InfFileList *files,
+                                  GBytes *statement, GError **error)
 {
   return put_part (self, job, job->hosts->pdata[0], INF_JOB_PART_COPY, files, statement, error);
 }
@@ -756,7 +766,7 @@ static void
 set_delivery (InfJob *job, const Writing *writing)
 {
   if (writing->report)
-    inf_export_report_update_job (writing->report, job, TRUE);
+    inf_job_delivery_update (writing->report, job, TRUE);
   else if (writing->export_error)
     {
       inf_set_strv (&job->undelivered, g_strsplit (INF_JOB_ALL_OUTPUTS, " ", 1));
@@ -802,7 +812,7 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
       g_hash_table_insert (saving->writer->arrays, g_strdup (saving->job->id_text),
                            g_steal_pointer (&writing->array));
       if (writing->report)
-        inf_export_report_add_to_array (writing->report, saving->job);
+        inf_job_delivery_update_array (writing->report, saving->job);
     }
   finish_saving (saving);
 }
@@ -938,40 +948,29 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
   g_task_run_in_thread (thread, source == job ? write_in_thread : merge_in_thread);
 }
 
-static void
-save_result (InfResultWriter *self, InfJob *job, GTask *task)
+/* Builds the result from the recorded outputs. @task (transfer full) returns %TRUE when the result
+ * is on disk, or an error. */
+void
+inf_result_writer_save (InfResultWriter *self, InfJob *job, GTask *task)
 {
   start_writing (self, job, job, task);
 }
 
-static gboolean
-has_result (InfResultWriter *self, const char *name)
+/* Adds the recorded outputs of @batch to its array's result and destination. @task is as for
+ * inf_result_writer_save(). An array has one merge at a time, and repeats it after a crash or an
+ * error. */
+void
+inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfJob *batch, GTask *task)
+{
+  start_writing (self, array, batch, task);
+}
+
+gboolean
+inf_result_writer_has_result (InfResultWriter *self, const char *name)
 {
   g_autofree char *path = inf_results_get_path (self->results, name);
 
   return g_file_test (path, G_FILE_TEST_EXISTS);
-}
-
-/**
- * inf_result_writer_get_store:
- *
- * Returns: the callbacks for the job queue; valid as long as @writer is
- */
-InfJobResultStore
-inf_result_writer_get_store (InfResultWriter *writer)
-{
-  return (InfJobResultStore){ .hold_inputs = hold_inputs,
-                              .release_inputs = release_inputs,
-                              .hand_over = hand_over,
-                              .has_outputs = has_outputs,
-                              .add_outputs = take_outputs,
-                              .set_checkpoint = set_checkpoint,
-                              .prune_outputs = prune_outputs,
-                              .release_outputs = release_outputs,
-                              .save = save_result,
-                              .merge = start_writing,
-                              .has_result = has_result,
-                              .writer = writer };
 }
 
 /* Returns: (transfer full) (element-type InfObjectId): the files that finished jobs keep in the

@@ -307,7 +307,6 @@ create_context (InfSession *self)
     .grid_id = inf_membership_get_grid (self->parts.membership)->id,
     .pair_sync = self->pair_sync,
     .balances = self->balances,
-    .job_store = storage->job_store,
     .provenance = storage->provenance,
     .software_finder = storage->software_finder,
     .software_cache = storage->software_cache,
@@ -339,11 +338,11 @@ static void
 start_jobs (InfSession *self)
 {
   InfResultWriter *writer = self->parts.storage->result_writer;
-  const InfJobResultStore result_store = inf_result_writer_get_store (writer);
+  InfJobStore *store = self->parts.storage->job_store;
 
-  self->jobs = inf_job_queue_new (self->context, &result_store);
+  self->jobs = inf_job_queue_new (self->context, store, writer);
   inf_job_queue_watch_peers (self->jobs);
-  self->settlements = inf_settlement_sender_new (self->context, self->jobs);
+  self->settlements = inf_settlement_sender_new (self->context, store, self->jobs);
 }
 
 static GPtrArray *

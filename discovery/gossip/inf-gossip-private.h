@@ -42,8 +42,6 @@ struct _InfGossip
   gint64 save_us; /* when to save the state, or G_MAXINT64 if not needed */
 };
 
-void inf_gossip_run_actions (InfGossip *self);
-
 /* Defined in inf-gossip-delivery.c. */
 void inf_gossip_deliver (InfGossip *self, const InfSwimAction *action);
 void inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action);

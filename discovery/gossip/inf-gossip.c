@@ -143,7 +143,7 @@ emit_peer (InfGossip *self, guint signal, const InfSwimAction *action)
 }
 
 /* Passes a received message to the listener callback. Any replies that the listener queues are
- * sent by inf_gossip_run_actions(), which is already running. */
+ * sent by run_actions(), which is already running. */
 static void
 notify_listener (InfGossip *self, const InfSwimAction *action)
 {
@@ -227,8 +227,8 @@ report_clone (InfGossip *self)
 
 /* Carries out the actions that the protocol has queued, such as sending datagrams and emitting
  * signals. A signal handler may stop @self during the loop. */
-void
-inf_gossip_run_actions (InfGossip *self)
+static void
+run_actions (InfGossip *self)
 {
   g_autoptr (InfGossip) alive = g_object_ref (self);
 
@@ -250,7 +250,7 @@ on_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwimTcpProbe
                gpointer data)
 {
   inf_gossip_tcp_probed (data, peer, address, result);
-  inf_gossip_run_actions (data);
+  run_actions (data);
 }
 
 static void
@@ -291,7 +291,7 @@ on_readable (int fd, GIOCondition condition, gpointer data)
 
   detect_resume (self);
   inf_gossip_socket_receive_from (fd, on_datagram, self);
-  inf_gossip_run_actions (self);
+  run_actions (self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -363,7 +363,7 @@ on_resolved (GObject *source, GAsyncResult *result, gpointer user_data)
   if (self && self->core && choose_ip (found, lookup->port, &ip))
     {
       lookup->func (self, lookup, &ip);
-      inf_gossip_run_actions (self);
+      run_actions (self);
     }
   g_resolver_free_addresses (found);
   g_free (lookup->text);
@@ -422,7 +422,7 @@ inf_gossip_set_public_address (InfGossip *self, const char *text)
   if (!self->core)
     return;
   refresh_public_address (self);
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 static void
@@ -473,7 +473,7 @@ inf_gossip_seek_relay (InfGossip *self)
     inf_swim_greet (swim, hint, &targets[(first + i) % n_targets], g_get_monotonic_time ());
   if (*info->public_address && self->n_lookups < MAX_LOOKUPS)
     resolve (self, info->public_address, info->port, hint, greet);
-  inf_gossip_run_actions (self);
+  run_actions (self);
   return TRUE;
 }
 
@@ -484,7 +484,7 @@ inf_gossip_greet_dead (InfGossip *self, guint n_peers)
   if (!self->core)
     return;
   inf_swim_greet_dead (inf_gossip_core_get_swim (self->core), n_peers, g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 static void
@@ -536,7 +536,7 @@ on_timer (gpointer data)
       self->save_us = G_MAXINT64;
       inf_gossip_storage_save_in_background (self->storage, self->core);
     }
-  inf_gossip_run_actions (self);
+  run_actions (self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -653,7 +653,7 @@ inf_gossip_receive_carried (InfGossip *self, const InfPeerId *peer, GBytes *data
     return;
   detect_resume (self);
   inf_gossip_core_receive_carried (self->core, data, size, peer, g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 /**
@@ -682,7 +682,7 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
     return;
   inf_swim_send_message (inf_gossip_core_get_swim (self->core), to, message);
   if (!self->is_listening)
-    inf_gossip_run_actions (self);
+    run_actions (self);
 }
 
 /**
@@ -716,7 +716,7 @@ inf_gossip_set_supernode (InfGossip *self, InfSupernode supernode, gboolean is_r
     return;
   inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), supernode, is_relay,
                           g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 /**
@@ -731,7 +731,7 @@ inf_gossip_set_away (InfGossip *self, gint64 until_unix_us)
   if (!self->core)
     return;
   inf_swim_set_away (inf_gossip_core_get_swim (self->core), until_unix_us, g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 /**
@@ -745,7 +745,7 @@ inf_gossip_leave (InfGossip *self)
   if (!self->core)
     return;
   inf_swim_leave (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 /**
@@ -785,7 +785,7 @@ inf_gossip_set_self (InfGossip *self, const InfPeerInfo *capacity)
   if (!self->core)
     return;
   inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), capacity, g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 static gboolean
@@ -804,7 +804,7 @@ add_seed (InfGossip *self, const char *address, gboolean is_manual, GError **err
   if (!inf_gossip_storage_save (self->storage, self->core, error))
     return FALSE;
   inf_swim_add_seed (inf_gossip_core_get_swim (self->core), &seed.address, g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
   return TRUE;
 }
 
@@ -848,7 +848,7 @@ inf_gossip_send_membership_digest (InfGossip *self, guint64 digest, guint n_peer
   if (!self->core)
     return;
   inf_swim_send_to_random (inf_gossip_core_get_swim (self->core), n_peers, message);
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 /* Drops revoked peers, and gossips @statement unless it is %NULL. */
@@ -859,6 +859,6 @@ inf_gossip_membership_changed (InfGossip *self, GBytes *statement)
     return;
   inf_swim_membership_changed (inf_gossip_core_get_swim (self->core), statement,
                                g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
   g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_CHANGED], 0);
 }

@@ -120,14 +120,14 @@ on_handed_over (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!is_held (runner))
     return;
   if (!g_task_propagate_boolean (G_TASK (result), &error)
-      || !inf_job_store_put_inputs (runner->driver->context->job_store, job->id_text,
-                                    handover->snapshot, &error))
+      || !inf_job_store_put_inputs (runner->driver->job_store, job->id_text, handover->snapshot,
+                                    &error))
     {
       report (runner, INF_CAUSE_DEPENDENCY_FAILED, handover->current->name, error->message);
       return;
     }
-  runner->result_store.hold_inputs (runner->result_store.writer, job,
-                                    g_steal_pointer (&handover->pins));
+  inf_result_writer_hold_inputs (runner->driver->result_writer, job,
+                                 g_steal_pointer (&handover->pins));
   for (guint i = 0; i < handover->warnings->len; i++)
     inf_job_program_announce (runner->program, handover->warnings->pdata[i]);
   inf_job_driver_handle (runner->driver, &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY });
@@ -143,7 +143,7 @@ hand_over (InfJobRunner *runner, GPtrArray *earlier)
   const InfJobHandover handover = {
     .spec = inf_record_ref (job->spec),
     .earlier = g_ptr_array_ref (earlier),
-    .snapshot = inf_job_store_get_inputs (context->job_store, job->id_text, &error),
+    .snapshot = inf_job_store_get_inputs (runner->driver->job_store, job->id_text, &error),
     .pins = inf_store_pins_new (context->store),
     .warnings = g_ptr_array_new_with_free_func (g_free),
     .current = earlier->pdata[0],
@@ -154,7 +154,7 @@ hand_over (InfJobRunner *runner, GPtrArray *earlier)
   if (error)
     g_task_return_error (task, error);
   else
-    runner->result_store.hand_over (runner->result_store.writer, task);
+    inf_result_writer_hand_over (runner->driver->result_writer, task);
 }
 
 /* A job keeps its runner until its final state is on disk. */
@@ -187,7 +187,7 @@ review (GHashTable *runners, InfJobRunner *runner, GPtrArray *awaited)
           if (!g_hash_table_add (seen, (char *)id))
             continue;
           g_autoptr (InfJob) found
-              = inf_job_runner_find_job (runners, runner->driver->context->job_store, id, &error);
+              = inf_job_runner_find_job (runners, runner->driver->job_store, id, &error);
           if (!found && is_needed)
             report (runner, INF_CAUSE_DEPENDENCY_FAILED, id,
                     inf_error_is_not_found (error) ? "it was removed" : error->message);

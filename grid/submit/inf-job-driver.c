@@ -39,6 +39,7 @@ inf_job_driver_finalize (GObject *object)
   g_ptr_array_unref (self->waiting_actions);
   g_object_unref (self->cancellable);
   inf_record_unref (self->job);
+  inf_job_store_unref (self->job_store);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_job_driver_parent_class)->finalize (object);
 }
@@ -78,11 +79,14 @@ inf_job_driver_init (InfJobDriver *self)
  * Returns: (transfer full): a driver; start it with inf_job_driver_begin()
  */
 InfJobDriver *
-inf_job_driver_new (InfJobContext *context, InfJob *job)
+inf_job_driver_new (InfJobContext *context, InfJobStore *job_store, InfResultWriter *result_writer,
+                    InfJob *job)
 {
   InfJobDriver *self = g_object_new (INF_TYPE_JOB_DRIVER, NULL);
 
   self->context = inf_job_context_ref (context);
+  self->job_store = inf_job_store_ref (job_store);
+  self->result_writer = result_writer;
   self->job = inf_record_ref (job);
   return self;
 }
@@ -259,7 +263,7 @@ store_job (InfJobDriver *self)
   g_autoptr (GError) error = NULL;
 
   self->was_log_truncated = self->job->is_log_truncated;
-  if (inf_job_store_put (self->context->job_store, self->job, &error))
+  if (inf_job_store_put (self->job_store, self->job, &error))
     return TRUE;
   g_warning ("cannot write job %s to the job store: %s", self->job->name, error->message);
   if (self->store_timer == 0)

@@ -2,6 +2,7 @@
 
 #include "grid/inf-job-context.h"
 #include "grid/job/inf-job.h"
+#include "daemon/session/inf-result-writer.h"
 
 #define INF_TYPE_JOB_DRIVER (inf_job_driver_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobDriver, inf_job_driver, INF, JOB_DRIVER, GObject)
@@ -33,6 +34,8 @@ struct _InfJobDriver
   GObject parent;
 
   InfJobContext *context;
+  InfJobStore *job_store;
+  InfResultWriter *result_writer; /* borrowed from the queue */
   InfJob *job;
   GCancellable *cancellable;
   gboolean is_suspended;
@@ -55,7 +58,8 @@ struct _InfJobDriver
   InfJobState announced_state;
 };
 
-InfJobDriver *inf_job_driver_new (InfJobContext *context, InfJob *job);
+InfJobDriver *inf_job_driver_new (InfJobContext *context, InfJobStore *job_store,
+                                  InfResultWriter *result_writer, InfJob *job);
 InfJob *inf_job_driver_sync_clock (InfJobDriver *self);
 gint64 inf_job_driver_get_time_in_state_us (InfJobDriver *self);
 gboolean inf_job_driver_is_at (InfJobDriver *self, guint round, InfJobState state);

@@ -36,7 +36,8 @@ struct _InfJobQueue
   GObject parent;
 
   InfJobContext *context;
-  InfJobResultStore result_store;
+  InfJobStore *job_store;
+  InfResultWriter *result_writer;
   InfDispatcher *dispatcher;
   gboolean is_closing;      /* new jobs are refused */
   GHashTable *runners;      /* job id text → InfJobRunner, for the active jobs and batches */
@@ -69,6 +70,7 @@ inf_job_queue_finalize (GObject *object)
   g_clear_pointer (&self->last_table, inf_task_table_free);
   g_hash_table_unref (self->runners);
   g_ptr_array_unref (self->waiters);
+  g_clear_pointer (&self->job_store, inf_job_store_unref);
   g_clear_pointer (&self->context, inf_job_context_unref);
   G_OBJECT_CLASS (inf_job_queue_parent_class)->finalize (object);
 }
@@ -147,19 +149,19 @@ weak_ref_free (gpointer ref)
 
 /**
  * inf_job_queue_new:
- * @result_store: the callbacks that save the jobs' output files; the queue keeps a copy of this
- *   struct
+ * @result_writer: must outlive the queue
  *
  * Returns: (transfer full): an empty queue
  */
 InfJobQueue *
-inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store)
+inf_job_queue_new (InfJobContext *context, InfJobStore *job_store, InfResultWriter *result_writer)
 {
   InfJobQueue *self = g_object_new (INF_TYPE_JOB_QUEUE, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->result_store = *result_store;
-  self->dispatcher = inf_dispatcher_new (context);
+  self->job_store = inf_job_store_ref (job_store);
+  self->result_writer = result_writer;
+  self->dispatcher = inf_dispatcher_new (context, job_store);
   inf_rpc_add_handler (context->links, &inf_method_checkpoint_submit, on_checkpoint_offered,
                        weak_ref_new (self), weak_ref_free);
   inf_rpc_add_handler (context->links, &inf_method_job_pack, on_pack_requested, weak_ref_new (self),
@@ -245,9 +247,9 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (InfJob) job = ending->job;
 
   if (is_saved && !inf_job_needs_inputs (job))
-    self->result_store.release_inputs (self->result_store.writer, job);
+    inf_result_writer_release_inputs (self->result_writer, job);
   if (is_saved && !inf_job_needs_outputs (job))
-    self->result_store.release_outputs (self->result_store.writer, job);
+    inf_result_writer_release_outputs (self->result_writer, job);
   g_hash_table_remove (self->arrays, job->id_text);
   g_hash_table_remove (self->runners, job->id_text);
   g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, job);
@@ -292,8 +294,8 @@ update_held_job (InfJobQueue *self, InfJob *changed, InfJobRunner *runner)
 static void
 start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
 {
-  g_autoptr (InfJobRunner) runner
-      = inf_job_runner_new (self->context, job, in, &self->result_store);
+  g_autoptr (InfJobRunner) runner = inf_job_runner_new (
+      inf_job_driver_new (self->context, self->job_store, self->result_writer, job), in);
 
   /* A retry changes the tasks. */
   g_clear_pointer (&self->last_table, inf_task_table_free);
@@ -320,7 +322,7 @@ static gboolean
 resume_jobs (InfJobQueue *self, const char *filter, GError **error)
 {
   g_autoptr (InfJobRows) rows
-      = inf_job_store_select (self->context->job_store, filter, 0, MAX_RESUMED, NULL, error);
+      = inf_job_store_select (self->job_store, filter, 0, MAX_RESUMED, NULL, error);
 
   for (guint i = rows ? inf_job_rows_get_n (rows) : 0; i-- > 0;)
     {
@@ -329,15 +331,14 @@ resume_jobs (InfJobQueue *self, const char *filter, GError **error)
       if (!job || g_hash_table_contains (self->runners, job->id_text))
         continue;
       g_autoptr (InfJob) array
-          = inf_job_is_batch (job)
-                ? inf_job_store_get (self->context->job_store, job->batch.array_id, NULL)
-                : NULL;
+          = inf_job_is_batch (job) ? inf_job_store_get (self->job_store, job->batch.array_id, NULL)
+                                   : NULL;
       if (!inf_job_is_batch (job))
         start_runner (self, job, NULL, INF_JOB_EVENT_RESTARTED);
       else if (g_hash_table_contains (self->arrays, job->batch.array_id))
         inf_array_resume_batch (g_hash_table_lookup (self->arrays, job->batch.array_id), job);
       else if (!array)
-        inf_job_store_remove (self->context->job_store, job, NULL);
+        inf_job_store_remove (self->job_store, job, NULL);
     }
   return rows != NULL;
 }
@@ -540,12 +541,12 @@ static gboolean
 add_job (InfJobQueue *self, Submission *submission, GError **error)
 {
   InfJobSpec *spec = submission->spec;
-  InfJobStore *store = self->context->job_store;
+  InfJobStore *store = self->job_store;
   g_autofree char *base = spec->name ? g_strdup (spec->name) : inf_job_spec_base_name (spec);
   g_autofree char *name = inf_job_store_next_name (store, base, error);
 
   /* If the job store was recreated after corruption, a result with this name may still exist. */
-  while (name && self->result_store.has_result (self->result_store.writer, name))
+  while (name && inf_result_writer_has_result (self->result_writer, name))
     {
       g_free (name);
       name = inf_job_store_next_name (store, base, error);
@@ -563,8 +564,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
           && !inf_task_table_create (store, job, submission->task_values, error))
       || !inf_job_store_put (store, job, error))
     return FALSE;
-  self->result_store.hold_inputs (self->result_store.writer, job,
-                                  g_steal_pointer (&submission->pins));
+  inf_result_writer_hold_inputs (self->result_writer, job, g_steal_pointer (&submission->pins));
   start_runner (self, job, g_steal_pointer (&submission->in), INF_JOB_EVENT_SUBMITTED);
   return TRUE;
 }
@@ -631,7 +631,7 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
   submission->pins = inf_store_pins_new (jobs->context->store);
   g_task_set_task_data (task, submission, submission_free);
   if (!inf_job_spec_validate (spec, &error) || !check_open (jobs, &error)
-      || !inf_job_dependencies_resolve (jobs->context->job_store, spec, &error))
+      || !inf_job_dependencies_resolve (jobs->job_store, spec, &error))
     {
       g_task_return_error (task, error);
       return;
@@ -678,7 +678,7 @@ running_job (InfJobQueue *self, const InfJob *stored)
 InfJob *
 inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error)
 {
-  return inf_job_runner_find_job (jobs->runners, jobs->context->job_store, text, error);
+  return inf_job_runner_find_job (jobs->runners, jobs->job_store, text, error);
 }
 
 /**
@@ -692,7 +692,7 @@ InfJobRows *
 inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint limit,
                       guint *ret_total, GError **error)
 {
-  return inf_job_store_select (jobs->context->job_store, filter, offset, limit, ret_total, error);
+  return inf_job_store_select (jobs->job_store, filter, offset, limit, ret_total, error);
 }
 
 /**
@@ -776,10 +776,10 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
   if (g_hash_table_contains (jobs->runners, job->id_text))
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
                           job->name);
-  if (!inf_job_store_remove (jobs->context->job_store, job, error))
+  if (!inf_job_store_remove (jobs->job_store, job, error))
     return FALSE;
-  jobs->result_store.release_inputs (jobs->result_store.writer, job);
-  jobs->result_store.release_outputs (jobs->result_store.writer, job);
+  inf_result_writer_release_inputs (jobs->result_writer, job);
+  inf_result_writer_release_outputs (jobs->result_writer, job);
   inf_job_log_remove (log);
   return TRUE;
 }
@@ -842,7 +842,7 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
                                                               : inf_job_check_retry (job);
 
   if (!reason && !job->save_error && job->array.n_done > 0
-      && !jobs->result_store.has_result (jobs->result_store.writer, job->name))
+      && !inf_result_writer_has_result (jobs->result_writer, job->name))
     reason = "the result of its finished tasks was removed; submit it again";
   if (reason)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot retry job %s: %s", job->name, reason);
@@ -862,7 +862,7 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
     return FALSE;
   /* The event decides how much time is left. The job is planned later, from the main loop. */
   inf_job_renew_quote (job, quote (jobs, job->spec, job));
-  return inf_job_store_put (jobs->context->job_store, job, error);
+  return inf_job_store_put (jobs->job_store, job, error);
 }
 
 /**
@@ -990,7 +990,7 @@ open_tasks (InfJobQueue *self, InfJob *job, Tasks *tasks, GError **error)
       && !(self->last_table && g_str_equal (self->last_table->job->id_text, job->id_text)))
     {
       g_clear_pointer (&self->last_table, inf_task_table_free);
-      self->last_table = inf_task_table_load (self->context->job_store, job, error);
+      self->last_table = inf_task_table_load (self->job_store, job, error);
     }
   tasks->table = tasks->array ? inf_array_get_table (array) : self->last_table;
   if (tasks->table)

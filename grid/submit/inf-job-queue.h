@@ -19,7 +19,8 @@ G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
  * `batch-ended`: a batch of an array is gone. The other signals are not emitted for batches
  */
 
-InfJobQueue *inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store);
+InfJobQueue *inf_job_queue_new (InfJobContext *context, InfJobStore *job_store,
+                                InfResultWriter *result_writer);
 gboolean inf_job_queue_resume (InfJobQueue *jobs);
 void inf_job_queue_watch_peers (InfJobQueue *jobs);
 

@@ -61,7 +61,7 @@ report_not_added (InfJobRunner *self, const char *advice, gboolean is_result_wro
 static gboolean
 retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
 {
-  InfJobStore *store = self->driver->context->job_store;
+  InfJobStore *store = self->driver->job_store;
   InfJobLog *log = inf_job_program_get_log (self->program);
   g_autofree char *message = g_strconcat ("retrying with the missing ", repair->description, NULL);
   g_autofree char *changes = g_strconcat (
@@ -70,8 +70,8 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
 
   if (!inf_job_store_put_inputs (store, self->driver->job->id_text, repair->snapshot, error))
     return FALSE;
-  self->result_store.hold_inputs (self->result_store.writer, self->driver->job,
-                                  g_steal_pointer (&repair->pins));
+  inf_result_writer_hold_inputs (self->driver->result_writer, self->driver->job,
+                                 g_steal_pointer (&repair->pins));
   if (repair->added && !inf_job_store_remove_last_parts (store, self->driver->job, error))
     return FALSE;
   if (repair->changes)
@@ -144,8 +144,8 @@ search_software (gpointer runner)
   g_autoptr (InfJobRunner) self = runner;
 
   if (self->search)
-    inf_software_repair_async (self->driver->context, self->driver->job, check_retry (self),
-                               self->search->copy, on_repaired, g_object_ref (self));
+    inf_software_repair_async (self->driver, check_retry (self), self->search->copy, on_repaired,
+                               g_object_ref (self));
 }
 
 static void
@@ -174,7 +174,7 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       break;
     case INF_JOB_ACTION_STAGE:
       if (driver->job->attempt > 1)
-        self->result_store.prune_outputs (self->result_store.writer, driver->job);
+        inf_result_writer_prune_outputs (self->driver->result_writer, driver->job);
       self->staging = inf_staging_start (self->hosts, action->round, self->leaser->software);
       break;
     case INF_JOB_ACTION_CHECK:
@@ -200,7 +200,7 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       break;
     case INF_JOB_ACTION_COLLECT:
       for (guint i = 0; i < action->hosts->len; i++)
-        inf_job_collector_start (self->hosts, self->checkpoints, &self->result_store, action->round,
+        inf_job_collector_start (self->hosts, self->checkpoints, action->round,
                                  action->hosts->pdata[i]);
       break;
     case INF_JOB_ACTION_FIND_SOFTWARE:
@@ -213,8 +213,8 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
     case INF_JOB_ACTION_SAVE:
       if (inf_job_is_batch (driver->job))
         break; /* its array delivers it */
-      self->result_store.save (self->result_store.writer, driver->job,
-                               g_task_new (self, NULL, on_saved, NULL));
+      inf_result_writer_save (self->driver->result_writer, driver->job,
+                              g_task_new (self, NULL, on_saved, NULL));
       break;
     case INF_JOB_ACTION_FINISHED:
       inf_job_program_reset (self->program);
@@ -257,26 +257,23 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
 
 /**
  * inf_job_runner_new:
- * @job: must be in the job store
+ * @driver: (transfer full): one that has not begun
  * @in: (nullable) (transfer full): the program's standard input
- * @result_store: the runner keeps a copy of this struct
  *
  * Returns: (transfer full): a runner; start it with inf_job_driver_begin()
  */
 InfJobRunner *
-inf_job_runner_new (InfJobContext *context, InfJob *job, InfJobStdin *in,
-                    const InfJobResultStore *result_store)
+inf_job_runner_new (InfJobDriver *driver, InfJobStdin *in)
 {
   InfJobRunner *self = g_object_new (INF_TYPE_JOB_RUNNER, NULL);
-  g_autofree char *log_path = inf_job_runner_dup_log_path (context, job);
+  g_autofree char *log_path = inf_job_runner_dup_log_path (driver->context, driver->job);
 
-  self->driver = inf_job_driver_new (context, job);
+  self->driver = driver;
   self->hosts = inf_job_hosts_new (self->driver);
   self->leaser = inf_job_leaser_new (self->hosts);
   self->program = inf_job_program_new (self->hosts, log_path, in);
   self->extender = inf_job_extender_new (self->hosts, self->program);
-  self->result_store = *result_store;
-  self->checkpoints = inf_job_checkpoints_new (self->driver, result_store);
+  self->checkpoints = inf_job_checkpoints_new (self->driver);
   g_signal_connect_object (self->driver, "action", G_CALLBACK (on_action), self, 0);
   g_signal_connect_object (self->driver, "handled", G_CALLBACK (on_handled), self, 0);
   return self;
@@ -311,5 +308,6 @@ inf_job_runner_find_job (GHashTable *runners, InfJobStore *store, const char *te
   g_autoptr (InfJob) stored = inf_job_store_get (store, text, error);
   InfJobRunner *runner = stored ? g_hash_table_lookup (runners, stored->id_text) : NULL;
 
-  return runner ? inf_record_ref (runner->driver->job) : g_steal_pointer (&stored);
+  return runner ? inf_record_ref (inf_job_driver_sync_clock (runner->driver))
+                : g_steal_pointer (&stored);
 }

@@ -5,7 +5,6 @@
 #include "grid/submit/lease/inf-job-extender.h"
 #include "grid/submit/lease/inf-job-leaser.h"
 #include "grid/submit/run/inf-job-program.h"
-#include "grid/submit/inf-job-result-store.h"
 #include "grid/submit/stage/inf-staging.h"
 
 #define INF_TYPE_JOB_RUNNER (inf_job_runner_get_type ())
@@ -31,14 +30,12 @@ struct _InfJobRunner
   InfJobExtender *extender;
   guint n_upgrades;     /* searches for upgraded packages since the last launch */
   guint logged_attempt; /* the last one whose failure is in the log */
-  InfJobResultStore result_store;
 
   /*< private >*/
   InfCopyWatch *search; /* exists while this node searches for missing software */
 };
 
-InfJobRunner *inf_job_runner_new (InfJobContext *context, InfJob *job, InfJobStdin *in,
-                                  const InfJobResultStore *result_store);
+InfJobRunner *inf_job_runner_new (InfJobDriver *driver, InfJobStdin *in);
 void inf_job_runner_suspend (InfJobRunner *self);
 char *inf_job_runner_dup_log_path (const InfJobContext *context, const InfJob *job);
 InfJob *inf_job_runner_find_job (GHashTable *runners, InfJobStore *store, const char *text,

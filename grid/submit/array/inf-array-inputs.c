@@ -9,8 +9,7 @@
 
 struct _InfArrayInputs
 {
-  InfJobContext *context;
-  const InfJobResultStore *result_store;
+  InfJobDriver *driver;
   InfJob *array;
   InfJobSnapshot *snapshot;
   GPtrArray *shared;   /* entries of the snapshot */
@@ -57,29 +56,25 @@ divide (InfArrayInputs *self)
 }
 
 static InfJobSnapshot *
-load_snapshot (InfJobContext *context, const InfJob *job, GError **error)
+load_snapshot (InfJobDriver *driver, const InfJob *job, GError **error)
 {
-  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (context->job_store, job->id_text, error);
+  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (driver->job_store, job->id_text, error);
 
   return bytes ? inf_job_snapshot_decode (bytes, error) : NULL;
 }
 
-/* The arguments must outlive the result. In this file, errors are those of the job store and of
- * inf_job_snapshot_decode(). */
+/* The array's @driver must outlive the result. In this file, errors are those of the job store and
+ * of inf_job_snapshot_decode(). */
 InfArrayInputs *
-inf_array_inputs_load (InfJobContext *context, const InfJobResultStore *result_store, InfJob *array,
-                       GError **error)
+inf_array_inputs_load (InfJobDriver *driver, GError **error)
 {
-  InfJobSnapshot *snapshot = load_snapshot (context, array, error);
+  InfJob *array = driver->job;
+  InfJobSnapshot *snapshot = load_snapshot (driver, array, error);
 
   if (!snapshot)
     return NULL;
   InfArrayInputs *self = g_new (InfArrayInputs, 1);
-  *self = (InfArrayInputs){ context,
-                            result_store,
-                            array,
-                            snapshot,
-                            g_ptr_array_new (),
+  *self = (InfArrayInputs){ driver, array, snapshot, g_ptr_array_new (),
                             g_hash_table_new_full (NULL, NULL, NULL,
                                                    (GDestroyNotify)g_ptr_array_unref) };
   divide (self);
@@ -124,11 +119,11 @@ save_snapshot (InfArrayInputs *self, InfJob *job, const InfJobSnapshot *snapshot
 {
   g_autoptr (GBytes) bytes = inf_job_snapshot_encode (snapshot);
 
-  if (!inf_job_store_put_inputs (self->context->job_store, job->id_text, bytes, error))
+  if (!inf_job_store_put_inputs (self->driver->job_store, job->id_text, bytes, error))
     return FALSE;
-  InfStorePins *pins = inf_store_pins_new (self->context->store);
+  InfStorePins *pins = inf_store_pins_new (self->driver->context->store);
   inf_job_snapshot_pin (snapshot, pins);
-  self->result_store->hold_inputs (self->result_store->writer, job, pins);
+  inf_result_writer_hold_inputs (self->driver->result_writer, job, pins);
   return TRUE;
 }
 
@@ -162,7 +157,7 @@ inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch, guint64
                               GError **error)
 {
   g_autoptr (GPtrArray) parts
-      = inf_job_store_list_parts (self->context->job_store, batch->id_text, error);
+      = inf_job_store_list_parts (self->driver->job_store, batch->id_text, error);
 
   for (guint i = 0; parts && i < parts->len; i++)
     {
@@ -184,7 +179,7 @@ inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch, guint64
 gboolean
 inf_array_inputs_adopt_software (InfArrayInputs *self, const InfJob *batch, GError **error)
 {
-  InfJobSnapshot *repaired = load_snapshot (self->context, batch, error);
+  InfJobSnapshot *repaired = load_snapshot (self->driver, batch, error);
 
   if (!repaired)
     return FALSE;

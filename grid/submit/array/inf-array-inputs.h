@@ -1,14 +1,12 @@
 #pragma once
 
-#include "grid/submit/inf-job-result-store.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
+#include "grid/submit/inf-job-driver.h"
 
 /* The snapshot of an array, divided into the files of each task and those that all tasks need. */
 typedef struct _InfArrayInputs InfArrayInputs;
 
-InfArrayInputs *inf_array_inputs_load (InfJobContext *context,
-                                       const InfJobResultStore *result_store, InfJob *array,
-                                       GError **error);
+InfArrayInputs *inf_array_inputs_load (InfJobDriver *driver, GError **error);
 void inf_array_inputs_free (InfArrayInputs *self);
 
 guint64 inf_array_inputs_count_bytes (const InfArrayInputs *self, guint position);

@@ -109,8 +109,7 @@ inf_array_get_table (InfArray *self)
 
   if (self->table)
     return self->table;
-  self->table
-      = log ? inf_task_table_load (self->driver->context->job_store, self->job, &error) : NULL;
+  self->table = log ? inf_task_table_load (self->driver->job_store, self->job, &error) : NULL;
   if (self->table)
     inf_array_log_init (&self->log, self->job, log, self->table);
   else if (self->job->run.outcome == INF_JOB_OUTCOME_NONE)
@@ -123,8 +122,7 @@ static gboolean
 load_inputs (InfArray *self, GError **error)
 {
   if (!self->inputs)
-    self->inputs = inf_array_inputs_load (self->driver->context, &self->runner->result_store,
-                                          self->job, error);
+    self->inputs = inf_array_inputs_load (self->driver, error);
   return self->inputs != NULL;
 }
 
@@ -231,8 +229,8 @@ on_removal_saved (gboolean is_saved, gpointer user_data)
 
   if (!is_saved)
     return;
-  runner->result_store.release_inputs (runner->result_store.writer, job);
-  runner->result_store.release_outputs (runner->result_store.writer, job);
+  inf_result_writer_release_inputs (runner->driver->result_writer, job);
+  inf_result_writer_release_outputs (runner->driver->result_writer, job);
   if (job->log_path)
     inf_job_log_remove (job->log_path);
 }
@@ -290,7 +288,7 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
     report (self, INF_JOB_EVENT_ARRAY_FAILED, job->error_code, job->cause);
   if (batch->verdict == INF_BATCH_ACCEPTED)
     inf_job_add_batch_not_found (self->job, job);
-  if (!inf_job_store_remove_batch (self->driver->context->job_store, self->job, job, error))
+  if (!inf_job_store_remove_batch (self->driver->job_store, self->job, job, error))
     return FALSE;
   blame_last_task (self, batch);
   inf_array_placer_note_end (&self->placer, batch);
@@ -362,12 +360,11 @@ static void
 on_committed (gboolean is_saved, gpointer user_data)
 {
   InfArray *self = user_data;
-  const InfJobResultStore *store = &self->runner->result_store;
 
   self->delivering->job->batch.has_failed_task = self->delivering->report.n_failed > 0;
   if (is_saved && !self->driver->is_suspended)
-    store->merge (store->writer, self->job, self->delivering->job,
-                  g_task_new (NULL, NULL, on_merged, self));
+    inf_result_writer_merge (self->runner->driver->result_writer, self->job, self->delivering->job,
+                             g_task_new (NULL, NULL, on_merged, self));
   else
     end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
 }
@@ -542,7 +539,9 @@ static InfBatch *
 add_batch (InfArray *self, InfJob *job, InfPlan *plan)
 {
   InfJobRunner *runner
-      = inf_job_runner_new (self->driver->context, job, NULL, &self->runner->result_store);
+      = inf_job_runner_new (inf_job_driver_new (self->driver->context, self->driver->job_store,
+                                                self->driver->result_writer, job),
+                            NULL);
 
   g_signal_emit_by_name (self, "batch-added", runner);
   inf_job_driver_begin (runner->driver, plan ? INF_JOB_EVENT_SUBMITTED : INF_JOB_EVENT_RESTARTED);
@@ -604,7 +603,7 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
   job->batch.list = encode_list (self->table, positions);
   job->batch.turn_us
       = MAX (self->placer.longest_us ?: (gint64)job->batch.task_limit_us, G_TIME_SPAN_MINUTE);
-  if (!inf_job_store_put (context->job_store, self->job, error)
+  if (!inf_job_store_put (self->driver->job_store, self->job, error)
       || !inf_array_inputs_give (self->inputs, job, positions, error))
     return FALSE;
   const InfBatch *batch = add_batch (self, job, plan);
@@ -812,7 +811,7 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self)
   if (self->job->state != INF_JOB_RUNNING && inf_array_get_table (self))
     {
       refresh (self);
-      inf_job_store_put (driver->context->job_store, self->job, NULL);
+      inf_job_store_put (driver->job_store, self->job, NULL);
     }
   update_soon (self);
 }

@@ -88,11 +88,11 @@ inf_batch_count_unstarted (const InfBatch *self)
 static gboolean
 has_outputs (const InfBatch *self)
 {
-  const InfJobResultStore *store = &self->runner->result_store;
   const GPtrArray *hosts = self->job->hosts;
 
   for (guint i = 0; i < hosts->len && (i == 0 || self->job->spec->separate_folders); i++)
-    if (!store->has_outputs (store->writer, self->job, hosts->pdata[i]))
+    if (!inf_result_writer_has_outputs (self->runner->driver->result_writer, self->job,
+                                        hosts->pdata[i]))
       return FALSE;
   return self->job->state == INF_JOB_SAVING && hosts->len > 0;
 }
@@ -227,7 +227,7 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
   gboolean is_revoked = controls->ends_turn && self->keeps_slot;
   controls->ends_turn = !self->keeps_slot && is_turn_over (self);
   if (is_shorter)
-    inf_job_store_put (self->runner->driver->context->job_store, self->job, NULL);
+    inf_job_store_put (self->runner->driver->job_store, self->job, NULL);
   if (self->job->state == INF_JOB_RUNNING
       && (is_shorter || is_revoked
           || (skipped->len > 0 && !(old && g_bytes_equal (old, controls->skipped)))))

@@ -12,7 +12,6 @@ struct _InfJobCheckpoints
   GObject parent;
 
   InfJobDriver *driver;
-  InfJobResultStore result_store;
   InfCheckpointFiles *latest; /* lets the host leave out unchanged files */
   gboolean is_serving;
   guint n_failures;
@@ -42,12 +41,11 @@ inf_job_checkpoints_init (InfJobCheckpoints *self)
 }
 
 InfJobCheckpoints *
-inf_job_checkpoints_new (InfJobDriver *driver, const InfJobResultStore *result_store)
+inf_job_checkpoints_new (InfJobDriver *driver)
 {
   InfJobCheckpoints *self = g_object_new (INF_TYPE_JOB_CHECKPOINTS, NULL);
 
   self->driver = g_object_ref (driver);
-  self->result_store = *result_store;
   return self;
 }
 
@@ -77,8 +75,7 @@ static gboolean
 is_new (InfJobCheckpoints *self, const InfCheckpoint *checkpoint)
 {
   const InfJob *job = self->driver->job;
-  g_autoptr (GBytes) statement
-      = inf_job_store_get_statement (self->driver->context->job_store, job, TRUE);
+  g_autoptr (GBytes) statement = inf_job_store_get_statement (self->driver->job_store, job, TRUE);
   g_autoptr (InfCheckpoint) stored
       = statement ? inf_signed_decode (&inf_checkpoint_type, statement, NULL) : NULL;
 
@@ -92,13 +89,13 @@ record (InfJobCheckpoints *self, const InfCheckpointFiles *files, GError **error
   gint64 began_unix_us = MAX (job->steps[INF_JOB_LAUNCHING].began_unix_us,
                               job->steps[INF_JOB_RUNNING].began_unix_us);
 
-  if (!self->result_store.set_checkpoint (self->result_store.writer, job, files->list,
-                                          files->statement, error))
+  if (!inf_result_writer_set_checkpoint (self->driver->result_writer, job, files->list,
+                                         files->statement, error))
     return FALSE;
   inf_job_set_checkpoint_time (
       job, MIN (began_unix_us + (gint64)files->checkpoint->run_us, g_get_real_time ()));
   /* If this fails, the time is saved with the job's next change. */
-  inf_job_store_put (self->driver->context->job_store, job, NULL);
+  inf_job_store_put (self->driver->job_store, job, NULL);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);
   return TRUE;
 }

@@ -19,7 +19,6 @@ typedef struct
   InfJobDriver *driver;
   InfJobHosts *hosts;
   InfJobCheckpoints *checkpoints;
-  InfJobResultStore result_store;
   guint round;
   InfLeaseClient *client;
   InfFileList *outputs; /* NULL until downloaded */
@@ -77,7 +76,7 @@ is_result_complete (Collector *self)
   g_autoptr (GBytes) statement
       = job->spec->separate_folders
             ? NULL
-            : inf_job_store_get_statement (self->driver->context->job_store, job, FALSE);
+            : inf_job_store_get_statement (self->driver->job_store, job, FALSE);
   g_autoptr (InfLeaseOutputs) outputs
       = statement ? inf_signed_decode (&inf_lease_outputs_type, statement, NULL) : NULL;
 
@@ -168,8 +167,8 @@ record_outputs (Collector *self)
 {
   const InfPeerId *id = inf_lease_client_get_host_id (self->client);
   g_autoptr (GError) error = NULL;
-  gboolean is_added = self->result_store.add_outputs (
-      self->result_store.writer, self->driver->job, inf_job_get_host (self->driver->job, id),
+  gboolean is_added = inf_result_writer_add_outputs (
+      self->driver->result_writer, self->driver->job, inf_job_get_host (self->driver->job, id),
       self->outputs, inf_lease_client_get_statement (self->client), &error);
 
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
@@ -285,14 +284,14 @@ collect (gpointer user_data)
 
 /* Performs %INF_JOB_ACTION_COLLECT for @host. */
 void
-inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints,
-                         const InfJobResultStore *result_store, guint round, const InfJobHost *host)
+inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, guint round,
+                         const InfJobHost *host)
 {
   InfJobDriver *driver = hosts->driver;
   InfLeaseClient *client = inf_job_hosts_need_client (hosts, host);
 
   /* The outputs may have been collected before this node restarted. */
-  if (result_store->has_outputs (result_store->writer, driver->job, host))
+  if (inf_result_writer_has_outputs (driver->result_writer, driver->job, host))
     inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECTED, round, &host->peer_id, NULL);
   else if (!client || !inf_lease_client_get_lease (client))
     inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECT_FAILED, round, &host->peer_id,
@@ -302,8 +301,8 @@ inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints,
     {
       Collector *self = g_new (Collector, 1);
 
-      *self = (Collector){ driver, g_object_ref (hosts), g_object_ref (checkpoints), *result_store,
-                           round,  g_object_ref (client) };
+      *self = (Collector){ driver, g_object_ref (hosts), g_object_ref (checkpoints), round,
+                           g_object_ref (client) };
       collect (self);
     }
 }

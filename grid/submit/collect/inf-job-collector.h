@@ -2,6 +2,5 @@
 
 #include "grid/submit/collect/inf-job-checkpoints.h"
 
-void inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints,
-                              const InfJobResultStore *result_store, guint round,
+void inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, guint round,
                               const InfJobHost *host);

@@ -214,7 +214,7 @@ return_chunk (GTask *task, GBytes *chunk)
       g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_recorded, g_object_ref (task));
       Download download = { inf_provenance_ref (context->provenance),
                             g_strdup (job->batch.array_id ?: job->id_text),
-                            inf_job_store_get_inputs (context->job_store, job->id_text, NULL),
+                            inf_job_store_get_inputs (self->driver->job_store, job->id_text, NULL),
                             { .size_bytes = request->offset } };
 
       inf_sha256_finish (hash, download.content.id.bytes);

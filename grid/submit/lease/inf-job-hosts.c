@@ -81,7 +81,7 @@ save_host_reports (InfJobHosts *self)
       host->seen_unix_us = seen_unix_us;
     }
   if (has_changed && !self->driver->is_suspended)
-    inf_job_store_put (self->driver->context->job_store, job, NULL);
+    inf_job_store_put (self->driver->job_store, job, NULL);
 }
 
 /* Returns: (nullable): the client of @host, if it can be sent messages about its lease */

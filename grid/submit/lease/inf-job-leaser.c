@@ -298,8 +298,8 @@ static void
 request_leases (InfJobLeaser *self, const InfJobAction *action)
 {
   GError *error = NULL;
-  g_autoptr (GBytes) snapshot = inf_job_store_get_inputs (self->driver->context->job_store,
-                                                          self->driver->job->id_text, &error);
+  g_autoptr (GBytes) snapshot
+      = inf_job_store_get_inputs (self->driver->job_store, self->driver->job->id_text, &error);
 
   if (snapshot)
     inf_job_needs_find_async (self->driver->job->spec, self->driver->context->store, snapshot,
@@ -431,7 +431,7 @@ abandon (InfJobLeaser *self, const InfJobAction *action)
       else
         g_warning ("cannot close the lease with %s locally: %s", host->name, error->message);
     }
-  if (!inf_job_store_put (self->driver->context->job_store, self->driver->job, &store_error))
+  if (!inf_job_store_put (self->driver->job_store, self->driver->job, &store_error))
     g_warning ("cannot write job %s to the job store: %s", self->driver->job->name,
                store_error->message);
 }

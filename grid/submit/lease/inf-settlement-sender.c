@@ -20,6 +20,7 @@ struct _InfSettlementSender
   GObject parent;
 
   InfJobContext *context;
+  InfJobStore *job_store;
   InfJobQueue *jobs; /* weak; NULL until its jobs have resumed */
   guint retry_timer;
   guint n_retries;
@@ -37,6 +38,7 @@ inf_settlement_sender_finalize (GObject *object)
   g_clear_handle_id (&self->retry_timer, g_source_remove);
   g_clear_handle_id (&self->overdue_timer, g_source_remove);
   g_clear_weak_pointer (&self->jobs);
+  inf_job_store_unref (self->job_store);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_settlement_sender_parent_class)->finalize (object);
 }
@@ -145,7 +147,7 @@ static InfJob *
 get_job (InfSettlementSender *self, const InfLeaseTerms *terms)
 {
   g_autofree char *id = inf_base32_encode (terms->job_id, sizeof terms->job_id);
-  g_autofree char *payer_id = inf_job_store_dup_payer_id (self->context->job_store, id);
+  g_autofree char *payer_id = inf_job_store_dup_payer_id (self->job_store, id);
 
   return self->jobs ? inf_job_queue_get (self->jobs, payer_id, NULL) : NULL;
 }
@@ -172,7 +174,7 @@ record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guin
     host->spent_ucredits = paid_ucredits;
   else
     inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
-  inf_job_store_put (self->context->job_store, job, NULL);
+  inf_job_store_put (self->job_store, job, NULL);
   if (!inf_job_is_batch (job))
     g_signal_emit_by_name (self->jobs, "job-changed", job);
 }
@@ -398,11 +400,12 @@ on_job_changed (InfJobQueue *jobs, InfJob *job, InfSettlementSender *self)
  * @jobs: the jobs whose leases may leave settlements unconfirmed
  */
 InfSettlementSender *
-inf_settlement_sender_new (InfJobContext *context, InfJobQueue *jobs)
+inf_settlement_sender_new (InfJobContext *context, InfJobStore *job_store, InfJobQueue *jobs)
 {
   InfSettlementSender *self = g_object_new (INF_TYPE_SETTLEMENT_SENDER, NULL);
 
   self->context = inf_job_context_ref (context);
+  self->job_store = inf_job_store_ref (job_store);
   self->overdue_timer = g_timeout_add_seconds (OVERDUE_CHECK_INTERVAL_S, on_overdue_timer, self);
   g_signal_connect_object (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), self, 0);
   g_signal_connect_object (context->links, "link-up", G_CALLBACK (on_link_up), self, 0);

@@ -12,5 +12,6 @@ G_DECLARE_FINAL_TYPE (InfSettlementSender, inf_settlement_sender, INF, SETTLEMEN
  * it.
  */
 
-InfSettlementSender *inf_settlement_sender_new (InfJobContext *context, InfJobQueue *jobs);
+InfSettlementSender *inf_settlement_sender_new (InfJobContext *context, InfJobStore *job_store,
+                                                InfJobQueue *jobs);
 void inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jobs);

@@ -143,11 +143,11 @@ expect_duration_us (InfDispatcher *self, const InfJobSpec *spec)
  *   to estimate those of new ones
  */
 InfDispatcher *
-inf_dispatcher_new (InfJobContext *context)
+inf_dispatcher_new (InfJobContext *context, InfJobStore *job_store)
 {
   InfDispatcher *self = g_new0 (InfDispatcher, 1);
   g_autoptr (InfJobRows) done
-      = inf_job_store_select (context->job_store, "done", 0, N_HISTORY_JOBS, NULL, NULL);
+      = inf_job_store_select (job_store, "done", 0, N_HISTORY_JOBS, NULL, NULL);
 
   self->context = inf_job_context_ref (context);
   self->offers = inf_host_offers_new (context, on_offer_changed, self);

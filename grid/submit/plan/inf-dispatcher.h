@@ -4,7 +4,7 @@
 
 typedef struct _InfDispatcher InfDispatcher;
 
-InfDispatcher *inf_dispatcher_new (InfJobContext *context);
+InfDispatcher *inf_dispatcher_new (InfJobContext *context, InfJobStore *job_store);
 void inf_dispatcher_free (InfDispatcher *dispatcher);
 
 void inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *array);

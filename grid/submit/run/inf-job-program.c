@@ -144,7 +144,7 @@ inf_job_program_announce (InfJobProgram *self, const char *message)
   inf_job_log_announce (self->log, message);
   /* The line must not count as the program's output when that is replayed. */
   self->job->log_start_bytes += inf_job_log_get_size_bytes (self->log) - before_bytes;
-  inf_job_store_put (self->driver->context->job_store, self->job, NULL);
+  inf_job_store_put (self->driver->job_store, self->job, NULL);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
 }
 

@@ -329,12 +329,14 @@ repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
  * Does not change the job.
  */
 void
-inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_retry_reason,
-                           InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data)
+inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reason, InfCopy *copy,
+                           GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
   GError *error = NULL;
-  GBytes *snapshot = inf_job_store_get_inputs (context->job_store, job->id_text, &error);
+  InfJobContext *context = driver->context;
+  InfJob *job = driver->job;
+  GBytes *snapshot = inf_job_store_get_inputs (driver->job_store, job->id_text, &error);
 
   if (!snapshot)
     {

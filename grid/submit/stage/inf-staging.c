@@ -234,9 +234,10 @@ hash_files (InfStaging *self)
   InfJobContext *context = self->driver->context;
   InfJob *job = self->driver->job;
   GError *error = NULL;
-  g_autoptr (GBytes) snapshot = inf_job_store_get_inputs (context->job_store, job->id_text, &error);
+  g_autoptr (GBytes) snapshot
+      = inf_job_store_get_inputs (self->driver->job_store, job->id_text, &error);
   g_autoptr (GPtrArray) earlier
-      = snapshot ? inf_job_store_list_earlier_parts (context->job_store, job, &error) : NULL;
+      = snapshot ? inf_job_store_list_earlier_parts (self->driver->job_store, job, &error) : NULL;
 
   if (!earlier)
     {

@@ -21,7 +21,6 @@ typedef struct
   InfResults *results;
   InfResultWriter *writer;
   InfOwnerFiles *owner_files;
-  InfJobResultStore result_store;
   InfJob *array;
   gboolean has_failed_task; /* in the next batch */
   const char *removed;      /* by the next batch */
@@ -45,7 +44,6 @@ start (Fixture *f)
   f->results = inf_results_new (results, f->provenance);
   f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
   f->owner_files = inf_owner_files_new (files, f->store);
-  f->result_store = inf_result_writer_get_store (f->writer);
 }
 
 static void
@@ -102,8 +100,8 @@ deliver_outputs (Fixture *f, InfJob *job, const char *name, const char *text)
   file->mode = 0644;
   file->object.size_bytes = size_bytes;
   file->object.id = object;
-  g_assert_true (f->result_store.add_outputs (
-      f->result_store.writer, job, inf_job_get_host (job, &id), outputs, statement, &error));
+  g_assert_true (inf_result_writer_add_outputs (f->writer, job, inf_job_get_host (job, &id),
+                                                outputs, statement, &error));
   inf_store_unpin (f->store, &object);
 }
 
@@ -118,7 +116,7 @@ keep (Fixture *f, InfJob *job, GError **error)
 {
   g_autoptr (GAsyncResult) result = NULL;
 
-  f->result_store.save (f->result_store.writer, job, g_task_new (NULL, NULL, on_saved, &result));
+  inf_result_writer_save (f->writer, job, g_task_new (NULL, NULL, on_saved, &result));
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   return g_task_propagate_boolean (G_TASK (result), error);
@@ -154,10 +152,10 @@ test_survives_in_every_state (Fixture *f, gconstpointer data)
       g_assert_true (inf_job_store_put (f->job_store, j.job, NULL));
       restart (f);
       job_fixture_restart (&j);
-      g_assert_true (f->result_store.has_outputs (f->result_store.writer, j.job,
-                                                  inf_job_get_host (j.job, &oak)));
-      g_assert_false (f->result_store.has_outputs (f->result_store.writer, j.job,
-                                                   inf_job_get_host (j.job, &ash)));
+      g_assert_true (
+          inf_result_writer_has_outputs (f->writer, j.job, inf_job_get_host (j.job, &oak)));
+      g_assert_false (
+          inf_result_writer_has_outputs (f->writer, j.job, inf_job_get_host (j.job, &ash)));
       job_fixture_emit (&j, INF_JOB_EVENT_RESTARTED, NULL);
       job_fixture_advance (&j, INF_JOB_SAVING);
       keep (f, j.job, &error);
@@ -190,7 +188,7 @@ test_changed_object_is_not_saved (Fixture *f, gconstpointer data)
   g_assert_true (inf_file_time_set (AT_FDCWD, path, 1));
   g_assert_false (keep (f, j.job, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
-  g_assert_false (f->result_store.has_result (f->result_store.writer, j.job->name));
+  g_assert_false (inf_result_writer_has_result (f->writer, j.job->name));
 }
 
 /* A file blocks the results directory, like a full disk. The outputs must survive until it is
@@ -230,11 +228,10 @@ test_result_without_outputs (Fixture *f, gconstpointer data)
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_COLLECTING);
-  f->result_store.add_outputs (f->result_store.writer, j.job, inf_job_get_host (j.job, &oak), none,
-                               statement, &error);
+  inf_result_writer_add_outputs (f->writer, j.job, inf_job_get_host (j.job, &oak), none, statement,
+                                 &error);
   g_assert_no_error (error);
-  g_assert_true (
-      f->result_store.has_outputs (f->result_store.writer, j.job, inf_job_get_host (j.job, &oak)));
+  g_assert_true (inf_result_writer_has_outputs (f->writer, j.job, inf_job_get_host (j.job, &oak)));
   job_fixture_advance (&j, INF_JOB_SAVING);
   g_assert_true (keep (f, j.job, NULL));
 }
@@ -253,8 +250,7 @@ test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
   job_fixture_emit (&j, INF_JOB_EVENT_SETTLED, "oak");
   assert_state (&j, "planning");
   job_fixture_plan (&j, "oak elm");
-  g_assert_false (
-      f->result_store.has_outputs (f->result_store.writer, j.job, inf_job_get_host (j.job, &oak)));
+  g_assert_false (inf_result_writer_has_outputs (f->writer, j.job, inf_job_get_host (j.job, &oak)));
 }
 
 /* The tests of arrays run in the fixture's folder, with the destination "to". A list of files is
@@ -349,8 +345,8 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
       = inf_job_snapshot_encode (&(InfJobSnapshot){ .files = sent, .programs = programs });
   g_assert_true (inf_job_store_put_inputs (f->job_store, j.job->id_text, bytes, NULL));
   g_assert_true (
-      f->result_store.add_outputs (f->writer, j.job, j.job->hosts->pdata[0], made, bytes, NULL));
-  f->result_store.merge (f->writer, f->array, j.job, g_task_new (NULL, NULL, on_saved, &result));
+      inf_result_writer_add_outputs (f->writer, j.job, j.job->hosts->pdata[0], made, bytes, NULL));
+  inf_result_writer_merge (f->writer, f->array, j.job, g_task_new (NULL, NULL, on_saved, &result));
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_task_propagate_boolean (G_TASK (result), &error);
@@ -415,8 +411,7 @@ test_merge_survives_a_crash (Fixture *f, gconstpointer data)
       inf_tree_add (folders, &(InfTreeEntry){ "from-oak-2", .kind = INF_ENTRY_DIRECTORY });
       g_assert_true (inf_provenance_add_delivered (f->provenance, to, folders, NULL));
       inf_result_writer_free (f->writer);
-      f->result_store.writer = f->writer
-          = inf_result_writer_new (f->results, f->store, f->job_store);
+      f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
       if (step % 2)
         merge (f, 2, inputs, outputs);
       merge (f, 3, inputs, "t=1\n u=n\n1\n c=1");

@@ -10,6 +10,8 @@ test_stale_action_is_skipped (gconstpointer type)
   g_autofree char *dir = g_dir_make_tmp ("infinity-test-XXXXXX", NULL);
   InfJobContext context = { .state_dir = dir };
   InfJobContext *shared = g_atomic_rc_box_dup (sizeof context, &context);
+  g_autofree char *path = g_build_filename (dir, "jobs.db", NULL);
+  InfJobStore *store = inf_job_store_open (path, NULL);
   g_auto (JobFixture) f;
 
   job_fixture_init (&f, 2, 1, FALSE);
@@ -19,10 +21,11 @@ test_stale_action_is_skipped (gconstpointer type)
   assert_actions (job_fixture_expire (&f), "abandon oak ash, plan");
   job_fixture_plan (&f, "ash elm");
 
-  InfJobRunner *runner = inf_job_runner_new (shared, f.job, NULL, &(InfJobResultStore){ 0 });
+  InfJobRunner *runner = inf_job_runner_new (inf_job_driver_new (shared, store, NULL, f.job), NULL);
   g_signal_emit_by_name (runner->driver, "action", action);
   assert_state (&f, "leasing");
   g_object_unref (runner);
+  inf_job_store_unref (store);
   inf_job_action_free (action);
   g_atomic_rc_box_release (shared);
   g_assert_true (inf_tree_remove (dir, NULL));

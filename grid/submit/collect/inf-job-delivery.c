@@ -1,0 +1,85 @@
+#include "grid/submit/collect/inf-job-delivery.h"
+
+#include "results/inf-result-notice.h"
+
+#define MAX_PENDING 100
+
+/* Returns: (transfer full): the outputs with a note from @first to @last, in the form of
+ *   InfJob.undelivered */
+static char **
+list_pending (const InfExportReport *report, InfExportNote first, InfExportNote last)
+{
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+  guint n = 0;
+
+  for (InfExportNote note = first; note <= last; note++)
+    for (guint i = 0; i < report->paths[note]->len && n <= MAX_PENDING; i++)
+      g_strv_builder_add (paths,
+                          n++ < MAX_PENDING ? report->paths[note]->pdata[i] : INF_JOB_ALL_OUTPUTS);
+  return g_strv_builder_end (paths);
+}
+
+/* Removes the delivered outputs from @pending. Returns whether that emptied it. */
+static gboolean
+remove_delivered (const InfExportReport *report, char **pending, gboolean is_all_delivered)
+{
+  guint n_left = 0, i;
+
+  for (i = 0; pending[i]; i++)
+    {
+      char *path = g_steal_pointer (&pending[i]);
+      gboolean is_delivered = is_all_delivered && !report->is_partial;
+
+      for (InfExportNote note = 0; note <= INF_EXPORT_NOT_EXECUTABLE; note++)
+        is_delivered
+            |= g_ptr_array_find_with_equal_func (report->paths[note], path, g_str_equal, NULL);
+      if (is_delivered)
+        g_free (path);
+      else
+        pending[n_left++] = path;
+    }
+  return i > 0 && n_left == 0;
+}
+
+/**
+ * inf_job_delivery_update:
+ * @is_first: whether this is the copy to the job's own destination, when the job ends
+ *
+ * Records in @job which outputs have not reached the user. A later export only delivers some.
+ *
+ * Returns: whether @job may have changed
+ */
+gboolean
+inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is_first)
+{
+  g_auto (GStrv) withheld = list_pending (report, INF_EXPORT_WITHHELD, INF_EXPORT_REFUSED);
+  g_auto (GStrv) undelivered = list_pending (report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED);
+
+  if (!is_first && !job->withheld[0] && !job->undelivered[0])
+    return FALSE;
+  gboolean has_all = remove_delivered (report, job->undelivered, !undelivered[0]);
+  gboolean has_withheld = remove_delivered (report, job->withheld, !undelivered[0] && !withheld[0]);
+  /* A first copy that failed altogether found nothing to withhold, so its retry is recorded too. */
+  if (is_first || has_withheld || (has_all && !report->is_partial))
+    {
+      inf_set_strv (&job->withheld, g_steal_pointer (&withheld));
+      inf_set_string (&job->export_notice, inf_result_notice_format_export (
+                                               report, INF_EXPORT_REPLACED, INF_EXPORT_REFUSED));
+    }
+  if (is_first || has_all)
+    {
+      inf_set_string (&job->copied_to, undelivered[0] ? NULL : g_strdup (report->directory));
+      inf_set_strv (&job->undelivered, g_steal_pointer (&undelivered));
+      inf_set_string (&job->export_errors, inf_result_notice_format_export (
+                                               report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED));
+    }
+  return TRUE;
+}
+
+/* Records the first problems of a running array. The report for all batches replaces them later. */
+void
+inf_job_delivery_update_array (const InfExportReport *report, InfJob *array)
+{
+  if (!array->undelivered[0] && (!array->withheld[0] || !inf_export_report_is_complete (report)))
+    inf_job_delivery_update (report, array, TRUE);
+}

@@ -1,0 +1,7 @@
+#pragma once
+
+#include "grid/job/inf-job.h"
+#include "results/inf-export-report.h"
+
+gboolean inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is_first);
+void inf_job_delivery_update_array (const InfExportReport *report, InfJob *array);
