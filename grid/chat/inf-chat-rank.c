@@ -6,6 +6,7 @@
 #include "common/inf-tree.h"
 #include "grid/mpi/inf-open-mpi.h"
 #include "grid/sandbox/inf-sandbox.h"
+#include "grid/lease/inf-lease-prepare.h"
 
 #include <fcntl.h>
 #include <glib-unix.h>

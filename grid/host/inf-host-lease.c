@@ -108,7 +108,7 @@ on_ended_elsewhere (const InfHostFault *fault, gpointer user_data)
       inf_host_lease_note_exit (self, INF_LEASE_ON_FIRST_HOST_EXIT);
       return;
     }
-  const InfLeaseParticipant *host
+  const InfParticipant *host
       = inf_lease_files_get_prepare (self->parts.files)->participants->pdata[fault->host_index - 1];
   g_autofree char *name = inf_links_dup_peer_name (self->parts.context->links, &host->peer_id);
   const char *role = fault->host_index == INF_SANDBOX_FIRST_HOST_INDEX ? "the job's first host"
@@ -249,7 +249,7 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
 
   if (!saved)
     return NULL;
-  const InfLeaseParticipant *submitter = saved->prepare->participants->pdata[0];
+  const InfParticipant *submitter = saved->prepare->participants->pdata[0];
   InfHostLease *self = inf_host_lease_new (context, saved->lease, &submitter->peer_id,
                                            saved->submitter_name, saved->array_id, NULL);
   self->restored = inf_record_ref (saved);
@@ -348,7 +348,7 @@ inf_host_lease_list_hosts (InfHostLease *lease)
 
   for (guint i = 0; i < participants->len; i++)
     {
-      InfLeaseParticipant *each = participants->pdata[i];
+      InfParticipant *each = participants->pdata[i];
 
       if (each->index != INF_SANDBOX_SUBMITTER_INDEX)
         g_ptr_array_add (hosts, &each->peer_id);
@@ -530,7 +530,7 @@ inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id, const InfPe
     return FALSE;
   for (guint i = 0; i < prepare->participants->len; i++)
     {
-      const InfLeaseParticipant *each = prepare->participants->pdata[i];
+      const InfParticipant *each = prepare->participants->pdata[i];
 
       if (inf_peer_id_equal (&each->peer_id, peer_id))
         return TRUE;

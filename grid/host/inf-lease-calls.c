@@ -74,8 +74,8 @@ is_ready (InfHostLease *lease)
 static gboolean
 is_for_this_lease (const InfLeasePrepare *prepare, const InfLeaseTerms *terms, GError **error)
 {
-  const InfLeaseParticipant *submitter = prepare->participants->pdata[0];
-  const InfLeaseParticipant *own = prepare->participants->pdata[prepare->own_index - 1];
+  const InfParticipant *submitter = prepare->participants->pdata[0];
+  const InfParticipant *own = prepare->participants->pdata[prepare->own_index - 1];
   const char *problem = NULL;
 
   if (memcmp (prepare->job_id, terms->job_id, sizeof terms->job_id) != 0)

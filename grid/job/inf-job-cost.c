@@ -1,6 +1,7 @@
 #include "grid/job/inf-job-private.h"
 
 #include "common/inf-credits.h"
+#include "grid/job/inf-lease-times.h"
 
 /* Computes a job's cost, and keeps it within the maximum that the user accepted. An attempt starts
  * only if its whole remaining time fits into what the earlier attempts have left. */

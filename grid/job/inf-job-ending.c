@@ -1,4 +1,5 @@
 #include "grid/job/inf-job-private.h"
+#include "grid/job/inf-lease-times.h"
 
 #include <sys/wait.h>
 
@@ -8,8 +9,6 @@
  * failed and a host turns out to have died, the host becomes the reason. `mpiexec` notices a
  * dead host long before the failure detector does. */
 
-/* The time between SIGTERM and the forced stop, in which the program can write a checkpoint. */
-#define GRACE_US (30 * G_USEC_PER_SEC)
 /* The time between SIGTERM and the forced stop when this node shuts down. It is shorter, because
  * the node also needs time to download the checkpoint. */
 #define SHUTDOWN_GRACE_US (10 * G_USEC_PER_SEC)
@@ -224,19 +223,6 @@ inf_job_transition_stop_program (InfJobTransition *transition)
   inf_job_transition_act (transition, INF_JOB_ACTION_STOP_PROGRAM);
 }
 
-/**
- * inf_job_grace_us:
- * @limit_us: the running time that the time limit or the reserved credits allow
- *
- * Returns: how long before @limit_us the program receives SIGTERM. This grace period is part of
- *   @limit_us, because hosts are paid for it
- */
-gint64
-inf_job_grace_us (gint64 limit_us)
-{
-  return MIN (GRACE_US, limit_us / 10);
-}
-
 /* Records how the attempt ends (@outcome), sends SIGTERM to the program and gives it a grace
  * period to exit. Hosts are still paid during that period. */
 void
@@ -247,7 +233,7 @@ inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcom
 
   job->run.outcome = outcome;
   inf_job_set_cause (job, code, cause);
-  job->deadline_us = transition->now_us + GRACE_US;
+  job->deadline_us = transition->now_us + INF_JOB_MAX_GRACE_US;
   inf_job_transition_act_on_held (transition, INF_JOB_ACTION_TERMINATE);
 }
 

@@ -199,7 +199,6 @@ InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, I
                      gint64 unix_us);
 
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
-gint64 inf_job_grace_us (gint64 limit_us);
 
 gint64 inf_job_get_step_us (const InfJob *job);
 gboolean inf_job_is_prepaid (const InfJob *job);

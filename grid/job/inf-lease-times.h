@@ -11,3 +11,19 @@
 #define INF_LEASE_STEP_US (2 * G_TIME_SPAN_SECOND)
 #define INF_LEASE_MIN_STEP_US (100 * G_TIME_SPAN_MILLISECOND)
 #define INF_LEASE_MAX_STEP_US INF_LEASE_MAX_DURATION_US
+
+/* The time between SIGTERM and the forced stop, in which the program can write a checkpoint. */
+#define INF_JOB_MAX_GRACE_US (30 * G_TIME_SPAN_SECOND)
+
+/**
+ * inf_job_grace_us:
+ * @limit_us: the running time that the time limit or the reserved credits allow
+ *
+ * Returns: how long before @limit_us the program receives SIGTERM. This grace period is part of
+ *   @limit_us, because hosts are paid for it
+ */
+static inline gint64
+inf_job_grace_us (gint64 limit_us)
+{
+  return MIN (INF_JOB_MAX_GRACE_US, limit_us / 10);
+}

@@ -1,7 +1,5 @@
 #include "grid/lease/inf-channel-header.h"
 
-#include "grid/lease/inf-lease-prepare.h"
-
 static gboolean
 check_header (gpointer record, GError **error)
 {
@@ -14,10 +12,10 @@ check_header (gpointer record, GError **error)
 static const InfField net_header_fields[] = {
   { "job-id", INF_FIXED_BYTES (InfNetHeader, job_id) },
   { "source-index", INF_UINT32 (InfNetHeader, source_index), .min = 1,
-    .max = INF_LEASE_MAX_PARTICIPANTS },
+    .max = INF_MAX_PARTICIPANTS },
   { "source-port", INF_UINT16 (InfNetHeader, source_port), .min = 1 },
   { "destination-index", INF_UINT32 (InfNetHeader, destination_index), .min = 1,
-    .max = INF_LEASE_MAX_PARTICIPANTS },
+    .max = INF_MAX_PARTICIPANTS },
   { "destination-port", INF_UINT16 (InfNetHeader, destination_port), .min = 1 },
 };
 const InfRecordType inf_net_header_type
@@ -34,3 +32,7 @@ static const InfField direct_request_fields[] = {
 const InfRecordType inf_direct_request_type
     = { "direct socket request", INF_FIELDS (InfDirectRequest, direct_request_fields),
         .max_size_bytes = 1024 };
+
+/* Between two hosts of a job. The timeout outlasts an outage, because the listening rank may
+ * already have its end. #INF_ERROR_UNSUPPORTED means that further calls for the job are useless. */
+const InfRpcMethod inf_method_net_direct = { "net.direct", &inf_direct_request_type, NULL, 120000 };

@@ -1,8 +1,31 @@
 #pragma once
 
 #include "common/record/inf-record.h"
-#include "discovery/link/inf-links.h"
+#include "discovery/rpc/inf-rpc.h"
 #include "grid/job/inf-job-id.h"
+#include "spec/inf-job-spec.h"
+
+/* The service of the channels that carry TCP connections. Their header is an #InfNetHeader. */
+#define INF_SERVICE_NET "infinity-net"
+
+#define INF_MAX_PARTICIPANTS (INF_JOB_SPEC_MAX_NODES + 1)
+
+/**
+ * InfParticipant:
+ * @index: the node's number in the job's virtual network; the submitter is 1 and hosts
+ *   start at 2
+ * @peer_id: the SHA-256 of @public_key
+ * @slots: the number of leased slots; 0 for the submitter's entry
+ *
+ * One node that takes part in a job.
+ */
+typedef struct
+{
+  guint index;
+  InfPeerId peer_id;
+  InfPublicKey public_key;
+  guint slots;
+} InfParticipant;
 
 /**
  * InfNetHeader:
@@ -42,5 +65,6 @@ typedef struct
 } InfDirectRequest;
 
 extern const InfRecordType inf_net_header_type, inf_direct_request_type;
+extern const InfRpcMethod inf_method_net_direct;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfNetHeader, inf_record_unref)

@@ -4,7 +4,7 @@
 #include "discovery/files/inf-store-pins.h"
 #include "discovery/identity/inf-keypair.h"
 #include "grid/job/inf-file-list.h"
-#include "grid/job/inf-job-host.h"
+#include "grid/job/inf-job-id.h"
 
 /**
  * InfCheckpoint:

@@ -2,7 +2,7 @@
 
 #include "discovery/identity/inf-keypair.h"
 #include "grid/job/inf-file-list.h"
-#include "grid/job/inf-job-host.h"
+#include "grid/job/inf-job-id.h"
 
 /**
  * InfLeaseOutputs:

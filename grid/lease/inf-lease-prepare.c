@@ -16,7 +16,7 @@ inf_lease_prepare_is_user_name (const char *text)
 static gboolean
 check_participant (gpointer record, GError **error)
 {
-  InfLeaseParticipant *participant = record;
+  InfParticipant *participant = record;
 
   inf_peer_id_of_key (&participant->public_key, &participant->peer_id);
   return (participant->slots == 0) == (participant->index == 1)
@@ -24,19 +24,19 @@ check_participant (gpointer record, GError **error)
 }
 
 static const InfField participant_fields[] = {
-  { "index", INF_UINT32 (InfLeaseParticipant, index) },
-  { "public-key", INF_FIXED_BYTES (InfLeaseParticipant, public_key) },
-  { "slots", INF_UINT32 (InfLeaseParticipant, slots), .max = INF_JOB_SPEC_MAX_SLOTS },
+  { "index", INF_UINT32 (InfParticipant, index) },
+  { "public-key", INF_FIXED_BYTES (InfParticipant, public_key) },
+  { "slots", INF_UINT32 (InfParticipant, slots), .max = INF_JOB_SPEC_MAX_SLOTS },
 };
 static const InfRecordType participant_type
-    = { "job participant", INF_FIELDS (InfLeaseParticipant, participant_fields),
+    = { "job participant", INF_FIELDS (InfParticipant, participant_fields),
         .check = check_participant };
 
 /* Returns: (transfer full): a record for a list from inf_record_list_new() */
-InfLeaseParticipant *
+InfParticipant *
 inf_lease_participant_new (guint index, const InfPublicKey *public_key, guint slots)
 {
-  InfLeaseParticipant *participant = inf_record_new (&participant_type);
+  InfParticipant *participant = inf_record_new (&participant_type);
 
   participant->index = index;
   participant->public_key = *public_key;
@@ -73,7 +73,7 @@ check_prepare (gpointer record, GError **error)
   if (!prepare->user)
     prepare->user = g_strdup ("job");
   for (guint i = 0; i < prepare->participants->len; i++)
-    if (((InfLeaseParticipant *)prepare->participants->pdata[i])->index != i + 1)
+    if (((InfParticipant *)prepare->participants->pdata[i])->index != i + 1)
       return inf_field_reject (error, "the participants are not numbered from 1");
   if (prepare->own_index > prepare->participants->len)
     return inf_field_reject (error, "the receiver is not one of the job's hosts");
@@ -93,7 +93,7 @@ static const InfField prepare_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeasePrepare, lease_id) },
   { "job-id", INF_FIXED_BYTES (InfLeasePrepare, job_id) },
   { "participants", INF_LIST (InfLeasePrepare, participants, participant_type), .min = 2,
-    .max = INF_LEASE_MAX_PARTICIPANTS },
+    .max = INF_MAX_PARTICIPANTS },
   { "own-index", INF_UINT32 (InfLeasePrepare, own_index), .min = 2 },
   { "program-kind", INF_UINT32 (InfLeasePrepare, program_kind), .max = INF_PROGRAM_INSTALLED },
   { "program-name", INF_STRING (InfLeasePrepare, program_name), .is_valid = inf_job_name_is_safe },

@@ -2,33 +2,14 @@
 
 #include "discovery/identity/inf-peer-id.h"
 #include "grid/job/inf-file-list.h"
-#include "grid/job/inf-job-host.h"
 #include "spec/inf-job-spec.h"
-#include "grid/job/inf-job.h"
-
-#define INF_LEASE_MAX_PARTICIPANTS (INF_JOB_SPEC_MAX_NODES + 1)
-
-/**
- * InfLeaseParticipant:
- * @index: the node's number in the job's virtual network; the submitter is 1 and hosts
- *   start at 2
- * @peer_id: the SHA-256 of @public_key
- * @slots: the number of leased slots; 0 for the submitter's entry
- *
- * One node that takes part in a job.
- */
-typedef struct
-{
-  guint index;
-  InfPeerId peer_id;
-  InfPublicKey public_key;
-  guint slots;
-} InfLeaseParticipant;
+#include "grid/job/inf-job-id.h"
+#include "grid/lease/inf-channel-header.h"
 
 /**
  * InfLeasePrepare:
  * @job_id: the same as in the lease; job network channels refer to it
- * @participants: (element-type InfLeaseParticipant): sorted by index, starting at 1
+ * @participants: (element-type InfParticipant): sorted by index, starting at 1
  * @own_index: the receiver's index
  * @program_kind: installed programs are looked up by name; other programs are downloaded as
  *   @program
@@ -89,8 +70,8 @@ typedef struct
 extern const InfRecordType inf_lease_prepare_type, inf_lease_prepared_type;
 
 guint64 inf_lease_prepare_count_bytes (const InfLeasePrepare *prepare);
-InfLeaseParticipant *inf_lease_participant_new (guint index, const InfPublicKey *public_key,
-                                                guint slots);
+InfParticipant *inf_lease_participant_new (guint index, const InfPublicKey *public_key,
+                                           guint slots);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeasePrepare, inf_record_unref)
 

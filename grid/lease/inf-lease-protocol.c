@@ -99,10 +99,6 @@ const InfRpcMethod inf_method_checkpoint_replicate
 const InfRpcMethod inf_method_host_ping
     = { "host.ping", NULL, NULL, CHECK_TIMEOUT_MS - INF_LEASE_GOSSIP_TIMEOUT_MS - ROUND_TRIP_MS };
 
-/* Between two hosts of a job. The timeout outlasts an outage, because the listening rank may
- * already have its end. #INF_ERROR_UNSUPPORTED means that further calls for the job are useless. */
-const InfRpcMethod inf_method_net_direct = { "net.direct", &inf_direct_request_type, NULL, 120000 };
-
 /* From a host whose owner reclaims it, to the job's other hosts. It works like lease.terminate. */
 const InfRpcMethod inf_method_lease_notice
     = { "lease.notice", &inf_job_ref_type, NULL, 0, INF_RPC_DURABLE };

@@ -9,6 +9,7 @@
 #include "grid/lease/inf-lease-request.h"
 #include "grid/lease/inf-slot-offer.h"
 #include "grid/lease/inf-pack-request.h"
+#include "grid/job/inf-job-host.h"
 
 /* The calls between a job's submitter and its hosts. inf-lease-protocol.c describes each. */
 extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request, inf_method_lease_release,
@@ -17,8 +18,7 @@ extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request, inf_m
     inf_method_lease_terminate, inf_method_lease_stop, inf_method_lease_outputs,
     inf_method_lease_close, inf_method_host_ping, inf_method_lease_notice;
 extern const InfRpcMethod inf_method_lease_extend, inf_method_lease_put;
-extern const InfRpcMethod inf_method_lease_follow, inf_method_lease_heartbeat,
-    inf_method_net_direct;
+extern const InfRpcMethod inf_method_lease_follow, inf_method_lease_heartbeat;
 
 extern const InfRpcMethod inf_method_checkpoint_request, inf_method_checkpoint_confirm,
     inf_method_checkpoint_submit, inf_method_checkpoint_replicate;
@@ -26,6 +26,5 @@ extern const InfRpcMethod inf_method_checkpoint_request, inf_method_checkpoint_c
 /* How long a host may wait for gossip about a job's nodes during `lease.check`. */
 #define INF_LEASE_GOSSIP_TIMEOUT_MS 5000
 
-/* The services for which a byte stream (channel) can be opened to a host, and their headers. */
-#define INF_SERVICE_EXEC "infinity-exec" /* InfLeaseRef; carries the command */
-#define INF_SERVICE_NET "infinity-net"   /* InfNetHeader */
+/* The service of the channel that carries a command to a host. Its header is an #InfLeaseRef. */
+#define INF_SERVICE_EXEC "infinity-exec"

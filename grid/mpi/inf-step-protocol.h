@@ -2,6 +2,8 @@
 
 /* Shared by infinityd and the static helpers in the sandbox, so it must not use GLib. */
 
+#include "grid/software/inf-launch-paths.h"
+
 #include <stdint.h>
 
 #define INF_STEP_PATH "/infinity/step"
@@ -9,18 +11,8 @@
 #define INF_UCX_LIBRARY_PATH "/infinity/ucx.so"
 #define INF_TEE_LOG_PATH "/infinity/log"
 
-/* Files that are private to one host. They are not in /tmp, which may be in the shared folder. */
-#define INF_STEP_DIR "/dev/shm/.infinity-launch"
 #define INF_STEP_HOST_FILE INF_STEP_DIR "/hosts"
 #define INF_STEP_SESSION_DIR INF_STEP_DIR "/session"
-/* Comes first in a rank's PATH. Its mpirun, srun and so on are links to infinity-tee. */
-#define INF_STEP_STUB_DIR INF_STEP_DIR "/bin"
-/* Comes first in a job script's PATH. Its mpirun, srun and so on are links to infinity-step. */
-#define INF_STEP_COMMAND_DIR INF_STEP_DIR "/commands"
-/* Comes last in PATH if the job activates software. Its files stand in for conda's. */
-#define INF_STEP_ACTIVATION_DIR INF_STEP_DIR "/activation"
-/* Defines the shell functions conda and module. */
-#define INF_STEP_FUNCTIONS_FILE INF_STEP_ACTIVATION_DIR "/functions"
 /* Followed by the number of a run, exists once one of its ranks has called a launcher. */
 #define INF_STEP_MARKER_FILE INF_STEP_DIR "/launcher-called"
 /* Exists on the host that runs a job script. */

@@ -35,7 +35,10 @@ struct _InfDirectSockets
 
   InfLinks *links;
   InfSandbox *sandbox;
-  InfLeasePrepare *prepare;
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
+  guint own_index;
+  GPtrArray *participants;
+  gboolean is_unencrypted;
   gint64 grace_us;
   InfSocketTracker *tracker; /* NULL once stopped */
   gboolean *is_forwarded;    /* for each participant's index: whether to try no more */
@@ -65,7 +68,7 @@ inf_direct_sockets_finalize (GObject *object)
 
   inf_direct_sockets_stop (self);
   g_free (self->is_forwarded);
-  inf_record_unref (self->prepare);
+  g_ptr_array_unref (self->participants);
   g_object_unref (self->cancellable);
   g_object_unref (self->sandbox);
   g_object_unref (self->links);
@@ -151,7 +154,7 @@ adopt (InfDirectSockets *self, int fd, const guint8 *send_key, const guint8 *rec
    * high SO_RCVLOWAT enlarges the receive buffer and leaves autotuning on. */
   if (!set_option (fd, SOL_SOCKET, SO_RCVLOWAT, RECEIVE_BUFFER_BYTES)
       || !set_option (fd, SOL_SOCKET, SO_RCVLOWAT, 1)
-      || (!self->prepare->is_unencrypted && !encrypt_socket (fd, send_key, receive_key))
+      || (!self->is_unencrypted && !encrypt_socket (fd, send_key, receive_key))
       || !inf_socket_tracker_add (self->tracker, fd))
     {
       note_reason (self, INF_FORWARD_DIAL_FAILED);
@@ -196,7 +199,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (Pending, pending_free)
 static const InfPeerId *
 get_peer_id (InfDirectSockets *self, guint index)
 {
-  return &((InfLeaseParticipant *)self->prepare->participants->pdata[index - 1])->peer_id;
+  return &((InfParticipant *)self->participants->pdata[index - 1])->peer_id;
 }
 
 static void
@@ -251,7 +254,7 @@ on_dial (InfDirectSockets *self, InfSocketMessage *message)
 {
   const InfSandboxDial *dial = message->record;
 
-  if (dial->peer_index > self->prepare->participants->len || self->is_forwarded[dial->peer_index])
+  if (dial->peer_index > self->participants->len || self->is_forwarded[dial->peer_index])
     return;
   if (dial->is_shared)
     note_reason (self, INF_FORWARD_SHARED_SOCKET);
@@ -259,12 +262,12 @@ on_dial (InfDirectSockets *self, InfSocketMessage *message)
   if (!pending)
     return;
   InfDirectRequest *request = &pending->request;
-  request->header = (InfNetHeader){ .source_index = self->prepare->own_index,
+  request->header = (InfNetHeader){ .source_index = self->own_index,
                                     .source_port = dial->own_port,
                                     .destination_index = dial->peer_index,
                                     .destination_port = dial->peer_port };
-  memcpy (request->header.job_id, self->prepare->job_id, sizeof request->header.job_id);
-  request->is_unencrypted = self->prepare->is_unencrypted;
+  memcpy (request->header.job_id, self->job_id, sizeof request->header.job_id);
+  request->is_unencrypted = self->is_unencrypted;
   randombytes_buf (request->source_key, sizeof request->source_key);
   randombytes_buf (request->destination_key, sizeof request->destination_key);
   pending->reply_fd = inf_socket_message_steal_fd (message);
@@ -301,7 +304,7 @@ inf_direct_sockets_serve (InfDirectSockets *self, InfRpcCall *call, int fd)
 
   if (!pending)
     inf_rpc_return_new_error (call, INF_ERROR_TOO_LARGE, "the job has too many direct sockets");
-  else if (request->is_unencrypted != self->prepare->is_unencrypted
+  else if (request->is_unencrypted != self->is_unencrypted
            || header->source_index == INF_SANDBOX_SUBMITTER_INDEX
            || !adopt (self, fd, request->destination_key, request->source_key))
     inf_rpc_return_new_error (call, INF_ERROR_UNSUPPORTED, "cannot use the direct socket");
@@ -317,20 +320,24 @@ inf_direct_sockets_serve (InfDirectSockets *self, InfRpcCall *call, int fd)
 /**
  * inf_direct_sockets_new:
  * @sandbox: must guard its sockets
- * @prepare: a decoded record
+ * @participants: (element-type InfParticipant): sorted by index, starting at 1
  * @grace_us: the longest outage that the job's links survive
  */
 InfDirectSockets *
-inf_direct_sockets_new (InfLinks *links, InfSandbox *sandbox, const InfLeasePrepare *prepare,
-                        gint64 grace_us)
+inf_direct_sockets_new (InfLinks *links, InfSandbox *sandbox,
+                        const guint8 job_id[INF_JOB_ID_SIZE_BYTES], guint own_index,
+                        GPtrArray *participants, gboolean is_unencrypted, gint64 grace_us)
 {
   InfDirectSockets *self = g_object_new (INF_TYPE_DIRECT_SOCKETS, NULL);
 
   self->links = g_object_ref (links);
   self->sandbox = g_object_ref (sandbox);
-  self->prepare = inf_record_ref ((gpointer)prepare);
+  memcpy (self->job_id, job_id, sizeof self->job_id);
+  self->own_index = own_index;
+  self->participants = g_ptr_array_ref (participants);
+  self->is_unencrypted = is_unencrypted;
   self->grace_us = grace_us;
-  self->is_forwarded = g_new0 (gboolean, prepare->participants->len + 1);
+  self->is_forwarded = g_new0 (gboolean, participants->len + 1);
   g_signal_connect_swapped (sandbox, "dial", G_CALLBACK (on_dial), self);
   return self;
 }

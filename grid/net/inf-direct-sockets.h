@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/lease/inf-lease-protocol.h"
+#include "grid/lease/inf-channel-header.h"
 #include "grid/sandbox/inf-sandbox.h"
 #include "views/inf-network-use.h"
 
@@ -17,7 +17,9 @@ G_DECLARE_FINAL_TYPE (InfDirectSockets, inf_direct_sockets, INF, DIRECT_SOCKETS,
  */
 
 InfDirectSockets *inf_direct_sockets_new (InfLinks *links, InfSandbox *sandbox,
-                                          const InfLeasePrepare *prepare, gint64 grace_us);
+                                          const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
+                                          guint own_index, GPtrArray *participants,
+                                          gboolean is_unencrypted, gint64 grace_us);
 void inf_direct_sockets_stop (InfDirectSockets *sockets);
 void inf_direct_sockets_serve (InfDirectSockets *sockets, InfRpcCall *call, int fd);
 

@@ -3,7 +3,6 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "discovery/identity/inf-owned-id.h"
-#include "grid/lease/inf-lease-protocol.h"
 #include "grid/net/inf-stream-limit.h"
 #include "grid/net/inf-unavailable.h"
 
@@ -532,7 +531,7 @@ inf_job_net_unref (InfJobNet *net)
 
 /**
  * inf_job_net_join:
- * @participants: (element-type InfLeaseParticipant): all participants of the job
+ * @participants: (element-type InfParticipant): all participants of the job
  * @sandbox: (transfer none) (nullable): this participant's sandbox, whose connect function is
  *   replaced
  * @error: #INF_ERROR_DENIED if @job_id does not belong to the first participant
@@ -543,7 +542,7 @@ InfJobNetMember *
 inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], guint own_index,
                   GPtrArray *participants, InfSandbox *sandbox, GError **error)
 {
-  const InfLeaseParticipant *submitter = participants->pdata[0];
+  const InfParticipant *submitter = participants->pdata[0];
   InfJobNetMember *taken = find_member (net, job_id, own_index);
 
   if (!inf_owned_id_belongs_to (job_id, &submitter->peer_id))
@@ -569,7 +568,7 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
   member->participants = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   for (guint i = 0; i < participants->len; i++)
     {
-      const InfLeaseParticipant *from = participants->pdata[i];
+      const InfParticipant *from = participants->pdata[i];
       InfPeerId *to = inf_peer_id_copy (&from->peer_id);
       g_hash_table_insert (member->participants, GUINT_TO_POINTER (from->index), to);
     }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/link/inf-links.h"
-#include "grid/lease/inf-lease-prepare.h"
+#include "grid/lease/inf-channel-header.h"
 #include "grid/net/inf-direct-sockets.h"
 #include "grid/sandbox/inf-sandbox.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/lease/inf-lease-request.h"
+#include "grid/job/inf-job-id.h"
 
 #include <glib.h>
 

@@ -193,7 +193,7 @@ offer (InfCheckpointSender *self)
   memcpy (body.job_id, self->prepare->job_id, sizeof body.job_id);
   for (; !self->is_stopped && self->receiver < participants->len; self->receiver++)
     {
-      const InfLeaseParticipant *other = participants->pdata[self->receiver];
+      const InfParticipant *other = participants->pdata[self->receiver];
 
       if (other->index == self->prepare->own_index
           || (self->receiver > 0 && (self->is_replicated || !self->latest)))
@@ -222,7 +222,7 @@ on_peer_gone (InfGossip *gossip, const InfPeerId *peer_id, InfCheckpointSender *
   GPtrArray *participants = self->prepare->participants;
 
   if (self->is_busy && self->receiver < participants->len
-      && inf_peer_id_equal (&((InfLeaseParticipant *)participants->pdata[self->receiver])->peer_id,
+      && inf_peer_id_equal (&((InfParticipant *)participants->pdata[self->receiver])->peer_id,
                             peer_id))
     g_cancellable_cancel (self->cancellable);
 }
@@ -362,7 +362,7 @@ confirm (InfCheckpointSender *self)
   self->n_confirming = 1;
   for (guint i = self->prepare->own_index; i < participants->len; i++)
     {
-      const InfLeaseParticipant *other = participants->pdata[i];
+      const InfParticipant *other = participants->pdata[i];
 
       if (inf_participant_is_live (self->context, other))
         {

@@ -95,7 +95,7 @@ inf_lease_checkpoints_restore (InfLeaseCheckpoints *self, gboolean is_interrupte
     inf_checkpoint_dir_mark_torn (dir);
 }
 
-static const InfLeaseParticipant *
+static const InfParticipant *
 get_first_host (InfLeaseCheckpoints *self)
 {
   return inf_lease_files_get_prepare (self->files)
@@ -265,7 +265,7 @@ void
 inf_lease_checkpoints_serve_replicate (InfLeaseCheckpoints *self, InfRpcCall *call)
 {
   const InfCheckpointOffer *offer = inf_rpc_get_request (call);
-  const InfLeaseParticipant *first = get_first_host (self);
+  const InfParticipant *first = get_first_host (self);
   g_autoptr (GError) error = NULL;
 
   if (!self->is_running || self->sender || self->call

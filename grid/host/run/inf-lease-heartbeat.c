@@ -61,7 +61,7 @@ get_prepare (InfLeaseHeartbeat *self)
   return inf_lease_files_get_prepare (self->files);
 }
 
-static const InfLeaseParticipant *
+static const InfParticipant *
 get_participant (InfLeaseHeartbeat *self, guint index)
 {
   return get_prepare (self)->participants->pdata[index - 1];
@@ -133,7 +133,7 @@ note_heard (InfLeaseHeartbeat *self, guint index)
 static void
 call_first_host (InfLeaseHeartbeat *self, GAsyncReadyCallback callback)
 {
-  const InfLeaseParticipant *first = get_participant (self, INF_SANDBOX_FIRST_HOST_INDEX);
+  const InfParticipant *first = get_participant (self, INF_SANDBOX_FIRST_HOST_INDEX);
 
   if (callback)
     self->calling = g_cancellable_new ();

@@ -151,7 +151,7 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
 
   for (guint i = 0; i < prepare->participants->len; i++)
     {
-      const InfLeaseParticipant *participant = prepare->participants->pdata[i];
+      const InfParticipant *participant = prepare->participants->pdata[i];
       g_autoptr (InfPeerInfo) info
           = inf_gossip_lookup (self->context->gossip, &participant->peer_id);
 
@@ -244,8 +244,9 @@ inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
     return NULL;
   if (is_direct)
     {
-      self->direct = inf_direct_sockets_new (self->context->links, sandbox, prepare,
-                                             inf_lease_get_terms (self->lease)->grace_us);
+      self->direct = inf_direct_sockets_new (
+          self->context->links, sandbox, prepare->job_id, prepare->own_index, prepare->participants,
+          prepare->is_unencrypted, inf_lease_get_terms (self->lease)->grace_us);
       g_signal_connect_object (self->direct, "broken", G_CALLBACK (on_socket_broken), self, 0);
       inf_job_net_member_set_direct (self->net_member, self->direct);
     }
@@ -304,7 +305,7 @@ needs_submitter (InfLeaseSandbox *self)
 static void
 on_link_down (InfLinks *links, const InfPeerId *peer_id, InfLeaseSandbox *self)
 {
-  const InfLeaseParticipant *submitter
+  const InfParticipant *submitter
       = inf_lease_files_get_prepare (self->files)->participants->pdata[0];
 
   if (self->holds && self->spool && needs_submitter (self)
@@ -321,7 +322,7 @@ hold_links (InfLeaseSandbox *self)
 
   for (guint i = 0; i < participants->len; i++)
     {
-      const InfLeaseParticipant *other = participants->pdata[i];
+      const InfParticipant *other = participants->pdata[i];
       gint64 timeout_us = INF_LEASE_STEP_US + terms->grace_us;
 
       /* The heartbeats detect a lost host. If mpiexec did, it would cut the grace period short. */
@@ -395,7 +396,7 @@ inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, guint lost_index,
   for (guint i = 0; inf_lease_sandbox_is_running_program (self) && i < prepare->participants->len;
        i++)
     {
-      const InfLeaseParticipant *other = prepare->participants->pdata[i];
+      const InfParticipant *other = prepare->participants->pdata[i];
 
       if (other->index == prepare->own_index || other->index == INF_SANDBOX_SUBMITTER_INDEX
           || other->index == lost_index)

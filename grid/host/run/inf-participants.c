@@ -8,7 +8,7 @@ inf_participants_check_known (InfJobContext *context, GPtrArray *participants, G
 
   for (guint i = 0; i < participants->len; i++)
     {
-      InfLeaseParticipant *each = participants->pdata[i];
+      InfParticipant *each = participants->pdata[i];
       g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &each->peer_id);
       g_autofree char *name = inf_peer_id_to_short (&each->peer_id);
       if (inf_peer_id_equal (&each->peer_id, own))
@@ -29,7 +29,7 @@ inf_participants_have_addresses (InfJobContext *context, GPtrArray *participants
 {
   for (guint i = 0; i < participants->len; i++)
     {
-      const InfLeaseParticipant *each = participants->pdata[i];
+      const InfParticipant *each = participants->pdata[i];
       g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &each->peer_id);
 
       if (!info || (!info->is_self && !info->addresses[0]))
@@ -40,7 +40,7 @@ inf_participants_have_addresses (InfJobContext *context, GPtrArray *participants
 
 /* Returns: %FALSE if the node is unknown, is dead or has left */
 gboolean
-inf_participant_is_live (InfJobContext *context, const InfLeaseParticipant *participant)
+inf_participant_is_live (InfJobContext *context, const InfParticipant *participant)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &participant->peer_id);
 
@@ -115,7 +115,7 @@ inf_participants_ping_async (InfLinks *links, const InfLeasePrepare *prepare,
   g_task_set_task_data (task, g_memdup2 (&n_pings, sizeof n_pings), g_free);
   for (guint i = 0; i < n_pings; i++)
     {
-      const InfLeaseParticipant *other = prepare->participants->pdata[i];
+      const InfParticipant *other = prepare->participants->pdata[i];
       Ping *ping = g_new0 (Ping, 1);
 
       ping->task = g_object_ref (task);

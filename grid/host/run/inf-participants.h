@@ -8,7 +8,7 @@
 gboolean inf_participants_check_known (InfJobContext *context, GPtrArray *participants,
                                        GError **error);
 gboolean inf_participants_have_addresses (InfJobContext *context, GPtrArray *participants);
-gboolean inf_participant_is_live (InfJobContext *context, const InfLeaseParticipant *participant);
+gboolean inf_participant_is_live (InfJobContext *context, const InfParticipant *participant);
 
 void inf_participants_ping_async (InfLinks *links, const InfLeasePrepare *prepare,
                                   GCancellable *cancellable, GAsyncReadyCallback callback,

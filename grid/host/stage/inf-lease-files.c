@@ -537,7 +537,7 @@ list_other_hosts (InfLeaseFiles *self)
 
   for (guint i = 0; i < all->len; i++)
     {
-      const InfLeaseParticipant *other = all->pdata[(self->prepare->own_index + i) % all->len];
+      const InfParticipant *other = all->pdata[(self->prepare->own_index + i) % all->len];
       g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &other->peer_id);
 
       if (info && !info->is_self && !inf_peer_id_equal (&info->id, &self->submitter))

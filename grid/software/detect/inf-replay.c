@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-replay.h"
 
-#include "grid/mpi/inf-step-protocol.h"
+#include "grid/software/inf-launch-paths.h"
 #include "grid/software/inf-detect-resources.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "grid/software/inf-confined.h"
 #include "spec/inf-environment.h"
 #include "common/inf-error.h"
-#include "grid/mpi/inf-step-protocol.h"
+#include "grid/software/inf-launch-paths.h"
 #include "grid/software/detect/inf-job-places.h"
 #include "grid/software/detect/inf-prefix.h"
 #include "grid/software/detect/inf-script-scan-private.h"

@@ -427,7 +427,7 @@ inf_job_hosts_holds_slots (InfJobHosts *self, const InfJobHost *host)
          && !(client && inf_lease_client_is_stopped (client));
 }
 
-/* Returns: (transfer full) (element-type InfLeaseParticipant): the nodes of the job's virtual
+/* Returns: (transfer full) (element-type InfParticipant): the nodes of the job's virtual
  *   network: this node, and then the hosts, which must all have leases */
 GPtrArray *
 inf_job_hosts_list_participants (InfJobHosts *self)

@@ -6,6 +6,7 @@
 #include "grid/mpi/inf-thread-count.h"
 #include "grid/net/inf-job-net.h"
 #include "spec/inf-array-range.h"
+#include "grid/job/inf-lease-times.h"
 
 #include <unistd.h>
 

@@ -71,7 +71,7 @@ test_prepare_round_trip (void)
   sent->user = g_strdup ("job");
   g_autoptr (GBytes) expected = inf_message_encode (&inf_lease_prepare_type, sent);
   g_assert_true (g_bytes_equal (expected, reencoded));
-  const InfLeaseParticipant *third = got->participants->pdata[2];
+  const InfParticipant *third = got->participants->pdata[2];
   InfPeerId id;
   inf_peer_id_of_key (&third->public_key, &id);
   g_assert_true (inf_peer_id_equal (&id, &third->peer_id));
@@ -115,7 +115,7 @@ damage_far_index (InfLeasePrepare *prepare)
 static void
 damage_order (InfLeasePrepare *prepare)
 {
-  ((InfLeaseParticipant *)prepare->participants->pdata[1])->index = 3;
+  ((InfParticipant *)prepare->participants->pdata[1])->index = 3;
 }
 
 static void
@@ -127,7 +127,7 @@ damage_user (InfLeasePrepare *prepare)
 static void
 damage_slots (InfLeasePrepare *prepare)
 {
-  ((InfLeaseParticipant *)prepare->participants->pdata[1])->slots = 0;
+  ((InfParticipant *)prepare->participants->pdata[1])->slots = 0;
 }
 
 static void
@@ -345,7 +345,7 @@ test_channel_headers_reject_invalid_endpoints (void)
 {
   static const InfNetHeader bad[]
       = { { { 0 }, 0, 1, 2, 1 }, { { 0 }, 1, 1, 0, 1 },
-          { { 0 }, 2, 1, 2, 1 }, { { 0 }, 1, 1, INF_LEASE_MAX_PARTICIPANTS + 1, 1 },
+          { { 0 }, 2, 1, 2, 1 }, { { 0 }, 1, 1, INF_MAX_PARTICIPANTS + 1, 1 },
           { { 0 }, 1, 0, 2, 1 }, { { 0 }, 1, 1, 2, 0 } };
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
