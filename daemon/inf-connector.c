@@ -157,7 +157,7 @@ inf_connector_describe_state (InfConnector *self)
   const InfConnectionView view = {
     .reason = connection->reason,
     .message = connection->error,
-    .is_removed = self->session && self->session->is_removed,
+    .is_removed = self->session && self->session->network->is_removed,
     .newer_peer = newer_peer,
     .older_peer = older_peer,
     .since_unix = connection->since_unix_us,
@@ -258,10 +258,12 @@ open_session (InfConnector *self, GError **error)
   self->session = inf_session_open (&parts, &local_error);
   if (self->session)
     {
-      g_signal_connect_swapped (self->session, "peer-changed", G_CALLBACK (update_state_soon),
+      g_signal_connect_swapped (self->session->network, "peer-changed",
+                                G_CALLBACK (update_state_soon), self);
+      g_signal_connect_swapped (self->session->network, "peer-gone", G_CALLBACK (update_state_soon),
                                 self);
-      g_signal_connect_swapped (self->session, "peer-gone", G_CALLBACK (update_state_soon), self);
-      g_signal_connect_swapped (self->session, "removed-changed", G_CALLBACK (update_state), self);
+      g_signal_connect_swapped (self->session->network, "removed-changed",
+                                G_CALLBACK (update_state), self);
       g_signal_connect_object (self->session->gossip, "cloned", G_CALLBACK (on_cloned), self,
                                G_CONNECT_SWAPPED);
       g_signal_emit_by_name (self, "session-opened", self->session);
@@ -340,7 +342,7 @@ inf_connector_close (InfConnector *self)
   end_departure (steal_departure (self), "this node has left its grid");
   if (!self->session)
     return;
-  g_signal_handlers_disconnect_by_data (self->session, self);
+  g_signal_handlers_disconnect_by_data (self->session->network, self);
   inf_session_close (self->session);
   g_clear_object (&self->session);
 }

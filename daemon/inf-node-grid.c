@@ -78,7 +78,8 @@ inf_node_ensure_grid (InfNode *node, GError **error)
 
   if (inf_node_get_account (node)->membership)
     return inf_connector_require_session (connector, error)
-           && inf_session_check_not_removed (inf_connector_get_session (connector), error);
+           && inf_peer_network_check_not_removed (inf_connector_get_session (connector)->network,
+                                                  error);
   return inf_node_create_grid (node, NULL, "solo", "", &credits, error);
 }
 
@@ -320,7 +321,7 @@ start_join (GTask *task, const char *token, const char *node_name)
       return;
     }
   InfSession *session = inf_connector_get_session (inf_node_get_connector (node));
-  if (session && !inf_session_check_not_removed (session, &error))
+  if (session && !inf_peer_network_check_not_removed (session->network, &error))
     {
       g_task_return_error (task, error);
       return;

@@ -110,8 +110,8 @@ forward_peer (GObject *source, const InfPeerId *id, InfNode *self)
 static void
 on_session_opened (InfConnector *connector, InfSession *session, InfNode *self)
 {
-  g_signal_connect_object (session, "peer-changed", G_CALLBACK (forward_peer), self, 0);
-  g_signal_connect_object (session, "peer-gone", G_CALLBACK (forward_peer), self, 0);
+  g_signal_connect_object (session->network, "peer-changed", G_CALLBACK (forward_peer), self, 0);
+  g_signal_connect_object (session->network, "peer-gone", G_CALLBACK (forward_peer), self, 0);
   g_signal_connect_object (session->gossip, "membership-changed", G_CALLBACK (forward), self, 0);
 }
 

@@ -89,7 +89,8 @@ apply_limits (InfSharing *self)
 
   inf_suspend_inhibitor_set (self->inhibitor,
                              self->settings->inhibits_suspend && count_jobs (self) > 0);
-  inf_owner_set_hosting (self->owner, session && !session->is_removed && self->settings->hosting
+  inf_owner_set_hosting (self->owner, session && !session->network->is_removed
+                                          && self->settings->hosting
                                           && !self->machine->blocked_reason);
 }
 
@@ -104,7 +105,7 @@ static void
 on_session_opened (InfSharing *self, InfSession *session)
 {
   g_signal_connect_swapped (session, "capacity-changed", G_CALLBACK (on_capacity_changed), self);
-  g_signal_connect_swapped (session, "removed-changed", G_CALLBACK (apply_limits), self);
+  g_signal_connect_swapped (session->network, "removed-changed", G_CALLBACK (apply_limits), self);
   apply_verdict (self);
   apply_limits (self);
 }

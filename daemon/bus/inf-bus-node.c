@@ -112,7 +112,7 @@ handle_check_port (InfOp *op, GError **error)
   if (!inf_view_require_grid (op->node, error))
     return;
   InfSession *session = inf_connector_get_session (inf_node_get_connector (op->node));
-  const char *relay = inf_relay_keeper_get_relay_name (session->relay_keeper);
+  const char *relay = inf_relay_keeper_get_relay_name (session->network->relay_keeper);
 
   /* An owner who configured an address wants to know whether it works. */
   if (relay && !*inf_node_get_settings (op->node)->address)

@@ -33,7 +33,7 @@ may_write (InfNode *node, const char *key, gboolean deletes, GError **error)
 
   if (!inf_dht_key_check (key, error))
     return FALSE;
-  if (session && session->is_removed)
+  if (session && session->network->is_removed)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "cannot write '%s': this node was removed from the grid", key);
   if (inf_dht_key_is_reserved (key))

@@ -25,7 +25,7 @@ require_member_session (InfNode *node, GError **error)
 {
   InfSession *session = require_session (node, error);
 
-  return session && inf_session_check_not_removed (session, error) ? session : NULL;
+  return session && inf_peer_network_check_not_removed (session->network, error) ? session : NULL;
 }
 
 GVariant *
@@ -35,7 +35,8 @@ inf_ops_invite (InfNode *node, guint lifetime_s, guint uses, gboolean gives_gran
   const InfInviteTerms terms = { lifetime_s ? lifetime_s * G_TIME_SPAN_SECOND : G_TIME_SPAN_DAY,
                                  MAX (uses, 1), gives_grant };
   g_autoptr (InfInvite) invite
-      = session ? inf_enrollment_service_invite (session->enrollment, &terms, error) : NULL;
+      = session ? inf_enrollment_service_invite (session->network->enrollment, &terms, error)
+                : NULL;
 
   if (!invite)
     return NULL;
@@ -50,7 +51,7 @@ inf_ops_withdraw_invites (InfNode *node, GError **error)
   InfSession *session = require_member_session (node, error);
   guint n_uses;
 
-  if (!session || !inf_enrollment_service_withdraw (session->enrollment, &n_uses, error))
+  if (!session || !inf_enrollment_service_withdraw (session->network->enrollment, &n_uses, error))
     return NULL;
   return g_variant_new_uint32 (n_uses);
 }
@@ -76,10 +77,10 @@ inf_ops_list_members (InfNode *node)
       if (view.is_online)
         view.last_seen_unix_us = g_get_real_time ();
       else if (session)
-        view.last_seen_unix_us
-            = MAX (peer ? MIN (peer->last_seen_unix_us, g_get_real_time ()) : 0,
-                   inf_recovery_delivery_get_last_seen_unix_us (
-                       inf_membership_sync_get_delivery (session->membership_sync), &member->id));
+        view.last_seen_unix_us = MAX (
+            peer ? MIN (peer->last_seen_unix_us, g_get_real_time ()) : 0,
+            inf_recovery_delivery_get_last_seen_unix_us (
+                inf_membership_sync_get_delivery (session->network->membership_sync), &member->id));
       if (member->is_administrator)
         view.role
             = inf_public_key_equal (&member->key, &inf_membership_get_grid (membership)->founder)
@@ -120,7 +121,7 @@ change_init (Change *change, InfNode *node, const char *member, const char *reco
   if (!session)
     return FALSE;
   change->membership = session->parts.membership;
-  change->sync = session->membership_sync;
+  change->sync = session->network->membership_sync;
   if (*recovery_key)
     change->recovery_key = inf_recovery_key_from_text (
         recovery_key, inf_membership_get_grid (change->membership), error);
@@ -296,8 +297,8 @@ dismiss (InfNode *node, const Dismissal *dismissal, GError **error)
                                      now_unix_us, error))
     return NULL;
   if (options->removes)
-    inf_session_forget_rejection (inf_connector_get_session (inf_node_get_connector (node)),
-                                  &change.id);
+    inf_peer_network_forget_rejection (
+        inf_connector_get_session (inf_node_get_connector (node))->network, &change.id);
   return inf_membership_sync_publish (change.sync, error) ? list_discarded (set, names) : NULL;
 }
 
@@ -312,7 +313,7 @@ dismiss_when_current (gpointer user_data)
 
   if (session)
     {
-      InfMembershipSync *sync = session->membership_sync;
+      InfMembershipSync *sync = session->network->membership_sync;
       gboolean may_proceed = inf_membership_sync_catch_up (sync, dismissal->started_us)
                              || dismissal->options.is_forced;
 

@@ -1,8 +1,6 @@
 #include "daemon/session/inf-session.h"
 
 #include "common/inf-error.h"
-#include "common/inf-host-port.h"
-#include "daemon/session/inf-port-check.h"
 
 #include <string.h>
 
@@ -12,8 +10,6 @@ G_DEFINE_FINAL_TYPE (InfSession, inf_session, G_TYPE_OBJECT)
 
 enum
 {
-  SIGNAL_PEER_CHANGED,
-  SIGNAL_PEER_GONE,
   SIGNAL_CAPACITY_CHANGED,
   N_SIGNALS
 };
@@ -29,6 +25,7 @@ static void
 inf_session_dispose (GObject *object)
 {
   inf_session_close (INF_SESSION (object));
+  g_clear_object (&INF_SESSION (object)->network);
   G_OBJECT_CLASS (inf_session_parent_class)->dispose (object);
 }
 
@@ -39,11 +36,6 @@ inf_session_class_init (InfSessionClass *klass)
   GType type = G_TYPE_FROM_CLASS (klass);
 
   object_class->dispose = inf_session_dispose;
-  signals[SIGNAL_PEER_CHANGED] = g_signal_new ("peer-changed", type, G_SIGNAL_RUN_LAST, 0, NULL,
-                                               NULL, NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
-  signals[SIGNAL_PEER_GONE] = g_signal_new ("peer-gone", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                            NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
-  g_signal_new ("removed-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_CAPACITY_CHANGED] = g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0,
                                                    NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
@@ -54,225 +46,11 @@ inf_session_init (InfSession *self)
 }
 
 static gboolean
-authorize (const InfPublicKey *key, GBytes *bytes, gpointer user_data, GError **error)
-{
-  InfSession *self = user_data;
-  g_autoptr (InfCertificate) certificate
-      = inf_membership_check (self->parts.membership, bytes, error);
-
-  if (!certificate)
-    return FALSE;
-  if (!inf_public_key_equal (&certificate->terms.subject, key))
-    return inf_error_set (error, INF_ERROR_DENIED, "the certificate belongs to a different key");
-  inf_membership_sync_add_certificate (self->membership_sync, certificate);
-  return TRUE;
-}
-
-/* TCP and UDP use the same port number. If it is in use, any free port works, because peers
- * learn it from gossip. */
-static gboolean
-listen_somewhere (InfLinks *links, guint16 port, GError **error)
-{
-  g_autoptr (GError) local_error = NULL;
-
-  if (inf_links_listen (links, port, &local_error))
-    return TRUE;
-  g_message ("cannot listen on port %u (%s); using another port", port, local_error->message);
-  return inf_links_listen (links, 0, error);
-}
-
-static char *
-find_peer_name (const InfPeerId *peer_id, gpointer user_data)
-{
-  InfSession *self = user_data;
-  g_autoptr (InfPeerInfo) info = self->gossip ? inf_gossip_lookup (self->gossip, peer_id) : NULL;
-
-  return info ? g_strdup (info->name) : NULL;
-}
-
-static InfEndpoint *
-locate_peer (const InfPeerId *peer_id, gpointer user_data)
-{
-  InfSession *self = user_data;
-  g_autoptr (InfPeerInfo) info = self->gossip ? inf_gossip_lookup (self->gossip, peer_id) : NULL;
-
-  if (!info)
-    return NULL;
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  g_autofree char *configured
-      = *info->public_address ? inf_host_port_complete (info->public_address, info->port) : NULL;
-  g_strv_builder_addv (builder, (const char **)info->addresses);
-  if (configured)
-    g_strv_builder_add (builder, configured);
-  g_auto (GStrv) addresses = g_strv_builder_end (builder);
-  return inf_endpoint_new (peer_id, (const char *const *)addresses);
-}
-
-static GPtrArray *
-list_members (gpointer user_data)
-{
-  InfSession *self = user_data;
-  g_autoptr (GPtrArray) peers = self->gossip ? inf_gossip_list (self->gossip) : g_ptr_array_new ();
-  GPtrArray *members = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_endpoint_unref);
-
-  for (guint i = 0; i < peers->len; i++)
-    {
-      const InfPeerInfo *peer = peers->pdata[i];
-      g_ptr_array_add (members, inf_endpoint_new (&peer->id, (const char *const *)peer->addresses));
-    }
-  return members;
-}
-
-static gboolean
-start_links (InfSession *self, GError **error)
-{
-  InfCertificate *certificate = inf_membership_get_certificate (self->parts.membership);
-
-  self->links = inf_links_new (self->parts.keypair);
-  inf_links_set_certificate (self->links, certificate->bytes);
-  inf_links_set_authorize (self->links, authorize, self, NULL);
-  inf_links_set_name_func (self->links, find_peer_name, self);
-  inf_links_set_locate_func (self->links, locate_peer, self);
-  inf_links_set_members_func (self->links, list_members, self);
-  return listen_somewhere (self->links, self->parts.settings->port, error);
-}
-
-static void
-on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
-{
-  InfSession *self = user_data;
-
-  inf_links_disconnect (self->links, id);
-  g_signal_emit (self, signals[SIGNAL_PEER_GONE], 0, id);
-}
-
-typedef struct
-{
-  GWeakRef session;
-  InfPeerId peer;
-} Dial;
-
-static void
-on_last_peer_dialed (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autofree Dial *dial = user_data;
-  g_autoptr (InfSession) self = g_weak_ref_get (&dial->session);
-  g_autoptr (GError) error = NULL;
-
-  g_weak_ref_clear (&dial->session);
-  inf_links_connect_finish (INF_LINKS (source), result, &error);
-  if (!self || !g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
-    return;
-  self->is_removed = TRUE;
-  self->rejected_by = dial->peer;
-  g_signal_emit_by_name (self, "removed-changed");
-}
-
-/* Fails with #INF_ERROR_REFUSED if the other nodes reject this node. */
-gboolean
-inf_session_check_not_removed (InfSession *self, GError **error)
-{
-  return !self->is_removed
-         || inf_error_set (error, INF_ERROR_REFUSED,
-                           "this node was removed from the grid; run 'infinity grid leave', then "
-                           "join with a new invite");
-}
-
-/* Call this after removing @peer, whose rejection of this node then means nothing. */
-void
-inf_session_forget_rejection (InfSession *self, const InfPeerId *peer)
-{
-  if (!self->is_removed || !inf_peer_id_equal (&self->rejected_by, peer))
-    return;
-  self->is_removed = FALSE;
-  g_signal_emit_by_name (self, "removed-changed");
-}
-
-/* Checks whether this node was removed from the grid. Peers ignore gossip from a removed member,
- * which looks like a network outage. An SSH connection tells the two cases apart, because it
- * fails with DENIED for a removed member. */
-static void
-check_whether_removed (InfSession *self, InfGossip *gossip, const InfPeerId *id)
-{
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, id);
-
-  if (!info || (info->state != INF_PEER_SUSPECT && info->state != INF_PEER_DEAD)
-      || inf_gossip_has_alive_peers (gossip))
-    return;
-  g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (id, (const char *const *)info->addresses);
-  /* Use a weak reference, because the session must not outlive the objects that it borrows. */
-  Dial *dial = g_new (Dial, 1);
-  g_weak_ref_init (&dial->session, self);
-  dial->peer = *id;
-  inf_links_connect_async (self->links, endpoint, NULL, on_last_peer_dialed, dial);
-}
-
-static void
-on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
-{
-  InfSession *self = user_data;
-
-  inf_links_peer_changed (self->links, id);
-  if (!inf_gossip_has_alive_peers (gossip))
-    check_whether_removed (self, gossip, id);
-  else if (self->is_removed)
-    {
-      self->is_removed = FALSE;
-      g_signal_emit_by_name (self, "removed-changed");
-    }
-  g_signal_emit (user_data, signals[SIGNAL_PEER_CHANGED], 0, id);
-}
-
-/* Gossip declares a peer dead after a few seconds. Running jobs tolerate longer outages, so a
- * connection that a job uses stays open. */
-static void
-on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
-{
-  InfSession *self = user_data;
-
-  if (inf_links_is_held (self->links, id))
-    g_signal_emit (user_data, signals[SIGNAL_PEER_GONE], 0, id);
-  else
-    on_peer_gone (gossip, id, user_data);
-  check_whether_removed (user_data, gossip, id);
-}
-
-static gboolean
 is_peer_alive (const InfPeerId *peer_id, gpointer gossip)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, peer_id);
 
   return info && !info->is_self && info->state == INF_PEER_ALIVE;
-}
-
-/* A peer's description names the relay of its link. */
-static void
-on_route_changed (InfSession *self, const InfPeerId *id)
-{
-  if (self->gossip && is_peer_alive (id, self->gossip))
-    g_signal_emit (self, signals[SIGNAL_PEER_CHANGED], 0, id);
-}
-
-static void
-create_gossip (InfSession *self)
-{
-  InfGossip *gossip = inf_gossip_new (self->parts.membership, inf_links_get_port (self->links),
-                                      self->parts.storage->state_dir);
-
-  self->carrier = inf_gossip_carrier_new (gossip, self->links);
-  self->relay_keeper = inf_relay_keeper_new (gossip, self->links, self->carrier);
-  g_signal_connect_object (gossip, "peer-joined", G_CALLBACK (on_peer_changed), self, 0);
-  g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), self, 0);
-  g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_dead), self, 0);
-  g_signal_connect_object (gossip, "peer-left", G_CALLBACK (on_peer_gone), self, 0);
-  g_signal_connect_object (gossip, "network-changed", G_CALLBACK (inf_links_network_changed),
-                           self->links, G_CONNECT_SWAPPED);
-  inf_port_check_serve (self->links, gossip);
-  g_signal_connect_object (self->links, "link-up", G_CALLBACK (on_route_changed), self,
-                           G_CONNECT_SWAPPED);
-  g_signal_connect_object (self->links, "route-changed", G_CALLBACK (on_route_changed), self,
-                           G_CONNECT_SWAPPED);
-  self->gossip = gossip;
 }
 
 static gboolean
@@ -391,23 +169,18 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   g_autoptr (GError) chat_error = NULL;
 
   self->parts = *parts;
-  if (!start_links (self, error))
+  self->network
+      = inf_peer_network_new (parts->membership, parts->settings->port, storage->state_dir, error);
+  if (!self->network)
     return NULL;
-  create_gossip (self);
-  self->membership_sync = inf_membership_sync_new (self->links, self->gossip, parts->membership,
-                                                   storage->state_dir, error);
-  if (!self->membership_sync)
-    return NULL;
+  self->links = self->network->links;
+  self->gossip = self->network->gossip;
   self->dht = inf_dht_new (self->links, self->gossip, parts->membership, dht_namespaces,
                            storage->state_dir);
   self->pair_sync
       = inf_pair_sync_new (parts->ledger, parts->membership, self->dht, self->links, self->gossip);
   self->balances = inf_balance_checker_new (parts->ledger, parts->membership, self->dht);
   self->context = create_context (self);
-  self->enrollment = inf_enrollment_service_new (self->links, self->gossip, parts->membership,
-                                                 self->membership_sync, storage->state_dir, error);
-  if (!self->enrollment)
-    return NULL;
   start_hosting (self);
   start_jobs (self);
   inf_transfer_queue_open (storage->transfers, self->links, self->context->files, list_peers,
@@ -420,8 +193,7 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   inf_session_apply_settings (self);
 
   /* Start gossip last, so that peers never see a partly started node. */
-  self->is_announced = inf_gossip_start (self->gossip, error);
-  if (!self->is_announced)
+  if (!inf_peer_network_start (self->network, error))
     return NULL;
   if (inf_job_queue_resume (self->jobs))
     inf_settlement_sender_settle_orphans (self->settlements, self->jobs);
@@ -437,22 +209,13 @@ inf_session_open (const InfSessionParts *parts, GError **error)
 void
 inf_session_close (InfSession *self)
 {
+  if (!self->network)
+    return;
   /* This refuses the lease requests that wait for a check, so the host must still exist. */
   g_clear_pointer (&self->balances, inf_balance_checker_stop);
   g_clear_handle_id (&self->relay_timer, g_source_remove);
   g_clear_pointer (&self->reachability, inf_reachability_free);
-  g_clear_pointer (&self->relay_keeper, inf_relay_keeper_free);
-  if (self->is_announced)
-    {
-      /* Announce that this node is leaving, so that peers do not have to wait for a timeout. */
-      self->is_announced = FALSE;
-      if (self->membership_sync)
-        inf_recovery_delivery_refresh_contacts (
-            inf_membership_sync_get_delivery (self->membership_sync));
-      inf_gossip_leave (self->gossip);
-      inf_gossip_stop (self->gossip);
-      inf_links_stop (self->links);
-    }
+  inf_peer_network_stop (self->network);
   if (self->chat)
     inf_chat_stop (self->chat);
   g_clear_pointer (&self->chat, inf_chat_unref);
@@ -469,20 +232,12 @@ inf_session_close (InfSession *self)
       g_clear_pointer (&self->capacity, inf_capacity_free);
       g_clear_object (&self->host);
     }
-  g_clear_pointer (&self->enrollment, inf_enrollment_service_free);
   g_clear_pointer (&self->context, inf_job_context_unref);
   g_clear_pointer (&self->pair_sync, inf_pair_sync_stop);
   g_clear_pointer (&self->dht, inf_dht_stop);
-  g_clear_pointer (&self->membership_sync, inf_membership_sync_stop);
-  g_clear_pointer (&self->carrier, inf_gossip_carrier_free);
-  g_clear_object (&self->gossip);
-  if (self->links)
-    {
-      /* Pending operations may keep the #InfLinks object alive longer than the session. */
-      inf_links_set_name_func (self->links, NULL, NULL);
-      inf_links_stop (self->links);
-    }
-  g_clear_object (&self->links);
+  self->gossip = NULL;
+  self->links = NULL;
+  inf_peer_network_close (self->network);
 }
 
 /**
