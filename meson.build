@@ -29,6 +29,7 @@ mnl_dep = dependency('libmnl')
 edit_dep = dependency('libedit')
 systemd_dep = dependency('libsystemd')
 wayland_dep = dependency('wayland-client')
+wayland_protocols_dep = dependency('wayland-protocols', version: '>= 1.27')
 xcb_deps = [dependency('xcb'), dependency('xcb-screensaver')]
 mpi_dep = dependency('ompi-c', version: '>= 4.1')
 pmix_dep = dependency('pmix', version: '>= 4.2', include_type: 'system')
@@ -80,6 +81,8 @@ root_inc = include_directories('.')
 # Meson precompiles a header once for each target, so only libraries with many sources gain from it.
 gio_pch = meson.current_source_dir() / 'common/pch/inf-gio-pch.h'
 gtk_pch = meson.current_source_dir() / 'widgets/pch/inf-gtk-pch.h'
+# Without this, ccache would not notice a change in a header that was precompiled.
+add_project_arguments(cc.get_supported_arguments('-fpch-deps'), language: 'c')
 gnome = import('gnome')
 i18n = import('i18n')
 

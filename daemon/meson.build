@@ -112,7 +112,7 @@ daemon_dep = declare_dependency(
   link_with: daemon_lib,
   dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, dht_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 
-idle_protocol = (dependency('wayland-protocols', version: '>= 1.27').get_variable('pkgdatadir')
+idle_protocol = (wayland_protocols_dep.get_variable('pkgdatadir')
   / 'staging/ext-idle-notify/ext-idle-notify-v1.xml')
 idle_protocol_sources = []
 foreach mode, suffix : {'client-header': '.h', 'private-code': '.c'}

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Builds and runs the selected Meson tests, and prints one summary.
+"""Runs the selected Meson tests, and writes test-summary.txt in the build tree.
 
 `./dev test` and `./dev sanitize` call this script with a configured build tree."""
 
 import argparse
+import contextlib
 import json
 import os
 import re
@@ -26,6 +27,8 @@ def parse_options():
     parser.add_argument("--build-dir", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--timeout-multiplier", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--no-namespaces", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--list-targets", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--lacking", nargs=2, action="append", default=[], help=argparse.SUPPRESS)
     parser.add_argument("--all", action="store_true", help="include the suites 'long' and 'slow'")
     parser.add_argument("suites", nargs="*", metavar="SUITE", help="run only these suites, in full")
     return parser, parser.parse_args()
@@ -50,20 +53,28 @@ def select_tests(parser, options):
     return [test for test in tests if options.all or not test["suite"] & NOT_BY_DEFAULT]
 
 
-def build(options, tests):
-    """Builds the programs that the tests need, or exits."""
+def list_targets(options, tests):
+    """Returns the Ninja targets that the tests need."""
+    if any("slow" in test["suite"] for test in tests):
+        return ["all"]  # one of them installs everything
     needed = {target for test in tests for target in test["depends"]}
-    files = [os.path.relpath(path, os.path.realpath(options.build_dir))
-             for target in introspect(options, "targets") if target["id"] in needed for path in target["filename"]]
-    if files and subprocess.run(["ninja", "-C", options.build_dir, "--quiet", *files], check=False).returncode:
-        sys.exit(1)
+    return ["demo"] + [os.path.relpath(path, os.path.realpath(options.build_dir))
+                       for target in introspect(options, "targets") if target["id"] in needed
+                       for path in target["filename"]]
 
 
-def group_of(suites, has_namespaces):
-    if not has_namespaces and "namespaces" in suites:
+def find_lack(suites, options):
+    """Returns what this machine lacks for a test of these suites, or None."""
+    if not options.no_namespaces:
+        suites = suites - {"namespaces"}
+    elif "namespaces" not in suites and suites & {"lab", "slow", "vm"}:
+        return "namespaces"
+    return next((packages.strip() for suite, packages in options.lacking if suite in suites and packages), None)
+
+
+def group_of(suites, options):
+    if options.no_namespaces and "namespaces" in suites:
         return "vm"
-    if not has_namespaces and suites & {"lab", "slow", "vm"}:
-        return "unavailable"
     return "timed" if "timed" in suites else "main"
 
 
@@ -105,14 +116,20 @@ class Run:
                 continue
             if progress := PROGRESS_LINE.match(line):
                 self.n_finished += 1
-                line = f"{self.n_finished:3}/{self.n_tests} {progress[1]:28} {progress[2]}\n"
+                line = f"[{self.n_finished}/{self.n_tests}] {progress[1]:28} {progress[2]}\n"
             print(line, end="", flush=True)
+
+    def repeat_failures(self):
+        """Prints the last output of the failed tests, because ./dev shows only the end of its log."""
+        for result in self.results:
+            if result["result"] not in PASSED | {"SKIP"}:
+                print(f"--- {result['name']}", *result.get("stderr", "").splitlines()[-20:],
+                      *result.get("stdout", "").splitlines()[-5:], sep="\n")
 
     def print_summary(self, duration_s):
         """Returns the number of tests that failed."""
         skipped = [result for result in self.results if result["result"] == "SKIP"]
         failed = [result for result in self.results if result["result"] not in PASSED | {"SKIP"}]
-        print()
         for result in self.results:
             if result in skipped:
                 reason = re.search(r"# SKIP *(.+)", result.get("stdout", ""))
@@ -122,8 +139,6 @@ class Run:
                     print(f"skipped in {result['name']}: {case} ({reason})")
         for result in failed:
             print(f"failed: {result['name']} ({result['result']})")
-        if failed:
-            print(f"The logs are in {self.options.build_dir}/meson-logs.")
         print(f"{len(self.results) - len(failed) - len(skipped)} passed, {len(failed)} failed, "
               f"{len(skipped)} skipped in {duration_s:.0f} s")
         return len(failed)
@@ -133,15 +148,20 @@ def main():
     parser, options = parse_options()
     groups = {}
     tests = select_tests(parser, options)
+    if options.list_targets:
+        print(*list_targets(options, tests))
+        return 0
+    lacks = {}
     for test in tests:
-        groups.setdefault(group_of(test["suite"], not options.no_namespaces), []).append(test["name"])
-    unavailable = groups.pop("unavailable", [])
+        if lack := find_lack(test["suite"], options):
+            lacks[test["name"]] = lack
+        else:
+            groups.setdefault(group_of(test["suite"], options), []).append(test["name"])
     if not groups:
-        sys.exit("./dev test: none of these tests can run without namespaces")
-    build(options, tests)
+        sys.exit(f"./dev test: none of these tests can run without {' and '.join(set(lacks.values()))}")
     start = time.monotonic()
     run = Run(options, sum(map(len, groups.values())))
-    run.results += [{"name": name, "result": "SKIP", "stdout": "# SKIP needs namespaces"} for name in unavailable]
+    run.results += [{"name": name, "result": "SKIP", "stdout": f"# SKIP needs {lack}"} for name, lack in lacks.items()]
 
     # Most tests wait much of the time, so more run at once than there are cores. Tests that check a
     # deadline get a quiet machine.
@@ -151,7 +171,10 @@ def main():
     if "vm" in groups:
         print("starting user-mode Linux, which takes some minutes", flush=True)
         run.run_group("vm", groups["vm"], 1, wrapper=[os.path.join(SOURCE_DIR, "lab", "vm", "here.sh")], multiplier="20")
-    return 1 if run.print_summary(time.monotonic() - start) else 0
+    run.repeat_failures()
+    with open(os.path.join(options.build_dir, "test-summary.txt"), "w", encoding="utf-8") as file, \
+            contextlib.redirect_stdout(file):
+        return 1 if run.print_summary(time.monotonic() - start) else 0
 
 
 if __name__ == "__main__":

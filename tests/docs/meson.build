@@ -1,5 +1,5 @@
 test('docs-links', find_program('test-links.py'), suite: 'unit')
-test('docs-dev-run', find_program('test-dev-run.sh'), suite: 'unit')
+test('docs-dev', find_program('test-dev.py'), suite: 'unit', timeout: 90)
 
 test('docs-commands', find_program('test-commands.py'), args: meson.project_build_root(),
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 180, depends: grid_programs)

@@ -1,0 +1,89 @@
+#!/usr/bin/env python3
+"""Runs a copy of ./dev on a machine with no packages, with fake build tools and a fake apt."""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FAKE = r"""#!/bin/sh
+echo "${0##*/} $*" >>calls
+case "${0##*/} $*" in
+  'id '*) echo 0 ;;
+  'apt-get install'*) printf '%s installed\n' "$@" | tee -a installed ;;
+  'dpkg-query '*) cat installed ;;
+  'apt-cache '*)
+    shift
+    for name; do
+      case $name in "$LACKING") version='(none)' ;; "$OLD") version=1:0.1 ;; *) version=99 ;; esac
+      printf '%s:\n  Installed: (none)\n  Candidate: %s\n' "$name" "$version"
+    done ;;
+  'meson setup'*) seq 100; cp -r meson-info build ;;
+  'meson test'*) echo '{"name": "plain", "result": "OK"}' >build/meson-logs/testlog-main.json ;;
+  'ninja '*) seq -f '[%g/100] Compiling' 100; [ "$3" = -n ] || [ -z "$ERROR" ] || ! echo "$ERROR" ;;
+esac
+"""
+
+
+@unittest.skipUnless(shutil.which("dpkg"), "./dev installs only Debian packages")
+class Dev(unittest.TestCase):
+    def setUp(self):
+        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in ["dev", "packages.txt", "meson.build", "tests/run-tests.py"]:
+            self.write(name, (ROOT / name).read_text())
+        for name in ["bin/id", "bin/apt-get", "bin/apt-cache", "bin/dpkg-query", "bin/meson", "bin/ninja",
+                     "build/infinity", "tests/fetch-checkers.sh", "lab/vm/namespaces.sh"]:
+            self.write(name, FAKE)
+        self.write("installed", "")
+        self.write("meson-info/intro-tests.json", json.dumps([{"name": "plain", "suite": ["unit"], "priority": 0},
+                                                              {"name": "app", "suite": ["gui"], "priority": 0}]))
+        (self.dir / "build/meson-logs").mkdir()
+
+    def write(self, name, text):
+        (self.dir / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.dir / name).write_text(text)
+        (self.dir / name).chmod(0o755)
+
+    def read(self, name):
+        return (self.dir / name).read_text()
+
+    def dev(self, line, status=0, **variables):
+        env = {"PATH": f"{self.dir}/bin:{os.environ['PATH']}", "TMPDIR": self.dir, **variables}
+        done = subprocess.run(["./dev", *line.split()], cwd=self.dir, env=env, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, check=False)
+        self.assertEqual(done.returncode, status, done.stdout)
+        return done.stdout
+
+    def test_each_step_prints_one_line(self):
+        output = self.dev("build")
+        self.assertEqual(len(output.splitlines()), 4, output)
+        self.assertRegex(output, "Building: .*50%")
+        self.assertRegex(self.read("build/dev.log"), "(?s)gcc installed.*Compiling")
+
+    def test_failure_shows_the_end_of_the_log(self):
+        self.assertRegex(self.dev("build", 1, ERROR="no space"), "no space\n.*build/dev.log")
+
+    def test_commands_install_only_their_packages(self):
+        self.dev("run infinity status")
+        self.assertRegex(self.read("calls"), "ninja -C build demo\ninfinity status")
+        self.assertNotIn("gtk", self.read("installed"))
+        self.dev("build")
+        self.assertIn("gtk", self.read("installed"))
+        self.assertNotRegex(self.read("installed"), "chromium|user-mode-linux|xvfb|clang")
+
+    def test_unsuitable_system_is_left_alone(self):
+        self.assertIn("2.74 or newer", self.dev("build", 1, OLD="libglib2.0-dev"))
+        self.assertIn("1.0.0 or newer", self.dev("build", 1, OLD="meson"))
+        self.assertIn("no package libssh-dev", self.dev("build", 1, LACKING="libssh-dev"))
+        self.assertEqual(self.read("installed"), "")
+
+    def test_lacking_package_skips_its_tests(self):
+        self.assertIn("skipped: app (needs xdotool)\n1 passed, 0 failed, 1 skipped", self.dev("test", LACKING="xdotool"))
+
+
+if __name__ == "__main__":
+    unittest.main()
