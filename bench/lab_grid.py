@@ -9,7 +9,7 @@ import sys
 import tempfile
 import time
 
-JOIN_TIMEOUT_S = 30
+AGREEMENT_TIMEOUT_S = 90
 SUBMITTER = "oak"
 HOME = "/home/owner"
 
@@ -103,6 +103,25 @@ class Lab:
     def on(self, host, *command):
         return run(self.command(host, *command))
 
+    def list_peers(self, host):
+        return json.loads(self.on(host, self.infinity, "peers", "--json"))
+
+    def await_agreement(self, nodes=None):
+        """Waits until these nodes, or all, see each other online, and agree on who hosts at what price."""
+        def describe_view(node):
+            return {peer["name"]: (peer["hosting"], peer["price"]) for peer in self.list_peers(node)
+                    if peer["name"] in nodes and peer["state"] in ("self", "alive", "reclaimed")}
+
+        nodes = nodes or self.hosts
+        deadline = time.monotonic() + AGREEMENT_TIMEOUT_S
+        while True:
+            views = [describe_view(node) for node in nodes]
+            if all(len(view) == len(nodes) and view == views[0] for view in views):
+                return
+            if time.monotonic() > deadline:
+                sys.exit(f"the nodes disagree after {AGREEMENT_TIMEOUT_S} s: {dict(zip(nodes, views))}")
+            time.sleep(0.05)
+
     def shares_folders(self):
         """Returns whether jobs can have a shared folder on this machine."""
         return "INFINITY_SEPARATE_FOLDERS=1" not in self.on(SUBMITTER, "env")
@@ -157,11 +176,4 @@ class LabGrid(Lab):
                 self.on(host, self.infinity, "host", "set", *self.policy)
             token = self.on(SUBMITTER, self.infinity, "grid", "invite").split()[0]
             self.on(host, self.infinity, "grid", "join", token, "--node-name", host)
-        deadline = time.monotonic() + JOIN_TIMEOUT_S
-        while True:
-            peers = json.loads(self.on(SUBMITTER, self.infinity, "peers", "--json"))
-            if sum(peer["hosting"] and peer["state"] == "alive" for peer in peers) == self.n_hosts - 1:
-                return
-            if time.monotonic() > deadline:
-                sys.exit(f"the grid is not ready after {JOIN_TIMEOUT_S} s: {peers}")
-            time.sleep(0.05)
+        self.await_agreement(self.hosts[:self.n_hosts])

@@ -60,3 +60,21 @@ inf_clock_take_step_us (gint64 *boot_unix_us)
   *boot_unix_us += step_us;
   return step_us;
 }
+
+/**
+ * inf_clock_scale_timeout:
+ * @timeout: in any unit
+ *
+ * Shortens a wait by the factor in `INFINITY_TIMEOUT_SCALE`, from 0.01 to 1, which tests set. Use
+ * it for pauses before a retry, and for waits for something that may never happen. Don't use it for
+ * the time that work may take, because tests run on busy machines.
+ *
+ * Returns: the timeout to use, in the same unit
+ */
+guint
+inf_clock_scale_timeout (guint timeout)
+{
+  double scale = g_ascii_strtod (g_getenv ("INFINITY_TIMEOUT_SCALE") ?: "1", NULL);
+
+  return scale >= 0.01 && scale < 1 ? MAX ((guint)(timeout * scale), 1) : timeout;
+}

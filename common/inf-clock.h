@@ -11,3 +11,4 @@ gint64 inf_clock_get_boottime_us (void);
 gint64 inf_clock_get_suspended_us (void);
 gint64 inf_clock_get_boot_unix_us (void);
 gint64 inf_clock_take_step_us (gint64 *boot_unix_us);
+guint inf_clock_scale_timeout (guint timeout);

@@ -4,6 +4,7 @@
 #include "common/inf-error.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
+#include "common/inf-clock.h"
 
 #include <glib/gstdio.h>
 
@@ -13,7 +14,7 @@
  * A member keeps the file under another name, so that clones of its disk can join with it. */
 
 #define FILE_NAME "invite"
-#define RETRY_S 5
+#define RETRY_S inf_clock_scale_timeout (5)
 
 struct _InfInviteFile
 {

@@ -1,10 +1,11 @@
 #include "daemon/inf-update-watch.h"
+#include "common/inf-clock.h"
 
 #include <errno.h>
 #include <glib/gstdio.h>
 
 /* A file monitor would miss a switched symbolic link in the path, and changes over NFS. */
-#define POLL_S 5
+#define POLL_S inf_clock_scale_timeout (5)
 
 struct _InfUpdateWatch
 {

@@ -15,6 +15,8 @@ import time
 SOURCE_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 N_CORES = len(os.sched_getaffinity(0))
 NOT_BY_DEFAULT = {"long", "slow"}
+# The default tests shorten the daemon's waits. Named suites and --all check the real ones.
+TIMEOUT_SCALE = "0.4"
 PASSED = {"OK", "EXPECTEDFAIL"}
 PROGRESS_LINE = re.compile(r" *\d+/\d+ \S+(?: / | - )(?:infinity:)?(\S+) +(.*)")
 MESON_SUMMARY = re.compile(r"Summary of Failures:$|Ok: +\d+ *$")
@@ -159,6 +161,8 @@ def main():
             groups.setdefault(group_of(test["suite"], options), []).append(test["name"])
     if not groups:
         sys.exit(f"./dev test: none of these tests can run without {' and '.join(set(lacks.values()))}")
+    if not options.all and not options.suites:
+        os.environ.setdefault("INFINITY_TIMEOUT_SCALE", TIMEOUT_SCALE)
     start = time.monotonic()
     run = Run(options, sum(map(len, groups.values())))
     run.results += [{"name": name, "result": "SKIP", "stdout": f"# SKIP needs {lack}"} for name, lack in lacks.items()]

@@ -1,11 +1,12 @@
 #include "discovery/dht/inf-dht.h"
 
 #include "discovery/dht/inf-dht-core.h"
+#include "common/inf-clock.h"
 
 /* Connects an InfDhtCore to the links, gossip, the disk and the main loop. */
 
 /* A node that has just started waits this long for its first peer, before it responds alone. */
-#define DISCOVERY_TIMEOUT_MS 3000
+#define DISCOVERY_TIMEOUT_MS inf_clock_scale_timeout (3000)
 #define REOPEN_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
 #define REOPEN_INTERVAL_US (20 * G_TIME_SPAN_MILLISECOND)
 

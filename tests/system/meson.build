@@ -149,6 +149,13 @@ test('grid-retention-crash', system_programs['inf-retention'],
   args: ['-p', '/retention/results-survive-a-crash'],
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 120, depends: system_depends)
 
+# One case of each of these long tests, for a plain ./dev test.
+foreach name, case : {'join': '/system/join/works-once', 'credits': '/system/credits/payments-match-earnings',
+    'queue': '/queue/backfill', 'node-loss': '/node-loss/retry-on-spare-host'}
+  test('grid-' + name + '-basic', system_programs['inf-' + name], args: ['-p', case],
+    suite: 'lab', protocol: 'tap', env: test_env, timeout: 120, depends: system_depends, priority: 1)
+endforeach
+
 # The DHT under faults. Each group of cases is one test, so that the groups can run in parallel.
 dht_faults_test = find_program('test-dht-faults.py')
 dht_fault_groups = {

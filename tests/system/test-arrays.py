@@ -374,7 +374,7 @@ def host_returns_with_duplicates(grid):
     await_value(lambda: grid.release(task for task in grid.held() if task.index != last.index)
                 or len(grid.read_all("*.out")), 3)
     grid.control("heal", "elm")
-    await_value(lambda: {peer["state"] for peer in grid.query("peers")}, {"self", "alive"})
+    grid.await_agreement()
     grid.finish("twice-1")
     grid.await_settled()
     check_outputs(grid, "twice-1", numbers(1, 4))
@@ -425,7 +425,7 @@ def other_user_gets_a_turn(grid):
 def set_prices(grid, credits):
     for host in "elm", "ash":
         grid.type(f"infinity host set --price {credits}", host)
-    await_value(lambda: {peer["price"] for peer in grid.query("peers") if peer["hosting"]}, {credits * CREDIT})
+    grid.await_agreement()
 
 
 def small_balance_is_divided(grid):

@@ -53,8 +53,7 @@ class Grid(Lab):
         self.run("oak", "grid", "create", "wood", "--node-name", "oak")
         for host in MEMBERS[1:]:
             self.run(host, "grid", "join", self.run("oak", "grid", "invite").split()[0], "--node-name", host)
-        for host in MEMBERS:
-            eventually(lambda: [peer["state"] for peer in self.list(host, "peers")].count("alive") == len(MEMBERS) - 1)
+        self.await_agreement(MEMBERS)
         self.run("elm", "web", "address", "all")
         self.url = self.run("elm", "web", "address").strip()
         self.certificate = write(self.folder / "elm.pem",

@@ -19,12 +19,6 @@ def find_peer(grid, host, name):
     return next((peer for peer in grid.query("peers", host) if peer["name"] == name), {})
 
 
-def await_alive(grid):
-    for host in grid.hosts:
-        await_value(lambda: (host, {peer["name"] for peer in grid.query("peers", host) if peer["state"] == "alive"}),
-                    (host, set(grid.hosts) - {host}))
-
-
 def await_success(grid, line, host):
     await_value(lambda: grid.type(f"output=$({line} 2>&1) || echo \"failed: $output\"", host), "")
 
@@ -64,7 +58,7 @@ def stream(grid, submitter, host):
 
 
 def routes(grid):
-    await_alive(grid)
+    grid.await_agreement()
     expect([get_relay(grid, "elm", name) for name in ("oak", "ash", "fir")], [None, "oak", "oak"])
     await_value(lambda: get_relay(grid, "elm", "yew"), None)
     assert "via oak" in grid.type("infinity peers", "elm")
@@ -72,7 +66,7 @@ def routes(grid):
 
 
 def services(grid):
-    await_alive(grid)
+    grid.await_agreement()
     grid.type("infinity chat serve", "elm")
     for one, other in (("elm", "ash"), ("ash", "fir"), ("fir", "elm")):
         check_job(grid, one, other)
@@ -120,7 +114,7 @@ def limits(grid):
 
 
 def relaying_off(grid):
-    await_alive(grid)
+    grid.await_agreement()
     share(grid, "elm", "mesh", "1M")
     await_success(grid, "infinity files search mesh | grep elm", "ash")
     grid.type("infinity host set --relay no")
@@ -133,18 +127,18 @@ def relaying_off(grid):
 
 
 def absence(grid):
-    await_alive(grid)
+    grid.await_agreement()
     grid.control("kill", "oak")
     await_value(lambda: [find_peer(grid, *pair)["state"] for pair in (("elm", "ash"), ("ash", "elm"))], ["dead"] * 2)
     grid.control("boot", "oak")
     grid.type("infinity daemon start")
-    await_alive(grid)
+    grid.await_agreement()
     check_job(grid, "elm", "ash")
 
 
 def move_to_direct(grid):
     """The submitter's firewall opens, so the host must dial back."""
-    await_alive(grid)
+    grid.await_agreement()
     with stream(grid, "ash", "elm"):
         expect(get_relay(grid, "ash", "elm"), "oak")
         grid.control("router", "public", "ash")
@@ -159,14 +153,14 @@ def forwarded_port(grid):
     grid.type("infinity host set --address 203.0.113.1")
     assert LOCAL_INVITE not in grid.type("infinity grid invite 2>&1")
     grid.join("ash")
-    await_alive(grid)
+    grid.await_agreement()
     expect(get_relay(grid, "ash", "elm"), "oak")
     check_job(grid, "ash", "elm")
 
 
 def direct_over_ipv6(grid):
     grid.type("infinity host set --relay no")
-    await_alive(grid)
+    grid.await_agreement()
     check_job(grid, "elm", "ash")
     expect(get_relay(grid, "elm", "ash"), None)
     grid.type("infinity run --wait --host elm,ash taskadd --generate 1000")
@@ -175,7 +169,7 @@ def direct_over_ipv6(grid):
 def lose_a_relay(grid):
     """Kills the relay that carries most of the submitter's links. No task may run twice."""
     submitter, far_hosts = "ash", grid.hosts[4:]
-    await_alive(grid)
+    grid.await_agreement()
     for host in ("elm", submitter):
         grid.set_hosting(host, False)
     await_value(lambda: sum(peer["hosting"] for peer in grid.query("peers", submitter)), 5)

@@ -13,7 +13,7 @@ start (const char *grant)
   grid_join (grid, "elm");
   grid_must (grid, "ash", "host", "set", "--slots", "1", NULL);
   grid_join (grid, "ash");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   return grid;
 }
 
@@ -67,7 +67,7 @@ tamper (Grid *grid, const char *host, const char *script)
   grid_must (grid, host, "daemon", "stop", NULL);
   grid_assert_prints_on (grid, host, whole, "");
   grid_must (grid, host, "daemon", "start", NULL);
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
 }
 
 /* Returns: all that elm has paid */
@@ -265,7 +265,7 @@ test_daily_allowance (void)
              "--allowance", "100", NULL);
   grid_join (grid, "elm");
   grid_join (grid, "ash");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   gint64 next_unix_us = grid_credits (grid, "elm", "next-allowance-unix");
   grid_assert_prints_on (grid, "elm", "infinity credits", "*Allowance: *100 per day, next on 2*");
   grid_refused (grid, 125, "next daily allowance is due", "elm", "run", "--host", "ash", "true",
@@ -282,7 +282,7 @@ test_daily_allowance (void)
   grid_poll (is_in_ledger,
              &(Expected){ grid, "elm", "next-allowance-unix", next_unix_us + G_TIME_SPAN_DAY },
              GRID_TIMEOUT_MS, "elm has its allowance");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   grid_must (grid, "elm", "run", "--host", "ash", "-t", "20s", "sleep", "0.2", NULL);
   gint64 paid = grid_credits (grid, "elm", "paid");
   grid_shift_clocks (grid, "elm", GRID_CLOCK_WALL, -3600);

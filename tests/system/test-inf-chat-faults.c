@@ -156,7 +156,7 @@ test_full_disk_refuses_messages (void)
 
   grid_shrink_disk (grid, "oak");
   grid_must (grid, "oak", "daemon", "start", NULL);
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   grid_must (grid, "oak", "chat", "serve", NULL);
   g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
   g_autofree char *large = g_strnfill (65536, 'x');
@@ -180,7 +180,7 @@ test_display_name (void)
   grid_must (grid, "elm", "chat", "name", " Ada  Lovelace", NULL);
   grid_must (grid, "elm", "daemon", "stop", NULL);
   grid_must (grid, "elm", "daemon", "start", NULL);
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   g_autoptr (GridResult) name = grid_call (grid, "elm", "chat", "name", NULL);
   g_assert_cmpstr (name->out, ==, "Ada Lovelace\n");
 

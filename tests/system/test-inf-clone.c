@@ -160,7 +160,7 @@ test_image_enrolls_by_itself (void)
   start_until (grid, "elm", "connected");
   grid_must (grid, "ash", "daemon", "start", NULL);
   grid_await_peer_state (grid, "oak", "ash", "alive");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
 }
 
 static void

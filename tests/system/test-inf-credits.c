@@ -189,7 +189,7 @@ start_expensive (guint n_hosts, const char *grant)
       grid_must (grid, grid_host (grid, i), "host", "set", "--price", "0.1", "--slots", "1", NULL);
       grid_join (grid, grid_host (grid, i));
     }
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   grid_must (grid, "oak", "host", "stop", NULL);
   grid_poll (has_stopped_hosting, grid, GRID_TIMEOUT_MS, "oak has stopped hosting");
   return grid;

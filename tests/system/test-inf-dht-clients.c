@@ -79,7 +79,7 @@ test_leaving_needs_another_copy (void)
   grid_assert_prints_on (grid, "elm", "infinity grid leave 2>&1; echo $?",
                          "*may lose 1 DHT key *--force*\n1\n");
   grid_signal_node (grid, "oak", SIGCONT);
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   await_statistic (grid, "nodes", 2);
   await_statistic (grid, "under-replicated-keys", 0);
 

@@ -56,7 +56,7 @@ add_tests (void)
   grid_create (grid, NULL);
   grid_join (grid, "elm");
   grid_join (grid, "ash");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   g_test_add_data_func ("/faulty-host/empty-prepare", "prepare", test_empty_reply_fails_the_job);
   g_test_add_data_func ("/faulty-host/empty-check", "check", test_empty_reply_fails_the_job);
   g_test_add_data_func ("/faulty-host/empty-outputs", "outputs", test_empty_reply_fails_the_job);

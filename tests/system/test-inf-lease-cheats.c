@@ -44,7 +44,7 @@ start_grid (void)
   grid_join (grid, "elm");
   grid_must (grid, "elm", "host", "set", "--slots", "1", NULL);
   grid_join (grid, "ash");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   return grid;
 }
 

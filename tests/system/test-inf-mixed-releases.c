@@ -24,7 +24,7 @@ start_mixed (void)
   grid_create (grid, NULL);
   for (guint i = 2; i <= 4; i++)
     grid_join (grid, grid_host (grid, i));
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   return grid;
 }
 

@@ -153,7 +153,7 @@ start_grid (void)
   grid_create (grid, NULL);
   for (guint i = 2; i <= grid->n_members; i++)
     grid_join (grid, grid_host (grid, i));
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   for (guint i = 1; i <= grid->n_members; i++)
     grid_set (grid, grid_host (grid, i), "--slots", "2", "slots-total", 2);
   if (!is_direct)

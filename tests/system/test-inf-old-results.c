@@ -126,7 +126,7 @@ add_tests (void)
   grid_create (grid, "1000000");
   grid_join (grid, "elm");
   grid_join (grid, "ash");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   g_test_add_func ("/old-results/switched-off", test_switched_off_for_a_month);
   g_test_add_func ("/old-results/offline", test_offline_for_nine_days);
   g_test_add_func ("/old-results/host-needs-the-space", test_host_needs_the_space);

@@ -86,7 +86,7 @@ test_silent_host_without_free_hosts (void)
 {
   grid->n_members = 3;
   grid_join (grid, "ash");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   grid_set_hosting (grid, "oak", FALSE);
   grid_set_hosting (grid, "ash", FALSE);
   strand ("third", "");
@@ -130,7 +130,7 @@ test_one_of_two_hosts_is_silent (void)
 static void
 test_silent_host_during_download (void)
 {
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   grid_set_hosting (grid, "ash", FALSE);
   grid_write_script (grid, "big",
                      "#SBATCH -n 1\nn=${SLURM_RESTART_COUNT:-0}; echo $n >out$n\n"
@@ -225,7 +225,7 @@ add_tests (void)
   grid->n_members = 2;
   grid_create (grid, NULL);
   grid_join (grid, "elm");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   g_test_add_func ("/resume/silent-host-of-two-nodes", test_silent_host_of_two_nodes);
   g_test_add_func ("/resume/ended-jobs", test_ended_jobs);
   g_test_add_func ("/resume/rows-are-appended-once", test_rows_are_appended_once);

@@ -71,7 +71,7 @@ restart_node (Grid *grid, const char *host)
   grid_signal_node (grid, host, SIGKILL);
   grid_await_node_gone (grid, host);
   grid_must (grid, host, "files", "list", NULL);
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
 }
 
 /* Shares a file of 14,888,896 bytes that the receiver can regenerate for comparison. */
@@ -289,7 +289,7 @@ make_corrupting_node (Grid *grid)
   grid_must (grid, "oak", "daemon", "stop", NULL);
   grid_await_node_gone (grid, "oak");
   grid_start_node_with (grid, "oak", "grid-corrupt.so", "");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
 }
 
 static Grid *

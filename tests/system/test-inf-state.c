@@ -42,7 +42,7 @@ test_clock_steps (void)
 {
   grid_restart_with_clocks (grid, "elm");
   grid_restart_with_clocks (grid, "oak");
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   run_job_during_step (2 * HOUR_S, 4 * HOUR_S);
   run_job_during_step (-2 * HOUR_S, -4 * HOUR_S);
   grid_await_clean (grid);
@@ -85,7 +85,7 @@ test_retry_after_a_full_disk (void)
 {
   grid_shrink_disk (grid, "elm");
   grid_must (grid, "elm", "daemon", "start", NULL);
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   grid_assert_prints_on (
       grid, "elm",
       "job '#SBATCH -n 1\n"
@@ -129,7 +129,7 @@ test_restarted_on_a_full_disk (void)
   must_sh ("oak",
            "INFINITY_HOME=/tmp/full/new infinity daemon start 2>&1 | grep -q 'disk.*is full'");
   grid_set_disk_full (grid, "oak", FALSE);
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
 }
 
 static void
@@ -173,7 +173,7 @@ test_damaged_identity (void)
   grid_must (grid, "elm", "daemon", "stop", NULL);
   must_sh ("elm", "test ! -e $INFINITY_HOME/identity && cp -p /tmp/identity $INFINITY_HOME");
   grid_must (grid, "elm", "daemon", "start", NULL);
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
 }
 
 static void

@@ -73,7 +73,7 @@ test_a_grid_without_any_udp_works (void)
   g_autoptr (Grid) grid = start_filtered (N_HOSTS);
   g_autoptr (GError) error = NULL;
 
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   g_assert_true (inf_lab_kill (grid->lab, "fir", &error));
   await_all (grid, "fir", "dead", DEAD_WITHIN_MS);
 }

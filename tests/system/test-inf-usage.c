@@ -256,7 +256,7 @@ add_tests (void)
   grid_create (grid, NULL);
   for (guint i = 2; i <= grid->n_members; i++)
     grid_join (grid, grid_host (grid, i));
-  grid_await_peers (grid);
+  grid_await_agreement (grid);
   grid_set_hosting (grid, "oak", FALSE);
   for (guint i = 2; i <= grid->n_members; i++)
     grid_set (grid, grid_host (grid, i), "--slots", "2", "slots-total", 2);

@@ -101,10 +101,7 @@ class Week(Lab):
         self.off.add(node)
 
     def await_peers(self):
-        nodes = self.online(self.hosts)
-        for node in nodes:
-            await_none(lambda node=node: set(nodes) - {peer["name"] for peer in self.query(node, "peers")
-                                                       if peer["state"] in ("self", "alive", "reclaimed")})
+        self.await_agreement(self.online(self.hosts))
 
     def skip(self, hours):
         self.hours += hours

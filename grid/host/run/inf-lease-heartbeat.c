@@ -1,6 +1,7 @@
 #include "grid/host/run/inf-lease-heartbeat.h"
 
 #include "grid/sandbox/inf-sandbox.h"
+#include "common/inf-clock.h"
 
 #include <string.h>
 
@@ -14,7 +15,7 @@
 #define MAX_REPLIES_PER_TICK 2
 /* The job's connections end with their link, so the grace period of an outage no longer helps. This
  * is enough for a new link after a change of address. */
-#define LINK_DOWN_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
+#define LINK_DOWN_TIMEOUT_US inf_clock_scale_timeout (10 * G_TIME_SPAN_SECOND)
 
 /* A host that this one exchanges heartbeats with. */
 typedef struct

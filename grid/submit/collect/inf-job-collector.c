@@ -2,12 +2,13 @@
 
 #include "common/inf-db.h"
 #include "discovery/identity/inf-signed.h"
+#include "common/inf-clock.h"
 
 /* Downloads the output files of one host and records them. The job is stopped on the host first, so
  * that no process is still writing them. */
 
 /* The retry interval while the local disk is full or the host is away. */
-#define RETRY_MS 2000
+#define RETRY_MS inf_clock_scale_timeout (2000)
 #define MAX_DISK_WAIT_US G_TIME_SPAN_HOUR
 #define MAX_HOST_RESTARTS 3
 #define MAX_CHECKPOINT_RETRIES 10

@@ -5,19 +5,21 @@
 #include "grid/submit/plan/inf-host-offers.h"
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/plan/inf-schedule.h"
+#include "common/inf-clock.h"
 
 /* Assigns hosts to this node's jobs by running the scheduler over the queue (a pass). A pass
  * runs immediately when a job is added or slots are freed, and at most once a second for gossip
  * updates. A job that keeps waiting causes no disk writes. */
 
-#define GOSSIP_PAUSE_US G_TIME_SPAN_SECOND
+#define GOSSIP_PAUSE_US inf_clock_scale_timeout (G_TIME_SPAN_SECOND)
 /* The maximum time between scheduler runs. They must be periodic, because there is no
  * notification when the credit balance grows. */
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
 /* An array always waits for more slots. With an old ticket, it would get its own slots back ahead
  * of the jobs that arrived during its turn. */
 #define WORKING_ARRAY_TICKET_US (5 * G_TIME_SPAN_SECOND)
-#define CREDITS_PAUSE_US (3 * G_TIME_SPAN_SECOND) /* while a job waits for credits */
+/* While a job waits for credits. */
+#define CREDITS_PAUSE_US inf_clock_scale_timeout (3 * G_TIME_SPAN_SECOND)
 /* Scheduler runs over a long queue use at most 1/PAUSE_FACTOR of the main loop's time. */
 #define PAUSE_FACTOR 4
 #define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)

@@ -3,10 +3,11 @@
 #include "common/inf-error.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/submit/plan/inf-job-planner.h"
+#include "common/inf-clock.h"
 
 /* Tracks this node's entries on the waitlists of hosts, and the slots that each host offers. */
 
-#define RETRY_S 5
+#define RETRY_S inf_clock_scale_timeout (5)
 #define UNKNOWN_SHARE G_MAXUINT32
 
 struct _InfHostOffers

@@ -4,12 +4,13 @@
 #include "grid/submit/stage/inf-copy-watch.h"
 #include "grid/submit/stage/inf-job-stager.h"
 #include "grid/submit/stage/inf-tree-upload.h"
+#include "common/inf-clock.h"
 
 #include <string.h>
 
 /* How often to retry copying the inputs while the local disk is full. Retries stop after
  * MAX_DISK_WAIT_US, which is before the hosts would end their idle leases. */
-#define RETRY_MS 2000
+#define RETRY_MS inf_clock_scale_timeout (2000)
 #define MAX_DISK_WAIT_US (45 * G_TIME_SPAN_SECOND)
 
 struct _InfStaging

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-store-pins.h"
+#include "common/inf-clock.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -10,7 +11,7 @@
  * inf_pack_split() can produce, so it causes at most the work of a host with an empty cache. */
 
 #define MAX_THREADS 4
-#define RETRY_MS 2000
+#define RETRY_MS inf_clock_scale_timeout (2000)
 /* Packs that no host is downloading are kept up to this size, for hosts that start later. */
 #define MAX_STORED_BYTES ((guint64)1 << 30)
 

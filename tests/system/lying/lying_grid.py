@@ -62,8 +62,7 @@ class LyingGrid(Lab):
         for host in self.hosts[1:]:
             token = self.must("oak", "infinity grid invite").split()[0]
             self.must(host, f"infinity grid join {token} --node-name {host}")
-        for host in self.hosts:
-            self.poll(lambda: sum(peer["hosting"] for peer in self.query(host, "peers")) == 3, "the grid is ready")
+        self.await_agreement()
         self.set_stalling(True)
 
     def __exit__(self, kind=None, *rest):
