@@ -1,12 +1,15 @@
 #include "host-app/inf-host-application.h"
 
-#include "host-app/inf-host-notifications.h"
 #include "host-app/inf-host-settings.h"
 #include "host-app/inf-host-window.h"
 #include "inf-host-resources.h"
 #include "widgets/chat/inf-chat-notifications.h"
 #include "widgets/files/inf-transfer-notifications.h"
 #include "widgets/inf-notification.h"
+#include "host-app/jobs/inf-lease-item.h"
+#include "widgets/inf-ui-format.h"
+#include "host-app/inf-host-model.h"
+#include "widgets/app/inf-application.h"
 
 #include <glib/gi18n.h>
 
@@ -66,13 +69,44 @@ on_close_request (GtkWindow *window, gpointer user_data)
 }
 
 static void
+on_lease_ended (InfHostModel *model, InfLeaseItem *lease, gpointer application)
+{
+  g_autofree char *earned = inf_ui_format_balance (lease->view.earned);
+  g_autofree char *body = NULL;
+  g_autoptr (GNotification) notification = NULL;
+
+  if (!g_settings_get_boolean (inf_application_get_settings (application), "notify-jobs"))
+    return;
+  /* An array that takes turns with other jobs ends here many times. */
+  if (!g_hash_table_add (g_object_get_data (application, "ended-jobs"), g_strdup (lease->view.id)))
+    return;
+  notification = g_notification_new (_ ("Hosted job ended"));
+  /* Translators: program name, submitter name, amount of credits */
+  body = g_strdup_printf (_ ("Running %s for %s earned you %s credits."), lease->name,
+                          lease->view.submitter_name, earned);
+  g_notification_set_body (notification, body);
+  g_notification_set_default_action (notification, "app.activate");
+  inf_notification_send (application, "job", notification);
+}
+
+/* Sends desktop notifications for ended jobs, if they are enabled. */
+static void
+start_notifications (InfApplication *application, InfHostModel *model)
+{
+  g_object_set_data_full (G_OBJECT (application), "ended-jobs",
+                          g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+                          (GDestroyNotify)g_hash_table_unref);
+  g_signal_connect_object (model, "lease-ended", G_CALLBACK (on_lease_ended), application, 0);
+}
+
+static void
 inf_host_application_start (InfApplication *application)
 {
   InfHostApplication *self = INF_HOST_APPLICATION (application);
   InfService *service = inf_application_get_service (application);
 
   self->model = inf_host_model_new (service);
-  inf_host_notifications_start (application, self->model);
+  start_notifications (application, self->model);
   inf_transfer_notifications_start (application);
   inf_chat_notifications_start (application, inf_host_model_get_rooms (self->model));
   if (can_run_in_background (self))

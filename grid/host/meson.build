@@ -30,7 +30,6 @@ grid_host_lib = static_library('inf-grid-host',
   'stage/inf-host-disk.c',
   'stage/inf-lease-dir.c',
   'stage/inf-lease-files.c',
-  'stage/inf-libraries.c',
   c_pch: gio_pch,
   dependencies: [job_context_dep, grid_internet_dep, grid_mpi_dep])
 

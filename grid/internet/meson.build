@@ -4,7 +4,6 @@ grid_internet_lib = static_library('inf-grid-internet',
   'inf-proxy-request.c',
   'inf-proxy.c',
   'inf-forwarder.c',
-  'inf-route-query.c',
   dependencies: [gossip_dep, views_dep, mnl_dep])
 
 grid_internet_dep = declare_dependency(

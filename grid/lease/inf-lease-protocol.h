@@ -9,7 +9,6 @@
 #include "grid/lease/inf-lease-request.h"
 #include "grid/lease/inf-slot-offer.h"
 #include "grid/lease/inf-pack-request.h"
-#include "grid/job/inf-job-host.h"
 
 /* The calls between a job's submitter and its hosts. inf-lease-protocol.c describes each. */
 extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request, inf_method_lease_release,

@@ -3,8 +3,9 @@
 #include "common/inf-version.h"
 #include "widgets/app/inf-about.h"
 #include "widgets/app/inf-help.h"
-#include "widgets/app/inf-unlock.h"
 #include "widgets/inf-widgets.h"
+#include "widgets/app/inf-keyring.h"
+#include "libinfinity/inf-service.h"
 
 #include <glib/gi18n.h>
 
@@ -112,6 +113,36 @@ present_now (gpointer user_data)
 }
 
 static void
+on_looked_up (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfDBusIdentity1) identity = user_data;
+  g_autofree char *passphrase = inf_keyring_lookup_finish (result, NULL);
+
+  /* If the passphrase is missing or outdated, the sign-in page prompts for it. */
+  if (passphrase)
+    inf_dbus_identity1_call_unlock (identity, passphrase, g_variant_new ("a{sv}", NULL), NULL, NULL,
+                                    NULL);
+}
+
+/**
+ * unlock_remembered:
+ *
+ * Signs in with the passphrase from the keyring, if there is one. Does nothing after a failed
+ * unlock attempt. @service must be connected.
+ */
+static void
+unlock_remembered (InfService *service)
+{
+  InfDBusIdentity1 *identity = inf_service_get_identity (service);
+
+  if (identity && inf_keyring_is_supported ()
+      && g_strcmp0 (inf_dbus_identity1_get_state (identity), "locked") == 0
+      && inf_dbus_identity1_get_failures (identity) == 0)
+    inf_keyring_lookup_async (inf_dbus_identity1_get_peer_id (identity), NULL, on_looked_up,
+                              g_object_ref (identity));
+}
+
+static void
 on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
 {
   InfApplicationPrivate *private = get_private (user_data);
@@ -123,7 +154,7 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
       private->present_id = g_idle_add_full (G_PRIORITY_DEFAULT, present_now, user_data, NULL);
     }
   if (inf_service_get_state (service) == INF_SERVICE_UP)
-    inf_unlock_remembered (service);
+    unlock_remembered (service);
 }
 
 static void

@@ -10,12 +10,13 @@
 #include "grid/sandbox/helper/inf-namespaces.h"
 #include "grid/sandbox/inf-process-tree.h"
 #include "grid/sandbox/inf-process-usage.h"
-#include "grid/sandbox/helper/inf-proxy-socket.h"
 #include "grid/sandbox/helper/inf-sandbox-command.h"
 #include "grid/sandbox/helper/inf-scratch.h"
 #include "grid/sandbox/helper/inf-socket-memory.h"
 #include "grid/sandbox/inf-sandbox-message.h"
 #include "grid/sandbox/helper/inf-staging.h"
+#include "grid/sandbox/helper/inf-netlink.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -30,6 +31,8 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <arpa/inet.h>
+#include <netinet/in.h>
 
 /* The helper is process 1 of the sandbox's outer PID namespace, so the kernel kills all other
  * processes when it exits. It runs without capabilities, creates the job's connections, and
@@ -604,6 +607,37 @@ watch_everything (Helper *helper, GError **error)
   return ok;
 }
 
+#define BACKLOG 128
+
+/**
+ * open_proxy_socket:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Adds %INF_SANDBOX_PROXY_ADDRESS to the job's network namespace, which this thread must be in, and
+ * listens there. infinityd serves the proxy on this socket.
+ *
+ * Returns: (transfer full): a non-blocking listening socket, or -1 on failure
+ */
+static int
+open_proxy_socket (GError **error)
+{
+  const struct sockaddr_in address = { .sin_family = AF_INET,
+                                       .sin_addr.s_addr = inet_addr (INF_SANDBOX_PROXY_ADDRESS),
+                                       .sin_port = htons (INF_SANDBOX_PROXY_PORT) };
+  g_autoptr (InfNetlink) netlink = inf_netlink_open (error);
+  inf_autofd int fd = -1;
+
+  if (!netlink
+      || !inf_netlink_add_address (netlink, "lo", ntohl (address.sin_addr.s_addr), 32, error))
+    return -1;
+  fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (fd >= 0 && bind (fd, (const struct sockaddr *)&address, sizeof address) == 0
+      && listen (fd, BACKLOG) == 0)
+    return g_steal_fd (&fd);
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create the proxy socket");
+  return -1;
+}
+
 static gboolean
 set_up (Helper *helper, GError **error)
 {
@@ -615,7 +649,7 @@ set_up (Helper *helper, GError **error)
     return FALSE;
   if (config->polls_memory)
     inf_socket_memory_limit_tcp ();
-  helper->proxy_fd = inf_proxy_socket_new (error);
+  helper->proxy_fd = open_proxy_socket (error);
   if (helper->proxy_fd < 0)
     return FALSE;
   if (*config->folder_program)

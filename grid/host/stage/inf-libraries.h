@@ -1,5 +1,0 @@
-#pragma once
-
-#include <glib.h>
-
-const char *inf_libraries_find_missing (char **names);

@@ -1,5 +1,0 @@
-#pragma once
-
-#include "libinfinity/inf-service.h"
-
-void inf_unlock_remembered (InfService *service);
