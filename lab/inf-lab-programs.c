@@ -1,27 +1,35 @@
 #include "lab/inf-lab-programs.h"
 
-#include "common/inf-paths.h"
+/* Returns: (transfer full): the build tree that contains this program, or else "/" */
+char *
+inf_lab_programs_find_build_tree (void)
+{
+  char *path = g_file_read_link ("/proc/self/exe", NULL) ?: g_strdup ("/");
+
+  while (!g_str_equal (path, "/"))
+    {
+      g_autofree char *child = path;
+      path = g_path_get_dirname (child);
+      g_autofree char *mark = g_build_filename (path, "build.ninja", NULL);
+
+      if (g_file_test (mark, G_FILE_TEST_EXISTS))
+        break;
+    }
+  return path;
+}
 
 /**
  * inf_lab_programs_find:
+ * @program: a path relative to the build tree
  *
- * Finds one of the lab's helper programs. Test programs are too deep in the build tree for
- * inf_paths_helper(), so `$INFINITY_TEST_ROOT` is tried first.
- *
- * Returns: (transfer full): the path, which may not exist
+ * Returns: (transfer full): the absolute path, which may not exist
  */
 char *
 inf_lab_programs_find (const char *program)
 {
-  const char *root = g_getenv ("INFINITY_TEST_ROOT");
+  g_autofree char *tree = inf_lab_programs_find_build_tree ();
 
-  if (root && *root)
-    {
-      g_autofree char *path = g_build_filename (root, "lab", program, NULL);
-      if (g_file_test (path, G_FILE_TEST_IS_EXECUTABLE))
-        return g_steal_pointer (&path);
-    }
-  return inf_paths_helper (program);
+  return g_build_filename (tree, program, NULL);
 }
 
 /**

@@ -79,23 +79,15 @@ receive_reply (int fd, int timeout_ms, const char *error_prefix, GError **error)
   return NULL;
 }
 
-/* Returns the paths that must stay visible in the hosts: this program's build tree, the tests'
- * build and source trees, the working directory, the display, and @more. */
+/* Returns the paths that must stay visible in the hosts: the build tree, the source tree of a test,
+ * the working directory, the display, and @more. */
 static char **
 shared_paths (const char *const *more)
 {
   GPtrArray *paths = g_ptr_array_new ();
-  g_autofree char *self = g_file_read_link ("/proc/self/exe", NULL);
-  const char *root = g_getenv ("INFINITY_TEST_ROOT");
   const char *tests = g_getenv ("G_TEST_SRCDIR");
 
-  if (self)
-    {
-      g_autofree char *dir = g_path_get_dirname (self);
-      g_ptr_array_add (paths, g_path_get_dirname (dir));
-    }
-  if (root && *root)
-    g_ptr_array_add (paths, g_canonicalize_filename (root, NULL));
+  g_ptr_array_add (paths, inf_lab_programs_find_build_tree ());
   if (tests && g_path_is_absolute (tests))
     g_ptr_array_add (paths, g_canonicalize_filename ("..", tests));
   g_ptr_array_add (paths, g_get_current_dir ());
@@ -134,7 +126,7 @@ spawn (char **argv, int socket_fd, gboolean keep, GPid *ret_pid, GError **error)
 static int
 launch_supervisor (const char *name, const InfLabConfig *config, GPid *ret_pid, GError **error)
 {
-  g_autofree char *program = inf_lab_programs_find ("infinity-lab-supervisor");
+  g_autofree char *program = inf_lab_programs_find ("lab/infinity-lab-supervisor");
   g_autofree char *n_hosts = g_strdup_printf ("%u", config->n_hosts + (config->outside ? 1 : 0));
   g_auto (GStrv) share = shared_paths (config->share);
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();

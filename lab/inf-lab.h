@@ -17,7 +17,7 @@ typedef struct _InfLab InfLab;
  * @bare: whether every host except the first has a minimal Debian instead of this machine's
  * software
  * @share: (nullable): paths that stay visible in the hosts although they are below a private
- *   directory such as /tmp or /run. The running program's tree, `$INFINITY_TEST_ROOT`, the parent
+ *   directory such as /tmp or /run. The build tree, the parent
  *   of `$G_TEST_SRCDIR` and the working directory are always visible.
  * @outside: (nullable): `NAME=ADDRESS` pairs that simulate the internet. An extra, last host
  *   becomes the default gateway and gets these IPv4 addresses. If ADDRESS is a lab or loopback

@@ -237,7 +237,7 @@ gboolean
 inf_lab_lan_configure_router (const char *kind, guint site, int router_fd, guint index,
                               const char *address, GPid pid, GError **error)
 {
-  g_autofree char *program = inf_lab_programs_find ("infinity-lab-router");
+  g_autofree char *program = inf_lab_programs_find ("lab/infinity-lab-router");
   g_autofree char *site_text = g_strdup_printf ("%u", site);
   g_autofree char *netns = g_strdup_printf ("/proc/%d/fd/%d", getpid (), router_fd);
   g_autofree char *index_text = g_strdup_printf ("%u", index);

@@ -69,7 +69,7 @@ make_dirs (InfLabMachine *machine, GError **error)
 static G_GNUC_NORETURN void
 exec_host (int init_fd, int listen_fd)
 {
-  g_autofree char *path = inf_lab_programs_find ("infinity-lab-host");
+  g_autofree char *path = inf_lab_programs_find ("lab/infinity-lab-host");
   sigset_t none;
   int high[] = { fcntl (init_fd, F_DUPFD_CLOEXEC, 10), fcntl (listen_fd, F_DUPFD_CLOEXEC, 10) };
 

@@ -61,12 +61,13 @@ static gboolean
 make_bare_system (const char *lab_dir, GError **error)
 {
   static const char *const programs[]
-      = { "infinity", "infinityd", "infinity-sandbox", "infinity-folder", "infinity-lab-host" };
+      = { "cli/infinity", "daemon/infinityd", "grid/infinity-sandbox", "grid/infinity-folder",
+          "lab/infinity-lab-host" };
   g_autoptr (GPtrArray) argv = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   g_autofree char *messages = NULL;
   int wait_status;
 
-  g_ptr_array_add (argv, inf_lab_programs_find ("infinity-lab-bare"));
+  g_ptr_array_add (argv, inf_lab_programs_find ("lab/infinity-lab-bare"));
   g_ptr_array_add (argv, g_build_filename (lab_dir, INF_LAB_BARE_DIR, NULL));
   g_ptr_array_add (argv, g_strdup (INF_LIBEXEC_DIR));
   g_ptr_array_add (argv, g_strdup (INF_DATA_DIR));

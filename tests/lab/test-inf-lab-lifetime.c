@@ -234,7 +234,7 @@ test_owner_killed (void)
 static void
 test_start_interrupted (void)
 {
-  g_autofree char *supervisor = inf_lab_programs_find ("infinity-lab-supervisor");
+  g_autofree char *supervisor = inf_lab_programs_find ("lab/infinity-lab-supervisor");
   g_autofree char *dir = inf_lab_dirs_lab ("interrupted");
   const char *argv[] = { supervisor, "interrupted", "2", "keep", "full", "--", NULL };
   const int target_fd = 3;
