@@ -154,7 +154,7 @@ def watch_a_running_job(lab, client, host, steps):
         script = pathlib.Path(get_folder(), "wait.sh")
         script.write_text("#!/bin/sh\necho '@infinity progress 0.25 waiting'\nexec sleep 600\n")
         script.chmod(0o755)
-        lab.on("oak", "submit", "--host", "elm,ash", "--name", "waiter", str(script))
+        lab.on("oak", "submit", "--host", "elm,ash", "--no-requeue", "--name", "waiter", str(script))
         show_job(lab.json_on("oak", "job", "show", "waiter-1")["id"])
         for app, sign in ((client, -1), (host, 1)):
             for _ in range(2):

@@ -592,7 +592,7 @@ def test_guests(node):
             node.must_fail(400, "GET", f"/api/supernode/search?{query}")
         assert node.get("/api/supernode/search?file_name=wea&node_name=elm") == []
         assert node.get(f"/api/node/resources/{hash_id}")["found"] == [found]
-        node.must_fail(502, "GET", f"/api/node/resources/{hash_id}", Accept="application/octet-stream")
+        node.must_fail(404, "GET", f"/api/node/resources/{hash_id}", Accept="application/octet-stream")
         assert names_of(node.get("/api/supernode/alive", token=token)) == ["ash", "oak"]
         # Registering again replaces the list of files.
         assert node.post("/api/supernode/register", {"location": location, "resources": resources[1:]}, token=token)[0] == 200
