@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/ledger/inf-ledger.h"
+#include "grid/credits/inf-ledger.h"
 
 #include <glib.h>
 

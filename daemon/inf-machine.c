@@ -1,7 +1,7 @@
 #include "daemon/inf-machine.h"
 
-#include "grid/mpi/inf-open-mpi.h"
-#include "grid/sandbox/inf-delegated-cgroup.h"
+#include "grid/runtime/mpi/inf-open-mpi.h"
+#include "grid/runtime/sandbox/inf-delegated-cgroup.h"
 
 #include <sched.h>
 #include <stdlib.h>

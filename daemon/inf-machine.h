@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/sandbox/inf-sandbox-probe.h"
+#include "grid/runtime/sandbox/inf-sandbox-probe.h"
 
 /**
  * InfMachine:

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/inf-sharing.h"
-#include "grid/job/inf-task-catalog.h"
+#include "grid/submit/job/inf-task-catalog.h"
 
 #define INF_TYPE_NODE (inf_node_get_type ())
 G_DECLARE_FINAL_TYPE (InfNode, inf_node, INF, NODE, GObject)

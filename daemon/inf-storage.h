@@ -1,8 +1,8 @@
 #pragma once
 
 #include "daemon/inf-copy-tracker.h"
-#include "daemon/session/inf-result-writer.h"
-#include "grid/job/inf-provenance.h"
+#include "grid/submit/collect/inf-result-writer.h"
+#include "results/inf-provenance.h"
 #include "grid/software/detect/inf-software-finder.h"
 #include "grid/software/inf-software-cache.h"
 #include "discovery/files/inf-shared-folders.h"

@@ -10,7 +10,7 @@
 #include "common/inf-portable.h"
 #include "common/inf-signal.h"
 #include "common/inf-version.h"
-#include "grid/sandbox/inf-autogroup.h"
+#include "grid/runtime/sandbox/inf-autogroup.h"
 
 #include <errno.h>
 #include <glib-unix.h>

@@ -77,17 +77,6 @@ daemon_lib = static_library('inf-daemon', http_resources,
   'owner/inf-owner-rules.c',
   'owner/inf-sensors.c',
   'session/inf-capacity.c',
-  'session/inf-handover.c',
-  'session/inf-enrollment-service.c',
-  'session/inf-membership-sync.c',
-  'session/inf-recovery-delivery.c',
-  'session/inf-relay-keeper.c',
-  'session/inf-gossip-carrier.c',
-  'session/inf-job-pins.c',
-  'session/inf-port-check.c',
-  'session/inf-peer-network.c',
-  'session/inf-reachability.c',
-  'session/inf-result-writer.c',
   'session/inf-session.c',
   'usage/inf-earnings.c',
   'usage/inf-history.c',
@@ -105,11 +94,11 @@ daemon_lib = static_library('inf-daemon', http_resources,
   'views/inf-dht-view.c',
   'views/inf-usage-view.c',
   c_pch: gio_pch,
-  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, dht_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
+  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, membership_dep, registry_dep, dht_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 
 daemon_dep = declare_dependency(
   link_with: daemon_lib,
-  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, dht_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
+  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, membership_dep, registry_dep, dht_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 
 idle_protocol = (wayland_protocols_dep.get_variable('pkgdatadir')
   / 'staging/ext-idle-notify/ext-idle-notify-v1.xml')

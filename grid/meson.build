@@ -1,14 +1,8 @@
 # A module may depend on those listed before it. host/ and submit/ must not depend on each other.
-subdir('internet')
-subdir('job')
 subdir('software')
+subdir('runtime')
 subdir('lease')
-subdir('ledger')
 subdir('credits')
-subdir('folder')
-subdir('sandbox')
-subdir('mpi')
-subdir('net')
 
 job_context_lib = static_library('inf-job-context', 'inf-job-context.c',
   dependencies: [grid_credits_dep, grid_net_dep, gossip_dep, files_dep])
@@ -22,18 +16,18 @@ subdir('submit')
 subdir('chat')
 
 # Preloaded into jobs, whose C library may be any version.
-infinity_mmap = shared_module('infinity-mmap', 'sandbox/helper/infinity-mmap.c', name_prefix: '',
+infinity_mmap = shared_module('infinity-mmap', 'runtime/sandbox/helper/infinity-mmap.c', name_prefix: '',
   c_args: ['-fno-sanitize=all', '-fno-stack-protector'],
   link_args: ['-nostdlib', '-fno-sanitize=all'],
   install: true, install_dir: libexec_dir)
 
 # The helper programs are built into one directory, as they are when installed.
-infinity_sandbox = executable('infinity-sandbox', 'sandbox/helper/infinity-sandbox.c',
+infinity_sandbox = executable('infinity-sandbox', 'runtime/sandbox/helper/infinity-sandbox.c',
   dependencies: grid_sandbox_helper_dep, link_depends: infinity_mmap,
   install: true, install_dir: libexec_dir)
 
 # Preloaded into the ranks of MPICH.
-infinity_ucx = shared_module('infinity-ucx', 'mpi/infinity-ucx.c', name_prefix: '',
+infinity_ucx = shared_module('infinity-ucx', 'runtime/mpi/infinity-ucx.c', name_prefix: '',
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all',
   install: true, install_dir: libexec_dir)
 
@@ -46,12 +40,12 @@ infinity_step = executable('infinity-step', step_sources, include_directories: r
   c_args: static_c_args, link_args: static_link_args, pie: true,
   install: true, install_dir: libexec_dir)
 
-infinity_tee = executable('infinity-tee', 'mpi/infinity-tee.c', include_directories: root_inc,
+infinity_tee = executable('infinity-tee', 'runtime/mpi/infinity-tee.c', include_directories: root_inc,
   c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: infinity_ucx,
   install: true, install_dir: libexec_dir)
 
 # The server and the client of a job's shared folder.
-infinity_folder = executable('infinity-folder', 'folder/infinity-folder.c',
+infinity_folder = executable('infinity-folder', 'runtime/folder/infinity-folder.c',
   dependencies: grid_folder_dep,
   install: true, install_dir: libexec_dir)
 

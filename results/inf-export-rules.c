@@ -1,7 +1,7 @@
 #include "results/inf-export-rules.h"
 
 #include "spec/inf-job-folder.h"
-#include "grid/job/inf-output-filter.h"
+#include "results/inf-output-filter.h"
 #include "spec/inf-private-files.h"
 
 #include <string.h>

@@ -3,7 +3,7 @@
 #include "common/inf-sha256.h"
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
-#include "grid/job/inf-file-list.h"
+#include "spec/inf-file-list.h"
 
 #include <glib.h>
 

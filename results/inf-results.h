@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "grid/job/inf-provenance.h"
+#include "results/inf-provenance.h"
 #include "views/inf-result-view.h"
 #include "results/inf-export-report.h"
 #include "results/inf-result-manifest.h"

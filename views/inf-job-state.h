@@ -5,8 +5,8 @@
 /**
  * InfJobState:
  *
- * The state of a job; see the diagram in grid/job/inf-job.c. The non-final states are also called
- * steps.
+ * The state of a job; see the diagram in grid/submit/job/inf-job.c. The non-final states are also
+ * called steps.
  */
 typedef enum
 {

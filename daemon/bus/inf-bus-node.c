@@ -2,7 +2,7 @@
 
 #include "common/inf-version.h"
 #include "daemon/inf-node-grid.h"
-#include "daemon/session/inf-port-check.h"
+#include "discovery/membership/inf-port-check.h"
 #include "views/inf-identity-view.h"
 #include "discovery/identity/inf-recovery-key.h"
 

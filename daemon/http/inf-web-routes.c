@@ -6,7 +6,7 @@
 #include "common/inf-error.h"
 #include "spec/inf-job-file.h"
 #include "daemon/inf-node-grid.h"
-#include "grid/job/inf-job-defaults.h"
+#include "grid/submit/job/inf-job-defaults.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 #include "common/inf-wire.h"
 #include "daemon/inf-node-grid.h"
 #include "discovery/identity/inf-node-name.h"
-#include "grid/job/inf-job-defaults.h"
+#include "grid/submit/job/inf-job-defaults.h"
 #include "grid/submit/stage/inf-input-scan.h"
 #include "grid/submit/collect/inf-job-files.h"
 

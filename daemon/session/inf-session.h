@@ -2,8 +2,8 @@
 
 #include "daemon/inf-storage.h"
 #include "daemon/session/inf-capacity.h"
-#include "daemon/session/inf-reachability.h"
-#include "daemon/session/inf-peer-network.h"
+#include "discovery/membership/inf-reachability.h"
+#include "discovery/membership/inf-peer-network.h"
 #include "daemon/usage/inf-usage-monitor.h"
 #include "discovery/registry/inf-registry.h"
 #include "grid/chat/inf-chat.h"

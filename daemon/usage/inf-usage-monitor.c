@@ -4,7 +4,7 @@
 #include "common/inf-error.h"
 #include "daemon/owner/inf-sensors.h"
 #include "daemon/usage/inf-earnings.h"
-#include "grid/sandbox/inf-process-tree.h"
+#include "grid/runtime/sandbox/inf-process-tree.h"
 
 #include <unistd.h>
 

@@ -2,7 +2,7 @@
 
 #include "daemon/usage/inf-hosted-jobs.h"
 #include "grid/host/inf-host-service.h"
-#include "grid/ledger/inf-ledger.h"
+#include "grid/credits/inf-ledger.h"
 
 #include <glib.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/dht/inf-dht.h"
-#include "grid/ledger/inf-ledger.h"
+#include "grid/credits/inf-ledger.h"
 
 /**
  * InfPairSync:

@@ -2,7 +2,7 @@
 
 #include "grid/host/lease/inf-host-policy.h"
 #include "grid/host/lease/inf-pay-deadlines.h"
-#include "grid/job/inf-lease-times.h"
+#include "grid/lease/inf-lease-times.h"
 
 /* The life cycle of a lease on the host:
  *

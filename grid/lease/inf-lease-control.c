@@ -2,9 +2,9 @@
 
 #include "spec/inf-job-folder.h"
 #include "spec/inf-job-name.h"
-#include "grid/job/inf-progress-line.h"
+#include "views/inf-progress-line.h"
 #include "grid/lease/inf-price.h"
-#include "grid/mpi/inf-batch-protocol.h"
+#include "grid/runtime/mpi/inf-batch-protocol.h"
 
 #define MAX_REASON_BYTES 1024
 #define MAX_DATA_BYTES (4 * 1024 * 1024) /* the limit of a link */

@@ -2,7 +2,7 @@
 
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
-#include "grid/job/inf-job-id.h"
+#include "spec/inf-job-id.h"
 #include "views/inf-network-use.h"
 
 /* A request that only names a lease. Every other request about a lease starts with the same member,

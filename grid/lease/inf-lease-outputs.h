@@ -1,8 +1,8 @@
 #pragma once
 
 #include "discovery/identity/inf-keypair.h"
-#include "grid/job/inf-file-list.h"
-#include "grid/job/inf-job-id.h"
+#include "spec/inf-file-list.h"
+#include "spec/inf-job-id.h"
 
 /**
  * InfLeaseOutputs:

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "discovery/identity/inf-peer-id.h"
-#include "grid/job/inf-file-list.h"
+#include "spec/inf-file-list.h"
 #include "spec/inf-job-spec.h"
-#include "grid/job/inf-job-id.h"
-#include "grid/lease/inf-channel-header.h"
+#include "spec/inf-job-id.h"
+#include "grid/runtime/net/inf-net-protocol.h"
 
 /**
  * InfLeasePrepare:

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/rpc/inf-rpc.h"
-#include "grid/lease/inf-channel-header.h"
+#include "grid/runtime/net/inf-net-protocol.h"
 #include "grid/lease/inf-checkpoint.h"
 #include "grid/lease/inf-lease-control.h"
 #include "grid/lease/inf-lease-outputs.h"

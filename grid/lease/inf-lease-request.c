@@ -1,7 +1,7 @@
 #include "grid/lease/inf-lease-request.h"
 
 #include "common/inf-name-list.h"
-#include "grid/job/inf-executable.h"
+#include "grid/software/inf-executable.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "common/record/inf-record.h"
-#include "grid/job/inf-job-id.h"
-#include "grid/job/inf-lease-times.h"
+#include "spec/inf-job-id.h"
+#include "grid/lease/inf-lease-times.h"
 
 #define INF_LEASE_MAX_SLOTS 65536
 

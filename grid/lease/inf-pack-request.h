@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/job/inf-file-list.h"
-#include "grid/job/inf-job-id.h"
+#include "spec/inf-file-list.h"
+#include "spec/inf-job-id.h"
 #include "grid/software/inf-pack.h"
 #include "discovery/rpc/inf-rpc.h"
 

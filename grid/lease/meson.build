@@ -1,5 +1,4 @@
 grid_lease_lib = static_library('inf-grid-lease',
-  'inf-channel-header.c',
   'inf-checkpoint.c',
   'inf-lease-control.c',
   'inf-lease-outputs.c',
@@ -15,8 +14,8 @@ grid_lease_lib = static_library('inf-grid-lease',
   'inf-tree-download.c',
   'inf-voucher.c',
   c_pch: gio_pch,
-  dependencies: [grid_software_dep, files_dep, rpc_dep])
+  dependencies: [grid_net_dep, files_dep, rpc_dep])
 
 grid_lease_dep = declare_dependency(
   link_with: grid_lease_lib,
-  dependencies: [grid_software_dep, files_dep, rpc_dep])
+  dependencies: [grid_net_dep, files_dep, rpc_dep])

@@ -10,7 +10,7 @@ test('update', find_program('python3'), args: [files('test-update.py'), infinity
 
 foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 'bus/inf-peer-notifier',
     'http/inf-web-key', 'http/inf-web-routes', 'owner/inf-machine-claim', 'owner/inf-owner-rules',
-    'owner/inf-sensors', 'session/inf-reachability',
+    'owner/inf-sensors',
     'session/inf-session', 'usage/inf-earnings', 'usage/inf-history', 'views/inf-peers-view']
   name = fs.name(path)
   test(name,
@@ -18,10 +18,6 @@ foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 
       link_with: name == 'inf-session' ? fake_disk : []),
     suite: ['unit', name == 'inf-machine-claim' ? 'root' : []], protocol: 'tap', env: test_env)
 endforeach
-
-test('inf-result-writer',
-  executable('test-inf-result-writer', 'session/test-inf-result-writer.c', link_with: job_fixture_lib, dependencies: daemon_dep),
-  suite: 'unit', protocol: 'tap', env: test_env)
 
 test('idle', find_program('owner/test-idle.py'), args: 'Basic', suite: 'long', env: test_env,
   timeout: 180, depends: demo_programs)

@@ -1,4 +1,4 @@
-#include "grid/job/inf-executable.h"
+#include "grid/software/inf-executable.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "grid/job/inf-file-list.h"
+#include "spec/inf-file-list.h"
 #include "spec/inf-job-name.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);

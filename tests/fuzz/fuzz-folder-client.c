@@ -1,4 +1,4 @@
-#include "grid/folder/inf-folder-client.h"
+#include "grid/runtime/folder/inf-folder-client.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #include "common/inf-tree.h"
-#include "grid/folder/inf-folder-fd.h"
-#include "grid/folder/inf-folder-server.h"
-#include "grid/folder/inf-folder-stream.h"
+#include "grid/runtime/folder/inf-folder-fd.h"
+#include "grid/runtime/folder/inf-folder-server.h"
+#include "grid/runtime/folder/inf-folder-stream.h"
 
 #include <fcntl.h>
 #include <signal.h>

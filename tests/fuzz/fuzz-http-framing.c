@@ -1,4 +1,4 @@
-#include "grid/internet/inf-http-framing.h"
+#include "grid/runtime/internet/inf-http-framing.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 

@@ -1,6 +1,6 @@
-#include "grid/job/inf-job-defaults.h"
+#include "grid/submit/job/inf-job-defaults.h"
 #include "common/record/inf-message.h"
-#include "grid/job/inf-job.h"
+#include "grid/submit/job/inf-job.h"
 
 /* Fuzzes a job's spec and record as stored on disk, and a spec as sent over D-Bus. The first
  * byte selects the decoder. Any accepted job must also handle events. */

@@ -1,4 +1,4 @@
-#include "grid/job/inf-missing.h"
+#include "grid/software/inf-missing.h"
 
 #include <string.h>
 

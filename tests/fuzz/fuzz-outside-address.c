@@ -1,4 +1,4 @@
-#include "grid/internet/inf-outside-address.h"
+#include "grid/runtime/internet/inf-outside-address.h"
 
 #include <gio/gio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 #include "common/record/inf-message.h"
-#include "grid/ledger/inf-pair-record.h"
+#include "grid/credits/inf-pair-record.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);

@@ -1,5 +1,5 @@
-#include "grid/job/inf-progress-line.h"
-#include "grid/mpi/inf-epilogue.h"
+#include "views/inf-progress-line.h"
+#include "grid/runtime/mpi/inf-epilogue.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "grid/internet/inf-proxy-request.h"
+#include "grid/runtime/internet/inf-proxy-request.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "grid/sandbox/inf-sandbox-message.h"
+#include "grid/runtime/sandbox/inf-sandbox-message.h"
 
 #include "common/inf-error.h"
 

@@ -1,4 +1,4 @@
-#include "grid/job/inf-task-form.h"
+#include "grid/submit/job/inf-task-form.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 

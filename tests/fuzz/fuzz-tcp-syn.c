@@ -1,5 +1,5 @@
-#include "grid/sandbox/inf-sandbox-config.h"
-#include "grid/sandbox/inf-tcp-syn.h"
+#include "grid/runtime/sandbox/inf-sandbox-config.h"
+#include "grid/runtime/sandbox/inf-tcp-syn.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 

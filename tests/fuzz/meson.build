@@ -46,7 +46,7 @@ fuzz_targets = {
   'object-stream': files_dep,
   'missing': grid_job_dep,
   'outside-address': grid_internet_dep,
-  'pair-record': grid_ledger_dep,
+  'pair-record': grid_credits_dep,
   'progress-line': [grid_job_dep, grid_mpi_dep],
   'proxy-request': grid_internet_dep,
   'peer-record': fuzz_grid_dep,

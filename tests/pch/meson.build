@@ -7,8 +7,8 @@
 test_args = ['-O0', '-U_FORTIFY_SOURCE', '-fPIC']
 test_headers = {
   gio_pch: ['common', 'db', 'views', 'spec',
-    'identity', 'gossip', 'link', 'rpc', 'dht', 'files', 'registry', 'grid_chat',
-    'grid_credits', 'grid_folder', 'grid_host', 'grid_internet', 'grid_job', 'grid_lease', 'grid_ledger',
+    'identity', 'gossip', 'link', 'rpc', 'membership', 'dht', 'files', 'registry', 'grid_chat',
+    'grid_credits', 'grid_folder', 'grid_host', 'grid_internet', 'grid_job', 'grid_lease',
     'grid_mpi', 'grid_net', 'grid_sandbox', 'grid_sandbox_helper', 'grid_software', 'grid_submit', 'results',
     'lab', 'daemon', 'cli'],
   gtk_pch: has_apps ? ['widgets', 'host', 'client'] : [],

@@ -1,4 +1,4 @@
-#include "grid/job/inf-output-filter.h"
+#include "results/inf-output-filter.h"
 #include "results/inf-export-rules.h"
 
 #define NONE INF_EXPORT_ACTION_NONE

@@ -1,5 +1,5 @@
 #include "common/inf-tree.h"
-#include "grid/job/inf-output-filter.h"
+#include "results/inf-output-filter.h"
 #include "results/inf-append-journal.h"
 #include "results/inf-result-notice.h"
 #include "results/inf-results.h"

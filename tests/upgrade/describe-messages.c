@@ -9,7 +9,7 @@
 #include "discovery/link/mux/inf-link-frame.h"
 #include "discovery/registry/inf-registry-messages.h"
 #include "grid/chat/inf-chat-frame.h"
-#include "grid/folder/inf-folder-message.h"
+#include "grid/runtime/folder/inf-folder-message.h"
 #include "grid/lease/inf-spool-frame.h"
 #include "tests/fuzz/fuzz-grid.h"
 

@@ -51,7 +51,7 @@ cd / || exit
   on oak infinity grid create test
   on elm infinity grid join "$(on oak infinity grid invite | head -n 1)"
 } >&2
-hello=$build/tests/grid/sandbox/mpi-hello
+hello=$build/tests/grid/runtime/sandbox/mpi-hello
 check "status suggests the module" suggests_module
 check "without it, connections are forwarded" runs_on forwarded "$hello"
 check "a running node notices the module" notices_module

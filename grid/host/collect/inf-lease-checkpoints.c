@@ -6,7 +6,7 @@
 #include "grid/host/collect/inf-checkpoint-sender.h"
 #include "grid/host/run/inf-participants.h"
 #include "grid/lease/inf-lease-protocol.h"
-#include "grid/sandbox/inf-sandbox.h"
+#include "grid/runtime/sandbox/inf-sandbox.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #include "grid/host/collect/inf-lease-collector.h"
 
 #include "grid/host/collect/inf-checkpoint-dir.h"
-#include "grid/sandbox/inf-sandbox.h"
+#include "grid/runtime/sandbox/inf-sandbox.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "spec/inf-job-folder.h"
-#include "grid/folder/inf-placeholder.h"
+#include "grid/runtime/folder/inf-placeholder.h"
 #include "spec/inf-job-name.h"
 #include "grid/lease/inf-lease-control.h"
 

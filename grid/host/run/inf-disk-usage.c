@@ -1,7 +1,7 @@
 #include "grid/host/run/inf-disk-usage.h"
 
 #include "common/inf-fd.h"
-#include "grid/sandbox/inf-process-tree.h"
+#include "grid/runtime/sandbox/inf-process-tree.h"
 
 #include <dirent.h>
 #include <errno.h>

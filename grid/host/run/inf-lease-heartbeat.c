@@ -1,6 +1,6 @@
 #include "grid/host/run/inf-lease-heartbeat.h"
 
-#include "grid/sandbox/inf-sandbox.h"
+#include "grid/runtime/sandbox/inf-sandbox.h"
 #include "common/inf-clock.h"
 
 #include <string.h>

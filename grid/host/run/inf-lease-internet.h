@@ -2,8 +2,8 @@
 
 #include "discovery/gossip/inf-gossip.h"
 #include "grid/host/run/inf-lease-log.h"
-#include "grid/internet/inf-proxy.h"
-#include "grid/sandbox/inf-sandbox.h"
+#include "grid/runtime/internet/inf-proxy.h"
+#include "grid/runtime/sandbox/inf-sandbox.h"
 #include "grid/software/inf-manifest.h"
 
 typedef struct _InfLeaseInternet InfLeaseInternet;

@@ -2,10 +2,10 @@
 
 #include "common/inf-error.h"
 #include "grid/lease/inf-lease-protocol.h"
-#include "grid/mpi/inf-batch-protocol.h"
-#include "grid/mpi/inf-launch.h"
-#include "grid/mpi/inf-step-protocol.h"
-#include "grid/sandbox/inf-sandbox-probe.h"
+#include "grid/runtime/mpi/inf-batch-protocol.h"
+#include "grid/runtime/mpi/inf-launch.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/sandbox/inf-sandbox-probe.h"
 #include "grid/software/inf-software-cache.h"
 
 #include <errno.h>

@@ -7,7 +7,7 @@
 #include "common/inf-tree-writer.h"
 #include "common/record/inf-message.h"
 #include "discovery/files/inf-chunk-list.h"
-#include "grid/folder/inf-placeholder.h"
+#include "grid/runtime/folder/inf-placeholder.h"
 #include "spec/inf-job-name.h"
 #include "grid/lease/inf-stored-list.h"
 

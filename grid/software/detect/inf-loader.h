@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/job/inf-executable.h"
+#include "grid/software/inf-executable.h"
 #include "grid/software/detect/inf-trust.h"
 
 /**

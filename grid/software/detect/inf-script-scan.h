@@ -2,7 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "spec/inf-job-spec.h"
-#include "grid/job/inf-missing.h"
+#include "grid/software/inf-missing.h"
 #include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/detect/inf-replay.h"
 #include "grid/software/detect/inf-trust.h"

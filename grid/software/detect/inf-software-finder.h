@@ -2,7 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "spec/inf-job-spec.h"
-#include "grid/job/inf-provenance.h"
+#include "results/inf-provenance.h"
 #include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/inf-software-cache.h"
 #include "grid/software/inf-software.h"

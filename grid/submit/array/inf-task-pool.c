@@ -1,6 +1,6 @@
 #include "grid/submit/array/inf-task-pool.h"
 
-#include "grid/mpi/inf-batch-protocol.h"
+#include "grid/runtime/mpi/inf-batch-protocol.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/job/inf-job-store.h"
+#include "grid/submit/job/inf-job-store.h"
 #include "spec/inf-array-range.h"
 
 /* Why a task that has failed did not exit by itself. */

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/job/inf-job.h"
+#include "grid/submit/job/inf-job.h"
 #include "results/inf-export-report.h"
 
 gboolean inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is_first);

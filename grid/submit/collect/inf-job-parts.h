@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/job/inf-job-store.h"
+#include "grid/submit/job/inf-job-store.h"
 
 /* Compares the stored output lists (see #InfJobPart) of a job's attempts. */
 

@@ -1,7 +1,7 @@
 #include "grid/submit/lease/inf-job-hosts.h"
 
 #include "common/inf-db.h"
-#include "grid/mpi/inf-launch.h"
+#include "grid/runtime/mpi/inf-launch.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "grid/submit/lease/inf-lease-client-private.h"
 
 #include "common/inf-error.h"
-#include "grid/job/inf-output-filter.h"
+#include "results/inf-output-filter.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/lease/inf-tree-download.h"
 

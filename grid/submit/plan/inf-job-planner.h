@@ -3,7 +3,7 @@
 #include "grid/inf-job-context.h"
 #include "grid/lease/inf-lease-request.h"
 #include "grid/submit/plan/inf-plan.h"
-#include "grid/job/inf-job.h"
+#include "grid/submit/job/inf-job.h"
 
 /**
  * InfJobPlanner:

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/job/inf-job.h"
+#include "grid/submit/job/inf-job.h"
 #include "grid/software/inf-software.h"
 
 /**

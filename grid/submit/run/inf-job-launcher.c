@@ -1,8 +1,8 @@
 #include "grid/submit/run/inf-job-launcher.h"
 
 #include "grid/lease/inf-lease-protocol.h"
-#include "grid/mpi/inf-mpiexec-output.h"
-#include "grid/sandbox/inf-sandbox.h"
+#include "grid/runtime/mpi/inf-mpiexec-output.h"
+#include "grid/runtime/sandbox/inf-sandbox.h"
 #include "grid/submit/run/inf-job-command.h"
 #include "grid/submit/run/inf-lease-follower.h"
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "grid/job/inf-missing.h"
-#include "grid/job/inf-progress-line.h"
-#include "grid/mpi/inf-epilogue.h"
+#include "grid/software/inf-missing.h"
+#include "views/inf-progress-line.h"
+#include "grid/runtime/mpi/inf-epilogue.h"
 
 #include <gio/gunixfdlist.h>
 

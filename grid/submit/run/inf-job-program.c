@@ -1,9 +1,9 @@
 #include "grid/submit/run/inf-job-program.h"
 
 #include "common/inf-error.h"
-#include "grid/mpi/inf-mpiexec-output.h"
-#include "grid/mpi/inf-step-protocol.h"
-#include "grid/net/inf-job-net.h"
+#include "grid/runtime/mpi/inf-mpiexec-output.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/net/inf-job-net.h"
 #include "grid/submit/array/inf-batch-report.h"
 #include "grid/submit/run/inf-job-launcher.h"
 #include "grid/submit/stage/inf-software-repair.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/job/inf-provenance.h"
+#include "results/inf-provenance.h"
 #include "spec/inf-job-spec.h"
 
 #include <sys/stat.h>

@@ -8,7 +8,7 @@
 #include "spec/inf-private-files.h"
 #include "spec/inf-project-folder.h"
 #include "common/inf-sanitize.h"
-#include "grid/mpi/inf-step-protocol.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/submit/stage/inf-input-filter.h"
 #include "grid/submit/stage/inf-job-layout.h"
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "grid/job/inf-file-list.h"
-#include "grid/job/inf-provenance.h"
+#include "spec/inf-file-list.h"
+#include "results/inf-provenance.h"
 #include "grid/software/inf-manifest.h"
 
 /**

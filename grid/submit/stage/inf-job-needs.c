@@ -1,7 +1,7 @@
 #include "grid/submit/stage/inf-job-needs.h"
 
 #include "common/inf-error.h"
-#include "grid/job/inf-executable.h"
+#include "grid/software/inf-executable.h"
 #include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 

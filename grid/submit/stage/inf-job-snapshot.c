@@ -6,7 +6,7 @@
 #include "common/inf-sparse.h"
 #include "common/record/inf-field-filename.h"
 #include "common/record/inf-message.h"
-#include "grid/job/inf-output-filter.h"
+#include "results/inf-output-filter.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/inf-pack.h"

@@ -1,5 +1,5 @@
 #include "daemon/inf-node-grid.h"
-#include "grid/ledger/inf-ledger.h"
+#include "grid/credits/inf-ledger.h"
 #include "tests/daemon/node-fixture.h"
 
 #include <string.h>

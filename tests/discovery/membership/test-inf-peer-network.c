@@ -1,4 +1,4 @@
-#include "daemon/session/inf-peer-network.h"
+#include "discovery/membership/inf-peer-network.h"
 
 #include "common/inf-tree.h"
 

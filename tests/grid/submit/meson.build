@@ -1,3 +1,5 @@
+subdir('job')
+
 foreach path : ['stage/inf-ignore-file', 'run/inf-job-log', 'stage/inf-job-snapshot',
     'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
     'array/inf-array']
@@ -20,4 +22,9 @@ test('inf-lease-client',
 # The meters of both sides have to agree.
 test('inf-meter',
   executable('test-inf-meter', 'lease/test-inf-meter.c', dependencies: [grid_host_dep, grid_submit_dep]),
+  suite: 'unit', protocol: 'tap', env: test_env)
+
+test('inf-result-writer',
+  executable('test-inf-result-writer', 'collect/test-inf-result-writer.c', link_with: job_fixture_lib,
+    dependencies: grid_submit_dep),
   suite: 'unit', protocol: 'tap', env: test_env)

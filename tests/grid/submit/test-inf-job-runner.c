@@ -1,6 +1,6 @@
 #include "common/inf-tree.h"
 #include "grid/submit/inf-job-runner.h"
-#include "tests/grid/job/job-fixture.h"
+#include "tests/grid/submit/job/job-fixture.h"
 
 /* Performs an action that had to wait for the job store until the job had chosen other hosts. The
  * context has no services, so a runner that acts on it crashes. */

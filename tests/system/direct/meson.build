@@ -1,7 +1,7 @@
 direct_programs = [executable('socket-ranks', 'socket-ranks.c', dependencies: threads_dep,
   c_args: static_c_args, link_args: static_link_args, pie: true)]
 foreach name, is_racy : {'sandbox-unchecked': '0', 'sandbox-racy': '1'}
-  direct_programs += executable(name, 'weak-guard.c', '../../../grid/sandbox/helper/infinity-sandbox.c',
+  direct_programs += executable(name, 'weak-guard.c', '../../../grid/runtime/sandbox/helper/infinity-sandbox.c',
     c_args: '-DIS_RACY=' + is_racy, dependencies: grid_sandbox_helper_dep,
     link_args: '-Wl,--wrap=inf_trapped_call_finish,--wrap=inf_trapped_call_enter_root,--wrap=inf_seccomp_write,--wrap=syscall')
 endforeach

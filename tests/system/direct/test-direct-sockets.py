@@ -136,7 +136,7 @@ def never_plaintext_by_default(grid):
 
 
 def socket_semantics(grid):
-    for name, reason in (("system/grid-sockets.py", ""), ("grid/sandbox/socket-calls.py", "epoll")):
+    for name, reason in (("system/grid-sockets.py", ""), ("grid/runtime/sandbox/socket-calls.py", "epoll")):
         program = "--no-software " + shlex.quote(str(HERE.parents[1] / name))
         finish(grid, submit(grid, program), DIRECT, reason)
         with refusal(grid):

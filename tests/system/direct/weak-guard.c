@@ -1,7 +1,7 @@
 /* Weakens infinity-sandbox through the linker's --wrap, to prove that the attacks work. With
  * IS_RACY, its only flaw is that a connect() continues in the job after the guard's check. */
 
-#include "grid/sandbox/helper/inf-trapped-call.h"
+#include "grid/runtime/sandbox/helper/inf-trapped-call.h"
 
 #include <errno.h>
 #include <linux/filter.h>

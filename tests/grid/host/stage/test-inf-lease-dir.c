@@ -1,6 +1,6 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
-#include "grid/folder/inf-placeholder.h"
+#include "grid/runtime/folder/inf-placeholder.h"
 #include "grid/host/stage/inf-lease-dir.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 

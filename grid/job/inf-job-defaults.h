@@ -1,6 +1,0 @@
-#pragma once
-
-#include "spec/inf-job-spec.h"
-#include "grid/job/inf-task-catalog.h"
-
-gboolean inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error);

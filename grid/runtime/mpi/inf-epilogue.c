@@ -1,0 +1,241 @@
+#include "grid/runtime/mpi/inf-epilogue.h"
+
+#include "grid/runtime/mpi/inf-mpiexec-output.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
+
+#include <signal.h>
+#include <string.h>
+
+#define LOST_DAEMON_TEXT "has lost communication with a remote daemon"
+#define MPI_ERROR_TEXT "*** MPI_ERR_"
+/* The start of the lines that follow a program's error message: a backtrace, and the closing
+ * remarks of the Fortran and R runtimes. */
+#define TRAILER_PATTERN                                                                            \
+  "#\\d+ +0x|at .*:\\d+\\)?$|(.*\\. )?Backtrace( for this error)?:$|Could not print backtrace"     \
+  "|(ERROR )?STOP[ \\d-]*$|Note: The following floating-point|Execution halted$"
+
+/* mpiexec and shells exit with this value plus the number of the signal that killed a child. */
+#define SIGNAL_BASE 128
+
+void
+inf_epilogue_clear (InfEpilogue *self)
+{
+  g_free (self->last_output[0]);
+  g_free (self->last_output[1]);
+  g_free (self->node);
+  *self = (InfEpilogue){ 0 };
+}
+
+static const char *
+find_after (const char *line, const char *words)
+{
+  const char *found = strstr (line, words);
+
+  return found ? found + strlen (words) : NULL;
+}
+
+/* Only the first rank that mpiexec names counts, because its failure ends the others. */
+static void
+take_rank (InfEpilogue *self, const char *number)
+{
+  if (self->has_rank || !number || !g_ascii_isdigit (*number))
+    return;
+  self->rank = (guint)g_ascii_strtoull (number, NULL, 10);
+  self->has_rank = TRUE;
+}
+
+static void
+read_mpiexec (InfEpilogue *self, const char *line)
+{
+  const char *aborter = find_after (line, "MPI_ABORT was invoked on rank ");
+  const char *process = find_after (line, "Process name: [");
+  const char *node = strstr (line, " process rank ") ? find_after (line, " on node ") : NULL;
+
+  if (node && !self->has_rank && !self->node)
+    self->node = g_strndup (node, strcspn (node, " "));
+  self->is_aborted = self->is_aborted || aborter;
+  if (strstr (line, LOST_DAEMON_TEXT))
+    self->has_lost_daemon = TRUE;
+  /* Ranks are numbered differently in other communicators. */
+  if (strstr (line, "MPI_COMM_WORLD"))
+    take_rank (self, aborter);
+  take_rank (self, find_after (line, " process rank "));
+  if (process && strchr (process, ','))
+    take_rank (self, strrchr (process, ',') + 1);
+}
+
+static gboolean
+is_trailer (const char *line)
+{
+  static GRegex *regex;
+
+  if (g_once_init_enter (&regex))
+    g_once_init_leave (&regex,
+                       g_regex_new (TRAILER_PATTERN, G_REGEX_RAW | G_REGEX_ANCHORED, 0, NULL));
+  return g_regex_match (regex, line, 0, NULL);
+}
+
+/* Returns FALSE for a row of punctuation, a backtrace, and Open MPI's own "[host:pid] …" lines
+ * unless they name the error of an MPI call. */
+gboolean
+inf_epilogue_is_informative (const char *line)
+{
+  const char *colon = line + strcspn (line, " :");
+
+  if (*line == '[' && *colon == ':' && colon[1 + strspn (colon + 1, G_CSET_DIGITS)] == ']')
+    return strstr (line, MPI_ERROR_TEXT) != NULL;
+  if (g_str_equal (line, INF_STEP_MODULE_NOTICE) || g_str_has_prefix (line, INF_STEP_TASK_NOTICE))
+    return FALSE;
+  for (const char *c = line; *c; c = g_utf8_next_char (c))
+    if (g_unichar_isalnum (g_utf8_get_char (c)))
+      return !is_trailer (line);
+  return FALSE;
+}
+
+static void
+read_program (InfEpilogue *self, const char *line, gboolean is_error)
+{
+  char **last_output = &self->last_output[is_error ? 1 : 0];
+
+  if (!inf_epilogue_is_informative (line))
+    return;
+  g_free (*last_output);
+  *last_output = g_strdup (strstr (line, MPI_ERROR_TEXT) ? find_after (line, "*** ") : line);
+}
+
+/* Returns: (nullable): where mpiexec's dashes begin. They may follow a rank's partial line. */
+static const char *
+find_frame (const char *line)
+{
+  const char *end = line + strlen (line), *dashes = end;
+
+  while (dashes > line && dashes[-1] == '-')
+    dashes--;
+  return end - dashes == INF_MPIEXEC_N_DASHES ? dashes : NULL;
+}
+
+/* Returns FALSE if @text, the next lines of standard error, has no message of mpiexec. */
+gboolean
+inf_epilogue_may_be_from_mpiexec (const InfEpilogue *self, const char *text, gsize size_bytes)
+{
+  return self->is_framed || memmem (text, size_bytes, INF_MPIEXEC_FRAME, INF_MPIEXEC_N_DASHES);
+}
+
+/**
+ * inf_epilogue_add_line:
+ * @line: the next line of the output, in UTF-8, without the newline
+ * @is_error: whether it came on standard error
+ */
+void
+inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error)
+{
+  const char *frame = is_error ? find_frame (line) : NULL;
+  g_autofree char *unfinished = frame ? g_strndup (line, frame - line) : NULL;
+
+  if (is_error && self->is_framed)
+    read_mpiexec (self, line);
+  else
+    read_program (self, frame ? unfinished : line, is_error);
+  if (frame)
+    self->is_framed = !self->is_framed;
+}
+
+static const char *
+explain_status (guint exit_status)
+{
+  switch (exit_status)
+    {
+    case SIGNAL_BASE + SIGSEGV:
+      return "had a segmentation fault, usually caused by an invalid pointer or array index";
+    case SIGNAL_BASE + SIGILL:
+      return "hit an illegal instruction; the program was probably built for a newer processor, so "
+             "rebuild it without -march=native";
+    case SIGNAL_BASE + SIGFPE:
+      return "had an arithmetic exception, usually caused by a division by zero";
+    case SIGNAL_BASE + SIGBUS:
+      return "had a bus error, usually caused by a full disk or /dev/shm";
+    case SIGNAL_BASE + SIGKILL:
+      return "was killed, probably because it ran out of memory; try a larger --memory";
+    case SIGNAL_BASE + SIGABRT:
+      return "aborted, usually because of a failed assertion or an uncaught exception";
+    case SIGNAL_BASE + SIGSYS:
+      return "made a system call for another architecture, which the sandbox does not allow";
+    default:
+      return NULL;
+    }
+}
+
+/* After these signals, the last output is only the end of a backtrace. */
+static gboolean
+has_crashed (const InfEpilogue *self, guint exit_status)
+{
+  return !self->is_aborted && explain_status (exit_status) && exit_status != SIGNAL_BASE + SIGABRT;
+}
+
+/* Returns: (nullable): the program's last error line, or the name of the signal that ended it */
+const char *
+inf_epilogue_get_error_line (const InfEpilogue *self, guint exit_status)
+{
+  if (self->has_lost_daemon && !self->has_rank)
+    return NULL;
+  return has_crashed (self, exit_status) ? g_strsignal ((int)exit_status - SIGNAL_BASE)
+                                         : self->last_output[1];
+}
+
+/**
+ * inf_epilogue_explain:
+ * @exit_status: the exit status of mpiexec
+ * @host: (nullable): the name of the failed rank's host
+ *
+ * Returns: (transfer full): the rank that ended the job, the likely cause and the program's last
+ *   output, as far as they are known; may be ""
+ */
+char *
+inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host)
+{
+  const char *what = self->is_aborted ? "called MPI_Abort" : explain_status (exit_status);
+  const char *words = self->last_output[1] ? self->last_output[1] : self->last_output[0];
+
+  if (self->has_lost_daemon && !self->has_rank)
+    return g_strdup ("Open MPI lost contact with its daemon on a host");
+  if (!what && !host && !self->has_rank)
+    return g_strdup (words ? words : "");
+
+  GString *text = g_string_new ("a rank");
+  if (self->has_rank)
+    g_string_printf (text, "rank %u", self->rank);
+  if (host)
+    g_string_append_printf (text, " on %s", host);
+  g_string_append_printf (text, " %s", what ? what : "failed");
+  if (words && !has_crashed (self, exit_status))
+    g_string_append_printf (text, "; last output: %s", words);
+  return g_string_free (text, FALSE);
+}
+
+/**
+ * inf_epilogue_find_lost_daemon:
+ * @text: a piece of mpiexec's error output
+ *
+ * Finds the message that mpiexec prints when one of its daemons ends, whatever the reason. The
+ * message blames the network.
+ *
+ * Returns: the offset of the message, including the line of dashes above it; -1 if there is none
+ */
+gssize
+inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes)
+{
+  const char *start = size_bytes > 0
+                          ? memmem (text, size_bytes, LOST_DAEMON_TEXT, strlen (LOST_DAEMON_TEXT))
+                          : NULL;
+
+  if (!start)
+    return -1;
+  while (start > text && start[-1] != '\n')
+    start--;
+  /* Without the dashes, the program itself printed these words. */
+  gssize offset = start - text - 1 - INF_MPIEXEC_N_DASHES;
+  for (int i = 0; offset >= 0 && i < INF_MPIEXEC_N_DASHES; i++)
+    if (text[offset + i] != '-')
+      return -1;
+  return MAX (offset, -1);
+}

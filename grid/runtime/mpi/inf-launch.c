@@ -1,0 +1,396 @@
+#include "grid/runtime/mpi/inf-launch.h"
+
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "common/inf-paths.h"
+#include "grid/runtime/mpi/inf-batch-protocol.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+/**
+ * inf_launch_configure_sandbox:
+ * @config: a host's sandbox
+ * @log: (nullable): the absolute path of a FIFO on this machine, for a copy of the ranks' output
+ *
+ * Adds the helper programs that start a job.
+ */
+void
+inf_launch_configure_sandbox (InfSandboxConfig *config, const char *log)
+{
+  g_autofree char *step = inf_paths_helper ("infinity-step");
+  g_autofree char *tee = inf_paths_helper ("infinity-tee");
+  g_autofree char *ucx = inf_paths_helper ("infinity-ucx.so");
+
+  inf_sandbox_config_add_bind (config, step, INF_STEP_PATH);
+  inf_sandbox_config_add_bind (config, tee, INF_TEE_PATH);
+  inf_sandbox_config_add_bind (config, ucx, INF_UCX_LIBRARY_PATH);
+  if (log)
+    inf_sandbox_config_add_bind (config, log, INF_TEE_LOG_PATH);
+}
+
+static guint
+count_ranks (const InfLaunchCommand *commands, guint n_commands)
+{
+  guint n_ranks = 0;
+
+  for (guint i = 0; i < n_commands; i++)
+    n_ranks += commands[i].n_ranks;
+  return n_ranks;
+}
+
+static guint
+count_capacity (const InfLaunchHost *hosts, guint n_hosts)
+{
+  guint n_ranks = 0;
+
+  for (guint i = 0; i < n_hosts; i++)
+    n_ranks += hosts[i].n_ranks;
+  return n_ranks;
+}
+
+static gboolean
+check_launch (const InfLaunch *launch, GError **error)
+{
+  guint n_ranks = count_ranks (launch->commands, launch->n_commands);
+
+  if (n_ranks == 0 || n_ranks > count_capacity (launch->hosts, launch->n_hosts))
+    return inf_error_set (error, INF_ERROR_INVALID, "cannot place %u ranks on %u hosts", n_ranks,
+                          launch->n_hosts);
+  if (n_ranks > 1 && !launch->launcher && !launch->output_file)
+    return inf_error_set (error, INF_ERROR_INVALID, "cannot start %u ranks without Open MPI",
+                          n_ranks);
+  for (guint i = 0; i < launch->n_commands; i++)
+    {
+      const char *program = launch->commands[i].program;
+
+      if (*program && *program != '-' && (*program == '/' || !strchr (program, '/')))
+        continue;
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid program '%s': expected an absolute path or a program name",
+                            program);
+    }
+  return TRUE;
+}
+
+static void
+add_word (GString *setup, const char *word)
+{
+  g_string_append_len (setup, word, (gssize)strlen (word) + 1);
+}
+
+static void
+add_words (GString *setup, const char *const *words)
+{
+  for (; words && *words; words++)
+    add_word (setup, *words);
+}
+
+static void
+add_number (GString *setup, gint64 number)
+{
+  g_string_append_printf (setup, "%" G_GINT64_FORMAT "%c", number, '\0');
+}
+
+/* Adds what comes between the variables and the first host's command. */
+static void
+end_environment (GString *setup, const InfLaunchBatch *batch)
+{
+  gsize list_bytes, controls_bytes;
+  guint n_strings = 0;
+
+  add_word (setup, "");
+  if (!batch)
+    return;
+  const char *list = g_bytes_get_data (batch->list, &list_bytes);
+  const char *controls = g_bytes_get_data (batch->controls, &controls_bytes);
+  for (gsize i = 0; i < list_bytes; i++)
+    n_strings += list[i] == '\0';
+  add_word (setup, INF_BATCH_MARK);
+  add_word (setup, batch->array_id);
+  add_number (setup, batch->limit_us);
+  add_number (setup, batch->task_limit_us);
+  add_number (setup, batch->grace_us);
+  add_number (setup, batch->has_lines);
+  add_number (setup, batch->has_one_folder);
+  add_word (g_string_append_len (setup, controls, (gssize)controls_bytes), "");
+  add_number (setup, n_strings / 2);
+  g_string_append_len (setup, list, (gssize)list_bytes);
+}
+
+/* Writes a host file with exactly the job's ranks, spread evenly. */
+static void
+add_exact_host_file (GString *setup, const InfLaunch *launch)
+{
+  g_autofree guint *counts = g_new0 (guint, launch->n_hosts);
+
+  for (guint n = count_ranks (launch->commands, launch->n_commands), i = 0; n > 0;
+       i = (i + 1) % launch->n_hosts)
+    if (counts[i] < launch->hosts[i].n_ranks)
+      counts[i]++, n--;
+  for (guint i = 0; i < launch->n_hosts; i++)
+    {
+      g_autofree char *address = inf_sandbox_address_text (launch->hosts[i].index);
+      g_string_append_printf (setup, "%s slots=%u # cpus=%u\n", address, counts[i],
+                              launch->hosts[i].n_slots);
+    }
+  g_string_append_c (setup, '\0');
+}
+
+static void
+add_host_file (GString *setup, const InfLaunch *launch)
+{
+  if (launch->output_file || (launch->launcher && !launch->mpi))
+    {
+      add_exact_host_file (setup, launch);
+      return;
+    }
+  /* MPI_Comm_spawn() across hosts fails in Open MPI 4.1.4 and 5.0.7 if mpiexec has ranks of its
+   * own. A job with free slots may spawn, so its first host gets a separate daemon. */
+  if (launch->launcher && launch->n_hosts > 1
+      && count_ranks (launch->commands, launch->n_commands)
+             < count_capacity (launch->hosts, launch->n_hosts))
+    g_string_append_printf (setup, INF_STEP_FIRST_HOST_ALIAS " slots=%u\n#",
+                            launch->hosts[0].n_ranks);
+  for (guint i = 0; i < launch->n_hosts; i++)
+    {
+      g_autofree char *address = inf_sandbox_address_text (launch->hosts[i].index);
+      g_string_append_printf (setup, "%s slots=%u\n", address, launch->hosts[i].n_ranks);
+    }
+  g_string_append_c (setup, '\0');
+}
+
+static const char *const hydra_env[] = {
+  "HYDRA_LAUNCHER=rsh",
+  "HYDRA_LAUNCHER_EXEC=" INF_STEP_PATH,
+  /* A job script has Slurm's variables, but no Slurm. */
+  "HYDRA_RMK=user",
+  /* The remote shell forwards the variables, except those that describe the first host. */
+  "HYDRA_ENV=none",
+  "HWLOC_PLUGINS_PATH=/nonexistent",
+  /* MPICH uses UCX or libfabric between hosts. Their other transports fail in the sandbox. */
+  "UCX_TLS=self,tcp",
+  "FI_PROVIDER=tcp",
+  NULL,
+};
+
+/* Adds the variables with which any call of mpiexec on the first host uses the job's hosts. */
+static void
+add_mpi_env (GString *setup, const InfLaunch *launch)
+{
+  g_auto (GStrv) env = inf_open_mpi_build_env (launch->mpi);
+
+  add_words (setup, (const char *const *)env);
+  add_words (setup, launch->mpi->job_parameters);
+  /* Frequent polling for sockets only delays messages in shared memory. */
+  if (launch->n_hosts == 1)
+    add_word (setup, "OMPI_MCA_mpi_event_tick_rate=-1");
+  /* Open MPI 4 would take the first orted in PATH. Open MPI 5 finds its own daemon. */
+  if (launch->mpi->major == 4 && g_path_is_absolute (launch->launcher))
+    {
+      g_autofree char *dir = g_path_get_dirname (launch->launcher);
+      g_string_append_printf (setup, "OMPI_MCA_orte_launch_agent=%s/orted%c", dir, '\0');
+    }
+  /* mpiexec forwards its own parameters to the ranks, and they may override those from -x. */
+  for (const char *const *entry = launch->rank_env; entry && *entry; entry++)
+    if (g_str_has_prefix (*entry, "OMPI_MCA_"))
+      add_word (setup, *entry);
+}
+
+/* Adds a command that chooses among @commands by its rank; see infinity-tee.c. */
+static void
+add_selector (GString *setup, const InfLaunchCommand *commands, guint n_commands)
+{
+  add_words (setup, (const char *[]){ INF_TEE_PATH, "--select", NULL });
+  for (guint i = 0; i < n_commands; i++)
+    {
+      add_number (setup, commands[i].n_ranks);
+      add_word (g_string_append_c (setup, '='), commands[i].program);
+      for (const char *const *word = commands[i].args; word && *word; word++)
+        add_word (g_string_append_c (setup, '='), *word);
+    }
+}
+
+/* Open MPI 5 puts its own directories first in LD_LIBRARY_PATH, but only on the other hosts. Ranks
+ * must load the same libraries everywhere. */
+static void
+add_library_path (GString *setup, const InfLaunch *launch)
+{
+  const char *path = g_environ_getenv ((char **)launch->software_env, "LD_LIBRARY_PATH");
+
+  if (launch->mpi->major == 4 || g_environ_getenv ((char **)launch->rank_env, "LD_LIBRARY_PATH"))
+    return;
+  add_word (setup, "-x");
+  add_word (g_string_append (setup, "LD_LIBRARY_PATH="), path ? path : "");
+}
+
+/* Adds @commands as a single application context of mpiexec. */
+static void
+add_context (GString *setup, const InfLaunch *launch, const InfLaunchCommand *commands,
+             guint n_commands)
+{
+  add_words (setup, (const char *[]){ launch->mpi ? "--wdir" : "-wdir", launch->working_dir, "-np",
+                                      NULL });
+  add_number (setup, count_ranks (commands, n_commands));
+  for (const char *const *entry = launch->rank_env; launch->mpi && entry && *entry; entry++)
+    add_words (setup, (const char *[]){ "-x", *entry, NULL });
+  if (launch->mpi)
+    add_library_path (setup, launch);
+  /* mpiexec has no way to quote a ":", which may also be the value of a placeholder. */
+  if (launch->batch || n_commands > 1 || (commands->args && g_strv_contains (commands->args, ":")))
+    add_selector (setup, commands, n_commands);
+  else
+    {
+      add_word (setup, commands->program);
+      add_words (setup, commands->args);
+    }
+}
+
+/* Debian's and Ubuntu's builds of Open MPI 5 crash on "a : b"
+ * (github.com/open-mpi/ompi/issues/13303). */
+static gboolean
+supports_several_contexts (const InfLaunch *launch)
+{
+  return !launch->mpi || launch->mpi->major == 4
+         || (g_path_is_absolute (launch->launcher)
+             && !g_str_has_prefix (launch->launcher, "/usr/bin/"));
+}
+
+static void
+add_mpiexec (GString *setup, const InfLaunch *launch)
+{
+  guint n_together = supports_several_contexts (launch) ? 1 : launch->n_commands;
+
+  if (!launch->mpi)
+    add_words (setup, launch->rank_env);
+  end_environment (setup, launch->batch);
+  add_words (setup, (const char *[]){ launch->launcher, "mpiexec", NULL });
+  /* Ranks fill one host after another, unless that would leave the last host idle. */
+  if (launch->mpi
+      && count_ranks (launch->commands, launch->n_commands)
+             <= count_capacity (launch->hosts, launch->n_hosts - 1))
+    add_words (setup, (const char *[]){ "--map-by", "node", NULL });
+  for (guint i = 0; i < launch->n_commands; i += n_together)
+    {
+      if (i > 0)
+        add_word (setup, ":");
+      add_context (setup, launch, launch->commands + i, n_together);
+    }
+}
+
+/* mpiexec would add 0.1 s to each array task, and 2 s to one that fails. A task with a single slot
+ * starts by itself, as under Slurm, and can still call MPI_Init(). */
+static gboolean
+is_singleton (const InfLaunch *launch)
+{
+  return launch->batch && count_capacity (launch->hosts, launch->n_hosts) == 1;
+}
+
+/* Adds the rest of the environment and the command for a process that runs without mpiexec, which
+ * would take longer than all the rest of a short job. */
+static void
+add_lone_process (GString *setup, const InfLaunch *launch)
+{
+  if (launch->launcher)
+    add_word (setup, "OMPI_MCA_ess_singleton_isolated=1");
+  add_words (setup, launch->rank_env);
+  add_words (setup, (const char *[]){ "OMPI_COMM_WORLD_RANK=0", "OMPI_COMM_WORLD_SIZE=1",
+                                      "OMPI_COMM_WORLD_LOCAL_RANK=0",
+                                      "OMPI_COMM_WORLD_LOCAL_SIZE=1", NULL });
+  end_environment (setup, launch->batch);
+  add_words (setup, (const char *[]){ INF_TEE_PATH, INF_TEE_PATH, "--alone",
+                                      launch->commands->program, NULL });
+  add_words (setup, launch->commands->args);
+}
+
+static void
+add_script (GString *setup, const InfLaunch *launch)
+{
+  if (launch->launcher)
+    add_word (g_string_append (setup, INF_STEP_LAUNCHER_VARIABLE "="), launch->launcher);
+  add_words (setup, launch->rank_env);
+  end_environment (setup, launch->batch);
+  add_words (setup, (const char *[]){ INF_TEE_PATH, INF_TEE_PATH, "--script", INF_STEP_PATH,
+                                      "--script", launch->output_file,
+                                      launch->error_file ? launch->error_file : launch->output_file,
+                                      launch->commands->program, NULL });
+  add_words (setup, launch->commands->args);
+}
+
+static int
+open_frame (const GString *setup, GError **error)
+{
+  const InfStepFrameHeader header = { g_htonl (INF_STEP_SETUP), g_htonl ((guint32)setup->len) };
+
+  if (setup->len > INF_STEP_MAX_FRAME_BYTES)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                           "the job's arguments and environment are too long");
+      return -1;
+    }
+  inf_autofd int fd = memfd_create ("infinity-setup", MFD_CLOEXEC);
+  if (fd >= 0 && pwrite (fd, &header, sizeof header, 0) == sizeof header
+      && pwrite (fd, setup->str, setup->len, sizeof header) == (gssize)setup->len)
+    return g_steal_fd (&fd);
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot prepare the job's command");
+  return -1;
+}
+
+/**
+ * inf_launch_open_setup:
+ * @position: the host's position in the list of hosts, from 0
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE or #INF_ERROR_FAILED
+ *
+ * Creates the standard input for `infinity-step` on one host. It makes the first host run the job's
+ * command, and every other host a step server.
+ *
+ * Returns: (transfer full): a file descriptor, or -1
+ */
+int
+inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error)
+{
+  g_autoptr (GString) setup = g_string_new (NULL);
+
+  if (!check_launch (launch, error))
+    return -1;
+  add_host_file (setup, launch);
+  add_word (setup, launch->working_dir);
+  add_words (setup, launch->software_env);
+  if (launch->functions)
+    add_word (g_string_append (setup, INF_STEP_FUNCTIONS_VARIABLE "="), launch->functions);
+  if (launch->launcher && launch->mpi)
+    add_mpi_env (setup, launch);
+  else if (launch->launcher)
+    add_words (setup, hydra_env);
+  if (position > 0)
+    add_word (setup, "");
+  else if (launch->output_file)
+    add_script (setup, launch);
+  else if (launch->launcher && !is_singleton (launch))
+    add_mpiexec (setup, launch);
+  else
+    add_lone_process (setup, launch);
+  return open_frame (setup, error);
+}
+
+/**
+ * inf_launch_encode_controls:
+ * @skipped: (nullable): a guint32 for each place to skip; at most 1024
+ *
+ * Returns: (transfer full): the controls of a batch; see inf-batch-protocol.h
+ */
+GBytes *
+inf_launch_encode_controls (guint n_allowed, gboolean ends_turn, GBytes *skipped)
+{
+  GString *line = g_string_new (NULL);
+  gsize size_bytes = 0;
+  const guint32 *places = skipped ? g_bytes_get_data (skipped, &size_bytes) : NULL;
+
+  g_string_printf (line, "%u %d", n_allowed, !!ends_turn);
+  for (gsize i = 0; i < size_bytes / sizeof *places; i++)
+    g_string_append_printf (line, " %u", places[i]);
+  return g_string_free_to_bytes (g_string_append_c (line, '\n'));
+}

@@ -1,0 +1,45 @@
+#pragma once
+
+#include "grid/runtime/mpi/inf-step-protocol.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define INF_STEP_EXIT_LAUNCHER_CALLED 126
+#define INF_STEP_LAUNCHER_CALLED_TEXT                                                              \
+  "The program called a launcher such as mpirun, which cannot run inside a job. "                  \
+  "Pass the MPI program itself to 'infinity run'.\n"
+
+/* Like execvp(), but searches the working directory after PATH, as Slurm and Open MPI do. */
+static inline void
+inf_step_exec (char **argv)
+{
+  char path[NAME_MAX + sizeof "./"];
+
+  execvp (argv[0], argv);
+  int saved = errno;
+  if (!strchr (argv[0], '/') && snprintf (path, sizeof path, "./%s", argv[0]) < (int)sizeof path)
+    execvp (path, argv);
+  if (errno == ENOENT)
+    errno = saved;
+}
+
+/* Makes every launcher that this rank may call create the marker file. */
+static inline void
+inf_step_intercept_launchers (const char *marker_path)
+{
+  const char *path = getenv ("PATH");
+  char *new_path;
+
+  if (asprintf (&new_path, "PATH=" INF_STEP_STUB_DIR ":%s", path ? path : "/usr/bin:/bin") > 0)
+    putenv (new_path);
+  /* The real mpirun can still be called by its path. Version 4 refuses to run inside a rank, but
+   * creates its XML output file first. Version 5 runs the stub as its wrapper or remote shell. */
+  setenv ("OMPI_MCA_orte_xml_file", marker_path, 1);
+  setenv ("PRTE_MCA_odls_base_exec_agent", INF_STEP_STUB_DIR "/mpirun", 1);
+  setenv ("PRTE_MCA_plm_ssh_agent", INF_STEP_STUB_DIR "/mpirun", 1);
+}

@@ -1,0 +1,31 @@
+#include "grid/runtime/mpi/inf-thread-count.h"
+
+#include <stdlib.h>
+
+/* A word that means "number of threads", followed by the number: "-ntomp 2", "--num-threads=2",
+ * "-pk omp 2", "nthreads=2". Options such as "--threads-per-block" do not match. */
+#define PATTERN                                                                                    \
+  "(?:^|\\s)-{0,2}(?:(?:(?:n|num|max|omp|openmp|cpu)[-_]?)*threads?|(?:nt?)?omp|openmp)"           \
+  "(?:=|\\s+)([1-9][0-9]{0,2})(?:\\s|$)"
+
+/**
+ * inf_thread_count_find:
+ * @args: (array zero-terminated=1): a program's arguments, which may contain a shell command
+ *
+ * Finds a thread count on a command line. Some programs refuse to run if `OMP_NUM_THREADS` differs
+ * from it, and others silently prefer the variable.
+ *
+ * Returns: the count, or 0 if there is none
+ */
+guint
+inf_thread_count_find (const char *const *args)
+{
+  g_autoptr (GRegex) regex = g_regex_new (PATTERN, G_REGEX_CASELESS | G_REGEX_RAW, 0, NULL);
+  g_autofree char *line = g_strjoinv (" ", (char **)args);
+  g_autoptr (GMatchInfo) match = NULL;
+
+  if (!g_regex_match (regex, line, 0, &match))
+    return 0;
+  g_autofree char *number = g_match_info_fetch (match, 1);
+  return (guint)atoi (number);
+}

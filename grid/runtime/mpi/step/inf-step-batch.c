@@ -1,0 +1,436 @@
+#include "grid/runtime/mpi/step/inf-step-batch.h"
+
+#include "grid/runtime/mpi/inf-batch-protocol.h"
+#include "grid/runtime/mpi/inf-step-exec.h"
+#include "grid/runtime/mpi/step/inf-step-agent.h"
+#include "grid/runtime/mpi/step/inf-step-frame.h"
+#include "grid/runtime/mpi/step/inf-step-mpirun.h"
+#include "grid/runtime/mpi/step/inf-step-placeholders.h"
+#include "grid/runtime/mpi/step/inf-step-processes.h"
+#include "grid/runtime/mpi/step/inf-step-report.h"
+#include "grid/runtime/mpi/step/inf-step-script.h"
+#include "grid/runtime/mpi/step/inf-step-undo.h"
+
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/vfs.h>
+#include <sys/wait.h>
+
+/* The task runner of a batch. It takes the place of the infinity-tee around a lone process or a job
+ * script. See "Batches" in docs/internals/launch.md. */
+
+#define FLUSH_US 100000
+/* The submitter repeats the controls every second while it is online. */
+#define TURN_END_VALID_US 3000000
+/* How long output is still copied after a task has exited, if it left processes behind. */
+#define DRAIN_US 500000
+/* The OOM killer may kill only the task. The sandbox then needs up to its MAX_WATCH_MS to notice,
+ * and to end the batch while that task is still the current one. */
+#define OOM_NOTICE_US 1500000
+/* For the time between the start of the lease and that of the runner. */
+#define START_MARGIN_US 1000000
+/* Tasks start during this part of the lease, even if the host allows it only one task's limit. */
+#define MIN_START_PART 16
+/* A host returns at most 250,000 files. */
+#define MAX_NEW_FILES 100000
+/* Temporary files count toward the memory limit, which is about the size of their file systems. */
+#define MAX_SCRATCH_PART 8
+
+/* The positions in the commands of add_lone_process() and add_script() in inf-launch.c. */
+enum
+{
+  LONE_PROGRAM = 3,
+  SCRIPT_OUTPUT = 5,
+  SCRIPT_ERROR,
+  SCRIPT_PROGRAM,
+};
+
+static struct
+{
+  char **words;
+  char **command;
+  size_t command_length;
+  enum
+  {
+    KIND_LONE,
+    KIND_SCRIPT,
+    KIND_LAUNCHER,
+  } kind;
+  int signals_fd, controls_fd;
+  size_t n_tasks, n_allowed;
+  bool *is_skipped;
+  long long turn_over_until_us;
+  long long flush_us;
+  InfStepAgentState hosts; /* whether any host is stopping or lost */
+} batch;
+
+typedef struct
+{
+  size_t place;
+  pid_t pid;
+  int fds[2]; /* its output and error; -1 after their end */
+  int status; /* -1 until it has exited */
+  long long start_us, exit_us;
+  bool is_timed_out;
+} Task;
+
+static long long
+get_setting (InfBatchWord index)
+{
+  return atoll (batch.words[index]);
+}
+
+static void
+apply_controls (char *line)
+{
+  size_t n_allowed = strtoul (line, &line, 10);
+
+  batch.n_allowed = MIN (n_allowed, batch.n_tasks);
+  batch.turn_over_until_us = strtoul (line, &line, 10) ? inf_step_now_us () + TURN_END_VALID_US : 0;
+  while (*line == ' ')
+    {
+      size_t place = strtoul (line + 1, &line, 10);
+
+      if (place < batch.n_tasks)
+        batch.is_skipped[place] = true;
+    }
+}
+
+static void
+read_controls (void)
+{
+  char line[INF_BATCH_MAX_CONTROLS_BYTES];
+  ssize_t n = read (batch.controls_fd, line, sizeof line);
+
+  if (n == 0)
+    batch.controls_fd = -1;
+  if (n <= 0 || line[n - 1] != '\n')
+    return;
+  line[n - 1] = '\0';
+  apply_controls (line);
+}
+
+/* The host is outside the namespace, so its signals have no sender. Those of tasks are ignored. */
+static void
+read_signals (void)
+{
+  for (struct signalfd_siginfo info; read (batch.signals_fd, &info, sizeof info) > 0;)
+    if (info.ssi_pid == 0 && (info.ssi_signo == SIGURG || info.ssi_signo == SIGTERM))
+      batch.hosts |= INF_STEP_AGENT_STOPPING;
+}
+
+/* Returns whether a process is still handling the SIGTERM of its time limit. */
+static bool
+call_hosts (InfStepAgentRequest request)
+{
+  InfStepAgentState state = inf_step_agents_call (request);
+
+  batch.hosts |= state & ~INF_STEP_AGENT_SAVING;
+  return state & INF_STEP_AGENT_SAVING;
+}
+
+static _Noreturn void
+exec_task (char **argv, int out_fd, int error_fd)
+{
+  sigset_t none;
+
+  setpgid (0, 0);
+  dup2 (out_fd, STDOUT_FILENO);
+  dup2 (error_fd, STDERR_FILENO);
+  closefrom (STDERR_FILENO + 1);
+  sigemptyset (&none);
+  sigprocmask (SIG_SETMASK, &none, NULL);
+  if (batch.kind == KIND_SCRIPT)
+    _exit (inf_step_script_run (argv[SCRIPT_OUTPUT], argv[SCRIPT_ERROR], argv + SCRIPT_PROGRAM));
+  if (batch.kind == KIND_LAUNCHER)
+    _exit (inf_step_mpirun_job (argv[0], argv + 2));
+  inf_step_exec (argv + LONE_PROGRAM);
+  /* infinity-tee fails likewise, and explains why. */
+  execv (argv[0], argv + 1);
+  _exit (INF_STEP_EXIT_FAILED);
+}
+
+/* fork() would take longer the more files there are to track. */
+static __attribute__ ((noinline)) pid_t
+spawn (char **argv, int out_fd, int error_fd)
+{
+  pid_t pid = batch.kind == KIND_LONE ? vfork () : fork ();
+
+  if (pid == 0)
+    exec_task (argv, out_fd, error_fd);
+  return pid;
+}
+
+/* Unlike setenv(), this leaks nothing. */
+static void
+set_variables (long long index)
+{
+  static char entries[3][64];
+  long long job_id = (get_setting (INF_BATCH_WORD_ARRAY_ID) + index) % (1 << 26); /* as in Slurm */
+
+  sprintf (entries[0], "SLURM_ARRAY_TASK_ID=%lld", index);
+  sprintf (entries[1], "SLURM_JOB_ID=%lld", job_id);
+  sprintf (entries[2], "SLURM_JOBID=%lld", job_id);
+  for (int i = 0; i < (batch.kind == KIND_SCRIPT ? 3 : 1); i++)
+    putenv (entries[i]);
+}
+
+static bool
+is_program (size_t index)
+{
+  if (batch.kind == KIND_LAUNCHER)
+    return *batch.command[index] == '=' && *batch.command[index - 1] != '=';
+  return index == (batch.kind == KIND_LONE ? LONE_PROGRAM : SCRIPT_PROGRAM);
+}
+
+static bool
+start_task (Task *task)
+{
+  char **item = batch.words + INF_BATCH_WORD_LIST + 2 * task->place;
+  int out[2], err[2];
+
+  if (pipe (out) != 0 || pipe (err) != 0)
+    return false;
+  char **argv = inf_step_need (calloc (batch.command_length + 1, sizeof *argv));
+  memcpy (argv, batch.command, batch.command_length * sizeof *argv);
+  for (size_t i = 1; argv[i]; i++)
+    if (is_program (i))
+      inf_step_placeholders_expand (batch.command + i, batch.kind == KIND_LAUNCHER ? "=" : "",
+                                    item[1], get_setting (INF_BATCH_WORD_HAS_LINES), argv + i);
+  set_variables (atoll (item[0]));
+  task->start_us = inf_step_now_us ();
+  task->pid = spawn (argv, out[1], err[1]);
+  task->fds[0] = out[0];
+  task->fds[1] = err[0];
+  close (out[1]);
+  close (err[1]);
+  for (size_t i = 0; argv[i]; i++)
+    if (argv[i] != batch.command[i])
+      free (argv[i]);
+  free (argv);
+  return task->pid > 0;
+}
+
+static void
+read_output (Task *task, int stream)
+{
+  if (inf_step_report_read_output (task->fds[stream], stream))
+    return;
+  close (task->fds[stream]);
+  task->fds[stream] = -1;
+}
+
+static void
+handle_events (Task *task, long long timeout_us)
+{
+  struct pollfd fds[] = { { task->fds[0], POLLIN },
+                          { task->fds[1], POLLIN },
+                          { batch.controls_fd, POLLIN },
+                          { batch.signals_fd, POLLIN } };
+  int wait_status;
+
+  poll (fds, 4, (int)(timeout_us / 1000) + 1);
+  for (int i = 0; i < 2; i++)
+    if (fds[i].revents)
+      read_output (task, i);
+  if (fds[2].revents)
+    read_controls ();
+  if (!fds[3].revents)
+    return;
+  read_signals ();
+  for (pid_t pid; (pid = waitpid (-1, &wait_status, WNOHANG)) > 0;)
+    if (pid == task->pid && task->status < 0)
+      {
+        task->status = inf_step_exit_status (wait_status);
+        task->exit_us = inf_step_now_us ();
+      }
+}
+
+/* Returns when the task's remaining processes are to be killed. */
+static void
+supervise (Task *task)
+{
+  long long kill_us = task->start_us + get_setting (INF_BATCH_WORD_TASK_LIMIT_US);
+  long long terminate_us = kill_us - get_setting (INF_BATCH_WORD_GRACE_US);
+
+  while (!batch.hosts && !(batch.is_skipped[task->place] && task->status < 0))
+    {
+      long long now_us = inf_step_now_us ();
+
+      if (task->status >= 0 && !task->is_timed_out
+          && (task->status != 128 + SIGKILL || now_us >= task->exit_us + OOM_NOTICE_US)
+          && ((task->fds[0] < 0 && task->fds[1] < 0) || now_us >= task->exit_us + DRAIN_US))
+        return;
+      if (now_us >= batch.flush_us)
+        {
+          inf_step_report_flush ();
+          batch.flush_us = now_us + FLUSH_US;
+          if (task->is_timed_out && (now_us >= kill_us || !call_hosts (INF_STEP_AGENT_POLL)))
+            return;
+        }
+      handle_events (task, batch.flush_us - now_us);
+      if (task->status < 0 && !task->is_timed_out && inf_step_now_us () >= terminate_us)
+        {
+          task->is_timed_out = true;
+          call_hosts (INF_STEP_AGENT_TERMINATE);
+        }
+    }
+}
+
+/* Kills what is left of the task, and reports its end. Returns false if it cannot be undone. */
+static bool
+end_task (Task *task)
+{
+  long long run_us = (task->status < 0 ? inf_step_now_us () : task->exit_us) - task->start_us;
+  int status = task->status < 0 ? 128 + SIGKILL : task->status;
+
+  inf_step_kill_descendants ();
+  if (batch.kind != KIND_LONE)
+    call_hosts (INF_STEP_AGENT_RESET);
+  for (int i = 0; i < 2; i++)
+    while (task->fds[i] >= 0)
+      read_output (task, i);
+  if (!inf_step_report_end_output () && status == 0)
+    status = 1;
+  if (unlink (INF_STEP_MARKER_FILE) == 0 && status == 0)
+    {
+      inf_step_report_add_message (INF_STEP_LAUNCHER_CALLED_TEXT);
+      status = INF_STEP_EXIT_LAUNCHER_CALLED;
+    }
+  /* A host's SIGURG precedes its SIGTERM, so it is pending by now if the task got the latter. */
+  read_signals ();
+  if (!batch.hosts && !batch.is_skipped[task->place] && (task->status >= 0 || task->is_timed_out))
+    inf_step_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
+  else if (!(batch.hosts & INF_STEP_AGENT_LOST) && get_setting (INF_BATCH_WORD_HAS_ONE_FOLDER)
+           && inf_step_undo_roll_back ())
+    inf_step_report_add ("undone %lld", run_us);
+  else
+    return false;
+  return true;
+}
+
+static bool
+is_filling_up (const char *dir)
+{
+  struct statfs info;
+
+  return dir && statfs (dir, &info) == 0 && info.f_type == TMPFS_MAGIC
+         && info.f_blocks - info.f_bfree > info.f_blocks / MAX_SCRATCH_PART;
+}
+
+static bool
+may_start_another (long long last_start_us)
+{
+  long long now_us = inf_step_now_us ();
+
+  return now_us >= batch.turn_over_until_us && now_us <= last_start_us
+         && !inf_step_undo_has_lost_inputs () && !inf_step_report_is_full ()
+         && inf_step_undo_count_new_files () < MAX_NEW_FILES && !is_filling_up (getenv ("TMPDIR"))
+         && !is_filling_up (INF_STEP_DIR);
+}
+
+static int
+run_tasks (void)
+{
+  long long limit_us = get_setting (INF_BATCH_WORD_LIMIT_US) - START_MARGIN_US;
+  long long last_start_us
+      = inf_step_now_us ()
+        + MAX (limit_us - get_setting (INF_BATCH_WORD_TASK_LIMIT_US), limit_us / MIN_START_PART);
+  bool is_first = true, is_clean = true;
+
+  /* An agent notices that its host is stopping only once it runs. */
+  call_hosts (INF_STEP_AGENT_POLL);
+  for (size_t place = 0; is_clean && !batch.hosts && place < batch.n_tasks; place++)
+    {
+      Task task = { place, .status = -1 };
+
+      inf_step_undo_commit ();
+      read_controls ();
+      if (place >= batch.n_allowed || !(is_first || may_start_another (last_start_us)))
+        break;
+      if (batch.is_skipped[place])
+        continue;
+      if (!start_task (&task))
+        {
+          inf_step_fail ("cannot start a task");
+          if (is_first)
+            return 1;
+          break;
+        }
+      is_first = false;
+      inf_step_report_add ("start %zu", place);
+      supervise (&task);
+      is_clean = end_task (&task);
+    }
+  errno = 0;
+  if (is_clean)
+    inf_step_report_add ("%s", inf_step_undo_has_lost_inputs () ? "lossy" : "done");
+  else
+    inf_step_fail ("cannot undo an interrupted task");
+  inf_step_report_flush ();
+  return !is_clean;
+}
+
+/* @words: (array zero-terminated=1): the strings after the environment in the setup
+ * Returns the job's command, which is @words itself unless they start with a batch. */
+char **
+inf_step_batch_find_command (char **words)
+{
+  size_t n_words = 0;
+
+  while (words[n_words])
+    n_words++;
+  if (n_words < INF_BATCH_WORD_LIST || strcmp (words[INF_BATCH_WORD_MARK], INF_BATCH_MARK) != 0)
+    return words;
+  return words
+         + MIN (INF_BATCH_WORD_LIST + 2 * strtoul (words[INF_BATCH_WORD_N_TASKS], NULL, 10),
+                n_words);
+}
+
+/**
+ * inf_step_batch_run:
+ * @words: the #InfBatchWord strings, followed by the command
+ * @server: this host's step server, or 0
+ *
+ * Returns: 0 if the report is complete, whatever the tasks did
+ */
+int
+inf_step_batch_run (char **words, pid_t server)
+{
+  sigset_t all;
+  int wait_status;
+
+  batch.words = words;
+  batch.command = inf_step_batch_find_command (words);
+  while (batch.command[batch.command_length])
+    batch.command_length++;
+  batch.kind = strcmp (batch.command[0], INF_TEE_PATH) != 0 ? KIND_LAUNCHER
+               : strcmp (batch.command[2], "--script") == 0 ? KIND_SCRIPT
+                                                            : KIND_LONE;
+  batch.n_tasks = (size_t)get_setting (INF_BATCH_WORD_N_TASKS);
+  batch.is_skipped = inf_step_need (calloc (batch.n_tasks + 1, sizeof (bool)));
+  apply_controls (words[INF_BATCH_WORD_CONTROLS]);
+  if (!inf_step_agents_start (server))
+    return inf_step_fail ("cannot reach the other hosts");
+
+  /* During its grace period, the sandbox waits only for processes below a wrapper. */
+  sigfillset (&all);
+  sigprocmask (SIG_BLOCK, &all, NULL);
+  prctl (PR_SET_NAME, INF_STEP_WRAPPER_NAME);
+  pid_t runner = fork ();
+  if (runner > 0)
+    return waitpid (runner, &wait_status, 0) == runner ? inf_step_exit_status (wait_status) : 1;
+  if (runner < 0 || (batch.signals_fd = signalfd (-1, &all, SFD_NONBLOCK)) < 0)
+    return inf_step_fail ("cannot start the task runner");
+  prctl (PR_SET_CHILD_SUBREAPER, 1);
+  batch.controls_fd = open (INF_BATCH_CONTROLS_PATH, O_RDONLY | O_NONBLOCK);
+  if (batch.kind == KIND_LONE)
+    inf_step_intercept_launchers (INF_STEP_MARKER_FILE);
+  inf_step_report_open (batch.kind == KIND_LAUNCHER);
+  return run_tasks ();
+}

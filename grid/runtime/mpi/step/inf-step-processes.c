@@ -1,0 +1,149 @@
+#include "grid/runtime/mpi/step/inf-step-processes.h"
+
+#include "grid/runtime/mpi/inf-step-protocol.h"
+
+#include <dirent.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Finds and stops processes on this host. */
+
+/* The sandbox allows no more. */
+#define MAX_PROCESSES 1024
+
+typedef struct
+{
+  pid_t pid, parent;
+  char name[16];
+  unsigned long long blocked, caught; /* signal masks */
+} Process;
+
+static pid_t terminated[MAX_PROCESSES];
+static unsigned n_terminated;
+
+static Process
+read_process (pid_t pid)
+{
+  Process process = { pid };
+  char path[32], line[256];
+
+  snprintf (path, sizeof path, "/proc/%d/status", pid);
+  FILE *status = fopen (path, "re");
+  while (status && fgets (line, sizeof line, status)
+         && sscanf (line, "SigCgt: %llx", &process.caught) != 1)
+    {
+      sscanf (line, "Name: %15s", process.name);
+      sscanf (line, "PPid: %d", &process.parent);
+      sscanf (line, "SigBlk: %llx", &process.blocked);
+    }
+  if (status)
+    fclose (status);
+  return process;
+}
+
+/* Skips this process, and closes @proc at its end. */
+static bool
+read_next (DIR *proc, Process *process)
+{
+  for (struct dirent *entry; proc && (entry = readdir (proc));)
+    if (atoi (entry->d_name) > 0 && atoi (entry->d_name) != getpid ())
+      {
+        *process = read_process (atoi (entry->d_name));
+        return true;
+      }
+  if (proc)
+    closedir (proc);
+  return false;
+}
+
+pid_t
+inf_step_get_parent (pid_t pid)
+{
+  return read_process (pid).parent;
+}
+
+/* Returns whether @parent had any child other than @spared. */
+bool
+inf_step_kill_children (pid_t parent, pid_t spared)
+{
+  bool is_found = false;
+  Process process;
+
+  for (DIR *proc = opendir ("/proc"); read_next (proc, &process);)
+    if (process.parent == parent && process.pid != spared)
+      {
+        kill (process.pid, SIGKILL);
+        is_found = true;
+      }
+  return is_found;
+}
+
+/* Ranks have their own process groups. This process must be their subreaper, so each round finds
+ * the orphans of the previous one. */
+void
+inf_step_kill_descendants (void)
+{
+  while (waitpid (-1, NULL, WNOHANG) >= 0 && inf_step_kill_children (getpid (), 0))
+    wait (NULL);
+}
+
+/* @needs_wrapper: whether a wrapper must be above @process, with no launcher in between */
+static bool
+is_below (Process process, pid_t root, bool needs_wrapper)
+{
+  for (int i = 0; i < MAX_PROCESSES && process.parent > 0; i++)
+    {
+      if (needs_wrapper && strcmp (process.name, INF_STEP_LAUNCHER_NAME) == 0)
+        return false;
+      process = read_process (process.parent);
+      needs_wrapper &= strcmp (process.name, INF_STEP_WRAPPER_NAME) != 0;
+      if (process.pid == root)
+        return !needs_wrapper;
+    }
+  return false;
+}
+
+/* The masks don't show the signals for which a process is waiting in sigwait(). */
+static bool
+handles_sigterm (const Process *process)
+{
+  char text[64];
+
+  snprintf (text, sizeof text, "/proc/%d/wchan", process->pid);
+  FILE *file = fopen (text, "re");
+  bool is_waiting = file && fgets (text, sizeof text, file) && strstr (text, "sigtimedwait");
+  if (file)
+    fclose (file);
+  return is_waiting || ((process->blocked | process->caught) >> (SIGTERM - 1) & 1);
+}
+
+/* Starts the grace period of one array task, as the sandbox does for a whole job: only the programs
+ * that handle SIGTERM get it. */
+void
+inf_step_terminate_descendants (pid_t root)
+{
+  Process process;
+
+  n_terminated = 0;
+  for (DIR *proc = opendir ("/proc"); read_next (proc, &process);)
+    if (strcmp (process.name, INF_STEP_WRAPPER_NAME) == 0 && is_below (process, root, false))
+      kill (process.pid, SIGURG);
+    else if (n_terminated < MAX_PROCESSES && handles_sigterm (&process)
+             && is_below (process, root, true))
+      terminated[n_terminated++] = process.pid;
+  for (unsigned i = 0; i < n_terminated; i++)
+    kill (terminated[i], SIGTERM);
+}
+
+/* Returns whether a process that got that SIGTERM still exists. */
+bool
+inf_step_is_terminating (void)
+{
+  while (n_terminated > 0 && kill (terminated[n_terminated - 1], 0) != 0)
+    n_terminated--;
+  return n_terminated > 0;
+}

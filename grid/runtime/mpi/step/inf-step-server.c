@@ -1,0 +1,260 @@
+#include "grid/runtime/mpi/step/inf-step-server.h"
+
+#include "grid/runtime/mpi/step/inf-step-frame.h"
+#include "grid/runtime/mpi/step/inf-step-processes.h"
+#include "grid/runtime/mpi/step/inf-step-shell.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Runs commands for the job's other hosts. Each connection gets its own process, which starts one
+ * command, forwards its streams, and kills everything that it started when the connection ends. */
+
+/* How long a client may take to send its command, or to disconnect after the exit status. This is
+ * longer than the network outages that a job survives. */
+#define CLIENT_TIMEOUT_S 120
+#define ACCEPT_RETRY_US 100000
+
+typedef struct
+{
+  int socket_fd;
+  int children_fd;
+  int fds[3]; /* the command's standard streams; -1 once closed */
+  pid_t pid;
+  int exit_status;    /* -1 while the command runs */
+  InfStepFrame input; /* standard input that the command has not read yet */
+} Step;
+
+static void
+close_stream (Step *step, int stream)
+{
+  close (step->fds[stream]);
+  step->fds[stream] = -1;
+}
+
+static bool
+start_command (Step *step, const char *line)
+{
+  int pipes[3][2];
+  sigset_t children;
+
+  sigemptyset (&children);
+  sigaddset (&children, SIGCHLD);
+  signal (SIGCHLD, SIG_DFL);
+  sigprocmask (SIG_BLOCK, &children, NULL);
+  step->children_fd = signalfd (-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
+  for (int i = 0; i < 3; i++)
+    if (pipe2 (pipes[i], O_CLOEXEC) != 0)
+      return false;
+  if (step->children_fd < 0 || (step->pid = fork ()) < 0)
+    return false;
+  if (step->pid == 0)
+    {
+      setpgid (0, 0);
+      signal (SIGPIPE, SIG_DFL);
+      sigprocmask (SIG_UNBLOCK, &children, NULL);
+      for (int i = 0; i < 3; i++)
+        dup2 (pipes[i][i != STDIN_FILENO], i);
+      _exit (inf_step_shell_exec (line));
+    }
+  for (int i = 0; i < 3; i++)
+    {
+      close (pipes[i][i != STDIN_FILENO]);
+      step->fds[i] = pipes[i][i == STDIN_FILENO];
+    }
+  return fcntl (step->fds[STDIN_FILENO], F_SETFL, O_NONBLOCK) == 0;
+}
+
+static void
+reap_children (Step *step)
+{
+  struct signalfd_siginfo info;
+  int status;
+
+  while (read (step->children_fd, &info, sizeof info) > 0)
+    ;
+  for (pid_t pid; (pid = waitpid (-1, &status, WNOHANG)) > 0;)
+    if (pid == step->pid && step->exit_status < 0)
+      step->exit_status = inf_step_exit_status (status);
+}
+
+static bool
+receive_input (Step *step)
+{
+  if (!inf_step_frame_read (step->socket_fd, &step->input) || step->input.type != INF_STEP_STDIN)
+    return false;
+  if (step->fds[STDIN_FILENO] < 0)
+    step->input.size_bytes = 0;
+  else if (step->input.size_bytes == 0)
+    close_stream (step, STDIN_FILENO);
+  return true;
+}
+
+static void
+write_input (Step *step)
+{
+  ssize_t n = write (step->fds[STDIN_FILENO], step->input.data, step->input.size_bytes);
+
+  if (n >= 0)
+    {
+      step->input.data += n;
+      step->input.size_bytes -= (size_t)n;
+    }
+  else if (errno != EAGAIN)
+    {
+      close_stream (step, STDIN_FILENO);
+      step->input.size_bytes = 0;
+    }
+}
+
+static bool
+send_output (Step *step, int stream, InfStepFrameType type)
+{
+  char data[INF_STEP_CHUNK_BYTES];
+  ssize_t n = read (step->fds[stream], data, sizeof data);
+
+  if (n <= 0)
+    close_stream (step, stream);
+  return n <= 0 || inf_step_frame_write (step->socket_fd, type, data, (size_t)n);
+}
+
+/* Returns true when the command has exited and all output is sent, false if the client is gone. */
+static bool
+forward (Step *step)
+{
+  while (step->exit_status < 0 || step->fds[STDOUT_FILENO] >= 0 || step->fds[STDERR_FILENO] >= 0)
+    {
+      bool has_input = step->input.size_bytes > 0;
+      struct pollfd wait[] = {
+        { .fd = has_input ? step->fds[STDIN_FILENO] : -1, .events = POLLOUT },
+        { .fd = step->fds[STDOUT_FILENO], .events = POLLIN },
+        { .fd = step->fds[STDERR_FILENO], .events = POLLIN },
+        { .fd = step->socket_fd, .events = has_input ? POLLRDHUP : POLLIN },
+        { .fd = step->children_fd, .events = POLLIN },
+      };
+
+      if (poll (wait, sizeof wait / sizeof *wait, -1) < 0)
+        continue;
+      if (wait[0].revents)
+        write_input (step);
+      if ((wait[1].revents && !send_output (step, STDOUT_FILENO, INF_STEP_STDOUT))
+          || (wait[2].revents && !send_output (step, STDERR_FILENO, INF_STEP_STDERR))
+          || (wait[3].revents && (has_input || !receive_input (step))))
+        return false;
+      if (wait[4].revents)
+        reap_children (step);
+    }
+  return true;
+}
+
+static bool
+receive_environment (int fd)
+{
+  InfStepFrame frame;
+
+  if (!inf_step_frame_read (fd, &frame) || frame.type != INF_STEP_ENV)
+    return false;
+  for (char *entry = frame.data; entry < frame.data + frame.size_bytes; entry += strlen (entry) + 1)
+    {
+      char *copy = strdup (entry);
+
+      if (!copy || (strchr (copy, '=') && putenv (copy) != 0))
+        return false;
+    }
+  return true;
+}
+
+static int
+serve_connection (int fd)
+{
+  Step step = { .socket_fd = fd, .exit_status = -1 };
+  InfStepFrame frame;
+
+  prctl (PR_SET_CHILD_SUBREAPER, 1);
+  setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
+  alarm (CLIENT_TIMEOUT_S);
+  if (!receive_environment (fd) || !inf_step_frame_read (fd, &frame)
+      || frame.type != INF_STEP_COMMAND)
+    return INF_STEP_EXIT_FAILED;
+  alarm (0);
+  if (!start_command (&step, frame.data))
+    return inf_step_fail ("cannot start a command");
+  bool is_complete = forward (&step);
+  inf_step_kill_descendants ();
+  if (!is_complete
+      || !inf_step_frame_write (fd, INF_STEP_EXIT, &(unsigned char){ step.exit_status }, 1))
+    return INF_STEP_EXIT_FAILED;
+  /* Closing with unread input would reset the connection and could discard the exit status. */
+  alarm (CLIENT_TIMEOUT_S);
+  while (inf_step_frame_read (fd, &frame))
+    ;
+  return 0;
+}
+
+/* The job network verifies source addresses, so the address identifies the host. */
+static bool
+is_host_of_job (const char *host_file, struct in_addr peer)
+{
+  char address[INET_ADDRSTRLEN];
+  size_t length = strlen (inet_ntop (AF_INET, &peer, address, sizeof address));
+
+  for (const char *line = host_file; line; line = strchr (line, '\n'))
+    {
+      line += strspn (line, "\n#");
+      if (strncmp (line, address, length) == 0 && line[length] == ' ')
+        return true;
+    }
+  return false;
+}
+
+/**
+ * inf_step_server_run:
+ * @host_file: one "ADDRESS slots=N" line per host; connections from other addresses are closed
+ *
+ * Serves until the sandbox ends.
+ *
+ * Returns: %INF_STEP_EXIT_FAILED, if the server cannot start
+ */
+int
+inf_step_server_run (const char *host_file)
+{
+  struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (INF_STEP_PORT) };
+  int listen_fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+  if (listen_fd < 0 || bind (listen_fd, (struct sockaddr *)&address, sizeof address) != 0
+      || listen (listen_fd, SOMAXCONN) != 0)
+    return inf_step_fail ("cannot listen on port %d", INF_STEP_PORT);
+  prctl (PR_SET_NAME, INF_STEP_LAUNCHER_NAME);
+  /* After an array task, inf-step-agent.c kills the children of this process. */
+  prctl (PR_SET_CHILD_SUBREAPER, 1);
+  signal (SIGCHLD, SIG_IGN);
+  signal (SIGPIPE, SIG_IGN);
+  for (;;)
+    {
+      socklen_t length = sizeof address;
+      int fd = accept4 (listen_fd, (struct sockaddr *)&address, &length, SOCK_CLOEXEC);
+
+      if (fd < 0)
+        {
+          usleep (ACCEPT_RETRY_US);
+          continue;
+        }
+      if (is_host_of_job (host_file, address.sin_addr) && fork () == 0)
+        {
+          close (listen_fd);
+          _exit (serve_connection (fd));
+        }
+      close (fd);
+    }
+}

@@ -1,0 +1,38 @@
+#include "grid/runtime/net/inf-net-protocol.h"
+
+static gboolean
+check_header (gpointer record, GError **error)
+{
+  const InfNetHeader *header = record;
+
+  return header->source_index != header->destination_index
+         || inf_field_reject (error, "the source and the destination are the same");
+}
+
+static const InfField net_header_fields[] = {
+  { "job-id", INF_FIXED_BYTES (InfNetHeader, job_id) },
+  { "source-index", INF_UINT32 (InfNetHeader, source_index), .min = 1,
+    .max = INF_MAX_PARTICIPANTS },
+  { "source-port", INF_UINT16 (InfNetHeader, source_port), .min = 1 },
+  { "destination-index", INF_UINT32 (InfNetHeader, destination_index), .min = 1,
+    .max = INF_MAX_PARTICIPANTS },
+  { "destination-port", INF_UINT16 (InfNetHeader, destination_port), .min = 1 },
+};
+const InfRecordType inf_net_header_type
+    = { "job network header", INF_FIELDS (InfNetHeader, net_header_fields), .max_size_bytes = 256,
+        .check = check_header };
+
+static const InfField direct_request_fields[] = {
+  { "header", INF_RECORD (InfDirectRequest, header, inf_net_header_type) },
+  { "token", INF_FIXED_BYTES (InfDirectRequest, token.bytes) },
+  { "unencrypted", INF_BOOLEAN (InfDirectRequest, is_unencrypted) },
+  { "source-key", INF_FIXED_BYTES (InfDirectRequest, source_key) },
+  { "destination-key", INF_FIXED_BYTES (InfDirectRequest, destination_key) },
+};
+const InfRecordType inf_direct_request_type
+    = { "direct socket request", INF_FIELDS (InfDirectRequest, direct_request_fields),
+        .max_size_bytes = 1024 };
+
+/* Between two hosts of a job. The timeout outlasts an outage, because the listening rank may
+ * already have its end. #INF_ERROR_UNSUPPORTED means that further calls for the job are useless. */
+const InfRpcMethod inf_method_net_direct = { "net.direct", &inf_direct_request_type, NULL, 120000 };

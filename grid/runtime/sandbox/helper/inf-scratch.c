@@ -1,0 +1,104 @@
+#include "grid/runtime/sandbox/helper/inf-scratch.h"
+
+#include "grid/runtime/folder/inf-placeholder.h"
+#include "grid/runtime/sandbox/helper/inf-staging.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Limits for listing the files that a job left in /tmp and /dev/shm. The job may still be
+ * running, so the scan is bounded and follows no links. The names must fit into one message. */
+#define MAX_FILES 50
+#define MAX_PATH_BYTES 512
+#define MAX_ENTRIES 20000
+
+/* Files that are not reported as left behind: session files and caches of Open MPI, OpenMP,
+ * Java, the C library and Infinity. */
+static const char *const ignored[] = {
+  "/tmp/.cache",          "/tmp/hsperfdata_*",     "/dev/shm/__KMP_REGISTERED_LIB_*",
+  "/dev/shm/open_mpi.*",  "/dev/shm/osc_rdma.*",   "/dev/shm/osc_sm.*",
+  "/dev/shm/sem.*",       "/dev/shm/sm_segment.*", "/dev/shm/vader_segment.*",
+  "/dev/shm/.infinity-*",
+};
+
+typedef struct
+{
+  GPtrArray *paths;
+  guint n_entries;
+} Scan;
+
+static gboolean
+is_ignored (const char *path)
+{
+  if (g_str_has_prefix (path, "/infinity/"))
+    path += strlen ("/infinity");
+  for (guint i = 0; i < G_N_ELEMENTS (ignored); i++)
+    if (fnmatch (ignored[i], path, 0) == 0)
+      return TRUE;
+  return FALSE;
+}
+
+static void
+add_path (Scan *scan, const char *path)
+{
+  g_ptr_array_add (scan->paths, g_utf8_make_valid (path, MIN (strlen (path), MAX_PATH_BYTES)));
+}
+
+/* Scans the subdirectory @name of @parent_fd. @path is that subdirectory's path as the job sees
+ * it. */
+static void
+scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
+{
+  int fd = openat (parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+  DIR *stream = fd >= 0 && strlen (path) < MAX_PATH_BYTES ? fdopendir (fd) : NULL;
+  struct dirent *entry;
+  struct stat info;
+
+  if (!stream)
+    {
+      if (fd >= 0)
+        close (fd);
+      add_path (scan, path);
+      return;
+    }
+  while (scan->paths->len < MAX_FILES && scan->n_entries++ < MAX_ENTRIES
+         && (entry = readdir (stream)))
+    {
+      g_autofree char *child = g_strconcat (path, "/", entry->d_name, NULL);
+
+      if (g_str_equal (entry->d_name, ".") || g_str_equal (entry->d_name, "..")
+          || is_ignored (child))
+        continue;
+      /* tmpfs always sets d_type. */
+      if (entry->d_type == DT_DIR)
+        scan_directory (scan, fd, entry->d_name, child);
+      else if (entry->d_type == DT_REG
+               && (fstatat (fd, entry->d_name, &info, AT_SYMLINK_NOFOLLOW) < 0
+                   || !inf_is_placeholder (&info)))
+        add_path (scan, child);
+    }
+  closedir (stream);
+}
+
+/**
+ * inf_scratch_list_files:
+ * @scratch_dir: the job's $TMPDIR, which ends in "/tmp"
+ *
+ * Lists the regular files in the job's `/tmp` and `/dev/shm`, which vanish with the sandbox. A
+ * directory that cannot be read is listed in place of its files.
+ *
+ * Returns: (transfer full): the first 50, as absolute paths inside the sandbox, in valid UTF-8
+ */
+GStrv
+inf_scratch_list_files (const char *scratch_dir)
+{
+  Scan scan = { .paths = g_ptr_array_new () };
+
+  scan_directory (&scan, AT_FDCWD, INF_STAGING_DIR "/tmp", scratch_dir);
+  scan_directory (&scan, AT_FDCWD, INF_STAGING_DIR "/shm", "/dev/shm");
+  g_ptr_array_add (scan.paths, NULL);
+  return (GStrv)g_ptr_array_free (scan.paths, FALSE);
+}

@@ -1,0 +1,285 @@
+#include "grid/runtime/sandbox/helper/inf-staging.h"
+
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "common/inf-portable.h"
+#include "grid/runtime/sandbox/inf-sandbox-config.h"
+#include "grid/runtime/sandbox/helper/inf-job-network.h"
+#include "grid/runtime/sandbox/helper/inf-seccomp.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <sys/statvfs.h>
+
+/* Collects the sandbox's files in the helper's own mount namespace:
+ *
+ *   /tmp/job         the job directory
+ *   /tmp/folder      infinity-folder, if /job is shared
+ *   /tmp/helpers     the portable archive's bubblewrap and libraries, if any
+ *   /tmp/shared      the mount point for the first host's job directory
+ *   /tmp/system      the cache entry, if any; see inf-system-tree.c
+ *   /tmp/usr         the mount point for the overlay of a layer and the host's /usr
+ *   /tmp/root        the mount point for the job's root; see inf-sandbox-root.c
+ *   /tmp/bind-N      the N-th read-only bind mount
+ *   /tmp/etc         passwd, group, hosts, nsswitch.conf, ld.so.preload
+ *   /tmp/tmp, shm    the job's tmpfs mounts
+ *   /tmp/empty       an empty file, mounted over files that must be hidden
+ *   /tmp/seccomp     the seccomp filter
+ *
+ * The job directory may be in a home directory that the lease's uid cannot enter, so the sources
+ * are mounted here before the uid changes. They are opened before /tmp is covered, because they
+ * may be under /tmp. They are opened in this mount namespace, because the kernel cannot bind a
+ * descriptor from another one. */
+
+/* A job that fills a tmpfs should end with "over its memory limit", not with SIGBUS. */
+#define SCRATCH_MARGIN_BYTES (G_GUINT64_CONSTANT (256) << 20)
+/* The approximate kernel memory per tmpfs file. */
+#define INODE_BYTES 1024
+
+static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_DIR "/shm" };
+
+typedef struct
+{
+  InfSandboxConfig *config;
+  GArray *fds; /* job dir, infinity-folder, software, binds; -1 if unused */
+} Sources;
+
+static int
+open_source (const char *path, GError **error)
+{
+  int fd = open (path, O_PATH | O_CLOEXEC);
+
+  if (fd < 0)
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open '%s'", path);
+  return fd;
+}
+
+static gboolean
+add_source (Sources *staging, const char *path, GError **error)
+{
+  int fd = *path ? open_source (path, error) : -1;
+
+  if (*path && fd < 0)
+    return FALSE;
+  g_array_append_val (staging->fds, fd);
+  return TRUE;
+}
+
+static void
+close_source (gpointer fd)
+{
+  if (*(int *)fd >= 0)
+    close (*(int *)fd);
+}
+
+static gboolean
+open_sources (Sources *staging, GError **error)
+{
+  InfSandboxConfig *config = staging->config;
+
+  if (!add_source (staging, config->job_dir, error)
+      || !add_source (staging, config->folder_program, error)
+      || !add_source (staging, config->software_tree, error))
+    return FALSE;
+  for (guint i = 0; i < config->binds->len; i++)
+    {
+      InfSandboxBind *bind = g_ptr_array_index (config->binds, i);
+      if (!add_source (staging, bind->host_path, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+static gboolean
+mount_one (int fd, const char *target, GError **error)
+{
+  g_autofree char *source = g_strdup_printf ("/proc/self/fd/%d", fd);
+  struct stat info;
+
+  if (fstat (fd, &info) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stat '%s'", target);
+  if (S_ISDIR (info.st_mode))
+    {
+      if (mkdir (target, 0755) < 0)
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", target);
+    }
+  else
+    {
+      int made = open (target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+      if (made < 0)
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", target);
+      close (made);
+    }
+  if (mount (source, target, NULL, MS_BIND | MS_REC, NULL) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot bind '%s'", target);
+  return TRUE;
+}
+
+static gboolean
+write_text (const char *path, const char *text, GError **error)
+{
+  if (!g_file_set_contents_full (path, text, -1, G_FILE_SET_CONTENTS_NONE, 0644, error))
+    return FALSE;
+  if (g_str_has_prefix (text, "#!") && chmod (path, 0755) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot set the mode of '%s'", path);
+  return TRUE;
+}
+
+static char *
+hosts_text (InfSandboxConfig *config)
+{
+  GString *text = g_string_new ("127.0.0.1 localhost\n");
+
+  for (guint i = 0; i < config->hosts->len; i++)
+    {
+      const InfSandboxHost *host = config->hosts->pdata[i];
+      g_autofree char *address = inf_sandbox_address_text (host->index);
+
+      g_string_append_printf (text, "%s %s job-%u\n", address, host->name, host->index);
+    }
+  return g_string_free (text, FALSE);
+}
+
+static const char *
+get_user_name (const InfSandboxConfig *config)
+{
+  for (guint i = 0; i < config->env->len; i++)
+    {
+      const InfSandboxVariable *variable = config->env->pdata[i];
+
+      if (g_str_equal (variable->name, "USER"))
+        return variable->value;
+    }
+  return "job";
+}
+
+static gboolean
+write_files (Sources *staging, GError **error)
+{
+  g_autofree char *hosts = hosts_text (staging->config);
+  /* The file's format cannot represent these characters. */
+  const char *home = strpbrk (staging->config->home, ":\n") ? "/" : staging->config->home;
+  g_autofree char *passwd = g_strdup_printf ("%s:x:1000:1000:job:%s:/bin/bash\n",
+                                             get_user_name (staging->config), home);
+
+  if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'",
+                                INF_STAGING_DIR "/etc");
+  /* UCX, which MPICH uses, takes the names of network interfaces from the links in /sys. */
+  if (mkdir (INF_STAGING_INTERFACES, 0755) < 0
+      || symlink ("../../devices/virtual/net/" INF_JOB_NETWORK_INTERFACE,
+                  INF_STAGING_INTERFACES "/" INF_JOB_NETWORK_INTERFACE)
+             < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'",
+                                INF_STAGING_INTERFACES);
+  return write_text (INF_STAGING_DIR "/etc/passwd", passwd, error)
+         && write_text (INF_STAGING_DIR "/etc/group", "job:x:1000:\n", error)
+         && write_text (INF_STAGING_DIR "/etc/nsswitch.conf",
+                        "passwd: files\ngroup: files\nhosts: files\n", error)
+         && write_text (INF_STAGING_DIR "/etc/hosts", hosts, error)
+         && write_text (INF_STAGING_PRELOAD_LIST, INF_MMAP_LIBRARY_PATH "\n", error)
+         && write_text (INF_STAGING_EMPTY, "", error);
+}
+
+static gboolean
+write_filter (gboolean polls_memory, GError **error)
+{
+  inf_autofd int fd = open (INF_STAGING_SECCOMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+
+  if (fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", INF_STAGING_SECCOMP);
+  return inf_seccomp_write (fd, polls_memory, error);
+}
+
+static gboolean
+bind_sources (Sources *staging, GError **error)
+{
+  const char *dirs[]
+      = { INF_STAGING_SHARED, INF_STAGING_SYSTEM, INF_STAGING_USR, INF_STAGING_ROOT };
+
+  if (!mount_one (g_array_index (staging->fds, int, 0), INF_STAGING_JOB, error))
+    return FALSE;
+  if (*staging->config->folder_program
+      && !mount_one (g_array_index (staging->fds, int, 1), INF_STAGING_FOLDER_PROGRAM, error))
+    return FALSE;
+  if (*staging->config->software_tree
+      && !mount_one (g_array_index (staging->fds, int, 2), INF_STAGING_SYSTEM, error))
+    return FALSE;
+  for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
+    if (mkdir (dirs[i], 0755) < 0 && errno != EEXIST)
+      return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dirs[i]);
+  for (guint i = 3; i < staging->fds->len; i++)
+    {
+      g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 3);
+      if (!mount_one (g_array_index (staging->fds, int, i), target, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+/* Mounts the job's /tmp and /dev/shm. They are mounted here instead of by bubblewrap, so that
+ * their usage can be measured. */
+static gboolean
+mount_scratch (const InfSandboxLimits *limits, GError **error)
+{
+  guint64 size_bytes = limits->scratch_bytes ?: limits->memory_bytes + SCRATCH_MARGIN_BYTES;
+  g_autofree char *options = g_strdup_printf ("mode=1777,size=%" G_GUINT64_FORMAT, size_bytes);
+
+  for (guint i = 0; i < G_N_ELEMENTS (scratch_dirs); i++)
+    if (mkdir (scratch_dirs[i], 0755) < 0
+        || mount ("scratch", scratch_dirs[i], "tmpfs", MS_NOSUID | MS_NODEV, options) < 0)
+      return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", scratch_dirs[i]);
+  return TRUE;
+}
+
+/**
+ * inf_staging_count_scratch_bytes:
+ *
+ * Returns: the memory used by the job's `/tmp` and `/dev/shm`; call it in the namespace that
+ *   mounted them
+ */
+guint64
+inf_staging_count_scratch_bytes (void)
+{
+  guint64 size_bytes = 0;
+  struct statvfs info;
+
+  for (guint i = 0; i < G_N_ELEMENTS (scratch_dirs); i++)
+    if (statvfs (scratch_dirs[i], &info) == 0)
+      size_bytes += (guint64)(info.f_blocks - info.f_bfree) * info.f_frsize
+                    + (guint64)(info.f_files - info.f_ffree) * INODE_BYTES;
+  return size_bytes;
+}
+
+/**
+ * inf_staging_mount:
+ * @error: names the path
+ *
+ * Populates %INF_STAGING_DIR. The calling thread must have its own mount namespace, which this
+ * function makes private.
+ */
+gboolean
+inf_staging_mount (InfSandboxConfig *config, GError **error)
+{
+  g_autoptr (GArray) fds = g_array_new (FALSE, FALSE, sizeof (int));
+  Sources staging = { config, fds };
+  g_autofree char *portable = inf_portable_find (".");
+  inf_autofd int portable_fd = -1;
+
+  g_array_set_clear_func (fds, close_source);
+  if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stop mount propagation for '/'");
+  if (!open_sources (&staging, error)
+      || (portable && (portable_fd = open_source (portable, error)) < 0))
+    return FALSE;
+  if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", INF_STAGING_DIR);
+  if (portable && !mount_one (portable_fd, INF_STAGING_PORTABLE, error))
+    return FALSE;
+  return bind_sources (&staging, error) && write_files (&staging, error)
+         && mount_scratch (&config->limits, error) && write_filter (config->polls_memory, error);
+}

@@ -1,7 +1,0 @@
-#pragma once
-
-#include "grid/sandbox/helper/inf-mount-tree.h"
-#include "grid/sandbox/inf-sandbox-config.h"
-
-gboolean inf_shared_paths_add (InfMountTree *tree, InfSandboxConfig *config, int system_fd,
-                               int folder_fd, GError **error);

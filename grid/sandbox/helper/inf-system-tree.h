@@ -1,6 +1,0 @@
-#pragma once
-
-#include "grid/sandbox/inf-sandbox-config.h"
-
-gboolean inf_system_tree_mount (InfSandboxConfig *config, GError **error);
-gboolean inf_system_tree_overlay_usr (int layer_usr_fd, const char *target, GError **error);

@@ -1,5 +1,0 @@
-#pragma once
-
-#include "grid/sandbox/inf-sandbox-probe.h"
-
-gboolean inf_sandbox_probe_parse_line (const char *output, const char *name, char **ret_found);

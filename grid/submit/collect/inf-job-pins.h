@@ -1,0 +1,18 @@
+#pragma once
+
+#include "discovery/files/inf-store-pins.h"
+#include "spec/inf-file-list.h"
+#include "grid/submit/job/inf-job-store.h"
+
+/* Keeps the input and output files of jobs in the file store while the jobs need them. */
+typedef struct _InfJobPins InfJobPins;
+
+InfJobPins *inf_job_pins_new (InfStore *store, InfJobStore *job_store);
+void inf_job_pins_free (InfJobPins *self);
+
+void inf_job_pins_set_inputs (InfJobPins *self, const InfJob *job, InfStorePins *pins);
+void inf_job_pins_add_part (InfJobPins *self, const InfJobPart *part, const InfFileList *outputs);
+void inf_job_pins_replace_parts (InfJobPins *self, const InfJob *job, GPtrArray *parts);
+void inf_job_pins_release_parts (InfJobPins *self, const InfJob *job);
+gboolean inf_job_pins_has_outputs (InfJobPins *self, const InfJob *job);
+GArray *inf_job_pins_list_retained (InfJobPins *self);

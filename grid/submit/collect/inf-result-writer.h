@@ -1,0 +1,34 @@
+#pragma once
+
+#include "discovery/files/inf-store.h"
+#include "grid/submit/job/inf-job-store.h"
+#include "grid/submit/stage/inf-job-handover.h"
+#include "results/inf-results.h"
+
+#include <glib.h>
+
+typedef struct _InfResultWriter InfResultWriter;
+
+InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
+                                        InfJobStore *job_store);
+void inf_result_writer_free (InfResultWriter *writer);
+
+void inf_result_writer_hold_inputs (InfResultWriter *writer, InfJob *job, InfStorePins *pins);
+void inf_result_writer_release_inputs (InfResultWriter *writer, InfJob *job);
+void inf_result_writer_hand_over (InfResultWriter *writer, GTask *task);
+gboolean inf_result_writer_has_outputs (InfResultWriter *writer, InfJob *job,
+                                        const InfJobHost *host);
+gboolean inf_result_writer_add_outputs (InfResultWriter *writer, InfJob *job,
+                                        const InfJobHost *host, InfFileList *outputs,
+                                        GBytes *statement, GError **error);
+gboolean inf_result_writer_set_checkpoint (InfResultWriter *writer, InfJob *job, InfFileList *files,
+                                           GBytes *statement, GError **error);
+void inf_result_writer_prune_outputs (InfResultWriter *writer, InfJob *job);
+void inf_result_writer_save (InfResultWriter *writer, InfJob *job, GTask *task);
+void inf_result_writer_release_outputs (InfResultWriter *writer, InfJob *job);
+void inf_result_writer_merge (InfResultWriter *writer, InfJob *array, InfJob *batch, GTask *task);
+gboolean inf_result_writer_has_result (InfResultWriter *writer, const char *name);
+
+GArray *inf_result_writer_list_retained (InfResultWriter *writer);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultWriter, inf_result_writer_free)

@@ -1,0 +1,312 @@
+#include "grid/submit/job/inf-job-private.h"
+
+#include "common/inf-credits.h"
+#include "grid/lease/inf-lease-times.h"
+
+/* Computes a job's cost, and keeps it within the maximum that the user accepted. An attempt starts
+ * only if its whole remaining time fits into what the earlier attempts have left. */
+
+#define MAX_TOP_UP_INTERVAL_US (10 * G_TIME_SPAN_MINUTE)
+#define MIN_TOP_UP_US (100 * G_TIME_SPAN_MILLISECOND)
+
+__extension__ typedef unsigned __int128 Wide;
+
+/* Returns @amount times @factor divided by @divisor, rounded up and capped. */
+static guint64
+scale (guint64 amount, guint64 factor, guint64 divisor)
+{
+  return (guint64)MIN (((Wide)amount * factor + divisor - 1) / divisor, G_MAXINT64);
+}
+
+static guint64
+add (guint64 a, guint64 b)
+{
+  return (guint64)MIN ((Wide)a + b, G_MAXINT64);
+}
+
+static guint64
+sum_spent (GPtrArray *hosts)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    sum += ((InfJobHost *)hosts->pdata[i])->spent_ucredits;
+  return sum;
+}
+
+static void
+set_paid (GPtrArray *hosts, guint round, const InfPeerId *peer_id, guint64 ucredits)
+{
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      InfJobHost *host = hosts->pdata[i];
+      if (host->round == round && inf_peer_id_equal (&host->peer_id, peer_id))
+        {
+          host->spent_ucredits = ucredits;
+          host->promised_ucredits = 0;
+        }
+    }
+}
+
+/**
+ * inf_job_set_paid:
+ * @round: the number of the plan (choice of hosts) in which @peer_id was leased
+ * @ucredits: the amount last promised to the host, which may exceed the cost of the time used
+ *
+ * Records the final payment for a lease that was closed without the host's confirmation. The job
+ * may already be finished.
+ */
+void
+inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 ucredits)
+{
+  set_paid (job->hosts, round, peer_id, ucredits);
+  set_paid (job->past_hosts, round, peer_id, ucredits);
+}
+
+/**
+ * inf_job_get_spent_ucredits:
+ *
+ * Returns: the total paid to all hosts in all attempts
+ */
+guint64
+inf_job_get_spent_ucredits (const InfJob *job)
+{
+  return sum_spent (job->hosts) + sum_spent (job->past_hosts);
+}
+
+static gboolean
+is_listed (GPtrArray *listed, const InfJobHost *host)
+{
+  for (guint i = 0; i < listed->len; i++)
+    if (inf_peer_id_equal (&((InfJobHost *)listed->pdata[i])->peer_id, &host->peer_id))
+      return TRUE;
+  return FALSE;
+}
+
+static guint64
+sum_spent_on (GPtrArray *hosts, const InfPeerId *peer_id)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    if (inf_peer_id_equal (&((InfJobHost *)hosts->pdata[i])->peer_id, peer_id))
+      sum += ((InfJobHost *)hosts->pdata[i])->spent_ucredits;
+  return sum;
+}
+
+/* Returns the total paid to @peer_id in all attempts. */
+guint64
+inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id)
+{
+  return sum_spent_on (job->hosts, peer_id) + sum_spent_on (job->past_hosts, peer_id);
+}
+
+/* Returns the rate of @host, or its mean over the paid time if other attempts had other rates. */
+guint64
+inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host)
+{
+  double paid_s = 0;
+
+  for (guint i = 0; i < job->hosts->len + job->past_hosts->len; i++)
+    {
+      const InfJobHost *other = i < job->hosts->len ? job->hosts->pdata[i]
+                                                    : job->past_hosts->pdata[i - job->hosts->len];
+
+      if (other->price_ucredits > 0 && inf_peer_id_equal (&other->peer_id, &host->peer_id))
+        paid_s += (double)other->spent_ucredits / (double)other->price_ucredits;
+    }
+  if (paid_s <= 0)
+    return host->price_ucredits;
+  return (guint64)((double)inf_job_get_spent_on_ucredits (job, &host->peer_id) / paid_s + 0.5);
+}
+
+/**
+ * inf_job_list_paid_hosts:
+ *
+ * Returns: (transfer container) (element-type InfJobHost): each current host, and each earlier host
+ *   that was paid. Their inf_job_get_spent_on_ucredits() add up to inf_job_get_spent_ucredits()
+ */
+GPtrArray *
+inf_job_list_paid_hosts (const InfJob *job)
+{
+  GPtrArray *listed = g_ptr_array_new ();
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    g_ptr_array_add (listed, job->hosts->pdata[i]);
+  for (guint i = 0; i < job->past_hosts->len; i++)
+    {
+      InfJobHost *host = job->past_hosts->pdata[i];
+      if (host->spent_ucredits > 0 && !is_listed (listed, host))
+        g_ptr_array_add (listed, host);
+    }
+  return listed;
+}
+
+/**
+ * inf_job_spec_quote:
+ * @rate_ucredits: the highest cost per second of any hosts that the job may get
+ * @time_us: the running time of an attempt
+ *
+ * Returns: the maximum cost of all attempts, including those that end just in time to be retried
+ *   with added software
+ */
+guint64
+inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint64 time_us)
+{
+  /* Even without retries, a job that resumes repeats the work since its checkpoint. */
+  guint n_retries = MAX (spec->retries, inf_job_spec_resumes (spec) ? 1u : 0u);
+  /* An array repeats the tasks of lost hosts for as long as its maximum cost allows. */
+  guint n_attempts
+      = 1 + MAX (n_retries, inf_job_spec_is_array (spec) ? INF_JOB_SPEC_DEFAULT_RETRIES : 0u);
+  guint64 time_s = scale ((guint64)time_us, 1, G_USEC_PER_SEC), total_s = time_s * n_attempts;
+
+  if (inf_job_spec_can_add_software (spec))
+    total_s += MIN (time_s, INF_JOB_MAX_SOFTWARE_RUN_US / G_USEC_PER_SEC)
+               * INF_JOB_MAX_SOFTWARE_RETRIES;
+  return inf_credits_round_up (scale (rate_ucredits, total_s, 1));
+}
+
+/* Returns the bills of @hosts, and the vouchers of those that have sent no bill. */
+static guint64
+sum_owed (GPtrArray *hosts)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      sum = add (sum, MAX (host->spent_ucredits, host->promised_ucredits));
+    }
+  return sum;
+}
+
+/* Allows the job to cost @quote_ucredits more than it already owes. */
+void
+inf_job_renew_quote (InfJob *job, guint64 quote_ucredits)
+{
+  job->max_cost_ucredits = inf_credits_round_up (
+      add (add (sum_owed (job->past_hosts), sum_owed (job->hosts)), quote_ucredits));
+}
+
+/* Returns the part of the maximum cost that is neither paid nor promised. */
+guint64
+inf_job_get_budget_ucredits (const InfJob *job)
+{
+  guint64 owed_ucredits = add (sum_owed (job->past_hosts), sum_owed (job->hosts));
+
+  return job->max_cost_ucredits - MIN (owed_ucredits, job->max_cost_ucredits);
+}
+
+/* Vouchers count whole milliseconds. */
+guint64
+inf_job_host_get_cost_ucredits (const InfJobHost *host, gint64 time_us)
+{
+  return scale (host->price_ucredits, scale ((guint64)time_us, 1, 1000), 1000);
+}
+
+static guint64
+cost_on_all (const InfJob *job, gint64 time_us)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    sum = add (sum, inf_job_host_get_cost_ucredits (job->hosts->pdata[i], time_us));
+  return sum;
+}
+
+/* Returns the cost of the current hosts until the time limit. */
+guint64
+inf_job_get_attempt_cost_ucredits (const InfJob *job)
+{
+  return cost_on_all (job, inf_job_get_time_left_us (job));
+}
+
+/* Raises the maximum cost in proportion to the time limit, or further if the hosts need that. */
+void
+inf_job_scale_quote (InfJob *job, guint64 old_limit_us)
+{
+  guint64 scaled = scale (job->max_cost_ucredits, job->spec->time_limit_us, old_limit_us);
+  guint64 needed = add (sum_owed (job->past_hosts), inf_job_get_attempt_cost_ucredits (job));
+
+  job->max_cost_ucredits = inf_credits_round_up (MAX (scaled, needed));
+}
+
+/* Raises the funded time of a job that uses its leases. From the launch on, its hosts may hold
+ * vouchers for that time. */
+void
+inf_job_fund (InfJob *job, gint64 funded_us)
+{
+  job->funded_us = CLAMP (funded_us, job->funded_us, inf_job_get_time_left_us (job));
+  for (guint i = 0; job->run.is_metered && i < job->hosts->len; i++)
+    {
+      InfJobHost *host = job->hosts->pdata[i];
+      host->promised_ucredits = inf_job_host_get_cost_ucredits (host, job->funded_us);
+    }
+}
+
+/**
+ * inf_job_find_top_up_us:
+ * @available_ucredits: the credits that no job has reserved
+ *
+ * Replaces the running time that the job has used. If the balance has grown, the job again takes
+ * half of it, or all that it needs if the balance covers that.
+ *
+ * Returns: the new funded time, or 0 if no top-up is due or possible
+ */
+gint64
+inf_job_find_top_up_us (const InfJob *job, guint64 available_ucredits)
+{
+  gint64 limit_us = inf_job_get_time_left_us (job), funded_us = job->funded_us;
+  guint64 rate_ucredits = inf_job_get_price_ucredits (job);
+
+  if (job->state != INF_JOB_RUNNING || job->run.outcome != INF_JOB_OUTCOME_NONE
+      || funded_us >= limit_us || rate_ucredits == 0 || available_ucredits <= job->hosts->len)
+    return 0;
+  gint64 served_us = ((InfJobHost *)job->hosts->pdata[0])->served_us;
+  /* After a restart the time is unknown, and after SIGTERM it is too late. */
+  if (served_us == 0 || served_us >= funded_us - inf_job_grace_us (funded_us))
+    return 0;
+
+  /* The cost of each host is rounded up. */
+  Wide spare_ms = (Wide)(available_ucredits - job->hosts->len) * 1000 / rate_ucredits;
+  gint64 affordable_us = funded_us + (gint64)MIN (spare_ms * 1000, (Wide)limit_us);
+  /* A batch keeps the share that its array gave it. */
+  if (inf_job_is_batch (job))
+    affordable_us = MIN (affordable_us, served_us + job->top_up_us + inf_job_grace_us (served_us));
+  if (affordable_us >= limit_us)
+    return limit_us;
+  gint64 ahead_us
+      = MAX (job->top_up_us + inf_job_grace_us (served_us), (affordable_us - served_us) / 2);
+  gint64 wanted_us = MIN (served_us + ahead_us, limit_us), new_us = MIN (wanted_us, affordable_us);
+  gboolean is_due = wanted_us == limit_us
+                    || wanted_us - funded_us >= MIN (ahead_us / 8, MAX_TOP_UP_INTERVAL_US);
+
+  return is_due && new_us >= MIN (funded_us + MIN_TOP_UP_US, limit_us) ? new_us : 0;
+}
+
+/* Returns whether the job waits for more credits when they run out, instead of failing. */
+gboolean
+inf_job_pauses_for_credits (const InfJob *job)
+{
+  return inf_job_is_prepaid (job) && inf_job_spec_resumes (job->spec);
+}
+
+/**
+ * inf_job_get_price_ucredits:
+ *
+ * Returns: the combined price of the leased hosts, in micro-credits per second
+ */
+guint64
+inf_job_get_price_ucredits (const InfJob *job)
+{
+  guint64 price_ucredits = 0;
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    {
+      const InfJobHost *host = job->hosts->pdata[i];
+      if (host->lease >= INF_JOB_LEASE_HELD
+          && !g_uint64_checked_add (&price_ucredits, price_ucredits, host->price_ucredits))
+        return G_MAXUINT64;
+    }
+  return price_ucredits;
+}

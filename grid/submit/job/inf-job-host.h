@@ -1,0 +1,98 @@
+#pragma once
+
+#include "common/record/inf-record.h"
+#include "discovery/identity/inf-peer-id.h"
+#include "spec/inf-job-id.h"
+#include "views/inf-network-use.h"
+
+#include <glib.h>
+
+/**
+ * InfJobLease:
+ * @INF_JOB_LEASE_NONE: not requested yet, or refused
+ * @INF_JOB_LEASE_REQUESTED: no reply yet; the host may already have granted it
+ * @INF_JOB_LEASE_HELD: signed by the host
+ * @INF_JOB_LEASE_CLOSING: being released or settled
+ * @INF_JOB_LEASE_CLOSED: released, settled, or abandoned because the host is unreachable
+ */
+typedef enum
+{
+  INF_JOB_LEASE_NONE,
+  INF_JOB_LEASE_REQUESTED,
+  INF_JOB_LEASE_HELD,
+  INF_JOB_LEASE_CLOSING,
+  INF_JOB_LEASE_CLOSED,
+} InfJobLease;
+
+typedef enum
+{
+  INF_JOB_CONTACT_OK,
+  INF_JOB_CONTACT_LOST, /* the host became unreachable in this attempt */
+  INF_JOB_CONTACT_DEAD, /* it is known to be down, so no requests are sent to it */
+} InfJobContact;
+
+/* Reset whenever the job enters a state, and not saved. */
+typedef struct
+{
+  gboolean has_replied; /* to the request of that state */
+
+  /* Only reported in RUNNING. */
+  gint64 cpu_milli;         /* the cores that the job uses, times 1000; -1 if unknown */
+  gint64 memory_used_bytes; /* -1 if unknown */
+  gint64 network_bytes_s;   /* likewise */
+  gint64 busy_us;           /* the time of the last report of processor use, or of the first one */
+  gboolean is_idle;         /* the job has had almost no processor time for a minute */
+} InfJobHostStateData;
+
+/**
+ * InfJobHost:
+ * @index: the host's number in the job's virtual network, counted from 2 in the order in which the
+ *   hosts were chosen
+ * @slots: the number of slots leased
+ * @price_ucredits: the host's price, in micro-credits per second
+ * @lease_id: the id of the lease; all zero until %INF_JOB_LEASE_HELD
+ * @signed_lease: (nullable): set once the lease is held
+ * @spent_ucredits: the amount paid to the host
+ * @promised_ucredits: the most that the host's vouchers allow it to bill; 0 once it is paid
+ * @attempt: the number of the attempt that used the host
+ * @round: the number of the plan that chose the host; a job gets a new plan after each refusal or
+ *   retry
+ * @address: (nullable): the host's IP address when it was chosen
+ * @cores: the number of cores of the machine
+ * @run_us: how long the program ran; 0 until it has ended
+ * @seen_unix_us: when the host last reported on the program, or 0
+ * @served_us: the running time that the host has reported; not saved
+ *
+ * A host in one attempt of a job. Only the state machine modifies it.
+ */
+typedef struct
+{
+  InfPeerId peer_id;
+  char *name;
+  guint index;
+  guint slots;
+  guint64 price_ucredits;
+  InfJobLease lease;
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  GBytes *signed_lease;
+  InfJobContact contact;
+  guint64 spent_ucredits;
+  guint64 promised_ucredits;
+  guint attempt;
+  guint round;
+  char *address;
+  guint cores;
+  gint64 run_us;
+  gint64 seen_unix_us;
+  gint64 served_us;
+  InfNetworkUse network;
+  InfJobHostStateData in_state;
+} InfJobHost;
+
+extern const InfRecordType inf_job_host_type;
+
+InfJobHost *inf_job_host_new (const InfPeerId *peer_id, const char *name, guint slots,
+                              guint64 price_ucredits);
+void inf_job_host_reset_state (InfJobHost *host);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobHost, inf_record_unref)

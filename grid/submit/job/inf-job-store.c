@@ -1,0 +1,769 @@
+#include "grid/submit/job/inf-job-store.h"
+
+#include "common/inf-db.h"
+#include "common/inf-error.h"
+#include "common/record/inf-message.h"
+
+#include <string.h>
+
+/* Each job is one row. `spec` and `record` hold the job as messages; the other
+ * columns are for queries and for inspection with the sqlite3 shell. Name counters have their
+ * own table, so that a new job never reuses the result folder of a removed one. */
+
+#define FIRST_HOST_INDEX 2
+#define MAX_PREFIX_BYTES 256
+#define COLUMNS "spec, record, name"
+
+struct _InfJobStore
+{
+  gatomicrefcount ref_count;
+  InfDb *db;
+};
+
+static const char tables[]
+    = "CREATE TABLE jobs ("
+      "  id TEXT PRIMARY KEY NOT NULL, name TEXT NOT NULL UNIQUE, state TEXT NOT NULL,"
+      "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
+      "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
+      /* `save_error` is why the result was not saved. */
+      "  save_error TEXT, undelivered INTEGER NOT NULL,"
+      "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL,"
+      "  is_batch INTEGER NOT NULL);"
+      /* Each kind of job listing has an index, so that no listing reads jobs that it does not
+       * show. */
+      "CREATE INDEX jobs_by_time ON jobs (is_batch, submitted_unix_us);"
+      "CREATE INDEX jobs_by_end ON jobs (is_batch, finished, submitted_unix_us);"
+      "CREATE INDEX jobs_by_state ON jobs (is_batch, state, submitted_unix_us);"
+      "CREATE INDEX jobs_by_delivery ON jobs (is_batch, undelivered, submitted_unix_us);"
+      "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
+      "CREATE TABLE tasks (id INTEGER PRIMARY KEY, job TEXT NOT NULL, record BLOB NOT NULL);"
+      "CREATE INDEX tasks_by_job ON tasks (job);"
+      /* The array of each removed batch whose host may still send a bill. */
+      "CREATE TABLE unbilled (batch TEXT PRIMARY KEY NOT NULL, job TEXT NOT NULL);"
+      "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);"
+      /* Each row lists the output files from one host in one attempt. */
+      "CREATE TABLE parts ("
+      "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
+      "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
+      "  PRIMARY KEY (job, host, round, is_copy));";
+
+const InfDbSchema inf_job_store_schema
+    = { .label = "job store", .application_id = 0x496e664a /* "InfJ" */, .sql = tables };
+
+/* Deletes the rows that a crash may have left behind for jobs that no longer need them. */
+static const char delete_stale_parts[]
+    = "DELETE FROM parts WHERE job NOT IN (SELECT id FROM jobs WHERE needs_parts);"
+      "DELETE FROM tasks WHERE job NOT IN (SELECT id FROM jobs);"
+      "DELETE FROM unbilled WHERE job NOT IN (SELECT id FROM jobs);"
+      "DELETE FROM inputs WHERE job NOT IN (SELECT id FROM jobs WHERE needs_inputs);";
+
+/**
+ * inf_job_store_open:
+ * @path: the database file, which is created if needed; its directory must exist
+ * @error: as for inf_db_open()
+ *
+ * Returns: (transfer full) (nullable): the store. Use inf_db_when_saved() to wait until writes are
+ *   on disk
+ */
+InfJobStore *
+inf_job_store_open (const char *path, GError **error)
+{
+  g_autoptr (InfJobStore) store = g_new0 (InfJobStore, 1);
+
+  g_atomic_ref_count_init (&store->ref_count);
+  store->db = inf_db_open (path, &inf_job_store_schema, error);
+  if (!store->db)
+    return NULL;
+  /* If the disk is full, the cleanup is left for the next start. */
+  inf_db_run (store->db, delete_stale_parts, NULL);
+  return g_steal_pointer (&store);
+}
+
+InfJobStore *
+inf_job_store_ref (InfJobStore *store)
+{
+  g_atomic_ref_count_inc (&store->ref_count);
+  return store;
+}
+
+/* Releasing the last reference closes the database. */
+void
+inf_job_store_unref (InfJobStore *store)
+{
+  if (!store || !g_atomic_ref_count_dec (&store->ref_count))
+    return;
+  inf_db_close (store->db);
+  g_free (store);
+}
+
+/**
+ * inf_job_store_next_name:
+ * @base: from inf_job_spec_base_name()
+ * @error: #INF_ERROR_FAILED or #INF_ERROR_EXISTS
+ *
+ * Returns: (transfer full) (nullable): the next unused name of the series @base-1, @base-2, …
+ */
+char *
+inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
+{
+  /* Loop, because the store may already have a job with the generated name. */
+  for (guint tries = 0; tries < 1000; tries++)
+    {
+      g_auto (InfDbQuery) query
+          = inf_db_query (store->db, error,
+                          "INSERT INTO names VALUES (?1, 1) ON CONFLICT (base) DO UPDATE "
+                          "SET last = last + 1 RETURNING ?1 || '-' || last, "
+                          "EXISTS (SELECT 1 FROM jobs WHERE name = ?1 || '-' || last)",
+                          INF_DB_TEXT (base));
+      g_autofree char *name = NULL;
+      gboolean is_taken = TRUE;
+
+      /* The statement commits after its only row. */
+      if (inf_db_next (&query, INF_DB_INTO (name), INF_DB_INTO (is_taken)))
+        inf_db_next (&query);
+      if (query.has_failed)
+        return NULL;
+      if (!is_taken)
+        return g_steal_pointer (&name);
+    }
+  g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "cannot find an unused name for job '%s'", base);
+  return NULL;
+}
+
+static gboolean
+delete_parts (InfJobStore *store, InfJob *job, GError **error)
+{
+  return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1",
+                         INF_DB_TEXT (job->id_text));
+}
+
+static gboolean
+delete_inputs (InfJobStore *store, InfJob *job, GError **error)
+{
+  return inf_db_execute (store->db, error, "DELETE FROM inputs WHERE job = ?1",
+                         INF_DB_TEXT (job->id_text));
+}
+
+/**
+ * inf_job_store_put:
+ * @error: as for inf_db_fail()
+ *
+ * Inserts or updates @job atomically.
+ *
+ * Returns: whether the job was written
+ */
+gboolean
+inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
+{
+  g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
+  g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, job);
+  gboolean is_undelivered
+      = job->save_error || job->has_lost_outputs || job->undelivered[0] || job->withheld[0];
+
+  return inf_db_execute (
+             store->db, error,
+             "INSERT INTO jobs "
+             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14) "
+             "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
+             "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10, undelivered = ?11, "
+             "needs_inputs = ?12, needs_parts = ?13",
+             INF_DB_TEXT (job->id_text), INF_DB_TEXT (job->name),
+             INF_DB_TEXT (inf_job_state_to_text (job->state)),
+             INF_DB_INT (inf_job_is_finished (job)), INF_DB_TEXT (job->reason),
+             INF_DB_INT (job->submitted_unix_us),
+             INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
+             INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered),
+             INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)),
+             INF_DB_INT (inf_job_is_batch (job)))
+         && (inf_job_needs_inputs (job) || delete_inputs (store, job, error))
+         && (inf_job_needs_outputs (job) || delete_parts (store, job, error));
+}
+
+typedef struct
+{
+  GBytes *spec; /* NULL if the column is empty */
+  GBytes *record;
+  char *name;
+} Row;
+
+static void
+row_free (gpointer data)
+{
+  Row *row = data;
+
+  g_clear_pointer (&row->spec, g_bytes_unref);
+  g_clear_pointer (&row->record, g_bytes_unref);
+  g_free (row->name);
+  g_free (row);
+}
+
+static InfJob *
+decode_row (const Row *row, GError **error)
+{
+  g_autoptr (InfJobSpec) spec = NULL;
+  InfJob *job = NULL;
+
+  if (row->spec && row->record)
+    spec = inf_message_decode (&inf_job_spec_stored_type, row->spec, error);
+  else
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "the job record is corrupt");
+  if (spec && inf_job_spec_check (spec, error))
+    job = inf_job_decode (row->record, spec, error);
+  if (!job)
+    g_prefix_error (error, "job %s: ", row->name);
+  return job;
+}
+
+/**
+ * inf_job_rows_read:
+ *
+ * Decodes one row. A corrupt row only causes a warning, so that it cannot hide other jobs or
+ * prevent the node from starting.
+ *
+ * Returns: (transfer full) (nullable): the job, or %NULL if the row is corrupt
+ */
+InfJob *
+inf_job_rows_read (const InfJobRows *rows, guint index)
+{
+  g_autoptr (GError) error = NULL;
+  InfJob *job = decode_row (((GPtrArray *)rows)->pdata[index], &error);
+
+  if (!job)
+    g_warning ("%s", error->message);
+  return job;
+}
+
+guint
+inf_job_rows_get_n (const InfJobRows *rows)
+{
+  return ((GPtrArray *)rows)->len;
+}
+
+void
+inf_job_rows_free (InfJobRows *rows)
+{
+  if (rows)
+    g_ptr_array_unref ((GPtrArray *)rows);
+}
+
+/* Reads all rows of @query, which must select COLUMNS. */
+static InfJobRows *
+read_rows (InfDbQuery *query)
+{
+  g_autoptr (GPtrArray) rows = g_ptr_array_new_with_free_func (row_free);
+  Row row;
+
+  while (
+      inf_db_next (query, INF_DB_INTO (row.spec), INF_DB_INTO (row.record), INF_DB_INTO (row.name)))
+    g_ptr_array_add (rows, g_memdup2 (&row, sizeof row));
+  return query->has_failed ? NULL : (InfJobRows *)g_steal_pointer (&rows);
+}
+
+static GPtrArray *
+read_jobs (InfDbQuery *query)
+{
+  g_autoptr (InfJobRows) rows = read_rows (query);
+  GPtrArray *jobs;
+
+  if (!rows)
+    return NULL;
+  jobs = g_ptr_array_new_with_free_func (inf_record_unref);
+  for (guint i = 0; i < inf_job_rows_get_n (rows); i++)
+    {
+      InfJob *job = inf_job_rows_read (rows, i);
+      if (job)
+        g_ptr_array_add (jobs, job);
+    }
+  return jobs;
+}
+
+static char *
+name_candidates (GPtrArray *jobs)
+{
+  GString *names = g_string_new (NULL);
+
+  for (guint i = 0; i < jobs->len && i < 4; i++)
+    g_string_append_printf (names, "%s%s", i ? ", " : "", ((InfJob *)jobs->pdata[i])->name);
+  if (jobs->len > 4)
+    g_string_append (names, " …");
+  return g_string_free (names, FALSE);
+}
+
+/* Returns: (transfer full) (nullable): the id of the latest job whose SLURM_JOB_ID is @text */
+static char *
+find_slurm_id (InfJobStore *store, const char *text)
+{
+  if (text[strspn (text, "0123456789")] != '\0')
+    return NULL;
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, NULL, "SELECT id FROM jobs WHERE is_batch = 0 ORDER BY submitted_unix_us DESC");
+  for (char *id; inf_db_next (&query, INF_DB_INTO (id)); g_free (id))
+    {
+      g_autofree char *slurm_id = inf_job_id_to_slurm (id);
+
+      if (g_str_equal (slurm_id, text))
+        return id;
+    }
+  return NULL;
+}
+
+/**
+ * inf_job_store_get:
+ * @text: a job's name or id, a prefix of either, or its SLURM_JOB_ID
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if the prefix is ambiguous
+ *
+ * Looks up a job. An exact match takes precedence over prefix matches. A batch is found only by its
+ * full id. An id prefix needs four characters, so that a short name does not match a random id.
+ *
+ * Returns: (transfer full) (nullable): the job
+ */
+InfJob *
+inf_job_store_get (InfJobStore *store, const char *text, GError **error)
+{
+  gsize length = strlen (text);
+
+  if (length == 0 || length > MAX_PREFIX_BYTES || !g_utf8_validate (text, -1, NULL))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "invalid job: expected a job name, an id, or a prefix of either");
+      return NULL;
+    }
+  g_autofree char *id = find_slurm_id (store, text);
+  if (id)
+    text = id;
+  g_auto (InfDbQuery) query
+      = inf_db_query (store->db, error,
+                      "SELECT " COLUMNS " FROM jobs "
+                      "WHERE id = ?1 OR is_batch = 0 AND (substr (name, 1, length (?1)) = ?1 "
+                      "OR length (?1) >= 4 AND substr (id, 1, length (?1)) = lower (?1)) "
+                      "ORDER BY (name = ?1 OR id = ?1) DESC, submitted_unix_us DESC LIMIT 5",
+                      INF_DB_TEXT (text));
+  g_autoptr (GPtrArray) jobs = read_jobs (&query);
+  if (!jobs)
+    return NULL;
+  if (jobs->len == 0)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such job '%s'", text);
+      return NULL;
+    }
+  InfJob *first = jobs->pdata[0];
+  if (jobs->len == 1 || g_str_equal (first->name, text) || g_str_equal (first->id_text, text))
+    return inf_record_ref (first);
+  g_autofree char *names = name_candidates (jobs);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job '%s' is ambiguous: it matches %s", text,
+               names);
+  return NULL;
+}
+
+static gboolean
+count_jobs (InfJobStore *store, const char *where, const char *filter, guint *ret_total,
+            GError **error)
+{
+  g_autofree char *sql = g_strconcat ("SELECT COUNT (*) FROM jobs ", where, NULL);
+  g_auto (InfDbQuery) query = inf_db_query (store->db, error, sql, INF_DB_TEXT (filter));
+
+  return inf_db_next (&query, INF_DB_INTO (*ret_total));
+}
+
+/**
+ * inf_job_store_select:
+ * @filter: %INF_JOB_FILTER_ALL, %INF_JOB_FILTER_ACTIVE for unfinished jobs,
+ *   %INF_JOB_FILTER_UNDELIVERED for jobs with outputs that the user lacks, or a state name.
+ *   Only %INF_JOB_FILTER_BATCHES selects the batches of arrays
+ * @offset: the number of rows to skip
+ * @limit: the maximum number of rows
+ * @ret_total: (out) (optional): the number of jobs that match @filter
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the rows, newest first
+ */
+InfJobRows *
+inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guint limit,
+                      guint *ret_total, GError **error)
+{
+  const char *where = g_str_equal (filter, INF_JOB_FILTER_BATCHES) ? "WHERE is_batch = 1"
+                      : g_str_equal (filter, INF_JOB_FILTER_ALL)   ? "WHERE is_batch = 0"
+                      : g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
+                          ? "WHERE is_batch = 0 AND finished = 0"
+                      : g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED)
+                          ? "WHERE is_batch = 0 AND undelivered = 1"
+                          : "WHERE is_batch = 0 AND state = ?1";
+  g_autofree char *sql
+      = g_strconcat ("SELECT " COLUMNS " FROM jobs ", where,
+                     " ORDER BY submitted_unix_us DESC, rowid DESC LIMIT ?2 OFFSET ?3", NULL);
+
+  if (ret_total && !count_jobs (store, where, filter, ret_total, error))
+    return NULL;
+  g_auto (InfDbQuery) query = inf_db_query (store->db, error, sql, INF_DB_TEXT (filter),
+                                            INF_DB_INT (limit), INF_DB_INT (offset));
+  return read_rows (&query);
+}
+
+/**
+ * inf_job_store_remove:
+ * @error: #INF_ERROR_INVALID if @job is not finished; #INF_ERROR_FAILED
+ *
+ * Returns: whether the job was removed
+ */
+gboolean
+inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
+{
+  if (!inf_job_is_finished (job) && !inf_job_is_batch (job))
+    return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
+                          job->name);
+  return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
+                         INF_DB_TEXT (job->id_text))
+         && delete_inputs (store, job, error) && delete_parts (store, job, error)
+         && inf_db_execute (store->db, error, "DELETE FROM tasks WHERE job = ?1",
+                            INF_DB_TEXT (job->id_text));
+}
+
+/* Removes @batch and moves its cost to @array, atomically. The error is as for inf_db_fail(). */
+gboolean
+inf_job_store_remove_batch (InfJobStore *store, InfJob *array, InfJob *batch, GError **error)
+{
+  gboolean is_unbilled = FALSE;
+
+  inf_job_add_batch_cost (array, batch);
+  for (guint i = 0; i < array->past_hosts->len; i++)
+    is_unbilled |= ((InfJobHost *)array->past_hosts->pdata[i])->round == batch->batch.number;
+
+  gboolean is_written
+      = inf_db_begin (store->db, error) && inf_job_store_put (store, array, error)
+        && inf_job_store_remove (store, batch, error)
+        && (!is_unbilled
+            || inf_db_execute (store->db, error, "INSERT INTO unbilled VALUES (?1, ?2)",
+                               INF_DB_TEXT (batch->id_text), INF_DB_TEXT (array->id_text)));
+  return inf_db_end (store->db, is_written, error);
+}
+
+/* Returns: (transfer full): the id of the job that records the cost of the leases of @job_id */
+char *
+inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, NULL, "SELECT job FROM unbilled WHERE batch = ?1", INF_DB_TEXT (job_id));
+  char *array_id;
+
+  return inf_db_next (&query, INF_DB_INTO (array_id)) ? array_id : g_strdup (job_id);
+}
+
+/* Adds a record to the journal of the array's tasks, which lasts as long as the array. */
+gboolean
+inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GBytes *record, GError **error)
+{
+  return inf_db_execute (store->db, error, "INSERT INTO tasks VALUES (NULL, ?1, ?2)",
+                         INF_DB_TEXT (array->id_text), INF_DB_BYTES (record));
+}
+
+/* Returns: (transfer full) (nullable) (element-type GBytes): that journal, oldest record first */
+GPtrArray *
+inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error)
+{
+  g_auto (InfDbQuery) query
+      = inf_db_query (store->db, error, "SELECT record FROM tasks WHERE job = ?1 ORDER BY id",
+                      INF_DB_TEXT (array->id_text));
+  g_autoptr (GPtrArray) records = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
+  GBytes *record;
+
+  while (inf_db_next (&query, INF_DB_INTO (record)))
+    g_ptr_array_add (records, record ?: g_bytes_new (NULL, 0));
+  return query.has_failed ? NULL : g_steal_pointer (&records);
+}
+
+/**
+ * inf_job_store_put_inputs:
+ * @job_id: the job's full id as text
+ * @files: the list of the job's input files as they were at submission, encoded by
+ *   inf_job_snapshot_encode()
+ * @error: as for inf_db_fail()
+ *
+ * Stores the job's input list. It is kept while inf_job_needs_inputs().
+ */
+gboolean
+inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files, GError **error)
+{
+  return inf_db_execute (store->db, error, "INSERT OR REPLACE INTO inputs VALUES (?1, ?2)",
+                         INF_DB_TEXT (job_id), INF_DB_BYTES (files));
+}
+
+/**
+ * inf_job_store_get_inputs:
+ * @job_id: the job's full id as text
+ * @error: #INF_ERROR_NOT_FOUND or #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the list that inf_job_store_put_inputs() saved
+ */
+GBytes *
+inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, error, "SELECT files FROM inputs WHERE job = ?1", INF_DB_TEXT (job_id));
+  GBytes *files = NULL;
+
+  inf_db_next (&query, INF_DB_INTO (files));
+  if (!files && !query.has_failed)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                         "the list of the job's inputs is missing");
+  return files;
+}
+
+static char **
+list_ids (InfJobStore *store, const char *sql, GError **error)
+{
+  g_auto (InfDbQuery) query = inf_db_query (store->db, error, sql);
+  g_autoptr (GStrvBuilder) ids = g_strv_builder_new ();
+  char *id;
+
+  while (inf_db_next (&query, INF_DB_INTO (id)))
+    {
+      g_strv_builder_add (ids, id);
+      g_free (id);
+    }
+  return query.has_failed ? NULL : g_strv_builder_end (ids);
+}
+
+/**
+ * inf_job_store_list_with_inputs:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the ids of the jobs for which inf_job_needs_inputs()
+ */
+char **
+inf_job_store_list_with_inputs (InfJobStore *store, GError **error)
+{
+  return list_ids (store, "SELECT id FROM jobs WHERE needs_inputs", error);
+}
+
+/* Likewise for the jobs that have not ended. */
+char **
+inf_job_store_list_unfinished (InfJobStore *store, GError **error)
+{
+  return list_ids (store, "SELECT id FROM jobs WHERE finished = 0", error);
+}
+
+void
+inf_job_part_free (InfJobPart *part)
+{
+  if (!part)
+    return;
+  g_clear_pointer (&part->outputs, g_bytes_unref);
+  g_clear_pointer (&part->statement, g_bytes_unref);
+  g_free (part->job_id);
+  g_free (part);
+}
+
+/**
+ * inf_job_store_put_part:
+ * @error: as for inf_db_fail()
+ *
+ * Stores @part, the list of output files downloaded from one host. It replaces any list with the
+ * same host and round number, except that copies replace only copies. inf_job_store_put() deletes
+ * it unless inf_job_needs_outputs().
+ *
+ * Returns: whether the list was written
+ */
+gboolean
+inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error)
+{
+  return inf_db_execute (
+      store->db, error, "INSERT OR REPLACE INTO parts VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
+      INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->round),
+      INF_DB_BYTES (part->outputs), INF_DB_BYTES (part->statement), INF_DB_INT (part->kind),
+      INF_DB_INT (part->kind == INF_JOB_PART_COPY));
+}
+
+/* Undoes inf_job_store_put_part(). */
+gboolean
+inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **error)
+{
+  return inf_db_execute (
+      store->db, error,
+      "DELETE FROM parts WHERE job = ?1 AND host = ?2 AND round = ?3 AND is_copy = ?4",
+      INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->round),
+      INF_DB_INT (part->kind == INF_JOB_PART_COPY));
+}
+
+/**
+ * inf_job_store_get_statement:
+ * @job: must have hosts
+ * @is_copy: whether to read the %INF_JOB_PART_COPY instead of the output files
+ *
+ * Returns: (transfer full) (nullable): the first host's signed statement for the current round
+ */
+GBytes *
+inf_job_store_get_statement (InfJobStore *store, const InfJob *job, gboolean is_copy)
+{
+  const InfJobHost *first = job->hosts->pdata[0];
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, NULL,
+      "SELECT statement FROM parts WHERE job = ?1 AND host = ?2 AND round = ?3 AND is_copy = ?4",
+      INF_DB_TEXT (job->id_text), INF_DB_ID (first->peer_id), INF_DB_INT (job->round),
+      INF_DB_INT (is_copy));
+  GBytes *statement = NULL;
+
+  inf_db_next (&query, INF_DB_INTO (statement));
+  return statement;
+}
+
+/**
+ * inf_job_store_list_parts:
+ * @job_id: (nullable): a job's full id, or %NULL for all jobs
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable) (element-type InfJobPart): the stored lists of output files,
+ *   one for each host and attempt. Corrupt lists are skipped with a warning
+ */
+GPtrArray *
+inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error)
+{
+  g_auto (InfDbQuery) query = inf_db_query (store->db, error,
+                                            "SELECT job, host, round, outputs, statement, kind"
+                                            " FROM parts WHERE ?1 IS NULL OR job = ?1",
+                                            INF_DB_TEXT (job_id));
+  g_autoptr (GPtrArray) parts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_part_free);
+  InfJobPart row = { 0 };
+
+  while (inf_db_next (&query, INF_DB_INTO (row.job_id), INF_DB_INTO_ID (row.host),
+                      INF_DB_INTO (row.round), INF_DB_INTO (row.outputs),
+                      INF_DB_INTO (row.statement), INF_DB_INTO (row.kind)))
+    {
+      g_autoptr (InfJobPart) part = g_memdup2 (&row, sizeof row);
+      if (part->outputs && part->statement)
+        g_ptr_array_add (parts, g_steal_pointer (&part));
+      else
+        g_warning ("the stored list of output files for job %s is corrupt", part->job_id);
+    }
+  return query.has_failed ? NULL : g_steal_pointer (&parts);
+}
+
+/**
+ * inf_job_part_find_host:
+ * @hosts: (element-type InfJobHost): the current or past hosts of the job that @part belongs to
+ *
+ * Returns: (transfer none) (nullable): the host that produced the output files in @part, matched by
+ *   peer id and round number
+ */
+const InfJobHost *
+inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
+{
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      if (host->round == part->round && inf_peer_id_equal (&host->peer_id, &part->host))
+        return host;
+    }
+  return NULL;
+}
+
+/**
+ * inf_job_part_decode:
+ * @error: as for inf_file_list_decode()
+ *
+ * Returns: (transfer full) (nullable): the part's files, without superseded checkpoint files
+ */
+InfFileList *
+inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **error)
+{
+  InfFileList *list = inf_file_list_decode (part->outputs, error);
+
+  if (!list || !part->is_superseded)
+    return list;
+  for (guint i = list->files->len; i-- > 0;)
+    if (inf_job_spec_is_checkpoint_file (spec, ((InfTreeEntry *)list->files->pdata[i])->path))
+      g_ptr_array_remove_index_fast (list->files, i);
+  for (guint i = list->removed->len; i-- > 0;)
+    if (inf_job_spec_is_checkpoint_file (spec, list->removed->pdata[i]))
+      g_ptr_array_remove_index_fast (list->removed, i);
+  return list;
+}
+
+/* Chooses the checkpoint files that the round after @round starts from. Files that may be
+ * half-written are used only if the job has never had complete ones. */
+static void
+choose_checkpoint (GPtrArray *parts, const InfJob *job, guint round, gboolean *has_complete)
+{
+  InfJobPart *copy = NULL, *first = NULL;
+  gboolean is_spread = FALSE;
+
+  for (guint i = 0; i < parts->len; i++)
+    {
+      InfJobPart *part = parts->pdata[i];
+
+      if (part->round != round || part->kind == INF_JOB_PART_PLAIN)
+        continue;
+      const InfJobHost *host = inf_job_part_find_host (part, job->hosts)
+                                   ?: inf_job_part_find_host (part, job->past_hosts);
+      if (part->kind == INF_JOB_PART_COPY)
+        copy = part;
+      else if (host && host->index == FIRST_HOST_INDEX)
+        first = part;
+      else
+        is_spread |= job->spec->separate_folders;
+    }
+  /* A copy would not match the files in the other hosts' separate folders. */
+  gboolean uses_outputs = is_spread || (first && first->kind == INF_JOB_PART_COMPLETE);
+  *has_complete |= !is_spread && (uses_outputs || copy);
+  if (first)
+    first->is_superseded = !uses_outputs && *has_complete;
+  if (copy && uses_outputs)
+    g_ptr_array_remove (parts, copy);
+}
+
+static int
+compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
+{
+  const InfJobPart *left = *(const InfJobPart *const *)a, *right = *(const InfJobPart *const *)b;
+
+  if (left->round != right->round)
+    return left->round > right->round ? -1 : 1;
+  const InfJobHost *one = inf_job_part_find_host (left, hosts);
+  const InfJobHost *other = inf_job_part_find_host (right, hosts);
+  return (one ? (int)one->index : 0) - (other ? (int)other->index : 0);
+}
+
+/**
+ * inf_job_store_list_earlier_parts:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable) (element-type InfJobPart): each host's list of output files
+ *   from the job's earlier attempts, latest attempt first and then in host order. The array is
+ *   empty unless inf_job_spec_resumes(). Read the lists with inf_job_part_decode()
+ */
+GPtrArray *
+inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error)
+{
+  return inf_job_store_list_parts_before (store, job, job->round, error);
+}
+
+/* Like inf_job_store_list_earlier_parts(), for an attempt that starts in @round. */
+GPtrArray *
+inf_job_store_list_parts_before (InfJobStore *store, InfJob *job, guint round, GError **error)
+{
+  if (!inf_job_spec_resumes (job->spec))
+    return g_ptr_array_new ();
+  GPtrArray *parts = inf_job_store_list_parts (store, job->id_text, error);
+  if (!parts)
+    return NULL;
+  g_ptr_array_sort_with_data (parts, compare_parts, job->past_hosts);
+  while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round >= round)
+    g_ptr_array_remove_index (parts, 0);
+  gboolean has_complete = FALSE;
+  for (guint earlier = 0; earlier < round; earlier++)
+    choose_checkpoint (parts, job, earlier, &has_complete);
+  return parts;
+}
+
+/**
+ * inf_job_store_remove_last_parts:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Forgets the output files of the job's current round, so that they are neither part of the result
+ * nor used as checkpoint files.
+ */
+gboolean
+inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error)
+{
+  return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1 AND round = ?2",
+                         INF_DB_TEXT (job->id_text), INF_DB_INT (job->round));
+}

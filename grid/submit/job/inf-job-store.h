@@ -1,0 +1,103 @@
+#pragma once
+
+#include "spec/inf-file-list.h"
+#include "grid/submit/job/inf-job.h"
+
+#include <glib.h>
+
+#define INF_JOB_FILTER_ALL ""
+#define INF_JOB_FILTER_ACTIVE "active"
+#define INF_JOB_FILTER_UNDELIVERED "undelivered"
+#define INF_JOB_FILTER_BATCHES "batches"
+
+typedef struct _InfJobStore InfJobStore;
+
+/**
+ * InfJobRows:
+ *
+ * The rows returned by a query. Each job is decoded only when it is read, because decoding is
+ * slower than the query.
+ */
+typedef struct _InfJobRows InfJobRows;
+
+/**
+ * InfJobPartKind:
+ * @INF_JOB_PART_PLAIN: output files that include no checkpoint files
+ * @INF_JOB_PART_COMPLETE: output files of a program that finished writing its checkpoint files
+ * @INF_JOB_PART_INTERRUPTED: output files whose checkpoint files may be half-written
+ * @INF_JOB_PART_COPY: the latest copy of the first host's checkpoint files, made while the program
+ *   ran. The host may have another part in the same round.
+ */
+typedef enum
+{
+  INF_JOB_PART_PLAIN,
+  INF_JOB_PART_COMPLETE,
+  INF_JOB_PART_INTERRUPTED,
+  INF_JOB_PART_COPY,
+} InfJobPartKind;
+
+/**
+ * InfJobPart:
+ * @job_id: the job's id as text
+ * @host: the host that produced the files
+ * @round: the number of the plan (choice of hosts) in which the files were produced
+ * @outputs: an encoded #InfFileList; the contents are in the object store
+ * @statement: the host's signed list of outputs, or its signed checkpoint
+ * @is_superseded: whether another part's checkpoint files are used instead; not stored
+ *
+ * The output files downloaded from one host. They are recorded on this node, because
+ * the host deletes its copy when the lease closes.
+ */
+typedef struct
+{
+  char *job_id;
+  InfPeerId host;
+  guint round;
+  GBytes *outputs;
+  GBytes *statement;
+  InfJobPartKind kind;
+  gboolean is_superseded;
+} InfJobPart;
+
+const InfJobHost *inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts);
+InfFileList *inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **error);
+void inf_job_part_free (InfJobPart *part);
+
+InfJobStore *inf_job_store_open (const char *path, GError **error);
+InfJobStore *inf_job_store_ref (InfJobStore *store);
+void inf_job_store_unref (InfJobStore *store);
+
+char *inf_job_store_next_name (InfJobStore *store, const char *base, GError **error);
+gboolean inf_job_store_put (InfJobStore *store, InfJob *job, GError **error);
+InfJob *inf_job_store_get (InfJobStore *store, const char *text, GError **error);
+InfJobRows *inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guint limit,
+                                  guint *ret_total, GError **error);
+gboolean inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error);
+gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
+                                   GError **error);
+GBytes *inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error);
+char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
+char **inf_job_store_list_with_inputs (InfJobStore *store, GError **error);
+gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
+GBytes *inf_job_store_get_statement (InfJobStore *store, const InfJob *job, gboolean is_copy);
+gboolean inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error);
+gboolean inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **error);
+GPtrArray *inf_job_store_list_parts_before (InfJobStore *store, InfJob *job, guint round,
+                                            GError **error);
+GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error);
+GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);
+
+gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GBytes *record,
+                                     GError **error);
+GPtrArray *inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error);
+gboolean inf_job_store_remove_batch (InfJobStore *store, InfJob *array, InfJob *batch,
+                                     GError **error);
+char *inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id);
+
+guint inf_job_rows_get_n (const InfJobRows *rows);
+InfJob *inf_job_rows_read (const InfJobRows *rows, guint index);
+void inf_job_rows_free (InfJobRows *rows);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobPart, inf_job_part_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobRows, inf_job_rows_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobStore, inf_job_store_unref)

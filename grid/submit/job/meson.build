@@ -1,0 +1,25 @@
+grid_job_lib = static_library('inf-grid-job',
+  'inf-job-array.c',
+  'inf-job-attempts.c',
+  'inf-job-ending.c',
+  'inf-job-event.c',
+  'inf-job-extension.c',
+  'inf-job-fields.c',
+  'inf-job-host.c',
+  'inf-job-leasing.c',
+  'inf-job-cost.c',
+  'inf-job-missing.c',
+  'inf-job-record.c',
+  'inf-job-retry.c',
+  'inf-job-defaults.c',
+  'inf-job-store.c',
+  'inf-job-transition.c',
+  'inf-job.c',
+  'inf-task-catalog.c',
+  'inf-task-form.c',
+  c_pch: gio_pch,
+  dependencies: grid_software_dep)
+
+grid_job_dep = declare_dependency(
+  link_with: grid_job_lib,
+  dependencies: grid_software_dep)

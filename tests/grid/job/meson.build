@@ -1,8 +1,0 @@
-job_fixture_lib = static_library('job-fixture', 'job-fixture.c', dependencies: grid_job_dep)
-
-foreach name : ['inf-file-list', 'inf-job', 'inf-job-random', 'inf-job-spec', 'inf-job-store', 'inf-job-failures', 'inf-missing', 'inf-progress-line', 'inf-task-form']
-  test(name,
-    executable('test-' + name, 'test-' + name + '.c',
-      link_with: job_fixture_lib, dependencies: grid_job_dep),
-    suite: 'unit', protocol: 'tap', env: test_env)
-endforeach

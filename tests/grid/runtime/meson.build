@@ -1,0 +1,5 @@
+subdir('folder')
+subdir('internet')
+subdir('sandbox')
+subdir('mpi')
+subdir('net')

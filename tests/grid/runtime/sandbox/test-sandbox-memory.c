@@ -1,0 +1,158 @@
+/* Tests the memory limit. Root usually has a cgroup, and an ordinary user without systemd has
+ * none. */
+
+#include "test-job.h"
+
+#include <string.h>
+
+typedef struct
+{
+  const char *name; /* see hold-memory.c */
+  gboolean may_be_denied;
+  guint limit_mib; /* 32 by default; the job holds half as much again */
+} Kind;
+
+static const Kind kinds[] = {
+  { "shared" },
+  { "shared-dontneed" },
+  { "shared-unmapped" },
+  { "shared-raw", TRUE },
+  { "zero" },
+  { "zero-raw", TRUE },
+  { "thread" },
+  { "unix" },
+  { "unix-closed" },
+  { "tcp" },
+  { "tcp-reset" },
+  { "udp" },
+  { "pipes" },
+  { "spliced", TRUE },
+  { "undumpable" },
+  { "semaphores", TRUE },
+  { "messages", TRUE },
+  { "posix-messages", TRUE },
+  { "page-tables" },
+  { "inodes" },
+  { "epoll" },
+  { "briefly-shared", .limit_mib = 200 },
+  { "clone-hops", .limit_mib = 200 },
+  { "thread-hops", .limit_mib = 200 },
+  { "fork-hops", .limit_mib = 200 },
+  { "unstoppable-hops", .limit_mib = 200 },
+};
+
+static void
+on_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
+{
+  *(char **)user_data = g_strdup (reason);
+}
+
+static void
+test_limit_holds (gconstpointer data)
+{
+  const Kind *kind = data;
+  g_autofree char *reason = NULL;
+  g_autofree char *output = NULL;
+  guint limit_mib = kind->limit_mib ?: 32;
+  g_autofree char *held_mib = g_strdup_printf ("%u", limit_mib * 3 / 2);
+  g_autoptr (TestJob) job
+      = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = limit_mib << 20 });
+  g_autofree char *built
+      = g_test_build_filename (G_TEST_BUILT, "grid", "runtime", "sandbox", "hold-memory", NULL);
+  g_autoptr (GFile) from = g_file_new_for_path (built);
+  g_autoptr (GFile) to = g_file_new_build_filename (test_job_get_dir (job, 1), "program", NULL);
+  /* The job must own the program to change its mode. */
+  const char *argv[]
+      = { "sh", "-c", "cp program own && exec ./own $0 $1 25", kind->name, held_mib, NULL };
+
+  g_assert_true (g_file_copy (from, to, G_FILE_COPY_NONE, NULL, NULL, NULL, NULL));
+  g_signal_connect (test_job_get_sandbox (job, 1), "ended", G_CALLBACK (on_ended), &reason);
+  test_job_run (job, 1, argv, &output);
+  if (kind->may_be_denied && g_str_has_prefix (output, "denied"))
+    return;
+  if (!reason || !g_str_has_prefix (reason, "over its memory limit: "))
+    g_test_fail ();
+}
+
+/* Eight workers share 80 MiB, a sparse mapping of 1 GiB, and 600 empty sockets. They also close
+ * many sockets, which the kernel frees with a delay. */
+static void
+test_python_is_not_overcounted (void)
+{
+  static const char script[] = "import mmap, multiprocessing, shutil, socket, time\n"
+                               "data = b'x' * (80 << 20)\n"
+                               "shared = mmap.mmap(-1, 1 << 30)\n"
+                               "pairs = [socket.socketpair() for _ in range(300)]\n"
+                               "def work(i):\n"
+                               "    shared[i] = data[i]\n"
+                               "    for _ in range(1000):\n"
+                               "        socket.if_nameindex()\n"
+                               "        time.sleep(0.001)\n"
+                               "with multiprocessing.get_context('fork').Pool(8) as pool:\n"
+                               "    pool.map(work, range(8))\n"
+                               "shutil.copy('/etc/hosts', '/tmp')\n"
+                               "print(shared[:8], open('/dev/zero', 'rb').read(1))\n";
+  g_autoptr (TestJob) job = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = 200 << 20 });
+  g_autofree char *output = NULL;
+
+  test_job_run (job, 1, (const char *[]){ "/usr/bin/python3", "-c", script, NULL }, &output);
+  g_assert_cmpstr (output, ==, "b'xxxxxxxx' b'\\x00'\n");
+}
+
+/* Short processes keep sharing 80 MiB with their parents, so only a pause allows an exact scan. A
+ * process that the job has stopped stays stopped, and one that catches SIGCONT doesn't get it. */
+static void
+test_short_forks_are_not_overcounted (void)
+{
+  static const char script[] = "import os, signal, subprocess, time\n"
+                               "sleeper = subprocess.Popen(['sleep', '100'])\n"
+                               "sleeper.send_signal(signal.SIGSTOP)\n"
+                               "data = b'x' * (80 << 20)\n"
+                               "end = time.monotonic() + 5\n"
+                               "is_first = all([os.fork(), os.fork()])\n"
+                               "while time.monotonic() < end:\n"
+                               "    os.waitpid(os.fork() or os._exit(0), 0)\n"
+                               "if is_first:\n"
+                               "    os.waitpid(sleeper.pid, os.WUNTRACED)\n"
+                               "    print('done')\n";
+  g_autoptr (TestJob) job = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = 200 << 20 });
+  g_autofree char *output = NULL;
+  const char *argv[]
+      = { "sh", "-c", "trap 'echo paused' CONT; /usr/bin/python3 -c \"$0\"; :", script, NULL };
+
+  test_job_run (job, 1, argv, &output);
+  g_assert_cmpstr (output, ==, "done\n");
+}
+
+static void
+test_shell_loops_are_not_paused (void)
+{
+  static const char script[]
+      = "import os, subprocess\n"
+        "loop = ['timeout', '4', 'sh', '-c', 'while :; do /bin/true; done']\n"
+        "idle = subprocess.Popen(['sleep', '100'])\n"
+        "for process in [subprocess.Popen(loop) for _ in range(4)]:\n"
+        "    process.wait()\n"
+        "print(os.waitpid(idle.pid, os.WCONTINUED | os.WNOHANG))\n";
+  g_autoptr (TestJob) job = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = 100 << 20 });
+  g_autofree char *output = NULL;
+
+  test_job_run (job, 1, (const char *[]){ "/usr/bin/python3", "-c", script, NULL }, &output);
+  g_assert_cmpstr (output, ==, "(0, 0)\n");
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  for (guint i = 0; i < G_N_ELEMENTS (kinds); i++)
+    {
+      g_autofree char *path = g_strconcat ("/memory/limit-holds/", kinds[i].name, NULL);
+      g_test_add_data_func (path, &kinds[i], test_limit_holds);
+    }
+  g_test_add_func ("/memory/python-is-not-overcounted", test_python_is_not_overcounted);
+  g_test_add_func ("/memory/busy/short-forks-are-not-overcounted",
+                   test_short_forks_are_not_overcounted);
+  g_test_add_func ("/memory/busy/shell-loops-are-not-paused", test_shell_loops_are_not_paused);
+  return g_test_run ();
+}

@@ -1,0 +1,559 @@
+#include "common/record/inf-message.h"
+#include "grid/submit/job/inf-job.h"
+
+#include <string.h>
+
+/* Checks that a job always finishes with no open lease, running program or active payment,
+ * whatever the order of events. From one seed, the simulation replies late, wrongly, twice or
+ * never, kills hosts and restarts the node. The bills and open vouchers must never exceed the
+ * maximum cost, although the simulated planner ignores it. */
+
+#define N_PEERS 8
+#define N_SEEDS 150
+#define MAX_STEPS 20000
+#define N_FAULTS 25
+
+typedef struct
+{
+  gint64 due_us;
+  InfJobEvent event;
+  InfPeerId host;
+} Answer;
+
+typedef struct
+{
+  GRand *rand;
+  InfJob *job;
+  gint64 now_us;
+  GPtrArray *answers;
+  /* "ROUND PEER" → whether that host holds an open lease */
+  GHashTable *leases;
+  /* the same keys, for hosts that refused explicitly */
+  GHashTable *refusals;
+  /* the same keys → the bill, or else the highest voucher */
+  GHashTable *debts;
+  gboolean may_run;
+  gboolean is_metering;
+  guint n_finished;
+  guint n_faults;
+} World;
+
+static gboolean
+chance (World *world, guint percent)
+{
+  return (guint)g_rand_int_range (world->rand, 0, 100) < percent;
+}
+
+static InfPeerId
+peer (guint number)
+{
+  InfPeerId id = { 0 };
+
+  id.bytes[0] = (guint8)(number + 1);
+  return id;
+}
+
+static char *
+lease_key (guint round, const InfPeerId *id)
+{
+  return g_strdup_printf ("%u %u", round, id->bytes[0]);
+}
+
+static void
+set_lease (World *world, guint round, const InfPeerId *id, gboolean is_open)
+{
+  g_hash_table_insert (world->leases, lease_key (round, id), GINT_TO_POINTER (is_open));
+}
+
+static void
+answer_later (World *world, InfJobEvent event, const InfPeerId *host)
+{
+  Answer *answer = g_new0 (Answer, 1);
+  /* Most replies are prompt, but some miss every deadline. */
+  gint64 delay_s = chance (world, 90) ? 5 : 400;
+
+  answer->event = event;
+  answer->due_us = world->now_us + 1
+                   + (gint64)g_rand_double_range (world->rand, 0, (double)delay_s * G_USEC_PER_SEC);
+  if (host)
+    answer->host = *host;
+  answer->event.host = host ? &answer->host : NULL;
+  g_ptr_array_add (world->answers, answer);
+}
+
+static void
+plan (World *world, guint round)
+{
+  g_autoptr (GPtrArray) hosts = inf_record_list_new ();
+  guint nodes = world->job->spec->nodes;
+  guint start = (guint)g_rand_int_range (world->rand, 0, N_PEERS);
+
+  for (guint i = 0; i < N_PEERS && hosts->len < nodes; i++)
+    {
+      InfPeerId id = peer ((start + i) % N_PEERS);
+      if (!inf_job_is_excluded (world->job, &id))
+        g_ptr_array_add (hosts, inf_job_host_new (&id, "host", 1, chance (world, 90) ? 1 : 3));
+    }
+  if (hosts->len == nodes && chance (world, 80))
+    answer_later (
+        world,
+        (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
+                       .round = round,
+                       .plan.funded_us = chance (world, 50) ? G_TIME_SPAN_HOUR : G_TIME_SPAN_MINUTE,
+                       .plan.hosts = g_steal_pointer (&hosts) },
+        NULL);
+  else
+    answer_later (
+        world,
+        (InfJobEvent){ .type = INF_JOB_EVENT_NO_HOSTS,
+                       .round = round,
+                       .no_hosts.code = chance (world, 80) ? INF_ERROR_NO_HOSTS : INF_ERROR_BUSY },
+        NULL);
+}
+
+static void
+lease (World *world, guint round, const InfPeerId *host)
+{
+  InfJobEvent event = { .type = INF_JOB_EVENT_LEASED,
+                        .round = round,
+                        .lease.id = (const guint8 *)"0123456789abcdef" };
+  guint dice = (guint)g_rand_int_range (world->rand, 0, 100);
+
+  if (dice >= 80)
+    event = (InfJobEvent){ INF_JOB_EVENT_LEASE_REFUSED, round, .failure = { 0 } };
+  if (dice >= 80 && dice < 90)
+    {
+      event.failure.code = INF_ERROR_REFUSED;
+      g_hash_table_add (world->refusals, lease_key (round, host));
+    }
+  else if (dice >= 90)
+    {
+      /* The host granted the lease, but its reply was lost. */
+      event.failure.code = INF_ERROR_TIMED_OUT;
+      set_lease (world, round, host, TRUE);
+    }
+  if (dice < 95)
+    answer_later (world, event, host);
+}
+
+static void
+answer_step (World *world, guint round, const InfPeerId *host, InfJobEventType good,
+             InfJobEventType bad)
+{
+  InfJobEvent event = { .type = chance (world, 93) ? good : bad, .round = round };
+
+  if (chance (world, 50) && inf_job_event_is_failure (&event))
+    event.failure.code = INF_ERROR_UNREACHABLE;
+
+  if (chance (world, 95))
+    answer_later (world, event, host);
+}
+
+static void
+exit_later (World *world, guint round)
+{
+  static const int statuses[] = { 0, 0, 0, 1 << 8, 65 << 8, 9 };
+  static const char *const missing[] = { "command bc", NULL };
+
+  answer_later (world,
+                (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
+                               .round = round,
+                               .exit.missing = chance (world, 20) ? missing : NULL,
+                               .exit.wait_status = statuses[g_rand_int_range (world->rand, 0, 6)] },
+                NULL);
+}
+
+static void
+launch (World *world, guint round)
+{
+  world->may_run = TRUE;
+  answer_step (world, round, NULL, INF_JOB_EVENT_LAUNCHED, INF_JOB_EVENT_LAUNCH_FAILED);
+  if (chance (world, 90))
+    exit_later (world, round);
+}
+
+static void
+close_lease (World *world, guint round, const InfPeerId *host)
+{
+  set_lease (world, round, host, FALSE);
+  answer_step (world, round, host, INF_JOB_EVENT_SETTLED, INF_JOB_EVENT_SETTLE_FAILED);
+}
+
+static void
+act_on_host (World *world, const InfJobAction *action, const InfJobHost *host)
+{
+  switch (action->type)
+    {
+    case INF_JOB_ACTION_LEASE:
+      lease (world, action->round, &host->peer_id);
+      return;
+    case INF_JOB_ACTION_STAGE:
+      answer_step (world, action->round, &host->peer_id, INF_JOB_EVENT_STAGED,
+                   INF_JOB_EVENT_STAGE_FAILED);
+      return;
+    case INF_JOB_ACTION_CHECK:
+      answer_step (world, action->round, &host->peer_id, INF_JOB_EVENT_CHECKED,
+                   INF_JOB_EVENT_CHECK_FAILED);
+      return;
+    case INF_JOB_ACTION_COLLECT:
+      g_assert_false (world->may_run);
+      answer_step (world, action->round, &host->peer_id, INF_JOB_EVENT_COLLECTED,
+                   INF_JOB_EVENT_COLLECT_FAILED);
+      return;
+    case INF_JOB_ACTION_SETTLE:
+    case INF_JOB_ACTION_RELEASE:
+      close_lease (world, action->round, &host->peer_id);
+      return;
+    case INF_JOB_ACTION_ABANDON:
+      set_lease (world, action->round, &host->peer_id, FALSE);
+      return;
+    default:
+      return;
+    }
+}
+
+static void
+act (World *world, const InfJobAction *action)
+{
+  switch (action->type)
+    {
+    case INF_JOB_ACTION_PLAN:
+      plan (world, action->round);
+      break;
+    case INF_JOB_ACTION_LAUNCH:
+      launch (world, action->round);
+      break;
+    case INF_JOB_ACTION_START_METER:
+      world->is_metering = TRUE;
+      break;
+    case INF_JOB_ACTION_STOP_METER:
+      world->is_metering = FALSE;
+      break;
+    case INF_JOB_ACTION_TERMINATE:
+      answer_step (world, action->round, NULL, INF_JOB_EVENT_TERMINATED, INF_JOB_EVENT_TERMINATED);
+      break;
+    case INF_JOB_ACTION_STOP_PROGRAM:
+      world->may_run = FALSE;
+      if (chance (world, 90))
+        exit_later (world, action->round);
+      break;
+    case INF_JOB_ACTION_FIND_SOFTWARE:
+      answer_step (world, action->round, NULL,
+                   inf_job_can_add_software (world->job) ? INF_JOB_EVENT_SOFTWARE_ADDED
+                                                         : INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
+                   INF_JOB_EVENT_SOFTWARE_NOT_ADDED);
+      break;
+    case INF_JOB_ACTION_SAVE:
+      /* Saving always completes, with or without an error. */
+      answer_later (world,
+                    (InfJobEvent){ .type = chance (world, 95) ? INF_JOB_EVENT_SAVED
+                                                              : INF_JOB_EVENT_SAVE_FAILED,
+                                   .round = action->round },
+                    NULL);
+      break;
+    case INF_JOB_ACTION_FINISHED:
+      world->n_finished++;
+      break;
+    default:
+      break;
+    }
+  for (guint i = 0; i < action->hosts->len; i++)
+    act_on_host (world, action, action->hosts->pdata[i]);
+}
+
+static void
+assert_written_down (World *world)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) before = inf_message_encode (&inf_job_type, world->job);
+  g_autoptr (InfJob) copy = inf_job_decode (before, world->job->spec, &error);
+  g_assert_no_error (error);
+  g_autoptr (GBytes) after = inf_message_encode (&inf_job_type, copy);
+
+  g_assert_true (g_bytes_equal (before, after));
+}
+
+static void
+sign_vouchers (World *world)
+{
+  const InfJob *job = world->job;
+
+  for (guint i = 0; job->state == INF_JOB_RUNNING && i < job->hosts->len; i++)
+    {
+      const InfJobHost *host = job->hosts->pdata[i];
+      g_hash_table_insert (
+          world->debts, lease_key (job->round, &host->peer_id),
+          GSIZE_TO_POINTER (host->price_ucredits * (guint64)job->funded_us / G_USEC_PER_SEC));
+    }
+}
+
+/* A host bills any part of its voucher. */
+static void
+make_bill (World *world, InfJobEvent *event)
+{
+  const InfJobHost *host = inf_job_get_host (world->job, event->host);
+
+  if (!host || host->round != event->round || host->lease != INF_JOB_LEASE_CLOSING)
+    return;
+  char *key = lease_key (event->round, event->host);
+  event->paid_ucredits
+      = GPOINTER_TO_SIZE (g_hash_table_lookup (world->debts, key)) / (chance (world, 20) ? 1 : 50);
+  g_hash_table_insert (world->debts, key, GSIZE_TO_POINTER (event->paid_ucredits));
+}
+
+static void
+assert_within_max_cost (World *world)
+{
+  g_autoptr (GList) debts = g_hash_table_get_values (world->debts);
+  guint64 sum = 0;
+
+  for (GList *debt = debts; debt; debt = debt->next)
+    sum += GPOINTER_TO_SIZE (debt->data);
+  g_assert_cmpuint (sum, <=, world->job->spec->max_cost_ucredits);
+}
+
+static void
+send (World *world, const InfJobEvent *event)
+{
+  InfJobEvent sent = *event;
+
+  if (sent.type == INF_JOB_EVENT_SETTLED)
+    make_bill (world, &sent);
+  g_autoptr (GPtrArray) actions = inf_job_handle (world->job, world->now_us, world->now_us, &sent);
+
+  sign_vouchers (world);
+  assert_within_max_cost (world);
+  g_assert_true (inf_job_is_finished (world->job) || world->job->state == INF_JOB_QUEUED
+                 || world->job->state == INF_JOB_SAVING || world->job->deadline_us < G_MAXINT64);
+  assert_written_down (world);
+  for (guint i = 0; i < actions->len; i++)
+    act (world, actions->pdata[i]);
+}
+
+static void
+answer_free (gpointer data)
+{
+  Answer *answer = data;
+
+  if (answer->event.type == INF_JOB_EVENT_PLANNED)
+    g_ptr_array_unref (answer->event.plan.hosts);
+  g_free (answer);
+}
+
+static void
+deliver (World *world, guint index)
+{
+  Answer *answer = g_ptr_array_steal_index (world->answers, index);
+
+  if (answer->event.type == INF_JOB_EVENT_LEASED)
+    set_lease (world, answer->event.round, &answer->host, TRUE);
+  if (answer->event.type == INF_JOB_EVENT_PROGRAM_EXITED
+      && answer->event.round == world->job->round)
+    world->may_run = FALSE;
+  send (world, &answer->event);
+  answer_free (answer);
+}
+
+/* Restarts the node, possibly between storing the job and performing its actions. */
+static void
+restart (World *world)
+{
+  g_autoptr (GError) error = NULL;
+  InfJob *job;
+
+  if (chance (world, 50))
+    {
+      /* The cancel is stored, but its actions are not performed. */
+      InfJobEvent event = { .type = INF_JOB_EVENT_CANCEL_REQUESTED };
+      g_autoptr (GPtrArray) lost
+          = inf_job_handle (world->job, world->now_us, world->now_us, &event);
+      if (inf_job_is_finished (world->job))
+        world->n_finished++;
+    }
+  g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, world->job);
+  job = inf_job_decode (record, world->job->spec, &error);
+  g_assert_no_error (error);
+  inf_record_unref (world->job);
+  world->job = job;
+  for (guint i = 0; i < world->answers->len; i++)
+    {
+      const Answer *answer = world->answers->pdata[i];
+      g_autofree char *key = lease_key (answer->event.round, &answer->host);
+      /* A lease that was closed before its grant arrived is unknown after a restart, and
+       * expires. */
+      if (answer->event.type == INF_JOB_EVENT_LEASED && !g_hash_table_contains (world->leases, key))
+        set_lease (world, answer->event.round, &answer->host, TRUE);
+    }
+  g_ptr_array_set_size (world->answers, 0);
+  world->is_metering = FALSE;
+  send (world, &(InfJobEvent){ .type = INF_JOB_EVENT_RESTARTED });
+}
+
+static const InfJobEvent faults[] = {
+  { INF_JOB_EVENT_CANCEL_REQUESTED, .reason = "a fault" },
+  { INF_JOB_EVENT_HOSTS_FOUND },
+  { INF_JOB_EVENT_HOST_LOST, .loss = { INF_JOB_LOSS_DEAD, "a fault" } },
+  { INF_JOB_EVENT_HOST_LOST, .loss = { INF_JOB_LOSS_DEAD, "a fault" } },
+  { INF_JOB_EVENT_HOST_LOST, .loss = { INF_JOB_LOSS_UNREACHABLE, "a fault" } },
+  { INF_JOB_EVENT_HOST_LOST, .loss = { INF_JOB_LOSS_STOPPED, "a fault" } },
+  { INF_JOB_EVENT_OUT_OF_CREDITS, .reason = "a fault" },
+  { INF_JOB_EVENT_REPORTED, .report = { "a fault", 0.5 } },
+  { INF_JOB_EVENT_TRANSFER_PROGRESS, .transfer = { "a fault", 0.5 } },
+  { INF_JOB_EVENT_REPORTED, .report.summary = "a fault" },
+  { INF_JOB_EVENT_SPENT, .spent.ucredits = 1 },
+  { INF_JOB_EVENT_TICK },
+  { INF_JOB_EVENT_LEASED, .lease.id = (const guint8 *)"0123456789abcdef" },
+  { INF_JOB_EVENT_LEASE_REFUSED, .failure = { INF_ERROR_UNREACHABLE, "a fault" } },
+  { INF_JOB_EVENT_STAGED },
+  { INF_JOB_EVENT_CHECKED },
+  { INF_JOB_EVENT_COLLECTED },
+  { INF_JOB_EVENT_COLLECT_FAILED, .failure = { INF_ERROR_UNREACHABLE, "a fault" } },
+  { INF_JOB_EVENT_SETTLED, .paid_ucredits = 1 },
+  { INF_JOB_EVENT_SETTLE_FAILED, .failure = { INF_ERROR_UNREACHABLE, "a fault" } },
+  { INF_JOB_EVENT_RESTARTED },
+  { INF_JOB_EVENT_NODE_STOPPING, .reason = "a fault" },
+  { INF_JOB_EVENT_PAID_TIME_OVER },
+  { INF_JOB_EVENT_TOPPED_UP, .limit_us = G_TIME_SPAN_DAY },
+};
+
+static void
+inject_fault (World *world)
+{
+  guint round = world->job->round;
+  InfPeerId id = peer ((guint)g_rand_int_range (world->rand, 0, N_PEERS));
+  InfJobEvent event = faults[g_rand_int_range (world->rand, 0, G_N_ELEMENTS (faults))];
+
+  event.host = &id;
+  world->n_faults--;
+  if (event.type == INF_JOB_EVENT_RESTARTED)
+    {
+      restart (world);
+      return;
+    }
+  event.round = round > 0 && chance (world, 30) ? round - 1 : round;
+  g_autofree char *key = lease_key (event.round, &id);
+  if (event.type == INF_JOB_EVENT_LEASED)
+    {
+      /* Grants may be duplicated or late, but only come from a host that was asked and did not
+       * refuse. */
+      if (!g_hash_table_contains (world->leases, key)
+          || g_hash_table_contains (world->refusals, key))
+        return;
+      set_lease (world, event.round, &id, TRUE);
+    }
+  /* A host only confirms a settlement if it has closed the lease. */
+  if (event.type == INF_JOB_EVENT_SETTLED && g_hash_table_lookup (world->leases, key))
+    return;
+  send (world, &event);
+}
+
+static void
+step (World *world)
+{
+  gint64 next_us = world->job->deadline_us;
+  guint found = G_MAXUINT;
+
+  if (world->n_faults > 0 && chance (world, 15))
+    {
+      inject_fault (world);
+      return;
+    }
+  if (world->job->state == INF_JOB_QUEUED && chance (world, 90))
+    {
+      send (world, &(InfJobEvent){ .type = INF_JOB_EVENT_HOSTS_FOUND });
+      return;
+    }
+  for (guint i = 0; i < world->answers->len; i++)
+    {
+      const Answer *answer = world->answers->pdata[i];
+      if (answer->due_us < next_us)
+        {
+          next_us = answer->due_us;
+          found = i;
+        }
+    }
+  world->now_us = MAX (world->now_us, next_us);
+  if (found != G_MAXUINT)
+    deliver (world, found);
+  else
+    send (world, &(InfJobEvent){ .type = INF_JOB_EVENT_TICK });
+}
+
+static void
+assert_all_is_over (World *world)
+{
+  GHashTableIter iter;
+  gpointer key, is_open;
+
+  g_assert_cmpuint (world->n_finished, ==, 1);
+  g_assert_false (world->may_run);
+  g_assert_false (world->is_metering);
+  g_hash_table_iter_init (&iter, world->leases);
+  while (g_hash_table_iter_next (&iter, &key, &is_open))
+    if (is_open)
+      g_test_message ("lease left open: %s", (const char *)key);
+  g_hash_table_iter_init (&iter, world->leases);
+  while (g_hash_table_iter_next (&iter, &key, &is_open))
+    g_assert_null (is_open);
+}
+
+static InfJobState
+live_one_life (guint32 seed)
+{
+  const guint8 id[INF_JOB_ID_SIZE_BYTES] = { 1 };
+  g_autoptr (GRand) rand = g_rand_new_with_seed (seed);
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/opt/solver");
+  g_autoptr (GPtrArray) answers = g_ptr_array_new_with_free_func (answer_free);
+  g_autoptr (GHashTable) leases = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) refusals = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) debts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  World world = { .rand = rand,
+                  .now_us = 1,
+                  .answers = answers,
+                  .leases = leases,
+                  .refusals = refusals,
+                  .debts = debts,
+                  .n_faults = N_FAULTS };
+
+  spec->nodes = (guint)g_rand_int_range (rand, 1, 5);
+  spec->retries = (guint)g_rand_int_range (rand, 0, 3);
+  spec->wait_for_hosts = g_rand_boolean (rand);
+  spec->is_attached = TRUE;
+  spec->max_cost_ucredits = 3600 * spec->nodes + (guint)g_rand_int_range (rand, 0, 4000);
+  world.job = inf_job_new (id, "job-1", spec, 1);
+  send (&world, &(InfJobEvent){ .type = INF_JOB_EVENT_SUBMITTED });
+  for (guint i = 0; !inf_job_is_finished (world.job); i++)
+    {
+      g_assert_cmpuint (i, <, MAX_STEPS);
+      step (&world);
+    }
+  while (world.answers->len > 0)
+    deliver (&world, 0);
+  assert_all_is_over (&world);
+  InfJobState state = world.job->state;
+  inf_record_unref (world.job);
+  return state;
+}
+
+static void
+test_always_ends_with_everything_closed (void)
+{
+  guint n_states[INF_JOB_N_STATES] = { 0 };
+
+  for (guint32 seed = 1; seed <= N_SEEDS; seed++)
+    {
+      g_test_message ("seed %u", seed);
+      n_states[live_one_life (seed)]++;
+    }
+  /* Make sure that the simulation reaches every final state. */
+  for (guint state = INF_JOB_DONE; state < INF_JOB_N_STATES; state++)
+    g_assert_cmpuint (n_states[state], >, N_SEEDS / 20);
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/job/random/always-ends", test_always_ends_with_everything_closed);
+  return g_test_run ();
+}
