@@ -1,7 +1,7 @@
-#include "daemon/bus/inf-bus-views.h"
-#include "daemon/inf-invite-file.h"
-#include "daemon/inf-state.h"
-#include "daemon/inf-update-watch.h"
+#include "daemon/api/bus/inf-bus-views.h"
+#include "daemon/node/inf-invite-file.h"
+#include "daemon/node/inf-state.h"
+#include "daemon/node/inf-update-watch.h"
 
 #include "common/inf-autostart.h"
 #include "common/inf-db.h"

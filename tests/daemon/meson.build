@@ -8,10 +8,10 @@ test('containment', find_program('python3'), args: [files('test-containment.py')
 test('update', find_program('python3'), args: [files('test-update.py'), infinityd, infinity_exe],
   suite: 'dbus', env: test_env, timeout: 90, depends: [infinity_sandbox, infinity_step, infinity_tee])
 
-foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 'bus/inf-peer-notifier',
-    'http/inf-web-key', 'http/inf-web-routes', 'owner/inf-machine-claim', 'owner/inf-owner-rules',
+foreach path : ['node/inf-connection', 'node/inf-machine', 'node/inf-settings', 'api/bus/inf-bus', 'api/bus/inf-peer-notifier',
+    'api/http/inf-web-key', 'api/http/inf-web-routes', 'owner/inf-machine-claim', 'owner/inf-owner-rules',
     'owner/inf-sensors',
-    'session/inf-session', 'usage/inf-earnings', 'usage/inf-history', 'views/inf-peers-view']
+    'node/inf-session', 'node/usage/inf-earnings', 'node/usage/inf-history', 'api/views/inf-peers-view']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: daemon_dep,
@@ -24,7 +24,7 @@ test('idle', find_program('owner/test-idle.py'), args: 'Basic', suite: 'long', e
 test('idle-desktops', find_program('owner/test-idle.py'), args: 'Slow', suite: 'slow', env: test_env,
   timeout: 400, depends: demo_programs)
 
-test('bus-methods', find_program('bus/test-methods.py'), suite: 'unit')
+test('bus-methods', find_program('api/bus/test-methods.py'), suite: 'unit')
 
 # Tests of the HTTP interface, from a script and from a browser.
 http_suites = { 'dht': 'dbus', 'http': 'dbus', 'web-page': ['gui', 'long'] }
@@ -43,8 +43,8 @@ node_libexec = custom_target('node-libexec', output: 'libexec',
 node_env = test_env
 node_env.set('INFINITY_LIBEXEC_DIR', node_libexec.full_path())
 node_env.set('INFINITY_DATA_DIR', meson.project_build_root())
-foreach path : ['bus/inf-bus-cache', 'bus/inf-bus-credits', 'bus/inf-bus-files', 'bus/inf-bus-host',
-    'bus/inf-bus-identity', 'bus/inf-bus-jobs', 'bus/inf-bus-resources', 'bus/inf-bus-results']
+foreach path : ['api/bus/inf-bus-cache', 'api/bus/inf-bus-credits', 'api/bus/inf-bus-files', 'api/bus/inf-bus-host',
+    'api/bus/inf-bus-identity', 'api/bus/inf-bus-jobs', 'api/bus/inf-bus-resources', 'api/bus/inf-bus-results']
   name = fs.name(path)
   few = name in ['inf-bus-host', 'inf-bus-results'] ? ['namespaces'] : []
   test(name,
@@ -56,5 +56,5 @@ endforeach
 
 # This test runs a private D-Bus with a fake logind.
 test('inf-sleep-watch',
-  executable('test-inf-sleep-watch', 'test-inf-sleep-watch.c', dependencies: daemon_dep),
+  executable('test-inf-sleep-watch', 'node/test-inf-sleep-watch.c', dependencies: daemon_dep),
   suite: 'dbus', protocol: 'tap', env: test_env)

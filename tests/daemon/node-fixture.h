@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/bus/inf-bus-views.h"
+#include "daemon/api/bus/inf-bus-views.h"
 #include "inf-dbus.h"
 
 #include <gio/gio.h>

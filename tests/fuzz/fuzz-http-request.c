@@ -1,5 +1,5 @@
-#include "daemon/http/inf-http-access.h"
-#include "daemon/http/inf-http-body.h"
+#include "daemon/api/http/inf-http-access.h"
+#include "daemon/api/http/inf-http-body.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "daemon/inf-state.h"
+#include "daemon/node/inf-state.h"
 #include "tests/system/lying/lying-wrap.h"
 
 /* Linked into infinityd with --wrap. It adds a table to every database and a comment to

@@ -1,0 +1,175 @@
+#include "daemon/api/bus/inf-bus-views.h"
+
+#include "common/inf-error.h"
+#include "discovery/identity/inf-node-name.h"
+#include "grid/submit/run/inf-job-log.h"
+#include "spec/inf-host-slots.h"
+
+#include <gio/gunixfdlist.h>
+
+#define MAX_LANGUAGE_BYTES 64
+
+static GVariant *
+describe_submission (InfNode *node, InfJob *job)
+{
+  return g_variant_new ("(s^asu)", job->id_text, job->spec->skipped, job->spec->n_skipped);
+}
+
+static void
+handle_submit (InfOp *op, GVariant *dictionary, const char *copy_id, GError **error)
+{
+  g_autoptr (InfJobSpec) spec = inf_ops_read_spec (op->node, dictionary, error);
+
+  if (spec)
+    inf_ops_submit (op, spec, NULL, FALSE, copy_id, describe_submission, error);
+}
+
+static void
+handle_submit_with_input (InfOp *op, GUnixFDList *fds, GVariant *dictionary, GVariant *handle,
+                          gboolean is_needed, const char *copy_id, GError **error)
+{
+  g_autoptr (InfJobSpec) spec = inf_ops_read_spec (op->node, dictionary, error);
+  int index = g_variant_get_handle (handle), fd;
+
+  if (!spec)
+    return;
+  spec->is_attached = TRUE;
+  if (!fds || index < 0 || index >= g_unix_fd_list_get_length (fds))
+    inf_error_set (error, INF_ERROR_INVALID,
+                   "the request has no file descriptor for standard input");
+  else if ((fd = g_unix_fd_list_get (fds, index, error)) >= 0)
+    inf_ops_submit (op, spec, inf_job_stdin_new (fd), is_needed, copy_id, describe_submission,
+                    error);
+}
+
+static GVariant *
+handle_list_tasks (InfNode *node, const char *language, GError **error)
+{
+  if (strlen (language) <= MAX_LANGUAGE_BYTES)
+    return inf_task_catalog_describe (inf_node_get_tasks (node), language);
+  inf_error_set (error, INF_ERROR_INVALID, "the language code is too long");
+  return NULL;
+}
+
+/* A job stores its hosts by id. Restores each name that still refers to the same member. */
+static void
+restore_names (const InfMembership *membership, char **entries)
+{
+  for (char **entry = entries; *entry; entry++)
+    {
+      guint slots;
+      g_autofree char *text = inf_host_slots_parse (*entry, &slots);
+      InfPeerId id;
+      const InfMember *member
+          = inf_peer_id_from_text (text, &id) ? inf_membership_lookup (membership, &id) : NULL;
+
+      if (member && !member->is_removed && !strchr (member->name, ':')
+          && inf_node_name_resolve (membership, member->name, &id, NULL)
+          && inf_peer_id_equal (&id, &member->id))
+        inf_set_string (entry, g_strconcat (member->name, *entry + strlen (text), NULL));
+    }
+}
+
+static GVariant *
+handle_get_spec (InfNode *node, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+
+  if (!job)
+    return NULL;
+  /* A client that repeats the job does not wait for it as 'infinity run' did, and
+   * --unencrypted applies to one job only. */
+  InfJobSpec spec = *job->spec;
+  spec.is_attached = spec.is_unencrypted = FALSE;
+  g_auto (GStrv) hosts = g_strdupv (spec.hosts);
+  restore_names (inf_node_get_account (node)->membership, hosts);
+  spec.hosts = hosts;
+  return inf_job_spec_to_dictionary (&spec);
+}
+
+static void
+handle_remove (InfOp *op, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+
+  if (!job || !inf_job_queue_remove (inf_node_get_jobs (op->node), job, error))
+    return;
+  inf_dbus_jobs1_emit_job_removed (op->context, job->id_text);
+  inf_op_return (op, NULL, NULL);
+}
+
+static void
+handle_open_log (InfOp *op, GUnixFDList *received, const char *text, GError **error)
+{
+  g_autofree char *path = inf_ops_find_job_log (op->node, text, error);
+  g_autoptr (GUnixFDList) fds = path ? inf_job_log_open_files (path, error) : NULL;
+
+  op->fds = fds;
+  if (fds)
+    inf_op_return (
+        op, g_variant_new_parsed (g_unix_fd_list_get_length (fds) ? "@ah [0, 1]" : "@ah []"), NULL);
+}
+
+static const InfBusMethod methods[] = {
+  { "Plan", G_CALLBACK (inf_ops_plan), INF_BUS_OP },
+  { "Preview", G_CALLBACK (inf_ops_preview), INF_BUS_OP },
+  { "Submit", G_CALLBACK (handle_submit), INF_BUS_OP },
+  { "SubmitWithInput", G_CALLBACK (handle_submit_with_input), INF_BUS_OP },
+  { "ListTasks", G_CALLBACK (handle_list_tasks) },
+  { "List", G_CALLBACK (inf_ops_list_jobs), INF_BUS_LARGE_OP },
+  { "ListRange", G_CALLBACK (inf_ops_list_job_range), INF_BUS_LARGE_OP },
+  { "GetSpec", G_CALLBACK (handle_get_spec) },
+  { "Get", G_CALLBACK (inf_ops_get_job) },
+  { "Cancel", G_CALLBACK (inf_ops_cancel_job), INF_BUS_OP },
+  { "Extend", G_CALLBACK (inf_ops_extend_job), INF_BUS_OP },
+  { "Retry", G_CALLBACK (inf_ops_retry_job), INF_BUS_OP },
+  { "OpenLog", G_CALLBACK (handle_open_log), INF_BUS_OP },
+  { "ListFiles", G_CALLBACK (inf_ops_list_job_files), INF_BUS_OP },
+  { "ReadFile", G_CALLBACK (inf_ops_read_job_file), INF_BUS_OP },
+  { "PutFile", G_CALLBACK (inf_ops_put_job_file), INF_BUS_OP },
+  { "ListArrayTasks", G_CALLBACK (inf_ops_list_array_tasks), INF_BUS_LARGE_OP },
+  { "ReadTaskLog", G_CALLBACK (inf_ops_read_task_log) },
+  { "CancelTasks", G_CALLBACK (inf_ops_cancel_tasks), INF_BUS_OP },
+  { "Remove", G_CALLBACK (handle_remove), INF_BUS_OP },
+  { NULL },
+};
+
+static void
+on_job_changed (InfJobQueue *jobs, InfJob *job, gpointer user_data)
+{
+  InfDBusJobs1 *skeleton = user_data;
+  InfNode *node = g_object_get_data (G_OBJECT (skeleton), "node");
+
+  if (!g_dbus_interface_skeleton_get_connection (user_data))
+    return;
+  inf_dbus_jobs1_emit_job_changed (skeleton, job->id_text, inf_view_describe_job (node, job));
+}
+
+static void
+on_log_grew (InfJobQueue *jobs, InfJob *job, guint64 size_bytes, gpointer user_data)
+{
+  inf_dbus_jobs1_emit_log_appended (user_data, job->id_text, size_bytes);
+}
+
+static void
+on_grid_changed (InfNode *node, gpointer user_data)
+{
+  InfJobQueue *jobs = inf_node_get_jobs (node);
+
+  if (!jobs)
+    return;
+  g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), user_data, 0);
+  g_signal_connect_object (jobs, "log-grew", G_CALLBACK (on_log_grew), user_data, 0);
+}
+
+GDBusInterfaceSkeleton *
+inf_bus_jobs_new (InfNode *node)
+{
+  InfDBusJobs1 *skeleton = inf_dbus_jobs1_skeleton_new ();
+
+  g_object_set_data (G_OBJECT (skeleton), "node", node);
+  inf_bus_add_methods (skeleton, methods, node, skeleton);
+  g_signal_connect_object (node, "grid-changed", G_CALLBACK (on_grid_changed), skeleton, 0);
+  on_grid_changed (node, skeleton);
+  return G_DBUS_INTERFACE_SKELETON (skeleton);
+}

@@ -1,0 +1,162 @@
+#include "daemon/api/http/inf-web-upload.h"
+
+#include "spec/inf-batch-script.h"
+#include "common/inf-error.h"
+#include "spec/inf-job-name.h"
+#include "common/inf-tree.h"
+#include "daemon/api/http/inf-http-body.h"
+#include "spec/inf-job-spec.h"
+
+#include <libsoup/soup.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+/* A job that is submitted together with its input files, as multipart/form-data (RFC 7578). */
+
+/* Deletes the uploaded files. */
+void
+inf_web_upload_free (InfWebUpload *upload)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (!upload)
+    return;
+  if (upload->directory && !inf_tree_remove (upload->directory, &error))
+    g_warning ("cannot remove uploaded files: %s", error->message);
+  g_clear_pointer (&upload->spec, inf_record_unref);
+  g_free (upload->directory);
+  g_free (upload);
+}
+
+/* Saves @content under a name of our own, because @name is untrusted. The job spec validates it. */
+static gboolean
+add_input (const char *directory, int index, const char *name, GBytes *content,
+           InfJobSpec *uploaded, GError **error)
+{
+  g_autofree char *path = g_strdup_printf ("%s/%d", directory, index);
+  gsize size_bytes;
+  const char *data = g_bytes_get_data (content, &size_bytes);
+
+  if (!g_utf8_validate (name, -1, NULL))
+    return inf_error_set (error, INF_ERROR_INVALID, "a file name is not valid UTF-8");
+  inf_job_spec_add_input (uploaded, name, path);
+  return g_file_set_contents_full (path, data ?: "", size_bytes, G_FILE_SET_CONTENTS_NONE, 0644,
+                                   error);
+}
+
+/* Lets the spec name an uploaded job script as its program. The file gets its real name, because
+ * the job is named after it. */
+static gboolean
+find_script (InfJobSpec *spec, const char *directory, GError **error)
+{
+  const char *name = spec->program + (g_str_has_prefix (spec->program, "./") ? 2 : 0);
+  g_autofree char *folder = g_build_filename (directory, "script", NULL);
+
+  for (guint i = 0; i < spec->inputs->len && inf_job_name_is_safe (name); i++)
+    {
+      InfJobInput *input = spec->inputs->pdata[i];
+
+      if (!g_str_equal (input->name, name) || !inf_batch_script_is_script (input->path))
+        continue;
+      g_autofree char *path = g_build_filename (folder, name, NULL);
+      if (mkdir (folder, 0700) != 0 || rename (input->path, path) != 0)
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot save '%s'", name);
+      inf_set_string (&input->path, g_strdup (path));
+      inf_set_string (&spec->program, g_steal_pointer (&path));
+      break;
+    }
+  return TRUE;
+}
+
+static InfJobSpec *
+read_parts (SoupMultipart *multipart, const char *directory, GError **error)
+{
+  g_autoptr (InfJobSpec) uploaded = inf_record_new (&inf_job_spec_type), spec = NULL;
+  gboolean lists_inputs = FALSE;
+
+  if (soup_multipart_get_length (multipart) > INF_JOB_SPEC_MAX_INPUTS + 1)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a job can have at most %d input files",
+                   INF_JOB_SPEC_MAX_INPUTS);
+      return NULL;
+    }
+  for (int i = 0; i < soup_multipart_get_length (multipart); i++)
+    {
+      g_autoptr (GHashTable) parameters = NULL;
+      const char *field = NULL, *file_name = NULL;
+      SoupMessageHeaders *headers;
+      GBytes *content;
+
+      soup_multipart_get_part (multipart, i, &headers, &content);
+      /* libsoup computes a negative size for a part that ends with its headers. */
+      if (g_bytes_get_size (content) > INF_WEB_UPLOAD_MAX_BYTES)
+        {
+          g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a form field has no body");
+          return NULL;
+        }
+      if (soup_message_headers_get_content_disposition (headers, NULL, &parameters))
+        {
+          field = g_hash_table_lookup (parameters, "name");
+          file_name = g_hash_table_lookup (parameters, "filename");
+        }
+      if (g_strcmp0 (field, "spec") == 0 && !spec)
+        {
+          g_autoptr (JsonObject) object = inf_http_body_parse (content, error);
+
+          if (!object || !(spec = inf_http_body_read_job (object, error)))
+            return NULL;
+          lists_inputs = json_object_has_member (object, "inputs");
+        }
+      else if (g_strcmp0 (field, "input") != 0 || !file_name)
+        {
+          g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                               "expected one field 'spec', and files in fields named 'input'");
+          return NULL;
+        }
+      else if (!add_input (directory, i, file_name, content, uploaded, error))
+        return NULL;
+    }
+
+  if (!spec || lists_inputs)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the field 'spec' must hold a job spec without the key 'inputs'");
+      return NULL;
+    }
+  g_ptr_array_extend_and_steal (spec->inputs, g_steal_pointer (&uploaded->inputs));
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (g_strcmp0 (spec->each_line, input->name) == 0)
+        inf_set_string (&spec->each_line, g_strdup (input->path));
+    }
+  return find_script (spec, directory, error) ? g_steal_pointer (&spec) : NULL;
+}
+
+/**
+ * inf_web_upload_read:
+ * @content_type: the request's Content-Type header, which has the boundary between the parts
+ * @body: untrusted; a job spec as JSON in the field "spec", and files in fields named "input"
+ * @error: #INF_ERROR_INVALID, or the error from saving a file
+ *
+ * Parses @body and saves its files. Blocks, and may be called from any thread.
+ *
+ * Returns: (transfer full) (nullable): the upload
+ */
+InfWebUpload *
+inf_web_upload_read (const char *content_type, GBytes *body, GError **error)
+{
+  g_autoptr (SoupMessageHeaders) headers = soup_message_headers_new (SOUP_MESSAGE_HEADERS_REQUEST);
+  g_autoptr (InfWebUpload) upload = g_new0 (InfWebUpload, 1);
+
+  soup_message_headers_append (headers, "Content-Type", content_type);
+  g_autoptr (SoupMultipart) multipart
+      = g_bytes_get_size (body) > 0 ? soup_multipart_new_from_message (headers, body) : NULL;
+  if (!multipart)
+    inf_error_set (error, INF_ERROR_INVALID, "the request body is not valid " INF_WEB_UPLOAD_TYPE);
+  else if ((upload->directory = g_dir_make_tmp ("infinity-upload-XXXXXX", error))
+           && (upload->spec = read_parts (multipart, upload->directory, error)))
+    return g_steal_pointer (&upload);
+  return NULL;
+}

@@ -1,0 +1,607 @@
+#include "daemon/api/ops/inf-ops.h"
+
+#include "spec/inf-array-tasks.h"
+#include "spec/inf-activation.h"
+#include "common/inf-base32.h"
+#include "spec/inf-batch-script.h"
+#include "common/inf-db.h"
+#include "common/inf-error.h"
+#include "spec/inf-host-slots.h"
+#include "common/inf-wire.h"
+#include "daemon/node/inf-node-grid.h"
+#include "discovery/identity/inf-node-name.h"
+#include "grid/submit/job/inf-job-defaults.h"
+#include "grid/submit/stage/inf-input-scan.h"
+#include "grid/submit/collect/inf-job-files.h"
+
+#define MAX_LISTED 1000
+#define JOBS_PER_BATCH 20
+
+/* Replaces the abbreviated ids in a host list with full ids, which no name can imitate later. With
+ * @binds_names, also replaces the names of current members, which another node can take after a
+ * removal. Other names stay, because such a node may join while the job is queued. */
+static gboolean
+expand_ids (const InfMembership *membership, char **entries, gboolean binds_names, GError **error)
+{
+  g_autoptr (GHashTable) seen
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+
+  for (char **entry = entries; *entry; entry++)
+    {
+      g_autoptr (GError) reason = NULL;
+      guint slots;
+      g_autofree char *text = inf_host_slots_parse (*entry, &slots);
+      InfPeerId id;
+
+      if (!inf_node_name_resolve (membership, text, &id, &reason))
+        {
+          if (inf_error_is_not_found (reason))
+            continue;
+          g_propagate_error (error, g_steal_pointer (&reason));
+          return FALSE;
+        }
+      if (!g_hash_table_add (seen, inf_peer_id_copy (&id)))
+        return inf_error_set (error, INF_ERROR_INVALID, "host '%s' is listed twice", text);
+      g_autofree char *full = inf_peer_id_to_text (&id);
+      const InfMember *member = inf_membership_lookup (membership, &id);
+      if (inf_base32_is_abbreviation (text, full) || (binds_names && member && !member->is_removed))
+        inf_set_string (entry, g_strconcat (full, *entry + strlen (text), NULL));
+    }
+  return TRUE;
+}
+
+/* Like inf_job_spec_complete(), and expands the ids of hosts. @node must have a grid. */
+static gboolean
+complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
+{
+  const InfMembership *membership = inf_node_get_account (node)->membership;
+
+  return inf_job_spec_complete (spec, inf_node_get_tasks (node), error)
+         && expand_ids (membership, spec->hosts, TRUE, error)
+         && expand_ids (membership, spec->excluded, FALSE, error);
+}
+
+/* Decodes a job spec. A node without a grid creates its own.
+ *
+ * Returns: (transfer full) (nullable): the spec, which is not complete yet */
+InfJobSpec *
+inf_ops_read_spec (InfNode *node, GVariant *dictionary, GError **error)
+{
+  return inf_node_ensure_grid (node, error) ? inf_job_spec_from_dictionary (dictionary, error)
+                                            : NULL;
+}
+
+/* A request to plan, preview or submit a job. */
+typedef struct
+{
+  InfJobSpec *spec;
+  InfOpStepFunc then; /* called once the spec is complete */
+  InfJobStdin *in;
+  gboolean needs_stdin;
+  InfDescribeJobFunc describe;
+  InfPreviewView *view;
+  InfTask *task; /* NULL for another program */
+  InfInputCheck inputs;
+} Request;
+
+static void
+request_free (gpointer data)
+{
+  Request *request = data;
+
+  inf_record_unref (request->spec);
+  g_clear_pointer (&request->in, inf_job_stdin_free);
+  inf_record_unref (request->view);
+  inf_record_unref (request->task);
+  inf_record_unref (request->inputs.refusal);
+  g_free (request);
+}
+
+static gboolean
+read_script (InfOp *op, GError **error)
+{
+  InfJobSpec *spec = ((Request *)op->data)->spec;
+
+  if (spec->is_script || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
+      || !g_path_is_absolute (spec->program)
+      || (spec->image && inf_activation_is_image_path (spec->program))
+      || !inf_batch_script_is_script (spec->program))
+    return TRUE;
+  return inf_batch_script_apply (spec, spec->program, &spec->script_notice, error);
+}
+
+/* A program's project folder must be counted, because its size may need consent. Other plans omit
+ * the count after an error: their inputs may not exist yet, and the submission checks them. */
+static gboolean
+count_inputs (const InfJobSpec *spec, InfProvenance *provenance, InfInputCheck *inputs,
+              GError **error)
+{
+  g_autoptr (GError) local = NULL;
+
+  if (inf_input_scan_count (spec, provenance, &inputs->n_files, &inputs->size_bytes, &local)
+      || spec->is_script || !spec->working_dir || !inf_job_spec_has_input (spec, spec->working_dir))
+    return TRUE;
+  g_propagate_error (error, g_steal_pointer (&local));
+  return FALSE;
+}
+
+static gboolean
+check_inputs (InfOp *op, GError **error)
+{
+  Request *request = op->data;
+  InfInputCheck *inputs = &request->inputs;
+  gboolean is_submission = request->describe != NULL;
+
+  if (inf_job_spec_is_array (request->spec))
+    {
+      g_autoptr (GPtrArray) values = inf_array_list_values (request->spec, error);
+
+      if (!values || !inf_array_count_tasks (request->spec, values->len, error))
+        return FALSE;
+      if (request->in)
+        return inf_error_set (error, INF_ERROR_INVALID, "an array cannot read standard input");
+    }
+  if (request->task)
+    inf_input_check_task (inputs, request->spec, request->task);
+  else if (!is_submission)
+    return count_inputs (request->spec, inf_node_get_storage (op->node)->provenance, inputs, error);
+  g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
+  return !is_submission || !refusal || inf_error_set (error, INF_ERROR_INVALID, "%s", refusal);
+}
+
+static gboolean
+answer_request (InfOp *op, GError **error)
+{
+  return inf_view_require_grid (op->node, error) && ((Request *)op->data)->then (op, error);
+}
+
+static gboolean
+continue_request (InfOp *op, GError **error)
+{
+  Request *request = op->data;
+  InfJobSpec *spec = request->spec;
+
+  /* The node may have disconnected in the meantime. */
+  if (!inf_view_require_grid (op->node, error) || !complete_spec (op->node, spec, error))
+    return FALSE;
+  if (spec->kind == INF_PROGRAM_BUILTIN)
+    request->task = inf_record_ref (
+        (InfTask *)inf_task_catalog_find (inf_node_get_tasks (op->node), spec->program));
+  inf_op_run_in_thread (op, check_inputs, answer_request);
+  return TRUE;
+}
+
+/* @request: its members are consumed */
+static void
+set_request (InfOp *op, Request request)
+{
+  op->data = inf_op_own (op, g_memdup2 (&request, sizeof request), request_free);
+}
+
+static gboolean
+return_plan (InfOp *op, GError **error)
+{
+  const Request *request = op->data;
+  const InfJobSpec *spec = request->spec;
+  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec);
+
+  inf_op_return (op, inf_view_describe_plan (plan, spec, &request->inputs), NULL);
+  return TRUE;
+}
+
+void
+inf_ops_plan (InfOp *op, GVariant *dictionary, GError **error)
+{
+  InfJobSpec *spec = inf_ops_read_spec (op->node, dictionary, error);
+
+  set_request (op, (Request){ spec, return_plan });
+  if (spec)
+    inf_op_run_in_thread (op, read_script, continue_request);
+}
+
+/* Begins a copy that is cancelled if the client disconnects. Otherwise a killed client would leave
+ * a job that costs credits without the user knowing. */
+static gboolean
+begin_cancellable_copy (InfOp *op, const char *copy_id, GError **error)
+{
+  if (!inf_op_begin_copy (op, copy_id, error))
+    return FALSE;
+  g_signal_connect_swapped (op->cancellable, "cancelled", G_CALLBACK (inf_copy_cancel), op->copy);
+  return TRUE;
+}
+
+static gboolean
+preview_in_thread (InfOp *op, GError **error)
+{
+  Request *preview = op->data;
+
+  preview->view = inf_view_describe_preview (inf_node_get_storage (op->node)->software_finder,
+                                             inf_node_get_storage (op->node)->provenance,
+                                             preview->spec, op->copy, error);
+  return preview->view != NULL;
+}
+
+/* Adds the plan last, because it needs the software's architecture. */
+static gboolean
+return_preview (InfOp *op, GError **error)
+{
+  const Request *preview = op->data;
+  InfJobSpec *spec = preview->spec;
+  InfPreviewView *view = preview->view;
+
+  /* The node may have disconnected in the meantime. */
+  if (!inf_view_require_grid (op->node, error))
+    return FALSE;
+  g_clear_pointer (&spec->software, g_variant_unref);
+  if (view->has_software)
+    spec->software
+        = g_variant_ref_sink (inf_record_to_variant (&inf_software_view_type, &view->software));
+  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec);
+  if (!inf_record_update (&inf_plan_view_type, &view->plan,
+                          inf_view_describe_plan (plan, spec, &preview->inputs), error))
+    return FALSE;
+  inf_op_return (op, inf_record_to_variant (&inf_preview_view_type, view), NULL);
+  return TRUE;
+}
+
+static gboolean
+start_preview (InfOp *op, GError **error)
+{
+  inf_op_run_in_thread (op, preview_in_thread, return_preview);
+  return TRUE;
+}
+
+void
+inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **error)
+{
+  InfJobSpec *spec = inf_ops_read_spec (op->node, dictionary, error);
+
+  set_request (op, (Request){ spec, start_preview });
+  if (spec && begin_cancellable_copy (op, copy_id, error))
+    inf_op_run_in_thread (op, read_script, continue_request);
+}
+
+static void
+on_submission_saved (gboolean is_saved, gpointer op)
+{
+  GError *error = NULL;
+
+  if (!is_saved)
+    inf_error_set (&error, INF_ERROR_FAILED,
+                   "cannot save the job to disk; check the free disk space and daemon.log");
+  inf_op_return (op, NULL, error);
+}
+
+/* Cancels the job of a killed 'infinity run'. A job that is already ending is left alone, because
+ * it would lose its grace period or its outputs. */
+static void
+on_client_closed (GObject *client, gboolean has_vanished, GError *error, const char *id)
+{
+  InfNode *node = g_object_get_data (client, "node");
+  g_autoptr (InfJob) job = has_vanished ? inf_ops_find_job (node, id, NULL) : NULL;
+
+  if (job && job->spec->is_attached && job->run.outcome != INF_JOB_OUTCOME_DONE
+      && job->run.outcome != INF_JOB_OUTCOME_FAILED
+      && job->run.outcome != INF_JOB_OUTCOME_CANCELLED)
+    inf_job_queue_cancel_async (inf_node_get_jobs (node), job, "its 'infinity run' was killed",
+                                NULL, NULL);
+}
+
+static void
+cancel_with_client (InfOp *op, InfJob *job)
+{
+  GClosure *closure = g_cclosure_new (G_CALLBACK (on_client_closed), g_strdup (job->id_text),
+                                      (GClosureNotify)G_CALLBACK (g_free));
+
+  g_object_set_data (op->client, "node", op->node);
+  g_object_watch_closure (G_OBJECT (op->node), closure);
+  g_signal_connect_closure (op->client, "closed", closure, FALSE);
+  if (g_cancellable_is_cancelled (op->cancellable))
+    on_client_closed (op->client, TRUE, NULL, job->id_text);
+}
+
+static void
+on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfOp *op = user_data;
+  const Request *request = op->data;
+  GError *error = NULL;
+  g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &error);
+
+  if (!job)
+    {
+      inf_op_return (op, NULL, error);
+      return;
+    }
+  if (job->spec->is_attached && op->client)
+    cancel_with_client (op, job);
+  inf_op_set_value (op, request->describe (op->node, job));
+  inf_db_when_saved (on_submission_saved, op);
+}
+
+static gboolean
+start_submission (InfOp *op, GError **error)
+{
+  Request *request = op->data;
+
+  request->spec->needs_stdin = request->needs_stdin;
+  inf_job_queue_submit_async (inf_node_get_jobs (op->node), request->spec,
+                              g_steal_pointer (&request->in), op->copy, on_submitted, op);
+  return TRUE;
+}
+
+/**
+ * inf_ops_submit:
+ * @spec: the client's spec, which this function completes
+ * @in: (transfer full) (nullable): the job's standard input
+ * @needs_stdin: whether the job fails if @in is lost
+ * @describe: makes the result from the job
+ *
+ * Completes only after the job is synced to disk, so that it survives a power failure.
+ */
+void
+inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, gboolean needs_stdin,
+                const char *copy_id, InfDescribeJobFunc describe, GError **error)
+{
+  set_request (op, (Request){ inf_record_ref (spec), start_submission, in, needs_stdin, describe });
+  if (begin_cancellable_copy (op, copy_id, error))
+    inf_op_run_in_thread (op, read_script, continue_request);
+}
+
+/* Returns: (transfer full) (nullable): the job that a client names with @text */
+InfJob *
+inf_ops_find_job (InfNode *node, const char *text, GError **error)
+{
+  return inf_view_require_grid (node, error)
+             ? inf_job_queue_get (inf_node_get_jobs (node), text, error)
+             : NULL;
+}
+
+GVariant *
+inf_ops_get_job (InfNode *node, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+
+  return job ? inf_view_describe_job (node, job) : NULL;
+}
+
+void
+inf_ops_cancel_job (InfOp *op, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+
+  if (job)
+    inf_job_queue_cancel_async (inf_node_get_jobs (op->node), job, NULL, inf_op_on_done, op);
+}
+
+/* Starts another attempt, and returns the job once that is on disk. */
+void
+inf_ops_retry_job (InfOp *op, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+
+  if (!job || !inf_job_queue_retry (inf_node_get_jobs (op->node), job, error))
+    return;
+  inf_op_set_value (op, inf_view_describe_job (op->node, job));
+  inf_db_when_saved (on_submission_saved, op);
+}
+
+static void
+on_extended (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfOp *op = user_data;
+  GError *error = NULL;
+
+  if (inf_job_extender_extend_finish (result, &error))
+    inf_op_return (op, inf_view_describe_job (op->node, op->data), NULL);
+  else
+    inf_op_return (op, NULL, error);
+}
+
+/* Adds @extra_us to the job's time limit, and returns the job. */
+void
+inf_ops_extend_job (InfOp *op, const char *text, guint64 extra_us, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+  InfJobRunner *runner
+      = job ? inf_job_queue_find_runner (inf_node_get_jobs (op->node), job, error) : NULL;
+
+  if (!runner)
+    return;
+  op->data = inf_op_own (op, g_steal_pointer (&job), inf_record_unref);
+  inf_job_extender_extend_async (runner->extender, extra_us, op->cancellable, on_extended, op);
+}
+
+/* Returns: (transfer full) (nullable): the path of the job's log, which may not exist yet */
+char *
+inf_ops_find_job_log (InfNode *node, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+
+  return job ? inf_job_runner_dup_log_path (inf_node_get_context (node), job) : NULL;
+}
+
+static InfJobRunner *
+find_runner (InfNode *node, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+
+  return job ? inf_job_queue_find_runner (inf_node_get_jobs (node), job, error) : NULL;
+}
+
+static void
+on_files_listed (GObject *source, GAsyncResult *result, gpointer op)
+{
+  GError *error = NULL;
+  GVariant *files = inf_job_files_list_finish (result, &error);
+
+  inf_op_return (op, files, error);
+}
+
+void
+inf_ops_list_job_files (InfOp *op, const char *text, GError **error)
+{
+  InfJobRunner *runner = find_runner (op->node, text, error);
+
+  if (runner)
+    inf_job_files_list_async (runner->hosts, on_files_listed, op);
+}
+
+static void
+on_file_read (GObject *source, GAsyncResult *result, gpointer op)
+{
+  GError *error = NULL;
+  g_autoptr (GBytes) bytes = inf_job_files_read_finish (result, &error);
+
+  inf_op_return (op, bytes ? inf_wire_variant_from_bytes (bytes) : NULL, error);
+}
+
+void
+inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char *file,
+                       guint64 offset, GError **error)
+{
+  InfJobRunner *runner = find_runner (op->node, text, error);
+  InfPeerId id;
+
+  if (runner
+      && (!*host
+          || inf_node_name_resolve (inf_node_get_account (op->node)->membership, host, &id, error)))
+    inf_job_files_read_async (runner->hosts, *host ? &id : NULL, file, offset, on_file_read, op);
+}
+
+static void
+on_file_put (GObject *source, GAsyncResult *result, gpointer op)
+{
+  GError *error = NULL;
+
+  inf_job_files_put_finish (result, &error);
+  inf_op_return (op, NULL, error);
+}
+
+void
+inf_ops_put_job_file (InfOp *op, const char *text, const char *file, GVariant *data, GError **error)
+{
+  InfJobRunner *runner = find_runner (op->node, text, error);
+  g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (data);
+
+  if (runner)
+    inf_job_files_put_async (runner->hosts, file, bytes, on_file_put, op);
+}
+
+void
+inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint offset, guint limit,
+                          GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+  g_autoptr (GPtrArray) tasks = NULL;
+  guint total;
+
+  if (!job)
+    return;
+  if (*state && !g_strv_contains (inf_array_task_state_names, state))
+    inf_error_set (error, INF_ERROR_INVALID, "unknown task state '%s'", state);
+  else if ((tasks = inf_job_queue_list_tasks (inf_node_get_jobs (op->node), job, state, offset,
+                                              MIN (limit, MAX_LISTED), &total, error)))
+    inf_op_return (op,
+                   g_variant_new ("(u@aa{sv})", total,
+                                  inf_record_list_to_variant (&inf_array_task_view_type, tasks)),
+                   NULL);
+}
+
+GVariant *
+inf_ops_read_task_log (InfNode *node, const char *text, guint index, guint64 offset, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+  g_autoptr (GBytes) bytes
+      = job ? inf_job_queue_read_task_log (inf_node_get_jobs (node), job, index, offset, error)
+            : NULL;
+
+  return bytes ? inf_wire_variant_from_bytes (bytes) : NULL;
+}
+
+void
+inf_ops_cancel_tasks (InfOp *op, const char *text, const char *indices, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+
+  if (job && inf_job_queue_cancel_tasks (inf_node_get_jobs (op->node), job, indices, error))
+    inf_db_when_saved (on_submission_saved, op);
+}
+
+/* Jobs are listed in batches, because 1000 at once would block the main loop for too long. */
+typedef struct
+{
+  gboolean has_total; /* whether the result starts with @total */
+  guint total;
+  InfJobRows *rows; /* the selected jobs; NULL if the node is not connected */
+  guint next;
+  GVariantBuilder *builder;
+} Listing;
+
+static gboolean
+describe_batch (gpointer user_data)
+{
+  InfOp *op = user_data;
+  Listing *listing = op->data;
+  InfJobQueue *jobs = inf_node_get_jobs (op->node);
+  guint n_rows = listing->rows ? inf_job_rows_get_n (listing->rows) : 0;
+  guint end = MIN (listing->next + JOBS_PER_BATCH, n_rows);
+
+  if (!jobs && listing->next < n_rows)
+    {
+      inf_op_return (op, NULL,
+                     g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED,
+                                          "cannot list all jobs: the node has disconnected"));
+      return G_SOURCE_REMOVE;
+    }
+  for (; listing->next < end; listing->next++)
+    {
+      g_autoptr (InfJob) job = inf_job_queue_read (jobs, listing->rows, listing->next);
+      if (job)
+        g_variant_builder_add_value (listing->builder, inf_view_describe_job (op->node, job));
+    }
+  if (listing->next < n_rows)
+    return G_SOURCE_CONTINUE;
+  GVariant *list = g_variant_builder_end (listing->builder);
+  inf_op_return (op, listing->has_total ? g_variant_new ("(u@aa{sv})", listing->total, list) : list,
+                 NULL);
+  return G_SOURCE_REMOVE;
+}
+
+/* A node that is not in a grid returns an empty list, not an error, so that status commands work.
+ */
+static void
+list_jobs (InfOp *op, const char *filter, guint offset, guint limit, gboolean has_total,
+           GError **error)
+{
+  InfJobQueue *jobs = inf_node_get_jobs (op->node);
+  Listing *listing = inf_op_set_data (op, &(Listing){ has_total }, sizeof *listing);
+
+  if (!g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
+      && !g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED)
+      && !g_strv_contains (inf_job_state_names, filter))
+    {
+      inf_error_set (error, INF_ERROR_INVALID, "unknown job state '%s'", filter);
+      return;
+    }
+  if (jobs
+      && !(listing->rows = inf_job_queue_select (jobs, filter, offset, MIN (limit, MAX_LISTED),
+                                                 &listing->total, error)))
+    return;
+  inf_op_own (op, listing->rows, (GDestroyNotify)inf_job_rows_free);
+  listing->builder = inf_op_own (op, g_variant_builder_new (G_VARIANT_TYPE ("aa{sv}")),
+                                 (GDestroyNotify)g_variant_builder_unref);
+  inf_op_add_timeout (op, 0, describe_batch);
+}
+
+void
+inf_ops_list_jobs (InfOp *op, const char *filter, GError **error)
+{
+  list_jobs (op, filter, 0, G_MAXUINT, FALSE, error);
+}
+
+void
+inf_ops_list_job_range (InfOp *op, const char *filter, guint offset, guint limit, GError **error)
+{
+  list_jobs (op, filter, offset, limit, TRUE, error);
+}

@@ -1,0 +1,326 @@
+#include "daemon/api/views/inf-views.h"
+
+#include "common/inf-credits.h"
+#include "common/inf-quantity.h"
+#include <sys/wait.h>
+
+/* Returns: (transfer container): @steps, filled with the steps that have begun */
+static GPtrArray *
+list_steps (InfJob *job, InfStepView steps[INF_JOB_N_STEPS])
+{
+  GPtrArray *list = g_ptr_array_sized_new (INF_JOB_N_STEPS);
+
+  for (InfJobState i = 0; i < INF_JOB_N_STEPS; i++)
+    {
+      steps[i] = (InfStepView){ i, job->steps[i].began_unix_us, job->steps[i].ended_unix_us };
+      /* Later steps than the current one belong to an earlier attempt. */
+      if (steps[i].begin_unix && i <= job->state)
+        g_ptr_array_add (list, &steps[i]);
+    }
+  return list;
+}
+
+/* Returns what the job has cost on @host, or on all hosts if that is %NULL. The ledger's @shares
+ * decide. The job's own estimate is for a locked node, a lost ledger or a former grid. */
+static guint64
+get_spent_ucredits (const InfJob *job, const GArray *shares, const InfPeerId *host)
+{
+  guint64 sum = 0;
+
+  if (shares->len == 0)
+    return host ? inf_job_get_spent_on_ucredits (job, host) : inf_job_get_spent_ucredits (job);
+  for (guint i = 0; i < shares->len; i++)
+    {
+      const InfTransactionShare *share = &g_array_index (shares, InfTransactionShare, i);
+
+      if (!host || inf_peer_id_equal (&share->peer, host))
+        sum += (guint64)-share->amount_ucredits;
+    }
+  return sum;
+}
+
+static gboolean
+has_peer_id (gconstpointer host, gconstpointer id)
+{
+  return inf_peer_id_equal (&((const InfJobHost *)host)->peer_id, id);
+}
+
+static GPtrArray *
+list_costs (InfNode *node, InfJob *job, const GArray *shares)
+{
+  g_autoptr (GPtrArray) hosts = inf_job_list_paid_hosts (job);
+  GPtrArray *costs = inf_record_list_new ();
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      InfHostCostView cost = { host->name, get_spent_ucredits (job, shares, &host->peer_id) };
+
+      inf_record_list_add (costs, &inf_host_cost_view_type, &cost);
+    }
+  /* After a crash, the job may not know that it paid a host. */
+  for (guint i = 0; i < shares->len; i++)
+    {
+      const InfTransactionShare *share = &g_array_index (shares, InfTransactionShare, i);
+
+      if (share->amount_ucredits == 0
+          || g_ptr_array_find_with_equal_func (hosts, &share->peer, has_peer_id, NULL))
+        continue;
+      g_autofree char *name = inf_view_get_peer_name (node, &share->peer);
+      inf_record_list_add (costs, &inf_host_cost_view_type,
+                           &(InfHostCostView){ name, (guint64)-share->amount_ucredits });
+    }
+  return costs;
+}
+
+static int
+exit_status (InfJob *job)
+{
+  int status = job->run.exit_status;
+
+  if (status < 0)
+    return -1;
+  return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
+}
+
+static void
+usage_free (gpointer usage)
+{
+  g_free ((char *)((InfUsageView *)usage)->id);
+  g_free (usage);
+}
+
+/* The list borrows from @job. Deep copies would slow down long listings. */
+static GPtrArray *
+list_usage (InfJob *job, const GArray *shares)
+{
+  g_autoptr (GPtrArray) hosts = inf_job_list_last_hosts (job);
+  gboolean is_running = job->state == INF_JOB_RUNNING;
+  gint64 running_us = g_get_real_time () - job->steps[INF_JOB_RUNNING].began_unix_us;
+  GPtrArray *list = g_ptr_array_new_with_free_func (usage_free);
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      InfUsageView usage = {
+        .id = inf_peer_id_to_text (&host->peer_id),
+        .name = host->name,
+        .address = host->address,
+        .slots = host->slots,
+        .cores = host->cores,
+        .price = inf_job_get_mean_rate_ucredits (job, host),
+        .spent = get_spent_ucredits (job, shares, &host->peer_id),
+        .cpu_milli = host->in_state.cpu_milli,
+        .is_idle = host->in_state.is_idle,
+        .memory_used_bytes = host->in_state.memory_used_bytes,
+        .network_bytes_s = host->in_state.network_bytes_s,
+        .network = host->network,
+        .run_us = is_running ? MAX (running_us, 0) : host->run_us,
+      };
+
+      usage.paid_us = inf_credits_get_paid_us (usage.spent, usage.price);
+      g_ptr_array_add (list, g_memdup2 (&usage, sizeof usage));
+    }
+  return list;
+}
+
+static char *
+result_dir (InfNode *node, InfJob *job)
+{
+  g_autofree char *path = inf_results_get_path (inf_node_get_storage (node)->results, job->name);
+  g_autofree char *manifest = g_build_filename (path, INF_RESULTS_MANIFEST, NULL);
+
+  return g_strdup (g_file_test (manifest, G_FILE_TEST_EXISTS) ? path : "");
+}
+
+/* Reports a finished job as still saving until its final state is synced to disk, so that a
+ * power failure cannot undo what a client saw. */
+static InfJobState
+get_reported_state (InfJobQueue *jobs, InfJob *job)
+{
+  return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_SAVING : job->state;
+}
+
+static gboolean
+is_on_node (InfJob *job, InfNode *node)
+{
+  InfKeypair *keypair = inf_identity_get_keypair (inf_node_get_account (node)->identity);
+
+  return keypair && inf_job_get_host (job, inf_keypair_get_peer_id (keypair));
+}
+
+static char *
+join_notices (InfNode *node, const InfJob *job, const GArray *shares)
+{
+  const char *parts[] = { job->run.notice, job->export_notice, job->export_errors };
+  GString *text = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
+    if (parts[i] && *parts[i])
+      g_string_append_printf (text, "%s%s", text->len > 0 ? "\n" : "", parts[i]);
+  for (guint i = 0; i < shares->len; i++)
+    {
+      const InfPeerId *host = &g_array_index (shares, InfTransactionShare, i).peer;
+      InfOverbill bill;
+
+      if (!inf_ledger_find_overbill (inf_node_get_account (node)->ledger, host, job->id, &bill))
+        continue;
+      g_autofree char *name = inf_view_get_peer_name (node, host);
+      g_autofree char *billed = inf_quantity_format_duration (bill.billed_us);
+      g_autofree char *age = inf_quantity_format_duration (bill.age_us);
+      g_string_append_printf (text,
+                              "%sWarning: %s billed %s for a lease that lasted %s. It gets no more "
+                              "of your jobs unless --host names it.",
+                              text->len > 0 ? "\n" : "", name, billed, age);
+    }
+  return g_string_free (text, FALSE);
+}
+
+GVariant *
+inf_view_describe_job (InfNode *node, InfJob *job)
+{
+  const InfJobSpec *spec = job->spec;
+  /* The node may have disconnected since the job was submitted. */
+  InfJobQueue *jobs = inf_node_get_jobs (node);
+  InfJobState state = get_reported_state (jobs, job);
+  gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
+  /* Only a finished job can have a result, so skip the file system check for others. */
+  g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : NULL;
+  g_autofree char *slurm_id
+      = spec->is_script || inf_job_is_array (job) ? inf_job_id_to_slurm (job->id_text) : NULL;
+  InfStepView step_views[INF_JOB_N_STEPS];
+  g_autoptr (GPtrArray) steps = list_steps (job, step_views);
+  g_autoptr (GArray) shares = inf_ledger_list_job_shares (inf_node_get_account (node)->ledger,
+                                                          job->id, g_get_monotonic_time ());
+  g_autoptr (GPtrArray) usage = list_usage (job, shares), costs = list_costs (node, job, shares);
+  g_autofree char **hosts = g_new0 (char *, job->hosts->len + 1);
+  g_autoptr (InfSoftwareView) software
+      = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
+                       : NULL;
+  g_autofree char *notice = join_notices (node, job, shares);
+  g_autoptr (InfCause) silence = inf_job_describe_silence (job, inf_job_get_silent_host (job));
+  g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
+  g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
+  const InfJobView view = {
+    .id = job->id_text,
+    .name = job->name,
+    .program = spec->program,
+    .state = state,
+    .reason = silence ? inf_job_get_progress_text (job) : job->reason,
+    .cause = silence ?: job->cause,
+    .failure = failed ? inf_error_code_name (job->error_code) : "",
+    .progress = job->run.progress,
+    .progress_text = inf_job_get_progress_text (job),
+    .transfer_progress = inf_job_get_transfer_progress (job),
+    .is_blocked = inf_job_is_blocked (job),
+    .unusable_hosts = unusable,
+    .summary = job->run.summary,
+    .answer = job->run.answer,
+    .answer_label = job->run.answer_label,
+    .exit_status = exit_status (job),
+    .n_nodes = spec->nodes > 0 ? spec->nodes : job->hosts->len,
+    .hosts = hosts,
+    .usage = usage,
+    .network = network,
+    .is_unencrypted = spec->is_unencrypted,
+    .price = inf_job_get_price_ucredits (job),
+    .spent = get_spent_ucredits (job, shares, NULL),
+    .host_costs = costs,
+    .worst_case = job->max_cost_ucredits,
+    .paid_until_unix = job->state == INF_JOB_RUNNING && inf_job_uses_leases (job)
+                               && job->funded_us < inf_job_get_time_left_us (job)
+                           ? job->steps[INF_JOB_RUNNING].began_unix_us + job->funded_us
+                           : 0,
+    .time_limit_us = spec->time_limit_us,
+    .kept_us = job->kept_us,
+    .is_near_time_limit = inf_job_is_near_time_limit (job),
+    .can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job),
+    .can_extend = inf_job_can_extend (job),
+    .prepaid_us
+    = inf_job_is_prepaid (job)
+              && (inf_job_is_array (job) || (inf_job_uses_leases (job) && !is_on_node (job, node)))
+          ? (guint64)job->funded_us
+          : 0,
+    .software = software ? *software : (InfSoftwareView){ 0 },
+    .has_software = software != NULL,
+    .array = job->array,
+    .is_array = inf_job_is_array (job),
+    .submitted_unix = job->submitted_unix_us,
+    .started_unix = job->steps[INF_JOB_RUNNING].began_unix_us,
+    .finished_unix = job->ended_unix_us,
+    .steps = steps,
+    .attempt = job->attempt,
+    .checkpoint_unix = job->checkpoint_unix_us,
+    .checkpoint_warning = job->run.checkpoint_warning,
+    .result = result,
+    .save_error = job->save_error,
+    .to = spec->to,
+    .copied_to = job->copied_to,
+    .notice = notice,
+    .script_notice = spec->script_notice,
+    .slurm_job_id = slurm_id,
+    .delivery = job->has_lost_outputs || job->undelivered[0] ? INF_DELIVERY_INCOMPLETE
+                : job->withheld[0]                           ? INF_DELIVERY_WITHHELD
+                                                             : INF_DELIVERY_COMPLETE,
+    .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
+    .skipped = spec->skipped,
+    .n_skipped = spec->n_skipped,
+    .n_skipped_visible = spec->n_skipped_visible,
+  };
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    hosts[i] = ((InfJobHost *)job->hosts->pdata[i])->name;
+  return inf_record_to_variant (&inf_job_view_type, &view);
+}
+
+GVariant *
+inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfInputCheck *inputs)
+{
+  g_autoptr (GPtrArray) hosts = inf_record_list_new ();
+  /* If the job cannot start now, it may later run on several hosts. */
+  gboolean may_span_hosts = plan->cause ? spec->nodes != 1 : plan->hosts->len > 1;
+  g_autofree char *reason = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_MESSAGE);
+  g_autofree char *unusable = inf_cause_list_unusable (plan->cause, "\n");
+  const InfPlanView view = {
+    .is_possible = inf_plan_is_possible (plan),
+    .is_busy = inf_plan_is_possible (plan) && plan->cause,
+    .reason = reason,
+    .unusable_hosts = unusable,
+    .cause = plan->cause,
+    .hosts = hosts,
+    .price = plan->price_per_second_ucredits,
+    .worst_case = plan->quote_ucredits,
+    .time_limit_us = spec->time_limit_us,
+    .funded_us = plan->affordable_us,
+    .prepaid_us = inf_plan_is_possible (plan) && plan->is_underfunded && !spec->is_attached
+                      ? plan->funded_us
+                      : 0,
+    .is_underfunded = inf_plan_is_possible (plan) && plan->is_underfunded,
+    .has_separate_folders
+    = spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN && may_span_hosts,
+    .is_on_submitter = plan->uses_submitter && !spec->is_attached && !inf_job_spec_is_array (spec),
+    .overpriced = plan->overpriced,
+    .far_hosts = plan->far_hosts,
+    .far_rtt_us = plan->far_rtt_us,
+    .has_slow_folder
+    = plan->far_hosts && !spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN,
+    .n_tasks = spec->n_tasks,
+    .n_input_files = inputs->n_files,
+    .input_bytes = inputs->size_bytes,
+    .large_result_bytes = inputs->large_result_bytes,
+  };
+  g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
+
+  if (refusal)
+    return inf_record_to_variant (
+        &inf_plan_view_type,
+        &(InfPlanView){ .reason = refusal, .cause = inputs->refusal, .hosts = hosts });
+  for (guint i = 0; i < plan->hosts->len; i++)
+    {
+      const InfPlanHost *host = plan->hosts->pdata[i];
+
+      inf_record_list_add (hosts, &inf_plan_host_view_type,
+                           &(InfPlanHostView){ host->name, host->slots, host->price_ucredits });
+    }
+  return inf_record_to_variant (&inf_plan_view_type, &view);
+}

@@ -1,0 +1,123 @@
+#include "daemon/api/views/inf-views.h"
+
+#include "results/inf-result-notice.h"
+
+/* These views read and parse manifests, so they are called in a thread. */
+
+static char *
+name_host (const InfResultManifest *manifest, const InfPeerId *peer_id)
+{
+  for (guint i = 0; i < manifest->hosts->len; i++)
+    {
+      const InfResultManifestHost *host = manifest->hosts->pdata[i];
+      if (inf_peer_id_equal (&host->peer_id, peer_id))
+        return g_strdup (host->name);
+    }
+  return inf_peer_id_to_short (peer_id);
+}
+
+static GPtrArray *
+list_missing (const InfResultManifest *manifest)
+{
+  GPtrArray *list = inf_record_list_new ();
+
+  for (guint i = 0; i < manifest->missing->len; i++)
+    {
+      const InfResultManifestMissing *missing = manifest->missing->pdata[i];
+      g_autofree char *host = name_host (manifest, &missing->host);
+      inf_record_list_add (list, &inf_missing_output_view_type,
+                           &(InfMissingOutputView){ missing->path, missing->reason, host });
+    }
+  return list;
+}
+
+/* Lists files and symbolic links, but not directories. */
+static GPtrArray *
+list_outputs (const InfResultManifest *manifest)
+{
+  GPtrArray *list = inf_record_list_new ();
+
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    {
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
+      gboolean is_file = output->entry.kind == INF_ENTRY_FILE;
+      g_autofree char *hex
+          = is_file ? inf_sha256_to_hex (output->entry.object.id.bytes) : g_strdup ("");
+      g_autofree char *host = name_host (manifest, &output->host);
+      if (output->entry.kind != INF_ENTRY_DIRECTORY)
+        inf_record_list_add (
+            list, &inf_output_file_view_type,
+            &(InfOutputFileView){ output->entry.path, output->entry.object.size_bytes, hex, host });
+    }
+  return list;
+}
+
+static GVariant *
+describe_manifest (InfNode *node, const InfResultManifest *manifest)
+{
+  g_autoptr (GPtrArray) outputs = list_outputs (manifest), missing = list_missing (manifest);
+  g_autofree char *path
+      = inf_results_get_path (inf_node_get_storage (node)->results, manifest->job_name);
+  g_autoptr (GString) notice = g_string_new (NULL);
+  guint64 n_missing = manifest->n_missing - manifest->n_scratch;
+
+  inf_result_notice_add_patterns (notice, manifest);
+  const InfResultView view = {
+    .name = manifest->job_name,
+    .job = manifest->job_id,
+    .program = manifest->program,
+    .directory = path,
+    .finished_unix = manifest->ended_unix_us,
+    .is_complete = g_str_equal (manifest->state, "done") && n_missing == 0,
+    .size_bytes = inf_results_get_size_bytes (inf_node_get_storage (node)->results, manifest),
+    .outputs = outputs,
+    .missing = missing,
+    .n_missing = n_missing,
+    .notice = notice->str,
+  };
+  return inf_record_to_variant (&inf_result_view_type, &view);
+}
+
+/**
+ * inf_view_list_results:
+ *
+ * Returns: (transfer floating) (nullable): up to @limit results as `aa{sv}`, newest first; damaged
+ *   ones are skipped
+ */
+GVariant *
+inf_view_list_results (InfNode *node, guint limit, GError **error)
+{
+  InfResults *results = inf_node_get_storage (node)->results;
+  g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  g_auto (GStrv) names = inf_results_list (results, error);
+
+  if (!names)
+    return NULL;
+  for (guint i = 0; names[i] && i < limit; i++)
+    {
+      g_autoptr (GError) skipped = NULL;
+      g_autoptr (InfResultManifest) manifest = inf_results_load (results, names[i], &skipped);
+      if (manifest)
+        g_variant_builder_add_value (&builder, describe_manifest (node, manifest));
+      else if (inf_error_is_not_found (skipped)) /* it may just have been removed */
+        g_info ("%s", skipped->message);
+      else
+        g_warning ("%s", skipped->message);
+    }
+  return g_variant_builder_end (&builder);
+}
+
+/**
+ * inf_view_describe_result:
+ * @name: the job's name
+ *
+ * Returns: (transfer floating) (nullable): a description of the job's saved result, as `a{sv}`
+ */
+GVariant *
+inf_view_describe_result (InfNode *node, const char *name, GError **error)
+{
+  g_autoptr (InfResultManifest) manifest
+      = inf_results_load (inf_node_get_storage (node)->results, name, error);
+
+  return manifest ? describe_manifest (node, manifest) : NULL;
+}

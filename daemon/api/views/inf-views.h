@@ -1,0 +1,60 @@
+#pragma once
+
+#include "views/inf-file-view.h"
+#include "views/inf-job-view.h"
+#include "views/inf-node-view.h"
+#include "views/inf-peer-view.h"
+#include "views/inf-plan-view.h"
+#include "views/inf-dht-view.h"
+#include "views/inf-web-view.h"
+#include "daemon/node/inf-node.h"
+
+#include <gio/gio.h>
+#include "grid/submit/stage/inf-input-check.h"
+
+/* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are declared in
+ * views/. Every returned GVariant is floating; lists are `aa{sv}`. */
+
+GVariant *inf_view_describe_node (InfNode *node);
+GPtrArray *inf_view_list_capabilities (InfNode *node);
+char **inf_view_list_chat_ranks (InfNode *node);
+guint inf_view_count_peers (InfNode *node);
+InfCreditsView inf_view_get_credits (InfNode *node);
+gboolean inf_view_require_grid (InfNode *node, GError **error);
+
+GVariant *inf_view_describe_peer (InfNode *node, const InfPeerInfo *info);
+GVariant *inf_view_list_peers (InfNode *node, GError **error);
+char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
+
+GVariant *inf_view_describe_job (InfNode *node, InfJob *job);
+GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec,
+                                  const InfInputCheck *inputs);
+InfPreviewView *inf_view_describe_preview (InfSoftwareFinder *finder, InfProvenance *provenance,
+                                           const InfJobSpec *spec, InfCopy *copy, GError **error);
+
+GVariant *inf_view_describe_result (InfNode *node, const char *name, GError **error);
+GVariant *inf_view_list_results (InfNode *node, guint limit, GError **error);
+
+GVariant *inf_view_describe_file (InfNode *node, const InfStoreObject *object);
+GVariant *inf_view_list_files (InfNode *node);
+GVariant *inf_view_describe_transfer (const InfTransfer *transfer);
+GVariant *inf_view_list_transfers (InfNode *node);
+GVariant *inf_view_list_recipients (InfNode *node);
+GVariant *inf_view_describe_shared_folders (InfNode *node);
+GVariant *inf_view_list_findings (GPtrArray *findings);
+
+GVariant *inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry);
+GVariant *inf_view_list_keys (const InfDhtPage *page);
+GVariant *inf_view_list_replicas (InfNode *node, const char *key);
+InfDhtStats inf_view_get_dht_stats (InfNode *node);
+GVariant *inf_view_describe_dht (InfNode *node);
+
+GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **error);
+
+GVariant *inf_view_describe_lease (InfNode *node, InfHostedJob *job);
+GVariant *inf_view_list_leases (InfNode *node);
+GVariant *inf_view_list_past_leases (InfNode *node, guint offset, guint limit, GError **error);
+
+GVariant *inf_view_list_samples (InfNode *node, const char *kind_text, gint64 since_unix_us,
+                                 guint step_s, GError **error);
+GVariant *inf_view_list_earnings (InfNode *node, guint n_days, GError **error);

@@ -1,0 +1,79 @@
+#pragma once
+
+#include "daemon/node/inf-storage.h"
+#include "daemon/node/inf-capacity.h"
+#include "discovery/membership/inf-reachability.h"
+#include "discovery/membership/inf-peer-network.h"
+#include "daemon/node/usage/inf-usage-monitor.h"
+#include "discovery/registry/inf-registry.h"
+#include "grid/chat/inf-chat.h"
+#include "grid/submit/lease/inf-settlement-sender.h"
+
+/* How long a stopping host waits for submitters to download their output files and pay. */
+#define INF_SESSION_STOP_TIMEOUT_MS 10000
+
+/**
+ * InfSessionParts:
+ *
+ * The objects that a session borrows until it is closed.
+ */
+typedef struct
+{
+  const InfStorage *storage;
+  const InfMachine *machine;
+  const InfSettings *settings;
+  InfUsageMonitor *resources;
+  InfKeypair *keypair;
+  InfMembership *membership;
+  InfLedger *ledger;
+} InfSessionParts;
+
+#define INF_TYPE_SESSION (inf_session_get_type ())
+G_DECLARE_FINAL_TYPE (InfSession, inf_session, INF, SESSION, GObject)
+
+/**
+ * InfSession:
+ * @context: the objects that leases and jobs share
+ * @chat: (nullable): %NULL if chat failed to start
+ *
+ * The services that run while a node is connected to its grid, in start order. Each may use those
+ * above it. The fields are read-only, and all but @network are %NULL once the session is closed.
+ *
+ * Signals:
+ * `capacity-changed`: the capacity was announced to peers
+ */
+struct _InfSession
+{
+  GObject parent;
+
+  InfSessionParts parts;
+  InfPeerNetwork *network;
+  InfLinks *links;   /* of @network */
+  InfGossip *gossip; /* likewise */
+  InfDht *dht;
+  InfPairSync *pair_sync;
+  InfBalanceChecker *balances;
+  InfJobContext *context;
+  InfHostService *host;
+  InfCapacity *capacity;
+  InfJobQueue *jobs;
+  InfSettlementSender *settlements;
+  InfRegistry *registry;
+  InfReachability *reachability;
+  guint relay_timer;
+  InfChat *chat;
+  gboolean is_cloned;
+};
+
+InfSession *inf_session_open (const InfSessionParts *parts, GError **error);
+void inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms,
+                             gboolean is_leaving_grid, GAsyncReadyCallback callback,
+                             gpointer user_data);
+void inf_session_stop_clone_async (InfSession *session, GAsyncReadyCallback callback,
+                                   gpointer user_data);
+guint inf_session_stop_finish (GAsyncResult *result);
+void inf_session_close (InfSession *session);
+
+void inf_session_apply_settings (InfSession *session);
+gboolean inf_session_is_idle (InfSession *session, gboolean counts_detached);
+guint inf_session_count_leases (InfSession *session);
