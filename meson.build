@@ -88,26 +88,24 @@ i18n = import('i18n')
 
 # Each folder builds a static library and may depend only on the folders listed before it.
 subdir('common')
-subdir('views')
-subdir('spec')
 subdir('assets')
+subdir('libinfinity')
 subdir('discovery')
 subdir('results')
 subdir('grid')
 subdir('tasks')
 subdir('daemon')
-subdir('libinfinity')
 subdir('cli')
 if has_apps
   subdir('widgets')
   subdir('host-app')
   subdir('client-app')
   subdir('assets/apps')
-  subdir('po')
+  subdir('assets/po')
 endif
 if get_option('tests')
-  subdir('lab')
-  subdir('bench')
+  subdir('tests/lab')
+  subdir('tests/bench')
 
   # The programs that `./dev demo` needs.
   demo_programs = [infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, infinity_folder,

@@ -14,7 +14,7 @@
   - Times whose name ends in "unix" are in microseconds since 1970. Durations have their unit in the
     name.
   - Dictionary keys are listed with their D-Bus type, and are always present unless noted.
-    views/KEYS.md lists those of the dictionaries that are called a "view" here.
+    libinfinity/views/KEYS.md lists those of the dictionaries that are called a "view" here.
 -->
 <node name="/org/infinitygrid">
 

@@ -8,7 +8,7 @@
 #include "common/inf-paths.h"
 #include "common/inf-portable.h"
 #include "common/inf-version.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 
 #include <errno.h>
 #include <fcntl.h>

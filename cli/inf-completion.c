@@ -1,6 +1,6 @@
 #include "cli/inf-completion.h"
 
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 #include "common/inf-json.h"
 
 #include <string.h>

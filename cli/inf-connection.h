@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 
 InfClient *inf_connection_open (GError **error);
 void inf_connection_close (void);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/inf-progress.h"
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 
 /* The id of this process's copy operation. The CLI never runs more than one at a time. */
 #define INF_COPY_ID "copy"

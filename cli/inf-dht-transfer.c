@@ -5,7 +5,7 @@
 #include "common/inf-error.h"
 #include "common/inf-json.h"
 #include "common/record/inf-record-json.h"
-#include "views/inf-dht-view.h"
+#include "libinfinity/views/inf-dht-view.h"
 
 #include <errno.h>
 #include <sys/stat.h>

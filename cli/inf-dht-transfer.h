@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/inf-job-view.h"
+#include "libinfinity/views/inf-job-view.h"
 
 /**
  * InfExit:

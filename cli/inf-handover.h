@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 
 /* Before a node goes offline, it stops its jobs and hands over its DHT keys. These functions wait
  * long enough for that, and show progress after a second. */

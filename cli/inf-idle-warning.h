@@ -1,5 +1,5 @@
 #pragma once
 
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 
 void inf_idle_warning_print (InfDBusHost1 *host, GVariant *policy);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/inf-table.h"
-#include "views/inf-peer-view.h"
+#include "libinfinity/views/inf-peer-view.h"
 
 /* The columns of `infinity peers` and `infinity peers NODE`. */
 extern const InfColumn inf_peer_list_columns[];

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/host/inf-remote.h"
+#include "libinfinity/views/host/inf-remote.h"
 
 /* The value of `--on`, or %NULL. */
 extern char *inf_remote_target;

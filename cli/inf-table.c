@@ -3,7 +3,7 @@
 #include "common/inf-quantity.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 
 #define GAP 2
 #define SHORT_ID_LENGTH 10

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/jobs/inf-job-list.h"
-#include "libinfinity/inf-service.h"
+#include "libinfinity/client/inf-service.h"
 #include "widgets/chat/inf-conversation-list.h"
 
 #include <gio/gio.h>

@@ -163,7 +163,7 @@ inf_paths_helper (const char *program)
   static const char *const installed[] = { ".", "../libexec/infinity", NULL };
   static const char *const from_libexec[] = { "../../bin", NULL };
   static const char *const built[]
-      = { "../daemon", "../grid", "../cli", "../tasks", "../lab", NULL };
+      = { "../daemon", "../grid", "../cli", "../tasks", "../tests/lab", NULL };
   g_autofree char *self = g_file_read_link ("/proc/self/exe", NULL);
   const char *override = g_getenv ("INFINITY_LIBEXEC_DIR");
   struct stat info;

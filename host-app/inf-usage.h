@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/inf-item.h"
-#include "libinfinity/inf-service.h"
+#include "libinfinity/client/inf-item.h"
+#include "libinfinity/client/inf-service.h"
 #include "widgets/plot/inf-series.h"
 
 #define INF_TYPE_USAGE (inf_usage_get_type ())

@@ -1,6 +1,6 @@
 #include "results/inf-append-journal.h"
 
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "common/inf-sparse.h"
 #include "common/record/inf-field-filename.h"
 #include "common/record/inf-message.h"

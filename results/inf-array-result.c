@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-merge-journal.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-notice.h"

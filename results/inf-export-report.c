@@ -1,6 +1,6 @@
 #include "results/inf-export-report.h"
 
-#include "views/inf-result-view.h"
+#include "libinfinity/views/inf-result-view.h"
 #include "results/inf-result-notice.h"
 
 InfExportReport *

@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/record/inf-message.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-export-report.h"
 
 #include <errno.h>

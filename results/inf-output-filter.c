@@ -1,6 +1,6 @@
 #include "results/inf-output-filter.h"
 
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 
 /* Decides which files of a job belong to its result. This runs on the submitter, because a host
  * can list anything. All paths are job paths; inf_job_pattern_matches() describes patterns.

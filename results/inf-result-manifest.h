@@ -3,7 +3,7 @@
 #include "common/inf-sha256.h"
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 
 #include <glib.h>
 

@@ -1,6 +1,6 @@
 #include "results/inf-result-notice.h"
 
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-result-path.h"
 
 #include <string.h>

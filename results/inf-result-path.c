@@ -1,7 +1,7 @@
 #include "results/inf-result-path.h"
 
-#include "spec/inf-job-folder.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-results.h"
 
 #include <string.h>

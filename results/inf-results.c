@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-tree.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 

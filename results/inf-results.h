@@ -2,7 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "results/inf-provenance.h"
-#include "views/inf-result-view.h"
+#include "libinfinity/views/inf-result-view.h"
 #include "results/inf-export-report.h"
 #include "results/inf-result-manifest.h"
 

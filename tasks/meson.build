@@ -56,9 +56,9 @@ tasks_lib = static_library('inf-tasks',
 # Each task is a program and a translated catalog entry, which gettext reads as a desktop file.
 # i18n.merge_file() would not rebuild an entry when a translation changes.
 msgfmt = find_program('msgfmt')
-translations = files('../po/LINGUAS')
-foreach language : import('fs').read('../po/LINGUAS').split()
-  translations += files('../po' / language + '.po')
+translations = files('../assets/po/LINGUAS')
+foreach language : import('fs').read('../assets/po/LINGUAS').split()
+  translations += files('../assets/po' / language + '.po')
 endforeach
 task_programs = []
 task_forms = []
@@ -67,7 +67,7 @@ foreach name : ['taskadd', 'taskmult', 'taskfetch']
     dependencies: [name == 'taskfetch' ? tasks_fetch_dep : tasks_pure_dep, mpi_dep],
     install: true, install_dir: bin_dir)
   task_forms += custom_target(input: name + '.task.desktop.in', output: name + '.task',
-    command: [msgfmt, '--desktop', '--template=@INPUT@', '-d', meson.project_source_root() / 'po',
+    command: [msgfmt, '--desktop', '--template=@INPUT@', '-d', meson.project_source_root() / 'assets/po',
       '-o', '@OUTPUT@'],
     depend_files: translations, install: true, install_dir: data_dir / 'tasks')
 endforeach

@@ -174,7 +174,7 @@ def main():
             run.run_group(group, groups[group], n_processes)
     if "vm" in groups:
         print("starting user-mode Linux, which takes some minutes", flush=True)
-        run.run_group("vm", groups["vm"], 1, wrapper=[os.path.join(SOURCE_DIR, "lab", "vm", "here.sh")], multiplier="20")
+        run.run_group("vm", groups["vm"], 1, wrapper=[os.path.join(SOURCE_DIR, "tests", "lab", "vm", "here.sh")], multiplier="20")
     run.repeat_failures()
     with open(os.path.join(options.build_dir, "test-summary.txt"), "w", encoding="utf-8") as file, \
             contextlib.redirect_stdout(file):

@@ -1,6 +1,6 @@
 #include "widgets/inf-credits-account.h"
 
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>

@@ -1,6 +1,6 @@
 schema_dir = prefix / get_option('datadir') / 'glib-2.0' / 'schemas'
 icon_dir = prefix / get_option('datadir') / 'icons' / 'hicolor'
-po_dir = meson.project_source_root() / 'po'
+po_dir = meson.project_source_root() / 'assets/po'
 
 app_ids = ['org.infinitygrid.Host', 'org.infinitygrid.Client']
 desktop_validate = find_program('desktop-file-validate', required: false)

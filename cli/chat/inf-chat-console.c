@@ -9,7 +9,7 @@
 #include "common/inf-error.h"
 #include "common/inf-signal.h"
 #include "common/record/inf-record-json.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 
 #include <errno.h>
 #include <glib-unix.h>

@@ -1,5 +1,5 @@
 #pragma once
 
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 
 int inf_chat_console (const char *room, gboolean is_json, GError **error);

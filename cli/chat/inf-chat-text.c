@@ -1,7 +1,7 @@
 #include "cli/chat/inf-chat-text.h"
 
 #include "cli/inf-text.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 #pragma once
 
-#include "views/inf-chat-view.h"
+#include "libinfinity/views/inf-chat-view.h"
 
 char *inf_chat_text_of_event (GVariant *event, gint64 now_unix_us);

@@ -1,11 +1,11 @@
 #include "cli/chat/inf-chat-console.h"
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "views/inf-chat-view.h"
+#include "libinfinity/views/inf-chat-view.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
@@ -6,7 +6,7 @@
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
-#include "views/inf-node-view.h"
+#include "libinfinity/views/inf-node-view.h"
 
 #define PAGE_ENTRIES 1000
 

@@ -1,5 +1,5 @@
 #include "common/record/inf-record-json.h"
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-dht-transfer.h"
@@ -7,8 +7,8 @@
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "views/inf-dht-view.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/views/inf-dht-view.h"
+#include "libinfinity/client/inf-reply.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
-#include "views/inf-member-view.h"
-#include "libinfinity/inf-client.h"
+#include "libinfinity/views/inf-member-view.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-handover.h"
 #include "cli/inf-connection.h"
@@ -8,7 +8,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
-#include "views/inf-identity-view.h"
+#include "libinfinity/views/inf-identity-view.h"
 
 static char *opt_node_name;
 static char *opt_grant;

@@ -1,7 +1,7 @@
-#include "views/inf-lease-view.h"
-#include "libinfinity/inf-client.h"
+#include "libinfinity/views/inf-lease-view.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "views/host/inf-hours-text.h"
+#include "libinfinity/views/host/inf-hours-text.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
@@ -9,9 +9,9 @@
 #include "cli/job/inf-log-output.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
-#include "views/host/inf-host-views.h"
-#include "views/host/inf-settings.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/views/host/inf-host-views.h"
+#include "libinfinity/views/host/inf-settings.h"
+#include "libinfinity/client/inf-reply.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,11 +1,11 @@
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-handover.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-passphrase.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "views/inf-identity-view.h"
+#include "libinfinity/views/inf-identity-view.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/job/inf-array-report.h"
@@ -12,7 +12,7 @@
 #include "cli/inf-older-than.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "common/inf-quantity.h"
 
 #include <errno.h>

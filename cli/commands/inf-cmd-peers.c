@@ -1,11 +1,11 @@
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-peer-columns.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 
 #include <string.h>
 

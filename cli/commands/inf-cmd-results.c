@@ -1,5 +1,5 @@
-#include "views/inf-result-view.h"
-#include "libinfinity/inf-client.h"
+#include "libinfinity/views/inf-result-view.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-copy-call.h"

@@ -1,4 +1,4 @@
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-copy-call.h"
@@ -16,13 +16,13 @@
 #include "common/inf-base32.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
-#include "spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-error.h"
-#include "spec/inf-job-file.h"
-#include "spec/inf-job-paths.h"
-#include "spec/inf-project-folder.h"
-#include "spec/inf-task.h"
-#include "views/inf-peer-view.h"
+#include "libinfinity/spec/inf-job-file.h"
+#include "libinfinity/spec/inf-job-paths.h"
+#include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-task.h"
+#include "libinfinity/views/inf-peer-view.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
-#include "views/inf-lease-view.h"
-#include "libinfinity/inf-client.h"
+#include "libinfinity/views/inf-lease-view.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
@@ -7,7 +7,7 @@
 #include "common/inf-credits.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
-#include "views/host/inf-host-views.h"
+#include "libinfinity/views/host/inf-host-views.h"
 
 static gboolean opt_stop;
 static gboolean opt_finish;

@@ -1,5 +1,5 @@
-#include "views/host/inf-settings.h"
-#include "libinfinity/inf-client.h"
+#include "libinfinity/views/host/inf-settings.h"
+#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
@@ -7,10 +7,10 @@
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-damaged-file.h"
-#include "libinfinity/inf-reply.h"
-#include "libinfinity/inf-warning.h"
-#include "views/inf-dht-view.h"
-#include "views/inf-file-view.h"
+#include "libinfinity/client/inf-reply.h"
+#include "libinfinity/client/inf-warning.h"
+#include "libinfinity/views/inf-dht-view.h"
+#include "libinfinity/views/inf-file-view.h"
 
 #include <string.h>
 

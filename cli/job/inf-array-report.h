@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/inf-table.h"
-#include "views/inf-job-view.h"
+#include "libinfinity/views/inf-job-view.h"
 
 extern const InfColumn inf_array_task_columns[];
 

@@ -1,6 +1,6 @@
 #include "cli/job/inf-host-list.h"
 
-#include "spec/inf-host-slots.h"
+#include "libinfinity/spec/inf-host-slots.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include "cli/job/inf-job-options.h"
 #include "cli/job/inf-local-path.h"
 #include "common/inf-error.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 #include <unistd.h>

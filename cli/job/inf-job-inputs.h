@@ -1,7 +1,7 @@
 #pragma once
 
-#include "spec/inf-job-spec.h"
-#include "spec/inf-task.h"
+#include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-task.h"
 
 char *inf_job_inputs_split (const char *text, const char **ret_name);
 gboolean inf_job_inputs_add (InfJobSpec *spec, char **given, const char *top, GError **error);

@@ -5,8 +5,8 @@
 #include "cli/job/inf-host-list.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
-#include "spec/inf-activation.h"
-#include "spec/inf-environment.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-environment.h"
 #include "common/inf-quantity.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 #include "common/record/inf-record-options.h"
 
 /* The options of `run` and `submit`, as the user wrote them. */

@@ -2,8 +2,8 @@
 
 #include "cli/inf-list.h"
 #include "cli/job/inf-array-report.h"
-#include "spec/inf-job-name.h"
-#include "spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-project-folder.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "cli/inf-table.h"
-#include "views/inf-job-view.h"
-#include "views/inf-plan-view.h"
+#include "libinfinity/views/inf-job-view.h"
+#include "libinfinity/views/inf-plan-view.h"
 
 typedef enum
 {

@@ -5,12 +5,12 @@
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
-#include "spec/inf-array-tasks.h"
-#include "spec/inf-activation.h"
-#include "spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-error.h"
-#include "spec/inf-job-folder.h"
-#include "spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
 
 /* Converts a command line into a job spec for Jobs1.Submit. Arguments after PROGRAM pass through
  * unchanged, with one exception: a file given to a built-in task is sent to the hosts, and the

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/job/inf-job-options.h"
-#include "spec/inf-task.h"
+#include "libinfinity/spec/inf-task.h"
 
 InfJobSpec *inf_job_request_build (const InfJobOptions *options, const InfTask *task,
                                    char **arguments, GError **error);

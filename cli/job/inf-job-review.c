@@ -4,9 +4,9 @@
 #include "cli/inf-text.h"
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-software-request.h"
-#include "spec/inf-activation.h"
+#include "libinfinity/spec/inf-activation.h"
 #include "common/inf-error.h"
-#include "spec/inf-job-paths.h"
+#include "libinfinity/spec/inf-job-paths.h"
 
 #include <string.h>
 

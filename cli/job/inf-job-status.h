@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/inf-progress.h"
-#include "views/inf-job-view.h"
+#include "libinfinity/views/inf-job-view.h"
 
 typedef struct _InfJobStatus InfJobStatus;
 

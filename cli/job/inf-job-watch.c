@@ -10,8 +10,8 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
-#include "views/inf-report-filter.h"
-#include "spec/inf-time-limit.h"
+#include "libinfinity/views/inf-report-filter.h"
+#include "libinfinity/spec/inf-time-limit.h"
 
 #include <gio/gunixfdlist.h>
 #include <signal.h>

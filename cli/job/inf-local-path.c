@@ -1,7 +1,7 @@
 #include "cli/job/inf-local-path.h"
 
 #include "common/inf-error.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
-#include "views/inf-report-filter.h"
+#include "libinfinity/views/inf-report-filter.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -4,9 +4,9 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-job-preview.h"
-#include "spec/inf-batch-script.h"
-#include "spec/inf-job-folder.h"
-#include "spec/inf-unsent-arguments.h"
+#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-unsent-arguments.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #include "cli/inf-exit.h"
 #include "cli/inf-suggestion.h"
 #include "cli/job/inf-local-path.h"
-#include "spec/inf-activation.h"
+#include "libinfinity/spec/inf-activation.h"
 
 #include <errno.h>
 #include <glob.h>

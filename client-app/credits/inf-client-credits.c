@@ -2,8 +2,8 @@
 
 #include "client-app/credits/inf-transaction-item.h"
 #include "client-app/credits/inf-transaction-row.h"
-#include "libinfinity/inf-keyed-list.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-keyed-list.h"
+#include "libinfinity/client/inf-reply.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-credits-account.h"
 

@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-array-map.h"
 
-#include "views/inf-array-view.h"
+#include "libinfinity/views/inf-array-view.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-array-tasks.h"
 
 #include "client-app/jobs/inf-array-map.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/log/inf-log-view.h"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/jobs/inf-job-item.h"
-#include "libinfinity/inf-service.h"
+#include "libinfinity/client/inf-service.h"
 
 #include <gtk/gtk.h>
 

@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-client-log.h"
 
-#include "views/inf-report-filter.h"
+#include "libinfinity/views/inf-report-filter.h"
 
 #include <gio/gunixfdlist.h>
 #include <gio/gunixinputstream.h>

@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-extend-dialog.h"
 
-#include "spec/inf-job-spec.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/client/inf-reply.h"
 #include "common/inf-credits.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"

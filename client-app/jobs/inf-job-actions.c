@@ -2,8 +2,8 @@
 
 #include "client-app/jobs/inf-extend-dialog.h"
 #include "client-app/submit/inf-submit-call.h"
-#include "libinfinity/inf-reply.h"
-#include "views/inf-result-view.h"
+#include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/inf-result-view.h"
 #include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>

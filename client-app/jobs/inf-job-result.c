@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-job-result.h"
 
 #include "client-app/jobs/inf-output-file.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 
 #include <glib/gi18n.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/inf-client-model.h"
-#include "views/inf-result-view.h"
+#include "libinfinity/views/inf-result-view.h"
 
 #define INF_TYPE_JOB_RESULT (inf_job_result_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobResult, inf_job_result, INF, JOB_RESULT, InfItem)

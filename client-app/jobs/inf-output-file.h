@@ -1,7 +1,7 @@
 #pragma once
 
-#include "views/inf-result-view.h"
-#include "libinfinity/inf-item.h"
+#include "libinfinity/views/inf-result-view.h"
+#include "libinfinity/client/inf-item.h"
 
 #define INF_TYPE_OUTPUT_FILE (inf_output_file_get_type ())
 G_DECLARE_FINAL_TYPE (InfOutputFile, inf_output_file, INF, OUTPUT_FILE, InfItem)

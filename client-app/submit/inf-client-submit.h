@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/inf-client-model.h"
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 #include <adwaita.h>
 

@@ -1,8 +1,8 @@
 #include "client-app/submit/inf-form-row.h"
 
 #include "client-app/submit/inf-job-field.h"
-#include "spec/inf-job-folder.h"
-#include "views/inf-peer-view.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/views/inf-peer-view.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-property.h"

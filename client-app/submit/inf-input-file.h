@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/inf-item.h"
+#include "libinfinity/client/inf-item.h"
 
 #include <gio/gio.h>
 

@@ -1,14 +1,14 @@
 #include "client-app/submit/inf-job-draft.h"
 
 #include "client-app/submit/inf-job-field.h"
-#include "spec/inf-activation.h"
-#include "spec/inf-array-range.h"
-#include "spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-range.h"
+#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-error.h"
-#include "spec/inf-host-slots.h"
-#include "spec/inf-job-folder.h"
-#include "spec/inf-job-name.h"
-#include "spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-host-slots.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-project-folder.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>

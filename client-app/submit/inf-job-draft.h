@@ -1,8 +1,8 @@
 #pragma once
 
 #include "client-app/submit/inf-input-file.h"
-#include "spec/inf-job-spec.h"
-#include "spec/inf-task.h"
+#include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-task.h"
 
 #include <gio/gio.h>
 

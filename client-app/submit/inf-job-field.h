@@ -1,7 +1,7 @@
 #pragma once
 
-#include "spec/inf-job-spec.h"
-#include "spec/inf-task.h"
+#include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-task.h"
 
 gboolean inf_job_field_is_on (const char *text);
 GVariant *inf_job_field_parse (const InfField *field, const char *text, char **ret_error);

@@ -1,8 +1,8 @@
 #include "client-app/submit/inf-job-file-open.h"
 
-#include "spec/inf-batch-script.h"
-#include "spec/inf-job-file.h"
-#include "spec/inf-job-paths.h"
+#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-job-file.h"
+#include "libinfinity/spec/inf-job-paths.h"
 #include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>

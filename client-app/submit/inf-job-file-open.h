@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 #include <gtk/gtk.h>
 

@@ -2,7 +2,7 @@
 
 #include "client-app/inf-client-model.h"
 #include "client-app/submit/inf-plan-summary.h"
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 #define INF_TYPE_PLANNER (inf_planner_get_type ())
 G_DECLARE_FINAL_TYPE (InfPlanner, inf_planner, INF, PLANNER, GObject)

@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-software-row.h"
 
-#include "libinfinity/inf-copy-op.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-copy-op.h"
+#include "libinfinity/client/inf-reply.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "spec/inf-job-spec.h"
-#include "libinfinity/inf-copy-op.h"
+#include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/client/inf-copy-op.h"
 #include "client-app/inf-client-model.h"
 
 InfCopyOp *inf_submit_call_begin (InfClientModel *model, const InfJobSpec *spec, InfCopyOpDone done,

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/node/inf-machine.h"
-#include "views/host/inf-settings.h"
+#include "libinfinity/views/host/inf-settings.h"
 #include "discovery/gossip/inf-gossip.h"
 #include "grid/host/inf-host-service.h"
 

@@ -1,7 +1,7 @@
 #include "daemon/node/inf-connector.h"
 
 #include "common/inf-error.h"
-#include "views/inf-node-view.h"
+#include "libinfinity/views/inf-node-view.h"
 #include "daemon/node/inf-sleep-watch.h"
 #include "daemon/node/inf-connection.h"
 

@@ -1,7 +1,7 @@
 #include "daemon/node/inf-node-grid.h"
 
 #include "common/inf-error.h"
-#include "views/inf-dht-view.h"
+#include "libinfinity/views/inf-dht-view.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-node-name.h"

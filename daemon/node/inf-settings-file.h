@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/host/inf-settings.h"
+#include "libinfinity/views/host/inf-settings.h"
 
 /* Stores the owner's settings as `settings.ini` in the state directory. */
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "views/host/inf-host-views.h"
-#include "views/host/inf-settings.h"
+#include "libinfinity/views/host/inf-host-views.h"
+#include "libinfinity/views/host/inf-settings.h"
 
 /**
  * InfOwnerSensors:

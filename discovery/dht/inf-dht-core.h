@@ -2,7 +2,7 @@
 
 #include "discovery/dht/inf-dht-coordinator.h"
 #include "discovery/dht/inf-dht-lister.h"
-#include "views/inf-dht-stats.h"
+#include "libinfinity/views/inf-dht-stats.h"
 #include "discovery/dht/inf-dht-sync.h"
 
 /**

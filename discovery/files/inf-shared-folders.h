@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-owner-files.h"
-#include "views/inf-file-view.h"
+#include "libinfinity/views/inf-file-view.h"
 
 /**
  * InfSharedFolders:

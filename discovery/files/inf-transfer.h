@@ -2,7 +2,7 @@
 
 #include "discovery/files/inf-store.h"
 #include "discovery/identity/inf-peer-id.h"
-#include "views/inf-file-view.h"
+#include "libinfinity/views/inf-file-view.h"
 
 /**
  * InfTransfer:

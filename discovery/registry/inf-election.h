@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/host/inf-settings.h"
+#include "libinfinity/views/host/inf-settings.h"
 #include "discovery/gossip/message/inf-peer-info.h"
 
 /**

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/chat/inf-chat-message.h"
-#include "views/inf-chat-view.h"
+#include "libinfinity/views/inf-chat-view.h"
 
 /* Constructors for the events of the Chat1 D-Bus interface. Each completes @event and returns it as
  * a floating a{sv}. @own is this node's id. */

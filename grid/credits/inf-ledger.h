@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/inf-credits-view.h"
+#include "libinfinity/views/inf-credits-view.h"
 #include "grid/credits/inf-pair-record.h"
 
 #include <glib.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/inf-lease-view.h"
+#include "libinfinity/views/inf-lease-view.h"
 #include "grid/lease/inf-lease-control.h"
 
 /* A submitter counts as active for this long after it last downloaded a file. */

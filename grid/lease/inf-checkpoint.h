@@ -3,8 +3,8 @@
 #include "discovery/files/inf-files.h"
 #include "discovery/files/inf-store-pins.h"
 #include "discovery/identity/inf-keypair.h"
-#include "spec/inf-file-list.h"
-#include "spec/inf-job-id.h"
+#include "libinfinity/spec/inf-file-list.h"
+#include "libinfinity/spec/inf-job-id.h"
 
 /**
  * InfCheckpoint:

@@ -1,8 +1,8 @@
 #include "grid/lease/inf-lease-control.h"
 
-#include "spec/inf-job-folder.h"
-#include "spec/inf-job-name.h"
-#include "views/inf-progress-line.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/views/inf-progress-line.h"
 #include "grid/lease/inf-price.h"
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 

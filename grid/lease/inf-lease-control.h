@@ -2,8 +2,8 @@
 
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
-#include "spec/inf-job-id.h"
-#include "views/inf-network-use.h"
+#include "libinfinity/spec/inf-job-id.h"
+#include "libinfinity/views/inf-network-use.h"
 
 /* A request that only names a lease. Every other request about a lease starts with the same member,
  * so it can be read as this type. So can a bare lease id, and a job id as an #InfJobRef. */

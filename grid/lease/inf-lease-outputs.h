@@ -1,8 +1,8 @@
 #pragma once
 
 #include "discovery/identity/inf-keypair.h"
-#include "spec/inf-file-list.h"
-#include "spec/inf-job-id.h"
+#include "libinfinity/spec/inf-file-list.h"
+#include "libinfinity/spec/inf-job-id.h"
 
 /**
  * InfLeaseOutputs:

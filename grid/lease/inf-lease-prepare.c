@@ -1,7 +1,7 @@
 #include "grid/lease/inf-lease-prepare.h"
 
-#include "spec/inf-job-folder.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "grid/software/inf-manifest.h"
 
 #include <string.h>

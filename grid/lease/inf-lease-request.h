@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/record/inf-record.h"
-#include "spec/inf-job-id.h"
+#include "libinfinity/spec/inf-job-id.h"
 #include "grid/lease/inf-lease-times.h"
 
 #define INF_LEASE_MAX_SLOTS 65536

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "spec/inf-file-list.h"
-#include "spec/inf-job-id.h"
+#include "libinfinity/spec/inf-file-list.h"
+#include "libinfinity/spec/inf-job-id.h"
 #include "grid/software/inf-pack.h"
 #include "discovery/rpc/inf-rpc.h"
 

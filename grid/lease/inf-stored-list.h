@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store-pins.h"
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 #include "grid/software/inf-manifest.h"
 
 /* A file list that is too large for a message is stored and transferred as an object. These

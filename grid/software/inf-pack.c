@@ -1,7 +1,7 @@
 #include "grid/software/inf-pack.h"
 
 #include "common/inf-fd.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "discovery/files/inf-chunk-list.h"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/record/inf-message.h"
-#include "views/inf-software-view.h"
+#include "libinfinity/views/inf-software-view.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/software/inf-manifest.h"
 

@@ -1,6 +1,6 @@
 #include "grid/submit/inf-job-dependencies.h"
 
-#include "spec/inf-dependency.h"
+#include "libinfinity/spec/inf-dependency.h"
 
 #include <string.h>
 

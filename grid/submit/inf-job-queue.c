@@ -1,6 +1,6 @@
 #include "grid/submit/inf-job-queue.h"
 
-#include "spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-base32.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
@@ -16,7 +16,7 @@
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-software.h"
 #include "grid/submit/plan/inf-job-planner.h"
-#include "spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-array-tasks.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "host-app/jobs/inf-lease-item.h"
-#include "libinfinity/inf-service.h"
+#include "libinfinity/client/inf-service.h"
 
 #include <adwaita.h>
 

@@ -4,13 +4,13 @@
 #include "host-app/inf-host-status.h"
 #include "host-app/sharing/inf-hours.h"
 #include "host-app/sharing/inf-policy-editor.h"
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 #include "widgets/app/inf-sharing-switch.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
-#include "views/host/inf-host-views.h"
-#include "views/inf-peer-view.h"
+#include "libinfinity/views/host/inf-host-views.h"
+#include "libinfinity/views/inf-peer-view.h"
 
 #include <glib/gi18n.h>
 #include <math.h>

@@ -8,7 +8,7 @@ import sys
 import tempfile
 
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
-sys.path[:0] = [os.path.join(SOURCE, "lab"), os.path.join(SOURCE, "tests", "host-app")]
+sys.path[:0] = [os.path.join(SOURCE, "tests", "lab"), os.path.join(SOURCE, "tests", "host-app")]
 import demo  # noqa: E402  (the path comes first)
 from desktop import App, Atspi, children, name_of, wait_for  # noqa: E402
 

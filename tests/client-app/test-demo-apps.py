@@ -177,7 +177,7 @@ def watch_a_running_job(lab, client, host, steps):
 
 def open_and_close_the_demo(build):
     environment = {name: value for name, value in os.environ.items() if name != "GSETTINGS_BACKEND"}
-    with subprocess.Popen([sys.executable, os.path.join(SOURCE, "lab", "demo.py"), "--apps", "--build-dir", build,
+    with subprocess.Popen([sys.executable, os.path.join(SOURCE, "tests", "lab", "demo.py"), "--apps", "--build-dir", build,
                            "--out", get_folder()], env=environment, stdout=subprocess.DEVNULL,
                           stderr=subprocess.PIPE, text=True) as demo:
         try:

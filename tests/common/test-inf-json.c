@@ -2,7 +2,7 @@
 #include "common/inf-json.h"
 #include "common/record/inf-record-json.h"
 #include "common/record/inf-record-schema.h"
-#include "views/inf-job-view.h"
+#include "libinfinity/views/inf-job-view.h"
 #include "tests/common/sample-record.h"
 
 #include <json-glib/json-glib.h>

@@ -1,24 +1,24 @@
 #include "cli/inf-cli.h"
-#include "views/host/inf-remote.h"
-#include "views/host/inf-host-views.h"
-#include "views/host/inf-settings.h"
-#include "spec/inf-job-spec.h"
-#include "spec/inf-task.h"
+#include "libinfinity/views/host/inf-remote.h"
+#include "libinfinity/views/host/inf-host-views.h"
+#include "libinfinity/views/host/inf-settings.h"
+#include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-task.h"
 #include "common/record/inf-field-text.h"
-#include "views/inf-credits-view.h"
-#include "views/inf-dht-view.h"
-#include "views/inf-job-view.h"
-#include "views/inf-lease-view.h"
-#include "views/inf-node-view.h"
-#include "views/inf-peer-view.h"
-#include "views/inf-file-view.h"
-#include "views/inf-chat-view.h"
-#include "views/inf-web-view.h"
-#include "views/inf-identity-view.h"
-#include "views/inf-member-view.h"
-#include "views/inf-plan-view.h"
-#include "views/inf-result-view.h"
-#include "views/inf-software-view.h"
+#include "libinfinity/views/inf-credits-view.h"
+#include "libinfinity/views/inf-dht-view.h"
+#include "libinfinity/views/inf-job-view.h"
+#include "libinfinity/views/inf-lease-view.h"
+#include "libinfinity/views/inf-node-view.h"
+#include "libinfinity/views/inf-peer-view.h"
+#include "libinfinity/views/inf-file-view.h"
+#include "libinfinity/views/inf-chat-view.h"
+#include "libinfinity/views/inf-web-view.h"
+#include "libinfinity/views/inf-identity-view.h"
+#include "libinfinity/views/inf-member-view.h"
+#include "libinfinity/views/inf-plan-view.h"
+#include "libinfinity/views/inf-result-view.h"
+#include "libinfinity/views/inf-software-view.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -108,7 +108,7 @@ static const char *const paths[] = {
   "docs/reference/commands.md",
   "docs/reference/job-file.md",
   "docs/reference/settings.md",
-  "views/KEYS.md",
+  "libinfinity/views/KEYS.md",
 };
 
 static const InfRecordType *

@@ -115,7 +115,7 @@ def test_readme(reader):
     reader.follow([("oak", command, []) for command in commands])
     reader.run("oak", "grep -E '\"status\": ?200' ~/infinity/results/taskfetch-1/fetch.jsonl")
     for name in re.findall(r"\./dev bench ([\w-]+)", text):
-        assert (ROOT / "bench" / f"bench-{name}.py").exists(), f"no benchmark named {name}"
+        assert (ROOT / "tests/bench" / f"bench-{name}.py").exists(), f"no benchmark named {name}"
     reader.run("", "infinity lab stop")
 
 

@@ -36,7 +36,7 @@ class Dev(unittest.TestCase):
         for name in ["dev", "packages.txt", "meson.build", "tests/run-tests.py"]:
             self.write(name, (ROOT / name).read_text())
         for name in ["bin/id", "bin/apt-get", "bin/apt-cache", "bin/dpkg-query", "bin/meson", "bin/ninja",
-                     "build/infinity", "tests/fetch-checkers.sh", "lab/vm/namespaces.sh"]:
+                     "build/infinity", "tests/fetch-checkers.sh", "tests/lab/vm/namespaces.sh"]:
             self.write(name, FAKE)
         self.write("installed", "")
         self.write("meson-info/intro-tests.json", json.dumps([{"name": "plain", "suite": ["unit"], "priority": 0},

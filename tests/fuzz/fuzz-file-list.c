@@ -1,5 +1,5 @@
-#include "spec/inf-file-list.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-file-list.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 

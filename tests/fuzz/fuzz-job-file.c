@@ -1,4 +1,4 @@
-#include "spec/inf-job-file.h"
+#include "libinfinity/spec/inf-job-file.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #include "results/inf-result-manifest.h"
 
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 

@@ -1,4 +1,4 @@
-#include "views/inf-progress-line.h"
+#include "libinfinity/views/inf-progress-line.h"
 #include "grid/runtime/mpi/inf-epilogue.h"
 
 #include <string.h>

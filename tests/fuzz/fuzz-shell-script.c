@@ -1,4 +1,4 @@
-#include "spec/inf-shell-lexer.h"
+#include "libinfinity/spec/inf-shell-lexer.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 

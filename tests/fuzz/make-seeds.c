@@ -17,7 +17,7 @@
 #include "discovery/identity/inf-signed.h"
 #include "discovery/link/mux/inf-link-message.h"
 #include "discovery/registry/inf-registry-messages.h"
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-price.h"
 #include "grid/lease/inf-voucher.h"

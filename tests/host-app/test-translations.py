@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that po/POTFILES lists every file with translatable text, that all translations are
+"""Checks that assets/po/POTFILES lists every file with translatable text, that all translations are
 complete, and that the apps say node, core and process.
 
 usage: test-translations.py SOURCE-ROOT"""
@@ -49,22 +49,22 @@ def find_avoided_words(template):
 
 def main():
     os.chdir(sys.argv[1])
-    files = listed("po/POTFILES")
+    files = listed("assets/po/POTFILES")
     marked = [path for path in find_sources() if is_translatable(path)]
-    problems = [f"po/POTFILES does not name {path}" for path in sorted(set(marked) - set(files))]
-    problems += [f"po/POTFILES names {path}, which does not exist" for path in files
+    problems = [f"assets/po/POTFILES does not name {path}" for path in sorted(set(marked) - set(files))]
+    problems += [f"assets/po/POTFILES names {path}, which does not exist" for path in files
                  if not os.path.exists(path)]
     with tempfile.TemporaryDirectory() as directory:
         template = os.path.join(directory, "infinity.pot")
-        subprocess.run(["xgettext", "--from-code=UTF-8", "--files-from=po/POTFILES", *KEYWORDS,
+        subprocess.run(["xgettext", "--from-code=UTF-8", "--files-from=assets/po/POTFILES", *KEYWORDS,
                         "-o", template], check=True, stderr=subprocess.DEVNULL)
         problems += find_avoided_words(template)
-        for language in listed("po/LINGUAS"):
-            done = subprocess.run(["msgcmp", f"po/{language}.po", template], check=False,
+        for language in listed("assets/po/LINGUAS"):
+            done = subprocess.run(["msgcmp", f"assets/po/{language}.po", template], check=False,
                                   stderr=subprocess.PIPE, text=True)
             if done.returncode != 0:
-                problems.append(f"po/{language}.po is not complete:\n{done.stderr}")
-            subprocess.run(["msgfmt", "--check-format", "-o", os.devnull, f"po/{language}.po"],
+                problems.append(f"assets/po/{language}.po is not complete:\n{done.stderr}")
+            subprocess.run(["msgfmt", "--check-format", "-o", os.devnull, f"assets/po/{language}.po"],
                            check=True)
     print("\n".join(problems), file=sys.stderr)
     return 1 if problems else 0

@@ -1,20 +1,49 @@
-lab_net = executable('lab-net', 'lab-net.c')
-lab_fixture = static_library('lab-fixture', 'lab-fixture.c', dependencies: lab_dep)
-lab_fixture_dep = declare_dependency(link_with: lab_fixture, dependencies: lab_dep)
+lab_lib = static_library('inf-lab',
+  'inf-lab.c',
+  'inf-lab-attach.c',
+  'inf-lab-dirs.c',
+  'inf-lab-display.c',
+  'inf-lab-hosts.c',
+  'inf-lab-message.c',
+  'inf-lab-names.c',
+  'inf-lab-process.c',
+  'inf-lab-programs.c',
+  'inf-lab-rules.c',
+  'inf-lab-text-fd.c',
+  'inf-lab-wires.c',
+  include_directories: root_inc,
+  c_pch: gio_pch,
+  dependencies: common_dep)
 
-foreach name : ['inf-lab-command', 'inf-lab-hosts', 'inf-lab-lifetime', 'inf-lab-wires']
-  program = executable('test-' + name, 'test-' + name + '.c', 
-    dependencies: [lab_fixture_dep, json_dep])
-  few = name == 'inf-lab-hosts' ? 'namespaces' : []
-  test(name, program, suite: ['lab', 'root', few], protocol: 'tap', env: test_env, timeout: 120,
-    depends: [lab_programs, infinity_exe, lab_net])
-endforeach
+lab_dep = declare_dependency(
+  link_with: lab_lib,
+  include_directories: root_inc,
+  dependencies: common_dep)
 
-foreach name : ['inf-lab-names', 'inf-lab-rules']
-  test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: lab_dep),
-    suite: 'unit', protocol: 'tap', env: test_env)
-endforeach
+# The lab's helper programs. Tests find them by their path in the build tree.
+lab_supervisor = executable('infinity-lab-supervisor',
+  'supervisor/infinity-lab-supervisor.c',
+  'supervisor/inf-lab-delay.c',
+  'supervisor/inf-lab-supervisor.c',
+  'supervisor/inf-lab-lan.c',
+  'supervisor/inf-lab-machine.c',
+  'supervisor/inf-lab-cluster.c',
+  'supervisor/inf-lab-namespace.c',
+  dependencies: lab_dep)
 
-test('lab-routers', find_program('test-routers.py'), args: meson.project_build_root(),
-  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 120, depends: [lab_programs, infinity_exe])
+lab_host = executable('infinity-lab-host',
+  'host/infinity-lab-host.c',
+  'host/inf-lab-init.c',
+  'host/inf-lab-link.c',
+  'host/inf-lab-mounts.c',
+  'host/inf-lab-spawn.c',
+  dependencies: lab_dep)
+
+lab_bare = import('fs').copyfile('infinity-lab-bare')
+lab_router = import('fs').copyfile('infinity-lab-router')
+
+# `infinity lab` runs this program.
+lab_command = executable('infinity-lab', 'infinity-lab.c', commit_src,
+  dependencies: [lab_dep, cli_dep])
+
+lab_programs = [lab_command, lab_supervisor, lab_host, lab_bare, lab_router]

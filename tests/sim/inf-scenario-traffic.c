@@ -4,7 +4,7 @@
 #define WARM_UP_US (600 * INF_SCENARIO_SECOND_US)
 #define WINDOW_US (120 * INF_SCENARIO_SECOND_US)
 
-/* This matches the window in which bench/bench-gossip.py measures real nodes. */
+/* This matches the window in which tests/bench/bench-gossip.py measures real nodes. */
 #define NEW_WARM_UP_US (140 * INF_SCENARIO_SECOND_US)
 #define NEW_WINDOW_US (30 * INF_SCENARIO_SECOND_US)
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 /* Checks that every scenario completes and reports a result with a few nodes. The limits are
- * checked by the benchmarks in bench/. */
+ * checked by the benchmarks in tests/bench/. */
 #define N_NODES 16
 
 static InfPopulation *population;

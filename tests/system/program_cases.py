@@ -8,7 +8,7 @@ import shutil
 import sys
 import tempfile
 
-BENCH = pathlib.Path(__file__).resolve().parents[2] / "bench"
+BENCH = pathlib.Path(__file__).resolve().parents[1] / "bench"
 sys.path.insert(0, str(BENCH))
 from lab_grid import SUBMITTER, LabGrid, run
 

@@ -18,7 +18,7 @@ import urllib.parse
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "bench"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench"))
 from lab_grid import HOME, Lab, preload
 
 TIMEOUT_S = 60

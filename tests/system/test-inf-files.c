@@ -1,6 +1,6 @@
 #include "tests/system/fixture/grid-checks.h"
 
-#include "tests/lab/lab-fixture.h"
+#include "tests/lab/tests/lab-fixture.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

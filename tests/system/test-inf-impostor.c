@@ -1,7 +1,7 @@
 #include "tests/system/fixture/grid-checks.h"
 #include "tests/system/fixture/grid-views.h"
 
-#include "tests/lab/lab-fixture.h"
+#include "tests/lab/tests/lab-fixture.h"
 
 #include <fcntl.h>
 #include <glib-unix.h>

@@ -195,7 +195,7 @@ main (int argc, char **argv)
   if (g_strv_contains ((const char *const *)argv, "trixie"))
     debian_13 = g_build_filename (g_get_user_cache_dir (), "infinity", "tree-trixie", NULL);
   if (debian_13 && !g_file_test (debian_13, G_FILE_TEST_IS_DIR))
-    g_print ("1..0 # SKIP Debian 13 is missing; run lab/vm/tree.sh trixie\n");
+    g_print ("1..0 # SKIP Debian 13 is missing; run tests/lab/vm/tree.sh trixie\n");
   else
     status = grid_fixture_main (argc, argv, add_tests);
   g_clear_pointer (&grid, grid_free);

@@ -1,6 +1,6 @@
 #include "tests/system/fixture/grid-views.h"
 
-#include "tests/lab/lab-fixture.h"
+#include "tests/lab/tests/lab-fixture.h"
 
 /* Network partitions, one-way links and address changes. */
 

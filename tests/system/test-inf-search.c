@@ -1,6 +1,6 @@
 #include "tests/system/fixture/grid-views.h"
 
-#include "tests/lab/lab-fixture.h"
+#include "tests/lab/tests/lab-fixture.h"
 
 #include <string.h>
 

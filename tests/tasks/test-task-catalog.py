@@ -76,7 +76,7 @@ def check(path, languages):
 
 
 def main():
-    with open(os.path.join(sys.argv[1], "po", "LINGUAS"), encoding="utf-8") as file:
+    with open(os.path.join(sys.argv[1], "assets", "po", "LINGUAS"), encoding="utf-8") as file:
         languages = [line for line in file.read().split() if not line.startswith("#")]
     assert "de" in languages
     paths = sorted(glob.glob(os.path.join(BUILD_DIR, "tasks", "*.task")))

@@ -12,7 +12,7 @@ import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUILD = pathlib.Path(sys.argv[1]).resolve()
-sys.path[:0] = [str(HERE.parent / "system"), str(HERE.parents[1] / "bench")]
+sys.path[:0] = [str(HERE.parent / "system"), str(HERE.parent / "bench")]
 from dht_grid import STATE_DIR, poll
 from lab_grid import HOME, Lab, run
 

@@ -39,5 +39,5 @@ enter_vm() {
     }
   done
   script=$(readlink -f "$0")
-  exec "${script%/*}/../../lab/vm/machine.sh" "$script" "$@"
+  exec "${script%/*}/../lab/vm/machine.sh" "$script" "$@"
 }

@@ -5,7 +5,7 @@
 # node each suggest the right fix.
 set -euo pipefail
 refuse=$(readlink -f "$1") infinity=$(readlink -f "$2")
-probe=$(dirname "$(readlink -f "$0")")/../../lab/vm/namespaces.sh
+probe=$(dirname "$(readlink -f "$0")")/../lab/vm/namespaces.sh
 
 # with_file FILE COMMAND…: runs COMMAND with namespaces refused. FILE contains "1" and is the only
 # clue to the cause.

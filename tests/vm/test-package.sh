@@ -11,8 +11,8 @@ package=$(echo "$dir"/infinity_*.deb)
 
 if [ ! -d /run/vm ]; then
   case $package in
-    *+debian12_*) exec "$here/../../lab/vm/machine.sh" --release bookworm "$here/test-package.sh" "$dir" ;;
-    *+debian13_*) exec "$here/../../lab/vm/machine.sh" --release trixie "$here/test-package.sh" "$dir" ;;
+    *+debian12_*) exec "$here/../lab/vm/machine.sh" --release bookworm "$here/test-package.sh" "$dir" ;;
+    *+debian13_*) exec "$here/../lab/vm/machine.sh" --release trixie "$here/test-package.sh" "$dir" ;;
   esac
   echo "1..0 # SKIP ./dev package has made no package for Debian in $dir"
   exit 0

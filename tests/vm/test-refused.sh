@@ -5,7 +5,7 @@
 set -euo pipefail
 refuse=$1 infinity=$2
 
-if remedy=$("$refuse" "$(dirname "$0")/../../lab/vm/namespaces.sh"); then
+if remedy=$("$refuse" "$(dirname "$0")/../lab/vm/namespaces.sh"); then
   echo "namespaces.sh found namespaces where there are none"
   exit 1
 fi

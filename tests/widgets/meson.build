@@ -1,5 +1,5 @@
 # Tests that need no display.
-foreach path : ['../libinfinity/inf-item',
+foreach path : ['../libinfinity/client/inf-item',
     'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
     'log/inf-log-sanitizer', 'plot/inf-axis', 'plot/inf-series',
     'peers/inf-graph-layout', 'preview/inf-preview-kind']
@@ -29,7 +29,7 @@ gui_env.set('DBUS_SESSION_BUS_ADDRESS', 'unix:path=/nonexistent')
 gui_env.set('ADW_DISABLE_PORTAL', '1')
 
 if xvfb_run.found()
-  foreach path : ['inf-relative-time', 'inf-spinner', 'inf-toast', '../libinfinity/inf-service', 'app/inf-sign-in', 'log/inf-log-view',
+  foreach path : ['inf-relative-time', 'inf-spinner', 'inf-toast', '../libinfinity/client/inf-service', 'app/inf-sign-in', 'log/inf-log-view',
       'inf-widgets', 'preview/inf-preview']
     name = fs.name(path)
     test(name, xvfb_run,

@@ -60,7 +60,7 @@ inf_app_start (void)
 {
   g_autofree char *tree = find_build_tree ();
   g_autofree char *locale_dir
-      = tree ? g_build_filename (tree, "po", NULL) : g_strdup (INF_LOCALE_DIR);
+      = tree ? g_build_filename (tree, "assets", "po", NULL) : g_strdup (INF_LOCALE_DIR);
 
   if (tree)
     {

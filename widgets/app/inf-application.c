@@ -5,7 +5,7 @@
 #include "widgets/app/inf-help.h"
 #include "widgets/inf-widgets.h"
 #include "widgets/app/inf-keyring.h"
-#include "libinfinity/inf-service.h"
+#include "libinfinity/client/inf-service.h"
 
 #include <glib/gi18n.h>
 

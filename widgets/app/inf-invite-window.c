@@ -1,6 +1,6 @@
 #include "widgets/app/inf-invite-window.h"
 
-#include "views/inf-member-view.h"
+#include "libinfinity/views/inf-member-view.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"

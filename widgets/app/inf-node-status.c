@@ -1,6 +1,6 @@
 #include "widgets/app/inf-node-status.h"
 
-#include "libinfinity/inf-client.h"
+#include "libinfinity/client/inf-client.h"
 
 #include <glib/gi18n.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "libinfinity/inf-item.h"
-#include "libinfinity/inf-service.h"
-#include "libinfinity/inf-warning.h"
+#include "libinfinity/client/inf-item.h"
+#include "libinfinity/client/inf-service.h"
+#include "libinfinity/client/inf-warning.h"
 
 #define INF_TYPE_NODE_STATUS (inf_node_status_get_type ())
 

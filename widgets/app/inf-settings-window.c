@@ -8,7 +8,7 @@
 #include "widgets/inf-ui-format.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-toast.h"
-#include "views/inf-identity-view.h"
+#include "libinfinity/views/inf-identity-view.h"
 
 #include <glib/gi18n.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
-#include "views/inf-identity-view.h"
+#include "libinfinity/views/inf-identity-view.h"
 #include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>

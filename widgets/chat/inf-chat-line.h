@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/inf-chat-view.h"
+#include "libinfinity/views/inf-chat-view.h"
 
 #include <glib-object.h>
 

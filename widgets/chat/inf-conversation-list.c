@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 #include "widgets/chat/inf-chat-format.h"
 
 #include <glib/gi18n.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/inf-service.h"
+#include "libinfinity/client/inf-service.h"
 #include "widgets/chat/inf-conversation.h"
 
 #define INF_TYPE_CONVERSATION_LIST (inf_conversation_list_get_type ())

@@ -1,6 +1,6 @@
 #include "widgets/chat/inf-conversation.h"
 
-#include "libinfinity/inf-reply.h"
+#include "libinfinity/client/inf-reply.h"
 #include "widgets/chat/inf-chat-person.h"
 #include "widgets/chat/inf-chat-format.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/inf-service.h"
+#include "libinfinity/client/inf-service.h"
 #include "widgets/files/inf-file-item.h"
 
 /* Nodes to show, besides the id of a peer. */

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/inf-item.h"
+#include "libinfinity/client/inf-item.h"
 
 /* A stored file has the keys of #InfFileView, and a search sets the others. */
 typedef struct

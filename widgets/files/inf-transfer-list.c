@@ -1,7 +1,7 @@
 #include "widgets/files/inf-transfer-list.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/inf-copy-op.h"
+#include "libinfinity/client/inf-copy-op.h"
 #include "widgets/inf-file-prompt.h"
 
 #include <glib/gi18n.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/inf-keyed-list.h"
-#include "libinfinity/inf-service.h"
+#include "libinfinity/client/inf-keyed-list.h"
+#include "libinfinity/client/inf-service.h"
 #include "widgets/files/inf-transfer-item.h"
 
 #define INF_TYPE_TRANSFER_LIST (inf_transfer_list_get_type ())

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/inf-keyed-list.h"
+#include "libinfinity/client/inf-keyed-list.h"
 #include "widgets/peers/inf-grid-activity.h"
 #include "widgets/peers/inf-peer-item.h"
 

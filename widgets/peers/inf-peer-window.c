@@ -1,7 +1,7 @@
 #include "widgets/peers/inf-peer-window.h"
 
-#include "views/host/inf-remote.h"
-#include "views/inf-member-view.h"
+#include "libinfinity/views/host/inf-remote.h"
+#include "libinfinity/views/inf-member-view.h"
 #include "widgets/files/inf-send-file.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-property.h"

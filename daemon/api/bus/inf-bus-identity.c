@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "daemon/node/inf-node-export.h"
-#include "views/inf-identity-view.h"
+#include "libinfinity/views/inf-identity-view.h"
 
 /* This file stores no passphrases. A passphrase is in memory in the D-Bus call, which is freed
  * without wiping, and in the node's own copy, which is wiped after use. */

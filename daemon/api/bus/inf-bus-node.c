@@ -3,7 +3,7 @@
 #include "common/inf-version.h"
 #include "daemon/node/inf-node-grid.h"
 #include "discovery/membership/inf-port-check.h"
-#include "views/inf-identity-view.h"
+#include "libinfinity/views/inf-identity-view.h"
 #include "discovery/identity/inf-recovery-key.h"
 
 static void

@@ -1,7 +1,7 @@
 #include "daemon/api/http/inf-guests.h"
 
 #include "common/inf-error.h"
-#include "views/inf-web-view.h"
+#include "libinfinity/views/inf-web-view.h"
 
 #include <libsoup/soup.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 #include "daemon/api/http/inf-web-upload.h"
 
-#include "spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-error.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "common/inf-tree.h"
 #include "daemon/api/http/inf-http-body.h"
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 #include <libsoup/soup.h>
 #include <stdio.h>

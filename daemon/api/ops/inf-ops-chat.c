@@ -1,7 +1,7 @@
 #include "daemon/api/ops/inf-ops.h"
 
 #include "common/inf-error.h"
-#include "views/inf-chat-view.h"
+#include "libinfinity/views/inf-chat-view.h"
 
 /* Returns: (transfer none) (nullable): the chat, if the node is connected and has one */
 InfChat *

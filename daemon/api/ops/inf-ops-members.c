@@ -1,7 +1,7 @@
 #include "daemon/api/ops/inf-ops.h"
 
 #include "common/inf-error.h"
-#include "views/inf-member-view.h"
+#include "libinfinity/views/inf-member-view.h"
 #include "daemon/node/inf-node-grid.h"
 #include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-administration.h"

@@ -5,8 +5,8 @@
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-key-file.h"
 #include "discovery/identity/inf-node-name.h"
-#include "views/host/inf-hours-text.h"
-#include "views/host/inf-remote.h"
+#include "libinfinity/views/host/inf-hours-text.h"
+#include "libinfinity/views/host/inf-remote.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #include "daemon/api/views/inf-views.h"
 
-#include "spec/inf-unsent-arguments.h"
+#include "libinfinity/spec/inf-unsent-arguments.h"
 #include "grid/submit/stage/inf-input-scan.h"
 #include "grid/submit/stage/inf-job-needs.h"
 #include "grid/submit/stage/inf-job-software.h"

@@ -1,19 +1,19 @@
 #pragma once
 
-#include "views/inf-file-view.h"
-#include "views/inf-job-view.h"
-#include "views/inf-node-view.h"
-#include "views/inf-peer-view.h"
-#include "views/inf-plan-view.h"
-#include "views/inf-dht-view.h"
-#include "views/inf-web-view.h"
+#include "libinfinity/views/inf-file-view.h"
+#include "libinfinity/views/inf-job-view.h"
+#include "libinfinity/views/inf-node-view.h"
+#include "libinfinity/views/inf-peer-view.h"
+#include "libinfinity/views/inf-plan-view.h"
+#include "libinfinity/views/inf-dht-view.h"
+#include "libinfinity/views/inf-web-view.h"
 #include "daemon/node/inf-node.h"
 
 #include <gio/gio.h>
 #include "grid/submit/stage/inf-input-check.h"
 
 /* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are declared in
- * views/. Every returned GVariant is floating; lists are `aa{sv}`. */
+ * libinfinity/views/. Every returned GVariant is floating; lists are `aa{sv}`. */
 
 GVariant *inf_view_describe_node (InfNode *node);
 GPtrArray *inf_view_list_capabilities (InfNode *node);

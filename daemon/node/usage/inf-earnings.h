@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/host/inf-host-views.h"
+#include "libinfinity/views/host/inf-host-views.h"
 #include "grid/credits/inf-ledger.h"
 
 GArray *inf_earnings_by_day (const GArray *earnings, guint n_days, GDateTime *now);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/host/inf-host-views.h"
+#include "libinfinity/views/host/inf-host-views.h"
 
 /**
  * InfSampleRing:

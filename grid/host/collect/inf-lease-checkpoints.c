@@ -1,6 +1,6 @@
 #include "grid/host/collect/inf-lease-checkpoints.h"
 
-#include "views/inf-report-filter.h"
+#include "libinfinity/views/inf-report-filter.h"
 #include "grid/host/collect/inf-checkpoint-dir.h"
 #include "grid/host/collect/inf-checkpoint-scan.h"
 #include "grid/host/collect/inf-checkpoint-sender.h"

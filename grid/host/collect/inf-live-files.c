@@ -2,9 +2,9 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "grid/runtime/folder/inf-placeholder.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "grid/lease/inf-lease-control.h"
 
 #include <dirent.h>

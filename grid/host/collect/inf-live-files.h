@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 
 /* Lists and reads the files of a running job, which may change them at any time. */
 

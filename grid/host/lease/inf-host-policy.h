@@ -1,9 +1,9 @@
 #pragma once
 
 #include "grid/host/lease/inf-pay-deadlines.h"
-#include "views/host/inf-settings.h"
+#include "libinfinity/views/host/inf-settings.h"
 #include "grid/lease/inf-lease.h"
-#include "views/inf-network-use.h"
+#include "libinfinity/views/inf-network-use.h"
 
 #include <glib.h>
 

@@ -1,6 +1,6 @@
 #include "grid/host/stage/inf-host-disk.h"
 
-#include "views/host/inf-settings.h"
+#include "libinfinity/views/host/inf-settings.h"
 
 #include <sys/statvfs.h>
 

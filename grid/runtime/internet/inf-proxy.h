@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/gossip/message/inf-address.h"
-#include "views/host/inf-internet-policy.h"
+#include "libinfinity/views/host/inf-internet-policy.h"
 
 #include <glib.h>
 

@@ -2,7 +2,7 @@
 
 #include "grid/runtime/net/inf-net-protocol.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
-#include "views/inf-network-use.h"
+#include "libinfinity/views/inf-network-use.h"
 
 #define INF_TYPE_DIRECT_SOCKETS (inf_direct_sockets_get_type ())
 G_DECLARE_FINAL_TYPE (InfDirectSockets, inf_direct_sockets, INF, DIRECT_SOCKETS, GObject)

@@ -2,8 +2,8 @@
 
 #include "common/record/inf-record.h"
 #include "discovery/rpc/inf-rpc.h"
-#include "spec/inf-job-id.h"
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-id.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 /* The service of the channels that carry TCP connections. Their header is an #InfNetHeader. */
 #define INF_SERVICE_NET "infinity-net"

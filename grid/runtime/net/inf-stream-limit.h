@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-job-id.h"
+#include "libinfinity/spec/inf-job-id.h"
 
 #include <glib.h>
 

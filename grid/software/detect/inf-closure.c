@@ -1,7 +1,7 @@
 #include "grid/software/detect/inf-closure.h"
 
 #include "common/inf-error.h"
-#include "spec/inf-private-files.h"
+#include "libinfinity/spec/inf-private-files.h"
 #include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/software/detect/inf-package-set.h"
 #include "grid/software/detect/inf-prefix.h"

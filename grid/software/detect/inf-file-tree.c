@@ -1,7 +1,7 @@
 #include "grid/software/detect/inf-file-tree.h"
 
-#include "spec/inf-job-folder.h"
-#include "spec/inf-private-files.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-private-files.h"
 
 #include <limits.h>
 #include <string.h>

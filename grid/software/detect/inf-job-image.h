@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 #include "grid/software/inf-software-cache.h"
 #include "grid/software/inf-software.h"
 

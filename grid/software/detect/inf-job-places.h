@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 #include "grid/software/detect/inf-file-tree.h"
 
 /**

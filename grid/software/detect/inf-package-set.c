@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-package-set.h"
 
-#include "spec/inf-private-files.h"
+#include "libinfinity/spec/inf-private-files.h"
 
 #include <string.h>
 

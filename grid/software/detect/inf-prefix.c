@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-prefix.h"
 
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 
 #include "grid/software/inf-confined.h"
 #include "common/inf-error.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 

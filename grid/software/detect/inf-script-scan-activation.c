@@ -1,11 +1,11 @@
 #include "grid/software/inf-confined.h"
-#include "spec/inf-environment.h"
+#include "libinfinity/spec/inf-environment.h"
 #include "common/inf-error.h"
 #include "grid/software/inf-launch-paths.h"
 #include "grid/software/detect/inf-job-places.h"
 #include "grid/software/detect/inf-prefix.h"
 #include "grid/software/detect/inf-script-scan-private.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
-#include "spec/inf-environment.h"
+#include "libinfinity/spec/inf-environment.h"
 #include "grid/software/detect/inf-script-scan-private.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 

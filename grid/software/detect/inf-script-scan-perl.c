@@ -1,5 +1,5 @@
 #include "grid/software/detect/inf-script-scan-private.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 

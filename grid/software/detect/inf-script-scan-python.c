@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-python-imports.h"
 #include "grid/software/detect/inf-python-path.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 

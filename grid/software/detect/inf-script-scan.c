@@ -1,5 +1,5 @@
-#include "spec/inf-environment.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-environment.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "grid/software/detect/inf-locale-files.h"
 #include "grid/software/detect/inf-loader.h"
 #include "grid/software/detect/inf-prefix.h"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 #include "grid/software/inf-missing.h"
 #include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/detect/inf-replay.h"

@@ -1,7 +1,7 @@
 #include "grid/software/detect/inf-trust.h"
 
 #include "common/inf-error.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 /* Administrators export proxy passwords and license keys in these files. */
 #define LOGIN_FILES "^/etc/(profile|bash|z(sh|log|profile)|t?csh|m?ksh|fish/|skel/|login|pam\\.)"

@@ -1,6 +1,6 @@
 #include "grid/submit/array/inf-array-inputs.h"
 
-#include "spec/inf-array-range.h"
+#include "libinfinity/spec/inf-array-range.h"
 
 #include <string.h>
 

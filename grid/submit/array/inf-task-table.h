@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/submit/job/inf-job-store.h"
-#include "spec/inf-array-range.h"
+#include "libinfinity/spec/inf-array-range.h"
 
 /* Why a task that has failed did not exit by itself. */
 typedef enum

@@ -2,9 +2,9 @@
 
 #include "common/inf-error.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
-#include "spec/inf-job-folder.h"
-#include "views/inf-job-view.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/views/inf-job-view.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 /* Lists, reads and writes the job's files on the hosts while the program is running. */
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store-pins.h"
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 #include "grid/submit/job/inf-job-store.h"
 
 /* Keeps the input and output files of jobs in the file store while the jobs need them. */

@@ -9,7 +9,7 @@
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/collect/inf-job-parts.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-array-result.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-notice.h"

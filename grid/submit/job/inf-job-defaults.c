@@ -1,7 +1,7 @@
 #include "grid/submit/job/inf-job-defaults.h"
 
-#include "spec/inf-array-tasks.h"
-#include "spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-name-list.h"
 #include "grid/software/inf-executable.h"

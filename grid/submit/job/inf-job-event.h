@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/inf-cause.h"
+#include "libinfinity/views/inf-cause.h"
 #include "common/inf-error.h"
 #include "grid/submit/job/inf-job-host.h"
 

@@ -1,6 +1,6 @@
 #include "grid/submit/job/inf-job-private.h"
 
-#include "spec/inf-time-limit.h"
+#include "libinfinity/spec/inf-time-limit.h"
 
 /* Raises a job's time limit. */
 

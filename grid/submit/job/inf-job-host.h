@@ -2,8 +2,8 @@
 
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
-#include "spec/inf-job-id.h"
-#include "views/inf-network-use.h"
+#include "libinfinity/spec/inf-job-id.h"
+#include "libinfinity/views/inf-network-use.h"
 
 #include <glib.h>
 

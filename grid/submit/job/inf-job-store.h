@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 #include "grid/submit/job/inf-job.h"
 
 #include <glib.h>

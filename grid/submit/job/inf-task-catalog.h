@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-task.h"
+#include "libinfinity/spec/inf-task.h"
 
 typedef struct _InfTaskCatalog InfTaskCatalog;
 

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/record/inf-record-key-file.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 #include <string.h>
 

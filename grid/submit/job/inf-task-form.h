@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-task.h"
+#include "libinfinity/spec/inf-task.h"
 
 #define INF_TASK_FORM_MAX_SIZE_BYTES 65536
 

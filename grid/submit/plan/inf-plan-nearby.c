@@ -3,7 +3,7 @@
  * against it. */
 #include "grid/submit/plan/inf-plan-nearby.h"
 
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "views/inf-cause.h"
+#include "libinfinity/views/inf-cause.h"
 #include "common/inf-error.h"
 #include "discovery/gossip/message/inf-peer-info.h"
 #include "discovery/identity/inf-membership.h"

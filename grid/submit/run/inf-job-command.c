@@ -5,7 +5,7 @@
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/mpi/inf-thread-count.h"
 #include "grid/runtime/net/inf-job-net.h"
-#include "spec/inf-array-range.h"
+#include "libinfinity/spec/inf-array-range.h"
 #include "grid/lease/inf-lease-times.h"
 
 #include <unistd.h>

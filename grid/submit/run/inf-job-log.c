@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "views/inf-report-filter.h"
+#include "libinfinity/views/inf-report-filter.h"
 #include "common/inf-sanitize.h"
 #include "common/inf-tree.h"
 

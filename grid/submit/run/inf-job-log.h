@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/software/inf-missing.h"
-#include "views/inf-progress-line.h"
+#include "libinfinity/views/inf-progress-line.h"
 #include "grid/runtime/mpi/inf-epilogue.h"
 
 #include <gio/gunixfdlist.h>

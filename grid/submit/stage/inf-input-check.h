@@ -1,8 +1,8 @@
 #pragma once
 
-#include "views/inf-cause.h"
-#include "spec/inf-job-spec.h"
-#include "spec/inf-task.h"
+#include "libinfinity/views/inf-cause.h"
+#include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-task.h"
 
 /* What a plan reports about a job's inputs. */
 typedef struct

@@ -1,8 +1,8 @@
 #include "grid/submit/stage/inf-input-filter.h"
 
 #include "common/inf-error.h"
-#include "spec/inf-job-folder.h"
-#include "spec/inf-private-files.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-private-files.h"
 #include "grid/submit/stage/inf-ignore-file.h"
 
 #include <errno.h>

@@ -2,10 +2,10 @@
 
 #include "common/inf-error.h"
 #include "grid/software/detect/inf-source-cache.h"
-#include "spec/inf-array-tasks.h"
-#include "spec/inf-job-folder.h"
-#include "spec/inf-project-folder.h"
-#include "spec/inf-script-text.h"
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-script-text.h"
 
 #include <string.h>
 

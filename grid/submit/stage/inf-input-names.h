@@ -1,7 +1,7 @@
 #pragma once
 
 #include "results/inf-provenance.h"
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 #include <sys/stat.h>
 

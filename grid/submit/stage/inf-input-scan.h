@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 #include "results/inf-provenance.h"
 #include "grid/software/inf-manifest.h"
 

@@ -6,9 +6,9 @@
 #include "results/inf-export-rules.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
-#include "spec/inf-dependency.h"
-#include "spec/inf-job-folder.h"
-#include "spec/inf-job-name.h"
+#include "libinfinity/spec/inf-dependency.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 #include <fcntl.h>
 #include <fnmatch.h>

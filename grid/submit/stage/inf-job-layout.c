@@ -1,6 +1,6 @@
 #include "grid/submit/stage/inf-job-layout.h"
 
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "common/inf-symlink.h"
 
 #include <string.h>

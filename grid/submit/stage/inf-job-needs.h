@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 #include "grid/software/inf-software.h"
 
 #include <gio/gio.h>

@@ -1,6 +1,6 @@
 #include "grid/submit/stage/inf-job-snapshot.h"
 
-#include "spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"
@@ -11,7 +11,7 @@
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/inf-pack.h"
 #include "grid/submit/stage/inf-input-scan.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 #include "common/inf-copy.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/inf-job-context.h"
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 #include "grid/software/inf-software.h"
 
 /* The largest input file that is copied to the store at submission. Larger inputs are only

@@ -2,7 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "discovery/files/inf-store-pins.h"
-#include "spec/inf-file-list.h"
+#include "libinfinity/spec/inf-file-list.h"
 
 #include <gio/gio.h>
 

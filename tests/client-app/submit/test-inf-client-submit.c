@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-client-submit.h"
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-plan-summary.h"
-#include "libinfinity/inf-item.h"
+#include "libinfinity/client/inf-item.h"
 #include "tests/client-app/inf-client-fixture.h"
 
 #include <glib/gstdio.h>

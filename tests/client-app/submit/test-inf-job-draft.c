@@ -1,6 +1,6 @@
 #include "client-app/submit/inf-job-draft.h"
 
-#include "spec/inf-job-file.h"
+#include "libinfinity/spec/inf-job-file.h"
 #include "common/inf-tree.h"
 
 #include <glib/gstdio.h>

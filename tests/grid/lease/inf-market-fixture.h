@@ -1,6 +1,6 @@
 #pragma once
 
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "grid/lease/inf-lease-prepare.h"
 #include "grid/lease/inf-lease.h"
 

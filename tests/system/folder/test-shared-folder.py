@@ -17,7 +17,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 HERE = Path(__file__).resolve().parent
-BENCH = HERE.parents[2] / "bench"
+BENCH = HERE.parents[1] / "bench"
 sys.path.insert(0, str(BENCH))
 import cases
 from cases import eventually

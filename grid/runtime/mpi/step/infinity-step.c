@@ -36,7 +36,7 @@
 
 #define EXIT_NOT_FOUND 127
 
-/* The same names as the launchers in spec/inf-batch-script.c, which needs GLib. */
+/* The same names as the launchers in libinfinity/spec/inf-batch-script.c, which needs GLib. */
 static const char *const launchers[]
     = { "mpirun", "mpiexec", "srun", "sbatch", "salloc", "ibrun", "aprun", NULL };
 static const char *const commands[]

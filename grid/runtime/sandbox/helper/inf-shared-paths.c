@@ -1,7 +1,7 @@
 #include "grid/runtime/sandbox/helper/inf-shared-paths.h"
 
 #include "common/inf-error.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "grid/runtime/folder/inf-placeholder.h"
 #include "grid/runtime/sandbox/helper/inf-path-fd.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"

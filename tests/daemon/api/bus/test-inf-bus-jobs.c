@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "spec/inf-job-spec.h"
+#include "libinfinity/spec/inf-job-spec.h"
 #include "daemon/api/ops/inf-ops.h"
 #include "tests/daemon/node-fixture.h"
 

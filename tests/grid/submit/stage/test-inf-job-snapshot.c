@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "common/inf-tree.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-stager.h"

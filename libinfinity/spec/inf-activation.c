@@ -1,0 +1,475 @@
+#include "libinfinity/spec/inf-activation.h"
+
+#include "libinfinity/spec/inf-environment.h"
+#include "common/inf-error.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-pyenv.h"
+
+#include <glib/gi18n.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Activates the user's software, and selects the variables that a job gets without their being
+ * named. */
+
+#define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
+#define MAX_SCRIPT_BYTES (1 << 20)
+
+static const char *const known_names[] = {
+  "PATH",
+  "LD_LIBRARY_PATH",
+  "PYTHONPATH",
+  "PYTHONHOME",
+  "PYTHONUSERBASE",
+  "PYTHONNOUSERSITE",
+  "VIRTUAL_ENV",
+  "CONDA_PREFIX",
+  "CONDA_DEFAULT_ENV",
+  "R_HOME",
+  "R_LIBS",
+  "R_LIBS_USER",
+  "R_LIBS_SITE",
+  "PERL5LIB",
+  "PERLLIB",
+  "RUBYLIB",
+  "GEM_PATH",
+  "TCLLIBPATH",
+  "OCTAVE_PATH",
+  "GUILE_LOAD_PATH",
+  "JULIA_PROJECT",
+  "JULIA_LOAD_PATH",
+  "JULIA_DEPOT_PATH",
+  "JAVA_HOME",
+  "CLASSPATH",
+  "OPAL_PREFIX",
+  "MKL_INTERFACE_LAYER",
+  "MKL_THREADING_LAYER",
+  "GSETTINGS_SCHEMA_DIR",
+  "HDF5_PLUGIN_PATH",
+  "PROJ_DATA",
+  "PROJ_LIB",
+  "GDAL_DATA",
+  "GDAL_DRIVER_PATH",
+  "UDUNITS2_XML_PATH",
+  "PETSC_DIR",
+  "PETSC_ARCH",
+  "SLEPC_DIR",
+  "LAMMPS_POTENTIALS",
+  "LAMMPS_PLUGIN_PATH",
+  "GMXLIB",
+  "GMXDATA",
+  "CP2K_DATA_DIR",
+  "ESPRESSO_PSEUDO",
+  "GPAW_SETUP_PATH",
+  "NWCHEM_BASIS_LIBRARY",
+  "WM_PROJECT_DIR",
+  "FOAM_ETC",
+  NULL,
+};
+
+/**
+ * inf_activation_is_known_variable:
+ * @entry: NAME=VALUE
+ *
+ * Returns: whether a variable of this name activates software, whatever its value
+ */
+gboolean
+inf_activation_is_known_variable (const char *entry)
+{
+  g_autofree char *name = g_strndup (entry, strcspn (entry, "="));
+
+  return g_strv_contains (known_names, name);
+}
+
+/**
+ * inf_activation_select:
+ * @environment: (array zero-terminated=1): NAME=VALUE entries, as from g_get_environ()
+ * @error: %INF_ERROR_INVALID if a selected value is not valid UTF-8
+ *
+ * Selects the variables that activate software, the user's settings and the locale; see
+ * #InfVariableKind. Does no I/O.
+ *
+ * Returns: (transfer full) (nullable): the entries for a job's `software-env`
+ */
+char **
+inf_activation_select (const char *const *environment, GError **error)
+{
+  g_autoptr (GStrvBuilder) selected = g_strv_builder_new ();
+
+  for (; *environment; environment++)
+    {
+      const char *entry = *environment;
+      InfVariableKind kind = inf_environment_classify (entry);
+
+      if (kind == INF_VARIABLE_SECRET || kind == INF_VARIABLE_LOCAL
+          || (kind == INF_VARIABLE_TEXT && !inf_activation_is_known_variable (entry)))
+        continue;
+      if (!g_utf8_validate (entry, -1, NULL))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                       "the value of the environment variable %.*s is not valid UTF-8",
+                       (int)strcspn (entry, "="), entry);
+          return NULL;
+        }
+      g_strv_builder_add (selected, entry);
+    }
+  return g_strv_builder_end (selected);
+}
+
+/**
+ * inf_activation_get_prefix:
+ *
+ * Returns: (transfer none) (nullable): the active venv, or else the active conda environment
+ */
+const char *
+inf_activation_get_prefix (const char *const *environment)
+{
+  const char *venv = g_environ_getenv ((char **)environment, "VIRTUAL_ENV");
+  const char *conda = g_environ_getenv ((char **)environment, "CONDA_PREFIX");
+
+  return venv && *venv ? venv : conda && *conda ? conda : NULL;
+}
+
+/* Removes the paths in @prefix from every variable, and the variables that have no others. */
+static char **
+deactivate (char **environment, const char *prefix)
+{
+  g_auto (GStrv) old = environment;
+  g_autoptr (GStrvBuilder) remaining = g_strv_builder_new ();
+
+  for (char **entry = old; *entry; entry++)
+    {
+      int name_length = (int)strcspn (*entry, "=");
+      g_auto (GStrv) paths = g_strsplit (*entry + name_length + !!(*entry)[name_length], ":", -1);
+      g_autoptr (GString) kept = g_string_new (NULL);
+      guint n_kept = 0;
+
+      for (char **path = paths; *path; path++)
+        if (!inf_path_is_within (*path, prefix))
+          g_string_append_printf (kept, "%s%s", n_kept++ > 0 ? ":" : "", *path);
+      g_autofree char *changed = g_strdup_printf ("%.*s=%s", name_length, *entry, kept->str);
+      if (n_kept > 0 && !g_str_has_prefix (changed, "CONDA_DEFAULT_ENV="))
+        g_strv_builder_add (remaining, changed);
+    }
+  return g_strv_builder_end (remaining);
+}
+
+static char *
+read_script (const char *path)
+{
+  char *text = NULL;
+  struct stat info;
+
+  if (stat (path, &info) == 0 && S_ISREG (info.st_mode) && info.st_size <= MAX_SCRIPT_BYTES)
+    g_file_get_contents (path, &text, NULL, NULL);
+  return text;
+}
+
+/* Sets the variables that conda's activation scripts point into @prefix. The scripts are read
+ * and not run, because a job file from someone else can name the folder. */
+static char **
+read_conda_scripts (char **environment, const char *prefix)
+{
+  g_autofree char *folder = g_build_filename (prefix, "etc", "conda", "activate.d", NULL);
+  g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
+  g_autoptr (GRegex) assignment
+      = g_regex_new ("^\\s*export (\\w+)=\"?\\$\\{?CONDA_PREFIX\\}?\"?([\\w/.+-]*)\"?\\s*$",
+                     G_REGEX_MULTILINE | G_REGEX_RAW, 0, NULL);
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *path = g_build_filename (folder, name, NULL);
+      g_autofree char *script = g_str_has_suffix (name, ".sh") ? read_script (path) : NULL;
+      g_autoptr (GMatchInfo) match = NULL;
+
+      if (!script)
+        continue;
+      for (g_regex_match (assignment, script, 0, &match); g_match_info_matches (match);
+           g_match_info_next (match, NULL))
+        {
+          g_autofree char *variable = g_match_info_fetch (match, 1);
+          g_autofree char *rest = g_match_info_fetch (match, 2);
+          g_autofree char *target = g_strconcat (prefix, rest, NULL);
+
+          if (!strstr (rest, "..") && g_file_test (target, G_FILE_TEST_EXISTS))
+            environment = g_environ_setenv (environment, variable, target, TRUE);
+        }
+    }
+  return environment;
+}
+
+static gboolean
+has_entry (const char *folder, const char *name)
+{
+  g_autofree char *path = g_build_filename (folder, name, NULL);
+
+  return g_file_test (path, G_FILE_TEST_EXISTS);
+}
+
+/**
+ * inf_activation_switch_prefix:
+ * @prefix: the absolute path of a conda environment or a venv, or "" for none
+ * @error: %INF_ERROR_INVALID if @prefix is neither, with a translated sentence
+ *
+ * Activates @prefix without a shell.
+ *
+ * Returns: (transfer full) (nullable): @environment with @prefix instead of the active prefix
+ */
+char **
+inf_activation_switch_prefix (const char *const *environment, const char *prefix, GError **error)
+{
+  g_auto (GStrv) result = g_strdupv ((char **)environment);
+  const char *active = inf_activation_get_prefix (environment);
+
+  if (g_str_equal (active ?: "", prefix))
+    return g_steal_pointer (&result);
+  /* A venv can be active on top of a conda environment. */
+  for (guint i = 0; i < 2 && (active = inf_activation_get_prefix ((const char *const *)result));
+       i++)
+    result = deactivate (result, active);
+  if (!*prefix)
+    return g_steal_pointer (&result);
+
+  gboolean is_venv = has_entry (prefix, "pyvenv.cfg");
+  if (!is_venv && !has_entry (prefix, "conda-meta"))
+    {
+      g_autofree char *shown = g_filename_display_name (prefix);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   _ ("“%s” is not a conda environment or a venv."), shown);
+      return NULL;
+    }
+  g_autofree char *path
+      = g_strconcat (prefix, "/bin:", g_environ_getenv (result, "PATH") ?: DEFAULT_PATH, NULL);
+  if (!is_venv)
+    result = read_conda_scripts (result, prefix);
+  result = g_environ_setenv (result, "PATH", path, TRUE);
+  result = g_environ_setenv (result, is_venv ? "VIRTUAL_ENV" : "CONDA_PREFIX", prefix, TRUE);
+  return g_environ_unsetenv (g_steal_pointer (&result), "PYTHONHOME");
+}
+
+/**
+ * inf_activation_is_used:
+ * @spec: a job specification whose program is not a built-in task
+ *
+ * Returns: whether the job runs the user's software, and not that of the hosts or of an image
+ */
+gboolean
+inf_activation_is_used (const InfJobSpec *spec)
+{
+  return !spec->no_software && spec->kind == INF_PROGRAM_OWN && !spec->image;
+}
+
+static gboolean
+append_variable (const GMatchInfo *match, GString *result, gpointer environment)
+{
+  g_autofree char *name = g_match_info_fetch (match, 1);
+
+  g_string_append (result, g_environ_getenv (environment, name) ?: "");
+  return FALSE;
+}
+
+/* R users set their library paths in .Renviron, which is not sent because it often holds tokens.
+ * The file is described under "Startup" in R's reference manual. */
+static char **
+read_r_libraries (char **environment, const char *working_dir)
+{
+  const char *chosen = g_environ_getenv (environment, "R_ENVIRON_USER");
+  const char *home = g_environ_getenv (environment, "HOME") ?: g_get_home_dir ();
+  g_autofree char *path = g_canonicalize_filename (
+      chosen ?: ".Renviron", chosen || has_entry (working_dir, ".Renviron") ? working_dir : home);
+  g_autofree char *text = read_script (path);
+
+  if (!text)
+    return environment;
+  g_autoptr (GRegex) setting
+      = g_regex_new ("^\\h*(R_LIBS(?:_USER|_SITE)?)\\h*=\\h*[\"']?([^\"'\\r\\n]*)",
+                     G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
+  g_autoptr (GRegex) variable = g_regex_new ("\\$\\{(\\w+)\\}", G_REGEX_RAW, 0, NULL);
+  g_autoptr (GMatchInfo) match = NULL;
+
+  for (g_regex_match (setting, text, 0, &match); g_match_info_matches (match);
+       g_match_info_next (match, NULL))
+    {
+      g_autofree char *name = g_match_info_fetch (match, 1);
+      g_autofree char *written = g_match_info_fetch (match, 2);
+      g_autofree char *value = g_regex_replace_eval (variable, g_strchomp (written), -1, 0, 0,
+                                                     append_variable, environment, NULL);
+
+      if (value && *value && !strchr (value, '$'))
+        environment = g_environ_setenv (environment, name, value, TRUE);
+    }
+  return environment;
+}
+
+/* Selects what conda, Lmod and Environment Modules need to evaluate a script's commands. */
+static char **
+select_tool_variables (char **environment)
+{
+  g_autoptr (GStrvBuilder) selected = g_strv_builder_new ();
+  g_autoptr (GRegex) wanted
+      = g_regex_new ("^(CONDA_(EXE|SHLVL|ENVS_\\w+|(PREFIX|STACKED)_\\d+)|CONDARC|MAMBARC"
+                     "|MAMBA_(EXE|ROOT_PREFIX)|LOADEDMODULES|_LMFILES_|_ModuleTable\\w+"
+                     "|(__)?(LMOD_|MODULE)\\w+)=",
+                     G_REGEX_RAW, 0, NULL);
+
+  for (char **entry = environment; *entry; entry++)
+    if (g_regex_match (wanted, *entry, 0, NULL) && g_utf8_validate (*entry, -1, NULL))
+      g_strv_builder_add (selected, *entry);
+  return g_strv_builder_end (selected);
+}
+
+/**
+ * inf_activation_is_image_path:
+ * @program: the program of a job that has an image
+ *
+ * Returns: whether @program is the path of a file in the image, and not of a local file to send.
+ *   In a system directory, a local file with the same path is a coincidence
+ */
+gboolean
+inf_activation_is_image_path (const char *program)
+{
+  return g_path_is_absolute (program)
+         && (g_regex_match_simple ("^/(usr|s?bin|lib\\w*|opt)/", program, 0, 0)
+             || !g_file_test (program, G_FILE_TEST_EXISTS));
+}
+
+static gboolean
+is_wanted (const InfJobSpec *spec, const char *entry)
+{
+  const char *const *exported = (const char *const *)spec->exported;
+  g_autofree char *name = g_strndup (entry, strcspn (entry, "="));
+
+  /* Even with --export=NONE, Slurm has the user name and the search paths of a login shell. */
+  if (g_str_equal (name, "USER"))
+    return TRUE;
+  if (inf_activation_is_known_variable (entry))
+    return inf_activation_is_used (spec);
+  if (!inf_activation_is_used (spec) && inf_environment_classify (entry) == INF_VARIABLE_LOCALE)
+    return FALSE;
+  return !exported[0] || g_strv_contains (exported, "ALL") || g_strv_contains (exported, name);
+}
+
+/**
+ * inf_activation_pass_variables:
+ * @spec: a job specification whose program is not a built-in task
+ * @error: %INF_ERROR_DENIED if `export` names a variable that may be a secret and that `env`
+ *   lacks; %INF_ERROR_INVALID
+ *
+ * Sets `software-env` to the variables from @environment that `export` allows. A job with an image
+ * or the hosts' software gets neither this machine's search paths nor its locale.
+ */
+gboolean
+inf_activation_pass_variables (InfJobSpec *spec, const char *const *environment, GError **error)
+{
+  g_auto (GStrv) selected = inf_activation_select (environment, error);
+  g_autoptr (GStrvBuilder) passed = g_strv_builder_new ();
+
+  if (!selected)
+    return FALSE;
+  for (const char *const *entry = environment; *entry; entry++)
+    {
+      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+
+      if (g_strv_contains ((const char *const *)spec->exported, name)
+          && !g_environ_getenv (selected, name) && !g_environ_getenv (spec->env, name)
+          && inf_environment_classify (*entry) != INF_VARIABLE_LOCAL)
+        return inf_error_set (error, INF_ERROR_DENIED,
+                              "a script cannot send your variable %s to the hosts; write %s=VALUE, "
+                              "or submit it with '--env %s'",
+                              name, name, name);
+    }
+  for (char **entry = selected; *entry; entry++)
+    if (is_wanted (spec, *entry))
+      g_strv_builder_add (passed, *entry);
+  inf_set_strv (&spec->software_env, g_strv_builder_end (passed));
+  return TRUE;
+}
+
+/**
+ * inf_activation_put:
+ * @spec: a job specification for which inf_activation_is_used()
+ * @error: as for inf_activation_pass_variables()
+ *
+ * Sets `software-env` from @environment. Consumes the key `activate` of a job file, which replaces
+ * the active prefix.
+ */
+gboolean
+inf_activation_put (InfJobSpec *spec, const char *const *environment, GError **error)
+{
+  const char *prefix = spec->activate ?: inf_activation_get_prefix (environment) ?: "";
+  g_auto (GStrv) switched = inf_activation_switch_prefix (environment, prefix, error);
+
+  if (!switched)
+    return FALSE;
+  g_autofree char *working_dir
+      = spec->working_dir ? g_strdup (spec->working_dir) : g_get_current_dir ();
+  switched = inf_pyenv_replace_shims (switched, working_dir);
+  switched = read_r_libraries (switched, working_dir);
+  if (!inf_activation_pass_variables (spec, (const char *const *)switched, error))
+    return FALSE;
+  g_clear_pointer (&spec->activate, g_free);
+  inf_set_strv (&spec->tool_env, select_tool_variables (switched));
+  return TRUE;
+}
+
+/**
+ * inf_activation_find_program:
+ * @spec: a job specification, whose `software-env` has the PATH to search
+ * @name: a name without '/'
+ * @error: %G_FILE_ERROR_NOENT, or %G_FILE_ERROR_ACCES if only files without execute permission
+ *   have this name
+ *
+ * Searches as a shell does. Symbolic links are not followed, because a venv's python3 is a link
+ * that finds the venv by its own path.
+ *
+ * Returns: (transfer full) (nullable): the program's absolute path
+ */
+char *
+inf_activation_find_program (const InfJobSpec *spec, const char *name, GError **error)
+{
+  g_auto (GStrv) dirs
+      = g_strsplit (g_environ_getenv (spec->software_env, "PATH") ?: DEFAULT_PATH, ":", -1);
+  g_autofree char *denied = NULL;
+
+  for (char **dir = dirs; *dir; dir++)
+    {
+      g_autofree char *relative = g_build_filename (**dir ? *dir : ".", name, NULL);
+      g_autofree char *path = g_canonicalize_filename (relative, NULL);
+
+      if (!g_utf8_validate (path, -1, NULL) || !g_file_test (path, G_FILE_TEST_IS_REGULAR))
+        continue;
+      if (access (path, X_OK) == 0)
+        return g_steal_pointer (&path);
+      if (!denied)
+        denied = g_steal_pointer (&path);
+    }
+  if (denied)
+    g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_ACCES, "'%s' is not executable", denied);
+  else
+    g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_NOENT, "cannot find '%s' in PATH", name);
+  return NULL;
+}
+
+static char *
+resolve_program (const InfJobSpec *spec, guint index, gconstpointer user_data, GError **error)
+{
+  const char *program = inf_job_spec_get_program (spec, index);
+
+  return strchr (program, '/') ? g_strdup (program)
+                               : inf_activation_find_program (spec, program, error);
+}
+
+/**
+ * inf_activation_resolve_programs:
+ * @spec: a job specification for which inf_activation_is_used()
+ * @error: as for inf_activation_find_program()
+ *
+ * Replaces the name of each of the job's programs by its path.
+ */
+gboolean
+inf_activation_resolve_programs (InfJobSpec *spec, GError **error)
+{
+  return inf_job_spec_resolve_programs (spec, resolve_program, NULL, error);
+}

@@ -1,0 +1,14 @@
+#pragma once
+
+#include "libinfinity/spec/inf-job-spec.h"
+
+const char *inf_array_find_placeholder (const char *arg);
+char *inf_array_expand (const char *arg, const char *value);
+char *inf_array_dup_folder (const char *arg);
+char **inf_array_list_words (const InfJobSpec *spec, guint command, const char *line);
+const char *inf_array_find_unsupported (const InfJobSpec *spec);
+void inf_array_complete_args (InfJobSpec *spec);
+
+gboolean inf_array_matches_inputs (const InfJobSpec *spec);
+GPtrArray *inf_array_list_values (const InfJobSpec *spec, GError **error);
+gboolean inf_array_count_tasks (InfJobSpec *spec, guint n_values, GError **error);

@@ -1,0 +1,10 @@
+#pragma once
+
+#include "libinfinity/spec/inf-job-spec.h"
+
+gboolean inf_batch_script_is_script (const char *path);
+gboolean inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice,
+                                 GError **error);
+char **inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env);
+char **inf_batch_script_list_shell_scripts (const InfJobSpec *spec);
+gboolean inf_batch_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error);

@@ -1,0 +1,271 @@
+#include "libinfinity/spec/inf-job-file.h"
+
+#include "libinfinity/spec/inf-activation.h"
+#include "common/inf-error.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "common/record/inf-record-key-file.h"
+
+#include <glib/gi18n.h>
+#include <string.h>
+
+/* Reads and writes job files (docs/reference/job-file.md). A job file is untrusted, so parsing
+ * one only produces a specification and runs nothing. */
+
+#define GROUP "Infinity Job"
+#define INPUT_GROUP "Input "
+#define PROGRAM_GROUP "Program "
+#define VERSION 1
+#define MAX_TEXT_BYTES 4096
+
+/* Rejects empty, overlong and unprintable text, which the user could not review before running
+ * the job. */
+static gboolean
+is_printable (const char *text)
+{
+  if (!text || !*text || strlen (text) >= MAX_TEXT_BYTES)
+    return FALSE;
+  for (const char *c = text; *c; c = g_utf8_next_char (c))
+    if (!g_unichar_isprint (g_utf8_get_char (c)))
+      return FALSE;
+  return TRUE;
+}
+
+/* Returns the strings of a string field or a list field, to be changed in place. */
+static char **
+get_strings (const InfField *field, gpointer record, guint *ret_n_strings)
+{
+  char **member = G_STRUCT_MEMBER_P (record, field->offset);
+
+  *ret_n_strings = field->type == &inf_field_strv ? g_strv_length (*(char ***)member) : 1;
+  return field->type == &inf_field_strv ? *(char ***)member : member;
+}
+
+/* Checks the text or the paths that were read into @field, and makes the paths absolute. */
+static gboolean
+resolve_field (const InfField *field, gpointer record, const char *folder)
+{
+  /* A program or a package without '/' is a name. */
+  gboolean may_be_name = g_str_equal (field->key, "Program") || g_str_equal (field->key, "With");
+  guint n_strings;
+
+  if (field->type != &inf_field_string && !(field->flags & INF_FIELD_PATH))
+    return TRUE;
+  char **strings = get_strings (field, record, &n_strings);
+  for (guint i = 0; i < n_strings; i++)
+    if (!is_printable (strings[i]))
+      return FALSE;
+    else if (field->flags & INF_FIELD_PATH && (!may_be_name || strchr (strings[i], '/')))
+      inf_set_string (&strings[i], g_canonicalize_filename (strings[i], folder));
+  return TRUE;
+}
+
+static gboolean
+refuse_entry (const char *name, GError **error)
+{
+  return inf_field_reject (error, _ ("Unknown entry “%s” in a version %d job file."), name,
+                           VERSION);
+}
+
+static gboolean
+read_group (GKeyFile *file, const char *group, const InfRecordType *type, gpointer record,
+            const char *folder, GError **error)
+{
+  g_auto (GStrv) keys = g_key_file_get_keys (file, group, NULL, NULL);
+
+  for (char **key = keys; *key; key++)
+    {
+      const InfField *field = inf_record_find_key (type, group, *key);
+
+      if (!field && !(g_str_equal (group, GROUP) && g_str_equal (*key, "Version")))
+        return refuse_entry (*key, error);
+      /* The codec's message lists the choices or the range, which the user cannot guess. */
+      if (field && (field->names || field->min))
+        {
+          if (!inf_field_read_key (field, record, file, group, error))
+            return FALSE;
+        }
+      else if (field
+               && !(inf_field_read_key (field, record, file, group, NULL)
+                    && resolve_field (field, record, folder)))
+        {
+          g_autofree char *place = g_strdup_printf ("[%s] %s", group, *key);
+
+          return inf_field_reject (error, _ ("Invalid value for “%s”."),
+                                   g_str_equal (group, GROUP) ? *key : place);
+        }
+    }
+  return TRUE;
+}
+
+static gboolean
+read_input (GKeyFile *file, const char *group, const char *folder, InfJobSpec *spec, GError **error)
+{
+  InfJobInput *input = inf_record_new (&inf_job_input_type);
+
+  g_ptr_array_add (spec->inputs, input);
+  if (spec->inputs->len > INF_JOB_SPEC_MAX_INPUTS)
+    return inf_field_reject (error, _ ("A job file can list at most %d inputs."),
+                             INF_JOB_SPEC_MAX_INPUTS);
+  if (!read_group (file, group, &inf_job_input_type, input, folder, error))
+    return FALSE;
+  if (!input->path)
+    return inf_field_reject (error, _ ("“%s” has a missing or invalid path."), group);
+  if (!input->name)
+    input->name = inf_job_folder_name_input (spec->working_dir ?: folder, input->path);
+  return TRUE;
+}
+
+static gboolean
+read_command (GKeyFile *file, const char *group, const char *folder, InfJobSpec *spec,
+              GError **error)
+{
+  InfJobCommand *command = inf_record_new (&inf_job_command_type);
+
+  g_ptr_array_add (spec->commands, command);
+  if (!read_group (file, group, &inf_job_command_type, command, folder, error))
+    return FALSE;
+  return (*command->program && command->ranks > 0
+          && spec->commands->len <= INF_JOB_SPEC_MAX_COMMANDS)
+         || inf_field_reject (error, _ ("Invalid value for “%s”."), group);
+}
+
+static gboolean
+read_groups (GKeyFile *file, const char *folder, InfJobSpec *spec, GError **error)
+{
+  g_auto (GStrv) groups = g_key_file_get_groups (file, NULL);
+  gboolean is_valid = read_group (file, GROUP, &inf_job_spec_type, spec, folder, error);
+
+  for (char **group = groups; is_valid && *group; group++)
+    if (g_str_has_prefix (*group, INPUT_GROUP))
+      is_valid = read_input (file, *group, folder, spec, error);
+    else if (g_str_has_prefix (*group, PROGRAM_GROUP))
+      is_valid = read_command (file, *group, folder, spec, error);
+    else if (!g_str_equal (*group, GROUP))
+      is_valid = refuse_entry (*group, error);
+  return is_valid
+         && (*spec->program
+             || inf_field_reject (error, _ ("The job file does not specify a program.")));
+}
+
+/* GKeyFile merges groups of the same name, which would silently drop an input or a program. */
+static gboolean
+check_groups_are_unique (const char *data, gsize length_bytes, GError **error)
+{
+  g_autofree char *text = g_strndup (data, length_bytes);
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
+  g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
+
+  for (char **line = lines; *line; line++)
+    if (*g_strstrip (*line) == '[' && !g_hash_table_add (seen, *line))
+      return inf_field_reject (error, _ ("The group “%s” appears more than once."), *line);
+  return TRUE;
+}
+
+/**
+ * inf_job_file_parse:
+ * @data: untrusted file content
+ * @folder: the absolute path against which relative paths are resolved
+ * @error: %INF_ERROR_TOO_LARGE or %INF_ERROR_INVALID, with a translated sentence
+ *
+ * Parses a job file. Reads no other files, and does not check whether the job can run.
+ *
+ * Returns: (transfer full) (nullable): a job spec with absolute paths
+ */
+InfJobSpec *
+inf_job_file_parse (const char *data, gsize length_bytes, const char *folder, GError **error)
+{
+  g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
+  g_autoptr (GKeyFile) file = g_key_file_new ();
+
+  if (length_bytes > INF_JOB_FILE_MAX_BYTES)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                         _ ("The file is too large to be a job file."));
+  else if (!g_utf8_validate (data, (gssize)length_bytes, NULL)
+           || !g_key_file_load_from_data (file, data, length_bytes, G_KEY_FILE_NONE, NULL)
+           || !g_key_file_has_group (file, GROUP))
+    inf_field_reject (error, _ ("This is not a job file."));
+  else if (g_key_file_get_integer (file, GROUP, "Version", NULL) != VERSION)
+    inf_field_reject (error, _ ("This job file version is not supported."));
+  else if (check_groups_are_unique (data, length_bytes, error)
+           && read_groups (file, folder, spec, error))
+    return g_steal_pointer (&spec);
+  return NULL;
+}
+
+/* Makes paths under the job file's folder relative, so that the folder can be moved. */
+static char *
+make_relative (const char *path, const char *folder)
+{
+  gsize length = strlen (folder);
+
+  if (g_str_equal (path, folder))
+    return g_strdup ("./");
+  if (length > 1 && g_str_has_prefix (path, folder) && path[length] == '/' && path[length + 1])
+    return g_strconcat (".", path + length, NULL);
+  return g_strdup (path);
+}
+
+/* Makes the paths in @record relative. Omits empty values, and limits that are 0 (unset). */
+static void
+write_group (GKeyFile *file, const char *group, const InfRecordType *type, gpointer record,
+             const char *folder)
+{
+  const InfField *end = type->fields + type->n_fields;
+
+  for (const InfField *field = type->fields; field < end; field++)
+    {
+      guint n_paths = 0;
+      char **paths = field->flags & INF_FIELD_PATH ? get_strings (field, record, &n_paths) : NULL;
+
+      for (guint i = 0; i < n_paths && paths[i]; i++)
+        inf_set_string (&paths[i], make_relative (paths[i], folder));
+    }
+  inf_record_write_key_file (type, record, file, group);
+  for (const InfField *field = type->fields; field < end; field++)
+    {
+      g_autofree char *raw
+          = field->key ? g_key_file_get_value (file, group, field->key, NULL) : NULL;
+
+      if (raw && (!*raw || (field->unit && !field->initial && g_str_equal (raw, "0"))))
+        g_key_file_remove_key (file, group, field->key, NULL);
+    }
+}
+
+/**
+ * inf_job_file_format:
+ * @spec: within the limits of its table
+ * @folder: the absolute path of the folder that will hold the file; paths under it become relative
+ *
+ * Returns: (transfer full): file content that inf_job_file_parse() converts back to @spec
+ */
+char *
+inf_job_file_format (const InfJobSpec *spec, const char *folder)
+{
+  g_autoptr (GKeyFile) file = g_key_file_new ();
+  g_autoptr (InfJobSpec) copy = inf_record_copy (&inf_job_spec_type, spec);
+  const char *prefix = inf_activation_get_prefix ((const char *const *)spec->software_env);
+
+  /* The other variables belong to the shell that runs the job file. */
+  if (prefix)
+    inf_set_string (&copy->activate, g_strdup (prefix));
+  g_key_file_set_integer (file, GROUP, "Version", VERSION);
+  write_group (file, GROUP, &inf_job_spec_type, copy, folder);
+  for (guint i = 0; i < copy->commands->len; i++)
+    {
+      g_autofree char *group = g_strdup_printf (PROGRAM_GROUP "%u", i + 2);
+
+      write_group (file, group, &inf_job_command_type, copy->commands->pdata[i], folder);
+    }
+  for (guint i = 0; i < copy->inputs->len; i++)
+    {
+      g_autofree char *group = g_strdup_printf (INPUT_GROUP "%u", i + 1);
+      InfJobInput *input = copy->inputs->pdata[i];
+
+      /* An absolute name would not follow the input when the folder is moved. */
+      if (g_strcmp0 (input->name, input->path) == 0 && spec->working_dir
+          && !inf_path_get_below (input->path, spec->working_dir))
+        g_clear_pointer (&input->name, g_free);
+      write_group (file, group, &inf_job_input_type, input, folder);
+    }
+  return g_key_file_to_data (file, NULL, NULL);
+}

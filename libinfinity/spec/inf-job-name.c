@@ -1,0 +1,77 @@
+#include "libinfinity/spec/inf-job-name.h"
+
+#include <string.h>
+
+#define FILE_NAME_MAX_BYTES 255
+
+static gboolean
+is_printable (const char *name, gsize length)
+{
+  if (!g_utf8_validate (name, (gssize)length, NULL))
+    return FALSE;
+  for (const char *c = name; c < name + length; c = g_utf8_next_char (c))
+    if (*c == '/' || !g_unichar_isprint (g_utf8_get_char (c)))
+      return FALSE;
+  return TRUE;
+}
+
+/* Returns whether @name is safe to use as a file name on hosts and on the submitter, and to
+ * print on terminals. A leading '.' would hide the file, and a leading '-' would look like an
+ * option. */
+static gboolean
+is_safe_component (const char *name, gsize length)
+{
+  return length > 0 && length <= INF_JOB_NAME_MAX_BYTES && name[0] != '.' && name[0] != '-'
+         && is_printable (name, length) && !memchr (name, '\\', length);
+}
+
+/* Returns whether @name is allowed as one component of an input or output path. Hidden files are
+ * allowed because programs create them as outputs.
+ * "..\" would escape the directory when a result archive is unpacked on Windows. */
+static gboolean
+is_file_name (const char *name, gsize length)
+{
+  gboolean is_dots = length > 0 && length <= 2 && strncmp (name, "..", length) == 0;
+
+  return length > 0 && length <= FILE_NAME_MAX_BYTES && !is_dots
+         && !g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX)
+         && !g_strstr_len (name, (gssize)length, "..\\") && is_printable (name, length);
+}
+
+/**
+ * inf_job_name_is_safe:
+ * @name: the untrusted name to check
+ *
+ * Returns: whether @name is a single path component of at most %INF_JOB_NAME_MAX_BYTES of printable
+ *   UTF-8 that does not start with '.' or '-'
+ */
+gboolean
+inf_job_name_is_safe (const char *name)
+{
+  return is_safe_component (name, strlen (name));
+}
+
+/**
+ * inf_job_path_is_safe:
+ * @path: the untrusted path to check
+ *
+ * Returns: whether @path is safe to use below a job or result folder. It must be relative,
+ *   printable, and within %INF_JOB_PATH_MAX_BYTES and %INF_JOB_PATH_MAX_DEPTH. Components may start
+ *   with '.' or '-'
+ */
+gboolean
+inf_job_path_is_safe (const char *path)
+{
+  if (strlen (path) > INF_JOB_PATH_MAX_BYTES)
+    return FALSE;
+  for (guint depth = 0; depth < INF_JOB_PATH_MAX_DEPTH; depth++)
+    {
+      gsize length = strcspn (path, "/");
+      if (!is_file_name (path, length))
+        return FALSE;
+      if (path[length] == '\0')
+        return TRUE;
+      path += length + 1;
+    }
+  return FALSE;
+}

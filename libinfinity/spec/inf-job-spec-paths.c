@@ -1,0 +1,313 @@
+#include "libinfinity/spec/inf-job-spec.h"
+
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The names and paths that follow from a job spec. */
+
+/* Returns: (transfer full): a safe file name based on @name. The contents of @name are
+ *   overwritten */
+static char *
+make_safe (char *name, gsize max_bytes)
+{
+  if (strlen (name) > max_bytes)
+    name[max_bytes] = '\0';
+  g_strcanon (name, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "._+-", '-');
+  return g_strdup (inf_job_name_is_safe (name) ? name : "job");
+}
+
+/* Returns "sim.py" for "python3 -u sim.py", and the program if it is not given a script. */
+static const char *
+find_script (const InfJobSpec *spec)
+{
+  const char *pattern = "(^|/)\\S+\\.(py|sh|bash|R|jl|pl)$";
+  char **arg = spec->args;
+
+  if (spec->is_script || g_regex_match_simple (pattern, spec->program, 0, 0))
+    return spec->program;
+  while (*arg && **arg == '-')
+    arg++;
+  return *arg && g_regex_match_simple (pattern, *arg, 0, 0) ? *arg : spec->program;
+}
+
+/**
+ * inf_job_spec_base_name:
+ * @spec: a valid job description
+ *
+ * Returns: (transfer full): the job's name without its "-NUMBER" suffix: the chosen name or the
+ *   script's or program's name, made safe for use as a folder name
+ */
+char *
+inf_job_spec_base_name (const InfJobSpec *spec)
+{
+  g_autofree char *base
+      = spec->name ? g_strdup (spec->name) : g_path_get_basename (find_script (spec));
+
+  /* Leave space for the "-NUMBER" suffix. */
+  return make_safe (base, INF_JOB_NAME_MAX_BYTES / 2);
+}
+
+/* Returns: (transfer none): the absolute path of the directory that the job starts in */
+const char *
+inf_job_spec_get_working_dir (const InfJobSpec *spec)
+{
+  return spec->working_dir ? spec->working_dir : INF_JOB_FOLDER_DEFAULT_DIR;
+}
+
+/**
+ * inf_job_spec_set_dirs:
+ * @working_dir: the local directory that the job starts in, or "" if there is none
+ *
+ * Sets the working directory and the home directory. One that a job can't use is left unset.
+ */
+void
+inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir)
+{
+  g_autofree char *home_dir = g_canonicalize_filename (g_get_home_dir (), "/");
+
+  inf_set_string (&spec->working_dir,
+                  inf_job_folder_can_cover (working_dir) ? g_strdup (working_dir) : NULL);
+  if (inf_job_folder_can_cover (home_dir))
+    inf_set_string (&spec->home_dir, g_steal_pointer (&home_dir));
+}
+
+/* Returns: whether the local @path itself is one of the inputs */
+gboolean
+inf_job_spec_has_input (const InfJobSpec *spec, const char *path)
+{
+  for (guint i = 0; i < spec->inputs->len; i++)
+    if (g_strcmp0 (((InfJobInput *)spec->inputs->pdata[i])->path, path) == 0)
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns: (transfer full) (nullable): the local path of the job's file @name */
+char *
+inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name)
+{
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+  g_autofree char *place = g_canonicalize_filename (name, working_dir);
+
+  for (guint i = spec->inputs->len; i-- > 0;)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      g_autofree char *top = g_canonicalize_filename (input->name, working_dir);
+
+      if (inf_path_is_within (place, top))
+        return g_build_filename (input->path, inf_path_get_below (place, top), NULL);
+    }
+  return NULL;
+}
+
+/* Returns: whether @program, one of the job's programs, is a file on the submitter */
+gboolean
+inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program)
+{
+  return g_path_is_absolute (program)
+         && !(spec->kind == INF_PROGRAM_INSTALLED && g_str_equal (program, spec->program));
+}
+
+/**
+ * inf_job_spec_dup_sandbox_path:
+ * @spec: a valid job description
+ * @program: one of the job's programs
+ *
+ * A program has the same path as on the submitter. One inside a renamed input moves with that
+ * input, so that it finds the files next to it.
+ *
+ * Returns: (transfer full): the absolute path by which the job starts @program, or an installed
+ *   program as it was named
+ */
+char *
+inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program)
+{
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+  g_autofree char *name = g_path_get_basename (program), *dir = g_path_get_dirname (program);
+
+  if (!inf_job_spec_is_local_program (spec, program))
+    return spec->kind == INF_PROGRAM_INSTALLED ? g_strdup (program)
+                                               : g_build_filename ("/app", program, NULL);
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      const char *below = input->path ? inf_path_get_below (program, input->path) : NULL;
+      g_autofree char *moved = below ? g_build_filename (input->name, below, NULL) : NULL;
+
+      if (moved)
+        return g_canonicalize_filename (moved, working_dir);
+    }
+  /* The hosts' own /usr is read-only, so nothing can be added to it. */
+  if (!inf_job_folder_can_hold (program)
+      || (spec->no_software && g_regex_match_simple ("^/(usr|s?bin|lib\\w*|etc)(/|$)", dir, 0, 0)
+          && !inf_path_get_below (program, working_dir)))
+    return g_build_filename (working_dir, name, NULL);
+  return g_strdup (program);
+}
+
+/* Returns: (transfer full) (nullable): @path with its prefix @alias replaced by the real path */
+static char *
+resolve_alias (const char *path, const char *alias)
+{
+  const char *below = alias && *alias == '/' ? inf_path_get_below (path, alias) : NULL;
+  g_autofree char *real = below ? realpath (alias, NULL) : NULL;
+
+  return real && g_utf8_validate (real, -1, NULL) ? g_build_filename (real, below, NULL) : NULL;
+}
+
+/**
+ * inf_job_spec_to_job_path:
+ * @text: a path or pattern from the user: a job path, an absolute path, or one with ".."
+ *
+ * Returns: (transfer full): the job path or pattern for @text
+ */
+char *
+inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text)
+{
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+
+  if (*text != '/' && !strstr (text, "../") && !g_str_equal (text, ".."))
+    return g_strdup (text);
+  g_autofree char *path = g_canonicalize_filename (text, working_dir);
+  g_autofree char *real = NULL;
+  if (!inf_path_get_below (path, working_dir)
+      && !(real = resolve_alias (path, g_environ_getenv (spec->env, "PWD"))))
+    real = resolve_alias (path, spec->home_dir);
+  g_autofree char *job_path = inf_job_path_from_absolute (working_dir, real ? real : path);
+  return g_strdup (*job_path ? job_path : ".");
+}
+
+/**
+ * inf_job_pattern_matches:
+ * @pattern: may contain `?` and `*`, which also matches '/'. A leading "./" and a trailing "/" are
+ *   ignored
+ * @path: a job path
+ *
+ * Returns: whether @pattern matches @path or one of its parent directories
+ */
+gboolean
+inf_job_pattern_matches (const char *pattern, const char *path)
+{
+  g_autofree char *name = g_strdup (g_str_has_prefix (pattern, "./") ? pattern + 2 : pattern);
+
+  if (g_str_has_suffix (name, "/"))
+    name[strlen (name) - 1] = '\0';
+  g_autofree char *below = g_strconcat (name, "/*", NULL);
+  return !*name || g_str_equal (name, ".") || g_pattern_match_simple (name, path)
+         || g_pattern_match_simple (below, path);
+}
+
+/* Returns whether inf_job_pattern_matches() for one of @patterns. */
+gboolean
+inf_job_patterns_match (char **patterns, const char *path)
+{
+  for (; *patterns; patterns++)
+    if (inf_job_pattern_matches (*patterns, path))
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns whether one of @patterns could match something in the directory with the job path @dir.
+ */
+gboolean
+inf_job_patterns_may_match_below (char **patterns, const char *dir)
+{
+  g_autofree char *prefix = g_strconcat (dir, "/", NULL);
+
+  for (; *patterns; patterns++)
+    {
+      const char *pattern = g_str_has_prefix (*patterns, "./") ? *patterns + 2 : *patterns;
+
+      if (inf_job_pattern_matches (pattern, dir)
+          || strncmp (pattern, prefix, MIN (strcspn (pattern, "*?"), strlen (prefix))) == 0)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/**
+ * inf_job_spec_is_checkpoint_file:
+ * @path: a job path
+ *
+ * Returns: whether @path matches the job's checkpoint patterns
+ */
+gboolean
+inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path)
+{
+  return inf_job_patterns_match (spec->checkpoint_files, path);
+}
+
+/* Returns whether a retry gets any files from earlier attempts. */
+gboolean
+inf_job_spec_resumes (const InfJobSpec *spec)
+{
+  return spec->requeue || spec->checkpoint_files[0];
+}
+
+/* Returns whether the file with the job path @path is passed from one attempt to the next. */
+gboolean
+inf_job_spec_carries_over (const InfJobSpec *spec, const char *path)
+{
+  return spec->requeue || inf_job_spec_is_checkpoint_file (spec, path);
+}
+
+/* Returns: (transfer full): a glob for Slurm's file name @pattern, such as "%x-%4j.out" */
+static char *
+to_glob (const char *pattern)
+{
+  GString *glob = g_string_new (NULL);
+
+  for (const char *at = pattern; *at; at++)
+    {
+      gboolean is_symbol = *at == '%' && at[1 + strspn (at + 1, G_CSET_DIGITS)];
+
+      g_string_append_c (glob, is_symbol ? '*' : *at);
+      if (is_symbol)
+        at += 1 + strspn (at + 1, G_CSET_DIGITS);
+    }
+  return g_string_free (glob, FALSE);
+}
+
+static gboolean
+matches_script_file (const char *pattern, const char *path)
+{
+  g_autofree char *glob = to_glob (pattern);
+
+  return g_pattern_match_simple (glob, path);
+}
+
+/* Returns: (transfer full): patterns for the output and error files that a job script names */
+char **
+inf_job_spec_list_log_patterns (const InfJobSpec *spec)
+{
+  char **patterns = g_new0 (char *, 3), **next = patterns;
+
+  if (spec->output_file)
+    *next++ = to_glob (spec->output_file);
+  if (spec->error_file)
+    *next = to_glob (spec->error_file);
+  return patterns;
+}
+
+/**
+ * inf_job_spec_wants_output:
+ * @path: a job path
+ *
+ * Returns: whether the file at @path should be downloaded
+ */
+gboolean
+inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
+{
+  return !spec->outputs[0] || inf_job_patterns_match (spec->outputs, path)
+         || inf_job_spec_is_checkpoint_file (spec, path) || inf_job_spec_is_script_log (spec, path);
+}
+
+/* Returns whether the job path @path is a job script's output or error file. */
+gboolean
+inf_job_spec_is_script_log (const InfJobSpec *spec, const char *path)
+{
+  return (spec->is_script && matches_script_file (spec->output_file ?: "slurm-%j.out", path))
+         || (spec->error_file && matches_script_file (spec->error_file, path));
+}

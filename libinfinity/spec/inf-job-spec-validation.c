@@ -1,0 +1,412 @@
+#include "libinfinity/spec/inf-job-spec.h"
+
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-environment.h"
+#include "common/inf-error.h"
+#include "libinfinity/spec/inf-host-slots.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "common/inf-name-list.h"
+#include "libinfinity/spec/inf-job-name.h"
+
+#include <string.h>
+
+/* The rules for a complete job spec that its field table cannot express. */
+
+/* The smallest memory limit that a job may request. With less, the sandbox may be killed as it
+ * starts. A smaller value usually means that the user mistook the unit. */
+#define MIN_MEMORY_BYTES (16 << 20)
+
+static gboolean
+validate_program (InfProgramKind kind, const char *program, GError **error)
+{
+  switch (kind)
+    {
+    case INF_PROGRAM_BUILTIN:
+      if (inf_job_name_is_safe (program))
+        return TRUE;
+      return inf_error_set (error, INF_ERROR_INVALID, "invalid built-in task name '%s'", program);
+    case INF_PROGRAM_OWN:
+      if (g_path_is_absolute (program) && strlen (program) < 4096)
+        {
+          g_autofree char *base = g_path_get_basename (program);
+          if (inf_job_name_is_safe (base))
+            return TRUE;
+        }
+      return inf_error_set (
+          error, INF_ERROR_INVALID,
+          "invalid program '%s': expected an absolute path whose file name is printable "
+          "and does not start with '.' or '-'",
+          program);
+    default:
+      if (inf_job_name_is_safe (program))
+        return TRUE;
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid installed program '%s': expected a plain name without '/'",
+                            program);
+    }
+}
+
+static gboolean
+validate_args (const InfJobSpec *spec, char **args, GError **error)
+{
+  gsize size = 0;
+
+  for (; *args; args++)
+    size += strlen (*args) + 1;
+  for (char **variable = spec->env; *variable; variable++)
+    size += strlen (*variable) + 1;
+  return size <= INF_JOB_SPEC_MAX_ARGS_BYTES
+         || inf_error_set (error, INF_ERROR_TOO_LARGE,
+                           "argument list too long: %zu bytes with the environment (limit: %d)",
+                           size, INF_JOB_SPEC_MAX_ARGS_BYTES);
+}
+
+static gboolean
+validate_env (char **env, GError **error)
+{
+  for (char **variable = env; *variable; variable++)
+    if (!inf_environment_is_variable (*variable))
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid environment variable '%s': expected NAME=VALUE", *variable);
+  return TRUE;
+}
+
+static gboolean
+validate_input (const InfJobInput *input, GHashTable *names, GError **error)
+{
+  if (!input->name)
+    return inf_error_set (error, INF_ERROR_INVALID, "input '%s' has no name",
+                          input->path ? input->path : "");
+  if (*input->name == '/'
+          ? !inf_job_folder_can_hold (input->name)
+          : !inf_job_path_is_safe (input->name) && !g_str_equal (input->name, INF_JOB_INPUT_TOP))
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "invalid input name '%s': expected a printable path without '..', outside "
+        "/proc, /dev, /sys and /infinity",
+        input->name);
+  if (!input->path || !g_path_is_absolute (input->path) || strlen (input->path) >= 4096)
+    return inf_error_set (error, INF_ERROR_INVALID, "input '%s' needs an absolute path, not '%s'",
+                          input->name, input->path ? input->path : "");
+  if (!g_hash_table_add (names, input->name))
+    return inf_error_set (error, INF_ERROR_INVALID, "two inputs are named '%s'; rename one of them",
+                          input->name);
+  return TRUE;
+}
+
+static gboolean
+validate_dir (const char *label, const char *dir, GError **error)
+{
+  if (!dir || (inf_job_folder_can_cover (dir) && inf_job_path_is_safe (dir + 1)))
+    return TRUE;
+  return inf_error_set (
+      error, INF_ERROR_INVALID,
+      "invalid %s '%s': expected a printable absolute path that is not a system directory", label,
+      dir);
+}
+
+static gboolean
+validate_inputs (const InfJobSpec *spec, GError **error)
+{
+  g_autoptr (GHashTable) names = g_hash_table_new (g_str_hash, g_str_equal);
+
+  for (guint i = 0; i < spec->inputs->len; i++)
+    if (!validate_input (spec->inputs->pdata[i], names, error))
+      return FALSE;
+  return validate_dir ("working directory", spec->working_dir, error)
+         && validate_dir ("home directory", spec->home_dir, error);
+}
+
+static gboolean
+validate_patterns (char **patterns, GError **error)
+{
+  for (char **pattern = patterns; *pattern; pattern++)
+    if (!**pattern || strlen (*pattern) > INF_JOB_PATH_MAX_BYTES)
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid output pattern '%s': the length must be 1 to %d bytes",
+                            *pattern, INF_JOB_PATH_MAX_BYTES);
+  return TRUE;
+}
+
+static gboolean
+validate_number (const char *label, guint64 value, guint64 min, guint64 max, GError **error)
+{
+  if (value >= min && value <= max)
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "%s is %" G_GUINT64_FORMAT ", but must be between %" G_GUINT64_FORMAT
+                        " and %" G_GUINT64_FORMAT,
+                        label, value, min, max);
+}
+
+static gboolean
+validate_commands (const InfJobSpec *spec, GError **error)
+{
+  for (guint i = 0; i < spec->commands->len; i++)
+    {
+      const InfJobCommand *command = spec->commands->pdata[i];
+
+      if (!validate_args (spec, command->args, error)
+          || (!g_str_equal (command->program, spec->program)
+              && !validate_program (INF_PROGRAM_OWN, command->program, error)))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+static gboolean
+validate_ranks (const InfJobSpec *spec, GError **error)
+{
+  if (spec->slots > 0 && spec->slots < spec->cpus_per_rank)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a rank with %u CPUs does not fit in %u slots; omit --slots",
+                          spec->cpus_per_rank, spec->slots);
+  if (spec->all_slots && (spec->slots > 0 || spec->ranks > 0 || spec->commands->len > 0))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a job that uses all free slots cannot set a number of ranks or slots");
+  if (spec->all_slots)
+    return validate_number ("the number of nodes", spec->nodes, 1, INF_JOB_SPEC_MAX_NODES, error);
+  if (!validate_number ("the number of ranks", spec->ranks, spec->commands->len > 0 ? 1 : 0,
+                        INF_JOB_SPEC_MAX_RANKS, error)
+      || !validate_number ("the number of slots per node", spec->slots, spec->ranks > 0 ? 0 : 1,
+                           INF_JOB_SPEC_MAX_SLOTS, error)
+      || !validate_number ("the number of nodes", spec->nodes, spec->slots > 0 ? 1 : 0,
+                           INF_JOB_SPEC_MAX_NODES, error))
+    return FALSE;
+  guint ranks = inf_job_spec_count_ranks (spec);
+  if (spec->slots > 0 && ranks > spec->nodes * inf_job_spec_fit_ranks (spec, spec->slots))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "%u ranks do not fit in %u × %u slots; omit --slots", ranks, spec->nodes,
+                          spec->slots);
+  if (spec->slots == 0 && ranks < spec->nodes)
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "more hosts (%u) than ranks; use fewer hosts, or pass --slots to lease them anyway",
+        spec->nodes);
+  return TRUE;
+}
+
+static gboolean
+validate_names (char **names, GError **error)
+{
+  if (!validate_number ("the number of named hosts", g_strv_length (names), 0,
+                        INF_JOB_SPEC_MAX_NODES, error))
+    return FALSE;
+  for (; *names; names++)
+    if (!**names || g_strv_contains ((const char *const *)names + 1, *names))
+      return inf_error_set (error, INF_ERROR_INVALID, "empty or duplicate host name '%s'", *names);
+  return TRUE;
+}
+
+/* Validates a host list of the form NAME:SLOTS. Such a list determines the hosts and their slots
+ * completely, so the other counts must agree with it. */
+static gboolean
+validate_host_slots (const InfJobSpec *spec, GError **error)
+{
+  guint n_slots = inf_host_slots_count ((const char *const *)spec->hosts);
+
+  if (n_slots == 0)
+    return TRUE;
+  for (char **entry = spec->hosts; *entry; entry++)
+    {
+      guint slots;
+      g_autofree char *name = inf_host_slots_parse (*entry, &slots);
+
+      if (inf_job_spec_fit_ranks (spec, slots) == 0 || slots > INF_JOB_SPEC_MAX_SLOTS
+          || inf_host_slots_lookup ((const char *const *)entry + 1, name, NULL))
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "invalid host '%s': list each host once, with %u to %d slots", *entry,
+                              MAX (spec->cpus_per_rank, 1), INF_JOB_SPEC_MAX_SLOTS);
+    }
+  if (spec->slots > 0 || spec->nodes != g_strv_length (spec->hosts))
+    g_set_error_literal (
+        error, INF_ERROR, INF_ERROR_INVALID,
+        "a host list with slot counts conflicts with the number of nodes or slots");
+  else if (inf_job_spec_count_ranks (spec) > inf_job_spec_fit_listed_ranks (spec))
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "%u ranks do not fit in the %u slots of the host list",
+                 inf_job_spec_count_ranks (spec), n_slots);
+  else
+    return TRUE;
+  return FALSE;
+}
+
+static gboolean
+validate_memory (guint64 size_bytes, GError **error)
+{
+  if (size_bytes == 0 || size_bytes >= MIN_MEMORY_BYTES)
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "a job needs at least %d MiB of memory, not %" G_GUINT64_FORMAT
+                        " bytes; check the unit",
+                        MIN_MEMORY_BYTES >> 20, size_bytes);
+}
+
+static gboolean
+validate_batch (const InfJobSpec *spec, GError **error)
+{
+  const char *files[] = { spec->output_file, spec->error_file };
+
+  if (spec->is_script && (spec->commands->len > 0 || spec->kind == INF_PROGRAM_BUILTIN))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a job script must be the job's only program, and not a built-in task");
+  if (spec->is_exclusive && !spec->is_script)
+    return inf_error_set (error, INF_ERROR_INVALID, "only a job script can lease whole hosts");
+  guint n_slots = spec->slots > 0 ? spec->nodes * spec->slots
+                                  : MAX (inf_host_slots_count ((const char *const *)spec->hosts),
+                                         spec->ranks * MAX (spec->cpus_per_rank, 1));
+  /* The size of whole hosts is known only to the planner. */
+  if (spec->step_slots > n_slots && !spec->all_slots && !spec->is_exclusive)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the script calls srun or mpirun with tasks for %u slots, but the job "
+                          "has %u; raise --ntasks, or lower the -n of that call",
+                          spec->step_slots, n_slots);
+  for (guint i = 0; i < G_N_ELEMENTS (files); i++)
+    if (files[i] && !spec->is_script)
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "only a job script can have an output or error file");
+    else if (files[i] && !inf_job_path_is_safe (files[i]) && !g_str_equal (files[i], "/dev/null"))
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid output file '%s': expected a relative path without '..'",
+                            files[i]);
+  return TRUE;
+}
+
+/* inf_array_list_values() checks the tasks themselves. */
+static const char *
+find_array_conflict (const InfJobSpec *spec)
+{
+  if (!inf_job_spec_is_array (spec))
+    return spec->max_fails > 0 ? "--max-fails needs --array, --each or --each-line" : NULL;
+  if (spec->each && spec->each_line)
+    return "use either --each or --each-line";
+  /* A path such as /dev/fd/63 would name one of infinityd's own files. */
+  if (spec->each_line && !inf_job_folder_can_hold (spec->each_line))
+    return "--each-line needs the full path of a regular file; save piped lines to a file first";
+  if (spec->kind == INF_PROGRAM_BUILTIN)
+    return "a built-in task cannot run as an array";
+  if (spec->checkpoint_files[0])
+    return "an array cannot have checkpoint files, because an interrupted task starts over";
+  return NULL;
+}
+
+static gboolean
+is_absolute_path (const char *text)
+{
+  return g_path_is_absolute (text) && strlen (text) < 4096;
+}
+
+static const char *
+find_software_conflict (const InfJobSpec *spec)
+{
+  if (spec->no_software && (spec->image || spec->with[0]))
+    return "--no-software cannot be combined with --with or --image, which send software";
+  if (inf_job_spec_uses_host_software (spec) && spec->with[0])
+    return "--with cannot add to a program that is installed on the hosts";
+  if (spec->image && spec->with[0])
+    return "--with cannot add to an image; send the files with --input, or rebuild the image";
+  if (spec->image && spec->kind == INF_PROGRAM_BUILTIN)
+    return "a built-in task cannot run in an image; remove --image";
+  return NULL;
+}
+
+static gboolean
+validate_with (const char *item, GError **error)
+{
+  g_autofree char *folder = g_canonicalize_filename (item, "/");
+
+  if (!is_absolute_path (item)
+      && !g_regex_match_simple ("^[a-z0-9][a-z0-9+.-]{0,200}(:[a-z0-9-]{1,32})?$", item,
+                                G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "invalid --with value '%s': expected a Debian package or a path", item);
+  else if (is_absolute_path (item) && inf_path_get_below (g_get_home_dir (), folder))
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "cannot send '%s': it contains your whole home directory; choose a subfolder",
+                 item);
+  else
+    return TRUE;
+  return FALSE;
+}
+
+static gboolean
+validate_software (const InfJobSpec *spec, GError **error)
+{
+  const char *conflict = find_software_conflict (spec);
+  g_autofree char *variables = g_strjoinv (" ", spec->software_env);
+
+  if (conflict)
+    return inf_error_set (error, INF_ERROR_INVALID, "%s", conflict);
+  if (spec->image && !is_absolute_path (spec->image))
+    return inf_error_set (error, INF_ERROR_INVALID, "image '%s' is not an absolute path",
+                          spec->image);
+  for (char **item = spec->with; *item; item++)
+    if (!validate_with (*item, error))
+      return FALSE;
+  return validate_env (spec->software_env, error) && validate_env (spec->tool_env, error)
+         && validate_number ("the size in bytes of your environment variables", strlen (variables),
+                             0, INF_JOB_SPEC_MAX_ARGS_BYTES, error);
+}
+
+/**
+ * inf_job_spec_check:
+ * @spec: untrusted, but within the limits of its table
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE, with a message that names the invalid field
+ *
+ * Validates the spec itself. Does not check whether files exist or hosts offer the program.
+ *
+ * Returns: whether @spec is valid
+ */
+gboolean
+inf_job_spec_check (const InfJobSpec *spec, GError **error)
+{
+  const char *conflict = find_array_conflict (spec);
+  const char *unsupported = inf_job_spec_is_array (spec) ? inf_array_find_unsupported (spec) : NULL;
+
+  if (unsupported)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "unsupported placeholder in '%s': use {}, {.}, {/} or {/.}; the task's "
+                          "number is in $SLURM_ARRAY_TASK_ID",
+                          unsupported);
+  if (conflict)
+    return inf_error_set (error, INF_ERROR_INVALID, "%s", conflict);
+  if (spec->name && !inf_job_name_is_safe (spec->name))
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "invalid job name '%s': it must be usable as a folder name, and not start with "
+        "'.' or '-'",
+        spec->name);
+  if (spec->to && (!g_path_is_absolute (spec->to) || strlen (spec->to) >= 4096))
+    return inf_error_set (error, INF_ERROR_INVALID, "output directory '%s' is not an absolute path",
+                          spec->to);
+  if (spec->internet && !inf_name_list_is_valid (spec->internet))
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid list of internet hosts '%s'",
+                          spec->internet);
+  if (spec->hosts[0] && spec->nodes > g_strv_length (spec->hosts))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "%u hosts requested, but the host list has only %u", spec->nodes,
+                          g_strv_length (spec->hosts));
+  /* An image's program may be named by its path. */
+  gboolean is_image_path
+      = spec->kind == INF_PROGRAM_INSTALLED && spec->image && g_path_is_absolute (spec->program);
+  return validate_program (is_image_path ? INF_PROGRAM_OWN : spec->kind, spec->program, error)
+         && validate_args (spec, spec->args, error) && validate_env (spec->env, error)
+         && validate_software (spec, error) && validate_inputs (spec, error)
+         && validate_patterns (spec->outputs, error)
+         && validate_patterns (spec->checkpoint_files, error) && validate_commands (spec, error)
+         && validate_ranks (spec, error) && validate_names (spec->hosts, error)
+         && validate_names (spec->excluded, error) && validate_host_slots (spec, error)
+         && validate_batch (spec, error)
+         && validate_memory (inf_job_spec_get_memory_bytes (spec, MAX (spec->cpus_per_rank, 1)),
+                             error);
+}
+
+/* Like inf_job_spec_check(), for a spec that was changed or made without the codec. */
+gboolean
+inf_job_spec_validate (const InfJobSpec *spec, GError **error)
+{
+  g_autoptr (InfJobSpec) copy
+      = inf_job_spec_from_dictionary (inf_job_spec_to_dictionary (spec), error);
+
+  return copy && inf_job_spec_check (spec, error);
+}

@@ -1,0 +1,39 @@
+#include "libinfinity/spec/inf-private-files.h"
+
+gboolean
+inf_file_name_is_version_control (const char *name)
+{
+  static const char *const names[]
+      = { ".git", ".hg", ".svn", ".bzr", ".jj", "CVS", "_darcs", NULL };
+
+  return g_strv_contains (names, name);
+}
+
+/* The stores of keys and passwords in a home directory, which are never sent as software. */
+const char *const inf_credential_paths[] = {
+  ".aws",    ".azure",           ".config/gcloud", ".config/gh", ".config/rclone",
+  ".docker", ".git-credentials", ".gnupg",         ".kube",      ".local/share/keyrings",
+  ".netrc",  ".password-store",  ".pki",           ".ssh",       NULL,
+};
+
+/* Returns whether files or directories called @name hold credentials or a project's history. */
+gboolean
+inf_file_name_is_private (const char *name)
+{
+  static const char *const names[] = { ".env", ".ssh", ".gnupg", ".aws", ".netrc", NULL };
+
+  return inf_file_name_is_version_control (name) || g_strv_contains (names, name)
+         || g_str_has_prefix (name, ".env.");
+}
+
+/* Returns whether @path is the state directory of any Infinity node, which contains a private
+ * key. It need not be this node's, because a home directory on a network file system has a state
+ * directory for each machine. */
+gboolean
+inf_dir_is_node_state (const char *path)
+{
+  g_autofree char *identity = g_build_filename (path, "identity", NULL);
+  g_autofree char *jobs = g_build_filename (path, "jobs.db", NULL);
+
+  return g_file_test (identity, G_FILE_TEST_EXISTS) && g_file_test (jobs, G_FILE_TEST_EXISTS);
+}

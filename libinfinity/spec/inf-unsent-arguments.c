@@ -1,0 +1,234 @@
+#include "libinfinity/spec/inf-unsent-arguments.h"
+
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-script-text.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* Finds the arguments that name a local file that the job won't have. Cluster users expect a shared
+ * file system, but a job has only its inputs. */
+
+typedef struct
+{
+  const char *local_dir;
+  const char *working_dir;
+  const char *aliases[2]; /* $PWD and $HOME, whose links the job has too; either may be NULL */
+  gboolean uses_host_software;
+  gboolean is_inside_only; /* see inf_unsent_arguments_list_inside() */
+  GPtrArray *present;      /* the absolute paths of the inputs and programs in the job */
+  GPtrArray *outputs;      /* those of the output patterns */
+  GPtrArray *unsent;
+} Search;
+
+/* Returns: (transfer full): the canonical path that the job reaches through @path */
+static char *
+locate (const Search *search, const char *path)
+{
+  char *place = g_canonicalize_filename (path, search->working_dir);
+
+  for (guint i = 0; i < G_N_ELEMENTS (search->aliases); i++)
+    {
+      const char *alias = search->aliases[i];
+      const char *below = alias && *alias == '/' ? inf_path_get_below (place, alias) : NULL;
+      g_autofree char *real = below ? realpath (alias, NULL) : NULL;
+
+      if (!real)
+        continue;
+      g_autofree char *old = place;
+      place = g_build_filename (real, below, NULL);
+    }
+  return place;
+}
+
+static gboolean
+is_present (const Search *search, const char *place)
+{
+  for (guint i = 0; i < search->present->len; i++)
+    if (inf_path_get_below (place, search->present->pdata[i])
+        || inf_path_get_below (search->present->pdata[i], place))
+      return TRUE;
+  if (search->uses_host_software
+      && g_regex_match_simple ("^/(usr|s?bin|lib\\w*)/", place, G_REGEX_RAW, 0))
+    return TRUE;
+  return inf_path_get_below (search->working_dir, place)
+         || inf_path_is_within (INF_JOB_FOLDER_SCRATCH, place)
+         || g_regex_match_simple ("^/(proc|sys|dev(?!/shm/))/|^/(tmp|var/tmp|usr|etc|dev|proc|sys)$"
+                                  "|^/etc/(passwd|group|hosts)$",
+                                  place, G_REGEX_RAW, 0);
+}
+
+/* An output file of an earlier run is not worth a warning. */
+static gboolean
+is_output (const Search *search, const char *option, const char *place)
+{
+  for (guint i = 0; i < search->outputs->len; i++)
+    if (g_str_equal (search->outputs->pdata[i], place))
+      return TRUE;
+  return g_regex_match_simple ("^-o$|^of=$|^(-+([\\w-]*[-_])?|(?=.*=$))"
+                               "(out(put)?|log|save|screen|results?)([-_]?(file|path|name|to))?=?$",
+                               option, G_REGEX_RAW, 0);
+}
+
+/* @option: the text before @value: the previous argument, or "NAME=" */
+static void
+check_value (Search *search, const char *option, const char *value)
+{
+  g_autofree char *local = g_canonicalize_filename (value, search->local_dir);
+  g_autofree char *place = locate (search, value);
+  g_autofree char *home = search->aliases[1] ? locate (search, search->aliases[1]) : NULL;
+  struct stat info;
+
+  /* The job always has its working directory, but not the files in it. */
+  if (search->is_inside_only && g_str_equal (place, search->working_dir) && *value == '.')
+    g_ptr_array_add (search->unsent, g_strdup ("."));
+  if (!*value || stat (local, &info) != 0 || is_present (search, place)
+      || g_strcmp0 (place, home) == 0 || !(S_ISDIR (info.st_mode) || S_ISREG (info.st_mode)))
+    return;
+  if (search->is_inside_only)
+    value = inf_path_get_below (place, search->working_dir);
+  else if (S_ISREG (info.st_mode) && is_output (search, option, place))
+    return;
+  if (value && !g_ptr_array_find_with_equal_func (search->unsent, value, g_str_equal, NULL))
+    g_ptr_array_add (search->unsent, g_strdup (value));
+}
+
+/* "python3 -m a.b" runs the package a/b or the file a/b.py. */
+static void
+check_module (Search *search, const char *name)
+{
+  g_autofree char *package = g_strdelimit (g_strdup (name), ".", '/');
+  g_autofree char *file = g_strconcat (package, ".py", NULL);
+
+  check_value (search, "", package);
+  check_value (search, "", file);
+}
+
+static void
+check_arguments (Search *search, char **args)
+{
+  for (guint i = 0; args[i]; i++)
+    {
+      const char *equals = strchr (args[i], '=');
+      g_autofree char *option = equals ? g_strndup (args[i], (gsize)(equals + 1 - args[i])) : NULL;
+
+      if (!*args[i])
+        continue;
+      check_value (search, i > 0 ? args[i - 1] : "", args[i]);
+      if (search->is_inside_only && i > 0 && g_str_equal (args[i - 1], "-m"))
+        check_module (search, args[i]);
+      /* A host can name an output "a=b", and the shell can match it. */
+      g_autofree char *local = g_canonicalize_filename (args[i], search->local_dir);
+      if (g_file_test (local, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
+        continue;
+      if (option && !strchr (option, ' '))
+        check_value (search, option, equals + 1);
+
+      g_auto (GStrv) list = g_strsplit (equals ? equals + 1 : args[i], ":", -1);
+      for (char **item = list; list[0] && list[1] && *item; item++)
+        if (!strchr (args[i], ' '))
+          check_value (search, "", *item);
+    }
+}
+
+/* Checks the arguments of each task, including the words of `sh -c` if they are in the working
+ * directory. More tasks than a job can have inputs would only cost time. */
+static void
+check_tasks (Search *search, const InfJobSpec *spec, guint command)
+{
+  g_autoptr (GPtrArray) values = inf_array_list_values (spec, NULL);
+  g_autoptr (GHashTable) checked = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  for (guint i = 0; values && i < MIN (values->len, INF_JOB_SPEC_MAX_INPUTS + 1); i++)
+    {
+      const char *value = values->pdata[i];
+      g_auto (GStrv) args
+          = search->is_inside_only
+                ? inf_array_list_words (spec, command, spec->each_line ? value : NULL)
+                : g_strdupv (inf_job_spec_get_args (spec, command));
+
+      if (!g_utf8_validate (value, -1, NULL))
+        continue;
+      if (spec->each)
+        g_ptr_array_add (search->present, locate (search, value));
+      for (char **arg = args; *arg; arg++)
+        {
+          g_autofree char *folder = inf_array_dup_folder (*arg);
+
+          if (folder && search->is_inside_only)
+            check_value (search, "", folder);
+          inf_set_string (arg, inf_array_expand (*arg, value));
+          /* Options stay, because they say what the next word is. */
+          if (**arg != '-' && !g_hash_table_add (checked, g_strdup (*arg)))
+            **arg = '\0';
+        }
+      check_arguments (search, args);
+      if (spec->each)
+        g_ptr_array_remove_index (search->present, search->present->len - 1);
+    }
+}
+
+static void
+read_places (Search *search, const InfJobSpec *spec)
+{
+  for (guint i = 0; i < spec->inputs->len; i++)
+    g_ptr_array_add (search->present,
+                     locate (search, ((InfJobInput *)spec->inputs->pdata[i])->name ?: "."));
+  for (guint i = *spec->program == '/' ? 0 : 1; i <= spec->commands->len; i++)
+    g_ptr_array_add (search->present, locate (search, inf_job_spec_get_program (spec, i)));
+  for (char **pattern = spec->outputs; *pattern; pattern++)
+    g_ptr_array_add (search->outputs, locate (search, *pattern));
+}
+
+static char **
+list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_only)
+{
+  g_autoptr (GPtrArray) present = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
+  Search search = { .local_dir = local_dir,
+                    .working_dir = inf_job_spec_get_working_dir (spec),
+                    .aliases = { g_environ_getenv (spec->env, "PWD"), spec->home_dir },
+                    .uses_host_software = spec->no_software,
+                    .is_inside_only = is_inside_only,
+                    .present = present,
+                    .outputs = outputs,
+                    .unsent = g_ptr_array_new () };
+
+  read_places (&search, spec);
+  for (guint i = 0; i <= spec->commands->len; i++)
+    check_arguments (&search, inf_job_spec_get_args (spec, i));
+  for (guint i = 0; inf_job_spec_is_array (spec) && i <= spec->commands->len; i++)
+    check_tasks (&search, spec, i);
+  g_auto (GStrv) words
+      = spec->is_script && is_inside_only ? inf_script_text_read_paths (spec->program) : NULL;
+  for (char **word = words; word && *word; word++)
+    if (g_utf8_validate (*word, -1, NULL))
+      check_value (&search, "", *word);
+  g_ptr_array_add (search.unsent, NULL);
+  return (char **)g_ptr_array_free (search.unsent, FALSE);
+}
+
+/**
+ * inf_unsent_arguments_list:
+ * @local_dir: the real path of the directory that relative arguments refer to on this machine
+ *
+ * Checks each argument, the value of each NAME=VALUE argument, and each item of a list such as
+ * "a:b". The caller must still check whether a file is part of the job's software. Blocks.
+ *
+ * Returns: (transfer full): the names of local files and directories that are not among the inputs
+ */
+char **
+inf_unsent_arguments_list (const InfJobSpec *spec, const char *local_dir)
+{
+  return list_unsent (spec, local_dir, FALSE);
+}
+
+/* Like inf_unsent_arguments_list(), but returns only the paths in the working directory, relative
+ * to it. They include earlier outputs, because a job can replace only the files that it gets. */
+char **
+inf_unsent_arguments_list_inside (const InfJobSpec *spec)
+{
+  return list_unsent (spec, spec->working_dir, TRUE);
+}

@@ -1,0 +1,205 @@
+#include "libinfinity/views/inf-job-view.h"
+
+static const InfField usage_fields[] = {
+  { "id", INF_STRING (InfUsageView, id), .help = "The host's peer id" },
+  { "name", INF_STRING (InfUsageView, name), .help = "Its name" },
+  { "address", INF_STRING (InfUsageView, address), .help = "Its IP address, or empty" },
+  { "slots", INF_UINT32 (InfUsageView, slots), .help = "The number of slots leased" },
+  { "cores", INF_UINT32 (InfUsageView, cores), .help = "The number of cores of the machine" },
+  { "price", INF_UINT64 (InfUsageView, price), .unit = INF_UNIT_MICROCREDITS,
+    .help = "What the job pays it per second, averaged over all attempts" },
+  { "spent", INF_UINT64 (InfUsageView, spent), .unit = INF_UNIT_MICROCREDITS,
+    .help = "Its cost over all attempts" },
+  { "cpu-milli", INF_INT64 (InfUsageView, cpu_milli), .initial = -1,
+    .help = "The cores that the job uses there, times 1000; -1 if unknown or not running" },
+  { "idle", INF_BOOLEAN (InfUsageView, is_idle),
+    .help = "Whether the running job has had almost no processor time there for a minute" },
+  { "memory-used", INF_INT64 (InfUsageView, memory_used_bytes), .initial = -1,
+    .unit = INF_UNIT_BYTES,
+    .help = "The memory that the job uses there; -1 if unknown or not running" },
+  { "network-rate", INF_INT64 (InfUsageView, network_bytes_s), .initial = -1,
+    .unit = INF_UNIT_BYTES_PER_SECOND,
+    .help = "The traffic to and from the job's other hosts; -1 if unknown" },
+  { "direct-sockets", INF_BOOLEAN (InfUsageView, network.has_direct),
+    .help = "Whether a rank there has used a direct socket" },
+  { "forward-reason", INF_ENUM (InfUsageView, network.reason, inf_forward_reason_names),
+    .help = "Why connections were forwarded" },
+  { "run-us", INF_INT64 (InfUsageView, run_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "How long the program has run in the last attempt" },
+  { "paid-us", INF_INT64 (InfUsageView, paid_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The running time that `spent` pays for" },
+};
+const InfRecordType inf_usage_view_type
+    = { "job usage", INF_FIELDS (InfUsageView, usage_fields), INF_RECORD_DICTIONARY };
+
+static const InfField host_cost_fields[] = {
+  { "host", INF_STRING (InfHostCostView, host), .help = "The host's name" },
+  { "spent", INF_UINT64 (InfHostCostView, spent), .unit = INF_UNIT_MICROCREDITS },
+};
+const InfRecordType inf_host_cost_view_type
+    = { "host cost", INF_FIELDS (InfHostCostView, host_cost_fields) };
+
+static const InfField step_fields[] = {
+  { "step", INF_ENUM (InfStepView, step, inf_job_state_names) },
+  { "begin-unix", INF_INT64 (InfStepView, begin_unix), .unit = INF_UNIT_UNIX_MICROSECONDS },
+  { "end-unix", INF_INT64 (InfStepView, end_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "0 while the step lasts" },
+};
+const InfRecordType inf_step_view_type = { "job step", INF_FIELDS (InfStepView, step_fields) };
+
+static const char *const delivery_names[] = { "complete", "withheld", "incomplete", NULL };
+
+static const InfField job_fields[] = {
+  { "id", INF_STRING (InfJobView, id), .help = "The full job id" },
+  { "name", INF_STRING (InfJobView, name), .help = "The name of the job and of its result" },
+  { "program", INF_STRING (InfJobView, program), .help = "The program that it runs" },
+  { "state", INF_ENUM (InfJobView, state, inf_job_state_names) },
+  { "reason", INF_STRING (InfJobView, reason),
+    .help = "Why it is waiting or has failed, or empty" },
+  { "unusable-hosts", INF_STRING (InfJobView, unusable_hosts),
+    .help = "The details of `reason`: a line for each of the first hosts that the job cannot use" },
+  { "cause", INF_CAUSE (InfJobView, cause),
+    .help = "The machine-readable reason: 'code', and keys that depend on it; may be empty" },
+  { "failure", INF_STRING (InfJobView, failure),
+    .help = "The error name of a failed or cancelled job, or empty" },
+  { "progress", INF_DOUBLE (InfJobView, progress), .initial = -1, .help = "0 to 1; -1 if unknown" },
+  { "progress-text", INF_STRING (InfJobView, progress_text),
+    .help = "The program's progress message, or the progress of its file transfers" },
+  { "transfer-progress", INF_DOUBLE (InfJobView, transfer_progress), .initial = -1,
+    .help = "0 to 1 while software, inputs or outputs are transferred; otherwise -1" },
+  { "blocked", INF_BOOLEAN (InfJobView, is_blocked),
+    .help = "Whether 'progress-text' instead says what the job is waiting for, such as an "
+            "unreachable host or a full disk" },
+  { "summary", INF_STRING (InfJobView, summary), .help = "The program's last summary line" },
+  { "answer", INF_STRING (InfJobView, answer),
+    .help = "The short result that the program reported, such as '5050', or empty" },
+  { "answer-label", INF_STRING (InfJobView, answer_label),
+    .help = "Its description, such as 'Sum of 100 integers', or empty" },
+  { "exit-status", INF_INT32 (InfJobView, exit_status), .initial = -1,
+    .help = "The program's exit status; -1 until it exits" },
+  { "nodes", INF_UINT32 (InfJobView, n_nodes), .help = "The number of hosts requested" },
+  { "hosts", INF_STRV (InfJobView, hosts),
+    .help = "The host names, starting with the host of rank 0" },
+  { "usage", INF_LIST (InfJobView, usage, inf_usage_view_type),
+    .help = "The hosts of the current or last attempt, in the same order. It changes about once a "
+            "second while the job runs" },
+  { "network", INF_STRING (InfJobView, network),
+    .help = "How ranks on different hosts are connected and why, or empty" },
+  { "unencrypted", INF_BOOLEAN (InfJobView, is_unencrypted),
+    .help = "Whether it was submitted with `--unencrypted`" },
+  { "price", INF_UINT64 (InfJobView, price), .unit = INF_UNIT_MICROCREDITS,
+    .help = "The price per second of all its hosts; 0 until they are leased" },
+  { "spent", INF_UINT64 (InfJobView, spent), .unit = INF_UNIT_MICROCREDITS,
+    .help = "The cost so far" },
+  { "host-spent", INF_LIST (InfJobView, host_costs, inf_host_cost_view_type),
+    .help = "The cost per host, over all attempts" },
+  { "worst-case", INF_UINT64 (InfJobView, worst_case), .unit = INF_UNIT_MICROCREDITS,
+    .help = "The maximum cost of all attempts, as accepted at submission" },
+  { "time-limit-us", INF_UINT64 (InfJobView, time_limit_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "How long the program may run, including `kept-us`" },
+  { "kept-us", INF_INT64 (InfJobView, kept_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The running time of ended attempts that checkpoints have kept" },
+  { "near-time-limit", INF_BOOLEAN (InfJobView, is_near_time_limit),
+    .help = "Whether the program is in the last fifth, and the last hour, of its time limit" },
+  { "can-retry", INF_BOOLEAN (InfJobView, can_retry),
+    .help = "Whether the user can retry the job, or saving its result, now" },
+  { "can-extend", INF_BOOLEAN (InfJobView, can_extend),
+    .help = "Whether the time limit can still be raised" },
+  { "prepaid-us", INF_UINT64 (InfJobView, prepaid_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "How long the program may run while this node is away" },
+  { "paid-until-unix", INF_INT64 (InfJobView, paid_until_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "When a running job stops unless it is topped up; 0 if it is paid in full" },
+  { "slurm-job-id", INF_STRING (InfJobView, slurm_job_id),
+    .help = "The SLURM_JOB_ID of a job script, or empty" },
+  { "software", INF_RECORD (InfJobView, software, inf_software_view_type),
+    INF_PRESENCE (InfJobView, has_software),
+    .help = "Missing if the job uses the hosts' software" },
+  { "array", INF_RECORD (InfJobView, array, inf_array_view_type),
+    INF_PRESENCE (InfJobView, is_array), .help = "Missing unless the job is an array" },
+  { "submitted-unix", INF_INT64 (InfJobView, submitted_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "When it was submitted" },
+  { "started-unix", INF_INT64 (InfJobView, started_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "When the program started, or 0" },
+  { "finished-unix", INF_INT64 (InfJobView, finished_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "When the job finished, or 0" },
+  { "steps", INF_LIST (InfJobView, steps, inf_step_view_type), .help = "The steps so far" },
+  { "attempt", INF_UINT32 (InfJobView, attempt), .initial = 1,
+    .help = "The current attempt, from 1" },
+  { "checkpoint-unix", INF_INT64 (InfJobView, checkpoint_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "When the latest checkpoint that this node has was copied, or 0" },
+  { "checkpoint-warning", INF_STRING (InfJobView, checkpoint_warning),
+    .help = "Why the checkpoint is incomplete or out of date, or empty" },
+  { "result", INF_STRING (InfJobView, result),
+    .help = "The result directory, or empty until it exists" },
+  { "save-error", INF_STRING (InfJobView, save_error),
+    .help = "Why the result could not be saved, or empty" },
+  { "to", INF_STRING (InfJobView, to),
+    .help = "The directory to copy the output files to, or empty" },
+  { "copied-to", INF_STRING (InfJobView, copied_to),
+    .help = "The same directory once all output files are copied; otherwise empty" },
+  { "script-notice", INF_STRING (InfJobView, script_notice),
+    .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE,
+    .help = "The ignored directives of a job script that the node has read" },
+  { "notice", INF_STRING (InfJobView, notice),
+    .help = "Warnings about missing, replaced or unwritable files, one per line" },
+  { "delivery", INF_ENUM (InfJobView, delivery, delivery_names),
+    .help = "Whether outputs were withheld from 'to' for safety, or were lost or could not be "
+            "copied there" },
+  { "log-bytes", INF_UINT64 (InfJobView, log_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The size of the log" },
+  { "skipped", INF_STRV (InfJobView, skipped),
+    .help = "The first 100 entries of input folders that were not sent" },
+  { "skipped-count", INF_UINT32 (InfJobView, n_skipped), .help = "The number of all such entries" },
+  { "skipped-visible", INF_UINT32 (InfJobView, n_skipped_visible),
+    .help = "How many of them are neither hidden nor excluded by the user; they come first" },
+};
+const InfRecordType inf_job_view_type
+    = { "job", INF_FIELDS (InfJobView, job_fields), INF_RECORD_DICTIONARY };
+
+static const InfField job_file_fields[] = {
+  { "name", INF_STRING (InfJobFileView, name) },
+  { "size-bytes", INF_UINT64 (InfJobFileView, size_bytes), .unit = INF_UNIT_BYTES },
+  { "host", INF_STRING (InfJobFileView, host) },
+};
+const InfRecordType inf_job_file_view_type
+    = { "job file entry", INF_FIELDS (InfJobFileView, job_file_fields) };
+
+/* Returns: how long the program has run in the last attempt; 0 if it has not started */
+gint64
+inf_job_view_get_run_us (const InfJobView *job)
+{
+  gint64 run_us = 0;
+
+  for (guint i = 0; job->usage && i < job->usage->len; i++)
+    run_us = MAX (run_us, ((InfUsageView *)job->usage->pdata[i])->run_us);
+  return run_us;
+}
+
+/* Returns: the time between the end of the program and the moment when the submitter learned of it,
+ *   or 0 if the program has not ended */
+gint64
+inf_job_view_get_absence_us (const InfJobView *job)
+{
+  gint64 run_us = inf_job_view_get_run_us (job);
+
+  for (guint i = 0; run_us > 0 && job->steps && i < job->steps->len; i++)
+    {
+      const InfStepView *step = job->steps->pdata[i];
+
+      if (step->step == INF_JOB_RUNNING && step->end_unix > step->begin_unix)
+        return MAX (step->end_unix - step->begin_unix - run_us, 0);
+    }
+  return 0;
+}
+
+/* Returns: (transfer full) (nullable): the first few of @n_paths skipped inputs, for a message */
+char *
+inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named)
+{
+  GString *text = g_string_new (NULL);
+  guint i;
+
+  for (i = 0; i < MIN (n_paths, max_named) && paths[i]; i++)
+    g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", paths[i]);
+  return g_string_free (g_string_append (text, i < n_paths ? ", …" : ""), n_paths == 0);
+}

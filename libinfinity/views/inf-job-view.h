@@ -1,0 +1,124 @@
+#pragma once
+
+#include "libinfinity/views/inf-array-view.h"
+#include "libinfinity/views/inf-cause.h"
+#include "libinfinity/views/inf-job-state.h"
+#include "libinfinity/views/inf-network-use.h"
+#include "libinfinity/views/inf-software-view.h"
+
+/* A job's use of one host. */
+typedef struct
+{
+  const char *id;
+  const char *name;
+  const char *address;
+  guint slots;
+  guint cores;
+  guint64 price;
+  guint64 spent;
+  gint64 cpu_milli;
+  gboolean is_idle;
+  gint64 memory_used_bytes;
+  gint64 network_bytes_s;
+  InfNetworkUse network;
+  gint64 run_us;
+  gint64 paid_us;
+} InfUsageView;
+
+typedef struct
+{
+  const char *host;
+  guint64 spent;
+} InfHostCostView;
+
+typedef struct
+{
+  InfJobState step;
+  gint64 begin_unix;
+  gint64 end_unix;
+} InfStepView;
+
+/* Whether a job's outputs have reached the user. */
+typedef enum
+{
+  INF_DELIVERY_COMPLETE,
+  INF_DELIVERY_WITHHELD,
+  INF_DELIVERY_INCOMPLETE,
+} InfDelivery;
+
+/* A job that this node has submitted. */
+typedef struct
+{
+  const char *id;
+  const char *name;
+  const char *program;
+  InfJobState state;
+  const char *reason;
+  const char *unusable_hosts;
+  InfCause *cause; /* NULL if there is none, or if it is unknown */
+  const char *failure;
+  double progress;
+  const char *progress_text;
+  double transfer_progress;
+  gboolean is_blocked;
+  const char *summary;
+  const char *answer;
+  const char *answer_label;
+  int exit_status;
+  guint n_nodes;
+  char **hosts;
+  GPtrArray *usage; /* of InfUsageView */
+  const char *network;
+  gboolean is_unencrypted;
+  guint64 price;
+  guint64 spent;
+  GPtrArray *host_costs; /* of InfHostCostView */
+  guint64 worst_case;
+  guint64 time_limit_us;
+  gint64 kept_us;
+  gboolean is_near_time_limit;
+  gboolean can_extend;
+  gboolean can_retry;
+  guint64 prepaid_us;
+  gint64 paid_until_unix;
+  InfSoftwareView software;
+  gboolean has_software;
+  InfArrayView array;
+  gboolean is_array;
+  gint64 submitted_unix;
+  gint64 started_unix;
+  gint64 finished_unix;
+  GPtrArray *steps; /* of InfStepView */
+  guint attempt;
+  gint64 checkpoint_unix;
+  const char *checkpoint_warning;
+  const char *result;
+  const char *save_error;
+  const char *to;
+  const char *copied_to;
+  const char *notice;
+  const char *script_notice;
+  const char *slurm_job_id;
+  InfDelivery delivery;
+  guint64 log_bytes;
+  char **skipped;
+  guint n_skipped;
+  guint n_skipped_visible;
+} InfJobView;
+
+/* A file of a running job. */
+typedef struct
+{
+  const char *name;
+  guint64 size_bytes;
+  const char *host;
+} InfJobFileView;
+
+extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_step_view_type,
+    inf_job_view_type, inf_job_file_view_type;
+
+char *inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named);
+gint64 inf_job_view_get_run_us (const InfJobView *job);
+gint64 inf_job_view_get_absence_us (const InfJobView *job);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobView, inf_record_unref)

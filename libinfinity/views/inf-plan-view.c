@@ -1,0 +1,89 @@
+#include "libinfinity/views/inf-plan-view.h"
+
+static const InfField plan_host_fields[] = {
+  { "name", INF_STRING (InfPlanHostView, name) },
+  { "slots", INF_UINT32 (InfPlanHostView, slots) },
+  { "price", INF_UINT64 (InfPlanHostView, price), .unit = INF_UNIT_MICROCREDITS,
+    .help = "The price per second of the job's share of it" },
+};
+const InfRecordType inf_plan_host_view_type
+    = { "planned host", INF_FIELDS (InfPlanHostView, plan_host_fields) };
+
+static const InfField plan_fields[] = {
+  { "possible", INF_BOOLEAN (InfPlanView, is_possible),
+    .help = "Whether the job could start, now or once other jobs end" },
+  { "busy", INF_BOOLEAN (InfPlanView, is_busy),
+    .help = "Whether a possible job would wait for other jobs; hosts and price are estimates" },
+  { "reason", INF_STRING (InfPlanView, reason), .help = "Why the job cannot start now, or empty" },
+  { "unusable-hosts", INF_STRING (InfPlanView, unusable_hosts),
+    .help = "The details of `reason`: a line for each of the first hosts that the job cannot use" },
+  { "cause", INF_CAUSE (InfPlanView, cause), .help = "As for a job" },
+  { "hosts", INF_LIST (InfPlanView, hosts, inf_plan_host_view_type) },
+  { "price", INF_UINT64 (InfPlanView, price), .unit = INF_UNIT_MICROCREDITS,
+    .help = "The price per second of all hosts" },
+  { "worst-case", INF_UINT64 (InfPlanView, worst_case), .unit = INF_UNIT_MICROCREDITS,
+    .help = "The maximum cost on any hosts, including all retries" },
+  { "time-limit-us", INF_UINT64 (InfPlanView, time_limit_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The job's time limit" },
+  { "funded-us", INF_INT64 (InfPlanView, funded_us), INF_PRESENCE (InfPlanView, is_underfunded),
+    .unit = INF_UNIT_MICROSECONDS,
+    .help = "How long the balance would last; only if that is less than the time limit" },
+  { "prepaid-us", INF_INT64 (InfPlanView, prepaid_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "How long a submitted job would run without top-ups; 0 if it needs none" },
+  { "separate-folders", INF_BOOLEAN (InfPlanView, has_separate_folders),
+    .help = "Whether several hosts would each have their own folder; false for tasks" },
+  { "on-submitter", INF_BOOLEAN (InfPlanView, is_on_submitter),
+    .help = "Whether this node would be a host of a prepaid job, and so must stay on" },
+  { "overpriced", INF_STRV (InfPlanView, overpriced),
+    .help = "The hosts that are skipped because they charge over ten times the usual price" },
+  { "far-hosts", INF_STRV (InfPlanView, far_hosts),
+    .help = "The two most distant hosts; empty if all are near and connected directly" },
+  { "far-rtt-us", INF_UINT32 (InfPlanView, far_rtt_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The round-trip time between them; 0 if unknown" },
+  { "slow-folder", INF_BOOLEAN (InfPlanView, has_slow_folder),
+    .help = "Whether they would share the job folder" },
+  { "input-files", INF_UINT32 (InfPlanView, n_input_files),
+    .help = "The number of input files, counted up to 10,001; 0 for a built-in task" },
+  { "input-bytes", INF_UINT64 (InfPlanView, input_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The size of those files" },
+  { "tasks", INF_UINT32 (InfPlanView, n_tasks),
+    .help = "The number of tasks of an array, or 0. `hosts` and `price` are then for one task" },
+  { "large-result-bytes", INF_UINT64 (InfPlanView, large_result_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The estimated output of a built-in task if it exceeds 2 GiB, or 0" },
+};
+const InfRecordType inf_plan_view_type
+    = { "plan", INF_FIELDS (InfPlanView, plan_fields), INF_RECORD_DICTIONARY };
+
+static const InfField input_fields[] = {
+  { "path", INF_STRING (InfInputView, path) },
+  { "files", INF_UINT32 (InfInputView, n_files), .help = "The number of files" },
+  { "size-bytes", INF_UINT64 (InfInputView, size_bytes), .unit = INF_UNIT_BYTES,
+    .help = "Their size" },
+};
+const InfRecordType inf_input_view_type
+    = { "previewed input", INF_FIELDS (InfInputView, input_fields), INF_RECORD_DICTIONARY };
+
+static const InfField preview_fields[] = {
+  { "software", INF_RECORD (InfPreviewView, software, inf_software_view_type),
+    INF_PRESENCE (InfPreviewView, has_software),
+    .help = "Missing if the job uses the hosts' software" },
+  { "parts", INF_LIST (InfPreviewView, parts, inf_software_part_view_type),
+    .help = "The origins of the software" },
+  { "variables", INF_STRV (InfPreviewView, variables),
+    .help = "The NAME=VALUE entries that the job gets from the submitter" },
+  { "withheld-variables", INF_STRV (InfPreviewView, withheld),
+    .help = "The names of the user's other variables; only `--dry-run` fills this in" },
+  { "inputs", INF_LIST (InfPreviewView, inputs, inf_input_view_type),
+    .help = "The inputs, and programs outside them that are not part of the software" },
+  { "files", INF_STRV (InfPreviewView, files), .help = "The first 10,000 files of the inputs" },
+  { "skipped", INF_STRV (InfPreviewView, skipped),
+    .help = "The first 10,000 entries of input folders that are not sent" },
+  { "unsent", INF_STRV (InfPreviewView, unsent),
+    .help = "Local files that the arguments name, but that the job won't have" },
+  { "plan", INF_RECORD (InfPreviewView, plan, inf_plan_view_type),
+    .help = "The plan, which also considers an image's architecture" },
+  { "uses-mpi", INF_BOOLEAN (InfPreviewView, uses_mpi),
+    .help = "Whether the program is known to load an MPI library" },
+};
+const InfRecordType inf_preview_view_type
+    = { "preview", INF_FIELDS (InfPreviewView, preview_fields), INF_RECORD_DICTIONARY };

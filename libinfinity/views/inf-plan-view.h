@@ -1,0 +1,67 @@
+#pragma once
+
+#include "libinfinity/views/inf-cause.h"
+#include "libinfinity/views/inf-software-view.h"
+
+typedef struct
+{
+  const char *name;
+  guint slots;
+  guint64 price;
+} InfPlanHostView;
+
+/* Where a job would run, and at what cost. */
+typedef struct
+{
+  gboolean is_possible;
+  gboolean is_busy; /* possible, with hosts and a price, but only once other jobs end */
+  const char *reason;
+  const char *unusable_hosts;
+  InfCause *cause;  /* NULL if there is none, or if it is unknown */
+  GPtrArray *hosts; /* of InfPlanHostView */
+  guint64 price;
+  guint64 worst_case;
+  guint64 time_limit_us;
+  gint64 funded_us;
+  gboolean is_underfunded;
+  gint64 prepaid_us;
+  gboolean has_separate_folders;
+  gboolean is_on_submitter;
+  char **overpriced;
+  char **far_hosts;
+  guint far_rtt_us;
+  gboolean has_slow_folder;
+  guint n_tasks;
+  guint n_input_files;
+  guint64 input_bytes;
+  guint64 large_result_bytes;
+} InfPlanView;
+
+typedef struct
+{
+  const char *path;
+  guint n_files;
+  guint64 size_bytes;
+} InfInputView;
+
+/* Everything that a job would send to its hosts. */
+typedef struct
+{
+  InfSoftwareView software;
+  gboolean has_software;
+  GPtrArray *parts; /* of InfSoftwarePartView */
+  char **variables;
+  char **withheld;
+  GPtrArray *inputs; /* of InfInputView */
+  char **files;
+  char **skipped;
+  char **unsent;
+  InfPlanView plan;
+  gboolean uses_mpi;
+} InfPreviewView;
+
+extern const InfRecordType inf_plan_host_view_type, inf_plan_view_type, inf_input_view_type,
+    inf_preview_view_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlanView, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPreviewView, inf_record_unref)

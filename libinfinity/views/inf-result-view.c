@@ -1,0 +1,84 @@
+#include "libinfinity/views/inf-result-view.h"
+
+const char *const inf_result_check_names[] = { "verified", "changed", "missing", NULL };
+
+static const InfField output_file_fields[] = {
+  { "name", INF_STRING (InfOutputFileView, name), .help = "The relative name" },
+  { "size-bytes", INF_UINT64 (InfOutputFileView, size_bytes), .unit = INF_UNIT_BYTES,
+    .help = "0 for a symbolic link" },
+  { "sha256", INF_STRING (InfOutputFileView, sha256),
+    .help = "Hexadecimal; empty for a symbolic link" },
+  { "host", INF_STRING (InfOutputFileView, host) },
+};
+const InfRecordType inf_output_file_view_type
+    = { "output file", INF_FIELDS (InfOutputFileView, output_file_fields) };
+
+static const InfField missing_output_fields[] = {
+  { "name", INF_STRING (InfMissingOutputView, name) },
+  { "reason", INF_STRING (InfMissingOutputView, reason) },
+  { "host", INF_STRING (InfMissingOutputView, host) },
+};
+const InfRecordType inf_missing_output_view_type
+    = { "missing output", INF_FIELDS (InfMissingOutputView, missing_output_fields) };
+
+static const InfField result_fields[] = {
+  { "name", INF_STRING (InfResultView, name), .help = "The job name" },
+  { "job", INF_STRING (InfResultView, job), .help = "The job id" },
+  { "program", INF_STRING (InfResultView, program), .help = "The program that ran" },
+  { "directory", INF_STRING (InfResultView, directory), .help = "The result directory" },
+  { "finished-unix", INF_INT64 (InfResultView, finished_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "When the job finished" },
+  { "complete", INF_BOOLEAN (InfResultView, is_complete),
+    .help = "Whether the job succeeded and no output file is missing" },
+  { "size-bytes", INF_UINT64 (InfResultView, size_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The size of the output files and the log" },
+  { "outputs", INF_LIST (InfResultView, outputs, inf_output_file_view_type),
+    .help = "The files and symbolic links" },
+  { "missing", INF_LIST (InfResultView, missing, inf_missing_output_view_type),
+    .help = "The files that were not retrieved; may be truncated" },
+  { "missing-count", INF_UINT64 (InfResultView, n_missing),
+    .help = "The number of missing files, without a job script's scratch files" },
+  { "notice", INF_STRING (InfResultView, notice),
+    .help = "A warning about output patterns that match no file, or empty" },
+};
+const InfRecordType inf_result_view_type
+    = { "result", INF_FIELDS (InfResultView, result_fields), INF_RECORD_DICTIONARY };
+
+static const InfField output_check_fields[] = {
+  { "name", INF_STRING (InfOutputCheckView, name), .help = "The relative name" },
+  { "state", INF_ENUM (InfOutputCheckView, state, inf_result_check_names) },
+};
+const InfRecordType inf_output_check_view_type
+    = { "verified output", INF_FIELDS (InfOutputCheckView, output_check_fields) };
+
+static const InfField export_fields[] = {
+  { "complete", INF_BOOLEAN (InfExportView, is_complete),
+    .help = "Whether there was no conflict or failure" },
+  { "notice", INF_STRING (InfExportView, notice),
+    .help = "The lists below as messages, one per line" },
+  { "replaced", INF_STRV (InfExportView, replaced),
+    .help = "Unchanged input files that were overwritten; the originals are in the result's "
+            "replaced-inputs/" },
+  { "appended", INF_STRV (InfExportView, appended),
+    .help = "Files to which the job's new lines were appended" },
+  { "rebuilt", INF_STRV (InfExportView, rebuilt),
+    .help = "Not copied because the job rebuilt an existing program" },
+  { "refused", INF_STRV (InfExportView, refused),
+    .help
+    = "Version control files, and links to anything that the export did not create; never copied" },
+  { "not-executable", INF_STRV (InfExportView, not_executable),
+    .help = "Copied without the execute permission" },
+  { "withheld", INF_STRV (InfExportView, withheld),
+    .help = "Hidden files, new scripts and files in unsent folders; copied only if named" },
+  { "outside", INF_STRV (InfExportView, outside),
+    .help = "Outputs outside the working directory, which were not copied" },
+  { "conflicts", INF_STRV (InfExportView, conflicts),
+    .help = "Written under a name with the job's name, because a different file exists" },
+  { "protected", INF_STRV (InfExportView, protected),
+    .help = "Not copied because a different script exists" },
+  { "blocked", INF_STRV (InfExportView, blocked),
+    .help = "Not copied because a link, directory or file is in the way" },
+  { "failed", INF_STRV (InfExportView, failed), .help = "Could not be written" },
+};
+const InfRecordType inf_export_view_type
+    = { "export report", INF_FIELDS (InfExportView, export_fields), INF_RECORD_DICTIONARY };

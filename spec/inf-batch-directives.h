@@ -1,6 +1,0 @@
-#pragma once
-
-#include "spec/inf-job-spec.h"
-
-gboolean inf_batch_directives_apply (InfJobSpec *spec, const char *text, const char *file_name,
-                                     char **ret_notice, GError **error);

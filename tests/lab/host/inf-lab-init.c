@@ -1,0 +1,314 @@
+#include "tests/lab/host/inf-lab-init.h"
+
+#include "common/inf-error.h"
+#include "tests/lab/host/inf-lab-link.h"
+#include "tests/lab/inf-lab-dirs.h"
+#include "tests/lab/inf-lab-message.h"
+#include "tests/lab/host/inf-lab-mounts.h"
+#include "tests/lab/inf-lab-names.h"
+#include "tests/lab/host/inf-lab-spawn.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define REQUEST_TIMEOUT_MS 2000
+#define CONFIG_TIMEOUT_MS 30000
+
+/* A host's init process (PID 1 of its PID namespace). When it exits, the kernel kills all other
+ * processes of the host and then releases its network and mounts. It exits when the supervisor's
+ * socket closes.
+ *
+ * Each connection to its socket runs one command. Init receives a request with three
+ * descriptors, replies with the process ID or an error, forwards signals, and finally sends the
+ * wait status. */
+
+typedef struct
+{
+  int fd;
+  GPid pid;
+} Command;
+
+typedef struct
+{
+  int supervisor_fd;
+  int listen_fd;
+  int signal_fd;
+  int crashes_fd;
+  char *name;
+  GArray *commands; /* (element-type Command): still running */
+} Init;
+
+/* Connects a host to the simulated internet by setting its default route. The gateway host
+ * instead takes all the simulated internet addresses itself. */
+static gboolean
+connect_outside (guint index, guint router, const char *const *outside, GError **error)
+{
+  g_autofree char *gateway = inf_lab_names_address (router);
+
+  if (index != router)
+    return inf_lab_link_add_gateway ("eth0", gateway, error);
+  for (guint i = 0; outside[i]; i++)
+    {
+      const char *address = strchr (outside[i], '=') + 1;
+
+      if (inf_lab_names_is_routed (address)
+          && !inf_lab_link_add_address ("eth0", i + 1, address, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+static gboolean
+set_up_host (Init *init, const InfLabHostConfig *config, GError **error)
+{
+  g_autofree char *address = inf_lab_names_address (config->index);
+  g_autofree char *crashes = g_build_filename (config->dir, INF_LAB_CRASHES_FILE, NULL);
+
+  init->name = g_strdup (config->name);
+  /* Open the crash log now, because the host's mounts will hide its directory. */
+  init->crashes_fd = open (crashes, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  if (init->crashes_fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", crashes);
+  if (sethostname (init->name, strlen (init->name)) < 0)
+    g_warning ("sethostname: %s", g_strerror (errno));
+  return inf_lab_mounts_set_up (config->dir, config->etc_hosts, config->bare_dir, config->share,
+                                error)
+         && inf_lab_link_up ("lo", error) && inf_lab_link_configure ("eth0", address, error)
+         && (config->router == 0
+             || connect_outside (config->index, config->router, config->outside, error));
+}
+
+/* Waits for the configuration, which the supervisor sends once eth0 exists. Then sets up the
+ * host and reports the result. */
+static gboolean
+start_up (Init *init)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfLabHostConfig) config = inf_lab_message_receive (
+      init->supervisor_fd, &inf_lab_host_config_type, CONFIG_TIMEOUT_MS, &error);
+  gboolean ready = config && set_up_host (init, config, &error);
+
+  return inf_lab_message_send_result (init->supervisor_fd, error) && ready;
+}
+
+static void
+send_reply (int fd, const InfLabReply *reply)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_lab_message_send (fd, &inf_lab_reply_type, reply, NULL, &error))
+    g_debug ("%s", error->message);
+}
+
+static void
+start_command (Init *init, int fd, const InfLabExec *request, const int fds[3])
+{
+  int spawn_errno = 0;
+  GPid pid = inf_lab_spawn (init->name, request, fds, &spawn_errno);
+  Command command = { fd, pid };
+
+  if (pid < 0)
+    {
+      send_reply (fd, &(InfLabReply){ g_strerror (spawn_errno) });
+      close (fd);
+      return;
+    }
+  send_reply (fd, &(InfLabReply){ .value = pid });
+  g_array_append_val (init->commands, command);
+}
+
+static void
+list_processes (int fd)
+{
+  g_autoptr (GDir) dir = g_dir_open ("/proc", 0, NULL);
+  g_autoptr (GPtrArray) processes = inf_record_list_new ();
+  const char *entry;
+
+  while (dir && (entry = g_dir_read_name (dir)))
+    {
+      g_autofree char *path = g_build_filename ("/proc", entry, "stat", NULL);
+      g_autofree char *text = NULL;
+      char *start, *end;
+      int pid = atoi (entry);
+
+      /* The format is "PID (NAME) STATE …", and NAME may contain parentheses. */
+      if (pid <= 1 || !g_file_get_contents (path, &text, NULL, NULL)
+          || !(start = strchr (text, '(')) || !(end = strrchr (start, ')')) || strlen (end) < 3)
+        continue;
+      InfLabProcessInfo *process = inf_record_new (&inf_lab_process_info_type);
+      process->is_zombie = end[2] == 'Z';
+      process->description
+          = g_strdup_printf ("%d %c %.*s", pid, end[2], (int)(end - start - 1), start + 1);
+      g_ptr_array_add (processes, process);
+    }
+  send_reply (fd, &(InfLabReply){ .processes = processes });
+  close (fd);
+}
+
+static void
+accept_command (Init *init)
+{
+  static const InfRecordType *const types[]
+      = { &inf_lab_exec_type, &inf_lab_list_processes_type, NULL };
+  g_autoptr (GError) error = NULL;
+  int fd = accept4 (init->listen_fd, NULL, NULL, SOCK_CLOEXEC);
+
+  if (fd < 0)
+    return;
+  g_autoptr (InfSocketMessage) request
+      = inf_lab_message_receive_any (fd, types, REQUEST_TIMEOUT_MS, &error);
+  if (request && request->type == &inf_lab_list_processes_type)
+    list_processes (fd);
+  else if (request && request->n_fds == 3)
+    start_command (init, fd, request->record, request->fds);
+  else
+    {
+      g_debug ("invalid request: %s", error ? error->message : "it has no standard streams");
+      close (fd);
+    }
+}
+
+/* Forwards a signal to a command. If the client has disconnected, sends SIGHUP, as a closed
+ * terminal would. */
+static void
+handle_command (Init *init, guint index)
+{
+  Command *command = &g_array_index (init->commands, Command, index);
+  g_autoptr (InfLabSignal) message
+      = inf_lab_message_receive (command->fd, &inf_lab_signal_type, 0, NULL);
+  gboolean group = !message || message->is_for_group;
+
+  if (kill (group ? -command->pid : command->pid, message ? message->number : SIGHUP) < 0)
+    g_debug ("kill %d: %s", command->pid, g_strerror (errno));
+  if (!message)
+    {
+      close (command->fd);
+      g_array_remove_index_fast (init->commands, index);
+    }
+}
+
+/* Records a crash of infinityd, which would otherwise go unnoticed because the next command
+ * restarts it. SIGKILL is ignored, since tests use it to simulate a power failure. @child must
+ * still be a zombie so that its name can be read. */
+static void
+record_crash (Init *init, const siginfo_t *child)
+{
+  g_autofree char *path = g_strdup_printf ("/proc/%d/comm", child->si_pid);
+  g_autofree char *name = NULL;
+
+  if (child->si_code == CLD_EXITED || child->si_status == SIGKILL)
+    return;
+  if (g_file_get_contents (path, &name, NULL, NULL) && g_str_equal (name, "infinityd\n"))
+    dprintf (init->crashes_fd, "infinityd on %s died from signal %d (%s)\n", init->name,
+             child->si_status, g_strsignal (child->si_status));
+}
+
+static void
+report_exit (Init *init, GPid pid, int status)
+{
+  for (guint i = 0; i < init->commands->len; i++)
+    {
+      Command *command = &g_array_index (init->commands, Command, i);
+
+      if (command->pid != pid)
+        continue;
+      send_reply (command->fd, &(InfLabReply){ .value = status });
+      close (command->fd);
+      g_array_remove_index_fast (init->commands, i);
+      return;
+    }
+}
+
+/* Reaps exited children, including adopted orphans such as infinityd. */
+static void
+reap (Init *init)
+{
+  while (TRUE)
+    {
+      siginfo_t child = { 0 };
+      int status;
+
+      if (waitid (P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) < 0 || child.si_pid == 0)
+        return;
+      record_crash (init, &child);
+      if (waitpid (child.si_pid, &status, 0) == child.si_pid)
+        report_exit (init, child.si_pid, status);
+    }
+}
+
+static void
+drain_signals (Init *init)
+{
+  struct signalfd_siginfo info;
+
+  while (read (init->signal_fd, &info, sizeof info) == sizeof info)
+    ;
+  reap (init);
+}
+
+static void
+serve (Init *init)
+{
+  while (TRUE)
+    {
+      guint n = init->commands->len;
+      g_autofree struct pollfd *fds = g_new0 (struct pollfd, n + 3);
+
+      fds[0] = (struct pollfd){ init->supervisor_fd, POLLIN, 0 };
+      fds[1] = (struct pollfd){ init->signal_fd, POLLIN, 0 };
+      fds[2] = (struct pollfd){ init->listen_fd, POLLIN, 0 };
+      for (guint i = 0; i < n; i++)
+        fds[i + 3] = (struct pollfd){ g_array_index (init->commands, Command, i).fd, POLLIN, 0 };
+      if (poll (fds, n + 3, -1) < 0 && errno != EINTR)
+        return;
+      if (fds[0].revents)
+        return;
+      /* Handle commands first and in reverse order, so that their indexes still match @fds.
+       * Removing a command moves the last command into its place, and accepting or reaping also
+       * changes the array. */
+      for (guint i = n; i-- > 0;)
+        if (fds[i + 3].revents)
+          handle_command (init, i);
+      if (fds[1].revents)
+        drain_signals (init);
+      if (fds[2].revents)
+        accept_command (init);
+    }
+}
+
+/**
+ * inf_lab_init_run:
+ * @supervisor_fd: a socket to the supervisor; the host stops when it closes
+ * @listen_fd: the listening socket for commands
+ *
+ * Runs a host's init process. The caller must already be in the host's namespaces.
+ *
+ * Returns: the exit status
+ */
+int
+inf_lab_init_run (int supervisor_fd, int listen_fd)
+{
+  Init init = { .supervisor_fd = supervisor_fd, .listen_fd = listen_fd };
+  sigset_t signals;
+
+  prctl (PR_SET_PDEATHSIG, SIGKILL);
+  sigfillset (&signals);
+  sigprocmask (SIG_BLOCK, &signals, NULL);
+  sigemptyset (&signals);
+  sigaddset (&signals, SIGCHLD);
+  init.signal_fd = signalfd (-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
+  if (init.signal_fd < 0 || !start_up (&init))
+    return 1;
+  init.commands = g_array_new (FALSE, FALSE, sizeof (Command));
+  serve (&init);
+  return 0;
+}

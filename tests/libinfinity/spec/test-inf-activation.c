@@ -1,0 +1,275 @@
+#include "libinfinity/spec/inf-activation.h"
+
+#include "common/inf-error.h"
+#include "libinfinity/spec/inf-job-file.h"
+#include "libinfinity/spec/inf-job-paths.h"
+#include "libinfinity/spec/inf-pyenv.h"
+#include "common/inf-tree.h"
+
+#include <glib/gstdio.h>
+#include <string.h>
+#include <unistd.h>
+
+typedef struct
+{
+  char *dir;
+} Fixture;
+
+static void
+set_up (Fixture *fixture, gconstpointer data)
+{
+  fixture->dir = g_dir_make_tmp ("inf-activation-XXXXXX", NULL);
+}
+
+static void
+tear_down (Fixture *fixture, gconstpointer data)
+{
+  g_assert_true (inf_tree_remove (fixture->dir, NULL));
+  g_free (fixture->dir);
+}
+
+/* Replaces "DIR" in @text by the fixture's directory. */
+static char *
+expand (Fixture *fixture, const char *text)
+{
+  GString *expanded = g_string_new (text);
+
+  g_string_replace (expanded, "DIR/", "\1/", 0);
+  g_string_replace (expanded, "\1", fixture->dir, 0);
+  return g_string_free (expanded, FALSE);
+}
+
+static void
+make_file (Fixture *fixture, const char *name, const char *content, int mode)
+{
+  g_autofree char *path = g_build_filename (fixture->dir, name, NULL);
+  g_autofree char *parent = g_path_get_dirname (path);
+
+  g_assert_cmpint (g_mkdir_with_parents (parent, 0700), ==, 0);
+  g_assert_true (g_file_set_contents (path, content, -1, NULL));
+  g_assert_cmpint (g_chmod (path, mode), ==, 0);
+}
+
+static void
+test_selects_variables (void)
+{
+  static const char *const passed[] = { "PATH=/home/u/env/bin:/usr/bin",
+                                        "CONDA_PREFIX=/home/u/env",
+                                        "PYTHONPATH=my modules:other modules",
+                                        "SEED=7",
+                                        "TOL=-1.00000000000000000e-12",
+                                        "METHOD=sixteen-letters!",
+                                        "EMPTY=",
+                                        "TEMP=300",
+                                        "DATA_PATH=/data/my project/T=300::./more",
+                                        "INPUT=Equilibration_300K.in",
+                                        "OUT=results/production_run",
+                                        "LANG=de_DE.ISO-8859-15@euro",
+                                        "TZ=America/Argentina/Cordoba",
+                                        NULL };
+  static const char *const withheld[] = { "NOTE=seventeen letters",
+                                          "BLOB=wJalrXUtnFEMI/K7MDENG/bPxRfiCY",
+                                          "MIXED=/home/u/env:hunter2",
+                                          "HOOK=https://example.org/a/b",
+                                          "RUN=/usr/bin/mysql -phunter2",
+                                          "LATIN=caf\xe9",
+                                          "AWS_SECRET_ACCESS_KEY=abc",
+                                          "API_TOKEN_FILE=/home/u/token",
+                                          "MYSQL_PWD=a",
+                                          "DBPW=a",
+                                          "GH_PAT=a",
+                                          "db_pw=1",
+                                          "DB=pg://me:a@db",
+                                          "LOGIN=me:a@db",
+                                          "CONN=u=me;pwd=a",
+                                          "CLASSPATH=https://me:secret@example.org/a.jar",
+                                          "HOME=/home/u",
+                                          "TMPDIR=/tmp",
+                                          "TEMP=/tmp",
+                                          "https_proxy=proxy:80",
+                                          "SLURM_NTASKS=2",
+                                          "DISPLAY=:0",
+                                          "XDG_RUNTIME_DIR=/run/user/1",
+                                          "SHLVL=1",
+                                          "BASH_ENV=/a",
+                                          "BASH_FUNC_f%%=() { :; }",
+                                          "f=() { :; }",
+                                          "OMPI_COMM_WORLD_RANK=0",
+                                          "PMI_FD=3",
+                                          "OMP_NUM_THREADS=64",
+                                          "CONDA_SHLVL=1",
+                                          "LD_PRELOAD=/a.so",
+                                          "no variable",
+                                          NULL };
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_addv (builder, (const char **)withheld);
+  g_strv_builder_addv (builder, (const char **)passed);
+  g_auto (GStrv) environment = g_strv_builder_end (builder);
+  g_auto (GStrv) selected = inf_activation_select ((const char *const *)environment, NULL);
+  g_assert_cmpstrv (selected, passed);
+}
+
+static void
+test_export_only_narrows (void)
+{
+  static const char *const environment[]
+      = { "PATH=/bin", "A=1", "B=2", "LANG=C", "HOME=/h", "TOKEN=t", "LONG=this may be a secret",
+          NULL };
+  static const char *const cases[][2] = {
+    { "'export': <['ALL']>", "PATH=/bin A=1 B=2 LANG=C" },
+    { "'export': <['NONE']>", "PATH=/bin" },
+    { "'export': <['B', 'HOME', 'UNSET']>", "PATH=/bin B=2" },
+    { "'export': <['TOKEN']>, 'env': <['TOKEN=t']>", "PATH=/bin" },
+    { "'export': <['ALL', 'TOKEN']>", NULL },
+    { "'export': <['LONG']>", NULL },
+    { "'no-software': <true>", "A=1 B=2" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *text = g_strdup_printf ("{'program': <'a'>, %s}", cases[i][0]);
+      g_autoptr (InfJobSpec) spec
+          = inf_job_spec_from_dictionary (g_variant_new_parsed (text), NULL);
+      g_autofree char *passed = inf_activation_pass_variables (spec, environment, NULL)
+                                    ? g_strjoinv (" ", spec->software_env)
+                                    : NULL;
+
+      g_assert_cmpstr (passed, ==, cases[i][1]);
+    }
+}
+
+static void
+test_rejects_invalid_encoding (void)
+{
+  static const char *const environment[] = { "PYTHONPATH=/caf\xe9", NULL };
+  g_autoptr (GError) error = NULL;
+
+  g_assert_null (inf_activation_select (environment, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+}
+
+static void
+test_switches_prefix (Fixture *fixture, gconstpointer data)
+{
+  static const char *const before[]
+      = { "PATH=/old/bin:/usr/bin", "VIRTUAL_ENV=/old", "PROJ_DATA=/old/proj", NULL };
+  g_autofree char *prefix = expand (fixture, "DIR/sim");
+  g_autofree char *expected = expand (
+      fixture, "PATH=DIR/sim/bin:/usr/bin GDAL_DATA=DIR/sim/share/gdal CONDA_PREFIX=DIR/sim");
+  g_autoptr (GError) error = NULL;
+
+  g_assert_null (inf_activation_switch_prefix (before, prefix, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+  make_file (fixture, "sim/conda-meta/history", "", 0600);
+  make_file (fixture, "sim/share/gdal/a", "", 0600);
+  make_file (fixture, "sim/etc/conda/activate.d/gdal.sh",
+             "  export GDAL_DATA=\"${CONDA_PREFIX}/share/gdal\"\n"
+             "export MISSING=$CONDA_PREFIX/Library\nexport PYTHONPATH=$CONDA_PREFIX/..\n",
+             0600);
+  g_auto (GStrv) after = inf_activation_switch_prefix (before, prefix, NULL);
+  g_autofree char *text = g_strjoinv (" ", after);
+  g_assert_cmpstr (text, ==, expected);
+  g_auto (GStrv) none = inf_activation_switch_prefix (before, "", NULL);
+  g_assert_cmpstrv (none, ((const char *[]){ "PATH=/usr/bin", NULL }));
+}
+
+static void
+assert_pyenv_path (Fixture *fixture, const char *expected)
+{
+  g_autofree char *before = expand (fixture, "DIR/pyenv/shims:/usr/bin");
+  g_autofree char *after = expand (fixture, expected);
+  g_autofree char *working_dir = expand (fixture, "DIR/project/run");
+  g_auto (GStrv) environment
+      = inf_pyenv_replace_shims (g_environ_setenv (NULL, "PATH", before, TRUE), working_dir);
+
+  g_assert_cmpstr (g_environ_getenv (environment, "PATH"), ==, after);
+}
+
+static void
+test_chooses_the_version_of_pyenv (Fixture *fixture, gconstpointer data)
+{
+  make_file (fixture, "pyenv/shims/python", "", 0700);
+  make_file (fixture, "pyenv/versions/3.11.9/bin/python", "", 0700);
+  make_file (fixture, "pyenv/versions/3.11.10/bin/python", "", 0700);
+  make_file (fixture, "pyenv/version", "system\n", 0600);
+  assert_pyenv_path (fixture, "/usr/bin");
+  make_file (fixture, "pyenv/version", "3.11.9\n", 0600);
+  assert_pyenv_path (fixture, "DIR/pyenv/versions/3.11.9/bin:/usr/bin");
+  make_file (fixture, "project/.python-version", "3.11\n", 0600);
+  assert_pyenv_path (fixture, "DIR/pyenv/versions/3.11.10/bin:/usr/bin");
+  make_file (fixture, "project/.python-version", "3.1\n", 0600);
+  assert_pyenv_path (fixture, "DIR/pyenv/shims:/usr/bin");
+}
+
+static void
+test_finds_programs_as_a_shell_does (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *text
+      = expand (fixture, "{'program': <'a'>, 'software-env': <['PATH=DIR/a:DIR/b:DIR/c']>}");
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (g_variant_new_parsed (text), NULL);
+  g_autofree char *link = expand (fixture, "DIR/c/tool");
+  g_autoptr (GError) denied = NULL, missing = NULL;
+
+  make_file (fixture, "a/tool/file", "", 0700);
+  make_file (fixture, "b/tool", "", 0600);
+  make_file (fixture, "c/real", "", 0700);
+  g_assert_null (inf_activation_find_program (spec, "tool", &denied));
+  g_assert_error (denied, G_FILE_ERROR, G_FILE_ERROR_ACCES);
+  g_assert_null (inf_activation_find_program (spec, "sh", &missing));
+  g_assert_error (missing, G_FILE_ERROR, G_FILE_ERROR_NOENT);
+  g_assert_cmpint (symlink ("real", link), ==, 0);
+  g_autofree char *found = inf_activation_find_program (spec, "tool", NULL);
+  g_assert_cmpstr (found, ==, link);
+}
+
+static void
+test_job_file_cannot_send_private_software (Fixture *fixture, gconstpointer data)
+{
+  static const struct
+  {
+    const char *line;
+    guint n_risks;
+  } cases[] = {
+    { "With=./lib;libfftw3-dev;/usr/lib;", 0 },
+    { "Environment=PATH=/usr/bin:/bin;NOTE=DIR/private;", 0 },
+    { "With=../private;", 1 },
+    { "Image=../private/key", 1 },
+    { "Activate=../private", 1 },
+    { "Environment=PYTHONPATH=/usr/lib:DIR/private;", 1 },
+  };
+  g_autofree char *path = expand (fixture, "DIR/job/a" INF_JOB_FILE_SUFFIX);
+
+  make_file (fixture, "private/key", "", 0600);
+  make_file (fixture, "job/lib/a.py", "", 0600);
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *line = expand (fixture, cases[i].line);
+      g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=sh\n", line, NULL);
+      guint n_risks = 0;
+
+      g_assert_true (g_file_set_contents (path, text, -1, NULL));
+      g_autoptr (InfJobSpec) spec = inf_job_paths_read_file (path, NULL);
+      g_autoptr (GPtrArray) paths = inf_job_paths_list (path, spec, NULL);
+      for (guint k = 0; k < paths->len; k++)
+        n_risks += ((InfJobPath *)paths->pdata[k])->risk != INF_JOB_PATH_SAFE;
+      g_assert_cmpuint (n_risks, ==, cases[i].n_risks);
+    }
+}
+
+#define ADD(name, function)                                                                        \
+  g_test_add ("/activation/" name, Fixture, NULL, set_up, function, tear_down)
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/activation/selects-variables", test_selects_variables);
+  g_test_add_func ("/activation/export-only-narrows", test_export_only_narrows);
+  g_test_add_func ("/activation/rejects-invalid-encoding", test_rejects_invalid_encoding);
+  ADD ("switches-prefix", test_switches_prefix);
+  ADD ("chooses-the-version-of-pyenv", test_chooses_the_version_of_pyenv);
+  ADD ("finds-programs-as-a-shell-does", test_finds_programs_as_a_shell_does);
+  ADD ("job-file-cannot-send-private-software", test_job_file_cannot_send_private_software);
+  return g_test_run ();
+}

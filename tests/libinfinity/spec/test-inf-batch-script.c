@@ -1,0 +1,382 @@
+#include "libinfinity/spec/inf-batch-script.h"
+
+#include "common/inf-error.h"
+#include "common/inf-tree.h"
+
+#include <string.h>
+#include <unistd.h>
+
+static char *dir;
+
+static void
+write_file (const char *name, const char *text)
+{
+  g_autofree char *path = g_build_filename (dir, name, NULL);
+
+  g_assert_true (g_file_set_contents (path, text, -1, NULL));
+}
+
+/* Checks @command_line as a job that has the test's directory as its input.
+ *
+ * Returns: (transfer full) (nullable): the error message, or %NULL if the job is accepted */
+static char *
+check_job (const char *command_line)
+{
+  g_autoptr (GError) error = NULL;
+  g_auto (GStrv) words = NULL;
+
+  g_assert_true (g_shell_parse_argv (command_line, NULL, &words, NULL));
+  g_autofree char *program = g_str_has_prefix (words[0], "./")
+                                 ? g_canonicalize_filename (words[0], dir)
+                                 : g_strdup (words[0]);
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (
+      g_variant_new_parsed ("{'program': <%s>, 'args': <%^as>, 'inputs': <[('.', %s)]>}", program,
+                            words + 1, dir),
+      NULL);
+  if (inf_batch_script_check_job (spec, NULL, &error))
+    return NULL;
+  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+  return g_strdup (error->message);
+}
+
+static gboolean
+is_script (const char *lines)
+{
+  g_autofree char *text = g_strconcat ("#!/bin/bash\n", lines, "\n", NULL);
+  g_autofree char *path = g_build_filename (dir, "job.sh", NULL);
+
+  write_file ("job.sh", text);
+  return inf_batch_script_is_script (path);
+}
+
+/* @given: the user's own keys
+ * Returns: (transfer full): the resulting spec and the notice as text, or the error message */
+static char *
+apply (const char *lines, const char *given)
+{
+  g_autofree char *path = g_build_filename (dir, "job.sh", NULL), *notice = NULL;
+  g_autofree char *keys
+      = g_strdup_printf ("{'program': <'%s'>%s%s}", path, *given ? ", " : "", given);
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (g_variant_new_parsed (keys), NULL);
+  g_autoptr (GError) error = NULL;
+
+  is_script (lines);
+  if (!inf_batch_script_apply (spec, path, &notice, &error))
+    {
+      g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+      return g_strdup (error->message);
+    }
+  g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
+  g_autofree char *printed = g_variant_print (dictionary, FALSE);
+  GString *text = g_string_new (printed);
+  g_string_replace (text, dir, "DIR", 0);
+  g_string_replace (text, "uint32 ", "", 0);
+  g_string_replace (text, "uint64 ", "", 0);
+  g_string_replace (text, "'", "", 0);
+  g_string_append (text, notice ?: "");
+  return g_string_free (text, FALSE);
+}
+
+/* @cases: the script, the user's keys, and a pattern for the result of apply() */
+static void
+assert_cases (const char *const (*cases)[3], guint n_cases)
+{
+  for (guint i = 0; i < n_cases; i++)
+    {
+      g_autofree char *result = apply (cases[i][0], cases[i][1]);
+
+      if (!g_pattern_match_simple (cases[i][2], result))
+        g_test_fail_printf ("%s: expected “%s”, got: %s", cases[i][0], cases[i][2], result);
+    }
+}
+
+static void
+test_syntax (void)
+{
+  static const char *const cases[][3] = {
+    { "#SBATCH -N2 -n 8 --cpus-per-task 3 # -c 5\n\n  # note\n#SBATCH\t--job-name='a #b'#c", "",
+      "*ranks: <8>, nodes: <2>, cpus-per-rank: <3>, inputs: <[(., DIR)]>*to: <DIR>, name: <a #b>*"
+      "batch: <true>}" },
+    { "#SBATCH --job=a\\ b --out=\"x y\" -elogs/%x.err", "",
+      "*name: <a b>*output-file: <x y>, error-file: <logs/%x.err>}" },
+    { "#SBATCH -n 2\n#SBATCH -vn3\n##SBATCH -n 4\n #SBATCH -n 5", "", "*ranks: <3>*" },
+    { "#SBATCH -n 2\ntrue\n#SBATCH -n 3 --array=1-2", "",
+      "*ranks: <2>*}Ignored in job.sh: directives after the first command." },
+    { "#SBATCH -p gpu --account=a --nice -A b\n#SBATCH --mail-type END --mem=0 -D .", "",
+      "*}Ignored in job.sh: --partition, --account, --nice, --mail-type, --mem=0." },
+    { "#SBATCH --requeue --open-mode=append", "",
+      "*retries: <3>, requeue: <true>*SLURM_OPEN_MODE=a*" },
+    { "#SBATCH -a 0-90:10%4", "", "*array: <0-90:10%4>*" },
+    { "#SBATCH --array=1-N", "'array': <'7'>", "*array: <7>*" },
+    { "#INFINITY --each '*.sh'", "", "*each: <*" },
+    { "#INFINITY --retries 5\n#SBATCH --requeue", "", "*retries: <5>*" },
+    { "#SBATCH --export=NONE,A=b -w elm,ash -x yew --no-requeue", "",
+      "*hosts: <[elm, ash]>, exclude: <[yew]>*retries: <0>*env: <[A=b]>*}" },
+    { "#SBATCH --export=A=\\'b,c\\'", "", "{export: <[NONE]>*env: <[A=b,c]>*" },
+    { "#SBATCH --export=all,A", "", "{export: <[ALL, A]>*" },
+    { "#SBATCH -o /scratch/%x-%j.out -e ../.profile", "",
+      "*output-file: <%x-%j.out>, error-file: <slurm-%j-.profile>}Ignored*/scratch/*" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_units_and_counts (void)
+{
+  static const char *const cases[][3] = {
+    { "#SBATCH -t 5 --mem 2000", "", "*limit-us: <300000000>, memory-bytes: <2097152000>*" },
+    { "#SBATCH -t 5:30 --mem=2gb", "", "*limit-us: <330000000>, memory-bytes: <2147483648>*" },
+    { "#SBATCH -t 1:00:01", "", "*limit-us: <3601000000>*" },
+    { "#SBATCH -t 1-2", "", "*limit-us: <93600000000>*" },
+    { "#SBATCH -t 1-0:1", "", "*limit-us: <86460000000>*" },
+    { "#SBATCH -t 1-0:0:1", "", "*limit-us: <86401000000>*" },
+    { "#SBATCH --mem-per-cpu=1G", "", "*memory-bytes: <0>, memory-per-slot-bytes: <1073741824>*" },
+    { "#SBATCH -N 2 --ntasks-per-node=3 -c 2", "", "*[]>, nodes: <2>, slots: <6>, cpus*" },
+    { "#SBATCH -n 7 --tasks-per-node=3", "", "*ranks: <7>, nodes: <3>, slots: <3>*" },
+    { "#SBATCH -N 2 -n 2 --ntasks-per-node=4", "", "*ranks: <2>, nodes: <2>, slots: <1>*" },
+    { "#SBATCH -N 2-4", "", "*nodes: <2>*" },
+    { "#SBATCH -N 2-4 -n 6 --ntasks-per-node=2", "", "*nodes: <3>, slots: <2>*" },
+    { "#SBATCH -N 4 -n 2", "", "*ranks: <2>, nodes: <2>*" },
+    { "#SBATCH -N 2 --exclusive", "", "*all-slots: <true>*exclusive: <true>}" },
+    { "#SBATCH --exclusive --ntasks-per-node=2", "", "*slots: <2>, inputs*exclusive: <true>}" },
+    { "#SBATCH --exclusive", "'slots': <@u 2>", "*batch: <true>}" },
+    { "#SBATCH --exclusive=user", "", "*batch: <true>}Ignored*" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_step_slots (void)
+{
+  static const char *const cases[][3] = {
+    { "srun -J a -N 2 -n 8 ./a -n 99; time mpirun -np 4 ./b", "", "*step-slots: <8>}" },
+    { "#SBATCH -c 4\nsrun --ntasks=3 a; srun -n9 -c1 a", "", "*step-slots: <12>}" },
+    { "#SBATCH -c 4\nexport SRUN_CPUS_PER_TASK=$N; srun -n 3 a", "", "*step-slots: <3>}" },
+    { "mpirun --mca a b -x C -n 2 a -n 9 : -np 3 b", "", "*step-slots: <5>}" },
+    { "srun -n $N a; srun -n 2$N a; srun -l a -n 9; srun -O -n 9 a", "", "*batch: <true>}" },
+    { "mpirun -n 9 --oversubscribe a; mpirun --map-by :OVERSUBSCRIBE -n 9 a", "",
+      "*batch: <true>}" },
+    { "export OMPI_MCA_rmaps_base_oversubscribe=1; mpirun -n 9 a", "", "*batch: <true>}" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_user_overrides (void)
+{
+  static const char *const cases[][3] = {
+    { "#SBATCH -t 5 -J a", "'time-limit-us': <@t 3600000000>, 'name': <'b'>",
+      "*name: <b>, time-limit-us: <3600000000>*" },
+    { "#SBATCH -N 2 --ntasks-per-node=2 -c 4", "'nodes': <@u 3>, 'cpus-per-rank': <@u 1>",
+      "*nodes: <3>, slots: <2>, cpus-per-rank: <1>*" },
+    { "#SBATCH --mem-per-cpu=1G", "'memory-bytes': <@t 5>", "*memory-bytes: <5>, max-price*" },
+    { "#SBATCH --export=A=1,B=2,C", "'env': <['A=0', 'C=3']>", "*env: <[A=0, C=3, B=2]>*" },
+    { "#SBATCH --export=ALL,A=1", "'export': <['NONE']>", "{export: <[NONE]>*env: <@as []>*" },
+    { "#INFINITY --input /etc/passwd --to /tmp",
+      "'inputs': <[('/etc/passwd', '/etc/passwd')]>, 'to': <'/out'>",
+      "*inputs: <[(., DIR), (/etc/passwd, /etc/passwd)]>*to: </out>*" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_own_options (void)
+{
+  static const char *const cases[][3] = {
+    { "#INFINITY --checkpoint-files 'a.*' --retries=2\n#INFINITY --checkpoint-files b --internet",
+      "", "*retries: <2>, checkpoint-files: <[a.*, b]>*internet: <*>*" },
+    { "#INFINITY --slots all -x A=b --with git --to new/out -i job.sh=b", "",
+      "*all-slots: <true>, inputs: <[(., DIR), (b, DIR/job.sh)]>*to: <DIR/new/out>*env: <[A=b]>*"
+      "with: <[git]>*" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_refusals (void)
+{
+  static const char *const cases[][3] = {
+    { "#SBATCH -n 1\n#SBATCH --array=9-1", "", "job.sh:3: --array: invalid array *" },
+    { "#SBATCH --gres gpu:1", "", "job.sh:2: --gres is not supported: *" },
+    { "#SBATCH -G1", "", "job.sh:2: --gpus is not supported: *" },
+    { "#SBATCH -d aftercorr:7", "", "job.sh:2: --dependency: unsupported dependency *" },
+    { "#SBATCH --frob", "", "job.sh:2: unknown option '--frob'*" },
+    { "#SBATCH --n=2", "", "job.sh:2: unknown option '--n=2'*" },
+    { "#SBATCH hetjob", "", "job.sh:2: expected an option, not 'hetjob'" },
+    { "#SBATCH -n", "", "job.sh:2: --ntasks needs a value" },
+    { "#SBATCH -n $N", "", "job.sh:2: --ntasks: '$N' is not a whole number*" },
+    { "#SBATCH --nodes=", "", "job.sh:2: --nodes: *" },
+    { "#SBATCH -t UNLIMITED", "", "job.sh:2: --time: the time limit must be*" },
+    { "#SBATCH -J 'a", "", "job.sh:2: a quote is not closed" },
+    { "#SBATCH -n 1\r", "", "job.sh:2: *Windows line endings*" },
+    { "#SBATCH -o /", "", "job.sh:2: --output: *" },
+    { "#SBATCH --export=A=1,2", "", "job.sh:2: --export: *not '2'" },
+    { "#SBATCH -D /scratch", "", "job.sh:2: --chdir: *" },
+    { "#SBATCH -N 2 -n 9 --ntasks-per-node 4", "", "job.sh: 9 tasks need 3 nodes*" },
+    { "#INFINITY --frob", "", "job.sh:2: *--frob*" },
+    { "#INFINITY --retries 9999", "", "job.sh:2: --retries *" },
+    { "#SBATCH -n 1", "'working-dir': <'/'>", "*system directory*--input" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_script_is_not_trusted (void)
+{
+  static const char *const lines[] = {
+    "#INFINITY --input ../x",       "#INFINITY --input .env",
+    "#INFINITY -i link/passwd=x",   "#INFINITY --with /opt",
+    "#INFINITY --image link/x",     "#INFINITY --to link/new",
+    "#INFINITY --to new/.git",      "#INFINITY --force",
+    "#INFINITY --unencrypted",      "#INFINITY -o .git/hooks/pre-commit",
+    "#INFINITY --each link/passw?", "#INFINITY --each-line link/passwd",
+    "#INFINITY --env TOKEN",
+  };
+  g_autofree char *link = g_build_filename (dir, "link", NULL);
+
+  g_assert_no_errno (symlink ("/etc", link));
+  for (guint i = 0; i < G_N_ELEMENTS (lines); i++)
+    assert_cases (&(const char *const[3]){ lines[i], "", "job.sh:2: *a script can*" }, 1);
+}
+
+static void
+test_finds_calls (void)
+{
+  static const char *const scripts[] = {
+    "cd . && /usr/bin/mpirun.openmpi ./a",
+    "if true; then A=1 time -p timeout 60s mpirun ./a; fi",
+    "for i in 1 2; do exec env A=b 'mpirun' ./a | tee log; done",
+    "echo \"it's $(mpirun ./a)\"",
+    "x=`srun ./a`",
+    "(cd .; mpiexec ./a) &",
+    "go() { mpirun ./a; }",
+    "case $1 in\n a|b) true ;;\n *) mpirun ./a ;;\nesac",
+    "cat <<-'END'\n\tdon't\n\tEND\nmpirun ./a",
+    "echo $((1 << 2)) ${#x} $# # don't\nmpirun ./a",
+    "bash -eo pipefail -c 'mpirun ./a'",
+    "source inner.sh",
+    "./inner.sh",
+  };
+
+  write_file ("inner.sh", "mpirun ./a\n");
+  for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
+    if (!is_script (scripts[i]))
+      g_test_fail_printf ("not recognized: %s", scripts[i]);
+}
+
+static void
+test_accepts_mere_mentions (void)
+{
+  static const char *const scripts[] = {
+    "# mpirun ./a\n./a # ; mpirun ./a",
+    "##SBATCH -n 4\n# SBATCH -n 4\n#SBATCH lines are not needed",
+    "echo mpirun ./a; echo 'x; mpirun ./a' \"x\nmpirun ./a\" x\\; mpirun ./a",
+    "echo a \\\n mpirun ./a",
+    "cat >next.sh <<END\n#SBATCH -n 4\nmpirun ./a\nEND",
+    "which mpirun; command -v srun; type mpiexec; mpirun --version",
+    "case $1 in\n mpirun|mpiexec) true ;;\n (srun) true ;;\nesac",
+    "launchers=(mpirun -n 2\n srun)",
+    "./a >&2 mpirun x; ./mpirun-like x; ./mpirun.sh x",
+    "[ -n \"$OMPI_COMM_WORLD_RANK\" ] || exec mpirun -n 4 \"$0\"",
+    "./job.sh",
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
+    if (is_script (scripts[i]))
+      g_test_fail_printf ("taken for a job script: %s", scripts[i]);
+}
+
+static void
+test_command_lines (void)
+{
+  static const char *const refused[][2] = {
+    { "mpirun -np 4 ./a", "mpirun cannot run in this job*" },
+    { "/bin/sh -c 'cd x; env mpiexec -n 2 ./a'", "mpiexec cannot run in this job*" },
+    { "bash -x batch.sh", "*'infinity submit batch.sh'" },
+    { "./batch.py", "*'infinity submit batch.py'" },
+    { "./chain.sh", "'chain.sh' calls sbatch*" },
+    { "./pbs.sh", "'pbs.sh' has #PBS lines*" },
+  };
+
+  write_file ("batch.sh", "#SBATCH -n 4\nsrun ./a\n");
+  write_file ("batch.py", "#!/usr/bin/python3\n#SBATCH -t 5\nprint()\n");
+  write_file ("plain.py", "#!/usr/bin/python3\nmpirun = 1\n");
+  write_file ("chain.sh", "./a; sbatch $0\n");
+  write_file ("pbs.sh", "#PBS -l nodes=2\nmpirun ./a\n");
+  for (guint i = 0; i < G_N_ELEMENTS (refused); i++)
+    {
+      g_autofree char *message = check_job (refused[i][0]);
+
+      if (!message || !g_pattern_match_simple (refused[i][1], message))
+        g_test_fail_printf ("%s: %s", refused[i][0], message ?: "accepted");
+    }
+  g_assert_null (check_job ("./plain.py"));
+  g_assert_null (check_job ("/bin/echo mpirun ./a"));
+  g_assert_null (check_job ("/bin/cat batch.sh"));
+}
+
+/* The lexer must handle arbitrary text. */
+static void
+test_survives_noise (void)
+{
+  static const char *const pieces[] = { "$(",          ")",
+                                        "(",           "`",
+                                        "\"",          "'",
+                                        "\\",          "<<",
+                                        "<",           "&",
+                                        ">",           ";;",
+                                        "\n",          " ",
+                                        "case a in ",  "esac",
+                                        "${",          "$((",
+                                        "#",           "=",
+                                        "mpirun",      "-n",
+                                        "--mca",       "sh -c",
+                                        "\n#SBATCH -", "\n#INFINITY -",
+                                        "\xff",        "|" };
+  g_autoptr (GRand) rand = g_rand_new_with_seed (1);
+
+  for (guint i = 0; i < 2000; i++)
+    {
+      g_autoptr (GString) text = g_string_new (NULL);
+
+      for (guint n = 0; n < i % 50; n++)
+        g_string_append (text, pieces[g_rand_int_range (rand, 0, G_N_ELEMENTS (pieces))]);
+      g_autofree char *path = g_build_filename (dir, "job.sh", NULL);
+      g_assert_true (
+          g_file_set_contents_full (path, text->str, -1, G_FILE_SET_CONTENTS_NONE, 0600, NULL));
+      g_autofree char *message = check_job ("./job.sh");
+      g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
+      g_autofree char *notice = NULL;
+      inf_batch_script_apply (spec, path, &notice, NULL);
+      g_assert_true (!message || g_utf8_validate (message, -1, NULL));
+    }
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_set_nonfatal_assertions ();
+  dir = g_dir_make_tmp ("inf-batch-XXXXXX", NULL);
+  g_test_add_func ("/batch-script/syntax", test_syntax);
+  g_test_add_func ("/batch-script/units-and-counts", test_units_and_counts);
+  g_test_add_func ("/batch-script/step-slots", test_step_slots);
+  g_test_add_func ("/batch-script/user-overrides", test_user_overrides);
+  g_test_add_func ("/batch-script/own-options", test_own_options);
+  g_test_add_func ("/batch-script/refusals", test_refusals);
+  g_test_add_func ("/batch-script/script-is-not-trusted", test_script_is_not_trusted);
+  g_test_add_func ("/batch-script/finds-calls", test_finds_calls);
+  g_test_add_func ("/batch-script/accepts-mentions", test_accepts_mere_mentions);
+  g_test_add_func ("/batch-script/command-lines", test_command_lines);
+  g_test_add_func ("/batch-script/noise", test_survives_noise);
+  int status = g_test_run ();
+  inf_tree_remove (dir, NULL);
+  g_free (dir);
+  return status;
+}

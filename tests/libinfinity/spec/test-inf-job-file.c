@@ -1,0 +1,202 @@
+#include "libinfinity/spec/inf-job-file.h"
+
+#include "common/inf-error.h"
+#include "libinfinity/spec/inf-job-paths.h"
+
+#include <string.h>
+
+static GVariant *
+parse (const char *text, GError **error)
+{
+  g_autoptr (InfJobSpec) spec = inf_job_file_parse (text, strlen (text), "/home/me/work", error);
+
+  return spec ? g_variant_ref_sink (inf_job_spec_to_dictionary (spec)) : NULL;
+}
+
+static void
+test_reads_all_keys (void)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) spec
+      = parse ("# a comment\n[Infinity Job]\nVersion=1\nProgram=./solver\n"
+               "Kind=own\nArguments=-n;4;a\\;b;\nEnvironment=A=b c;\nOutputs=*.txt;\nName=mine\n"
+               "SaveTo=out\nNodes=3\nSlots=2\nRetries=1\nMemoryBytes=4096\n"
+               "TimeLimitMicroseconds=60000000\nMaxPrice=500\n"
+               "WaitForHosts=true\nInternet=*\n[Input 1]\nPath=../data/n.txt\n"
+               "[Input 2]\nName=other\nPath=/tmp/x\n",
+               &error);
+  g_autoptr (GVariant) expected = g_variant_ref_sink (g_variant_new_parsed (
+      "{'kind': <'own'>, 'program': <'/home/me/work/solver'>, 'args': <['-n', '4', 'a;b']>,"
+      " 'env': <['A=b c']>, 'outputs': <['*.txt']>, 'name': <'mine'>,"
+      " 'to': <'/home/me/work/out'>, 'nodes': <@u 3>,"
+      " 'slots': <@u 2>, 'retries': <@u 1>, 'memory-bytes': <@t 4096>,"
+      " 'time-limit-us': <@t 60000000>, 'max-price-ucredits': <@t 500>,"
+      " 'wait-for-hosts': <true>, 'internet': <'*'>, 'inputs': <"
+      "[('/home/me/data/n.txt', '/home/me/data/n.txt'),"
+      " ('other', '/tmp/x')]>}"));
+  GVariantIter iter;
+  const char *key;
+  GVariant *value;
+
+  g_assert_no_error (error);
+  g_assert_cmpuint (g_variant_n_children (spec), ==, g_variant_n_children (expected));
+  g_variant_iter_init (&iter, expected);
+  while (g_variant_iter_next (&iter, "{&sv}", &key, &value))
+    {
+      g_autoptr (GVariant) owned = value;
+      g_autoptr (GVariant) found = g_variant_lookup_value (spec, key, NULL);
+      g_assert_nonnull (found);
+      g_assert_cmpvariant (found, owned);
+    }
+}
+
+static void
+test_program_name_is_not_resolved (void)
+{
+  g_autoptr (GVariant) spec = parse ("[Infinity Job]\nVersion=1\nProgram=taskadd\n", NULL);
+  const char *program;
+
+  g_assert_true (g_variant_lookup (spec, "program", "&s", &program));
+  g_assert_cmpstr (program, ==, "taskadd");
+}
+
+static void
+test_rejects_invalid_files (void)
+{
+  static const char *const wrong[] = {
+    "",
+    "\xff\xfe",
+    "{\"program\": \"taskadd\"}",
+    "[Desktop Entry]\nName=x\n",
+    "[Infinity Job]\nProgram=taskadd\n",
+    "[Infinity Job]\nVersion=2\nProgram=taskadd\n",
+    "[Infinity Job]\nVersion=1\n",
+    "[Infinity Job]\nVersion=1\nProgram=\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\nNodes=0x10\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\nNodes=251\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\nNodes=-1\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\nWaitForHosts=maybe\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\nShell=true\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Input 1]\nName=x\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Input 1]\nPath=x\nNmae=y\n",
+    "[Infinity Job]\nVersion=1\nProgram=a\n[Program 2]\nProgram=b\nRanks=1\nArgs=x;\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Other]\nName=x\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Input 1]\nPath=x\n [Input 1] \r\nPath=y\n",
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
+    {
+      g_autoptr (GError) error = NULL;
+      g_autoptr (GVariant) spec = parse (wrong[i], &error);
+      g_assert_null (spec);
+      g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+    }
+}
+
+static void
+test_error_lists_the_choices (void)
+{
+  g_autoptr (GError) error = NULL;
+
+  g_assert_null (parse ("[Infinity Job]\nVersion=1\nProgram=a\nKind=mine\n", &error));
+  g_assert_nonnull (strstr (error->message, "Kind must be one of: builtin, own, installed"));
+}
+
+static void
+test_rejects_oversized_file (void)
+{
+  g_autofree char *text = g_strnfill (INF_JOB_FILE_MAX_BYTES + 1, '#');
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) spec = parse (text, &error);
+
+  g_assert_null (spec);
+  g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
+}
+
+static void
+test_too_many_inputs_are_refused (void)
+{
+  g_autoptr (GString) text = g_string_new ("[Infinity Job]\nVersion=1\nProgram=taskadd\n");
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) spec = NULL;
+
+  for (guint i = 0; i < 1001; i++)
+    g_string_append_printf (text, "[Input %u]\nPath=/tmp/%u\n", i, i);
+  spec = parse (text->str, &error);
+  g_assert_null (spec);
+  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+}
+
+/* Paths under the job file's folder move with the file. */
+static void
+test_round_trip_to_another_folder (void)
+{
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (
+      g_variant_new_parsed (
+          "{'kind': <'own'>, 'program': <'/home/me/work/bin/solver'>,"
+          " 'args': <['a b', ';', '', '\\n']>, 'inputs': <[('n', '/home/me/work/n'),"
+          " ('w', '/home/me/workshop/w')]>, 'nodes': <@u 7>, 'wait-for-hosts': <false>}"),
+      NULL);
+  g_autoptr (GError) error = NULL;
+  g_autofree char *text = inf_job_file_format (spec, "/home/me/work");
+  g_autoptr (InfJobSpec) again = inf_job_file_parse (text, strlen (text), "/media/stick", &error);
+
+  g_assert_no_error (error);
+  g_assert_cmpstr (again->program, ==, "/media/stick/bin/solver");
+  g_autoptr (GVariant) inputs = inf_record_list_to_variant (&inf_job_input_type, again->inputs);
+  g_autofree char *inputs_text = g_variant_print (inputs, FALSE);
+  g_assert_cmpstr (inputs_text, ==, "[('n', '/media/stick/n'), ('w', '/home/me/workshop/w')]");
+  g_assert_cmpstrv (again->args, spec->args);
+  g_assert_true (again->nodes == 7 && !again->has_slots && !again->has_retries);
+}
+
+static void
+assert_needs_confirmation (const char *lines)
+{
+  g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=true\n"
+                                       "WorkingDirectory=.\n",
+                                       lines, NULL);
+  g_autoptr (InfJobSpec) spec = inf_job_file_parse (text, strlen (text), "/nonexistent/job", NULL);
+
+  g_test_message ("%s", lines);
+  g_assert_nonnull (spec);
+  g_autoptr (GPtrArray) paths = inf_job_paths_list ("/nonexistent/job/a.infinity-job", spec, NULL);
+  g_assert_cmpuint (paths->len, ==, 1);
+  const InfJobPath *path = paths->pdata[0];
+  g_assert_cmpstr (path->path, ==, "/nonexistent/private");
+  g_assert_cmpint (path->risk, ==, INF_JOB_PATH_OUTSIDE);
+}
+
+/* This fails if a new option names a path that inf_job_paths_list() does not know. */
+static void
+test_every_path_is_reviewed (void)
+{
+  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
+    {
+      const InfField *field = &inf_job_spec_type.fields[i];
+
+      /* The working directory is not sent. */
+      if (!field->key || !(field->flags & INF_FIELD_PATH)
+          || g_str_equal (field->name, "working-dir"))
+        continue;
+      g_autofree char *line = g_strconcat (field->key, "=../private\n", NULL);
+      assert_needs_confirmation (line);
+    }
+  assert_needs_confirmation ("[Input 1]\nPath=../private\n");
+  assert_needs_confirmation ("[Program 2]\nRanks=1\nProgram=../private\n");
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/job-file/reads-all-keys", test_reads_all_keys);
+  g_test_add_func ("/job-file/program-name-is-not-resolved", test_program_name_is_not_resolved);
+  g_test_add_func ("/job-file/rejects-invalid-files", test_rejects_invalid_files);
+  g_test_add_func ("/job-file/rejects-oversized-file", test_rejects_oversized_file);
+  g_test_add_func ("/job-file/too-many-inputs-are-refused", test_too_many_inputs_are_refused);
+  g_test_add_func ("/job-file/round-trip-to-another-folder", test_round_trip_to_another_folder);
+  g_test_add_func ("/job-file/error-lists-choices", test_error_lists_the_choices);
+  g_test_add_func ("/job-file/every-path-is-reviewed", test_every_path_is_reviewed);
+  return g_test_run ();
+}

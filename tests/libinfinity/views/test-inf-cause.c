@@ -1,0 +1,153 @@
+#include "libinfinity/views/inf-cause.h"
+
+#include <string.h>
+
+static InfCause *
+parse (const char *text)
+{
+  g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new_parsed (text));
+
+  return inf_cause_from_variant (value);
+}
+
+static void
+check_style (const char *text, InfCauseStyle style, const char *expected)
+{
+  g_autoptr (InfCause) cause = parse (text);
+  g_autofree char *explanation = inf_cause_explain (cause, style);
+
+  g_assert_cmpstr (explanation, ==, expected);
+}
+
+static void
+check (const char *text, const char *expected)
+{
+  check_style (text, INF_CAUSE_STYLE_SENTENCE, expected);
+}
+
+static void
+test_hosts (void)
+{
+  check_style (
+      "{'code': <'too-few-hosts'>, 'found': <@u 1>, 'requested': <@u 4>, 'unusable': <["
+      "('elm', {'code': <'not-hosting'>}), ('fir', {'code': <'too-few-slots'>, 'free': <@u 1>,"
+      " 'total': <@u 8>, 'requested': <@u 2>})]>, 'unusable-more': <@u 2>}",
+      INF_CAUSE_STYLE_DETAILED,
+      "not enough hosts: 1 of 4 available (elm: not accepting jobs; fir: 1 of 8 cores free,"
+      " 2 needed; and 2 more); run 'infinity host start' on more nodes");
+  check_style (
+      "{'code': <'too-few-hosts'>, 'found': <@u 0>, 'requested': <@u 1>,"
+      " 'unusable': <[('elm', {'code': <'too-expensive'>, 'price': <@t 2000>,"
+      " 'max-price': <@t 1000>}), ('fir', {'code': <'too-little-memory'>,"
+      " 'bytes': <@t 1073741824>, 'requested': <@t 2147483648>}), ('yew',"
+      " {'code': <'wrong-architecture'>, 'arch': <''>, 'needed': <'x86_64'>})]>}",
+      INF_CAUSE_STYLE_DETAILED,
+      "not enough hosts: 0 of 1 available (elm: costs 0.002 per second, your limit is 0.001;"
+      " fir: 1024 MiB of memory, 2048 needed; yew: architecture is unknown, x86_64 needed); run "
+      "'infinity host start' on more nodes");
+  check ("{'code': <'too-few-credits'>, 'free': <@t 1000000>, 'needed': <@t 2500000>,"
+         " 'price': <@t 250000>}",
+         "Not enough credits: 1 available, 2.5 needed to start (0.25 per second).");
+  check ("{'code': <'cannot-launch'>, 'detail': <'open-mpi: missing'>}",
+         "This node cannot launch jobs: open-mpi: missing.");
+}
+
+static void
+test_losses (void)
+{
+  check ("{'code': <'host-died'>, 'host': <'elm'>, 'phase': <'running'>, 'detail': <''>}",
+         "Host elm died while the program was running.");
+  check ("{'code': <'link-lost'>, 'host': <'elm'>, 'phase': <'settling'>}",
+         "Lost the connection to host elm before its output files were downloaded.");
+  check ("{'code': <'host-stopped'>, 'host': <'elm'>, 'phase': <'staging'>, 'detail': <'paused'>}",
+         "Host elm stopped the job while receiving the input files (paused).");
+  check ("{'code': <'host-stopped'>, 'host': <'elm'>, 'phase': <'collecting'>}",
+         "Host elm stopped the job.");
+  check ("{'code': <'host-refused'>, 'host': <'{detail}'>, 'detail': <'too\\nbusy'>}",
+         "Cannot get cores from {detail}: too busy.");
+  check ("{'code': <'launching-timeout'>}", "Timed out starting the program.");
+  check ("{'code': <'staging-failed'>, 'host': <''>}", "Cannot send the job's files.");
+}
+
+static void
+test_exits (void)
+{
+  check ("{'code': <'exited'>, 'status': <7>, 'detail': <'no luck!'>}",
+         "The program exited with status 7: no luck!");
+  check ("{'code': <'killed'>, 'signal': <9>, 'detail': <''>}",
+         "The program was killed by signal 9 (Killed).");
+  check ("{'code': <'bad-data'>, 'status': <65>}",
+         "The program rejected its input (exit status 65).");
+  check ("{'code': <'time-limit'>, 'us': <@t 3600000000>}", "Time limit of 1 h exceeded.");
+}
+
+static void
+test_styles (void)
+{
+  static const char both[]
+      = "{'code': <'no-other-hosts'>, 'first': <{'code': <'host-died'>, 'host': <'elm'>,"
+        " 'phase': <'running'>, 'detail': <'it restarted'>}>, 'then': <{'code': <'too-few-hosts'>,"
+        " 'found': <@u 1>, 'requested': <@u 2>, 'try': <'nodes'>, 'value': <@t 1>}>}";
+
+  check_style (both, INF_CAUSE_STYLE_MESSAGE,
+               "host elm died while the program was running (it restarted); cannot use other"
+               " hosts: not enough hosts: 1 of 2 available; try --nodes 1");
+  check_style (both, INF_CAUSE_STYLE_SENTENCE,
+               "Host elm died while the program was running (it restarted); cannot use other"
+               " hosts: not enough hosts: 1 of 2 available.");
+  check_style (both, INF_CAUSE_STYLE_SUMMARY,
+               "Host elm died while the program was running; cannot use other hosts: not"
+               " enough hosts: 1 of 2 available.");
+}
+
+/* Also shows that a cause without any fields can be explained. */
+static void
+test_every_code_has_a_text (void)
+{
+  for (InfCauseCode code = INF_CAUSE_NONE + 1; code < INF_N_CAUSES; code++)
+    {
+      g_autoptr (InfCause) cause = inf_cause_copy (&(InfCause){ code });
+      g_autofree char *text = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
+
+      g_assert_cmpint (cause->code, ==, code);
+      g_assert_true (*text && !strpbrk (text, "{}"));
+    }
+}
+
+/* An unknown cause has no text, so the app shows infinityd's message instead. */
+static void
+test_unknown_cause (void)
+{
+  g_autoptr (GVariant) deep = g_variant_ref_sink (g_variant_new_parsed ("{'code': <'restarted'>}"));
+
+  g_assert_null (inf_cause_from_variant (NULL));
+  check ("@a{sv} {}", NULL);
+  check ("{'code': <'of-tomorrow'>, 'detail': <'x'>}", NULL);
+  check ("{'code': <7>}", NULL);
+  check ("{'code': <'exited'>, 'status': <'seven'>}", NULL);
+  check ("{'code': <'too-few-hosts'>, 'unusable': <[('yew', {'code': <'of-tomorrow'>})]>}", NULL);
+  check ("{'code': <'no-other-hosts'>, 'first': <{'code': <'of-tomorrow'>}>,"
+         " 'then': <{'code': <'restarted'>}>}",
+         NULL);
+  for (guint i = 0; i < 10; i++)
+    {
+      GVariant *outer = g_variant_new_parsed (
+          "{'code': <'no-other-hosts'>, 'first': <%@a{sv}>, 'then': <%@a{sv}>}", deep, deep);
+      g_variant_unref (deep);
+      deep = g_variant_ref_sink (outer);
+    }
+  g_assert_null (inf_cause_from_variant (deep));
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/cause/hosts", test_hosts);
+  g_test_add_func ("/cause/losses", test_losses);
+  g_test_add_func ("/cause/exits", test_exits);
+  g_test_add_func ("/cause/styles", test_styles);
+  g_test_add_func ("/cause/every-code-has-a-text", test_every_code_has_a_text);
+  g_test_add_func ("/cause/unknown-cause", test_unknown_cause);
+  return g_test_run ();
+}
