@@ -1,6 +1,6 @@
 #include "cli/inf-cli.h"
 
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-help.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
@@ -173,7 +173,7 @@ inf_cli_run_command (const InfCommand *command, int argc, char **argv)
     status = command->is_strict
                  ? run_strict (command, argc, argv, g_strv_length (words + 1), &error)
                  : command->run (words + 1, &error);
-  inf_connection_close ();
+  inf_daemon_connection_close ();
   if (error)
     status = report_error (error, command->name);
   gboolean is_incomplete = has_invalid_reply && status == INF_EXIT_SUCCESS;

@@ -1,6 +1,6 @@
 #include "cli/inf-remote-call.h"
 
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-quantity.h"
@@ -17,7 +17,7 @@ const GOptionEntry inf_remote_options[] = {
 static GPtrArray *
 call_nodes (const InfRemoteRequest *request, GError **error)
 {
-  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) replies = NULL;
 
   if (!host

@@ -1,6 +1,6 @@
 #include "cli/inf-transfer-watch.h"
 
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-progress.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-signal-trap.h"
@@ -143,7 +143,7 @@ inf_transfer_watch (InfDBusFiles1 *files, const char *transfer, gboolean shows_p
                                       &watch);
   is_seen = find_transfer (&watch, error);
   if (is_seen && !watch.error && !(watch.last && watch.last->ended_unix > 0))
-    wait_for_end (&watch, inf_client_get_connection (inf_connection_open (NULL)));
+    wait_for_end (&watch, inf_client_get_connection (inf_daemon_connection_open (NULL)));
   g_signal_handler_disconnect (watch.files, handler);
   g_main_loop_unref (watch.loop);
   g_clear_pointer (&watch.progress, inf_progress_free);

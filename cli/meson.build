@@ -23,7 +23,7 @@ cli_src = files(
   'inf-argv.c',
   'inf-cli.c',
   'inf-command.c',
-  'inf-connection.c',
+  'inf-daemon-connection.c',
   'inf-copy-call.c',
   'inf-completion.c',
   'inf-dht-transfer.c',
@@ -75,7 +75,7 @@ cli_lib = static_library('inf-cli', cli_src,
 cli_dep = declare_dependency(
   link_with: cli_lib, include_directories: root_inc, dependencies: cli_deps)
 
-infinity_exe = executable('infinity', 'main.c', commit_src,
+infinity_exe = executable('infinity', 'infinity.c', commit_src,
   dependencies: cli_dep, install: true, install_dir: bin_dir)
 
 install_man('infinity.1')

@@ -4,7 +4,7 @@
     <file preprocess="xml-stripblanks" alias="inf-client-credits.ui">credits/inf-client-credits.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-transaction-row.ui">credits/inf-transaction-row.ui</file>
     <file preprocess="xml-stripblanks" alias="help.ui">inf-client-help.ui</file>
-    <file preprocess="xml-stripblanks" alias="inf-array-tasks.ui">jobs/inf-array-tasks.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-array-panel.ui">jobs/inf-array-panel.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-job-page.ui">jobs/inf-job-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-job-row.ui">jobs/inf-job-row.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-node-card.ui">jobs/inf-node-card.ui</file>

@@ -24,7 +24,7 @@ inf_job_context_new (const InfJobContext *parts)
     .balances = inf_balance_checker_ref (parts->balances),
     .provenance = inf_provenance_ref (parts->provenance),
     .software_finder = inf_software_finder_ref (parts->software_finder),
-    .software_cache = inf_software_cache_ref (parts->software_cache),
+    .file_cache = inf_file_cache_ref (parts->file_cache),
     .blocked_reason = g_strdup (parts->blocked_reason),
   };
   return context;
@@ -44,7 +44,7 @@ clear (gpointer data)
   InfJobContext *context = data;
 
   g_free ((char *)context->blocked_reason);
-  inf_software_cache_unref (context->software_cache);
+  inf_file_cache_unref (context->file_cache);
   inf_software_finder_unref (context->software_finder);
   inf_provenance_unref (context->provenance);
   inf_balance_checker_unref (context->balances);

@@ -10,7 +10,7 @@
 #include "grid/credits/inf-ledger.h"
 #include "grid/runtime/net/inf-job-net.h"
 #include "grid/software/detect/inf-software-finder.h"
-#include "grid/software/inf-software-cache.h"
+#include "grid/software/inf-file-cache.h"
 
 /**
  * InfJobContext:
@@ -20,7 +20,7 @@
  * @ledger: the node's account
  * @provenance: the files that this node's jobs wrote
  * @software_finder: finds the software of the jobs that this node submits
- * @software_cache: the software environments of the jobs that this node hosts
+ * @file_cache: the software environments of the jobs that this node hosts
  * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host jobs
  *
  * The node's services that job and lease code depends on. The fields are read-only. The context
@@ -42,7 +42,7 @@ typedef struct
   InfBalanceChecker *balances;
   InfProvenance *provenance;
   InfSoftwareFinder *software_finder;
-  InfSoftwareCache *software_cache;
+  InfFileCache *file_cache;
   const char *blocked_reason;
 } InfJobContext;
 

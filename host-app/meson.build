@@ -27,6 +27,6 @@ host_dep = declare_dependency(
   link_with: host_lib, sources: host_resources[1], include_directories: [root_inc, include_directories('.')],
   dependencies: widgets_dep)
 
-infinity_host = executable('infinity-host', 'main.c', commit_src,
+infinity_host = executable('infinity-host', 'infinity-host.c', commit_src,
   dependencies: host_dep, install: true, install_dir: bin_dir)
 install_man('infinity-host.1')

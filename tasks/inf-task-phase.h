@@ -2,7 +2,8 @@
 
 #include <stdbool.h>
 
-/* A part of a task that reports its progress repeatedly. Create it with inf_task_begin_phase(). */
+/* A part of a task that reports its progress repeatedly. Create it with
+ * inf_task_context_begin_phase(). */
 typedef struct
 {
   bool is_shown; /* only rank 0 prints */

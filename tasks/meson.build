@@ -50,7 +50,7 @@ tasks_lib = static_library('inf-tasks',
   'integers/inf-mpi-integer.c',
   'inf-mpi-wait.c',
   'integers/inf-rank-decimal.c',
-  'inf-task.c',
+  'inf-task-context.c',
   dependencies: [tasks_fetch_dep, mpi_dep])
 
 # Each task is a program and a translated catalog entry, which gettext reads as a desktop file.

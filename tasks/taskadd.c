@@ -10,7 +10,7 @@
 /* Writes the sum to the output file on rank 0, and tells all ranks whether that succeeded.
  * Collective. */
 static bool
-write_sum (const InfTask *task, InfOutputFile *file, const mpz_t total,
+write_sum (const InfTaskContext *task, InfOutputFile *file, const mpz_t total,
            const InfIntegerOptions *options, uint64_t n_integers, InfTaskError *error)
 {
   InfShortDecimal result = { .is_negative = mpz_sgn (total) < 0 };
@@ -26,14 +26,14 @@ write_sum (const InfTask *task, InfOutputFile *file, const mpz_t total,
         inf_output_file_commit (file, error);
       free (text);
     }
-  if (!inf_task_agree (task, error))
+  if (!inf_task_context_agree (task, error))
     return false;
   inf_integer_task_summarize (task, options, "added", "Sum", n_integers, &result);
   return true;
 }
 
 static bool
-add_integers (const InfTask *task, const InfIntegerOptions *options, InfTaskError *error)
+add_integers (const InfTaskContext *task, const InfIntegerOptions *options, InfTaskError *error)
 {
   InfOutputFile file = { .fd = -1 };
   InfSum sum;
@@ -46,11 +46,11 @@ add_integers (const InfTask *task, const InfIntegerOptions *options, InfTaskErro
   sink = inf_sum_sink (&sum);
   if (task->rank == 0)
     inf_output_file_open (&file, options->output, error);
-  if (inf_task_agree (task, error)
+  if (inf_task_context_agree (task, error)
       && inf_integer_source_feed (task, options, &sink, 0.98, &n_integers, error))
     {
       inf_sum_get (&sum, total);
-      inf_task_progress (task, 0.98, "combining partial sums");
+      inf_task_context_progress (task, 0.98, "combining partial sums");
       inf_mpi_reduce_integer (total, mpz_add, task->comm);
       write_sum (task, &file, total, options, n_integers, error);
     }

@@ -22,7 +22,7 @@
 /* The state of this rank's worker. */
 typedef struct
 {
-  const InfTask *task;
+  const InfTaskContext *task;
   InfFetcher *fetcher;
   bool is_over;
   bool is_last_sent;
@@ -62,7 +62,7 @@ read_list (const InfFetchOptions *options, InfFetchList *list, InfTaskError *err
 
 /* Gives all ranks the @bytes of rank 0. Collective. */
 static void
-broadcast (const InfTask *task, InfFetchBytes *bytes)
+broadcast (const InfTaskContext *task, InfFetchBytes *bytes)
 {
   uint64_t size_bytes = bytes->size_bytes;
 
@@ -74,11 +74,11 @@ broadcast (const InfTask *task, InfFetchBytes *bytes)
 
 /* Reads the headers and the data on rank 0, which has the files and standard input. Collective. */
 static bool
-prepare_request (const InfTask *task, InfFetchRequest *request, InfTaskError *error)
+prepare_request (const InfTaskContext *task, InfFetchRequest *request, InfTaskError *error)
 {
   if (task->rank == 0)
     inf_fetch_request_read (request, error);
-  if (!inf_task_agree (task, error))
+  if (!inf_task_context_agree (task, error))
     return false;
   broadcast (task, &request->header_lines);
   broadcast (task, &request->body);
@@ -171,7 +171,7 @@ fetch_all (Worker *self, InfFetchDispatcher *dispatcher, InfFetchOutput *output,
 
 /* Adds up the totals of all ranks on rank 0, and lists the first failures there. Collective. */
 static InfFetchTotals
-gather_totals (const InfTask *task, const InfFetchTotals *own)
+gather_totals (const InfTaskContext *task, const InfFetchTotals *own)
 {
   size_t n_ranks = task->rank == 0 ? (size_t)task->n_ranks : 0, n_listed = 0;
   InfFetchTotals *all = inf_task_alloc (n_ranks + 1, sizeof *all), sum = { 0 };
@@ -193,7 +193,7 @@ gather_totals (const InfTask *task, const InfFetchTotals *own)
 
 /* Prints the summary, or sets @error on all ranks if no URL was fetched. Collective. */
 static bool
-summarize (const InfTask *task, const InfFetcher *fetcher, const InfFetchOutput *output,
+summarize (const InfTaskContext *task, const InfFetcher *fetcher, const InfFetchOutput *output,
            InfTaskError *error)
 {
   InfFetchTotals sum = gather_totals (task, inf_fetcher_get_totals (fetcher));
@@ -201,23 +201,23 @@ summarize (const InfTask *task, const InfFetcher *fetcher, const InfFetchOutput 
 
   if (task->rank == 0 && sum.n_fetched + output->n_reused == 0)
     inf_task_error_set (error, INF_TASK_UNAVAILABLE, "no URL was fetched; see %s", output->path);
-  if (!inf_task_agree (task, error))
+  if (!inf_task_context_agree (task, error))
     return false;
   snprintf (text, sizeof text, "%" PRIu64, sum.n_fetched);
-  inf_task_answer (task, text, "Responses received");
+  inf_task_context_answer (task, text, "Responses received");
   snprintf (text, sizeof text,
             "fetched %" PRIu64 " URL%s on %d rank%s in %.4f s: %" PRIu64 " bytes, %" PRIu64
             " failed, see %s",
             sum.n_fetched, sum.n_fetched == 1 ? "" : "s", task->n_ranks,
-            task->n_ranks == 1 ? "" : "s", inf_task_elapsed_s (task), sum.n_body_bytes,
+            task->n_ranks == 1 ? "" : "s", inf_task_context_elapsed_s (task), sum.n_body_bytes,
             sum.n_failed, output->path);
-  inf_task_summarize (task, text);
+  inf_task_context_summarize (task, text);
   return true;
 }
 
 /* Fetches @list, which only rank 0 has, and reports the results. Collective. */
 static void
-fetch_list (const InfTask *task, const InfFetchRequest *request, InfFetchList *list,
+fetch_list (const InfTaskContext *task, const InfFetchRequest *request, InfFetchList *list,
             InfFetchOutput *output, InfTaskError *error)
 {
   const InfFetchOptions *options = request->options;
@@ -234,12 +234,12 @@ fetch_list (const InfTask *task, const InfFetchRequest *request, InfFetchList *l
     if (list->urls[i].is_malformed && !list->urls[i].is_done)
       inf_fetcher_reject (worker.fetcher, list->urls[i].text, list->urls[i].length);
   inf_fetch_output_flush (output, error);
-  if (inf_task_agree (task, error))
+  if (inf_task_context_agree (task, error))
     {
       if (task->rank == 0)
         dispatcher = inf_fetch_dispatcher_new (task, options, list);
       fetch_all (&worker, dispatcher, output, error);
-      if (inf_task_agree (task, error) && inf_fetch_output_join (output, task, error)
+      if (inf_task_context_agree (task, error) && inf_fetch_output_join (output, task, error)
           && summarize (task, worker.fetcher, output, error) && options->to_stdout)
         inf_body_printer_print (task, &store, list->n_urls, error);
     }
@@ -251,7 +251,7 @@ fetch_list (const InfTask *task, const InfFetchRequest *request, InfFetchList *l
 }
 
 static void
-fetch_and_report (const InfTask *task, const InfFetchOptions *options, InfTaskError *error)
+fetch_and_report (const InfTaskContext *task, const InfFetchOptions *options, InfTaskError *error)
 {
   InfFetchList list = { .urls = NULL };
   InfFetchOutput output = { .fd = -1 };
@@ -260,7 +260,8 @@ fetch_and_report (const InfTask *task, const InfFetchOptions *options, InfTaskEr
 
   if (prepare_request (task, &request, error) && task->rank == 0)
     text = read_list (options, &list, error);
-  if (inf_task_agree (task, error) && inf_fetch_output_open (&output, task, &list, options, error))
+  if (inf_task_context_agree (task, error)
+      && inf_fetch_output_open (&output, task, &list, options, error))
     fetch_list (task, &request, &list, &output, error);
   inf_fetch_output_close (&output);
   inf_fetch_request_clear (&request);
@@ -272,7 +273,7 @@ int
 main (int argc, char **argv)
 {
   InfFetchOptions options;
-  InfTask task;
+  InfTaskContext task;
   InfTaskError error = { .status = INF_TASK_OK };
   int status = INF_TASK_OK;
 
@@ -280,18 +281,18 @@ main (int argc, char **argv)
   inf_fetch_options_parse (argc, argv, &options, &error);
   if (error.status == INF_TASK_OK && (options.help || options.version))
     {
-      if (inf_task_is_first_process () && options.help)
+      if (inf_task_context_is_first_process () && options.help)
         inf_fetch_options_print_help ();
-      else if (inf_task_is_first_process ())
+      else if (inf_task_context_is_first_process ())
         printf ("taskfetch %s\n", INF_VERSION);
     }
   else
     {
-      inf_task_start (&task, "taskfetch", &argc, &argv);
+      inf_task_context_start (&task, "taskfetch", &argc, &argv);
       task.prints_data = options.to_stdout;
       if (error.status == INF_TASK_OK)
         fetch_and_report (&task, &options, &error);
-      status = inf_task_finish (&task, &error);
+      status = inf_task_context_finish (&task, &error);
     }
   inf_fetch_options_clear (&options);
   return status;

@@ -9,7 +9,7 @@
 /* Computes the product into rank 0's @value, and returns an upper bound on its length in bits.
  * Collective. */
 static size_t
-multiply (const InfTask *task, InfProduct *product, mpz_t value)
+multiply (const InfTaskContext *task, InfProduct *product, mpz_t value)
 {
   int is_zero = inf_product_is_zero (product);
   uint64_t n_bits;
@@ -21,35 +21,36 @@ multiply (const InfTask *task, InfProduct *product, mpz_t value)
       mpz_set_ui (value, 0);
       return 1;
     }
-  InfTaskPhase phase = inf_task_begin_phase (task, 0.02, 0.3, "multiplying on each rank");
+  InfTaskPhase phase = inf_task_context_begin_phase (task, 0.02, 0.3, "multiplying on each rank");
   inf_product_get (product, &phase, value);
   n_bits = mpz_sizeinbase (value, 2);
   MPI_Iallreduce (MPI_IN_PLACE, &n_bits, 1, MPI_UINT64_T, MPI_SUM, task->comm, &request);
   inf_mpi_wait (&request);
-  inf_task_progress (task, 0.3, "combining partial products");
+  inf_task_context_progress (task, 0.3, "combining partial products");
   inf_mpi_reduce_integer (value, mpz_mul, task->comm);
   return n_bits;
 }
 
 /* Writes the product, which is in rank 0's @value. Collective. */
 static bool
-write_product (const InfTask *task, InfOutputFile *file, mpz_t value, size_t max_bits,
+write_product (const InfTaskContext *task, InfOutputFile *file, mpz_t value, size_t max_bits,
                const InfIntegerOptions *options, uint64_t n_integers, InfTaskError *error)
 {
   InfShortDecimal result;
 
-  inf_task_progress (task, 0.4, "preparing the conversion to decimal");
+  inf_task_context_progress (task, 0.4, "preparing the conversion to decimal");
   inf_rank_decimal_write (task, value, max_bits, file, &result, error);
   if (task->rank == 0 && error->status == INF_TASK_OK)
     inf_output_file_commit (file, error);
-  if (!inf_task_agree (task, error))
+  if (!inf_task_context_agree (task, error))
     return false;
   inf_integer_task_summarize (task, options, "multiplied", "Product", n_integers, &result);
   return true;
 }
 
 static bool
-multiply_integers (const InfTask *task, const InfIntegerOptions *options, InfTaskError *error)
+multiply_integers (const InfTaskContext *task, const InfIntegerOptions *options,
+                   InfTaskError *error)
 {
   InfOutputFile file = { .fd = -1 };
   InfProduct product;
@@ -62,7 +63,7 @@ multiply_integers (const InfTask *task, const InfIntegerOptions *options, InfTas
   sink = inf_product_sink (&product);
   if (task->rank == 0)
     inf_output_file_open (&file, options->output, error);
-  if (inf_task_agree (task, error)
+  if (inf_task_context_agree (task, error)
       && inf_integer_source_feed (task, options, &sink, 0.02, &n_integers, error))
     {
       size_t max_bits = multiply (task, &product, value);

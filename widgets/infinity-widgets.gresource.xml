@@ -2,7 +2,7 @@
 <gresources>
   <gresource prefix="/org/infinitygrid/widgets">
     <file preprocess="xml-stripblanks" alias="inf-chat-page.ui">chat/inf-chat-page.ui</file>
-    <file preprocess="xml-stripblanks" alias="inf-chat-view.ui">chat/inf-chat-view.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-conversation-view.ui">chat/inf-conversation-view.ui</file>
     <file preprocess="xml-stripblanks">inf-credits-button.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-file-row.ui">files/inf-file-row.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-files-page.ui">files/inf-files-page.ui</file>

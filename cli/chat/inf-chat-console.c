@@ -2,7 +2,7 @@
 
 #include "cli/chat/inf-chat-screen.h"
 #include "cli/chat/inf-chat-text.h"
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-exit.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
@@ -478,9 +478,9 @@ console_clear (Console *console)
 int
 inf_chat_console (const char *room, gboolean is_json, GError **error)
 {
-  GDBusConnection *connection = inf_client_get_connection (inf_connection_open (NULL));
-  Console console
-      = { .chat = inf_client_get_chat (inf_connection_open (error), error), .is_json = is_json };
+  GDBusConnection *connection = inf_client_get_connection (inf_daemon_connection_open (NULL));
+  Console console = { .chat = inf_client_get_chat (inf_daemon_connection_open (error), error),
+                      .is_json = is_json };
 
   if (!console.chat)
     return INF_EXIT_FAILURE;

@@ -1,6 +1,6 @@
 #include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -23,7 +23,7 @@ static const InfColumn columns[] = {
 static InfDBusHost1 *
 get_host (GError **error)
 {
-  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (host)
     g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (host), TIMEOUT_MS);

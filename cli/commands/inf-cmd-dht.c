@@ -1,7 +1,7 @@
 #include "common/record/inf-record-json.h"
 #include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-dht-transfer.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
@@ -47,7 +47,7 @@ static const InfColumn stats_columns[] = {
 static InfDBusDht1 *
 open_dht (GError **error)
 {
-  return inf_client_get_dht (inf_connection_open (error), error);
+  return inf_client_get_dht (inf_daemon_connection_open (error), error);
 }
 
 static gboolean

@@ -1,6 +1,6 @@
 #include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"
 #include "cli/inf-progress.h"
@@ -182,7 +182,7 @@ static int
 print_own_files (GError **error)
 {
   g_autoptr (GVariant) list = NULL;
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   if (!files || !inf_dbus_files1_call_list_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
@@ -241,7 +241,7 @@ run_list (char **arguments, GError **error)
     return status;
   if (!arguments[0])
     return print_own_files (error);
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
   g_autoptr (GPtrArray) shared = files ? list_shared (files, arguments[0], error) : NULL;
   if (!shared)
     return INF_EXIT_FAILURE;
@@ -257,7 +257,7 @@ static int
 run_transfers (char **arguments, GError **error)
 {
   g_autoptr (GVariant) list = NULL;
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   if (!files || !inf_dbus_files1_call_list_transfers_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
@@ -275,7 +275,7 @@ run_search (char **arguments, GError **error)
 
   if (!inf_list_begin (found_columns, &status, error))
     return status;
-  files = inf_client_get_files (inf_connection_open (error), error);
+  files = inf_client_get_files (inf_daemon_connection_open (error), error);
   if (!files
       || !inf_dbus_files1_call_search_sync (files, (const char *const *)arguments, &found,
                                             &has_more, NULL, error))
@@ -320,7 +320,7 @@ add_file (InfDBusFiles1 *files, const char *path, const char *argument, GError *
 static int
 run_add (char **arguments, GError **error)
 {
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   for (guint i = 0; files && arguments[i]; i++)
     {
@@ -383,7 +383,8 @@ run_get (char **arguments, GError **error)
   g_autofree char *to = make_target (error);
   g_autoptr (InfTransferView) transfer = NULL;
   g_autofree char *id = NULL;
-  InfDBusFiles1 *files = to ? inf_client_get_files (inf_connection_open (error), error) : NULL;
+  InfDBusFiles1 *files
+      = to ? inf_client_get_files (inf_daemon_connection_open (error), error) : NULL;
   int number;
 
   if (!files)
@@ -404,7 +405,8 @@ static int
 run_accept (char **arguments, GError **error)
 {
   g_autofree char *to = make_target (error);
-  InfDBusFiles1 *files = to ? inf_client_get_files (inf_connection_open (error), error) : NULL;
+  InfDBusFiles1 *files
+      = to ? inf_client_get_files (inf_daemon_connection_open (error), error) : NULL;
   int number;
 
   if (!files || !inf_dbus_files1_call_accept_sync (files, arguments[0], to, NULL, error))
@@ -418,7 +420,8 @@ static int
 run_send (char **arguments, GError **error)
 {
   g_autofree char *path = make_path (arguments[0], error);
-  InfDBusFiles1 *files = path ? inf_client_get_files (inf_connection_open (error), error) : NULL;
+  InfDBusFiles1 *files
+      = path ? inf_client_get_files (inf_daemon_connection_open (error), error) : NULL;
 
   if (!files)
     return INF_EXIT_FAILURE;
@@ -447,7 +450,7 @@ run_send (char **arguments, GError **error)
 static int
 run_cancel (char **arguments, GError **error)
 {
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   if (!files || !inf_dbus_files1_call_cancel_transfer_sync (files, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
@@ -472,7 +475,7 @@ stop_sharing (InfDBusFiles1 *files, const char *name, GError **error)
 static int
 run_remove (char **arguments, GError **error)
 {
-  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   for (guint i = 0; files && arguments[i]; i++)
     {

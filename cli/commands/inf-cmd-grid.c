@@ -2,7 +2,7 @@
 #include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-handover.h"
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-passphrase.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -27,7 +27,7 @@ typedef gboolean (*GridChange) (InfDBusNode1 *node, char **arguments, GError **e
 static gboolean
 change_grid (GridChange change, char **arguments, GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
   g_autoptr (GError) reason = NULL;
 
   if (!node)
@@ -83,7 +83,7 @@ run_create (char **arguments, GError **error)
 static int
 revoke_invites (GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
   guint n_uses;
 
   if (!node || !inf_dbus_node1_call_withdraw_invites_sync (node, &n_uses, NULL, error))
@@ -122,7 +122,7 @@ run_invite (char **arguments, GError **error)
                            "--uses must be at least 1");
       return INF_EXIT_USAGE;
     }
-  node = inf_client_get_node (inf_connection_open (error), error);
+  node = inf_client_get_node (inf_daemon_connection_open (error), error);
   if (!node
       || !inf_dbus_node1_call_invite_sync (node, (guint32)lifetime_s, (guint32)opt_uses,
                                            opt_uses == 1 || opt_gives_grant, &token,

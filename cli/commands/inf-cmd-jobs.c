@@ -1,6 +1,6 @@
 #include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/job/inf-array-report.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-watch.h"
@@ -127,7 +127,7 @@ run_rows (char **arguments, GError **error)
     return inf_remote_call_list (INF_REMOTE_JOBS, error);
   if (!inf_list_begin (inf_job_columns, &status, error))
     return status;
-  jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   list = jobs ? list_rows (jobs, NULL, filter, error) : NULL;
   if (!list)
     return INF_EXIT_FAILURE;
@@ -146,7 +146,7 @@ static int
 run_show (char **arguments, GError **error)
 {
   g_autoptr (GVariant) reply = NULL;
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
 
   if (!jobs || !inf_dbus_jobs1_call_get_sync (jobs, arguments[0], &reply, NULL, error))
     return INF_EXIT_FAILURE;
@@ -162,7 +162,7 @@ run_show (char **arguments, GError **error)
 static int
 run_tasks (char **arguments, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) rows
       = jobs ? list_rows (jobs, arguments[0], opt_failed ? "failed" : "", error) : NULL;
 
@@ -239,7 +239,7 @@ run_log (char **arguments, GError **error)
 {
   g_autoptr (InfLogOutput) output = inf_log_output_new (STDOUT_FILENO);
   gboolean is_error;
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   const char *index;
 
   if (!jobs)
@@ -333,7 +333,7 @@ on_still_waiting (gpointer user_data)
 static int
 run_cancel (char **arguments, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   Cancellation all = { 0 };
 
   if (!jobs)
@@ -381,7 +381,7 @@ run_extend (char **arguments, GError **error)
   if (!(strpbrk (duration, ":-") ? inf_quantity_parse_slurm_time (duration, &extra_s, error)
                                  : inf_quantity_parse_duration (duration, &extra_s, error)))
     return INF_EXIT_USAGE;
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs)
     return INF_EXIT_FAILURE;
   g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (jobs), G_MAXINT);
@@ -443,7 +443,7 @@ retry_saving (InfDBusJobs1 *jobs, const char *name, int *ret_status, GError **er
 static int
 run_retry (char **arguments, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) reply = NULL;
 
   if (!jobs)
@@ -486,7 +486,7 @@ static int
 run_ls (char **arguments, GError **error)
 {
   g_autoptr (GVariant) files = NULL;
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
 
   if (!jobs || !inf_dbus_jobs1_call_list_files_sync (jobs, arguments[0], &files, NULL, error))
     return INF_EXIT_FAILURE;
@@ -507,7 +507,7 @@ write_all (const char *data, gsize size, GError **error)
 static int
 run_get (char **arguments, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   const char *path = arguments[1];
   guint64 offset = 0;
   gsize size = 1;
@@ -567,7 +567,8 @@ static int
 run_put (char **arguments, GError **error)
 {
   g_autoptr (GVariant) data = read_local_file (arguments[1], error);
-  InfDBusJobs1 *jobs = data ? inf_client_get_jobs (inf_connection_open (error), error) : NULL;
+  InfDBusJobs1 *jobs
+      = data ? inf_client_get_jobs (inf_daemon_connection_open (error), error) : NULL;
   g_autoptr (GVariant) spec = NULL;
 
   if (!jobs || !inf_dbus_jobs1_call_get_spec_sync (jobs, arguments[0], &spec, NULL, error))
@@ -613,7 +614,7 @@ run_rm (char **arguments, GError **error)
 
   if (!inf_older_than_parse (arguments, &before_unix_us, error))
     return INF_EXIT_USAGE;
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (jobs && !arguments[0])
     return remove_old (jobs, before_unix_us, error);
   for (guint i = 0; jobs && arguments[i]; i++)

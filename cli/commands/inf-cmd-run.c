@@ -1,6 +1,6 @@
 #include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-copy-call.h"
 #include "cli/job/inf-array-report.h"
 #include "cli/job/inf-cluster-options.h"
@@ -34,7 +34,7 @@
 static gboolean
 find_task (const char *program, InfTask **ret_task, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) reply = NULL;
   g_autoptr (GPtrArray) tasks = NULL;
 
@@ -275,7 +275,7 @@ warn_of_unknown_excluded (const InfJobSpec *spec, GError **error)
 
   if (!names[0])
     return TRUE;
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error)
       || !(peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error)))
     return FALSE;
@@ -290,7 +290,7 @@ warn_of_unknown_excluded (const InfJobSpec *spec, GError **error)
 static InfPlanView *
 fetch_plan (const InfJobSpec *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (InfPreviewView) preview = NULL;
   g_autoptr (GVariant) plan = NULL;
 
@@ -407,7 +407,7 @@ run_run (char **arguments, GError **error)
   g_autoptr (InfJobSpec) spec = build_spec (arguments, &task, error);
   gboolean reads_input = spec && !inf_job_spec_is_array (spec);
 
-  if (!spec || !inf_connection_open (error))
+  if (!spec || !inf_daemon_connection_open (error))
     return INF_EXIT_FAILURE;
   spec->is_attached = TRUE;
   if (!task && !inf_path_warnings_print (spec, error))
@@ -467,13 +467,13 @@ run_submit (char **arguments, GError **error)
   inf_job_options.is_waiting = TRUE;
   inf_list_options.is_quiet |= is_parsable;
   spec = build_spec (arguments, &task, error);
-  if (!spec || !inf_connection_open (error))
+  if (!spec || !inf_daemon_connection_open (error))
     return INF_EXIT_FAILURE;
   if (!task && !inf_path_warnings_print (spec, error))
     return fail_submission (spec, error);
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
-  jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs || !check_submit_input (task, spec, error) || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
   g_autoptr (GVariant) reply = inf_copy_call (

@@ -1,6 +1,6 @@
 #include "cli/job/inf-job-preview.h"
 
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
@@ -75,7 +75,7 @@ list_withheld (char **passed)
 InfPreviewView *
 inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) reply
       = jobs ? inf_copy_call (
             jobs, "Preview",

@@ -1,6 +1,6 @@
 #include "cli/job/inf-job-watch.h"
 
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/job/inf-log-output.h"
 #include "cli/job/inf-log-reader.h"
 #include "cli/inf-copy-call.h"
@@ -417,8 +417,8 @@ on_signal (int number, gpointer user_data)
 InfJobWatch *
 inf_job_watch_new (InfJobWatchFlags flags, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
-  InfDBusNode1 *node = jobs ? inf_client_get_node (inf_connection_open (NULL), error) : NULL;
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  InfDBusNode1 *node = jobs ? inf_client_get_node (inf_daemon_connection_open (NULL), error) : NULL;
   InfJobWatch *watch;
 
   if (!node)
@@ -448,8 +448,9 @@ inf_job_watch_new (InfJobWatchFlags flags, GError **error)
   watch->handlers[0] = g_signal_connect (jobs, "job-changed", G_CALLBACK (on_job_changed), watch);
   watch->handlers[1] = g_signal_connect (jobs, "log-appended", G_CALLBACK (on_log_appended), watch);
   g_signal_connect (node, "notify::state", G_CALLBACK (on_node_state), watch);
-  watch->closed_handler = g_signal_connect (inf_client_get_connection (inf_connection_open (NULL)),
-                                            "closed", G_CALLBACK (on_closed), watch);
+  watch->closed_handler
+      = g_signal_connect (inf_client_get_connection (inf_daemon_connection_open (NULL)), "closed",
+                          G_CALLBACK (on_closed), watch);
   watch->trap = inf_signal_trap_new (TRUE, on_signal, watch);
   /* SIGPIPE would kill this process before it could cancel the job. See handle_write_error(). */
   signal (SIGPIPE, SIG_IGN);
@@ -463,7 +464,7 @@ inf_job_watch_free (InfJobWatch *watch)
     return;
   g_signal_handler_disconnect (watch->jobs, watch->handlers[0]);
   g_signal_handler_disconnect (watch->jobs, watch->handlers[1]);
-  g_signal_handler_disconnect (inf_client_get_connection (inf_connection_open (NULL)),
+  g_signal_handler_disconnect (inf_client_get_connection (inf_daemon_connection_open (NULL)),
                                watch->closed_handler);
   g_signal_handlers_disconnect_by_data (watch->node, watch);
   inf_signal_trap_free (watch->trap);
@@ -572,7 +573,7 @@ gboolean
 inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanView *plan,
                       InfRunInput *input, GError **error)
 {
-  InfDBusCopies1 *copies = inf_client_get_copies (inf_connection_open (error), error);
+  InfDBusCopies1 *copies = inf_client_get_copies (inf_daemon_connection_open (error), error);
   gboolean is_copy_cancelled = FALSE;
 
   if (!copies || !send_submission (watch, spec, input, error))

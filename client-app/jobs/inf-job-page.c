@@ -1,13 +1,13 @@
 #include "client-app/jobs/inf-job-page.h"
 
-#include "client-app/jobs/inf-array-tasks.h"
+#include "client-app/jobs/inf-array-panel.h"
 #include "client-app/jobs/inf-client-log.h"
-#include "client-app/jobs/inf-download.h"
+#include "client-app/jobs/inf-result-download.h"
 #include "client-app/jobs/inf-job-details.h"
 #include "client-app/jobs/inf-job-result.h"
 #include "client-app/jobs/inf-live-file-group.h"
 #include "client-app/jobs/inf-node-card.h"
-#include "client-app/jobs/inf-output-file.h"
+#include "client-app/jobs/inf-output-item.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
 #include "widgets/preview/inf-preview.h"
@@ -24,7 +24,7 @@
  * InfJobPage:
  *
  * The page of one job. Its template binds to the job, an #InfJobDetails, an #InfJobResult and an
- * #InfDownload. The `job.*` actions belong to its parent.
+ * #InfResultDownload. The `job.*` actions belong to its parent.
  */
 struct _InfJobPage
 {
@@ -37,7 +37,7 @@ struct _InfJobPage
 
   InfJobDetails *details;
   InfJobResult *result;
-  InfDownload *download;
+  InfResultDownload *download;
   GtkNoSelection *files;
   GtkSliceListModel *nodes;
   GtkOrientable *steps;
@@ -68,7 +68,7 @@ update_details (gpointer user_data)
   gtk_widget_set_visible (GTK_WIDGET (self->tasks), has_tasks);
   if (has_tasks && !adw_bin_get_child (self->tasks))
     adw_bin_set_child (self->tasks,
-                       inf_array_tasks_new (inf_client_model_get_service (self->model), self->job));
+                       inf_array_panel_new (inf_client_model_get_service (self->model), self->job));
   inf_job_details_update (self->details, self->job, g_get_real_time ());
   inf_live_file_group_set_job (self->live_files, self->model,
                                is_running && !has_tasks ? self->job->view.id : NULL);
@@ -164,7 +164,7 @@ open_file (InfJobPage *self, const char *file)
 static void
 on_file_activated (InfJobPage *self, guint position)
 {
-  g_autoptr (InfOutputFile) file = g_list_model_get_item (G_LIST_MODEL (self->files), position);
+  g_autoptr (InfOutputItem) file = g_list_model_get_item (G_LIST_MODEL (self->files), position);
 
   open_file (self, file->view.name);
 }
@@ -190,8 +190,8 @@ activate_download (GtkWidget *widget, const char *action, GVariant *parameter)
     g_variant_get (parameter, "(&s)", &file);
   else if (outputs->len == 1)
     file = ((const InfOutputFileView *)outputs->pdata[0])->name;
-  inf_download_export (self->download, get_window (widget), self->model, self->result->view.name,
-                       file);
+  inf_result_download_export (self->download, get_window (widget), self->model,
+                              self->result->view.name, file);
 }
 
 static void
@@ -199,8 +199,8 @@ activate_archive (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfJobPage *self = INF_JOB_PAGE (widget);
 
-  inf_download_archive (self->download, get_window (widget), self->model, self->result->view.name,
-                        g_variant_get_string (parameter, NULL));
+  inf_result_download_archive (self->download, get_window (widget), self->model,
+                               self->result->view.name, g_variant_get_string (parameter, NULL));
 }
 
 static void
@@ -266,12 +266,12 @@ inf_job_page_class_init (InfJobPageClass *klass)
   widget_class->unmap = inf_job_page_unmap;
   inf_property_install_object (klass, "job", INF_TYPE_JOB_ITEM, offsetof (InfJobPage, job));
 
-  g_type_ensure (INF_TYPE_DOWNLOAD);
+  g_type_ensure (INF_TYPE_RESULT_DOWNLOAD);
   g_type_ensure (INF_TYPE_JOB_DETAILS);
   g_type_ensure (INF_TYPE_JOB_RESULT);
   g_type_ensure (INF_TYPE_LIVE_FILE_GROUP);
   g_type_ensure (INF_TYPE_LOG_VIEW);
-  g_type_ensure (INF_TYPE_OUTPUT_FILE);
+  g_type_ensure (INF_TYPE_OUTPUT_ITEM);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-job-page.ui");
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, details);
@@ -291,7 +291,7 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_result_changed);
   gtk_widget_class_bind_template_callback (widget_class, on_file_activated);
   gtk_widget_class_bind_template_callback (widget_class, show_all_nodes);
-  gtk_widget_class_bind_template_callback (widget_class, inf_download_cancel);
+  gtk_widget_class_bind_template_callback (widget_class, inf_result_download_cancel);
 
   gtk_widget_class_install_action (widget_class, "result.open-file", "(s)", activate_open);
   gtk_widget_class_install_action (widget_class, "result.download-file", "(s)", activate_download);

@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-job-result.h"
 
-#include "client-app/jobs/inf-output-file.h"
+#include "client-app/jobs/inf-output-item.h"
 #include "libinfinity/client/inf-reply.h"
 
 #include <glib/gi18n.h>
@@ -100,7 +100,7 @@ set_checks (InfJobResult *self, GHashTable *checks)
   self->n_damaged = 0;
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self->files)); i++)
     {
-      g_autoptr (InfOutputFile) file = g_list_model_get_item (G_LIST_MODEL (self->files), i);
+      g_autoptr (InfOutputItem) file = g_list_model_get_item (G_LIST_MODEL (self->files), i);
       const InfOutputCheckView *check
           = checks ? g_hash_table_lookup (checks, file->view.name) : NULL;
 
@@ -151,7 +151,7 @@ on_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
     return;
   inf_item_update (self, reply);
   for (guint i = 0; i < self->view.outputs->len; i++)
-    g_ptr_array_add (files, inf_output_file_new (self->view.outputs->pdata[i]));
+    g_ptr_array_add (files, inf_output_item_new (self->view.outputs->pdata[i]));
   g_list_store_splice (self->files, 0, g_list_model_get_n_items (G_LIST_MODEL (self->files)),
                        files->pdata, files->len);
   inf_job_result_verify (self);
@@ -174,7 +174,7 @@ inf_job_result_load (InfJobResult *self, InfClientModel *model, const char *name
   inf_item_set_record (self, &(InfResultView){ 0 });
 }
 
-/* Returns (transfer none) a list of #InfOutputFile. */
+/* Returns (transfer none) a list of #InfOutputItem. */
 GListModel *
 inf_job_result_get_files (InfJobResult *self)
 {
@@ -205,5 +205,5 @@ inf_job_result_class_init (InfJobResultClass *klass)
 static void
 inf_job_result_init (InfJobResult *self)
 {
-  self->files = g_list_store_new (INF_TYPE_OUTPUT_FILE);
+  self->files = g_list_store_new (INF_TYPE_OUTPUT_ITEM);
 }

@@ -18,7 +18,7 @@ struct _InfJobResult
   InfResultView view;
   InfClientModel *model;
   GCancellable *cancellable;
-  GListStore *files; /* of InfOutputFile */
+  GListStore *files; /* of InfOutputItem */
   char *error;       /* why loading or verifying failed, or NULL */
   guint n_damaged;   /* found by the last verification */
 

@@ -218,12 +218,12 @@ static GtkWidget *
 create_input_row (gpointer input, gpointer self)
 {
   /* A job script sends its whole folder, which is "." in the job. */
-  g_autofree char *name = g_str_equal (INF_INPUT_FILE (input)->name, ".")
-                              ? g_filename_display_basename (INF_INPUT_FILE (input)->path)
-                              : g_strdup (INF_INPUT_FILE (input)->name);
+  g_autofree char *name = g_str_equal (INF_INPUT_ITEM (input)->name, ".")
+                              ? g_filename_display_basename (INF_INPUT_ITEM (input)->path)
+                              : g_strdup (INF_INPUT_ITEM (input)->name);
   g_autofree char *removal = g_strdup_printf (_ ("Remove %s"), name);
   GtkWidget *row = g_object_new (ADW_TYPE_ACTION_ROW, "use-markup", FALSE, "tooltip-text",
-                                 INF_INPUT_FILE (input)->path, NULL);
+                                 INF_INPUT_ITEM (input)->path, NULL);
   GtkWidget *button
       = g_object_new (GTK_TYPE_BUTTON, "label", _ ("Remove"), "valign", GTK_ALIGN_CENTER, NULL);
 

@@ -146,16 +146,16 @@ count_inputs (InfJobDraft *self)
 }
 
 /* Returns (transfer none) the input at @index, or %NULL. */
-static InfInputFile *
+static InfInputItem *
 get_input (InfJobDraft *self, guint index)
 {
-  g_autoptr (InfInputFile) input = g_list_model_get_item (G_LIST_MODEL (self->form->inputs), index);
+  g_autoptr (InfInputItem) input = g_list_model_get_item (G_LIST_MODEL (self->form->inputs), index);
 
   return input;
 }
 
 /* Finds an input by its local path, or else by its name in the job. */
-static InfInputFile *
+static InfInputItem *
 find_input (InfJobDraft *self, const char *path, const char *name)
 {
   for (guint i = 0; i < count_inputs (self); i++)
@@ -247,7 +247,7 @@ write_inputs (InfJobDraft *self, InfJobSpec *spec)
 
   for (guint i = 0; i < count_inputs (self); i++)
     {
-      InfInputFile *input = get_input (self, i);
+      InfInputItem *input = get_input (self, i);
 
       if (!input->is_checked)
         return FALSE;
@@ -521,7 +521,7 @@ on_input_checked (InfJobDraft *self)
 static void
 append_input (InfJobDraft *self, const char *name, const char *path)
 {
-  g_autoptr (InfInputFile) input = inf_input_file_new (name, path);
+  g_autoptr (InfInputItem) input = inf_input_item_new (name, path);
 
   g_signal_connect_object (input, "notify::checked", G_CALLBACK (on_input_checked), self,
                            G_CONNECT_SWAPPED);
@@ -529,11 +529,11 @@ append_input (InfJobDraft *self, const char *name, const char *path)
 }
 
 static void
-remove_input (InfJobDraft *self, InfInputFile *input)
+remove_input (InfJobDraft *self, InfInputItem *input)
 {
   guint index;
 
-  inf_input_file_cancel (input);
+  inf_input_item_cancel (input);
   if (g_list_store_find (self->form->inputs, input, &index))
     g_list_store_remove (self->form->inputs, index);
 }
@@ -543,9 +543,9 @@ remove_all_inputs (InfJobForm *form)
 {
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (form->inputs)); i++)
     {
-      g_autoptr (InfInputFile) input = g_list_model_get_item (G_LIST_MODEL (form->inputs), i);
+      g_autoptr (InfInputItem) input = g_list_model_get_item (G_LIST_MODEL (form->inputs), i);
 
-      inf_input_file_cancel (input);
+      inf_input_item_cancel (input);
     }
   g_list_store_remove_all (form->inputs);
 }
@@ -582,7 +582,7 @@ select_form (InfJobDraft *self, char *id)
     return;
   self->form = g_new (InfJobForm, 1);
   *self->form = (InfJobForm){ g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free),
-                              g_list_store_new (INF_TYPE_INPUT_FILE), g_get_environ () };
+                              g_list_store_new (INF_TYPE_INPUT_ITEM), g_get_environ () };
   g_hash_table_insert (self->forms, g_strdup (id), self->form);
 }
 
@@ -591,7 +591,7 @@ static void
 connect_input (InfJobDraft *self)
 {
   const InfTask *task = inf_job_draft_get_task (self);
-  InfInputFile *first = get_input (self, 0);
+  InfInputItem *first = get_input (self, 0);
 
   if (task && task->input)
     set_value (self, task->input->id, first ? first->name : "");
@@ -801,7 +801,7 @@ inf_job_draft_is_excluded (InfJobDraft *self, const char *field)
   return other && *text && !g_str_equal (text, other->initial);
 }
 
-/* Returns (transfer none) a list of #InfInputFile. */
+/* Returns (transfer none) a list of #InfInputItem. */
 GListModel *
 inf_job_draft_get_inputs (InfJobDraft *self)
 {
@@ -829,7 +829,7 @@ inf_job_draft_add_input (InfJobDraft *self, const char *path)
 }
 
 void
-inf_job_draft_remove_input (InfJobDraft *self, InfInputFile *input)
+inf_job_draft_remove_input (InfJobDraft *self, InfInputItem *input)
 {
   remove_input (self, input);
   connect_input (self);
@@ -893,7 +893,7 @@ read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char
       return TRUE;
     }
   /* An argument alone must never cause a file to be sent; only inputs are reviewed. */
-  InfInputFile *input = find_input (self, NULL, file);
+  InfInputItem *input = find_input (self, NULL, file);
   if (!input)
     return FALSE;
   set_value (self, parameter->id, input->path);

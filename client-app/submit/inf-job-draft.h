@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client-app/submit/inf-input-file.h"
+#include "client-app/submit/inf-input-item.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/spec/inf-task.h"
 
@@ -13,7 +13,7 @@ G_DECLARE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF, JOB_DRAFT, InfItem)
 typedef struct
 {
   GHashTable *values;   /* field to text */
-  GListStore *inputs;   /* InfInputFile */
+  GListStore *inputs;   /* InfInputItem */
   char **environment;   /* of this app, or of the job that is being edited */
   char *loaded_program; /* as it was reviewed, whatever its text would mean; or NULL */
   char *script_problem; /* why the program, a job script, cannot run; or NULL */
@@ -83,7 +83,7 @@ gboolean inf_job_draft_is_excluded (InfJobDraft *self, const char *field);
 
 GListModel *inf_job_draft_get_inputs (InfJobDraft *self);
 void inf_job_draft_add_input (InfJobDraft *self, const char *path);
-void inf_job_draft_remove_input (InfJobDraft *self, InfInputFile *input);
+void inf_job_draft_remove_input (InfJobDraft *self, InfInputItem *input);
 void inf_job_draft_clear_inputs (InfJobDraft *self);
 
 void inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec);

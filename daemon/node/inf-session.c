@@ -87,7 +87,7 @@ create_context (InfSession *self)
     .balances = self->balances,
     .provenance = storage->provenance,
     .software_finder = storage->software_finder,
-    .software_cache = storage->software_cache,
+    .file_cache = storage->file_cache,
     .blocked_reason = self->parts.machine->blocked_reason,
   };
 

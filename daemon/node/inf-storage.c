@@ -22,13 +22,13 @@ inf_storage_open (const char *state_dir, GError **error)
 
   self->state_dir = g_strdup (state_dir);
   if (!(self->store = inf_store_new (objects, error))
-      || !(self->software_cache = inf_software_cache_new (software, self->store, error))
+      || !(self->file_cache = inf_file_cache_new (software, self->store, error))
       || !(self->provenance = inf_provenance_open (provenance, error))
       || !(self->job_store = inf_job_store_open (jobs, error)))
     return NULL;
   inf_store_defer_removal (self->store);
   self->software_finder
-      = inf_software_finder_new (local_software, self->software_cache, self->provenance);
+      = inf_software_finder_new (local_software, self->file_cache, self->provenance);
   self->results = inf_results_new (results, self->provenance);
   if (!has_provenance && !inf_results_record_all (self->results, error))
     return NULL;
@@ -38,7 +38,7 @@ inf_storage_open (const char *state_dir, GError **error)
   self->traffic = inf_traffic_new (traffic);
   self->folders = inf_shared_folders_new (state_dir, self->store);
   self->owner_files = inf_owner_files_new (files, self->store);
-  inf_software_cache_start (self->software_cache);
+  inf_file_cache_start (self->file_cache);
   inf_shared_folders_start (self->folders, self->owner_files);
   self->transfers = inf_transfer_queue_new (self->store, self->owner_files);
   self->copies = inf_copy_tracker_new ();
@@ -57,7 +57,7 @@ inf_storage_free (InfStorage *self)
   g_clear_pointer (&self->owner_files, inf_owner_files_free);
   g_clear_pointer (&self->result_writer, inf_result_writer_free);
   g_clear_pointer (&self->results, inf_results_unref);
-  g_clear_pointer (&self->software_cache, inf_software_cache_unref);
+  g_clear_pointer (&self->file_cache, inf_file_cache_unref);
   g_clear_pointer (&self->software_finder, inf_software_finder_unref);
   g_clear_pointer (&self->provenance, inf_provenance_unref);
   g_clear_pointer (&self->job_store, inf_job_store_unref);

@@ -4,7 +4,7 @@
 #include "grid/submit/collect/inf-result-writer.h"
 #include "results/inf-provenance.h"
 #include "grid/software/detect/inf-software-finder.h"
-#include "grid/software/inf-software-cache.h"
+#include "grid/software/inf-file-cache.h"
 #include "discovery/files/inf-shared-folders.h"
 #include "discovery/files/inf-transfer-queue.h"
 
@@ -21,7 +21,7 @@ typedef struct
 {
   char *state_dir;
   InfStore *store;
-  InfSoftwareCache *software_cache;
+  InfFileCache *file_cache;
   InfSoftwareFinder *software_finder;
   InfJobStore *job_store;
   InfProvenance *provenance;

@@ -1,6 +1,6 @@
 /* Fills one entry of the cache: finds its content, receives the rest, and builds its tree. */
 
-#include "grid/software/inf-software-cache-private.h"
+#include "grid/software/inf-file-cache-private.h"
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
@@ -33,7 +33,7 @@ typedef struct
 
 struct _InfCachedSoftware
 {
-  InfSoftwareCache *cache;
+  InfFileCache *cache;
   InfCacheEntry *entry;
   InfManifest *manifest;
   InfTreePlan plan;
@@ -118,7 +118,7 @@ plan_entry (InfCachedSoftware *software)
       if (!need && has_content (file))
         {
           need = g_new0 (Need, 1);
-          need->content = inf_software_cache_add_content (software->cache, entry, file);
+          need->content = inf_file_cache_add_content (software->cache, entry, file);
           need->index = i;
           g_ptr_array_add (software->needs, need);
           g_hash_table_insert (software->needs_by_key, &need->content->object, need);
@@ -133,14 +133,14 @@ plan_entry (InfCachedSoftware *software)
     }
   if (entry->state == INF_CACHE_ENTRY_INCOMPLETE)
     entry->tree_bytes = tree_bytes;
-  inf_software_cache_drop_contents (software->cache, entry, n_old);
+  inf_file_cache_drop_contents (software->cache, entry, n_old);
 }
 
 /* Reserves the space of an incomplete entry and saves it. Needs the lock. */
 static gboolean
 reserve_entry (InfCachedSoftware *software, GError **error)
 {
-  InfSoftwareCache *cache = software->cache;
+  InfFileCache *cache = software->cache;
   InfCacheEntry *entry = software->entry;
   g_autoptr (GBytes) manifest = inf_manifest_encode (software->manifest);
 
@@ -149,22 +149,22 @@ reserve_entry (InfCachedSoftware *software, GError **error)
       = inf_content_file_get_disk_bytes (1)
         + inf_content_file_get_disk_bytes (g_bytes_get_size (manifest))
         + inf_content_file_get_disk_bytes ((entry->contents->len + 5) * sizeof (InfObject));
-  return inf_software_cache_make_space (cache, software->space_bytes, error)
+  return inf_file_cache_make_space (cache, software->space_bytes, error)
          && (g_mkdir_with_parents (cache->tmp_dir, 0700) == 0
              || inf_content_file_set_error (error, errno))
          && inf_cache_entry_write (entry, "manifest", manifest, error)
-         && inf_software_cache_save_entry (entry, error);
+         && inf_file_cache_save_entry (entry, error);
 }
 
 static gboolean
 pin_entry (InfCachedSoftware *software, const guint8 *id, const InfPeerId *submitter,
            GError **error)
 {
-  InfSoftwareCache *cache = software->cache;
+  InfFileCache *cache = software->cache;
   g_autofree char *name = dup_entry_name (software, id, submitter);
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
   gboolean is_new = !g_hash_table_contains (cache->entries, name);
-  InfCacheEntry *entry = inf_software_cache_use_entry (
+  InfCacheEntry *entry = inf_file_cache_use_entry (
       cache, name, software->plan.is_layer ? INF_CACHE_LAYER : INF_CACHE_ROOT, submitter);
 
   memcpy (entry->id.bytes, id, sizeof entry->id);
@@ -176,15 +176,15 @@ pin_entry (InfCachedSoftware *software, const guint8 *id, const InfPeerId *submi
     {
       software->was_complete = TRUE;
       return cache->used_bytes <= software->space_bytes
-             || inf_software_cache_make_space (cache, software->space_bytes, error);
+             || inf_file_cache_make_space (cache, software->space_bytes, error);
     }
   if (reserve_entry (software, error))
     return TRUE;
   software->entry = NULL;
   g_atomic_int_add (&entry->n_pins, -1);
   if (is_new)
-    inf_software_cache_remove_entry (cache, entry);
-  inf_software_cache_count (cache);
+    inf_file_cache_remove_entry (cache, entry);
+  inf_file_cache_count (cache);
   return FALSE;
 }
 
@@ -214,7 +214,7 @@ static gboolean
 receive (InfCachedSoftware *software, Need *need, InfSoftwareReadFunc read, gpointer data,
          InfCopy *copy, GError **error)
 {
-  InfSoftwareCache *cache = software->cache;
+  InfFileCache *cache = software->cache;
   InfContent *content = need->content;
   const InfTreeEntry *file = get_file (software, need->index);
   char *path = NULL;
@@ -250,7 +250,7 @@ receive (InfCachedSoftware *software, Need *need, InfSoftwareReadFunc read, gpoi
 static gboolean
 find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **error)
 {
-  InfSoftwareCache *cache = software->cache;
+  InfFileCache *cache = software->cache;
   InfContent *content = need->content;
   g_autoptr (GError) damage = NULL;
 
@@ -263,7 +263,7 @@ find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **
                     : !is_software               ? NEED_MISSING
                                                  : NEED_UNPROVEN;
   g_mutex_unlock (&cache->lock);
-  if (is_present && inf_software_cache_check_content (cache, &content->object, copy, &damage))
+  if (is_present && inf_file_cache_check_content (cache, &content->object, copy, &damage))
     need->state = state;
   if (!damage || inf_error_is_not_found (damage))
     return inf_copy_advance (copy, 0, error);
@@ -300,7 +300,7 @@ find_locally (InfCachedSoftware *software, InfCopy *copy, GError **error)
 }
 
 /**
- * inf_software_cache_open:
+ * inf_file_cache_open:
  * @id: the hash of the encoded @manifest, which the caller has verified
  * @can_overlay: whether sandboxes can use overlayfs
  * @space_bytes: the disk space that the whole cache may use
@@ -314,13 +314,13 @@ find_locally (InfCachedSoftware *software, InfCopy *copy, GError **error)
  * Returns: (transfer full) (nullable): the pin, which keeps @cache alive
  */
 InfCachedSoftware *
-inf_software_cache_open (InfSoftwareCache *cache, const guint8 id[INF_SHA256_SIZE_BYTES],
-                         InfManifest *manifest, const InfPeerId *submitter, gboolean can_overlay,
-                         guint64 space_bytes, InfCopy *copy, GError **error)
+inf_file_cache_open (InfFileCache *cache, const guint8 id[INF_SHA256_SIZE_BYTES],
+                     InfManifest *manifest, const InfPeerId *submitter, gboolean can_overlay,
+                     guint64 space_bytes, InfCopy *copy, GError **error)
 {
   g_autoptr (InfCachedSoftware) software = g_new0 (InfCachedSoftware, 1);
 
-  software->cache = inf_software_cache_ref (cache);
+  software->cache = inf_file_cache_ref (cache);
   software->manifest = inf_manifest_ref (manifest);
   software->space_bytes = space_bytes;
   software->needs = g_ptr_array_new_with_free_func (g_free);
@@ -341,7 +341,7 @@ inf_cached_software_free (InfCachedSoftware *software)
   g_ptr_array_unref (software->needs);
   if (software->entry)
     g_atomic_int_add (&software->entry->n_pins, -1);
-  inf_software_cache_unref (software->cache);
+  inf_file_cache_unref (software->cache);
   inf_manifest_unref (software->manifest);
   g_free (software->plan.is_included);
   g_free (software->tree);
@@ -367,7 +367,7 @@ inf_cached_software_describe (InfCachedSoftware *software, const char *program_n
       g_string_append_printf (text, "%s%s", text->len > 0 ? ", " : "",
                               strrchr (points->pdata[i], '/') + 1);
 
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (software->cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (software->cache);
   /* The record is saved again when the tree has been synced. */
   inf_cache_entry_describe (software->entry, text->str);
 }
@@ -483,8 +483,8 @@ inf_cached_software_open_content (InfCachedSoftware *software, guint index, GErr
 static gboolean
 reserve_copy (InfCachedSoftware *software, const InfTreeEntry *file, GError **error)
 {
-  InfSoftwareCache *cache = software->cache;
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  InfFileCache *cache = software->cache;
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
   guint64 disk_bytes = inf_content_file_get_disk_bytes (file->object.size_bytes);
   InfFreeSpace space = inf_free_space_measure (cache->entries_dir);
 
@@ -493,7 +493,7 @@ reserve_copy (InfCachedSoftware *software, const InfTreeEntry *file, GError **er
   if (space.n_bytes < (gint64)disk_bytes || space.n_inodes < 1)
     return inf_content_file_set_error (error, ENOSPC);
   return cache->used_bytes <= software->space_bytes
-         || inf_software_cache_make_space (cache, software->space_bytes, error);
+         || inf_file_cache_make_space (cache, software->space_bytes, error);
 }
 
 static gboolean
@@ -563,11 +563,11 @@ build_tree (InfCachedSoftware *software, InfCopy *copy, GError **error)
 gboolean
 inf_cached_software_commit (InfCachedSoftware *software, InfCopy *copy, GError **error)
 {
-  InfSoftwareCache *cache = software->cache;
+  InfFileCache *cache = software->cache;
   InfCacheEntry *entry = software->entry;
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
 
-  if (!inf_software_cache_await_entry (cache, entry, copy, error))
+  if (!inf_file_cache_await_entry (cache, entry, copy, error))
     return FALSE;
   if (entry->state != INF_CACHE_ENTRY_INCOMPLETE)
     return TRUE;
@@ -592,7 +592,7 @@ inf_cached_software_commit (InfCachedSoftware *software, InfCopy *copy, GError *
   g_mutex_lock (&cache->lock);
   entry->state = INF_CACHE_ENTRY_INCOMPLETE;
   if (is_built)
-    inf_software_cache_finish_entry (cache, entry);
+    inf_file_cache_finish_entry (cache, entry);
   g_cond_broadcast (&cache->has_changed);
   return is_built;
 }

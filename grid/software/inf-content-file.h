@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "grid/software/inf-software-cache.h"
+#include "grid/software/inf-file-cache.h"
 
 /* Reads and writes the files of the cache. All functions block. */
 

@@ -162,10 +162,10 @@ store_file (Reader *reader, InfTreeEntry *file, GError **error)
   char *path = inf_content_file_write (store, file, read_file_data, reader, unpacker->copy, error);
   if (!path)
     return FALSE;
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (unpacker->cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (unpacker->cache);
   if (!inf_store_adopt_cached (store, path, &file->object.id, error))
     return FALSE;
-  inf_software_cache_add_content (unpacker->cache, unpacker->entry, file)->is_present = TRUE;
+  inf_file_cache_add_content (unpacker->cache, unpacker->entry, file)->is_present = TRUE;
   return TRUE;
 }
 

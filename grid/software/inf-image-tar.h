@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/software/inf-image-tree.h"
-#include "grid/software/inf-software-cache-private.h"
+#include "grid/software/inf-file-cache-private.h"
 
 /**
  * InfImageUnpacker:
@@ -15,7 +15,7 @@
  */
 typedef struct
 {
-  InfSoftwareCache *cache;
+  InfFileCache *cache;
   InfCacheEntry *entry;
   InfCopy *copy;
   guint64 max_bytes;

@@ -136,7 +136,7 @@ find_launcher (InfSoftware *software)
  * Returns: (transfer full) (nullable): the environment, without parts or a content directory
  */
 InfSoftware *
-inf_image_unpack (int fd, guint64 size_bytes, InfSoftwareCache *cache, InfCacheEntry *entry,
+inf_image_unpack (int fd, guint64 size_bytes, InfFileCache *cache, InfCacheEntry *entry,
                   InfCopy *copy, GError **error)
 {
   InfImageUnpacker unpacker = {

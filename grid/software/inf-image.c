@@ -52,7 +52,7 @@ load_image (const InfCacheEntry *entry)
 /* Also drops the layers' archives, and the files that later layers have replaced. Needs the lock.
  */
 static gboolean
-save_image (InfSoftwareCache *cache, InfCacheEntry *entry, InfSoftware *software, GError **error)
+save_image (InfFileCache *cache, InfCacheEntry *entry, InfSoftware *software, GError **error)
 {
   InfSoftwarePart *part
       = inf_software_add_part (software, INF_SOFTWARE_PART_IMAGE, entry->archive, NULL);
@@ -63,8 +63,8 @@ save_image (InfSoftwareCache *cache, InfCacheEntry *entry, InfSoftware *software
 
   for (guint i = 0; i < tree->len; i++)
     if (inf_tree_get (tree, i)->kind == INF_ENTRY_FILE)
-      inf_software_cache_add_content (cache, entry, tree->pdata[i]);
-  inf_software_cache_drop_contents (cache, entry, n_unpacked);
+      inf_file_cache_add_content (cache, entry, tree->pdata[i]);
+  inf_file_cache_drop_contents (cache, entry, n_unpacked);
   part->size_bytes = software->manifest->content_bytes;
   part->n_files = entry->n_files = entry->contents->len;
   entry->record_bytes = inf_content_file_get_disk_bytes (g_bytes_get_size (manifest)
@@ -79,19 +79,19 @@ save_image (InfSoftwareCache *cache, InfCacheEntry *entry, InfSoftware *software
 
 /* Needs the lock, and releases it while it works. */
 static InfSoftware *
-unpack (InfSoftwareCache *cache, InfCacheEntry *entry, int fd, guint64 size_bytes, InfCopy *copy,
+unpack (InfFileCache *cache, InfCacheEntry *entry, int fd, guint64 size_bytes, InfCopy *copy,
         GError **error)
 {
   struct stat now;
 
   entry->state = INF_CACHE_ENTRY_BUILDING;
-  inf_software_cache_remove_replaced (cache, entry);
+  inf_file_cache_remove_replaced (cache, entry);
   gint64 space_bytes
       = (gint64)cache->used_bytes
         + inf_free_space_measure (inf_store_get_dir (cache->store)).n_bytes
         - (gint64)MIN (size_bytes, INF_MANIFEST_MAX_CONTENT_BYTES) * TYPICAL_EXPANSION;
   g_mutex_unlock (&cache->lock);
-  inf_software_cache_trim (cache, MIN ((guint64)MAX (space_bytes, 0), cache->limit_bytes));
+  inf_file_cache_trim (cache, MIN ((guint64)MAX (space_bytes, 0), cache->limit_bytes));
   g_autoptr (InfSoftware) software = inf_image_unpack (fd, size_bytes, cache, entry, copy, error);
   g_autofree char *key_now = fstat (fd, &now) == 0 ? dup_key (&now) : NULL;
   g_mutex_lock (&cache->lock);
@@ -108,31 +108,31 @@ unpack (InfSoftwareCache *cache, InfCacheEntry *entry, int fd, guint64 size_byte
 /* A queued job needs its image after a power failure too. The record is written after the first
  * sync, so it needs a second one. Needs the lock, and releases it while it works. */
 static gboolean
-sync_image (InfSoftwareCache *cache, InfCacheEntry *entry, GError **error)
+sync_image (InfFileCache *cache, InfCacheEntry *entry, GError **error)
 {
   if (entry->state == INF_CACHE_ENTRY_SYNCED)
     return TRUE;
   g_mutex_unlock (&cache->lock);
-  inf_software_cache_sync (cache);
-  inf_software_cache_sync (cache);
+  inf_file_cache_sync (cache);
+  inf_file_cache_sync (cache);
   g_mutex_lock (&cache->lock);
   return entry->state == INF_CACHE_ENTRY_SYNCED || inf_content_file_set_error (error, EIO);
 }
 
 static InfSoftware *
-read_archive (int fd, const char *path, const struct stat *info, InfSoftwareCache *cache,
-              InfCopy *copy, GError **error)
+read_archive (int fd, const char *path, const struct stat *info, InfFileCache *cache, InfCopy *copy,
+              GError **error)
 {
   g_autofree char *key = dup_key (info);
   g_autofree char *name = g_filename_display_basename (path);
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
   InfCacheEntry *entry
-      = inf_software_cache_use_entry (cache, key, INF_CACHE_IMAGE, &(InfPeerId){ { 0 } });
+      = inf_file_cache_use_entry (cache, key, INF_CACHE_IMAGE, &(InfPeerId){ { 0 } });
   InfSoftware *software = NULL;
 
   entry->archive = g_intern_string (path);
   inf_cache_entry_describe (entry, name);
-  if (inf_software_cache_await_entry (cache, entry, copy, error)
+  if (inf_file_cache_await_entry (cache, entry, copy, error)
       && (entry->state == INF_CACHE_ENTRY_INCOMPLETE || !(software = load_image (entry))))
     software = unpack (cache, entry, fd, (guint64)info->st_size, copy, error);
   if (software && !sync_image (cache, entry, error))
@@ -144,8 +144,8 @@ read_archive (int fd, const char *path, const struct stat *info, InfSoftwareCach
       inf_store_pins_add (software->pins, &entry->id);
     }
   if (g_atomic_int_dec_and_test (&entry->n_pins) && entry->state == INF_CACHE_ENTRY_INCOMPLETE)
-    inf_software_cache_remove_entry (cache, entry);
-  inf_software_cache_count (cache);
+    inf_file_cache_remove_entry (cache, entry);
+  inf_file_cache_count (cache);
   return software;
 }
 
@@ -164,7 +164,7 @@ read_archive (int fd, const char *path, const struct stat *info, InfSoftwareCach
  *   or its manifest is pinned in the store
  */
 InfSoftware *
-inf_image_read (const char *path, InfSoftwareCache *cache, InfCopy *copy, GError **error)
+inf_image_read (const char *path, InfFileCache *cache, InfCopy *copy, GError **error)
 {
   inf_autofd int fd = open (path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   g_autofree char *name = g_filename_display_name (path);

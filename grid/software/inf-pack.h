@@ -2,7 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "discovery/files/inf-store.h"
-#include "grid/software/inf-software-cache.h"
+#include "grid/software/inf-file-cache.h"
 #include "grid/software/inf-software.h"
 
 /* A pack is one Zstandard frame with the contents of some of a tree's files, back to back. It

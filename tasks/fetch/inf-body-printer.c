@@ -30,8 +30,8 @@ print_piece (const char *piece, size_t size_bytes, InfTaskError *error)
 
 /* Prints one of this rank's bodies, or sends it to rank 0. */
 static void
-emit_body (const InfTask *task, const InfBodyStore *store, const InfStoredBody *body, char *piece,
-           InfTaskError *error)
+emit_body (const InfTaskContext *task, const InfBodyStore *store, const InfStoredBody *body,
+           char *piece, InfTaskError *error)
 {
   for (uint64_t at = 0; at < body->size_bytes; at += PIECE_BYTES)
     {
@@ -51,7 +51,7 @@ emit_body (const InfTask *task, const InfBodyStore *store, const InfStoredBody *
 }
 
 static void
-receive_body (const InfTask *task, int rank, char *piece, InfTaskError *error)
+receive_body (const InfTaskContext *task, int rank, char *piece, InfTaskError *error)
 {
   int n;
 
@@ -74,7 +74,7 @@ receive_body (const InfTask *task, int rank, char *piece, InfTaskError *error)
  * Prints the bodies of all ranks on standard output, in the order of the list. Collective.
  */
 bool
-inf_body_printer_print (const InfTask *task, InfBodyStore *store, size_t n_urls,
+inf_body_printer_print (const InfTaskContext *task, InfBodyStore *store, size_t n_urls,
                         InfTaskError *error)
 {
   char *piece = inf_task_alloc (PIECE_BYTES, 1);
@@ -91,7 +91,7 @@ inf_body_printer_print (const InfTask *task, InfBodyStore *store, size_t n_urls,
   if (store->n_bodies > 0)
     qsort (store->bodies, store->n_bodies, sizeof *store->bodies, compare_bodies);
 
-  inf_task_begin_data (task);
+  inf_task_context_begin_data (task);
   for (int i = 0; i < n; i++)
     if (ranks[i] == task->rank)
       emit_body (task, store, &store->bodies[n_own++], piece, error);
@@ -99,5 +99,5 @@ inf_body_printer_print (const InfTask *task, InfBodyStore *store, size_t n_urls,
       receive_body (task, ranks[i], piece, error);
   free (ranks);
   free (piece);
-  return inf_task_agree (task, error);
+  return inf_task_context_agree (task, error);
 }

@@ -29,7 +29,7 @@ typedef struct
 
 struct InfFetchDispatcher
 {
-  const InfTask *task;
+  const InfTaskContext *task;
   uint32_t concurrency;
   InfFetchList *list;
   Worker *workers;
@@ -214,7 +214,7 @@ report_progress (InfFetchDispatcher *self)
     n_failed += self->workers[i].report.n_failed;
   snprintf (text, sizeof text, "%zu of %zu URLs, %zu failed", self->n_finished, self->n_urls,
             n_failed);
-  inf_task_progress (self->task, (double)self->n_finished / (double)self->n_urls, text);
+  inf_task_context_progress (self->task, (double)self->n_finished / (double)self->n_urls, text);
 }
 
 /* Handles reports and sends work without blocking. Returns whether there was anything to do. */
@@ -243,7 +243,8 @@ inf_fetch_dispatcher_is_done (const InfFetchDispatcher *self)
  * Creates the dispatcher. @list must already contain all URLs, and must outlive the dispatcher.
  */
 InfFetchDispatcher *
-inf_fetch_dispatcher_new (const InfTask *task, const InfFetchOptions *options, InfFetchList *list)
+inf_fetch_dispatcher_new (const InfTaskContext *task, const InfFetchOptions *options,
+                          InfFetchList *list)
 {
   InfFetchDispatcher *self = inf_task_alloc (1, sizeof *self);
 

@@ -2,13 +2,13 @@
 
 #include "tasks/fetch/inf-fetch-list.h"
 #include "tasks/fetch/inf-fetch-options.h"
-#include "tasks/inf-task.h"
+#include "tasks/inf-task-context.h"
 
 /* Assigns URLs to ranks. It runs on rank 0. */
 typedef struct InfFetchDispatcher InfFetchDispatcher;
 
-InfFetchDispatcher *inf_fetch_dispatcher_new (const InfTask *task, const InfFetchOptions *options,
-                                              InfFetchList *list);
+InfFetchDispatcher *inf_fetch_dispatcher_new (const InfTaskContext *task,
+                                              const InfFetchOptions *options, InfFetchList *list);
 bool inf_fetch_dispatcher_step (InfFetchDispatcher *dispatcher);
 bool inf_fetch_dispatcher_is_done (const InfFetchDispatcher *dispatcher);
 void inf_fetch_dispatcher_free (InfFetchDispatcher *dispatcher);

@@ -128,7 +128,7 @@ gather_earlier (InfFetchOutput *output, InfFetchList *list, const InfFetchOption
  * another host.
  */
 bool
-inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList *list,
+inf_fetch_output_open (InfFetchOutput *output, const InfTaskContext *task, InfFetchList *list,
                        const InfFetchOptions *options, InfTaskError *error)
 {
   *output = (InfFetchOutput){ .fd = -1 };
@@ -137,7 +137,7 @@ inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList
     abort ();
   if (task->rank == 0)
     gather_earlier (output, list, options, error);
-  if (!inf_task_agree (task, error))
+  if (!inf_task_context_agree (task, error))
     return false;
 
   uint32_t n_taken = (uint32_t)list->n_done;
@@ -157,7 +157,7 @@ inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList
                         strerror (errno));
   else
     output->size_bytes = (uint64_t)lseek (output->fd, 0, SEEK_END);
-  return inf_task_agree (task, error);
+  return inf_task_context_agree (task, error);
 }
 
 /* Appends complete lines. On failure, truncates the file to its previous size. */
@@ -191,7 +191,7 @@ inf_fetch_output_flush (InfFetchOutput *output, InfTaskError *error)
 
 /* Appends the lines from @rank to rank 0's file. An empty message marks the end. */
 static void
-receive_lines (InfFetchOutput *output, const InfTask *task, int rank, char *piece,
+receive_lines (InfFetchOutput *output, const InfTaskContext *task, int rank, char *piece,
                InfTaskError *error)
 {
   int n;
@@ -209,7 +209,8 @@ receive_lines (InfFetchOutput *output, const InfTask *task, int rank, char *piec
 }
 
 static void
-send_lines (const InfFetchOutput *output, const InfTask *task, char *piece, InfTaskError *error)
+send_lines (const InfFetchOutput *output, const InfTaskContext *task, char *piece,
+            InfTaskError *error)
 {
   ssize_t n;
   uint64_t offset = 0;
@@ -234,7 +235,7 @@ send_lines (const InfFetchOutput *output, const InfTask *task, char *piece, InfT
  * Merges the flushed per-rank files into fetch.jsonl, unless they are too large. Collective.
  */
 bool
-inf_fetch_output_join (InfFetchOutput *output, const InfTask *task, InfTaskError *error)
+inf_fetch_output_join (InfFetchOutput *output, const InfTaskContext *task, InfTaskError *error)
 {
   uint64_t n_bytes = task->rank == 0 ? 0 : output->size_bytes;
   char *piece;
@@ -250,7 +251,7 @@ inf_fetch_output_join (InfFetchOutput *output, const InfTask *task, InfTaskError
   free (piece);
   if (task->rank == 0 && error->status == INF_TASK_OK && rename (output->path, WHOLE_PATH) < 0)
     fail_to_write (output, error);
-  if (!inf_task_agree (task, error))
+  if (!inf_task_context_agree (task, error))
     return false;
   if (task->rank > 0)
     unlink (output->path);

@@ -2,7 +2,7 @@
 
 #include "tasks/fetch/inf-fetch-list.h"
 #include "tasks/fetch/inf-fetch-options.h"
-#include "tasks/inf-task.h"
+#include "tasks/inf-task-context.h"
 
 #include <glob.h>
 #include <stdio.h>
@@ -20,8 +20,9 @@ typedef struct
   size_t text_bytes;
 } InfFetchOutput;
 
-bool inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList *list,
+bool inf_fetch_output_open (InfFetchOutput *output, const InfTaskContext *task, InfFetchList *list,
                             const InfFetchOptions *options, InfTaskError *error);
 bool inf_fetch_output_flush (InfFetchOutput *output, InfTaskError *error);
-bool inf_fetch_output_join (InfFetchOutput *output, const InfTask *task, InfTaskError *error);
+bool inf_fetch_output_join (InfFetchOutput *output, const InfTaskContext *task,
+                            InfTaskError *error);
 void inf_fetch_output_close (InfFetchOutput *output);

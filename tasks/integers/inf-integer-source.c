@@ -33,7 +33,7 @@ typedef struct
 /* This rank's parsing state. */
 typedef struct
 {
-  const InfTask *task;
+  const InfTaskContext *task;
   const InfIntegerOptions *options;
   const InfIntegerSink *sink;
   BlockLines *lines;
@@ -75,7 +75,7 @@ parse_block (Share *share, InfBlock *block, uint64_t number)
 }
 
 static size_t
-choose_block_size (const InfTask *task, size_t file_size)
+choose_block_size (const InfTaskContext *task, size_t file_size)
 {
   size_t n_ranks = (size_t)task->n_ranks;
   size_t size = file_size > 0 ? file_size / (8 * n_ranks) : MAX_BLOCK_BYTES;
@@ -117,7 +117,7 @@ find_free_slot (Slot *slots, int n_slots, int *ret_rank)
 }
 
 static void
-send_block (const InfTask *task, Slot *slot, uint64_t number, int rank)
+send_block (const InfTaskContext *task, Slot *slot, uint64_t number, int rank)
 {
   slot->number = number;
   MPI_Isend (&slot->number, 1, MPI_UINT64_T, rank, INF_MPI_TAG_SIZE, task->comm,
@@ -133,7 +133,8 @@ distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
 {
   InfTaskError error = { .status = INF_TASK_OK };
   InfBlock own = { .data = NULL };
-  InfTaskPhase phase = inf_task_begin_phase (share->task, 0, progress_share, "reading integers");
+  InfTaskPhase phase
+      = inf_task_context_begin_phase (share->task, 0, progress_share, "reading integers");
 
   for (uint64_t number = 0; share->bad_block == NO_BLOCK; number++)
     {
@@ -163,7 +164,7 @@ distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
 static void
 distribute_blocks (Share *share, InfBlockReader *reader, double progress_share)
 {
-  const InfTask *task = share->task;
+  const InfTaskContext *task = share->task;
   const uint64_t no_more = NO_BLOCK;
   int n_slots = SLOTS_PER_RANK * (task->n_ranks - 1);
   Slot *slots = inf_task_alloc ((size_t)n_slots + 1, sizeof *slots);
@@ -211,7 +212,7 @@ receive_blocks (Share *share)
 static bool
 agree (const Share *share, InfTaskError *error)
 {
-  const InfTask *task = share->task;
+  const InfTaskContext *task = share->task;
   uint64_t first = share->bad_block, line = 0;
   int rank = 0;
 
@@ -239,13 +240,13 @@ agree (const Share *share, InfTaskError *error)
 static bool
 feed_file (Share *share, double progress_share, InfTaskError *error)
 {
-  const InfTask *task = share->task;
+  const InfTaskContext *task = share->task;
   InfBlockReader reader = { .fd = -1 };
   bool is_fed;
 
   if (task->rank == 0)
     inf_block_reader_open (&reader, share->options->input, error);
-  if (!inf_task_agree (task, error))
+  if (!inf_task_context_agree (task, error))
     return false;
   reader.block_size_bytes = choose_block_size (task, reader.file_size_bytes);
   if (task->rank == 0)
@@ -261,13 +262,14 @@ feed_file (Share *share, double progress_share, InfTaskError *error)
 static void
 feed_generated (Share *share, double progress_share)
 {
-  const InfTask *task = share->task;
+  const InfTaskContext *task = share->task;
   unsigned __int128 n = share->options->n_generated;
   uint64_t from = (uint64_t)(n * (unsigned)task->rank / (unsigned)task->n_ranks);
   uint64_t to = (uint64_t)(n * ((unsigned)task->rank + 1) / (unsigned)task->n_ranks);
   int64_t batch[1024];
   size_t n_batch = 0;
-  InfTaskPhase phase = inf_task_begin_phase (task, 0, progress_share, "generating integers");
+  InfTaskPhase phase
+      = inf_task_context_begin_phase (task, 0, progress_share, "generating integers");
 
   share->n_integers = to - from;
   for (uint64_t i = from; i < to; i++)
@@ -317,7 +319,7 @@ write_generated (const InfIntegerOptions *options, InfTaskError *error)
  * Reads the input on rank 0 and distributes it, or generates each rank's share. Collective.
  */
 bool
-inf_integer_source_feed (const InfTask *task, const InfIntegerOptions *options,
+inf_integer_source_feed (const InfTaskContext *task, const InfIntegerOptions *options,
                          const InfIntegerSink *sink, double progress_share,
                          uint64_t *ret_n_integers, InfTaskError *error)
 {
@@ -330,7 +332,7 @@ inf_integer_source_feed (const InfTask *task, const InfIntegerOptions *options,
     {
       if (options->write_input && task->rank == 0)
         write_generated (options, error);
-      is_fed = inf_task_agree (task, error);
+      is_fed = inf_task_context_agree (task, error);
       if (is_fed)
         feed_generated (&share, progress_share);
     }

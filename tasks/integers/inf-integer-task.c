@@ -14,7 +14,7 @@
 /* Returns whether rank 0's standard input has data, waiting for its first byte or its end.
  * Collective. */
 static bool
-has_standard_input (const InfTask *task)
+has_standard_input (const InfTaskContext *task)
 {
   struct pollfd input = { .fd = STDIN_FILENO, .events = POLLIN };
   int size_bytes = 0;
@@ -42,26 +42,26 @@ int
 inf_integer_task_main (int argc, char **argv, const char *name, const char *result_name,
                        const char *default_output, InfIntegerTaskRun run)
 {
-  InfTask task;
+  InfTaskContext task;
   InfIntegerOptions options = { .output = default_output };
   InfTaskError error = { .status = INF_TASK_OK };
 
   inf_integer_options_parse (argc, argv, default_output, &options, &error);
   if (options.help || options.version)
     {
-      if (inf_task_is_first_process () && options.help)
+      if (inf_task_context_is_first_process () && options.help)
         inf_integer_options_print_help (name, result_name, default_output);
-      else if (inf_task_is_first_process ())
+      else if (inf_task_context_is_first_process ())
         printf ("%s %s\n", name, INF_VERSION);
       return INF_TASK_OK;
     }
-  inf_task_start (&task, name, &argc, &argv);
+  inf_task_context_start (&task, name, &argc, &argv);
   if (error.status == INF_TASK_OK && !options.input && !options.is_generated
       && has_standard_input (&task))
     options.input = "-";
   if (error.status == INF_TASK_OK)
     run (&task, &options, &error);
-  return inf_task_finish (&task, &error);
+  return inf_task_context_finish (&task, &error);
 }
 
 /* Formats @number with thousands separators. */
@@ -81,7 +81,7 @@ group_digits (uint64_t number, char ret_text[GROUPED_SIZE])
 }
 
 static void
-print_answer (const InfTask *task, const InfIntegerOptions *options, const char *noun,
+print_answer (const InfTaskContext *task, const InfIntegerOptions *options, const char *noun,
               uint64_t n_integers, const InfShortDecimal *result)
 {
   char value[INF_SHORT_DECIMAL_TEXT_SIZE], label[INF_TASK_MESSAGE_SIZE];
@@ -93,7 +93,7 @@ print_answer (const InfTask *task, const InfIntegerOptions *options, const char 
     snprintf (note, sizeof note, " (%s digits)", digits);
   snprintf (label, sizeof label, "%s of %s %sinteger%s%s", noun, integers,
             options->input ? "" : "random ", n_integers == 1 ? "" : "s", note);
-  inf_task_answer (task, value, label);
+  inf_task_context_answer (task, value, label);
 }
 
 /**
@@ -105,8 +105,9 @@ print_answer (const InfTask *task, const InfIntegerOptions *options, const char 
  * Prints the task's answer and summary lines.
  */
 void
-inf_integer_task_summarize (const InfTask *task, const InfIntegerOptions *options, const char *verb,
-                            const char *noun, uint64_t n_integers, const InfShortDecimal *result)
+inf_integer_task_summarize (const InfTaskContext *task, const InfIntegerOptions *options,
+                            const char *verb, const char *noun, uint64_t n_integers,
+                            const InfShortDecimal *result)
 {
   uint64_t n_digits = result->n_digits;
   char text[INF_TASK_MESSAGE_SIZE];
@@ -115,7 +116,7 @@ inf_integer_task_summarize (const InfTask *task, const InfIntegerOptions *option
   snprintf (text, sizeof text,
             "%s %" PRIu64 " %sinteger%s on %d rank%s in %.4f s: %" PRIu64 " digit%s in %.256s",
             verb, n_integers, options->input ? "" : "random ", n_integers == 1 ? "" : "s",
-            task->n_ranks, task->n_ranks == 1 ? "" : "s", inf_task_elapsed_s (task), n_digits,
-            n_digits == 1 ? "" : "s", options->output);
-  inf_task_summarize (task, text);
+            task->n_ranks, task->n_ranks == 1 ? "" : "s", inf_task_context_elapsed_s (task),
+            n_digits, n_digits == 1 ? "" : "s", options->output);
+  inf_task_context_summarize (task, text);
 }

@@ -27,13 +27,13 @@
 #define TEXT_PIECE_BYTES ((size_t)1 << 24)
 
 static int
-planner (const InfTask *task)
+planner (const InfTaskContext *task)
 {
   return task->n_ranks > 1 ? 1 : 0;
 }
 
 static void
-share_powers (const InfTask *task, InfDecimal *decimal)
+share_powers (const InfTaskContext *task, InfDecimal *decimal)
 {
   if (task->rank == planner (task))
     inf_decimal_compute_powers (decimal);
@@ -43,7 +43,7 @@ share_powers (const InfTask *task, InfDecimal *decimal)
 }
 
 static void
-share_reciprocal (const InfTask *task, InfDecimal *decimal)
+share_reciprocal (const InfTaskContext *task, InfDecimal *decimal)
 {
   inf_mpi_broadcast_integer (decimal->reciprocal, planner (task), task->comm);
 }
@@ -51,7 +51,7 @@ share_reciprocal (const InfTask *task, InfDecimal *decimal)
 /* Splits @value, which holds the digits for the ranks from this one to @last - 1, and sends the
  * lower digits to rank @middle. That rank computes the divisor while this rank is still busy. */
 static void
-divide (const InfTask *task, const InfDecimal *decimal, mpz_t value, int middle, int last)
+divide (const InfTaskContext *task, const InfDecimal *decimal, mpz_t value, int middle, int last)
 {
   mp_bitcnt_t n_digits = inf_decimal_get_n_digits (decimal) * (mp_bitcnt_t)(last - middle);
   mpz_t divisor, quotient, remainder, low_bits;
@@ -72,7 +72,8 @@ divide (const InfTask *task, const InfDecimal *decimal, mpz_t value, int middle,
 }
 
 static void
-receive_remainder (const InfTask *task, const InfDecimal *decimal, mpz_t value, int first, int last)
+receive_remainder (const InfTaskContext *task, const InfDecimal *decimal, mpz_t value, int first,
+                   int last)
 {
   mpz_t divisor;
 
@@ -88,7 +89,7 @@ receive_remainder (const InfTask *task, const InfDecimal *decimal, mpz_t value, 
 
 /* Splits rank 0's @value so that each rank's @value holds its own digits. */
 static void
-spread (const InfTask *task, const InfDecimal *decimal, mpz_t value)
+spread (const InfTaskContext *task, const InfDecimal *decimal, mpz_t value)
 {
   int first = 0, last = task->n_ranks;
 
@@ -130,7 +131,7 @@ write_digits (Writer *writer, const char *text, size_t size)
 
 /* Collects the digits of all ranks on rank 0, which writes them in rank order. */
 static void
-gather_text (const InfTask *task, Writer *writer, char *text, size_t n_digits)
+gather_text (const InfTaskContext *task, Writer *writer, char *text, size_t n_digits)
 {
   if (task->rank == 0)
     write_digits (writer, text, n_digits);
@@ -152,7 +153,7 @@ gather_text (const InfTask *task, Writer *writer, char *text, size_t n_digits)
 }
 
 static void
-convert_together (const InfTask *task, mpz_t value, size_t max_digits, Writer *writer)
+convert_together (const InfTaskContext *task, mpz_t value, size_t max_digits, Writer *writer)
 {
   InfDecimal decimal;
   size_t n_digits;
@@ -161,16 +162,16 @@ convert_together (const InfTask *task, mpz_t value, size_t max_digits, Writer *w
   inf_decimal_init (&decimal, max_digits / (size_t)task->n_ranks + 1);
   n_digits = inf_decimal_get_n_digits (&decimal);
   share_powers (task, &decimal);
-  inf_task_progress (task, 0.42, "splitting the result among the ranks");
+  inf_task_context_progress (task, 0.42, "splitting the result among the ranks");
   if (task->rank == planner (task))
     inf_decimal_compute_reciprocal (&decimal);
   spread (task, &decimal, value);
   share_reciprocal (task, &decimal);
-  InfTaskPhase phase = inf_task_begin_phase (task, 0.65, 0.98, "converting to decimal");
+  InfTaskPhase phase = inf_task_context_begin_phase (task, 0.65, 0.98, "converting to decimal");
   text = inf_task_alloc (n_digits, 1);
   inf_decimal_convert (&decimal, value, &phase, text);
   inf_decimal_clear (&decimal);
-  inf_task_progress (task, 0.98, "writing");
+  inf_task_context_progress (task, 0.98, "writing");
   gather_text (task, writer, text, n_digits);
   free (text);
 }
@@ -195,8 +196,8 @@ convert_alone (const mpz_t value, Writer *writer)
  * Writes @value in decimal, followed by a newline. Collective.
  */
 bool
-inf_rank_decimal_write (const InfTask *task, mpz_t value, size_t max_bits, InfOutputFile *file,
-                        InfShortDecimal *ret_written, InfTaskError *error)
+inf_rank_decimal_write (const InfTaskContext *task, mpz_t value, size_t max_bits,
+                        InfOutputFile *file, InfShortDecimal *ret_written, InfTaskError *error)
 {
   Writer writer = { .file = file, .error = error, .written.is_negative = mpz_sgn (value) < 0 };
   /* log10 (2) < 0.30103 */

@@ -2,9 +2,10 @@
 
 #include "tasks/inf-output-file.h"
 #include "tasks/integers/inf-short-decimal.h"
-#include "tasks/inf-task.h"
+#include "tasks/inf-task-context.h"
 
 #include <gmp.h>
 
-bool inf_rank_decimal_write (const InfTask *task, mpz_t value, size_t max_bits, InfOutputFile *file,
-                             InfShortDecimal *ret_written, InfTaskError *error);
+bool inf_rank_decimal_write (const InfTaskContext *task, mpz_t value, size_t max_bits,
+                             InfOutputFile *file, InfShortDecimal *ret_written,
+                             InfTaskError *error);

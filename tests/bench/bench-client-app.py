@@ -9,7 +9,7 @@ with software rendering."""
 import os
 import sys
 
-import desktop
+import app_probe
 import rows
 from lab_grid import SUBMITTER, LabGrid
 
@@ -21,7 +21,7 @@ RUNNING = "job5running23456723456723456"
 
 def run(rounds, probe, n_items):
     """Runs the probe. Returns, for each number that it prints, the values of all rounds."""
-    return list(zip(*(desktop.run_probe([probe, str(n_items)]) for _ in range(rounds))))
+    return list(zip(*(app_probe.run_probe([probe, str(n_items)]) for _ in range(rounds))))
 
 
 def row(what, unit, runs, limit):
@@ -54,9 +54,9 @@ def jobs_rows(rounds, probe):
 def app_rows(rounds, build_dir):
     """Measures startup, and CPU use while a simulated job reports progress every second."""
     client_node = os.path.join(build_dir, "tests", "client-app", "client-node")
-    with desktop.node(client_node, "--ready") as environment:
-        yield from desktop.start_rows(os.path.join(build_dir, "client-app", "infinity-client"), environment, rounds)
-    with desktop.node(client_node, "--busy") as environment, desktop.shown(build_dir, "Client", environment) as app:
+    with app_probe.node(client_node, "--ready") as environment:
+        yield from app_probe.start_rows(os.path.join(build_dir, "client-app", "infinity-client"), environment, rounds)
+    with app_probe.node(client_node, "--busy") as environment, app_probe.shown(build_dir, "Client", environment) as app:
         yield app.cpu_row("showing the Credits page while a job runs", "<= 2", "show-page", "credits")
         yield app.cpu_row("showing a running job", "<= 2", "show-job", RUNNING)
         yield from app.hidden_rows("one job running", "<= 0.1")
@@ -64,15 +64,15 @@ def app_rows(rounds, build_dir):
 
 def lab_rows(build_dir):
     """Measures CPU use while a real job runs on four hosts."""
-    with (LabGrid(build_dir) as lab, desktop.lab_job(lab) as job,
-          desktop.shown_in_lab(build_dir, "Client", lab, SUBMITTER) as app):
-        yield app.cpu_row("Grid page, job in a lab", desktop.LIVE_LIMIT, "show-page", "grid")
-        yield app.cpu_row("job page, job in a lab", desktop.LIVE_LIMIT, "show-job", job)
+    with (LabGrid(build_dir) as lab, app_probe.lab_job(lab) as job,
+          app_probe.shown_in_lab(build_dir, "Client", lab, SUBMITTER) as app):
+        yield app.cpu_row("Grid page, job in a lab", app_probe.LIVE_LIMIT, "show-page", "grid")
+        yield app.cpu_row("job page, job in a lab", app_probe.LIVE_LIMIT, "show-job", job)
         yield from app.hidden_rows("job in a lab", "<= 1")
 
 
 def main():
-    given = desktop.arguments(__doc__.splitlines()[0])
+    given = app_probe.arguments(__doc__.splitlines()[0])
     build_dir = os.path.abspath(given.build_dir)
     tests = os.path.join(build_dir, "tests")
     sys.exit(rows.finish([

@@ -8,7 +8,7 @@ is complete when the screen stops changing. --install installs gnome-text-editor
 import os
 import sys
 
-import desktop
+import app_probe
 import rows
 from lab_grid import LabGrid
 
@@ -20,29 +20,29 @@ N_CHANGES = 50
 def cpu_rows(build_dir, host_node):
     """Measures CPU use in a simulated grid, first large and busy, then quiet."""
     changes = f"{N_CHANGES} changes per second"
-    with (desktop.node(host_node, "--peers", str(N_PEERS), "--past", str(N_PAST), "--changes",
+    with (app_probe.node(host_node, "--peers", str(N_PEERS), "--past", str(N_PAST), "--changes",
                        str(N_CHANGES)) as environment,
-          desktop.shown(build_dir, "Host", environment) as app):
+          app_probe.shown(build_dir, "Host", environment) as app):
         yield app.cpu_row("showing plots", "<= 2", "show-page", "earnings")
         yield app.cpu_row(f"{N_PEERS} peers listed, {changes}", "<= 10", "show-page", "grid")
         yield from app.hidden_rows(changes, "<= 0.1")
-    with desktop.node(host_node) as environment, desktop.shown(build_dir, "Host", environment) as app:
+    with app_probe.node(host_node) as environment, app_probe.shown(build_dir, "Host", environment) as app:
         yield from app.hidden_rows("quiet grid", "<= 0.1")
 
 
 def lab_rows(build_dir):
     """Measures CPU use while a real job runs on this host and three others."""
-    with (LabGrid(build_dir) as lab, desktop.lab_job(lab),
-          desktop.shown_in_lab(build_dir, "Host", lab, lab.hosts[1]) as app):
-        yield app.cpu_row("Overview page, job in a lab", desktop.LIVE_LIMIT, "show-page", "overview")
-        yield app.cpu_row("Grid page, job in a lab", desktop.LIVE_LIMIT, "show-page", "grid")
+    with (LabGrid(build_dir) as lab, app_probe.lab_job(lab),
+          app_probe.shown_in_lab(build_dir, "Host", lab, lab.hosts[1]) as app):
+        yield app.cpu_row("Overview page, job in a lab", app_probe.LIVE_LIMIT, "show-page", "overview")
+        yield app.cpu_row("Grid page, job in a lab", app_probe.LIVE_LIMIT, "show-page", "grid")
         yield from app.hidden_rows("job in a lab", "<= 1")
 
 
 def scroll(probe, what, n_items):
     """Scrolls a list. Returns the median and 99th percentile frame time in milliseconds, and the
     frame rate."""
-    median, most, _, rate = desktop.run_probe([probe, what, str(n_items)])
+    median, most, _, rate = app_probe.run_probe([probe, what, str(n_items)])
     return median, most, rate
 
 
@@ -57,15 +57,15 @@ def scroll_rows(what, times):
 
 
 def main():
-    given = desktop.arguments(__doc__.splitlines()[0])
+    given = app_probe.arguments(__doc__.splitlines()[0])
     build_dir = os.path.abspath(given.build_dir)
     host_app = os.path.join(build_dir, "host-app", "infinity-host")
     tests = os.path.join(build_dir, "tests", "host-app")
     host_node = os.path.join(tests, "host-node")
     probe = os.path.join(tests, "scroll-probe")
     # No jobs run, because their changing credit totals would keep redrawing the window.
-    with desktop.node(host_node, "--ready") as environment:
-        started = desktop.start_rows(host_app, environment, given.rounds)
+    with app_probe.node(host_node, "--ready") as environment:
+        started = app_probe.start_rows(host_app, environment, given.rounds)
     peers_scroll = scroll(probe, "peers", N_PEERS)
     past_scroll = scroll(probe, "jobs", N_PAST)
     sys.exit(rows.finish([

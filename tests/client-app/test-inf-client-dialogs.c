@@ -2,7 +2,7 @@
 #include "client-app/inf-client-settings.h"
 #include "tests/client-app/inf-client-fixture.h"
 #include "widgets/app/inf-about.h"
-#include "widgets/app/inf-help.h"
+#include "widgets/app/inf-help-window.h"
 
 /* Tests for the dialogs of the client app. */
 
@@ -79,7 +79,7 @@ test_help (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "submit");
-  inf_help_show (GTK_WINDOW (fixture->window), "/org/infinitygrid/Client/help.ui");
+  inf_help_window_show (GTK_WINDOW (fixture->window), "/org/infinitygrid/Client/help.ui");
   shoot_dialog (await_dialog (), "client-help");
 }
 

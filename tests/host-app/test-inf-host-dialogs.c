@@ -6,7 +6,7 @@
 #include "tests/host-app/inf-host-fixture.h"
 #include "tests/host-app/inf-host-scenario.h"
 #include "widgets/app/inf-about.h"
-#include "widgets/app/inf-help.h"
+#include "widgets/app/inf-help-window.h"
 
 /* Tests for the dialogs of the host app. */
 
@@ -295,7 +295,7 @@ test_help (InfHostFixture *fixture, gconstpointer data)
 
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open (fixture);
-  help = inf_help_show (GTK_WINDOW (fixture->window), "/org/infinitygrid/Host/help.ui");
+  help = inf_help_window_show (GTK_WINDOW (fixture->window), "/org/infinitygrid/Host/help.ui");
   INF_GUI_WAIT (gtk_widget_get_mapped (help));
   shoot_dialog (help, "help");
   gtk_window_destroy (GTK_WINDOW (help));

@@ -38,121 +38,120 @@ grid_replayer = executable('grid-replayer', 'fixture/grid-replayer.c')
 grid_outsider = executable('grid-outsider', 'fixture/grid-outsider.c', dependencies: ssh_dep)
 
 system_tests = {
-  'inf-accounts': [],
-  'inf-address-change': [],
-  'inf-administrators': [],
-  'inf-batch-steps': [],
-  'inf-cancel': [],
-  'inf-budget': [],
-  'inf-chat': [],
-  'inf-chat-faults': [],
-  'inf-checkpoint': [],
-  'inf-checkpoint-copies': [],
-  'inf-clone': [],
-  'inf-cluster': [],
-  'inf-containment': [],
-  'inf-crash': [],
-  'inf-credits': [],
-  'inf-dbus-api': [],
-  'inf-dependencies': [],
-  'inf-detached': [],
-  'inf-dht': [],
-  'inf-dht-clients': [],
-  'inf-discovery': [],
-  'inf-every-state': [],
-  'inf-extend': [],
-  'inf-faulty-host': [],
-  'inf-files': [],
-  'inf-folders': [],
-  'inf-fetch': [declare_dependency(
+  'grid-accounts': [],
+  'grid-address-change': [],
+  'grid-administrators': [],
+  'grid-batch-steps': [],
+  'grid-cancel': [],
+  'grid-budget': [],
+  'grid-chat': [],
+  'grid-chat-faults': [],
+  'grid-checkpoint': [],
+  'grid-checkpoint-copies': [],
+  'grid-clone': [],
+  'grid-cluster': [],
+  'grid-containment': [],
+  'grid-crash': [],
+  'grid-credits': [],
+  'grid-dbus-api': [],
+  'grid-dependencies': [],
+  'grid-detached': [],
+  'grid-dht': [],
+  'grid-dht-clients': [],
+  'grid-discovery': [],
+  'grid-every-state': [],
+  'grid-extend': [],
+  'grid-faulty-host': [],
+  'grid-files': [],
+  'grid-folders': [],
+  'grid-fetch': [declare_dependency(
     compile_args: '-DWEB_SERVER="' + meson.project_source_root() / 'tests/tasks/stock_web_server.py' + '"')],
-  'inf-hostile': [],
-  'inf-http': [],
-  'inf-impostor': [],
-  'inf-inputs': [],
-  'inf-internet': [declare_dependency(
+  'grid-hostile': [],
+  'grid-http': [],
+  'grid-impostor': [],
+  'grid-inputs': [],
+  'grid-internet': [declare_dependency(
     compile_args: '-DWEB_SERVER="' + meson.current_source_dir() / 'web-server.py' + '"')],
-  'inf-job-scripts': [declare_dependency(
+  'grid-job-scripts': [declare_dependency(
     compile_args: '-DSCRIPTS_DIR="' + meson.current_source_dir() / 'job-scripts' + '"')],
-  'inf-join': [identity_dep],
-  'inf-killed': [],
-  'inf-large-files': [],
-  'inf-names': [],
-  'inf-node-loss': [],
-  'inf-outage': [],
-  'inf-outputs': [],
-  'inf-owner': [],
-  'inf-partition': [],
-  'inf-peers': [],
-  'inf-planning': [],
-  'inf-queue': [],
-  'inf-refusal': [],
-  'inf-requeue': [],
-  'inf-retention': [],
-  'inf-resume': [],
-  'inf-run': [],
-  'inf-search': [],
-  'inf-sharing': [],
-  'inf-sockets': [],
-  'inf-state': [],
-  'inf-suspend': [],
-  'inf-udp-blocked': [],
-  'inf-usage': [],
-  'inf-verify': [],
+  'grid-join': [identity_dep],
+  'grid-killed': [],
+  'grid-large-files': [],
+  'grid-names': [],
+  'grid-node-loss': [],
+  'grid-outage': [],
+  'grid-outputs': [],
+  'grid-owner': [],
+  'grid-partition': [],
+  'grid-peers': [],
+  'grid-planning': [],
+  'grid-queue': [],
+  'grid-refusal': [],
+  'grid-requeue': [],
+  'grid-retention': [],
+  'grid-resume': [],
+  'grid-run': [],
+  'grid-search': [],
+  'grid-sharing': [],
+  'grid-sockets': [],
+  'grid-state': [],
+  'grid-suspend': [],
+  'grid-udp-blocked': [],
+  'grid-usage': [],
+  'grid-verify': [],
 }
 system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, grid_payload, grid_replayer,
   grid_faulty_host, grid_newer_node, grid_corrupt, grid_halt, grid_outsider, reference_sum_product, script_ranks, system_mpi]
 
 # Tests that behave differently when infinityd runs as root: the job's user, the enforcement of
 # limits and file ownership all change.
-as_root_too = ['inf-cancel', 'inf-containment', 'inf-dbus-api', 'inf-run']
+as_root_too = ['grid-cancel', 'grid-containment', 'grid-dbus-api', 'grid-run']
 # Tests that check a deadline. ./dev test runs no CPU-heavy test at the same time.
-timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-impostor', 'inf-node-loss', 'inf-partition', 'inf-search',
-  'inf-suspend', 'inf-udp-blocked']
+timed = ['grid-cancel', 'grid-discovery', 'grid-http', 'grid-impostor', 'grid-node-loss', 'grid-partition', 'grid-search',
+  'grid-suspend', 'grid-udp-blocked']
 timed_case = '/usage/checkpoint-is-retrieved'
-longest = ['inf-accounts', 'inf-batch-steps', 'inf-chat', 'inf-cluster', 'inf-credits', 'inf-detached', 'inf-internet',
-  'inf-killed', 'inf-run', 'inf-search', 'inf-usage']
+longest = ['grid-accounts', 'grid-batch-steps', 'grid-chat', 'grid-cluster', 'grid-credits', 'grid-detached', 'grid-internet',
+  'grid-killed', 'grid-run', 'grid-search', 'grid-usage']
 # Tests that a plain ./dev test skips.
-long = ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-batch-steps', 'inf-budget',
-  'inf-chat-faults', 'inf-clone', 'inf-cluster', 'inf-credits', 'inf-dependencies', 'inf-dht',
-  'inf-dht-clients', 'inf-discovery', 'inf-every-state', 'inf-extend', 'inf-fetch', 'inf-folders', 'inf-impostor',
-  'inf-inputs', 'inf-internet', 'inf-join', 'inf-killed', 'inf-large-files', 'inf-node-loss', 'inf-outage',
-  'inf-partition', 'inf-peers', 'inf-planning', 'inf-queue', 'inf-refusal', 'inf-requeue', 'inf-resume',
-  'inf-retention', 'inf-sharing', 'inf-suspend', 'inf-udp-blocked']
+long = ['grid-accounts', 'grid-address-change', 'grid-administrators', 'grid-batch-steps', 'grid-budget',
+  'grid-chat-faults', 'grid-clone', 'grid-cluster', 'grid-credits', 'grid-dependencies', 'grid-dht',
+  'grid-dht-clients', 'grid-discovery', 'grid-every-state', 'grid-extend', 'grid-fetch', 'grid-folders', 'grid-impostor',
+  'grid-inputs', 'grid-internet', 'grid-join', 'grid-killed', 'grid-large-files', 'grid-node-loss', 'grid-outage',
+  'grid-partition', 'grid-peers', 'grid-planning', 'grid-queue', 'grid-refusal', 'grid-requeue', 'grid-resume',
+  'grid-retention', 'grid-sharing', 'grid-suspend', 'grid-udp-blocked']
 # Lab tests of batch jobs, which .ci/run repeats on the other Debian release.
-batch = ['inf-address-change', 'inf-batch-steps', 'inf-detached', 'inf-job-scripts']
+batch = ['grid-address-change', 'grid-batch-steps', 'grid-detached', 'grid-job-scripts']
 # Tests that skip some cases if the hosts cannot share a folder.
-fuse = ['inf-batch-steps', 'inf-checkpoint-copies', 'inf-detached', 'inf-job-scripts']
+fuse = ['grid-batch-steps', 'grid-checkpoint-copies', 'grid-detached', 'grid-job-scripts']
 # Lab tests that .ci/run repeats under the sanitizers.
-sanitized = ['inf-chat', 'inf-crash', 'inf-detached', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
-  'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-dht']
+sanitized = ['grid-chat', 'grid-crash', 'grid-detached', 'grid-faulty-host', 'grid-files', 'grid-hostile', 'grid-http', 'grid-inputs',
+  'grid-internet', 'grid-killed', 'grid-outputs', 'grid-run', 'grid-dht']
 
 system_programs = {}
 foreach name, deps : system_tests
   program = executable('test-' + name, 'test-' + name + '.c',
     dependencies: [grid_fixture_dep, deps])
   system_programs += {name: program}
-  test_name = name.replace('inf-', 'grid-')
-  test(test_name, program, args: name == 'inf-usage' ? ['-s', timed_case] : [],
-    suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
+  test(name, program, args: name == 'grid-usage' ? ['-s', timed_case] : [],
+    suite: ['lab', name in as_root_too ? 'root' : [], name == 'grid-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : [],
       name in batch ? 'batch' : [], name in fuse ? 'fuse' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-batch-steps', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-resume', 'inf-retention'] ? 360 : 120,
+    protocol: 'tap', env: test_env, timeout: name in ['grid-accounts', 'grid-address-change', 'grid-administrators', 'grid-batch-steps', 'grid-usage', 'grid-internet', 'grid-large-files', 'grid-resume', 'grid-retention'] ? 360 : 120,
     depends: system_depends, priority: name in longest ? 2 : 1)
 endforeach
 
-test('grid-usage-timed', system_programs['inf-usage'], args: ['-p', timed_case],
+test('grid-usage-timed', system_programs['grid-usage'], args: ['-p', timed_case],
   suite: ['lab', 'timed'], protocol: 'tap', env: test_env, timeout: 120, depends: system_depends)
 
 # The part of grid-retention that a plain ./dev test runs.
-test('grid-retention-crash', system_programs['inf-retention'],
+test('grid-retention-crash', system_programs['grid-retention'],
   args: ['-p', '/retention/results-survive-a-crash'],
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 120, depends: system_depends)
 
 # One case of each of these long tests, for a plain ./dev test.
 foreach name, case : {'join': '/system/join/works-once', 'credits': '/system/credits/payments-match-earnings',
     'queue': '/queue/backfill', 'node-loss': '/node-loss/retry-on-spare-host'}
-  test('grid-' + name + '-basic', system_programs['inf-' + name], args: ['-p', case],
+  test('grid-' + name + '-basic', system_programs['grid-' + name], args: ['-p', case],
     suite: 'lab', protocol: 'tap', env: test_env, timeout: 120, depends: system_depends, priority: 1)
 endforeach
 
@@ -178,28 +177,28 @@ grid_lease_cheat = executable('grid-lease-cheat', '../../daemon/infinityd.c', 'f
     '-Wl,--wrap=inf_rpc_call_async,--wrap=inf_rpc_call_with_timeout_async'],
   dependencies: daemon_dep)
 test('grid-lease-cheats',
-  executable('test-inf-lease-cheats', 'test-inf-lease-cheats.c', dependencies: grid_fixture_dep),
+  executable('test-grid-lease-cheats', 'test-grid-lease-cheats.c', dependencies: grid_fixture_dep),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, grid_lease_cheat])
 
 subdir('direct')
 subdir('lying')
 
 test('grid-old-results',
-  executable('test-inf-old-results', 'test-inf-old-results.c', dependencies: grid_fixture_dep),
+  executable('test-grid-old-results', 'test-grid-old-results.c', dependencies: grid_fixture_dep),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, grid_clock])
 
 test('grid-disk-limit',
-  executable('test-inf-disk-limit', 'test-inf-disk-limit.c', dependencies: grid_fixture_dep),
+  executable('test-grid-disk-limit', 'test-grid-disk-limit.c', dependencies: grid_fixture_dep),
   suite: ['lab', 'root', 'timed'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, disk_hog])
 
 # A grid that mixes two Debian releases.
 test('grid-mixed-releases',
-  executable('test-inf-mixed-releases', 'test-inf-mixed-releases.c', dependencies: grid_fixture_dep),
+  executable('test-grid-mixed-releases', 'test-grid-mixed-releases.c', dependencies: grid_fixture_dep),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
 
 # Each family of MPI features on two hosts, with this machine's Open MPI and with Debian 13's.
 mpi_features = executable('mpi-features', 'mpi-features.c', dependencies: [mpi_dep, threads_dep])
-mpi_features_test = executable('test-inf-mpi-features', 'test-inf-mpi-features.c', dependencies: grid_fixture_dep)
+mpi_features_test = executable('test-grid-mpi-features', 'test-grid-mpi-features.c', dependencies: grid_fixture_dep)
 foreach name, args : {'grid-mpi-features': [], 'grid-mpi-features-trixie': ['trixie']}
   test(name, mpi_features_test, args: args, suite: ['lab', 'fuse', args == [] ? 'root' : 'long'],
     protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features], priority: 1)
@@ -207,11 +206,11 @@ foreach name, args : {'grid-mpi-features': [], 'grid-mpi-features-trixie': ['tri
     protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features], priority: 1)
 endforeach
 
-test('grid-checkpoint-lammps', system_programs['inf-checkpoint-copies'], args: ['-m', 'slow'], suite: 'slow',
+test('grid-checkpoint-lammps', system_programs['grid-checkpoint-copies'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 600, depends: system_depends)
 
 # The command-line tests again, with Open MPI 5.
-test('grid-usage-trixie', system_programs['inf-usage'], args: ['-m', 'slow'], suite: 'slow',
+test('grid-usage-trixie', system_programs['grid-usage'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
 
 # Software that travels to bare hosts. The second test needs large packages.
@@ -290,21 +289,21 @@ test('grid-shared-folder-slow', shared_folder_test, args: meson.project_build_ro
   suite: ['slow', 'timed'], protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, mpi_io])
 
 # Waits for a host's first one-minute sample.
-test('grid-credits-minute', system_programs['inf-credits'], args: ['-m', 'slow'], suite: 'slow',
+test('grid-credits-minute', system_programs['grid-credits'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
 
 # Suspends a node for a full minute.
-test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow'], suite: ['slow', 'timed'],
+test('grid-suspend-minute', system_programs['grid-suspend'], args: ['-m', 'slow'], suite: ['slow', 'timed'],
   protocol: 'tap', env: test_env, timeout: 150, depends: system_depends)
 
 # Transfers that take three minutes each way.
-test('grid-large-files-slow', system_programs['inf-large-files'], args: ['-m', 'slow'], suite: 'slow',
+test('grid-large-files-slow', system_programs['grid-large-files'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 900, depends: system_depends, priority: 2)
 
 # The slow cases of these tests, such as forty queued jobs, every fault in every job state, a 30 s
 # outage and a chat room at 1 Mbit/s.
 foreach name : ['chat', 'chat-faults', 'detached', 'queue', 'every-state', 'outage', 'owner']
-  test('grid-' + name + '-slow', system_programs['inf-' + name], args: ['-m', 'slow'], suite: 'slow',
+  test('grid-' + name + '-slow', system_programs['grid-' + name], args: ['-m', 'slow'], suite: 'slow',
     protocol: 'tap', env: test_env, timeout: 600, depends: system_depends,
     is_parallel: name != 'queue', priority: name == 'queue' ? -1 : 1)
 endforeach
@@ -313,10 +312,10 @@ test('grid-week', find_program('test-week.py'), args: meson.project_build_root()
   protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, grid_clock])
 
 test('grid-random-faults',
-  executable('test-inf-random-faults', 'test-inf-random-faults.c', dependencies: grid_fixture_dep),
+  executable('test-grid-random-faults', 'test-grid-random-faults.c', dependencies: grid_fixture_dep),
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: system_depends)
 
-test('grid-internet-slow', system_programs['inf-internet'], args: ['-m', 'slow', '-p', '/internet/ten-gibibytes'],
+test('grid-internet-slow', system_programs['grid-internet'], args: ['-m', 'slow', '-p', '/internet/ten-gibibytes'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: system_depends)
 
 # The host app on a real grid.

@@ -2,7 +2,7 @@
 
 #include "common/inf-version.h"
 #include "widgets/app/inf-about.h"
-#include "widgets/app/inf-help.h"
+#include "widgets/app/inf-help-window.h"
 #include "widgets/inf-widgets.h"
 #include "widgets/app/inf-keyring.h"
 #include "libinfinity/client/inf-service.h"
@@ -70,7 +70,7 @@ do_help (GSimpleAction *action, GVariant *parameter, gpointer user_data)
       = g_strdup_printf ("%s/%s.ui", g_application_get_resource_base_path (user_data),
                          g_action_get_name (G_ACTION (action)));
 
-  inf_help_show (gtk_application_get_active_window (user_data), resource);
+  inf_help_window_show (gtk_application_get_active_window (user_data), resource);
 }
 
 static void

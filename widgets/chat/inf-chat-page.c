@@ -1,6 +1,6 @@
 #include "widgets/chat/inf-chat-page.h"
 
-#include "widgets/chat/inf-chat-view.h"
+#include "widgets/chat/inf-conversation-view.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-toast.h"
@@ -24,7 +24,7 @@ struct _InfChatPage
   GtkStack *pages;
   AdwStatusPage *problem;
   GtkListBox *rooms;
-  InfChatView *view;
+  InfConversationView *view;
   gboolean shows_room;
 };
 
@@ -122,9 +122,9 @@ show_conversation (InfChatPage *self, InfConversation *conversation)
   if (!inf_conversation_is_active (conversation))
     inf_conversation_list_enter (self->list, conversation);
   self->shows_room = TRUE;
-  inf_chat_view_set_conversation (self->view, self->list, conversation);
+  inf_conversation_view_set_conversation (self->view, self->list, conversation);
   update_chat_page (self);
-  inf_chat_view_focus_entry (self->view);
+  inf_conversation_view_focus_entry (self->view);
 }
 
 static void
@@ -139,13 +139,13 @@ on_row_activated (InfChatPage *self, GtkListBoxRow *row)
 static void
 on_room_closed (InfChatPage *self)
 {
-  InfConversation *conversation = inf_chat_view_get_conversation (self->view);
+  InfConversation *conversation = inf_conversation_view_get_conversation (self->view);
 
   /* The user has seen why the chat session ended, so clear that error message. */
   if (!inf_conversation_is_active (conversation))
     inf_conversation_end (conversation, NULL);
   self->shows_room = FALSE;
-  inf_chat_view_set_conversation (self->view, NULL, NULL);
+  inf_conversation_view_set_conversation (self->view, NULL, NULL);
   update_chat_page (self);
 }
 
@@ -304,7 +304,7 @@ inf_chat_page_class_init (InfChatPageClass *klass)
   props[PROP_N_UNREAD] = g_param_spec_uint ("n-unread", NULL, NULL, 0, G_MAXUINT, 0,
                                             G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);
   g_object_class_install_properties (object_class, N_PROPS, props);
-  g_type_ensure (INF_TYPE_CHAT_VIEW);
+  g_type_ensure (INF_TYPE_CONVERSATION_VIEW);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-chat-page.ui");
   gtk_widget_class_bind_template_child (widget_class, InfChatPage, toasts);

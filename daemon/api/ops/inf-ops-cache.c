@@ -7,7 +7,7 @@
 static gboolean
 list_in_thread (InfOp *op, GError **error)
 {
-  GArray *items = inf_software_cache_list (inf_node_get_storage (op->node)->software_cache);
+  GArray *items = inf_file_cache_list (inf_node_get_storage (op->node)->file_cache);
 
   inf_op_own (op, items, (GDestroyNotify)g_array_unref);
   inf_op_set_data (op, &items, sizeof items);
@@ -19,8 +19,8 @@ clear_in_thread (InfOp *op, GError **error)
 {
   const InfStorage *storage = inf_node_get_storage (op->node);
   const char *finder_dir = inf_software_finder_get_cache_dir (storage->software_finder);
-  guint64 freed_bytes = inf_software_cache_trim (storage->software_cache, 0);
-  g_autoptr (GArray) left = inf_software_cache_list (storage->software_cache);
+  guint64 freed_bytes = inf_file_cache_trim (storage->file_cache, 0);
+  g_autoptr (GArray) left = inf_file_cache_list (storage->file_cache);
 
   inf_learned_software_clear (finder_dir);
   return inf_op_set_value (op, g_variant_new ("(tu)", freed_bytes, left->len));
@@ -29,8 +29,8 @@ clear_in_thread (InfOp *op, GError **error)
 static int
 compare_last_use (gconstpointer a, gconstpointer b)
 {
-  gint64 a_us = ((const InfSoftwareCacheItem *)a)->used_unix_us;
-  gint64 b_us = ((const InfSoftwareCacheItem *)b)->used_unix_us;
+  gint64 a_us = ((const InfFileCacheItem *)a)->used_unix_us;
+  gint64 b_us = ((const InfFileCacheItem *)b)->used_unix_us;
 
   return (a_us < b_us) - (a_us > b_us);
 }
@@ -44,7 +44,7 @@ describe_entries (InfNode *node, GArray *items)
   g_array_sort (items, compare_last_use);
   for (guint i = 0; i < items->len; i++)
     {
-      const InfSoftwareCacheItem *item = &g_array_index (items, InfSoftwareCacheItem, i);
+      const InfFileCacheItem *item = &g_array_index (items, InfFileCacheItem, i);
       g_autofree char *id = inf_sha256_to_hex (item->id);
       g_autofree char *origin = item->archive ? g_filename_display_name (item->archive)
                                               : inf_view_get_peer_name (node, &item->submitter);

@@ -45,7 +45,7 @@ typedef struct
 
 struct _InfDiskWatch
 {
-  InfSoftwareCache *cache;
+  InfFileCache *cache;
   InfStore *store;
   InfHostDisk *disk;
   char *path;
@@ -147,7 +147,7 @@ request_scans (InfDiskWatch *self)
 static gint64
 count_other_bytes (InfDiskWatch *self)
 {
-  gint64 size_bytes = self->used_bytes - (gint64)inf_software_cache_get_used_bytes (self->cache);
+  gint64 size_bytes = self->used_bytes - (gint64)inf_file_cache_get_used_bytes (self->cache);
 
   for (guint i = 0; i < self->watched->len; i++)
     size_bytes -= ((Watched *)self->watched->pdata[i])->measured_bytes;
@@ -243,7 +243,7 @@ enforce_limit (InfDiskWatch *self)
 {
   guint64 limit_bytes = inf_host_disk_get_limit (self->disk),
           job_bytes = count_job_bytes (self, NULL);
-  guint64 total_bytes = job_bytes + inf_software_cache_get_used_bytes (self->cache);
+  guint64 total_bytes = job_bytes + inf_file_cache_get_used_bytes (self->cache);
 
   if (job_bytes <= limit_bytes)
     note_fitting (self);
@@ -294,7 +294,7 @@ enforce_reserve (InfDiskWatch *self, const struct statvfs *info, gint64 now_us)
 {
   guint64 free_bytes = (guint64)info->f_bavail * info->f_frsize;
   guint64 reserve_bytes = inf_store_get_reserved_bytes ((guint64)info->f_blocks * info->f_frsize);
-  guint64 cached_bytes = inf_software_cache_get_used_bytes (self->cache);
+  guint64 cached_bytes = inf_file_cache_get_used_bytes (self->cache);
 
   /* Evicting software is slow, so it starts early. The store first evicts partial downloads. */
   if (free_bytes < 2 * reserve_bytes && !inf_store_has_space (self->store, 0, reserve_bytes, NULL))
@@ -357,8 +357,7 @@ on_tick (gpointer user_data)
   enforce_limit (self);
   if (read_disk (self, &info))
     enforce_reserve (self, &info, now_us);
-  guint64 total_bytes
-      = count_job_bytes (self, NULL) + inf_software_cache_get_used_bytes (self->cache);
+  guint64 total_bytes = count_job_bytes (self, NULL) + inf_file_cache_get_used_bytes (self->cache);
   if (self->used_bytes > self->least_used_bytes
       && total_bytes + (guint64)(self->used_bytes - self->least_used_bytes)
              > inf_host_disk_get_limit (self->disk))
@@ -384,7 +383,7 @@ inf_disk_watch_new (InfJobContext *context, InfHostDisk *disk)
 {
   InfDiskWatch *self = g_new0 (InfDiskWatch, 1);
 
-  self->cache = context->software_cache;
+  self->cache = context->file_cache;
   self->store = context->store;
   self->disk = disk;
   self->path = g_build_filename (context->state_dir, "leases", NULL);

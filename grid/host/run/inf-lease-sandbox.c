@@ -6,7 +6,7 @@
 #include "grid/runtime/mpi/inf-launch.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/sandbox/inf-sandbox-probe.h"
-#include "grid/software/inf-software-cache.h"
+#include "grid/software/inf-file-cache.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -71,7 +71,7 @@ inf_host_disk_set_limit (InfHostDisk *self, guint64 limit_bytes)
                           ? limit_bytes
                           : inf_settings_get_default_disk_bytes (
                               has_size ? (guint64)disk.f_blocks * disk.f_frsize : G_MAXINT64);
-  inf_software_cache_set_limit (self->context->software_cache, self->limit_bytes);
+  inf_file_cache_set_limit (self->context->file_cache, self->limit_bytes);
   if (previous_bytes > 0 && self->limit_bytes >= previous_bytes)
     return;
   self->trimmed_us = 0;
@@ -196,7 +196,7 @@ trim_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 {
   const InfHostDisk *self = task_data;
 
-  inf_software_cache_trim (self->context->software_cache, self->trim_bytes);
+  inf_file_cache_trim (self->context->file_cache, self->trim_bytes);
   g_task_return_boolean (task, TRUE);
 }
 
@@ -209,12 +209,12 @@ on_trimmed (GObject *source, GAsyncResult *result, gpointer user_data)
   self->trimmed_us = g_get_monotonic_time ();
 }
 
-/* Runs inf_software_cache_trim() in a thread, unless it is running already. Returns %FALSE
+/* Runs inf_file_cache_trim() in a thread, unless it is running already. Returns %FALSE
  * if that is pointless, because a recent attempt evicted nothing. */
 gboolean
 inf_host_disk_trim_software (InfHostDisk *self, guint64 space_bytes)
 {
-  guint64 used_bytes = inf_software_cache_get_used_bytes (self->context->software_cache);
+  guint64 used_bytes = inf_file_cache_get_used_bytes (self->context->file_cache);
 
   if (self->is_trimming)
     return TRUE;

@@ -232,7 +232,7 @@ get_pack_space (gpointer data)
 {
   InfLeaseFiles *self = data;
   guint64 space_bytes = get_space (self);
-  guint64 used_bytes = inf_software_cache_get_used_bytes (self->context->software_cache);
+  guint64 used_bytes = inf_file_cache_get_used_bytes (self->context->file_cache);
 
   return space_bytes - MIN (used_bytes, space_bytes);
 }
@@ -248,18 +248,18 @@ run (InfLeaseFiles *self, InfTreeDownloadStep step, GAsyncReadyCallback callback
 static gboolean
 make_space (InfLeaseFiles *self, guint64 needed_bytes, GError **error)
 {
-  InfSoftwareCache *cache = self->context->software_cache;
+  InfFileCache *cache = self->context->file_cache;
   guint64 space_bytes = self->plan.space_bytes;
   guint64 disk_bytes = self->limits.input_bytes + needed_bytes;
-  guint64 used_bytes = inf_software_cache_get_used_bytes (cache);
+  guint64 used_bytes = inf_file_cache_get_used_bytes (cache);
 
   /* The size is 0 until the cache is loaded. */
   if (used_bytes == 0 || used_bytes + needed_bytes > space_bytes)
-    inf_software_cache_trim (cache, space_bytes - MIN (needed_bytes, space_bytes));
-  used_bytes = inf_software_cache_get_used_bytes (cache);
+    inf_file_cache_trim (cache, space_bytes - MIN (needed_bytes, space_bytes));
+  used_bytes = inf_file_cache_get_used_bytes (cache);
   if (!inf_store_has_space (self->context->store, 0, disk_bytes, NULL))
-    inf_software_cache_trim (cache, used_bytes - MIN (disk_bytes, used_bytes));
-  used_bytes = inf_software_cache_get_used_bytes (cache);
+    inf_file_cache_trim (cache, used_bytes - MIN (disk_bytes, used_bytes));
+  used_bytes = inf_file_cache_get_used_bytes (cache);
   if (used_bytes + needed_bytes <= space_bytes)
     return TRUE;
   g_autofree char *missing = g_format_size (used_bytes + needed_bytes - space_bytes);
@@ -280,10 +280,9 @@ fill (gpointer data, InfCopy *copy, GError **error)
   guint n_kept = keeps_large ? plan->objects->len : plan->n_small;
 
   if (n_kept > 0 && self->limits.input_bytes >= INF_PACK_MIN_INPUT_BYTES)
-    inf_software_cache_keep_inputs (
-        self->context->software_cache, (const InfObject *)plan->objects->data, n_kept,
-        &self->submitter, self->prepare->program_name,
-        plan->space_bytes - MIN (get_pack_bytes (self), plan->space_bytes));
+    inf_file_cache_keep_inputs (self->context->file_cache, (const InfObject *)plan->objects->data,
+                                n_kept, &self->submitter, self->prepare->program_name,
+                                plan->space_bytes - MIN (get_pack_bytes (self), plan->space_bytes));
   inf_copy_expect (copy, self->limits.input_bytes);
   return inf_lease_dir_fill (self->dir, self->context->store, self->prepare, copy, error);
 }
@@ -307,8 +306,7 @@ find_input (InfLeaseFiles *self, const InfObject *object, InfCopy *copy)
 {
   g_array_append_val (self->plan.objects, *object);
   inf_copy_expect (copy, object->size_bytes);
-  return inf_software_cache_holds (self->context->software_cache, object, &self->submitter,
-                                   self->plan.pins)
+  return inf_file_cache_holds (self->context->file_cache, object, &self->submitter, self->plan.pins)
          && inf_store_check (self->context->store, &object->id, copy, NULL);
 }
 
@@ -469,7 +467,7 @@ static gboolean
 open_software (gpointer data, InfCopy *copy, GError **error)
 {
   InfLeaseFiles *self = data;
-  InfSoftwareCache *cache = self->context->software_cache;
+  InfFileCache *cache = self->context->file_cache;
   const InfPeerId *submitter = &self->submitter;
   const InfObject *object = &self->prepare->manifest;
 
@@ -477,12 +475,12 @@ open_software (gpointer data, InfCopy *copy, GError **error)
     return make_space (self, self->plan.largest_pack_bytes, error);
   self->manifest = self->plan.has_manifest
                        ? inf_stored_manifest_get (self->context->store, object, error)
-                       : inf_software_cache_lookup_manifest (cache, object->id.bytes, submitter);
+                       : inf_file_cache_lookup_manifest (cache, object->id.bytes, submitter);
   if (!self->manifest)
     return !self->plan.has_manifest && add_manifest (self, error);
   self->software
-      = inf_software_cache_open (cache, object->id.bytes, self->manifest, submitter,
-                                 self->limits.can_overlay, self->plan.space_bytes, copy, error);
+      = inf_file_cache_open (cache, object->id.bytes, self->manifest, submitter,
+                             self->limits.can_overlay, self->plan.space_bytes, copy, error);
   if (!self->software)
     return FALSE;
   inf_cached_software_describe (self->software, self->prepare->program_name);
@@ -495,7 +493,7 @@ static void
 on_software_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfLeaseFiles *self = user_data;
-  guint64 used_bytes = inf_software_cache_get_used_bytes (self->context->software_cache);
+  guint64 used_bytes = inf_file_cache_get_used_bytes (self->context->file_cache);
 
   if (!end_run (self, result))
     return;

@@ -32,8 +32,8 @@ has_program (const InfSoftware *software, const InfJobSpec *spec)
  * Returns: (transfer full) (nullable): the environment
  */
 InfSoftware *
-inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs,
-                        InfSoftwareCache *cache, InfCopy *copy, GError **error)
+inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, InfFileCache *cache,
+                        InfCopy *copy, GError **error)
 {
   g_autoptr (InfSoftware) software = inf_image_read (spec->image, cache, copy, error);
 

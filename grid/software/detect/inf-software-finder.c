@@ -23,7 +23,7 @@
 struct _InfSoftwareFinder
 {
   char *cache_dir;
-  InfSoftwareCache *images;
+  InfFileCache *images;
   InfProvenance *provenance;
   char *admin_dir;
   GMutex lock;   /* guards @dpkg */
@@ -80,13 +80,13 @@ static const char *const paths_without_dpkg[] = {
  * Does no I/O. Like dpkg's own tools, the finder honors `DPKG_ADMINDIR`.
  */
 InfSoftwareFinder *
-inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images, InfProvenance *provenance)
+inf_software_finder_new (const char *cache_dir, InfFileCache *images, InfProvenance *provenance)
 {
   InfSoftwareFinder *self = g_atomic_rc_box_new0 (InfSoftwareFinder);
   const char *admin_dir = g_getenv ("DPKG_ADMINDIR");
 
   self->cache_dir = g_strdup (cache_dir);
-  self->images = images ? inf_software_cache_ref (images) : NULL;
+  self->images = images ? inf_file_cache_ref (images) : NULL;
   self->provenance = inf_provenance_ref (provenance);
   self->admin_dir = g_strdup (admin_dir ? admin_dir : "/var/lib/dpkg");
   g_mutex_init (&self->lock);
@@ -112,7 +112,7 @@ clear (gpointer data)
   InfSoftwareFinder *self = data;
 
   g_free (self->cache_dir);
-  inf_software_cache_unref (self->images);
+  inf_file_cache_unref (self->images);
   inf_provenance_unref (self->provenance);
   g_free (self->admin_dir);
   g_mutex_clear (&self->lock);

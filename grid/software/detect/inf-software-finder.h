@@ -4,7 +4,7 @@
 #include "libinfinity/spec/inf-job-spec.h"
 #include "results/inf-provenance.h"
 #include "grid/software/detect/inf-dpkg.h"
-#include "grid/software/inf-software-cache.h"
+#include "grid/software/inf-file-cache.h"
 #include "grid/software/inf-software.h"
 
 /**
@@ -15,7 +15,7 @@
  */
 typedef struct _InfSoftwareFinder InfSoftwareFinder;
 
-InfSoftwareFinder *inf_software_finder_new (const char *cache_dir, InfSoftwareCache *images,
+InfSoftwareFinder *inf_software_finder_new (const char *cache_dir, InfFileCache *images,
                                             InfProvenance *provenance);
 InfSoftwareFinder *inf_software_finder_ref (InfSoftwareFinder *self);
 void inf_software_finder_unref (InfSoftwareFinder *self);

@@ -102,9 +102,8 @@ find_unchanged (Reader *reader, const struct stat *info, gboolean is_copied, Inf
   object->size_bytes = version.size_bytes;
   return reader->hashes && inf_hash_cache_lookup (reader->hashes, &version, &object->id)
          && (!is_copied
-             || inf_software_cache_holds (context->software_cache, object,
-                                          inf_keypair_get_peer_id (context->keypair),
-                                          reader->pins));
+             || inf_file_cache_holds (context->file_cache, object,
+                                      inf_keypair_get_peer_id (context->keypair), reader->pins));
 }
 
 static gboolean
@@ -334,9 +333,8 @@ inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest, const InfJ
     return NULL;
   g_autofree char *name = g_path_get_basename (spec->program);
   if (copied->len > 0)
-    inf_software_cache_keep_inputs (context->software_cache, (const InfObject *)copied->data,
-                                    copied->len, inf_keypair_get_peer_id (context->keypair), name,
-                                    G_MAXUINT64);
+    inf_file_cache_keep_inputs (context->file_cache, (const InfObject *)copied->data, copied->len,
+                                inf_keypair_get_peer_id (context->keypair), name, G_MAXUINT64);
   inf_set_strv (&spec->skipped, inf_input_scan_dup_skipped (scan, MAX_SKIPPED));
   spec->n_skipped = scan->skipped->len;
   spec->n_skipped_visible = scan->n_skipped_visible;
@@ -363,8 +361,8 @@ save_software (const InfSoftware *software, const InfJobContext *context, InfSto
       g_array_append_val (saved, file->object);
       inf_store_pins_add (pins, &file->object.id);
       if (inf_store_owns (context->store, &file->object.id)
-          || inf_software_cache_holds (context->software_cache, &file->object,
-                                       inf_keypair_get_peer_id (context->keypair), pins))
+          || inf_file_cache_holds (context->file_cache, &file->object,
+                                   inf_keypair_get_peer_id (context->keypair), pins))
         continue;
       inf_copy_expect (copy, file->object.size_bytes);
       /* Syncing many files is slow, and a generated one that a power cut loses can be replaced. */
@@ -385,9 +383,9 @@ save_software (const InfSoftware *software, const InfJobContext *context, InfSto
   if (!inf_store_pins_sync (synced, error))
     return NULL;
   if (saved->len > 0)
-    inf_software_cache_keep_inputs (context->software_cache, (const InfObject *)saved->data,
-                                    saved->len, inf_keypair_get_peer_id (context->keypair),
-                                    "saved software", G_MAXUINT64);
+    inf_file_cache_keep_inputs (context->file_cache, (const InfObject *)saved->data, saved->len,
+                                inf_keypair_get_peer_id (context->keypair), "saved software",
+                                G_MAXUINT64);
   return g_bytes_new (saved->data, saved->len * sizeof (InfObject));
 }
 

@@ -203,7 +203,7 @@ test_lines_are_counted (Fixture *fixture, gconstpointer data)
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
       g_autofree char *path = make_file (fixture, "a", cases[i].content, cases[i].length);
-      g_autoptr (InfInputFile) input = inf_input_file_new ("a", path);
+      g_autoptr (InfInputItem) input = inf_input_item_new ("a", path);
 
       while (g_atomic_int_get (&G_OBJECT (input)->ref_count) > 1)
         g_main_context_iteration (NULL, FALSE);

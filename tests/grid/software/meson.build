@@ -1,4 +1,4 @@
-foreach name : ['inf-confined', 'inf-image', 'inf-learned-software', 'inf-manifest', 'inf-missing', 'inf-pack', 'inf-script-scan', 'inf-software-cache']
+foreach name : ['inf-confined', 'inf-image', 'inf-learned-software', 'inf-manifest', 'inf-missing', 'inf-pack', 'inf-script-scan', 'inf-file-cache']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_software_dep),
     suite: 'unit', protocol: 'tap', env: test_env)

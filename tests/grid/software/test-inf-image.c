@@ -33,7 +33,7 @@ typedef struct
 
 static char *dir, *cache_dir, *image_path;
 static InfStore *store;
-static InfSoftwareCache *cache;
+static InfFileCache *cache;
 static GPtrArray *buffers; /* freed after each test */
 static guint64 free_blocks;
 static guint n_checks_until_kill;
@@ -263,10 +263,10 @@ restart (void)
 {
   g_autofree char *objects = g_build_filename (dir, "objects", NULL);
 
-  inf_software_cache_unref (cache);
+  inf_file_cache_unref (cache);
   inf_store_unref (store);
   store = inf_store_new (objects, NULL);
-  cache = inf_software_cache_new (cache_dir, store, NULL);
+  cache = inf_file_cache_new (cache_dir, store, NULL);
 }
 
 static guint
@@ -554,7 +554,7 @@ test_kill (void)
   waitpid (child, &status, 0);
   g_assert_true (WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL);
   restart ();
-  g_autoptr (GArray) images = inf_software_cache_list (cache);
+  g_autoptr (GArray) images = inf_file_cache_list (cache);
   g_assert_cmpuint (images->len, ==, 0);
 
   g_autoptr (InfSoftware) software = must_read (NULL);
@@ -594,18 +594,18 @@ test_images_in_use_are_kept (void)
 
   save (other, TAR (SHELL));
   inf_record_unref (inf_image_read (other, cache, NULL, NULL));
-  g_assert_cmpuint (inf_software_cache_trim (cache, 0), >, 0);
-  g_assert_cmpuint (inf_software_cache_get_used_bytes (cache), ==, 0);
+  g_assert_cmpuint (inf_file_cache_trim (cache, 0), >, 0);
+  g_assert_cmpuint (inf_file_cache_get_used_bytes (cache), ==, 0);
   inf_record_unref (first);
   /* A queued job has only pinned the manifest. */
   restart ();
   inf_sha256_of_data (g_bytes_get_data (encoded, NULL), g_bytes_get_size (encoded), id.bytes);
   inf_store_pin (store, &id);
-  inf_software_cache_trim (cache, 0);
+  inf_file_cache_trim (cache, 0);
   g_autoptr (InfSoftware) restored = inf_software_decode (saved, manifest, NULL);
   assert_tree (restored, "/a=1");
   inf_store_unpin (store, &id);
-  inf_software_cache_trim (cache, 0);
+  inf_file_cache_trim (cache, 0);
   g_assert_cmpuint (count_names (cache_dir, "entries") + count_objects (), ==, 0);
 }
 
@@ -651,7 +651,7 @@ run_test (gconstpointer func)
   free_blocks = 1 << 30;
   restart ();
   ((GTestFunc)func) ();
-  g_clear_pointer (&cache, inf_software_cache_unref);
+  g_clear_pointer (&cache, inf_file_cache_unref);
   g_clear_pointer (&store, inf_store_unref);
   g_assert_true (inf_tree_remove (dir, NULL));
   g_ptr_array_unref (buffers);

@@ -162,7 +162,7 @@ def launchers_stay_on_the_link(grid):
 
 
 def mpich_features(grid):
-    """test-inf-mpi-features.c does the same for Open MPI."""
+    """test-grid-mpi-features.c does the same for Open MPI."""
     families = ["one-sided", "one-sided-threads", "shared-windows", "nonblocking-collectives",
                 "neighborhood-collectives", "persistent-requests", "threads"] + ["io"] * grid.shares_folders()
     grid.type(f"mpicc.mpich -pthread -o features {shlex.quote(str(HERE.parent / 'mpi-features.c'))}")

@@ -37,8 +37,8 @@ test_clear_keeps_entries_in_use (NodeFixture *fixture, gconstpointer data)
 
   inf_manifest_add (manifest, &(InfTreeEntry){ .path = "/empty" });
   g_assert_true (inf_manifest_finish (manifest, NULL));
-  InfCachedSoftware *software = inf_software_cache_open (
-      inf_node_get_storage (fixture->node)->software_cache, (guint8[INF_SHA256_SIZE_BYTES]){ 1 },
+  InfCachedSoftware *software = inf_file_cache_open (
+      inf_node_get_storage (fixture->node)->file_cache, (guint8[INF_SHA256_SIZE_BYTES]){ 1 },
       manifest, &(InfPeerId){ { 2 } }, FALSE, G_MAXUINT64, NULL, NULL);
   assert_entry (fixture, "partial", TRUE);
   g_assert_true (inf_cached_software_commit (software, NULL, NULL));

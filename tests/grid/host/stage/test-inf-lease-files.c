@@ -118,7 +118,7 @@ set_up (Fixture *f, gconstpointer data)
   f->context->links = f->host->links;
   f->context->store = inf_store_new (received, NULL);
   f->context->files = inf_files_new (f->host->links, f->context->store, NULL);
-  f->context->software_cache = inf_software_cache_new (cache, f->context->store, NULL);
+  f->context->file_cache = inf_file_cache_new (cache, f->context->store, NULL);
   inf_store_pins_grant (f->pins, inf_keypair_get_peer_id (f->host->keypair));
 }
 
@@ -138,7 +138,7 @@ tear_down (Fixture *f, gconstpointer data)
     }
   unref_and_wait (f->context->files);
   node_free (f->host);
-  inf_software_cache_unref (f->context->software_cache);
+  inf_file_cache_unref (f->context->file_cache);
   inf_store_unref (f->context->store);
   g_atomic_rc_box_release (f->context);
   inf_record_unref (f->prepare);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/software/inf-host-usr.h"
-#include "grid/software/inf-software-cache.h"
+#include "grid/software/inf-file-cache.h"
 
 /**
  * InfContent:
@@ -63,7 +63,7 @@ typedef struct
   int n_pins;
 } InfCacheEntry;
 
-struct _InfSoftwareCache
+struct _InfFileCache
 {
   gatomicrefcount ref_count;
   InfStore *store;
@@ -86,26 +86,24 @@ struct _InfSoftwareCache
 
 void inf_content_add_owner (InfContent *content, const char *owner);
 
-GMutexLocker *inf_software_cache_lock (InfSoftwareCache *cache);
-gboolean inf_software_cache_check_content (InfSoftwareCache *cache, const InfObject *object,
-                                           InfCopy *copy, GError **error);
+GMutexLocker *inf_file_cache_lock (InfFileCache *cache);
+gboolean inf_file_cache_check_content (InfFileCache *cache, const InfObject *object, InfCopy *copy,
+                                       GError **error);
 gboolean inf_cache_entry_write (InfCacheEntry *entry, const char *name, GBytes *bytes,
                                 GError **error);
 
 /* These need the lock. */
-InfCacheEntry *inf_software_cache_use_entry (InfSoftwareCache *cache, const char *name,
-                                             InfCacheKind kind, const InfPeerId *submitter);
-gboolean inf_software_cache_await_entry (InfSoftwareCache *cache, InfCacheEntry *entry,
-                                         InfCopy *copy, GError **error);
+InfCacheEntry *inf_file_cache_use_entry (InfFileCache *cache, const char *name, InfCacheKind kind,
+                                         const InfPeerId *submitter);
+gboolean inf_file_cache_await_entry (InfFileCache *cache, InfCacheEntry *entry, InfCopy *copy,
+                                     GError **error);
 void inf_cache_entry_describe (InfCacheEntry *entry, const char *description);
-InfContent *inf_software_cache_add_content (InfSoftwareCache *cache, InfCacheEntry *entry,
-                                            const InfTreeEntry *file);
-guint64 inf_software_cache_drop_contents (InfSoftwareCache *cache, InfCacheEntry *entry,
-                                          guint n_first);
-gboolean inf_software_cache_save_entry (InfCacheEntry *entry, GError **error);
-guint64 inf_software_cache_remove_entry (InfSoftwareCache *cache, InfCacheEntry *entry);
-void inf_software_cache_remove_replaced (InfSoftwareCache *cache, const InfCacheEntry *entry);
-void inf_software_cache_count (InfSoftwareCache *cache);
-gboolean inf_software_cache_make_space (InfSoftwareCache *cache, guint64 space_bytes,
-                                        GError **error);
-void inf_software_cache_finish_entry (InfSoftwareCache *cache, InfCacheEntry *entry);
+InfContent *inf_file_cache_add_content (InfFileCache *cache, InfCacheEntry *entry,
+                                        const InfTreeEntry *file);
+guint64 inf_file_cache_drop_contents (InfFileCache *cache, InfCacheEntry *entry, guint n_first);
+gboolean inf_file_cache_save_entry (InfCacheEntry *entry, GError **error);
+guint64 inf_file_cache_remove_entry (InfFileCache *cache, InfCacheEntry *entry);
+void inf_file_cache_remove_replaced (InfFileCache *cache, const InfCacheEntry *entry);
+void inf_file_cache_count (InfFileCache *cache);
+gboolean inf_file_cache_make_space (InfFileCache *cache, guint64 space_bytes, GError **error);
+void inf_file_cache_finish_entry (InfFileCache *cache, InfCacheEntry *entry);

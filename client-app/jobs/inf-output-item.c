@@ -1,10 +1,10 @@
-#include "client-app/jobs/inf-output-file.h"
+#include "client-app/jobs/inf-output-item.h"
 
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
-G_DEFINE_FINAL_TYPE (InfOutputFile, inf_output_file, INF_TYPE_ITEM)
+G_DEFINE_FINAL_TYPE (InfOutputItem, inf_output_item, INF_TYPE_ITEM)
 
 static void
 derive (gpointer item)
@@ -15,7 +15,7 @@ derive (gpointer item)
     [INF_RESULT_CHANGED] = N_ ("checksum mismatch"),
     [INF_RESULT_MISSING] = N_ ("missing"),
   };
-  InfOutputFile *self = item;
+  InfOutputItem *self = item;
   g_autofree char *size = inf_ui_format_size (self->view.size_bytes);
   const char *check = self->is_verified    ? _ (labels[self->check])
                       : self->is_verifying ? _ ("verifying…")
@@ -36,27 +36,27 @@ pack_target (const InfField *field, gconstpointer name)
 static const InfFieldType target_type = { "(s)", pack_target };
 
 static const InfField derived[] = {
-  { "damaged", INF_BOOLEAN (InfOutputFile, is_damaged) },
-  { "description", INF_STRING (InfOutputFile, description) },
-  { "target", INF_MEMBER (InfOutputFile, view.name, target_type, TRUE) },
+  { "damaged", INF_BOOLEAN (InfOutputItem, is_damaged) },
+  { "description", INF_STRING (InfOutputItem, description) },
+  { "target", INF_MEMBER (InfOutputItem, view.name, target_type, TRUE) },
 };
 
 static void
-inf_output_file_class_init (InfOutputFileClass *klass)
+inf_output_item_class_init (InfOutputItemClass *klass)
 {
-  inf_item_class_set_record (klass, &inf_output_file_view_type, offsetof (InfOutputFile, view));
+  inf_item_class_set_record (klass, &inf_output_file_view_type, offsetof (InfOutputItem, view));
   inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void
-inf_output_file_init (InfOutputFile *self)
+inf_output_item_init (InfOutputItem *self)
 {
 }
 
-InfOutputFile *
-inf_output_file_new (const InfOutputFileView *output)
+InfOutputItem *
+inf_output_item_new (const InfOutputFileView *output)
 {
-  InfOutputFile *self = g_object_new (INF_TYPE_OUTPUT_FILE, NULL);
+  InfOutputItem *self = g_object_new (INF_TYPE_OUTPUT_ITEM, NULL);
 
   self->is_verifying = TRUE;
   inf_item_set_record (self, output);

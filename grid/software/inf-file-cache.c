@@ -12,7 +12,7 @@
  * marks the record as complete. After a restart, any other tree is removed, and all content is
  * hashed again before it goes into a new tree or a job's folder. */
 
-#include "grid/software/inf-software-cache-private.h"
+#include "grid/software/inf-file-cache-private.h"
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
@@ -87,15 +87,15 @@ entry_free (gpointer data)
 }
 
 /**
- * inf_software_cache_new_for_system:
+ * inf_file_cache_new_for_system:
  * @usr_dir: the directory to use instead of /usr
  * @release: the release of @usr_dir
  *
- * Like inf_software_cache_new(), for tests.
+ * Like inf_file_cache_new(), for tests.
  */
-InfSoftwareCache *
-inf_software_cache_new_for_system (const char *dir, InfStore *store, const char *usr_dir,
-                                   const char *release, GError **error)
+InfFileCache *
+inf_file_cache_new_for_system (const char *dir, InfStore *store, const char *usr_dir,
+                               const char *release, GError **error)
 {
   /* The files in the trees are world-readable, so this directory keeps other users out. */
   if (g_mkdir_with_parents (dir, 0700) != 0)
@@ -103,7 +103,7 @@ inf_software_cache_new_for_system (const char *dir, InfStore *store, const char 
       inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dir);
       return NULL;
     }
-  InfSoftwareCache *cache = g_new0 (InfSoftwareCache, 1);
+  InfFileCache *cache = g_new0 (InfFileCache, 1);
   g_atomic_ref_count_init (&cache->ref_count);
   cache->store = inf_store_ref (store);
   cache->limit_bytes = G_MAXUINT64;
@@ -118,29 +118,29 @@ inf_software_cache_new_for_system (const char *dir, InfStore *store, const char 
 }
 
 /**
- * inf_software_cache_new:
+ * inf_file_cache_new:
  * @dir: created if necessary. Only one cache may use it at a time
  * @error: #INF_ERROR_FAILED
  *
  * Doesn't block: the directory is read when the cache is first used.
  */
-InfSoftwareCache *
-inf_software_cache_new (const char *dir, InfStore *store, GError **error)
+InfFileCache *
+inf_file_cache_new (const char *dir, InfStore *store, GError **error)
 {
   g_autofree char *release = inf_manifest_dup_local_release ();
 
-  return inf_software_cache_new_for_system (dir, store, "/usr", release, error);
+  return inf_file_cache_new_for_system (dir, store, "/usr", release, error);
 }
 
-InfSoftwareCache *
-inf_software_cache_ref (InfSoftwareCache *cache)
+InfFileCache *
+inf_file_cache_ref (InfFileCache *cache)
 {
   g_atomic_ref_count_inc (&cache->ref_count);
   return cache;
 }
 
 void
-inf_software_cache_unref (InfSoftwareCache *cache)
+inf_file_cache_unref (InfFileCache *cache)
 {
   if (!cache || !g_atomic_ref_count_dec (&cache->ref_count))
     return;
@@ -162,8 +162,7 @@ inf_software_cache_unref (InfSoftwareCache *cache)
 
 /* Returns: (transfer none): the content of @file. New content gets the attributes of @file. */
 InfContent *
-inf_software_cache_add_content (InfSoftwareCache *cache, InfCacheEntry *entry,
-                                const InfTreeEntry *file)
+inf_file_cache_add_content (InfFileCache *cache, InfCacheEntry *entry, const InfTreeEntry *file)
 {
   InfContent *content = g_hash_table_lookup (cache->contents, &file->object);
 
@@ -186,7 +185,7 @@ inf_software_cache_add_content (InfSoftwareCache *cache, InfCacheEntry *entry,
 
 /* Removes the first @n_first contents from @entry. Returns: the disk space that was freed */
 guint64
-inf_software_cache_drop_contents (InfSoftwareCache *cache, InfCacheEntry *entry, guint n_first)
+inf_file_cache_drop_contents (InfFileCache *cache, InfCacheEntry *entry, guint n_first)
 {
   guint64 freed_bytes = 0;
 
@@ -209,7 +208,7 @@ inf_software_cache_drop_contents (InfSoftwareCache *cache, InfCacheEntry *entry,
 
 /* Returns: whether the store has its own file for @object, hidden or not */
 static gboolean
-stat_object (InfSoftwareCache *cache, const InfObject *object, struct stat *ret_info)
+stat_object (InfFileCache *cache, const InfObject *object, struct stat *ret_info)
 {
   g_autofree char *path = inf_store_get_path (cache->store, &object->id);
 
@@ -219,8 +218,7 @@ stat_object (InfSoftwareCache *cache, const InfObject *object, struct stat *ret_
 
 /* Adds objects that should be in the store already. */
 static void
-add_stored (InfSoftwareCache *cache, InfCacheEntry *entry, const InfObject *objects,
-            gsize n_objects)
+add_stored (InfFileCache *cache, InfCacheEntry *entry, const InfObject *objects, gsize n_objects)
 {
   /* Such an entry may name another job's output file, which is also linked in that job's folder. */
   gboolean is_unproven = (entry->kind == INF_CACHE_ROOT || entry->kind == INF_CACHE_LAYER)
@@ -229,7 +227,7 @@ add_stored (InfSoftwareCache *cache, InfCacheEntry *entry, const InfObject *obje
   for (gsize i = 0; i < n_objects; i++)
     {
       InfContent *content
-          = inf_software_cache_add_content (cache, entry, &(InfTreeEntry){ .object = objects[i] });
+          = inf_file_cache_add_content (cache, entry, &(InfTreeEntry){ .object = objects[i] });
       struct stat info;
 
       if (!content->is_present && stat_object (cache, &objects[i], &info)
@@ -246,15 +244,15 @@ add_stored (InfSoftwareCache *cache, InfCacheEntry *entry, const InfObject *obje
 }
 
 /**
- * inf_software_cache_check_content:
+ * inf_file_cache_check_content:
  * @error: #INF_ERROR_NOT_FOUND if the content is lost, which makes it absent; #INF_ERROR_CANCELLED;
  *   #INF_ERROR_FAILED
  *
  * Checks present content, and hashes it unless the store has done so. Call this without the lock.
  */
 gboolean
-inf_software_cache_check_content (InfSoftwareCache *cache, const InfObject *object, InfCopy *copy,
-                                  GError **error)
+inf_file_cache_check_content (InfFileCache *cache, const InfObject *object, InfCopy *copy,
+                              GError **error)
 {
   g_autoptr (GError) damage = NULL;
   guint64 size_bytes;
@@ -270,7 +268,7 @@ inf_software_cache_check_content (InfSoftwareCache *cache, const InfObject *obje
       return FALSE;
     }
   /* The store has removed a corrupt file, but another thread may have replaced it. */
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
   InfContent *content = g_hash_table_lookup (cache->contents, object);
   if (stat_object (cache, object, &info))
     return TRUE;
@@ -291,7 +289,7 @@ intern_owner (const InfPeerId *submitter)
 }
 
 static InfCacheEntry *
-add_entry (InfSoftwareCache *cache, const char *name, InfCacheKind kind, const InfPeerId *submitter)
+add_entry (InfFileCache *cache, const char *name, InfCacheKind kind, const InfPeerId *submitter)
 {
   InfCacheEntry *entry = g_new0 (InfCacheEntry, 1);
 
@@ -307,8 +305,8 @@ add_entry (InfSoftwareCache *cache, const char *name, InfCacheKind kind, const I
 
 /* Returns: (transfer none): the entry, with one more pin. A new one is only in memory */
 InfCacheEntry *
-inf_software_cache_use_entry (InfSoftwareCache *cache, const char *name, InfCacheKind kind,
-                              const InfPeerId *submitter)
+inf_file_cache_use_entry (InfFileCache *cache, const char *name, InfCacheKind kind,
+                          const InfPeerId *submitter)
 {
   InfCacheEntry *entry
       = g_hash_table_lookup (cache->entries, name) ?: add_entry (cache, name, kind, submitter);
@@ -321,8 +319,8 @@ inf_software_cache_use_entry (InfSoftwareCache *cache, const char *name, InfCach
 
 /* Waits until no other thread is building the pinned @entry, or @copy is cancelled. */
 gboolean
-inf_software_cache_await_entry (InfSoftwareCache *cache, InfCacheEntry *entry, InfCopy *copy,
-                                GError **error)
+inf_file_cache_await_entry (InfFileCache *cache, InfCacheEntry *entry, InfCopy *copy,
+                            GError **error)
 {
   while (entry->state == INF_CACHE_ENTRY_BUILDING)
     {
@@ -365,7 +363,7 @@ inf_cache_entry_write (InfCacheEntry *entry, const char *name, GBytes *bytes, GE
 }
 
 gboolean
-inf_software_cache_save_entry (InfCacheEntry *entry, GError **error)
+inf_file_cache_save_entry (InfCacheEntry *entry, GError **error)
 {
   gsize size_bytes = sizeof (RecordHeader) + entry->contents->len * sizeof (InfObject);
   g_autofree RecordHeader *header = g_malloc (size_bytes);
@@ -390,7 +388,7 @@ inf_software_cache_save_entry (InfCacheEntry *entry, GError **error)
 }
 
 static gboolean
-load_entry (InfSoftwareCache *cache, const char *name, const char *dir)
+load_entry (InfFileCache *cache, const char *name, const char *dir)
 {
   g_autofree char *path = g_build_filename (dir, "record", NULL);
   g_autofree char *archive_path = g_build_filename (dir, "archive", NULL);
@@ -429,7 +427,7 @@ load_entry (InfSoftwareCache *cache, const char *name, const char *dir)
 
 /* Jobs pin their manifest in the store, also across restarts, and this keeps their image. */
 static gboolean
-is_pinned (InfSoftwareCache *cache, InfCacheEntry *entry)
+is_pinned (InfFileCache *cache, InfCacheEntry *entry)
 {
   return g_atomic_int_get (&entry->n_pins) > 0
          || (entry->kind == INF_CACHE_IMAGE && inf_store_is_pinned (cache->store, &entry->id));
@@ -443,7 +441,7 @@ has_tree (const InfCacheEntry *entry)
 
 /* Adds @entry to @usage, except for the content that the current measurement has counted. */
 static void
-count_entry (InfSoftwareCache *cache, const InfCacheEntry *entry, gboolean counts_unwritten,
+count_entry (InfFileCache *cache, const InfCacheEntry *entry, gboolean counts_unwritten,
              Usage *usage)
 {
   usage->used_bytes += entry->record_bytes;
@@ -480,7 +478,7 @@ compare_last_use (gconstpointer a, gconstpointer b)
 
 /* Returns: (transfer container): the entries that are not pinned, least recently used first */
 static GPtrArray *
-measure (InfSoftwareCache *cache, Usage *ret_usage)
+measure (InfFileCache *cache, Usage *ret_usage)
 {
   GPtrArray *unpinned = g_ptr_array_new ();
   g_autoptr (GPtrArray) pinned = g_ptr_array_new ();
@@ -510,7 +508,7 @@ measure (InfSoftwareCache *cache, Usage *ret_usage)
 
 /* Updates the used space. */
 void
-inf_software_cache_count (InfSoftwareCache *cache)
+inf_file_cache_count (InfFileCache *cache)
 {
   Usage usage;
 
@@ -518,7 +516,7 @@ inf_software_cache_count (InfSoftwareCache *cache)
 }
 
 static void
-load (InfSoftwareCache *cache)
+load (InfFileCache *cache)
 {
   g_autoptr (GDir) entries = g_dir_open (cache->entries_dir, 0, NULL);
   const char *name;
@@ -531,13 +529,13 @@ load (InfSoftwareCache *cache)
       if (!load_entry (cache, name, dir))
         inf_tree_remove (dir, NULL);
     }
-  inf_software_cache_count (cache);
+  inf_file_cache_count (cache);
   cache->is_loaded = TRUE;
 }
 
 /* Locks the cache, and loads it on first use. */
 GMutexLocker *
-inf_software_cache_lock (InfSoftwareCache *cache)
+inf_file_cache_lock (InfFileCache *cache)
 {
   GMutexLocker *locker = g_mutex_locker_new (&cache->lock);
 
@@ -547,13 +545,13 @@ inf_software_cache_lock (InfSoftwareCache *cache)
 }
 
 /**
- * inf_software_cache_remove_entry:
+ * inf_file_cache_remove_entry:
  * @entry: (transfer full): an entry that is not pinned
  *
  * Returns: the disk space that was freed
  */
 guint64
-inf_software_cache_remove_entry (InfSoftwareCache *cache, InfCacheEntry *entry)
+inf_file_cache_remove_entry (InfFileCache *cache, InfCacheEntry *entry)
 {
   guint64 freed_bytes = entry->record_bytes + (has_tree (entry) ? entry->tree_bytes : 0);
   g_autofree char *record = g_build_filename (entry->dir, "record", NULL);
@@ -563,13 +561,13 @@ inf_software_cache_remove_entry (InfSoftwareCache *cache, InfCacheEntry *entry)
   g_unlink (record);
   if (!inf_tree_remove (entry->dir, &error))
     g_message ("%s", error->message);
-  freed_bytes += inf_software_cache_drop_contents (cache, entry, entry->contents->len);
+  freed_bytes += inf_file_cache_drop_contents (cache, entry, entry->contents->len);
   g_hash_table_remove (cache->entries, entry->name);
   return freed_bytes;
 }
 
 static gboolean
-fits_on_disk (InfSoftwareCache *cache, const Usage *usage)
+fits_on_disk (InfFileCache *cache, const Usage *usage)
 {
   InfFreeSpace space = inf_free_space_measure (inf_store_get_dir (cache->store));
 
@@ -578,14 +576,14 @@ fits_on_disk (InfSoftwareCache *cache, const Usage *usage)
 }
 
 static gboolean
-is_too_full (InfSoftwareCache *cache, guint64 space_bytes, const Usage *usage)
+is_too_full (InfFileCache *cache, guint64 space_bytes, const Usage *usage)
 {
   return usage->used_bytes > space_bytes || g_hash_table_size (cache->entries) > MAX_ENTRIES
          || g_hash_table_size (cache->contents) > MAX_CONTENTS || !fits_on_disk (cache, usage);
 }
 
 static void
-evict (InfSoftwareCache *cache, GPtrArray *unpinned, guint64 space_bytes, Usage *usage)
+evict (InfFileCache *cache, GPtrArray *unpinned, guint64 space_bytes, Usage *usage)
 {
   gboolean is_full = TRUE;
 
@@ -597,7 +595,7 @@ evict (InfSoftwareCache *cache, GPtrArray *unpinned, guint64 space_bytes, Usage 
       if (is_full
           || ((entry->kind == INF_CACHE_INPUTS || entry->state == INF_CACHE_ENTRY_INCOMPLETE)
               && ABS (g_get_real_time () - entry->used_unix_us) > INPUTS_MAX_AGE_US))
-        usage->used_bytes -= inf_software_cache_remove_entry (cache, entry);
+        usage->used_bytes -= inf_file_cache_remove_entry (cache, entry);
     }
   cache->used_bytes = usage->used_bytes;
 }
@@ -615,14 +613,14 @@ refuse_space (GError **error, const char *limit, guint64 needed_bytes, guint64 a
 }
 
 /**
- * inf_software_cache_make_space:
+ * inf_file_cache_make_space:
  * @error: #INF_ERROR_TOO_LARGE
  *
  * Evicts entries until all pinned entries can be completed. Evicts nothing if that cannot free
  * enough bytes.
  */
 gboolean
-inf_software_cache_make_space (InfSoftwareCache *cache, guint64 space_bytes, GError **error)
+inf_file_cache_make_space (InfFileCache *cache, guint64 space_bytes, GError **error)
 {
   Usage usage;
   g_autoptr (GPtrArray) unpinned = measure (cache, &usage);
@@ -640,7 +638,7 @@ inf_software_cache_make_space (InfSoftwareCache *cache, guint64 space_bytes, GEr
 }
 
 /**
- * inf_software_cache_trim:
+ * inf_file_cache_trim:
  * @space_bytes: the disk space that the cache may use; 0 clears it
  *
  * Evicts the least recently used entries until the cache fits into @space_bytes and the node's
@@ -649,9 +647,9 @@ inf_software_cache_make_space (InfSoftwareCache *cache, guint64 space_bytes, GEr
  * Returns: the disk space that was freed
  */
 guint64
-inf_software_cache_trim (InfSoftwareCache *cache, guint64 space_bytes)
+inf_file_cache_trim (InfFileCache *cache, guint64 space_bytes)
 {
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
   Usage usage;
   g_autoptr (GPtrArray) unpinned = measure (cache, &usage);
   guint64 before_bytes = usage.used_bytes;
@@ -661,25 +659,25 @@ inf_software_cache_trim (InfSoftwareCache *cache, guint64 space_bytes)
 }
 
 /**
- * inf_software_cache_get_used_bytes:
+ * inf_file_cache_get_used_bytes:
  *
  * Doesn't block.
  *
  * Returns: the disk space that is used or reserved. It is 0 until a blocking function, such as
- *   inf_software_cache_trim(), has loaded the cache
+ *   inf_file_cache_trim(), has loaded the cache
  */
 guint64
-inf_software_cache_get_used_bytes (InfSoftwareCache *cache)
+inf_file_cache_get_used_bytes (InfFileCache *cache)
 {
   return cache->used_bytes;
 }
 
-/* Returns: (transfer full) (element-type InfSoftwareCacheItem): the entries, in no order */
+/* Returns: (transfer full) (element-type InfFileCacheItem): the entries, in no order */
 GArray *
-inf_software_cache_list (InfSoftwareCache *cache)
+inf_file_cache_list (InfFileCache *cache)
 {
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
-  GArray *items = g_array_new (FALSE, FALSE, sizeof (InfSoftwareCacheItem));
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
+  GArray *items = g_array_new (FALSE, FALSE, sizeof (InfFileCacheItem));
   GHashTableIter iter;
   InfCacheEntry *entry;
 
@@ -690,7 +688,7 @@ inf_software_cache_list (InfSoftwareCache *cache)
 
       cache->n_counts++;
       count_entry (cache, entry, FALSE, &usage);
-      InfSoftwareCacheItem item = {
+      InfFileCacheItem item = {
         .submitter = entry->submitter,
         .kind = entry->kind,
         .archive = entry->archive,
@@ -715,9 +713,9 @@ is_entry_of (const InfCacheEntry *entry, const guint8 *id, const InfPeerId *subm
 }
 
 static char *
-dup_manifest_path (InfSoftwareCache *cache, const guint8 *id, const InfPeerId *submitter)
+dup_manifest_path (InfFileCache *cache, const guint8 *id, const InfPeerId *submitter)
 {
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
   GHashTableIter iter;
   InfCacheEntry *entry;
 
@@ -729,13 +727,13 @@ dup_manifest_path (InfSoftwareCache *cache, const guint8 *id, const InfPeerId *s
 }
 
 /**
- * inf_software_cache_lookup_manifest:
+ * inf_file_cache_lookup_manifest:
  *
  * Returns: (transfer full) (nullable): the manifest whose hash is @id, if @submitter has sent it
  */
 InfManifest *
-inf_software_cache_lookup_manifest (InfSoftwareCache *cache, const guint8 id[INF_SHA256_SIZE_BYTES],
-                                    const InfPeerId *submitter)
+inf_file_cache_lookup_manifest (InfFileCache *cache, const guint8 id[INF_SHA256_SIZE_BYTES],
+                                const InfPeerId *submitter)
 {
   g_autofree char *path = dup_manifest_path (cache, id, submitter);
   guint8 sha256[INF_SHA256_SIZE_BYTES];
@@ -750,9 +748,9 @@ inf_software_cache_lookup_manifest (InfSoftwareCache *cache, const guint8 id[INF
 }
 
 static void
-change_states (InfSoftwareCache *cache, InfCacheEntryState from, InfCacheEntryState to)
+change_states (InfFileCache *cache, InfCacheEntryState from, InfCacheEntryState to)
 {
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
   GHashTableIter iter;
   InfCacheEntry *entry;
 
@@ -761,14 +759,14 @@ change_states (InfSoftwareCache *cache, InfCacheEntryState from, InfCacheEntrySt
     if (entry->state == from)
       {
         entry->state = to;
-        if (to == INF_CACHE_ENTRY_SYNCED && !inf_software_cache_save_entry (entry, NULL))
+        if (to == INF_CACHE_ENTRY_SYNCED && !inf_file_cache_save_entry (entry, NULL))
           entry->state = INF_CACHE_ENTRY_BUILT;
       }
 }
 
 /* Makes the committed trees survive a restart. The cache does this by itself after a delay. */
 void
-inf_software_cache_sync (InfSoftwareCache *cache)
+inf_file_cache_sync (InfFileCache *cache)
 {
   static GMutex sync_lock;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&sync_lock);
@@ -785,10 +783,10 @@ inf_software_cache_sync (InfSoftwareCache *cache)
 static gpointer
 run_thread (gpointer data)
 {
-  InfSoftwareCache *cache = data;
+  InfFileCache *cache = data;
   gint64 review_due_us = 0;
 
-  g_mutex_locker_free (inf_software_cache_lock (cache));
+  g_mutex_locker_free (inf_file_cache_lock (cache));
   inf_store_resume_removal (cache->store);
   g_mutex_lock (&cache->lock);
   while (!cache->is_closing)
@@ -799,8 +797,8 @@ run_thread (gpointer data)
         cache->sync_due_us = 0;
         g_mutex_unlock (&cache->lock);
         if (must_sync)
-          inf_software_cache_sync (cache);
-        inf_software_cache_trim (cache, cache->limit_bytes);
+          inf_file_cache_sync (cache);
+        inf_file_cache_trim (cache, cache->limit_bytes);
         review_due_us = g_get_monotonic_time () + REVIEW_INTERVAL_US;
         g_mutex_lock (&cache->lock);
       }
@@ -811,14 +809,14 @@ run_thread (gpointer data)
 /* Starts the thread that loads, syncs and trims the cache, and ends inf_store_defer_removal(). Call
  * this when the objects of earlier jobs are pinned. Doesn't block. */
 void
-inf_software_cache_start (InfSoftwareCache *cache)
+inf_file_cache_start (InfFileCache *cache)
 {
   cache->thread = g_thread_new ("cache", run_thread, cache);
 }
 
 /* Sets the owner's disk limit, which applies even if the node hosts no jobs. Doesn't block. */
 void
-inf_software_cache_set_limit (InfSoftwareCache *cache, guint64 limit_bytes)
+inf_file_cache_set_limit (InfFileCache *cache, guint64 limit_bytes)
 {
   cache->limit_bytes = limit_bytes;
 }
@@ -826,7 +824,7 @@ inf_software_cache_set_limit (InfSoftwareCache *cache, guint64 limit_bytes)
 /* Removes the unused entries that the pinned @entry replaces: its trees from before the host's /usr
  * changed, older versions of its archive, or its submitter's oldest inputs. */
 void
-inf_software_cache_remove_replaced (InfSoftwareCache *cache, const InfCacheEntry *entry)
+inf_file_cache_remove_replaced (InfFileCache *cache, const InfCacheEntry *entry)
 {
   Usage usage;
   g_autoptr (GPtrArray) unpinned = measure (cache, &usage);
@@ -845,47 +843,47 @@ inf_software_cache_remove_replaced (InfSoftwareCache *cache, const InfCacheEntry
       else
         is_replaced = is_entry_of (old, entry->id.bytes, &entry->submitter);
       if (is_replaced)
-        cache->used_bytes -= inf_software_cache_remove_entry (cache, old);
+        cache->used_bytes -= inf_file_cache_remove_entry (cache, old);
     }
 }
 
 /* Records that the tree of @entry is in place. */
 void
-inf_software_cache_finish_entry (InfSoftwareCache *cache, InfCacheEntry *entry)
+inf_file_cache_finish_entry (InfFileCache *cache, InfCacheEntry *entry)
 {
   entry->state = INF_CACHE_ENTRY_BUILT;
   for (guint i = 0; i < entry->contents->len; i++)
     inf_content_add_owner (entry->contents->pdata[i], entry->owner);
-  inf_software_cache_remove_replaced (cache, entry);
+  inf_file_cache_remove_replaced (cache, entry);
   if (cache->sync_due_us == 0)
     cache->sync_due_us = g_get_monotonic_time () + SYNC_DELAY_US;
 }
 
 /**
- * inf_software_cache_holds:
+ * inf_file_cache_holds:
  * @pins: keeps the object available in the store, if it is found
  *
  * Returns: whether @object is cached and intact, and @submitter is known to have it
  */
 gboolean
-inf_software_cache_holds (InfSoftwareCache *cache, const InfObject *object,
-                          const InfPeerId *submitter, InfStorePins *pins)
+inf_file_cache_holds (InfFileCache *cache, const InfObject *object, const InfPeerId *submitter,
+                      InfStorePins *pins)
 {
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
   const InfContent *content = g_hash_table_lookup (cache->contents, object);
 
   if (!content || !content->is_present || !g_slist_find (content->owners, intern_owner (submitter)))
     return FALSE;
   inf_store_pins_add (pins, &object->id);
   g_clear_pointer (&locker, g_mutex_locker_free);
-  if (!inf_software_cache_check_content (cache, object, NULL, NULL))
+  if (!inf_file_cache_check_content (cache, object, NULL, NULL))
     return FALSE;
   inf_store_recall (cache->store, &object->id);
   return TRUE;
 }
 
 /**
- * inf_software_cache_keep_inputs:
+ * inf_file_cache_keep_inputs:
  * @objects: pinned objects in the store, which @submitter has proven to have
  * @description: (nullable): untrusted
  * @space_bytes: the disk space that the whole cache may use, if that is less than its limit
@@ -893,9 +891,9 @@ inf_software_cache_holds (InfSoftwareCache *cache, const InfObject *object,
  * Caches @objects until they have not been used for a day, unless they are too large.
  */
 void
-inf_software_cache_keep_inputs (InfSoftwareCache *cache, const InfObject *objects, guint n_objects,
-                                const InfPeerId *submitter, const char *description,
-                                guint64 space_bytes)
+inf_file_cache_keep_inputs (InfFileCache *cache, const InfObject *objects, guint n_objects,
+                            const InfPeerId *submitter, const char *description,
+                            guint64 space_bytes)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   guint64 disk_bytes = 0;
@@ -913,8 +911,8 @@ inf_software_cache_keep_inputs (InfSoftwareCache *cache, const InfObject *object
 
   g_autofree char *hex = inf_sha256_to_hex (id.bytes);
   g_autofree char *name = g_strconcat ("inputs-", hex, NULL);
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
-  InfCacheEntry *entry = inf_software_cache_use_entry (cache, name, INF_CACHE_INPUTS, submitter);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
+  InfCacheEntry *entry = inf_file_cache_use_entry (cache, name, INF_CACHE_INPUTS, submitter);
   guint n_old = entry->contents->len;
 
   entry->id = id;
@@ -927,16 +925,16 @@ inf_software_cache_keep_inputs (InfSoftwareCache *cache, const InfObject *object
   inf_cache_entry_describe (entry, description ?: "");
   /* An existing entry gets back the content that it has lost. */
   add_stored (cache, entry, objects, n_objects);
-  inf_software_cache_drop_contents (cache, entry, n_old);
+  inf_file_cache_drop_contents (cache, entry, n_old);
   if (n_old == 0)
-    inf_software_cache_remove_replaced (cache, entry);
+    inf_file_cache_remove_replaced (cache, entry);
   space_bytes = MIN (space_bytes, cache->limit_bytes);
   gboolean is_kept = (n_old > 0 && cache->used_bytes <= space_bytes)
-                     || (inf_software_cache_make_space (cache, space_bytes, NULL)
-                         && inf_software_cache_save_entry (entry, NULL));
+                     || (inf_file_cache_make_space (cache, space_bytes, NULL)
+                         && inf_file_cache_save_entry (entry, NULL));
   g_atomic_int_add (&entry->n_pins, -1);
   if (is_kept)
     return;
-  inf_software_cache_remove_entry (cache, entry);
-  inf_software_cache_count (cache);
+  inf_file_cache_remove_entry (cache, entry);
+  inf_file_cache_count (cache);
 }

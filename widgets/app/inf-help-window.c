@@ -1,4 +1,4 @@
-#include "widgets/app/inf-help.h"
+#include "widgets/app/inf-help-window.h"
 
 /* Sets the accelerator shown for each shortcut from its action name. GTK does this only for a
  * window's help overlay. */
@@ -23,14 +23,14 @@ fill_in_keys (GtkBuilder *builder)
 }
 
 /**
- * inf_help_show:
+ * inf_help_window_show:
  * @parent: (nullable): the transient parent
  * @resource: a GtkBuilder resource that defines a window with the ID "help"
  *
  * Returns: (transfer none): the presented window
  */
 GtkWidget *
-inf_help_show (GtkWindow *parent, const char *resource)
+inf_help_window_show (GtkWindow *parent, const char *resource)
 {
   g_autoptr (GtkBuilder) builder = gtk_builder_new_from_resource (resource);
   GtkWidget *window = GTK_WIDGET (gtk_builder_get_object (builder, "help"));

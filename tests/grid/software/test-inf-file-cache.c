@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "grid/software/inf-module-dirs.h"
-#include "grid/software/inf-software-cache.h"
+#include "grid/software/inf-file-cache.h"
 
 #include <fcntl.h>
 #include <glib/gstdio.h>
@@ -34,7 +34,7 @@ typedef struct
 static const InfPeerId alice = { { 1 } }, bob = { { 2 } };
 static char *dir;
 static InfStore *store;
-static InfSoftwareCache *cache;
+static InfFileCache *cache;
 static char large[3][400 * KIB];
 static struct statvfs disk;
 static gboolean is_at_link_limit, is_killed_at_link;
@@ -69,10 +69,10 @@ restart (void)
   g_autofree char *usr_dir = g_build_filename (dir, "usr", NULL);
   g_autofree char *objects = g_build_filename (dir, "objects", NULL);
 
-  inf_software_cache_unref (cache);
+  inf_file_cache_unref (cache);
   inf_store_unref (store);
   store = inf_store_new (objects, NULL);
-  cache = inf_software_cache_new_for_system (cache_dir, store, usr_dir, RELEASE, NULL);
+  cache = inf_file_cache_new_for_system (cache_dir, store, usr_dir, RELEASE, NULL);
 }
 
 /* Creates files on the host. */
@@ -140,7 +140,7 @@ try_open (InfManifest *manifest, const InfPeerId *submitter, guint64 space_bytes
   guint8 id[INF_SHA256_SIZE_BYTES];
 
   get_id (manifest, id);
-  return inf_software_cache_open (cache, id, manifest, submitter, TRUE, space_bytes, NULL, error);
+  return inf_file_cache_open (cache, id, manifest, submitter, TRUE, space_bytes, NULL, error);
 }
 
 static InfCachedSoftware *
@@ -352,7 +352,7 @@ test_differences_go_into_the_layer (void)
 
   get_id (manifest, id);
   g_autoptr (InfCachedSoftware) root
-      = inf_software_cache_open (cache, id, manifest, &alice, FALSE, UNLIMITED, NULL, NULL);
+      = inf_file_cache_open (cache, id, manifest, &alice, FALSE, UNLIMITED, NULL, NULL);
   assert_missing (root, manifest, "");
   complete (root, manifest, files);
   g_assert_false (inf_cached_software_is_layer (root));
@@ -422,7 +422,7 @@ test_other_submitters_need_proof (void)
   assert_unproven (late, manifest, "/private");
   assert_content (owner, "/private", "secret");
   get_id (manifest, id);
-  g_assert_null (inf_software_cache_lookup_manifest (cache, id, &(InfPeerId){ { 3 } }));
+  g_assert_null (inf_file_cache_lookup_manifest (cache, id, &(InfPeerId){ { 3 } }));
 
   complete (late, manifest, files);
   g_autoptr (InfManifest) other = make_manifest ("", FILES ({ '-', "/moved", "secret" }));
@@ -462,11 +462,11 @@ test_least_recently_used_is_evicted (void)
 
   g_assert_null (try_open (manifest_b, &alice, 1000 * KIB, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
-  g_assert_cmpuint (inf_software_cache_trim (cache, 0), ==, 0);
+  g_assert_cmpuint (inf_file_cache_trim (cache, 0), ==, 0);
   inf_cached_software_free (kept);
-  g_assert_cmpuint (inf_software_cache_trim (cache, 0), >, 400 * KIB);
+  g_assert_cmpuint (inf_file_cache_trim (cache, 0), >, 400 * KIB);
   g_assert_cmpuint (count_objects (), ==, 1);
-  g_assert_cmpuint (inf_software_cache_get_used_bytes (cache), <, 450 * KIB);
+  g_assert_cmpuint (inf_file_cache_get_used_bytes (cache), <, 450 * KIB);
   assert_content (c, "/c", large[2]);
 }
 
@@ -478,10 +478,10 @@ test_description_is_sanitized (void)
   inf_cached_software_describe (software, "l\033[2J\nmp€€€€€€€€€€€€€€€€€€€€\xff");
   inf_cached_software_describe (software, "later");
   inf_cached_software_free (software);
-  inf_software_cache_sync (cache);
+  inf_file_cache_sync (cache);
   restart ();
-  g_autoptr (GArray) items = inf_software_cache_list (cache);
-  g_assert_cmpstr (g_array_index (items, InfSoftwareCacheItem, 0).description, ==,
+  g_autoptr (GArray) items = inf_file_cache_list (cache);
+  g_assert_cmpstr (g_array_index (items, InfFileCacheItem, 0).description, ==,
                    "l?[2J?mp€€€€€€€€€€€€€");
 }
 
@@ -517,7 +517,7 @@ test_empty_files_are_not_free (void)
   g_assert_null (try_open (manifest, &alice, 1024 * KIB, NULL));
   disk.f_files = disk.f_favail = 5000;
   g_assert_null (try_open (manifest, &alice, UNLIMITED, NULL));
-  g_assert_cmpuint (inf_software_cache_get_used_bytes (cache), ==, 0);
+  g_assert_cmpuint (inf_file_cache_get_used_bytes (cache), ==, 0);
 }
 
 static void
@@ -539,7 +539,7 @@ test_link_limit (void)
   g_autoptr (InfCachedSoftware) software = stage (FILES ({ '-', "/a", large[0] }), UNLIMITED);
   is_at_link_limit = FALSE;
   assert_content (software, "/a", large[0]);
-  g_assert_cmpuint (inf_software_cache_get_used_bytes (cache), >, 800 * KIB);
+  g_assert_cmpuint (inf_file_cache_get_used_bytes (cache), >, 800 * KIB);
 }
 
 static void
@@ -620,12 +620,12 @@ test_synced_entry_survives_a_restart (void)
   guint8 id[INF_SHA256_SIZE_BYTES];
 
   inf_cached_software_free (stage (files, UNLIMITED));
-  inf_software_cache_sync (cache);
-  guint64 used_bytes = inf_software_cache_get_used_bytes (cache);
+  inf_file_cache_sync (cache);
+  guint64 used_bytes = inf_file_cache_get_used_bytes (cache);
   restart ();
   get_id (manifest, id);
-  g_autoptr (InfManifest) found = inf_software_cache_lookup_manifest (cache, id, &alice);
-  g_assert_cmpuint (inf_software_cache_get_used_bytes (cache), ==, used_bytes);
+  g_autoptr (InfManifest) found = inf_file_cache_lookup_manifest (cache, id, &alice);
+  g_assert_cmpuint (inf_file_cache_get_used_bytes (cache), ==, used_bytes);
   g_autoptr (InfCachedSoftware) software = must_open (found, &alice);
   assert_content (software, "/a", "1");
   g_autoptr (InfCachedSoftware) own = must_open (other, &alice);
@@ -661,7 +661,7 @@ keep_input (const char *text, guint64 space_bytes)
 {
   InfObject object = store_text (text);
 
-  inf_software_cache_keep_inputs (cache, &object, 1, &alice, "solver", space_bytes);
+  inf_file_cache_keep_inputs (cache, &object, 1, &alice, "solver", space_bytes);
   inf_store_unpin (store, &object.id);
   return object;
 }
@@ -670,7 +670,7 @@ static gboolean
 holds (const InfObject *object, const InfPeerId *submitter)
 {
   InfStorePins *pins = inf_store_pins_new (store);
-  gboolean is_held = inf_software_cache_holds (cache, object, submitter, pins);
+  gboolean is_held = inf_file_cache_holds (cache, object, submitter, pins);
 
   g_assert_cmpint (inf_store_owns (store, &object->id), ==, is_held);
   /* Unlike inf_store_pins_free(), this is synchronous. */
@@ -685,7 +685,7 @@ start_node (void)
   restart ();
   inf_store_defer_removal (store);
   inf_store_sweep (store);
-  inf_software_cache_start (cache);
+  inf_file_cache_start (cache);
 }
 
 static void
@@ -734,7 +734,7 @@ test_inputs_expire_across_restarts (void)
   g_autofree char *entries = g_build_filename (dir, "cache", "entries", NULL);
 
   inf_cached_software_free (stage (FILES ({ '-', "/a", "software" }), UNLIMITED));
-  inf_software_cache_sync (cache);
+  inf_file_cache_sync (cache);
   keep_input ("reused", UNLIMITED);
   g_autoptr (GDir) names = g_dir_open (entries, 0, NULL);
   for (const char *name; (name = g_dir_read_name (names));)
@@ -790,7 +790,7 @@ test_eviction_keeps_pinned_objects (void)
 
   g_assert_cmpuint (stat_in (software, "/a").st_nlink, ==, 2);
   inf_cached_software_free (software);
-  inf_software_cache_trim (cache, 0);
+  inf_file_cache_trim (cache, 0);
   g_assert_true (inf_store_has (store, &object.id));
 }
 
@@ -803,7 +803,7 @@ stage_repeatedly (gpointer data)
       g_autoptr (InfCachedSoftware) software
           = stage (FILES ({ '-', "/d/shared", "1" }, { '-', "/d/own", own }), UNLIMITED);
 
-      inf_software_cache_trim (cache, 0);
+      inf_file_cache_trim (cache, 0);
       assert_content (software, "/d/shared", "1");
       assert_content (software, "/d/own", own);
     }
@@ -819,8 +819,8 @@ test_concurrent_use (void)
     threads[i] = g_thread_new (NULL, stage_repeatedly, GUINT_TO_POINTER (i));
   for (guint i = 0; i < G_N_ELEMENTS (threads); i++)
     g_thread_join (threads[i]);
-  inf_software_cache_trim (cache, 0);
-  g_assert_cmpuint (inf_software_cache_get_used_bytes (cache), ==, 0);
+  inf_file_cache_trim (cache, 0);
+  g_assert_cmpuint (inf_file_cache_get_used_bytes (cache), ==, 0);
   g_assert_cmpuint (count_objects () + count_names ("entries") + count_names ("tmp"), ==, 0);
 }
 
@@ -837,12 +837,12 @@ test_module_dirs (void)
 static void
 run_test (gconstpointer func)
 {
-  dir = g_dir_make_tmp ("inf-software-cache-XXXXXX", NULL);
+  dir = g_dir_make_tmp ("inf-file-cache-XXXXXX", NULL);
   disk = (struct statvfs){ .f_frsize = 4096, .f_blocks = 1 << 30, .f_bavail = 1 << 30 };
   install (FILES ({ 'd', "/usr" }));
   restart ();
   ((GTestFunc)func) ();
-  g_clear_pointer (&cache, inf_software_cache_unref);
+  g_clear_pointer (&cache, inf_file_cache_unref);
   g_clear_pointer (&store, inf_store_unref);
   g_assert_true (inf_tree_remove (dir, NULL));
   g_free (dir);

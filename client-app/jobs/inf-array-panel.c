@@ -1,4 +1,4 @@
-#include "client-app/jobs/inf-array-tasks.h"
+#include "client-app/jobs/inf-array-panel.h"
 
 #include "client-app/jobs/inf-array-map.h"
 #include "libinfinity/client/inf-reply.h"
@@ -10,11 +10,11 @@
 #include <string.h>
 
 /**
- * InfArrayTasks:
+ * InfArrayPanel:
  *
  * The map of an array's tasks, with the state and the output of the chosen one.
  */
-struct _InfArrayTasks
+struct _InfArrayPanel
 {
   GtkBox parent_instance;
 
@@ -35,7 +35,7 @@ struct _InfArrayTasks
   InfLogView *log;
 };
 
-G_DEFINE_FINAL_TYPE (InfArrayTasks, inf_array_tasks, GTK_TYPE_BOX)
+G_DEFINE_FINAL_TYPE (InfArrayPanel, inf_array_panel, GTK_TYPE_BOX)
 
 static const char *const state_labels[] = {
   [INF_ARRAY_TASK_QUEUED] = N_ ("Waiting"),      [INF_ARRAY_TASK_RUNNING] = N_ ("Running"),
@@ -43,24 +43,24 @@ static const char *const state_labels[] = {
   [INF_ARRAY_TASK_CANCELLED] = N_ ("Cancelled"),
 };
 
-static void choose (InfArrayTasks *self, int position, int n_candidates);
-static void read_log (InfArrayTasks *self, GObject *jobs);
+static void choose (InfArrayPanel *self, int position, int n_candidates);
+static void read_log (InfArrayPanel *self, GObject *jobs);
 
 static int
-get_group_size (InfArrayTasks *self)
+get_group_size (InfArrayPanel *self)
 {
   return (int)MAX (self->job->view.array.group_size, 1);
 }
 
 static void
-update_map (InfArrayTasks *self)
+update_map (InfArrayPanel *self)
 {
   inf_array_map_set (self->map, self->job->view.array.map,
                      self->position < 0 ? -1 : self->position / get_group_size (self));
 }
 
 static void
-finish_loading (InfArrayTasks *self, GError *error)
+finish_loading (InfArrayPanel *self, GError *error)
 {
   g_clear_object (&self->loading);
   if (error)
@@ -74,7 +74,7 @@ finish_loading (InfArrayTasks *self, GError *error)
 static void
 on_log_read (GObject *jobs, GAsyncResult *result, gpointer user_data)
 {
-  InfArrayTasks *self = user_data;
+  InfArrayPanel *self = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) data = NULL;
 
@@ -90,7 +90,7 @@ on_log_read (GObject *jobs, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-read_log (InfArrayTasks *self, GObject *jobs)
+read_log (InfArrayPanel *self, GObject *jobs)
 {
   inf_dbus_jobs1_call_read_task_log (INF_DBUS_JOBS1 (jobs), self->job->view.id, self->task->index,
                                      self->log_bytes, self->loading, on_log_read, self);
@@ -119,7 +119,7 @@ describe_task (const InfArrayTaskView *task)
 }
 
 static void
-show_task (InfArrayTasks *self, InfArrayTaskView *task)
+show_task (InfArrayPanel *self, InfArrayTaskView *task)
 {
   g_autoptr (InfArrayTaskView) before = self->task;
   g_autofree char *text = describe_task (task);
@@ -139,7 +139,7 @@ show_task (InfArrayTasks *self, InfArrayTaskView *task)
 
 /* Chooses the first failed task from @position on, or else from the start. */
 static void
-find_failure (InfArrayTasks *self, int position)
+find_failure (InfArrayPanel *self, int position)
 {
   const char *map = self->job->view.array.map;
   int size = get_group_size (self), n_skipped = position % size;
@@ -157,7 +157,7 @@ find_failure (InfArrayTasks *self, int position)
 static void
 on_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
 {
-  InfArrayTasks *self = user_data;
+  InfArrayPanel *self = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) reply = NULL;
   guint i = 0;
@@ -187,7 +187,7 @@ on_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
 
 /* Shows the first failed task of the @n_candidates from @position on, or else the first of them. */
 static void
-choose (InfArrayTasks *self, int position, int n_candidates)
+choose (InfArrayPanel *self, int position, int n_candidates)
 {
   InfDBusJobs1 *jobs = inf_service_get_jobs (self->service);
 
@@ -205,31 +205,31 @@ choose (InfArrayTasks *self, int position, int n_candidates)
 }
 
 static void
-on_cell_chosen (InfArrayTasks *self, int cell)
+on_cell_chosen (InfArrayPanel *self, int cell)
 {
   choose (self, cell * get_group_size (self), get_group_size (self));
 }
 
 static void
-on_previous (InfArrayTasks *self)
+on_previous (InfArrayPanel *self)
 {
   choose (self, (self->position > 0 ? self->position : (int)self->job->view.array.n_tasks) - 1, 1);
 }
 
 static void
-on_next (InfArrayTasks *self)
+on_next (InfArrayPanel *self)
 {
   choose (self, (self->position + 1) % (int)MAX (self->job->view.array.n_tasks, 1), 1);
 }
 
 static void
-on_next_failed (InfArrayTasks *self)
+on_next_failed (InfArrayPanel *self)
 {
   find_failure (self, self->position + 1);
 }
 
 static void
-update (InfArrayTasks *self)
+update (InfArrayPanel *self)
 {
   const InfArrayView *array = &self->job->view.array;
   g_autofree char *scale = g_strdup_printf (
@@ -247,34 +247,34 @@ update (InfArrayTasks *self)
 }
 
 static void
-inf_array_tasks_dispose (GObject *object)
+inf_array_panel_dispose (GObject *object)
 {
-  InfArrayTasks *self = INF_ARRAY_TASKS (object);
+  InfArrayPanel *self = INF_ARRAY_PANEL (object);
 
   g_cancellable_cancel (self->loading);
   g_clear_object (&self->loading);
   g_clear_object (&self->service);
   g_clear_object (&self->job);
   g_clear_pointer (&self->task, inf_record_unref);
-  G_OBJECT_CLASS (inf_array_tasks_parent_class)->dispose (object);
+  G_OBJECT_CLASS (inf_array_panel_parent_class)->dispose (object);
 }
 
 static void
-inf_array_tasks_class_init (InfArrayTasksClass *klass)
+inf_array_panel_class_init (InfArrayPanelClass *klass)
 {
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  G_OBJECT_CLASS (klass)->dispose = inf_array_tasks_dispose;
+  G_OBJECT_CLASS (klass)->dispose = inf_array_panel_dispose;
   g_type_ensure (INF_TYPE_ARRAY_MAP);
   g_type_ensure (INF_TYPE_LOG_VIEW);
   gtk_widget_class_set_template_from_resource (widget_class,
-                                               "/org/infinitygrid/Client/inf-array-tasks.ui");
-  gtk_widget_class_bind_template_child (widget_class, InfArrayTasks, map);
-  gtk_widget_class_bind_template_child (widget_class, InfArrayTasks, legend);
-  gtk_widget_class_bind_template_child (widget_class, InfArrayTasks, scale);
-  gtk_widget_class_bind_template_child (widget_class, InfArrayTasks, status);
-  gtk_widget_class_bind_template_child (widget_class, InfArrayTasks, next_failed);
-  gtk_widget_class_bind_template_child (widget_class, InfArrayTasks, log);
+                                               "/org/infinitygrid/Client/inf-array-panel.ui");
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, map);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, legend);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, scale);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, status);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, next_failed);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, log);
   gtk_widget_class_bind_template_callback (widget_class, on_cell_chosen);
   gtk_widget_class_bind_template_callback (widget_class, on_previous);
   gtk_widget_class_bind_template_callback (widget_class, on_next);
@@ -282,7 +282,7 @@ inf_array_tasks_class_init (InfArrayTasksClass *klass)
 }
 
 static void
-inf_array_tasks_init (InfArrayTasks *self)
+inf_array_panel_init (InfArrayPanel *self)
 {
   self->position = -1;
   gtk_widget_init_template (GTK_WIDGET (self));
@@ -302,9 +302,9 @@ inf_array_tasks_init (InfArrayTasks *self)
 
 /* @job must be an array. */
 GtkWidget *
-inf_array_tasks_new (InfService *service, InfJobItem *job)
+inf_array_panel_new (InfService *service, InfJobItem *job)
 {
-  InfArrayTasks *self = g_object_new (INF_TYPE_ARRAY_TASKS, NULL);
+  InfArrayPanel *self = g_object_new (INF_TYPE_ARRAY_PANEL, NULL);
 
   self->service = g_object_ref (service);
   self->job = g_object_ref (job);

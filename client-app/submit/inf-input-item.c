@@ -1,4 +1,4 @@
-#include "client-app/submit/inf-input-file.h"
+#include "client-app/submit/inf-input-item.h"
 
 #include "common/inf-error.h"
 #include "widgets/inf-ui-format.h"
@@ -11,10 +11,10 @@
 #define BLOCK_BYTES (256 << 10)
 #define MAX_COUNTED_BYTES (G_GINT64_CONSTANT (4) << 30)
 
-G_DEFINE_FINAL_TYPE (InfInputFile, inf_input_file, INF_TYPE_ITEM)
+G_DEFINE_FINAL_TYPE (InfInputItem, inf_input_item, INF_TYPE_ITEM)
 
 static char *
-describe (InfInputFile *self)
+describe (InfInputItem *self)
 {
   if (self->error || self->size_bytes < 0)
     return g_strdup (self->error ? self->error : self->path);
@@ -29,35 +29,35 @@ describe (InfInputFile *self)
 static void
 derive (gpointer self)
 {
-  INF_INPUT_FILE (self)->description = describe (self);
+  INF_INPUT_ITEM (self)->description = describe (self);
 }
 
 static const InfField derived[] = {
-  { "checked", INF_BOOLEAN (InfInputFile, is_checked) },
-  { "description", INF_STRING (InfInputFile, description) },
+  { "checked", INF_BOOLEAN (InfInputItem, is_checked) },
+  { "description", INF_STRING (InfInputItem, description) },
 };
 
 static void
-inf_input_file_finalize (GObject *object)
+inf_input_item_finalize (GObject *object)
 {
-  InfInputFile *self = INF_INPUT_FILE (object);
+  InfInputItem *self = INF_INPUT_ITEM (object);
 
   g_object_unref (self->cancellable);
   g_free (self->name);
   g_free (self->path);
   g_free (self->error);
-  G_OBJECT_CLASS (inf_input_file_parent_class)->finalize (object);
+  G_OBJECT_CLASS (inf_input_item_parent_class)->finalize (object);
 }
 
 static void
-inf_input_file_class_init (InfInputFileClass *klass)
+inf_input_item_class_init (InfInputItemClass *klass)
 {
-  G_OBJECT_CLASS (klass)->finalize = inf_input_file_finalize;
+  G_OBJECT_CLASS (klass)->finalize = inf_input_item_finalize;
   inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void
-inf_input_file_init (InfInputFile *self)
+inf_input_item_init (InfInputItem *self)
 {
   self->cancellable = g_cancellable_new ();
   self->size_bytes = self->n_lines = -1;
@@ -118,7 +118,7 @@ count_lines (GTask *task, gpointer source, gpointer path, GCancellable *cancella
 }
 
 static void
-run_in_thread (InfInputFile *self, GTaskThreadFunc function, GAsyncReadyCallback callback)
+run_in_thread (InfInputItem *self, GTaskThreadFunc function, GAsyncReadyCallback callback)
 {
   g_autoptr (GTask) task = g_task_new (self, self->cancellable, callback, NULL);
 
@@ -129,14 +129,14 @@ run_in_thread (InfInputFile *self, GTaskThreadFunc function, GAsyncReadyCallback
 static void
 on_counted (GObject *self, GAsyncResult *result, gpointer user_data)
 {
-  INF_INPUT_FILE (self)->n_lines = g_task_propagate_int (G_TASK (result), NULL);
+  INF_INPUT_ITEM (self)->n_lines = g_task_propagate_int (G_TASK (result), NULL);
   inf_item_update (self, NULL);
 }
 
 static void
 on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfInputFile *self = INF_INPUT_FILE (source);
+  InfInputItem *self = INF_INPUT_ITEM (source);
   g_autoptr (GError) error = NULL;
 
   self->size_bytes = g_task_propagate_int (G_TASK (result), &error);
@@ -150,10 +150,10 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /* @path is absolute, and in UTF-8. */
-InfInputFile *
-inf_input_file_new (const char *name, const char *path)
+InfInputItem *
+inf_input_item_new (const char *name, const char *path)
 {
-  InfInputFile *self = g_object_new (INF_TYPE_INPUT_FILE, NULL);
+  InfInputItem *self = g_object_new (INF_TYPE_INPUT_ITEM, NULL);
 
   self->name = g_strdup (name);
   self->path = g_strdup (path);
@@ -164,7 +164,7 @@ inf_input_file_new (const char *name, const char *path)
 
 /* Stops reading the file. */
 void
-inf_input_file_cancel (InfInputFile *self)
+inf_input_item_cancel (InfInputItem *self)
 {
   g_cancellable_cancel (self->cancellable);
 }

@@ -1,4 +1,4 @@
-#include "client-app/jobs/inf-download.h"
+#include "client-app/jobs/inf-result-download.h"
 
 #include "common/inf-error.h"
 #include "libinfinity/views/inf-result-view.h"
@@ -11,12 +11,12 @@
 #include <glib/gi18n.h>
 
 /**
- * InfDownload:
+ * InfResultDownload:
  *
  * Prompts for a destination and has infinityd save a result there, one request at a time. The
  * properties describe the progress. A download continues after the job's page is closed.
  */
-struct _InfDownload
+struct _InfResultDownload
 {
   InfItem parent_instance;
 
@@ -32,12 +32,12 @@ struct _InfDownload
   char *status;
 };
 
-G_DEFINE_FINAL_TYPE (InfDownload, inf_download, INF_TYPE_ITEM)
+G_DEFINE_FINAL_TYPE (InfResultDownload, inf_result_download, INF_TYPE_ITEM)
 
 static void
 derive (gpointer item)
 {
-  InfDownload *self = item;
+  InfResultDownload *self = item;
   guint64 done_bytes = self->copy ? inf_copy_op_get_done_bytes (self->copy) : 0;
   guint64 total_bytes = self->copy ? inf_copy_op_get_total_bytes (self->copy) : 0;
   g_autofree char *done = inf_ui_format_size (done_bytes),
@@ -51,9 +51,9 @@ derive (gpointer item)
 }
 
 static const InfField derived[] = {
-  { "active", INF_BOOLEAN (InfDownload, is_active) },
-  { "fraction", INF_DOUBLE (InfDownload, fraction) },
-  { "status", INF_STRING (InfDownload, status) },
+  { "active", INF_BOOLEAN (InfResultDownload, is_active) },
+  { "fraction", INF_DOUBLE (InfResultDownload, fraction) },
+  { "status", INF_STRING (InfResultDownload, status) },
 };
 
 /* Lists the files that Results1.Export replaced or left out, with a paragraph for each reason.
@@ -107,7 +107,7 @@ format_report (const InfExportView *report)
   return text->len > 0 ? g_strdup (text->str) : NULL;
 }
 
-static void export_files (InfDownload *self, gboolean replaces);
+static void export_files (InfResultDownload *self, gboolean replaces);
 
 static void
 on_report_response (AdwMessageDialog *dialog, const char *response, gpointer self)
@@ -117,7 +117,7 @@ on_report_response (AdwMessageDialog *dialog, const char *response, gpointer sel
 }
 
 static void
-show_report (InfDownload *self, const InfExportView *report, const char *text)
+show_report (InfResultDownload *self, const InfExportView *report, const char *text)
 {
   AdwMessageDialog *dialog = inf_message_dialog_new (
       self->window, report->is_complete ? _ ("Result Saved") : _ ("Some Files Were Not Saved"),
@@ -136,7 +136,7 @@ show_report (InfDownload *self, const InfExportView *report, const char *text)
 }
 
 static void
-on_progress (InfDownload *self)
+on_progress (InfResultDownload *self)
 {
   inf_item_update (self, NULL);
 }
@@ -144,7 +144,7 @@ on_progress (InfDownload *self)
 static void
 on_saved (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
 {
-  g_autoptr (InfDownload) self = user_data;
+  g_autoptr (InfResultDownload) self = user_data;
   g_autoptr (GVariant) value
       = reply && g_variant_n_children (reply) > 0 ? g_variant_get_child_value (reply, 0) : NULL;
   g_autoptr (InfExportView) report = value ? inf_reply_decode (&inf_export_view_type, value) : NULL;
@@ -169,7 +169,7 @@ on_saved (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
 
 /* Returns the proxy to call for a new copy, or %NULL if infinityd has stopped. */
 static InfDBusResults1 *
-create_copy (InfDownload *self)
+create_copy (InfResultDownload *self)
 {
   InfService *service = inf_client_model_get_service (self->model);
 
@@ -182,7 +182,7 @@ create_copy (InfDownload *self)
 }
 
 static void
-export_files (InfDownload *self, gboolean replaces)
+export_files (InfResultDownload *self, gboolean replaces)
 {
   InfDBusResults1 *results = create_copy (self);
   const char *files[] = { self->file, NULL };
@@ -195,7 +195,7 @@ export_files (InfDownload *self, gboolean replaces)
 }
 
 static void
-write_archive (InfDownload *self)
+write_archive (InfResultDownload *self)
 {
   InfDBusResults1 *results = create_copy (self);
 
@@ -208,7 +208,7 @@ write_archive (InfDownload *self)
 
 /* Returns (transfer full) the result's name as a file name that is not hidden. */
 static char *
-make_file_name (InfDownload *self, const char *suffix)
+make_file_name (InfResultDownload *self, const char *suffix)
 {
   char *name = g_strconcat (*self->result == '.' ? "result" : "", self->result, suffix, NULL);
 
@@ -217,7 +217,7 @@ make_file_name (InfDownload *self, const char *suffix)
 
 /* @child: (nullable): a name below @chosen */
 static gboolean
-set_destination (InfDownload *self, GFile *chosen, const char *child)
+set_destination (InfResultDownload *self, GFile *chosen, const char *child)
 {
   const char *path = g_file_peek_path (chosen);
 
@@ -233,7 +233,7 @@ set_destination (InfDownload *self, GFile *chosen, const char *child)
 static void
 on_folder_chosen (gpointer download, GFile *folder)
 {
-  InfDownload *self = download;
+  InfResultDownload *self = download;
   g_autofree char *name = make_file_name (self, "");
 
   /* Several files get a folder of their own, so that they don't mix with others. */
@@ -250,8 +250,8 @@ on_archive_chosen (gpointer self, GFile *file)
 
 /* @suffix: (nullable): the suffix of an archive, or %NULL to choose a folder */
 static void
-choose_destination (InfDownload *self, GtkWindow *window, InfClientModel *model, const char *result,
-                    const char *file, const char *suffix)
+choose_destination (InfResultDownload *self, GtkWindow *window, InfClientModel *model,
+                    const char *result, const char *file, const char *suffix)
 {
   GtkFileChooser *chooser;
 
@@ -282,48 +282,48 @@ choose_destination (InfDownload *self, GtkWindow *window, InfClientModel *model,
 
 /* Saves the output file @file of @result in a folder, or all its files if @file is %NULL. */
 void
-inf_download_export (InfDownload *self, GtkWindow *window, InfClientModel *model,
-                     const char *result, const char *file)
+inf_result_download_export (InfResultDownload *self, GtkWindow *window, InfClientModel *model,
+                            const char *result, const char *file)
 {
   choose_destination (self, window, model, result, file, NULL);
 }
 
 /* Saves @result as one file. @suffix is ".zip", ".tar.gz" or ".tar.zst". */
 void
-inf_download_archive (InfDownload *self, GtkWindow *window, InfClientModel *model,
-                      const char *result, const char *suffix)
+inf_result_download_archive (InfResultDownload *self, GtkWindow *window, InfClientModel *model,
+                             const char *result, const char *suffix)
 {
   choose_destination (self, window, model, result, NULL, suffix);
 }
 
 void
-inf_download_cancel (InfDownload *self)
+inf_result_download_cancel (InfResultDownload *self)
 {
   if (self->copy)
     inf_copy_op_cancel (self->copy);
 }
 
 static void
-inf_download_finalize (GObject *object)
+inf_result_download_finalize (GObject *object)
 {
-  InfDownload *self = INF_DOWNLOAD (object);
+  InfResultDownload *self = INF_RESULT_DOWNLOAD (object);
 
   g_clear_weak_pointer (&self->window);
   g_clear_object (&self->model);
   g_free (self->result);
   g_free (self->file);
   g_free (self->destination);
-  G_OBJECT_CLASS (inf_download_parent_class)->finalize (object);
+  G_OBJECT_CLASS (inf_result_download_parent_class)->finalize (object);
 }
 
 static void
-inf_download_class_init (InfDownloadClass *klass)
+inf_result_download_class_init (InfResultDownloadClass *klass)
 {
-  G_OBJECT_CLASS (klass)->finalize = inf_download_finalize;
+  G_OBJECT_CLASS (klass)->finalize = inf_result_download_finalize;
   inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void
-inf_download_init (InfDownload *self)
+inf_result_download_init (InfResultDownload *self)
 {
 }

@@ -1,4 +1,4 @@
-#include "widgets/chat/inf-chat-view.h"
+#include "widgets/chat/inf-conversation-view.h"
 
 #include "widgets/chat/inf-chat-transcript.h"
 #include "widgets/chat/inf-chat-person.h"
@@ -10,12 +10,12 @@
 #define TYPE_INTERVAL_US (2 * G_USEC_PER_SEC)
 
 /**
- * InfChatView:
+ * InfConversationView:
  *
  * Shows one room: its messages, its members and the message entry. It emits "closed" when the user
  * goes back to the room list.
  */
-struct _InfChatView
+struct _InfConversationView
 {
   AdwBin parent_instance;
 
@@ -47,10 +47,10 @@ enum
 
 static guint signals[N_SIGNALS];
 
-G_DEFINE_FINAL_TYPE (InfChatView, inf_chat_view, ADW_TYPE_BIN)
+G_DEFINE_FINAL_TYPE (InfConversationView, inf_conversation_view, ADW_TYPE_BIN)
 
 static const char *
-choose_page (InfChatView *self)
+choose_page (InfConversationView *self)
 {
   GListModel *lines = inf_conversation_get_lines (self->conversation);
 
@@ -84,7 +84,7 @@ describe_people (InfConversation *conversation)
 }
 
 static void
-show_conversation (InfChatView *self)
+show_conversation (InfConversationView *self)
 {
   InfConversationState state = inf_conversation_get_state (self->conversation);
   g_autofree char *status = describe_people (self->conversation);
@@ -108,7 +108,7 @@ show_conversation (InfChatView *self)
 
 /* Marks the room as read while it is visible in the active window. */
 static void
-update_read (InfChatView *self)
+update_read (InfConversationView *self)
 {
   gboolean is_seen = self->window && gtk_window_is_active (self->window)
                      && gtk_widget_get_mapped (GTK_WIDGET (self));
@@ -118,7 +118,7 @@ update_read (InfChatView *self)
 }
 
 static void
-set_target (InfChatView *self, const char *id, const char *name)
+set_target (InfConversationView *self, const char *id, const char *name)
 {
   /* Translators: shown above the chat entry; %s is the recipient's name */
   g_autofree char *text = name ? g_strdup_printf (_ ("Sending only to %s"), name) : NULL;
@@ -171,7 +171,7 @@ make_person (gpointer item, gpointer user_data)
 }
 
 static void
-on_text_changed (InfChatView *self)
+on_text_changed (InfConversationView *self)
 {
   gint64 now_us = g_get_monotonic_time ();
 
@@ -185,7 +185,7 @@ on_text_changed (InfChatView *self)
 static void
 do_send (GtkWidget *widget, const char *action, GVariant *parameter)
 {
-  InfChatView *self = INF_CHAT_VIEW (widget);
+  InfConversationView *self = INF_CONVERSATION_VIEW (widget);
   g_autofree char *text = g_strdup (gtk_editable_get_text (self->entry));
 
   if (!*g_strstrip (text))
@@ -197,7 +197,7 @@ do_send (GtkWidget *widget, const char *action, GVariant *parameter)
 }
 
 static void
-on_activated (InfChatView *self)
+on_activated (InfConversationView *self)
 {
   gtk_widget_activate_action (GTK_WIDGET (self), "chat.send", NULL);
 }
@@ -206,7 +206,7 @@ on_activated (InfChatView *self)
 static void
 on_refused (InfConversation *conversation, const char *text, gpointer user_data)
 {
-  InfChatView *self = user_data;
+  InfConversationView *self = user_data;
 
   if (!*gtk_editable_get_text (self->entry))
     gtk_editable_set_text (self->entry, text);
@@ -215,20 +215,20 @@ on_refused (InfConversation *conversation, const char *text, gpointer user_data)
 static void
 do_send_to_member (GtkWidget *widget, const char *action, GVariant *parameter)
 {
-  InfChatView *self = INF_CHAT_VIEW (widget);
+  InfConversationView *self = INF_CONVERSATION_VIEW (widget);
   const char *id, *name;
 
   g_variant_get (parameter, "(&s&s)", &id, &name);
   gtk_menu_button_popdown (self->people_button);
   set_target (self, id, name);
-  inf_chat_view_focus_entry (self);
+  inf_conversation_view_focus_entry (self);
 }
 
 static void
 do_send_to_room (GtkWidget *widget, const char *action, GVariant *parameter)
 {
-  set_target (INF_CHAT_VIEW (widget), NULL, NULL);
-  inf_chat_view_focus_entry (INF_CHAT_VIEW (widget));
+  set_target (INF_CONVERSATION_VIEW (widget), NULL, NULL);
+  inf_conversation_view_focus_entry (INF_CONVERSATION_VIEW (widget));
 }
 
 static void
@@ -240,7 +240,7 @@ do_back (GtkWidget *widget, const char *action, GVariant *parameter)
 static void
 do_enter (GtkWidget *widget, const char *action, GVariant *parameter)
 {
-  InfChatView *self = INF_CHAT_VIEW (widget);
+  InfConversationView *self = INF_CONVERSATION_VIEW (widget);
 
   inf_conversation_list_enter (self->list, self->conversation);
 }
@@ -248,7 +248,7 @@ do_enter (GtkWidget *widget, const char *action, GVariant *parameter)
 static void
 do_leave (GtkWidget *widget, const char *action, GVariant *parameter)
 {
-  InfChatView *self = INF_CHAT_VIEW (widget);
+  InfConversationView *self = INF_CONVERSATION_VIEW (widget);
 
   inf_conversation_list_leave (self->list, self->conversation);
   g_signal_emit (self, signals[CLOSED], 0);
@@ -257,17 +257,17 @@ do_leave (GtkWidget *widget, const char *action, GVariant *parameter)
 static void
 do_close (GtkWidget *widget, const char *action, GVariant *parameter)
 {
-  InfChatView *self = INF_CHAT_VIEW (widget);
+  InfConversationView *self = INF_CONVERSATION_VIEW (widget);
 
   inf_conversation_list_close (self->list, self->conversation);
 }
 
 static void
-inf_chat_view_map (GtkWidget *widget)
+inf_conversation_view_map (GtkWidget *widget)
 {
-  InfChatView *self = INF_CHAT_VIEW (widget);
+  InfConversationView *self = INF_CONVERSATION_VIEW (widget);
 
-  GTK_WIDGET_CLASS (inf_chat_view_parent_class)->map (widget);
+  GTK_WIDGET_CLASS (inf_conversation_view_parent_class)->map (widget);
   self->window = GTK_WINDOW (gtk_widget_get_root (widget));
   g_signal_connect_object (self->window, "notify::is-active", G_CALLBACK (update_read), self,
                            G_CONNECT_SWAPPED);
@@ -275,51 +275,51 @@ inf_chat_view_map (GtkWidget *widget)
 }
 
 static void
-inf_chat_view_unmap (GtkWidget *widget)
+inf_conversation_view_unmap (GtkWidget *widget)
 {
-  InfChatView *self = INF_CHAT_VIEW (widget);
+  InfConversationView *self = INF_CONVERSATION_VIEW (widget);
 
   g_signal_handlers_disconnect_by_func (self->window, update_read, self);
   self->window = NULL;
-  GTK_WIDGET_CLASS (inf_chat_view_parent_class)->unmap (widget);
+  GTK_WIDGET_CLASS (inf_conversation_view_parent_class)->unmap (widget);
   update_read (self);
 }
 
 static void
-inf_chat_view_dispose (GObject *object)
+inf_conversation_view_dispose (GObject *object)
 {
-  InfChatView *self = INF_CHAT_VIEW (object);
+  InfConversationView *self = INF_CONVERSATION_VIEW (object);
 
-  inf_chat_view_set_conversation (self, NULL, NULL);
+  inf_conversation_view_set_conversation (self, NULL, NULL);
   g_clear_pointer (&self->target, g_free);
-  G_OBJECT_CLASS (inf_chat_view_parent_class)->dispose (object);
+  G_OBJECT_CLASS (inf_conversation_view_parent_class)->dispose (object);
 }
 
 static void
-inf_chat_view_class_init (InfChatViewClass *klass)
+inf_conversation_view_class_init (InfConversationViewClass *klass)
 {
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  G_OBJECT_CLASS (klass)->dispose = inf_chat_view_dispose;
-  widget_class->map = inf_chat_view_map;
-  widget_class->unmap = inf_chat_view_unmap;
-  signals[CLOSED] = g_signal_new ("closed", INF_TYPE_CHAT_VIEW, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                  NULL, G_TYPE_NONE, 0);
+  G_OBJECT_CLASS (klass)->dispose = inf_conversation_view_dispose;
+  widget_class->map = inf_conversation_view_map;
+  widget_class->unmap = inf_conversation_view_unmap;
+  signals[CLOSED] = g_signal_new ("closed", INF_TYPE_CONVERSATION_VIEW, G_SIGNAL_RUN_LAST, 0, NULL,
+                                  NULL, NULL, G_TYPE_NONE, 0);
   g_type_ensure (INF_TYPE_CHAT_TRANSCRIPT);
-  gtk_widget_class_set_template_from_resource (widget_class,
-                                               "/org/infinitygrid/widgets/inf-chat-view.ui");
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, room);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, status);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, people_button);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, people);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, notice);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, problem);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, rejoin);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, stack);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, lines);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, target_bar);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, target_label);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, entry);
+  gtk_widget_class_set_template_from_resource (
+      widget_class, "/org/infinitygrid/widgets/inf-conversation-view.ui");
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, room);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, status);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, people_button);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, people);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, notice);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, problem);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, rejoin);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, stack);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, lines);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, target_bar);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, target_label);
+  gtk_widget_class_bind_template_child (widget_class, InfConversationView, entry);
   gtk_widget_class_bind_template_callback (widget_class, on_text_changed);
   gtk_widget_class_bind_template_callback (widget_class, on_activated);
   gtk_widget_class_install_action (widget_class, "chat.back", NULL, do_back);
@@ -333,20 +333,20 @@ inf_chat_view_class_init (InfChatViewClass *klass)
 }
 
 static void
-inf_chat_view_init (InfChatView *self)
+inf_conversation_view_init (InfConversationView *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
 }
 
 /**
- * inf_chat_view_set_conversation:
+ * inf_conversation_view_set_conversation:
  *
  * Shows @conversation, which belongs to @list. Both may be NULL.
  */
 void
-inf_chat_view_set_conversation (InfChatView *self, InfConversationList *list,
-                                InfConversation *conversation)
+inf_conversation_view_set_conversation (InfConversationView *self, InfConversationList *list,
+                                        InfConversation *conversation)
 {
   if (self->conversation == conversation)
     return;
@@ -372,14 +372,14 @@ inf_chat_view_set_conversation (InfChatView *self, InfConversationList *list,
 }
 
 InfConversation *
-inf_chat_view_get_conversation (InfChatView *self)
+inf_conversation_view_get_conversation (InfConversationView *self)
 {
   return self->conversation;
 }
 
 /* Focuses the message entry. */
 void
-inf_chat_view_focus_entry (InfChatView *self)
+inf_conversation_view_focus_entry (InfConversationView *self)
 {
   gtk_widget_grab_focus (GTK_WIDGET (self->entry));
 }

@@ -1,12 +1,12 @@
 /* The running command's connection to infinityd. */
-#include "cli/inf-connection.h"
+#include "cli/inf-daemon-connection.h"
 
 static InfClient *client;
 
 /* Connects with inf_client_connect() on first use. Returns (transfer none) the connection, or
  * %NULL on error. */
 InfClient *
-inf_connection_open (GError **error)
+inf_daemon_connection_open (GError **error)
 {
   if (!client)
     client = inf_client_connect (error);
@@ -14,7 +14,7 @@ inf_connection_open (GError **error)
 }
 
 void
-inf_connection_close (void)
+inf_daemon_connection_close (void)
 {
   g_clear_pointer (&client, inf_client_free);
 }

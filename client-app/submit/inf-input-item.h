@@ -4,16 +4,16 @@
 
 #include <gio/gio.h>
 
-#define INF_TYPE_INPUT_FILE (inf_input_file_get_type ())
-G_DECLARE_FINAL_TYPE (InfInputFile, inf_input_file, INF, INPUT_FILE, InfItem)
+#define INF_TYPE_INPUT_ITEM (inf_input_item_get_type ())
+G_DECLARE_FINAL_TYPE (InfInputItem, inf_input_item, INF, INPUT_ITEM, InfItem)
 
 /**
- * InfInputFile:
+ * InfInputItem:
  *
  * A file or folder that a job sends to its hosts. A worker thread first checks it, and then counts
  * the lines of a text file.
  */
-struct _InfInputFile
+struct _InfInputItem
 {
   InfItem parent_instance;
 
@@ -28,5 +28,5 @@ struct _InfInputFile
   char *description;
 };
 
-InfInputFile *inf_input_file_new (const char *name, const char *path);
-void inf_input_file_cancel (InfInputFile *self);
+InfInputItem *inf_input_item_new (const char *name, const char *path);
+void inf_input_item_cancel (InfInputItem *self);

@@ -3,11 +3,11 @@
 #include "libinfinity/views/inf-result-view.h"
 #include "libinfinity/client/inf-item.h"
 
-#define INF_TYPE_OUTPUT_FILE (inf_output_file_get_type ())
-G_DECLARE_FINAL_TYPE (InfOutputFile, inf_output_file, INF, OUTPUT_FILE, InfItem)
+#define INF_TYPE_OUTPUT_ITEM (inf_output_item_get_type ())
+G_DECLARE_FINAL_TYPE (InfOutputItem, inf_output_item, INF, OUTPUT_ITEM, InfItem)
 
 /* An output file of a job. */
-struct _InfOutputFile
+struct _InfOutputItem
 {
   InfItem parent_instance;
 
@@ -20,4 +20,4 @@ struct _InfOutputFile
   char *description;
 };
 
-InfOutputFile *inf_output_file_new (const InfOutputFileView *output);
+InfOutputItem *inf_output_item_new (const InfOutputFileView *output);

@@ -7,13 +7,13 @@
 #define INF_SOFTWARE_DESCRIPTION_SIZE_BYTES 48
 
 /**
- * InfSoftwareCache:
+ * InfFileCache:
  *
  * Decides which objects stay in the store when no job needs them: software environments, each with
  * a read-only tree, as well as inputs and unpacked images. All functions are thread-safe. They
  * block unless their documentation says otherwise.
  */
-typedef struct _InfSoftwareCache InfSoftwareCache;
+typedef struct _InfFileCache InfFileCache;
 
 /**
  * InfCachedSoftware:
@@ -35,7 +35,7 @@ typedef enum
 } InfCacheKind;
 
 /**
- * InfSoftwareCacheItem:
+ * InfFileCacheItem:
  * @id: the hash of the manifest, or of the list of inputs
  * @archive: (nullable): the file that an image was unpacked from; interned
  * @description: printable UTF-8 that the submitter has chosen; see inf_cached_software_describe()
@@ -54,35 +54,33 @@ typedef struct
   guint n_files;
   guint64 size_bytes;
   gint64 used_unix_us;
-} InfSoftwareCacheItem;
+} InfFileCacheItem;
 
-InfSoftwareCache *inf_software_cache_new (const char *dir, InfStore *store, GError **error);
-InfSoftwareCache *inf_software_cache_new_for_system (const char *dir, InfStore *store,
-                                                     const char *usr_dir, const char *release,
-                                                     GError **error);
-InfSoftwareCache *inf_software_cache_ref (InfSoftwareCache *cache);
-void inf_software_cache_unref (InfSoftwareCache *cache);
-void inf_software_cache_start (InfSoftwareCache *cache);
-void inf_software_cache_set_limit (InfSoftwareCache *cache, guint64 limit_bytes);
+InfFileCache *inf_file_cache_new (const char *dir, InfStore *store, GError **error);
+InfFileCache *inf_file_cache_new_for_system (const char *dir, InfStore *store, const char *usr_dir,
+                                             const char *release, GError **error);
+InfFileCache *inf_file_cache_ref (InfFileCache *cache);
+void inf_file_cache_unref (InfFileCache *cache);
+void inf_file_cache_start (InfFileCache *cache);
+void inf_file_cache_set_limit (InfFileCache *cache, guint64 limit_bytes);
 
-gboolean inf_software_cache_holds (InfSoftwareCache *cache, const InfObject *object,
-                                   const InfPeerId *submitter, InfStorePins *pins);
-void inf_software_cache_keep_inputs (InfSoftwareCache *cache, const InfObject *objects,
-                                     guint n_objects, const InfPeerId *submitter,
-                                     const char *description, guint64 space_bytes);
+gboolean inf_file_cache_holds (InfFileCache *cache, const InfObject *object,
+                               const InfPeerId *submitter, InfStorePins *pins);
+void inf_file_cache_keep_inputs (InfFileCache *cache, const InfObject *objects, guint n_objects,
+                                 const InfPeerId *submitter, const char *description,
+                                 guint64 space_bytes);
 
-InfManifest *inf_software_cache_lookup_manifest (InfSoftwareCache *cache,
-                                                 const guint8 id[INF_SHA256_SIZE_BYTES],
-                                                 const InfPeerId *submitter);
-InfCachedSoftware *inf_software_cache_open (InfSoftwareCache *cache,
-                                            const guint8 id[INF_SHA256_SIZE_BYTES],
-                                            InfManifest *manifest, const InfPeerId *submitter,
-                                            gboolean can_overlay, guint64 space_bytes,
-                                            InfCopy *copy, GError **error);
-guint64 inf_software_cache_get_used_bytes (InfSoftwareCache *cache);
-guint64 inf_software_cache_trim (InfSoftwareCache *cache, guint64 space_bytes);
-GArray *inf_software_cache_list (InfSoftwareCache *cache);
-void inf_software_cache_sync (InfSoftwareCache *cache);
+InfManifest *inf_file_cache_lookup_manifest (InfFileCache *cache,
+                                             const guint8 id[INF_SHA256_SIZE_BYTES],
+                                             const InfPeerId *submitter);
+InfCachedSoftware *inf_file_cache_open (InfFileCache *cache, const guint8 id[INF_SHA256_SIZE_BYTES],
+                                        InfManifest *manifest, const InfPeerId *submitter,
+                                        gboolean can_overlay, guint64 space_bytes, InfCopy *copy,
+                                        GError **error);
+guint64 inf_file_cache_get_used_bytes (InfFileCache *cache);
+guint64 inf_file_cache_trim (InfFileCache *cache, guint64 space_bytes);
+GArray *inf_file_cache_list (InfFileCache *cache);
+void inf_file_cache_sync (InfFileCache *cache);
 
 void inf_cached_software_describe (InfCachedSoftware *software, const char *program_name);
 GArray *inf_cached_software_list_missing (InfCachedSoftware *software);
@@ -98,5 +96,5 @@ gboolean inf_cached_software_is_layer (InfCachedSoftware *software);
 gboolean inf_cached_software_overlays_usr (InfCachedSoftware *software);
 void inf_cached_software_free (InfCachedSoftware *software);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftwareCache, inf_software_cache_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFileCache, inf_file_cache_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCachedSoftware, inf_cached_software_free)

@@ -1,5 +1,0 @@
-#pragma once
-
-#include <adwaita.h>
-
-GtkWidget *inf_help_show (GtkWindow *parent, const char *resource);
