@@ -1,7 +1,7 @@
 #include "cli/inf-completion.h"
 
-#include "libinfinity/client/inf-client.h"
 #include "common/inf-json.h"
+#include "libinfinity/client/inf-client.h"
 
 #include <string.h>
 

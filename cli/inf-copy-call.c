@@ -2,9 +2,9 @@
 
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-progress.h"
-#include "common/inf-quantity.h"
 #include "cli/inf-signal-trap.h"
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
 
 /* Calls a method of infinityd that copies files and shows its progress. The first signal cancels
  * the copy and waits for the cleanup; a second signal stops waiting. */

@@ -1,8 +1,8 @@
 #include "cli/inf-idle-warning.h"
 
 #include "cli/inf-terminal.h"
-#include "libinfinity/views/host/inf-host-views.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/host/inf-host-views.h"
 
 #define POLL_US (100 * G_TIME_SPAN_MILLISECOND)
 #define MAX_POLLS 150

@@ -1,8 +1,8 @@
 #include "cli/inf-table.h"
 
-#include "common/inf-quantity.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
 #include "libinfinity/client/inf-reply.h"
 
 #define GAP 2

@@ -2,9 +2,9 @@
 
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-progress.h"
-#include "common/inf-quantity.h"
 #include "cli/inf-signal-trap.h"
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
 
 /* Waits for one transfer to end. A signal cancels the transfer, and the wait continues until
  * infinityd confirms. */

@@ -1,7 +1,7 @@
 #include "common/inf-sparse.h"
 
-#include "common/inf-fd.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 #include "common/inf-traffic.h"
 
-#include "common/inf-fd.h"
-#include "common/inf-rate-limiter.h"
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "common/inf-rate-limiter.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -6,11 +6,11 @@
 #include "discovery/identity/inf-keypair.h"
 #include "discovery/link/inf-links.h"
 #include "grid/credits/inf-balance-checker.h"
-#include "results/inf-provenance.h"
 #include "grid/credits/inf-ledger.h"
 #include "grid/runtime/net/inf-job-net.h"
 #include "grid/software/detect/inf-software-finder.h"
 #include "grid/software/inf-file-cache.h"
+#include "results/inf-provenance.h"
 
 /**
  * InfJobContext:

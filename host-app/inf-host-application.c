@@ -1,15 +1,15 @@
 #include "host-app/inf-host-application.h"
 
+#include "host-app/inf-host-model.h"
 #include "host-app/inf-host-settings.h"
 #include "host-app/inf-host-window.h"
+#include "host-app/jobs/inf-lease-item.h"
 #include "inf-host-resources.h"
+#include "widgets/app/inf-application.h"
 #include "widgets/chat/inf-chat-notifications.h"
 #include "widgets/files/inf-transfer-notifications.h"
 #include "widgets/inf-notification.h"
-#include "host-app/jobs/inf-lease-item.h"
 #include "widgets/inf-ui-format.h"
-#include "host-app/inf-host-model.h"
-#include "widgets/app/inf-application.h"
 
 #include <glib/gi18n.h>
 

@@ -1,10 +1,10 @@
 #include "host-app/inf-host-model.h"
 
-#include "libinfinity/views/host/inf-host-views.h"
 #include "host-app/inf-host-status.h"
 #include "host-app/jobs/inf-lease-item.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/host/inf-host-views.h"
 
 #define PAST_PAGE_SIZE 1000 /* the limit of ListPastLeases */
 

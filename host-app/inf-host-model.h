@@ -1,9 +1,9 @@
 #pragma once
 
-#include "libinfinity/views/host/inf-settings.h"
 #include "libinfinity/client/inf-item.h"
 #include "libinfinity/client/inf-keyed-list.h"
 #include "libinfinity/client/inf-service.h"
+#include "libinfinity/views/host/inf-settings.h"
 #include "widgets/chat/inf-conversation-list.h"
 
 #include <gio/gio.h>

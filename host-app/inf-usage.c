@@ -1,7 +1,7 @@
 #include "host-app/inf-usage.h"
 
-#include "libinfinity/views/host/inf-host-views.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/host/inf-host-views.h"
 
 #define LIVE_WINDOW_US (2 * G_TIME_SPAN_MINUTE)
 #define MAX_SAMPLE_INTERVAL_US (3 * G_TIME_SPAN_SECOND)

@@ -1,9 +1,9 @@
 #include "results/inf-append-journal.h"
 
-#include "libinfinity/spec/inf-job-name.h"
 #include "common/inf-sparse.h"
 #include "common/record/inf-field-filename.h"
 #include "common/record/inf-message.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-result-file.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 #include "results/inf-export-rules.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
-#include "results/inf-output-filter.h"
 #include "libinfinity/spec/inf-private-files.h"
+#include "results/inf-output-filter.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-sparse.h"
 #include "common/inf-quantity.h"
+#include "common/inf-sparse.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 #include "results/inf-results-private.h"
 
-#include "common/inf-fd.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "results/inf-result-file.h"
 
 #include <archive.h>

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "results/inf-provenance.h"
 #include "libinfinity/views/inf-result-view.h"
 #include "results/inf-export-report.h"
+#include "results/inf-provenance.h"
 #include "results/inf-result-manifest.h"
 
 #include <glib.h>

@@ -1,7 +1,7 @@
+#include "tasks/inf-output-file.h"
 #include "tasks/integers/inf-integer-source.h"
 #include "tasks/integers/inf-integer-task.h"
 #include "tasks/integers/inf-mpi-integer.h"
-#include "tasks/inf-output-file.h"
 #include "tasks/integers/inf-sum.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
+#include "tasks/inf-mpi-wait.h"
+#include "tasks/inf-output-file.h"
 #include "tasks/integers/inf-integer-source.h"
 #include "tasks/integers/inf-integer-task.h"
 #include "tasks/integers/inf-mpi-integer.h"
-#include "tasks/inf-mpi-wait.h"
-#include "tasks/inf-output-file.h"
 #include "tasks/integers/inf-product.h"
 #include "tasks/integers/inf-rank-decimal.h"
 

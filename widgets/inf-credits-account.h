@@ -1,8 +1,8 @@
 #pragma once
 
-#include "libinfinity/views/inf-credits-view.h"
 #include "libinfinity/client/inf-item.h"
 #include "libinfinity/client/inf-service.h"
+#include "libinfinity/views/inf-credits-view.h"
 
 #define INF_TYPE_CREDITS_ACCOUNT (inf_credits_account_get_type ())
 G_DECLARE_FINAL_TYPE (InfCreditsAccount, inf_credits_account, INF, CREDITS_ACCOUNT, InfItem)

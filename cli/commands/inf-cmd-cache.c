@@ -1,9 +1,9 @@
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
-#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
 
 /* The daemon may have to read or remove a million files. */
 #define TIMEOUT_MS (10 * 60 * 1000)

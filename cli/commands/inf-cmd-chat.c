@@ -1,10 +1,10 @@
 #include "cli/chat/inf-chat-console.h"
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-chat-view.h"
 
 #include <string.h>

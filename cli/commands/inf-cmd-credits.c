@@ -1,4 +1,3 @@
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
@@ -6,6 +5,7 @@
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-node-view.h"
 
 #define PAGE_ENTRIES 1000

@@ -1,4 +1,3 @@
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-handover.h"
 #include "cli/inf-terminal.h"
@@ -6,6 +5,7 @@
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
 
 #include <unistd.h>

@@ -1,14 +1,14 @@
-#include "common/record/inf-record-json.h"
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-dht-transfer.h"
 #include "cli/inf-list.h"
-#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "libinfinity/views/inf-dht-view.h"
+#include "common/inf-quantity.h"
+#include "common/record/inf-record-json.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/inf-dht-view.h"
 
 #include <errno.h>
 #include <stdio.h>

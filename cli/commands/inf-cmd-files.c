@@ -1,14 +1,14 @@
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-daemon-connection.h"
 #include "cli/inf-copy-call.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-progress.h"
-#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/inf-transfer-watch.h"
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
 
 #include <errno.h>
 #include <string.h>

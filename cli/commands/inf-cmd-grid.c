@@ -1,14 +1,14 @@
-#include "libinfinity/views/inf-member-view.h"
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-handover.h"
 #include "cli/inf-daemon-connection.h"
+#include "cli/inf-handover.h"
 #include "cli/inf-passphrase.h"
-#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-identity-view.h"
+#include "libinfinity/views/inf-member-view.h"
 
 static char *opt_node_name;
 static char *opt_grant;

@@ -1,17 +1,17 @@
-#include "libinfinity/views/inf-lease-view.h"
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "libinfinity/views/host/inf-hours-text.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
 #include "cli/inf-remote-call.h"
+#include "cli/inf-terminal.h"
 #include "cli/job/inf-log-output.h"
 #include "common/inf-quantity.h"
-#include "cli/inf-terminal.h"
-#include "libinfinity/views/host/inf-host-views.h"
-#include "libinfinity/views/host/inf-settings.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/host/inf-host-views.h"
+#include "libinfinity/views/host/inf-hours-text.h"
+#include "libinfinity/views/host/inf-settings.h"
+#include "libinfinity/views/inf-lease-view.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,10 +1,10 @@
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-handover.h"
 #include "cli/inf-daemon-connection.h"
+#include "cli/inf-handover.h"
 #include "cli/inf-passphrase.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-identity-view.h"
 
 #include <errno.h>

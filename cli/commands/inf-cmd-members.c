@@ -6,8 +6,8 @@
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/views/inf-member-view.h"
 #include "libinfinity/client/inf-client.h"
+#include "libinfinity/views/inf-member-view.h"
 
 static gboolean opt_recovery;
 static gboolean opt_force;

@@ -1,10 +1,10 @@
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-peer-columns.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
 
 #include <string.h>

@@ -1,13 +1,13 @@
-#include "libinfinity/views/inf-result-view.h"
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-daemon-connection.h"
 #include "cli/inf-copy-call.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-older-than.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
+#include "libinfinity/views/inf-result-view.h"
 
 static gboolean opt_verify;
 static gboolean opt_force;

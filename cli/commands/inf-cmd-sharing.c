@@ -1,13 +1,13 @@
-#include "libinfinity/views/inf-lease-view.h"
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-remote-call.h"
+#include "cli/inf-terminal.h"
 #include "common/inf-credits.h"
 #include "common/inf-quantity.h"
-#include "cli/inf-terminal.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/host/inf-host-views.h"
+#include "libinfinity/views/inf-lease-view.h"
 
 static gboolean opt_stop;
 static gboolean opt_finish;

@@ -1,9 +1,9 @@
-#include "libinfinity/client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "libinfinity/client/inf-client.h"
 
 #include <string.h>
 

@@ -5,9 +5,9 @@
 #include "cli/job/inf-host-list.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
+#include "common/inf-quantity.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-environment.h"
-#include "common/inf-quantity.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/spec/inf-job-spec.h"
 #include "common/record/inf-record-options.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 /* The options of `run` and `submit`, as the user wrote them. */
 typedef struct

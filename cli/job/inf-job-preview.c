@@ -1,7 +1,7 @@
 #include "cli/job/inf-job-preview.h"
 
-#include "cli/inf-daemon-connection.h"
 #include "cli/inf-copy-call.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"

@@ -1,13 +1,13 @@
 #include "cli/job/inf-job-report.h"
 
 #include "cli/inf-list.h"
-#include "cli/job/inf-array-report.h"
-#include "libinfinity/spec/inf-job-name.h"
-#include "libinfinity/spec/inf-project-folder.h"
-#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "cli/job/inf-array-report.h"
+#include "common/inf-quantity.h"
 #include "common/record/inf-record-json.h"
+#include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-project-folder.h"
 
 #include <string.h>
 

@@ -5,10 +5,10 @@
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
-#include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-activation.h"
-#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 

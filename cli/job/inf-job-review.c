@@ -4,8 +4,8 @@
 #include "cli/inf-text.h"
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-software-request.h"
-#include "libinfinity/spec/inf-activation.h"
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-job-paths.h"
 
 #include <string.h>

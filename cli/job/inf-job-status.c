@@ -1,8 +1,8 @@
 #include "cli/job/inf-job-status.h"
 
-#include "common/inf-quantity.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-array-report.h"
+#include "common/inf-quantity.h"
 
 /* Describes an active job: the status line for a terminal, and the messages about retries and
  * waiting that are also printed without a terminal. */

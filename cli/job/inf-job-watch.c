@@ -1,17 +1,17 @@
 #include "cli/job/inf-job-watch.h"
 
-#include "cli/inf-daemon-connection.h"
-#include "cli/job/inf-log-output.h"
-#include "cli/job/inf-log-reader.h"
 #include "cli/inf-copy-call.h"
-#include "cli/job/inf-job-report.h"
-#include "cli/job/inf-job-status.h"
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-signal-trap.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "cli/job/inf-job-report.h"
+#include "cli/job/inf-job-status.h"
+#include "cli/job/inf-log-output.h"
+#include "cli/job/inf-log-reader.h"
 #include "common/inf-error.h"
-#include "libinfinity/views/inf-report-filter.h"
 #include "libinfinity/spec/inf-time-limit.h"
+#include "libinfinity/views/inf-report-filter.h"
 
 #include <gio/gunixfdlist.h>
 #include <signal.h>

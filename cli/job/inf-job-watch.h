@@ -1,9 +1,9 @@
 #pragma once
 
+#include "cli/job/inf-run-input.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/views/inf-plan-view.h"
-#include "libinfinity/client/inf-client.h"
-#include "cli/job/inf-run-input.h"
 
 #include <glib.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/inf-credits-view.h"
 #include "libinfinity/client/inf-item.h"
+#include "libinfinity/views/inf-credits-view.h"
 
 #define INF_TYPE_TRANSACTION_ITEM (inf_transaction_item_get_type ())
 G_DECLARE_FINAL_TYPE (InfTransactionItem, inf_transaction_item, INF, TRANSACTION_ITEM, InfItem)

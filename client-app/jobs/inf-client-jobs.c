@@ -2,8 +2,8 @@
 
 #include "client-app/jobs/inf-job-actions.h"
 #include "client-app/jobs/inf-job-page.h"
-#include "widgets/inf-list-view.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-list-view.h"
 
 #include <glib/gi18n.h>
 

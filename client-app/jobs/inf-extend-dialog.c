@@ -1,8 +1,8 @@
 #include "client-app/jobs/inf-extend-dialog.h"
 
-#include "libinfinity/spec/inf-job-spec.h"
-#include "libinfinity/client/inf-reply.h"
 #include "common/inf-credits.h"
+#include "libinfinity/client/inf-reply.h"
+#include "libinfinity/spec/inf-job-spec.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/client/inf-item.h"
 #include "libinfinity/client/inf-keyed-list.h"
+#include "libinfinity/views/inf-job-view.h"
 
 #include <gio/gio.h>
 

@@ -1,9 +1,9 @@
 #include "client-app/jobs/inf-job-list.h"
 
-#include "libinfinity/spec/inf-task.h"
 #include "common/inf-error.h"
-#include "libinfinity/views/inf-result-view.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/spec/inf-task.h"
+#include "libinfinity/views/inf-result-view.h"
 
 /* Jobs per call; more would stall the main loop. */
 #define PAGE 200

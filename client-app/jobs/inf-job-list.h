@@ -1,8 +1,8 @@
 #pragma once
 
 #include "client-app/jobs/inf-job-item.h"
-#include "libinfinity/client/inf-service.h"
 #include "libinfinity/client/inf-keyed-list.h"
+#include "libinfinity/client/inf-service.h"
 
 #include <gio/gio.h>
 

@@ -2,12 +2,12 @@
 
 #include "client-app/jobs/inf-array-panel.h"
 #include "client-app/jobs/inf-client-log.h"
-#include "client-app/jobs/inf-result-download.h"
 #include "client-app/jobs/inf-job-details.h"
 #include "client-app/jobs/inf-job-result.h"
 #include "client-app/jobs/inf-live-file-group.h"
 #include "client-app/jobs/inf-node-card.h"
 #include "client-app/jobs/inf-output-item.h"
+#include "client-app/jobs/inf-result-download.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
 #include "widgets/preview/inf-preview.h"

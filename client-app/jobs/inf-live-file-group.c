@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-live-file-group.h"
 
-#include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/inf-job-view.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-ui-format.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/client/inf-item.h"
+#include "libinfinity/views/inf-job-view.h"
 #include "widgets/plot/inf-series.h"
 
 #define INF_TYPE_NODE_USAGE (inf_node_usage_get_type ())

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/inf-result-view.h"
 #include "libinfinity/client/inf-item.h"
+#include "libinfinity/views/inf-result-view.h"
 
 #define INF_TYPE_OUTPUT_ITEM (inf_output_item_get_type ())
 G_DECLARE_FINAL_TYPE (InfOutputItem, inf_output_item, INF, OUTPUT_ITEM, InfItem)

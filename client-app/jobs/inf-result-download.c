@@ -1,9 +1,9 @@
 #include "client-app/jobs/inf-result-download.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/views/inf-result-view.h"
 #include "libinfinity/client/inf-copy-op.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/inf-result-view.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"

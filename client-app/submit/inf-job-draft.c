@@ -1,10 +1,10 @@
 #include "client-app/submit/inf-job-draft.h"
 
 #include "client-app/submit/inf-job-field.h"
+#include "common/inf-error.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-batch-script.h"
-#include "common/inf-error.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "libinfinity/client/inf-item.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/views/inf-plan-view.h"
-#include "libinfinity/client/inf-item.h"
 
 #define INF_TYPE_PLAN_SUMMARY (inf_plan_summary_get_type ())
 G_DECLARE_FINAL_TYPE (InfPlanSummary, inf_plan_summary, INF, PLAN_SUMMARY, InfItem)

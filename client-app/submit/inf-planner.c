@@ -1,6 +1,6 @@
 #include "client-app/submit/inf-planner.h"
-#include "libinfinity/views/inf-peer-view.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/inf-peer-view.h"
 
 #include <glib/gi18n.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "libinfinity/client/inf-service.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/views/inf-plan-view.h"
-#include "libinfinity/client/inf-service.h"
 
 #include <adwaita.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "libinfinity/spec/inf-job-spec.h"
-#include "libinfinity/client/inf-copy-op.h"
 #include "client-app/inf-client-model.h"
+#include "libinfinity/client/inf-copy-op.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 InfCopyOp *inf_submit_call_begin (InfClientModel *model, const InfJobSpec *spec, InfCopyOpDone done,
                                   gpointer user_data);

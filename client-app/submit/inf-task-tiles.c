@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-task-tiles.h"
 
-#include "widgets/inf-accessible.h"
 #include "libinfinity/views/inf-peer-view.h"
+#include "widgets/inf-accessible.h"
 
 #include <glib/gi18n.h>
 #include <string.h>

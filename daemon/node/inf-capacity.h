@@ -1,9 +1,9 @@
 #pragma once
 
 #include "daemon/node/inf-machine.h"
-#include "libinfinity/views/host/inf-settings.h"
 #include "discovery/gossip/inf-gossip.h"
 #include "grid/host/inf-host-service.h"
+#include "libinfinity/views/host/inf-settings.h"
 
 /**
  * InfCapacity:

@@ -1,9 +1,9 @@
 #include "daemon/node/inf-connector.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/views/inf-node-view.h"
-#include "daemon/node/inf-sleep-watch.h"
 #include "daemon/node/inf-connection.h"
+#include "daemon/node/inf-sleep-watch.h"
+#include "libinfinity/views/inf-node-view.h"
 
 #define STATE_INTERVAL_MS 1000
 #define STATE_DELAY_MS 100

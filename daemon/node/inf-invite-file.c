@@ -1,10 +1,10 @@
 #include "daemon/node/inf-invite-file.h"
 
-#include "daemon/node/inf-node-grid.h"
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
+#include "daemon/node/inf-node-grid.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
-#include "common/inf-clock.h"
 
 #include <glib/gstdio.h>
 

@@ -1,10 +1,10 @@
 #include "daemon/node/inf-node-grid.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/views/inf-dht-view.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-node-name.h"
+#include "libinfinity/views/inf-dht-view.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "daemon/node/inf-storage.h"
 #include "daemon/node/inf-capacity.h"
-#include "discovery/membership/inf-reachability.h"
-#include "discovery/membership/inf-peer-network.h"
+#include "daemon/node/inf-storage.h"
 #include "daemon/node/usage/inf-usage-monitor.h"
+#include "discovery/membership/inf-peer-network.h"
+#include "discovery/membership/inf-reachability.h"
 #include "discovery/registry/inf-registry.h"
 #include "grid/chat/inf-chat.h"
 #include "grid/submit/lease/inf-settlement-sender.h"

@@ -1,12 +1,12 @@
 #pragma once
 
 #include "daemon/node/inf-copy-tracker.h"
-#include "grid/submit/collect/inf-result-writer.h"
-#include "results/inf-provenance.h"
-#include "grid/software/detect/inf-software-finder.h"
-#include "grid/software/inf-file-cache.h"
 #include "discovery/files/inf-shared-folders.h"
 #include "discovery/files/inf-transfer-queue.h"
+#include "grid/software/detect/inf-software-finder.h"
+#include "grid/software/inf-file-cache.h"
+#include "grid/submit/collect/inf-result-writer.h"
+#include "results/inf-provenance.h"
 
 /**
  * InfStorage:

@@ -2,8 +2,8 @@
 
 #include "discovery/dht/inf-dht-coordinator.h"
 #include "discovery/dht/inf-dht-lister.h"
-#include "libinfinity/views/inf-dht-stats.h"
 #include "discovery/dht/inf-dht-sync.h"
+#include "libinfinity/views/inf-dht-stats.h"
 
 /**
  * InfDhtCore:

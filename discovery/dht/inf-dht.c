@@ -1,7 +1,7 @@
 #include "discovery/dht/inf-dht.h"
 
-#include "discovery/dht/inf-dht-core.h"
 #include "common/inf-clock.h"
+#include "discovery/dht/inf-dht-core.h"
 
 /* Connects an InfDhtCore to the links, gossip, the disk and the main loop. */
 

@@ -3,9 +3,9 @@
 #include "discovery/dht/inf-dht-entry.h"
 #include "discovery/dht/inf-dht-item.h"
 #include "discovery/dht/inf-dht-page.h"
-#include "libinfinity/views/inf-dht-stats.h"
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/link/inf-links.h"
+#include "libinfinity/views/inf-dht-stats.h"
 
 /**
  * InfDht:

@@ -1,9 +1,9 @@
 #include "discovery/files/inf-download.h"
 
-#include "common/inf-fd.h"
-#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-sparse.h"
+#include "common/inf-thread-pool.h"
 #include "discovery/files/inf-object-stream.h"
 
 #include <errno.h>

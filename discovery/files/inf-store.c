@@ -1,9 +1,9 @@
 #include "discovery/files/inf-store-private.h"
 
-#include "common/inf-fd.h"
-#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-sparse.h"
+#include "common/inf-thread-pool.h"
 #include "discovery/files/inf-chunk-list.h"
 
 #include <errno.h>

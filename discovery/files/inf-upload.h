@@ -1,7 +1,7 @@
 #pragma once
 
-#include "discovery/files/inf-store.h"
 #include "common/inf-traffic.h"
+#include "discovery/files/inf-store.h"
 
 /* The most uploads of whole objects, and separately of chunks. */
 #define INF_UPLOAD_MAX_THREADS 2048

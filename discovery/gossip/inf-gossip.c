@@ -1,9 +1,9 @@
 #include "discovery/gossip/inf-gossip-private.h"
 
-#include "discovery/gossip/message/inf-digest-message.h"
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "common/inf-host-port.h"
+#include "discovery/gossip/message/inf-digest-message.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "discovery/link/session/inf-link-session.h"
 #include "discovery/link/inf-link-admission.h"
+#include "discovery/link/session/inf-link-session.h"
 #include "discovery/link/transport/inf-link-circuits.h"
 #include "discovery/link/transport/inf-link-dialer.h"
 

@@ -1,10 +1,10 @@
 #include "discovery/membership/inf-enrollment-service.h"
 
-#include "common/inf-network-advice.h"
 #include "common/inf-error.h"
 #include "common/inf-host-port.h"
-#include "discovery/membership/inf-recovery-delivery.h"
+#include "common/inf-network-advice.h"
 #include "discovery/identity/inf-enrollment.h"
+#include "discovery/membership/inf-recovery-delivery.h"
 
 #include <sodium.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "discovery/membership/inf-membership-sync.h"
 #include "discovery/identity/inf-invite-store.h"
+#include "discovery/membership/inf-membership-sync.h"
 #include "discovery/rpc/inf-rpc.h"
 
 #include <glib.h>

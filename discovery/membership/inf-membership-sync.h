@@ -1,8 +1,8 @@
 #pragma once
 
-#include "discovery/membership/inf-recovery-delivery.h"
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/link/inf-links.h"
+#include "discovery/membership/inf-recovery-delivery.h"
 
 /* Replicates the grid's membership statements, saves them, and disconnects removed nodes. */
 typedef struct _InfMembershipSync InfMembershipSync;

@@ -1,8 +1,8 @@
 #include "discovery/membership/inf-reachability.h"
 
 #include "common/inf-backoff.h"
-#include "discovery/membership/inf-port-check.h"
 #include "discovery/gossip/message/inf-address.h"
+#include "discovery/membership/inf-port-check.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/host/inf-settings.h"
 #include "discovery/gossip/message/inf-peer-info.h"
+#include "libinfinity/views/host/inf-settings.h"
 
 /**
  * InfElection:

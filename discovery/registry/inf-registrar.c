@@ -1,7 +1,7 @@
 #include "discovery/registry/inf-registrar.h"
 
-#include "common/inf-rate-limiter.h"
 #include "common/inf-error.h"
+#include "common/inf-rate-limiter.h"
 
 /* Rate limits for incoming searches, in search terms per second, for one node and for all nodes
  * together. The total limit keeps the main loop responsive. Excess queries are dropped and the

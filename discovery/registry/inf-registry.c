@@ -1,9 +1,9 @@
 #include "discovery/registry/inf-registry.h"
 
 #include "common/inf-error.h"
+#include "discovery/registry/file-search/inf-searcher.h"
 #include "discovery/registry/inf-registrar.h"
 #include "discovery/registry/inf-registration.h"
-#include "discovery/registry/file-search/inf-searcher.h"
 
 /* Makes shared files searchable. A few elected nodes, the supernodes, index the files of all
  * others. This file connects the following modules, which do no I/O, to gossip, TCP links, the

@@ -4,8 +4,8 @@
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/link/inf-links.h"
 #include "discovery/registry/file-search/inf-searcher.h"
-#include "discovery/registry/inf-resource.h"
 #include "discovery/registry/inf-election.h"
+#include "discovery/registry/inf-resource.h"
 
 #include <gio/gio.h>
 

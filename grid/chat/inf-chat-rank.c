@@ -4,9 +4,9 @@
 #include "common/inf-fd.h"
 #include "common/inf-paths.h"
 #include "common/inf-tree.h"
+#include "grid/lease/inf-lease-prepare.h"
 #include "grid/runtime/mpi/inf-open-mpi.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
-#include "grid/lease/inf-lease-prepare.h"
 
 #include <fcntl.h>
 #include <glib-unix.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/inf-credits-view.h"
 #include "grid/credits/inf-pair-record.h"
+#include "libinfinity/views/inf-credits-view.h"
 
 #include <glib.h>
 

@@ -2,10 +2,10 @@
 
 #include "grid/host/collect/inf-lease-checkpoints.h"
 #include "grid/host/collect/inf-lease-collector.h"
-#include "grid/host/run/inf-lease-heartbeat.h"
 #include "grid/host/inf-lease-machine.h"
-#include "grid/host/run/inf-lease-sandbox.h"
 #include "grid/host/lease/inf-host-payments.h"
+#include "grid/host/run/inf-lease-heartbeat.h"
+#include "grid/host/run/inf-lease-sandbox.h"
 #include "grid/lease/inf-lease-protocol.h"
 
 /* The end reason of a lease whose host crashed or lost power. */

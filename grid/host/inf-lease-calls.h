@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/host/stage/inf-host-disk.h"
 #include "grid/host/inf-host-lease.h"
+#include "grid/host/stage/inf-host-disk.h"
 
 /* The handlers of a submitter's requests about one of its leases; see inf-lease-protocol.c. Each
  * takes ownership of @call or @incoming, and replies to it. */

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/inf-lease-view.h"
 #include "grid/lease/inf-lease-control.h"
+#include "libinfinity/views/inf-lease-view.h"
 
 /* A submitter counts as active for this long after it last downloaded a file. */
 #define INF_LEASE_FETCHING_US G_TIME_SPAN_MINUTE

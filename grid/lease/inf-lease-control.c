@@ -1,10 +1,10 @@
 #include "grid/lease/inf-lease-control.h"
 
+#include "grid/lease/inf-price.h"
+#include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/views/inf-progress-line.h"
-#include "grid/lease/inf-price.h"
-#include "grid/runtime/mpi/inf-batch-protocol.h"
 
 #define MAX_REASON_BYTES 1024
 #define MAX_DATA_BYTES (4 * 1024 * 1024) /* the limit of a link */

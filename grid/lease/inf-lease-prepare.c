@@ -1,8 +1,8 @@
 #include "grid/lease/inf-lease-prepare.h"
 
+#include "grid/software/inf-manifest.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
-#include "grid/software/inf-manifest.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "discovery/identity/inf-peer-id.h"
-#include "libinfinity/spec/inf-file-list.h"
-#include "libinfinity/spec/inf-job-spec.h"
-#include "libinfinity/spec/inf-job-id.h"
 #include "grid/runtime/net/inf-net-protocol.h"
+#include "libinfinity/spec/inf-file-list.h"
+#include "libinfinity/spec/inf-job-id.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 /**
  * InfLeasePrepare:

@@ -1,14 +1,14 @@
 #pragma once
 
 #include "discovery/rpc/inf-rpc.h"
-#include "grid/runtime/net/inf-net-protocol.h"
 #include "grid/lease/inf-checkpoint.h"
 #include "grid/lease/inf-lease-control.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/lease/inf-lease-prepare.h"
 #include "grid/lease/inf-lease-request.h"
-#include "grid/lease/inf-slot-offer.h"
 #include "grid/lease/inf-pack-request.h"
+#include "grid/lease/inf-slot-offer.h"
+#include "grid/runtime/net/inf-net-protocol.h"
 
 /* The calls between a job's submitter and its hosts. inf-lease-protocol.c describes each. */
 extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request, inf_method_lease_release,

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "common/record/inf-record.h"
-#include "libinfinity/spec/inf-job-id.h"
 #include "grid/lease/inf-lease-times.h"
+#include "libinfinity/spec/inf-job-id.h"
 
 #define INF_LEASE_MAX_SLOTS 65536
 

@@ -1,9 +1,9 @@
 #pragma once
 
+#include "discovery/rpc/inf-rpc.h"
+#include "grid/software/inf-pack.h"
 #include "libinfinity/spec/inf-file-list.h"
 #include "libinfinity/spec/inf-job-id.h"
-#include "grid/software/inf-pack.h"
-#include "discovery/rpc/inf-rpc.h"
 
 /* A host sends its requests in order, and at most this many, counted from the oldest one whose pack
  * it has not downloaded yet. The submitter may discard older packs. */

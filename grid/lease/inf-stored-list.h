@@ -1,8 +1,8 @@
 #pragma once
 
 #include "discovery/files/inf-store-pins.h"
-#include "libinfinity/spec/inf-file-list.h"
 #include "grid/software/inf-manifest.h"
+#include "libinfinity/spec/inf-file-list.h"
 
 /* A file list that is too large for a message is stored and transferred as an object. These
  * functions block. */

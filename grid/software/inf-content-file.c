@@ -1,7 +1,7 @@
 #include "grid/software/inf-content-file.h"
 
-#include "common/inf-fd.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "discovery/files/inf-store.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/software/inf-host-usr.h"
 #include "grid/software/inf-file-cache.h"
+#include "grid/software/inf-host-usr.h"
 
 /**
  * InfContent:

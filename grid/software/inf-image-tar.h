@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/software/inf-image-tree.h"
 #include "grid/software/inf-file-cache-private.h"
+#include "grid/software/inf-image-tree.h"
 
 /**
  * InfImageUnpacker:

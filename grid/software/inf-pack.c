@@ -1,10 +1,10 @@
 #include "grid/software/inf-pack.h"
 
-#include "common/inf-fd.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-sparse.h"
 #include "discovery/files/inf-chunk-list.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <errno.h>
 #include <fcntl.h>

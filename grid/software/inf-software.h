@@ -1,9 +1,9 @@
 #pragma once
 
 #include "common/record/inf-message.h"
-#include "libinfinity/views/inf-software-view.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/software/inf-manifest.h"
+#include "libinfinity/views/inf-software-view.h"
 
 /**
  * InfSoftwarePart:

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "grid/inf-job-context.h"
-#include "grid/submit/job/inf-job.h"
 #include "grid/submit/collect/inf-result-writer.h"
+#include "grid/submit/job/inf-job.h"
 
 #define INF_TYPE_JOB_DRIVER (inf_job_driver_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobDriver, inf_job_driver, INF, JOB_DRIVER, GObject)

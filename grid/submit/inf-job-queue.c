@@ -1,6 +1,5 @@
 #include "grid/submit/inf-job-queue.h"
 
-#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-base32.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
@@ -12,11 +11,12 @@
 #include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/inf-job-dependencies.h"
 #include "grid/submit/plan/inf-dispatcher.h"
+#include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/run/inf-job-log.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-software.h"
-#include "grid/submit/plan/inf-job-planner.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-batch-script.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "grid/submit/stage/inf-copy-watch.h"
 #include "grid/submit/collect/inf-job-checkpoints.h"
 #include "grid/submit/lease/inf-job-extender.h"
 #include "grid/submit/lease/inf-job-leaser.h"
 #include "grid/submit/run/inf-job-program.h"
+#include "grid/submit/stage/inf-copy-watch.h"
 #include "grid/submit/stage/inf-job-staging.h"
 
 #define INF_TYPE_JOB_RUNNER (inf_job_runner_get_type ())

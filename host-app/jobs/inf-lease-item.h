@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/inf-lease-view.h"
 #include "libinfinity/client/inf-item.h"
+#include "libinfinity/views/inf-lease-view.h"
 
 #define INF_TYPE_LEASE_ITEM (inf_lease_item_get_type ())
 

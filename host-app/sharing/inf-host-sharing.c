@@ -5,12 +5,12 @@
 #include "host-app/sharing/inf-hours.h"
 #include "host-app/sharing/inf-policy-editor.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/host/inf-host-views.h"
+#include "libinfinity/views/inf-peer-view.h"
 #include "widgets/app/inf-sharing-switch.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
-#include "libinfinity/views/host/inf-host-views.h"
-#include "libinfinity/views/inf-peer-view.h"
 
 #include <glib/gi18n.h>
 #include <math.h>

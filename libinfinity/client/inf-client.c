@@ -1,9 +1,9 @@
 #include "libinfinity/client/inf-client.h"
 
-#include "libinfinity/client/inf-contract.h"
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "libinfinity/client/inf-contract.h"
 #include "libinfinity/client/inf-reply.h"
 
 #include <sys/un.h>

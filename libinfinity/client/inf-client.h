@@ -1,9 +1,9 @@
 #pragma once
 
+#include "inf-dbus.h"
 #include "libinfinity/views/inf-credits-view.h"
 #include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/views/inf-node-view.h"
-#include "inf-dbus.h"
 
 #include <gio/gio.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/host/inf-settings.h"
 #include "common/record/inf-record.h"
+#include "libinfinity/views/host/inf-settings.h"
 
 typedef void (*InfReplyErrorFunc) (const char *message);
 

@@ -1,9 +1,9 @@
 #include "libinfinity/client/inf-service.h"
 
-#include "common/inf-backoff.h"
-#include "libinfinity/client/inf-contract.h"
 #include "common/inf-autostart.h"
+#include "common/inf-backoff.h"
 #include "common/inf-error.h"
+#include "libinfinity/client/inf-contract.h"
 
 #include <glib/gi18n.h>
 

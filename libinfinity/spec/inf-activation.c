@@ -1,7 +1,7 @@
 #include "libinfinity/spec/inf-activation.h"
 
-#include "libinfinity/spec/inf-environment.h"
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-pyenv.h"
 

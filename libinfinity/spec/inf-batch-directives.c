@@ -1,14 +1,14 @@
 #include "libinfinity/spec/inf-batch-directives.h"
 
+#include "common/inf-error.h"
+#include "common/inf-quantity.h"
+#include "common/record/inf-record-options.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-dependency.h"
 #include "libinfinity/spec/inf-environment.h"
-#include "common/inf-error.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
-#include "common/inf-quantity.h"
-#include "common/record/inf-record-options.h"
 
 #include <stdlib.h>
 #include <string.h>

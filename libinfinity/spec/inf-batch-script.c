@@ -1,11 +1,11 @@
 #include "libinfinity/spec/inf-batch-script.h"
 
-#include "libinfinity/spec/inf-batch-directives.h"
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-batch-directives.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
-#include "libinfinity/spec/inf-shell-lexer.h"
 #include "libinfinity/spec/inf-script-text.h"
+#include "libinfinity/spec/inf-shell-lexer.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 #include "libinfinity/spec/inf-file-list.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "common/inf-sanitize.h"
 #include "common/inf-tree-writer.h"
 #include "common/inf-wire.h"
 #include "common/record/inf-message.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 
 #include <string.h>

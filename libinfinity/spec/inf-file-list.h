@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/spec/inf-job-spec.h"
 #include "common/inf-tree.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 #define INF_FILE_LIST_MAX_FILES 250000
 #define INF_FILE_LIST_MAX_SIZE_BYTES (128 * 1024 * 1024)

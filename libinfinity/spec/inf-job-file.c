@@ -1,9 +1,9 @@
 #include "libinfinity/spec/inf-job-file.h"
 
-#include "libinfinity/spec/inf-activation.h"
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "common/record/inf-record-key-file.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <glib/gi18n.h>
 #include <string.h>

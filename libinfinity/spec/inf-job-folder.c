@@ -1,7 +1,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 
-#include <string.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* Leaves space within PATH_MAX for the files below a shared directory. */
 #define MAX_SHARED_PATH_BYTES 1000

@@ -1,8 +1,8 @@
 #include "libinfinity/spec/inf-job-paths.h"
 
-#include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-activation.h"
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"

@@ -1,11 +1,11 @@
 #include "libinfinity/spec/inf-job-spec.h"
 
+#include "common/inf-error.h"
+#include "common/inf-name-list.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-environment.h"
-#include "common/inf-error.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "common/inf-name-list.h"
 #include "libinfinity/spec/inf-job-name.h"
 
 #include <string.h>

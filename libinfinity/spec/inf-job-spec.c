@@ -1,9 +1,9 @@
 #include "libinfinity/spec/inf-job-spec.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-host-slots.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-options.h"
+#include "libinfinity/spec/inf-host-slots.h"
 
 /* The one declaration of a job's options. Command-line options, job files, D-Bus, HTTP, the job
  * store, the client app's form and the reference pages are all derived from `fields`. See

@@ -1,7 +1,7 @@
 #include "libinfinity/views/inf-cause.h"
 
-#include "common/inf-network-advice.h"
 #include "common/inf-credits.h"
+#include "common/inf-network-advice.h"
 
 #include <glib/gi18n.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "libinfinity/views/inf-progress-line.h"
 
-#include "libinfinity/views/inf-report-filter.h"
 #include "common/inf-sanitize.h"
+#include "libinfinity/views/inf-report-filter.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "tasks/fetch/inf-robots-cache.h"
 
-#include "tasks/inf-task-memory.h"
 #include "tasks/fetch/inf-text-table.h"
+#include "tasks/inf-task-memory.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "tasks/integers/inf-block-reader.h"
 
-#include "tasks/integers/inf-integer-parser.h"
 #include "tasks/inf-task-memory.h"
+#include "tasks/integers/inf-integer-parser.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 #include "tasks/integers/inf-integer-options.h"
 
-#include "tasks/integers/inf-integer-parser.h"
 #include "tasks/inf-option-error.h"
 #include "tasks/inf-option-number.h"
+#include "tasks/integers/inf-integer-parser.h"
 #include "tasks/integers/inf-random-integers.h"
 
 #include <getopt.h>

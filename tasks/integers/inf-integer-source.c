@@ -1,10 +1,10 @@
 #include "tasks/integers/inf-integer-source.h"
 
+#include "tasks/inf-output-file.h"
+#include "tasks/inf-task-memory.h"
 #include "tasks/integers/inf-block-reader.h"
 #include "tasks/integers/inf-mpi-integer.h"
-#include "tasks/inf-output-file.h"
 #include "tasks/integers/inf-random-integers.h"
-#include "tasks/inf-task-memory.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "tasks/inf-task-context.h"
 #include "tasks/integers/inf-integer-options.h"
 #include "tasks/integers/inf-short-decimal.h"
-#include "tasks/inf-task-context.h"
 
 #include <stdint.h>
 

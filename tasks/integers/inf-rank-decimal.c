@@ -1,9 +1,9 @@
 #include "tasks/integers/inf-rank-decimal.h"
 
-#include "tasks/integers/inf-decimal.h"
-#include "tasks/integers/inf-mpi-integer.h"
 #include "tasks/inf-mpi-wait.h"
 #include "tasks/inf-task-memory.h"
+#include "tasks/integers/inf-decimal.h"
+#include "tasks/integers/inf-mpi-integer.h"
 
 #include <stdint.h>
 #include <stdlib.h>

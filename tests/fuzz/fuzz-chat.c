@@ -1,8 +1,8 @@
 #include "fuzz-grid.h"
-#include "grid/chat/inf-chat-pair.h"
-#include "grid/chat/inf-chat-listing.h"
-#include "grid/chat/inf-chat-room.h"
 #include "grid/chat/inf-chat-author.h"
+#include "grid/chat/inf-chat-listing.h"
+#include "grid/chat/inf-chat-pair.h"
+#include "grid/chat/inf-chat-room.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
-#include "libinfinity/views/inf-progress-line.h"
 #include "grid/runtime/mpi/inf-epilogue.h"
+#include "libinfinity/views/inf-progress-line.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #include "inf-host-resources.h"
 #include "tests/host-app/inf-host-fixture.h"
 #include "tests/host-app/inf-host-scenario.h"
-#include "widgets/plot/inf-plot.h"
 #include "widgets/app/inf-sidebar.h"
+#include "widgets/plot/inf-plot.h"
 
 static void
 test_status_and_reason (InfHostFixture *fixture, gconstpointer data)

@@ -1,7 +1,7 @@
 #include "tests/lab/inf-lab-attach.h"
 
-#include "common/inf-fd.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-signal.h"
 #include "tests/lab/inf-lab-display.h"
 

@@ -2,18 +2,18 @@
 
 #include "common/inf-error.h"
 #include "tests/lab/inf-lab-dirs.h"
+#include "tests/lab/inf-lab-display.h"
 #include "tests/lab/inf-lab-message.h"
 #include "tests/lab/inf-lab-names.h"
-#include "tests/lab/inf-lab-display.h"
 #include "tests/lab/inf-lab-programs.h"
 #include "tests/lab/inf-lab-text-fd.h"
 #include "tests/lab/inf-lab.h"
 
 #include <errno.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <sys/socket.h>
 
 #define REQUEST_TIMEOUT_MS 60000
 /* Stopping deletes the files of all hosts, which can be slow. */

@@ -1,5 +1,5 @@
-#include "results/inf-output-filter.h"
 #include "results/inf-export-rules.h"
+#include "results/inf-output-filter.h"
 
 #define NONE INF_EXPORT_ACTION_NONE
 #define WRITE INF_EXPORT_ACTION_WRITE

@@ -1,6 +1,6 @@
 #include "common/inf-tree.h"
-#include "results/inf-output-filter.h"
 #include "results/inf-append-journal.h"
+#include "results/inf-output-filter.h"
 #include "results/inf-result-notice.h"
 #include "results/inf-results.h"
 

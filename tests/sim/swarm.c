@@ -8,8 +8,8 @@
  * The program prints when 99% and 100% of the hosts finished, as multiples of the transfer time
  * over one link, and how many copies the origin sent. It fails if these exceed 1.3, 1.5 and 2. */
 #include "discovery/files/inf-chunk-list.h"
-#include "discovery/files/swarm/inf-tracker.h"
 #include "discovery/files/swarm/inf-swarm-plan.h"
+#include "discovery/files/swarm/inf-tracker.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 #include <mpi.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <signal.h>
 
 /* An MPI program that stands in for a user's own:
  *   system-mpi report WORD…   every rank prints to stdout and stderr; rank 0 writes its

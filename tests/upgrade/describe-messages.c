@@ -9,8 +9,8 @@
 #include "discovery/link/mux/inf-link-frame.h"
 #include "discovery/registry/inf-registry-messages.h"
 #include "grid/chat/inf-chat-frame.h"
-#include "grid/runtime/folder/inf-folder-message.h"
 #include "grid/lease/inf-spool-frame.h"
+#include "grid/runtime/folder/inf-folder-message.h"
 #include "tests/fuzz/fuzz-grid.h"
 
 #include <stdio.h>

@@ -1,11 +1,11 @@
 #include "widgets/app/inf-application.h"
 
 #include "common/inf-version.h"
+#include "libinfinity/client/inf-service.h"
 #include "widgets/app/inf-about.h"
 #include "widgets/app/inf-help-window.h"
-#include "widgets/inf-widgets.h"
 #include "widgets/app/inf-keyring.h"
-#include "libinfinity/client/inf-service.h"
+#include "widgets/inf-widgets.h"
 
 #include <glib/gi18n.h>
 

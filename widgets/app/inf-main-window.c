@@ -12,8 +12,8 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
 #include "widgets/inf-credits-button.h"
-#include "widgets/log/inf-log-window.h"
 #include "widgets/inf-toast.h"
+#include "widgets/log/inf-log-window.h"
 
 #include <glib/gi18n.h>
 

@@ -1,14 +1,14 @@
 #include "widgets/app/inf-settings-window.h"
 
 #include "common/inf-error.h"
+#include "libinfinity/views/inf-identity-view.h"
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-invite-window.h"
 #include "widgets/app/inf-keyring.h"
 #include "widgets/app/inf-login-start.h"
-#include "widgets/inf-ui-format.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-toast.h"
-#include "libinfinity/views/inf-identity-view.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>

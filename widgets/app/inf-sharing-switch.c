@@ -1,7 +1,7 @@
 #include "widgets/app/inf-sharing-switch.h"
 
-#include "libinfinity/views/host/inf-settings.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/host/inf-settings.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-toast.h"
 

@@ -1,7 +1,7 @@
 #include "widgets/chat/inf-chat-transcript.h"
 
-#include "widgets/chat/inf-chat-line.h"
 #include "widgets/chat/inf-chat-format.h"
+#include "widgets/chat/inf-chat-line.h"
 
 #include <glib/gi18n.h>
 

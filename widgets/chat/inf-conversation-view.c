@@ -1,8 +1,8 @@
 #include "widgets/chat/inf-conversation-view.h"
 
-#include "widgets/chat/inf-chat-transcript.h"
-#include "widgets/chat/inf-chat-person.h"
 #include "widgets/chat/inf-chat-format.h"
+#include "widgets/chat/inf-chat-person.h"
+#include "widgets/chat/inf-chat-transcript.h"
 #include "widgets/inf-accessible.h"
 
 #include <glib/gi18n.h>

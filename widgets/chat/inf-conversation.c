@@ -1,8 +1,8 @@
 #include "widgets/chat/inf-conversation.h"
 
 #include "libinfinity/client/inf-reply.h"
-#include "widgets/chat/inf-chat-person.h"
 #include "widgets/chat/inf-chat-format.h"
+#include "widgets/chat/inf-chat-person.h"
 
 #include <glib/gi18n.h>
 

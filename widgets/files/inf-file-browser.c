@@ -1,8 +1,8 @@
 #include "widgets/files/inf-file-browser.h"
 
-#include "libinfinity/views/inf-file-view.h"
 #include "libinfinity/client/inf-keyed-list.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/inf-file-view.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>

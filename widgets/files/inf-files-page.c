@@ -1,7 +1,7 @@
 #include "widgets/files/inf-files-page.h"
 
-#include "libinfinity/views/inf-peer-view.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/inf-peer-view.h"
 #include "widgets/files/inf-file-browser.h"
 #include "widgets/files/inf-send-file.h"
 #include "widgets/files/inf-transfer-list.h"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/inf-file-view.h"
 #include "libinfinity/client/inf-item.h"
+#include "libinfinity/views/inf-file-view.h"
 
 typedef enum
 {

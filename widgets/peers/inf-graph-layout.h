@@ -1,7 +1,7 @@
 #pragma once
 
-#include <graphene.h>
 #include <glib.h>
+#include <graphene.h>
 
 /* Up to this many nodes form a ring. More are spread over the whole area. */
 #define INF_GRAPH_MAX_RING_NODES 12

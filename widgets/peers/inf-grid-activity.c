@@ -1,9 +1,9 @@
 #include "widgets/peers/inf-grid-activity.h"
 
+#include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-file-view.h"
 #include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/views/inf-lease-view.h"
-#include "libinfinity/client/inf-reply.h"
 
 #define POLL_INTERVAL_MS 1000
 

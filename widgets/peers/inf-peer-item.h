@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/inf-peer-view.h"
 #include "libinfinity/client/inf-item.h"
+#include "libinfinity/views/inf-peer-view.h"
 
 #define INF_TYPE_PEER_ITEM (inf_peer_item_get_type ())
 

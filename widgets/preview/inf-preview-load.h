@@ -1,7 +1,7 @@
 #pragma once
 
-#include "widgets/preview/inf-untrusted-file.h"
 #include "widgets/preview/inf-preview-kind.h"
+#include "widgets/preview/inf-untrusted-file.h"
 
 #include <gdk-pixbuf/gdk-pixbuf.h>
 

@@ -2,9 +2,9 @@
 
 #include "common/inf-version.h"
 #include "daemon/node/inf-node-grid.h"
+#include "discovery/identity/inf-recovery-key.h"
 #include "discovery/membership/inf-port-check.h"
 #include "libinfinity/views/inf-identity-view.h"
-#include "discovery/identity/inf-recovery-key.h"
 
 static void
 export_properties (InfNode *node, gpointer user_data)

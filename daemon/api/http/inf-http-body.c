@@ -1,10 +1,10 @@
 #include "daemon/api/http/inf-http-body.h"
 
 #include "common/inf-error.h"
+#include "common/inf-json.h"
 #include "common/inf-sha256.h"
 #include "common/record/inf-record-json.h"
 #include "discovery/files/inf-file-messages.h"
-#include "common/inf-json.h"
 
 /**
  * inf_http_body_parse:

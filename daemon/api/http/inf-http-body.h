@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/spec/inf-job-spec.h"
 #include "common/record/inf-record-json.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 /* Parsers for request bodies. All input is untrusted. */
 

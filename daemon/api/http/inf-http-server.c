@@ -1,17 +1,17 @@
 #include "daemon/api/http/inf-http-connections.h"
 #include "daemon/api/http/inf-http-router.h"
 
-#include "common/record/inf-record-json.h"
 #include "common/inf-error.h"
+#include "common/record/inf-record-json.h"
 
 #include <errno.h>
 #include <glib-unix.h>
 #include <microhttpd.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <netinet/in.h>
 
 /* libmicrohttpd runs in the server thread's main loop. A connection is suspended while the main
  * context handles its request. */

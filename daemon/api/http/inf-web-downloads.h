@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/api/http/inf-http-server.h"
 #include "common/inf-object.h"
+#include "daemon/api/http/inf-http-server.h"
 
 /**
  * InfWebDownloads:

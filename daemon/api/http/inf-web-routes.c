@@ -2,11 +2,11 @@
 #include "daemon/api/http/inf-web-private.h"
 #include "daemon/api/http/inf-web-upload.h"
 
-#include "libinfinity/spec/inf-activation.h"
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-file.h"
 #include "daemon/node/inf-node-grid.h"
 #include "grid/submit/job/inf-job-defaults.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-job-file.h"
 
 #include <fcntl.h>
 #include <string.h>

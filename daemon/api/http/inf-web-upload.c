@@ -1,10 +1,10 @@
 #include "daemon/api/http/inf-web-upload.h"
 
-#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-name.h"
 #include "common/inf-tree.h"
 #include "daemon/api/http/inf-http-body.h"
+#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
 #include <libsoup/soup.h>

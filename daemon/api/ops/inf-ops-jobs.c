@@ -1,18 +1,18 @@
 #include "daemon/api/ops/inf-ops.h"
 
-#include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-activation.h"
 #include "common/inf-base32.h"
-#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-host-slots.h"
 #include "common/inf-wire.h"
 #include "daemon/node/inf-node-grid.h"
 #include "discovery/identity/inf-node-name.h"
+#include "grid/submit/collect/inf-job-files.h"
 #include "grid/submit/job/inf-job-defaults.h"
 #include "grid/submit/stage/inf-input-scan.h"
-#include "grid/submit/collect/inf-job-files.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-host-slots.h"
 
 #define MAX_LISTED 1000
 #define JOBS_PER_BATCH 20

@@ -1,11 +1,11 @@
 #include "daemon/api/ops/inf-ops.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/views/inf-member-view.h"
 #include "daemon/node/inf-node-grid.h"
-#include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-administration.h"
+#include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-recovery-key.h"
+#include "libinfinity/views/inf-member-view.h"
 
 #define CATCH_UP_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
 #define CATCH_UP_POLL_MS 250

@@ -1,7 +1,7 @@
 #include "daemon/api/ops/inf-ops.h"
 
-#include "common/inf-network-advice.h"
 #include "common/inf-error.h"
+#include "common/inf-network-advice.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store-pins.h"
 #include "discovery/identity/inf-name.h"

@@ -1,9 +1,9 @@
 #include "daemon/api/views/inf-views.h"
 
-#include "libinfinity/spec/inf-unsent-arguments.h"
 #include "grid/submit/stage/inf-input-scan.h"
 #include "grid/submit/stage/inf-job-needs.h"
 #include "grid/submit/stage/inf-job-software.h"
+#include "libinfinity/spec/inf-unsent-arguments.h"
 
 #include <string.h>
 #include <sys/stat.h>

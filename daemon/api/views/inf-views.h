@@ -1,16 +1,16 @@
 #pragma once
 
+#include "daemon/node/inf-node.h"
+#include "libinfinity/views/inf-dht-view.h"
 #include "libinfinity/views/inf-file-view.h"
 #include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/views/inf-node-view.h"
 #include "libinfinity/views/inf-peer-view.h"
 #include "libinfinity/views/inf-plan-view.h"
-#include "libinfinity/views/inf-dht-view.h"
 #include "libinfinity/views/inf-web-view.h"
-#include "daemon/node/inf-node.h"
 
-#include <gio/gio.h>
 #include "grid/submit/stage/inf-input-check.h"
+#include <gio/gio.h>
 
 /* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are declared in
  * libinfinity/views/. Every returned GVariant is floating; lists are `aa{sv}`. */

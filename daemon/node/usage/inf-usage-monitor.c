@@ -1,9 +1,9 @@
 #include "daemon/node/usage/inf-usage-monitor.h"
 
-#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
-#include "daemon/owner/inf-sensors.h"
+#include "common/inf-thread-pool.h"
 #include "daemon/node/usage/inf-earnings.h"
+#include "daemon/owner/inf-sensors.h"
 #include "grid/runtime/sandbox/inf-process-tree.h"
 
 #include <unistd.h>

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "daemon/node/usage/inf-hosted-jobs.h"
-#include "grid/host/inf-host-service.h"
 #include "grid/credits/inf-ledger.h"
+#include "grid/host/inf-host-service.h"
 
 #include <glib.h>
 

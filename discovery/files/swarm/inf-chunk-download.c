@@ -1,8 +1,8 @@
 #include "discovery/files/swarm/inf-chunk-download.h"
 
-#include "common/inf-thread-pool.h"
-#include "common/inf-rate-limiter.h"
 #include "common/inf-error.h"
+#include "common/inf-rate-limiter.h"
+#include "common/inf-thread-pool.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/swarm/inf-chunk-socket.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "discovery/files/inf-store.h"
 #include "common/inf-traffic.h"
+#include "discovery/files/inf-store.h"
 #include "discovery/files/swarm/inf-chunk-message.h"
 #include "discovery/link/inf-links.h"
 

@@ -1,7 +1,7 @@
 #include "common/inf-little-endian.h"
 #include "common/inf-protocols.h"
-#include "common/inf-wire.h"
 #include "common/inf-version.h"
+#include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-peer-record-private.h"
 #include "discovery/identity/inf-signed.h"

@@ -2,8 +2,8 @@
 
 #include "common/inf-rate-limiter.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
-#include "discovery/gossip/message/inf-messages.h"
 #include "discovery/gossip/message/inf-heartbeat.h"
+#include "discovery/gossip/message/inf-messages.h"
 #include "discovery/gossip/swim/inf-local-health.h"
 #include "discovery/gossip/swim/inf-observed.h"
 #include "discovery/gossip/swim/inf-rumor-queue.h"

@@ -2,8 +2,8 @@
 
 #include "discovery/gossip/message/inf-address.h"
 #include "discovery/gossip/message/inf-peer-info.h"
-#include "discovery/gossip/swim/inf-verify-cache.h"
 #include "discovery/gossip/swim/inf-roster.h"
+#include "discovery/gossip/swim/inf-verify-cache.h"
 #include "discovery/identity/inf-membership.h"
 
 #include <glib.h>

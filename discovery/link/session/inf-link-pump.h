@@ -1,7 +1,7 @@
 #pragma once
 
-#include "discovery/link/session/inf-byte-queue.h"
 #include "discovery/link/inf-splice.h"
+#include "discovery/link/session/inf-byte-queue.h"
 
 #include <glib.h>
 

@@ -3,8 +3,8 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
-#include "discovery/registry/inf-registry-messages.h"
 #include "discovery/registry/file-search/inf-search.h"
+#include "discovery/registry/inf-registry-messages.h"
 
 #include <string.h>
 

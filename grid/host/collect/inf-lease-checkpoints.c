@@ -1,12 +1,12 @@
 #include "grid/host/collect/inf-lease-checkpoints.h"
 
-#include "libinfinity/views/inf-report-filter.h"
 #include "grid/host/collect/inf-checkpoint-dir.h"
 #include "grid/host/collect/inf-checkpoint-scan.h"
 #include "grid/host/collect/inf-checkpoint-sender.h"
 #include "grid/host/run/inf-participants.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
+#include "libinfinity/views/inf-report-filter.h"
 
 #include <string.h>
 

@@ -2,10 +2,10 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "libinfinity/spec/inf-job-folder.h"
-#include "grid/runtime/folder/inf-placeholder.h"
-#include "libinfinity/spec/inf-job-name.h"
 #include "grid/lease/inf-lease-control.h"
+#include "grid/runtime/folder/inf-placeholder.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -4,8 +4,8 @@
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/host/plan/inf-host-reservations.h"
 
-#include <string.h>
 #include <dlfcn.h>
+#include <string.h>
 
 #define STOPPED_JOB_DELAY_US (10 * G_TIME_SPAN_MINUTE)
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/host/lease/inf-host-policy.h"
 #include "grid/host/inf-lease-table.h"
+#include "grid/host/lease/inf-host-policy.h"
 
 /* Grants and extends leases, according to the submitter's balance, the owner's policy and the
  * waitlist. */

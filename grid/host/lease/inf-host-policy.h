@@ -1,8 +1,8 @@
 #pragma once
 
 #include "grid/host/lease/inf-pay-deadlines.h"
-#include "libinfinity/views/host/inf-settings.h"
 #include "grid/lease/inf-lease.h"
+#include "libinfinity/views/host/inf-settings.h"
 #include "libinfinity/views/inf-network-use.h"
 
 #include <glib.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/host/lease/inf-quotas.h"
 #include "grid/host/lease/inf-pay-deadlines.h"
+#include "grid/host/lease/inf-quotas.h"
 #include "grid/lease/inf-voucher.h"
 
 #include <glib.h>

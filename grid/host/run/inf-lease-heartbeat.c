@@ -1,7 +1,7 @@
 #include "grid/host/run/inf-lease-heartbeat.h"
 
-#include "grid/runtime/sandbox/inf-sandbox.h"
 #include "common/inf-clock.h"
+#include "grid/runtime/sandbox/inf-sandbox.h"
 
 #include <string.h>
 

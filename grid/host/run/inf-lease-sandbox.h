@@ -1,8 +1,8 @@
 #pragma once
 
-#include "grid/host/stage/inf-lease-files.h"
 #include "grid/host/run/inf-lease-internet.h"
 #include "grid/host/run/inf-lease-spool.h"
+#include "grid/host/stage/inf-lease-files.h"
 
 #define INF_TYPE_LEASE_SANDBOX (inf_lease_sandbox_get_type ())
 G_DECLARE_FINAL_TYPE (InfLeaseSandbox, inf_lease_sandbox, INF, LEASE_SANDBOX, GObject)

@@ -2,14 +2,14 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "common/inf-sparse.h"
 #include "common/inf-tree-writer.h"
 #include "common/record/inf-message.h"
 #include "discovery/files/inf-chunk-list.h"
-#include "grid/runtime/folder/inf-placeholder.h"
-#include "libinfinity/spec/inf-job-name.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/runtime/folder/inf-placeholder.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/host/stage/inf-lease-dir.h"
 #include "grid/host/lease/inf-meter-host.h"
+#include "grid/host/stage/inf-lease-dir.h"
 #include "grid/inf-job-context.h"
 #include "grid/lease/inf-lease-control.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/runtime/folder/inf-folder-message.h"
 #include "grid/runtime/folder/inf-folder-fd.h"
+#include "grid/runtime/folder/inf-folder-message.h"
 
 #include <dirent.h>
 

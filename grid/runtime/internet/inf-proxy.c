@@ -1,15 +1,17 @@
 #include "grid/runtime/internet/inf-proxy.h"
 
-#include "common/inf-fd.h"
-#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-name-list.h"
+#include "common/inf-thread-pool.h"
+#include "grid/runtime/internet/inf-forwarder.h"
 #include "grid/runtime/internet/inf-outside-address.h"
 #include "grid/runtime/internet/inf-proxy-request.h"
-#include "grid/runtime/internet/inf-forwarder.h"
 
 #include <errno.h>
 #include <gio/gio.h>
+#include <libmnl/libmnl.h>
+#include <linux/rtnetlink.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -19,8 +21,6 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <libmnl/libmnl.h>
-#include <linux/rtnetlink.h>
 
 /* One thread accepts connections. Each connection takes a thread from a pool. It reads the request,
  * resolves the name, checks the addresses, connects and forwards data. A name is resolved only once

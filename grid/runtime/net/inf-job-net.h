@@ -1,8 +1,8 @@
 #pragma once
 
 #include "discovery/link/inf-links.h"
-#include "grid/runtime/net/inf-net-protocol.h"
 #include "grid/runtime/net/inf-direct-sockets.h"
+#include "grid/runtime/net/inf-net-protocol.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
 
 #include <glib.h>

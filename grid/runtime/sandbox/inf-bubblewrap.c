@@ -1,7 +1,7 @@
 #include "grid/runtime/sandbox/inf-bubblewrap.h"
 
-#include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
+#include "grid/runtime/sandbox/inf-sandbox-config.h"
 
 static void
 add_args (GPtrArray *argv, const char *first, ...)

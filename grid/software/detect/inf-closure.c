@@ -1,10 +1,10 @@
 #include "grid/software/detect/inf-closure.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-private-files.h"
 #include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/software/detect/inf-package-set.h"
 #include "grid/software/detect/inf-prefix.h"
+#include "libinfinity/spec/inf-private-files.h"
 
 #include <glob.h>
 #include <string.h>

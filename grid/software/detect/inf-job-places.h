@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/spec/inf-job-spec.h"
 #include "grid/software/detect/inf-file-tree.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 /**
  * InfJobPlaces:

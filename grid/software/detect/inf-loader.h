@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/software/inf-executable.h"
 #include "grid/software/detect/inf-trust.h"
+#include "grid/software/inf-executable.h"
 
 /**
  * InfLoader:

@@ -1,7 +1,7 @@
 #include "grid/software/detect/inf-python-path.h"
 
-#include "grid/software/inf-confined.h"
 #include "common/inf-error.h"
+#include "grid/software/inf-confined.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>

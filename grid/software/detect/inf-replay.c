@@ -1,7 +1,7 @@
 #include "grid/software/detect/inf-replay.h"
 
-#include "grid/software/inf-launch-paths.h"
 #include "grid/software/inf-detect-resources.h"
+#include "grid/software/inf-launch-paths.h"
 
 #include <string.h>
 

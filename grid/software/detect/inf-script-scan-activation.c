@@ -1,10 +1,10 @@
-#include "grid/software/inf-confined.h"
-#include "libinfinity/spec/inf-environment.h"
 #include "common/inf-error.h"
-#include "grid/software/inf-launch-paths.h"
 #include "grid/software/detect/inf-job-places.h"
 #include "grid/software/detect/inf-prefix.h"
 #include "grid/software/detect/inf-script-scan-private.h"
+#include "grid/software/inf-confined.h"
+#include "grid/software/inf-launch-paths.h"
+#include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
-#include "libinfinity/spec/inf-environment.h"
 #include "grid/software/detect/inf-script-scan-private.h"
+#include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>

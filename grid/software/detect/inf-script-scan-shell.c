@@ -1,8 +1,8 @@
+#include "grid/software/detect/inf-script-scan-private.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-environment.h"
-#include "libinfinity/spec/inf-shell-lexer.h"
-#include "grid/software/detect/inf-script-scan-private.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-shell-lexer.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
-#include "libinfinity/spec/inf-environment.h"
-#include "libinfinity/spec/inf-job-folder.h"
-#include "grid/software/detect/inf-locale-files.h"
 #include "grid/software/detect/inf-loader.h"
+#include "grid/software/detect/inf-locale-files.h"
 #include "grid/software/detect/inf-prefix.h"
 #include "grid/software/detect/inf-script-scan-private.h"
+#include "libinfinity/spec/inf-environment.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <glob.h>
 #include <stdlib.h>

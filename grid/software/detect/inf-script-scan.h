@@ -1,11 +1,11 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "libinfinity/spec/inf-job-spec.h"
-#include "grid/software/inf-missing.h"
 #include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/detect/inf-replay.h"
 #include "grid/software/detect/inf-trust.h"
+#include "grid/software/inf-missing.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 /**
  * InfScanNotes:

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "libinfinity/spec/inf-job-spec.h"
-#include "results/inf-provenance.h"
 #include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/inf-file-cache.h"
 #include "grid/software/inf-software.h"
+#include "libinfinity/spec/inf-job-spec.h"
+#include "results/inf-provenance.h"
 
 /**
  * InfSoftwareFinder:

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "results/inf-provenance.h"
 #include "grid/software/detect/inf-file-tree.h"
+#include "results/inf-provenance.h"
 
 /**
  * InfTrust:

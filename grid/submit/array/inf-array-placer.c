@@ -1,8 +1,8 @@
 #include "grid/submit/array/inf-array-placer.h"
 
 #include "common/inf-backoff.h"
-#include "grid/lease/inf-price.h"
 #include "grid/lease/inf-lease-times.h"
+#include "grid/lease/inf-price.h"
 
 /* How long a slot starts new tasks while the submitter is off. */
 #define MAX_UNATTENDED_US (12 * G_TIME_SPAN_HOUR)

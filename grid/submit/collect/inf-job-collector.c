@@ -1,8 +1,8 @@
 #include "grid/submit/collect/inf-job-collector.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-db.h"
 #include "discovery/identity/inf-signed.h"
-#include "common/inf-clock.h"
 
 /* Downloads the output files of one host and records them. The job is stopped on the host first, so
  * that no process is still writing them. */

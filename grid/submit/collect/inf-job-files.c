@@ -3,8 +3,8 @@
 #include "common/inf-error.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/views/inf-job-view.h"
 
 /* Lists, reads and writes the job's files on the hosts while the program is running. */
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "discovery/files/inf-store-pins.h"
-#include "libinfinity/spec/inf-file-list.h"
 #include "grid/submit/job/inf-job-store.h"
+#include "libinfinity/spec/inf-file-list.h"
 
 /* Keeps the input and output files of jobs in the file store while the jobs need them. */
 typedef struct _InfJobPins InfJobPins;

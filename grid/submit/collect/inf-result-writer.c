@@ -2,19 +2,19 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "grid/submit/stage/inf-job-handover.h"
-#include "grid/submit/collect/inf-job-pins.h"
 #include "discovery/identity/inf-signed.h"
-#include "results/inf-output-filter.h"
 #include "grid/lease/inf-lease-outputs.h"
+#include "grid/submit/collect/inf-job-delivery.h"
 #include "grid/submit/collect/inf-job-parts.h"
+#include "grid/submit/collect/inf-job-pins.h"
+#include "grid/submit/stage/inf-job-handover.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-array-result.h"
+#include "results/inf-output-filter.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
-#include "grid/submit/collect/inf-job-delivery.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,10 +1,10 @@
 #include "grid/submit/job/inf-job-defaults.h"
 
-#include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-name-list.h"
 #include "grid/software/inf-executable.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-tasks.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
-#include "grid/submit/job/inf-job-private.h"
 #include "grid/lease/inf-lease-times.h"
+#include "grid/submit/job/inf-job-private.h"
 
 #include <sys/wait.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "libinfinity/views/inf-cause.h"
 #include "common/inf-error.h"
 #include "grid/submit/job/inf-job-host.h"
+#include "libinfinity/views/inf-cause.h"
 
 #include <glib.h>
 

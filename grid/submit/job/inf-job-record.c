@@ -1,8 +1,8 @@
 #include "grid/submit/job/inf-job-private.h"
 
 #include "common/inf-credits.h"
-#include "grid/software/inf-missing.h"
 #include "common/inf-sanitize.h"
+#include "grid/software/inf-missing.h"
 
 #include <string.h>
 

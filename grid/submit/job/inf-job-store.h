@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/spec/inf-file-list.h"
 #include "grid/submit/job/inf-job.h"
+#include "libinfinity/spec/inf-file-list.h"
 
 #include <glib.h>
 

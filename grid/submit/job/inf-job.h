@@ -1,13 +1,13 @@
 #pragma once
 
-#include "libinfinity/views/inf-array-view.h"
-#include "libinfinity/views/inf-cause.h"
 #include "common/inf-error.h"
-#include "libinfinity/views/inf-job-state.h"
+#include "grid/lease/inf-lease-times.h"
 #include "grid/submit/job/inf-job-event.h"
 #include "grid/submit/job/inf-job-host.h"
-#include "grid/lease/inf-lease-times.h"
 #include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/views/inf-array-view.h"
+#include "libinfinity/views/inf-cause.h"
+#include "libinfinity/views/inf-job-state.h"
 
 #include <glib.h>
 

@@ -1,9 +1,9 @@
 #include "grid/submit/lease/inf-job-extender.h"
 
-#include "libinfinity/spec/inf-time-limit.h"
 #include "common/inf-sanitize.h"
 #include "grid/lease/inf-price.h"
 #include "grid/submit/plan/inf-job-planner.h"
+#include "libinfinity/spec/inf-time-limit.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
 
 #include "common/inf-db.h"
 #include "grid/lease/inf-price.h"
-#include "grid/submit/stage/inf-job-needs.h"
 #include "grid/submit/plan/inf-job-planner.h"
+#include "grid/submit/stage/inf-job-needs.h"
 
 #include <string.h>
 

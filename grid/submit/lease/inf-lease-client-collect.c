@@ -1,9 +1,9 @@
 #include "grid/submit/lease/inf-lease-client-private.h"
 
 #include "common/inf-error.h"
-#include "results/inf-output-filter.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/lease/inf-tree-download.h"
+#include "results/inf-output-filter.h"
 
 #include <string.h>
 

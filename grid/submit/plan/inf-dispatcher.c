@@ -1,11 +1,11 @@
 #include "grid/submit/plan/inf-dispatcher.h"
 
 #include "common/inf-backoff.h"
+#include "common/inf-clock.h"
 #include "grid/submit/plan/inf-host-metrics.h"
 #include "grid/submit/plan/inf-host-offers.h"
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/plan/inf-schedule.h"
-#include "common/inf-clock.h"
 
 /* Assigns hosts to this node's jobs by running the scheduler over the queue (a pass). A pass
  * runs immediately when a job is added or slots are freed, and at most once a second for gossip

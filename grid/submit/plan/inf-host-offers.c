@@ -1,9 +1,9 @@
 #include "grid/submit/plan/inf-host-offers.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/submit/plan/inf-job-planner.h"
-#include "common/inf-clock.h"
 
 /* Tracks this node's entries on the waitlists of hosts, and the slots that each host offers. */
 

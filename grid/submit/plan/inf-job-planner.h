@@ -2,8 +2,8 @@
 
 #include "grid/inf-job-context.h"
 #include "grid/lease/inf-lease-request.h"
-#include "grid/submit/plan/inf-plan.h"
 #include "grid/submit/job/inf-job.h"
+#include "grid/submit/plan/inf-plan.h"
 
 /**
  * InfJobPlanner:

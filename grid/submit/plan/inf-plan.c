@@ -1,11 +1,11 @@
 #include "grid/submit/plan/inf-plan.h"
 
-#include "libinfinity/spec/inf-host-slots.h"
 #include "common/inf-name-list.h"
 #include "discovery/identity/inf-node-name.h"
 #include "grid/lease/inf-lease-request.h"
 #include "grid/lease/inf-price.h"
 #include "grid/submit/plan/inf-plan-nearby.h"
+#include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "libinfinity/views/inf-cause.h"
 #include "common/inf-error.h"
 #include "discovery/gossip/message/inf-peer-info.h"
 #include "discovery/identity/inf-membership.h"
 #include "discovery/identity/inf-peer-id.h"
+#include "libinfinity/views/inf-cause.h"
 
 #include <glib.h>
 

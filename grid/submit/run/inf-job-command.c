@@ -1,12 +1,12 @@
 #include "grid/submit/run/inf-job-command.h"
 
 #include "common/inf-error.h"
+#include "grid/lease/inf-lease-times.h"
 #include "grid/runtime/mpi/inf-launch.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/mpi/inf-thread-count.h"
 #include "grid/runtime/net/inf-job-net.h"
 #include "libinfinity/spec/inf-array-range.h"
-#include "grid/lease/inf-lease-times.h"
 
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/submit/job/inf-job.h"
 #include "grid/software/inf-software.h"
+#include "grid/submit/job/inf-job.h"
 #include "grid/submit/lease/inf-lease-client.h"
 
 #include <gio/gio.h>

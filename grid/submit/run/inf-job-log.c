@@ -2,9 +2,9 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "libinfinity/views/inf-report-filter.h"
 #include "common/inf-sanitize.h"
 #include "common/inf-tree.h"
+#include "libinfinity/views/inf-report-filter.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "grid/runtime/mpi/inf-epilogue.h"
 #include "grid/software/inf-missing.h"
 #include "libinfinity/views/inf-progress-line.h"
-#include "grid/runtime/mpi/inf-epilogue.h"
 
 #include <gio/gunixfdlist.h>
 

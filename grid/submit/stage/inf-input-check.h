@@ -1,8 +1,8 @@
 #pragma once
 
-#include "libinfinity/views/inf-cause.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/spec/inf-task.h"
+#include "libinfinity/views/inf-cause.h"
 
 /* What a plan reports about a job's inputs. */
 typedef struct

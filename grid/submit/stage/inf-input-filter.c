@@ -1,9 +1,9 @@
 #include "grid/submit/stage/inf-input-filter.h"
 
 #include "common/inf-error.h"
+#include "grid/submit/stage/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
-#include "grid/submit/stage/inf-ignore-file.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "results/inf-provenance.h"
 #include "libinfinity/spec/inf-job-spec.h"
+#include "results/inf-provenance.h"
 
 #include <sys/stat.h>
 

@@ -1,16 +1,16 @@
 #include "grid/submit/stage/inf-input-scan.h"
 
-#include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-activation.h"
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-job-name.h"
-#include "libinfinity/spec/inf-private-files.h"
-#include "libinfinity/spec/inf-project-folder.h"
 #include "common/inf-sanitize.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/submit/stage/inf-input-filter.h"
 #include "grid/submit/stage/inf-job-layout.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-project-folder.h"
 
 #include <errno.h>
 #include <stdlib.h>

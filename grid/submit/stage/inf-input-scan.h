@@ -1,9 +1,9 @@
 #pragma once
 
 #include "common/inf-copy.h"
+#include "grid/software/inf-manifest.h"
 #include "libinfinity/spec/inf-file-list.h"
 #include "results/inf-provenance.h"
-#include "grid/software/inf-manifest.h"
 
 /**
  * InfInputScan:

@@ -3,12 +3,12 @@
 #include "common/inf-fd.h"
 #include "grid/submit/stage/inf-job-layout.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
-#include "results/inf-export-rules.h"
-#include "results/inf-result-file.h"
-#include "results/inf-result-path.h"
 #include "libinfinity/spec/inf-dependency.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "results/inf-export-rules.h"
+#include "results/inf-result-file.h"
+#include "results/inf-result-path.h"
 
 #include <fcntl.h>
 #include <fnmatch.h>

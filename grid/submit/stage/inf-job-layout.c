@@ -1,7 +1,7 @@
 #include "grid/submit/stage/inf-job-layout.h"
 
-#include "libinfinity/spec/inf-job-folder.h"
 #include "common/inf-symlink.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #include "grid/submit/stage/inf-job-needs.h"
 
 #include "common/inf-error.h"
-#include "grid/software/inf-executable.h"
 #include "grid/software/detect/inf-mpi-installation.h"
+#include "grid/software/inf-executable.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
-#include "libinfinity/spec/inf-job-spec.h"
 #include "grid/software/inf-software.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 #include <gio/gio.h>
 

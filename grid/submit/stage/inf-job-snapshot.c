@@ -1,17 +1,17 @@
 #include "grid/submit/stage/inf-job-snapshot.h"
 
-#include "libinfinity/spec/inf-batch-script.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"
 #include "common/record/inf-field-filename.h"
 #include "common/record/inf-message.h"
-#include "results/inf-output-filter.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/inf-pack.h"
 #include "grid/submit/stage/inf-input-scan.h"
+#include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-output-filter.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,8 +3,8 @@
 #include "common/inf-copy.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/inf-job-context.h"
-#include "libinfinity/spec/inf-file-list.h"
 #include "grid/software/inf-software.h"
+#include "libinfinity/spec/inf-file-list.h"
 
 /* The largest input file that is copied to the store at submission. Larger inputs are only
  * hashed then, and are copied once the job has hosts. */

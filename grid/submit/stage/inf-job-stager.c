@@ -2,8 +2,8 @@
 
 #include "common/inf-portable.h"
 #include "grid/lease/inf-stored-list.h"
-#include "grid/submit/job/inf-job-store.h"
 #include "grid/software/inf-pack.h"
+#include "grid/submit/job/inf-job-store.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
 #include "grid/submit/stage/inf-job-staging.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "grid/submit/stage/inf-copy-watch.h"
 #include "grid/submit/stage/inf-job-stager.h"
 #include "grid/submit/stage/inf-tree-upload.h"
-#include "common/inf-clock.h"
 
 #include <string.h>
 

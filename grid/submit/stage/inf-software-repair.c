@@ -1,11 +1,11 @@
 #include "grid/submit/stage/inf-software-repair.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "grid/software/detect/inf-learned-software.h"
 #include "grid/software/detect/inf-script-scan.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-software.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #include "grid/submit/stage/inf-tree-upload.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "discovery/files/inf-store-pins.h"
-#include "common/inf-clock.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,12 +1,12 @@
 #include "libinfinity/views/host/inf-settings.h"
 
-#include "libinfinity/views/host/inf-hours-text.h"
-#include "common/record/inf-record-key-file.h"
 #include "common/inf-base32.h"
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
 #include "common/inf-host-port.h"
+#include "common/record/inf-record-key-file.h"
 #include "common/record/inf-record-options.h"
+#include "libinfinity/views/host/inf-hours-text.h"
 
 #include <stdio.h>
 #include <string.h>

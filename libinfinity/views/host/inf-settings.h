@@ -1,7 +1,7 @@
 #pragma once
 
-#include "libinfinity/views/host/inf-internet-policy.h"
 #include "common/record/inf-record.h"
+#include "libinfinity/views/host/inf-internet-policy.h"
 
 #define INF_SETTINGS_MAX_OFFERS_BYTES 1000
 #define INF_SETTINGS_MAX_ALLOWED 256

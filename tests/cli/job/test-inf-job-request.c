@@ -1,8 +1,8 @@
 #include "cli/job/inf-job-request.h"
 
+#include "cli/inf-exit.h"
 #include "common/inf-error.h"
 #include "tests/cli/inf-cli-run.h"
-#include "cli/inf-exit.h"
 
 #include <glib/gstdio.h>
 #include <stdlib.h>

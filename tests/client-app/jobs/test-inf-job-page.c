@@ -1,10 +1,10 @@
-#include "tests/client-app/inf-client-fixture.h"
-#include "tests/client-app/inf-jobs-scenario.h"
 #include "client-app/jobs/inf-array-map.h"
 #include "client-app/jobs/inf-live-file-group.h"
 #include "client-app/jobs/inf-node-card.h"
-#include "widgets/inf-progress-bar.h"
+#include "tests/client-app/inf-client-fixture.h"
+#include "tests/client-app/inf-jobs-scenario.h"
 #include "widgets/app/inf-sidebar.h"
+#include "widgets/inf-progress-bar.h"
 #include "widgets/log/inf-log-view.h"
 
 #define RUNNING "job5running23456723456723456"

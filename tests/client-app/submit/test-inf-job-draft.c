@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-job-draft.h"
 
-#include "libinfinity/spec/inf-job-file.h"
 #include "common/inf-tree.h"
+#include "libinfinity/spec/inf-job-file.h"
 
 #include <glib/gstdio.h>
 

@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
-#include "discovery/files/inf-object-stream.h"
 #include "discovery/files/inf-files.h"
+#include "discovery/files/inf-object-stream.h"
 #include "tests/discovery/link/link-fixture.h"
 
 #include <fcntl.h>

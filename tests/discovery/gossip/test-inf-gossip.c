@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
-#include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/inf-gossip.h"
+#include "discovery/gossip/message/inf-gossip-kinds.h"
 
 #include <glib/gstdio.h>
 

@@ -1,5 +1,5 @@
-#include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-name.h"
+#include "discovery/identity/inf-node-name.h"
 
 static gboolean
 looks_like_elm (const char *name)

@@ -1,6 +1,6 @@
 #include "common/inf-error.h"
-#include "discovery/link/mux/inf-link-frame.h"
 #include "discovery/link/inf-links-private.h"
+#include "discovery/link/mux/inf-link-frame.h"
 #include "discovery/link/session/inf-ssh-channel.h"
 #include "discovery/link/session/inf-ssh-key.h"
 #include "tests/discovery/link/link-fixture.h"

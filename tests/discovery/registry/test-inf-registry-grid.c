@@ -1,7 +1,7 @@
-#include "discovery/registry/inf-registrar.h"
-#include "discovery/registry/inf-registration.h"
 #include "discovery/registry/file-search/inf-search.h"
 #include "discovery/registry/inf-election.h"
+#include "discovery/registry/inf-registrar.h"
+#include "discovery/registry/inf-registration.h"
 
 /* Simulates a grid of the I/O-free registry modules, with network delay, packet loss and a
  * simulated clock. Gossip is idealized: every node sees the live nodes and detects failures

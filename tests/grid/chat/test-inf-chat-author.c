@@ -1,5 +1,5 @@
-#include "grid/chat/inf-chat-event.h"
 #include "grid/chat/inf-chat-author.h"
+#include "grid/chat/inf-chat-event.h"
 #include "tests/grid/chat/chat-fixture.h"
 
 static void

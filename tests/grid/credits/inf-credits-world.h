@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/host/lease/inf-meter-host.h"
 #include "grid/credits/inf-ledger.h"
+#include "grid/host/lease/inf-meter-host.h"
 
 #include <glib.h>
 

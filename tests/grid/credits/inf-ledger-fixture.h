@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/lease/inf-voucher.h"
 #include "grid/credits/inf-ledger.h"
+#include "grid/lease/inf-voucher.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

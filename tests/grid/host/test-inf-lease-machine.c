@@ -1,8 +1,8 @@
-#include "grid/host/lease/inf-host-policy.h"
 #include "grid/host/inf-lease-machine.h"
+#include "grid/host/lease/inf-host-policy.h"
 #include "grid/host/lease/inf-pay-deadlines.h"
-#include "grid/submit/job/inf-job.h"
 #include "grid/lease/inf-lease-times.h"
+#include "grid/submit/job/inf-job.h"
 
 #define SECOND G_TIME_SPAN_SECOND
 #define STOP (INF_LEASE_DO_STOP_CLOCK | INF_LEASE_DO_DISCONNECT | INF_LEASE_DO_STOP_SANDBOX)

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "libinfinity/spec/inf-job-folder.h"
 #include "grid/lease/inf-lease-prepare.h"
 #include "grid/lease/inf-lease.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 

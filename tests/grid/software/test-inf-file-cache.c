@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
-#include "grid/software/inf-module-dirs.h"
 #include "grid/software/inf-file-cache.h"
+#include "grid/software/inf-module-dirs.h"
 
 #include <fcntl.h>
 #include <glib/gstdio.h>

@@ -2,11 +2,11 @@
 
 #include "common/inf-error.h"
 #include "tests/lab/host/inf-lab-link.h"
+#include "tests/lab/host/inf-lab-mounts.h"
+#include "tests/lab/host/inf-lab-spawn.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
-#include "tests/lab/host/inf-lab-mounts.h"
 #include "tests/lab/inf-lab-names.h"
-#include "tests/lab/host/inf-lab-spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,15 +1,15 @@
 #include "tests/lab/supervisor/inf-lab-cluster.h"
 
 #include "common/inf-error.h"
-#include "tests/lab/supervisor/inf-lab-delay.h"
-#include "tests/lab/supervisor/inf-lab-lan.h"
-#include "tests/lab/supervisor/inf-lab-machine.h"
-#include "tests/lab/supervisor/inf-lab-namespace.h"
-#include "tests/lab/inf-lab.h"
 #include "tests/lab/inf-lab-message.h"
 #include "tests/lab/inf-lab-names.h"
 #include "tests/lab/inf-lab-process-private.h"
 #include "tests/lab/inf-lab-rules.h"
+#include "tests/lab/inf-lab.h"
+#include "tests/lab/supervisor/inf-lab-delay.h"
+#include "tests/lab/supervisor/inf-lab-lan.h"
+#include "tests/lab/supervisor/inf-lab-machine.h"
+#include "tests/lab/supervisor/inf-lab-namespace.h"
 
 #include <signal.h>
 #include <string.h>

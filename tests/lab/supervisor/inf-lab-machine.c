@@ -4,8 +4,8 @@
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
 #include "tests/lab/inf-lab-names.h"
-#include "tests/lab/supervisor/inf-lab-namespace.h"
 #include "tests/lab/inf-lab-programs.h"
+#include "tests/lab/supervisor/inf-lab-namespace.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,9 +3,9 @@
 #include "common/inf-error.h"
 #include "config.h"
 #include "tests/lab/inf-lab-dirs.h"
-#include "tests/lab/supervisor/inf-lab-cluster.h"
 #include "tests/lab/inf-lab-message.h"
 #include "tests/lab/inf-lab-programs.h"
+#include "tests/lab/supervisor/inf-lab-cluster.h"
 #include "tests/lab/supervisor/inf-lab-namespace.h"
 
 #include <errno.h>

@@ -1,10 +1,10 @@
 #include "libinfinity/spec/inf-activation.h"
 
 #include "common/inf-error.h"
+#include "common/inf-tree.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-paths.h"
 #include "libinfinity/spec/inf-pyenv.h"
-#include "common/inf-tree.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

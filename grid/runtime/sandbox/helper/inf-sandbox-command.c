@@ -3,11 +3,11 @@
 #include "common/inf-error.h"
 #include "grid/runtime/folder/inf-folder-fd.h"
 #include "grid/runtime/folder/inf-folder-inputs.h"
-#include "grid/runtime/sandbox/inf-bubblewrap.h"
-#include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/helper/inf-cgroup.h"
 #include "grid/runtime/sandbox/helper/inf-namespaces.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
+#include "grid/runtime/sandbox/inf-bubblewrap.h"
+#include "grid/runtime/sandbox/inf-sandbox-config.h"
 
 #include <errno.h>
 #include <fcntl.h>

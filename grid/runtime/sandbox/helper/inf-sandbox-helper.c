@@ -3,23 +3,25 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "grid/runtime/folder/inf-folder-mount.h"
-#include "grid/runtime/sandbox/inf-autogroup.h"
 #include "grid/runtime/sandbox/helper/inf-cgroup.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
 #include "grid/runtime/sandbox/helper/inf-memory-watch.h"
 #include "grid/runtime/sandbox/helper/inf-namespaces.h"
-#include "grid/runtime/sandbox/inf-process-tree.h"
-#include "grid/runtime/sandbox/inf-process-usage.h"
+#include "grid/runtime/sandbox/helper/inf-netlink.h"
 #include "grid/runtime/sandbox/helper/inf-sandbox-command.h"
 #include "grid/runtime/sandbox/helper/inf-scratch.h"
 #include "grid/runtime/sandbox/helper/inf-socket-memory.h"
-#include "grid/runtime/sandbox/inf-sandbox-message.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
-#include "grid/runtime/sandbox/helper/inf-netlink.h"
+#include "grid/runtime/sandbox/inf-autogroup.h"
+#include "grid/runtime/sandbox/inf-process-tree.h"
+#include "grid/runtime/sandbox/inf-process-usage.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
+#include "grid/runtime/sandbox/inf-sandbox-message.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <signal.h>
 #include <string.h>
@@ -31,8 +33,6 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <arpa/inet.h>
-#include <netinet/in.h>
 
 /* The helper is process 1 of the sandbox's outer PID namespace, so the kernel kills all other
  * processes when it exits. It runs without capabilities, creates the job's connections, and

@@ -1,10 +1,10 @@
 #include "grid/runtime/sandbox/helper/inf-shared-paths.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "grid/runtime/folder/inf-placeholder.h"
 #include "grid/runtime/sandbox/helper/inf-path-fd.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <errno.h>
 #include <string.h>

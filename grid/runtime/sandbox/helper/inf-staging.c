@@ -3,17 +3,17 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-portable.h"
-#include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
 #include "grid/runtime/sandbox/helper/inf-seccomp.h"
+#include "grid/runtime/sandbox/inf-sandbox-config.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <unistd.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 /* Collects the sandbox's files in the helper's own mount namespace:
  *

@@ -17,11 +17,11 @@
 #include "grid/runtime/sandbox/helper/inf-cgroup.h"
 #include "grid/runtime/sandbox/helper/inf-lease-uid.h"
 #include "grid/runtime/sandbox/helper/inf-namespaces.h"
-#include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/helper/inf-sandbox-helper.h"
-#include "grid/runtime/sandbox/inf-sandbox-message.h"
 #include "grid/runtime/sandbox/helper/inf-self-test.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
+#include "grid/runtime/sandbox/inf-sandbox-config.h"
+#include "grid/runtime/sandbox/inf-sandbox-message.h"
 
 #include <errno.h>
 #include <fcntl.h>

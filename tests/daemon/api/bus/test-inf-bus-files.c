@@ -1,5 +1,5 @@
-#include "daemon/node/inf-node-grid.h"
 #include "common/inf-error.h"
+#include "daemon/node/inf-node-grid.h"
 #include "tests/daemon/node-fixture.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-spec.h"
 #include "daemon/api/ops/inf-ops.h"
+#include "libinfinity/spec/inf-job-spec.h"
 #include "tests/daemon/node-fixture.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #include "discovery/files/inf-chunk-list.h"
-#include "discovery/files/swarm/inf-tracker.h"
 #include "discovery/files/swarm/inf-swarm-plan.h"
+#include "discovery/files/swarm/inf-tracker.h"
 
 /* tests/sim/swarm.c tests the behavior of a whole swarm. */
 

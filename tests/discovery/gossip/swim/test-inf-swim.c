@@ -1,5 +1,5 @@
-#include "fake-net.h"
 #include "discovery/identity/inf-administration.h"
+#include "fake-net.h"
 
 #include "discovery/gossip/message/inf-messages.h"
 

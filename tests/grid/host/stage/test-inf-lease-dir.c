@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
-#include "grid/runtime/folder/inf-placeholder.h"
 #include "grid/host/stage/inf-lease-dir.h"
+#include "grid/runtime/folder/inf-placeholder.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
-#include "grid/submit/collect/inf-result-writer.h"
 #include "discovery/files/inf-owner-files.h"
+#include "grid/submit/collect/inf-result-writer.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "tests/grid/submit/job/job-fixture.h"
 

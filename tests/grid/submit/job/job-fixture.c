@@ -1,5 +1,5 @@
-#include "common/record/inf-message.h"
 #include "tests/grid/submit/job/job-fixture.h"
+#include "common/record/inf-message.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-name.h"
-#include "libinfinity/spec/inf-job-spec.h"
 #include "common/record/inf-message.h"
 #include "grid/submit/job/inf-job-defaults.h"
+#include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 #include <string.h>
 

@@ -4,8 +4,8 @@
 #include "grid/submit/job/inf-job-store.h"
 
 #include <glib/gstdio.h>
-#include <sqlite3.h>
 #include <signal.h>
+#include <sqlite3.h>
 #include <string.h>
 #include <sys/resource.h>
 

@@ -1,8 +1,8 @@
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "common/inf-tree.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-stager.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
