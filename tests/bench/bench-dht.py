@@ -69,7 +69,7 @@ def start_etcd(lab, hosts):
 def latency(lab, options):
     """The references' clients are one network hop from a server, and so is infinityd from the
     replicas. Infinity's times also include the D-Bus call to infinityd."""
-    keys = [f"tests/bench/{i}" for i in range(options.keys)]
+    keys = [f"bench/{i}" for i in range(options.keys)]
     server = lab.hosts[4]
     leader = start_etcd(lab, lab.hosts[1:4])
     lab.start(server, sys.executable, dht_clients.__file__, "serve_opendht").stdout.readline()

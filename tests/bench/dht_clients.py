@@ -28,7 +28,7 @@ def median_s(send, requests, check):
 
 
 def calls_per_s(n_keys, method, signature, *arguments):
-    requests = [bare_bus.encode("Dht1", method, GLib.Variant(signature, (f"tests/bench/{i}", *arguments))) for i in range(int(n_keys))]
+    requests = [bare_bus.encode("Dht1", method, GLib.Variant(signature, (f"bench/{i}", *arguments))) for i in range(int(n_keys))]
     began = time.monotonic()
     replies = bare_bus.Connection().call_all(requests, IN_FLIGHT)
     elapsed_s = time.monotonic() - began

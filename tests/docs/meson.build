@@ -1,4 +1,5 @@
 test('docs-links', find_program('test-links.py'), suite: 'unit')
+test('docs-layers', find_program('test-layers.py'), suite: 'unit')
 test('docs-dev', find_program('test-dev.py'), suite: 'unit', timeout: 90)
 
 test('docs-commands', find_program('test-commands.py'), args: meson.project_build_root(),

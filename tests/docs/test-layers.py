@@ -1,0 +1,33 @@
+#!/usr/bin/env python3
+"""Checks that the includes agree with the picture of the layers, and that source files have unique names."""
+
+import collections
+import pathlib
+import re
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+Cell = collections.namedtuple("Cell", "row columns")
+
+picture = (ROOT / "docs/internals/architecture.md").read_text(encoding="utf-8").split("## Layers")[1].split("```")[1]
+cells = {match[1]: Cell(row, set(range(*match.span())))
+         for row, line in enumerate(picture.splitlines()) for match in re.finditer(r" ([a-z/-]+) +", line)}
+cells["tasks"] = Cell(0, set())
+
+
+def find_cell(path):
+    return next((cell for name, cell in cells.items() if re.match(name + "[/.]", path)), None)
+
+
+problems = []
+sources = [path for folder in {name.split("/")[0] for name in cells} for path in (ROOT / folder).rglob("*.[ch]")]
+for path in sources:
+    name = str(path.relative_to(ROOT))
+    for header in re.findall(r'^#include "(.*/.*)"', path.read_text(encoding="utf-8"), re.MULTILINE):
+        own, other = find_cell(name), find_cell(header)
+        if not own or not other or own != other and not (other.row > own.row and other.columns & own.columns):
+            problems.append(f"{name} may not include {header}")
+
+names = collections.Counter(path.name for path in [*sources, *(ROOT / "tests").rglob("*.[ch]")])
+problems += [f"{count} files are named {name}" for name, count in names.items() if count > 1]
+sys.exit("\n".join(problems) or None)
