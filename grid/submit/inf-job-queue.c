@@ -118,7 +118,7 @@ on_pack_requested (InfRpcCall *call, gpointer data, gpointer user_data)
   g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
   InfJobRunner *runner = self ? inf_job_queue_find_active (self, request->job_id) : NULL;
 
-  inf_job_staging_serve_pack (runner ? runner->staging : NULL, call, request);
+  inf_input_staging_serve_pack (runner ? runner->staging : NULL, call, request);
 }
 
 static void

@@ -14,7 +14,7 @@ static void
 stop_staging (InfJobRunner *self)
 {
   if (self->staging)
-    inf_job_staging_stop_sending (self->staging);
+    inf_input_staging_stop_sending (self->staging);
   g_clear_object (&self->staging);
 }
 
@@ -175,13 +175,13 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
     case INF_JOB_ACTION_STAGE:
       if (driver->job->attempt > 1)
         inf_result_writer_prune_outputs (self->driver->result_writer, driver->job);
-      self->staging = inf_job_staging_start (self->hosts, action->round, self->leaser->software);
+      self->staging = inf_input_staging_start (self->hosts, action->round, self->leaser->software);
       break;
     case INF_JOB_ACTION_CHECK:
       if (!inf_job_driver_is_at (driver, action->round, INF_JOB_CHECKING))
         break;
       inf_job_program_prepare (self->program, self->leaser->software, self->leaser->needs_mpi);
-      inf_job_staging_check (self->staging, action);
+      inf_input_staging_check (self->staging, action);
       break;
     case INF_JOB_ACTION_LAUNCH:
       self->n_upgrades = 0;
@@ -250,7 +250,7 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
   if (event->type == INF_JOB_EVENT_RETRY_REQUESTED)
     inf_job_program_announce (self->program, "retrying at the user's request");
   if (self->staging && driver->job->state != INF_JOB_STAGING)
-    inf_job_staging_stop_sending (self->staging);
+    inf_input_staging_stop_sending (self->staging);
   if (driver->job->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
     g_clear_pointer (&self->search, inf_copy_watch_free);
 }

@@ -5,7 +5,7 @@
 #include "grid/submit/lease/inf-job-leaser.h"
 #include "grid/submit/run/inf-job-program.h"
 #include "grid/submit/stage/inf-copy-watch.h"
-#include "grid/submit/stage/inf-job-staging.h"
+#include "grid/submit/stage/inf-input-staging.h"
 
 #define INF_TYPE_JOB_RUNNER (inf_job_runner_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)
@@ -25,7 +25,7 @@ struct _InfJobRunner
   InfJobHosts *hosts;
   InfJobLeaser *leaser;
   InfJobCheckpoints *checkpoints;
-  InfJobStaging *staging;
+  InfInputStaging *staging;
   InfJobProgram *program;
   InfJobExtender *extender;
   guint n_upgrades;     /* searches for upgraded packages since the last launch */

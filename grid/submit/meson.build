@@ -54,7 +54,7 @@ grid_submit_lib = static_library('inf-grid-submit',
   'stage/inf-job-software.c',
   'stage/inf-job-stager.c',
   'stage/inf-software-repair.c',
-  'stage/inf-job-staging.c',
+  'stage/inf-input-staging.c',
   'stage/inf-tree-upload.c',
   c_pch: gio_pch,
   dependencies: [job_context_dep, grid_job_dep, grid_mpi_dep])

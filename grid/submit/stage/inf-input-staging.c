@@ -1,4 +1,4 @@
-#include "grid/submit/stage/inf-job-staging.h"
+#include "grid/submit/stage/inf-input-staging.h"
 
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
@@ -13,7 +13,7 @@
 #define RETRY_MS inf_clock_scale_timeout (2000)
 #define MAX_DISK_WAIT_US (45 * G_TIME_SPAN_SECOND)
 
-struct _InfJobStaging
+struct _InfInputStaging
 {
   GObject parent;
 
@@ -27,35 +27,35 @@ struct _InfJobStaging
   InfTreeUpload *software_upload; /* likewise, if there is @software */
 };
 
-G_DEFINE_FINAL_TYPE (InfJobStaging, inf_job_staging, G_TYPE_OBJECT)
+G_DEFINE_FINAL_TYPE (InfInputStaging, inf_input_staging, G_TYPE_OBJECT)
 
 static void
-inf_job_staging_finalize (GObject *object)
+inf_input_staging_finalize (GObject *object)
 {
-  InfJobStaging *self = INF_JOB_STAGING (object);
+  InfInputStaging *self = INF_INPUT_STAGING (object);
 
-  inf_job_staging_stop_sending (self);
+  inf_input_staging_stop_sending (self);
   g_clear_pointer (&self->staged, inf_staged_files_free);
   inf_record_unref (self->software);
   g_object_unref (self->hosts);
   g_object_unref (self->driver);
-  G_OBJECT_CLASS (inf_job_staging_parent_class)->finalize (object);
+  G_OBJECT_CLASS (inf_input_staging_parent_class)->finalize (object);
 }
 
 static void
-inf_job_staging_class_init (InfJobStagingClass *klass)
+inf_input_staging_class_init (InfInputStagingClass *klass)
 {
-  G_OBJECT_CLASS (klass)->finalize = inf_job_staging_finalize;
+  G_OBJECT_CLASS (klass)->finalize = inf_input_staging_finalize;
 }
 
 static void
-inf_job_staging_init (InfJobStaging *self)
+inf_input_staging_init (InfInputStaging *self)
 {
 }
 
 /* Stops hashing and packing, and removes the packs. */
 void
-inf_job_staging_stop_sending (InfJobStaging *self)
+inf_input_staging_stop_sending (InfInputStaging *self)
 {
   g_clear_pointer (&self->watch, inf_copy_watch_free);
   g_clear_object (&self->input_upload);
@@ -64,7 +64,7 @@ inf_job_staging_stop_sending (InfJobStaging *self)
 
 /* No host is at fault. */
 static void
-on_upload_failed (InfTreeUpload *upload, const GError *error, InfJobStaging *self)
+on_upload_failed (InfTreeUpload *upload, const GError *error, InfInputStaging *self)
 {
   if (upload == self->input_upload || upload == self->software_upload)
     inf_job_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->round, NULL, error);
@@ -83,12 +83,13 @@ on_served (GObject *source, GAsyncResult *result, gpointer call)
 }
 
 /**
- * inf_job_staging_serve_pack:
+ * inf_input_staging_serve_pack:
  * @self: (nullable): the staging of the job that @request names
  * @call: (transfer full): a `job.pack` call from any peer
  */
 void
-inf_job_staging_serve_pack (InfJobStaging *self, InfRpcCall *call, const InfPackRequest *request)
+inf_input_staging_serve_pack (InfInputStaging *self, InfRpcCall *call,
+                              const InfPackRequest *request)
 {
   InfTreeUpload *upload = NULL;
 
@@ -103,7 +104,7 @@ inf_job_staging_serve_pack (InfJobStaging *self, InfRpcCall *call, const InfPack
 static void
 on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfJobStaging) self = user_data;
+  g_autoptr (InfInputStaging) self = user_data;
   InfLeaseClient *client = INF_LEASE_CLIENT (source);
   g_autoptr (GError) error = NULL;
   gboolean is_staged = inf_lease_client_prepare_finish (client, result, &error);
@@ -116,7 +117,7 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-stage_one (InfJobStaging *self, GPtrArray *participants, const InfJobHost *host)
+stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *host)
 {
   InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, host);
   InfJobSpec *spec = self->driver->job->spec;
@@ -158,7 +159,7 @@ stage_one (InfJobStaging *self, GPtrArray *participants, const InfJobHost *host)
 /* If @error is a full disk that the job can wait for, marks the job as blocked and returns %TRUE.
  */
 static gboolean
-wait_for_space (InfJobStaging *self, const GError *error)
+wait_for_space (InfInputStaging *self, const GError *error)
 {
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
       || !inf_job_driver_is_at (self->driver, self->round, INF_JOB_STAGING)
@@ -172,7 +173,7 @@ wait_for_space (InfJobStaging *self, const GError *error)
 }
 
 static InfTreeUpload *
-start_upload (InfJobStaging *self, InfTree *tree, InfSoftware *software)
+start_upload (InfInputStaging *self, InfTree *tree, InfSoftware *software)
 {
   const InfPackFiles files = { tree, self->driver->context->store, software };
   InfTreeUpload *upload = inf_tree_upload_new (&files, self->watch->copy);
@@ -187,7 +188,7 @@ start_upload (InfJobStaging *self, InfTree *tree, InfSoftware *software)
 }
 
 static void
-send_files (InfJobStaging *self)
+send_files (InfInputStaging *self)
 {
   g_autoptr (GPtrArray) participants = inf_job_hosts_list_participants (self->hosts);
   GPtrArray *hosts = self->driver->job->hosts;
@@ -200,12 +201,12 @@ send_files (InfJobStaging *self)
     stage_one (self, participants, hosts->pdata[i]);
 }
 
-static void hash_files (InfJobStaging *self);
+static void hash_files (InfInputStaging *self);
 
 static void
 retry_hashing (gpointer user_data)
 {
-  g_autoptr (InfJobStaging) self = user_data;
+  g_autoptr (InfInputStaging) self = user_data;
 
   if (inf_job_driver_is_at (self->driver, self->round, INF_JOB_STAGING))
     hash_files (self);
@@ -214,7 +215,7 @@ retry_hashing (gpointer user_data)
 static void
 on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfJobStaging) self = user_data;
+  g_autoptr (InfInputStaging) self = user_data;
   g_autoptr (GError) error = NULL;
 
   g_clear_pointer (&self->watch, inf_copy_watch_free);
@@ -230,7 +231,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-hash_files (InfJobStaging *self)
+hash_files (InfInputStaging *self)
 {
   InfJobContext *context = self->driver->context;
   InfJob *job = self->driver->job;
@@ -252,15 +253,15 @@ hash_files (InfJobStaging *self)
 }
 
 /**
- * inf_job_staging_start:
+ * inf_input_staging_start:
  * @software: (nullable): the job's environment
  *
  * Performs %INF_JOB_ACTION_STAGE.
  */
-InfJobStaging *
-inf_job_staging_start (InfJobHosts *hosts, guint round, InfSoftware *software)
+InfInputStaging *
+inf_input_staging_start (InfJobHosts *hosts, guint round, InfSoftware *software)
 {
-  InfJobStaging *self = g_object_new (INF_TYPE_JOB_STAGING, NULL);
+  InfInputStaging *self = g_object_new (INF_TYPE_INPUT_STAGING, NULL);
 
   self->driver = g_object_ref (hosts->driver);
   self->hosts = g_object_ref (hosts);
@@ -271,7 +272,7 @@ inf_job_staging_start (InfJobHosts *hosts, guint round, InfSoftware *software)
 }
 
 static void
-report_unreachable (InfJobStaging *self, const InfPeerId *host, const InfLeaseChecked *checked)
+report_unreachable (InfInputStaging *self, const InfPeerId *host, const InfLeaseChecked *checked)
 {
   const InfJobHost *other = inf_peer_id_equal (&checked->unreachable, host)
                                 ? NULL
@@ -292,7 +293,7 @@ report_unreachable (InfJobStaging *self, const InfPeerId *host, const InfLeaseCh
 static void
 on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfJobStaging) self = user_data;
+  g_autoptr (InfInputStaging) self = user_data;
   InfLeaseClient *client = INF_LEASE_CLIENT (source);
   const InfPeerId *host = inf_lease_client_get_host_id (client);
   g_autoptr (GError) error = NULL;
@@ -308,7 +309,7 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* Performs %INF_JOB_ACTION_CHECK. */
 void
-inf_job_staging_check (InfJobStaging *self, const InfJobAction *action)
+inf_input_staging_check (InfInputStaging *self, const InfJobAction *action)
 {
   for (guint i = 0; i < action->hosts->len; i++)
     inf_lease_client_check_async (inf_job_hosts_get_client (self->hosts, action->hosts->pdata[i]),
