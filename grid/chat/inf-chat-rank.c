@@ -4,7 +4,6 @@
 #include "common/inf-fd.h"
 #include "common/inf-paths.h"
 #include "common/inf-tree.h"
-#include "grid/lease/inf-lease-prepare.h"
 #include "grid/runtime/mpi/inf-open-mpi.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
 
@@ -171,7 +170,7 @@ find_common_mpi (const InfPeerInfo *own, const InfPeerInfo *peer, GError **error
 static void
 add_participant (GPtrArray *participants, InfChatRole role, const InfPeerInfo *info)
 {
-  g_ptr_array_add (participants, inf_lease_participant_new (index_of (role), &info->public_key, 1));
+  g_ptr_array_add (participants, inf_participant_new (index_of (role), &info->public_key, 1));
 }
 
 /**

@@ -14,38 +14,6 @@ inf_lease_prepare_is_user_name (const char *text)
 }
 
 static gboolean
-check_participant (gpointer record, GError **error)
-{
-  InfParticipant *participant = record;
-
-  inf_peer_id_of_key (&participant->public_key, &participant->peer_id);
-  return (participant->slots == 0) == (participant->index == 1)
-         || inf_field_reject (error, "a host must have slots, and the submitter must have none");
-}
-
-static const InfField participant_fields[] = {
-  { "index", INF_UINT32 (InfParticipant, index) },
-  { "public-key", INF_FIXED_BYTES (InfParticipant, public_key) },
-  { "slots", INF_UINT32 (InfParticipant, slots), .max = INF_JOB_SPEC_MAX_SLOTS },
-};
-static const InfRecordType participant_type
-    = { "job participant", INF_FIELDS (InfParticipant, participant_fields),
-        .check = check_participant };
-
-/* Returns: (transfer full): a record for a list from inf_record_list_new() */
-InfParticipant *
-inf_lease_participant_new (guint index, const InfPublicKey *public_key, guint slots)
-{
-  InfParticipant *participant = inf_record_new (&participant_type);
-
-  participant->index = index;
-  participant->public_key = *public_key;
-  inf_peer_id_of_key (public_key, &participant->peer_id);
-  participant->slots = slots;
-  return participant;
-}
-
-static gboolean
 check_program (const InfLeasePrepare *prepare, GError **error)
 {
   gboolean is_own = prepare->program_kind == INF_PROGRAM_OWN;
@@ -92,7 +60,7 @@ check_prepare (gpointer record, GError **error)
 static const InfField prepare_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeasePrepare, lease_id) },
   { "job-id", INF_FIXED_BYTES (InfLeasePrepare, job_id) },
-  { "participants", INF_LIST (InfLeasePrepare, participants, participant_type), .min = 2,
+  { "participants", INF_LIST (InfLeasePrepare, participants, inf_participant_type), .min = 2,
     .max = INF_MAX_PARTICIPANTS },
   { "own-index", INF_UINT32 (InfLeasePrepare, own_index), .min = 2 },
   { "program-kind", INF_UINT32 (InfLeasePrepare, program_kind), .max = INF_PROGRAM_INSTALLED },

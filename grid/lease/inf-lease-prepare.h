@@ -70,8 +70,6 @@ typedef struct
 extern const InfRecordType inf_lease_prepare_type, inf_lease_prepared_type;
 
 guint64 inf_lease_prepare_count_bytes (const InfLeasePrepare *prepare);
-InfParticipant *inf_lease_participant_new (guint index, const InfPublicKey *public_key,
-                                           guint slots);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeasePrepare, inf_record_unref)
 

@@ -603,7 +603,7 @@ write_job_messages (void)
   for (guint32 i = 1; i <= 2; i++)
     {
       g_ptr_array_add (prepare->participants,
-                       inf_lease_participant_new (i, &(InfPublicKey){ { 1 } }, i - 1));
+                       inf_participant_new (i, &(InfPublicKey){ { 1 } }, i - 1));
       g_array_append_val (indexes, i);
     }
   prepare->own_index = 2;

@@ -36,3 +36,35 @@ const InfRecordType inf_direct_request_type
 /* Between two hosts of a job. The timeout outlasts an outage, because the listening rank may
  * already have its end. #INF_ERROR_UNSUPPORTED means that further calls for the job are useless. */
 const InfRpcMethod inf_method_net_direct = { "net.direct", &inf_direct_request_type, NULL, 120000 };
+
+static gboolean
+check_participant (gpointer record, GError **error)
+{
+  InfParticipant *participant = record;
+
+  inf_peer_id_of_key (&participant->public_key, &participant->peer_id);
+  return (participant->slots == 0) == (participant->index == 1)
+         || inf_field_reject (error, "a host must have slots, and the submitter must have none");
+}
+
+static const InfField participant_fields[] = {
+  { "index", INF_UINT32 (InfParticipant, index) },
+  { "public-key", INF_FIXED_BYTES (InfParticipant, public_key) },
+  { "slots", INF_UINT32 (InfParticipant, slots), .max = INF_JOB_SPEC_MAX_SLOTS },
+};
+const InfRecordType inf_participant_type
+    = { "job participant", INF_FIELDS (InfParticipant, participant_fields),
+        .check = check_participant };
+
+/* Returns: (transfer full): a record for a list from inf_record_list_new() */
+InfParticipant *
+inf_participant_new (guint index, const InfPublicKey *public_key, guint slots)
+{
+  InfParticipant *participant = inf_record_new (&inf_participant_type);
+
+  participant->index = index;
+  participant->public_key = *public_key;
+  inf_peer_id_of_key (public_key, &participant->peer_id);
+  participant->slots = slots;
+  return participant;
+}

@@ -64,7 +64,9 @@ typedef struct
   guint8 destination_key[INF_DIRECT_KEY_BYTES];
 } InfDirectRequest;
 
-extern const InfRecordType inf_net_header_type, inf_direct_request_type;
+extern const InfRecordType inf_participant_type, inf_net_header_type, inf_direct_request_type;
 extern const InfRpcMethod inf_method_net_direct;
+
+InfParticipant *inf_participant_new (guint index, const InfPublicKey *public_key, guint slots);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfNetHeader, inf_record_unref)

@@ -435,17 +435,17 @@ inf_job_hosts_list_participants (InfJobHosts *self)
   GPtrArray *participants = inf_record_list_new ();
   GPtrArray *hosts = self->driver->job->hosts;
 
-  g_ptr_array_add (
-      participants,
-      inf_lease_participant_new (INF_SANDBOX_SUBMITTER_INDEX,
-                                 inf_keypair_get_public_key (self->driver->context->keypair), 0));
+  g_ptr_array_add (participants,
+                   inf_participant_new (INF_SANDBOX_SUBMITTER_INDEX,
+                                        inf_keypair_get_public_key (self->driver->context->keypair),
+                                        0));
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
       InfLeaseClient *client = inf_job_hosts_get_client (self, host);
-      g_ptr_array_add (participants,
-                       inf_lease_participant_new (
-                           host->index, inf_lease_client_get_host_key (client), host->slots));
+      g_ptr_array_add (
+          participants,
+          inf_participant_new (host->index, inf_lease_client_get_host_key (client), host->slots));
     }
   return participants;
 }

@@ -169,7 +169,7 @@ prepare (Fixture *fixture, InfLease *lease)
   memcpy (prepare->lease_id, terms->lease_id, sizeof prepare->lease_id);
   memcpy (prepare->job_id, terms->job_id, sizeof prepare->job_id);
   for (guint i = 1; i <= 2; i++)
-    g_ptr_array_add (prepare->participants, inf_lease_participant_new (i, &fixture->key, i - 1));
+    g_ptr_array_add (prepare->participants, inf_participant_new (i, &fixture->key, i - 1));
   prepare->own_index = 2;
   prepare->program_kind = INF_PROGRAM_INSTALLED;
   fixture_set_text (&prepare->program_name, "true");

@@ -39,8 +39,7 @@ make_prepare (void)
   memset (prepare->lease_id, 7, sizeof prepare->lease_id);
   memset (prepare->job_id, 8, sizeof prepare->job_id);
   for (guint i = 0; i < 3; i++)
-    g_ptr_array_add (prepare->participants,
-                     inf_lease_participant_new (i + 1, &keys[i], i == 0 ? 0 : 2));
+    g_ptr_array_add (prepare->participants, inf_participant_new (i + 1, &keys[i], i == 0 ? 0 : 2));
   prepare->own_index = 3;
   prepare->program_kind = INF_PROGRAM_OWN;
   fixture_set_text (&prepare->program_name, "a.out");

@@ -125,8 +125,8 @@ join (Fixture *fixture, Job *job)
 
   inf_owned_id_generate (inf_keypair_get_peer_id (fixture->keypair), job->id);
   for (guint i = 1; i <= 2; i++)
-    g_ptr_array_add (participants, inf_lease_participant_new (
-                                       i, inf_keypair_get_public_key (fixture->keypair), 1));
+    g_ptr_array_add (participants,
+                     inf_participant_new (i, inf_keypair_get_public_key (fixture->keypair), 1));
   for (guint i = 0; i < 2; i++)
     {
       job->sandboxes[i] = g_object_new (INF_TYPE_SANDBOX, NULL);
@@ -462,10 +462,9 @@ test_rejects_job_id_of_another_submitter (Fixture *fixture, gconstpointer data)
   g_autoptr (InfSandbox) sandbox = g_object_new (INF_TYPE_SANDBOX, NULL);
   g_autoptr (GError) error = NULL;
 
+  g_ptr_array_add (participants, inf_participant_new (1, inf_keypair_get_public_key (stranger), 1));
   g_ptr_array_add (participants,
-                   inf_lease_participant_new (1, inf_keypair_get_public_key (stranger), 1));
-  g_ptr_array_add (participants,
-                   inf_lease_participant_new (2, inf_keypair_get_public_key (fixture->keypair), 1));
+                   inf_participant_new (2, inf_keypair_get_public_key (fixture->keypair), 1));
   g_clear_pointer (&fixture->jobs[0].members[1], inf_job_net_member_leave);
   g_assert_null (
       inf_job_net_join (fixture->net, fixture->jobs[0].id, 2, participants, sandbox, &error));
