@@ -855,7 +855,7 @@ main (int argc, char **argv)
   umask (077);
   for (guint i = 0; i < G_N_ELEMENTS (large); i++)
     memset (large[i], 'a' + (int)i, sizeof large[i] - 1);
-#define ADD(path, func) g_test_add_data_func ("/software-cache/" path, func, run_test)
+#define ADD(path, func) g_test_add_data_func ("/file-cache/" path, func, run_test)
   ADD ("tree", test_tree);
   ADD ("wrong-content-is-refused", test_wrong_content_is_refused);
   ADD ("matching-usr-needs-no-overlay", test_matching_usr_needs_no_overlay);

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that every method in org.infinitygrid.xml has a handler with the right signature.
 
-The tables in daemon/bus cast their functions with G_CALLBACK, so the compiler checks neither. The
+The tables in daemon/api/bus cast their functions with G_CALLBACK, so the compiler checks neither. The
 signatures are described in daemon/api/bus/inf-bus-method.h.
 """
 import re
@@ -26,7 +26,7 @@ def read_handlers():
     public, handlers = {}, {}
     for path in (ROOT / "daemon").rglob("*.c"):
         public.update(read_functions(path.read_text()))
-    for path in (ROOT / "daemon/bus").glob("*.c"):
+    for path in (ROOT / "daemon/api/bus").glob("*.c"):
         text = path.read_text()
         functions = public | read_functions(text)
         for method, name, kind in re.findall(r'\{ "(\w+)", G_CALLBACK \((\w+)\),?\s*(\w*) ?\}', text):
