@@ -18,9 +18,9 @@ inf_portable_find (const char *name)
 {
   g_autofree char *helper = inf_paths_helper ("infinity-sandbox");
   g_autofree char *dir = g_path_get_dirname (helper);
-  g_autofree char *runtime = g_build_filename (dir, "runtime", NULL);
+  g_autofree char *bundled = g_build_filename (dir, "runtime", "infinity-sandbox", NULL);
 
-  return g_file_test (runtime, G_FILE_TEST_IS_DIR) ? g_build_filename (dir, name, NULL) : NULL;
+  return g_file_test (bundled, G_FILE_TEST_EXISTS) ? g_build_filename (dir, name, NULL) : NULL;
 }
 
 /* Returns: (transfer full): the bundled bubblewrap, or else a name to look up in `PATH` */

@@ -34,7 +34,7 @@ print(n_plain)'
 taps() {
   local status
   on elm python3 -c "$tap" >"/tmp/tap$n" &
-  wait_for 60 grep ready "/tmp/tap$n" && runs_on "${@:2}" "$here/../grid/sandbox/socket-calls.py"
+  wait_for 60 grep ready "/tmp/tap$n" && runs_on "${@:2}" "$here/../grid/runtime/sandbox/socket-calls.py"
   status=$?
   on oak bash -c 'echo end of capture >/dev/udp/elm/9'
   wait $! && grep -qxE "$1" "/tmp/tap$n" && return "$status"
