@@ -705,8 +705,8 @@
     <method name="CancelTransfer">
       <arg name="transfer" type="s" direction="in"/>
     </method>
-    <!-- Copies a stored file to PATH, which must not exist. FILE is a unique hash prefix or a
-         unique name. -->
+    <!-- Copies a stored file to PATH, which must not exist. FILE is a unique name, or a unique
+         hash prefix of at least eight digits. -->
     <method name="Save">
       <arg name="file" type="s" direction="in"/>
       <arg name="path" type="s" direction="in"/>

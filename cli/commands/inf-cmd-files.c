@@ -370,11 +370,24 @@ save_own_copy (InfDBusFiles1 *files, const char *file, const char *to, const GEr
       = inf_copy_call (files, "Save", g_variant_new ("(sss)", file, path, INF_COPY_ID),
                        !inf_list_options.is_quiet, &local);
 
-  if (reply)
-    return report_transfer (
-        &(InfTransferView){ .name = name, .to = path, .state = INF_TRANSFER_DONE }, 0, error);
-  g_propagate_error (error, g_error_copy (inf_error_is_not_found (local) ? fetch_error : local));
-  return INF_EXIT_FAILURE;
+  if (!reply)
+    {
+      g_propagate_error (error,
+                         g_error_copy (inf_error_is_not_found (local) ? fetch_error : local));
+      return INF_EXIT_FAILURE;
+    }
+  InfTransferView transfer = { .name = name, .to = path, .state = INF_TRANSFER_DONE };
+  if (!inf_list_options.is_json)
+    return report_transfer (&transfer, 0, error);
+
+  g_autoptr (GMappedFile) saved = g_mapped_file_new (path, FALSE, error);
+  if (!saved)
+    return INF_EXIT_FAILURE;
+  g_autoptr (GBytes) contents = g_mapped_file_get_bytes (saved);
+  g_autofree char *sha256 = g_compute_checksum_for_bytes (G_CHECKSUM_SHA256, contents);
+  transfer.sha256 = sha256;
+  transfer.size_bytes = transfer.received_bytes = g_bytes_get_size (contents);
+  return report_transfer (&transfer, 0, error);
 }
 
 static int
@@ -457,17 +470,19 @@ run_cancel (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-/* @name: a path that is shared in place, or else the name or hash of a copy in the store */
+/* @name: a path that is shared in place, or else the original, name or hash of a stored copy */
 static gboolean
 stop_sharing (InfDBusFiles1 *files, const char *name, GError **error)
 {
-  g_autofree char *path = make_path (name, NULL);
+  g_autofree char *path = *name ? make_path (name, NULL) : NULL;
+  g_autofree char *added_name
+      = g_file_test (name, G_FILE_TEST_IS_REGULAR) ? g_path_get_basename (name) : NULL;
   g_autoptr (GError) local = NULL;
 
   if (path && inf_dbus_files1_call_set_shared_sync (files, path, FALSE, NULL, &local))
     return TRUE;
   if (!path || inf_error_is_not_found (local))
-    return inf_dbus_files1_call_remove_sync (files, name, NULL, error);
+    return inf_dbus_files1_call_remove_sync (files, added_name ?: name, NULL, error);
   g_propagate_error (error, g_steal_pointer (&local));
   return FALSE;
 }
@@ -580,7 +595,7 @@ const InfCommand inf_commands_files[] = {
     .max_arguments = 1,
     .run = run_accept },
   { .name = "files send",
-    .arguments = "FILE PEER",
+    .arguments = "FILE NODE",
     .summary = "Send a file to one node",
     .details = "Waits until the recipient has downloaded or declined the file. No other node can "
                "download it. Ctrl+C cancels the offer.",

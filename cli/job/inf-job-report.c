@@ -332,8 +332,8 @@ append_result (GString *text, const InfJobView *job)
   if (*save_error)
     g_string_append_printf (
         text,
-        " The output files were received but not saved. To retry, run 'infinity job retry %s'.",
-        name);
+        " The output files were received but not saved. To retry, run 'infinity job retry %s'.%s",
+        name, job->exit_status != 0 ? " That also runs the job again." : "");
   else if (*result && has_files)
     g_string_append_printf (text, " Output files are in %s", result);
   else if (*result)

@@ -289,7 +289,7 @@ inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GErro
   if (!file)
     return inf_error_set (error, INF_ERROR_NOT_FOUND,
                           "the file is not one of this node's added files");
-  if (file->is_in_folder)
+  if (file->is_in_folder || file->n_folder_names > 0)
     return inf_error_set (
         error, INF_ERROR_REFUSED,
         "cannot remove '%s': it is shared in place; move the file or stop sharing its folder",
@@ -372,6 +372,9 @@ inf_owner_files_lookup (InfOwnerFiles *owner_files, const InfObjectId *id)
   return g_hash_table_lookup (owner_files->files, id);
 }
 
+/* A name such as "db" or "42" must not select an unrelated file by its hash. */
+#define MIN_HASH_DIGITS 8
+
 static gboolean
 matches (InfOwnerFiles *owner_files, const InfStoreObject *object, const char *text)
 {
@@ -381,12 +384,13 @@ matches (InfOwnerFiles *owner_files, const InfStoreObject *object, const char *t
   for (guint i = 0; file && i < file->n_folder_names; i++)
     if (inf_file_path_ends_with (file->folder_names[i], text))
       return TRUE;
-  return (file && g_str_equal (file->name, text)) || g_str_has_prefix (hex, text);
+  return (file && g_str_equal (file->name, text))
+         || (strlen (text) >= MIN_HASH_DIGITS && g_str_has_prefix (hex, text));
 }
 
 /**
  * inf_owner_files_find:
- * @text: a file name or a hexadecimal hash prefix
+ * @text: a file name or at least eight hexadecimal digits of a hash
  * @ret_id: (out): unchanged on failure
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if @text is ambiguous
  *

@@ -336,6 +336,16 @@ change_roots (InfSharedFolders *self, const char *path, gboolean is_shared, GErr
   g_autofree char *private = g_strconcat (state_dir ? state_dir : self->state_dir, "/", NULL);
   guint position;
 
+  for (guint i = 0; !is_shared && real && i < self->roots->len; i++)
+    {
+      g_autofree char *parent = g_strconcat (self->roots->pdata[i], "/", NULL);
+
+      if (g_str_has_prefix (real, parent))
+        return inf_error_set (
+            error, INF_ERROR_REFUSED,
+            "cannot remove '%s': it is shared in place; move it, or stop sharing '%s'", path,
+            parent);
+    }
   if (g_ptr_array_find_with_equal_func (self->roots, path, g_str_equal, &position)
       || (real && g_ptr_array_find_with_equal_func (self->roots, real, g_str_equal, &position)))
     {

@@ -112,6 +112,7 @@ test_folder_changes_are_detected (void)
   grid_refused (grid, 1, "no connected node shares", "elm", "files", "get", "--", "-dash", NULL);
   await_found (grid, "memo", 3);
   grid_refused (grid, 1, "shared in place", "oak", "files", "remove", "memo", NULL);
+  grid_refused (grid, 1, "shared in place", "oak", "files", "remove", "/tmp/pub/deep", NULL);
   grid_must (grid, "oak", "files", "remove", "/tmp/pub", NULL);
   await_found (grid, "numbers", -1);
   shell (grid, "oak", "test -s pub/memo; test -s pub/deep/numbers");
@@ -155,7 +156,10 @@ test_equal_files_keep_their_names (void)
   g_autoptr (JsonNode) saved
       = grid_json (grid, "oak", "files", "get", "copy", "--to", "/tmp/offline", NULL);
   g_assert_cmpstr (grid_text (saved, "to"), ==, "/tmp/offline");
-  grid_must (grid, "oak", "files", "remove", "copy", NULL);
+  g_assert_cmpint (grid_number (saved, "size"), ==, 3);
+  g_autofree char *short_hash = g_strndup (grid_text (saved, "sha256"), 2);
+  grid_refused (grid, 1, "no file", "oak", "files", "remove", short_hash, NULL);
+  grid_must (grid, "oak", "files", "remove", "/tmp/copy", NULL);
   shell (grid, "oak", "cmp copy offline && cmp copy pub/run-b");
 }
 
