@@ -25,7 +25,8 @@ def describe_messages(messages):
     """Decodes a dictionary of names and bytes. Returns the fields by message, and adds generated
     samples of the missing messages to the dictionary."""
     program = str(BUILD / "tests/upgrade/describe-messages")
-    source = "".join(path.read_text(encoding="utf-8") for folder in ("daemon", "discovery", "grid", "results")
+    source = "".join(path.read_text(encoding="utf-8")
+                     for folder in ("daemon", "discovery", "grid", "libinfinity", "results")
                      for path in (HERE.parents[1] / folder).rglob("*.c") if path.parent.name != "sandbox")
     kinds = dict.fromkeys(re.findall(
         r"inf_(?:(?:message|signed)_(?:en|de)code|secret_file_\w+_record) \([^&;]*&(\w+_type)\b", source), "t")
