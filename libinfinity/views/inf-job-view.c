@@ -152,6 +152,19 @@ static const InfField job_fields[] = {
   { "skipped-count", INF_UINT32 (InfJobView, n_skipped), .help = "The number of all such entries" },
   { "skipped-visible", INF_UINT32 (InfJobView, n_skipped_visible),
     .help = "How many of them are neither hidden nor excluded by the user; they come first" },
+  { "command", INF_STRING (InfJobView, command), .help = "The command line, quoted for a shell" },
+  { "folder", INF_STRING (InfJobView, folder), .help = "The folder that it was submitted from" },
+  { "uses-mpi", INF_BOOLEAN (InfJobView, uses_mpi), .help = "Whether its processes may use MPI" },
+  { "cpu-us", INF_UINT64 (InfJobView, cpu_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The CPU time that its hosts have reported, for all attempts and tasks" },
+  { "reserved-cpu-us", INF_UINT64 (InfJobView, reserved_cpu_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The running time of each lease times its slots, in total" },
+  { "cores", INF_UINT32 (InfJobView, n_cores),
+    .help = "The slots of its last attempt; 0 for an array" },
+  { "peak-memory-bytes", INF_UINT64 (InfJobView, peak_memory_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The most memory that one lease has used; 0 if unknown" },
+  { "memory-limit-bytes", INF_UINT64 (InfJobView, memory_limit_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The memory limit of that lease; 0 if unknown" },
 };
 const InfRecordType inf_job_view_type
     = { "job", INF_FIELDS (InfJobView, job_fields), INF_RECORD_DICTIONARY };

@@ -104,6 +104,14 @@ typedef struct
   char **skipped;
   guint n_skipped;
   guint n_skipped_visible;
+  const char *command;
+  const char *folder;
+  gboolean uses_mpi;
+  guint64 cpu_us;
+  guint64 reserved_cpu_us;
+  guint n_cores;
+  guint64 peak_memory_bytes;
+  guint64 memory_limit_bytes;
 } InfJobView;
 
 /* A file of a running job. */
