@@ -19,6 +19,20 @@ typedef struct
 } InfSlotReservation;
 
 /**
+ * InfSlotHolder:
+ * @job_name: "" if no job holds slots
+ * @left_us: the rest of its time limit
+ *
+ * The job on a host that must end first. It serves only to explain a wait.
+ */
+typedef struct
+{
+  const char *job_name;
+  const char *submitter_name;
+  gint64 left_us;
+} InfSlotHolder;
+
+/**
  * InfSlotOffer:
  * @last_ticket: the highest queue number on the host's waitlist
  * @share: the number of slots that the submitter may hold on the host. This includes the slots it
@@ -30,6 +44,7 @@ typedef struct
 {
   guint64 last_ticket;
   guint32 share;
+  InfSlotHolder holder;
 } InfSlotOffer;
 
 extern const InfRecordType inf_slot_reservation_type, inf_slot_offer_type;

@@ -132,6 +132,8 @@ static const Code codes[INF_N_CAUSES] = {
   = { "next-allowance", TIME, N_ ("the next daily allowance is due by {time}") },
   [INF_CAUSE_HOSTS_BUSY]
   = { "hosts-busy", SHORTAGE, N_ ("other jobs are using the cores or memory that this job needs") },
+  [INF_CAUSE_SLOTS_HELD] = { "slots-held", OTHER | PROGRAM | TIME,
+                             N_ ("waiting for {other}'s {program}, which ends by {time}") },
   [INF_CAUSE_BEHIND_EARLIER_JOBS]
   = { "behind-earlier-jobs", 0, N_ ("earlier jobs get the next free cores") },
   [INF_CAUSE_ABOVE_MAX_COST] = { "above-max-cost", FREE_CREDITS | NEEDED_CREDITS | OTHER,

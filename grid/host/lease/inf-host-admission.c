@@ -431,7 +431,7 @@ inf_host_admission_new (InfJobContext *context, InfLeaseTable *leases)
   InfHostAdmission *self = g_new (InfHostAdmission, 1);
 
   *self = (InfHostAdmission){ context, leases };
-  self->reservations = inf_host_reservations_new (self->leases->quotas, count_slots_for, self);
+  self->reservations = inf_host_reservations_new (leases, count_slots_for, self);
   g_signal_connect_swapped (leases, "capacity-changed", G_CALLBACK (inf_host_reservations_offer),
                             self->reservations);
   g_signal_connect (context->links, "link-down", G_CALLBACK (on_link_down), self);

@@ -21,6 +21,8 @@ typedef struct
 
 struct _InfHostReservations
 {
+  InfLeaseTable *leases;
+  char *holder_name; /* in the last offers */
   InfWaitlist *list;
   GHashTable *calls; /* InfPeerId → OpenCall; removal sends the reply */
   InfCountSlotsFunc count;
@@ -37,11 +39,12 @@ reply_to_open_call (gpointer data)
 }
 
 InfHostReservations *
-inf_host_reservations_new (InfQuotas *quotas, InfCountSlotsFunc count, gpointer user_data)
+inf_host_reservations_new (InfLeaseTable *leases, InfCountSlotsFunc count, gpointer user_data)
 {
   InfHostReservations *self = g_new0 (InfHostReservations, 1);
 
-  self->list = inf_waitlist_new (quotas);
+  self->leases = leases;
+  self->list = inf_waitlist_new (leases->quotas);
   self->calls
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, reply_to_open_call);
   self->count = count;
@@ -57,6 +60,7 @@ inf_host_reservations_free (InfHostReservations *reservations)
   g_clear_handle_id (&reservations->timer, g_source_remove);
   g_hash_table_unref (reservations->calls);
   inf_waitlist_free (reservations->list);
+  g_free (reservations->holder_name);
   g_free (reservations);
 }
 
@@ -68,6 +72,29 @@ inf_host_reservations_count_ahead (InfHostReservations *reservations, const InfP
   if (request->array_id)
     return inf_waitlist_hold_back_batch (reservations->list, submitter, request->turn_us);
   return inf_waitlist_count_ahead (reservations->list, submitter);
+}
+
+/* The result borrows from a lease. */
+static InfSlotHolder
+find_holder (InfHostReservations *self)
+{
+  InfSlotHolder holder = { 0 };
+
+  for (guint i = 0; i < self->leases->all->len; i++)
+    {
+      InfHostLease *lease = self->leases->all->pdata[i];
+
+      if (!inf_host_lease_holds_slots (lease))
+        continue;
+      guint64 served_ms = inf_meter_host_get_served_ms (inf_host_lease_get_parts (lease)->meter,
+                                                        g_get_monotonic_time ());
+      gint64 left_us = inf_lease_get_time_limit_us (inf_host_lease_get_lease (lease))
+                       - (gint64)served_ms * G_TIME_SPAN_MILLISECOND;
+      if (!holder.job_name || left_us < holder.left_us)
+        holder = (InfSlotHolder){ inf_host_lease_get_job_name (lease),
+                                  inf_host_lease_get_submitter_name (lease), MAX (left_us, 0) };
+    }
+  return holder;
 }
 
 static gboolean
@@ -92,7 +119,10 @@ inf_host_reservations_offer (InfHostReservations *reservations)
   gint64 now_us = g_get_monotonic_time ();
   GHashTableIter iter;
   gpointer submitter, value;
+  InfSlotHolder holder = find_holder (reservations);
+  gboolean has_new_holder = g_strcmp0 (holder.job_name, reservations->holder_name) != 0;
 
+  inf_set_string (&reservations->holder_name, g_strdup (holder.job_name));
   inf_waitlist_advance (reservations->list, reservations->count (NULL, reservations->user_data),
                         now_us);
   g_hash_table_iter_init (&iter, reservations->calls);
@@ -102,9 +132,10 @@ inf_host_reservations_offer (InfHostReservations *reservations)
       guint slots = reservations->count (submitter, reservations->user_data);
       guint share = slots - MIN (slots, inf_waitlist_count_ahead (reservations->list, submitter));
 
-      if (share == open->offer.share && now_us < open->due_us)
+      if (share == open->offer.share && !has_new_holder && now_us < open->due_us)
         continue;
-      open->offer = (InfSlotOffer){ inf_waitlist_get_last_ticket (reservations->list), share };
+      open->offer
+          = (InfSlotOffer){ inf_waitlist_get_last_ticket (reservations->list), share, holder };
       g_hash_table_iter_remove (&iter);
     }
   if (reservations->timer == 0

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/rpc/inf-rpc.h"
-#include "grid/host/lease/inf-quotas.h"
+#include "grid/host/inf-lease-table.h"
 #include "grid/lease/inf-lease-request.h"
 
 typedef struct _InfHostReservations InfHostReservations;
@@ -14,7 +14,7 @@ typedef struct _InfHostReservations InfHostReservations;
  */
 typedef guint (*InfCountSlotsFunc) (const InfPeerId *submitter, gpointer user_data);
 
-InfHostReservations *inf_host_reservations_new (InfQuotas *quotas, InfCountSlotsFunc count,
+InfHostReservations *inf_host_reservations_new (InfLeaseTable *leases, InfCountSlotsFunc count,
                                                 gpointer user_data);
 void inf_host_reservations_free (InfHostReservations *reservations);
 

@@ -200,7 +200,9 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
   InfSchedule *schedule = inf_schedule_new (planner->candidates, planner->n_candidates);
   for (guint i = 0; i < planner->n_candidates; i++)
     if (inf_host_offers_get_share (self->offers, &planner->candidates[i].id, &share))
-      inf_schedule_set_share (schedule, &planner->candidates[i].id, share);
+      inf_schedule_set_share (
+          schedule, &planner->candidates[i].id, share,
+          inf_host_offers_get_holder (self->offers, &planner->candidates[i].id));
 
   for (guint i = self->unreachable_pairs->len; i-- > 0;)
     {
@@ -422,6 +424,7 @@ static void
 place_jobs (InfDispatcher *self)
 {
   g_auto (InfJobPlanner) planner = { 0 };
+  InfCause ahead = { INF_CAUSE_AWAITING_JOB };
 
   inf_job_planner_init (&planner, self->context);
   g_autoptr (InfSchedule) schedule = begin_schedule (self, &planner);
@@ -437,6 +440,14 @@ place_jobs (InfDispatcher *self)
           = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
       if (plan && inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS))
         schedule_pass (self, self->last_pass_us + CREDITS_PAUSE_US);
+      /* Naming the running job instead would change every queued job whenever one starts. */
+      if (plan && ahead.other && inf_cause_is (plan->cause, INF_CAUSE_BEHIND_EARLIER_JOBS))
+        {
+          inf_plan_unref (plan);
+          plan = inf_plan_new_busy (&(InfCause){ INF_CAUSE_BEHIND_EARLIER_JOBS, .then = &ahead });
+        }
+      if (plan && plan->code == INF_ERROR_BUSY)
+        ahead.other = entry->job->name;
       if (plan)
         follow_plan (entry, &planner, plan);
       else

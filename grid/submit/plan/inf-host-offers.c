@@ -26,11 +26,13 @@ typedef struct
   InfSlotReservation wanted;
   GCancellable *cancellable; /* cancelled when the entry is removed */
   guint retry_timer;
+  InfCause *holder; /* from the last offer, or NULL */
 } WaitlistEntry;
 
 static void
 entry_clear (gpointer data)
 {
+  inf_record_unref (((WaitlistEntry *)data)->holder);
   g_object_unref (((WaitlistEntry *)data)->cancellable);
 }
 
@@ -97,6 +99,16 @@ inf_host_offers_get_share (InfHostOffers *offers, const InfPeerId *host, guint *
   return TRUE;
 }
 
+/* Returns: (transfer none) (nullable): the job on @host that must end first, as an
+ *   %INF_CAUSE_SLOTS_HELD */
+InfCause *
+inf_host_offers_get_holder (InfHostOffers *offers, const InfPeerId *host)
+{
+  WaitlistEntry *entry = g_hash_table_lookup (offers->entries, host);
+
+  return entry ? entry->holder : NULL;
+}
+
 gboolean
 inf_host_offers_is_empty (InfHostOffers *offers)
 {
@@ -119,6 +131,16 @@ inf_host_offers_draw_ticket (InfHostOffers *offers)
 
 static gboolean send_request (gpointer data);
 
+static InfCause *
+describe_holder (const InfSlotHolder *holder)
+{
+  gint64 end_minute = (g_get_real_time () + holder->left_us) / G_TIME_SPAN_MINUTE + 1;
+
+  return inf_cause_copy (&(InfCause){ INF_CAUSE_SLOTS_HELD, .program = holder->job_name,
+                                      .other = holder->submitter_name,
+                                      .time_unix_us = end_minute * G_TIME_SPAN_MINUTE });
+}
+
 static void
 on_offer (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -136,7 +158,10 @@ on_offer (GObject *source, GAsyncResult *result, gpointer user_data)
     g_debug ("cannot get a slot offer from a host: %s", error->message);
   if (offer.last_ticket < (guint64)(g_get_real_time () + G_TIME_SPAN_DAY))
     self->last_ticket = MAX (self->last_ticket, offer.last_ticket);
-  gboolean has_changed = offer.share != entry->wanted.known_share;
+  g_clear_pointer (&entry->holder, inf_record_unref);
+  if (reply && *offer.holder.job_name)
+    entry->holder = describe_holder (&offer.holder);
+  gboolean has_changed = offer.share != entry->wanted.known_share || entry->holder;
   gboolean has_grown = !error && offer.share > entry->wanted.known_share;
   entry->wanted.known_share = offer.share;
   if (!error)
@@ -182,6 +207,7 @@ inf_host_offers_request (InfHostOffers *offers, const InfPeerId *host, guint64 t
   entry->wanted
       = (InfSlotReservation){ ticket, slots,
                               old && slots > 0 ? old->wanted.known_share : UNKNOWN_SHARE };
+  entry->holder = old ? g_steal_pointer (&old->holder) : NULL;
   entry->cancellable = g_cancellable_new ();
   g_hash_table_replace (offers->entries, &entry->host, entry);
   send_request (entry);

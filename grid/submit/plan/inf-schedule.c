@@ -26,6 +26,7 @@ typedef struct
   const InfPlanCandidate *candidate;
   guint share; /* slots that other submitters have not leased or reserved */
   gboolean has_offered;
+  InfCause *holder;             /* may be NULL */
   GArray *leases;               /* the Booking entries on this host */
   GArray *reservations;         /* the Booking entries on this host */
   GPtrArray *unreachable_hosts; /* each Host that this host cannot reach */
@@ -105,12 +106,13 @@ inf_schedule_free (InfSchedule *schedule)
 /**
  * inf_schedule_set_share:
  * @share: the number of slots that @host has offered to this node (see #InfSlotOffer)
+ * @holder: (nullable): the job there that must end first; must outlive the placing of jobs
  *
  * Records a host's offer, which is more recent than the free slots known from gossip. Must be
  * called before any job is placed.
  */
 void
-inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint share)
+inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint share, InfCause *holder)
 {
   Host *found = g_hash_table_lookup (schedule->by_id, host);
 
@@ -118,6 +120,7 @@ inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint shar
     return;
   found->share = MIN (share, found->candidate->slots_total);
   found->has_offered = TRUE;
+  found->holder = holder;
 }
 
 /* Adds a lease or reservation to @bookings. A job without a memory request gets a share of the
@@ -417,6 +420,19 @@ lacks_offer (InfSchedule *self, const InfPlan *plan)
   return FALSE;
 }
 
+/* Returns: (nullable): the job that must end first on the hosts that @job waits for */
+static InfCause *
+find_first_holder (InfSchedule *self, const InfScheduleJob *job)
+{
+  InfCause *first = NULL;
+
+  for (const Host *host = self->hosts; host < self->hosts + self->n_hosts; host++)
+    if (host->waiter == job && host->holder
+        && (!first || host->holder->time_unix_us < first->time_unix_us))
+      first = host->holder;
+  return first;
+}
+
 static InfPlan *
 place (InfSchedule *self, const InfScheduleJob *job)
 {
@@ -444,7 +460,8 @@ place (InfSchedule *self, const InfScheduleJob *job)
   const InfCause *shortage = plan->cause;
   return inf_plan_new_busy (
       &(InfCause){ INF_CAUSE_HOSTS_BUSY, .found = shortage->found, .requested = shortage->requested,
-                   .unusable = shortage->unusable, .n_more_unusable = shortage->n_more_unusable });
+                   .unusable = shortage->unusable, .n_more_unusable = shortage->n_more_unusable,
+                   .then = find_first_holder (self, job) });
 }
 
 /**

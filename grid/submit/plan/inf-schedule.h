@@ -28,7 +28,8 @@ typedef struct
 InfSchedule *inf_schedule_new (const InfPlanCandidate *candidates, guint n_candidates);
 void inf_schedule_free (InfSchedule *schedule);
 
-void inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint share);
+void inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint share,
+                             InfCause *holder);
 void inf_schedule_add_lease (InfSchedule *schedule, const InfPeerId *host, guint slots,
                              guint64 memory_bytes, gint64 left_us);
 void inf_schedule_add_unreachable_pair (InfSchedule *schedule, const InfPeerId *one,

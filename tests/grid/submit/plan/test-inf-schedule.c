@@ -102,7 +102,7 @@ test_slots_of_others_may_be_free_any_moment (void)
   g_autoptr (InfSchedule) schedule = new_schedule ();
   guint slots;
 
-  inf_schedule_set_share (schedule, ELM, 1);
+  inf_schedule_set_share (schedule, ELM, 1, NULL);
   expect (schedule, job_of (3, 2, 1), "hosts-busy");
   expect (schedule, job_of (1, 1, 1), "behind-earlier-jobs");
   g_assert_true (inf_schedule_get_waiter (schedule, FIR, &slots) == &jobs[0]);
@@ -145,7 +145,7 @@ test_all_slots_waits_for_an_offer (void)
 
   job->request.all_slots = job->can_defer = TRUE;
   g_assert_null (inf_schedule_place (stale, job));
-  inf_schedule_set_share (fresh, ELM, 1);
+  inf_schedule_set_share (fresh, ELM, 1, NULL);
   expect (fresh, job, "elm");
 }
 
