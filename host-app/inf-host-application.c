@@ -81,7 +81,7 @@ on_lease_ended (InfHostModel *model, InfLeaseItem *lease, gpointer application)
   if (!g_hash_table_add (g_object_get_data (application, "ended-jobs"), g_strdup (lease->view.id)))
     return;
   notification = g_notification_new (_ ("Hosted job ended"));
-  /* Translators: program name, submitter name, amount of credits */
+  /* Translators: job name, submitter name, amount of credits */
   body = g_strdup_printf (_ ("Running %s for %s earned you %s credits."), lease->name,
                           lease->view.submitter_name, earned);
   g_notification_set_body (notification, body);

@@ -56,7 +56,9 @@ derive (gpointer item)
   InfLeaseItem *self = item;
   const InfLeaseView *lease = &self->view;
   /* infinityd sends the title in English. The titles of built-in tasks are in our catalog. */
-  const char *name = *lease->title ? _ (lease->title) : lease->program;
+  const char *name = *lease->job_name ? lease->job_name
+                     : *lease->title  ? _ (lease->title)
+                                      : lease->program;
   gint64 end_unix = lease->ended_unix ? lease->ended_unix : g_get_real_time ();
 
   self->is_active = lease->state != INF_HOST_LEASE_CLOSED;

@@ -20,7 +20,7 @@ G_DEFINE_FINAL_TYPE (InfLeaseRow, inf_lease_row, GTK_TYPE_LIST_BOX_ROW)
 static char *
 format_heading (InfLeaseRow *self, const char *name, const char *submitter)
 {
-  /* Translators: program name, submitter name */
+  /* Translators: job name, submitter name */
   return g_markup_printf_escaped (_ ("<b>%s</b> for %s"), name, submitter);
 }
 

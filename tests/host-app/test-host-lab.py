@@ -98,6 +98,7 @@ def drive(infinity_host, infinity, payload):
             lab.infinity_on("elm", "submit", "--no-requeue", "--name", "visit", "--nodes", "1", "--input", payload,
                             payload, "wait")
             app.wait_shows("Running 1 Job")
+            app.wait_shows("visit-1")
             app.wait_shows("for elm")
         with steps.step("earns credits"):
             before = earned(app)

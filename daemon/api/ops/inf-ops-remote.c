@@ -61,7 +61,7 @@ list_leases (InfNode *node, gboolean is_public, GPtrArray *leases)
       const InfLeaseView view = {
         .id = is_public ? "" : full->id,
         .job = full->job,
-        .job_name = job->name,
+        .job_name = full->job_name,
         .submitter = full->submitter,
         .is_submitter_away = full->is_submitter_away,
         .is_current = TRUE,

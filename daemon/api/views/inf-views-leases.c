@@ -29,6 +29,7 @@ make_past_view (const InfPastLease *lease, const char *title)
   return (InfLeaseView){
     .id = lease->id,
     .job = lease->job,
+    .job_name = lease->job_name,
     .submitter = lease->submitter,
     .submitter_name = lease->submitter_name,
     .program = lease->program,

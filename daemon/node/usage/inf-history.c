@@ -16,7 +16,7 @@ static const char tables[]
       "  memory REAL, memory_jobs REAL, earned REAL);"
       "CREATE TABLE leases (id TEXT PRIMARY KEY, job TEXT, client TEXT,"
       "  client_name TEXT, program TEXT, end_reason TEXT, slots INTEGER, since INTEGER,"
-      "  ended INTEGER, price INTEGER, earned INTEGER, closed INTEGER);"
+      "  ended INTEGER, price INTEGER, earned INTEGER, closed INTEGER, job_name TEXT);"
       "CREATE INDEX leases_by_end ON leases (ended);"
       "CREATE TABLE changes (id INTEGER PRIMARY KEY, time INTEGER, administrator TEXT,"
       "  administrator_id TEXT, command TEXT);";
@@ -25,8 +25,12 @@ static const char tables[]
  * table is temporary, so after a crash it is empty and those leases are listed. */
 static const char running_table[] = "CREATE TEMP TABLE running (id TEXT PRIMARY KEY)";
 
-const InfDbSchema inf_history_schema
-    = { .label = "history", .application_id = 0x496e6648 /* "InfH" */, .sql = tables };
+static const InfDbMigration migrations[] = { { "ALTER TABLE leases ADD job_name TEXT" }, { 0 } };
+
+const InfDbSchema inf_history_schema = { .label = "history",
+                                         .application_id = 0x496e6648 /* "InfH" */,
+                                         .sql = tables,
+                                         .migrations = migrations };
 
 /**
  * inf_history_open:
@@ -114,13 +118,13 @@ inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **
                          INF_DB_TEXT (lease->id))
          && inf_db_execute (
              history->db, error,
-             "INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+             "INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
              INF_DB_TEXT (lease->id), INF_DB_TEXT (lease->job), INF_DB_TEXT (lease->submitter),
              INF_DB_TEXT (lease->submitter_name), INF_DB_TEXT (lease->program),
              INF_DB_TEXT (lease->end_reason), INF_DB_INT (lease->slots),
              INF_DB_INT (lease->since_unix_us), INF_DB_INT (lease->ended_unix_us),
              INF_DB_UINT (lease->price_ucredits), INF_DB_UINT (lease->earned_ucredits),
-             INF_DB_UINT (lease->closed_ucredits))
+             INF_DB_UINT (lease->closed_ucredits), INF_DB_TEXT (lease->job_name ?: ""))
          && inf_db_execute (history->db, error,
                             "DELETE FROM leases WHERE id IN"
                             " (SELECT id FROM leases ORDER BY ended DESC LIMIT -1 OFFSET ?)",
@@ -132,6 +136,7 @@ inf_past_lease_free (InfPastLease *lease)
 {
   g_free (lease->id);
   g_free (lease->job);
+  g_free (lease->job_name);
   g_free (lease->submitter);
   g_free (lease->submitter_name);
   g_free (lease->program);
@@ -146,14 +151,15 @@ read_leases (InfDbQuery *query)
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_past_lease_free);
   InfPastLease row = { 0 };
   char **texts[]
-      = { &row.id, &row.job, &row.submitter, &row.submitter_name, &row.program, &row.end_reason };
+      = { &row.id,      &row.job,       &row.job_name, &row.submitter, &row.submitter_name,
+          &row.program, &row.end_reason };
 
-  while (inf_db_next (query, INF_DB_INTO (row.id), INF_DB_INTO (row.job),
-                      INF_DB_INTO (row.submitter), INF_DB_INTO (row.submitter_name),
-                      INF_DB_INTO (row.program), INF_DB_INTO (row.end_reason),
-                      INF_DB_INTO (row.slots), INF_DB_INTO (row.since_unix_us),
-                      INF_DB_INTO (row.ended_unix_us), INF_DB_INTO (row.price_ucredits),
-                      INF_DB_INTO (row.earned_ucredits), INF_DB_INTO (row.closed_ucredits)))
+  while (inf_db_next (
+      query, INF_DB_INTO (row.id), INF_DB_INTO (row.job), INF_DB_INTO (row.submitter),
+      INF_DB_INTO (row.submitter_name), INF_DB_INTO (row.program), INF_DB_INTO (row.end_reason),
+      INF_DB_INTO (row.slots), INF_DB_INTO (row.since_unix_us), INF_DB_INTO (row.ended_unix_us),
+      INF_DB_INTO (row.price_ucredits), INF_DB_INTO (row.earned_ucredits),
+      INF_DB_INTO (row.closed_ucredits), INF_DB_INTO (row.job_name)))
     {
       for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
         if (!*texts[i] || !g_utf8_validate (*texts[i], -1, NULL))

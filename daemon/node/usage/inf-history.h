@@ -36,6 +36,7 @@ typedef struct
   char *job;
   char *submitter;
   char *submitter_name;
+  char *job_name; /* may be empty or NULL */
   char *program;
   char *end_reason;
   guint slots;

@@ -18,7 +18,6 @@ free_job (InfHostedJob *job)
   inf_past_lease_free (job->summary);
   g_ptr_array_unref (job->leases);
   g_free (job->progress_text);
-  g_free (job->name);
   g_free (job);
 }
 
@@ -150,6 +149,7 @@ add_job (InfHostedJobs *self, const char *id, InfHostLease *lease)
         .job = g_strdup (array_id) ?: inf_base32_encode (terms->job_id, sizeof terms->job_id),
         .submitter = inf_peer_id_to_text (inf_host_lease_get_submitter (lease)),
         .submitter_name = g_strdup (inf_host_lease_get_submitter_name (lease)),
+        .job_name = g_strdup (inf_host_lease_get_job_name (lease)),
         .program = g_strdup (""),
         .end_reason = g_strdup (""),
         .slots = terms->slots,
@@ -185,7 +185,6 @@ note_lease (InfHostedJobs *self, InfHostLease *lease)
         return NULL;
       job = job ?: add_job (self, id, lease);
       g_ptr_array_add (job->leases, g_object_ref (lease));
-      inf_set_string (&job->name, g_strdup (inf_host_lease_get_job_name (lease)));
     }
   if (!job->is_array || inf_host_lease_get_ended_unix_us (lease) >= job->summary->ended_unix_us)
     {

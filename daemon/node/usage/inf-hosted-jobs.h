@@ -20,7 +20,6 @@ typedef struct
   InfPastLease *summary; /* with the largest size so far */
   GPtrArray *leases;     /* of InfHostLease, oldest first; empty between two batches */
   InfPeerId submitter;
-  char *name; /* nullable */
   gboolean is_array;
   gboolean is_withdrawn; /* by `host stop-lease` */
   InfHostLeaseState state;
