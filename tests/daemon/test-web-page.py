@@ -155,6 +155,8 @@ def test_runs_a_task(node, window):
     window.run("document.querySelector('#jobs .show-log').click()")
     window.wait_for("return document.getElementById('log').textContent.includes('taskadd:')")
     assert "@infinity" not in window.run("return $('log').textContent")
+    # The cancelled job wrote no files.
+    window.wait_for("return [...document.querySelectorAll('#jobs .results')].slice(0, 2).map((e) => e.hidden).join() === 'false,true'")
     window.run("document.getElementById('log-close').click(); document.querySelector('#jobs .results summary').click()")
     window.wait_for("return document.querySelector('#jobs details a')?.textContent === 'sum.txt'")
     window.run("""fetch(document.querySelector("#jobs details a").href).then((response) => response.text())

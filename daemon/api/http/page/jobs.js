@@ -228,27 +228,30 @@ function showLog(job) {
   updateLog().catch((error) => setText($("log-notice"), error.message));
 }
 
-async function showOutputs(job, files) {
+async function showOutputs(job, results) {
+  const files = results.querySelector("ul");
   const path = `/api/results/${encodeURIComponent(job.name)}`;
   try {
     const { outputs, complete } = await fetchJson(path);
-    files.replaceChildren(...outputs.map((output) => create("li", {},
+    files.replaceChildren(...(results.open ? outputs : []).map((output) => create("li", {},
       create("a", { href: `${path}/output?name=${encodeURIComponent(output.name)}` }, output.name),
       ` ${size(output["size-bytes"])}`)));
-    if (!complete || !outputs.length)
-      files.append(create("li", { className: "waiting" }, complete ? "No output files" : "The result is incomplete"));
+    results.hidden = complete && !outputs.length;
+    if (!complete)
+      files.append(create("li", { className: "waiting" }, "The result is incomplete"));
   } catch (error) {
+    results.hidden = false;
     files.replaceChildren(create("li", { className: "bad" }, error.message));
   }
 }
 
 function addControls(row, job) {
-  const files = create("ul");
   row.append(
     create("div", { className: "answer" }),
     create("progress", { ariaLabel: `Progress of ${job.name}` }),
     create("details", { className: "nodes" }, create("summary", {}, "Unavailable Nodes"), create("p")),
-    create("details", { className: "results", ontoggle: () => showOutputs(job, files) }, create("summary", {}, "Download Results"), files),
+    create("details", { className: "results", hidden: true, ontoggle: (event) => showOutputs(job, event.target) },
+           create("summary", {}, "Download Results"), create("ul")),
     create("p", { className: "bad", role: "alert" }),
     create("div", { className: "actions" },
       create("button", { className: "show-log", ariaLabel: `Show Log of ${job.name}`, onclick: () => showLog(job) }, "Show Log"),
@@ -286,7 +289,11 @@ function showJob(row, job) {
   row.isResultAtRisk = job.blocked && ["running", "collecting"].includes(job.state);
   row.querySelector(".extend").hidden = !job["can-extend"];
   showUnusable(row.querySelector(".nodes"), job["unusable-hosts"]);
-  row.querySelector(".results").hidden = !job.result;
+  if (!job.result)
+    row.querySelector(".results").hidden = true;
+  else if (job.result !== row.result)
+    showOutputs(job, row.querySelector(".results"));
+  row.result = job.result;
 }
 
 async function updateJobs() {
