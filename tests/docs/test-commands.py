@@ -50,7 +50,7 @@ class Reader:
 
     def __init__(self, directory):
         programs = [str(BUILD / name) for name in ("cli", "daemon", "tasks")]
-        self.environment = dict(os.environ, INFINITY_LAB_DIR=f"{directory}/labs", INFINITY_LAB="lab",
+        self.environment = dict(os.environ, INFINITY_LAB_DIR=f"{directory}/labs", INFINITY_LAB="lab", CLONE=str(ROOT),
                                 PATH=os.pathsep.join([*programs, os.environ["PATH"]]))
         self.directory = directory
         self.token = None
@@ -59,7 +59,7 @@ class Reader:
     def run(self, host, command, check=True):
         if host:
             argv = ["infinity", "lab", "exec", host, "--", "bash", "-c",
-                    f"cd ~/{self.working_dirs.get(host, '')}; {command}"]
+                    f"cd; cd {self.working_dirs.get(host, '')}; {command}"]
         else:
             argv = ["bash", "-c", command.replace("./dev run ", "")]
         done = subprocess.run(argv, env=self.environment, cwd=self.directory, timeout=TIMEOUT_S,

@@ -253,6 +253,9 @@ foreach group : ['basics', 'lost-host']
     protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 endforeach
 
+test('grid-examples', find_program('test-examples.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+
 # Nodes behind routers.
 foreach lab : ['kinds', 'near', 'owner', 'changes', 'forward', 'campus', 'ipv6', 'two-relays']
   test('grid-homes-' + lab, find_program('test-homes.py'), args: [meson.project_build_root(), lab],

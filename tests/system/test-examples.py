@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+"""Runs the projects in tasks/examples/ as their READMEs say.
+
+usage: test-examples.py BUILD-DIR [CASE…]"""
+
+import pathlib
+import re
+import shutil
+import time
+
+from array_grid import await_value, expect, run_cases
+
+EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "tasks/examples"
+
+
+def follow_readme(grid):
+    shutil.copytree(EXAMPLES / grid.folder.name, grid.folder, dirs_exist_ok=True)
+    return grid.type(re.search(r"(?s)```sh\n(.*?)```", grid.read("README.md"))[1])
+
+
+def count_different_pictures(grid):
+    return len({path.read_bytes() for path in grid.folder.rglob("*.png")})
+
+
+def heat(grid):
+    assert "after 4000 steps: 0.1287" in follow_readme(grid)
+    expect(count_different_pictures(grid), 20)
+
+    # A directory in the way of a picture stops this run after its first checkpoint.
+    grid.type("rm -r frames; mkdir -p frames/000400.png; ! ./heat 4000; rmdir frames/000400.png")
+    assert re.search("(?s)Resuming at step 200.*: 0.1287", grid.type("infinity run -n 2 ./heat 4000"))
+
+
+def sweep(grid):
+    follow_readme(grid)
+    expect(count_different_pictures(grid), 48)
+
+
+def slurm(grid):
+    follow_readme(grid)
+    expect(grid.read("primes.txt"), "78498\n")
+
+
+def waiting_job_names_another(grid):
+    def find_next(job):
+        return grid.query(f"job show {job}").get("cause", {}).get("then", {})
+
+    grid.type("infinity submit --name melt --host elm -c 2 --time-limit 10m sleep 1h 1", "ash")
+    grid.await_held(1)
+    grid.type("for i in 1 2; do infinity submit --name next --host elm true; done")
+    await_value(lambda: find_next("next-1").get("program"), "melt-1")
+    expect(find_next("next-1")["other"], "ash")
+    assert 8 * 60 < find_next("next-1")["time"] / 1e6 - time.time() <= 11 * 60
+    await_value(lambda: find_next("next-2").get("other"), "next-1")
+    assert re.search(r"after ash's melt-1, by ", grid.type("infinity jobs"))
+    grid.type("infinity job cancel melt-1", "ash")
+    grid.type("infinity job wait next-1; infinity job wait next-2")
+    await_value(lambda: "melt-1" in [lease.get("job-name") for lease in grid.query("host history", "elm")], True)
+
+
+run_cases({"all": [heat, sweep, slurm, waiting_job_names_another]}, 3)
