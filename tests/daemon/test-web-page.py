@@ -145,7 +145,7 @@ def test_runs_a_task(node, window):
     choose_file(window, "#parameter-input", str(numbers))
     node.run("host", "set", "--slots", "2")
     blocker = node.run("submit", "-q", "--slots", "2", "/bin/sleep", "600")
-    window.wait_for("return $('run').innerText === 'Queue Job' && $('plan').innerText.includes('Free, or at most')")
+    window.wait_for("return $('run').innerText === 'Queue Job' && $('plan').innerText.includes('Free')")
     window.run("document.getElementById('run').click()")
     window.wait_for(row("jobs", "Unavailable Nodes"))
     node.run("job", "cancel", blocker)
