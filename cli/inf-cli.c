@@ -66,7 +66,8 @@ check_arguments (const InfCommand *command, char **arguments, GError **error)
                    "missing argument; usage: infinity %s %s", command->name, command->arguments);
       return FALSE;
     }
-  if (n_arguments > 0 && command->max_arguments == 0 && !strchr (command->name, ' '))
+  if (n_arguments > command->max_arguments && !strchr (command->name, ' ')
+      && (command->max_arguments == 0 || inf_help_find_equivalent (command->name, arguments[0])))
     {
       inf_help_set_unknown_command_error ((char *[]){ (char *)command->name, arguments[0], NULL },
                                           error);
@@ -155,7 +156,7 @@ inf_cli_run_command (const InfCommand *command, int argc, char **argv)
   words = parse_options (command, argv, &wants_help, &error);
   if (words && wants_help)
     {
-      g_autofree char *help = inf_help_format_command (command);
+      g_autofree char *help = inf_help_format_brief (command);
       inf_terminal_print (help);
       return close_output (INF_EXIT_SUCCESS);
     }
@@ -318,6 +319,12 @@ inf_cli_main (int argc, char **argv)
     {
       g_autofree char *line = g_strdup_printf ("infinity %s\n", inf_version_get ());
       inf_terminal_print (line);
+      return close_output (INF_EXIT_SUCCESS);
+    }
+  const char *welcome = argc == 1 ? inf_help_get_welcome () : NULL;
+  if (welcome)
+    {
+      inf_terminal_print (welcome);
       return close_output (INF_EXIT_SUCCESS);
     }
   implied = command_for_option (argc > 1 ? argv[1] : NULL);

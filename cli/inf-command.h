@@ -38,6 +38,7 @@ typedef enum
  * @record_options: (nullable): receives the options that a field table declares
  * @shared_options: (nullable) (array zero-terminated=1): options that another command has too
  * @options: (nullable) (array zero-terminated=1): the command's other options
+ * @common_options: (nullable): preformatted text that `--help` shows instead of all the options
  * @foreign_options: (nullable): options of other programs to translate or explain
  * @columns: (nullable): the columns of a listing, which inf_list_begin() checks before @run
  * @min_arguments: the minimum number of positional arguments
@@ -63,6 +64,7 @@ typedef struct
   InfRecordOptions *record_options;
   const GOptionEntry *shared_options;
   const GOptionEntry *options;
+  const char *common_options;
   const InfForeignOption *foreign_options;
   const InfColumn *columns;
   guint min_arguments;

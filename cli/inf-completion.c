@@ -161,13 +161,32 @@ add_words (GPtrArray *candidates, const InfCommand *command, char **arguments, g
     }
 }
 
-/* Offers the choices listed in the option's argument description, such as "yes|no". File names
- * are left to the shell. */
+/* Completes the last name in a list such as "elm,as". */
+static void
+add_list_item (GPtrArray *candidates, InfWords words, const char *prefix)
+{
+  const char *comma = strrchr (prefix, ','), *last = comma ? comma + 1 : prefix;
+  g_autoptr (GPtrArray) names = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GVariant) rows = query_node (words);
+
+  if (rows)
+    add_rows (names, last, rows);
+  for (guint i = 0; i < names->len; i++)
+    g_ptr_array_add (candidates,
+                     g_strconcat (prefix, (char *)names->pdata[i] + strlen (last), NULL));
+}
+
+/* Offers nodes, jobs, or the choices in the option's argument description, such as "yes|no". File
+ * names are left to the shell. */
 static void
 add_values (GPtrArray *candidates, const GOptionEntry *option, const char *prefix)
 {
   g_auto (GStrv) values = NULL;
 
+  if (g_strv_contains ((const char *[]){ "host", "exclude", "on", NULL }, option->long_name))
+    add_list_item (candidates, INF_WORDS_PEERS, prefix);
+  if (g_str_equal (option->long_name, "after"))
+    add_list_item (candidates, INF_WORDS_JOBS, prefix);
   if (!option->arg_description || !strchr (option->arg_description, '|'))
     return;
   values = g_strsplit (option->arg_description, "|", -1);

@@ -53,6 +53,32 @@ static const char *const units[][2] = {
   { "DURATION", "DURATION is a time with units, such as 90s, 15m, 1h30m or 2d." },
 };
 
+/* Commands that users know from elsewhere, and what to type instead. */
+static const char *const equivalents[][2] = {
+  { "squeue|ps", "jobs" },
+  { "sbatch", "submit" },
+  { "srun|mpirun", "run" },
+  { "scancel|kill", "job cancel" },
+  { "sacct", "jobs --all" },
+  { "top", "jobs --grid" },
+  { "nodes|sinfo", "peers" },
+  { "peers show", "peers NODE" },
+  { "version", "--version" },
+  { "tasks", "help tasks" },
+  { "daemon status|identity show", "status" },
+  { "revoke|grid revoke|grid revoke-invites", "grid invite --revoke" },
+  { "away", "disconnect" },
+  { "job save", "job retry" },
+  { "dht where", "dht stats KEY" },
+  { "files save", "files get --to" },
+  { "files share", "files add" },
+  { "files unshare", "files remove" },
+  { "host earnings", "host history --days N" },
+  { "host changes", "host history --changes" },
+  { "host requests|host accept|host decline", "host set --submitters listed --allow NAMES" },
+  { "web listen", "web address" },
+};
+
 /* Returns the length of the next piece of @text that must stay on one line. */
 static gsize
 measure_word (const char *text, gsize max_length)
@@ -225,7 +251,7 @@ inf_help_format_group (const char *group)
 /**
  * inf_help_format_command:
  *
- * Returns: (transfer full): the output of `infinity COMMAND --help`
+ * Returns: (transfer full): the output of `infinity help COMMAND`
  */
 char *
 inf_help_format_command (const InfCommand *command)
@@ -245,6 +271,37 @@ inf_help_format_command (const InfCommand *command)
     append_subcommands (out, command->name);
   append_examples (out, command->examples);
   return g_string_free (out, FALSE);
+}
+
+/* Returns: (transfer full): the output of `infinity COMMAND --help` */
+char *
+inf_help_format_brief (const InfCommand *command)
+{
+  if (!command->common_options)
+    return inf_help_format_command (command);
+  GString *out = g_string_new (NULL);
+  g_string_printf (out, "Usage: infinity %s [OPTION…] %s\n%s.\n", command->name, command->arguments,
+                   command->summary);
+  append_examples (out, command->examples);
+  g_string_append_printf (out, "\n%s\nRun 'infinity help %s' for all options and details.\n",
+                          command->common_options, command->name);
+  return g_string_free (out, FALSE);
+}
+
+/* Returns: (nullable): the output of `infinity` on a machine that has no node yet */
+const char *
+inf_help_get_welcome (void)
+{
+  g_autofree char *state_dir = inf_paths_state_dir ();
+
+  if (g_file_test (state_dir, G_FILE_TEST_EXISTS)
+      || g_file_test (INF_PATHS_SYSTEM_STATE_DIR "/bus", G_FILE_TEST_EXISTS))
+    return NULL;
+  return "Infinity runs programs on a grid of shared machines. To get started:\n\n"
+         "  infinity run hostname      Run a first job on this machine\n"
+         "  infinity grid create NAME  Create a grid for your machines\n"
+         "  infinity grid join         Or join one, with an invite\n\n"
+         "Run 'infinity help' for all commands.\n";
 }
 
 /* Returns: (transfer full): the output of `infinity help tasks` */
@@ -358,6 +415,22 @@ suggest_first_word (const char *first, const char *second)
   return found->len ? g_steal_pointer (&found) : g_steal_pointer (&subcommands);
 }
 
+/* Returns: (nullable): what to type instead of a command of one word, or two with @second */
+const char *
+inf_help_find_equivalent (const char *first, const char *second)
+{
+  g_autofree char *typed = g_strjoin (" ", first, second, NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (equivalents); i++)
+    {
+      g_auto (GStrv) names = g_strsplit (equivalents[i][0], "|", -1);
+
+      if (g_strv_contains ((const char *const *)names, typed))
+        return equivalents[i][1];
+    }
+  return NULL;
+}
+
 /**
  * inf_help_set_unknown_command_error:
  * @words: (array zero-terminated=1): at least one word; the words do not name a command
@@ -368,8 +441,10 @@ inf_help_set_unknown_command_error (char **words, GError **error)
 {
   gboolean is_second_wrong
       = words[1] && (inf_command_is_group (words[0]) || inf_command_lookup (words[0]));
-  g_autoptr (GPtrArray) found = is_second_wrong ? suggest_second_word (words[0], words[1])
-                                                : suggest_first_word (words[0], words[1]);
+  const char *equivalent = inf_help_find_equivalent (words[0], is_second_wrong ? words[1] : NULL);
+  g_autoptr (GPtrArray) found = equivalent        ? suggest_one (g_strdup (equivalent))
+                                : is_second_wrong ? suggest_second_word (words[0], words[1])
+                                                  : suggest_first_word (words[0], words[1]);
   g_autofree char *name = g_strjoin (" ", words[0], is_second_wrong ? words[1] : NULL, NULL);
   g_autofree char *question = inf_suggestion_format ("infinity ", found);
 

@@ -5,10 +5,15 @@
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-reply.h"
 
+#include <string.h>
+
 #define GAP 2
 #define SHORT_ID_LENGTH 10
-/* Text columns are never truncated below this width. */
-#define MIN_TEXT_WIDTH 8
+/* Essential notes and lists of nodes get this much space before any optional column does. */
+#define NOTE_WIDTH 30
+#define NODES_WIDTH 18
+/* No column is narrowed below this width. */
+#define MIN_WIDTH 9
 
 typedef struct
 {
@@ -116,6 +121,8 @@ inf_table_format_value (InfCell cell, GVariant *value)
   switch (cell)
     {
     case INF_CELL_TEXT:
+    case INF_CELL_NOTE:
+    case INF_CELL_NODES:
     case INF_CELL_ID:
       return format_text (cell, value);
     case INF_CELL_YES_NO:
@@ -217,53 +224,119 @@ select_columns (const InfColumn *columns, const char *selection, GError **error)
   return g_steal_pointer (&selected);
 }
 
-/* Narrows the widest text column repeatedly, until the table fits @width or all text columns are
- * at their minimum. */
+static gboolean
+is_elastic (const InfColumn *column)
+{
+  return column->cell == INF_CELL_NOTE || column->cell == INF_CELL_NODES;
+}
+
+/* Returns the space in which @column is still useful, given the @width of its widest cell. */
+static gsize
+get_useful_width (const InfColumn *column, gsize width)
+{
+  if (column->cell == INF_CELL_NODES)
+    return MIN (width, column->rank > 0 ? MIN_WIDTH : NODES_WIDTH);
+  return column->cell == INF_CELL_NOTE ? MIN (width, NOTE_WIDTH) : width;
+}
+
+/* Sets the width of the optional columns that don't fit into @width to 0. */
+static void
+drop_columns (GPtrArray *columns, gsize *widths, gsize width)
+{
+  gsize used = 0;
+
+  for (guint rank = 0; rank <= columns->len; rank++)
+    for (guint i = 0; i < columns->len; i++)
+      {
+        const InfColumn *column = columns->pdata[i];
+        gsize needed = get_useful_width (column, widths[i]);
+
+        if (column->rank == rank && (rank == 0 || used + needed <= width))
+          used += needed + GAP;
+        else if (column->rank == rank)
+          widths[i] = 0;
+      }
+}
+
+/* Narrows the elastic column with the most space to spare, until the table fits @width. As a last
+ * resort it narrows the widest text column, so that a very long name only overflows its own row. */
 static void
 shrink (GPtrArray *columns, gsize *widths, gsize width)
 {
-  gsize total = GAP * (columns->len - 1);
+  gsize total = 0;
 
   for (guint i = 0; i < columns->len; i++)
-    total += widths[i];
-  while (total > width)
+    total += widths[i] > 0 ? widths[i] + GAP : 0;
+  for (; total > width + GAP; total--)
     {
-      guint widest = G_MAXUINT;
+      gsize *elastic = NULL, *text = NULL, most_spare = 0;
+
       for (guint i = 0; i < columns->len; i++)
         {
-          const InfColumn *column = g_ptr_array_index (columns, i);
-          if (column->cell == INF_CELL_TEXT && widths[i] > MIN_TEXT_WIDTH
-              && (widest == G_MAXUINT || widths[i] > widths[widest]))
-            widest = i;
+          const InfColumn *column = columns->pdata[i];
+          gsize spare = widths[i] - get_useful_width (column, widths[i]);
+
+          if (widths[i] <= MAX (MIN_WIDTH, strlen (column->title)))
+            continue;
+          if (is_elastic (column) && spare >= most_spare)
+            {
+              elastic = &widths[i];
+              most_spare = spare;
+            }
+          if (column->cell == INF_CELL_TEXT && (!text || widths[i] > *text))
+            text = &widths[i];
         }
-      if (widest == G_MAXUINT)
+      if (!elastic && !text)
         return;
-      widths[widest]--;
-      total--;
+      (*(elastic ?: text))--;
     }
+}
+
+/* Shortens a list of names to "elm, ash +2", or to "4 nodes". */
+static char *
+fit_nodes (const char *names, gsize width)
+{
+  const char *end = names + strlen (names);
+  guint n_omitted = 1;
+
+  if (inf_text_get_width (names) <= width)
+    return g_strdup (names);
+  for (; (end = g_strrstr_len (names, end - names, ",")); n_omitted++)
+    {
+      g_autofree char *text = g_strdup_printf ("%.*s +%u", (int)(end - names), names, n_omitted);
+
+      if (inf_text_get_width (text) <= width)
+        return g_steal_pointer (&text);
+    }
+  return g_strdup_printf ("%u node%s", n_omitted, n_omitted == 1 ? "" : "s");
 }
 
 static gboolean
 is_aligned_right (const InfColumn *column)
 {
-  return column->cell != INF_CELL_TEXT && column->cell != INF_CELL_ID
+  return column->cell != INF_CELL_TEXT && column->cell != INF_CELL_ID && !is_elastic (column)
          && column->cell != INF_CELL_YES_NO && column->cell != INF_CELL_TIME;
 }
 
 static void
 append_line (GString *out, GPtrArray *columns, char **cells, const gsize *widths)
 {
+  int gap = 0;
+
   for (guint i = 0; i < columns->len; i++)
     {
-      g_autofree char *cell = inf_text_fit (cells[i], widths[i]);
-      int padding = (int)(widths[i] - MIN (widths[i], inf_text_get_width (cell)));
+      const InfColumn *column = columns->pdata[i];
 
-      if (is_aligned_right (g_ptr_array_index (columns, i)))
-        g_string_append_printf (out, "%*s%s", padding, "", cell);
-      else
-        g_string_append_printf (out, "%s%*s", cell, i + 1 < columns->len ? padding : 0, "");
-      if (i + 1 < columns->len)
-        g_string_append_printf (out, "%*s", GAP, "");
+      if (widths[i] == 0)
+        continue;
+      g_autofree char *cell = column->cell == INF_CELL_NOTE    ? inf_text_fit (cells[i], widths[i])
+                              : column->cell == INF_CELL_NODES ? fit_nodes (cells[i], widths[i])
+                                                               : g_strdup (cells[i]);
+      int padding = (int)(widths[i] - MIN (widths[i], inf_text_get_width (cell)));
+      int before = is_aligned_right (column) ? padding : 0;
+
+      g_string_append_printf (out, "%*s%s", gap + before, "", cell);
+      gap = padding - before + GAP;
     }
   g_string_append_c (out, '\n');
 }
@@ -322,6 +395,8 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
         char **cells = g_ptr_array_index (lines, i);
         widths[j] = MAX (widths[j], inf_text_get_width (cells[j]));
       }
+  if (width && !selection)
+    drop_columns (selected, widths, width);
   if (width)
     shrink (selected, widths, width);
 

@@ -4,7 +4,9 @@
 
 /**
  * InfCell:
- * @INF_CELL_TEXT: a string or an array of strings; truncated if the terminal is too narrow
+ * @INF_CELL_TEXT: a string or an array of strings; never truncated
+ * @INF_CELL_NOTE: prose, which is truncated if the terminal is too narrow
+ * @INF_CELL_NODES: names of nodes, separated by commas; those that don't fit are counted
  * @INF_CELL_ID: an id; tables show only a prefix
  * @INF_CELL_NUMBER: an integer; -1 means unknown
  * @INF_CELL_MILLI: a number in thousandths; negative means unknown
@@ -19,6 +21,8 @@
 typedef enum
 {
   INF_CELL_TEXT,
+  INF_CELL_NOTE,
+  INF_CELL_NODES,
   INF_CELL_ID,
   INF_CELL_NUMBER,
   INF_CELL_MILLI,
@@ -37,6 +41,7 @@ typedef enum
  * @title: (nullable): the header; %NULL ends an array of columns
  * @cell: how the value is formatted
  * @is_extra: whether the column is hidden unless `--columns` selects it
+ * @rank: 0 for an essential column. The others are shown if they fit, starting with rank 1
  * @format: (nullable): computes the cell's text from the whole row
  * @format_record: (nullable): the same, from the decoded row
  * @row_type: (nullable): the record type of the rows. It is set in the entry that ends the array
@@ -49,6 +54,7 @@ typedef struct
   const char *title;
   InfCell cell;
   gboolean is_extra;
+  guint rank;
   char *(*format) (GVariant *row);
   char *(*format_record) (gconstpointer record);
   const InfRecordType *row_type;

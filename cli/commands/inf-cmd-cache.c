@@ -10,13 +10,13 @@
 
 static const InfColumn columns[] = {
   { "id", "ID", INF_CELL_ID },
-  { "description", "NAME", INF_CELL_TEXT },
-  { "kind", "KIND", INF_CELL_TEXT },
-  { "origin", "FROM", INF_CELL_TEXT },
-  { "files", "FILES", INF_CELL_NUMBER },
+  { "description", "NAME", INF_CELL_NOTE },
+  { "kind", "KIND", INF_CELL_TEXT, .rank = 3 },
+  { "origin", "FROM", INF_CELL_TEXT, .rank = 1 },
+  { "files", "FILES", INF_CELL_NUMBER, .rank = 5 },
   { "size-bytes", "SIZE", INF_CELL_SIZE },
-  { "used-unix", "USED", INF_CELL_TIME },
-  { "in-use", "ACTIVE", INF_CELL_YES_NO },
+  { "used-unix", "USED", INF_CELL_TIME, .rank = 4 },
+  { "in-use", "ACTIVE", INF_CELL_YES_NO, .rank = 2 },
   { NULL },
 };
 

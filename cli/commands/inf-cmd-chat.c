@@ -14,9 +14,12 @@
 static gboolean lists;
 
 static const InfColumn columns[] = {
-  { "room", "ROOM", INF_CELL_TEXT },           { "member", "MEMBER", INF_CELL_TEXT },
-  { "transport", "TRANSPORT", INF_CELL_TEXT }, { "since-unix", "SINCE", INF_CELL_TIME },
-  { "server", "SERVER", INF_CELL_TEXT },       { .row_type = &inf_chat_member_view_type },
+  { "room", "ROOM", INF_CELL_TEXT },
+  { "member", "MEMBER", INF_CELL_TEXT },
+  { "transport", "TRANSPORT", INF_CELL_TEXT, .rank = 3 },
+  { "since-unix", "SINCE", INF_CELL_TIME, .rank = 2 },
+  { "server", "SERVER", INF_CELL_TEXT, .rank = 1 },
+  { .row_type = &inf_chat_member_view_type },
 };
 
 static int

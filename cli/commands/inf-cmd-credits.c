@@ -79,8 +79,8 @@ static const InfColumn history_columns[] = {
   { "kind", "KIND", INF_CELL_TEXT },
   { "name", "NAME", INF_CELL_TEXT },
   { "amount", "AMOUNT", INF_CELL_CREDITS },
-  { "balance", "BALANCE", INF_CELL_CREDITS, .format_record = format_balance },
-  { "nodes", "NODES", INF_CELL_TEXT, .format_record = format_nodes },
+  { "balance", "BALANCE", INF_CELL_CREDITS, .format_record = format_balance, .rank = 1 },
+  { "nodes", "NODES", INF_CELL_NODES, .format_record = format_nodes, .rank = 2 },
   { "reserved", "RESERVED", INF_CELL_CREDITS, .is_extra = TRUE },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
   { "id", "ID", INF_CELL_TEXT, .is_extra = TRUE },
@@ -154,12 +154,12 @@ format_state (gconstpointer record)
 
 static const InfColumn audit_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
-  { "granted", "GRANTED", INF_CELL_CREDITS },
-  { "earned", "EARNED", INF_CELL_CREDITS },
-  { "paid", "PAID", INF_CELL_CREDITS },
-  { "reserved", "RESERVED", INF_CELL_CREDITS },
+  { "granted", "GRANTED", INF_CELL_CREDITS, .rank = 3 },
+  { "earned", "EARNED", INF_CELL_CREDITS, .rank = 1 },
+  { "paid", "PAID", INF_CELL_CREDITS, .rank = 2 },
+  { "reserved", "RESERVED", INF_CELL_CREDITS, .rank = 4 },
   { "balance", "BALANCE", INF_CELL_CREDITS },
-  { "overdrawn", "STATE", INF_CELL_TEXT, .format_record = format_state },
+  { "overdrawn", "STATE", INF_CELL_NOTE, .format_record = format_state },
   { "id", "ID", INF_CELL_ID, .is_extra = TRUE },
   { .row_type = &inf_account_view_type },
 };

@@ -22,21 +22,24 @@ static char *opt_name;
 static char *opt_to;
 
 static const InfColumn file_columns[] = {
-  { "sha256", "SHA-256", INF_CELL_ID },    { "name", "NAME", INF_CELL_TEXT },
-  { "size", "SIZE", INF_CELL_SIZE },       { "added-unix", "ADDED", INF_CELL_TIME },
-  { "shared", "SHARED", INF_CELL_YES_NO }, { "in-use", "IN USE", INF_CELL_YES_NO },
+  { "sha256", "SHA-256", INF_CELL_ID },
+  { "name", "NAME", INF_CELL_TEXT },
+  { "size", "SIZE", INF_CELL_SIZE },
+  { "added-unix", "ADDED", INF_CELL_TIME, .rank = 2 },
+  { "shared", "SHARED", INF_CELL_YES_NO, .rank = 1 },
+  { "in-use", "IN USE", INF_CELL_YES_NO, .rank = 3 },
   { .row_type = &inf_file_view_type },
 };
 
 static const InfColumn transfer_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
   { "name", "NAME", INF_CELL_TEXT },
-  { "sha256", "SHA-256", INF_CELL_ID },
+  { "sha256", "SHA-256", INF_CELL_ID, .rank = 4 },
   { "state", "STATE", INF_CELL_TEXT },
-  { "received", "RECEIVED", INF_CELL_SIZE },
-  { "size", "SIZE", INF_CELL_SIZE },
-  { "from", "FROM", INF_CELL_TEXT },
-  { "message", "REASON", INF_CELL_TEXT },
+  { "received", "RECEIVED", INF_CELL_SIZE, .rank = 3 },
+  { "size", "SIZE", INF_CELL_SIZE, .rank = 2 },
+  { "from", "FROM", INF_CELL_TEXT, .rank = 1 },
+  { "message", "REASON", INF_CELL_NOTE },
   { "rate", "RATE/S", INF_CELL_SIZE, .is_extra = TRUE },
   { "to", "TO", INF_CELL_TEXT, .is_extra = TRUE },
   { "started-unix", "STARTED", INF_CELL_TIME, .is_extra = TRUE },
@@ -79,20 +82,20 @@ format_rtt (gconstpointer record)
 }
 
 static const InfColumn found_columns[] = {
-  { "sha256", "SHA-256", INF_CELL_ID },
+  { "sha256", "SHA-256", INF_CELL_ID, .rank = 1 },
   { "name", "NAME", INF_CELL_TEXT },
-  { "folder", "FOLDER", INF_CELL_TEXT },
+  { "folder", "FOLDER", INF_CELL_TEXT, .rank = 2 },
   { "size", "SIZE", INF_CELL_SIZE, .format_record = format_size },
   { "peer-name", "NODE", INF_CELL_TEXT, .format_record = format_node },
-  { "rtt-us", "RTT", INF_CELL_RTT, .format_record = format_rtt },
+  { "rtt-us", "RTT", INF_CELL_RTT, .format_record = format_rtt, .rank = 3 },
   { "peer", "PEER", INF_CELL_ID, .is_extra = TRUE },
   { .row_type = &inf_finding_view_type },
 };
 
 static const InfColumn shared_columns[] = {
-  { "sha256", "SHA-256", INF_CELL_ID },
+  { "sha256", "SHA-256", INF_CELL_ID, .rank = 1 },
   { "name", "NAME", INF_CELL_TEXT },
-  { "folder", "FOLDER", INF_CELL_TEXT },
+  { "folder", "FOLDER", INF_CELL_TEXT, .rank = 2 },
   { "size", "SIZE", INF_CELL_SIZE, .format_record = format_size },
   { .row_type = &inf_finding_view_type },
 };

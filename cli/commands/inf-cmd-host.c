@@ -180,9 +180,15 @@ static void
 print_remote_settings (GPtrArray *replies)
 {
   static const InfColumn table[] = {
-    { "Node", "NODE" },         { "State", "STATE" }, { "Slots", "SLOTS" },
-    { "Memory", "MEMORY" },     { "Disk", "DISK" },   { "Whole-node price", "PRICE" },
-    { "Idle minutes", "IDLE" }, { "Hours", "HOURS" }, { NULL },
+    { "Node", "NODE" },
+    { "State", "STATE", INF_CELL_NOTE },
+    { "Slots", "SLOTS" },
+    { "Memory", "MEMORY", .rank = 2 },
+    { "Disk", "DISK", .rank = 5 },
+    { "Whole-node price", "PRICE", .rank = 1 },
+    { "Idle minutes", "IDLE", .rank = 4 },
+    { "Hours", "HOURS", .rank = 3 },
+    { NULL },
   };
   GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   g_autoptr (GArray) columns = g_array_new (TRUE, TRUE, sizeof (InfColumn));
@@ -248,13 +254,13 @@ static const InfColumn lease_columns[] = {
   { "id", "ID", INF_CELL_ID },
   { "submitter", "SUBMITTER", INF_CELL_TEXT, .format_record = format_submitter },
   { "program", "PROGRAM", INF_CELL_TEXT },
-  { "slots", "SLOTS", INF_CELL_NUMBER },
-  { "memory-bytes", "MEMORY", INF_CELL_SIZE },
-  { "disk-bytes", "DISK", INF_CELL_SIZE },
+  { "slots", "SLOTS", INF_CELL_NUMBER, .rank = 1 },
+  { "memory-bytes", "MEMORY", INF_CELL_SIZE, .rank = 4 },
+  { "disk-bytes", "DISK", INF_CELL_SIZE, .rank = 5 },
   { "state", "STATE", INF_CELL_TEXT },
-  { "since-unix", "SINCE", INF_CELL_TIME },
-  { "price", "PRICE", INF_CELL_PRICE },
-  { "earned", "EARNED", INF_CELL_CREDITS },
+  { "since-unix", "SINCE", INF_CELL_TIME, .rank = 3 },
+  { "price", "PRICE", INF_CELL_PRICE, .rank = 6 },
+  { "earned", "EARNED", INF_CELL_CREDITS, .rank = 2 },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
   { "kept-until-unix", "KEPT UNTIL", INF_CELL_TIME, .is_extra = TRUE },
   { .row_type = &inf_lease_view_type },

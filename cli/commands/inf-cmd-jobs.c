@@ -30,6 +30,7 @@ static gboolean opt_all;
 static gboolean opt_grid;
 static char *opt_state;
 static gboolean opt_follow;
+static char *opt_tail;
 static gboolean opt_failed;
 static char *opt_host;
 
@@ -142,20 +143,54 @@ run_rows (char **arguments, GError **error)
   return warn_of_undelivered (jobs, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
+/* Returns: (transfer full) (nullable): @name, or the id of the newest job if that is NULL */
+static char *
+choose_job (const char *name, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  g_autoptr (GVariant) rows = NULL;
+  g_autoptr (GPtrArray) newest = NULL;
+
+  if (jobs && name)
+    return g_strdup (name);
+  if (!jobs || !inf_dbus_jobs1_call_list_range_sync (jobs, "", 0, 1, NULL, &rows, NULL, error)
+      || !(newest = inf_record_list_from_variant (&inf_job_view_type, rows, error)))
+    return NULL;
+  if (newest->len > 0)
+    return g_strdup (((InfJobView *)newest->pdata[0])->id);
+  inf_error_set (error, INF_ERROR_NOT_FOUND, "this node has no jobs");
+  return NULL;
+}
+
+/* Returns NULL if the job has no result yet, or if that was removed. */
+static InfResultView *
+fetch_result (const InfJobView *job)
+{
+  InfDBusResults1 *results = inf_client_get_results (inf_daemon_connection_open (NULL), NULL);
+  g_autoptr (GVariant) reply = NULL;
+
+  if (!results || !*job->result || !g_file_test (job->result, G_FILE_TEST_IS_DIR)
+      || !inf_dbus_results1_call_get_sync (results, job->name, &reply, NULL, NULL))
+    return NULL;
+  return inf_record_from_variant (&inf_result_view_type, reply, NULL);
+}
+
 static int
 run_show (char **arguments, GError **error)
 {
   g_autoptr (GVariant) reply = NULL;
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
 
-  if (!jobs || !inf_dbus_jobs1_call_get_sync (jobs, arguments[0], &reply, NULL, error))
+  if (!name || !inf_dbus_jobs1_call_get_sync (jobs, name, &reply, NULL, error))
     return INF_EXIT_FAILURE;
   g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, reply, error);
   if (!job)
     return INF_EXIT_FAILURE;
-  inf_list_print_record (inf_job_record_columns, reply);
-  if (!inf_list_options.is_json)
-    inf_job_report_details (job);
+  if (inf_list_options.is_json)
+    return inf_list_print_record (inf_job_columns, reply);
+  g_autoptr (InfResultView) result = fetch_result (job);
+  inf_job_report_details (job, result);
   return INF_EXIT_SUCCESS;
 }
 
@@ -191,10 +226,11 @@ find_array (InfDBusJobs1 *jobs, const char *text, const char **ret_indices)
 }
 
 static int
-print_task_log (InfDBusJobs1 *jobs, const char *id, const char *index_text, InfLogOutput *output,
-                GError **error)
+print_task_log (InfDBusJobs1 *jobs, const char *id, const char *index_text, int n_lines,
+                InfLogOutput *output, GError **error)
 {
-  guint64 index, offset = 0;
+  g_autoptr (GString) log = g_string_new (NULL);
+  guint64 index;
 
   if (opt_follow || !g_ascii_string_to_unsigned (index_text, 10, 0, G_MAXUINT32, &index, NULL))
     {
@@ -208,26 +244,29 @@ print_task_log (InfDBusJobs1 *jobs, const char *id, const char *index_text, InfL
     {
       g_autoptr (GVariant) data = NULL;
 
-      if (!inf_dbus_jobs1_call_read_task_log_sync (jobs, id, (guint)index, offset, &data, NULL,
+      if (!inf_dbus_jobs1_call_read_task_log_sync (jobs, id, (guint)index, log->len, &data, NULL,
                                                    error))
         return INF_EXIT_FAILURE;
-      g_autoptr (GBytes) bytes = g_variant_get_data_as_bytes (data);
-      if (g_bytes_get_size (bytes) == 0)
-        return inf_log_output_finish (output, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
-      if (!inf_log_output_write (output, bytes, error))
-        return INF_EXIT_FAILURE;
-      offset += g_bytes_get_size (bytes);
+      if (g_variant_get_size (data) == 0)
+        break;
+      g_string_append_len (log, g_variant_get_data (data), (gssize)g_variant_get_size (data));
     }
+  gsize start = n_lines < 0 ? 0 : inf_log_find_tail (log->str, log->len, n_lines);
+  g_autoptr (GBytes) bytes = g_bytes_new_static (log->str + start, log->len - start);
+  return inf_log_output_write (output, bytes, error) && inf_log_output_finish (output, error)
+             ? INF_EXIT_SUCCESS
+             : INF_EXIT_FAILURE;
 }
 
 static int
-follow_log (const char *job, GError **error)
+follow_log (const char *job, int n_lines, GError **error)
 {
   g_autoptr (InfJobWatch) watch = inf_job_watch_new (INF_JOB_WATCH_LOG, error);
   g_autoptr (InfJobView) info = NULL;
 
   if (!watch || !inf_job_watch_attach (watch, job, error))
     return INF_EXIT_FAILURE;
+  inf_job_watch_set_tail (watch, n_lines);
   info = inf_job_watch_wait (watch, error);
   if (info && inf_job_watch_get_signal (watch))
     return 128 + inf_job_watch_get_signal (watch);
@@ -241,15 +280,24 @@ run_log (char **arguments, GError **error)
   gboolean is_error;
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   const char *index;
+  gint64 n_lines = -1;
 
-  if (!jobs)
+  if (jobs && opt_tail && !g_ascii_string_to_signed (opt_tail, 10, 0, G_MAXINT, &n_lines, NULL))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "--tail needs a number of lines, not '%s'", opt_tail);
+      return INF_EXIT_USAGE;
+    }
+  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
+  if (!name)
     return INF_EXIT_FAILURE;
-  g_autoptr (InfJobView) array = find_array (jobs, arguments[0], &index);
+  g_autoptr (InfJobView) array = find_array (jobs, name, &index);
   if (array)
-    return print_task_log (jobs, array->id, index, output, error);
+    return print_task_log (jobs, array->id, index, (int)n_lines, output, error);
   if (opt_follow)
-    return follow_log (arguments[0], error);
-  g_autoptr (InfLogReader) reader = inf_log_reader_new (jobs, arguments[0]);
+    return follow_log (name, (int)n_lines, error);
+  g_autoptr (InfLogReader) reader = inf_log_reader_new (jobs, name);
+  inf_log_reader_set_tail (reader, (int)n_lines);
   for (;;)
     {
       g_autoptr (GBytes) bytes = inf_log_reader_next (reader, &is_error, error);
@@ -331,13 +379,10 @@ on_still_waiting (gpointer user_data)
 }
 
 static int
-run_cancel (char **arguments, GError **error)
+cancel_jobs (InfDBusJobs1 *jobs, char **arguments, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   Cancellation all = { 0 };
 
-  if (!jobs)
-    return INF_EXIT_FAILURE;
   for (guint i = 0; arguments[i]; i++)
     {
       const char *indices;
@@ -368,6 +413,33 @@ run_cancel (char **arguments, GError **error)
     return INF_EXIT_SUCCESS;
   g_propagate_error (error, all.error);
   return INF_EXIT_FAILURE;
+}
+
+static int
+run_cancel (char **arguments, GError **error)
+{
+  if (opt_all == (arguments[0] != NULL))
+    {
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                           "give either the names of jobs or --all");
+      return INF_EXIT_USAGE;
+    }
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  if (jobs && !opt_all)
+    return cancel_jobs (jobs, arguments, error);
+
+  /* The newest job comes first, so queued jobs don't start on the hosts that become free. */
+  g_autoptr (GVariant) rows = jobs ? list_rows (jobs, NULL, "active", error) : NULL;
+  g_autoptr (GPtrArray) active
+      = rows ? inf_record_list_from_variant (&inf_job_view_type, rows, error) : NULL;
+  if (!active)
+    return INF_EXIT_FAILURE;
+  g_auto (GStrv) names = g_new0 (char *, active->len + 1);
+  for (guint i = 0; i < active->len; i++)
+    names[i] = g_strdup (((InfJobView *)active->pdata[i])->name);
+  if (!names[0])
+    inf_terminal_message ("No active jobs.");
+  return cancel_jobs (jobs, names, error);
 }
 
 static int
@@ -478,7 +550,7 @@ run_retry (char **arguments, GError **error)
 static const InfColumn file_columns[] = {
   { "name", "FILE", INF_CELL_TEXT },
   { "size-bytes", "SIZE", INF_CELL_SIZE },
-  { "host", "HOST", INF_CELL_TEXT },
+  { "host", "HOST", INF_CELL_TEXT, .rank = 1 },
   { .row_type = &inf_job_file_view_type },
 };
 
@@ -626,7 +698,9 @@ run_rm (char **arguments, GError **error)
 static int
 run_wait (char **arguments, GError **error)
 {
-  return wait_for_job (arguments[0], error);
+  g_autofree char *name = choose_job (arguments[0], error);
+
+  return name ? wait_for_job (name, error) : INF_EXIT_FAILURE;
 }
 
 static const GOptionEntry list_options[] = {
@@ -647,6 +721,12 @@ static const GOptionEntry task_options[] = {
 static const GOptionEntry log_options[] = {
   { "follow", 'f', 0, G_OPTION_ARG_NONE, &opt_follow, "Keep printing new output until the job ends",
     NULL },
+  { "tail", 0, 0, G_OPTION_ARG_STRING, &opt_tail, "Start with the last N lines (default: all)",
+    "N" },
+  G_OPTION_ENTRY_NULL,
+};
+static const GOptionEntry cancel_options[] = {
+  { "all", 0, 0, G_OPTION_ARG_NONE, &opt_all, "Cancel all active jobs of this node", NULL },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry ls_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
@@ -663,6 +743,7 @@ static const GOptionEntry wait_options[] = {
 };
 
 #define JOB_ARGUMENT .min_arguments = 1, .max_arguments = 1, .words = INF_WORDS_JOBS
+#define OPTIONAL_JOB_ARGUMENT .arguments = "[JOB]", .max_arguments = 1, .words = INF_WORDS_JOBS
 
 const InfCommand inf_commands_jobs[] = {
   { .name = "jobs",
@@ -673,11 +754,10 @@ const InfCommand inf_commands_jobs[] = {
     .options = list_options,
     .run = run_rows },
   { .name = "job show",
-    .arguments = "JOB",
-    .summary = "Show the details of a job, given its name or id prefix",
+    .summary = "Show what a job ran and used (default: the newest)",
     .examples = "infinity job show melt-1",
     .options = show_options,
-    JOB_ARGUMENT,
+    OPTIONAL_JOB_ARGUMENT,
     .run = run_show },
   { .name = "job tasks",
     .arguments = "JOB",
@@ -688,21 +768,20 @@ const InfCommand inf_commands_jobs[] = {
     .columns = inf_array_task_columns,
     .run = run_tasks },
   { .name = "job log",
-    .arguments = "JOB",
-    .summary = "Print a job's output",
+    .summary = "Print a job's output (default: the newest)",
     .details = "JOB_INDEX names one task of an array.",
-    .examples = "infinity job log --follow melt-1\n"
+    .examples = "infinity job log --follow --tail 20\n"
                 "infinity job log sim-1_7",
     .options = log_options,
-    JOB_ARGUMENT,
+    OPTIONAL_JOB_ARGUMENT,
     .run = run_log },
   { .name = "job cancel",
-    .arguments = "JOB…",
+    .arguments = "[JOB…]",
     .summary = "Cancel jobs",
     .details = "JOB_INDEX or JOB_[INDICES] cancels only those tasks of an array.",
     .examples = "infinity job cancel melt-1 melt-2\n"
                 "infinity job cancel sim-1_7 'sim-1_[10-20]'",
-    .min_arguments = 1,
+    .options = cancel_options,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,
     .run = run_cancel },
@@ -768,11 +847,11 @@ const InfCommand inf_commands_jobs[] = {
     .words = INF_WORDS_JOBS,
     .run = run_rm },
   { .name = "job wait",
-    .arguments = "JOB",
     .summary = "Wait for a job to end and exit with its status, like 'run'",
+    .details = "The default is the newest job.",
     .examples = "infinity job wait melt-1",
     .options = wait_options,
-    JOB_ARGUMENT,
+    OPTIONAL_JOB_ARGUMENT,
     .gives_program_status = TRUE,
     .run = run_wait },
   { NULL },

@@ -26,10 +26,10 @@ format_last_seen (gconstpointer record)
 
 static const InfColumn member_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
-  { "id", "ID", INF_CELL_ID },
+  { "id", "ID", INF_CELL_ID, .rank = 2 },
   { "role", "ROLE", INF_CELL_TEXT },
   { "online", "ONLINE", INF_CELL_YES_NO },
-  { "last-seen-unix", "LAST SEEN", INF_CELL_TEXT, .format_record = format_last_seen },
+  { "last-seen-unix", "LAST SEEN", INF_CELL_TEXT, .format_record = format_last_seen, .rank = 1 },
   { .row_type = &inf_member_view_type },
 };
 

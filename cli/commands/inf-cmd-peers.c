@@ -117,7 +117,7 @@ const InfCommand inf_commands_peers[] = {
   { .name = "peers",
     .arguments = "[NODE]",
     .summary = "List the nodes of the grid and their resources, or show one",
-    .details = "Columns:\n"
+    .details = "Columns (select the last three with --columns):\n"
                "  ADDRESS    IP address and port, or 'via' and the node that relays the link\n"
                "  FREE       free slots out of all shared slots\n"
                "  PRICE      credits per second for the whole node\n"

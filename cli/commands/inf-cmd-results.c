@@ -30,12 +30,12 @@ format_missing (gconstpointer result)
 
 static const InfColumn list_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
-  { "program", "PROGRAM", INF_CELL_TEXT },
-  { "finished-unix", "FINISHED", INF_CELL_TIME },
+  { "program", "PROGRAM", INF_CELL_TEXT, .rank = 2 },
+  { "finished-unix", "FINISHED", INF_CELL_TIME, .rank = 1 },
   { "complete", "COMPLETE", INF_CELL_YES_NO },
   { "outputs", "FILES", INF_CELL_NUMBER, .format_record = format_outputs },
   { "size-bytes", "SIZE", INF_CELL_SIZE },
-  { "directory", "DIRECTORY", INF_CELL_TEXT },
+  { "directory", "DIRECTORY", INF_CELL_TEXT, .rank = 3 },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
   { .row_type = &inf_result_view_type },
 };
@@ -52,15 +52,17 @@ static const InfColumn record_columns[] = {
 };
 
 static const InfColumn output_columns[] = {
-  { "name", "FILE", INF_CELL_TEXT },          { "size-bytes", "SIZE", INF_CELL_SIZE },
-  { "host", "HOST", INF_CELL_TEXT },          { "sha256", "SHA-256", INF_CELL_TEXT },
+  { "name", "FILE", INF_CELL_TEXT },
+  { "size-bytes", "SIZE", INF_CELL_SIZE },
+  { "host", "HOST", INF_CELL_TEXT, .rank = 1 },
+  { "sha256", "SHA-256", INF_CELL_TEXT, .rank = 2 },
   { .row_type = &inf_output_file_view_type },
 };
 
 static const InfColumn missing_columns[] = {
   { "name", "MISSING", INF_CELL_TEXT },
-  { "reason", "REASON", INF_CELL_TEXT },
-  { "host", "HOST", INF_CELL_TEXT },
+  { "reason", "REASON", INF_CELL_NOTE },
+  { "host", "HOST", INF_CELL_TEXT, .rank = 1 },
   { .row_type = &inf_missing_output_view_type },
 };
 

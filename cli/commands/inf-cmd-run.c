@@ -217,7 +217,7 @@ confirm_low_balance (const InfPlanView *plan, GError **error)
     return TRUE;
   g_autofree char *last = inf_quantity_format_duration (plan->funded_us);
   if (!has_max_price && !inf_list_options.is_quiet)
-    inf_job_report_start (plan, NULL, INF_JOB_START_DRY_RUN);
+    inf_job_report_dry_run (plan, NULL);
   if (!has_max_price || !inf_list_options.is_quiet)
     inf_terminal_message ("Your credits %s only %s, which is less than the time limit.",
                           plan->is_busy ? "may cover" : "cover", last);
@@ -286,6 +286,25 @@ warn_of_unknown_excluded (const InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
+/* An array's plan describes one task. If that runs for free, as on this node, the rate that matters
+ * is that of the next host. */
+static void
+find_paid_rate (InfDBusJobs1 *jobs, const InfJobSpec *spec, InfPlanView *plan)
+{
+  g_autoptr (GStrvBuilder) excluded = g_strv_builder_new ();
+  g_autoptr (GVariant) reply = NULL;
+  InfJobSpec elsewhere = *spec;
+
+  g_strv_builder_addv (excluded, (const char **)spec->excluded);
+  for (guint i = 0; i < plan->hosts->len; i++)
+    g_strv_builder_add (excluded, ((InfPlanHostView *)plan->hosts->pdata[i])->name);
+  elsewhere.excluded = g_strv_builder_end (excluded);
+  if (inf_dbus_jobs1_call_plan_sync (jobs, inf_job_spec_to_dictionary (&elsewhere), &reply, NULL,
+                                     NULL))
+    g_variant_lookup (reply, "price", "t", &plan->price);
+  g_strfreev (elsewhere.excluded);
+}
+
 /* Only Preview reads an image, whose architecture limits the hosts. */
 static InfPlanView *
 fetch_plan (const InfJobSpec *spec, GError **error)
@@ -300,11 +319,14 @@ fetch_plan (const InfJobSpec *spec, GError **error)
     return inf_record_copy (&inf_plan_view_type, &preview->plan);
   if (!inf_dbus_jobs1_call_plan_sync (jobs, inf_job_spec_to_dictionary (spec), &plan, NULL, error))
     return NULL;
-  return inf_record_from_variant (&inf_plan_view_type, plan, error);
+  InfPlanView *view = inf_record_from_variant (&inf_plan_view_type, plan, error);
+  if (view && view->is_possible && view->n_tasks > 0 && view->price == 0 && view->worst_case > 0)
+    find_paid_rate (jobs, spec, view);
+  return view;
 }
 
 /* Returns the job's plan. Fails if the job can never fit and may not wait for more hosts. Sets
- * the maximum cost of @spec, so that the printed one binds even if prices change meanwhile. */
+ * the maximum cost of @spec, so that the planned one binds even if prices change meanwhile. */
 static InfPlanView *
 check_plan (InfJobSpec *spec, GError **error)
 {
@@ -489,17 +511,18 @@ run_submit (char **arguments, GError **error)
   job = inf_client_fetch_job (jobs, id, NULL);
   if (job)
     inf_job_report_skipped (job);
-  inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
-                        !task && job && job->has_software ? &job->software : NULL,
-                        spec->after[0] ? INF_JOB_START_SUBMIT_AFTER : INF_JOB_START_SUBMIT);
+  if (job && !task && job->has_software)
+    inf_job_report_software_warnings (&job->software);
   if (job && !inf_list_options.is_quiet)
-    inf_job_report_submitted (job);
+    inf_job_report_submitted (plan, job, spec->after[0] != NULL);
   if (!inf_list_options.is_json || is_parsable)
     {
       /* Callers of sbatch use the number to find files such as slurm-%j.out. */
       line = g_strconcat (is_parsable && job && *job->slurm_job_id ? job->slurm_job_id : id, "\n",
                           NULL);
-      inf_terminal_print (line);
+      /* People use the job's name; the id is for scripts. */
+      if (!job || inf_list_options.is_quiet || !inf_terminal_is_stdout ())
+        inf_terminal_print (line);
       return INF_EXIT_SUCCESS;
     }
   if (!job && !(job = inf_client_fetch_job (jobs, id, error)))
@@ -556,6 +579,30 @@ static const GOptionEntry submit_options[] = {
   "override the file. Its local paths are listed, and those that may be private need "             \
   "confirmation."
 
+static const char common_options[]
+    = "Resources:\n"
+      "  -n N               Run N processes (default: one per slot)\n"
+      "  -N N               Use N hosts (default: as few as possible)\n"
+      "  -c N               Give each process N cores (default: 1)\n"
+      "  --memory SIZE      Reserve memory on each host, such as 512M or 2G\n"
+      "  --time-limit TIME  Stop after TIME, such as 90s or 2h (default: 1 hour)\n"
+      "  --host NAME,…      Run on these hosts (default: any)\n"
+      "\nFiles (by default, this directory, if the command names a file in it):\n"
+      "  --input FILE       Send only this file or folder; may be repeated\n"
+      "  --to DIR           Copy the output files to DIR\n"
+      "  --with PACKAGE     Also send an installed package or a folder of software\n"
+      "\nMany tasks, where {} in the arguments stands for:\n"
+      "  --array INDICES    Each number, such as 1-100\n"
+      "  --each PATTERN     Each matching file\n"
+      "  --each-line FILE   Each line of FILE\n"
+      "\nThe job:\n"
+      "  --name NAME        Name the job (default: after its program)\n"
+      "  --after JOB        Start when JOB has succeeded, with its output files\n"
+      "  --env NAME=VALUE   Set an environment variable; may be repeated\n"
+      "  --internet         Request internet access\n"
+      "  --dry-run          Show what would be sent and the maximum cost; run nothing\n"
+      "  --quiet            Print no plan and no progress\n";
+
 const InfCommand inf_commands_run[] = {
   { .name = "run",
     .arguments = "PROGRAM [ARGUMENT…]",
@@ -581,6 +628,7 @@ const InfCommand inf_commands_run[] = {
     .record_options = &inf_job_options.fields,
     .shared_options = inf_job_option_entries,
     .options = run_options,
+    .common_options = common_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
@@ -590,16 +638,18 @@ const InfCommand inf_commands_run[] = {
     .run = run_run },
   { .name = "submit",
     .arguments = "PROGRAM [ARGUMENT…]",
-    .summary = "Queue a job and print its id",
+    .summary = "Queue a job and return at once",
     .details = PROGRAM_DETAILS "\n"
                                "\n"
-                               "The job waits in the queue until enough hosts are available.",
+                               "The job waits in the queue until enough hosts are available. "
+                               "Its id is printed if standard output is not a terminal.",
     .examples = "infinity submit job.sh\n"
                 "infinity submit --array 1-1000 ./sim --seed {}\n"
                 "infinity submit -n 8 --name melt --time-limit 2h ./solver",
     .record_options = &inf_job_options.fields,
     .shared_options = inf_job_option_entries,
     .options = submit_options,
+    .common_options = common_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,

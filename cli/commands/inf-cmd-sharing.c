@@ -72,14 +72,14 @@ run_resume (char **arguments, GError **error)
 }
 
 static const InfColumn past_columns[] = {
-  { "id", "ID", INF_CELL_ID },
+  { "id", "ID", INF_CELL_ID, .rank = 2 },
   { "submitter-name", "SUBMITTER", INF_CELL_TEXT },
   { "program", "PROGRAM", INF_CELL_TEXT },
-  { "slots", "SLOTS", INF_CELL_NUMBER },
-  { "since-unix", "SINCE", INF_CELL_TIME },
-  { "ended-unix", "ENDED", INF_CELL_TIME },
+  { "slots", "SLOTS", INF_CELL_NUMBER, .rank = 3 },
+  { "since-unix", "SINCE", INF_CELL_TIME, .rank = 1 },
+  { "ended-unix", "ENDED", INF_CELL_TIME, .rank = 4 },
   { "earned", "EARNED", INF_CELL_CREDITS },
-  { "end-reason", "STOP REASON", INF_CELL_TEXT },
+  { "end-reason", "STOP REASON", INF_CELL_NOTE },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
   { .row_type = &inf_lease_view_type },
 };
@@ -100,8 +100,8 @@ print_leases (GError **error)
 static const InfColumn change_columns[] = {
   { "time-unix", "TIME", INF_CELL_TIME },
   { "administrator", "ADMINISTRATOR", INF_CELL_TEXT },
-  { "administrator-id", "NODE ID", INF_CELL_ID },
-  { "command", "CHANGE", INF_CELL_TEXT },
+  { "administrator-id", "NODE ID", INF_CELL_ID, .rank = 1 },
+  { "command", "CHANGE", INF_CELL_NOTE },
   { .row_type = &inf_remote_change_type },
 };
 

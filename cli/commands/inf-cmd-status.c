@@ -265,9 +265,9 @@ print_remote_status (GPtrArray *replies)
   static const InfColumn table[] = {
     { "name", "NODE", INF_CELL_TEXT },
     { "version", "VERSION", INF_CELL_TEXT },
-    { "peers-alive", "PEERS", INF_CELL_NUMBER },
-    { "leases", "LEASES", INF_CELL_NUMBER },
-    { "hosting", "ACCEPTS JOBS", INF_CELL_TEXT, .format_record = format_hosting },
+    { "peers-alive", "PEERS", INF_CELL_NUMBER, .rank = 2 },
+    { "leases", "LEASES", INF_CELL_NUMBER, .rank = 1 },
+    { "hosting", "ACCEPTS JOBS", INF_CELL_NOTE, .format_record = format_hosting },
     { .row_type = &inf_node_view_type },
   };
   g_autoptr (GPtrArray) nodes = g_ptr_array_new ();

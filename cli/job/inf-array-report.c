@@ -18,11 +18,11 @@ format_run_time (gconstpointer record)
 const InfColumn inf_array_task_columns[] = {
   { "index", "INDEX", INF_CELL_NUMBER },
   { "state", "STATE", INF_CELL_TEXT },
-  { "host", "HOST", INF_CELL_TEXT },
-  { "run-us", "TIME", INF_CELL_NUMBER, .format_record = format_run_time },
+  { "host", "HOST", INF_CELL_TEXT, .rank = 2 },
+  { "run-us", "TIME", INF_CELL_NUMBER, .format_record = format_run_time, .rank = 1 },
   { "exit-status", "EXIT", INF_CELL_NUMBER },
   { "value", "VALUE", INF_CELL_TEXT },
-  { "reason", "REASON", INF_CELL_TEXT },
+  { "reason", "REASON", INF_CELL_NOTE },
   { .row_type = &inf_array_task_view_type },
 };
 

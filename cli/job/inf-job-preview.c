@@ -104,7 +104,8 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
       g_autofree char *json = inf_record_json_write (
           &inf_preview_view_type, inf_record_to_variant (&inf_preview_view_type, preview));
       inf_terminal_print (json);
-      inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, NULL, INF_JOB_START_DRY_RUN);
+      if (!inf_list_options.is_quiet)
+        inf_job_report_dry_run (plan, NULL);
       return TRUE;
     }
   append_table (text, part_columns, preview->parts);
@@ -115,7 +116,9 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
   append_list (text, "SKIPPED", preview->skipped);
   inf_terminal_print (text->str);
   inf_terminal_flush ();
-  inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
-                        preview->has_software ? &preview->software : NULL, INF_JOB_START_DRY_RUN);
+  if (!inf_list_options.is_quiet)
+    inf_job_report_dry_run (plan, preview->has_software ? &preview->software : NULL);
+  if (preview->has_software)
+    inf_job_report_software_warnings (&preview->software);
   return TRUE;
 }

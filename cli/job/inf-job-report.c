@@ -6,6 +6,7 @@
 #include "cli/job/inf-array-report.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-json.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
@@ -13,13 +14,15 @@
 
 /* Formats jobs and plans as messages and as table columns. */
 
-#define MAX_PLAN_HOSTS 8
 #define MAX_SKIPPED 30
 
+/* Returns "1,448 credits". */
 static char *
 format_credits (guint64 ucredits)
 {
-  return inf_credits_format ((gint64)MIN (ucredits, (guint64)G_MAXINT64));
+  g_autofree char *amount = inf_credits_format ((gint64)MIN (ucredits, (guint64)G_MAXINT64));
+
+  return g_strconcat (amount, " ", inf_credits_get_unit (amount), NULL);
 }
 
 /* Formats the job's running time. Returns NULL if it has not started. */
@@ -49,14 +52,9 @@ format_progress (gconstpointer record)
   const InfJobView *job = record;
   g_autoptr (GVariant) fraction = g_variant_ref_sink (g_variant_new_double (job->progress));
 
-  return job->is_array ? g_strdup_printf ("%u/%u", job->array.n_done, job->array.n_tasks)
-                       : inf_table_format_value (INF_CELL_PERCENT, fraction);
-}
-
-static char *
-format_tasks (gconstpointer record)
-{
-  return ((const InfJobView *)record)->is_array ? inf_array_report_progress (record) : NULL;
+  if (job->is_array)
+    return g_strdup_printf ("%u/%u", job->array.n_done, job->array.n_tasks);
+  return job->progress > 0 ? inf_table_format_value (INF_CELL_PERCENT, fraction) : NULL;
 }
 
 static char *
@@ -98,6 +96,19 @@ format_reason (gconstpointer record)
   return g_strconcat (job->delivery == INF_DELIVERY_WITHHELD ? "outputs withheld"
                                                              : "outputs not delivered",
                       *job->reason ? "; " : "", job->reason, NULL);
+}
+
+/* The list has no space for more than the job that a queued job waits for. */
+static char *
+format_note (gconstpointer record)
+{
+  const InfCause *cause = ((const InfJobView *)record)->cause;
+
+  if ((inf_cause_is (cause, INF_CAUSE_HOSTS_BUSY)
+       || inf_cause_is (cause, INF_CAUSE_BEHIND_EARLIER_JOBS))
+      && cause->then)
+    return inf_cause_explain (cause->then, INF_CAUSE_STYLE_MESSAGE);
+  return format_reason (record);
 }
 
 static char *
@@ -152,58 +163,48 @@ format_slots (gconstpointer record)
 }
 
 const InfColumn inf_job_columns[] = {
-  { "id", "ID", INF_CELL_ID },
+  { "id", "ID", INF_CELL_ID, .is_extra = TRUE },
   { "name", "NAME", INF_CELL_TEXT },
-  { "program", "PROGRAM", INF_CELL_TEXT },
+  { "program", "PROGRAM", INF_CELL_TEXT, .is_extra = TRUE },
   { "state", "STATE", INF_CELL_TEXT },
-  { "progress", "PROGRESS", INF_CELL_PERCENT, .format_record = format_progress },
-  { "elapsed", "ELAPSED", INF_CELL_NUMBER, .format_record = format_elapsed },
-  { "hosts", "HOSTS", INF_CELL_TEXT },
-  { "spent", "SPENT", INF_CELL_CREDITS },
-  { "reason", "REASON", INF_CELL_TEXT, .format_record = format_reason },
+  { "progress", "PROGRESS", INF_CELL_PERCENT, .format_record = format_progress, .rank = 1 },
+  { "elapsed", "TIME", INF_CELL_NUMBER, .format_record = format_elapsed, .rank = 2 },
+  { "hosts", "HOSTS", INF_CELL_NODES, .rank = 3 },
+  { "spent", "SPENT", INF_CELL_CREDITS, .is_extra = TRUE },
+  { "reason", "NOTE", INF_CELL_NOTE, .format_record = format_note },
   { "nodes", "NODES", INF_CELL_NUMBER, .is_extra = TRUE },
   { "attempt", "ATTEMPT", INF_CELL_NUMBER, .is_extra = TRUE },
   { "exit-status", "EXIT", INF_CELL_NUMBER, .is_extra = TRUE },
   { "submitted-unix", "SUBMITTED", INF_CELL_TIME, .is_extra = TRUE },
   { "finished-unix", "FINISHED", INF_CELL_TIME, .is_extra = TRUE },
-  { "summary", "SUMMARY", INF_CELL_TEXT, .is_extra = TRUE },
+  { "summary", "SUMMARY", INF_CELL_NOTE, .is_extra = TRUE },
   { "result", "RESULT", INF_CELL_TEXT, .is_extra = TRUE },
   { .row_type = &inf_job_view_type },
 };
 
-const InfColumn inf_job_record_columns[] = {
+static const InfColumn detail_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
-  { "name", "Name", INF_CELL_TEXT },
   { "slurm-job-id", "Slurm ID", INF_CELL_TEXT },
-  { "program", "Program", INF_CELL_TEXT },
   { "software", "Software", INF_CELL_TEXT, .format_record = format_software },
   { "skipped", "Skipped", INF_CELL_TEXT },
-  { "state", "State", INF_CELL_TEXT },
-  { "reason", "Reason", INF_CELL_TEXT, .format_record = format_reason },
   { "unusable-hosts", "Unavailable", INF_CELL_TEXT, .format_record = format_unusable },
-  { "array", "Tasks", INF_CELL_TEXT, .format_record = format_tasks },
   { "progress", "Progress", INF_CELL_PERCENT },
   { "progress-text", "Activity", INF_CELL_TEXT, .format_record = format_activity },
   { "summary", "Summary", INF_CELL_TEXT },
   { "answer", "Answer", INF_CELL_TEXT, .format_record = format_answer },
   { "exit-status", "Exit status", INF_CELL_NUMBER },
-  { "nodes", "Nodes", INF_CELL_NUMBER },
-  { "hosts", "Hosts", INF_CELL_TEXT },
   { "network", "Network", INF_CELL_TEXT },
   { "attempt", "Attempt", INF_CELL_NUMBER, .format_record = format_attempt },
-  { "spent", "Spent", INF_CELL_CREDITS },
   { "worst-case", "Max. cost", INF_CELL_CREDITS },
   { "submitted-unix", "Submitted", INF_CELL_TIME },
   { "started-unix", "Started", INF_CELL_TIME },
   { "checkpoint-unix", "Checkpoint", INF_CELL_TIME },
   { "checkpoint-warning", "Warning", INF_CELL_TEXT },
   { "finished-unix", "Finished", INF_CELL_TIME },
-  { "elapsed", "Elapsed", INF_CELL_TEXT, .format_record = format_elapsed },
   { "time-limit-us", "Time limit", INF_CELL_TEXT, .format_record = format_time_limit },
   { "prepaid-us", "Prepaid", INF_CELL_TEXT, .format_record = format_prepaid },
   { "paid-until-unix", "Paid until", INF_CELL_TIME },
-  { "result", "Outputs", INF_CELL_TEXT },
-  { "copied-to", "Copied to", INF_CELL_TEXT },
+  { "result", "Result", INF_CELL_TEXT },
   { .row_type = &inf_job_view_type },
 };
 
@@ -227,57 +228,49 @@ format_charge (gconstpointer record)
 
 static const InfColumn host_columns[] = {
   { "name", "HOST", INF_CELL_TEXT },
-  { "address", "ADDRESS", INF_CELL_TEXT },
+  { "address", "ADDRESS", INF_CELL_TEXT, .rank = 4 },
   { "slots", "SLOTS", INF_CELL_NUMBER, .format_record = format_slots },
-  { "cpu-milli", "CORES USED", INF_CELL_MILLI },
-  { "memory-used", "MEMORY USED", INF_CELL_SIZE },
-  { "paid-us", "CHARGED", INF_CELL_TEXT, .format_record = format_charge },
+  { "cpu-milli", "CORES USED", INF_CELL_MILLI, .rank = 2 },
+  { "memory-used", "MEMORY USED", INF_CELL_SIZE, .rank = 3 },
+  { "paid-us", "CHARGED", INF_CELL_TEXT, .format_record = format_charge, .rank = 1 },
   { "spent", "SPENT", INF_CELL_CREDITS },
   { .row_type = &inf_usage_view_type },
 };
 
-/* Returns the hosts of a possible @plan, its software, the price per second and the maximum cost.
- */
+/* Returns "at 2 credits per second" for a possible @plan. */
 static char *
-format_plan (const InfPlanView *plan, const char *software, const char *verb)
+format_rate (const InfPlanView *plan)
 {
-  g_autoptr (GString) names = g_string_new (NULL);
-  g_autofree char *worst_case = format_credits (plan->worst_case);
-  guint64 total_price = 0;
+  g_autofree char *rate = inf_credits_format_exact ((gint64)MIN (plan->price, G_MAXINT64));
+  /* These jobs get whichever hosts become free. */
+  gboolean is_estimate = plan->n_tasks > 0 || plan->is_busy;
 
+  if (plan->price == 0)
+    return g_strdup (is_estimate && plan->worst_case > 0 ? "at the hosts' prices" : "for free");
+  return g_strdup_printf ("%sat %s%s %s per second", plan->n_tasks > 1 ? "each " : "",
+                          is_estimate ? "about " : "", rate, inf_credits_get_unit (rate));
+}
+
+/* Returns "elm and ash, at 2 credits per second", or "9 tasks, each at…" for an array. */
+static char *
+format_plan (const InfPlanView *plan, gboolean shows_slots)
+{
+  g_autofree char *rate = format_rate (plan);
+  g_auto (GStrv) hosts = g_new0 (char *, plan->hosts->len + 1);
+
+  if (plan->n_tasks > 0)
+    return g_strdup_printf ("%u task%s, %s", plan->n_tasks, plan->n_tasks == 1 ? "" : "s", rate);
   for (guint i = 0; i < plan->hosts->len; i++)
     {
       const InfPlanHostView *host = plan->hosts->pdata[i];
-      g_autofree char *safe = inf_text_make_safe (host->name);
 
-      if (!g_uint64_checked_add (&total_price, total_price, host->price))
-        total_price = G_MAXUINT64;
-      if (i < MAX_PLAN_HOSTS)
-        g_string_append_printf (names, "%s%s (%u slot%s)", i > 0 ? ", " : "", safe, host->slots,
-                                host->slots == 1 ? "" : "s");
+      hosts[i] = inf_text_make_safe (host->name);
+      if (shows_slots)
+        inf_set_string (&hosts[i], g_strdup_printf ("%s (%u slot%s)", hosts[i], host->slots,
+                                                    host->slots == 1 ? "" : "s"));
     }
-  if (plan->hosts->len > MAX_PLAN_HOSTS)
-    g_string_append_printf (names, " and %u more", plan->hosts->len - MAX_PLAN_HOSTS);
-  g_autofree char *per_second
-      = inf_credits_format_exact ((gint64)MIN (total_price, (guint64)G_MAXINT64));
-  g_autofree char *cost
-      = plan->worst_case == 0                   ? g_strdup ("free")
-        : total_price == 0 && plan->n_tasks > 0 ? g_strdup_printf (
-              "at most %s %s in total", worst_case, inf_credits_get_unit (worst_case))
-        : total_price == 0
-            ? g_strdup_printf ("free, or at most %s %s on other hosts", worst_case,
-                               inf_credits_get_unit (worst_case))
-            : g_strdup_printf ("%s %s per second%s, at most %s in total", per_second,
-                               inf_credits_get_unit (per_second),
-                               plan->n_tasks > 0 ? " for each task" : "", worst_case);
-  /* An array uses whichever hosts are free. */
-  if (plan->n_tasks > 0)
-    return g_strdup_printf ("%s %u task%s%s%s.\nPrice: %s", verb, plan->n_tasks,
-                            plan->n_tasks == 1 ? "" : "s", software ? " with " : "", software ?: "",
-                            cost);
-  if (!software)
-    return g_strdup_printf ("%s on %s for %s", verb, names->str, cost);
-  return g_strdup_printf ("%s on %s with %s.\nPrice: %s", verb, names->str, software, cost);
+  g_autofree char *names = shows_slots ? g_strjoinv (", ", hosts) : inf_cause_format_names (hosts);
+  return g_strconcat (names, ", ", rate, NULL);
 }
 
 /* Returns: (transfer full): why @plan is impossible. It names the hosts, because there is no job
@@ -406,7 +399,7 @@ inf_job_report_end (const InfJobView *job, const char *printed)
   else
     g_string_append (text, " before it started");
   if (job->spent > 0)
-    g_string_append_printf (text, " and cost %s %s", spent, inf_credits_get_unit (spent));
+    g_string_append_printf (text, " and cost %s", spent);
   else
     g_string_append (text, " and cost nothing");
   if (*reason)
@@ -436,34 +429,26 @@ inf_job_report_quiet_end (const InfJobView *job)
     inf_terminal_message ("%s", job->notice);
 }
 
-/* Prints the limit and the maximum cost of a job that has just been extended by @extra_us. */
+/* Prints the limit of a job that has just been extended by @extra_us. */
 void
 inf_job_report_extension (const InfJobView *job, guint64 extra_us)
 {
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *extra = inf_quantity_format_limit (extra_us);
   g_autofree char *limit = inf_quantity_format_limit (job->time_limit_us);
-  g_autofree char *worst_case = format_credits (job->worst_case);
-  g_autofree char *cost = job->worst_case == 0
-                              ? g_strdup ("It is free")
-                              : g_strdup_printf ("It costs at most %s %s in total", worst_case,
-                                                 inf_credits_get_unit (worst_case));
 
-  inf_terminal_message ("Extended job %s by %s. Its time limit is now %s. %s.", name, extra, limit,
-                        cost);
+  inf_terminal_message ("Extended job %s by %s. Its time limit is now %s.", name, extra, limit);
 }
 
-/* Prints that the job runs again, and its new maximum cost. */
+/* Prints that the job runs again. */
 void
 inf_job_report_retry (const InfJobView *job)
 {
   g_autofree char *name = inf_text_make_safe (job->name);
-  g_autofree char *worst_case = format_credits (job->worst_case);
 
-  inf_terminal_message ("Retrying %sjob %s. It costs at most %s %s in total, for all attempts.\n"
+  inf_terminal_message ("Retrying %sjob %s.\n"
                         "It uses your files as they were at submission.",
-                        job->is_array ? "the failed and cancelled tasks of " : "", name, worst_case,
-                        inf_credits_get_unit (worst_case));
+                        job->is_array ? "the failed and cancelled tasks of " : "", name);
 }
 
 static gboolean
@@ -472,13 +457,111 @@ has_name (gconstpointer usage, gconstpointer name)
   return g_str_equal (((const InfUsageView *)usage)->name, name);
 }
 
-/* Prints the job's warnings, its steps, and the hosts of all its attempts. */
+/* Prints "heat-2: done in 12m04s on elm and ash, for 1,448 credits". */
+static void
+print_headline (const InfJobView *job)
+{
+  g_autoptr (GString) text = g_string_new (NULL);
+  g_autofree char *elapsed = format_elapsed (job), *spent = format_credits (job->spent);
+  g_autofree char *hosts = inf_cause_format_names (job->hosts);
+  const char *preposition = job->state == INF_JOB_DONE      ? "in"
+                            : job->state == INF_JOB_RUNNING ? "for"
+                                                            : "after";
+
+  g_string_printf (text, "%s: %s", job->name, inf_job_state_to_text (job->state));
+  if (elapsed)
+    g_string_append_printf (text, " %s %s", preposition, elapsed);
+  if (*hosts)
+    g_string_append_printf (text, " on %s", hosts);
+  if (job->spent > 0)
+    g_string_append_printf (text, job->state < INF_JOB_DONE ? ", %s so far" : ", for %s", spent);
+  g_autofree char *safe = inf_text_make_safe (text->str);
+  inf_terminal_print (safe);
+  inf_terminal_print ("\n");
+}
+
+static char *
+abbreviate_home (const char *path)
+{
+  const char *below = *path ? inf_path_get_below (path, g_get_home_dir ()) : NULL;
+
+  return below ? g_build_filename ("~", below, NULL) : g_strdup (path);
+}
+
+static char *
+format_cpu (const InfJobView *job)
+{
+  g_autofree char *time = inf_quantity_format_duration ((gint64)MIN (job->cpu_us, G_MAXINT64));
+
+  if (job->cpu_us == 0 || job->reserved_cpu_us == 0)
+    return job->cpu_us > 0 ? g_steal_pointer (&time) : NULL;
+  double percent = 100.0 * job->cpu_us / job->reserved_cpu_us;
+  if (job->n_cores == 0)
+    return g_strdup_printf ("%s, %.0f%% of the reserved cores", time, percent);
+  return g_strdup_printf ("%s, %.0f%% of %u core%s", time, percent, job->n_cores,
+                          job->n_cores == 1 ? "" : "s");
+}
+
+static char *
+format_memory (const InfJobView *job)
+{
+  g_autofree char *peak = inf_quantity_format_size (job->peak_memory_bytes);
+  g_autofree char *limit = inf_quantity_format_size (job->memory_limit_bytes);
+
+  if (job->peak_memory_bytes == 0)
+    return NULL;
+  if (job->memory_limit_bytes == 0)
+    return g_strdup_printf ("%s at most", peak);
+  return g_strdup_printf ("%s at most, of %s%s", peak, limit,
+                          !job->is_array && job->n_nodes > 1 ? " on each host" : "");
+}
+
+static char *
+format_outputs (const InfJobView *job, const InfResultView *result)
+{
+  gboolean is_copied = *job->copied_to && job->delivery == INF_DELIVERY_COMPLETE;
+  g_autofree char *folder = abbreviate_home (is_copied ? job->copied_to : job->result);
+  guint n_files = result->outputs->len;
+  guint64 size_bytes = 0;
+
+  if (n_files == 0)
+    return g_strdup ("none");
+  for (guint i = 0; i < n_files; i++)
+    size_bytes += ((InfOutputFileView *)result->outputs->pdata[i])->size_bytes;
+  g_autofree char *size = inf_quantity_format_size (size_bytes);
+  return g_strdup_printf ("%u file%s, %s, %s %s", n_files, n_files == 1 ? "" : "s", size,
+                          is_copied ? "copied to" : "in", folder);
+}
+
+/* Prints and frees @value, which may be NULL or empty. */
+static void
+print_field (const char *label, char *value)
+{
+  g_autofree char *safe = inf_text_make_safe (value ?: "");
+  g_autofree char *line = g_strdup_printf ("%-10s%s\n", label, safe);
+
+  if (*safe)
+    inf_terminal_print (line);
+  g_free (value);
+}
+
+/* Prints what the job ran and used. Its warnings, its other properties, the hosts of all its
+ * attempts and its steps follow. @result may be %NULL. */
 void
-inf_job_report_details (const InfJobView *job)
+inf_job_report_details (const InfJobView *job, const InfResultView *result)
 {
   g_auto (GStrv) warnings = g_strsplit (job->notice, "\n", -1);
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
+  g_autoptr (GVariant) row = g_variant_ref_sink (inf_record_to_variant (&inf_job_view_type, job));
 
+  print_headline (job);
+  print_field ("Reason:", format_reason (job));
+  print_field ("Tasks:", job->is_array ? inf_array_report_progress (job) : NULL);
+  print_field ("Command:", g_strdup (*job->command ? job->command : job->program));
+  print_field ("Folder:", abbreviate_home (job->folder));
+  print_field ("CPU:", format_cpu (job));
+  print_field ("Memory:", format_memory (job));
+  print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
   /* Each warning may end with a command to paste, so it gets a line of its own. */
   for (guint i = 0; warnings[i]; i++)
     {
@@ -497,8 +580,10 @@ inf_job_report_details (const InfJobView *job)
       if (!g_ptr_array_find_with_equal_func (job->usage, cost->host, has_name, NULL))
         inf_record_list_add (hosts, &inf_usage_view_type, &earlier);
     }
-  inf_list_print_section (step_columns, job->steps);
+  inf_terminal_print ("\n");
+  inf_list_print_record (detail_columns, row);
   inf_list_print_section (host_columns, hosts);
+  inf_list_print_section (step_columns, job->steps);
 }
 
 /* Returns: (transfer full): a text such as "3 files (1.2 KiB)" */
@@ -545,42 +630,10 @@ print_far_hosts (const InfPlanView *plan)
 }
 
 static void
-print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStart start)
+print_plan_warnings (const InfPlanView *plan)
 {
-  gboolean is_dry_run = start == INF_JOB_START_DRY_RUN;
-  const char *verb = is_dry_run                   ? "Would run"
-                     : start == INF_JOB_START_RUN ? "Running"
-                     : start == INF_JOB_START_SUBMIT_AFTER
-                         ? "Queued until its dependencies are met. It could then run"
-                         : "Queued to run";
-  g_autofree char *reason
-      = is_dry_run ? inf_job_report_explain_plan (plan) : g_strdup (plan->reason);
-  g_autofree char *description = software ? describe_software (software) : NULL;
-  g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
-  g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
-  g_autofree char *text = plan->is_possible
-                              ? format_plan (plan, safe, verb)
-                              : g_strconcat (is_dry_run ? "The job cannot start now"
-                                             : inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS)
-                                                 ? "Waiting for credits"
-                                                 : "Waiting for hosts",
-                                             ": ", reason, NULL);
-  g_autofree char *inputs = plan->n_input_files ? inf_job_report_describe_inputs (plan) : NULL;
-  g_autofree char *most = format_credits (plan->worst_case);
-
-  inf_terminal_message ("%s. Time limit: %s%s%s%s%s.", text, limit,
-                        plan->n_tasks > 0 ? " per task" : "", inputs ? ". Sends " : "",
-                        inputs ?: "", inputs && plan->n_tasks > 0 ? " to all tasks" : "");
-  if (!plan->is_possible)
-    inf_terminal_message ("Price: at most %s %s in total.", most, inf_credits_get_unit (most));
   if (plan->prepaid_us > 0 && plan->n_tasks == 0)
     print_prepayment (plan);
-  if (!plan->is_possible && software)
-    inf_terminal_message ("Software: %s.", safe);
-  if (plan->is_busy)
-    inf_terminal_message (plan->n_tasks > 0
-                              ? "The hosts are busy, so the job waits."
-                              : "These hosts are busy, so the job waits and may get others.");
   if (plan->far_hosts && plan->far_hosts[0])
     print_far_hosts (plan);
   if (plan->has_separate_folders)
@@ -600,61 +653,92 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStar
     }
 }
 
-/**
- * inf_job_report_start:
- * @plan: (nullable): %NULL prints only the warnings
- * @software: (nullable): %NULL omits the software
- *
- * Prints a job's plan, and the warnings about its software.
- */
 void
-inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software, InfJobStart start)
+inf_job_report_software_warnings (const InfSoftwareView *software)
 {
-  if (plan)
-    print_plan (plan, software, start);
-  for (guint i = 0; software && software->warnings[i]; i++)
+  for (guint i = 0; software->warnings[i]; i++)
     {
       g_autofree char *safe = inf_text_make_safe (software->warnings[i]);
       inf_terminal_message ("Warning: %s", safe);
     }
 }
 
+/* Prints all of @plan, including its limits. @software may be %NULL. */
+void
+inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software)
+{
+  g_autofree char *text
+      = plan->is_possible ? format_plan (plan, TRUE) : inf_job_report_explain_plan (plan);
+  g_autofree char *most = format_credits (plan->worst_case);
+  g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
+  g_autofree char *inputs = inf_job_report_describe_inputs (plan);
+  g_autofree char *description = software ? describe_software (software) : NULL;
+  g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
+  gboolean is_array = plan->n_tasks > 0;
+
+  if (plan->is_possible)
+    inf_terminal_message ("Would run %s%s%s.", is_array ? "" : "on ", text,
+                          plan->is_busy ? ", when other jobs end" : "");
+  else
+    inf_terminal_message ("The job cannot start now: %s.", text);
+  inf_terminal_message ("Time limit: %s%s. It costs at most %s in total.", limit,
+                        is_array ? " per task" : "", most);
+  if (plan->n_input_files > 0)
+    inf_terminal_message ("Sends %s%s.", inputs, is_array ? " to all tasks" : "");
+  if (software)
+    inf_terminal_message ("Software: %s.", safe);
+  print_plan_warnings (plan);
+}
+
 /* Prints @plan with the hosts that @job actually got. */
 void
-inf_job_report_running (const InfPlanView *plan, const InfJobView *job, gboolean shows_software)
+inf_job_report_running (const InfPlanView *plan, const InfJobView *job)
 {
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   InfPlanView actual = *plan;
+  guint64 price = 0;
 
   for (guint i = 0; i < job->usage->len; i++)
     {
       const InfUsageView *host = job->usage->pdata[i];
       inf_record_list_add (hosts, &inf_plan_host_view_type,
                            &(InfPlanHostView){ host->name, host->slots, host->price });
+      if (!g_uint64_checked_add (&price, price, host->price))
+        price = G_MAXUINT64;
     }
   actual.hosts = job->is_array && plan->is_possible ? plan->hosts : hosts;
+  actual.price = job->is_array ? plan->price : price;
   actual.worst_case = job->worst_case;
   actual.is_possible = TRUE;
   actual.is_busy = FALSE;
   actual.has_separate_folders &= actual.hosts->len > 1;
-  print_plan (&actual, shows_software && job->has_software ? &job->software : NULL,
-              INF_JOB_START_RUN);
+  g_autofree char *text = format_plan (&actual, FALSE);
+  inf_terminal_message ("Running %s%s.", plan->n_tasks > 0 ? "" : "on ", text);
+  print_plan_warnings (&actual);
 }
 
-/* Prints the names by which commands find a job that was just submitted. */
+/* Prints the name and the plan of a job that was just submitted, and how to follow it. */
 void
-inf_job_report_submitted (const InfJobView *job)
+inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboolean has_dependencies)
 {
   g_autofree char *name = inf_text_make_safe (job->name);
-
-  if (*job->slurm_job_id)
-    inf_terminal_message ("Submitted job %s with id %s and SLURM_JOB_ID %s.", name, job->id,
-                          job->slurm_job_id);
-  else
-    inf_terminal_message ("Submitted job %s with id %s.", name, job->id);
   g_autofree char *reason = inf_text_make_safe (job->reason);
+  g_autofree char *text = format_plan (plan, FALSE), *rate = format_rate (plan);
+
+  if (!plan->is_possible)
+    inf_terminal_message (
+        "Submitted %s. Waiting for %s: %s.", name,
+        inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS) ? "credits" : "hosts", plan->reason);
+  else if (has_dependencies || plan->is_busy)
+    inf_terminal_message ("Submitted %s to run after %s%s %s.", name,
+                          has_dependencies ? "its dependencies" : "other jobs",
+                          plan->n_tasks > 0 ? ":" : ",", plan->n_tasks > 0 ? text : rate);
+  else
+    inf_terminal_message ("Submitted %s %s %s.", name, plan->n_tasks > 0 ? "with" : "to", text);
+  print_plan_warnings (plan);
   if (inf_cause_is (job->cause, INF_CAUSE_DEPENDENCY_FAILED))
     inf_terminal_message ("Warning: %s.", reason);
+  inf_terminal_message ("Follow it with 'infinity job log -f'.");
 }
 
 /* Prints @job as JSON. */

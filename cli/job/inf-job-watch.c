@@ -162,7 +162,7 @@ report_start (InfJobWatch *watch, const InfJobView *job)
   if (!watch->plan || (job->state != INF_JOB_LAUNCHING && job->started_unix == 0))
     return;
   prepare_message (watch);
-  inf_job_report_running (watch->plan, job, (watch->flags & INF_JOB_WATCH_SOFTWARE) != 0);
+  inf_job_report_running (watch->plan, job);
   g_clear_pointer (&watch->plan, inf_record_unref);
 }
 
@@ -620,13 +620,20 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
   if (watch->flags & INF_JOB_WATCH_CANCEL)
     inf_job_report_skipped (info);
   if (watch->flags & INF_JOB_WATCH_SOFTWARE && info->has_software)
-    inf_job_report_start (NULL, &info->software, INF_JOB_START_RUN);
+    inf_job_report_software_warnings (&info->software);
   if (watch->output)
     watch->reader = inf_log_reader_new (watch->jobs, watch->id);
   /* No D-Bus signal announces the output that was written before this client connected. */
   read_log (watch);
   take_job (watch, info);
   return TRUE;
+}
+
+/* See inf_log_reader_set_tail(). @watch must have a job, and print its log. */
+void
+inf_job_watch_set_tail (InfJobWatch *watch, int n_lines)
+{
+  inf_log_reader_set_tail (watch->reader, n_lines);
 }
 
 /**

@@ -15,7 +15,7 @@
  * @INF_JOB_WATCH_LOG_TO_MESSAGES: print the program's standard output on standard error
  * @INF_JOB_WATCH_PROGRESS: report retries and waiting on standard error, and show a status line if
  *   that is a terminal
- * @INF_JOB_WATCH_SOFTWARE: name the job's software in its plan, and print the warnings about it
+ * @INF_JOB_WATCH_SOFTWARE: print the warnings about the job's software
  * @INF_JOB_WATCH_CANCEL: cancel the job when this process receives a termination signal
  */
 typedef enum
@@ -36,6 +36,7 @@ void inf_job_watch_free (InfJobWatch *watch);
 gboolean inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanView *plan,
                                InfRunInput *input, GError **error);
 gboolean inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error);
+void inf_job_watch_set_tail (InfJobWatch *watch, int n_lines);
 
 InfJobView *inf_job_watch_wait (InfJobWatch *watch, GError **error);
 const char *inf_job_watch_get_errors (InfJobWatch *watch);

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <gio/gunixfdlist.h>
+#include <string.h>
 #include <unistd.h>
 
 #define READ_SIZE_BYTES 65536
@@ -12,6 +13,7 @@ struct _InfLogReader
 {
   InfDBusJobs1 *jobs;
   char *job;
+  int n_tail_lines;   /* negative for the whole log, and after the first read */
   GUnixFDList *files; /* the log, and the offsets where its stream switches; NULL at first */
   guint64 offset;
   guint64 n_switches; /* how often the log has switched streams before @offset */
@@ -26,6 +28,7 @@ inf_log_reader_new (InfDBusJobs1 *jobs, const char *job)
 
   reader->jobs = jobs;
   reader->job = g_strdup (job);
+  reader->n_tail_lines = -1;
   return reader;
 }
 
@@ -35,6 +38,32 @@ inf_log_reader_free (InfLogReader *reader)
   g_clear_object (&reader->files);
   g_free (reader->job);
   g_free (reader);
+}
+
+/* Makes a new @reader start at the last @n_lines of the log, unless that is negative. */
+void
+inf_log_reader_set_tail (InfLogReader *reader, int n_lines)
+{
+  reader->n_tail_lines = n_lines;
+}
+
+/* Returns: the offset of the last @n_lines of @log, not counting progress reports */
+gsize
+inf_log_find_tail (const char *log, gsize size_bytes, int n_lines)
+{
+  static const char report[] = "@infinity ";
+  gsize start = size_bytes;
+
+  while (n_lines > 0 && start > 0)
+    {
+      const char *newline = memrchr (log, '\n', start - 1);
+
+      start = newline ? (gsize)(newline + 1 - log) : 0;
+      if (size_bytes - start < strlen (report)
+          || memcmp (log + start, report, strlen (report)) != 0)
+        n_lines--;
+    }
+  return start;
 }
 
 /* Returns: the offset at which the current stream ends, if that is known yet */
@@ -67,6 +96,17 @@ inf_log_reader_next (InfLogReader *reader, gboolean *ret_is_error, GError **erro
     return NULL;
   if (files && g_unix_fd_list_get_length (files) == 2)
     reader->files = g_steal_pointer (&files);
+  if (reader->files && reader->n_tail_lines >= 0)
+    {
+      int fd = g_unix_fd_list_peek_fds (reader->files, NULL)[0];
+      g_autoptr (GMappedFile) log = g_mapped_file_new_from_fd (fd, FALSE, error);
+
+      if (!log)
+        return NULL;
+      reader->offset = inf_log_find_tail (g_mapped_file_get_contents (log),
+                                          g_mapped_file_get_length (log), reader->n_tail_lines);
+    }
+  reader->n_tail_lines = -1;
   if (!reader->files)
     return g_bytes_new (NULL, 0);
 

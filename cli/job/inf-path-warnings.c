@@ -34,25 +34,6 @@ print_unsent (char **unsent)
                           names->str);
 }
 
-/* The command line shows none of this. */
-static void
-print_batch (const InfJobSpec *spec)
-{
-  const InfJobInput *first = spec->inputs->len > 0 ? spec->inputs->pdata[0] : NULL;
-  gboolean sends_dir = first && g_strcmp0 (first->path, spec->working_dir) == 0;
-  g_autofree char *text = g_strdup_printf (
-      "The job script runs %s%s%s, and writes to %s%s%s.",
-      inf_job_spec_is_array (spec) ? "once for each task" : "on the first host",
-      sends_dir ? ", in a copy of " : "", sends_dir ? first->path : "",
-      spec->output_file
-          ?: inf_job_spec_is_array (spec) ? "slurm-%A_%a.out"
-                                          : "slurm-%j.out",
-      spec->internet ? ". It requests internet access to " : "", spec->internet ?: "");
-  g_autofree char *safe = inf_text_make_safe (text);
-
-  inf_terminal_message ("%s", safe);
-}
-
 static void
 print_unsent_variables (const InfJobSpec *spec)
 {
@@ -84,8 +65,10 @@ inf_path_warnings_print (const InfJobSpec *spec, GError **error)
   if (!has_working_dir && !inf_list_options.is_quiet)
     inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "
                           "directory is a system directory or has an unprintable name.");
-  if (spec->is_script && !inf_list_options.is_quiet)
-    print_batch (spec);
+  /* A directive can request this, so the command line may not show it. */
+  g_autofree char *domains = spec->internet ? inf_text_make_safe (spec->internet) : NULL;
+  if (spec->is_script && domains && !inf_list_options.is_quiet)
+    inf_terminal_message ("The job script requests internet access to %s.", domains);
   if (spec->is_script)
     print_unsent_variables (spec);
   if (!unsent[0])

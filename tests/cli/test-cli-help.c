@@ -52,6 +52,22 @@ test_overview_fits_one_screen (void)
 }
 
 static void
+test_brief_help (gconstpointer name)
+{
+  g_autoptr (InfCliRun) brief = inf_cli_run (state_dir, name, "--help", NULL);
+  g_autoptr (InfCliRun) full = inf_cli_run (state_dir, "help", name, NULL);
+
+  g_assert_cmpuint (assert_fits_80_columns (brief->out->str), <=, 50);
+  inf_cli_assert_contains (full->out->str, "--hostfile");
+  for (const char *row = brief->out->str; (row = strstr (row + 1, "\n  -"));)
+    {
+      g_autofree char *option = g_strndup (row + 2, 1 + strcspn (row + 3, " "));
+
+      inf_cli_assert_contains (full->out->str, option);
+    }
+}
+
+static void
 test_every_command_is_reachable (void)
 {
   g_autofree char *overview = inf_help_format_overview ();
@@ -203,6 +219,17 @@ test_suggestions (void)
     { "run --ntask=4 ./a", "did you mean '--ntasks'?" },
     { "run -hots elm ./a", "did you mean '--host'?" },
     { "jobs --col name", "did you mean '--columns'?" },
+    { "squeue -u me", "did you mean 'infinity jobs'?" },
+    { "sbatch job.sh", "did you mean 'infinity submit'?" },
+    { "ps", "did you mean 'infinity jobs'?" },
+    { "top", "did you mean 'infinity jobs --grid'?" },
+    { "nodes", "did you mean 'infinity peers'?" },
+    { "version", "did you mean 'infinity --version'?" },
+    { "daemon status", "did you mean 'infinity status'?" },
+    { "grid revoke", "did you mean 'infinity grid invite --revoke'?" },
+    { "peers show elm", "did you mean 'infinity peers NODE'?" },
+    { "watch a", "did you mean 'infinity dht watch'?" },
+    { "send a elm", "did you mean 'infinity files send'?" },
     { "frobnicate", "unknown command 'frobnicate'\nTry 'infinity --help'" },
     { "grid frobnicate", "unknown command 'grid frobnicate'\nTry 'infinity grid --help'" },
     { "jobs --frobnicate", "unknown option '--frobnicate'\nTry 'infinity jobs --help'" },
@@ -257,6 +284,8 @@ main (int argc, char **argv)
   g_test_add_func ("/cli/help/group-lists-subcommands", test_group_lists_subcommands);
   g_test_add_func ("/cli/help/options-have-defaults", test_options_have_defaults);
   g_test_add_func ("/cli/help/examples-parse", test_examples_parse);
+  g_test_add_data_func ("/cli/help/brief-run", "run", test_brief_help);
+  g_test_add_data_func ("/cli/help/brief-submit", "submit", test_brief_help);
   g_test_add_func ("/cli/help/suggestions", test_suggestions);
   g_test_add_func ("/cli/help/every-task", test_help_for_every_task);
   status = g_test_run ();

@@ -69,16 +69,11 @@ test_peers (Fixture *fixture, gconstpointer data)
   add_peers (fixture->fake);
   run = inf_cli_run (fixture->dir, "peers", NULL);
   g_assert_cmpint (run->status, ==, 0);
-  g_assert_cmpstr (run->out->str, ==,
-                   "NAME        ADDRESS        CORES    MEMORY  FREE  LOAD  PRICE  STATE     RTT  "
-                   "LOSS  LAST SEEN  VERSION  "
-                   "NEIGHBORS\n"
-                   "oak         10.0.0.1:7848      8  16.0 GiB   6/8  1.25  0.002  self        -   "
-                   "  -          -  0.9.0+a  "
-                   "elm\\x1b[2J\n"
-                   "elm\\x1b[2J  10.0.0.2:7848      2   2.0 GiB   0/2  0.00    1.5  alive  0.4 ms  "
-                   "1.5%   900.0 ms  0.9.0+b  "
-                   "oak, unknownpee\n");
+  g_assert_cmpstr (
+      run->out->str, ==,
+      "NAME        ADDRESS        CORES    MEMORY  FREE  PRICE  STATE     RTT  NEIGHBORS\n"
+      "oak         10.0.0.1:7848      8  16.0 GiB   6/8  0.002  self        -  elm\\x1b[2J\n"
+      "elm\\x1b[2J  10.0.0.2:7848      2   2.0 GiB   0/2    1.5  alive  0.4 ms  oak, unknownpee\n");
   g_assert_cmpstr (run->err->str, ==, "");
 }
 
@@ -247,10 +242,9 @@ test_jobs (Fixture *fixture, gconstpointer data)
                             " 'started-unix': <@x 1000000>, 'finished-unix': <@x 4200000>}]"));
   active = inf_cli_run (fixture->dir, "jobs", NULL);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "ListRange “active” 0"));
-  g_assert_cmpstr (
-      active->out->str, ==,
-      "ID          NAME   PROGRAM  STATE   PROGRESS  ELAPSED  HOSTS     SPENT  REASON\n"
-      "jobid23456  sum-1  taskadd  failed       25%    3.2 s  oak, elm    1.5  oak died\n");
+  g_assert_cmpstr (active->out->str, ==,
+                   "NAME   STATE   PROGRESS   TIME  HOSTS     NOTE\n"
+                   "sum-1  failed       25%  3.2 s  oak, elm  oak died\n");
   all = inf_cli_run (fixture->dir, "jobs", "-a", "--quiet", NULL);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "ListRange “” 0"));
   g_assert_cmpstr (all->out->str, ==, "jobid2345678\n");
@@ -272,10 +266,18 @@ test_job_show (Fixture *fixture, gconstpointer data)
   inf_fake_node_set_state (
       fixture->fake, "done",
       "'summary': <'sum is 3'>, 'exit-status': <0>, 'answer': <'3'>,"
+      " 'command': <'./heat 2000'>, 'folder': <'/srv/heat'>, 'cores': <@u 8>,"
+      " 'cpu-us': <@t 15000000>, 'reserved-cpu-us': <@t 16000000>,"
+      " 'peak-memory-bytes': <@t 1048576>, 'memory-limit-bytes': <@t 8589934592>,"
       " 'answer-label': <'Sum'>, 'usage': <[{'name': <'oak'>, 'slots': <@u 2>,"
       " 'cpu-milli': <@x 1900>, 'memory-used': <@x -1>, 'spent': <@t 1000000>}]>");
   text = inf_cli_run (fixture->dir, "job", "show", "sum-1", NULL);
   g_assert_cmpint (text->status, ==, 0);
+  inf_cli_assert_contains (text->out->str, "sum-1: done in 2.0 s on oak and elm, for 1.5 credits\n"
+                                           "Command:  ./heat 2000\n"
+                                           "Folder:   /srv/heat\n"
+                                           "CPU:      15.0 s, 94% of 8 cores\n"
+                                           "Memory:   1.0 MiB at most, of 8.0 GiB on each host\n");
   inf_cli_assert_contains (text->out->str, "Summary:      sum is 3\n");
   inf_cli_assert_contains (text->out->str, "Exit status:  0\n");
   inf_cli_assert_contains (text->out->str, "running  2023-11-14 22:13:21     1.5 s\n");

@@ -55,8 +55,7 @@ test_success (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->out->str, ==, "adding\nsum is 3\n");
   g_assert_cmpstr (run->err->str, ==,
-                   "Running on oak (2 slots), elm (1 slot) for 0.004 credits per second, at most "
-                   "14.4 in total. Time limit: 1 hour.\n"
+                   "Running on oak and elm, at 0.004 credits per second.\n"
                    "Job sum-1 finished after 2.0 s and cost 1.5 credits. Output files are in "
                    "/out/sum-1\n");
   spec = g_variant_print (fixture->fake->spec, FALSE);
@@ -125,16 +124,12 @@ test_reports_software (Fixture *fixture, gconstpointer data)
 {
   fixture->fake->on_submitted = finish_with_software;
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", "true", NULL);
-  inf_cli_assert_contains (
-      run->err->str,
-      "(1 slot) with lammps (2.0 KiB).\nPrice: 0.004 credits per second, at most 14.4 in "
-      "total. Time limit: 1 hour.\n");
   inf_cli_assert_contains (run->err->str, "Warning: no libx.so\n");
   g_autoptr (InfCliRun) quiet = inf_cli_run (fixture->dir, "submit", "-q", "true", NULL);
   g_assert_cmpstr (quiet->err->str, ==, "Warning: no libx.so\n");
   g_autoptr (InfCliRun) task = inf_cli_run (fixture->dir, "run", "taskadd", NULL);
   g_assert_cmpint (task->status, ==, 0);
-  g_assert_null (strstr (task->err->str, "lammps"));
+  g_assert_null (strstr (task->err->str, "libx"));
 }
 
 static void
@@ -147,6 +142,7 @@ test_dry_run (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (run->out->str, "\nPATH=/usr/bin\n");
   inf_cli_assert_contains (run->out->str, "\n/data/in.melt ");
   inf_cli_assert_contains (run->err->str, "Would run on oak");
+  inf_cli_assert_contains (run->err->str, "at most 14.4 credits in total.\nSoftware: lammps");
   g_assert_false (inf_fake_node_was_called (fixture->fake, "Submit"));
 }
 
@@ -342,7 +338,7 @@ test_impossible_plan (Fixture *fixture, gconstpointer data)
   fixture->fake->on_submitted = run_to_the_end;
   waiting = inf_cli_run (fixture->dir, "run", "--wait", "true", NULL);
   g_assert_cmpint (waiting->status, ==, 0);
-  inf_cli_assert_contains (waiting->err->str, "Running on oak (2 slots), elm");
+  inf_cli_assert_contains (waiting->err->str, "Running on oak and elm");
 }
 
 static void

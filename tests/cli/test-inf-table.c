@@ -77,18 +77,38 @@ test_unknown_column_error (void)
 }
 
 static void
-test_cuts_text_to_the_width (void)
+test_fits_the_width (void)
 {
+  static const InfColumn ranked[] = {
+    { "name", "NAME", INF_CELL_TEXT },
+    { "id", "ID", INF_CELL_ID, .rank = 2 },
+    { "hosts", "HOSTS", INF_CELL_NODES, .rank = 1 },
+    { "note", "NOTE", INF_CELL_NOTE },
+    { NULL },
+  };
+  static const struct
+  {
+    gsize width;
+    const char *selection;
+    const char *row;
+  } cases[] = {
+    { 80, NULL, "a-rather-long-name  abcdefghij  hornbeam, elm, ash  waiting for hosts\n" },
+    { 55, NULL, "a-rather-long-name  hornbeam, elm +1  waiting for hosts\n" },
+    { 48, NULL, "a-rather-long-name  3 nodes    waiting for hosts\n" },
+    { 32, NULL, "a-rather-long-name  waiting for…\n" },
+    { 10, "name,id", "a-rather-long-name  abcdefghij\n" },
+  };
   g_autoptr (GVariant) rows
-      = make_rows ("[{'name': <'a name that is quite long'>, 'number': <@u 7>, 'id': <'abc'>,"
-                   "  'words': <['one', 'two', 'three', 'four', 'five']>}]");
-  g_autofree char *table = inf_table_render (columns, rows, NULL, 40, NULL);
-  g_auto (GStrv) lines = g_strsplit (table, "\n", -1);
+      = make_rows ("[{'name': <'a-rather-long-name'>, 'id': <'abcdefghijk'>,"
+                   " 'hosts': <['hornbeam', 'elm', 'ash']>, 'note': <'waiting for hosts'>}]");
 
-  g_assert_cmpuint (g_strv_length (lines), ==, 3);
-  g_assert_cmpint (g_utf8_strlen (lines[1], -1), <=, 40);
-  g_assert_nonnull (strstr (lines[1], "…"));
-  g_assert_nonnull (strstr (lines[1], "abc"));
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *table
+          = inf_table_render (ranked, rows, cases[i].selection, cases[i].width, NULL);
+
+      g_assert_cmpstr (strchr (table, '\n') + 1, ==, cases[i].row);
+    }
 }
 
 static void
@@ -144,7 +164,7 @@ main (int argc, char **argv)
   g_test_add_func ("/table/aligns", test_aligns);
   g_test_add_func ("/table/selects-columns", test_selects_columns);
   g_test_add_func ("/table/unknown-column-error", test_unknown_column_error);
-  g_test_add_func ("/table/cuts-text-to-the-width", test_cuts_text_to_the_width);
+  g_test_add_func ("/table/fits-the-width", test_fits_the_width);
   g_test_add_func ("/table/survives-missing-and-wrong-values",
                    test_survives_missing_and_wrong_values);
   g_test_add_func ("/table/makes-cells-safe", test_makes_cells_safe);

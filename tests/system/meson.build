@@ -239,6 +239,8 @@ foreach group : ['basics', 'tasks', 'sharing', 'hosts']
 endforeach
 test('grid-secrets', find_program('test-secrets.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-terminal', find_program('test-terminal.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-array-faults', find_program('test-array-faults.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 2)
 test('grid-array-software', software_test, args: [meson.project_build_root(), 'array_retries', 'array_sweep'],

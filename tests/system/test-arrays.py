@@ -167,7 +167,8 @@ def one_row_and_one_bill(grid):
     lists = ["jobs --all", "results", "credits history"]
     grid.await_settled()
     lengths, balance = [len(grid.query(name)) for name in lists], grid.query("credits")["balance"]
-    printed = grid.type("infinity run --name billed --time-limit 10s --array 1-8 sleep 0.0{} 2>&1")
+    options = "--name billed --time-limit 10s --array 1-8 sleep 0.0{}"
+    printed = grid.type(f"infinity run --dry-run {options} 2>&1; infinity run {options}")
     grid.await_settled()
     job = grid.query("job show billed-1")
     expect([len(grid.query(name)) - 1 for name in lists], lengths)
@@ -309,7 +310,7 @@ def hosts_join(grid):
     check_outputs(grid, "wide-1", numbers(1, 24))
     expect(set(grid.tasks("wide-1", "host")), {"oak", "elm", "ash", "fir"})
     printed = grid.type("infinity submit --array 1 true 2>&1")
-    assert "Price: at most" in printed and "Keep it on" not in printed, printed
+    assert "per second" in printed and "Keep it on" not in printed, printed
     for host in "oak", "fir":
         grid.set_hosting(host, False)
 

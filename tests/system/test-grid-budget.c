@@ -30,12 +30,13 @@ test_long_script_starts (void)
 
   grid_write_script (grid, "long", "#SBATCH -N 3 --exclusive --time=4-00:00:00\nsleep 600");
   grid_assert_prints (grid, "infinity submit --name long --separate-folders ./long",
-                      "*at most 4,147,740 in total*The job is paid for * (until *");
+                      "*3 credits per second*The job is paid for * (until *");
   grid_await_state (grid, "oak", "long-1", "running");
   g_assert_cmpint (get_number ("long-1", "worst-case"), ==, 4147740 * CREDIT);
   g_assert_cmpint (ABS (3 * get_number ("long-1", "prepaid-us") - half), <, CREDIT);
   grid_assert_prints (grid, "infinity job show long-1", "*Paid until: *");
-  grid_assert_prints (grid, "infinity job extend long-1 4d", "*at most 8,295,480 credits*");
+  grid_assert_prints (grid, "infinity job extend long-1 4d; infinity job show",
+                      "*Max. cost: * 8,295,480\n*");
   g_assert_cmpint (grid_credits (grid, "oak", "escrowed"), <=, half);
   grid_must (grid, "oak", "job", "cancel", "long-1", NULL);
 }
@@ -46,8 +47,8 @@ test_printed_price_binds (void)
   grid_set_hosting (grid, "elm", FALSE);
   grid_assert_prints (grid,
                       "infinity submit --name bound --host elm --slots all --retries 0 "
-                      "--no-software /bin/true",
-                      "*at most 3,600 credits in total*");
+                      "--no-software /bin/true; infinity job show",
+                      "*Max. cost: * 3,600\n*");
   set_price ("elm", 5);
   grid_set_hosting (grid, "elm", TRUE);
   grid_await_cause (grid, "bound-1", "above-max-cost", "needed", 18000 * CREDIT);
@@ -56,7 +57,8 @@ test_printed_price_binds (void)
   grid_await_peer_state (grid, "oak", "elm", "alive");
   grid_assert_prints (grid, "await 'infinity job show bound-1 | grep -q \"job retry bound-1\"'",
                       "");
-  grid_assert_prints (grid, "infinity job retry bound-1", "*at most 18,000 *");
+  grid_assert_prints (grid, "infinity job retry bound-1; infinity job show",
+                      "*Max. cost: * 18,000\n*");
   g_assert_cmpint (grid_wait (grid, "oak", "bound-1"), ==, 0);
   set_price ("elm", 1);
 }

@@ -15,8 +15,7 @@ test_tasks_use_their_input (void)
   grid_assert_prints (
       grid, "seq 5 >five; infinity run --input five --to sent taskmult && cat sent/product.txt",
       "*\n120\n");
-  grid_assert_prints (grid, "infinity run taskadd",
-                      "*Time limit: 1 hour.\n*added 1000000 random integers*");
+  grid_assert_prints (grid, "infinity run taskadd", "*Running on *added 1000000 random integers*");
   grid_assert_prints (grid, "true | infinity run taskadd; echo $?",
                       "*standard input, line 1: *\n65\n");
 }

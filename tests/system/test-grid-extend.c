@@ -58,9 +58,9 @@ test_all_or_nothing (void)
 {
   g_autofree char *job = start_on_both ();
 
-  grid_assert_prints (grid, "infinity job extend melt-1 4h 2>&1",
-                      "*Extended job melt-1 by 4 hours. Its time limit is now 5 hours. It costs at "
-                      "most 37,800 credits in total.*");
+  grid_assert_prints (
+      grid, "infinity job extend melt-1 4h 2>&1; infinity job show melt-1",
+      "*Extended job melt-1 by 4 hours. Its time limit is now 5 hours.*Max. cost: * 37,800\n*");
   assert_hours (job, 5);
 
   grid_must (grid, "ash", "host", "set", "--max-time", "6h", NULL);

@@ -203,7 +203,7 @@ test_the_project_folder_is_implied (void)
 {
   grid_assert_prints (grid,
                       "mkdir build; job 'cat in >out'; mv job build/sim; echo 1 >in;"
-                      "infinity run build/sim >log; cat out",
+                      "infinity run --dry-run build/sim >log; infinity run build/sim >log; cat out",
                       "*Sends 3 files (24 B).*\n1\n");
   grid_assert_prints (grid, "echo 2 >in; infinity run -q sh build/sim; cat out", "*2\n");
   grid_assert_prints (grid, "infinity run -q ls; infinity run -q -i in sh -c 'ls; : >x' in; ls",

@@ -27,11 +27,9 @@ test_mpirun (void)
 static void
 test_job_is_found_by_slurm_id (void)
 {
-  assert_prints (
-      "id=$(infinity submit --name id job.sh 2>&1 |\n"
-      "  sed -n 's/^Submitted job id-1 with id .* and SLURM_JOB_ID \\([0-9]*\\).$/\\1/p')\n"
-      "wait_for $id; grep together trial-$id.out; infinity job show $id | grep -c $id",
-      "together: 4\n1\n");
+  assert_prints ("id=$(infinity submit --parsable --name id job.sh 2>/dev/null)\n"
+                 "wait_for $id; grep together trial-$id.out; infinity job show $id | grep -c $id",
+                 "together: 4\n1\n");
 }
 
 static void
@@ -75,7 +73,7 @@ test_run_and_options (void)
 {
   assert_prints (
       "job 'echo once $1; ./ranks; mpirun ./ranks; exit 3'; infinity run -n 2 ./job a; echo $?",
-      "*on the first host, in a copy of /tmp/*once a\ntogether: 1\n*together: 2\n*\n3\n");
+      "*once a\ntogether: 1\n*together: 2\n*\n3\n");
   assert_prints ("infinity run -q -n 1 -o none --name one job.sh >/dev/null 2>&1\n"
                  "cat trial-*.out; infinity jobs --all | grep -c one-1",
                  "*together: 1\n*\n1\n");

@@ -47,7 +47,7 @@ test_overpriced_host_is_skipped (void)
 {
   grid_set (grid, "ash", "--price", "11", "price", 11 * CREDIT);
   grid_assert_prints (grid, "infinity run --exclude oak taskadd -g 5 2>&1",
-                      "*on elm *Skipping ash: over ten times*");
+                      "*on elm, *Skipping ash: over ten times*");
   grid_set_hosting (grid, "elm", FALSE);
   grid_refused (grid, JOB_REFUSED, "usual price); try --max-price 11", "oak", "run", "--host",
                 "ash", "true", NULL);

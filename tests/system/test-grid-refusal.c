@@ -75,7 +75,7 @@ test_waits_while_busy (gconstpointer option)
   grid_must (grid, "elm", "job", "cancel", job, NULL);
   grid_assert_prints (grid,
                       "await 'grep -q ^status /tmp/run'; cat /tmp/run; grep -c added /tmp/run",
-                      "Waiting for hosts: " BUSY ".\nRunning on elm *status 0\n1\n");
+                      "Waiting for hosts: " BUSY ".\nRunning on elm, *status 0\n1\n");
   grid_await_clean (grid);
 }
 
@@ -110,7 +110,7 @@ test_all_slots_after_another_job (void)
     {
       grid_must (grid, grid_host (grid, i), "run", "/bin/sleep", "1", NULL);
       grid_assert_prints (grid, "infinity run --no-wait --slots all /bin/echo rank",
-                          "Running on elm (2 slots)*\nrank\nrank\n*");
+                          "Running on elm, *\nrank\nrank\n*");
     }
 }
 

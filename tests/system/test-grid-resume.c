@@ -164,7 +164,7 @@ test_ended_jobs (void)
       grid,
       "infinity job retry count-1; await 'infinity job log count-1 | grep -q \"ready 2\"'\n"
       "infinity job retry count-1; infinity job cancel count-1",
-      "Retrying job count-1. It costs at most *still active*Cancelled job count-1.*");
+      "Retrying job count-1.*still active*Cancelled job count-1.*");
   grid_assert_prints (grid,
                       "echo mine >edited; infinity job retry count-1; infinity job wait count-1\n"
                       "echo files; cat state notes edited edited.count-1",

@@ -204,7 +204,7 @@ def locale(case):
     """The job writes a decimal comma, but Infinity's English messages don't."""
     case.type("mkdir ~/locales; localedef -i de_DE -f ISO-8859-1 ~/locales/de_DE")
     printed = case.type("LOCPATH=~/locales LC_ALL=de_DE infinity run -n 1 printf '%.1f\\n' 1 2>&1")
-    assert "\n1,0\n" in printed and re.search(r"\(\d+\.\d.MiB\)", printed), printed
+    assert "\n1,0\n" in printed and re.search(r"after \d+\.\d m?s", printed), printed
 
 
 def retries(case):

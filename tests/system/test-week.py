@@ -14,7 +14,6 @@ import contextlib
 import hashlib
 import json
 import pathlib
-import re
 import struct
 import sys
 
@@ -112,10 +111,9 @@ class Week(Lab):
     def submit(self, node, name, hours, limit_h, lines=""):
         steps = hours // STEP_H
         script = f"#!/bin/sh\n#SBATCH -J {name} --time={limit_h}:00:00\n{lines}\nsteps={steps}{SIMULATE}"
-        printed = self.type(node, f"mkdir {name}; cd {name}; cat >job.sh <<'END'\n{script}END\n"
-                                  "infinity submit job.sh 2>&1")
-        max_cost = float(re.search(r"at most ([\d,.]+)", printed)[1].replace(",", ""))
-        self.jobs[name] = Job(node, self.query(node, f"job show {name}-1")["id"], steps, round(max_cost * CREDIT))
+        self.type(node, f"mkdir {name}; cd {name}; cat >job.sh <<'END'\n{script}END\ninfinity submit job.sh")
+        view = self.query(node, f"job show {name}-1")
+        self.jobs[name] = Job(node, view["id"], steps, view["worst-case"])
 
     def views(self):
         """Returns the jobs of the submitters that are online. None may have failed or cost too much."""
