@@ -39,6 +39,7 @@ typedef struct
   struct stat existing;      /* file at the destination; st_mode is 0 if none */
   InfExportFacts facts;
   InfExportDecision decision;
+  gboolean replaces_output; /* the replaced input is an unchanged output of an earlier job */
 } Item;
 
 typedef struct
@@ -390,6 +391,9 @@ back_up_inputs (Export *export, GPtrArray *items, GError **error)
 
       if (item->decision.note != INF_EXPORT_REPLACED)
         continue;
+      g_autofree char *old
+          = g_build_filename (export->real_directory, item->output.entry.path, NULL);
+      item->replaces_output = inf_provenance_is_delivered (export->provenance, old);
       g_autofree char *path = g_build_filename (INF_RESULTS_BACKUP, item->output.entry.path, NULL);
       InfTreeEntry *backup = inf_tree_add (backups, &(InfTreeEntry){ .path = path });
       backup->object = item->input->object;
@@ -929,9 +933,12 @@ run_export (Export *export, GError **error)
   for (guint i = 0; i < items->len; i++)
     {
       const Item *item = items->pdata[i];
-      g_ptr_array_add (report->paths[item->decision.note], g_strdup (item->output.entry.path));
+      gboolean is_expected = item->replaces_output && item->decision.note == INF_EXPORT_REPLACED;
+      InfExportNote note = is_expected ? INF_EXPORT_NO_NOTE : item->decision.note;
+
+      g_ptr_array_add (report->paths[note], g_strdup (item->output.entry.path));
       if (export->is_merge)
-        note_export (export->manifest->outputs->pdata[i], item->decision.note);
+        note_export (export->manifest->outputs->pdata[i], note);
     }
   return TRUE;
 }

@@ -55,10 +55,11 @@ test_second_run (void)
       grid,
       "job 'mkdir -p __pycache__; echo $$ $(date +%N) | tee __pycache__/a.pyc >b.pyc\n"
       "echo step >>state; echo same >same'; echo start >state\n"
-      "infinity run -q -i . --to . ./job >/dev/null 2>&1 &&\n"
-      "infinity run -q --name second -i . --to . ./job; echo $?; cat state; echo\n"
+      "infinity run -q -i . --to . ./job 2>&1 | grep -c 'replaced in .*: state'\n"
+      "infinity run -q --name second -i . --to . ./job >/tmp/second.log 2>&1; echo $?\n"
+      "grep -c replaced /tmp/second.log; cat state; echo\n"
       "cat $INFINITY_HOME/results/second-1/replaced-inputs/state",
-      "*replaced in *: state. *\n0\nstart\nstep\nstep\n\nstart\nstep\n");
+      "1\n0\n0\nstart\nstep\nstep\n\nstart\nstep\n");
 }
 
 static void
