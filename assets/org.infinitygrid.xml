@@ -504,11 +504,12 @@
       <arg name="job" type="s" direction="in"/>
       <arg name="files" type="ah" direction="out"/>
     </method>
-    <!-- Lists the files of a running job: name, size in bytes and host. Returns at most
-         20,000 per host. -->
+    <!-- Lists the files of a running job: name, size in bytes, host and modification time in
+         microseconds. Returns at most 20,000 per host. For an array, lists the output files that
+         have been copied back so far, without a host. -->
     <method name="ListFiles">
       <arg name="job" type="s" direction="in"/>
-      <arg name="files" type="a(sts)" direction="out"/>
+      <arg name="files" type="a(stsx)" direction="out"/>
     </method>
     <!-- Returns up to 1 MiB of such a file, starting at OFFSET. Empty DATA means the current
          end of the file. A HOST of "" selects the first host that has it. -->

@@ -172,7 +172,7 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
   InfClientWindow *self = g_object_new (INF_TYPE_CLIENT_WINDOW, "application", application, NULL);
 
   self->model = g_object_ref (model);
-  inf_client_submit_set_model (self->submit, model);
+  inf_client_submit_set_model (self->submit, model, settings);
   inf_client_jobs_set_model (self->jobs, model);
   inf_client_credits_set_service (self->credits, inf_client_model_get_service (model));
   inf_files_page_set_service (self->files, inf_client_model_get_service (model));

@@ -8,8 +8,7 @@
     <file preprocess="xml-stripblanks" alias="inf-job-page.ui">jobs/inf-job-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-job-row.ui">jobs/inf-job-row.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-node-card.ui">jobs/inf-node-card.ui</file>
-    <file preprocess="xml-stripblanks" alias="inf-output-row.ui">jobs/inf-output-row.ui</file>
-    <file preprocess="xml-stripblanks" alias="inf-output-window.ui">jobs/inf-output-window.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-gallery.ui">jobs/inf-gallery.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-client-jobs.ui">jobs/inf-client-jobs.ui</file>
     <file preprocess="xml-stripblanks">inf-client-settings.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-client-submit.ui">submit/inf-client-submit.ui</file>

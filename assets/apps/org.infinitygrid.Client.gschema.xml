@@ -17,5 +17,9 @@
       <default>true</default>
       <summary>Notify when a job ends</summary>
     </key>
+    <key name="recent-projects" type="aa{ss}">
+      <default>[]</default>
+      <summary>Recent Projects</summary>
+    </key>
   </schema>
 </schemalist>

@@ -31,6 +31,11 @@ struct _InfJobDetails
   char *headline;
   char *message;
   char *warning;
+  char *command;
+  char *folder;
+  char *cpu;
+  char *memory;
+  char *computing;
   char *spent;
   char *prepayment;
   char *past_steps;
@@ -112,6 +117,9 @@ find_remedy (InfJobItem *job)
       return (Remedy){ failure, again,
                        N_ ("A router or firewall probably blocks the connection. Open or forward "
                            "the port of one node and set its public address, or use a VPN.") };
+  /* If every task failed, the program needs a fix, and a retry would use the old files. */
+  if (job->view.is_array && job->view.array.n_failed == job->view.array.n_tasks)
+    return (Remedy){ failure, "job.run-again", NULL };
   if (inf_job_item_get_lost_host (job) || (job->view.is_array && job->view.can_retry))
     return (Remedy){ failure, again, NULL };
   if (job->view.state == INF_JOB_FAILED)
@@ -182,7 +190,7 @@ format_time (const InfJobView *job, double fraction, gint64 now_unix)
 static char *
 format_prepayment (const InfJobView *job)
 {
-  g_autofree char *amount = inf_ui_format_cost (MIN (job->worst_case, G_MAXINT64));
+  g_autofree char *price = inf_ui_format_price (job->price);
   g_autofree char *duration = inf_ui_format_duration ((gint64)MIN (job->prepaid_us, G_MAXINT64));
 
   if (job->prepaid_us == 0 || job->price == 0 || job->is_array || job->state != INF_JOB_RUNNING)
@@ -196,8 +204,8 @@ format_prepayment (const InfJobView *job)
       /* Translators: %s is a date and time */
       return g_strdup_printf (_ ("Paid until %s, and topped up while this node is online."), date);
     }
-  /* Translators: an amount of credits, and a duration */
-  return g_strdup_printf (_ ("Costs at most %s. Prepaid for %s; unused time is refunded."), amount,
+  /* Translators: a price per second, and a duration */
+  return g_strdup_printf (_ ("Costs %s. Prepaid for %s; unused time is refunded."), price,
                           duration);
 }
 
@@ -240,9 +248,19 @@ format_warning (const InfJobView *job)
 
   if (cause)
     return cause;
-  GString *text
-      = g_string_new (job->is_near_time_limit ? _ ("The job is near its time limit.") : "");
+  GString *text = g_string_new (NULL);
 
+  if (inf_cause_is (job->cause, INF_CAUSE_HOST_SILENT))
+    /* Translators: %s is a node name */
+    g_string_printf (text, _ ("%s is not responding."), job->cause->host);
+  else if (job->is_array && job->is_blocked)
+    /* Translators: %s is the reason */
+    g_string_printf (text, _ ("No task is running: %s."), job->progress_text);
+  if (job->attempt > 1)
+    g_string_append_printf (g_string_append_c (text, ' '),
+                            _ ("The job is being retried (attempt %u)."), job->attempt);
+  if (job->is_near_time_limit)
+    g_string_append_printf (text, " %s", _ ("The job is near its time limit."));
   for (guint i = 0; i < job->usage->len; i++)
     {
       const InfUsageView *usage = job->usage->pdata[i];
@@ -257,6 +275,62 @@ format_warning (const InfJobView *job)
                                "busy, or the program may be waiting."),
                             idle->str);
   return g_strchug (g_string_free (text, FALSE));
+}
+
+/* "1 h 31 min, 94 % of 8 cores", or "" if unknown */
+static char *
+format_cpu (const InfJobView *job)
+{
+  if (job->cpu_us == 0 || job->reserved_cpu_us == 0)
+    return g_strdup ("");
+  g_autofree char *time = inf_ui_format_run_time (MIN (job->cpu_us, G_MAXINT64));
+  g_autofree char *share = inf_ui_format_percent (100.0 * job->cpu_us / job->reserved_cpu_us);
+
+  if (job->n_cores == 0)
+    /* Translators: a duration and a percentage */
+    return g_strdup_printf (_ ("%s, %s of the reserved cores"), time, share);
+  return g_strdup_printf (ngettext ("%s, %s of %u core", "%s, %s of %u cores", job->n_cores), time,
+                          share, job->n_cores);
+}
+
+/* Returns "" if the peak is unknown. */
+static char *
+format_memory (const InfJobView *job)
+{
+  g_autofree char *peak = inf_ui_format_size (job->peak_memory_bytes);
+  g_autofree char *limit = inf_ui_format_size (job->memory_limit_bytes);
+
+  if (job->peak_memory_bytes == 0 || job->memory_limit_bytes == 0)
+    return g_strdup (job->peak_memory_bytes ? peak : "");
+  /* Translators: both are amounts of memory */
+  return g_strdup_printf (_ ("%s at most, of %s reserved"), peak, limit);
+}
+
+static char *
+format_rounded (gint64 duration_us)
+{
+  gint64 unit_us = duration_us < 2 * G_TIME_SPAN_MINUTE ? G_TIME_SPAN_SECOND : G_TIME_SPAN_MINUTE;
+
+  return inf_ui_format_duration (MAX ((duration_us + unit_us / 2) / unit_us, 1) * unit_us);
+}
+
+/* "38 minutes of computing in 5 minutes, on 4 nodes", or "" if the job hardly computed */
+static char *
+format_computing (const InfJobView *job)
+{
+  guint n_nodes = job->usage->len;
+  /* The CPU time is that of all attempts, but only the last start is known. */
+  gint64 began_unix = job->attempt > 1 ? job->submitted_unix : job->started_unix;
+
+  if (job->state != INF_JOB_DONE || job->cpu_us < G_TIME_SPAN_SECOND || n_nodes == 0)
+    return g_strdup ("");
+  g_autofree char *cpu = format_rounded (MIN (job->cpu_us, G_MAXINT64 / 2));
+  g_autofree char *took
+      = format_rounded (job->finished_unix - began_unix - inf_job_view_get_absence_us (job));
+  /* Translators: the CPU time, the elapsed time, and a number */
+  return g_strdup_printf (
+      ngettext ("%s of computing in %s, on %u node", "%s of computing in %s, on %u nodes", n_nodes),
+      cpu, took, n_nodes);
 }
 
 /* Returns "" unless the job's output files belong in a folder of the user. */
@@ -363,7 +437,12 @@ derive (gpointer item)
   self->state_label = g_strdup (state);
   self->headline
       = job->fraction < 0 ? g_strdup (state) : inf_ui_format_percent (job->fraction * 100);
-  self->warning = format_warning (&job->view);
+  self->warning = job->is_active ? format_warning (&job->view) : g_strdup ("");
+  self->command = g_strdup (job->view.command);
+  self->folder = g_strdup (job->view.folder);
+  self->cpu = format_cpu (&job->view);
+  self->memory = format_memory (&job->view);
+  self->computing = format_computing (&job->view);
   self->spent = inf_ui_format_balance (MIN (job->view.spent, G_MAXINT64));
   self->prepayment = format_prepayment (&job->view);
   self->past_steps = list_steps (&job->view, -1, "✓");
@@ -372,8 +451,9 @@ derive (gpointer item)
   self->time = format_time (&job->view, job->fraction, self->now_unix);
   self->time_limit = format_time_limit (&job->view, self->now_unix);
   self->checkpoint = format_checkpoint (&job->view, self->now_unix);
-  g_autofree char *network = inf_network_use_describe (job->view.usage, job->view.is_unencrypted);
-  self->network = *network ? g_strdup_printf (_ ("Network · %s"), network) : g_strdup ("");
+  self->network = job->view.uses_mpi
+                      ? inf_network_use_describe (job->view.usage, job->view.is_unencrypted)
+                      : g_strdup ("");
   self->nodes_heading = job->is_active || !*job->cost
                             ? g_strdup (_ ("Nodes"))
                             /* Translators: %s is a cost, such as “2.4 credits” */
@@ -390,6 +470,11 @@ static const InfField derived[] = {
   { "headline", INF_STRING (InfJobDetails, headline) },
   { "message", INF_STRING (InfJobDetails, message) },
   { "warning", INF_STRING (InfJobDetails, warning) },
+  { "command", INF_STRING (InfJobDetails, command) },
+  { "folder", INF_STRING (InfJobDetails, folder) },
+  { "cpu", INF_STRING (InfJobDetails, cpu) },
+  { "memory", INF_STRING (InfJobDetails, memory) },
+  { "computing", INF_STRING (InfJobDetails, computing) },
   { "spent", INF_STRING (InfJobDetails, spent) },
   { "prepayment", INF_STRING (InfJobDetails, prepayment) },
   { "past-steps", INF_STRING (InfJobDetails, past_steps) },

@@ -2,15 +2,13 @@
 
 #include "client-app/jobs/inf-array-panel.h"
 #include "client-app/jobs/inf-client-log.h"
+#include "client-app/jobs/inf-gallery.h"
 #include "client-app/jobs/inf-job-details.h"
 #include "client-app/jobs/inf-job-result.h"
-#include "client-app/jobs/inf-live-file-group.h"
 #include "client-app/jobs/inf-node-card.h"
-#include "client-app/jobs/inf-output-item.h"
 #include "client-app/jobs/inf-result-download.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
-#include "widgets/preview/inf-preview.h"
 
 #include <glib/gi18n.h>
 
@@ -38,7 +36,7 @@ struct _InfJobPage
   InfJobDetails *details;
   InfJobResult *result;
   InfResultDownload *download;
-  GtkNoSelection *files;
+  GtkLabel *name;
   GtkSliceListModel *nodes;
   GtkOrientable *steps;
   GtkFlowBox *cards;
@@ -46,7 +44,7 @@ struct _InfJobPage
   AdwBin *tasks;
   InfLogView *log;
   GtkLabel *banners;
-  InfLiveFileGroup *live_files;
+  GtkWidget *gallery;
 };
 
 G_DEFINE_FINAL_TYPE (InfJobPage, inf_job_page, ADW_TYPE_BIN)
@@ -58,11 +56,22 @@ choose_notice (InfJobPage *self, const char *of_job, const char *of_result)
   return g_strdup (*of_job ? of_job : of_result);
 }
 
+/* The results come first, unless a task has an error to read. */
+static void
+place_gallery (InfJobPage *self)
+{
+  GtkWidget *page = gtk_widget_get_parent (self->gallery);
+
+  gtk_box_reorder_child_after (GTK_BOX (page), self->gallery,
+                               self->job->view.array.n_failed > 0
+                                   ? GTK_WIDGET (self->tasks)
+                                   : gtk_widget_get_first_child (page));
+}
+
 static gboolean
 update_details (gpointer user_data)
 {
   InfJobPage *self = user_data;
-  gboolean is_running = self->job->view.state == INF_JOB_RUNNING;
   gboolean has_tasks = self->job->view.is_array && !self->job->is_removed;
 
   gtk_widget_set_visible (GTK_WIDGET (self->tasks), has_tasks);
@@ -70,8 +79,13 @@ update_details (gpointer user_data)
     adw_bin_set_child (self->tasks,
                        inf_array_panel_new (inf_client_model_get_service (self->model), self->job));
   inf_job_details_update (self->details, self->job, g_get_real_time ());
-  inf_live_file_group_set_job (self->live_files, self->model,
-                               is_running && !has_tasks ? self->job->view.id : NULL);
+  /* A narrow header bar has no space for the name. */
+  gtk_label_set_text (self->name, gtk_widget_has_css_class (GTK_WIDGET (self), "narrow")
+                                      ? self->job->view.name
+                                      : self->job->tag);
+  place_gallery (self);
+  if (gtk_widget_get_mapped (GTK_WIDGET (self)))
+    inf_job_result_poll (self->result);
   g_clear_handle_id (&self->clock_id, g_source_remove);
   if (gtk_widget_get_mapped (GTK_WIDGET (self)) && self->job->is_active)
     self->clock_id = g_timeout_add (CLOCK_INTERVAL_MS, update_details, self);
@@ -81,9 +95,7 @@ update_details (gpointer user_data)
 static void
 load_result (InfJobPage *self)
 {
-  gboolean has_result = *self->job->view.result != '\0';
-
-  inf_job_result_load (self->result, self->model, has_result ? self->job->view.name : NULL);
+  inf_job_result_load (self->result, self->model, self->job);
 }
 
 static void
@@ -144,38 +156,6 @@ static GtkWindow *
 get_window (GtkWidget *widget)
 {
   return GTK_WINDOW (gtk_widget_get_root (widget));
-}
-
-/* Output files come from other people's nodes, so they open in the app's own viewer. */
-static void
-open_file (InfJobPage *self, const char *file)
-{
-  g_autoptr (GtkBuilder) builder
-      = gtk_builder_new_from_resource ("/org/infinitygrid/Client/inf-output-window.ui");
-  GtkWindow *window = GTK_WINDOW (gtk_builder_get_object (builder, "window"));
-
-  gtk_box_append (GTK_BOX (gtk_builder_get_object (builder, "content")),
-                  inf_preview_new (self->result->view.directory, file));
-  gtk_window_set_title (window, file);
-  gtk_window_set_transient_for (window, get_window (GTK_WIDGET (self)));
-  gtk_window_present (window);
-}
-
-static void
-on_file_activated (InfJobPage *self, guint position)
-{
-  g_autoptr (InfOutputItem) file = g_list_model_get_item (G_LIST_MODEL (self->files), position);
-
-  open_file (self, file->view.name);
-}
-
-static void
-activate_open (GtkWidget *widget, const char *action, GVariant *parameter)
-{
-  const char *file;
-
-  g_variant_get (parameter, "(&s)", &file);
-  open_file (INF_JOB_PAGE (widget), file);
 }
 
 /* Without a parameter, downloads the only file, or all files. */
@@ -269,15 +249,14 @@ inf_job_page_class_init (InfJobPageClass *klass)
   g_type_ensure (INF_TYPE_RESULT_DOWNLOAD);
   g_type_ensure (INF_TYPE_JOB_DETAILS);
   g_type_ensure (INF_TYPE_JOB_RESULT);
-  g_type_ensure (INF_TYPE_LIVE_FILE_GROUP);
+  g_type_ensure (INF_TYPE_GALLERY);
   g_type_ensure (INF_TYPE_LOG_VIEW);
-  g_type_ensure (INF_TYPE_OUTPUT_ITEM);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-job-page.ui");
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, details);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, result);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, download);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, files);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, name);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, nodes);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, steps);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, cards);
@@ -285,15 +264,13 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, tasks);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, log);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, banners);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, live_files);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, gallery);
   inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, choose_notice);
   gtk_widget_class_bind_template_callback (widget_class, on_result_changed);
-  gtk_widget_class_bind_template_callback (widget_class, on_file_activated);
   gtk_widget_class_bind_template_callback (widget_class, show_all_nodes);
   gtk_widget_class_bind_template_callback (widget_class, inf_result_download_cancel);
 
-  gtk_widget_class_install_action (widget_class, "result.open-file", "(s)", activate_open);
   gtk_widget_class_install_action (widget_class, "result.download-file", "(s)", activate_download);
   gtk_widget_class_install_action (widget_class, "result.download", NULL, activate_download);
   gtk_widget_class_install_action (widget_class, "result.archive", "s", activate_archive);
@@ -306,7 +283,7 @@ inf_job_page_init (InfJobPage *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_log_view_set_empty (self->log, _ ("No Output"), NULL);
-  gtk_no_selection_set_model (self->files, inf_job_result_get_files (self->result));
+  inf_gallery_set_result (INF_GALLERY (self->gallery), self->result);
   gtk_slice_list_model_set_size (self->nodes, MAX_CARDS);
   gtk_flow_box_bind_model (self->cards, G_LIST_MODEL (self->nodes), inf_node_card_new, NULL, NULL);
   on_result_changed (self);
@@ -323,6 +300,8 @@ inf_job_page_new (InfClientModel *model, InfJobItem *job)
   g_signal_connect_object (nodes, "items-changed", G_CALLBACK (on_nodes_changed), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (job, "changed", G_CALLBACK (update_details), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (job, "notify::active", G_CALLBACK (load_result), self,
+                           G_CONNECT_SWAPPED);
   g_signal_connect_object (job, "notify::result", G_CALLBACK (load_result), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (inf_client_model_get_service (model), "notify::state",
@@ -363,4 +342,5 @@ inf_job_page_set_narrow (InfJobPage *self, gboolean is_narrow)
     gtk_widget_add_css_class (GTK_WIDGET (self), "narrow");
   else
     gtk_widget_remove_css_class (GTK_WIDGET (self), "narrow");
+  update_details (self);
 }

@@ -10,6 +10,7 @@ G_DECLARE_FINAL_TYPE (InfJobResult, inf_job_result, INF, JOB_RESULT, InfItem)
  * InfJobResult:
  *
  * A job's result as Results1 describes it. Its files are verified once it has been loaded.
+ * Until then, it can list the files that the job has written so far. Emits "files-changed".
  */
 struct _InfJobResult
 {
@@ -18,14 +19,16 @@ struct _InfJobResult
   InfResultView view;
   InfClientModel *model;
   GCancellable *cancellable;
-  GListStore *files; /* of InfOutputItem */
-  char *error;       /* why loading or verifying failed, or NULL */
-  guint n_damaged;   /* found by the last verification */
+  InfJobItem *job;
+  GPtrArray *files;    /* of InfOutputItem: images first, then by name */
+  gint64 next_poll_us; /* monotonic; G_MAXINT64 while a list is pending */
+  char *error;         /* why loading or verifying failed, or NULL */
+  guint n_damaged;     /* found by the last verification */
 
   gboolean has_files;
   char *warning;
 };
 
-void inf_job_result_load (InfJobResult *self, InfClientModel *model, const char *name);
+void inf_job_result_load (InfJobResult *self, InfClientModel *model, InfJobItem *job);
+void inf_job_result_poll (InfJobResult *self);
 void inf_job_result_verify (InfJobResult *self);
-GListModel *inf_job_result_get_files (InfJobResult *self);

@@ -1,51 +1,138 @@
 #include "client-app/jobs/inf-output-item.h"
 
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "widgets/inf-ui-format.h"
 
+#include <gio/gunixoutputstream.h>
 #include <glib/gi18n.h>
+#include <sys/mman.h>
 
-G_DEFINE_FINAL_TYPE (InfOutputItem, inf_output_item, INF_TYPE_ITEM)
+/* A file of a running job is previewed from a copy in memory. */
+#define MAX_LIVE_BYTES (64 * 1024 * 1024)
+
+G_DEFINE_FINAL_TYPE (InfOutputItem, inf_output_item, G_TYPE_OBJECT)
+
+/* Returns (transfer full) a text such as "13 bytes · from elm · checksum matches". */
+char *
+inf_output_item_describe (InfOutputItem *self)
+{
+  g_autofree char *size = inf_ui_format_size (self->view->size_bytes);
+
+  if (self->check)
+    /* Translators: a size, a node, and a text such as “checksum matches” */
+    return g_strdup_printf (_ ("%s · from %s · %s"), size, self->view->host, self->check);
+  return *self->view->host ? g_strdup_printf (_ ("%s from %s"), size, self->view->host)
+                           : g_strdup (size);
+}
+
+static gboolean
+copy_parts (InfOutputItem *self, GOutputStream *stream, guint64 max_bytes,
+            GCancellable *cancellable, GError **error)
+{
+  for (guint64 offset = 0; offset < max_bytes;)
+    {
+      g_autoptr (GVariant) part = NULL;
+
+      if (!inf_dbus_jobs1_call_read_file_sync (self->jobs, self->location, self->view->host,
+                                               self->view->name, offset, &part, cancellable, error))
+        return FALSE;
+      if (g_variant_get_size (part) == 0)
+        break;
+      if (!g_output_stream_write_all (stream, g_variant_get_data (part), g_variant_get_size (part),
+                                      NULL, cancellable, error))
+        return FALSE;
+      offset += g_variant_get_size (part);
+    }
+  return g_output_stream_close (stream, cancellable, error);
+}
 
 static void
-derive (gpointer item)
+save_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  static const char *const labels[] = {
-    /* Translators: this and the next two describe an output file */
-    [INF_RESULT_VERIFIED] = N_ ("checksum matches"),
-    [INF_RESULT_CHANGED] = N_ ("checksum mismatch"),
-    [INF_RESULT_MISSING] = N_ ("missing"),
-  };
+  GFile *target = task_data;
+  gboolean existed = g_file_query_exists (target, NULL);
+  GError *error = NULL;
+  g_autoptr (GFileOutputStream) stream
+      = g_file_replace (target, NULL, FALSE, G_FILE_CREATE_NONE, cancellable, &error);
+
+  if (stream && !copy_parts (source, G_OUTPUT_STREAM (stream), G_MAXUINT64, cancellable, &error))
+    {
+      /* A cancelled close keeps the original file. */
+      g_autoptr (GCancellable) cancelled = g_cancellable_new ();
+
+      g_cancellable_cancel (cancelled);
+      g_output_stream_close (G_OUTPUT_STREAM (stream), cancelled, NULL);
+      if (!existed)
+        g_file_delete (target, NULL, NULL);
+    }
+  if (error)
+    g_task_return_error (task, error);
+  else
+    g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfClientModel) model = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (g_task_propagate_boolean (G_TASK (result), &error))
+    inf_client_model_show_toast (model, _ ("Saved a snapshot of the file"));
+  else
+    inf_client_model_show_error (model, error);
+}
+
+/* Copies a file of a running job to @target, and shows the outcome in a toast. */
+void
+inf_output_item_save (InfOutputItem *self, InfClientModel *model, GFile *target)
+{
+  g_autoptr (GTask) task
+      = g_task_new (self, inf_client_model_get_cancellable (model), on_saved, g_object_ref (model));
+
+  g_task_set_task_data (task, g_object_ref (target), g_object_unref);
+  g_task_run_in_thread (task, save_in_thread);
+}
+
+/* An #InfPreviewOpenFunc. */
+InfUntrustedFile *
+inf_output_item_open (gpointer item, GCancellable *cancellable, GError **error)
+{
   InfOutputItem *self = item;
-  g_autofree char *size = inf_ui_format_size (self->view.size_bytes);
-  const char *check = self->is_verified    ? _ (labels[self->check])
-                      : self->is_verifying ? _ ("verifying…")
-                                           : _ ("not verified");
 
-  self->is_damaged = self->is_verified && self->check != INF_RESULT_VERIFIED;
-  /* Translators: a size, a node, and a text such as “checksum matches” */
-  self->description = g_strdup_printf (_ ("%s · from %s · %s"), size, self->view.host, check);
+  if (!self->jobs)
+    return inf_untrusted_file_open (self->location, self->view->name, error);
+  inf_autofd int fd
+      = self->view->size_bytes <= MAX_LIVE_BYTES ? memfd_create ("preview", MFD_CLOEXEC) : -1;
+  if (fd < 0)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                           _ ("The file is too large to preview while the job runs."));
+      return NULL;
+    }
+  g_autoptr (GOutputStream) stream = g_unix_output_stream_new (fd, FALSE);
+  if (copy_parts (self, stream, self->view->size_bytes, cancellable, error))
+    return inf_untrusted_file_new_take (g_steal_fd (&fd), self->view->name, error);
+  g_dbus_error_strip_remote_error (*error);
+  return NULL;
 }
 
-/* The name as the parameter of the actions for this file. */
-static GVariant *
-pack_target (const InfField *field, gconstpointer name)
+static void
+inf_output_item_finalize (GObject *object)
 {
-  return g_variant_new ("(s)", *(char *const *)name);
+  InfOutputItem *self = INF_OUTPUT_ITEM (object);
+
+  inf_record_unref (self->view);
+  g_clear_object (&self->jobs);
+  g_free (self->location);
+  G_OBJECT_CLASS (inf_output_item_parent_class)->finalize (object);
 }
-
-static const InfFieldType target_type = { "(s)", pack_target };
-
-static const InfField derived[] = {
-  { "damaged", INF_BOOLEAN (InfOutputItem, is_damaged) },
-  { "description", INF_STRING (InfOutputItem, description) },
-  { "target", INF_MEMBER (InfOutputItem, view.name, target_type, TRUE) },
-};
 
 static void
 inf_output_item_class_init (InfOutputItemClass *klass)
 {
-  inf_item_class_set_record (klass, &inf_output_file_view_type, offsetof (InfOutputItem, view));
-  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
+  G_OBJECT_CLASS (klass)->finalize = inf_output_item_finalize;
 }
 
 static void
@@ -54,11 +141,16 @@ inf_output_item_init (InfOutputItem *self)
 }
 
 InfOutputItem *
-inf_output_item_new (const InfOutputFileView *output)
+inf_output_item_new (const InfJobFileView *view, InfDBusJobs1 *jobs, const char *location)
 {
+  static const char *const image_suffixes[]
+      = { ".png", ".jpg", ".jpeg", ".gif", ".pbm", ".pgm", ".ppm", ".pnm", NULL };
   InfOutputItem *self = g_object_new (INF_TYPE_OUTPUT_ITEM, NULL);
+  g_autofree char *suffix = g_ascii_strdown (strrchr (view->name, '.') ?: "", -1);
 
-  self->is_verifying = TRUE;
-  inf_item_set_record (self, output);
+  self->view = inf_record_copy (&inf_job_file_view_type, view);
+  self->is_image = g_strv_contains (image_suffixes, suffix);
+  self->location = g_strdup (location);
+  g_set_object (&self->jobs, jobs);
   return self;
 }

@@ -3,6 +3,8 @@
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-job-file-open.h"
 #include "client-app/submit/inf-planner.h"
+#include "client-app/submit/inf-program-guess.h"
+#include "client-app/submit/inf-recent-projects.h"
 #include "client-app/submit/inf-software-row.h"
 #include "client-app/submit/inf-submit-call.h"
 #include "client-app/submit/inf-task-tiles.h"
@@ -35,6 +37,7 @@ struct _InfClientSubmit
   InfPlanSummary *plan;
   GtkStack *stack;
   AdwStatusPage *error_page;
+  GtkFlowBox *recents;
   InfTaskTiles *tiles;
   GtkListBox *parameter_list;
   InfSoftwareRow *software_row;
@@ -51,6 +54,7 @@ struct _InfClientSubmit
   GtkButton *run_button;
 
   InfClientModel *model;
+  GSettings *settings;
   InfPlanner *planner;
   GCancellable *loading;      /* NULL while infinityd is not running */
   InfJobSpec *pending;        /* a specification to load once the tasks are known */
@@ -410,14 +414,15 @@ on_script_read (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autofree char *path = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (InfJobSpec) spec = inf_job_file_open_finish (result, &error);
+  g_autofree char *program = self->model ? inf_job_draft_dup_program (self->draft) : NULL;
 
   /* The user may have chosen another program meanwhile. */
-  if (!self->model || !g_str_equal (path, inf_job_draft_get (self->draft, "program")))
+  if (g_strcmp0 (path, program) != 0)
     return;
   if (spec)
-    inf_job_draft_load (self->draft, spec);
+    inf_job_draft_load_script (self->draft, spec);
   else if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    inf_job_draft_set (self->draft, "program", "");
+    inf_job_draft_set (self->draft, "command", "");
   else
     inf_job_draft_hold_script (self->draft, path, error->message);
 }
@@ -441,6 +446,39 @@ on_script_chosen (InfClientSubmit *self)
   g_autofree char *path = inf_job_draft_dup_program (self->draft);
 
   open_script (self, path);
+}
+
+static void
+guess_in_thread (GTask *task, gpointer source, gpointer folder, GCancellable *cancellable)
+{
+  g_task_return_pointer (task, inf_program_guess_command (folder), g_free);
+}
+
+static void
+on_guessed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfClientSubmit) self = user_data;
+  g_autofree char *command = g_task_propagate_pointer (G_TASK (result), NULL);
+  const char *folder = g_task_get_task_data (G_TASK (result));
+
+  if (command && self->model && !*inf_job_draft_get (self->draft, "command")
+      && g_str_equal (folder, inf_job_draft_get (self->draft, "folder")))
+    inf_job_draft_set (self->draft, "command", command);
+}
+
+static void
+on_folder_chosen (InfClientSubmit *self)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_guessed, g_object_ref (self));
+
+  g_task_set_task_data (task, g_strdup (inf_job_draft_get (self->draft, "folder")), g_free);
+  g_task_run_in_thread (task, guess_in_thread);
+}
+
+static void
+open_project (GtkWidget *widget, const char *action, GVariant *project)
+{
+  inf_job_draft_load_project (INF_CLIENT_SUBMIT (widget)->draft, project);
 }
 
 /* A script that is dropped on a program is an input of that program, but replaces a script. */
@@ -499,6 +537,7 @@ inf_client_submit_dispose (GObject *object)
   cancel_loading (self);
   g_clear_object (&self->planner);
   g_clear_object (&self->model);
+  g_clear_object (&self->settings);
   g_clear_pointer (&self->pending, inf_record_unref);
   G_OBJECT_CLASS (inf_client_submit_parent_class)->dispose (object);
 }
@@ -523,6 +562,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, plan);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, stack);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, error_page);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, recents);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, tiles);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, parameter_list);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, software_row);
@@ -551,6 +591,8 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_retry_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_script_chosen);
   gtk_widget_class_bind_template_callback (widget_class, update_planner);
+  gtk_widget_class_bind_template_callback (widget_class, on_folder_chosen);
+  gtk_widget_class_install_action (widget_class, "project.open", "a{ss}", open_project);
 }
 
 static void
@@ -571,11 +613,13 @@ inf_client_submit_init (InfClientSubmit *self)
 
 /* Must be called once. */
 void
-inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model)
+inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model, GSettings *settings)
 {
   g_return_if_fail (!self->model);
 
   self->model = g_object_ref (model);
+  self->settings = g_object_ref (settings);
+  inf_recent_projects_bind (settings, self->recents);
   self->planner = inf_planner_new (model, self->plan);
   g_signal_connect_object (self->planner, "hosts-changed", G_CALLBACK (inf_task_tiles_set_hosts),
                            self->tiles, G_CONNECT_SWAPPED);
@@ -641,7 +685,10 @@ submit (InfClientSubmit *self)
     return;
   g_autoptr (InfJobSpec) spec
       = inf_record_copy (&inf_job_spec_type, inf_planner_get_spec (self->planner));
+  GVariant *project = inf_job_draft_save_project (self->draft);
 
+  if (project)
+    inf_recent_projects_add (self->settings, project);
   spec->wait_for_hosts |= self->plan->text.queues;
   spec->no_wait &= !self->plan->text.queues;
   spec->has_max_cost = TRUE;

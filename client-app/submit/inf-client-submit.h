@@ -9,7 +9,8 @@
 
 G_DECLARE_FINAL_TYPE (InfClientSubmit, inf_client_submit, INF, CLIENT_SUBMIT, AdwBin)
 
-void inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model);
+void inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model,
+                                  GSettings *settings);
 
 gboolean inf_client_submit_can_run (InfClientSubmit *self);
 void inf_client_submit_run (InfClientSubmit *self);

@@ -13,7 +13,7 @@
  * InfFormRow:
  *
  * Edits one field of an #InfJobDraft, and shows its error. The "kind" is number, boolean, choice,
- * nodes, file or folder; any other kind gets a text entry, and "program" a file button too.
+ * nodes, file or folder; any other kind gets a text entry, which is wide for a "command".
  * An empty number field shows "placeholder", and "zero-label" is shown instead of 0.
  */
 struct _InfFormRow
@@ -31,7 +31,7 @@ struct _InfFormRow
 
   GtkWidget *control;
   GtkWidget *remove_button; /* of a file or a folder */
-  GtkWidget *select_button; /* of a program */
+  GtkWidget *select_button; /* of a command */
   GPtrArray *choices;       /* the value of each item of a choice, or the names of the nodes */
   gboolean is_syncing;
 };
@@ -79,9 +79,7 @@ sync_row (gpointer row)
     return;
   const char *text = inf_job_draft_get (self->draft, self->field);
   const char *error = inf_job_draft_get_error (self->draft, self->field);
-  gboolean shows_value = self->remove_button || GTK_IS_MENU_BUTTON (self->control)
-                             ? *text != '\0'
-                             : self->select_button && *text == '/';
+  gboolean shows_value = *text && (self->remove_button || GTK_IS_MENU_BUTTON (self->control));
   g_autofree char *value = shows_value ? g_filename_display_name (text) : NULL;
 
   self->is_syncing = TRUE;
@@ -185,10 +183,13 @@ on_file_chosen (gpointer row, GFile *file)
 {
   InfFormRow *self = row;
   const char *path = g_file_peek_path (file), *folder = inf_job_draft_get (self->draft, "folder");
+  const char *below = path && *folder ? inf_path_get_below (path, folder) : NULL;
+  g_autofree char *program = below ? g_strconcat ("./", below, NULL) : g_strdup (path);
 
-  if (path)
-    store (self,
-           (self->select_button && *folder ? inf_path_get_below (path, folder) : NULL) ?: path);
+  if (path && self->select_button)
+    inf_job_draft_set (self->draft, "program", program);
+  else if (path)
+    store (self, path);
 }
 
 static void
@@ -296,7 +297,7 @@ name_control (InfFormRow *self)
   const char *title = g_str_equal (self->field, "run")
                           ? _ ("How Often to Run")
                           : adw_preferences_row_get_title (ADW_PREFERENCES_ROW (self));
-  /* Translators: button label; %s is a field name, such as “Program” */
+  /* Translators: button label; %s is a field name, such as “Command” */
   g_autofree char *select = g_strdup_printf (_ ("Select %s"), title);
   g_autofree char *remove = g_strdup_printf (_ ("Remove %s"), title);
 
@@ -316,6 +317,20 @@ name_control (InfFormRow *self)
 }
 
 static void
+place_control_below (InfFormRow *self)
+{
+  g_autoptr (GtkWidget) header
+      = g_object_ref (gtk_list_box_row_get_child (GTK_LIST_BOX_ROW (self)));
+  GtkWidget *box = gtk_box_new (GTK_ORIENTATION_VERTICAL, 6);
+
+  gtk_widget_add_css_class (box, "command-box");
+  gtk_widget_add_css_class (self->control, "monospace");
+  gtk_list_box_row_set_child (GTK_LIST_BOX_ROW (self), box);
+  gtk_box_append (GTK_BOX (box), header);
+  gtk_box_append (GTK_BOX (box), self->control);
+}
+
+static void
 inf_form_row_constructed (GObject *object)
 {
   InfFormRow *self = INF_FORM_ROW (object);
@@ -323,9 +338,11 @@ inf_form_row_constructed (GObject *object)
   G_OBJECT_CLASS (inf_form_row_parent_class)->constructed (object);
   self->control = create_control (self);
   gtk_widget_set_valign (self->control, GTK_ALIGN_CENTER);
-  adw_action_row_add_suffix (ADW_ACTION_ROW (self), self->control);
-  if (g_str_equal (self->kind, "program"))
+  if (!g_str_equal (self->kind, "command"))
+    adw_action_row_add_suffix (ADW_ACTION_ROW (self), self->control);
+  else
     {
+      place_control_below (self);
       self->select_button
           = g_object_new (GTK_TYPE_BUTTON, "icon-name", "document-open-symbolic", "has-frame",
                           FALSE, "valign", GTK_ALIGN_CENTER, "tooltip-text", _ ("Select…"), NULL);

@@ -298,10 +298,13 @@ write_program (InfJobDraft *self, GStrvBuilder *args, InfJobSpec *spec)
   spec->has_kind = inf_enum_from_name (inf_program_kind_names, parts[0], &spec->kind);
   inf_set_string (&spec->program, g_utf8_make_valid (parts[1] ?: path, -1));
   if (!*spec->program)
-    add_error (self, NULL, g_strdup (_ ("Select a program to run.")));
+    add_error (self, NULL, g_strdup (_ ("Enter a command to run.")));
   else if (!g_utf8_validate (path, -1, NULL))
     add_error (self, "program",
                g_strdup (_ ("This file name is not allowed in a job. Rename the file.")));
+  else if (inf_job_field_needs_shell (inf_job_draft_get (self, "command")))
+    add_error (self, "program",
+               g_strdup (_ ("Pipes, redirections and variables need a shell: sh -c '…'")));
   else if (self->form->script_problem)
     add_error (self, "program", g_strdup (self->form->script_problem));
   else if (*path != '/' && strchr (path, '/'))
@@ -496,11 +499,26 @@ derive (gpointer item)
         self->form->script_notice, NULL);
 }
 
+/* Rewrites "command" only if its meaning has changed, because the user may be typing it. */
+static void
+update_command (InfJobDraft *self)
+{
+  const char *program = inf_job_draft_get (self, "program");
+  const char *args = inf_job_draft_get (self, "args"), *typed_args;
+  g_autofree char *typed
+      = inf_job_field_split_command (inf_job_draft_get (self, "command"), &typed_args);
+  g_autofree char *command = inf_job_field_join_command (program, args);
+
+  if (!g_str_equal (typed, program) || !g_str_equal (typed_args, args))
+    set_value (self, "command", command);
+}
+
 static void
 update (InfJobDraft *self)
 {
   if (!*self->id)
     return;
+  update_command (self);
   g_hash_table_remove_all (self->errors);
   g_clear_pointer (&self->problem, g_free);
   g_clear_pointer (&self->spec, inf_record_unref);
@@ -618,6 +636,8 @@ inf_job_draft_class_init (InfJobDraftClass *klass)
   inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
   edited_signal = g_signal_new ("edited", INF_TYPE_JOB_DRAFT, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                                 NULL, G_TYPE_NONE, 0);
+  g_signal_new ("folder-chosen", INF_TYPE_JOB_DRAFT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
   script_chosen_signal = g_signal_new ("script-chosen", INF_TYPE_JOB_DRAFT, G_SIGNAL_RUN_LAST, 0,
                                        NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
@@ -723,6 +743,30 @@ set_program (InfJobDraft *self, const char *text)
   set_value (self, "program", text);
 }
 
+/* Returns whether the program has changed. */
+static gboolean
+set_command (InfJobDraft *self, const char *text)
+{
+  const char *args;
+  g_autofree char *program = inf_job_field_split_command (text, &args);
+  gboolean is_new = !g_str_equal (program, inf_job_draft_get (self, "program"));
+
+  if (is_new)
+    set_program (self, program);
+  set_value (self, "args", args);
+  set_value (self, "command", text);
+  return is_new;
+}
+
+static void
+check_for_script (InfJobDraft *self)
+{
+  g_autofree char *program = inf_job_draft_dup_program (self);
+
+  if (*program == '/' && inf_batch_script_is_script (program))
+    g_signal_emit (self, script_chosen_signal, 0);
+}
+
 /* Another project folder starts a new job, and so does another program after a job script. */
 void
 inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
@@ -736,6 +780,8 @@ inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
     clear_form (self->form);
   if (is_program)
     set_program (self, text);
+  else if (g_str_equal (field, "command"))
+    is_program = set_command (self, text);
   else
     set_value (self, field, text);
   /* The counts belong to the earlier choice, but an array repeats a loaded job as it is. */
@@ -745,9 +791,10 @@ inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
       g_hash_table_remove (self->form->values, "ranks");
     }
   update (self);
-  g_autofree char *program = inf_job_draft_dup_program (self);
-  if ((is_folder || is_program) && *program == '/' && inf_batch_script_is_script (program))
-    g_signal_emit (self, script_chosen_signal, 0);
+  if (is_folder && *text && self->is_own && !*inf_job_draft_get (self, "program"))
+    g_signal_emit_by_name (self, "folder-chosen");
+  else if (is_folder || is_program)
+    check_for_script (self);
 }
 
 /* Restores the defaults of the advanced settings, including those that have no row. */
@@ -774,8 +821,10 @@ void
 inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *problem)
 {
   inf_job_draft_select (self, "own");
-  set_program (self, path);
-  self->form->script_problem = g_strdup (problem);
+  g_autofree char *current = inf_job_draft_dup_program (self);
+  if (!g_str_equal (current, path))
+    set_program (self, path);
+  inf_set_string (&self->form->script_problem, g_strdup (problem));
   update (self);
 }
 
@@ -783,6 +832,8 @@ inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *prob
 const char *
 inf_job_draft_get_error (InfJobDraft *self, const char *field)
 {
+  if (self->is_own && g_str_equal (field, "command"))
+    return inf_job_draft_get_error (self, "program") ?: inf_job_draft_get_error (self, "args");
   return g_hash_table_lookup (self->errors, field);
 }
 
@@ -950,50 +1001,40 @@ has_project_folder (const InfJobSpec *spec)
          && !inf_project_folder_is_general (spec->to);
 }
 
-/* Reverses write_interpreter() for a file in the project folder, so that selecting another
- * environment also selects its interpreter. Returns %NULL if that would change the job. */
-static InfJobSpec *
-strip_interpreter (const InfJobSpec *spec)
+/* Returns the program's bare name if the job's environment finds it by that, or else its path.
+ * With the name, selecting another environment also selects its interpreter. */
+static const char *
+shorten_program (const InfJobSpec *spec)
 {
-  const char *file = spec->args[0];
-  const char *interpreter = file ? inf_job_draft_find_interpreter (file) : NULL;
-
-  if (!interpreter || spec->is_script || !inf_job_path_is_safe (file)
-      || !inf_activation_is_used (spec))
-    return NULL;
-  g_autofree char *path = g_build_filename (spec->working_dir, file, NULL);
   g_autoptr (InfJobSpec) copy = inf_record_copy (&inf_job_spec_type, spec);
 
-  inf_set_string (&copy->program, g_strdup (interpreter));
-  if (!g_file_test (path, G_FILE_TEST_IS_REGULAR) || g_file_test (path, G_FILE_TEST_IS_EXECUTABLE)
-      || !inf_activation_resolve_programs (copy, NULL)
-      || !g_str_equal (copy->program, spec->program))
-    return NULL;
-  inf_set_string (&copy->program, g_steal_pointer (&path));
-  inf_set_strv (&copy->args, g_strdupv (spec->args + 1));
-  return g_steal_pointer (&copy);
+  inf_set_string (&copy->program, g_strdup (basename (spec->program)));
+  return spec->software_env[0] && !spec->is_script && inf_activation_is_used (spec)
+                 && inf_activation_resolve_programs (copy, NULL)
+                 && g_str_equal (copy->program, spec->program)
+             ? basename (spec->program)
+             : spec->program;
 }
 
-/* Selects the form for the untrusted @spec, and replaces its contents. The tasks must be set. */
-void
-inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
+static void
+read_spec (InfJobDraft *self, const InfJobSpec *spec)
 {
   select_form (self, read_id (self, spec));
   g_autoptr (InfJobSpec) defaults = inf_record_new (&inf_job_spec_type);
   const InfTask *task = inf_job_draft_get_task (self);
   gboolean has_folder = !task && has_project_folder (spec);
-  g_autoptr (InfJobSpec) stripped = has_folder ? strip_interpreter (spec) : NULL;
+  const char *below = has_folder ? inf_path_get_below (spec->program, spec->to) : NULL;
+  const char *program = has_folder && !below ? shorten_program (spec) : spec->program;
+  g_autofree char *shown = below ? g_strconcat ("./", below, NULL) : g_strdup (program);
 
-  spec = stripped ?: spec;
   clear_form (self->form);
   self->form->is_loaded = TRUE;
   if (!task)
     set_value (self, "run", "mpi");
-  self->form->loaded_program = g_strdup (spec->program);
+  self->form->loaded_program = g_strdup (program);
   self->form->script_notice = g_strdup (spec->script_notice);
   if (g_str_equal (self->id, "own"))
-    set_value (self, "program",
-               (has_folder ? inf_path_get_below (spec->program, spec->to) : NULL) ?: spec->program);
+    set_value (self, "program", shown);
   if (spec->software_env[0])
     inf_set_strv (&self->form->environment, g_strdupv (spec->software_env));
   /* The user may switch such a job to this machine's software. */
@@ -1056,7 +1097,76 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
     g_hash_table_remove (self->form->values, "retries");
   if (spec->needs_stdin)
     set_value (self, "needs-stdin", "true");
+}
+
+/* Selects the form for the untrusted @spec, and replaces its contents. The tasks must be set. */
+void
+inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
+{
+  read_spec (self, spec);
   update (self);
+}
+
+/* Loads the @spec of the job script that the command names, and keeps the command as typed. */
+void
+inf_job_draft_load_script (InfJobDraft *self, const InfJobSpec *spec)
+{
+  g_autofree char *program = g_strdup (inf_job_draft_get (self, "program"));
+  g_autofree char *command = g_strdup (inf_job_draft_get (self, "command"));
+
+  read_spec (self, spec);
+  set_value (self, "program", program);
+  set_command (self, command);
+  update (self);
+}
+
+/* Returns (transfer floating) the form as an `a{ss}` of its fields and of "input:NAME" for each
+ * input, or %NULL without a project folder. A job script's settings are left to its directives. */
+GVariant *
+inf_job_draft_save_project (InfJobDraft *self)
+{
+  static const char *const of_one_job[] = { "max-cost-ucredits", "after", "needs-stdin", NULL };
+  GVariantBuilder project = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a{ss}"));
+  GHashTableIter iter;
+  gpointer field, text;
+
+  if (!self->is_own || !*inf_job_draft_get (self, "folder"))
+    return NULL;
+  set_value (self, "activate", inf_job_draft_get (self, "activate"));
+  g_hash_table_iter_init (&iter, self->form->values);
+  while (g_hash_table_iter_next (&iter, &field, &text))
+    if (g_utf8_validate (text, -1, NULL)
+        && (is_script (self) ? g_str_equal (field, "folder") || g_str_equal (field, "command")
+                             : !g_strv_contains (of_one_job, field)))
+      g_variant_builder_add (&project, "{ss}", field, text);
+  for (guint i = 0; i < count_inputs (self); i++)
+    {
+      g_autofree char *key = g_strconcat ("input:", get_input (self, i)->name, NULL);
+
+      g_variant_builder_add (&project, "{ss}", key, get_input (self, i)->path);
+    }
+  return g_variant_builder_end (&project);
+}
+
+/* The inverse of inf_job_draft_save_project(). */
+void
+inf_job_draft_load_project (InfJobDraft *self, GVariant *project)
+{
+  const char *field, *text;
+  GVariantIter iter;
+
+  select_form (self, g_strdup ("own"));
+  clear_form (self->form);
+  g_variant_iter_init (&iter, project);
+  while (g_variant_iter_next (&iter, "{&s&s}", &field, &text))
+    if (g_str_has_prefix (field, "input:"))
+      append_input (self, strchr (field, ':') + 1, text);
+    else if (g_str_equal (field, "command"))
+      set_command (self, text);
+    else
+      set_value (self, field, text);
+  update (self);
+  check_for_script (self);
 }
 
 /**

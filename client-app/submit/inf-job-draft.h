@@ -28,11 +28,13 @@ typedef struct
  *
  * A field is a field of the job spec, "parameter:NAME", or "folder", the project folder. "program"
  * is the name or path of the user's own program, and "activate" is its conda environment or venv.
+ * "command" is "program" and "args" in one line; setting either side updates the other.
  * The value of a task's main input is the name of one of the inputs; other file
  * parameters hold a local path. "run" is "once", "mpi", or the field that makes the job an array.
  * Its default for a program is "suggested-run".
  *
- * Emits "edited" after every change, and "script-chosen" when "program" is set to a job script.
+ * Emits "edited" after every change, "script-chosen" when "program" is set to a job script, and
+ * "folder-chosen" when a project folder is set and there is no program yet.
  */
 struct _InfJobDraft
 {
@@ -87,6 +89,9 @@ void inf_job_draft_remove_input (InfJobDraft *self, InfInputItem *input);
 void inf_job_draft_clear_inputs (InfJobDraft *self);
 
 void inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec);
+void inf_job_draft_load_script (InfJobDraft *self, const InfJobSpec *spec);
+GVariant *inf_job_draft_save_project (InfJobDraft *self);
+void inf_job_draft_load_project (InfJobDraft *self, GVariant *project);
 void inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *problem);
 InfJobSpec *inf_job_draft_get_spec (InfJobDraft *self);
 const char *inf_job_draft_get_problem (InfJobDraft *self);

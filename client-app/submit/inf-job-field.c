@@ -11,8 +11,9 @@
  * type and unit. Only syntax is checked here. infinityd validates the job when it plans it. */
 
 #define MINUTE_US (G_GUINT64_CONSTANT (60) * G_USEC_PER_SEC)
+#define QUOTED "('[^']*'|\"(\\\\.|[^\"\\\\])*\"|\\\\.)"
 /* Matches a "~" that stands for the home folder, skipping quoted text. */
-#define TILDE "('[^']*'|\"(\\\\.|[^\"\\\\])*\"|\\\\.)(*SKIP)(*FAIL)|(?<![^\\s=])~(?=/)"
+#define TILDE QUOTED "(*SKIP)(*FAIL)|(?<![^\\s=])~(?=/)"
 
 static gpointer
 fail (char **ret_error, const char *message)
@@ -48,10 +49,45 @@ append_argument (GString *text, const char *argument)
 {
   gboolean is_plain
       = *argument
-        && !argument[strspn (argument, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-_=+./:,@%*")];
+        && !argument[strspn (argument, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-_=+./:,@%*{}")];
   g_autofree char *quoted = is_plain ? g_strdup (argument) : g_shell_quote (argument);
 
   g_string_append_printf (text, "%s%s", text->len ? " " : "", quoted);
+}
+
+/* Returns (transfer full) the first word of @text, unquoted. @ret_args points to the rest. */
+char *
+inf_job_field_split_command (const char *text, const char **ret_args)
+{
+  g_autoptr (GRegex) regex = g_regex_new ("(" QUOTED "|[^ \t])+", G_REGEX_RAW, 0, NULL);
+  g_autoptr (GMatchInfo) match = NULL;
+  int start = 0, end = 0;
+
+  if (g_regex_match (regex, text, 0, &match))
+    g_match_info_fetch_pos (match, 0, &start, &end);
+  g_autofree char *word = g_strndup (text + start, end - start);
+  *ret_args = text + end + strspn (text + end, " \t");
+  return g_shell_unquote (word, NULL) ?: g_strdup (word);
+}
+
+/* The inverse of inf_job_field_split_command(). Returns "" without a @program. */
+char *
+inf_job_field_join_command (const char *program, const char *args)
+{
+  GString *text = g_string_new (NULL);
+
+  if (*program)
+    append_argument (text, program);
+  if (*program && *args)
+    g_string_append_printf (text, " %s", args);
+  return g_string_free (text, FALSE);
+}
+
+/* Returns whether @text has an operator or a variable that only a shell would interpret. */
+gboolean
+inf_job_field_needs_shell (const char *text)
+{
+  return g_regex_match_simple (QUOTED "(*SKIP)(*FAIL)|[|&;<>$`]", text, G_REGEX_RAW, 0);
 }
 
 static GVariant *

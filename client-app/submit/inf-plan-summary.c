@@ -1,6 +1,7 @@
 #include "client-app/submit/inf-plan-summary.h"
 
 #include "client-app/submit/inf-job-field.h"
+#include "libinfinity/spec/inf-array-tasks.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -23,6 +24,7 @@ static const InfField fields[] = {
   { "nodes", INF_UINT32 (InfPlanText, n_nodes), .initial = 1 },
   { "is-outdated", INF_BOOLEAN (InfPlanText, is_outdated) },
   { "available", INF_STRING (InfPlanText, available) },
+  { "matches", INF_STRING (InfPlanText, matches) },
   { "max-cost", INF_UINT64 (InfPlanText, max_cost_ucredits) },
 };
 static const InfRecordType text_type = { "plan text", INF_FIELDS (InfPlanText, fields) };
@@ -96,26 +98,33 @@ describe_cost (const InfPlanView *plan)
       n_slots += host->slots;
     }
   g_autofree char *price = inf_ui_format_price (price_ucredits);
-  g_autofree char *most = inf_ui_format_credits (MIN (plan->worst_case, G_MAXINT64));
   g_autofree char *slots = g_strdup_printf (ngettext ("%u core", "%u cores", n_slots), n_slots);
-  /* The hosts and the price are those of one task, so they say little about an array. */
-  if (plan->n_tasks > 0 && plan->worst_case > 0)
-    {
-      g_autofree char *cost = inf_ui_format_cost (MIN (plan->worst_case, G_MAXINT64));
-
-      /* Translators: maximum cost of all tasks, number of cores */
-      return g_strdup_printf (_ ("Costs at most %s · %s per task"), cost, slots);
-    }
   if (plan->n_tasks > 0)
+    /* Translators: price per second, number of cores */
+    return g_strdup_printf (_ ("%s · %s for each running task"), price, slots);
+  if (price_ucredits == 0 && plan->worst_case > 0)
     /* Translators: %s is a number of cores */
-    return g_strdup_printf (_ ("Free · %s per task"), slots);
-  if (price_ucredits == 0 && plan->worst_case == 0)
-    return g_strdup_printf ("%s · %s", price, slots);
-  if (price_ucredits == 0)
-    /* Translators: maximum cost in credits, number of cores */
-    return g_strdup_printf (_ ("Free, or at most %s on other nodes · %s"), most, slots);
-  /* Translators: price per second, maximum cost in credits, number of cores */
-  return g_strdup_printf (_ ("%s · at most %s · %s"), price, most, slots);
+    return g_strdup_printf (_ ("Free on these nodes · %s"), slots);
+  return g_strdup_printf ("%s · %s", price, slots);
+}
+
+/* "12 files match. First command: blast data/a.fa" */
+static char *
+describe_matches (const InfPlanView *plan, const InfJobSpec *spec)
+{
+  g_autoptr (InfJobSpec) first = inf_record_copy (&inf_job_spec_type, spec);
+  const InfField *field = inf_record_find_field (&inf_job_spec_type, "args");
+  g_autofree char *count = inf_ui_format_count (plan->n_tasks);
+
+  inf_array_complete_args (first);
+  for (char **arg = first->args; *arg; arg++)
+    inf_set_string (arg, inf_array_expand (*arg, plan->first_file));
+  g_autoptr (GVariant) value = inf_field_get (field, first);
+  g_autofree char *args = inf_job_field_format (field, value);
+  g_autofree char *command = inf_job_field_join_command (basename (spec->program), args);
+  return g_strdup_printf (
+      ngettext ("%s file matches. Command: %s", "%s files match. First command: %s", plan->n_tasks),
+      count, command);
 }
 
 static char *
@@ -250,11 +259,6 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec
   text->title
       = text->invites ? _ ("This grid has no other nodes yet") : _ ("The job cannot run now");
   text->detail = translated ? translated : plan->reason;
-  g_autofree char *most = inf_ui_format_cost (MIN (plan->worst_case, G_MAXINT64));
-  g_autofree char *cost = g_strdup_printf (_ ("Costs at most %s"), most);
-  g_autofree char *with_cost = g_strdup_printf ("%s %s.", text->detail, cost);
-  if (text->can_run && plan->worst_case > 0)
-    text->detail = with_cost;
   text->button = button.label;
   text->button_field = button.field;
   text->button_value = button.value;
@@ -269,7 +273,9 @@ inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const 
 {
   g_autofree char *warning = describe_warnings (plan);
   g_autofree char *unusable = inf_cause_list_unusable (plan->cause, "\n");
+  g_autofree char *matches = *plan->first_file ? describe_matches (plan, spec) : NULL;
   InfPlanText text = { .unusable = unusable,
+                       .matches = matches,
                        .warning = warning,
                        .available = self->text.available,
                        .max_cost_ucredits = plan->worst_case };

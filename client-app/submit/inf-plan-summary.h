@@ -22,7 +22,8 @@ typedef struct
   guint n_nodes;             /* how many the job asks for or gets */
   gboolean is_outdated;      /* the job was edited, and is being planned again */
   const char *available;     /* what the grid has free */
-  guint64 max_cost_ucredits; /* as shown in @detail */
+  guint64 max_cost_ucredits; /* the worst case, which binds the job */
+  const char *matches;       /* the number of files of an array and its first command, or empty */
 } InfPlanText;
 
 /**

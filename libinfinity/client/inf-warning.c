@@ -97,9 +97,11 @@ add_missing_capabilities (GPtrArray *warnings, GPtrArray *capabilities)
           is_optional ? _ ("Missing optional feature: %s") : _ ("Missing requirement: %s"), name);
 
       /* infinityd sends each purpose in English, and marks it for translation. */
-      g_ptr_array_add (warnings,
-                       warning_new (!is_optional, title, each->fix, _ ("%s is missing (%s): %s."),
-                                    name, each->found, *each->reason ? _ (each->reason) : ""));
+      InfWarning *warning
+          = warning_new (!is_optional, title, each->fix, _ ("%s is missing (%s): %s."), name,
+                         each->found, *each->reason ? _ (each->reason) : "");
+      warning->is_job_advice = g_str_equal (name, "kernel-tls");
+      g_ptr_array_add (warnings, warning);
     }
 }
 

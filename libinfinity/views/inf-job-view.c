@@ -173,6 +173,8 @@ static const InfField job_file_fields[] = {
   { "name", INF_STRING (InfJobFileView, name) },
   { "size-bytes", INF_UINT64 (InfJobFileView, size_bytes), .unit = INF_UNIT_BYTES },
   { "host", INF_STRING (InfJobFileView, host) },
+  { "modified-unix", INF_INT64 (InfJobFileView, modified_unix),
+    .unit = INF_UNIT_UNIX_MICROSECONDS },
 };
 const InfRecordType inf_job_file_view_type
     = { "job file entry", INF_FIELDS (InfJobFileView, job_file_fields) };

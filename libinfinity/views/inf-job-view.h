@@ -120,6 +120,7 @@ typedef struct
   const char *name;
   guint64 size_bytes;
   const char *host;
+  gint64 modified_unix;
 } InfJobFileView;
 
 extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_step_view_type,

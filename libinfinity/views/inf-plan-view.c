@@ -48,6 +48,8 @@ static const InfField plan_fields[] = {
     .help = "The size of those files" },
   { "tasks", INF_UINT32 (InfPlanView, n_tasks),
     .help = "The number of tasks of an array, or 0. `hosts` and `price` are then for one task" },
+  { "first-file", INF_STRING (InfPlanView, first_file),
+    .help = "The first match of `--each`, unless `--array` selects among them; or empty" },
   { "large-result-bytes", INF_UINT64 (InfPlanView, large_result_bytes), .unit = INF_UNIT_BYTES,
     .help = "The estimated output of a built-in task if it exceeds 2 GiB, or 0" },
 };

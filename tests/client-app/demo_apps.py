@@ -67,7 +67,7 @@ class LabApp(App):
 
     def __init__(self, lab, node, program, title):
         bus = f"DBUS_SESSION_BUS_ADDRESS={os.environ['DBUS_SESSION_BUS_ADDRESS']}"
-        super().__init__(lab.program(node, "env", bus, program), {})
+        super().__init__(lab.program(node, *demo.APP_ENV, bus, program), {})
         self.title = title
         self.window = None
 

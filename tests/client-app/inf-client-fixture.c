@@ -1,6 +1,7 @@
 #include "tests/client-app/inf-client-fixture.h"
 
 #include "inf-client-resources.h"
+#include "widgets/inf-adaptive.h"
 
 #include <string.h>
 
@@ -79,6 +80,19 @@ inf_client_fixture_shoot (InfClientFixture *fixture, const char *name)
   g_autofree char *file = g_strconcat ("client-", name, NULL);
 
   inf_gui_test_screenshots (GTK_WINDOW (fixture->window), file);
+}
+
+/* Makes the window 360 px wide, and checks that neither its title nor its page is cut. */
+void
+inf_client_fixture_check_narrow (InfClientFixture *fixture)
+{
+  GtkWidget *bin = inf_gui_test_find (fixture->root, INF_TYPE_ADAPTIVE, NULL);
+  GtkWidget *title = inf_gui_test_find (inf_gui_test_find (bin, ADW_TYPE_WINDOW_TITLE, NULL),
+                                        GTK_TYPE_LABEL, NULL);
+
+  gtk_window_set_default_size (GTK_WINDOW (fixture->window), 360, 720);
+  INF_GUI_WAIT (gtk_widget_get_width (adw_bin_get_child (ADW_BIN (bin))) <= 360);
+  INF_GUI_WAIT (!pango_layout_is_ellipsized (gtk_label_get_layout (GTK_LABEL (title))));
 }
 
 gboolean

@@ -31,6 +31,7 @@ void inf_client_fixture_tear_down (InfClientFixture *fixture, gconstpointer data
 
 void inf_client_fixture_open (InfClientFixture *fixture, const char *page);
 void inf_client_fixture_shoot (InfClientFixture *fixture, const char *name);
+void inf_client_fixture_check_narrow (InfClientFixture *fixture);
 gboolean inf_client_fixture_was_called (InfClientFixture *fixture, const char *call);
 gboolean inf_client_fixture_drop (GtkWidget *widget, GFile *file);
 char *inf_client_fixture_get_copy_id (InfClientFixture *fixture, const char *call);

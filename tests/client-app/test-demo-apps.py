@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 from demo_apps import SOURCE, bring_to_front, enter_session, find_window, get_folder, open_apps, run, show_job
-from desktop import TIMEOUT_S, Steps, wait_for
+from desktop import TIMEOUT_S, Steps, wait_for, walk
 
 GRANT = 1_000_000
 ROUNDING = 0.051  # the header bar shows one decimal
@@ -78,7 +78,7 @@ def add_numbers(lab, client, host, steps):
 
 
 def choose_project(client, name, program, files):
-    """Writes a project, and selects its folder and its program in the file choosers."""
+    """Writes a project, and selects its folder. Only a program in a subfolder is not suggested."""
     folder = pathlib.Path(get_folder(), name)
     for file, text in {"data.txt": name, **files}.items():
         (folder / file).parent.mkdir(parents=True, exist_ok=True)
@@ -87,12 +87,13 @@ def choose_project(client, name, program, files):
         run("mpicc", "-o", folder / program, folder / f"{program}.c")
     client.select("Pages", "New Job")
     client.press("My Program")
-    for title, path in (("Project Folder", folder), ("Program", folder / program)):
+    for title, path in [("Project Folder", folder)] + [("Command", folder / program)] * ("/" in program):
         client.bring_to_front()
         client.press(f"Select {title}")
         client.type_location(title, str(path))
         client.press("Select")
         client.wait(f"the {title}", lambda: not client.find("Select"))
+    client.wait("a command", lambda: client.read("Command"))
     return folder
 
 
@@ -110,7 +111,7 @@ def submit(lab, client, button="Run"):
 def run_projects(lab, client, steps):
     with steps.step("a Python project runs in its folder, after a warning about a file outside it"):
         folder = choose_project(client, "python", "sim.py", {"sim.py": "import model\n", "model.py": COPY_PY})
-        client.type("Arguments", "../numbers.txt")
+        client.type("Command", "python3 sim.py ../numbers.txt")
         client.wait_shows("“../numbers.txt” is not sent")
         assert not client.shows("Number of Nodes")
         assert submit(lab, client) == "sim.py-1"
@@ -131,15 +132,67 @@ def run_projects(lab, client, steps):
     with steps.step("Multiply Integers inherits nothing, and is queued on a full grid with one click"):
         lab.on("oak", "submit", "--nodes", "4", "--slots", "all", "--name", "filler", "sleep", "600")
         client.select("Pages", "New Job")
-        client.wait_shows("Select a program to run.")
+        client.wait_shows("Enter a command to run.")
         client.press("Multiply Integers")
         client.type("Random Integers", "100")
-        for text in ("Time limit 1 hour", "The job will start when other jobs end", "per second · at most"):
+        for text in ("Time limit 1 hour", "The job will start when other jobs end", "per second · "):
             client.wait_shows(text)
         assert submit(lab, client, "Queue Job") == "taskmult-1"
         lab.on("oak", "job", "cancel", "filler-1")
         lab.on("oak", "job", "wait", "taskmult-1")
         assert not (folder / "product.txt").exists()
+
+
+def fix_the_sweep(lab, client, steps):
+    script = pathlib.Path(get_folder(), "examples", "sweep", "julia.py")
+    source = script.read_text()
+
+    def run_sweep(state):
+        client.select("Pages", "New Job")
+        client.press("sweep")
+        client.wait_shows("Runs 4 tasks")
+        name = submit(lab, client)
+        wait_for(name, lambda: lab.json_on("oak", "job", "show", name)["state"] == state)
+        return name
+
+    with steps.step("the sweep is a recent project, and its images appear while it runs"):
+        # The last task keeps the array running.
+        script.write_text(source + "import time; time.sleep(600 * (number == 4))\n")
+        client.select("Pages", "New Job")
+        client.press("sweep")
+        client.wait_shows("Runs 48 tasks")
+        client.type("Numbers", "1-4")
+        client.wait_shows("Runs 4 tasks")
+        name = submit(lab, client)
+        client.wait_shows("Results · 3 files")
+        assert [file["name"] for file in lab.json_on("oak", "job", "ls", name)] == [f"images/0{n}.png" for n in (1, 2, 3)]
+    with steps.step("arrow keys move through the images in the large view"):
+        client.press("images/01.png")
+        client.wait_shows("256 × 256 pixels")
+        bring_to_front(find_window("images/01.png"))
+        run("xdotool", "key", "Right")
+        find_window("images/02.png")
+        run("xdotool", "key", "Escape")
+        client.wait("no large view", lambda: not client.find("Next File"))
+        client.bring_to_front()
+        lab.on("oak", "job", "cancel", name)
+    with steps.step("the broken sweep shows its error"):
+        script.write_text(source.replace("cmath.tau", "tau"))
+        run_sweep("failed")
+        client.wait_shows("Task 1 · Failed")
+        client.wait("the traceback", lambda: any("NameError" in (client.read_entry(node) or "") for node in walk(client.root)))
+    with steps.step("the fixed sweep replaces its images without a warning"):
+        script.write_text(source.replace("SIZE = 256", "SIZE = 128"))
+        assert lab.json_on("oak", "job", "show", run_sweep("done"))["notice"] == ""
+        client.wait_shows("Results · 4 files")
+    with steps.step("For Each File shows the matches and the first command"):
+        client.select("Pages", "New Job")
+        job = script.with_name("sizes.infinity-job")
+        job.write_text("[Infinity Job]\nVersion=1\nProgram=wc\nEach=images/*.png\n")
+        run("gdbus", "call", "--session", "--dest", "org.infinitygrid.Client", "--object-path", "/org/infinitygrid/Client",
+            "--method", "org.freedesktop.Application.Open", f"['{job.as_uri()}']", "{}")
+        client.wait_shows("4 files match. First command: wc ")
+        client.press("Multiply Integers")
 
 
 def watch_a_running_job(lab, client, host, steps):
@@ -197,6 +250,7 @@ def main():
     with open_apps(build) as (lab, client, host):
         add_numbers(lab, client, host, steps)
         run_projects(lab, client, steps)
+        fix_the_sweep(lab, client, steps)
         watch_a_running_job(lab, client, host, steps)
     with steps.step("the demo opens both apps without warnings, and ends when their windows are closed"):
         open_and_close_the_demo(build)

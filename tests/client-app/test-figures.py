@@ -87,7 +87,8 @@ def lose_a_host(lab, client, steps):
         client.wait_shows(f"−{lab.json_on('oak', 'job', 'show', 'lost-1')['price'] / CREDIT}/s")
         job = lab.json_on("oak", "job", "show", "lost-1")
         show_job(job["id"])
-        client.wait_shows(f"Costs at most {format_credits(job['worst-case']).removesuffix('.0')} credits. Prepaid")
+        client.wait_shows(f"Costs at most {format_credits(job['worst-case']).removesuffix('.0')} credits")
+        client.wait_shows("per second. Prepaid")
         assert "job lost-1 has reserved credits until it ends" in get_refusal()
     with steps.step("the figures stop together when the only host dies"):
         # A host saves its claim every two seconds. Before that, its bill would be zero.

@@ -191,6 +191,11 @@ class App:
                 pass
         return None
 
+    def clear_cache(self):
+        """Skips the root: GTK 4.8 may announce it as its own child, and clearing is recursive."""
+        for window in children(self.root) if self.root else []:
+            window.clear_cache()
+
     def wait(self, what, condition):
         """Polls `condition` and returns its first true value."""
         deadline = time.monotonic() + TIMEOUT_S
@@ -199,8 +204,7 @@ class App:
             # Querying a destroyed object can use up the whole timeout, so always poll once more.
             is_last = time.monotonic() > deadline
             # The AT-SPI cache is not always invalidated when the tree changes.
-            if self.root:
-                self.root.clear_cache()
+            self.clear_cache()
             result = condition()
             if result:
                 return result
@@ -397,13 +401,13 @@ class App:
     def ask_for_closed_window(self):
         """Requests a window index past the end, as a screen reader does when a dialog has just
         closed."""
-        self.root.clear_cache()
+        self.clear_cache()
         self.root.get_child_at_index(self.root.get_child_count())
         assert self.process.poll() is None, f"the app ended with {self.process.returncode}"
 
     def unnamed(self):
         """Lists the controls that have no accessible name."""
-        self.root.clear_cache()
+        self.clear_cache()
         return [f"{role_of(node).value_nick} below “{name_of(node.get_parent())}”"
                 for node in walk(self.root)
                 if role_of(node) in CONTROLS and not name_of(node).strip()]

@@ -10,6 +10,7 @@ With --apps, it opens the two desktop apps on that grid instead, and the user ru
 import argparse
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -22,6 +23,12 @@ SEEDS = {"add": 20, "mult": 21}
 SUBMITTER = "oak"
 SHOWN_HOST = "elm"
 JOIN_TIMEOUT_S = 30
+EXAMPLES = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "tasks", "examples")
+# The client app's form for each example.
+PROJECTS = {"sweep": {"command": "python3 julia.py {}", "run": "array", "array": "1-48"},
+            "heat": {"command": "./heat 4000", "run": "mpi", "ranks": "4"},
+            "slurm": {"command": "./job.sh"}}
+APP_ENV = ("env", "GSETTINGS_BACKEND=keyfile")
 
 
 class DemoError(Exception):
@@ -180,12 +187,27 @@ def prepare_downloads(lab, out):
         run(lab.program(host, "sh", "-c", script, "sh", f'XDG_DOWNLOAD_DIR="{escaped}"'))
 
 
+def prepare_projects(lab, out):
+    """Makes copies of the examples the client app's recent projects. Edited copies are kept."""
+    projects = [{"folder": os.path.join(out, "examples", name), **form} for name, form in PROJECTS.items()]
+    for name, project in zip(PROJECTS, projects):
+        if not os.path.exists(project["folder"]):
+            shutil.copytree(os.path.join(EXAMPLES, name), project["folder"])
+    heat = os.path.join(out, "examples", "heat", "heat")
+    if not os.path.exists(heat):
+        run(["mpicc", "-O2", "-o", heat, f"{heat}.c", "-lm"])
+    script = 'mkdir -p ~/.config/glib-2.0/settings && printf "%s\\n" "$@" >~/.config/glib-2.0/settings/keyfile'
+    run(lab.program(SUBMITTER, "sh", "-c", script, "sh", "[org/infinitygrid/Client]",
+                    f"recent-projects={json.dumps(projects, ensure_ascii=False)}"))
+
+
 def prepare_apps(lab, out):
     """Creates the grid and an example input, and returns the input's path."""
     make_grid(lab)
     # Jobs go to the cheapest hosts, so one on three nodes always includes the host app's node.
     lab.on(lab.hosts[-1], "host", "set", "--price", "2")
     prepare_downloads(lab, out)
+    prepare_projects(lab, out)
     numbers = os.path.join(out, "numbers.txt")
     with open(numbers, "w", encoding="ascii") as file:
         file.writelines(f"{number}\n" for number in range(1, INTEGERS + 1))
@@ -198,10 +220,11 @@ def run_apps(lab, build, out):
     show(f"Started a grid of {len(lab.hosts)} virtual nodes: {', '.join(lab.hosts)}\n"
          f"Infinity Client runs on {SUBMITTER}, and Infinity Host on {SHOWN_HOST}. Press Run in the client.\n"
          f"The numbers 1 to {INTEGERS:,} are in {numbers}\n"
+         f"The recent projects are in {os.path.join(out, 'examples')}\n"
          f"For a shell on a node: ./dev run infinity lab exec --name {lab.name} ash -- bash\n"
          "Close both windows to stop the demo.")
     commands = [lab.program(SHOWN_HOST, os.path.join(build, "host-app", "infinity-host")),
-                lab.program(SUBMITTER, os.path.join(build, "client-app", "infinity-client"))]
+                lab.program(SUBMITTER, *APP_ENV, os.path.join(build, "client-app", "infinity-client"))]
     apps = [subprocess.Popen(command, stdin=subprocess.DEVNULL, cwd=out) for command in commands]
     try:
         failed = [os.path.basename(app.args[-1]) for app in apps if app.wait() != 0]

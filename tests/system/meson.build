@@ -338,7 +338,7 @@ if has_apps and host_lab_test
     depends: [system_depends, infinity_client, app_schemas])
   # Both apps together, as in `./dev demo --apps`.
   test('demo-apps', python_gi, args: [demo_apps_test, meson.project_build_root()],
-    suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 480,
+    suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 1200,
     depends: [system_depends, infinity_client, infinity_host, app_schemas],
     priority: 2)
   test('figures', python_gi, args: [figures_test, meson.project_build_root()],

@@ -94,7 +94,7 @@ update_title (InfMainWindow *self)
     }
   if (g_object_class_find_property (G_OBJECT_GET_CLASS (page), "subtitle"))
     g_object_get (page, "title", &title, "subtitle", &subtitle, NULL);
-  if (title && *title)
+  if (title && *title && !inf_main_window_is_narrow (self))
     g_object_set (private->title, "title", title, "subtitle", subtitle ? subtitle : "", NULL);
   else
     g_object_set (private->title, "title",
@@ -144,6 +144,8 @@ on_narrow (InfMainWindow *self)
   adw_flap_set_fold_policy (get_private (self)->flap, inf_main_window_is_narrow (self)
                                                           ? ADW_FLAP_FOLD_POLICY_ALWAYS
                                                           : ADW_FLAP_FOLD_POLICY_NEVER);
+  (inf_main_window_is_narrow (self) ? gtk_widget_add_css_class : gtk_widget_remove_css_class) (
+      GTK_WIDGET (get_private (self)->header), "narrow");
   update_window_buttons (self);
   update_title (self);
   g_object_notify_by_pspec (G_OBJECT (self), props[PROP_NARROW]);

@@ -14,6 +14,7 @@ typedef struct
   int width; /* the image's width in pixels; 0 until it is known */
   int height;
   gboolean is_too_large;
+  int max_side; /* of the decoded image */
 } Size;
 
 static gboolean
@@ -30,13 +31,13 @@ set_size (Size *size, int width, int height)
 static void
 on_size_prepared (GdkPixbufLoader *loader, int width, int height, gpointer user_data)
 {
-  int side = MAX (width, height);
+  int side = MAX (width, height), max_side = ((Size *)user_data)->max_side;
 
   if (!set_size (user_data, width, height))
     gdk_pixbuf_loader_set_size (loader, 0, 0);
-  else if (side > INF_PICTURE_MAX_SIDE)
-    gdk_pixbuf_loader_set_size (loader, MAX ((int)((gint64)width * INF_PICTURE_MAX_SIDE / side), 1),
-                                MAX ((int)((gint64)height * INF_PICTURE_MAX_SIDE / side), 1));
+  else if (side > max_side)
+    gdk_pixbuf_loader_set_size (loader, MAX ((int)((gint64)width * max_side / side), 1),
+                                MAX ((int)((gint64)height * max_side / side), 1));
 }
 
 /* Checks the dimensions in a Netpbm header before decoding, because gdk-pixbuf's Netpbm loader
@@ -98,18 +99,18 @@ set_too_large_error (GError **error, const Size *size)
  * @ret_height: (out): the original height in pixels
  * @error: a #GIOErrorEnum or #GdkPixbufError
  *
- * Decodes an image, or the first frame of an animation, scaled to at most %INF_PICTURE_MAX_SIDE
+ * Decodes an image, or the first frame of an animation, scaled to at most @max_side
  * pixels per side. This can take a second, so call it in a thread.
  *
  * Returns: (transfer full) (nullable): the image
  */
 GdkPixbuf *
-inf_picture_decode (const InfUntrustedFile *file, const char *mime_type, int *ret_width,
-                    int *ret_height, GCancellable *cancellable, GError **error)
+inf_picture_decode (const InfUntrustedFile *file, const char *mime_type, int max_side,
+                    int *ret_width, int *ret_height, GCancellable *cancellable, GError **error)
 {
   g_autoptr (GdkPixbufLoader) loader = NULL;
   g_autoptr (GError) problem = NULL;
-  Size size = { 0, 0, inf_untrusted_file_get_size (file) > MAX_FILE_BYTES };
+  Size size = { 0, 0, inf_untrusted_file_get_size (file) > MAX_FILE_BYTES, max_side };
   GdkPixbuf *pixbuf = NULL;
   gboolean is_fed;
 

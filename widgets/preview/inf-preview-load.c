@@ -9,20 +9,12 @@
 
 typedef struct
 {
-  char *directory;
-  char *name;
+  InfPreviewOpenFunc open_file;
+  int max_side;
 } Request;
 
 static void
-request_free (Request *request)
-{
-  g_free (request->directory);
-  g_free (request->name);
-  g_free (request);
-}
-
-static void
-read_file (InfPreviewLoad *load, GCancellable *cancellable)
+read_file (InfPreviewLoad *load, int max_side, GCancellable *cancellable)
 {
   guint64 size_bytes = inf_untrusted_file_get_size (load->file);
   g_autofree guint8 *head = g_malloc (HEAD_BYTES);
@@ -38,7 +30,7 @@ read_file (InfPreviewLoad *load, GCancellable *cancellable)
   load->head = g_bytes_new_take (g_steal_pointer (&head), n_head);
   if (load->kind != INF_PREVIEW_PICTURE)
     return;
-  load->picture = inf_picture_decode (load->file, mime_type, &load->width, &load->height,
+  load->picture = inf_picture_decode (load->file, mime_type, max_side, &load->width, &load->height,
                                       cancellable, &error);
   if (error)
     load->problem = g_strdup (error->message);
@@ -51,31 +43,25 @@ load_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   g_autoptr (InfPreviewLoad) load = g_new0 (InfPreviewLoad, 1);
   GError *error = NULL;
 
-  load->file = inf_untrusted_file_open (request->directory, request->name, &error);
+  load->file = request->open_file (source, cancellable, &error);
   if (!load->file)
     {
       g_task_return_error (task, error);
       return;
     }
-  read_file (load, cancellable);
+  read_file (load, request->max_side, cancellable);
   g_task_return_pointer (task, g_steal_pointer (&load), (GDestroyNotify)inf_preview_load_free);
 }
 
-/**
- * inf_preview_load_async:
- *
- * Loads the file with the untrusted path @name, relative to @directory.
- */
+/* Loads a file. An image is scaled down to at most @max_side pixels. */
 void
-inf_preview_load_async (const char *directory, const char *name, GCancellable *cancellable,
-                        GAsyncReadyCallback callback, gpointer user_data)
+inf_preview_load_async (gpointer source, InfPreviewOpenFunc open_file, int max_side,
+                        GCancellable *cancellable, GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (NULL, cancellable, callback, user_data);
-  Request *request = g_new0 (Request, 1);
+  g_autoptr (GTask) task = g_task_new (source, cancellable, callback, user_data);
+  const Request request = { open_file, max_side };
 
-  request->directory = g_strdup (directory);
-  request->name = g_strdup (name);
-  g_task_set_task_data (task, request, (GDestroyNotify)request_free);
+  g_task_set_task_data (task, g_memdup2 (&request, sizeof request), g_free);
   g_task_run_in_thread (task, load_in_thread);
 }
 

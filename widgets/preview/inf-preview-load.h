@@ -27,8 +27,13 @@ typedef struct
   char *problem;
 } InfPreviewLoad;
 
-void inf_preview_load_async (const char *directory, const char *name, GCancellable *cancellable,
-                             GAsyncReadyCallback callback, gpointer user_data);
+/* Opens the file that @source, a #GObject, stands for. Runs in a thread. */
+typedef InfUntrustedFile *(*InfPreviewOpenFunc) (gpointer source, GCancellable *cancellable,
+                                                 GError **error);
+
+void inf_preview_load_async (gpointer source, InfPreviewOpenFunc open_file, int max_side,
+                             GCancellable *cancellable, GAsyncReadyCallback callback,
+                             gpointer user_data);
 InfPreviewLoad *inf_preview_load_finish (GAsyncResult *result, GError **error);
 void inf_preview_load_free (InfPreviewLoad *load);
 

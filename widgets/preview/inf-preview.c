@@ -4,7 +4,7 @@
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/log/inf-log-buffer.h"
-#include "widgets/preview/inf-preview-load.h"
+#include "widgets/preview/inf-picture.h"
 
 #include <glib/gi18n.h>
 
@@ -28,6 +28,7 @@ struct _InfPreview
   AdwStatusPage *message;
   GtkLabel *summary;
   GtkWidget *notice;
+  GtkWidget *open;
 };
 
 G_DEFINE_FINAL_TYPE (InfPreview, inf_preview, ADW_TYPE_BIN)
@@ -185,6 +186,7 @@ inf_preview_class_init (InfPreviewClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfPreview, picture);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, message);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, notice);
+  gtk_widget_class_bind_template_child (widget_class, InfPreview, open);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, summary);
   gtk_widget_class_bind_template_callback (widget_class, on_open);
 }
@@ -196,15 +198,19 @@ inf_preview_init (InfPreview *self)
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
 }
 
-/* Previews the file with the untrusted path @name, relative to @directory. */
+/* Previews the file with the untrusted path @name, relative to @directory. That is %NULL if
+ * the file is not on this node. */
 GtkWidget *
-inf_preview_new (const char *directory, const char *name)
+inf_preview_new (gpointer source, InfPreviewOpenFunc open_file, const char *directory,
+                 const char *name)
 {
   InfPreview *self = g_object_new (INF_TYPE_PREVIEW, NULL);
 
-  self->path = g_build_filename (directory, name, NULL);
+  self->path = directory ? g_build_filename (directory, name, NULL) : NULL;
+  gtk_widget_set_visible (self->open, directory != NULL);
   self->name = g_strdup (name);
   self->cancellable = g_cancellable_new ();
-  inf_preview_load_async (directory, name, self->cancellable, on_loaded, self);
+  inf_preview_load_async (source, open_file, INF_PICTURE_MAX_SIDE, self->cancellable, on_loaded,
+                          self);
   return GTK_WIDGET (self);
 }

@@ -66,22 +66,29 @@ InfUntrustedFile *
 inf_untrusted_file_open (const char *directory, const char *name, GError **error)
 {
   g_autofree char *shown = g_utf8_make_valid (name, -1);
-  InfUntrustedFile *file;
-  struct stat opened;
-  int fd;
+  int fd = *directory && *name ? open_beneath (directory, name) : -1;
 
-  fd = *directory && *name ? open_beneath (directory, name) : -1;
   if (fd < 0)
     {
       fail_to_open (error, *directory && *name ? errno : EINVAL, shown);
       return NULL;
     }
+  return inf_untrusted_file_new_take (fd, shown, error);
+}
+
+/* Like inf_untrusted_file_open(), but takes the open @fd. @name is for the error message. */
+InfUntrustedFile *
+inf_untrusted_file_new_take (int fd, const char *name, GError **error)
+{
+  InfUntrustedFile *file;
+  struct stat opened;
+
   if (fstat (fd, &opened) != 0 || !S_ISREG (opened.st_mode))
     {
       close (fd);
       /* Translators: %s is a file name */
       g_set_error (error, G_IO_ERROR, G_IO_ERROR_NOT_REGULAR_FILE, _ ("%s is not a regular file"),
-                   shown);
+                   name);
       return NULL;
     }
   file = g_new0 (InfUntrustedFile, 1);

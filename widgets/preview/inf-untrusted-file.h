@@ -5,6 +5,7 @@
 typedef struct _InfUntrustedFile InfUntrustedFile;
 
 InfUntrustedFile *inf_untrusted_file_open (const char *directory, const char *name, GError **error);
+InfUntrustedFile *inf_untrusted_file_new_take (int fd, const char *name, GError **error);
 void inf_untrusted_file_free (InfUntrustedFile *file);
 
 guint64 inf_untrusted_file_get_size (const InfUntrustedFile *file);

@@ -6,6 +6,7 @@
 #include "common/inf-wire.h"
 #include "daemon/node/inf-node-grid.h"
 #include "discovery/identity/inf-node-name.h"
+#include "grid/host/collect/inf-live-files.h"
 #include "grid/submit/collect/inf-job-files.h"
 #include "grid/submit/job/inf-job-defaults.h"
 #include "grid/submit/stage/inf-input-scan.h"
@@ -13,6 +14,7 @@
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-host-slots.h"
+#include "results/inf-result-path.h"
 
 #define MAX_LISTED 1000
 #define JOBS_PER_BATCH 20
@@ -94,6 +96,7 @@ request_free (gpointer data)
   inf_record_unref (request->view);
   inf_record_unref (request->task);
   inf_record_unref (request->inputs.refusal);
+  g_free (request->inputs.first_file);
   g_free (request);
 }
 
@@ -138,6 +141,8 @@ check_inputs (InfOp *op, GError **error)
 
       if (!values || !inf_array_count_tasks (request->spec, values->len, error))
         return FALSE;
+      if (request->spec->each && !request->spec->array)
+        inputs->first_file = g_utf8_make_valid (values->pdata[0], -1);
       if (request->in)
         return inf_error_set (error, INF_ERROR_INVALID, "an array cannot read standard input");
     }
@@ -429,6 +434,61 @@ find_runner (InfNode *node, const char *text, GError **error)
   return job ? inf_job_queue_find_runner (inf_node_get_jobs (node), job, error) : NULL;
 }
 
+/* A request for the files that a running array has merged into its result so far. */
+typedef struct
+{
+  const char *folder;
+  const char *file; /* NULL for the list */
+  guint64 offset;
+} ArrayFiles;
+
+static gboolean
+list_array_files (InfOp *op, GError **error)
+{
+  const ArrayFiles *request = op->data;
+  /* The folder does not exist until the first batch has ended. */
+  g_autoptr (GBytes) bytes = inf_live_files_list (request->folder, "/", NULL);
+  g_autoptr (InfFileList) list = bytes ? inf_file_list_decode (bytes, error) : inf_file_list_new ();
+  g_autoptr (GPtrArray) views = inf_record_list_new ();
+
+  for (guint i = 0; list && i < list->files->len; i++)
+    {
+      const InfTreeEntry *file = list->files->pdata[i];
+      const InfJobFileView view
+          = { file->path, file->object.size_bytes, "", file->mtime_unix_ns / 1000 };
+
+      if (!inf_result_path_is_reserved (file->path))
+        inf_record_list_add (views, &inf_job_file_view_type, &view);
+    }
+  return list && inf_op_set_value (op, inf_record_list_to_variant (&inf_job_file_view_type, views));
+}
+
+static gboolean
+read_array_file (InfOp *op, GError **error)
+{
+  const ArrayFiles *request = op->data;
+  g_autoptr (GBytes) bytes
+      = inf_live_files_read (request->folder, "/", request->file, request->offset, error);
+
+  return bytes && inf_op_set_value (op, inf_wire_variant_from_bytes (bytes));
+}
+
+/* Returns %FALSE, and leaves @op alone, unless the job is a running array. */
+static gboolean
+serve_array_files (InfOp *op, const char *text, const char *file, guint64 offset)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, NULL);
+
+  if (!job || !inf_job_is_array (job) || inf_job_is_finished (job))
+    return FALSE;
+  char *folder = inf_results_get_path (inf_node_get_storage (op->node)->results, job->name);
+  const ArrayFiles request = { inf_op_own (op, folder, g_free), file, offset };
+
+  inf_op_set_data (op, &request, sizeof request);
+  inf_op_run_in_thread (op, file ? read_array_file : list_array_files, NULL);
+  return TRUE;
+}
+
 static void
 on_files_listed (GObject *source, GAsyncResult *result, gpointer op)
 {
@@ -441,6 +501,8 @@ on_files_listed (GObject *source, GAsyncResult *result, gpointer op)
 void
 inf_ops_list_job_files (InfOp *op, const char *text, GError **error)
 {
+  if (serve_array_files (op, text, NULL, 0))
+    return;
   InfJobRunner *runner = find_runner (op->node, text, error);
 
   if (runner)
@@ -460,6 +522,8 @@ void
 inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char *file,
                        guint64 offset, GError **error)
 {
+  if (serve_array_files (op, text, file, offset))
+    return;
   InfJobRunner *runner = find_runner (op->node, text, error);
   InfPeerId id;
 

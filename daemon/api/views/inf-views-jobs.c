@@ -305,6 +305,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .has_slow_folder
     = plan->far_hosts && !spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN,
     .n_tasks = spec->n_tasks,
+    .first_file = inputs->first_file,
     .n_input_files = inputs->n_files,
     .input_bytes = inputs->size_bytes,
     .large_result_bytes = inputs->large_result_bytes,

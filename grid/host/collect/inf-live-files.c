@@ -78,8 +78,10 @@ list_directory (InfFileList *files, const char *working_dir, int fd, const char 
         }
       else if (S_ISREG (info.st_mode) && !inf_is_placeholder (&info))
         {
-          inf_file_list_add (files, path, INF_ENTRY_FILE)->object.size_bytes
-              = (guint64)info.st_size;
+          InfTreeEntry *file = inf_file_list_add (files, path, INF_ENTRY_FILE);
+
+          file->object.size_bytes = (guint64)info.st_size;
+          file->mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
           *space_bytes -= size;
         }
     }

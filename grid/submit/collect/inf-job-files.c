@@ -92,7 +92,7 @@ add_files (FileRequest *request, GBytes *bytes, const char *host_name, GError **
     {
       const InfTreeEntry *file = list->files->pdata[i];
       const InfJobFileView view
-          = { .name = file->path, .size_bytes = file->object.size_bytes, .host = host_name };
+          = { file->path, file->object.size_bytes, host_name, file->mtime_unix_ns / 1000 };
 
       g_ptr_array_add (request->files, inf_record_copy (&inf_job_file_view_type, &view));
     }
@@ -148,7 +148,7 @@ inf_job_files_list_async (InfJobHosts *self, GAsyncReadyCallback callback, gpoin
     return_error (task);
 }
 
-/* Returns: (transfer full) (nullable): (path, size, host) of each file, `a(sts)` */
+/* Returns: (transfer full) (nullable): a list of #InfJobFileView */
 GVariant *
 inf_job_files_list_finish (GAsyncResult *result, GError **error)
 {

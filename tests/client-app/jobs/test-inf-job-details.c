@@ -80,8 +80,35 @@ test_action_depends_on_failure (void)
   check ("{'state': <'failed'>, 'failure': <'BadData'>}", "action", "job.edit");
   check ("{'state': <'failed'>, 'failure': <'Unreachable'>}", "action", "job.run-again");
   check ("{'state': <'failed'>, 'save-error': <'full'>}", "action", "job.retry");
+  check ("{'state': <'failed'>, 'can-retry': <true>,"
+         " 'array': <{'tasks': <@u 2>, 'failed': <@u 2>}>}",
+         "action", "job.run-again");
   check ("{'state': <'done'>, 'removed': <true>}", "action", "");
   check ("{'state': <'done'>, 'delivery': <'incomplete'>}", "subtitle", "Outputs Not Delivered");
+}
+
+static void
+test_usage (void)
+{
+  const char *job = "{'state': <'done'>, 'finished-unix': <@x 304000000>, 'cores': <@u 8>,"
+                    " 'cpu-us': <@t 2280000000>, 'reserved-cpu-us': <@t 2400000000>,"
+                    " 'peak-memory-bytes': <@t 1024>, 'memory-limit-bytes': <@t 2048>,"
+                    " 'usage': <[{'id': <'a'>}, {'id': <'b'>}]>}";
+
+  check (job, "computing", "38 minutes of computing in 5 minutes, on 2 nodes");
+  check (job, "cpu", "38 minutes, 95 % of 8 cores");
+  check (job, "memory", "1.0\u00a0KiB at most, of 2.0\u00a0KiB reserved");
+  check ("{'state': <'done'>}", "computing", "");
+  check ("{'state': <'done'>}", "cpu", "");
+}
+
+static void
+test_retry_and_silence (void)
+{
+  check ("{'state': <'running'>, 'attempt': <@u 2>,"
+         " 'cause': <{'code': <'host-silent'>, 'host': <'elm'>}>}",
+         "warning", "elm is not responding. The job is being retried (attempt 2).");
+  check ("{'state': <'done'>, 'attempt': <@u 2>}", "warning", "");
 }
 
 int
@@ -96,5 +123,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-details/progress-is-bounded", test_progress_is_bounded);
   g_test_add_func ("/job-details/steps", test_steps);
   g_test_add_func ("/job-details/action-depends-on-failure", test_action_depends_on_failure);
+  g_test_add_func ("/job-details/usage", test_usage);
+  g_test_add_func ("/job-details/retry-and-silence", test_retry_and_silence);
   return g_test_run ();
 }

@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-array-map.h"
-#include "client-app/jobs/inf-live-file-group.h"
 #include "client-app/jobs/inf-node-card.h"
+#include "client-app/jobs/inf-output-item.h"
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
 #include "widgets/app/inf-sidebar.h"
@@ -93,6 +93,10 @@ test_network (InfClientFixture *fixture, gconstpointer data)
       "{'id': <'e'>, 'name': <'elm'>, 'forward-reason': <'dial-failed'>},"
       "{'id': <'o'>, 'name': <'oak'>, 'forward-reason': <'refused'>}]>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Network Details"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'uses-mpi': <true>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network Details"));
+  gtk_widget_activate (inf_gui_test_find (fixture->root, GTK_TYPE_EXPANDER, NULL));
   INF_GUI_WAIT (inf_gui_test_shows (
       fixture->root, "direct sockets, unencrypted; partly forwarded: on oak, the owner has "
                      "turned off direct sockets (ask them, or use other hosts); on elm, a direct "
@@ -292,7 +296,7 @@ test_prepaid_job (InfClientFixture *fixture, gconstpointer data)
   open_job (fixture, RUNNING);
   g_assert_false (inf_gui_test_shows (fixture->root, "Continues While This Node Is Off"));
   inf_jobs_scenario_tell (fixture->node, RUNNING, "{'prepaid-us': <@t 3600000000>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "at most 9 credits. Prepaid for 1 hour"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "per second. Prepaid for 1 hour"));
   inf_client_fixture_shoot (fixture, "job-prepaid");
   inf_jobs_scenario_tell (
       fixture->node, RUNNING,
@@ -388,31 +392,36 @@ static void
 test_view_and_save_files (InfClientFixture *fixture, gconstpointer data)
 {
   g_autoptr (GFile) target = g_file_new_build_filename (fixture->dir, "saved", NULL);
+  gint64 now = g_get_real_time ();
   g_autofree char *text = NULL;
 
   open_job (fixture, RUNNING);
-  inf_desktop_node_answer (fixture->node, "Jobs1.ListFiles",
-                           g_variant_new_parsed ("([('log.<foam>', @t 4, 'ash')],)"));
-  inf_gui_test_click (fixture->root, "List Files");
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.ListFiles",
+      g_variant_new_parsed ("([('log.<foam>', @t 4, 'ash', %x), ('input.txt', 4, 'ash', 1),"
+                            " ('a.png', 4, 'ash', %x), ('b.png', 4, 'ash', %x)],)",
+                            now, now + 1, now));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "log.<foam>"));
-  gtk_widget_grab_focus (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Save log.<foam>"));
-  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "job-files-light");
+  g_assert_true (inf_gui_test_shows (fixture->root, "a.png"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "b.png")
+                  || inf_gui_test_shows (fixture->root, "input.txt"));
 
-  InfLiveFileGroup *files
-      = INF_LIVE_FILE_GROUP (inf_gui_test_find (fixture->root, INF_TYPE_LIVE_FILE_GROUP, NULL));
+  g_autoptr (InfOutputItem) file
+      = inf_output_item_new (&(InfJobFileView){ "log.<foam>", 4, "ash" },
+                             inf_service_get_jobs (fixture->service), RUNNING);
   inf_desktop_node_set_hook (fixture->node, serve_two_parts, NULL);
-  inf_live_file_group_save (files, "ash", "log.<foam>", target);
+  inf_output_item_save (file, fixture->model, target);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saved a snapshot"));
   /* A failed download leaves the saved file unchanged. */
   inf_desktop_node_set_hook (fixture->node, NULL, NULL);
   inf_desktop_node_fail (fixture->node, "Jobs1.ReadFile", "the job has ended");
-  inf_live_file_group_save (files, "ash", "log.<foam>", target);
+  inf_output_item_save (file, fixture->model, target);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "job has ended"));
   g_assert_true (g_file_load_contents (target, NULL, &text, NULL, NULL, NULL));
   g_assert_cmpstr (text, ==, "abcd");
 
   /* The file chooser closes when the job ends. */
-  inf_gui_test_click (fixture->root, "Save log.<foam>");
+  inf_gui_test_click (fixture->root, "Save File");
   INF_GUI_WAIT (inf_client_fixture_find_dialog ());
   inf_jobs_scenario_tell (fixture->node, RUNNING, "{'state': <'done'>}");
   INF_GUI_WAIT (!inf_client_fixture_find_dialog ());
@@ -453,6 +462,8 @@ test_many_nodes_and_next_job_opens_at_top (InfClientFixture *fixture, gconstpoin
   inf_gui_test_settle (fixture->root);
   gtk_adjustment_set_value (get_scroll_position (fixture), 500);
   g_assert_cmpfloat (gtk_adjustment_get_value (get_scroll_position (fixture)), ==, 500);
+  g_assert_null (gtk_widget_get_ancestor (
+      inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "All Jobs"), GTK_TYPE_VIEWPORT));
 
   inf_client_window_show_job (fixture->window, "job6staging23456723456723456");
   inf_gui_test_settle (fixture->root);
@@ -533,6 +544,7 @@ test_array (InfClientFixture *fixture, gconstpointer data)
       INF_GUI_WAIT (prints (fixture, failures[i]));
     }
   inf_client_fixture_shoot (fixture, "job-array");
+  inf_client_fixture_check_narrow (fixture);
 
   inf_jobs_scenario_tell (fixture->node, RUNNING,
                           "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>}");

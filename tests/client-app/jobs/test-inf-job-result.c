@@ -2,6 +2,7 @@
 
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
+#include "tests/widgets/inf-keyboard-walk.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-progress-bar.h"
 
@@ -69,7 +70,7 @@ open_result (InfClientFixture *fixture, GVariant *result)
   g_variant_unref (result);
   inf_client_fixture_open (fixture, "jobs");
   inf_client_window_show_job (fixture->window, "jobidjobid");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Output Files"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Results · "));
 }
 
 static void
@@ -345,7 +346,7 @@ test_damaged_files_and_preview (InfClientFixture *fixture, gconstpointer data)
 
   /* In a low window, the page scrolls and the list of files keeps its height. */
   GtkWidget *list = inf_gui_test_find (inf_gui_test_find (fixture->root, INF_TYPE_JOB_PAGE, NULL),
-                                       GTK_TYPE_LIST_VIEW, NULL);
+                                       GTK_TYPE_LIST_BOX, NULL);
   int height = gtk_widget_get_height (list);
 
   gtk_window_set_default_size (GTK_WINDOW (fixture->window), 1000, 400);
@@ -353,10 +354,69 @@ test_damaged_files_and_preview (InfClientFixture *fixture, gconstpointer data)
   inf_gui_test_settle (fixture->root);
   g_assert_cmpint (gtk_widget_get_height (list), ==, height);
 
-  inf_gui_test_click (fixture->root, "Open");
+  gtk_widget_activate (inf_gui_test_find (list, ADW_TYPE_ACTION_ROW, "product.txt"));
   INF_GUI_WAIT ((window = inf_client_fixture_find_dialog ()) != NULL);
   INF_GUI_WAIT (inf_gui_test_shows (window, "31415926"));
-  gtk_window_destroy (GTK_WINDOW (window));
+  gtk_window_close (GTK_WINDOW (window));
+}
+
+static GtkImageType
+get_thumbnail_type (InfClientFixture *fixture, const char *name)
+{
+  GtkWidget *tile = inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, name);
+
+  return tile ? gtk_image_get_storage_type (
+             GTK_IMAGE (inf_gui_test_find (tile, GTK_TYPE_IMAGE, NULL)))
+              : GTK_IMAGE_EMPTY;
+}
+
+static void
+test_gallery (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autoptr (GString) outputs = g_string_new ("[('table.csv', @t 1, 'aa', 'elm')");
+  GtkWidget *viewer;
+
+  for (guint i = 1; i <= 5000; i++)
+    {
+      g_autofree char *name = g_strdup_printf ("n%u.pgm", i);
+
+      g_string_append_printf (outputs, ", ('%s', 9, 'aa', 'elm')", name);
+      if (i <= 48 || i == 5000)
+        write_file (fixture, name, i == 3 ? "P5 29000 29000 255\n" : "P5 2 2 255\n ~~ ", -1);
+    }
+  open_result (fixture, make_result (fixture, "sweep-1", "sweep", 1, TRUE,
+                                     g_string_append_c (outputs, ']')->str));
+  INF_GUI_WAIT (get_thumbnail_type (fixture, "n48.pgm") == GTK_IMAGE_PAINTABLE);
+  g_assert_cmpint (get_thumbnail_type (fixture, "n3.pgm"), ==, GTK_IMAGE_ICON_NAME);
+  g_assert_true (inf_gui_test_shows (fixture->root, "table.csv"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "n49.pgm"));
+  inf_jobs_scenario_tell (
+      fixture->node, "jobidjobid",
+      "{'command': <'python3 julia.py {}'>, 'folder': <'/home/ann/sweep'>,"
+      " 'cpu-us': <@t 2280000000>, 'reserved-cpu-us': <@t 2400000000>,"
+      " 'peak-memory-bytes': <@t 20000000>, 'memory-limit-bytes': <@t 1073741824>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "python3 julia.py {}"));
+  inf_client_fixture_shoot (fixture, "gallery");
+
+  gtk_spin_button_set_value (
+      GTK_SPIN_BUTTON (inf_gui_test_find (fixture->root, GTK_TYPE_SPIN_BUTTON, NULL)), 105);
+  INF_GUI_WAIT (get_thumbnail_type (fixture, "n5000.pgm") == GTK_IMAGE_PAINTABLE);
+  inf_keyboard_walk_check (fixture->root, "the gallery");
+  gtk_editable_set_text (
+      GTK_EDITABLE (inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL)), "n3");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1,111 files"));
+  gtk_spin_button_set_value (
+      GTK_SPIN_BUTTON (inf_gui_test_find (fixture->root, GTK_TYPE_SPIN_BUTTON, NULL)), 1);
+  inf_client_fixture_check_narrow (fixture);
+  inf_gui_test_click (fixture->root, "n3.pgm");
+  INF_GUI_WAIT ((viewer = inf_client_fixture_find_dialog ())
+                && inf_gui_test_shows (viewer, "too large"));
+  inf_gui_test_click (viewer, "Next File");
+  INF_GUI_WAIT (inf_gui_test_shows (viewer, "2 × 2 pixels"));
+  g_assert_cmpstr (gtk_window_get_title (GTK_WINDOW (viewer)), ==, "n30.pgm");
+
+  inf_gui_test_click (fixture->root, "All Jobs");
+  INF_GUI_WAIT (!inf_client_fixture_find_dialog ());
 }
 
 static void
@@ -396,6 +456,7 @@ main (int argc, char **argv)
   ADD ("open-folder", test_open_folder);
   ADD ("answer-and-download", test_answer_and_download);
   ADD ("damaged-files-and-preview", test_damaged_files_and_preview);
+  ADD ("gallery", test_gallery);
   ADD ("remove-result", test_remove_result);
   status = g_test_run ();
   inf_gui_test_remove_dir (desktop);

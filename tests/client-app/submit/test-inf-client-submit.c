@@ -328,7 +328,7 @@ test_job_script_fills_the_form (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (has_planned (fixture, "second.sh"));
   g_assert_false (has_planned (fixture, "melt-%j.log"));
 
-  type (fixture, "Program", "/bin/true");
+  type (fixture, "Command", "/bin/true");
   INF_GUI_WAIT (has_planned (fixture, "/bin/true"));
   g_assert_false (has_planned (fixture, "'batch': <true>"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Time limit 1 hour"));
@@ -341,7 +341,7 @@ test_job_script_is_refused (InfClientFixture *fixture, gconstpointer data)
 
   open_ready (fixture);
   inf_gui_test_click (fixture->root, "Run a program");
-  type (fixture, "Program", script);
+  type (fixture, "Command", script);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "--gpus"));
   g_assert_false (can_run (fixture));
   inf_client_fixture_shoot (fixture, "submit-script-refused");
@@ -354,13 +354,14 @@ test_custom_program (InfClientFixture *fixture, gconstpointer data)
 
   open_ready (fixture);
   inf_gui_test_click (fixture->root, "Run a program");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Select a program to run."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Enter a command to run."));
   drop (fixture, program);
   g_assert_true (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "solver") != NULL);
   inf_gui_test_click (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "solver"), "Remove");
   g_assert_cmpint (g_chmod (program, 0755), ==, 0);
   drop (fixture, program);
-  type (fixture, "Arguments", "-n 4 'two words'");
+  INF_GUI_WAIT (has_planned (fixture, program));
+  type (fixture, "Command", "echo -n 4 'two words'");
   inf_desktop_node_forget_calls (fixture->node);
   INF_GUI_WAIT (can_run (fixture));
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
@@ -385,16 +386,16 @@ test_large_project_needs_confirmation (InfClientFixture *fixture, gconstpointer 
   drop (fixture, fixture->dir);
   drop (fixture, program);
   INF_GUI_WAIT (can_run (fixture) && has_planned (fixture, "'args': <['sim.sh']>"));
-  GtkWidget *row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Program");
+  GtkWidget *row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Command");
   GtkEditable *entry = GTK_EDITABLE (inf_gui_test_find (row, GTK_TYPE_ENTRY, NULL));
   g_assert_cmpint (gtk_editable_get_position (entry), >, 0);
 
-  /* Edit Job shows the file again, not its interpreter. */
+  /* Edit Job shows the interpreter by its name. */
   InfJobDraft *draft = INF_JOB_DRAFT (gtk_widget_get_template_child (
       GTK_WIDGET (get_page (fixture)), INF_TYPE_CLIENT_SUBMIT, "draft"));
   g_autoptr (InfJobSpec) spec = inf_record_ref (inf_job_draft_get_spec (draft));
   inf_client_submit_load_spec (get_page (fixture), spec);
-  g_assert_cmpstr (gtk_editable_get_text (entry), ==, "sim.sh");
+  g_assert_cmpstr (gtk_editable_get_text (entry), ==, "bash sim.sh");
   g_assert_cmpstr (inf_job_draft_get_spec (draft)->program, ==, spec->program);
   g_assert_cmpstrv (inf_job_draft_get_spec (draft)->args, spec->args);
 
@@ -408,12 +409,48 @@ test_large_project_needs_confirmation (InfClientFixture *fixture, gconstpointer 
 }
 
 static void
+test_recent_project (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *script = make_script (fixture, "--partition=short");
+  g_autofree char *folder = g_path_get_dirname (script);
+
+  inf_desktop_node_fail (fixture->node, "Jobs1.Submit", "the disk is full");
+  open_ready (fixture);
+  g_assert_false (inf_gui_test_shows (fixture->root, "Recent Projects"));
+  select_task (fixture, "own");
+  drop (fixture, folder);
+  INF_GUI_WAIT (has_planned (fixture, "'batch': <true>"));
+  type (fixture, "Command", "./job.sh hot");
+  INF_GUI_WAIT (can_run (fixture));
+  inf_gui_test_click (fixture->root, "_Run");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "./job.sh hot"));
+  type (fixture, "Command", "echo {}");
+  INF_GUI_WAIT (has_planned (fixture, "echo"));
+  inf_gui_test_click (fixture->root, folder);
+  INF_GUI_WAIT (has_planned (fixture, "'batch': <true>") && has_planned (fixture, "['hot']"));
+
+  type (fixture, "Command", "echo {}");
+  type (fixture, "Run", "3");
+  type (fixture, "Numbers", "1-9");
+  INF_GUI_WAIT (can_run (fixture));
+  inf_gui_test_click (fixture->root, "_Run");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "echo {}"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "./job.sh hot"));
+  type (fixture, "Run", "0");
+  INF_GUI_WAIT (!has_planned (fixture, "'1-9'"));
+  inf_gui_test_click (fixture->root, folder);
+  INF_GUI_WAIT (has_planned (fixture, "'1-9'"));
+  inf_client_fixture_shoot (fixture, "submit-recent");
+  inf_client_fixture_check_narrow (fixture);
+}
+
+static void
 test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_fail (fixture->node, "Jobs1.Preview", "cannot find <libmesh.so>");
   open_ready (fixture);
   inf_gui_test_click (fixture->root, "Run a program");
-  type (fixture, "Program", "true");
+  type (fixture, "Command", "true");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cannot find <libmesh.so>"));
   INF_GUI_WAIT (has_planned (fixture, "/bin/true'>"));
 
@@ -426,7 +463,7 @@ test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
                             "'size-bytes': <@t 1200000000>},"
                             " {'kind': <'package'>, 'name': <'bash'>}, {'kind': <'package'>, "
                             "'name': <'libc6'>}]>},)"));
-  type (fixture, "Arguments", "sim.py");
+  type (fixture, "Command", "true sim.py");
   g_assert_true (inf_gui_test_shows (fixture->root, "Looking for the program’s software…"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "sim · 2 packages · 1.2\u00a0GiB"));
   expand (fixture, "Software to Send");
@@ -435,11 +472,11 @@ test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
 
   /* Run waits for the software. An edit during that time cancels it. */
   inf_desktop_node_hold (fixture->node, "Jobs1.Preview");
-  type (fixture, "Arguments", "other.py");
+  type (fixture, "Command", "true other.py");
   INF_GUI_WAIT (can_run (fixture));
   inf_gui_test_click (fixture->root, "_Run");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Starting…"));
-  type (fixture, "Arguments", "third.py");
+  type (fixture, "Command", "true third.py");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job was not started"));
   INF_GUI_WAIT (can_run (fixture));
 }
@@ -680,6 +717,7 @@ main (int argc, char **argv)
   ADD ("job-script-is-refused", test_job_script_is_refused);
   ADD ("custom-program", test_custom_program);
   ADD ("large-project-needs-confirmation", test_large_project_needs_confirmation);
+  ADD ("recent-project", test_recent_project);
   ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
   ADD ("advanced-options", test_advanced_options);

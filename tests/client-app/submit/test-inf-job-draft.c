@@ -1,5 +1,6 @@
 #include "client-app/submit/inf-job-draft.h"
 
+#include "client-app/submit/inf-program-guess.h"
 #include "common/inf-tree.h"
 #include "libinfinity/spec/inf-job-file.h"
 
@@ -426,6 +427,39 @@ test_repeated_and_short_options_are_kept (Fixture *fixture, gconstpointer data)
   assert_key (fixture, "args", "['http://a', '--header', 'A: 1', '--header', '@h', '-H', 'B: 2']");
 }
 
+static void
+test_command (Fixture *fixture, gconstpointer data)
+{
+  InfJobDraft *draft = fixture->draft;
+
+  inf_job_draft_select (draft, "own");
+  inf_job_draft_set (draft, "command", " '/my solver'  -c 'a > b' ");
+  assert_key (fixture, "program", "'/my solver'");
+  assert_key (fixture, "args", "['-c', 'a > b']");
+  g_assert_cmpstr (inf_job_draft_get (draft, "command"), ==, " '/my solver'  -c 'a > b' ");
+  inf_job_draft_set (draft, "command", "echo a >b");
+  g_assert_nonnull (inf_job_draft_get_error (draft, "command"));
+  inf_job_draft_set (draft, "command", "echo 'a");
+  g_assert_nonnull (inf_job_draft_get_error (draft, "command"));
+}
+
+static void
+test_command_is_guessed (Fixture *fixture, gconstpointer data)
+{
+  static const char *const cases[][3] = { { "notes.txt", "", NULL },
+                                          { "my sim.py", "", "python3 'my sim.py'" },
+                                          { "main.py", "", "python3 main.py" },
+                                          { "job.sh", "#!/bin/sh\n#SBATCH -t 5\n", "./job.sh" } };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_free (make_file (fixture, cases[i][0], cases[i][1], -1));
+      g_autofree char *command = inf_program_guess_command (fixture->dir);
+
+      g_assert_cmpstr (command, ==, cases[i][2]);
+    }
+}
+
 #define ADD(path, function)                                                                        \
   g_test_add ("/job-draft/" path, Fixture, NULL, set_up, function, tear_down)
 
@@ -450,6 +484,8 @@ main (int argc, char **argv)
   ADD ("correcting-the-program-keeps-the-job", test_correcting_the_program_keeps_the_job);
   ADD ("home-folder-is-expanded-but-not-sent", test_home_folder_is_expanded_but_not_sent);
   ADD ("once-is-one-process", test_once_is_one_process);
+  ADD ("command", test_command);
+  ADD ("command-is-guessed", test_command_is_guessed);
   ADD ("array", test_array);
   return g_test_run ();
 }

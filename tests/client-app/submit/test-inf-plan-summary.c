@@ -26,7 +26,7 @@ test_hosts_and_cost (void)
 
   g_assert_true (summary->text.can_run);
   assert_text (summary, title, "Runs on elm, ash and fir");
-  assert_text (summary, detail, "3 credits per second · at most 180* · 5 cores");
+  assert_text (summary, detail, "3 credits per second · 5 cores");
   assert_text (summary, warning, "");
 }
 

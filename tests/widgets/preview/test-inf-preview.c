@@ -43,10 +43,21 @@ write_file (Fixture *fixture, const char *name, const char *contents, gssize len
   g_assert_no_error (error);
 }
 
+static InfUntrustedFile *
+open_file (gpointer parts, GCancellable *cancellable, GError **error)
+{
+  return inf_untrusted_file_open (gtk_string_list_get_string (parts, 0),
+                                  gtk_string_list_get_string (parts, 1), error);
+}
+
 static void
 show (Fixture *fixture, const char *name)
 {
-  adw_window_set_content (ADW_WINDOW (fixture->root), inf_preview_new (fixture->dir, name));
+  g_autoptr (GtkStringList) parts
+      = gtk_string_list_new ((const char *[]){ fixture->dir, name, NULL });
+
+  adw_window_set_content (ADW_WINDOW (fixture->root),
+                          inf_preview_new (parts, open_file, fixture->dir, name));
 }
 
 static void

@@ -1,0 +1,5 @@
+#pragma once
+
+#include <glib.h>
+
+char *inf_program_guess_command (const char *folder);
