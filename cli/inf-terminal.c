@@ -1,6 +1,7 @@
 #include "cli/inf-terminal.h"
 
 #include "cli/inf-text.h"
+#include "common/inf-log-sanitizer.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,10 +10,9 @@
 #include <unistd.h>
 
 /* Data goes to standard output, and messages go to standard error. Both may contain bytes from
- * peers and jobs, so both are escaped here before they reach a terminal. */
+ * peers and jobs, so both are sanitized here before they reach a terminal. */
 
-/* Exists from the first write to a terminal until the next flush. */
-static InfTextFilter *stdout_filter;
+static InfLogSanitizer stdout_sanitizer;
 
 gboolean
 inf_terminal_is_stdout (void)
@@ -61,7 +61,7 @@ inf_terminal_wants_color (void)
 /**
  * inf_terminal_write:
  *
- * Writes untrusted bytes to standard output: escaped to a terminal, and unchanged to a file or
+ * Writes untrusted bytes to standard output: sanitized to a terminal, and unchanged to a file or
  * pipe. A character may be split across calls.
  *
  * Returns: %FALSE with errno set if the write failed
@@ -72,10 +72,9 @@ inf_terminal_write (const void *data, gsize size_bytes)
   if (!inf_terminal_is_stdout ())
     return size_bytes == 0 || fwrite (data, 1, size_bytes, stdout) == size_bytes;
   g_autoptr (GString) safe = g_string_new (NULL);
-  if (!stdout_filter)
-    stdout_filter = inf_text_filter_new ();
-  inf_text_filter_push (stdout_filter, data, size_bytes, safe);
-  return fputs (safe->str, stdout) >= 0;
+  inf_log_sanitizer_feed (&stdout_sanitizer, data, size_bytes, safe, NULL);
+  /* Unlike a progress bar, data must not overwrite its line. */
+  return fputs (g_strdelimit (safe->str, "\r", '\n'), stdout) >= 0;
 }
 
 /* Writes @text as inf_terminal_write() does. inf_terminal_flush() reports errors. */
@@ -89,11 +88,9 @@ inf_terminal_print (const char *text)
 gboolean
 inf_terminal_flush (void)
 {
-  g_autoptr (InfTextFilter) filter = g_steal_pointer (&stdout_filter);
   g_autoptr (GString) rest = g_string_new (NULL);
 
-  if (filter)
-    inf_text_filter_finish (filter, rest);
+  inf_log_sanitizer_finish (&stdout_sanitizer, rest);
   fputs (rest->str, stdout);
   return fflush (stdout) == 0 && !ferror (stdout);
 }

@@ -2,19 +2,8 @@
 
 #include <string.h>
 
-/* Names and program output come from other nodes and are untrusted. Characters that could move
+/* Names and messages come from other nodes and are untrusted. Characters that could move
  * the cursor, set the terminal's title or reorder text are shown as escapes. */
-
-/* Persian, Indic scripts and emoji need these, and they are harmless in a terminal. */
-#define ZERO_WIDTH_NON_JOINER 0x200c
-#define ZERO_WIDTH_JOINER 0x200d
-
-struct _InfTextFilter
-{
-  char pending[8]; /* an incomplete character from the last chunk */
-  gsize n_pending;
-  gboolean after_return; /* the last byte was a carriage return */
-};
 
 static void
 append_character (GString *out, gunichar c)
@@ -102,99 +91,4 @@ inf_text_fit (const char *text, gsize width)
       used += next;
     }
   return g_strdup_printf ("%.*s…", (int)(p - text), text);
-}
-
-/**
- * inf_text_filter_new:
- *
- * Creates a filter that escapes a byte stream like inf_text_make_safe(). Newlines, tabs and
- * joiners are preserved, and carriage returns become newlines. A character may be split across
- * chunks.
- */
-InfTextFilter *
-inf_text_filter_new (void)
-{
-  return g_new0 (InfTextFilter, 1);
-}
-
-void
-inf_text_filter_free (InfTextFilter *filter)
-{
-  g_free (filter);
-}
-
-static void
-filter_character (InfTextFilter *filter, gunichar c, GString *out)
-{
-  gboolean after_return = filter->after_return;
-
-  filter->after_return = c == '\r';
-  if (c == '\r' || (c == '\n' && !after_return))
-    g_string_append_c (out, '\n');
-  else if (c == '\t' || c == ZERO_WIDTH_NON_JOINER || c == ZERO_WIDTH_JOINER)
-    g_string_append_unichar (out, c);
-  else if (c != '\n')
-    append_character (out, c);
-}
-
-static void
-filter_bytes (InfTextFilter *filter, const char *data, gsize size_bytes, GString *out)
-{
-  while (size_bytes)
-    {
-      /* Handle NUL separately, because the validator treats it as the end of the text. */
-      gunichar c = *data ? g_utf8_get_char_validated (data, size_bytes) : 0;
-
-      if (c == (gunichar)-2 && size_bytes < 6)
-        {
-          memcpy (filter->pending, data, size_bytes);
-          filter->n_pending = size_bytes;
-          return;
-        }
-      if (c == (gunichar)-1 || c == (gunichar)-2)
-        {
-          filter->after_return = FALSE;
-          g_string_append_printf (out, "\\x%02x", (guchar)*data);
-          data++;
-          size_bytes--;
-          continue;
-        }
-      filter_character (filter, c, out);
-      size_bytes -= *data ? g_utf8_skip[(guchar)*data] : 1;
-      data += *data ? g_utf8_skip[(guchar)*data] : 1;
-    }
-}
-
-/**
- * inf_text_filter_push:
- *
- * Appends the escaped form of the stream's next bytes to @out.
- */
-void
-inf_text_filter_push (InfTextFilter *filter, const void *data, gsize size_bytes, GString *out)
-{
-  g_autoptr (GString) joined = NULL;
-
-  if (!filter->n_pending)
-    {
-      filter_bytes (filter, data, size_bytes, out);
-      return;
-    }
-  joined = g_string_new_len (filter->pending, filter->n_pending);
-  g_string_append_len (joined, data, size_bytes);
-  filter->n_pending = 0;
-  filter_bytes (filter, joined->str, joined->len, out);
-}
-
-/**
- * inf_text_filter_finish:
- *
- * Appends any incomplete final character to @out as escapes. Call it at the end of the stream.
- */
-void
-inf_text_filter_finish (InfTextFilter *filter, GString *out)
-{
-  for (gsize i = 0; i < filter->n_pending; i++)
-    g_string_append_printf (out, "\\x%02x", (guchar)filter->pending[i]);
-  filter->n_pending = 0;
 }

@@ -7,6 +7,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "common/inf-log-sanitizer.h"
 #include "common/inf-signal.h"
 #include "common/record/inf-record-json.h"
 #include "libinfinity/client/inf-reply.h"
@@ -59,18 +60,15 @@ static void read_next (Console *console);
 static void
 print (Console *console, const char *text)
 {
-  g_autoptr (InfTextFilter) filter = inf_text_filter_new ();
-  g_autoptr (GString) safe = g_string_new (NULL);
+  g_autofree char *safe = g_strdelimit (inf_log_sanitize (text, strlen (text)), "\r", '\n');
 
-  inf_text_filter_push (filter, text, strlen (text), safe);
-  inf_text_filter_finish (filter, safe);
   if (console->screen)
-    inf_chat_screen_print (console->screen, safe->str);
+    inf_chat_screen_print (console->screen, safe);
   else if (console->is_json) /* standard output is reserved for events */
-    inf_terminal_message ("%s", safe->str);
+    inf_terminal_message ("%s", safe);
   else
     {
-      puts (safe->str);
+      puts (safe);
       fflush (stdout);
     }
 }

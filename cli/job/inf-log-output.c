@@ -1,7 +1,7 @@
 #include "cli/job/inf-log-output.h"
 
-#include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "common/inf-log-sanitizer.h"
 #include "libinfinity/views/inf-report-filter.h"
 
 #include <errno.h>
@@ -10,14 +10,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Writes a job's log: unchanged to a file or pipe, and escaped to a terminal. Programs report
+/* Writes a job's log: unchanged to a file or pipe, and sanitized to a terminal. Programs report
  * progress in lines that start with "@infinity". Those lines are removed on a terminal, and from
  * outputs created with inf_log_output_new_for_data(). */
 
 struct _InfLogOutput
 {
   int fd;
-  InfTextFilter *filter; /* escapes control characters; NULL unless on a terminal */
+  InfLogSanitizer sanitizer; /* used only on a terminal */
   gboolean drops_reports;
   InfReportFilter reports;
   gboolean is_inside_line;
@@ -46,8 +46,7 @@ inf_log_output_new (int fd)
     }
   output->fd = fd;
   output->drops_reports = isatty (fd);
-  if (isatty (fd))
-    output->filter = inf_text_filter_new ();
+  output->sanitizer.is_for_terminal = isatty (fd);
   return output;
 }
 
@@ -65,21 +64,13 @@ inf_log_output_new_for_data (int fd)
   return output;
 }
 
-void
-inf_log_output_free (InfLogOutput *output)
-{
-  if (!output)
-    return;
-  g_clear_pointer (&output->filter, inf_text_filter_free);
-  g_free (output);
-}
-
 static gboolean
 write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **error)
 {
   if (size_bytes)
     {
-      output->is_inside_line = data[size_bytes - 1] != '\n';
+      output->is_inside_line = output->sanitizer.is_for_terminal ? output->sanitizer.is_inside_line
+                                                                 : data[size_bytes - 1] != '\n';
       output->has_written = TRUE;
     }
   while (size_bytes)
@@ -97,7 +88,7 @@ write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **er
         }
       /* The terminal was closed. Ignore the write error; the SIGHUP handler decides whether to
        * cancel the job. */
-      else if (errno == EIO && output->filter)
+      else if (errno == EIO && output->sanitizer.is_for_terminal)
         return TRUE;
       else if (errno != EINTR)
         {
@@ -109,6 +100,24 @@ write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **er
         }
     }
   return TRUE;
+}
+
+static void
+reset_colors (InfLogOutput *output)
+{
+  static const char reset[] = "\033[0m";
+
+  if (!inf_log_style_is_plain (&output->sanitizer.style))
+    write_all (output, reset, sizeof reset - 1, NULL);
+  output->sanitizer.style = (InfLogStyle){ 0 };
+}
+
+void
+inf_log_output_free (InfLogOutput *output)
+{
+  if (output)
+    reset_colors (output);
+  g_free (output);
 }
 
 /**
@@ -131,16 +140,17 @@ inf_log_output_write (InfLogOutput *output, GBytes *bytes, GError **error)
   plain = g_byte_array_new ();
   safe = g_string_new (NULL);
   inf_report_filter_feed (&output->reports, (const guint8 *)data, size_bytes, plain);
-  if (!output->filter)
+  if (!output->sanitizer.is_for_terminal)
     return write_all (output, (const char *)plain->data, plain->len, error);
-  inf_text_filter_push (output->filter, plain->data, plain->len, safe);
+  inf_log_sanitizer_feed (&output->sanitizer, plain->data, plain->len, safe, NULL);
   return write_all (output, safe->str, safe->len, error);
 }
 
 /**
  * inf_log_output_finish:
  *
- * Writes any buffered bytes at the end of the log. On a terminal, also ends the last line.
+ * Writes any buffered bytes at the end of the log. On a terminal, also resets the colors and ends
+ * the last line.
  */
 gboolean
 inf_log_output_finish (InfLogOutput *output, GError **error)
@@ -153,12 +163,14 @@ inf_log_output_finish (InfLogOutput *output, GError **error)
   plain = g_byte_array_new ();
   rest = g_string_new (NULL);
   inf_report_filter_finish (&output->reports, plain);
-  if (!output->filter)
+  if (!output->sanitizer.is_for_terminal)
     return write_all (output, (const char *)plain->data, plain->len, error);
-  inf_text_filter_push (output->filter, plain->data, plain->len, rest);
-  inf_text_filter_finish (output->filter, rest);
-  if (output->is_inside_line || rest->len)
+  reset_colors (output);
+  inf_log_sanitizer_feed (&output->sanitizer, plain->data, plain->len, rest, NULL);
+  inf_log_sanitizer_finish (&output->sanitizer, rest);
+  if (output->sanitizer.is_inside_line)
     g_string_append_c (rest, '\n');
+  output->sanitizer.is_inside_line = FALSE;
   return write_all (output, rest->str, rest->len, error);
 }
 
@@ -173,13 +185,17 @@ inf_log_output_allows_status_line (InfLogOutput *output)
 {
   if (output->is_pipe)
     return !output->has_written;
-  return !output->shares_stderr || !output->is_inside_line;
+  /* The status line would take on the program's colors, and then reset them. */
+  return !output->shares_stderr
+         || (!output->is_inside_line && inf_log_style_is_plain (&output->sanitizer.style));
 }
 
-/* Ends an incomplete line, if the next message on standard error would be appended to it. */
+/* Resets the colors and ends an incomplete line, so that a message can follow on standard error. */
 void
 inf_log_output_end_line (InfLogOutput *output)
 {
+  reset_colors (output);
+  output->sanitizer.is_inside_line &= !output->shares_stderr;
   if (output->shares_stderr && output->is_inside_line)
     write_all (output, "\n", 1, NULL);
 }

@@ -1,5 +1,6 @@
 #include "libinfinity/views/inf-progress-line.h"
 
+#include "common/inf-log-sanitizer.h"
 #include "common/inf-sanitize.h"
 #include "libinfinity/views/inf-report-filter.h"
 
@@ -125,9 +126,14 @@ static void
 report_line (InfProgressParser *parser, gboolean is_cut)
 {
   GByteArray *bytes = parser->line;
+  const char *raw = (const char *)bytes->data;
+  /* Compilers and Python color their errors on a terminal. */
+  g_autofree char *plain = bytes->len > 0 && memchr (raw, '\033', bytes->len)
+                               ? inf_log_sanitize (raw, bytes->len)
+                               : NULL;
   /* Each invalid byte is replaced by U+FFFD, which takes three bytes. */
   g_autofree char *text
-      = inf_sanitize_line ((const char *)bytes->data, (gssize)bytes->len, (gsize)3 * bytes->len);
+      = inf_sanitize_line (plain ?: raw, plain ? -1 : (gssize)bytes->len, (gsize)3 * bytes->len);
 
   if (is_cut || parser->is_continued || !try_special (parser, text))
     {

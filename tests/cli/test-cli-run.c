@@ -266,7 +266,7 @@ test_terminal_gets_no_control_characters (Fixture *fixture, gconstpointer data)
   fixture->fake->on_submitted = log_bytes;
   run = inf_cli_run_start_on_terminal (fixture->dir, 60, NULL, arguments);
   inf_cli_run_wait (run);
-  inf_cli_assert_contains (run->out->str, "a\\x00b\\xff\\x1b[2J\r\n");
+  inf_cli_assert_contains (run->out->str, "a␀b\uFFFD\r\r\n");
   g_assert_null (strstr (run->out->str, "\x1b[2J"));
 }
 

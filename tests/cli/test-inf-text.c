@@ -47,35 +47,11 @@ test_fits_by_columns (void)
     }
 }
 
-/* The output must not depend on how the stream is split. */
-static void
-test_filters_a_stream_in_any_pieces (void)
-{
-  static const char stream[] = "one\r\ntwo\rthree\n\x1b]0;title\x07\tä日\xf0\x9f\x8c\xb3\0\xff"
-                               "\xc3(\xe2\x80";
-  static const char expected[]
-      = "one\ntwo\nthree\n\\x1b]0;title\\x07\tä日\xf0\x9f\x8c\xb3\\x00\\xff"
-        "\\xc3(\\xe2\\x80";
-  gsize size = sizeof stream - 1;
-
-  for (gsize piece = 1; piece <= size; piece++)
-    {
-      g_autoptr (InfTextFilter) filter = inf_text_filter_new ();
-      g_autoptr (GString) out = g_string_new (NULL);
-
-      for (gsize i = 0; i < size; i += piece)
-        inf_text_filter_push (filter, stream + i, MIN (piece, size - i), out);
-      inf_text_filter_finish (filter, out);
-      g_assert_cmpstr (out->str, ==, expected);
-    }
-}
-
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/text/escapes-control-characters", test_escapes_control_characters);
   g_test_add_func ("/text/fits-by-columns", test_fits_by_columns);
-  g_test_add_func ("/text/filters-a-stream-in-any-pieces", test_filters_a_stream_in_any_pieces);
   return g_test_run ();
 }

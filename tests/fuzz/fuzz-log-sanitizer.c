@@ -1,4 +1,4 @@
-#include "widgets/log/inf-log-sanitizer.h"
+#include "common/inf-log-sanitizer.h"
 
 #include <string.h>
 
@@ -23,5 +23,11 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 
       g_assert (start <= text->len && (text->str[start] & 0xC0) != 0x80);
     }
+
+  /* A terminal gets only colors and erase-line. */
+  g_string_truncate (text, 0);
+  inf_log_sanitizer_feed (&(InfLogSanitizer){ .is_for_terminal = TRUE }, data, size_bytes, text,
+                          NULL);
+  g_assert (!g_regex_match_simple ("\\e(?!\\[([0-9;]*m|[012]?K))", text->str, G_REGEX_RAW, 0));
   return 0;
 }

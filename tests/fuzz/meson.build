@@ -38,6 +38,7 @@ fuzz_targets = {
   'link-mux': link_dep,
   'link-open': link_dep,
   'liveness': fuzz_grid_dep,
+  'log-sanitizer': common_dep,
   'manifest': results_dep,
   'chunk-message': files_dep,
   'folder-client': grid_folder_dep,
@@ -64,7 +65,7 @@ fuzz_targets = {
 }
 
 if has_apps
-  fuzz_targets += { 'log-sanitizer': widgets_dep, 'preview': widgets_dep }
+  fuzz_targets += { 'preview': widgets_dep }
 endif
 
 foreach name, dep : fuzz_targets

@@ -184,7 +184,7 @@ has_residuals (gpointer data)
 
 #define HOSTILE "\033]0;x\a\302\2332J\342"
 
-/* Checks that `infinity ARGUMENTS` prints HOSTILE unchanged to a pipe and escaped to a terminal. */
+/* Checks that `infinity ARGUMENTS` prints HOSTILE unchanged to a pipe and safely to a terminal. */
 static void
 check_escaped (Grid *grid, const char *arguments)
 {
@@ -195,7 +195,7 @@ check_escaped (Grid *grid, const char *arguments)
 
   g_assert_cmpstr (piped->out, ==, HOSTILE);
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", script, &shown), ==, 0);
-  g_assert_cmpstr (g_strchomp (shown), ==, "\\x1b]0;x\\x07\\u009b2J\\xe2");
+  g_assert_cmpstr (g_strchomp (shown), ==, "\uFFFD2J\uFFFD");
 }
 
 /* Users can check the progress of a running job by reading its files, as on a cluster. */

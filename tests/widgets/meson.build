@@ -1,7 +1,7 @@
 # Tests that need no display.
 foreach path : ['../libinfinity/client/inf-item',
     'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
-    'log/inf-log-sanitizer', 'plot/inf-axis', 'plot/inf-series',
+    'plot/inf-axis', 'plot/inf-series',
     'peers/inf-graph-layout', 'preview/inf-preview-kind']
   name = fs.name(path)
   test(name,

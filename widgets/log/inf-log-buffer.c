@@ -1,6 +1,6 @@
 #include "widgets/log/inf-log-buffer.h"
 
-#include "widgets/log/inf-log-sanitizer.h"
+#include "common/inf-log-sanitizer.h"
 
 /* Limits the text and its style changes, so that there are fewer lines if they are long. */
 #define MAX_BYTES (2 * 1024 * 1024)

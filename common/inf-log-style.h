@@ -37,5 +37,6 @@ typedef struct
   InfLogStyle style;
 } InfLogRun;
 
-void inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters);
+void inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters, GString *applied);
 guint32 inf_log_style_choose_foreground (const InfLogStyle *style);
+gboolean inf_log_style_is_plain (const InfLogStyle *style);

@@ -1,4 +1,4 @@
-#include "widgets/log/inf-log-sanitizer.h"
+#include "common/inf-log-sanitizer.h"
 
 #include <string.h>
 
@@ -91,6 +91,36 @@ test_carriage_returns (void)
   assert_text_cleaned ("10 %\r\033[K20 %", "10 %\r20 %");
 }
 
+static void
+test_terminal (void)
+{
+  static const struct
+  {
+    const char *text;
+    const char *shown;
+    gboolean is_inside_line;
+    gboolean is_plain;
+  } cases[] = {
+    { "\033[1;38;5;8ma\n\033[m", "\033[1m\033[38;5;8ma\n\033[m", FALSE, TRUE },
+    { "1\r\033[2K2\r", "1\r\033[2K2\r", TRUE, TRUE },
+    { "1\r\033[K", "1\r\033[K", FALSE, TRUE },
+    { "\033[A\033[2J\033[6n\033[?1K\033[>4;2m\033]52;c;eA==\a\033c", "", FALSE, TRUE },
+    { "\033[5;8;11;31m\033[38;8m\033[0:1m", "\033[31m", FALSE, FALSE },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      InfLogSanitizer sanitizer = { .is_for_terminal = TRUE };
+      g_autoptr (GString) out = g_string_new (NULL);
+
+      for (const char *c = cases[i].text; *c; c++)
+        inf_log_sanitizer_feed (&sanitizer, (const guint8 *)c, 1, out, NULL);
+      g_assert_cmpstr (out->str, ==, cases[i].shown);
+      g_assert_cmpint (sanitizer.is_inside_line, ==, cases[i].is_inside_line);
+      g_assert_cmpint (inf_log_style_is_plain (&sanitizer.style), ==, cases[i].is_plain);
+    }
+}
+
 int
 main (int argc, char **argv)
 {
@@ -106,5 +136,6 @@ main (int argc, char **argv)
   g_test_add_func ("/log-sanitizer/bidi-controls-have-no-effect",
                    test_bidi_controls_have_no_effect);
   g_test_add_func ("/log-sanitizer/carriage-returns", test_carriage_returns);
+  g_test_add_func ("/log-sanitizer/terminal", test_terminal);
   return g_test_run ();
 }

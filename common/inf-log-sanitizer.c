@@ -1,7 +1,8 @@
-#include "widgets/log/inf-log-sanitizer.h"
+#include "common/inf-log-sanitizer.h"
 
 /* Sanitizes program output for display. The result is valid UTF-8 without escape sequences
- * (ECMA-48) or bidirectional control characters.
+ * (ECMA-48) or bidirectional control characters. For a terminal, it keeps the sequences that set
+ * colors or erase the current line. Those cannot change earlier lines or make the terminal reply.
  *
  *   TEXT ──ESC──▶ ESCAPE ──[──▶ SEQUENCE ──(final byte)──▶ TEXT
  *                   │  └──],P,X,^,_──▶ STRING ──BEL──▶ TEXT
@@ -26,8 +27,9 @@ enum
 static void
 flush_return (InfLogSanitizer *self, GString *out, gboolean is_line_end)
 {
-  if (self->has_return && !is_line_end)
+  if (self->has_return && !is_line_end && !self->is_for_terminal)
     g_string_append_c (out, '\r');
+  self->is_inside_line = !is_line_end;
   self->has_return = FALSE;
 }
 
@@ -53,7 +55,11 @@ parse_control (InfLogSanitizer *self, guint8 byte, GString *out)
       g_string_append_c (out, '\n');
     }
   else if (byte == '\r')
-    self->has_return = TRUE;
+    {
+      self->has_return = TRUE;
+      if (self->is_for_terminal)
+        g_string_append_c (out, '\r');
+    }
   else if (byte == '\t')
     put (self, out, '\t');
   else if (byte == 0x1B)
@@ -98,6 +104,28 @@ parse_text (InfLogSanitizer *self, guint8 byte, GString *out)
   put (self, out, character >= (gunichar)-2 ? REPLACEMENT : character);
 }
 
+static void
+end_sequence (InfLogSanitizer *self, guint8 final_byte, GString *out, GArray *runs)
+{
+  static const char *const erase_modes[] = { "", "0", "1", "2", NULL };
+
+  self->state = TEXT;
+  self->parameters[self->n_escape - 1] = '\0';
+  if (final_byte == 'm')
+    {
+      inf_log_style_apply_sgr (&self->style, self->parameters, self->is_for_terminal ? out : NULL);
+      if (runs)
+        g_array_append_vals (runs, &(InfLogRun){ (guint32)out->len, self->style }, 1);
+    }
+  else if (final_byte == 'K' && self->is_for_terminal
+           && g_strv_contains (erase_modes, self->parameters))
+    {
+      g_string_append_printf (out, "\033[%sK", self->parameters);
+      if (self->has_return && *self->parameters != '1')
+        self->is_inside_line = FALSE;
+    }
+}
+
 /* Consumes one byte of an escape sequence. */
 static void
 parse_escape (InfLogSanitizer *self, guint8 byte, GString *out, GArray *runs)
@@ -124,14 +152,10 @@ parse_escape (InfLogSanitizer *self, guint8 byte, GString *out, GArray *runs)
         self->state = TEXT;
       break;
     case SEQUENCE:
-      self->parameters[self->n_escape - 1] = byte == 'm' ? '\0' : (char)byte;
-      if (byte == 'm' && runs)
-        {
-          inf_log_style_apply_sgr (&self->style, self->parameters);
-          g_array_append_vals (runs, &(InfLogRun){ (guint32)out->len, self->style }, 1);
-        }
       if (byte >= 0x40 && byte <= 0x7E)
-        self->state = TEXT;
+        end_sequence (self, byte, out, runs);
+      else
+        self->parameters[self->n_escape - 1] = (char)byte;
       break;
     case STRING:
       if (byte == 0x07)
@@ -175,6 +199,7 @@ inf_log_sanitizer_feed (InfLogSanitizer *self, const guint8 *data, gsize size_by
       if (self->state == TEXT && !self->n_character && !self->has_return)
         n_plain = count_plain (data + at, size_bytes - at);
       g_string_append_len (out, (const char *)data + at, (gssize)n_plain);
+      self->is_inside_line |= n_plain > 0;
       at += n_plain;
       if (at == size_bytes)
         break;
@@ -184,4 +209,24 @@ inf_log_sanitizer_feed (InfLogSanitizer *self, const guint8 *data, gsize size_by
         parse_escape (self, data[at], out, runs);
       at++;
     }
+}
+
+/* Ends the output. An incomplete character is replaced, and an incomplete sequence dropped. */
+void
+inf_log_sanitizer_finish (InfLogSanitizer *self, GString *out)
+{
+  drop_character (self, out);
+  self->state = TEXT;
+}
+
+/* Returns: (transfer full): all of @text, sanitized and without colors */
+char *
+inf_log_sanitize (const char *text, gsize size_bytes)
+{
+  InfLogSanitizer sanitizer = { 0 };
+  GString *out = g_string_new (NULL);
+
+  inf_log_sanitizer_feed (&sanitizer, (const guint8 *)text, size_bytes, out, NULL);
+  inf_log_sanitizer_finish (&sanitizer, out);
+  return g_string_free (out, FALSE);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "widgets/log/inf-log-style.h"
+#include "common/inf-log-style.h"
 
 #define INF_LOG_MAX_SEQUENCE_BYTES 64
 
@@ -11,7 +11,9 @@
  */
 typedef struct
 {
-  InfLogStyle style; /* of the next text */
+  gboolean is_for_terminal; /* keeps colors, erase-line and every carriage return in the text */
+  InfLogStyle style;        /* of the next text */
+  gboolean is_inside_line;  /* the last line has visible text */
 
   /*< private >*/
   guint8 state;
@@ -24,3 +26,5 @@ typedef struct
 
 void inf_log_sanitizer_feed (InfLogSanitizer *self, const guint8 *data, gsize size_bytes,
                              GString *out, GArray *runs);
+void inf_log_sanitizer_finish (InfLogSanitizer *self, GString *out);
+char *inf_log_sanitize (const char *text, gsize size_bytes);

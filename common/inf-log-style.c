@@ -1,4 +1,4 @@
-#include "widgets/log/inf-log-style.h"
+#include "common/inf-log-style.h"
 
 #include <string.h>
 
@@ -57,16 +57,19 @@ parse_color (const char **parameters)
 
 /**
  * inf_log_style_apply_sgr:
+ * @applied: (nullable): receives a sequence for each supported parameter
  *
  * Applies an SGR sequence. @parameters is the untrusted text between "ESC [" and "m".
  */
 void
-inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters)
+inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters, GString *applied)
 {
   if (parameters[strspn (parameters, G_CSET_DIGITS ";:")])
     return;
   do
     {
+      const InfLogStyle before = *style;
+      const char *start = parameters;
       guint code = parse_number (&parameters);
       guint32 *color = code / 10 == 3 || code / 10 == 9 ? &style->foreground : &style->background;
 
@@ -86,6 +89,14 @@ inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters)
         *color = look_up_color (code % 10);
       else if (code >= 90 && code < 110 && code % 10 < 8)
         *color = look_up_color (8 + code % 10);
+      else
+        continue;
+      int length = (int)(parameters - start) - (parameters > start && parameters[-1] == ';');
+      /* A terminal could take the rest of a malformed color for other parameters. */
+      if (applied && !memchr (start, ':', (gsize)length) && (code % 10 != 8 || *color))
+        g_string_append_printf (applied, "\033[%.*sm", length, start);
+      else if (applied)
+        *style = before;
     }
   while (*parameters);
 }
@@ -102,4 +113,10 @@ inf_log_style_choose_foreground (const InfLogStyle *style)
   if (style->foreground && style->foreground != style->background)
     return style->foreground;
   return (style->background & 0xFF00) >= 0x8000 ? black : white;
+}
+
+gboolean
+inf_log_style_is_plain (const InfLogStyle *style)
+{
+  return !style->foreground && !style->background && !style->effects;
 }
