@@ -25,6 +25,7 @@
 #include "libinfinity/views/inf-peer-view.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #define HOSTS_TIMEOUT_US (15 * G_TIME_SPAN_MINUTE)
 #define ARRAY_INPUT_REASON "the tasks of an array cannot read it; use --each-line FILE for a list"
@@ -418,6 +419,13 @@ report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_task)
   return number && job->state != INF_JOB_DONE ? 128 + number : inf_exit_from_job (job);
 }
 
+/* Returns 0 unless @fd is a terminal. */
+static guint
+count_columns (int fd)
+{
+  return isatty (fd) ? (guint)inf_terminal_get_width (fd) ?: INF_JOB_SPEC_DEFAULT_COLUMNS : 0;
+}
+
 static int
 run_run (char **arguments, GError **error)
 {
@@ -432,6 +440,8 @@ run_run (char **arguments, GError **error)
   if (!spec || !inf_daemon_connection_open (error))
     return INF_EXIT_FAILURE;
   spec->is_attached = TRUE;
+  spec->stdout_columns = count_columns (inf_list_options.is_json ? STDERR_FILENO : STDOUT_FILENO);
+  spec->stderr_columns = count_columns (STDERR_FILENO);
   if (!task && !inf_path_warnings_print (spec, error))
     return fail_submission (spec, error);
   if (inf_job_options.is_dry_run)

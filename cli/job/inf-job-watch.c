@@ -54,7 +54,7 @@ struct _InfJobWatch
   guint redraw_source;
   InfLogOutput *output;
   InfLogOutput *errors; /* for the job's stderr; NULL if that goes to @output */
-  GString *banners;     /* Open MPI's, which --quiet has left out */
+  gboolean has_banners; /* Open MPI's were left out of @errors */
   GString *error_tail;
   InfLogReader *reader; /* NULL without @output, or until the job is known */
   guint read_source;
@@ -242,10 +242,13 @@ on_node_state (InfDBusNode1 *node, GParamSpec *property, InfJobWatch *watch)
       is_locked ? "identity unlock" : "connect");
 }
 
-static gboolean
-hides_banners (InfJobWatch *watch)
+static void
+report_banners (InfJobWatch *watch)
 {
-  return watch->errors && !(watch->flags & INF_JOB_WATCH_PROGRESS);
+  g_autofree char *name = inf_text_make_safe (watch->job->name);
+
+  prepare_message (watch);
+  inf_terminal_message ("Open MPI reported a failed rank; see 'infinity job log %s'.", name);
 }
 
 static void send_cancel (InfJobWatch *watch);
@@ -258,8 +261,9 @@ write_log (InfJobWatch *watch, GBytes *bytes, gboolean is_error, GError **error)
       = watch->plan ? inf_client_fetch_job (watch->jobs, watch->id, NULL) : NULL;
   if (job)
     report_start (watch, job);
-  g_autoptr (GBytes) shown = is_error && hides_banners (watch)
-                                 ? inf_report_filter_take_banners (bytes, watch->banners)
+  g_autoptr (GString) banners = g_string_new (NULL);
+  g_autoptr (GBytes) shown = is_error && watch->errors
+                                 ? inf_report_filter_take_banners (bytes, banners)
                                  : g_bytes_ref (bytes);
 
   if (is_error)
@@ -269,8 +273,13 @@ write_log (InfJobWatch *watch, GBytes *bytes, gboolean is_error, GError **error)
     g_string_erase (watch->error_tail, 0, (gssize)(watch->error_tail->len - ERROR_TAIL_BYTES));
   if (watch->progress)
     inf_progress_hide (watch->progress);
-  return inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output, shown,
-                               error);
+  if (!inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output, shown,
+                             error))
+    return FALSE;
+  if (banners->len > 0 && !watch->has_banners && watch->status)
+    report_banners (watch);
+  watch->has_banners |= banners->len > 0;
+  return TRUE;
 }
 
 /* Handles a write error, usually a closed pipe. Like any program in a pipeline, `run` then stops
@@ -310,7 +319,7 @@ on_read_log (gpointer user_data)
 
   /* Open MPI 5 writes a banner line by line, so give it one chance to finish. */
   watch->has_awaited_banner = !watch->has_awaited_banner && !watch->is_final && size_bytes > 0
-                              && is_error && hides_banners (watch)
+                              && is_error && watch->errors
                               && memmem (g_bytes_get_data (bytes, NULL), size_bytes,
                                          BANNER_FRAME_END, strlen (BANNER_FRAME_END))
                               && inf_log_reader_unread_end (watch->reader, size_bytes);
@@ -428,7 +437,6 @@ inf_job_watch_new (InfJobWatchFlags flags, GError **error)
   watch->node = g_object_ref (node);
   watch->flags = flags;
   watch->error_tail = g_string_new ("\n");
-  watch->banners = g_string_new (NULL);
   watch->cancellable = g_cancellable_new ();
   if (flags & INF_JOB_WATCH_PROGRESS)
     watch->status = inf_job_status_new ();
@@ -482,7 +490,6 @@ inf_job_watch_free (InfJobWatch *watch)
   g_clear_pointer (&watch->output, inf_log_output_free);
   g_clear_pointer (&watch->errors, inf_log_output_free);
   g_clear_pointer (&watch->plan, inf_record_unref);
-  g_string_free (watch->banners, TRUE);
   g_clear_pointer (&watch->job, inf_record_unref);
   g_clear_object (&watch->cancellable);
   g_clear_object (&watch->jobs);
@@ -544,7 +551,7 @@ report_error (InfJobWatch *watch, GError **error)
 {
   /* With --quiet and no error, no message follows, so do not add a newline to the program's
    * output. */
-  if (watch->status || watch->error || watch->banners->len > 0)
+  if (watch->status || watch->error || watch->has_banners)
     prepare_message (watch);
   if (!watch->error)
     return TRUE;
@@ -654,12 +661,8 @@ inf_job_watch_wait (InfJobWatch *watch, GError **error)
   if (watch->progress)
     inf_progress_hide (watch->progress);
   /* A job script can continue after a failed step. Then only the banners report that failure. */
-  if (watch->banners->len > 0 && !watch->error && watch->job->state == INF_JOB_DONE)
-    {
-      g_autoptr (GBytes) banners = g_bytes_new (watch->banners->str, watch->banners->len);
-
-      inf_log_output_write (watch->errors, banners, &watch->error);
-    }
+  if (watch->has_banners && !watch->status && !watch->error && watch->job->state == INF_JOB_DONE)
+    report_banners (watch);
   if (watch->output && watch->is_drained && !watch->error)
     inf_log_output_finish (watch->output, &watch->error);
   if (watch->errors && watch->is_drained && !watch->error)

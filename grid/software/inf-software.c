@@ -32,6 +32,7 @@ static const InfField software_fields[] = {
   { "activated-environment", INF_FILENAMES (InfSoftware, activated_env) },
   { "launcher", INF_FILENAME (InfSoftware, launcher), .flags = INF_FIELD_NULLABLE },
   { "warnings", INF_FILENAMES (InfSoftware, warnings) },
+  { "uses-mpi", INF_BOOLEAN (InfSoftware, uses_mpi), .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_software_type
     = { "software environment", INF_FIELDS (InfSoftware, software_fields),

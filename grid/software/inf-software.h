@@ -52,7 +52,7 @@ typedef enum
  * @functions: (nullable): a shell script that defines the job's `conda` and `module`
  * @activated_env: (array zero-terminated=1): the NAME=VALUE entries that those functions set
  * @launcher: (nullable): the absolute path of Open MPI's `mpiexec` or MPICH's `mpiexec.hydra`
- * @uses_mpi: whether the program is known to load an MPI library; not saved
+ * @uses_mpi: whether the program is known to load an MPI library
  * @warnings: (array zero-terminated=1): one-line warnings for the user
  *
  * The submitter's view of a job's software environment. Hosts get only @manifest. It is a record,

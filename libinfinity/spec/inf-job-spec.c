@@ -86,7 +86,7 @@ const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NU
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
 #define N_STORED_ONLY 8
-#define N_INTERNAL (N_STORED_ONLY + 4)
+#define N_INTERNAL (N_STORED_ONLY + 6)
 
 static const InfField fields[] = {
   { "sha256", INF_FIXED_BYTES (InfJobSpec, object.id.bytes) },
@@ -104,6 +104,10 @@ static const InfField fields[] = {
     .key = "Activate" },
   { "export", INF_STRV (InfJobSpec, exported), .max = INF_JOB_SPEC_MAX_ENV,
     .flags = INF_FIELD_OPTIONAL, .key = "Export" },
+  { "stdout-columns", INF_UINT32 (InfJobSpec, stdout_columns), .max = G_MAXUINT16,
+    .flags = INF_FIELD_OPTIONAL },
+  { "stderr-columns", INF_UINT32 (InfJobSpec, stderr_columns), .max = G_MAXUINT16,
+    .flags = INF_FIELD_OPTIONAL },
 
   { "program", INF_STRING (InfJobSpec, program), .flags = INF_FIELD_REQUIRED | INF_FIELD_PATH,
     .key = "Program", .help = "A path, a built-in task, or a name in `PATH`" },

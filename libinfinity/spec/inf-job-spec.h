@@ -17,6 +17,7 @@
 #define INF_JOB_SPEC_MAX_DEPENDENCIES 1000
 #define INF_JOB_SPEC_MAX_RETRIES 1000
 #define INF_JOB_SPEC_DEFAULT_RETRIES 3
+#define INF_JOB_SPEC_DEFAULT_COLUMNS 80
 #define INF_JOB_SPEC_DEFAULT_CHECKPOINT_INTERVAL_US (15 * G_TIME_SPAN_MINUTE)
 #define INF_JOB_SPEC_MAX_TIME_US ((guint64)30 * 24 * 3600 * G_USEC_PER_SEC)
 #define INF_JOB_SPEC_MAX_SIZE_BYTES (256 * 1024)
@@ -131,9 +132,11 @@ typedef struct
   char *activate;       /* consumed by inf_activation_put() */
   gboolean needs_stdin; /* the job fails if its standard input, which is not stored, is lost */
   gboolean is_attached; /* the job pays as it goes, and ends if its submitter is away */
-  InfObject object;     /* the program's content, once known; zero if it is installed */
-  GVariant *software;   /* from inf_software_summarize(), if the job has a software environment */
-  char **skipped;       /* the first of InfInputScan.skipped; set by infinityd, like the next two */
+  guint stdout_columns; /* of the terminal that shows an attached job's output; 0 for none */
+  guint stderr_columns;
+  InfObject object;   /* the program's content, once known; zero if it is installed */
+  GVariant *software; /* from inf_software_summarize(), if the job has a software environment */
+  char **skipped;     /* the first of InfInputScan.skipped; set by infinityd, like the next two */
   guint n_skipped;
   guint n_skipped_visible;
 } InfJobSpec;

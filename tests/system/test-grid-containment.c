@@ -218,15 +218,6 @@ test_end (void)
   grid_await_clean (grid);
 }
 
-/* The supervisor of mpiexec starts a second process after a delay. */
-static gboolean
-has_all_processes (gpointer data)
-{
-  g_autofree char *text = inf_lab_describe_processes (grid->lab, "elm", NULL);
-
-  return text && g_pattern_match_simple ("* infinity-launch* infinity-launch*", text);
-}
-
 /* tests/vm checks cgroup v2, which needs systemd. */
 static void
 test_cpu_time_is_limited (void)
@@ -253,7 +244,6 @@ add_tests (void)
   grid_set (grid, "elm", "--memory", "1024M", "memory-bytes", 1 << 30);
   other = grid_submit (grid, "oak", "--memory", OTHER_MEMORY, payload, "wait", OTHER_PORT, NULL);
   grid_await_waiting (grid, other, 1);
-  grid_poll (has_all_processes, NULL, GRID_TIMEOUT_MS, "the other job has all its processes");
   elm_pid = grid_node_pid (grid, "elm");
   g_test_add_func ("/containment/cpu-time-is-limited", test_cpu_time_is_limited);
   g_test_add_func ("/containment/file-isolation", test_file_isolation);

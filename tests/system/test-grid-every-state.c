@@ -31,8 +31,9 @@ is_halted (gpointer unused)
 static void
 halt_in (const char *state, gboolean is_alone)
 {
-  static const char *const commands[][3]
-      = { { "/bin/sh", "-c", "cp numbers copy" }, { "/bin/dd", "if=numbers", "of=copy" } };
+  /* The first command gets mpiexec, because it names a program that links MPI. */
+  static const char *const commands[][3] = { { "/bin/sh", "-c", "cp numbers copy || ! ompi_info" },
+                                             { "/bin/dd", "if=numbers", "of=copy" } };
   const char *const *command = commands[is_alone];
   static guint n_jobs;
 

@@ -7,11 +7,12 @@
 
 static Grid *grid;
 
-/* env can start other programs, so it runs under mpiexec. printenv cannot, so it runs directly. */
+/* A single process gets mpiexec only if it uses MPI, or has slots to spawn into. */
 static void
 test_without_mpiexec (void)
 {
-  grid_assert_prints (grid, "infinity run -q /usr/bin/env | grep -c ^PMIX_RANK", "1\n");
+  grid_assert_prints (grid, "infinity run -q /usr/bin/env | grep -c ^PMIX_RANK", "0\n");
+  grid_assert_prints (grid, "infinity run -q -n 1 --slots 2 env | grep -c ^PMIX_RANK", "1\n");
   grid_assert_prints (
       grid, "infinity run -q --env \"A=b 'c\" /usr/bin/printenv A PMIX_RANK OMPI_COMM_WORLD_RANK",
       "b 'c\n0\n*exited with status 1*");
@@ -123,10 +124,10 @@ test_failures_are_explained (void)
                       "infinity run -q -n 2 --slots 2 --host elm,ash \"$mpi\" signal 4 2>errors; "
                       "echo $?; grep -c 'noticed that' errors; cat errors",
                       "132\n0\n*rank 1 on ash hit an illegal instruction*newer processor*");
-  grid_assert_prints (
-      grid,
-      "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' >errors 2>&1 || echo failed",
-      "failed\n");
+  grid_assert_prints (grid,
+                      "infinity run -n 1 --slots 2 /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' "
+                      ">errors 2>&1 || echo failed",
+                      "failed\n");
   /* Open MPI 4.1 sometimes loses its report of the abort, and logs an error in show_help.c. */
   grid_assert_prints (
       grid,

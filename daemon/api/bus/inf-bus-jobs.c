@@ -81,6 +81,7 @@ handle_get_spec (InfNode *node, const char *text, GError **error)
    * --unencrypted applies to one job only. */
   InfJobSpec spec = *job->spec;
   spec.is_attached = spec.is_unencrypted = FALSE;
+  spec.stdout_columns = spec.stderr_columns = 0;
   g_auto (GStrv) hosts = g_strdupv (spec.hosts);
   restore_names (inf_node_get_account (node)->membership, hosts);
   spec.hosts = hosts;

@@ -201,7 +201,7 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
   if (!what && !host && !self->has_rank)
     return g_strdup (words ? words : "");
 
-  GString *text = g_string_new ("a rank");
+  GString *text = g_string_new ("a process");
   if (self->has_rank)
     g_string_printf (text, "rank %u", self->rank);
   if (host)

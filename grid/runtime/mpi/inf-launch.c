@@ -281,12 +281,13 @@ add_mpiexec (GString *setup, const InfLaunch *launch)
     }
 }
 
-/* mpiexec would add 0.1 s to each array task, and 2 s to one that fails. A task with a single slot
- * starts by itself, as under Slurm, and can still call MPI_Init(). */
+/* mpiexec adds 0.1 s to a program, and 2 s and its banners to one that fails. A process with no
+ * slots to spawn into starts by itself, as under Slurm, and can still call MPI_Init(). */
 static gboolean
 is_singleton (const InfLaunch *launch)
 {
-  return launch->batch && count_capacity (launch->hosts, launch->n_hosts) == 1;
+  return (launch->batch || !launch->uses_mpi)
+         && count_capacity (launch->hosts, launch->n_hosts) == 1;
 }
 
 /* Adds the rest of the environment and the command for a process that runs without mpiexec, which
@@ -297,9 +298,13 @@ add_lone_process (GString *setup, const InfLaunch *launch)
   if (launch->launcher)
     add_word (setup, "OMPI_MCA_ess_singleton_isolated=1");
   add_words (setup, launch->rank_env);
-  add_words (setup, (const char *[]){ "OMPI_COMM_WORLD_RANK=0", "OMPI_COMM_WORLD_SIZE=1",
-                                      "OMPI_COMM_WORLD_LOCAL_RANK=0",
-                                      "OMPI_COMM_WORLD_LOCAL_SIZE=1", NULL });
+  add_words (setup,
+             (const char *[]){ "OMPI_COMM_WORLD_RANK=0", "OMPI_COMM_WORLD_SIZE=1",
+                               "OMPI_COMM_WORLD_LOCAL_RANK=0", "OMPI_COMM_WORLD_LOCAL_SIZE=1",
+                               "OMPI_COMM_WORLD_NODE_RANK=0", "OMPI_UNIVERSE_SIZE=1", NULL });
+  if (!launch->batch)
+    g_string_append_printf (setup, INF_STEP_COLUMNS_VARIABLE "=%u %u%c", launch->stdout_columns,
+                            launch->stderr_columns, '\0');
   end_environment (setup, launch->batch);
   add_words (setup, (const char *[]){ INF_TEE_PATH, INF_TEE_PATH, "--alone",
                                       launch->commands->program, NULL });

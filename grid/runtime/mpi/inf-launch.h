@@ -65,6 +65,9 @@ typedef struct
  *   The script runs once, with @rank_env, and its ranks are the tasks that it may start
  * @error_file: (nullable): the pattern for its error file, if that is another one
  * @batch: (nullable): the array tasks for which to run the commands, one after another
+ * @uses_mpi: whether the program is known to use MPI, so that even a single process gets @launcher
+ * @stdout_columns: the width of the terminal of a process without a launcher; 0 for a pipe
+ * @stderr_columns: likewise
  *
  * What to run on the hosts of a job.
  */
@@ -83,6 +86,9 @@ typedef struct
   const char *output_file;
   const char *error_file;
   const InfLaunchBatch *batch;
+  gboolean uses_mpi;
+  guint stdout_columns;
+  guint stderr_columns;
 } InfLaunch;
 
 void inf_launch_configure_sandbox (InfSandboxConfig *config, const char *log);

@@ -41,6 +41,9 @@
 #define INF_STEP_SCRIPT_THREADS_VARIABLE "INFINITY_SCRIPT_THREADS"
 /* If set, a job script's mpirun may use more slots than the job has tasks, even without -n. */
 #define INF_STEP_ALL_SLOTS_VARIABLE "INFINITY_ALL_SLOTS"
+/* Set for a job's only process: the widths of the terminals for its standard output and error,
+ * separated by a space. 0 selects a pipe. */
+#define INF_STEP_COLUMNS_VARIABLE "INFINITY_COLUMNS"
 /* The real mpiexec, for a job script's commands. */
 #define INF_STEP_LAUNCHER_VARIABLE "INFINITY_LAUNCHER"
 /* Only in INF_STEP_SETUP: the text of INF_STEP_FUNCTIONS_FILE. */

@@ -15,6 +15,7 @@
  *
  * infinity-tee --alone PROGRAM ARGUMENT…
  *   Runs a single process without Open MPI, and exits with its status as a shell would.
+ *   INFINITY_COLUMNS marks the job's only process, and says which of its streams are terminals.
  *
  * infinity-tee --script PROGRAM ARGUMENT…
  *   Likewise for a job script, which may call launchers.
@@ -57,6 +58,8 @@
 #define LAST_POLL_MS 4
 #define GATHER_US 500
 #define N_STREAMS 2
+#define TERMINAL_ROWS 24
+#define TERMINAL_COLUMNS 80
 #define CHECKPOINT_REQUEST "@infinity checkpoint\n"
 
 typedef struct
@@ -72,6 +75,8 @@ static int srun_fd = -1;
 static int launcher_error_fd = -1;
 /* On a script's host, the ranks' output reaches the log as part of the script's. */
 static int is_script_logged;
+static int is_only_process;
+static volatile sig_atomic_t is_in_grace;
 
 /* Returns a variable that Open MPI or Hydra sets for a rank, or @fallback. */
 static long
@@ -220,12 +225,22 @@ send_to_srun (InfStepFrameType type, const char *data, size_t size)
   return write_all (srun_fd, (const char *)&frame, sizeof frame.header + size) == 0;
 }
 
+/* @child has exited, and stays waitable. */
+static int
+has_failed (pid_t child)
+{
+  siginfo_t info;
+
+  return waitid (P_PID, (id_t)child, &info, WEXITED | WNOWAIT) != 0 || info.si_status != 0;
+}
+
 /* Returns false if srun did not get all of the output. As in Slurm, a task of srun ends with its
- * @process, even if it leaves others behind. */
+ * @process, even if it leaves others behind. As under mpiexec, so does a job whose only process
+ * fails. */
 static int
 copy (Stream streams[N_STREAMS], int log, pid_t process)
 {
-  int process_fd = srun_fd >= 0 ? (int)syscall (SYS_pidfd_open, process, 0) : -1;
+  int process_fd = srun_fd >= 0 || is_only_process ? (int)syscall (SYS_pidfd_open, process, 0) : -1;
   int has_exited = srun_fd >= 0 && process_fd < 0 && errno == ESRCH;
   unsigned long n_omitted = 0;
   char data[PART_SIZE_BYTES];
@@ -236,12 +251,17 @@ copy (Stream streams[N_STREAMS], int log, pid_t process)
     {
       struct pollfd wait[] = { { .fd = streams[0].from, .events = POLLIN },
                                { .fd = streams[1].from, .events = POLLIN },
-                               { .fd = has_exited ? -1 : process_fd, .events = POLLIN } };
+                               { .fd = process_fd, .events = POLLIN } };
       ssize_t n_copied = 0;
 
       if (poll (wait, N_STREAMS + 1, has_exited ? LAST_POLL_MS : -1) < 0)
         continue;
-      has_exited |= wait[N_STREAMS].revents != 0;
+      if (wait[N_STREAMS].revents)
+        {
+          has_exited = !is_only_process || (has_failed (process) && !is_in_grace);
+          close (process_fd);
+          process_fd = -1;
+        }
       for (int i = 0; i < N_STREAMS; i++)
         {
           Stream *stream = &streams[i];
@@ -514,8 +534,6 @@ exec_program (char **argv)
   return EXIT_NOT_RUN;
 }
 
-static volatile sig_atomic_t is_in_grace;
-
 static void
 on_grace (int number)
 {
@@ -712,23 +730,45 @@ run_rank (char **argv, int copier_fd, int ranks_fd)
   return 128 + WTERMSIG (status);
 }
 
-/* Standard output is a terminal, as under Open MPI, so that it is line-buffered. */
+/* Opens a terminal that translates nothing, or a pipe if @n_columns is 0. */
+static int
+open_stream (unsigned short n_columns, int fds[2])
+{
+  const struct winsize size = { .ws_row = TERMINAL_ROWS, .ws_col = n_columns };
+  struct termios raw = { 0 };
+
+  cfmakeraw (&raw);
+  return (n_columns > 0 && openpty (&fds[0], &fds[1], NULL, &raw, &size) == 0) || pipe (fds) == 0;
+}
+
+/* By default, standard output is a terminal, as under Open MPI, so that it is line-buffered. */
 static int
 run_alone (char **words)
 {
-  struct termios raw = { 0 };
+  const char *widths = getenv (INF_STEP_COLUMNS_VARIABLE);
+  unsigned short out_columns = TERMINAL_COLUMNS, err_columns = 0;
   int out[2], err[2], status, log = open_log ();
   pid_t pid;
 
+  is_only_process = widths && sscanf (widths, "%hu %hu", &out_columns, &err_columns) == 2;
+  unsetenv (INF_STEP_COLUMNS_VARIABLE);
   if (!open_input ())
     return EXIT_NOT_RUN;
-  cfmakeraw (&raw);
-  if ((openpty (&out[0], &out[1], NULL, &raw, NULL) != 0 && pipe (out) != 0) || pipe (err) != 0
-      || (pid = fork ()) < 0)
+  /* The program may signal its process group before this process runs again. */
+  sigset_t all, original;
+  sigfillset (&all);
+  sigprocmask (SIG_BLOCK, &all, &original);
+  if (!open_stream (out_columns, out) || !open_stream (err_columns, err) || (pid = fork ()) < 0)
     {
       perror ("infinity-tee");
       return EXIT_NOT_RUN;
     }
+  if (pid > 0 && is_only_process)
+    {
+      ignore_signals ();
+      signal (SIGURG, on_grace);
+    }
+  sigprocmask (SIG_SETMASK, &original, NULL);
   if (pid == 0)
     {
       dup2 (out[1], STDOUT_FILENO);
@@ -744,6 +784,9 @@ run_alone (char **words)
   Stream streams[N_STREAMS] = { { out[0], dup (STDOUT_FILENO) }, { err[0], dup (STDERR_FILENO) } };
   if (!copy (streams, log, pid) || waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
+  /* Exiting would kill the processes that are still writing a checkpoint. */
+  while (is_in_grace)
+    pause ();
   return WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : 128 + WTERMSIG (status);
 }
 

@@ -458,7 +458,9 @@ add_launcher (Search *search, gboolean runs_other_code, GError **error)
   g_autofree char *path
       = g_strconcat (activated, ":", g_environ_getenv (search->env, "PATH"), NULL);
 
-  search->software->uses_mpi = library || mpich;
+  /* In later passes, the library may have come with the launcher. */
+  if (!search->software->launcher)
+    search->software->uses_mpi = library || mpich;
   if (mpich && library && is_script)
     return inf_error_set (error, INF_ERROR_UNSUPPORTED,
                           "the script's programs use both '%s' and '%s'; build them with one MPI",

@@ -128,6 +128,7 @@ static const InfField fields[] = {
   { "merged-outputs", INF_UINT32 (InfJob, n_merged_outputs) },
   { "parallel", INF_BOOLEAN (InfJob, is_parallel) },
   { "log-truncated", INF_BOOLEAN (InfJob, is_log_truncated), .flags = INF_FIELD_OPTIONAL },
+  { "uses-mpi", INF_BOOLEAN (InfJob, uses_mpi), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

@@ -173,7 +173,8 @@ typedef struct _InfJob
   char **undelivered;        /* the outputs that the copy failed to deliver */
   char **withheld;           /* those that it left out for safety */
 
-  gboolean is_held; /* it waits for other jobs, and not for hosts yet */
+  gboolean is_held;  /* it waits for other jobs, and not for hosts yet */
+  gboolean uses_mpi; /* its program is known to load MPI; set while leasing */
   InfJobBatch batch;
 
   /* An array has no leases. Its hosts sum up those of its batches. */

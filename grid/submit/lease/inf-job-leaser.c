@@ -286,8 +286,8 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!inf_job_driver_is_at (self->driver, call->round, INF_JOB_LEASING))
     return;
   g_clear_pointer (&self->software, inf_record_unref);
-  g_auto (GStrv) libraries
-      = inf_job_needs_find_finish (result, &self->needs_mpi, &self->software, &error);
+  g_auto (GStrv) libraries = inf_job_needs_find_finish (
+      result, &self->needs_mpi, &self->driver->job->uses_mpi, &self->software, &error);
   for (guint i = 0; libraries && i < hosts->len; i++)
     lease_one (self, call->round, hosts->pdata[i], libraries);
   if (!libraries)

@@ -10,7 +10,7 @@ G_DECLARE_FINAL_TYPE (InfJobLeaser, inf_job_leaser, INF, JOB_LEASER, GObject)
 /**
  * InfJobLeaser:
  * @software: (nullable): the job's environment; set before the leases are requested
- * @needs_mpi: whether even a single process needs mpiexec; set with @software
+ * @needs_mpi: whether even a single process may load MPI; set with @software
  *
  * Requests, pays for and closes a job's leases. The fields are read-only.
  *

@@ -254,6 +254,10 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
                                             : "slurm-%j.out",
     .error_file = spec->error_file,
     .batch = inf_job_is_batch (job) ? &batch : NULL,
+    .uses_mpi = job->uses_mpi,
+    /* Programs buffer their output unless it is a terminal, and the log must be live. */
+    .stdout_columns = spec->is_attached ? spec->stdout_columns : INF_JOB_SPEC_DEFAULT_COLUMNS,
+    .stderr_columns = spec->is_attached ? spec->stderr_columns : 0,
   };
   return open_setups (&launch, error);
 }

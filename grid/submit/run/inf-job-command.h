@@ -7,7 +7,7 @@
  * InfJobCommandOptions:
  * @software: (nullable): the job's environment; %NULL if it uses the hosts' software
  * @open_mpi_version: this node's version, which the hosts share if there is no @software
- * @needs_mpi: whether even a single process needs mpiexec
+ * @needs_mpi: whether even a single process may load MPI
  * @has_stdin: whether rank 0 fetches its standard input from %INF_JOB_STDIN_PORT
  */
 typedef struct

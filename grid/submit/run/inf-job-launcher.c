@@ -93,7 +93,7 @@ inf_job_launcher_init (InfJobLauncher *self)
  * inf_job_launcher_new:
  * @job: must have hosts
  * @software: (nullable): the job's environment
- * @needs_mpi: whether even a single process needs mpiexec
+ * @needs_mpi: whether even a single process may load MPI
  *
  * Returns: (transfer full): a launcher for the job's current attempt
  */

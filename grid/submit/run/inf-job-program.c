@@ -234,7 +234,7 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
 /**
  * inf_job_program_prepare:
  * @software: (nullable): the job's environment
- * @needs_mpi: whether even a single process needs mpiexec
+ * @needs_mpi: whether even a single process may load MPI
  *
  * Joins the job's network, on which this node serves the DHT and standard input.
  */

@@ -17,6 +17,7 @@ typedef struct
 {
   GStrvBuilder *libraries;
   gboolean needs_mpi;
+  gboolean uses_mpi;
   InfSoftware *software;
 } Needs;
 
@@ -89,6 +90,10 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
                               || g_environ_getenv (spec->env, "LD_PRELOAD");
 
   needs->needs_mpi |= !program || !program->is_self_contained || overrides_loader;
+  needs->uses_mpi
+      |= spec->kind == INF_PROGRAM_BUILTIN || (needs->software && needs->software->uses_mpi);
+  for (guint i = 0; program && i < program->libraries->len; i++)
+    needs->uses_mpi |= inf_library_is_open_mpi (program->libraries->pdata[i]);
   if (native && !spec->image && native->machine != program->machine)
     return inf_error_set (
         error, INF_ERROR_UNSUPPORTED,
@@ -206,6 +211,7 @@ inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
 /**
  * inf_job_needs_find_finish:
  * @ret_needs_mpi: (out): whether a program may use MPI
+ * @ret_uses_mpi: (out): whether one is known to
  * @ret_software: (out) (transfer full) (nullable): the job's software environment
  * @error: #INF_ERROR_UNSUPPORTED for a program that no host can run
  *
@@ -213,7 +219,7 @@ inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
  * has a software environment
  */
 char **
-inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi,
+inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi, gboolean *ret_uses_mpi,
                            InfSoftware **ret_software, GError **error)
 {
   g_autoptr (Needs) needs = g_task_propagate_pointer (G_TASK (result), error);
@@ -221,6 +227,7 @@ inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi,
   if (!needs)
     return NULL;
   *ret_needs_mpi = needs->needs_mpi;
+  *ret_uses_mpi = needs->uses_mpi;
   *ret_software = g_steal_pointer (&needs->software);
   return g_strv_builder_end (needs->libraries);
 }

@@ -10,4 +10,5 @@ gboolean inf_job_needs_check (const InfJobSpec *spec, InfSoftware *software, GEr
 void inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
                                GAsyncReadyCallback callback, gpointer user_data);
 char **inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi,
-                                  InfSoftware **ret_software, GError **error);
+                                  gboolean *ret_uses_mpi, InfSoftware **ret_software,
+                                  GError **error);

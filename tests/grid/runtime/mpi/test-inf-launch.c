@@ -75,6 +75,13 @@ test_lone_process_needs_no_launcher (void)
 
   launch.n_commands = 1;
   assert_setup (&launch, 0, "*|OMPI_COMM_WORLD_RANK=0|*|--alone|/w/a|my file|");
+
+  launch = make_launch (&inf_open_mpi_4, "mpiexec");
+  launch.hosts++;
+  launch.n_hosts = launch.n_commands = 1;
+  assert_setup (&launch, 0, "*|OMPI_MCA_ess_singleton_isolated=1|*|--alone|*");
+  launch.uses_mpi = TRUE;
+  assert_setup (&launch, 0, "*|mpiexec|*");
 }
 
 static void

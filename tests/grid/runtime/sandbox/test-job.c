@@ -394,6 +394,8 @@ open_setup (TestJob *job, guint position, const InfLaunchBatch *batch, const cha
   g_autofree InfLaunchHost *hosts = g_new0 (InfLaunchHost, job->n_hosts);
   const InfLaunchCommand command = { job->n_hosts * job->n_slots, argv[0], argv + 1 };
   const InfLaunch launch = { .hosts = hosts,
+                             .uses_mpi = TRUE,
+                             .stdout_columns = 80,
                              .n_hosts = job->n_hosts,
                              .commands = &command,
                              .n_commands = 1,
