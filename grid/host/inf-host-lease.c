@@ -222,6 +222,7 @@ write_state (InfHostLease *self)
     .is_over_disk_limit = inf_host_lease_is_over_disk_limit (self),
     .is_end_confirmed = inf_host_lease_is_end_confirmed (self),
     .discarded = (char **)inf_host_lease_get_discarded (self),
+    .resources = inf_host_lease_get_resource_use (self),
   };
   g_autoptr (GError) error = NULL;
 
@@ -409,6 +410,21 @@ inf_host_lease_get_network_use (InfHostLease *lease)
 {
   return lease->restored ? lease->restored->network
                          : inf_lease_sandbox_get_network_use (lease->parts.sandbox);
+}
+
+/* Returns what a stopped lease has used, also after a restart. */
+InfResourceUse
+inf_host_lease_get_resource_use (InfHostLease *lease)
+{
+  guint64 served_ms = inf_meter_host_get_served_ms (lease->parts.meter, g_get_monotonic_time ());
+
+  if (lease->restored)
+    return lease->restored->resources;
+  if (!get_sandbox (lease) || served_ms == 0)
+    return (InfResourceUse){ 0 };
+  InfResourceUse use = inf_sandbox_get_resource_use (get_sandbox (lease));
+  use.reserved_cpu_us = served_ms * 1000 * inf_lease_get_terms (lease->parts.lease)->slots;
+  return use;
 }
 
 /* See inf_lease_heartbeat_is_end_confirmed(). The value is saved across restarts. */

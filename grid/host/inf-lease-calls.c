@@ -485,7 +485,8 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer call)
 
   inf_rpc_return (call, &(InfLeaseStopped){ bill, (char *)inf_host_lease_get_end_reason (lease),
                                             inf_host_lease_get_fault (lease)->is_over_limit,
-                                            inf_host_lease_get_network_use (lease) });
+                                            inf_host_lease_get_network_use (lease),
+                                            inf_host_lease_get_resource_use (lease) });
 }
 
 void

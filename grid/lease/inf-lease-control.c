@@ -99,6 +99,8 @@ static const InfField stopped_fields[] = {
   { "reason", INF_STRING (InfLeaseStopped, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
   { "network", INF_RECORD (InfLeaseStopped, network, inf_network_use_type) },
+  { "resources", INF_RECORD (InfLeaseStopped, resources, inf_resource_use_type),
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_stopped_type
     = { "lease stop reply", INF_FIELDS (InfLeaseStopped, stopped_fields) };

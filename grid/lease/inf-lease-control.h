@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-resource-use.h"
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
 #include "libinfinity/spec/inf-job-id.h"
@@ -78,6 +79,7 @@ typedef struct
   char *reason;
   gboolean is_over_limit;
   InfNetworkUse network;
+  InfResourceUse resources;
 } InfLeaseStopped;
 
 /**

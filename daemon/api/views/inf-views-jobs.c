@@ -1,7 +1,9 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-credits.h"
+#include "common/inf-paths.h"
 #include "common/inf-quantity.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include <sys/wait.h>
 
 /* Returns: (transfer container): @steps, filled with the steps that have begun */
@@ -176,6 +178,60 @@ join_notices (InfNode *node, const InfJob *job, const GArray *shares)
   return g_string_free (text, FALSE);
 }
 
+static void
+append_word (GString *line, const char *word)
+{
+  static const char plain[] = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-./_=:@%{}";
+  gboolean is_range = strchr (word, '{') && strstr (word, "..");
+  g_autofree char *quoted
+      = !*word || word[strspn (word, plain)] || is_range ? g_shell_quote (word) : NULL;
+
+  g_string_append_printf (line, "%s%s", line->len > 0 ? " " : "", quoted ?: word);
+}
+
+/* Returns: (transfer full): @program as the user would type it, instead of its absolute path */
+static char *
+shorten_program (const InfJobSpec *spec, const char *program)
+{
+  const char *below = inf_path_get_below (program, inf_job_spec_get_working_dir (spec));
+  g_auto (GStrv) path
+      = g_strsplit (g_environ_getenv (spec->software_env, "PATH") ?: "/usr/bin:/bin", ":", -1);
+  g_autofree char *dir = g_path_get_dirname (program);
+
+  if (g_strv_contains ((const char *const *)path, dir))
+    return g_path_get_basename (program);
+  return below ? g_build_filename (".", below, NULL) : g_strdup (program);
+}
+
+static char *
+format_command (const InfJobSpec *spec)
+{
+  GString *line = g_string_new (NULL);
+
+  for (guint i = 0; i <= spec->commands->len; i++)
+    {
+      g_autofree char *program = shorten_program (spec, inf_job_spec_get_program (spec, i));
+
+      if (i > 0)
+        g_string_append_printf (line, " : -n %u",
+                                ((InfJobCommand *)spec->commands->pdata[i - 1])->ranks);
+      append_word (line, program);
+      for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
+        append_word (line, *arg);
+    }
+  return g_string_free (line, FALSE);
+}
+
+static guint
+count_slots (const GPtrArray *usage)
+{
+  guint n_slots = 0;
+
+  for (guint i = 0; i < usage->len; i++)
+    n_slots += ((const InfUsageView *)usage->pdata[i])->slots;
+  return n_slots;
+}
+
 GVariant *
 inf_view_describe_job (InfNode *node, InfJob *job)
 {
@@ -201,6 +257,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_autoptr (InfCause) silence = inf_job_describe_silence (job, inf_job_get_silent_host (job));
   g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
+  g_autofree char *command = format_command (spec);
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
@@ -266,6 +323,14 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .skipped = spec->skipped,
     .n_skipped = spec->n_skipped,
     .n_skipped_visible = spec->n_skipped_visible,
+    .command = command,
+    .folder = spec->working_dir,
+    .uses_mpi = job->uses_mpi || !inf_job_spec_is_one_process (spec),
+    .n_cores = inf_job_is_array (job) ? 0 : count_slots (usage),
+    .cpu_us = job->resources.cpu_us,
+    .reserved_cpu_us = job->resources.reserved_cpu_us,
+    .peak_memory_bytes = job->resources.peak_memory_bytes,
+    .memory_limit_bytes = job->resources.memory_limit_bytes,
   };
 
   for (guint i = 0; i < job->hosts->len; i++)

@@ -67,6 +67,8 @@ static const InfField saved_fields[] = {
   { "over-disk-limit", INF_BOOLEAN (InfSavedLease, is_over_disk_limit) },
   { "end-confirmed", INF_BOOLEAN (InfSavedLease, is_end_confirmed) },
   { "discarded", INF_STRV (InfSavedLease, discarded) },
+  { "resources", INF_RECORD (InfSavedLease, resources, inf_resource_use_type),
+    .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType saved_type
     = { "saved lease", INF_FIELDS (InfSavedLease, saved_fields), .max_size_bytes = MAX_SIZE_BYTES,

@@ -38,6 +38,7 @@ typedef struct
   gboolean is_end_confirmed;
   InfNetworkUse network;
   char **discarded;
+  InfResourceUse resources;
 
   InfLease *lease;
   InfLeasePrepare *prepare;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-resource-use.h"
 #include "common/record/inf-socket-message.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/inf-tcp-syn.h"
@@ -77,8 +78,8 @@ extern const InfRecordType inf_sandbox_connect_type, inf_sandbox_exec_type, inf_
  * it back to refuse the connection. */
 extern const InfRecordType inf_sandbox_syn_type;
 /* From the sandbox. The last two have no fields: "ready" carries the proxy socket, and "terminated"
- * means that all signaled processes have exited. "discarded" is sent on exit, even after a failure.
- */
+ * means that all signaled processes have exited. "discarded" is sent on exit, even after a failure,
+ * and so is an #InfResourceUse. */
 extern const InfRecordType inf_sandbox_reply_type, inf_sandbox_failure_type, inf_sandbox_dial_type,
     inf_sandbox_discarded_type, inf_sandbox_ready_type, inf_sandbox_terminated_type;
 

@@ -52,6 +52,7 @@ struct _InfSandbox
   char *reason; /* why the sandbox ended by itself */
   gboolean is_over_limit;
   InfSandboxDiscarded *discarded; /* nullable */
+  InfResourceUse use;
 
   InfSandboxConnectFunc connect_func;
   gpointer connect_data;
@@ -203,6 +204,13 @@ inf_sandbox_get_discarded (InfSandbox *self)
   return self->discarded ? (const char *const *)self->discarded->paths : NULL;
 }
 
+/* Returns zeros until the sandbox has ended. The reserved CPU time is never set. */
+InfResourceUse
+inf_sandbox_get_resource_use (InfSandbox *self)
+{
+  return self->use;
+}
+
 /**
  * inf_sandbox_set_connect_func:
  * @destroy: (nullable): frees @user_data
@@ -330,6 +338,8 @@ handle_message (InfSandbox *self, InfSocketMessage *message)
       inf_record_unref (self->discarded);
       self->discarded = inf_record_ref (message->record);
     }
+  else if (message->type == &inf_resource_use_type)
+    self->use = *(const InfResourceUse *)message->record;
   else if (message->type == &inf_sandbox_dial_type && message->n_fds == 1)
     g_signal_emit (self, signals[DIAL_SIGNAL], 0, message);
   else if (message->type == &inf_sandbox_syn_type && self->connect_func

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-resource-use.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/inf-tcp-syn.h"
 
@@ -48,6 +49,7 @@ gboolean inf_sandbox_is_running (InfSandbox *sandbox);
 gboolean inf_sandbox_is_over_limit (InfSandbox *sandbox);
 gint64 inf_sandbox_get_pid (InfSandbox *sandbox);
 const char *const *inf_sandbox_get_discarded (InfSandbox *sandbox);
+InfResourceUse inf_sandbox_get_resource_use (InfSandbox *sandbox);
 void inf_sandbox_set_connect_func (InfSandbox *sandbox, InfSandboxConnectFunc func,
                                    gpointer user_data, GDestroyNotify destroy);
 

@@ -147,10 +147,14 @@ inf_job_count_batches (InfJob *array, GPtrArray *batches)
   data->transferred = shown ? shown->in_state.transferred : 0;
 }
 
-/* Moves the cost of @batch, whose leases are closed, to @array. A second call has no effect. */
+/* Moves the cost and resource use of @batch, whose leases are closed, to @array. A second call has
+ * no effect. */
 void
 inf_job_add_batch_cost (InfJob *array, InfJob *batch)
 {
+  array->uses_mpi |= batch->uses_mpi;
+  inf_resource_use_add (&array->resources, &batch->resources);
+  batch->resources = (InfResourceUse){ 0 };
   for (guint i = 0; i < batch->hosts->len + batch->past_hosts->len; i++)
     {
       InfJobHost *host = i < batch->hosts->len ? batch->hosts->pdata[i]

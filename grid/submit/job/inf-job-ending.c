@@ -544,6 +544,7 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
     {
       host->lease = INF_JOB_LEASE_CLOSED;
       host->promised_ucredits = 0;
+      inf_resource_use_add (&transition->job->resources, &event->resources);
       if (transition->job->run.is_metered)
         host->spent_ucredits = event->paid_ucredits;
       /* The host's last report can be seconds old, but its bill covers the whole run. A bill for

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/inf-error.h"
+#include "common/inf-resource-use.h"
 #include "grid/submit/job/inf-job-host.h"
 #include "libinfinity/views/inf-cause.h"
 
@@ -239,6 +240,7 @@ typedef struct
       gboolean is_result_wrong; /* this node has the software, so even status 0 is a failure */
     } not_added;
   };
+  InfResourceUse resources; /* SETTLED */
 } InfJobEvent;
 
 InfJobAction *inf_job_action_new (InfJobActionType type, guint round);

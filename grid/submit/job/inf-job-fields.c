@@ -129,6 +129,8 @@ static const InfField fields[] = {
   { "parallel", INF_BOOLEAN (InfJob, is_parallel) },
   { "log-truncated", INF_BOOLEAN (InfJob, is_log_truncated), .flags = INF_FIELD_OPTIONAL },
   { "uses-mpi", INF_BOOLEAN (InfJob, uses_mpi), .flags = INF_FIELD_OPTIONAL },
+  { "resources", INF_RECORD (InfJob, resources, inf_resource_use_type),
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

@@ -157,6 +157,8 @@ typedef struct _InfJob
   guint64 max_cost_ucredits; /* the bills and open vouchers of all attempts never exceed this */
   gint64 top_up_us; /* how far ahead this attempt is kept funded; 0 if it began fully funded */
 
+  InfResourceUse resources; /* of the settled leases of all attempts and batches */
+
   char *log_path;
   guint64 log_start_bytes;   /* where this attempt's output starts in the log */
   gint64 funded_us;          /* the running time that this attempt has credits for */

@@ -343,7 +343,8 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   InfJobEvent event = { .type = INF_JOB_EVENT_SETTLED,
                         .round = call->round,
-                        .host = inf_lease_client_get_host_id (call->client) };
+                        .host = inf_lease_client_get_host_id (call->client),
+                        .resources = inf_lease_client_get_resource_use (call->client) };
 
   if (inf_lease_client_close_finish (call->client, result, &event.paid_ucredits, &error))
     inf_job_driver_handle (call->leaser->driver, &event);

@@ -46,6 +46,7 @@ struct _InfLeaseClient
   gboolean is_restored;        /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
   InfNetworkUse network;
+  InfResourceUse resources;
   InfLeasePayments payments;
 };
 

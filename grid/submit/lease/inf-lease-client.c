@@ -454,6 +454,13 @@ inf_lease_client_get_network_use (InfLeaseClient *client)
   return client->network;
 }
 
+/* Returns zeros until the host has confirmed that the lease has stopped. */
+InfResourceUse
+inf_lease_client_get_resource_use (InfLeaseClient *client)
+{
+  return client->resources;
+}
+
 static void
 on_status_sent (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -511,6 +518,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   self->is_stopped = TRUE;
   inf_network_use_merge (&self->network, stopped->network);
+  self->resources = stopped->resources;
   if (stopped->bill)
     {
       g_bytes_unref (self->bill);

@@ -68,6 +68,7 @@ void inf_lease_client_start_paying (InfLeaseClient *client, gint64 funded_us, gi
 void inf_lease_client_extend_payment (InfLeaseClient *client, gint64 funded_us);
 void inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *reply);
 InfNetworkUse inf_lease_client_get_network_use (InfLeaseClient *client);
+InfResourceUse inf_lease_client_get_resource_use (InfLeaseClient *client);
 gint64 inf_lease_client_get_served_us (InfLeaseClient *client);
 gboolean inf_lease_client_is_prepaid (InfLeaseClient *client);
 void inf_lease_client_stop_paying (InfLeaseClient *client);

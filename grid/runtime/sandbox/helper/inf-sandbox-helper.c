@@ -82,6 +82,7 @@ typedef struct
   pid_t folder_pid; /* the shared folder process, or 0 */
   pid_t flush_pid;  /* the process that flushes the shared folder, or 0 */
   gint64 next_check_us;
+  guint64 peak_memory_bytes;
   InfMemoryWatch *memory_watch; /* NULL if a cgroup limits memory */
   gboolean has_host_connection;
   gboolean waits_to_send;
@@ -421,6 +422,7 @@ end_if_out_of_memory (Helper *helper)
 
   if (!inf_cgroup_has_killed (helper->setup->cgroup))
     return FALSE;
+  helper->peak_memory_bytes = helper->setup->config->limits.memory_bytes;
   reason = g_strdup_printf (
       "over its memory limit: the kernel killed a process at %" G_GUINT64_FORMAT " MiB",
       helper->setup->config->limits.memory_bytes >> 20);
@@ -504,6 +506,9 @@ check_usage (Helper *helper)
       = helper->memory_watch
             ? inf_memory_watch_check (helper->memory_watch, &usage, helper->direct_bytes, &wait_ms)
             : inf_cgroup_count_with_tcp (helper->setup->cgroup) + helper->direct_bytes;
+  /* Below the limit, the memory watch counts only the largest process. */
+  guint64 total_bytes = helper->memory_watch ? MAX (used_bytes, usage.memory_bytes) : used_bytes;
+  helper->peak_memory_bytes = MAX (helper->peak_memory_bytes, total_bytes);
   if (used_bytes > limits->memory_bytes)
     reason = g_strdup_printf ("over its memory limit: %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
                               " MiB",
@@ -676,6 +681,47 @@ set_up (Helper *helper, GError **error)
   return helper->folder_pid >= 0;
 }
 
+static gint64
+get_cpu_us (const struct rusage *usage)
+{
+  return (usage->ru_utime.tv_sec + usage->ru_stime.tv_sec) * G_USEC_PER_SEC
+         + usage->ru_utime.tv_usec + usage->ru_stime.tv_usec;
+}
+
+/* Kills the job's processes, and reports what they have used. getrusage() covers even those that
+ * lived between two checks, but not those that die with their PID namespace, so /proc is read
+ * first. */
+static void
+kill_and_report_use (Helper *helper)
+{
+  guint64 limit_bytes = helper->setup->config->limits.memory_bytes;
+  struct rusage own, children;
+  InfProcessTotal total;
+
+  g_assert (getpid () == 1); /* kill (-1) must not reach anything but the sandbox */
+  kill (-1, SIGSTOP);
+  /* Reading /proc could block on a process that waits for the shared folder. */
+  if (helper->folder_pid > 0 && inf_sandbox_config_mounts_folder (helper->setup->config))
+    kill (helper->folder_pid, SIGKILL);
+  g_autoptr (InfProcessTree) tree = inf_process_tree_read ("/proc");
+  inf_process_tree_sum (tree, getpid (), &total);
+  getrusage (RUSAGE_SELF, &own);
+  kill (-1, SIGKILL);
+  while (wait (NULL) > 0)
+    ;
+  getrusage (RUSAGE_CHILDREN, &children);
+
+  gint64 listed_us = (gint64)total.cpu_ticks * G_USEC_PER_SEC / sysconf (_SC_CLK_TCK);
+  guint64 peak_bytes = MAX (helper->peak_memory_bytes, (guint64)children.ru_maxrss << 10);
+  const InfResourceUse use = {
+    .cpu_us = (guint64)MAX (listed_us - get_cpu_us (&own), get_cpu_us (&children)),
+    /* Resident sizes include shared pages and mapped files, which the limit does not. */
+    .peak_memory_bytes = MIN (peak_bytes, limit_bytes),
+    .memory_limit_bytes = limit_bytes,
+  };
+  send_plain (helper, &inf_resource_use_type, &use);
+}
+
 /**
  * inf_sandbox_helper_run:
  *
@@ -705,5 +751,6 @@ inf_sandbox_helper_run (const InfHelperSetup *setup)
       = inf_scratch_list_files (inf_sandbox_config_get_scratch_dir (setup->config));
   if (discarded[0])
     send_plain (&helper, &inf_sandbox_discarded_type, &(InfSandboxDiscarded){ discarded });
+  kill_and_report_use (&helper);
   return 0;
 }
