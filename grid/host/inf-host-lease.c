@@ -750,7 +750,9 @@ void
 inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
 {
   g_autofree char *limit = g_format_size_full (limit_bytes, G_FORMAT_SIZE_IEC_UNITS);
-  g_autofree char *reason = g_strdup_printf ("exceeded the host's disk limit of %s", limit);
+  g_autofree char *reason = g_strdup_printf ("exceeded the host's disk limit of %s; its owner can "
+                                             "raise it with 'infinity host set --disk'",
+                                             limit);
   /* A job that only lacks the space of other jobs is worth a retry. */
   const InfHostFault fault
       = { .is_over_limit = inf_host_lease_get_disk_bytes (lease) > limit_bytes };

@@ -569,6 +569,10 @@ describe_remedy (const InfCause *cause)
   if (cause->code == INF_CAUSE_ABOVE_MAX_COST)
     return g_strdup_printf ("run 'infinity job retry %s' to accept the current prices",
                             cause->other);
+  if (cause->code == INF_CAUSE_TIME_LIMIT)
+    return g_strdup ("raise it with --time-limit");
+  if (cause->code == INF_CAUSE_TOO_MANY_FAILS)
+    return g_strdup ("raise it with --max-fails");
   if (cause->code == INF_CAUSE_TOO_FEW_HOSTS)
     return g_strdup ("run 'infinity host start' on more nodes");
   if (cause->code == INF_CAUSE_TOO_FEW_CREDITS)

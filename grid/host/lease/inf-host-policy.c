@@ -239,7 +239,10 @@ inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostStat
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "the host now accepts jobs only from listed submitters");
   if (policy->max_duration_us > 0 && request->duration_us > policy->max_duration_us)
-    return inf_error_set (error, INF_ERROR_REFUSED, "the host limits jobs to %s in total", limit);
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "the host limits jobs to %s in total; its owner can raise that with "
+                          "'infinity host set --max-time'",
+                          limit);
   if (inf_host_policy_get_rate (policy, state, request, submitter) > request->max_price_ucredits)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "the host has raised its price since the job started");

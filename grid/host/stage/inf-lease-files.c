@@ -6,6 +6,8 @@
 #include "grid/lease/inf-stored-list.h"
 #include "grid/lease/inf-tree-download.h"
 
+#define DISK_ADVICE "its owner can raise it with 'infinity host set --disk'"
+
 /* Staging waits for the leader, if there is one. Each step then runs in a thread, after the
  * download of what it needs and the cache lacks:
  *
@@ -262,11 +264,12 @@ make_space (InfLeaseFiles *self, guint64 needed_bytes, GError **error)
   used_bytes = inf_file_cache_get_used_bytes (cache);
   if (used_bytes + needed_bytes <= space_bytes)
     return TRUE;
+  g_autofree char *space = g_format_size (space_bytes);
   g_autofree char *missing = g_format_size (used_bytes + needed_bytes - space_bytes);
   return inf_error_set (error, INF_ERROR_TOO_LARGE,
                         "not enough disk space: the job's files and software would exceed the "
-                        "host's disk limit by %s",
-                        missing);
+                        "host's disk limit, which leaves %s, by %s; " DISK_ADVICE,
+                        space, missing);
 }
 
 static gboolean
@@ -393,11 +396,12 @@ reserve_overhead (InfLeaseFiles *self, GError **error)
   if (overhead_bytes > get_space (self))
     {
       g_autofree char *needed = g_format_size (self->disk_bytes + overhead_bytes);
+      g_autofree char *space = g_format_size (self->disk_bytes + get_space (self));
 
       return inf_error_set (error, INF_ERROR_TOO_LARGE,
-                            "not enough disk space: the job's files and folders need %s, which "
-                            "exceeds the host's disk limit; try other hosts or fewer files",
-                            needed);
+                            "not enough disk space: the job's files and folders need %s, but "
+                            "the host's disk limit leaves %s; " DISK_ADVICE,
+                            needed, space);
     }
   self->disk_bytes += overhead_bytes;
   return inf_store_has_space (self->context->store, 0, overhead_bytes, error);
@@ -456,7 +460,8 @@ add_manifest (InfLeaseFiles *self, GError **error)
              > MAX (self->limits.memory_bytes, MIN_MEMORY_BYTES) / MANIFEST_MEMORY_FACTOR)
     return inf_error_set (
         error, INF_ERROR_TOO_LARGE,
-        "the job's software has too many files for the lease's memory or the host's disk limit");
+        "the job's software has too many files for the lease's memory or the host's disk limit; "
+        "try a larger --memory or other hosts");
   inf_tree_download_add (self->download, object);
   self->plan.has_manifest = TRUE;
   return TRUE;

@@ -238,7 +238,8 @@ charge_attempt (const InfForwarder *forwarder, GError **error)
     return TRUE;
   return inf_error_set (
       error, INF_ERROR_DENIED,
-      "the job has reached the internet traffic limit set by this machine's owner");
+      "the job has reached the internet traffic limit that the host's owner has set with "
+      "'infinity host set --internet-volume'");
 }
 
 /* Checks that jobs may connect to @address. The error message omits the address, so that a job

@@ -262,6 +262,8 @@ blame_last_task (InfArray *self, const InfBatch *batch)
                               .exit_status = -1,
                               .state = INF_ARRAY_TASK_FAILED,
                               .stop = stop };
+  if (batch->is_over_limit && batch->positions->len == 1 && batch->job->cause)
+    inf_task_table_set_reason (self->table, row, batch->job->cause->detail);
   if (is_too_long || (batch->positions->len == 1 && (batch->is_over_limit || row->stop == stop)))
     inf_task_table_commit (self->table, g_array_append_val (rows, failed), NULL);
   row->stop = stop;

@@ -1,9 +1,13 @@
 #include "grid/submit/array/inf-task-table.h"
 
+#include "common/inf-quantity.h"
+
 #include <string.h>
 
 /* The job store has a journal for each array. Its first record holds the files or lines. Each later
  * one holds the rows that were committed together. */
+
+#define MAX_REASONS 100
 
 /* Starts the journal of @job. @values is as in #InfJobSnapshot. */
 gboolean
@@ -198,6 +202,33 @@ inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, In
   view->n_cancelled = counts[INF_ARRAY_TASK_CANCELLED];
 }
 
+/* Records which limit of its host a task has exceeded, in the host's words. */
+void
+inf_task_table_set_reason (InfTaskTable *table, const InfTaskRow *row, const char *reason)
+{
+  g_autofree char *key = g_strdup_printf ("%u", row->position);
+  InfJob *job = table->job;
+
+  job->task_reasons = g_environ_unsetenv (job->task_reasons, key);
+  if (*reason && g_strv_length (job->task_reasons) < MAX_REASONS)
+    job->task_reasons = g_environ_setenv (job->task_reasons, key, reason, TRUE);
+}
+
+/* Returns: (transfer full) (nullable): why a failed task was stopped */
+static char *
+describe_stop (const InfJob *job, const InfTaskRow *row)
+{
+  g_autofree char *key = g_strdup_printf ("%u", row->position);
+  g_autofree char *limit = inf_quantity_format_limit (job->spec->time_limit_us);
+
+  if (row->stop == INF_TASK_STOP_TIME_LIMIT)
+    return g_strdup_printf ("time limit of %s exceeded; raise it with --time-limit", limit);
+  if (row->stop == INF_TASK_STOP_RESOURCE_LIMIT)
+    return g_strdup (g_environ_getenv (job->task_reasons, key)
+                         ?: "too much memory, disk space or processes; try a larger --memory");
+  return g_strdup (row->stop == INF_TASK_STOP_CRASH ? "killed the task runner" : NULL);
+}
+
 /**
  * inf_task_table_describe:
  * @state: the name of a state, or "" for all tasks
@@ -209,9 +240,6 @@ GPtrArray *
 inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, const char *state,
                          guint offset, guint limit, guint *ret_total)
 {
-  static const char *const reasons[INF_N_TASK_STOPS]
-      = { "", "time limit reached", "too much memory, disk space or processes",
-          "killed the task runner" };
   const GPtrArray *hosts = table->job->hosts;
   GPtrArray *list = inf_record_list_new ();
 
@@ -225,6 +253,8 @@ inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, con
           || (*ret_total)++ < offset || list->len == limit)
         continue;
       g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
+      g_autofree char *reason
+          = shown == INF_ARRAY_TASK_FAILED ? describe_stop (table->job, row) : NULL;
       gboolean has_host = row->state != INF_ARRAY_TASK_QUEUED && row->host - 1u < hosts->len;
       inf_record_list_add (
           list, &inf_array_task_view_type,
@@ -235,7 +265,7 @@ inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, con
               .host = has_host ? ((InfJobHost *)hosts->pdata[row->host - 1])->name : NULL,
               .run_us = row->run_us,
               .exit_status = row->exit_status,
-              .reason = shown == INF_ARRAY_TASK_FAILED ? reasons[row->stop] : NULL,
+              .reason = reason,
           });
     }
   return list;

@@ -131,6 +131,7 @@ static const InfField fields[] = {
   { "uses-mpi", INF_BOOLEAN (InfJob, uses_mpi), .flags = INF_FIELD_OPTIONAL },
   { "resources", INF_RECORD (InfJob, resources, inf_resource_use_type),
     .flags = INF_FIELD_OPTIONAL },
+  { "task-reasons", INF_STRV (InfJob, task_reasons), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

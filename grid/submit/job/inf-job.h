@@ -183,7 +183,8 @@ typedef struct _InfJob
   InfArrayView array;
   guint n_batches;
   guint n_merged_outputs; /* the files that are lost if its result folder is deleted */
-  gboolean is_parallel;   /* it has had several batches at once */
+  char **task_reasons;  /* POSITION=TEXT for the first tasks that exceeded a limit of their host */
+  gboolean is_parallel; /* it has had several batches at once */
 
   /*< private >*/
   gboolean avoids_submitter; /* it fitted on other nodes when it was submitted */

@@ -345,8 +345,9 @@ parse (InfJobLog *log, const char *text, gsize size_bytes, gboolean is_error)
 void
 inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
 {
-  static const char notice[] = "\n"
-                               "[log size limit reached; further output is discarded]\n";
+  static const char notice[]
+      = "\n"
+        "[log size limit of 256 MiB reached; further output is discarded, so write it to a file]\n";
   gsize size_bytes;
   const char *bytes = g_bytes_get_data (data, &size_bytes);
 

@@ -44,6 +44,7 @@
 #define FOLDER_EXIT_TIMEOUT_MS 1000
 #define MAX_EVENTS 64
 #define DEFAULT_PROCESSES 1024
+#define MEMORY_ADVICE "; raise it with --memory"
 #define MAX_WATCH_MS 500
 /* The poll interval while waiting for the program to exit. */
 #define TERMINATING_WATCH_MS 50
@@ -423,9 +424,10 @@ end_if_out_of_memory (Helper *helper)
   if (!inf_cgroup_has_killed (helper->setup->cgroup))
     return FALSE;
   helper->peak_memory_bytes = helper->setup->config->limits.memory_bytes;
-  reason = g_strdup_printf (
-      "over its memory limit: the kernel killed a process at %" G_GUINT64_FORMAT " MiB",
-      helper->setup->config->limits.memory_bytes >> 20);
+  reason
+      = g_strdup_printf ("over its memory limit: the kernel killed a process at %" G_GUINT64_FORMAT
+                         " MiB" MEMORY_ADVICE,
+                         helper->setup->config->limits.memory_bytes >> 20);
   end_over_limit (helper, reason);
   return TRUE;
 }
@@ -511,11 +513,13 @@ check_usage (Helper *helper)
   helper->peak_memory_bytes = MAX (helper->peak_memory_bytes, total_bytes);
   if (used_bytes > limits->memory_bytes)
     reason = g_strdup_printf ("over its memory limit: %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
-                              " MiB",
+                              " MiB" MEMORY_ADVICE,
                               (used_bytes + (1 << 20) - 1) >> 20, limits->memory_bytes >> 20);
   /* Allow for bubblewrap's own processes, which RLIMIT_NPROC does not count. */
   else if (usage.n_threads > max_threads + 2 * g_hash_table_size (helper->commands))
-    reason = g_strdup_printf ("over its process limit: %u of %u", usage.n_threads, max_threads);
+    reason = g_strdup_printf ("over its process limit: %u of %u; the limit is fixed, so use fewer "
+                              "threads or more --nodes",
+                              usage.n_threads, max_threads);
   if (reason)
     {
       end_over_limit (helper, reason);
