@@ -423,7 +423,7 @@ inf_host_lease_get_resource_use (InfHostLease *lease)
   if (!get_sandbox (lease) || served_ms == 0)
     return (InfResourceUse){ 0 };
   InfResourceUse use = inf_sandbox_get_resource_use (get_sandbox (lease));
-  use.reserved_cpu_us = served_ms * 1000 * inf_lease_get_terms (lease->parts.lease)->slots;
+  use.reserved_cpu_us = served_ms * 1000 * inf_lease_get_terms (lease->lease)->slots;
   return use;
 }
 

@@ -43,10 +43,9 @@ contains (const char *strings, gsize size_bytes, const char *part)
   return memmem (strings, size_bytes, part, strlen (part)) != NULL;
 }
 
-/* Returns whether the program certainly does not use MPI, so that it can run without mpiexec.
- * @strings is the ELF string table, which contains the names of all imported symbols. If an
- * unrelated string is mistaken for such a name, the only effect is that mpiexec is used
- * needlessly. */
+/* Returns whether the program certainly does not use MPI. @strings is the ELF string table, which
+ * contains the names of all imported symbols. If an unrelated string is mistaken for such a name,
+ * the only effect is that Open MPI is sent needlessly. */
 static gboolean
 is_self_contained (const InfExecutable *self, const char *strings, gsize size_bytes)
 {

@@ -1,7 +1,6 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-credits.h"
-#include "common/inf-paths.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include <sys/wait.h>

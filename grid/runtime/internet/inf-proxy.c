@@ -232,14 +232,15 @@ check_name (InfProxy *self, const InfProxyRequest *request, GError **error)
 }
 
 static gboolean
-charge_attempt (const InfForwarder *forwarder, GError **error)
+charge_attempt (InfProxy *self, const InfForwarder *forwarder, GError **error)
 {
   if (inf_forwarder_charge (forwarder, ATTEMPT_BYTES))
     return TRUE;
-  return inf_error_set (
-      error, INF_ERROR_DENIED,
-      "the job has reached the internet traffic limit that the host's owner has set with "
-      "'infinity host set --internet-volume'");
+  g_autofree char *limit = g_format_size_full (self->policy.volume_bytes, G_FORMAT_SIZE_IEC_UNITS);
+  return inf_error_set (error, INF_ERROR_DENIED,
+                        "the job has reached the host's internet traffic limit of %s; its owner "
+                        "can raise it with 'infinity host set --internet-volume'",
+                        limit);
 }
 
 /* Checks that jobs may connect to @address. The error message omits the address, so that a job
@@ -556,7 +557,7 @@ ensure_server (Connection *connection, const InfProxyRequest *request, GError **
     return TRUE;
   close_server (connection);
   forwarder->server_fd = -1;
-  if (charge_attempt (forwarder, error) && check_port (self, request, error)
+  if (charge_attempt (self, forwarder, error) && check_port (self, request, error)
       && check_name (self, request, error))
     {
       /* Log first, because the lookup reveals the name to a DNS server and may outlast the job. */

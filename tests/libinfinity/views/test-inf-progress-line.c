@@ -86,9 +86,9 @@ test_bounds_a_line (void)
 static void
 test_shows_no_control_characters (void)
 {
-  static const char bytes[] = "a\033[2Jb\0c\xff\r\n@infinity summary \033]0;x\007\n";
+  static const char bytes[] = "a\033[2Jb\0c\xff\r\n@infinity summary \033]0;x\007y\n";
 
-  assert_parsed_in_pieces (bytes, sizeof bytes - 1, 3, "(a [2Jb\357\277\275c\357\277\275){]0;x}");
+  assert_parsed_in_pieces (bytes, sizeof bytes - 1, 3, "(ab␀c\357\277\275){y}");
 }
 
 static void

@@ -15,7 +15,8 @@
 #define FULL_BYTES (96 << 20)
 #define MAX_TASK_BYTES (128 << 20)
 #define CUT_MESSAGE                                                                                \
-  "infinity: this task's output is too long, so the rest is lost; write it to a file\n"
+  "infinity: this task's output is too long (the limit is 128 MiB), so the rest is lost; "         \
+  "write it to a file\n"
 
 typedef struct
 {
