@@ -54,7 +54,8 @@ def resource_use(grid):
            ["python3 work.py 'a b'", str(grid.folder), 2, False])
     grid.type("infinity run -m 300M --array 1-4 python3 work.py {}")
     check_use(grid, "work.py-2", 4)
-    job = grid.query("run true")
+    grid.type("infinity run true")
+    job = grid.query("job show true-1")
     assert job["cpu-us"] > 0 and job["peak-memory-bytes"] > 0, job
 
 
