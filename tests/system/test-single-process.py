@@ -6,8 +6,8 @@ import shlex
 from array_grid import HOLD, await_value, expect, run_cases
 
 MIB = 1 << 20
-# Fills 64 MiB, and computes until it has used 0.3 s.
-WORK = "import time\ndata = b'x' * (64 << 20)\nwhile time.process_time() < 0.3: pass\n"
+# Fills 16 MiB, and computes until it has used 0.1 s.
+WORK = "import time\ndata = b'x' * (16 << 20)\nwhile time.process_time() < 0.1: pass\n"
 
 
 def on_terminal(grid, line):
@@ -39,20 +39,25 @@ def undetected_mpi(grid):
     expect(grid.type("infinity run python3 late.py"), "0 0\n")
 
 
+def write_python(grid, name, text):
+    grid.write(name, f"#!/usr/bin/python3 -S\n{text}")
+    (grid.folder / name).chmod(0o755)
+
+
 def check_use(grid, name, n_runs):
     job = grid.query(f"job show {name}")
-    assert 250_000 * n_runs < job["cpu-us"] < 2 * job["reserved-cpu-us"], job
-    assert 64 * MIB < job["peak-memory-bytes"] < job["memory-limit-bytes"] == 300 * MIB, job
+    assert 70_000 * n_runs < job["cpu-us"] < 2 * job["reserved-cpu-us"], job
+    assert 16 * MIB < job["peak-memory-bytes"] < job["memory-limit-bytes"] == 300 * MIB, job
     return job
 
 
 def resource_use(grid):
-    grid.write("work.py", WORK)
-    grid.type("infinity run -m 300M -c 2 python3 work.py 'a b'")
+    write_python(grid, "work.py", WORK)
+    grid.type("infinity run --no-software -m 300M -c 2 ./work.py 'a b'")
     job = check_use(grid, "work.py-1", 1)
     expect([job[key] for key in ("command", "folder", "cores", "uses-mpi")],
-           ["python3 work.py 'a b'", str(grid.folder), 2, False])
-    grid.type("infinity run -m 300M --array 1-4 python3 work.py {}")
+           ["./work.py 'a b'", str(grid.folder), 2, False])
+    grid.type("infinity run --no-software -m 300M --array 1-4 ./work.py {}")
     check_use(grid, "work.py-2", 4)
     grid.type("infinity run true")
     job = grid.query("job show true-1")
@@ -60,20 +65,20 @@ def resource_use(grid):
 
 
 def live_log_and_killed_attempts(grid):
-    grid.write("live.py", WORK + "print('up')\ntime.sleep(3600)\n")
-    for n_runs, command in enumerate(("submit -m 300M python3 live.py", "job retry live.py-1"), 1):
+    write_python(grid, "live.py", WORK + "print('up')\ntime.sleep(3600)\n")
+    for n_runs, command in enumerate(("submit --no-software -m 300M ./live.py", "job retry live.py-1"), 1):
         grid.type(f"infinity {command}")
         await_value(lambda: grid.type("infinity job log live.py-1").count("up\n"), n_runs)
         grid.type("infinity job cancel live.py-1; ! infinity job wait live.py-1")
-        assert grid.query("job show live.py-1")["cpu-us"] > 250_000 * n_runs
+        assert grid.query("job show live.py-1")["cpu-us"] > 70_000 * n_runs
 
 
 def restarts(grid):
     """The job ends while the submitter is off, and then its host restarts."""
     host = grid.hosts[-1]
-    grid.write("work.py", WORK)
-    grid.script("away", f"python3 work.py; SLURM_ARRAY_TASK_ID=1; {HOLD}")
-    grid.type(f"infinity submit -m 300M -t 5m --host {host} ./away")
+    write_python(grid, "work.py", WORK)
+    grid.script("away", f"./work.py; SLURM_ARRAY_TASK_ID=1; {HOLD}")
+    grid.type(f"infinity submit --no-software -m 300M -t 5m --host {host} ./away")
     held = grid.await_held(1)
     grid.type("infinity daemon stop")
     grid.release(held)
@@ -84,10 +89,10 @@ def restarts(grid):
 
 
 def limits(grid):
-    grid.write("hog.py", "import time\ndata = b'x' * (200 << 20)\ntime.sleep(3600)\n")
+    write_python(grid, "hog.py", "import time\ndata = b'x' * (40 << 20)\ntime.sleep(3600)\n")
     for options in "", "--array 1":
-        printed = grid.type(f"! infinity run {options} -m 100M python3 hog.py 2>&1")
-        assert "100 MiB; raise it with --memory" in printed, printed
+        printed = grid.type(f"! infinity run {options} --no-software -m 32M ./hog.py 2>&1")
+        assert "32 MiB; raise it with --memory" in printed, printed
         printed = grid.type(f"! infinity run {options} -t 1s sleep 1h 2>&1")
         assert "time limit of 1" in printed and "raise it with --time-limit" in printed, printed
 

@@ -692,14 +692,31 @@ get_cpu_us (const struct rusage *usage)
          + usage->ru_utime.tv_usec + usage->ru_stime.tv_usec;
 }
 
+/* @listed_us: the job's CPU time according to /proc */
+static void
+report_use (Helper *helper, gint64 listed_us)
+{
+  guint64 limit_bytes = helper->setup->config->limits.memory_bytes;
+  struct rusage children;
+
+  getrusage (RUSAGE_CHILDREN, &children);
+  guint64 peak_bytes = MAX (helper->peak_memory_bytes, (guint64)children.ru_maxrss << 10);
+  const InfResourceUse use = {
+    .cpu_us = (guint64)MAX (listed_us, get_cpu_us (&children)),
+    /* Resident sizes include shared pages and mapped files, which the limit does not. */
+    .peak_memory_bytes = MIN (peak_bytes, limit_bytes),
+    .memory_limit_bytes = limit_bytes,
+  };
+  send_plain (helper, &inf_resource_use_type, &use);
+}
+
 /* Kills the job's processes, and reports what they have used. getrusage() covers even those that
  * lived between two checks, but not those that die with their PID namespace, so /proc is read
  * first. */
 static void
 kill_and_report_use (Helper *helper)
 {
-  guint64 limit_bytes = helper->setup->config->limits.memory_bytes;
-  struct rusage own, children;
+  struct rusage own;
   InfProcessTotal total;
 
   g_assert (getpid () == 1); /* kill (-1) must not reach anything but the sandbox */
@@ -710,20 +727,14 @@ kill_and_report_use (Helper *helper)
   g_autoptr (InfProcessTree) tree = inf_process_tree_read ("/proc");
   inf_process_tree_sum (tree, getpid (), &total);
   getrusage (RUSAGE_SELF, &own);
+  gint64 listed_us
+      = (gint64)total.cpu_ticks * G_USEC_PER_SEC / sysconf (_SC_CLK_TCK) - get_cpu_us (&own);
+  /* On a busy host, this process may be killed before the others have exited. */
+  report_use (helper, listed_us);
   kill (-1, SIGKILL);
   while (wait (NULL) > 0)
     ;
-  getrusage (RUSAGE_CHILDREN, &children);
-
-  gint64 listed_us = (gint64)total.cpu_ticks * G_USEC_PER_SEC / sysconf (_SC_CLK_TCK);
-  guint64 peak_bytes = MAX (helper->peak_memory_bytes, (guint64)children.ru_maxrss << 10);
-  const InfResourceUse use = {
-    .cpu_us = (guint64)MAX (listed_us - get_cpu_us (&own), get_cpu_us (&children)),
-    /* Resident sizes include shared pages and mapped files, which the limit does not. */
-    .peak_memory_bytes = MIN (peak_bytes, limit_bytes),
-    .memory_limit_bytes = limit_bytes,
-  };
-  send_plain (helper, &inf_resource_use_type, &use);
+  report_use (helper, listed_us);
 }
 
 /**
