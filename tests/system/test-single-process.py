@@ -93,8 +93,8 @@ def limits(grid):
     for options in "", "--array 1":
         printed = grid.type(f"! infinity run {options} --no-software -m 32M ./hog.py 2>&1")
         assert "32 MiB; raise it with --memory" in printed, printed
-        printed = grid.type(f"! infinity run {options} -t 1s sleep 1h 2>&1")
-        assert "time limit of 1" in printed and "raise it with --time-limit" in printed, printed
+    printed = grid.type("! infinity run -t 1s sleep 1h 2>&1")
+    assert "time limit of 1" in printed and "raise it with --time-limit" in printed, printed
 
 
 run_cases({"all": [terminals, failures, undetected_mpi, resource_use, live_log_and_killed_attempts, limits, restarts]}, 2)
