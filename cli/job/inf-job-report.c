@@ -103,12 +103,14 @@ static char *
 format_note (gconstpointer record)
 {
   const InfCause *cause = ((const InfJobView *)record)->cause;
+  const InfCause *next = cause ? cause->then : NULL;
 
-  if ((inf_cause_is (cause, INF_CAUSE_HOSTS_BUSY)
-       || inf_cause_is (cause, INF_CAUSE_BEHIND_EARLIER_JOBS))
-      && cause->then)
-    return inf_cause_explain (cause->then, INF_CAUSE_STYLE_MESSAGE);
-  return format_reason (record);
+  if (inf_cause_is (next, INF_CAUSE_AWAITING_JOB))
+    return g_strdup_printf ("after %s", next->other);
+  if (!inf_cause_is (next, INF_CAUSE_SLOTS_HELD) || ((const InfJobView *)record)->finished_unix)
+    return format_reason (record);
+  g_autofree char *time = inf_cause_format_time (next->time_unix_us);
+  return g_strdup_printf ("after %s's %s, by %s", next->other, next->program, time);
 }
 
 static char *

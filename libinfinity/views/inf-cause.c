@@ -432,8 +432,9 @@ format_amount (InfUnit unit, guint64 amount)
 }
 
 /* Returns: (transfer full): a local time, with its date unless that is today */
-static char *
-format_time (gint64 unix_us)
+/* Returns: (transfer full): the local time of day, with the date unless that is today */
+char *
+inf_cause_format_time (gint64 unix_us)
 {
   g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (unix_us / G_USEC_PER_SEC);
   g_autoptr (GDateTime) now = g_date_time_new_now_local ();
@@ -457,7 +458,7 @@ format_field (const InfCause *cause, guint index, InfCauseStyle style)
   switch (1u << index)
     {
     case TIME:
-      return format_time (cause->time_unix_us);
+      return inf_cause_format_time (cause->time_unix_us);
     case PHASE:
       return g_strdup (phase ? phase : _ ("before its output files were downloaded"));
     case SIGNAL:

@@ -155,7 +155,7 @@ def demonstrate(lab, build, out):
                      "seconds": round(seconds, 3), "spent_ucredits": job["spent"],
                      "summary": job["summary"], "steps": job["steps"], "checked": True})
     show(f"\nPeers of {SUBMITTER}:")
-    print(lab.on(SUBMITTER, "peers"), end="")
+    print(lab.on(SUBMITTER, "peers", "--columns", "name,address,cores,memory,free,state,neighbors"), end="")
     return before, credits_of(lab), jobs
 
 
