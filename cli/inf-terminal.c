@@ -72,7 +72,12 @@ inf_terminal_write (const void *data, gsize size_bytes)
   if (!inf_terminal_is_stdout ())
     return size_bytes == 0 || fwrite (data, 1, size_bytes, stdout) == size_bytes;
   g_autoptr (GString) safe = g_string_new (NULL);
-  inf_log_sanitizer_feed (&stdout_sanitizer, data, size_bytes, safe, NULL);
+  /* Escape sequences stay visible, so that a file cannot hide text in them. */
+  for (const guint8 *at = data; size_bytes-- > 0; at++)
+    if (*at == '\033')
+      inf_log_sanitizer_feed (&stdout_sanitizer, (const guint8 *)"\\x1b", 4, safe, NULL);
+    else
+      inf_log_sanitizer_feed (&stdout_sanitizer, at, 1, safe, NULL);
   /* Unlike a progress bar, data must not overwrite its line. */
   return fputs (g_strdelimit (safe->str, "\r", '\n'), stdout) >= 0;
 }

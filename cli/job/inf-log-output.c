@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -139,7 +140,16 @@ inf_log_output_write (InfLogOutput *output, GBytes *bytes, GError **error)
     return write_all (output, data, size_bytes, error);
   plain = g_byte_array_new ();
   safe = g_string_new (NULL);
-  inf_report_filter_feed (&output->reports, (const guint8 *)data, size_bytes, plain);
+  /* Binary data, such as an archive of logs, can contain lines that look like reports. */
+  gsize n_text
+      = output->sanitizer.is_for_terminal || !data ? size_bytes : strnlen (data, size_bytes);
+  inf_report_filter_feed (&output->reports, (const guint8 *)data, n_text, plain);
+  if (n_text < size_bytes)
+    {
+      inf_report_filter_finish (&output->reports, plain);
+      g_byte_array_append (plain, (const guint8 *)data + n_text, (guint)(size_bytes - n_text));
+      output->drops_reports = FALSE;
+    }
   if (!output->sanitizer.is_for_terminal)
     return write_all (output, (const char *)plain->data, plain->len, error);
   inf_log_sanitizer_feed (&output->sanitizer, plain->data, plain->len, safe, NULL);

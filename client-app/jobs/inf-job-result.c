@@ -162,7 +162,10 @@ compare_files (gconstpointer a, gconstpointer b)
 {
   const InfOutputItem *one = *(InfOutputItem *const *)a, *other = *(InfOutputItem *const *)b;
 
-  return (other->is_image - one->is_image) ?: strverscmp (one->view->name, other->view->name) ?: strcmp (one->view->host, other->view->host);
+  if (one->is_image != other->is_image)
+    return other->is_image - one->is_image;
+  return strverscmp (one->view->name, other->view->name)
+             ?: strcmp (one->view->host, other->view->host);
 }
 
 static void

@@ -432,7 +432,6 @@ format_amount (InfUnit unit, guint64 amount)
 }
 
 /* Returns: (transfer full): a local time, with its date unless that is today */
-/* Returns: (transfer full): the local time of day, with the date unless that is today */
 char *
 inf_cause_format_time (gint64 unix_us)
 {

@@ -55,7 +55,8 @@ def main():
     table = []
     with LabGrid(options.build_dir, n_hosts=2) as lab:
         as_root = ["--allow-run-as-root"] if os.geteuid() == 0 else []
-        infinity = [*lab.enter(SUBMITTER), lab.infinity, "run", "--nodes", "1", "--"]
+        # With a spare slot, the job runs under mpiexec too.
+        infinity = [*lab.enter(SUBMITTER), lab.infinity, "run", "--nodes", "1", "-n", "1", "--slots", "2", "--"]
         mpiexec = [*lab.enter(SUBMITTER, "--net", "--uts"), "mpiexec", *as_root,
                    *remote_shell(write_agent(lab)), "--host", lab.hosts[1], "-np", "1"]
         for launcher in (infinity, mpiexec):

@@ -442,6 +442,13 @@ typedef struct
   guint64 offset;
 } ArrayFiles;
 
+/* Returns whether @path in a result is Infinity's own file, such as the log. */
+static gboolean
+is_own_file (const char *path)
+{
+  return inf_result_path_is_reserved (path) && !g_str_has_prefix (path, INF_RESULT_PATH_PREFIX);
+}
+
 static gboolean
 list_array_files (InfOp *op, GError **error)
 {
@@ -457,7 +464,7 @@ list_array_files (InfOp *op, GError **error)
       const InfJobFileView view
           = { file->path, file->object.size_bytes, "", file->mtime_unix_ns / 1000 };
 
-      if (!inf_result_path_is_reserved (file->path))
+      if (!is_own_file (file->path))
         inf_record_list_add (views, &inf_job_file_view_type, &view);
     }
   return list && inf_op_set_value (op, inf_record_list_to_variant (&inf_job_file_view_type, views));
@@ -467,8 +474,10 @@ static gboolean
 read_array_file (InfOp *op, GError **error)
 {
   const ArrayFiles *request = op->data;
+  g_autofree char *moved
+      = is_own_file (request->file) ? inf_result_path_for_array (request->file) : NULL;
   g_autoptr (GBytes) bytes
-      = inf_live_files_read (request->folder, "/", request->file, request->offset, error);
+      = inf_live_files_read (request->folder, "/", moved ?: request->file, request->offset, error);
 
   return bytes && inf_op_set_value (op, inf_wire_variant_from_bytes (bytes));
 }

@@ -297,6 +297,13 @@ add_lone_process (GString *setup, const InfLaunch *launch)
 {
   if (launch->launcher)
     add_word (setup, "OMPI_MCA_ess_singleton_isolated=1");
+  /* Many programs use colors only if they know the terminal. Python would keep redirected output
+   * in its buffer, and lose it when the job is stopped. The user's own values come later and win.
+   */
+  if (launch->stderr_columns > 0)
+    add_word (setup, "TERM=xterm-256color");
+  if (!launch->batch && launch->stdout_columns == 0)
+    add_word (setup, "PYTHONUNBUFFERED=1");
   add_words (setup, launch->rank_env);
   add_words (setup,
              (const char *[]){ "OMPI_COMM_WORLD_RANK=0", "OMPI_COMM_WORLD_SIZE=1",

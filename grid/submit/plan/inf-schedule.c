@@ -90,6 +90,7 @@ inf_schedule_free (InfSchedule *schedule)
     return;
   for (guint i = 0; i < schedule->n_hosts; i++)
     {
+      inf_record_unref (schedule->hosts[i].holder);
       g_array_unref (schedule->hosts[i].leases);
       g_array_unref (schedule->hosts[i].reservations);
       g_ptr_array_unref (schedule->hosts[i].unreachable_hosts);
@@ -106,7 +107,7 @@ inf_schedule_free (InfSchedule *schedule)
 /**
  * inf_schedule_set_share:
  * @share: the number of slots that @host has offered to this node (see #InfSlotOffer)
- * @holder: (nullable): the job there that must end first; must outlive the placing of jobs
+ * @holder: (nullable): the job there that must end first
  *
  * Records a host's offer, which is more recent than the free slots known from gossip. Must be
  * called before any job is placed.
@@ -120,7 +121,8 @@ inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint shar
     return;
   found->share = MIN (share, found->candidate->slots_total);
   found->has_offered = TRUE;
-  found->holder = holder;
+  inf_record_unref (found->holder);
+  found->holder = holder ? inf_record_ref (holder) : NULL;
 }
 
 /* Adds a lease or reservation to @bookings. A job without a memory request gets a share of the
