@@ -293,8 +293,9 @@ const char *
 inf_help_get_welcome (void)
 {
   g_autofree char *state_dir = inf_paths_state_dir ();
+  g_autoptr (GDir) state = g_dir_open (state_dir, 0, NULL);
 
-  if (g_file_test (state_dir, G_FILE_TEST_EXISTS)
+  if ((state ? g_dir_read_name (state) != NULL : g_file_test (state_dir, G_FILE_TEST_EXISTS))
       || g_file_test (INF_PATHS_SYSTEM_STATE_DIR "/bus", G_FILE_TEST_EXISTS))
     return NULL;
   return "Infinity runs programs on a grid of shared machines. To get started:\n\n"

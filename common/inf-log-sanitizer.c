@@ -67,7 +67,8 @@ parse_control (InfLogSanitizer *self, guint8 byte, GString *out)
       self->state = ESCAPE;
       self->n_escape = 0;
     }
-  else
+  /* Some progress bars print a line of backspaces before each carriage return. */
+  else if (!self->is_for_terminal || (byte != '\b' && byte != '\a'))
     put (self, out, byte == 0x7F ? CONTROL_PICTURES + 0x21 : (gunichar)(CONTROL_PICTURES + byte));
 }
 

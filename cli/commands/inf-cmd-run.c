@@ -630,10 +630,10 @@ const InfCommand inf_commands_run[] = {
     "124 at the time limit, 125 if Infinity failed or outputs "
     "conflict with existing files, 126 if the program cannot be run, and 127 if it is not found.",
     .examples = "infinity run -n 4 ./hello\n"
-                "infinity run -N 2 --slots 4 --input mesh.dat --to out ./solver mesh.dat\n"
+                "infinity run -n 8 --input mesh.dat --to out ./solver mesh.dat\n"
                 "infinity run -n 4 python3 sim.py\n"
-                "infinity run --each 'data/*.fa' ./align {} out/{/.}.txt\n"
-                "infinity run --nodes 4 taskadd --generate 1000000\n"
+                "infinity run --array 1-100 ./sim --seed {}\n"
+                "infinity run -N 4 taskadd --generate 1000000\n"
                 "infinity run --time-limit 10m solver.infinity-job",
     .record_options = &inf_job_options.fields,
     .shared_options = inf_job_option_entries,

@@ -190,7 +190,7 @@ static const InfColumn detail_columns[] = {
   { "software", "Software", INF_CELL_TEXT, .format_record = format_software },
   { "skipped", "Skipped", INF_CELL_TEXT },
   { "unusable-hosts", "Unavailable", INF_CELL_TEXT, .format_record = format_unusable },
-  { "progress", "Progress", INF_CELL_PERCENT },
+  { "progress", "Progress", INF_CELL_PERCENT, .format_record = format_progress },
   { "progress-text", "Activity", INF_CELL_TEXT, .format_record = format_activity },
   { "summary", "Summary", INF_CELL_TEXT },
   { "answer", "Answer", INF_CELL_TEXT, .format_record = format_answer },

@@ -22,6 +22,9 @@ def terminals(grid):
     for command in "run -q ./colors", "job log colors-1":
         expect(on_terminal(grid, f"infinity {command}"), "\033[32m1\033[K2\033[0m\n")
     grid.type("head -c 1M /dev/urandom >f; infinity run gzip -c f >f.gz; gzip -dc f.gz | cmp - f")
+    grid.type(r"printf 'a\0\n@infinity progress 1\n' >f; infinity run cat f | cmp - f")
+    expect(on_terminal(grid, "infinity run -q printenv TERM PAGER"), "xterm-256color\ncat\n")
+    assert "get started" in grid.type("mkdir empty; INFINITY_HOME=$PWD/empty infinity")
 
 
 def failures(grid):

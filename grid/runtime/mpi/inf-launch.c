@@ -304,6 +304,8 @@ add_lone_process (GString *setup, const InfLaunch *launch)
     add_word (setup, "TERM=xterm-256color");
   if (!launch->batch && launch->stdout_columns == 0)
     add_word (setup, "PYTHONUNBUFFERED=1");
+  /* Nobody types on the terminal that the process writes to. */
+  add_word (setup, "PAGER=cat");
   add_words (setup, launch->rank_env);
   add_words (setup,
              (const char *[]){ "OMPI_COMM_WORLD_RANK=0", "OMPI_COMM_WORLD_SIZE=1",

@@ -784,6 +784,8 @@ run_alone (char **words)
   Stream streams[N_STREAMS] = { { out[0], dup (STDOUT_FILENO) }, { err[0], dup (STDERR_FILENO) } };
   if (!copy (streams, log, pid) || waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
+  if (input_pid > 0)
+    kill (input_pid, SIGKILL);
   /* Exiting would kill the processes that are still writing a checkpoint. */
   while (is_in_grace)
     pause ();
