@@ -52,7 +52,9 @@ test_some_commands_start_nothing (Fixture *fixture, gconstpointer data)
       g_autofree char *started = g_build_filename (fixture->dir, "started", NULL);
 
       inf_cli_run_wait (run);
-      if (i < 3)
+      if (i == 0)
+        inf_cli_assert_contains (run->out->str, "To get started");
+      else if (i < 3)
         {
           g_assert_cmpint (run->status, ==, 3);
           inf_cli_assert_contains (run->err->str, "Infinity is not running");
