@@ -195,7 +195,7 @@ check_escaped (Grid *grid, const char *arguments)
 
   g_assert_cmpstr (piped->out, ==, HOSTILE);
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", script, &shown), ==, 0);
-  g_assert_cmpstr (g_strchomp (shown), ==, "\uFFFD2J\uFFFD");
+  g_assert_cmpstr (g_strchomp (shown), ==, "\\x1b]0;x␇\uFFFD2J\uFFFD");
 }
 
 /* Users can check the progress of a running job by reading its files, as on a cluster. */

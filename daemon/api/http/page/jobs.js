@@ -235,7 +235,7 @@ async function showOutputs(job, results) {
     files.replaceChildren(...(results.open ? outputs : []).map((output) => create("li", {},
       create("a", { href: `${path}/output?name=${encodeURIComponent(output.name)}` }, output.name),
       ` ${size(output["size-bytes"])}`)));
-    results.hidden = complete && !outputs.length;
+    results.hidden = !outputs.length;
     if (!complete)
       files.append(create("li", { className: "waiting" }, "The result is incomplete"));
   } catch (error) {
