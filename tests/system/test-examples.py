@@ -45,7 +45,7 @@ def waiting_job_names_another(grid):
     def find_next(job):
         return grid.query(f"job show {job}").get("cause", {}).get("then", {})
 
-    grid.type("infinity submit --name melt --host elm -c 2 --time-limit 10m sleep 1h 1", "ash")
+    grid.type("infinity submit --name melt --host elm -c 2 --time-limit 10m sh -c 'sleep 1h 1'", "ash")
     grid.await_held(1)
     grid.type("for i in 1 2; do infinity submit --name next --host elm true; done")
     await_value(lambda: find_next("next-1").get("program"), "melt-1")
