@@ -122,7 +122,7 @@ on_notice (InfRpcCall *call, gpointer request, gpointer user_data)
     if (inf_host_lease_runs_with (leases->pdata[i], job_id, inf_rpc_get_peer_id (call)))
       {
         inf_host_lease_note_notice (leases->pdata[i], inf_rpc_get_peer_id (call));
-        inf_lease_serve_terminate (leases->pdata[i], call);
+        inf_lease_serve_notice (leases->pdata[i], call);
         return;
       }
   inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND,

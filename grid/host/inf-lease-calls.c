@@ -464,9 +464,9 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 void
-inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call)
+inf_lease_serve_notice (InfHostLease *lease, InfRpcCall *call)
 {
-  /* The submitter may notice a lost host first. The checkpoint would lack that host's part. */
+  /* The checkpoint would lack the part of a silent host. */
   if (!inf_lease_heartbeat_is_overdue (inf_host_lease_get_parts (lease)->heartbeat))
     inf_lease_checkpoints_note_sigterm (inf_host_lease_get_parts (lease)->checkpoints,
                                         inf_rpc_get_cancellable (call));
@@ -474,6 +474,17 @@ inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call)
     inf_sandbox_terminate_async (get_sandbox (lease), on_terminated, pending_new (lease, call));
   else
     inf_rpc_return (call, NULL);
+}
+
+void
+inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call)
+{
+  const InfLeaseTerminate *request = inf_rpc_get_request (call);
+
+  /* The submitter may notice a lost host before this host has missed a heartbeat. */
+  if (request->has_lost_host)
+    inf_lease_checkpoints_stop (inf_host_lease_get_parts (lease)->checkpoints);
+  inf_lease_serve_notice (lease, call);
 }
 
 static void

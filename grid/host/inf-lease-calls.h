@@ -14,6 +14,7 @@ void inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_follow (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_put (InfHostLease *lease, InfRpcCall *call, InfHostDisk *disk);
+void inf_lease_serve_notice (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_stop (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_outputs (InfHostLease *lease, InfRpcCall *call);

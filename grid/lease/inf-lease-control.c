@@ -85,6 +85,13 @@ const InfRecordType inf_lease_followed_type
     = { "lease follow reply", INF_FIELDS (InfLeaseFollowed, followed_fields),
         .max_size_bytes = 2 * INF_LEASE_FOLLOW_MAX_BYTES };
 
+static const InfField terminate_fields[] = {
+  { "lease-id", INF_FIXED_BYTES (InfLeaseTerminate, lease_id) },
+  { "lost-host", INF_BOOLEAN (InfLeaseTerminate, has_lost_host) },
+};
+const InfRecordType inf_lease_terminate_type
+    = { "lease terminate request", INF_FIELDS (InfLeaseTerminate, terminate_fields) };
+
 static const InfField stop_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseStop, lease_id) },
   { "reason", INF_STRING (InfLeaseStop, reason), .max = MAX_REASON_BYTES,

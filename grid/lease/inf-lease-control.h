@@ -52,6 +52,13 @@ typedef struct
   guint64 funded_ms;
 } InfLeasePayload;
 
+/* The body of `lease.terminate`. */
+typedef struct
+{
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  gboolean has_lost_host; /* a checkpoint would now lack that host's part */
+} InfLeaseTerminate;
+
 /**
  * InfLeaseStop:
  * @reason: a one-line explanation for the host's owner
@@ -225,7 +232,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseFollowed, inf_record_unref)
 extern const InfRecordType inf_lease_ref_type, inf_job_ref_type, inf_lease_data_type,
     inf_lease_checked_type, inf_lease_pay_type, inf_lease_stop_type, inf_lease_stopped_type,
     inf_lease_progress_type, inf_lease_status_type, inf_lease_usage_type, inf_lease_browse_type,
-    inf_lease_put_type;
+    inf_lease_put_type, inf_lease_terminate_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseData, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseChecked, inf_record_unref)

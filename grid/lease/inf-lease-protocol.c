@@ -62,7 +62,7 @@ const InfRpcMethod inf_method_lease_put = { "lease.put", &inf_lease_put_type, NU
 
 /* Sends SIGTERM, and replies when the program has exited. The timeout exceeds any grace period. */
 const InfRpcMethod inf_method_lease_terminate
-    = { "lease.terminate", &inf_lease_ref_type, NULL, 60000, INF_RPC_DURABLE };
+    = { "lease.terminate", &inf_lease_terminate_type, NULL, 60000, INF_RPC_DURABLE };
 
 /* Ends all processes, and replies with the bill. The job's state machine times out after 10 s. */
 const InfRpcMethod inf_method_lease_stop

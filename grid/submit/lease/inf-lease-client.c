@@ -433,12 +433,15 @@ inf_lease_client_check_finish (InfLeaseClient *client, GAsyncResult *result, GEr
  * there, or fails if the host is unreachable.
  */
 void
-inf_lease_client_terminate_async (InfLeaseClient *client, GCancellable *cancellable,
-                                  GAsyncReadyCallback callback, gpointer user_data)
+inf_lease_client_terminate_async (InfLeaseClient *client, gboolean has_lost_host,
+                                  GCancellable *cancellable, GAsyncReadyCallback callback,
+                                  gpointer user_data)
 {
+  InfLeaseTerminate request = { .has_lost_host = has_lost_host };
+
+  memcpy (request.lease_id, inf_lease_client_get_lease_id (client), sizeof request.lease_id);
   inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
-                         &inf_method_lease_terminate, inf_lease_client_get_lease_id (client),
-                         on_reply);
+                         &inf_method_lease_terminate, &request, on_reply);
 }
 
 gboolean

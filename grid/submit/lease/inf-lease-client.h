@@ -59,8 +59,9 @@ void inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancell
 const InfLeaseChecked *inf_lease_client_check_finish (InfLeaseClient *client, GAsyncResult *result,
                                                       GError **error);
 
-void inf_lease_client_terminate_async (InfLeaseClient *client, GCancellable *cancellable,
-                                       GAsyncReadyCallback callback, gpointer user_data);
+void inf_lease_client_terminate_async (InfLeaseClient *client, gboolean has_lost_host,
+                                       GCancellable *cancellable, GAsyncReadyCallback callback,
+                                       gpointer user_data);
 gboolean inf_lease_client_terminate_finish (InfLeaseClient *client, GAsyncResult *result,
                                             GError **error);
 

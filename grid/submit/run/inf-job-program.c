@@ -511,11 +511,15 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action)
 {
+  gboolean has_lost_host = FALSE;
+
+  for (guint i = 0; i < self->job->hosts->len; i++)
+    has_lost_host |= ((InfJobHost *)self->job->hosts->pdata[i])->contact != INF_JOB_CONTACT_OK;
   self->n_terminating = action->hosts->len;
   for (guint i = 0; i < action->hosts->len; i++)
     inf_lease_client_terminate_async (
-        inf_job_hosts_get_client (self->hosts, action->hosts->pdata[i]), self->driver->cancellable,
-        on_terminated, g_object_ref (self));
+        inf_job_hosts_get_client (self->hosts, action->hosts->pdata[i]), has_lost_host,
+        self->driver->cancellable, on_terminated, g_object_ref (self));
 }
 
 static void
