@@ -34,7 +34,7 @@ typedef struct
 } Column;
 
 static const Column columns[] = {
-  { N_ ("Program"), "name", "name", TRUE },
+  { N_ ("Name"), "name", "name", TRUE },
   { N_ ("Submitter"), "submitter-name", "submitter-name", TRUE },
   { N_ ("Ended"), "ended-unix", "ended-unix" },
   { N_ ("Duration"), "duration-text", .css_class = "numeric" },
