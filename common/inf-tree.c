@@ -11,7 +11,7 @@
  * Both strings end with NUL. This decodes much faster than a list of records. */
 typedef struct __attribute__ ((packed))
 {
-  guint8 kind;
+  guint8 kind; /* with the write mode in the upper four bits */
   guint16 mode_le;
   gint64 mtime_unix_ns_le;
   guint64 size_bytes_le;
@@ -123,7 +123,7 @@ find_problem (const InfTreeEntry *entry, const InfTreeRules *rules)
 {
   if (!rules->path_is_valid (entry->path))
     return "is not a valid path";
-  if (entry->kind > INF_ENTRY_LINK || entry->mode > 0777
+  if (entry->kind > INF_ENTRY_LINK || entry->mode > 0777 || entry->write_mode > INF_WRITE_UPDATED
       || (entry->kind != INF_ENTRY_FILE
           && (entry->mode || entry->object.size_bytes || inf_object_is_known (&entry->object))))
     return "has an invalid type, mode or size";
@@ -189,9 +189,9 @@ inf_tree_encode (const InfTree *tree)
   for (guint i = 0; i < tree->len; i++)
     {
       const InfTreeEntry *entry = tree->pdata[i];
-      const Header header
-          = { (guint8)entry->kind, GUINT16_TO_LE (entry->mode), GINT64_TO_LE (entry->mtime_unix_ns),
-              GUINT64_TO_LE (entry->object.size_bytes), entry->object.id };
+      const Header header = { (guint8)(entry->kind | entry->write_mode << 4),
+                              GUINT16_TO_LE (entry->mode), GINT64_TO_LE (entry->mtime_unix_ns),
+                              GUINT64_TO_LE (entry->object.size_bytes), entry->object.id };
 
       g_string_append_len (out, (const char *)&header, sizeof header);
       g_string_append_c (g_string_append (out, entry->path), '\0');
@@ -230,7 +230,8 @@ inf_tree_decode (InfTree *tree, GBytes *bytes, const InfTreeRules *rules, GError
       const InfTreeEntry entry = {
         .path = path,
         .target = *target ? target : NULL,
-        .kind = header->kind,
+        .kind = header->kind & 0xf,
+        .write_mode = header->kind >> 4,
         .mode = GUINT16_FROM_LE (header->mode_le),
         .object = { header->id, GUINT64_FROM_LE (header->size_bytes_le) },
         .mtime_unix_ns = inf_file_time_clamp (GINT64_FROM_LE (header->mtime_unix_ns_le)),

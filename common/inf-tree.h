@@ -16,6 +16,23 @@ typedef enum
 } InfEntryKind;
 
 /**
+ * InfWriteMode:
+ * @INF_WRITE_UNKNOWN: the host did not watch the job, or the file is no output
+ * @INF_WRITE_REPLACED: the job only created, truncated or renamed the file
+ * @INF_WRITE_APPENDED: the job only appended to the file
+ * @INF_WRITE_UPDATED: the job changed the file in another way, or in several
+ *
+ * How a job wrote an output file. This is a hint from an untrusted host.
+ */
+typedef enum
+{
+  INF_WRITE_UNKNOWN,
+  INF_WRITE_REPLACED,
+  INF_WRITE_APPENDED,
+  INF_WRITE_UPDATED,
+} InfWriteMode;
+
+/**
  * InfTreeEntry:
  * @target: (nullable): a symbolic link's target. In a tree, the entry owns it
  * @mode: a regular file's permissions, 0 to 0777
@@ -32,6 +49,7 @@ typedef struct
   guint mode;
   InfObject object;
   gint64 mtime_unix_ns;
+  InfWriteMode write_mode;
 } InfTreeEntry;
 
 /* An array of #InfTreeEntry. A valid tree is sorted by path, has no path twice, and has no entry
