@@ -187,8 +187,8 @@ get_directory_mode (InfTreeUse use)
 }
 
 /* An object may be a job's output file, with ACLs or overlayfs attributes of the job's choice. */
-static gboolean
-has_extended_attributes (const char *path)
+gboolean
+inf_path_has_extended_attributes (const char *path)
 {
   char names[256];
   gssize size_bytes = llistxattr (path, names, sizeof names);
@@ -233,7 +233,7 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
   struct stat info;
   if (lstat (source->path, &info) != 0 || info.st_mode != (S_IFREG | entry->mode)
       || inf_file_time_from_timespec (&info.st_mtim) != entry->mtime_unix_ns
-      || info.st_uid != geteuid () || has_extended_attributes (source->path))
+      || info.st_uid != geteuid () || inf_path_has_extended_attributes (source->path))
     return inf_error_set (error, INF_ERROR_FAILED, "a hard link would have the wrong attributes");
   return linkat (AT_FDCWD, source->path, parent, name, 0) == 0 || fail (error);
 }

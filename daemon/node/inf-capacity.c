@@ -194,7 +194,8 @@ inf_capacity_apply (InfCapacity *capacity)
   apply_policy (capacity);
   inf_host_admission_set_machine (
       capacity->host->admission, machine->arch, machine->report->open_mpi_version,
-      (const char *const *)capacity->offers, machine->report->can_overlay, machine->blocked_reason);
+      (const char *const *)capacity->offers, machine->report->can_overlay,
+      machine->report->can_mount_inputs, machine->blocked_reason);
   publish (capacity);
   publish_soon (capacity);
 }

@@ -17,8 +17,8 @@ typedef struct
   guint n_pins;
   InfObjectVisibility visibility;
   gboolean is_cached;
-  gboolean is_verified;  /* since the store was opened */
-  struct timespec mtime; /* of the object when it was verified */
+  gboolean is_verified;         /* since the store was opened */
+  struct timespec mtime, ctime; /* of the object when it was verified */
 } InfObjectState;
 
 struct _InfStore

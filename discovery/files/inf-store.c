@@ -405,6 +405,7 @@ mark_verified_locked (InfStore *store, const InfObjectId *id)
   InfObjectState *state = ensure_state_locked (store, id);
   state->is_verified = TRUE;
   state->mtime = info.st_mtim;
+  state->ctime = info.st_ctim;
 }
 
 /* Returns: whether the object @id, open as @fd, was verified and has not been written since */
@@ -415,6 +416,30 @@ inf_store_is_verified (InfStore *store, const InfObjectId *id, int fd)
   struct stat info;
 
   return state.is_verified && fstat (fd, &info) == 0 && is_same_time (&state.mtime, &info.st_mtim);
+}
+
+/* Returns: whether the object was verified, and not even its attributes or links have changed */
+gboolean
+inf_store_is_untouched (InfStore *store, const InfObjectId *id)
+{
+  g_autofree char *path = inf_store_get_path (store, id);
+  InfObjectState state = inf_store_get_state (store, id);
+  struct stat info;
+
+  return state.is_verified && stat (path, &info) == 0 && is_same_time (&state.ctime, &info.st_ctim);
+}
+
+/* Keeps inf_store_is_untouched() true after the caller has removed a hard link to the object. */
+void
+inf_store_note_unlinked (InfStore *store, const InfObjectId *id)
+{
+  g_autofree char *path = inf_store_get_path (store, id);
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+  InfObjectState *state = g_hash_table_lookup (store->states, id);
+  struct stat info;
+
+  if (state && stat (path, &info) == 0 && is_same_time (&state->mtime, &info.st_mtim))
+    state->ctime = info.st_ctim;
 }
 
 static gboolean

@@ -86,6 +86,8 @@ gboolean inf_store_has (InfStore *store, const InfObjectId *id);
 gboolean inf_store_owns (InfStore *store, const InfObjectId *id);
 int inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
                               GError **error);
+gboolean inf_store_is_untouched (InfStore *store, const InfObjectId *id);
+void inf_store_note_unlinked (InfStore *store, const InfObjectId *id);
 gboolean inf_store_is_verified (InfStore *store, const InfObjectId *id, int fd);
 int inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
                            GError **error);

@@ -3,6 +3,7 @@
 #include "common/inf-clock.h"
 #include "grid/host/lease/inf-saved-lease.h"
 
+#include <fcntl.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
@@ -468,6 +469,19 @@ char *
 inf_host_lease_dup_job_path (InfHostLease *lease)
 {
   return get_dir (lease) ? g_strdup (inf_lease_dir_get_job_path (get_dir (lease))) : NULL;
+}
+
+/* Returns: (transfer full): the job folder as the job sees it, or -1. Once the sandbox has ended,
+ * it lacks the inputs that were mounted */
+int
+inf_host_lease_open_folder (InfHostLease *lease)
+{
+  int overlay_fd = get_sandbox (lease) ? inf_sandbox_get_overlay_fd (get_sandbox (lease)) : -1;
+
+  if (overlay_fd >= 0)
+    return fcntl (overlay_fd, F_DUPFD_CLOEXEC, 0);
+  return get_dir (lease) ? open (inf_lease_dir_get_job_path (get_dir (lease)), O_PATH | O_CLOEXEC)
+                         : -1;
 }
 
 guint64

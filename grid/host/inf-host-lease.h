@@ -67,6 +67,7 @@ gint64 inf_host_lease_get_ended_unix_us (InfHostLease *lease);
 gboolean inf_host_lease_is_expendable (InfHostLease *lease);
 gint64 inf_host_lease_get_kept_until_unix_us (InfHostLease *lease);
 const char *const *inf_host_lease_get_discarded (InfHostLease *lease);
+int inf_host_lease_open_folder (InfHostLease *lease);
 char *inf_host_lease_dup_job_path (InfHostLease *lease);
 guint64 inf_host_lease_get_disk_bytes (InfHostLease *lease);
 void inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes);

@@ -34,19 +34,21 @@ on_ping (InfRpcCall *call, gpointer request, gpointer user_data)
   inf_rpc_return (call, NULL);
 }
 
-/* Returns: (transfer none) (nullable): another lease's download of the same software */
+/* Returns: (transfer none) (nullable): the last other lease that began to get the same files */
 static InfLeaseFiles *
 find_leader (InfHostService *self, InfHostLease *lease, const InfLeasePrepare *prepare)
 {
+  InfLeaseFiles *leader = NULL;
+
   for (guint i = 0; i < self->leases->all->len; i++)
     {
       InfLeaseFiles *other = inf_host_lease_get_parts (self->leases->all->pdata[i])->files;
 
-      if (inf_lease_files_is_leading (other, inf_host_lease_get_submitter (lease),
-                                      &prepare->manifest))
-        return other;
+      if (inf_lease_files_is_leading (other, inf_host_lease_get_submitter (lease), prepare)
+          && (!leader || inf_lease_files_began_after (other, leader)))
+        leader = other;
     }
-  return NULL;
+  return leader;
 }
 
 static void
@@ -60,13 +62,19 @@ on_prepare (InfRpcCall *call, gpointer request, gpointer user_data)
 
   if (!lease)
     return;
-  if (!inf_host_disk_make_space (self->leases->disk, lease, input_bytes, &error))
+  gboolean mounts_inputs
+      = prepare->mounts_inputs && inf_host_admission_can_mount_inputs (self->admission);
+  /* Inputs that are shared with a leader must not count twice. */
+  if (!(mounts_inputs && input_bytes <= inf_host_disk_get_limit (self->leases->disk)
+        && find_leader (self, lease, prepare))
+      && !inf_host_disk_make_space (self->leases->disk, lease, input_bytes, &error))
     {
       inf_rpc_return_error (call, error);
       return;
     }
   const InfSoftwareLimits limits = {
     .can_overlay = inf_host_admission_can_overlay (self->admission),
+    .mounts_inputs = mounts_inputs,
     .service = G_OBJECT (self->leases->disk),
     .get_space_bytes = inf_host_disk_get_software_space,
     .input_bytes = input_bytes,

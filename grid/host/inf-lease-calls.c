@@ -1,5 +1,6 @@
 #include "grid/host/inf-lease-calls.h"
 
+#include "common/inf-fd.h"
 #include "grid/host/collect/inf-live-files.h"
 #include "grid/host/run/inf-participants.h"
 
@@ -12,18 +13,20 @@ typedef struct
 {
   InfHostLease *lease;
   InfRpcCall *call;
+  int folder_fd; /* for a call that works on the files of a running job; otherwise -1 */
 } Pending;
 
 static Pending *
 pending_new (InfHostLease *lease, InfRpcCall *call)
 {
-  return g_memdup2 (&(Pending){ g_object_ref (lease), call }, sizeof (Pending));
+  return g_memdup2 (&(Pending){ g_object_ref (lease), call, -1 }, sizeof (Pending));
 }
 
 static void
 pending_free (Pending *pending)
 {
   g_object_unref (pending->lease);
+  inf_fd_clear (&pending->folder_fd);
   g_free (pending);
 }
 
@@ -364,7 +367,7 @@ browse_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
   const Pending *pending = task_data;
   const InfLeaseBrowse *browse = inf_rpc_get_request (pending->call);
   InfLeaseFiles *files = inf_host_lease_get_parts (pending->lease)->files;
-  const char *folder = inf_lease_dir_get_job_path (inf_lease_files_get_dir (files));
+  g_autofree char *folder = g_strdup_printf ("/proc/self/fd/%d/.", pending->folder_fd);
   const char *working_dir = inf_lease_files_get_prepare (files)->working_dir;
   GError *error = NULL;
   GBytes *found = browse->path ? inf_live_files_read (folder, working_dir, browse->path,
@@ -396,6 +399,7 @@ inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call)
       return;
     }
   Pending *pending = pending_new (lease, call);
+  pending->folder_fd = inf_host_lease_open_folder (lease);
   g_autoptr (GTask) task = g_task_new (NULL, NULL, on_browsed, pending);
   g_task_set_task_data (task, pending, NULL);
   g_task_run_in_thread (task, browse_in_thread);
@@ -408,7 +412,8 @@ put_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *c
   const InfLeasePut *put = inf_rpc_get_request (pending->call);
   GError *error = NULL;
 
-  if (inf_lease_dir_put (get_dir (pending->lease), put->path, put->data, &error))
+  if (inf_lease_dir_put (get_dir (pending->lease), pending->folder_fd, put->path, put->data,
+                         &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -442,6 +447,7 @@ inf_lease_serve_put (InfHostLease *lease, InfRpcCall *call, InfHostDisk *disk)
   /* Count the file until the next scan finds it. */
   inf_lease_files_set_disk_bytes (files, inf_lease_files_get_disk_bytes (files) + size_bytes);
   Pending *pending = pending_new (lease, call);
+  pending->folder_fd = inf_host_lease_open_folder (lease);
   g_autoptr (GTask) task = g_task_new (NULL, NULL, on_put, pending);
   g_task_set_task_data (task, pending, NULL);
   g_task_run_in_thread (task, put_in_thread);
@@ -544,8 +550,10 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer call)
 
   inf_host_payments_collect (inf_host_lease_get_parts (lease)->payments, &error);
   reply_or_fail (call, NULL, error);
-  if (!error)
-    inf_host_lease_handle (lease, INF_LEASE_ON_CLOSE);
+  if (error)
+    return;
+  inf_host_lease_handle (lease, INF_LEASE_ON_CLOSE);
+  inf_lease_collector_cache_outputs (inf_host_lease_get_parts (lease)->collector);
 }
 
 void

@@ -90,6 +90,7 @@ static const InfField prepare_fields[] = {
     .max = INF_JOB_SPEC_MAX_OUTPUTS },
   { "checkpoint-interval-us", INF_UINT64 (InfLeasePrepare, checkpoint_interval_us),
     .max = INF_JOB_SPEC_MAX_TIME_US },
+  { "mounts-inputs", INF_BOOLEAN (InfLeasePrepare, mounts_inputs), .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_prepare_type
     = { "lease prepare request", INF_FIELDS (InfLeasePrepare, prepare_fields),

@@ -35,6 +35,7 @@
  *   then blocks while its submitter does not read
  * @is_unencrypted: whether the direct sockets between ranks are used without TLS
  * @checkpoint_files: (nullable): the patterns of the files to copy while the program runs
+ * @mounts_inputs: whether the job folder may be an overlay on cached inputs, instead of a copy
  *
  * The body of `lease.prepare`, which describes the job and makes the host download its files.
  */
@@ -64,6 +65,7 @@ typedef struct
   gboolean is_unencrypted;
   char **checkpoint_files;
   guint64 checkpoint_interval_us;
+  gboolean mounts_inputs;
 } InfLeasePrepare;
 
 /* The reply, of type inf_lease_prepared_type, has no fields. */

@@ -9,6 +9,7 @@
  * @owners: the interned ids of the submitters that are known to have this content
  * @is_present: whether the store has it as a cached object
  * @is_input: whether other submitters must not learn that it is here
+ * @is_software: whether software or an image refers to it
  * @mode: with @mtime_unix_ns, the attributes of the file and of its hard links; 0 until it is known
  *
  * An object that at least one entry refers to.
@@ -19,6 +20,7 @@ typedef struct
   GSList *owners;
   gboolean is_present;
   gboolean is_input;
+  gboolean is_software;
   guint mode;
   gint64 mtime_unix_ns;
   guint n_entries;
@@ -37,11 +39,14 @@ typedef enum
 /**
  * InfCacheEntry:
  * @name: a hash of the manifest's id, the submitter and the #InfTreePlan; of the submitter and
- *   its inputs; or of the inode, size and times of an image's archive
+ *   its inputs; or of the inode, size and times of an image's archive. A tree of inputs has a
+ *   random one
  * @contents: (element-type InfContent): the distinct contents of the tree's files
  * @record_bytes: the disk space of the manifest and the record
  * @tree_bytes: the disk space of the finished tree, without the content that it links to
  * @n_pins: atomic; it only grows while the cache is locked
+ * @index: (nullable): the last #InfTreeIndex of a tree of inputs; it is replaced, but never changed
+ * @is_claimed: atomic; whether a lease is changing that tree
  */
 typedef struct
 {
@@ -61,7 +66,12 @@ typedef struct
   guint64 tree_bytes;
   gint64 used_unix_us;
   int n_pins;
+  GHashTable *index;
+  int is_claimed;
 } InfCacheEntry;
+
+#define inf_cache_entry_is_input_tree(entry)                                                       \
+  ((entry)->kind == INF_CACHE_INPUTS && (entry)->tree_bytes > 0)
 
 struct _InfFileCache
 {
@@ -89,6 +99,8 @@ void inf_content_add_owner (InfContent *content, const char *owner);
 GMutexLocker *inf_file_cache_lock (InfFileCache *cache);
 gboolean inf_file_cache_check_content (InfFileCache *cache, const InfObject *object, InfCopy *copy,
                                        GError **error);
+void inf_file_cache_release_input (InfFileCache *cache, const InfObject *object,
+                                   const InfPeerId *submitter);
 gboolean inf_cache_entry_write (InfCacheEntry *entry, const char *name, GBytes *bytes,
                                 GError **error);
 
@@ -97,6 +109,7 @@ InfCacheEntry *inf_file_cache_use_entry (InfFileCache *cache, const char *name, 
                                          const InfPeerId *submitter);
 gboolean inf_file_cache_await_entry (InfFileCache *cache, InfCacheEntry *entry, InfCopy *copy,
                                      GError **error);
+void inf_cache_entry_note_use (InfCacheEntry *entry);
 void inf_cache_entry_describe (InfCacheEntry *entry, const char *description);
 InfContent *inf_file_cache_add_content (InfFileCache *cache, InfCacheEntry *entry,
                                         const InfTreeEntry *file);

@@ -3,7 +3,7 @@
  *   entries/NAME            its modification time is the entry's last use
  *   entries/NAME/record     see RecordHeader
  *   entries/NAME/manifest   of software or an image
- *   entries/NAME/tree       of software; built in tmp/ and then renamed
+ *   entries/NAME/tree       of software, built in tmp/; or of inputs, see inf-cached-inputs.c
  *   entries/NAME/archive    of an image: its path
  *   entries/NAME/software   of an image: an InfSoftware
  *   tmp/                    emptied when the cache is loaded
@@ -18,6 +18,7 @@
 #include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "grid/software/inf-content-file.h"
+#include "grid/software/inf-pack.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,9 +34,8 @@
 #define REVIEW_INTERVAL_US (5 * G_TIME_SPAN_MINUTE)
 #define CANCEL_CHECK_US (100 * G_TIME_SPAN_MILLISECOND)
 #define INPUTS_MAX_AGE_US G_TIME_SPAN_DAY
-/* Without these, a parameter sweep or one large job would evict everyone's software. */
+/* Without this, a parameter sweep would evict everyone's software. */
 #define MAX_INPUTS_PER_SUBMITTER 16
-#define INPUTS_FREE_SPACE_DIVISOR 10
 
 /* A record is this header and an array of InfObject, in this machine's byte order. */
 typedef struct
@@ -57,6 +57,7 @@ typedef struct
   guint64 pinned_bytes;    /* the part that cannot be evicted */
   guint64 unwritten_bytes; /* the part that is not on the disk yet */
   guint64 n_unwritten_inodes;
+  guint64 n_indexed; /* the entries of the trees of inputs */
 } Usage;
 
 void
@@ -83,6 +84,7 @@ entry_free (gpointer data)
   g_free (entry->name);
   g_free (entry->dir);
   g_ptr_array_unref (entry->contents);
+  g_clear_pointer (&entry->index, g_hash_table_unref);
   g_free (entry);
 }
 
@@ -178,6 +180,7 @@ inf_file_cache_add_content (InfFileCache *cache, InfCacheEntry *entry, const Inf
       content->mtime_unix_ns = file->mtime_unix_ns;
     }
   content->is_input |= entry->kind == INF_CACHE_INPUTS;
+  content->is_software |= entry->kind != INF_CACHE_INPUTS;
   content->n_entries++;
   g_ptr_array_add (entry->contents, content);
   return content;
@@ -303,6 +306,13 @@ add_entry (InfFileCache *cache, const char *name, InfCacheKind kind, const InfPe
   return entry;
 }
 
+void
+inf_cache_entry_note_use (InfCacheEntry *entry)
+{
+  entry->used_unix_us = g_get_real_time ();
+  utimensat (AT_FDCWD, entry->dir, NULL, 0);
+}
+
 /* Returns: (transfer none): the entry, with one more pin. A new one is only in memory */
 InfCacheEntry *
 inf_file_cache_use_entry (InfFileCache *cache, const char *name, InfCacheKind kind,
@@ -312,8 +322,7 @@ inf_file_cache_use_entry (InfFileCache *cache, const char *name, InfCacheKind ki
       = g_hash_table_lookup (cache->entries, name) ?: add_entry (cache, name, kind, submitter);
 
   g_atomic_int_inc (&entry->n_pins);
-  entry->used_unix_us = g_get_real_time ();
-  utimensat (AT_FDCWD, entry->dir, NULL, 0);
+  inf_cache_entry_note_use (entry);
   return entry;
 }
 
@@ -439,12 +448,19 @@ has_tree (const InfCacheEntry *entry)
   return entry->state >= INF_CACHE_ENTRY_BUILT;
 }
 
+static guint
+count_indexed (const InfCacheEntry *entry)
+{
+  return entry->index ? g_hash_table_size (entry->index) : 0;
+}
+
 /* Adds @entry to @usage, except for the content that the current measurement has counted. */
 static void
 count_entry (InfFileCache *cache, const InfCacheEntry *entry, gboolean counts_unwritten,
              Usage *usage)
 {
   usage->used_bytes += entry->record_bytes;
+  usage->n_indexed += count_indexed (entry);
   if (has_tree (entry) || counts_unwritten)
     usage->used_bytes += entry->tree_bytes;
   if (!has_tree (entry) && counts_unwritten)
@@ -579,7 +595,8 @@ static gboolean
 is_too_full (InfFileCache *cache, guint64 space_bytes, const Usage *usage)
 {
   return usage->used_bytes > space_bytes || g_hash_table_size (cache->entries) > MAX_ENTRIES
-         || g_hash_table_size (cache->contents) > MAX_CONTENTS || !fits_on_disk (cache, usage);
+         || g_hash_table_size (cache->contents) + usage->n_indexed > MAX_CONTENTS
+         || !fits_on_disk (cache, usage);
 }
 
 static void
@@ -595,7 +612,10 @@ evict (InfFileCache *cache, GPtrArray *unpinned, guint64 space_bytes, Usage *usa
       if (is_full
           || ((entry->kind == INF_CACHE_INPUTS || entry->state == INF_CACHE_ENTRY_INCOMPLETE)
               && ABS (g_get_real_time () - entry->used_unix_us) > INPUTS_MAX_AGE_US))
-        usage->used_bytes -= inf_file_cache_remove_entry (cache, entry);
+        {
+          usage->n_indexed -= count_indexed (entry);
+          usage->used_bytes -= inf_file_cache_remove_entry (cache, entry);
+        }
     }
   cache->used_bytes = usage->used_bytes;
 }
@@ -822,7 +842,7 @@ inf_file_cache_set_limit (InfFileCache *cache, guint64 limit_bytes)
 }
 
 /* Removes the unused entries that the pinned @entry replaces: its trees from before the host's /usr
- * changed, older versions of its archive, or its submitter's oldest inputs. */
+ * changed, older versions of its archive, or its submitter's oldest inputs of the same form. */
 void
 inf_file_cache_remove_replaced (InfFileCache *cache, const InfCacheEntry *entry)
 {
@@ -836,8 +856,10 @@ inf_file_cache_remove_replaced (InfFileCache *cache, const InfCacheEntry *entry)
       gboolean is_replaced;
 
       if (entry->kind == INF_CACHE_INPUTS)
-        is_replaced = old->kind == entry->kind && old->owner == entry->owner
-                      && ++n_inputs > MAX_INPUTS_PER_SUBMITTER;
+        is_replaced
+            = old->kind == entry->kind && old->owner == entry->owner
+              && inf_cache_entry_is_input_tree (old) == inf_cache_entry_is_input_tree (entry)
+              && ++n_inputs > MAX_INPUTS_PER_SUBMITTER;
       else if (entry->kind == INF_CACHE_IMAGE)
         is_replaced = old->archive == entry->archive;
       else
@@ -888,7 +910,7 @@ inf_file_cache_holds (InfFileCache *cache, const InfObject *object, const InfPee
  * @description: (nullable): untrusted
  * @space_bytes: the disk space that the whole cache may use, if that is less than its limit
  *
- * Caches @objects until they have not been used for a day, unless they are too large.
+ * Caches @objects until they have not been used for a day, if there is space.
  */
 void
 inf_file_cache_keep_inputs (InfFileCache *cache, const InfObject *objects, guint n_objects,
@@ -896,14 +918,9 @@ inf_file_cache_keep_inputs (InfFileCache *cache, const InfObject *objects, guint
                             guint64 space_bytes)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
-  guint64 disk_bytes = 0;
   InfObjectId id;
 
-  for (guint i = 0; i < n_objects; i++)
-    disk_bytes += inf_content_file_get_disk_bytes (objects[i].size_bytes);
-  if (n_objects == 0
-      || (gint64)disk_bytes > inf_free_space_measure (inf_store_get_dir (cache->store)).n_bytes
-                                  / INPUTS_FREE_SPACE_DIVISOR)
+  if (n_objects == 0)
     return;
   inf_sha256_update (hash, submitter->bytes, sizeof submitter->bytes);
   inf_sha256_update (hash, objects, n_objects * sizeof *objects);
@@ -937,4 +954,40 @@ inf_file_cache_keep_inputs (InfFileCache *cache, const InfObject *objects, guint
     return;
   inf_file_cache_remove_entry (cache, entry);
   inf_file_cache_count (cache);
+}
+
+/* Calls inf_file_cache_keep_inputs(), unless sending the #InfObject array again costs less. */
+void
+inf_file_cache_keep_worthwhile (InfFileCache *cache, const GArray *objects,
+                                const InfPeerId *submitter, const char *description,
+                                guint64 space_bytes)
+{
+  guint64 disk_bytes = 0;
+
+  for (guint i = 0; i < objects->len; i++)
+    disk_bytes
+        += inf_content_file_get_disk_bytes (g_array_index (objects, InfObject, i).size_bytes);
+  if (disk_bytes >= INF_PACK_MIN_INPUT_BYTES)
+    inf_file_cache_keep_inputs (cache, (const InfObject *)objects->data, objects->len, submitter,
+                                description, space_bytes);
+}
+
+/* Stops caching the pinned @object, which is going into a tree of @submitter, unless anything else
+ * needs it in the store. Call this without the lock. */
+void
+inf_file_cache_release_input (InfFileCache *cache, const InfObject *object,
+                              const InfPeerId *submitter)
+{
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
+  InfContent *content = g_hash_table_lookup (cache->contents, object);
+  InfStoreObject stored;
+
+  if (!content || !content->is_present || content->is_software
+      || g_slist_length (content->owners) != 1 || content->owners->data != intern_owner (submitter)
+      || !inf_store_stat (cache->store, &object->id, &stored) || stored.n_pins > 1)
+    return;
+  content->is_present = FALSE;
+  cache->used_bytes
+      -= MIN (cache->used_bytes, inf_content_file_get_disk_bytes (object->size_bytes));
+  inf_store_set_cached (cache->store, &object->id, FALSE);
 }

@@ -69,6 +69,9 @@ gboolean inf_file_cache_holds (InfFileCache *cache, const InfObject *object,
 void inf_file_cache_keep_inputs (InfFileCache *cache, const InfObject *objects, guint n_objects,
                                  const InfPeerId *submitter, const char *description,
                                  guint64 space_bytes);
+void inf_file_cache_keep_worthwhile (InfFileCache *cache, const GArray *objects,
+                                     const InfPeerId *submitter, const char *description,
+                                     guint64 space_bytes);
 
 InfManifest *inf_file_cache_lookup_manifest (InfFileCache *cache,
                                              const guint8 id[INF_SHA256_SIZE_BYTES],

@@ -21,6 +21,7 @@ static const struct
   [INF_MISSING_PYTHON_MODULE] = { "python", "Python module" },
   [INF_MISSING_R_PACKAGE] = { "r", "R package" },
   [INF_MISSING_PERL_MODULE] = { "perl", "Perl module" },
+  [INF_MISSING_COPY] = { "copy" },
 };
 
 /* The first match counts. Nearly every line is rejected by the keyword, which is much faster than
@@ -53,6 +54,7 @@ static const struct
     "there is no package called " OPEN_QUOTE "([A-Za-z0-9_.]++)" },
   { INF_MISSING_PERL_MODULE, TRUE, "in @INC",
     "Can't locate ([A-Za-z_][A-Za-z0-9_/]*+)\\.pm in @INC" },
+  { INF_MISSING_COPY, TRUE, "cross-device link", "(cross-device) link" },
 };
 
 static gboolean
@@ -93,6 +95,8 @@ inf_missing_from_text (const char *text, InfMissing *ret_missing)
 char *
 inf_missing_describe (const InfMissing *missing)
 {
+  if (missing->kind == INF_MISSING_COPY)
+    return g_strdup ("copy of the inputs, which is needed to rename an input folder");
   return g_strdup_printf ("%s '%s'", kinds[missing->kind].label, missing->name);
 }
 

@@ -4,6 +4,8 @@
 
 #define INF_MISSING_MAX_NAME_BYTES 100
 #define INF_MISSING_MAX_REPORTS 16
+/* The only item of the kind %INF_MISSING_COPY. */
+#define INF_MISSING_COPY_ITEM "copy cross-device"
 
 typedef enum
 {
@@ -12,6 +14,7 @@ typedef enum
   INF_MISSING_PYTHON_MODULE,
   INF_MISSING_R_PACKAGE,
   INF_MISSING_PERL_MODULE,
+  INF_MISSING_COPY, /* of the inputs: an overlay cannot rename a directory of its layers */
 } InfMissingKind;
 
 /**

@@ -239,6 +239,8 @@ foreach group : ['basics', 'tasks', 'sharing', 'hosts']
 endforeach
 test('grid-single-process', find_program('test-single-process.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-mounted-inputs', find_program('test-mounted-inputs.py'), args: meson.project_build_root(),
+  suite: ['lab', 'root', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-secrets', find_program('test-secrets.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-terminal', find_program('test-terminal.py'), args: meson.project_build_root(),

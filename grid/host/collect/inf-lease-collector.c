@@ -137,6 +137,49 @@ inf_lease_collector_run_finish (GAsyncResult *result, GError **error)
   return g_task_propagate_pointer (G_TASK (result), error);
 }
 
+static void
+cache_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  g_autofree InfLeaseCollector *self = task_data;
+  InfStore *store = self->context->store;
+  const GArray *ids = inf_store_pins_get_ids (self->pins);
+  g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  InfStoreObject stored;
+
+  for (guint i = 0; i < ids->len; i++)
+    if (inf_store_stat (store, &g_array_index (ids, InfObjectId, i), &stored)
+        && inf_store_is_untouched (store, &stored.id))
+      g_array_append_vals (objects, &(InfObject){ stored.id, stored.size_bytes }, 1);
+  inf_file_cache_keep_worthwhile (self->context->file_cache, objects, &self->submitter,
+                                  inf_lease_files_get_prepare (self->files)->program_name,
+                                  G_MAXUINT64);
+  /* Only an object without other links can move into a tree of inputs. */
+  inf_tree_remove (inf_lease_dir_get_job_path (inf_lease_files_get_dir (self->files)), NULL);
+  for (guint i = 0; i < objects->len; i++)
+    inf_store_note_unlinked (store, &g_array_index (objects, InfObject, i).id);
+  inf_store_pins_free (self->pins);
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_cached (GObject *source, GAsyncResult *result, gpointer files)
+{
+  g_object_unref (files);
+}
+
+/* Caches the outputs of a closed lease, because they are often the inputs of the next job. */
+void
+inf_lease_collector_cache_outputs (InfLeaseCollector *self)
+{
+  if (!self->pins || self->n_runs > 0)
+    return;
+  /* The thread outlives the collector, so it gets a copy. The files keep the context alive. */
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_cached, g_object_ref (self->files));
+  g_task_set_task_data (task, g_memdup2 (self, sizeof *self), NULL);
+  self->pins = NULL;
+  g_task_run_in_thread (task, cache_in_thread);
+}
+
 /* Overwrites the sizes in @progress while files are being hashed. */
 void
 inf_lease_collector_get_progress (InfLeaseCollector *self, InfLeaseProgress *progress)

@@ -15,6 +15,7 @@ void inf_lease_collector_run_async (InfLeaseCollector *collector, const char *co
 GBytes *inf_lease_collector_run_finish (GAsyncResult *result, GError **error);
 
 void inf_lease_collector_get_progress (InfLeaseCollector *collector, InfLeaseProgress *progress);
+void inf_lease_collector_cache_outputs (InfLeaseCollector *collector);
 gboolean inf_lease_collector_is_running (InfLeaseCollector *collector);
 gint64 inf_lease_collector_get_listed_us (InfLeaseCollector *collector);
 gint64 inf_lease_collector_get_served_us (InfLeaseCollector *collector);

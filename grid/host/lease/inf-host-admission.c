@@ -29,6 +29,7 @@ struct _InfHostAdmission
   char **offers;
   char *blocked_reason; /* NULL if jobs can be sandboxed */
   gboolean can_overlay;
+  gboolean can_mount_inputs;
   gboolean is_draining;
 };
 
@@ -484,12 +485,14 @@ inf_host_admission_set_policy (InfHostAdmission *self, const InfHostPolicy *poli
 void
 inf_host_admission_set_machine (InfHostAdmission *self, const char *arch,
                                 const char *open_mpi_version, const char *const *offers,
-                                gboolean can_overlay, const char *blocked_reason)
+                                gboolean can_overlay, gboolean can_mount_inputs,
+                                const char *blocked_reason)
 {
   inf_set_string (&self->arch, g_strdup (arch));
   inf_set_string (&self->open_mpi_version, g_strdup (open_mpi_version));
   inf_set_strv (&self->offers, g_strdupv ((char **)offers));
   self->can_overlay = can_overlay;
+  self->can_mount_inputs = can_mount_inputs;
   inf_set_string (&self->blocked_reason, g_strdup (blocked_reason));
 }
 
@@ -516,4 +519,10 @@ gboolean
 inf_host_admission_can_overlay (InfHostAdmission *self)
 {
   return self->can_overlay;
+}
+
+gboolean
+inf_host_admission_can_mount_inputs (InfHostAdmission *self)
+{
+  return self->can_mount_inputs;
 }

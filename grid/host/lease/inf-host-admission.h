@@ -12,13 +12,15 @@ void inf_host_admission_free (InfHostAdmission *admission);
 void inf_host_admission_set_policy (InfHostAdmission *admission, const InfHostPolicy *policy);
 void inf_host_admission_set_machine (InfHostAdmission *admission, const char *arch,
                                      const char *open_mpi_version, const char *const *offers,
-                                     gboolean can_overlay, const char *blocked_reason);
+                                     gboolean can_overlay, gboolean can_mount_inputs,
+                                     const char *blocked_reason);
 void inf_host_admission_refuse_job (InfHostAdmission *admission, const guint8 *job_id);
 void inf_host_admission_refuse_array (InfHostAdmission *admission, const InfPeerId *submitter,
                                       const char *array_id);
 void inf_host_admission_set_draining (InfHostAdmission *admission, gboolean is_draining);
 guint inf_host_admission_get_slots_used (InfHostAdmission *admission);
 const InfHostPolicy *inf_host_admission_get_policy (InfHostAdmission *admission);
+gboolean inf_host_admission_can_mount_inputs (InfHostAdmission *admission);
 gboolean inf_host_admission_can_overlay (InfHostAdmission *admission);
 gboolean inf_host_admission_check_pays (InfHostAdmission *admission, const InfPeerId *submitter,
                                         GError **error);

@@ -30,6 +30,7 @@ typedef struct
   GHashTable *counted; /* of guint64: the inodes that can be found more than once */
   dev_t device;
   dev_t mount_device; /* as in /proc/PID/maps; differs from @device on Btrfs */
+  dev_t overlay_device;
   GCancellable *cancellable;
 } Scan;
 
@@ -159,6 +160,14 @@ has_files_in_flight (const char *thread_dir, const char *fd_name)
          && !strstr (text, "scm_fds: 0\n");
 }
 
+static gboolean
+is_job_device (const Scan *scan, dev_t device)
+{
+  return device != 0
+         && (device == scan->device || device == scan->mount_device
+             || device == scan->overlay_device);
+}
+
 /* Counts the target of a link in /proc if it is an unlinked file. Returns its mode, or 0. */
 static mode_t
 count_if_unlinked (Scan *scan, int dir_fd, const char *name)
@@ -167,7 +176,7 @@ count_if_unlinked (Scan *scan, int dir_fd, const char *name)
 
   if (!examine (dir_fd, name, 0, &info))
     return 0;
-  if (info.stx_nlink == 0 && makedev (info.stx_dev_major, info.stx_dev_minor) == scan->device)
+  if (info.stx_nlink == 0 && is_job_device (scan, makedev (info.stx_dev_major, info.stx_dev_minor)))
     count (scan, &info);
   return info.stx_mode;
 }
@@ -232,7 +241,7 @@ maps_uncounted_file (Scan *scan, const char *thread_dir)
   while (getline (&line, &size, maps) > 0)
     if (g_str_has_suffix (line, " (deleted)\n")
         && sscanf (line, "%*s %*s %*s %x:%x %" G_GUINT64_FORMAT, &high, &low, &inode) == 3
-        && (makedev (high, low) == scan->device || makedev (high, low) == scan->mount_device)
+        && is_job_device (scan, makedev (high, low))
         && !g_hash_table_contains (scan->counted, &inode))
       return TRUE;
   return FALSE;
@@ -266,17 +275,19 @@ count_processes (Scan *scan, gint64 root_pid)
 /**
  * inf_disk_usage_measure:
  * @path: a job's directory, which the job may be changing
+ * @overlay_device: that of the overlay through which the job sees @path, or 0
  * @root_pid: the ancestor of the job's processes, or 0 if there are none
  * @cancellable: (nullable): makes the result meaningless
  *
  * Blocks. Follows no symbolic links. Makes unreadable directories readable for their owner.
  */
 InfDiskUsage
-inf_disk_usage_measure (const char *path, gint64 root_pid, GCancellable *cancellable)
+inf_disk_usage_measure (const char *path, dev_t overlay_device, gint64 root_pid,
+                        GCancellable *cancellable)
 {
   g_autoptr (GHashTable) counted
       = g_hash_table_new_full (g_int64_hash, g_int64_equal, g_free, NULL);
-  Scan scan = { .counted = counted, .cancellable = cancellable };
+  Scan scan = { .counted = counted, .overlay_device = overlay_device, .cancellable = cancellable };
   struct statx info;
 
   /* In this order, a file that is unlinked during the scan cannot count twice. */
@@ -288,45 +299,4 @@ inf_disk_usage_measure (const char *path, gint64 root_pid, GCancellable *cancell
     }
   count_tree (&scan, path);
   return scan.usage;
-}
-
-/* Returns the number of parent directories of @path that @previous does not have. */
-static guint
-count_new_parents (const char *path, const char *previous)
-{
-  guint n = 0;
-
-  for (; *path && *path == *previous; path++)
-    previous++;
-  for (; *path; path++)
-    n += *path == '/';
-  return n;
-}
-
-/**
- * inf_disk_usage_predict_overhead:
- * @prepare: has all files, even if their list is stored
- *
- * Returns: the bytes that the inputs need beyond their content, for directories, links and partly
- *   filled blocks. It is too high if the list does not keep each directory's entries together
- */
-guint64
-inf_disk_usage_predict_overhead (const InfLeasePrepare *prepare)
-{
-  const GPtrArray *files = prepare->files->files;
-  const char *previous = "";
-  guint64 size_bytes = 0;
-
-  for (guint i = 0; i < files->len; i++)
-    {
-      const InfTreeEntry *file = files->pdata[i];
-      guint64 content_bytes = file->kind == INF_ENTRY_FILE ? file->object.size_bytes : 0;
-
-      size_bytes += content_bytes > 0 ? -content_bytes % ENTRY_BYTES : ENTRY_BYTES;
-      size_bytes += ENTRY_BYTES * count_new_parents (file->path, previous);
-      previous = file->path;
-    }
-  for (char **path = prepare->shared_paths; *path; previous = *path++)
-    size_bytes += ENTRY_BYTES * (1 + count_new_parents (*path, previous));
-  return size_bytes;
 }

@@ -1,7 +1,5 @@
 #pragma once
 
-#include "grid/lease/inf-lease-prepare.h"
-
 #include <gio/gio.h>
 
 /**
@@ -15,5 +13,5 @@ typedef struct
   gboolean is_incomplete;
 } InfDiskUsage;
 
-InfDiskUsage inf_disk_usage_measure (const char *path, gint64 root_pid, GCancellable *cancellable);
-guint64 inf_disk_usage_predict_overhead (const InfLeasePrepare *prepare);
+InfDiskUsage inf_disk_usage_measure (const char *path, dev_t overlay_device, gint64 root_pid,
+                                     GCancellable *cancellable);

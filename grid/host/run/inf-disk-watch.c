@@ -1,7 +1,9 @@
 #include "grid/host/run/inf-disk-watch.h"
 
+#include "common/inf-fd.h"
 #include "grid/host/run/inf-disk-usage.h"
 
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 
 /* An ordinary user cannot set a quota on a directory, so this polls. Reading the free space is
@@ -60,6 +62,7 @@ struct _InfDiskWatch
 typedef struct
 {
   char *path;
+  dev_t overlay_device;
   gint64 pid;
   gboolean is_last;
   InfDiskUsage usage;
@@ -88,7 +91,7 @@ scan_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 {
   Scan *scan = task_data;
 
-  scan->usage = inf_disk_usage_measure (scan->path, scan->pid, cancellable);
+  scan->usage = inf_disk_usage_measure (scan->path, scan->overlay_device, scan->pid, cancellable);
   g_task_return_boolean (task, TRUE);
 }
 
@@ -121,8 +124,11 @@ scan_if_due (Watched *watched, gint64 now_us)
 
   if (watched->scanning || now_us < watched->next_scan_us)
     return;
-  const Scan scan = { inf_host_lease_dup_job_path (lease), inf_host_lease_get_pid (lease),
-                      !inf_host_lease_holds_slots (lease) };
+  inf_autofd int folder_fd = inf_host_lease_open_folder (lease);
+  struct stat folder;
+  const Scan scan
+      = { inf_host_lease_dup_job_path (lease), fstat (folder_fd, &folder) == 0 ? folder.st_dev : 0,
+          inf_host_lease_get_pid (lease), !inf_host_lease_holds_slots (lease) };
   watched->scanning = g_cancellable_new ();
   watched->scan_began_us = watched->next_scan_us = now_us;
   g_autoptr (GTask) task = g_task_new (NULL, watched->scanning, on_scanned, watched);

@@ -163,6 +163,7 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
     }
   for (char **path = prepare->shared_paths; *path; path++)
     inf_sandbox_config_add_shared_path (config, *path);
+  inf_set_strv (&config->input_layers, inf_lease_files_dup_layers (self->files));
   inf_sandbox_config_set_home (config, prepare->home_dir);
   inf_sandbox_config_set_env (config, "USER", prepare->user);
   inf_sandbox_config_set_env (config, "LOGNAME", prepare->user);

@@ -5,7 +5,6 @@
 #include "common/inf-sparse.h"
 #include "common/inf-tree-writer.h"
 #include "common/record/inf-message.h"
-#include "discovery/files/inf-chunk-list.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/runtime/folder/inf-placeholder.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -21,11 +20,14 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 /* The layout of a lease's directory:
  *
- *   PATH/job/          the job folder, which mirrors "/": inputs, outputs and the user's program
+ *   PATH/job/          the job folder, which mirrors "/": inputs, outputs and the user's program.
+ *                      If inputs are mounted, this is the overlay's upper directory
+ *   PATH/job.work/     the overlay's work directory
  *   PATH/program/NAME  a built-in task, mounted read-only at /app/NAME
  *   PATH/log           a FIFO for the job's output, see inf-lease-log.c
  *   PATH/controls      a FIFO for the task runner of a batch, see inf-batch-protocol.h
@@ -36,28 +38,12 @@
  * The files that a job leaves are untrusted. Collection checks their names, depth, number and
  * types, and never follows symbolic links. */
 
-/* Before an input file is moved out of this node's object store, other hosts may still be
- * downloading it from there. Wait for them, but no longer than copying the file at
- * COPIED_BYTES_PER_US would take. The job cannot start without those hosts anyway. */
-#define COPIED_BYTES_PER_US 100
-#define MAX_MOVE_WAIT_US (5 * G_USEC_PER_SEC)
+/* The inputs and their parent directories. */
+#define MAX_ENTRIES (2 * INF_FILE_LIST_MAX_FILES)
 /* Limits the markers in PATH/put, which disk scans don't count. */
 #define MAX_PUTS 10000
-#define COMPARED_BYTES (32 * 1024)
-
-typedef struct
-{
-  const InfTreeEntry *file;
-  gint64 mtime_unix_ns; /* modification time, as rounded by this file system */
-  char *target;         /* a link's target on disk */
-} Staged;
-
-static void
-staged_free (gpointer data)
-{
-  g_free (((Staged *)data)->target);
-  g_free (data);
-}
+/* The job cannot reach the top of its folder, where inf_lease_dir_put() writes a file first. */
+#define PUT_PREFIX ".infinity-put-"
 
 struct _InfLeaseDir
 {
@@ -65,28 +51,33 @@ struct _InfLeaseDir
   char *job_path;
   char *working_dir;
   char **shared_paths;
-  GHashTable *made;     /* the sandbox paths of directories that are not inputs or outputs */
-  char *program_path;   /* NULL until copied, or if the program is not sent */
-  InfFileList *files;   /* the job's input files; NULL until copied */
-  InfFileList *program; /* the user's own program, if any */
-  GHashTable *staged;   /* path → Staged, for the inputs and the program */
-  gboolean is_restored; /* the lists of staged files are only on disk */
+  GHashTable *made;      /* the sandbox paths of directories that are not inputs or outputs */
+  char *program_path;    /* of a built-in task, once it is copied */
+  InfFileList *files;    /* the job's input files, sorted, with the times that they have on disk */
+  InfFileList *program;  /* likewise the user's own program, if any */
+  GBytes *is_mounted;    /* (nullable): a byte for each of @files, set if it comes from a layer */
+  GHashTable *inodes;    /* InfTreeEntry of a copied input → its inode number */
+  gint64 filled_unix_ns; /* the ctime of PATH/inputs */
+  gboolean is_restored;  /* the list of inputs is only on disk */
   gboolean is_kept;
   int n_puts; /* atomic */
 };
 
-/* The content of PATH/inputs. The lists are encoded, and have the times that are on disk. */
+/* The content of PATH/inputs. The lists are encoded. */
 typedef struct
 {
   GBytes *files;
   GBytes *program;
   char **made;
+  GBytes *is_mounted;
 } SavedInputs;
 
 static const InfField saved_inputs_fields[] = {
   { "files", INF_BYTES (SavedInputs, files) },
   { "program", INF_BYTES (SavedInputs, program) },
   { "made", INF_STRV (SavedInputs, made) },
+  { "mounted", INF_BYTES (SavedInputs, is_mounted),
+    .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 static const InfRecordType saved_inputs_type
     = { "saved inputs", INF_FIELDS (SavedInputs, saved_inputs_fields),
@@ -104,7 +95,8 @@ lease_dir_new (const char *path, const char *working_dir, char **shared_paths)
   dir->working_dir = g_strdup (working_dir);
   dir->shared_paths = g_strdupv (shared_paths);
   dir->program = inf_file_list_new ();
-  dir->staged = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, staged_free);
+  dir->files = inf_file_list_new ();
+  dir->inodes = g_hash_table_new (NULL, NULL);
   dir->made = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   return dir;
 }
@@ -157,10 +149,11 @@ inf_lease_dir_free (InfLeaseDir *dir)
     return;
   if (!dir->is_kept && !inf_tree_remove (dir->path, &error))
     g_warning ("%s", error->message);
-  g_hash_table_unref (dir->staged);
+  g_bytes_unref (dir->is_mounted);
   inf_file_list_unref (dir->files);
   inf_file_list_unref (dir->program);
   g_hash_table_unref (dir->made);
+  g_hash_table_unref (dir->inodes);
   g_strfreev (dir->shared_paths);
   g_free (dir->working_dir);
   g_free (dir->program_path);
@@ -181,53 +174,11 @@ inf_lease_dir_get_job_path (const InfLeaseDir *dir)
   return dir->job_path;
 }
 
-/**
- * inf_lease_dir_get_program_path:
- *
- * Returns: (transfer none) (nullable): the path of the staged program, or %NULL if the program is
- *   installed or part of the job's software
- */
+/* Returns: (transfer none) (nullable): the path of the staged built-in task */
 const char *
 inf_lease_dir_get_program_path (const InfLeaseDir *dir)
 {
   return dir->program_path;
-}
-
-/* The state of inf_lease_dir_fill(). */
-typedef struct
-{
-  InfLeaseDir *dir;
-  int job_fd;
-  InfStore *store;
-  InfCopy *copy;
-} Fill;
-
-static gboolean
-write_entry (const Fill *fill, int top_fd, const InfTreeEntry *entry, GError **error)
-{
-  guint64 size_bytes = entry->object.size_bytes;
-  gint64 timeout_us = (gint64)MIN (size_bytes / COPIED_BYTES_PER_US, MAX_MOVE_WAIT_US);
-  g_autofree char *moved = g_build_filename (fill->dir->path, "moved", NULL);
-  inf_autofd int fd = -1;
-
-  /* Executables are copied, never moved, because exec() fails while a download thread has the
-   * file open for writing. */
-  gboolean is_moved = inf_object_is_chunked (size_bytes) && !inf_tree_entry_is_executable (entry)
-                      && inf_store_move_out (fill->store, &entry->object.id, moved, timeout_us);
-  if (entry->kind == INF_ENTRY_FILE && !is_moved
-      && (fd = inf_store_open_object (fill->store, &entry->object.id, &size_bytes, error)) < 0)
-    return FALSE;
-  const InfTreeSource source = { fd, fill->copy, .path = is_moved ? moved : NULL };
-  return inf_tree_write (top_fd, INF_TREE_WRITABLE, entry, &source, error);
-}
-
-/* Returns: (transfer full): the path on this host of the file with the job path @job_path */
-static char *
-locate (const InfLeaseDir *dir, const char *job_path)
-{
-  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
-
-  return g_strconcat (dir->job_path, place, NULL);
 }
 
 static gboolean
@@ -239,93 +190,68 @@ is_shared (const InfLeaseDir *dir, const char *place)
   return FALSE;
 }
 
-/* Creates one input file, directory or link in the job directory. */
-static gboolean
-place_file (const Fill *fill, const InfTreeEntry *file, GError **error)
+static InfTreeEntry
+make_directory_entry (const char *place)
 {
-  InfLeaseDir *dir = fill->dir;
-  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, file->path);
-  g_autofree char *canonical = inf_job_path_from_absolute (dir->working_dir, place);
-  g_autofree char *target
-      = file->target ? inf_link_target_from_list (dir->working_dir, file) : NULL;
-  const InfTreeEntry entry
-      = { place, target, file->kind, file->mode | 0400, file->object, file->mtime_unix_ns };
-  struct stat info;
+  return (InfTreeEntry){ place, .kind = INF_ENTRY_DIRECTORY,
+                         .mtime_unix_ns = g_get_real_time () * 1000 };
+}
 
-  /* A second name for a file would defeat the file list's check for conflicting paths. */
-  if (!place[1] || !g_str_equal (canonical, file->path))
-    return inf_error_set (error, INF_ERROR_INVALID, "invalid input path '%s'", file->path);
-  if (!write_entry (fill, fill->job_fd, &entry, error))
+/* Adds @entry and its parents to @wanted. Only a directory may be there already. */
+static gboolean
+add_wanted (GHashTable *wanted, InfTreeEntry entry, GError **error)
+{
+  const InfTreeEntry *old = g_hash_table_lookup (wanted, entry.path);
+  g_autofree char *parent = g_path_get_dirname (entry.path);
+  const InfTreeEntry *above = g_hash_table_lookup (wanted, parent);
+
+  if ((old && (old->kind != INF_ENTRY_DIRECTORY || entry.kind != INF_ENTRY_DIRECTORY))
+      || (above && above->kind != INF_ENTRY_DIRECTORY))
+    return inf_error_set (error, INF_ERROR_INVALID, "the job's files conflict at '%s'", entry.path);
+  if (g_hash_table_size (wanted) >= MAX_ENTRIES)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, "the job has more than %d files and folders",
+                          MAX_ENTRIES);
+  if (!above && parent[1] && !add_wanted (wanted, make_directory_entry (parent), error))
     return FALSE;
-  if (fstatat (fill->job_fd, place + 1, &info, AT_SYMLINK_NOFOLLOW) != 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", file->path);
-  const Staged staged
-      = { file, inf_file_time_from_timespec (&info.st_mtim), g_steal_pointer (&target) };
-  g_hash_table_insert (dir->staged, (char *)file->path, g_memdup2 (&staged, sizeof staged));
+  InfTreeEntry *added = inf_tree_entry_copy (&entry);
+  g_hash_table_replace (wanted, (char *)added->path, added);
   return TRUE;
 }
 
-/* Sets the modification times of the inputs' parent directories. This must run last, because
- * creating an entry changes the time of its directory. */
-static void
-set_parent_times (InfLeaseDir *dir, int job_fd)
-{
-  GHashTableIter iter;
-  gpointer parent, mtime_unix_ns;
-
-  g_hash_table_iter_init (&iter, dir->files->parent_times);
-  while (g_hash_table_iter_next (&iter, &parent, &mtime_unix_ns))
-    {
-      g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, parent);
-
-      inf_tree_set_directory_time (job_fd, place, *(gint64 *)mtime_unix_ns);
-    }
-}
-
 static gboolean
-place_files (const Fill *fill, gboolean are_links, GError **error)
+want_files (const InfLeaseDir *dir, GHashTable *wanted, const InfTree *files, gboolean are_links,
+            GError **error)
 {
-  const InfTree *files = fill->dir->files->files;
-
   for (guint i = 0; i < files->len; i++)
-    if ((inf_tree_get (files, i)->kind == INF_ENTRY_LINK) == are_links
-        && !place_file (fill, files->pdata[i], error))
-      return FALSE;
+    {
+      const InfTreeEntry *file = files->pdata[i];
+
+      if ((file->kind == INF_ENTRY_LINK) != are_links)
+        continue;
+      g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, file->path);
+      g_autofree char *canonical = inf_job_path_from_absolute (dir->working_dir, place);
+      g_autofree char *target
+          = are_links ? inf_link_target_from_list (dir->working_dir, file) : NULL;
+      guint mode = file->kind == INF_ENTRY_FILE ? file->mode | 0400 : 0;
+      const InfTreeEntry entry
+          = { place, target, file->kind, mode, file->object, file->mtime_unix_ns };
+      /* A second name for a file would defeat the file list's check for conflicting paths. */
+      if (!place[1] || !g_str_equal (canonical, file->path))
+        return inf_error_set (error, INF_ERROR_INVALID, "invalid input path '%s'", file->path);
+      if (!add_wanted (wanted, entry, error))
+        return FALSE;
+    }
   return TRUE;
 }
 
+/* Adds a directory at @place in the sandbox, unless an input is there. */
 static gboolean
-place_program (const Fill *fill, const InfLeasePrepare *prepare, GError **error)
+want_directory (InfLeaseDir *dir, GHashTable *wanted, const char *place, GError **error)
 {
-  InfLeaseDir *dir = fill->dir;
-  gboolean is_own = prepare->program_kind == INF_PROGRAM_OWN;
-  g_autofree char *task_dir = g_build_filename (dir->path, "program", NULL);
-  inf_autofd int task_fd = open (task_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-  const InfTreeEntry file = { .path = is_own ? prepare->program_path : prepare->program_name,
-                              .mode = is_own ? 0755 : 0555,
-                              .object = prepare->program,
-                              .mtime_unix_ns = prepare->program_mtime_unix_ns };
-
-  if (is_own ? !place_file (fill, inf_tree_add (dir->program->files, &file), error)
-             : !write_entry (fill, task_fd, &file, error))
-    return FALSE;
-  dir->program_path
-      = is_own ? locate (dir, file.path) : g_build_filename (task_dir, file.path, NULL);
-  return TRUE;
-}
-
-/* Creates a directory at @place in the sandbox, unless an input file is there. */
-static gboolean
-make_directory (const Fill *fill, const char *place, GError **error)
-{
-  const InfTreeEntry entry
-      = { .path = place, .kind = INF_ENTRY_DIRECTORY, .mtime_unix_ns = g_get_real_time () * 1000 };
-  struct stat info;
-
-  if (!place[1] || (inf_tree_stat (fill->job_fd, place, &info) && info.st_mode))
+  if (!place[1] || g_hash_table_contains (wanted, place))
     return TRUE;
-  g_hash_table_add (fill->dir->made, g_strdup (place));
-  return write_entry (fill, fill->job_fd, &entry, error);
+  g_hash_table_add (dir->made, g_strdup (place));
+  return add_wanted (wanted, make_directory_entry (place), error);
 }
 
 /* Returns whether @place is in one of the links among the inputs, or is outside the job folder. */
@@ -344,67 +270,124 @@ is_elsewhere (const InfLeaseDir *dir, const char *place)
   return !is_shared (dir, place);
 }
 
-/* Runs before the links are created, so that no shared path can be a link or lead through one. */
+/* Runs before the links are added, so that no shared path can be a link or lead through one. */
 static gboolean
-make_shared_paths (const Fill *fill, const InfLeasePrepare *prepare, GError **error)
+want_shared_paths (InfLeaseDir *dir, GHashTable *wanted, const InfLeasePrepare *prepare,
+                   GError **error)
 {
-  const InfLeaseDir *dir = fill->dir;
   g_autofree char *scratch = g_build_filename (INF_JOB_FOLDER_SCRATCH, prepare->user, NULL);
   const char *home_dir = prepare->home_dir;
 
   for (char **path = dir->shared_paths; *path; path++)
-    if (!make_directory (fill, *path, error))
+    if (!want_directory (dir, wanted, *path, error))
       return FALSE;
   /* Scripts expect /scratch/$USER to exist. This fails if an input file is at /scratch. */
   if (!is_elsewhere (dir, scratch))
-    make_directory (fill, scratch, NULL);
-  return !home_dir || is_elsewhere (dir, home_dir) || make_directory (fill, home_dir, error);
-}
-
-static GBytes *
-encode_as_staged (const InfLeaseDir *dir, const InfFileList *list)
-{
-  g_autoptr (InfFileList) copy = inf_file_list_new ();
-
-  for (guint i = 0; i < list->files->len; i++)
-    {
-      InfTreeEntry file = *(InfTreeEntry *)list->files->pdata[i];
-      const Staged *staged = g_hash_table_lookup (dir->staged, file.path);
-
-      file.mtime_unix_ns = staged->mtime_unix_ns;
-      inf_tree_add (copy->files, &file);
-    }
-  return inf_file_list_encode (copy);
-}
-
-static gboolean
-save_inputs (const InfLeaseDir *dir, GError **error)
-{
-  g_autofree char *path = g_build_filename (dir->path, "inputs", NULL);
-  g_autoptr (GBytes) files = encode_as_staged (dir, dir->files);
-  g_autoptr (GBytes) program = encode_as_staged (dir, dir->program);
-  g_autofree char **made = (char **)g_hash_table_get_keys_as_array (dir->made, NULL);
-  g_autoptr (GBytes) bytes
-      = inf_message_encode (&saved_inputs_type, &(SavedInputs){ files, program, made });
-  inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-
-  return (fd >= 0
-          && inf_fd_write_all (fd, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes)))
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+    want_directory (dir, wanted, scratch, NULL);
+  return !home_dir || is_elsewhere (dir, home_dir) || want_directory (dir, wanted, home_dir, error);
 }
 
 static void
-note_staged (InfLeaseDir *dir, const InfFileList *list)
+want_parent_times (const InfLeaseDir *dir, GHashTable *wanted)
 {
-  for (guint i = 0; i < list->files->len; i++)
-    {
-      const InfTreeEntry *file = list->files->pdata[i];
-      const Staged staged
-          = { file, file->mtime_unix_ns,
-              file->target ? inf_link_target_from_list (dir->working_dir, file) : NULL };
+  GHashTableIter iter;
+  gpointer parent, mtime_unix_ns;
 
-      g_hash_table_insert (dir->staged, (char *)file->path, g_memdup2 (&staged, sizeof staged));
+  g_hash_table_iter_init (&iter, dir->files->parent_times);
+  while (g_hash_table_iter_next (&iter, &parent, &mtime_unix_ns))
+    {
+      g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, parent);
+      InfTreeEntry *entry = g_hash_table_lookup (wanted, place);
+
+      if (entry && entry->kind == INF_ENTRY_DIRECTORY)
+        entry->mtime_unix_ns = *(gint64 *)mtime_unix_ns;
     }
+}
+
+/**
+ * inf_lease_dir_plan:
+ * @files: the sorted inputs of @prepare. @dir keeps them, and rounds their times as the disk does
+ * @error: #INF_ERROR_INVALID for conflicting paths; #INF_ERROR_TOO_LARGE
+ *
+ * Returns: (transfer full) (nullable): the job folder's entries for inf_file_cache_open_inputs():
+ *   the inputs, the user's program, the working and home directories, and the shared paths
+ */
+GHashTable *
+inf_lease_dir_plan (InfLeaseDir *dir, const InfLeasePrepare *prepare, InfFileList *files,
+                    GError **error)
+{
+  g_autoptr (GHashTable) wanted
+      = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, inf_tree_entry_free);
+  const InfTreeEntry program = { prepare->program_path, .mode = 0755, .object = prepare->program,
+                                 .mtime_unix_ns = prepare->program_mtime_unix_ns };
+
+  inf_file_list_unref (dir->files);
+  dir->files = inf_file_list_ref (files);
+  if (prepare->program_kind == INF_PROGRAM_OWN && inf_object_is_known (&prepare->program))
+    inf_tree_add (dir->program->files, &program);
+  inf_set_string (&dir->working_dir, g_strdup (prepare->working_dir));
+  inf_set_strv (&dir->shared_paths, g_strdupv (prepare->shared_paths));
+  if (!want_directory (dir, wanted, dir->working_dir, error)
+      || !want_files (dir, wanted, dir->program->files, FALSE, error)
+      || !want_files (dir, wanted, files->files, FALSE, error)
+      || !want_shared_paths (dir, wanted, prepare, error)
+      || !want_files (dir, wanted, files->files, TRUE, error))
+    return NULL;
+  want_parent_times (dir, wanted);
+  return g_steal_pointer (&wanted);
+}
+
+static gboolean
+copy_task (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare, GError **error)
+{
+  g_autofree char *task_dir = g_build_filename (dir->path, "program", NULL);
+  inf_autofd int task_fd = open (task_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  const InfTreeEntry file = { prepare->program_name, .mode = 0555, .object = prepare->program };
+  guint64 size_bytes;
+  inf_autofd int fd = inf_store_open_object (store, &file.object.id, &size_bytes, error);
+
+  dir->program_path = g_build_filename (task_dir, file.path, NULL);
+  return fd >= 0
+         && inf_tree_write (task_fd, INF_TREE_WRITABLE, &file, &(InfTreeSource){ fd }, error);
+}
+
+/* Gives the copied @files their times on disk. Returns: (transfer full): which ones are mounted */
+static GBytes *
+note_staged (const InfLeaseDir *dir, InfCachedInputs *inputs, InfTree *files)
+{
+  inf_autofd int job_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  guint8 *is_mounted = g_new (guint8, files->len);
+  struct stat info;
+
+  for (guint i = 0; i < files->len; i++)
+    {
+      InfTreeEntry *file = files->pdata[i];
+      g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, file->path);
+
+      is_mounted[i] = inf_cached_inputs_is_mounted (inputs, place);
+      if (is_mounted[i] || fstatat (job_fd, place + 1, &info, AT_SYMLINK_NOFOLLOW) != 0)
+        continue;
+      g_hash_table_insert (dir->inodes, file, GSIZE_TO_POINTER (info.st_ino));
+      file->mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
+    }
+  return g_bytes_new_take (is_mounted, files->len);
+}
+
+static gboolean
+save_inputs (InfLeaseDir *dir, GError **error)
+{
+  g_autofree char *path = g_build_filename (dir->path, "inputs", NULL);
+  g_autoptr (GBytes) files = inf_file_list_encode (dir->files);
+  g_autoptr (GBytes) program = inf_file_list_encode (dir->program);
+  g_autofree char **made = (char **)g_hash_table_get_keys_as_array (dir->made, NULL);
+  g_autoptr (GBytes) bytes = inf_message_encode (
+      &saved_inputs_type, &(SavedInputs){ files, program, made, dir->is_mounted });
+  inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+  dir->filled_unix_ns = inf_fd_get_ctime_ns (fd);
+  return (fd >= 0
+          && inf_fd_write_all (fd, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes)))
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
 }
 
 /* Returns: (transfer full) (nullable): a copy of @restored that knows the staged files */
@@ -423,11 +406,11 @@ load_inputs (const InfLeaseDir *restored, GError **error)
     return NULL;
   InfLeaseDir *dir = lease_dir_new (restored->path, restored->working_dir, restored->shared_paths);
   dir->is_kept = TRUE;
+  inf_file_list_unref (dir->files);
   dir->files = g_steal_pointer (&files);
   inf_file_list_unref (dir->program);
   dir->program = program;
-  note_staged (dir, dir->files);
-  note_staged (dir, dir->program);
+  dir->is_mounted = g_steal_pointer (&saved->is_mounted);
   for (char **place = saved->made; *place; place++)
     g_hash_table_add (dir->made, g_strdup (*place));
   return dir;
@@ -435,36 +418,30 @@ load_inputs (const InfLeaseDir *restored, GError **error)
 
 /**
  * inf_lease_dir_fill:
- * @dir: a new directory
- * @store: holds the program and all inputs, each pinned (protected from deletion) once for every
- *   path that it has in the job; large files that nothing else uses are moved out of @store instead
- *   of copied
+ * @inputs: opened with the result of inf_lease_dir_plan()
  * @copy: (nullable): receives progress updates
- * @error: #INF_ERROR_NOT_FOUND, or as for inf_tree_write()
+ * @error: as for inf_cached_inputs_write()
  *
- * Puts the program and the input files into @dir, and creates the working directory, the home
- * directory and the shared paths.
+ * Creates the job folder, and copies a built-in task from @store.
  */
 gboolean
 inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare,
-                    InfCopy *copy, GError **error)
+                    InfCachedInputs *inputs, InfCopy *copy, GError **error)
 {
-  inf_autofd int job_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-  const Fill fill = { dir, job_fd, store, copy };
-
-  if (job_fd < 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open '%s'", dir->job_path);
-  inf_file_list_unref (dir->files);
-  dir->files = inf_file_list_ref (prepare->files);
-  inf_set_string (&dir->working_dir, g_strdup (prepare->working_dir));
-  inf_set_strv (&dir->shared_paths, g_strdupv (prepare->shared_paths));
-  if (!make_directory (&fill, dir->working_dir, error)
-      || (inf_object_is_known (&prepare->program) && !place_program (&fill, prepare, error))
-      || !place_files (&fill, FALSE, error) || !make_shared_paths (&fill, prepare, error)
-      || !place_files (&fill, TRUE, error))
+  if ((prepare->program_kind == INF_PROGRAM_BUILTIN && !copy_task (dir, store, prepare, error))
+      || !inf_cached_inputs_write (inputs, dir->job_path, copy, error))
     return FALSE;
-  set_parent_times (dir, job_fd);
+  g_bytes_unref (note_staged (dir, inputs, dir->program->files));
+  g_bytes_unref (dir->is_mounted);
+  dir->is_mounted = note_staged (dir, inputs, dir->files->files);
   return save_inputs (dir, error);
+}
+
+/* Returns: (transfer none) (nullable): the input or the program that was staged at @path */
+static const InfTreeEntry *
+find_staged (const InfLeaseDir *dir, const char *path)
+{
+  return inf_tree_lookup (dir->files->files, path) ?: inf_tree_lookup (dir->program->files, path);
 }
 
 /* Returns: (transfer full): the path of the marker for this version of the file at @job_path */
@@ -495,7 +472,8 @@ typedef struct
   InfStorePins *pins;
   InfCopy *copy;
   InfFileList *files;
-  GHashTable *found;      /* InfTreeEntry of each input that still exists */
+  GHashTable *found;      /* InfTreeEntry of each input that was seen */
+  GHashTable *covers;     /* the sandbox paths of the entries that hide the layers' entries */
   gboolean is_incomplete; /* some entries were not examined */
   char **patterns;        /* selects the entries of a running job; otherwise NULL */
 } Walk;
@@ -508,10 +486,10 @@ static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const 
 static gboolean
 is_as_staged (const InfLeaseDir *dir, const InfTreeEntry *file)
 {
-  const Staged *staged = g_hash_table_lookup (dir->staged, file->path);
+  const InfTreeEntry *staged = find_staged (dir, file->path);
 
-  return staged && staged->file->kind == file->kind && staged->mtime_unix_ns == file->mtime_unix_ns
-         && inf_object_id_equal (&staged->file->object.id, &file->object.id);
+  return staged && staged->kind == file->kind && staged->mtime_unix_ns == file->mtime_unix_ns
+         && inf_object_id_equal (&staged->object.id, &file->object.id);
 }
 
 static void
@@ -535,44 +513,21 @@ open_entry (const Walk *walk, int dir_fd, const char *name)
   return fd;
 }
 
-/* Returns whether the store still has @object, and @fd starts with the same bytes. Comparing is
- * several times faster than hashing. */
-static gboolean
-matches_stored (Walk *walk, int fd, const InfObject *object)
-{
-  guint8 found[COMPARED_BYTES], expected[COMPARED_BYTES];
-  guint64 size_bytes;
-  inf_autofd int stored = inf_store_open_unchecked (walk->store, &object->id, &size_bytes, NULL);
-
-  if (stored < 0 || size_bytes != object->size_bytes)
-    return FALSE;
-  for (guint64 offset = 0; offset < size_bytes; offset += COMPARED_BYTES)
-    {
-      gsize n_bytes = MIN (size_bytes - offset, COMPARED_BYTES);
-
-      if (pread (fd, found, n_bytes, (off_t)offset) != (gssize)n_bytes
-          || pread (stored, expected, n_bytes, (off_t)offset) != (gssize)n_bytes
-          || memcmp (found, expected, n_bytes) != 0
-          || !inf_copy_advance (walk->copy, n_bytes, NULL))
-        return FALSE;
-    }
-  return inf_store_is_verified (walk->store, &object->id, stored);
-}
-
-/* Spares unchanged inputs the way through the store. A job can restore a file's timestamps, so the
- * content decides. */
+/* Spares unchanged inputs the way through the store. A job can restore a file's mtime, but not its
+ * ctime. If only that is new, the content decides. */
 static gboolean
 is_unchanged_input (Walk *walk, int fd, const char *path, const struct stat *info)
 {
-  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  const InfTreeEntry *staged = find_staged (walk->dir, path);
   InfObjectId id;
 
-  return staged && staged->file->kind == INF_ENTRY_FILE
-         && staged->file->object.size_bytes == (guint64)info->st_size
+  return staged && staged->kind == INF_ENTRY_FILE
+         && staged->object.size_bytes == (guint64)info->st_size
          && staged->mtime_unix_ns == inf_file_time_from_timespec (&info->st_mtim)
-         && (matches_stored (walk, fd, &staged->file->object)
+         && ((g_hash_table_lookup (walk->dir->inodes, staged) == GSIZE_TO_POINTER (info->st_ino)
+              && inf_file_time_from_timespec (&info->st_ctim) < walk->dir->filled_unix_ns)
              || (inf_sparse_copy (fd, -1, G_MAXUINT64, walk->copy, id.bytes, NULL, NULL)
-                 && inf_object_id_equal (&id, &staged->file->object.id)));
+                 && inf_object_id_equal (&id, &staged->object.id)));
 }
 
 static gboolean
@@ -613,14 +568,14 @@ collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const 
 static void
 list_unhashed (Walk *walk, const char *path, const struct stat *info)
 {
-  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  const InfTreeEntry *staged = find_staged (walk->dir, path);
   const InfTreeEntry file = { .path = path,
                               .mode = info->st_mode & 0777,
                               .object.size_bytes = (guint64)info->st_size,
                               .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
 
   if (!staged || staged->mtime_unix_ns != file.mtime_unix_ns
-      || staged->file->object.size_bytes != file.object.size_bytes)
+      || staged->object.size_bytes != file.object.size_bytes)
     inf_tree_add (walk->files->files, &file);
 }
 
@@ -628,7 +583,7 @@ static void
 collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const char *path,
               const struct stat *info)
 {
-  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  const InfTreeEntry *staged = find_staged (walk->dir, path);
   InfTreeEntry file = { .path = path,
                         .kind = INF_ENTRY_LINK,
                         .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
@@ -636,7 +591,10 @@ collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const
   gssize length = readlinkat (dir_fd, name, target, sizeof target - 1);
 
   target[MAX (length, 0)] = '\0';
-  if (is_as_staged (walk->dir, &file) && g_str_equal (staged->target, target))
+  g_autofree char *staged_target = is_as_staged (walk->dir, &file)
+                                       ? inf_link_target_from_list (walk->dir->working_dir, staged)
+                                       : NULL;
+  if (g_strcmp0 (staged_target, target) == 0)
     return;
   g_autofree char *destination = inf_link_get_destination (place, target);
   g_autofree char *listed = length > 0 && is_shared (walk->dir, destination)
@@ -655,12 +613,12 @@ collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const
 static gboolean
 examine_entry (Walk *walk, int dir_fd, const char *name, const char *path, struct stat *ret_info)
 {
-  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  const InfTreeEntry *staged = find_staged (walk->dir, path);
 
   if (fstatat (dir_fd, name, ret_info, AT_SYMLINK_NOFOLLOW) != 0)
     return FALSE;
-  if (staged && (!S_ISDIR (ret_info->st_mode) || staged->file->kind == INF_ENTRY_DIRECTORY))
-    g_hash_table_add (walk->found, (gpointer)staged->file);
+  if (staged && (!S_ISDIR (ret_info->st_mode) || staged->kind == INF_ENTRY_DIRECTORY))
+    g_hash_table_add (walk->found, (gpointer)staged);
   return TRUE;
 }
 
@@ -719,10 +677,73 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
   return TRUE;
 }
 
+/* Returns whether the input with this @index is mounted, and the job has left it in place. */
 static gboolean
-is_entry (const struct dirent *entry)
+shows_through (const Walk *walk, guint index)
 {
-  return !g_str_equal (entry->d_name, ".") && !g_str_equal (entry->d_name, "..");
+  const InfLeaseDir *dir = walk->dir;
+  const guint8 *is_mounted
+      = dir->is_mounted ? g_bytes_get_region (dir->is_mounted, 1, index, 1) : NULL;
+
+  if (!is_mounted || !*is_mounted)
+    return FALSE;
+  g_autofree char *place
+      = inf_job_path_to_absolute (dir->working_dir, inf_tree_get (dir->files->files, index)->path);
+  while (*place && !g_hash_table_contains (walk->covers, place))
+    *strrchr (place, '/') = '\0';
+  return !*place;
+}
+
+/* Returns whether a directory that has been read has mounted inputs left. */
+static gboolean
+holds_mounted (const Walk *walk, const char *path)
+{
+  const InfTree *inputs = walk->dir->files->files;
+  g_autofree char *prefix = g_strconcat (path, "/", NULL);
+
+  for (guint i = inf_tree_search (inputs, prefix);
+       i < inputs->len && g_str_has_prefix (inf_tree_get (inputs, i)->path, prefix); i++)
+    if (shows_through (walk, i))
+      return TRUE;
+  return FALSE;
+}
+
+/* An overlay marks a directory that has replaced one of its layers in this way. */
+static gboolean
+is_opaque (int dir_fd)
+{
+  char value;
+
+  return fgetxattr (dir_fd, "user.overlay.opaque", &value, 1) == 1 && value == 'y';
+}
+
+/* @place: (transfer full): is only kept if it has inputs, so that a job cannot exhaust the memory
+ */
+static void
+note_cover (Walk *walk, char *place)
+{
+  const InfTree *inputs = walk->dir->files->files;
+  g_autofree char *path = inf_job_path_from_absolute (walk->dir->working_dir, place);
+  guint next = inf_tree_search (inputs, path);
+
+  if (inf_path_get_below (walk->dir->working_dir, place)
+      || (next < inputs->len && g_str_has_prefix (inf_tree_get (inputs, next)->path, path)))
+    g_hash_table_add (walk->covers, place);
+  else
+    g_free (place);
+}
+
+/* Returns whether the job sees @entry of the directory @place. The only device that can be there
+ * is a whiteout, which stands for a removed entry of a layer. */
+static gboolean
+note_entry (Walk *walk, const char *place, const struct dirent *entry)
+{
+  if (g_str_equal (entry->d_name, ".") || g_str_equal (entry->d_name, "..")
+      || (!*place && g_str_has_prefix (entry->d_name, PUT_PREFIX)))
+    return FALSE;
+  if (entry->d_type != DT_DIR)
+    note_cover (walk, g_strconcat (place, "/", entry->d_name, NULL));
+  return entry->d_type != DT_CHR;
 }
 
 /* @place is the directory's path in the sandbox, or "" for the job folder itself. */
@@ -745,13 +766,16 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GEr
       inf_file_list_add_missing (walk->files, *path ? path : ".", INF_MISSING_UNREADABLE);
       return TRUE;
     }
+  if (*place && is_opaque (fd))
+    note_cover (walk, g_strdup (place));
   while (collected && (entry = readdir (stream)))
-    if (is_entry (entry))
+    if (note_entry (walk, place, entry))
       {
         is_empty = FALSE;
         collected = collect_entry (walk, dirfd (stream), entry->d_name, place, error);
       }
   closedir (stream);
+  is_empty = is_empty && !holds_mounted (walk, path);
   const InfTreeEntry self = { .path = path,
                               .kind = INF_ENTRY_DIRECTORY,
                               .mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim) };
@@ -770,11 +794,12 @@ list_removed (Walk *walk)
 {
   const InfFileList *inputs = walk->dir->files;
 
-  for (guint i = 0; inputs && !walk->is_incomplete && i < inputs->files->len; i++)
+  for (guint i = 0; !walk->is_incomplete && i < inputs->files->len; i++)
     {
       const InfTreeEntry *file = inputs->files->pdata[i];
 
-      if (!g_hash_table_contains (walk->found, file) && is_selected (walk, file->path))
+      if (!g_hash_table_contains (walk->found, file) && !shows_through (walk, i)
+          && is_selected (walk, file->path))
         g_ptr_array_add (walk->files->removed, g_strdup (file->path));
     }
 }
@@ -795,8 +820,9 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
                        InfLeaseOutputs *outputs, GError **error)
 {
   g_autoptr (GHashTable) found = g_hash_table_new (NULL, NULL);
+  g_autoptr (GHashTable) covers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (InfLeaseDir) loaded = dir->is_restored ? load_inputs (dir, error) : NULL;
-  Walk walk = { dir->is_restored ? loaded : dir, store, pins, copy, outputs->files, found, FALSE };
+  Walk walk = { dir->is_restored ? loaded : dir, store, pins, copy, outputs->files, found, covers };
 
   if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
     return FALSE;
@@ -819,10 +845,13 @@ inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error)
 {
   g_autoptr (InfFileList) files = inf_file_list_new ();
   g_autoptr (GHashTable) found = g_hash_table_new (NULL, NULL);
+  g_autoptr (GHashTable) covers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (InfLeaseDir) loaded = dir->is_restored ? load_inputs (dir, error) : NULL;
-  Walk walk = {
-    .dir = dir->is_restored ? loaded : dir, .files = files, .found = found, .patterns = patterns
-  };
+  Walk walk = { .dir = dir->is_restored ? loaded : dir,
+                .files = files,
+                .found = found,
+                .covers = covers,
+                .patterns = patterns };
 
   if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
     return NULL;
@@ -840,22 +869,24 @@ inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error)
   return g_steal_pointer (&files);
 }
 
-/* Opens a file of a running job for reading, without following any link. Returns -1 and sets errno
- * on failure. */
-int
-inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path)
+static int
+open_place (int top_fd, const char *place)
 {
   const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK,
                                 .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS };
-  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
-  int top_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
 
-  if (top_fd < 0)
-    return -1;
-  int fd = (int)syscall (SYS_openat2, top_fd, place, &how, sizeof how), code = errno;
-  close (top_fd);
-  errno = code;
-  return fd;
+  return (int)syscall (SYS_openat2, top_fd, place, &how, sizeof how);
+}
+
+/* Opens a file from inf_lease_dir_list() for reading, without following any link. Returns -1 and
+ * sets errno on failure. */
+int
+inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path)
+{
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
+  inf_autofd int top_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+
+  return top_fd < 0 ? -1 : open_place (top_fd, place);
 }
 
 /* Fills the new file @fd, and marks it as no output. Sets errno on failure. */
@@ -881,6 +912,7 @@ write_put_file (InfLeaseDir *dir, int fd, const char *job_path, GBytes *data, mo
 /**
  * inf_lease_dir_put:
  * @dir: the job may be running in it
+ * @folder_fd: the job folder as the job sees it; an overlay must be written through its mount
  * @job_path: a safe path in a directory that exists
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED
  *
@@ -888,19 +920,19 @@ write_put_file (InfLeaseDir *dir, int fd, const char *job_path, GBytes *data, mo
  * checkpoint file only if the job changes or renames it. Blocks.
  */
 gboolean
-inf_lease_dir_put (InfLeaseDir *dir, const char *job_path, GBytes *data, GError **error)
+inf_lease_dir_put (InfLeaseDir *dir, int folder_fd, const char *job_path, GBytes *data,
+                   GError **error)
 {
   g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
   g_autofree char *parent = g_path_get_dirname (place), *name = g_path_get_basename (place);
-  g_autofree char *parent_path = inf_job_path_from_absolute (dir->working_dir, parent);
   g_autofree char *canonical = inf_job_path_from_absolute (dir->working_dir, place);
   g_autofree char *put_dir = g_build_filename (dir->path, "put", NULL);
-  g_autofree char *temporary = g_build_filename (put_dir, "XXXXXX", NULL);
+  g_autofree char *temporary = g_strdup_printf ("/proc/self/fd/%d/" PUT_PREFIX "XXXXXX", folder_fd);
   struct stat parent_info, old;
 
   if (!is_shared (dir, parent))
     return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not in the job's folder", parent);
-  inf_autofd int parent_fd = inf_lease_dir_open_file (dir, parent_path);
+  inf_autofd int parent_fd = open_place (folder_fd, parent);
   if (parent_fd < 0 && errno == ELOOP)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "'%s' leads through a symbolic link; use its real path", parent);
@@ -914,7 +946,6 @@ inf_lease_dir_put (InfLeaseDir *dir, const char *job_path, GBytes *data, GError 
     return inf_error_set (error, INF_ERROR_TOO_LARGE, "a job can receive at most %d files",
                           MAX_PUTS);
 
-  /* The job cannot reach the file until it is complete. */
   g_mkdir (put_dir, 0700);
   inf_autofd int fd = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0600);
   mode_t mode = exists && S_ISREG (old.st_mode) ? old.st_mode & 0777 : 0644;

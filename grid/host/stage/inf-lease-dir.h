@@ -3,6 +3,7 @@
 #include "discovery/files/inf-store-pins.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/lease/inf-lease-prepare.h"
+#include "grid/software/inf-cached-inputs.h"
 
 #include <gio/gio.h>
 
@@ -17,12 +18,15 @@ const char *inf_lease_dir_get_path (const InfLeaseDir *dir);
 const char *inf_lease_dir_get_job_path (const InfLeaseDir *dir);
 const char *inf_lease_dir_get_program_path (const InfLeaseDir *dir);
 
+GHashTable *inf_lease_dir_plan (InfLeaseDir *dir, const InfLeasePrepare *prepare,
+                                InfFileList *files, GError **error);
 gboolean inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare,
-                             InfCopy *copy, GError **error);
+                             InfCachedInputs *inputs, InfCopy *copy, GError **error);
 gboolean inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins,
                                 InfCopy *copy, InfLeaseOutputs *outputs, GError **error);
 InfFileList *inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error);
 int inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path);
-gboolean inf_lease_dir_put (InfLeaseDir *dir, const char *job_path, GBytes *data, GError **error);
+gboolean inf_lease_dir_put (InfLeaseDir *dir, int folder_fd, const char *job_path, GBytes *data,
+                            GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseDir, inf_lease_dir_free)

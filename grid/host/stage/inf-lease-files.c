@@ -2,7 +2,6 @@
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-chunk-list.h"
-#include "grid/host/run/inf-disk-usage.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/lease/inf-tree-download.h"
 
@@ -17,11 +16,6 @@
 /* A decoded manifest and its cache entry need about this multiple of its encoded size. */
 #define MANIFEST_MEMORY_FACTOR 4
 #define MIN_MEMORY_BYTES (64 * 1024 * 1024)
-/* A large file must be copied into the job folder if it is cached, and is otherwise moved. Such
- * files are cached if they total at most this size, or if the download was far slower than a disk.
- */
-#define MAX_COPIED_BYTES (64 * 1024 * 1024)
-#define SLOW_BYTES_PER_US 50
 
 /* While a step runs, only its thread uses these fields. */
 typedef struct
@@ -33,10 +27,9 @@ typedef struct
   InfFileList *list;
   InfTree *packable;
   InfStorePins *pins; /* the inputs that are cached or arrive in packs */
-  GArray *objects;    /* InfObject of each input, the large ones last */
-  guint n_small;
-  guint64 large_bytes; /* the large inputs that are not cached */
-  gint64 planned_us;
+  GHashTable *needed; /* a set of InfObject: the inputs that must be put into the store */
+  GArray *kept;       /* InfObject of those to cache there */
+  guint64 disk_bytes; /* the space for the inputs that no layer has */
 } Plan;
 
 struct _InfLeaseFiles
@@ -49,8 +42,9 @@ struct _InfLeaseFiles
   InfLeasePrepare *prepare;
   GBytes *request; /* @prepare as it arrived, or NULL */
   InfLeaseDir *dir;
-  guint64 disk_bytes;        /* current or expected disk usage */
-  InfTreeDownload *download; /* after staging, it holds packs for the job's other hosts */
+  _Atomic guint64 disk_bytes; /* current or expected disk usage */
+  InfTreeDownload *download;  /* after staging, it holds packs for the job's other hosts */
+  InfCachedInputs *inputs;
   InfCachedSoftware *software;
   InfManifest *manifest;
   GCancellable *cancellable; /* cancelled when the lease stops */
@@ -60,7 +54,7 @@ struct _InfLeaseFiles
   /* These are set only during staging. */
   GTask *task;              /* keeps this object alive */
   InfSoftwareLimits limits; /* its service is a weak pointer */
-  InfLeaseFiles *leader;    /* the lease whose software this one is waiting for */
+  InfLeaseFiles *leader;    /* the lease whose files this one is waiting for */
   gboolean needs_software;
   Plan plan;
   guint64 reserved_bytes; /* for the largest pack */
@@ -102,7 +96,7 @@ static void
 inf_lease_files_class_init (InfLeaseFilesClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_files_finalize;
-  g_signal_new ("software-ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+  g_signal_new ("step-ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 0);
 }
 
@@ -138,7 +132,6 @@ inf_lease_files_open (InfLeaseFiles *self, InfLeasePrepare *prepare, GError **er
   inf_record_unref (self->prepare);
   self->prepare = inf_record_ref (prepare);
   self->request = inf_message_encode (&inf_lease_prepare_type, prepare);
-  self->disk_bytes = inf_lease_prepare_count_bytes (prepare);
   return TRUE;
 }
 
@@ -165,7 +158,7 @@ static void
 end_software (InfLeaseFiles *self)
 {
   self->needs_software = FALSE;
-  g_signal_emit_by_name (self, "software-ended");
+  g_signal_emit_by_name (self, "step-ended");
 }
 
 /* @error: (transfer full) (nullable) */
@@ -180,7 +173,8 @@ end_staging (InfLeaseFiles *self, GError *error)
   g_clear_weak_pointer (&self->limits.service);
   g_clear_pointer (&self->plan.list, inf_file_list_unref);
   g_clear_pointer (&self->plan.packable, g_ptr_array_unref);
-  g_clear_pointer (&self->plan.objects, g_array_unref);
+  g_clear_pointer (&self->plan.needed, g_hash_table_unref);
+  g_clear_pointer (&self->plan.kept, g_array_unref);
   g_clear_pointer (&self->plan.pins, inf_store_pins_free);
   inf_store_pins_free (inf_tree_download_steal_pins (self->download));
   if (error)
@@ -246,13 +240,13 @@ run (InfLeaseFiles *self, InfTreeDownloadStep step, GAsyncReadyCallback callback
   inf_tree_download_run_async (self->download, step, self->cancellable, callback, self);
 }
 
-/* Evicts cache entries until the inputs and a pack of @needed_bytes fit beside the cache. */
+/* Evicts cache entries until @needed_bytes fit beside the cache and the lease's reserved space. */
 static gboolean
 make_space (InfLeaseFiles *self, guint64 needed_bytes, GError **error)
 {
   InfFileCache *cache = self->context->file_cache;
   guint64 space_bytes = self->plan.space_bytes;
-  guint64 disk_bytes = self->limits.input_bytes + needed_bytes;
+  guint64 disk_bytes = self->disk_bytes + needed_bytes;
   guint64 used_bytes = inf_file_cache_get_used_bytes (cache);
 
   /* The size is 0 until the cache is loaded. */
@@ -277,17 +271,15 @@ fill (gpointer data, InfCopy *copy, GError **error)
 {
   InfLeaseFiles *self = data;
   const Plan *plan = &self->plan;
-  guint64 took_us = (guint64)(g_get_monotonic_time () - plan->planned_us);
-  gboolean keeps_large = plan->large_bytes <= MAX (MAX_COPIED_BYTES, took_us * SLOW_BYTES_PER_US)
-                         && self->limits.input_bytes <= plan->space_bytes;
-  guint n_kept = keeps_large ? plan->objects->len : plan->n_small;
 
-  if (n_kept > 0 && self->limits.input_bytes >= INF_PACK_MIN_INPUT_BYTES)
-    inf_file_cache_keep_inputs (self->context->file_cache, (const InfObject *)plan->objects->data,
-                                n_kept, &self->submitter, self->prepare->program_name,
-                                plan->space_bytes - MIN (get_pack_bytes (self), plan->space_bytes));
-  inf_copy_expect (copy, self->limits.input_bytes);
-  return inf_lease_dir_fill (self->dir, self->context->store, self->prepare, copy, error);
+  inf_file_cache_keep_worthwhile (
+      self->context->file_cache, plan->kept, &self->submitter, self->prepare->program_name,
+      plan->space_bytes - MIN (get_pack_bytes (self), plan->space_bytes));
+  /* From now on, the cache counts these files. */
+  if (inf_cached_inputs_fills_tree (self->inputs))
+    self->disk_bytes = 0;
+  return inf_lease_dir_fill (self->dir, self->context->store, self->prepare, self->inputs, copy,
+                             error);
 }
 
 static void
@@ -301,20 +293,75 @@ on_filled (GObject *source, GAsyncResult *result, gpointer user_data)
   end_staging (self, NULL);
 }
 
-/* Notes @object as an input. Returns whether the cache has it, and pins it if so. Only the
- * submitter's own inputs count: even a request for a proof would reveal those of others.
- * A disk fault changes no timestamp, and nothing after this would notice it, so hash the file. */
+/* Returns whether the cache has @object, and pins it in the store if so. Only the submitter's own
+ * inputs count: even a request for a proof would reveal those of others. */
 static gboolean
 find_input (InfLeaseFiles *self, const InfObject *object, InfCopy *copy)
 {
-  g_array_append_val (self->plan.objects, *object);
-  inf_copy_expect (copy, object->size_bytes);
-  return inf_file_cache_holds (self->context->file_cache, object, &self->submitter, self->plan.pins)
-         && inf_store_check (self->context->store, &object->id, copy, NULL);
+  InfStore *store = self->context->store;
+
+  if (inf_file_cache_holds (self->context->file_cache, object, &self->submitter, self->plan.pins))
+    return inf_store_is_untouched (store, &object->id)
+           || inf_store_check (store, &object->id, copy, NULL);
+  return self->inputs && inf_cached_inputs_recover (self->inputs, object, self->plan.pins, copy);
 }
 
 static void
-plan_small_inputs (InfLeaseFiles *self, InfCopy *copy)
+need_input (Plan *plan, const InfObject *object, gboolean is_kept)
+{
+  if (g_hash_table_add (plan->needed, (gpointer)object) && is_kept)
+    g_array_append_val (plan->kept, *object);
+}
+
+/* Returns: the space that the inputs need beyond what is reserved */
+static guint64
+get_unreserved_bytes (InfLeaseFiles *self)
+{
+  return self->plan.disk_bytes - MIN (self->disk_bytes, self->plan.disk_bytes);
+}
+
+/* Finds the layers of the job folder, and the inputs that they lack. */
+static gboolean
+open_inputs (InfLeaseFiles *self, InfCopy *copy, GError **error)
+{
+  const InfLeasePrepare *prepare = self->prepare;
+  Plan *plan = &self->plan;
+  g_autoptr (GHashTable) wanted = inf_lease_dir_plan (self->dir, prepare, plan->list, error);
+
+  if (!wanted)
+    return FALSE;
+  self->inputs
+      = inf_file_cache_open_inputs (self->context->file_cache, wanted, &self->submitter,
+                                    prepare->working_dir, self->limits.mounts_inputs, copy);
+  plan->disk_bytes = inf_cached_inputs_get_missing_bytes (self->inputs);
+  if (inf_object_is_known (&prepare->list))
+    g_array_append_val (plan->kept, prepare->list);
+  if (prepare->program_kind == INF_PROGRAM_BUILTIN)
+    need_input (plan, &prepare->program, TRUE);
+  const InfTree *missing = inf_cached_inputs_get_missing (self->inputs);
+  for (guint i = 0; i < missing->len; i++)
+    if (inf_tree_get (missing, i)->kind == INF_ENTRY_FILE)
+      need_input (plan, &inf_tree_get (missing, i)->object,
+                  !inf_cached_inputs_fills_tree (self->inputs));
+  return TRUE;
+}
+
+/* @space_bytes: what the disk limit leaves beside the reserved space of all leases */
+static gboolean
+check_input_space (InfLeaseFiles *self, guint64 space_bytes, GError **error)
+{
+  if (get_unreserved_bytes (self) <= space_bytes)
+    return TRUE;
+  g_autofree char *needed = g_format_size (self->plan.disk_bytes);
+  g_autofree char *space = g_format_size (self->disk_bytes + space_bytes);
+  return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                        "not enough disk space: the job's files and folders need %s, but "
+                        "the host's disk limit leaves %s; " DISK_ADVICE,
+                        needed, space);
+}
+
+static void
+plan_small_inputs (InfLeaseFiles *self)
 {
   InfStore *store = self->context->store;
   InfTree *tree = inf_pack_list_inputs (self->plan.list->files, &self->prepare->program);
@@ -322,17 +369,16 @@ plan_small_inputs (InfLeaseFiles *self, InfCopy *copy)
 
   self->plan.packable = tree;
   for (guint32 i = 0; i < tree->len; i++)
-    if (!find_input (self, &inf_tree_get (tree, i)->object, copy))
+    if (g_hash_table_contains (self->plan.needed, &inf_tree_get (tree, i)->object))
       g_array_append_val (missing, i);
-  self->plan.n_small = self->plan.objects->len;
   guint64 content_bytes = inf_pack_count_content (tree, missing);
   guint64 pack_bytes = inf_pack_get_largest_size (tree, missing);
   /* Packs must not make a job fail that fits without them. This node's own jobs need none. */
   gboolean uses_packs
       = content_bytes >= INF_PACK_MIN_INPUT_BYTES && pack_bytes <= self->plan.space_bytes / 2
         && !inf_peer_id_equal (&self->submitter, inf_keypair_get_peer_id (self->context->keypair))
-        && inf_store_has_space (store, 0, self->limits.input_bytes + 2 * content_bytes, NULL)
-        && make_space (self, pack_bytes, NULL);
+        && inf_store_has_space (store, 0, self->plan.disk_bytes + 2 * content_bytes, NULL)
+        && make_space (self, get_unreserved_bytes (self) + pack_bytes, NULL);
   for (guint i = 0; i < missing->len; i++)
     if (uses_packs)
       inf_store_pins_add (self->plan.pins, &inf_pack_get_entry (tree, missing, i)->object.id);
@@ -342,15 +388,6 @@ plan_small_inputs (InfLeaseFiles *self, InfCopy *copy)
     inf_tree_download_add_packs (self->download, INF_PACK_INPUTS, &(InfPackFiles){ tree, store },
                                  missing);
   self->plan.largest_pack_bytes = uses_packs ? pack_bytes : 0;
-}
-
-static void
-plan_large_input (InfLeaseFiles *self, const InfObject *object, InfCopy *copy)
-{
-  if (object->size_bytes < INF_CHUNKED_MIN_BYTES || find_input (self, object, copy))
-    return;
-  inf_tree_download_add (self->download, object);
-  self->plan.large_bytes += object->size_bytes;
 }
 
 /* Succeeds without a list if that must be downloaded first. */
@@ -377,34 +414,22 @@ plan_inputs (gpointer data, InfCopy *copy, GError **error)
   if (is_stored && inf_tree_count_bytes (files) > prepare->list_content_bytes)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "the job's files are larger than the submitter declared");
-  plan_small_inputs (self, copy);
-  if (inf_object_is_known (&prepare->program))
-    plan_large_input (self, &prepare->program, copy);
-  for (guint i = 0; i < files->len; i++)
-    if (inf_tree_get (files, i)->kind == INF_ENTRY_FILE)
-      plan_large_input (self, &inf_tree_get (files, i)->object, copy);
-  plan->planned_us = g_get_monotonic_time ();
+  if (!open_inputs (self, copy, error) || !check_input_space (self, plan->space_bytes, error))
+    return FALSE;
+  /* Cached files are pinned before any are evicted. */
+  const InfObject *object;
+  GHashTableIter iter;
+  g_hash_table_iter_init (&iter, plan->needed);
+  while (g_hash_table_iter_next (&iter, (gpointer *)&object, NULL))
+    if (find_input (self, object, copy))
+      g_hash_table_iter_remove (&iter);
+    else if (inf_object_is_chunked (object->size_bytes))
+      inf_tree_download_add (self->download, object);
+  if (!make_space (self, get_unreserved_bytes (self), error))
+    return FALSE;
+  if (g_hash_table_size (plan->needed) > 0)
+    plan_small_inputs (self);
   return TRUE;
-}
-
-/* Adds the space for directories and small files, which the declared size leaves out. */
-static gboolean
-reserve_overhead (InfLeaseFiles *self, GError **error)
-{
-  guint64 overhead_bytes = inf_disk_usage_predict_overhead (self->prepare);
-
-  if (overhead_bytes > get_space (self))
-    {
-      g_autofree char *needed = g_format_size (self->disk_bytes + overhead_bytes);
-      g_autofree char *space = g_format_size (self->disk_bytes + get_space (self));
-
-      return inf_error_set (error, INF_ERROR_TOO_LARGE,
-                            "not enough disk space: the job's files and folders need %s, but "
-                            "the host's disk limit leaves %s; " DISK_ADVICE,
-                            needed, space);
-    }
-  self->disk_bytes += overhead_bytes;
-  return inf_store_has_space (self->context->store, 0, overhead_bytes, error);
 }
 
 static void
@@ -423,10 +448,17 @@ on_inputs_planned (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_file_list_unref (self->prepare->files);
   self->prepare->files = g_steal_pointer (&self->plan.list);
   self->reserved_bytes = self->plan.largest_pack_bytes;
-  if (reserve_overhead (self, &error))
-    run (self, fill, on_filled);
-  else
-    end_staging (self, error);
+  /* Another lease may have taken the space while the thread ran. */
+  guint64 content_bytes = inf_tree_count_bytes (inf_cached_inputs_get_missing (self->inputs));
+  if (!check_input_space (self, get_space (self), &error)
+      || !inf_store_has_space (self->context->store, 0, self->plan.disk_bytes - content_bytes,
+                               &error))
+    {
+      end_staging (self, error);
+      return;
+    }
+  self->disk_bytes += get_unreserved_bytes (self);
+  run (self, fill, on_filled);
 }
 
 static gboolean
@@ -531,6 +563,22 @@ stop_waiting (InfLeaseFiles *self)
   run (self, open_software, on_software_opened);
 }
 
+static void
+on_leader_step_ended (InfLeaseFiles *leader, InfLeaseFiles *self)
+{
+  if (!inf_lease_files_is_leading (leader, &self->submitter, self->prepare))
+    stop_waiting (self);
+}
+
+/* Returns: the download of the first lease in the line that @self is waiting in */
+static InfTreeDownload *
+get_awaited_download (InfLeaseFiles *self)
+{
+  while (self->leader)
+    self = self->leader;
+  return self->download;
+}
+
 /* Returns: (transfer full) (element-type InfPeerId): starting with the host after this one */
 static GPtrArray *
 list_other_hosts (InfLeaseFiles *self)
@@ -551,7 +599,7 @@ list_other_hosts (InfLeaseFiles *self)
 
 /**
  * inf_lease_files_stage_async:
- * @leader: (nullable): a lease to wait for, so that no software is downloaded twice; see
+ * @leader: (nullable): a lease to wait for, so that no file is downloaded twice; see
  *   inf_lease_files_is_leading()
  * @cancellable: (nullable): takes effect between two steps
  *
@@ -569,16 +617,19 @@ inf_lease_files_stage_async (InfLeaseFiles *self, const InfSoftwareLimits *limit
   self->task = g_task_new (self, cancellable, callback, user_data);
   g_task_set_check_cancellable (self->task, FALSE);
   self->limits = *limits;
+  /* The cache may have mounted inputs already, so planning reserves their space. */
+  self->disk_bytes = limits->mounts_inputs ? 0 : limits->input_bytes;
   if (limits->service)
     g_object_add_weak_pointer (limits->service, (gpointer *)&self->limits.service);
   self->plan.pins = inf_store_pins_new (self->context->store);
-  self->plan.objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  self->plan.needed = g_hash_table_new (inf_object_hash, inf_object_equal);
+  self->plan.kept = g_array_new (FALSE, FALSE, sizeof (InfObject));
   self->began_us = g_get_monotonic_time ();
   self->needs_software = TRUE;
   self->download = inf_tree_download_new (self->context->files, self->context->store,
                                           &self->submitter, &swarm, self);
   if (g_set_object (&self->leader, leader))
-    g_signal_connect_swapped (leader, "software-ended", G_CALLBACK (stop_waiting), self);
+    g_signal_connect (leader, "step-ended", G_CALLBACK (on_leader_step_ended), self);
   else
     run (self, open_software, on_software_opened);
 }
@@ -597,7 +648,7 @@ inf_lease_files_note_progress (InfLeaseFiles *self)
 
   if (!self->task)
     return;
-  gboolean is_local = inf_tree_download_get_progress ((self->leader ?: self)->download, &progress);
+  gboolean is_local = inf_tree_download_get_progress (get_awaited_download (self), &progress);
   /* The submitter may need a long time to pack software, so only the total wait limits that. */
   if (self->needs_software || is_local || progress.got_bytes != self->noted_bytes)
     note_present (self, progress.got_bytes);
@@ -620,7 +671,7 @@ inf_lease_files_release_packs (InfLeaseFiles *self)
     g_clear_object (&self->download);
 }
 
-/* Lets the cache evict the software. No process of the lease may be left. */
+/* Lets the cache evict the software and the inputs. No process of the lease may be left. */
 void
 inf_lease_files_release_software (InfLeaseFiles *self)
 {
@@ -631,6 +682,7 @@ inf_lease_files_release_software (InfLeaseFiles *self)
       return;
     }
   g_clear_object (&self->download);
+  g_clear_pointer (&self->inputs, inf_cached_inputs_free);
   g_clear_pointer (&self->software, inf_cached_software_free);
   g_clear_pointer (&self->manifest, inf_manifest_unref);
 }
@@ -664,15 +716,33 @@ inf_lease_files_is_staged (InfLeaseFiles *self)
   return self->is_staged;
 }
 
-/* Returns: whether @self is getting this software from @submitter, and is not waiting for another
- *   lease itself */
+/* Returns: whether @self is updating the tree of the project that @prepare needs, or will. Or else
+ *   whether it is getting the same software, and is not waiting for another lease itself */
 gboolean
 inf_lease_files_is_leading (InfLeaseFiles *self, const InfPeerId *submitter,
-                            const InfObject *manifest)
+                            const InfLeasePrepare *prepare)
 {
-  return self->needs_software && !self->leader && inf_object_is_known (manifest)
-         && inf_peer_id_equal (&self->submitter, submitter)
-         && inf_object_equal (&self->prepare->manifest, manifest);
+  if (!self->task || !inf_peer_id_equal (&self->submitter, submitter))
+    return FALSE;
+  if (self->limits.mounts_inputs && prepare->mounts_inputs
+      && g_str_equal (self->prepare->working_dir, prepare->working_dir))
+    return TRUE;
+  return self->needs_software && !self->leader && inf_object_is_known (&prepare->manifest)
+         && inf_object_equal (&self->prepare->manifest, &prepare->manifest);
+}
+
+gboolean
+inf_lease_files_began_after (InfLeaseFiles *self, InfLeaseFiles *other)
+{
+  return self->began_us > other->began_us;
+}
+
+/* Returns: (transfer full): the layers of a staged job folder; see inf_cached_inputs_dup_layers()
+ */
+char **
+inf_lease_files_dup_layers (InfLeaseFiles *self)
+{
+  return inf_cached_inputs_dup_layers (self->inputs);
 }
 
 /* Returns: (transfer none) (nullable): the job's software environment, if it has one */
@@ -690,7 +760,7 @@ inf_lease_files_get_progress (InfLeaseFiles *self)
   InfFetchProgress fetch = { 0 };
 
   if (self->task)
-    inf_tree_download_get_progress ((self->leader ?: self)->download, &fetch);
+    inf_tree_download_get_progress (get_awaited_download (self), &fetch);
   return (InfLeaseProgress){ fetch.got_bytes, fetch.size_bytes, fetch.rate };
 }
 

@@ -15,12 +15,13 @@ G_DECLARE_FINAL_TYPE (InfLeaseFiles, inf_lease_files, INF, LEASE_FILES, GObject)
  * input files, and removes the directory when it is finalized, unless that is kept.
  *
  * Signals:
- * `software-ended`: getting the software has succeeded or failed
+ * `step-ended`: getting the software, or all of staging, has succeeded or failed
  */
 
 /**
  * InfSoftwareLimits:
- * @can_overlay: whether sandboxes can use overlayfs
+ * @can_overlay: whether sandboxes can use overlayfs for software
+ * @mounts_inputs: whether the job folder is an overlay on cached inputs
  * @service: (nullable): the argument of @get_space_bytes, which is not called once it is gone
  * @get_space_bytes: returns the disk space that the owner's limit leaves for the whole cache, after
  *   the files and packs of all leases; %G_MAXUINT64 if there is no limit. Called in the main thread
@@ -30,6 +31,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseFiles, inf_lease_files, INF, LEASE_FILES, GObject)
 typedef struct
 {
   gboolean can_overlay;
+  gboolean mounts_inputs;
   GObject *service;
   guint64 (*get_space_bytes) (GObject *service);
   guint64 input_bytes;
@@ -55,7 +57,9 @@ GBytes *inf_lease_files_get_request (InfLeaseFiles *files);
 InfLeaseDir *inf_lease_files_get_dir (InfLeaseFiles *files);
 gboolean inf_lease_files_is_staged (InfLeaseFiles *files);
 gboolean inf_lease_files_is_leading (InfLeaseFiles *files, const InfPeerId *submitter,
-                                     const InfObject *manifest);
+                                     const InfLeasePrepare *prepare);
+gboolean inf_lease_files_began_after (InfLeaseFiles *files, InfLeaseFiles *other);
+char **inf_lease_files_dup_layers (InfLeaseFiles *files);
 InfCachedSoftware *inf_lease_files_get_software (InfLeaseFiles *files, InfManifest **ret_manifest);
 InfLeaseProgress inf_lease_files_get_progress (InfLeaseFiles *files);
 gint64 inf_lease_files_get_staging_us (InfLeaseFiles *files);

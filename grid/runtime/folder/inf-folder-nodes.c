@@ -2,6 +2,8 @@
 
 #include <limits.h>
 #include <linux/fuse.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
 
 /* A node in this file is a FUSE node: a file that the client's kernel knows by an id. That
  * kernel can know more files than the server may hold descriptors. A node therefore stores only
@@ -21,7 +23,7 @@
 #define COARSE_TICK_US (3 * G_USEC_PER_SEC)
 
 /* Identifies a file. The type and birth time are included because file systems reuse inode
- * numbers. */
+ * numbers. In an overlay, the birth time of an input changes with the first write, so it is 0. */
 typedef struct
 {
   guint64 inode;
@@ -45,6 +47,7 @@ typedef struct
 struct _InfFolderNodes
 {
   int root_fd;
+  gboolean is_overlay;
   InfFolderHandles *handles;
   guint max_nodes;
   guint64 last_id;
@@ -54,9 +57,10 @@ struct _InfFolderNodes
 };
 
 static Identity
-identity_of (const struct statx *info)
+identity_of (InfFolderNodes *self, const struct statx *info)
 {
-  return (Identity){ info->stx_ino, info->stx_mode & S_IFMT, info->stx_btime.tv_nsec };
+  return (Identity){ info->stx_ino, info->stx_mode & S_IFMT,
+                     self->is_overlay ? 0 : info->stx_btime.tv_nsec };
 }
 
 static gboolean
@@ -89,8 +93,10 @@ InfFolderNodes *
 inf_folder_nodes_new (int root_fd, InfFolderHandles *handles, guint max_nodes)
 {
   InfFolderNodes *self = g_new0 (InfFolderNodes, 1);
+  struct statfs system;
 
   self->root_fd = root_fd;
+  self->is_overlay = fstatfs (root_fd, &system) == 0 && system.f_type == OVERLAYFS_SUPER_MAGIC;
   self->handles = handles;
   self->max_nodes = max_nodes;
   self->last_id = FUSE_ROOT_ID;
@@ -111,7 +117,7 @@ inf_folder_nodes_free (InfFolderNodes *nodes)
 static Node *
 find_node (InfFolderNodes *self, const struct statx *info)
 {
-  Identity identity = identity_of (info);
+  Identity identity = identity_of (self, info);
 
   return g_hash_table_lookup (self->by_identity, &identity);
 }
@@ -170,7 +176,9 @@ inf_folder_nodes_add (InfFolderNodes *nodes, guint64 parent_id, const char *name
           && g_hash_table_foreach_remove (nodes->by_id, drop_if_unused, nodes) == 0)
         return 0;
       node = g_new (Node, 1);
-      *node = (Node){ .id = ++nodes->last_id, .identity = identity_of (info), .pin_fd = -EBADF };
+      *node = (Node){ .id = ++nodes->last_id,
+                      .identity = identity_of (nodes, info),
+                      .pin_fd = -EBADF };
       g_hash_table_insert (nodes->by_id, &node->id, node);
       g_hash_table_insert (nodes->by_identity, &node->identity, node);
     }

@@ -49,6 +49,8 @@ static const InfRecordType variable_type
 
 static const InfField config_fields[] = {
   { "job-dir", INF_FILENAME (InfSandboxConfig, job_dir), .is_valid = g_path_is_absolute },
+  { "input-layers", INF_FILENAMES (InfSandboxConfig, input_layers),
+    .is_valid = g_path_is_absolute },
   { "index", INF_UINT32 (InfSandboxConfig, own_index), .min = INF_SANDBOX_SUBMITTER_INDEX,
     .max = INF_SANDBOX_MAX_INDEX },
   { "participants", INF_LIST (InfSandboxConfig, hosts, host_type), .min = 1,

@@ -59,6 +59,7 @@ typedef struct
 typedef struct _InfSandboxConfig
 {
   char *job_dir;
+  char **input_layers; /* if there are any, @job_dir is an overlay on them; the highest first */
   guint own_index;
   GPtrArray *hosts; /* of InfSandboxHost: the job's sandboxes, starting with this one */
   GPtrArray *binds; /* of InfSandboxBind */

@@ -86,7 +86,8 @@ extern const InfRecordType inf_sandbox_reply_type, inf_sandbox_failure_type, inf
 /* The messages that each side accepts after the configuration, for inf_socket_message_receive(). */
 extern const InfRecordType *const inf_sandbox_request_types[], *const inf_sandbox_event_types[];
 
-/* A message without fields that carries one descriptor. */
+/* A message without fields that carries one descriptor. Before "ready", the sandbox sends the
+ * overlay of its job directory in this way. */
 extern const InfRecordType inf_sandbox_descriptor_type;
 
 gboolean inf_sandbox_send_descriptor (int socket_fd, int fd);

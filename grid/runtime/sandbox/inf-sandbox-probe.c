@@ -4,6 +4,7 @@
 #include "common/inf-namespaces-remedy.h"
 #include "common/inf-paths.h"
 #include "common/inf-portable.h"
+#include "common/inf-tree.h"
 #include "grid/runtime/sandbox/inf-sandbox-probe-private.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
 
@@ -177,6 +178,7 @@ probe_helper (InfSandboxReport *report, const char *layer_dir)
   g_autofree char *cgroups = NULL;
   g_autofree char *folder = NULL;
   g_autofree char *overlay = NULL;
+  g_autofree char *inputs = NULL;
   g_autofree char *guard = NULL;
   g_autofree char *remedy = inf_namespaces_remedy ();
   const char *printed = output ? output : "";
@@ -201,10 +203,13 @@ probe_helper (InfSandboxReport *report, const char *layer_dir)
   add_finding (report, "kernel-tls", has_tls, FALSE,
                has_tls ? "the tls module" : "the tls module is not loaded", PURPOSE_TLS,
                "sudo modprobe tls");
-  /* This is not a capability to show, because jobs run equally well without it. */
+  /* These are not capabilities to show, because all jobs run without them. */
   report->can_overlay = inf_sandbox_probe_parse_line (printed, "overlay", &overlay);
   if (has_namespaces && !report->can_overlay)
     g_message ("software environments will use more disk space: %s", overlay);
+  report->can_mount_inputs = inf_sandbox_probe_parse_line (printed, "input-overlay", &inputs);
+  if (has_namespaces && !report->can_mount_inputs)
+    g_message ("each job will get a copy of its input files: %s", inputs);
   return has_namespaces && has_network;
 }
 
@@ -319,6 +324,6 @@ inf_sandbox_probe (const char *state_dir)
     g_chmod (layer_dir, 0755);
   probe_bubblewrap (report, probe_helper (report, layer_dir));
   if (has_layer_dir)
-    g_rmdir (layer_dir);
+    inf_tree_remove (layer_dir, NULL);
   return report;
 }

@@ -31,6 +31,7 @@ typedef struct
  * @can_sandbox: whether this machine can run untrusted jobs
  * @can_share_folder: whether it can mount another host's /job
  * @can_overlay: whether it can lay a software environment over its /usr
+ * @can_mount_inputs: whether a job's folder can be an overlay on cached inputs
  * @can_guard_sockets: whether it can give jobs direct sockets
  * @open_mpi_version: for example "4.1.4", or "" if not installed; see inf_open_mpi_probe()
  */
@@ -40,6 +41,7 @@ typedef struct
   gboolean can_sandbox;
   gboolean can_share_folder;
   gboolean can_overlay;
+  gboolean can_mount_inputs;
   gboolean can_guard_sockets;
   char *open_mpi_version;
 } InfSandboxReport;

@@ -38,6 +38,7 @@ struct _InfSandbox
   GMainContext *context;
   GSubprocess *supervisor;
   int control_fd;
+  int overlay_fd;
   GSource *reading;
   GSource *writing;
   GSource *timer;      /* start timeout, later the stop timeout */
@@ -100,6 +101,7 @@ inf_sandbox_dispose (GObject *object)
   clear_source (&self->cancelling);
   /* Closing the control socket ends the infinity-sandbox process and all its descendants. */
   inf_fd_clear (&self->control_fd);
+  inf_fd_clear (&self->overlay_fd);
   if (self->connect_destroy)
     g_clear_pointer (&self->connect_data, self->connect_destroy);
   self->connect_destroy = NULL;
@@ -138,6 +140,7 @@ inf_sandbox_class_init (InfSandboxClass *klass)
 static void
 inf_sandbox_init (InfSandbox *self)
 {
+  self->overlay_fd = -1;
   self->control_fd = -1;
   self->requests = inf_sandbox_requests_new ();
   self->terminating = g_ptr_array_new_with_free_func (g_object_unref);
@@ -175,6 +178,13 @@ gboolean
 inf_sandbox_is_over_limit (InfSandbox *self)
 {
   return self->is_over_limit;
+}
+
+/* Returns: (transfer none): the overlay of the job directory while one is mounted, otherwise -1 */
+int
+inf_sandbox_get_overlay_fd (InfSandbox *self)
+{
+  return self->overlay_fd;
 }
 
 /**
@@ -324,6 +334,11 @@ handle_message (InfSandbox *self, InfSocketMessage *message)
     return inf_sandbox_requests_complete (self->requests, message);
   if (message->type == &inf_sandbox_ready_type)
     handle_ready (self, message);
+  else if (message->type == &inf_sandbox_descriptor_type)
+    {
+      inf_fd_clear (&self->overlay_fd);
+      self->overlay_fd = inf_socket_message_steal_fd (message);
+    }
   else if (message->type == &inf_sandbox_terminated_type)
     complete_terminating (self);
   else if (message->type == &inf_sandbox_failure_type)
@@ -392,6 +407,7 @@ finish_ended (InfSandbox *self)
   g_autoptr (GError) error = new_ended_error (self);
   /* Set the state first, because the callbacks may stop the sandbox. */
   self->state = STATE_ENDED;
+  inf_fd_clear (&self->overlay_fd);
   if (start)
     g_task_return_error (start, g_error_copy (error));
   inf_sandbox_requests_fail_all (self->requests, error);

@@ -47,6 +47,7 @@ InfSandbox *inf_sandbox_new (InfSandboxConfig *config);
 guint inf_sandbox_get_index (InfSandbox *sandbox);
 gboolean inf_sandbox_is_running (InfSandbox *sandbox);
 gboolean inf_sandbox_is_over_limit (InfSandbox *sandbox);
+int inf_sandbox_get_overlay_fd (InfSandbox *self);
 gint64 inf_sandbox_get_pid (InfSandbox *sandbox);
 const char *const *inf_sandbox_get_discarded (InfSandbox *sandbox);
 InfResourceUse inf_sandbox_get_resource_use (InfSandbox *sandbox);

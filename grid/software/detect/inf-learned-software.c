@@ -161,7 +161,7 @@ add_items (Search *search, char **items, guint n_items, GError **error)
       g_autofree char *path = NULL;
       InfMissing missing;
 
-      if (!inf_missing_from_text (items[i], &missing))
+      if (!inf_missing_from_text (items[i], &missing) || missing.kind == INF_MISSING_COPY)
         continue;
       g_autoptr (GPtrArray) paths = inf_script_scan_missing (
           search->spec, dpkg, inf_software_finder_get_provenance (search->finder), &missing, &path,

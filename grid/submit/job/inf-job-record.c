@@ -280,7 +280,8 @@ inf_job_add_not_found (InfJob *job, const char *const *items)
       g_autofree char *label = inf_missing_describe (&missing);
       g_autofree char *line = g_strconcat (NOT_FOUND_PREFIX, label, ".", NULL);
 
-      add_notice (job, line);
+      if (missing.kind != INF_MISSING_COPY)
+        add_notice (job, line);
     }
 }
 

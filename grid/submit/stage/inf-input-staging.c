@@ -143,6 +143,7 @@ stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *hos
   prepare.program = spec->object;
   prepare.program_mtime_unix_ns = self->staged->program_mtime_unix_ns;
   prepare.files = self->staged->files;
+  prepare.mounts_inputs = self->staged->mounts_inputs;
   prepare.list = self->staged->list;
   prepare.manifest = self->staged->manifest;
   prepare.memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);

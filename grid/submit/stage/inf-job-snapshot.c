@@ -63,6 +63,7 @@ static const InfField snapshot_fields[] = {
   { "task-paths", INF_STRV (InfJobSnapshot, task_paths) },
   { "sent-paths", INF_STRV (InfJobSnapshot, sent_paths), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
+  { "needs-copy", INF_BOOLEAN (InfJobSnapshot, needs_copy), .flags = INF_FIELD_OPTIONAL },
 };
 
 static const InfRecordType snapshot_type

@@ -24,6 +24,7 @@
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @taken_unix_us: when the first file was read
  * @has_earlier_outputs: whether @files has the outputs of the jobs that this one depends on
+ * @needs_copy: whether the program has failed to rename a folder of mounted inputs
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none
  * @software: (nullable): the environment. A decoded snapshot has it only after
  *   inf_job_snapshot_load_software(). Only its own and generated files are copied to the store
@@ -49,6 +50,7 @@ typedef struct
   gint64 taken_unix_us;
   char **warnings; /* about the outputs of earlier jobs, for the final notice */
   gboolean has_earlier_outputs;
+  gboolean needs_copy;
   InfObject manifest;
   InfSoftware *software;
   char **software_changes;

@@ -2,6 +2,7 @@
 
 #include "common/inf-portable.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/software/inf-cached-inputs.h"
 #include "grid/software/inf-pack.h"
 #include "grid/submit/job/inf-job-store.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
@@ -85,6 +86,9 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
       else
         inf_tree_add (files->files, left);
       inf_file_list_copy_parent_times (files, outputs, left->path);
+      /* Programs often rename a folder of checkpoint files, which an overlay would refuse. */
+      if (strchr (left->path, '/'))
+        hashing->staged->mounts_inputs = FALSE;
       /* Pin the checkpoint file in the store, because hosts may download only pinned files. */
       if (left->kind == INF_ENTRY_FILE)
         inf_store_pins_add (hashing->staged->pins, &left->object.id);
@@ -149,6 +153,8 @@ hash_all (Hashing *hashing, GError **error)
   staged->manifest = snapshot->manifest;
   staged->program_path = g_strdup (snapshot->program_path);
   staged->shared_paths = g_strdupv (snapshot->shared_paths);
+  staged->mounts_inputs
+      = !snapshot->needs_copy && inf_inputs_are_worth_mounting (snapshot->files->files);
   if (hashing->earlier && !apply_earlier_attempts (hashing, error))
     return FALSE;
   inf_tree_sort (staged->files->files);

@@ -16,6 +16,7 @@
  * @program_path: the job path of the first program, or "" if it is not in the job folder
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @manifest: the manifest of the job's software environment, or all zero
+ * @mounts_inputs: see #InfLeasePrepare
  */
 typedef struct
 {
@@ -27,6 +28,7 @@ typedef struct
   InfObject manifest;
   char *program_path;
   char **shared_paths;
+  gboolean mounts_inputs;
 } InfStagedFiles;
 
 void inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot,

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "grid/software/detect/inf-learned-software.h"
 #include "grid/software/detect/inf-script-scan.h"
+#include "grid/software/inf-cached-inputs.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-software.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -84,7 +85,7 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
       g_autofree char *path = NULL;
       InfMissing missing;
 
-      if (!inf_missing_from_text (*item, &missing))
+      if (!inf_missing_from_text (*item, &missing) || missing.kind == INF_MISSING_COPY)
         continue;
       g_autoptr (GPtrArray) paths = inf_script_scan_missing (
           query->spec, dpkg, query->context->provenance, &missing, &path, query->copy, error);
@@ -259,6 +260,34 @@ upgrade_software (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepai
   return software && replace_software (query, snapshot, software, repair, error);
 }
 
+/* Makes hosts copy the inputs of this job, if it can be retried, and of its program's later jobs.
+ */
+static gboolean
+require_copy (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *repair,
+              GError **error)
+{
+  static const char *const items[] = { INF_MISSING_COPY_ITEM, NULL };
+
+  repair->is_installed = TRUE;
+  if (query->no_retry_reason)
+    {
+      repair->advice
+          = g_strdup_printf ("an input folder cannot be renamed while it is mounted, and %s; "
+                             "submit the job again, and it will get a copy",
+                             query->no_retry_reason);
+      return inf_learned_software_add (
+          inf_software_finder_get_cache_dir (query->context->software_finder), query->spec, items,
+          error);
+    }
+  snapshot->needs_copy = TRUE;
+  repair->snapshot = inf_job_snapshot_encode (snapshot);
+  repair->pins = inf_store_pins_new (query->context->store);
+  inf_job_snapshot_pin (snapshot, repair->pins);
+  repair->added = g_strdupv ((char **)items);
+  repair->description = inf_missing_describe (&(InfMissing){ INF_MISSING_COPY });
+  return TRUE;
+}
+
 static gboolean
 repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
 {
@@ -271,6 +300,9 @@ repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
     return FALSE;
   if (snapshot->software && query->is_upgrade)
     return upgrade_software (query, snapshot, repair, error);
+  if (g_strv_contains ((const char *const *)query->missing, INF_MISSING_COPY_ITEM)
+      && !snapshot->needs_copy && inf_inputs_are_worth_mounting (snapshot->files->files))
+    return require_copy (query, snapshot, repair, error);
   if (snapshot->software && !search (query, snapshot->software->manifest, list, repair, error))
     return FALSE;
   if (list->len == 0)

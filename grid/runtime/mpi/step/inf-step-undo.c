@@ -185,6 +185,18 @@ spend (off_t size_bytes)
   return true;
 }
 
+/* Overlays lack O_TMPFILE before Linux 6.10. */
+static int
+open_unnamed (void)
+{
+  char name[] = ".infinity-XXXXXX";
+  int fd = open (".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+
+  if (fd < 0 && (fd = mkostemp (name, O_CLOEXEC)) >= 0)
+    unlink (name);
+  return fd;
+}
+
 static bool
 has_copy (const Entry *entry)
 {
@@ -217,7 +229,7 @@ save_content (Entry *entry, const struct stat *info)
     {
       entry->copy = copy = copy ? copy : &folder.copies[folder.next_copy++ % N_COPIES];
       if (copy->fd <= 0)
-        copy->fd = open (".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+        copy->fd = open_unnamed ();
       copy->entry = copy_content (fd, copy->fd, info->st_size) ? entry : NULL;
     }
   if (fd >= 0)

@@ -760,6 +760,9 @@ inf_sandbox_helper_run (const InfHelperSetup *setup)
       end_with_reason (&helper, error->message);
       return 1;
     }
+  if (setup->config->input_layers[0])
+    send_fd (&helper, &inf_sandbox_descriptor_type, NULL,
+             open (INF_STAGING_JOB, O_PATH | O_CLOEXEC));
   send_fd (&helper, &inf_sandbox_ready_type, NULL, helper.proxy_fd);
   serve (&helper);
   g_auto (GStrv) discarded

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "grid/runtime/folder/inf-folder-mount.h"
 #include "grid/runtime/sandbox/helper/inf-cgroup.h"
+#include "grid/runtime/sandbox/helper/inf-input-overlay.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
 #include "grid/runtime/sandbox/helper/inf-lease-uid.h"
 #include "grid/runtime/sandbox/helper/inf-namespaces.h"
@@ -15,9 +16,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <stdio.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -163,6 +166,27 @@ try_overlay (char **ret_found, GError **error)
          && inf_system_tree_overlay_usr (open (".", O_PATH), INF_STAGING_DIR, error);
 }
 
+/* Some file systems accept the mount, but lack the whiteouts and attributes that replacing a
+ * directory needs. */
+static gboolean
+try_input_overlay (char **ret_found, GError **error)
+{
+  gboolean drops_user = inf_lease_uid_is_needed ();
+  InfLeaseUid lease;
+
+  *ret_found = g_strdup ("writable overlay mounts");
+  if (drops_user ? !inf_lease_uid_take (&lease, error) : !inf_namespaces_enter (error))
+    return FALSE;
+  if (g_mkdir_with_parents ("inputs/a/b", 0700) != 0 || mkdir ("job", 0700) != 0
+      || (drops_user && chown ("job", lease.uid, lease.uid) != 0) || unshare (CLONE_NEWNS) != 0
+      || mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot prepare an overlay");
+  return inf_input_overlay_mount ("job", (char *[]){ "inputs", NULL }, error)
+         && (!drops_user || inf_lease_uid_drop (&lease, error))
+         && ((rmdir ("job/a/b") == 0 && mkdir ("job/a/b", 0700) == 0)
+             || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write to an overlay"));
+}
+
 static void
 run_step (const char *name, Step step)
 {
@@ -197,7 +221,10 @@ inf_self_test_run (const char *layer_dir)
   run_step ("cgroups", try_cgroup);
   run_step ("shared-folder", try_folder);
   if (chdir (layer_dir) == 0)
-    run_step ("overlay", try_overlay);
+    {
+      run_step ("overlay", try_overlay);
+      run_step ("input-overlay", try_input_overlay);
+    }
   else
     printf ("overlay\tno\tcannot use the software cache: %s\n", g_strerror (errno));
   return 0;

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-portable.h"
+#include "grid/runtime/sandbox/helper/inf-input-overlay.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
 #include "grid/runtime/sandbox/helper/inf-seccomp.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
@@ -17,7 +18,7 @@
 
 /* Collects the sandbox's files in the helper's own mount namespace:
  *
- *   /tmp/job         the job directory
+ *   /tmp/job         the job directory, or its overlay on the inputs
  *   /tmp/folder      infinity-folder, if /job is shared
  *   /tmp/helpers     the portable archive's bubblewrap and libraries, if any
  *   /tmp/shared      the mount point for the first host's job directory
@@ -273,6 +274,9 @@ inf_staging_mount (InfSandboxConfig *config, GError **error)
   g_array_set_clear_func (fds, close_source);
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stop mount propagation for '/'");
+  if (config->input_layers[0]
+      && !inf_input_overlay_mount (config->job_dir, config->input_layers, error))
+    return FALSE;
   if (!open_sources (&staging, error)
       || (portable && (portable_fd = open_source (portable, error)) < 0))
     return FALSE;

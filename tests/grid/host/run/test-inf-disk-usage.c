@@ -26,7 +26,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 static guint64
 measure (const char *path)
 {
-  return inf_disk_usage_measure (path, 0, NULL).size_bytes;
+  return inf_disk_usage_measure (path, 0, 0, NULL).size_bytes;
 }
 
 static void
@@ -105,7 +105,7 @@ test_hidden_space_is_noticed (Fixture *fixture, gconstpointer mode)
   g_assert_cmpint (g_input_stream_read (g_subprocess_get_stdout_pipe (hog), &byte, 1, NULL, NULL),
                    ==, 1);
   InfDiskUsage usage
-      = inf_disk_usage_measure (fixture->dir, atol (g_subprocess_get_identifier (hog)), NULL);
+      = inf_disk_usage_measure (fixture->dir, 0, atol (g_subprocess_get_identifier (hog)), NULL);
   g_subprocess_force_exit (hog);
   g_subprocess_wait (hog, NULL, NULL);
   if (usage.is_incomplete)

@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "grid/host/stage/inf-lease-dir.h"
 #include "grid/runtime/folder/inf-placeholder.h"
@@ -23,6 +24,21 @@ typedef struct
   InfLeaseOutputs outputs;
 } Fixture;
 
+static gboolean
+fill (Fixture *fixture, InfLeasePrepare *prepare, GError **error)
+{
+  g_autofree char *cache_dir = g_build_filename (fixture->top, "cache", NULL);
+  g_autoptr (InfFileCache) cache = inf_file_cache_new (cache_dir, fixture->store, NULL);
+
+  inf_tree_sort (prepare->files->files);
+  g_autoptr (GHashTable) wanted = inf_lease_dir_plan (fixture->dir, prepare, prepare->files, error);
+  if (!wanted)
+    return FALSE;
+  g_autoptr (InfCachedInputs) inputs
+      = inf_file_cache_open_inputs (cache, wanted, &(InfPeerId){ 0 }, "/job", FALSE, NULL);
+  return inf_lease_dir_fill (fixture->dir, fixture->store, prepare, inputs, NULL, error);
+}
+
 static void
 set_up (Fixture *fixture, gconstpointer data)
 {
@@ -38,7 +54,7 @@ set_up (Fixture *fixture, gconstpointer data)
   g_assert_no_error (error);
   inf_record_init (&inf_lease_outputs_type, &fixture->outputs);
   g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
-  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
+  g_assert_true (fill (fixture, prepare, NULL));
 }
 
 static void
@@ -302,12 +318,11 @@ test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer
   inf_file_list_add (prepare->files, "log", INF_ENTRY_FILE)->object = store_text (fixture, "begun");
   inf_file_list_add (prepare->files, "latest", INF_ENTRY_LINK)->target = g_strdup ("system");
   inf_file_list_add (prepare->files, "0/empty", INF_ENTRY_DIRECTORY);
-  inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, &error);
+  fill (fixture, prepare, &error);
   g_assert_no_error (error);
 
   /* The program is in the job directory and is executable. */
   script = in_job (fixture, "bin/solver");
-  g_assert_cmpstr (inf_lease_dir_get_program_path (fixture->dir), ==, script);
   g_assert_cmpint (stat (script, &info), ==, 0);
   g_assert_cmpint (info.st_mode & 0777, ==, 0755);
   g_autofree char *through_link = g_build_filename (link, "mesh", NULL);
@@ -331,7 +346,7 @@ test_an_edit_with_the_same_size_and_time_is_found (Fixture *fixture, gconstpoint
 
   input->object = store_text (fixture, text);
   input->mtime_unix_ns = 1000000000;
-  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
+  g_assert_true (fill (fixture, prepare, NULL));
   text[strlen (text) - 1] = 'y';
   write_in_job (fixture, "mesh", text);
   g_assert_true (inf_file_time_set (AT_FDCWD, path, input->mtime_unix_ns));
@@ -360,7 +375,7 @@ test_the_folder_mirrors_the_root (Fixture *fixture, gconstpointer data)
       = store_text (fixture, "1");
   inf_file_list_add (prepare->files, "mesh", INF_ENTRY_LINK)->target
       = g_strdup ("outside-workdir/data/x");
-  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
+  g_assert_true (fill (fixture, prepare, NULL));
   g_assert_true (g_file_get_contents (input, &text, NULL, NULL));
   g_assert_cmpstr (text, ==, "1");
   g_autofree char *mount_point = in_job (fixture, "lib/libx.so");
@@ -398,7 +413,7 @@ test_hostile_paths_are_refused (Fixture *fixture, gconstpointer data)
 
       init_with_home (prepare);
       inf_file_list_add (prepare->files, links[i], INF_ENTRY_LINK)->target = g_strdup (".");
-      g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
+      g_assert_false (fill (fixture, prepare, NULL));
     }
 }
 
@@ -411,9 +426,8 @@ test_missing_object_is_reported (Fixture *fixture, gconstpointer data)
   prepare->program_kind = INF_PROGRAM_OWN;
   fixture_set_text (&prepare->program_path, "prog");
   prepare->program.id.bytes[0] = 1;
-  g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, &error));
+  g_assert_false (fill (fixture, prepare, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
-  g_assert_null (inf_lease_dir_get_program_path (fixture->dir));
 }
 
 static gboolean
@@ -437,7 +451,7 @@ test_large_data_moves_and_programs_are_copied (Fixture *fixture, gconstpointer d
   InfTreeEntry *mesh = inf_file_list_add (prepare->files, "mesh", INF_ENTRY_FILE);
   mesh->object = store_text (fixture, text + 2);
   mesh->mode = 0644;
-  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
+  g_assert_true (fill (fixture, prepare, NULL));
   g_assert_true (is_stored (fixture, &prepare->program));
   g_assert_true (is_stored (fixture, &tool->object));
   g_assert_false (is_stored (fixture, &mesh->object));
@@ -447,8 +461,9 @@ static gboolean
 put (Fixture *fixture, const char *path)
 {
   g_autoptr (GBytes) data = g_bytes_new_static ("put", 3);
+  inf_autofd int fd = open (inf_lease_dir_get_job_path (fixture->dir), O_PATH);
 
-  return inf_lease_dir_put (fixture->dir, path, data, NULL);
+  return inf_lease_dir_put (fixture->dir, fd, path, data, NULL);
 }
 
 static void

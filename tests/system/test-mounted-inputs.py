@@ -1,0 +1,144 @@
+#!/usr/bin/python3
+"""Large inputs are mounted from a host's cache.
+
+usage: test-mounted-inputs.py BUILD_DIR [CASE…]"""
+
+import os
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
+from array_grid import await_value, expect, run_cases
+from dht_grid import STATE_DIR
+
+MIB = 1 << 20
+OPTIONS = "-q --no-software --host elm"
+RUN = f"infinity run {OPTIONS}"
+HOLD = "{ sleep 1h 1 || true; }"
+DESCRIBE = ("find . -mindepth 1 -printf '%p %y %T@ %l\\n' -type f -printf '%p %m %n\\n' -exec cksum {} + "
+            "| LC_ALL=C sort")
+
+
+def make_project(grid):
+    grid.type("mkdir -p data/deep old empty; head -c 17M /dev/urandom >data/ref; ln -s data/ref link; "
+              "echo same | tee a data/deep/x old/y >b; touch -r a b")
+    grid.script("describe", DESCRIBE)
+
+
+def expect_same_folder(grid):
+    expect(grid.type(f"{RUN} ./describe"), grid.type("./describe"))
+
+
+def find_cached(grid, name, action="-printf '%i\\n'"):
+    """By default, returns the inode numbers of the project's file in elm's trees."""
+    return grid.type(f"find {STATE_DIR}/software -path '*/tree{grid.folder}/{name}' {action}", "elm").split()
+
+
+def count_received(grid):
+    return sum(int(line.split()[1]) for line in grid.type("grep : /proc/net/dev | grep -v lo:", "elm").splitlines())
+
+
+def a_tree_follows_its_project(grid):
+    make_project(grid)
+    expect_same_folder(grid)
+    inode, = find_cached(grid, "data/ref")
+    before = count_received(grid)
+    grid.type("mv data/ref ref; ln -sf ref link; touch ref; rm -r old b; mkdir b; echo file >old; chmod 600 a")
+    expect_same_folder(grid)
+    expect(find_cached(grid, "ref"), [inode])
+    grid.type("cp ref twin")
+    expect_same_folder(grid)
+    assert count_received(grid) - before < MIB
+
+
+def changes_are_found(grid):
+    """Only changes are outputs, and they leave the cached tree alone."""
+    make_project(grid)
+    grid.type("seq 3 | gzip >n.gz")
+    grid.script("change", "set -e; stat -f -c %T .; gunzip n.gz; echo more >>a; : 1<>data/ref\n"
+                          "rm -r old data/deep/x; mkdir old; touch old/z")
+    expect(grid.type(f"{RUN} --input . --name first ./change"), "overlayfs\n")
+    expect(sorted(each["path"] for each in grid.query("results first-1")["outputs"]), ["a", "data/deep", "n", "old/z"])
+    expect_same_folder(grid)
+
+
+def removals_survive_a_restart_of_the_host(grid):
+    make_project(grid)
+    grid.script("step", "[ -e again ] && { find . -type f ! -name seen | sort | xargs >seen; exit; }\n"
+                        f"rm -r old b; mkdir old; touch again data/new; rm data/new; {HOLD}; exit 1")
+    grid.type(f"infinity submit {OPTIONS} --requeue ./step")
+    held = grid.await_held(1)
+    grid.type("infinity daemon stop")
+    grid.release(held)
+    await_value(lambda: grid.type(f"find {STATE_DIR}/leases -name stopped | wc -l", "elm"), "1\n")
+    grid.type("infinity daemon stop; infinity daemon start", "elm")
+    grid.type("infinity daemon start; infinity job wait step-1 || infinity job retry step-1; infinity job wait step-1")
+    expect(grid.read("seen"), "./a ./again ./data/deep/x ./data/ref ./describe ./step\n")
+
+
+def a_busy_tree_is_shared(grid):
+    """Both jobs fit into the disk limit only because their common input counts once."""
+    make_project(grid)
+    grid.type("infinity host set --disk 45M", "elm")
+    grid.script("wait", f"cat a; {HOLD}; cat a b old/y")
+    grid.type(f"infinity submit {OPTIONS} ./wait")
+    grid.await_held(1)
+    grid.type("rm -r old; echo new >b; echo put >a; infinity job put wait-1 a")
+    expect(grid.type("infinity job get wait-1 b"), "same\n")
+    expect_same_folder(grid)
+    grid.type("head -c 17M /dev/urandom >more")
+    expect_same_folder(grid)
+    inodes = find_cached(grid, "data/ref") + find_cached(grid, "more")
+    expect(len(inodes), 2)
+    grid.finish("wait-1")
+    expect(grid.type("infinity job log wait-1"), "same\nput\nsame\nsame\n")
+    expect_same_folder(grid)
+    expect(find_cached(grid, "data/ref") + find_cached(grid, "more"), inodes)
+    grid.type("infinity host set --disk 1G", "elm")
+
+
+def damage_is_repaired(grid):
+    make_project(grid)
+    expect_same_folder(grid)
+    tree, = find_cached(grid, "data", "-printf %h")
+    damage = (f"cd {tree}; touch -r data/ref extra; echo damaged 1<>data/ref; touch -r extra data/ref; "
+              "rm a; ln -sf b link")
+    grid.type(damage, "elm")
+    expect_same_folder(grid)
+    inode = find_cached(grid, "b")
+    grid.type(f"infinity daemon stop; {damage}; cd; infinity daemon start", "elm")
+    grid.await_agreement()
+    expect_same_folder(grid)
+    expect(find_cached(grid, "b"), inode)
+
+
+def outputs_are_not_sent_back(grid):
+    grid.script("describe", DESCRIBE)
+    grid.script("write", "head -c 17M /dev/urandom >out")
+    grid.type(f"{RUN} ./write")
+    await_value(lambda: grid.type(f"ls {STATE_DIR}/leases", "elm"), "")
+    before = count_received(grid)
+    expect_same_folder(grid)
+    assert count_received(grid) - before < MIB
+
+
+def renaming_a_folder_gets_a_copy(grid):
+    make_project(grid)
+    grid.script("rename", "perl -e 'rename \"old\", \"new\" or die $!'; cat new/y >>seen; true")
+    assert "copy of the inputs" in grid.type(f"{RUN} ./rename 2>&1")
+    expect(grid.read("seen"), "same\n")
+    expect(grid.type(f"rm -r new; {RUN} ./rename 2>&1 | grep -c retrying || true"), "0\n")
+
+
+def unlinked_files_count(grid):
+    make_project(grid)
+    grid.type("infinity host set --disk 45M", "elm")
+    grid.script("hog", "exec 3>hidden; rm hidden; head -c 50M /dev/zero >&3; sleep 1h")
+    assert "disk limit" in grid.type(f"! {RUN} ./hog 2>&1")
+
+
+if __name__ == "__main__":
+    os.environ.pop("INFINITY_MOUNT_INPUTS", None)
+    run_cases({"all": [a_tree_follows_its_project, changes_are_found, a_busy_tree_is_shared, outputs_are_not_sent_back,
+                       renaming_a_folder_gets_a_copy, damage_is_repaired, removals_survive_a_restart_of_the_host,
+                       unlinked_files_count]}, 2)
