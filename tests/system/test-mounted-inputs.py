@@ -1,13 +1,12 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Large inputs are mounted from a host's cache.
 
-usage: test-mounted-inputs.py BUILD_DIR [CASE…]"""
+usage: test-mounted-inputs.py BUILD-DIR [CASE…]"""
 
 import os
-import pathlib
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
+sys.dont_write_bytecode = True
 from array_grid import await_value, expect, run_cases
 from dht_grid import STATE_DIR
 

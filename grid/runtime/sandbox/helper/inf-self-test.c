@@ -181,7 +181,7 @@ try_input_overlay (char **ret_found, GError **error)
       || (drops_user && chown ("job", lease.uid, lease.uid) != 0) || unshare (CLONE_NEWNS) != 0
       || mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot prepare an overlay");
-  return inf_input_overlay_mount ("job", (char *[]){ "inputs", NULL }, error)
+  return inf_input_overlay_mount ("job", (char *[]){ (char *)"inputs", NULL }, error)
          && (!drops_user || inf_lease_uid_drop (&lease, error))
          && ((rmdir ("job/a/b") == 0 && mkdir ("job/a/b", 0700) == 0)
              || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write to an overlay"));
