@@ -48,17 +48,17 @@ test_printed_price_binds (void)
   grid_assert_prints (grid,
                       "infinity submit --name bound --host elm --slots all --retries 0 "
                       "--no-software /bin/true; infinity job show",
-                      "*Max. cost: * 3,600\n*");
+                      "*Max. cost: * 3,780\n*");
   set_price ("elm", 5);
   grid_set_hosting (grid, "elm", TRUE);
   grid_await_cause (grid, "bound-1", "above-max-cost", "needed", 18000 * CREDIT);
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  grid_await_cause (grid, "bound-1", "above-max-cost", "free", 3600 * CREDIT);
+  grid_await_cause (grid, "bound-1", "above-max-cost", "free", 3780 * CREDIT);
   grid_await_peer_state (grid, "oak", "elm", "alive");
   grid_assert_prints (grid, "await 'infinity job show bound-1 | grep -q \"job retry bound-1\"'",
                       "");
   grid_assert_prints (grid, "infinity job retry bound-1; infinity job show",
-                      "*Max. cost: * 18,000\n*");
+                      "*Max. cost: * 18,900\n*");
   g_assert_cmpint (grid_wait (grid, "oak", "bound-1"), ==, 0);
   set_price ("elm", 1);
 }
@@ -72,7 +72,7 @@ test_quote_covers_absent_host (void)
   grid_await_peer_state (grid, "oak", "elm", "left");
   g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "--retries", "0",
                                       "--no-software", "/bin/true", NULL);
-  g_assert_cmpint (get_number (job, "worst-case"), ==, 3600 * CREDIT);
+  g_assert_cmpint (get_number (job, "worst-case"), ==, 3780 * CREDIT);
   grid_must (grid, "elm", "daemon", "start", NULL);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
 }
@@ -86,7 +86,7 @@ test_retry_stays_affordable (void)
                                       "--no-software", "/bin/true", NULL);
   set_price ("elm", 3);
   grid_set_hosting (grid, "elm", TRUE);
-  grid_await_cause (grid, job, "above-max-cost", "free", 7200 * CREDIT);
+  grid_await_cause (grid, job, "above-max-cost", "free", 7290 * CREDIT);
   set_price ("elm", 2);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   set_price ("elm", 1);

@@ -42,7 +42,7 @@ def a_tree_follows_its_project(grid):
     expect_same_folder(grid)
     inode, = find_cached(grid, "data/ref")
     before = count_received(grid)
-    grid.type("mv data/ref ref; ln -sf ref link; touch ref; rm -r old b; mkdir b; echo file >old; chmod 600 a")
+    grid.type("mv data/ref ref; ln -sf ref link; touch ref; rm -r old b; mkdir b; echo file >old; chmod 755 a")
     expect_same_folder(grid)
     expect(find_cached(grid, "ref"), [inode])
     grid.type("cp ref twin")
@@ -57,7 +57,7 @@ def changes_are_found(grid):
     grid.script("change", "set -e; stat -f -c %T .; gunzip n.gz; echo more >>a; : 1<>data/ref\n"
                           "rm -r old data/deep/x; mkdir old; touch old/z")
     expect(grid.type(f"{RUN} --input . --name first ./change"), "overlayfs\n")
-    expect(sorted(each["path"] for each in grid.query("results first-1")["outputs"]), ["a", "data/deep", "n", "old/z"])
+    expect(sorted(each["name"] for each in grid.query("results first-1")["outputs"]), ["a", "n", "old/z"])
     expect_same_folder(grid)
 
 
@@ -124,7 +124,7 @@ def outputs_are_not_sent_back(grid):
 def renaming_a_folder_gets_a_copy(grid):
     make_project(grid)
     grid.script("rename", "perl -e 'rename \"old\", \"new\" or die $!'; cat new/y >>seen; true")
-    assert "copy of the inputs" in grid.type(f"{RUN} ./rename 2>&1")
+    assert "copy of the inputs" in (printed := grid.type(f"{RUN} ./rename 2>&1")), printed
     expect(grid.read("seen"), "same\n")
     expect(grid.type(f"rm -r new; {RUN} ./rename 2>&1 | grep -c retrying || true"), "0\n")
 

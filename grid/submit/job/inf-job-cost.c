@@ -148,7 +148,7 @@ inf_job_list_paid_hosts (const InfJob *job)
  * @time_us: the running time of an attempt
  *
  * Returns: the maximum cost of all attempts, including those that end just in time to be retried
- *   with added software
+ *   with added software or a copy of the inputs
  */
 guint64
 inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint64 time_us)
@@ -160,7 +160,7 @@ inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint64 time_u
       = 1 + MAX (n_retries, inf_job_spec_is_array (spec) ? INF_JOB_SPEC_DEFAULT_RETRIES : 0u);
   guint64 time_s = scale ((guint64)time_us, 1, G_USEC_PER_SEC), total_s = time_s * n_attempts;
 
-  if (inf_job_spec_can_add_software (spec))
+  if (spec->kind != INF_PROGRAM_BUILTIN)
     total_s += MIN (time_s, INF_JOB_MAX_SOFTWARE_RUN_US / G_USEC_PER_SEC)
                * INF_JOB_MAX_SOFTWARE_RETRIES;
   return inf_credits_round_up (scale (rate_ucredits, total_s, 1));

@@ -1,4 +1,5 @@
 #include "grid/lease/inf-lease-times.h"
+#include "grid/software/inf-missing.h"
 #include "grid/submit/job/inf-job-private.h"
 
 #include <sys/wait.h>
@@ -364,6 +365,8 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
   job->run.exit_status = event->exit.wait_status;
   if (event->exit.missing && inf_job_spec_can_add_software (job->spec))
     inf_job_set_missing (job, event->exit.missing);
+  else if (event->exit.missing && g_strv_contains (event->exit.missing, INF_MISSING_COPY_ITEM))
+    inf_job_set_missing (job, (const char *const[]){ INF_MISSING_COPY_ITEM, NULL });
   if (event->exit.wait_status == 0)
     {
       job->run.outcome = INF_JOB_OUTCOME_DONE;

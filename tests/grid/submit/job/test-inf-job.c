@@ -82,7 +82,7 @@ test_worst_case_includes_software_retries (void)
                     2 * 3600 + 3 * 60);
   g_assert_cmpuint (inf_job_spec_quote (spec, G_MAXINT64, G_TIME_SPAN_HOUR), ==, G_MAXINT64);
   g_assert_cmpuint (inf_job_spec_quote (spec, 1, 10 * G_TIME_SPAN_SECOND), ==, 2 * 10 + 3 * 10);
-  spec->no_software = TRUE;
+  spec->kind = INF_PROGRAM_BUILTIN;
   /* 6.02 would be printed as 6. */
   g_assert_cmpuint (inf_job_spec_quote (spec, 301000, 10 * G_TIME_SPAN_SECOND), ==, 6100000);
 }
