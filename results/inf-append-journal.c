@@ -1,6 +1,5 @@
 #include "results/inf-append-journal.h"
 
-#include "common/inf-sparse.h"
 #include "common/record/inf-field-filename.h"
 #include "common/record/inf-message.h"
 #include "libinfinity/spec/inf-job-name.h"
@@ -49,7 +48,7 @@ clear_journal (gpointer record)
 }
 
 static const InfField journal_fields[] = {
-  { "entries", INF_LIST (InfAppendJournal, entries, entry_type) },
+  { "entries", INF_LIST (InfAppendJournal, entries, entry_type), .max = G_MAXINT32 },
 };
 static const InfRecordType journal_type
     = { "append journal", INF_FIELDS (InfAppendJournal, journal_fields),
@@ -106,26 +105,22 @@ inf_append_journal_find (const InfAppendJournal *journal, const char *directory,
       if (g_str_equal (entry->path, path)
           && (g_str_equal (entry->directory, directory)
               || (entry->inode == read_inode (directory)
-                  && inf_result_file_extends (fd, &entry->content))))
+                  && inf_result_file_starts_with (fd, &entry->content))))
         return &entry->output;
     }
   return NULL;
 }
 
-/* Adds a pending entry. Call inf_append_journal_save() before renaming the file @staged_fd. */
-gboolean
+/* Adds a pending entry. Call inf_append_journal_save() before renaming the file with @content. */
+void
 inf_append_journal_add (InfAppendJournal *journal, const char *directory, const char *path,
-                        const InfObject *output, int staged_fd, GError **error)
+                        const InfObject *output, const InfObject *content)
 {
-  Entry entry = { (char *)directory, read_inode (directory), (char *)path, .output = *output,
-                  .is_pending = TRUE };
+  Entry entry = { (char *)directory, read_inode (directory), (char *)path, *content,
+                  *output,           .is_pending = TRUE };
 
-  if (!inf_sparse_copy (staged_fd, -1, G_MAXUINT64, NULL, entry.content.id.bytes,
-                        &entry.content.size_bytes, error))
-    return FALSE;
   inf_record_list_add (journal->entries, &entry_type, &entry);
   journal->has_changed = TRUE;
-  return TRUE;
 }
 
 gboolean

@@ -2,7 +2,7 @@
 
 #include "results/inf-result-manifest.h"
 
-/* Records the local files that already have the lines which a job appended to its inputs. Their
+/* Records the local files that already have the lines which a job appended to a file. Their
  * content cannot show that, because several jobs may append the same lines. */
 typedef struct _InfAppendJournal InfAppendJournal;
 
@@ -10,8 +10,8 @@ InfAppendJournal *inf_append_journal_open (const char *result_dir, const char *s
                                            GError **error);
 const InfObject *inf_append_journal_find (const InfAppendJournal *journal, const char *directory,
                                           const char *path, int fd);
-gboolean inf_append_journal_add (InfAppendJournal *journal, const char *directory, const char *path,
-                                 const InfObject *output, int staged_fd, GError **error);
+void inf_append_journal_add (InfAppendJournal *journal, const char *directory, const char *path,
+                             const InfObject *output, const InfObject *content);
 gboolean inf_append_journal_save (InfAppendJournal *journal, GError **error);
 gboolean inf_append_journal_settle (InfAppendJournal *journal, GError **error);
 

@@ -5,7 +5,6 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-merge-journal.h"
 #include "results/inf-result-file.h"
-#include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
 #include "results/inf-results-private.h"
 
@@ -144,8 +143,10 @@ replay (InfArrayResult *self, GError **error)
       for (guint i = 0; i < record->outputs->len; i++)
         {
           const Output *output = record->outputs->pdata[i];
-          inf_result_manifest_add_output (manifest, &output->entry, &output->host)->merge
-              = output->merge;
+          Output *added = inf_result_manifest_add_output (manifest, &output->entry, &output->host);
+
+          added->merge = output->merge;
+          added->is_spare = output->is_spare;
         }
       for (guint i = 0; i < record->inputs->len; i++)
         inf_result_manifest_add_input (manifest, record->inputs->pdata[i]);
@@ -246,26 +247,45 @@ mark_changed (InfArrayResult *self, Output *output, gboolean can_wait)
   g_hash_table_add (self->changed, g_strdup (output->entry.path));
 }
 
-/* Returns: whether @fd has @content, and that continues @input. Every file starts with an empty
- * input, so only lines of text count then. */
-static gboolean
-continues (int fd, const InfObject *content, const InfObject *input)
+/* Like inf_result_file_examine(), but also checks that @fd has the content of @entry. */
+static InfFileVersion
+examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
 {
-  /* A file without a hash has passed the full check before. */
-  return inf_result_file_starts_with (fd, input)
-         && (!inf_object_is_known (content)
-             || (input->size_bytes > 0 ? inf_result_file_starts_with (fd, content)
-                                       : inf_result_file_extends (fd, content)));
+  /* A link can only be replaced. */
+  InfFileVersion version
+      = inf_result_file_examine (fd, entry->target ? INF_WRITE_REPLACED : entry->write_mode, input);
+
+  if (version.growth != INF_GROWTH_NONE
+      && ((guint64)lseek (fd, 0, SEEK_END) != entry->object.size_bytes
+          || !inf_result_file_starts_with (fd, &entry->object)))
+    version.growth = INF_GROWTH_NONE;
+  return version;
 }
 
-/* Returns: the file of @output, without any uncommitted rows, if it extends @input; otherwise -1 */
-static int
-open_table (InfArrayResult *self, const Output *output, const InfTreeEntry *input, GError **error)
+/* @old_fd: the file of @old, or -1 if nothing can be appended to it */
+static InfMeetingOutcome
+meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *file,
+      InfFileVersion version, const InfTreeEntry *input)
 {
-  const InfTreeEntry *entry = &output->entry;
-  inf_autofd int fd = inf_result_file_truncate (self->dir_fd, entry, error);
+  const InfResultManifest *manifest = self->manifest;
+  InfMeeting meeting = {
+    .input = input,
+    .output = version,
+    .other.mode = old->entry.write_mode,
+    .is_equal = is_same (&old->entry, file),
+    .saw_other = is_same (&old->entry, input),
+    .is_retry = old->merge.is_replaceable && old->merge.attempt < manifest->attempt,
+    .is_one_array = TRUE,
+    .is_scratch = !inf_tree_lookup (manifest->inputs, file->path)
+                  || inf_job_patterns_match (manifest->log_patterns, file->path),
+  };
 
-  return fd >= 0 && continues (fd, &entry->object, &input->object) ? g_steal_fd (&fd) : -1;
+  /* A file without a hash has passed the full check before. */
+  if (old_fd < 0 || inf_object_is_known (&old->entry.object))
+    meeting.other = examine (old_fd, &old->entry, input);
+  else if (!input || inf_result_file_starts_with (old_fd, &input->object))
+    meeting.other.growth = INF_GROWTH_LINES;
+  return inf_output_rule_decide (&meeting);
 }
 
 static gboolean
@@ -273,15 +293,21 @@ append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEn
              const InfTreeEntry *input, int fd, GError **error)
 {
   InfTreeEntry *entry = &output->entry;
-  guint64 size_bytes
-      = entry->object.size_bytes + file->object.size_bytes - input->object.size_bytes;
-  guint64 exported_bytes = output->merge.exported.size_bytes;
+  InfResultMergeState *merge = &output->merge;
+  guint64 offset = input ? input->object.size_bytes : 0;
+  guint64 size_bytes = entry->object.size_bytes + file->object.size_bytes - offset;
+  guint64 exported_bytes = merge->exported.size_bytes;
 
-  if (!inf_result_file_append (table_fd, fd, input->object.size_bytes, entry->path, error))
+  if (entry->object.size_bytes > offset && file->object.size_bytes > offset)
+    {
+      merge->repeats_header = offset == 0 && (merge->repeats_header || !merge->is_combined)
+                              && inf_result_file_repeats_header (fd, table_fd);
+      merge->is_combined = TRUE;
+    }
+  if (!inf_result_file_append (table_fd, fd, offset, entry->path, error))
     return FALSE;
-  output->merge.is_combined |= !is_same (entry, input);
-  output->merge.is_replaceable &= self->manifest->has_failed_task;
-  entry->object = is_same (entry, input) ? file->object : (InfObject){ .size_bytes = size_bytes };
+  merge->is_replaceable &= self->manifest->has_failed_task;
+  entry->object = (InfObject){ .size_bytes = size_bytes };
   entry->mtime_unix_ns = MAX (entry->mtime_unix_ns, file->mtime_unix_ns);
   output->verified_ctime_ns = 0;
   mark_changed (self, output,
@@ -342,8 +368,7 @@ inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
  * @host: its name must be unique to the batch
  * @input: (nullable): the version of @file that the batch started with
  *
- * Like inf_results_add(), but appends the rows that the batch added to @input. It replaces an
- * output that the batch started with, or that a failed task of an earlier attempt may have written.
+ * Like inf_results_add(), but inf_output_rule_decide() says how @file meets an earlier output.
  */
 gboolean
 inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
@@ -354,13 +379,8 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   g_autofree char *path = inf_result_path_for_array (file->path);
   Output *old = find (self, path), *added = NULL;
   gboolean is_alike = old && old->entry.kind == file->kind;
-  gboolean is_earlier
-      = is_alike && old->merge.is_replaceable && old->merge.attempt < manifest->attempt;
-  gboolean has_rows = input && input->kind == INF_ENTRY_FILE && fd >= 0
-                      && file->object.size_bytes > input->object.size_bytes
-                      && inf_object_is_known (&file->object)
-                      && continues (fd, &file->object, &input->object)
-                      && (guint64)lseek (fd, 0, SEEK_END) == file->object.size_bytes;
+  InfFileVersion version = examine (fd, file, input);
+  gboolean has_rows = inf_output_rule_is_appended (version, input);
   const InfObject *exported = g_hash_table_lookup (self->dropped, path);
   InfResultMergeState merge = old ? old->merge : (InfResultMergeState){ 0 };
   g_autoptr (GError) local = NULL;
@@ -369,42 +389,43 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
       || (file->kind == INF_ENTRY_DIRECTORY
           && (is_alike || inf_result_manifest_has_below (manifest, path))))
     return TRUE;
-  if (is_alike && has_rows
-      && !(is_earlier && inf_job_patterns_match (manifest->log_patterns, file->path)))
+  /* This drops the rows of an interrupted merge. */
+  inf_autofd int table_fd
+      = is_alike && has_rows ? inf_result_file_truncate (self->dir_fd, &old->entry, &local) : -1;
+  if (local)
+    return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
+  InfMeetingOutcome outcome
+      = is_alike ? meet (self, old, table_fd, file, version, input) : INF_MEETING_CONFLICT;
+  if (outcome == INF_MEETING_APPEND)
+    return append_rows (self, old, table_fd, file, input, fd, error);
+  if (outcome == INF_MEETING_SAME || outcome == INF_MEETING_REPEATED)
     {
-      inf_autofd int table_fd = open_table (self, old, input, &local);
-
-      if (local)
-        return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
-      if (table_fd >= 0)
-        return append_rows (self, old, table_fd, file, input, fd, error);
-    }
-  if (!old && exported)
-    merge.exported = *exported;
-  merge.is_repeated = is_alike && is_same (&old->entry, file);
-  merge.is_replaceable = manifest->has_failed_task;
-  if (merge.is_repeated && !is_earlier)
-    {
-      old->merge.is_repeated = TRUE;
+      old->merge.is_repeated |= outcome == INF_MEETING_REPEATED;
       old->merge.is_replaceable &= manifest->has_failed_task;
       g_hash_table_add (self->changed, g_strdup (path));
       return TRUE;
     }
-  if (is_earlier && !merge.is_repeated)
+  gboolean replaces = outcome == INF_MEETING_REPLACE;
+  if (replaces && !is_same (&old->entry, input) && !is_same (&old->entry, file))
     {
       if (!back_up (self, old, error))
         return FALSE;
       merge.replaces_attempt = TRUE;
     }
-  gboolean replaces = is_earlier || (is_alike && is_same (&old->entry, input));
+  else if (replaces && old->entry.object.size_bytes > 0)
+    version.mode = inf_output_rule_chain (old->entry.write_mode, version.mode);
+  if (!old && exported)
+    merge.exported = *exported;
+  merge.is_replaceable = manifest->has_failed_task && (!old || !has_rows || merge.is_replaceable);
   if (replaces || inf_result_path_is_free (manifest, path))
     added = inf_results_write (self->dir_fd, manifest, host, file, path, fd, is_verified, &local);
   if (added)
     {
       added->merge = merge;
+      added->entry.write_mode = version.mode;
       if (!replaces && input && input->kind != INF_ENTRY_DIRECTORY)
         inf_result_manifest_add_input (manifest, input);
-      mark_changed (self, added, has_rows && self->n_growing++ >= MAX_GROWING_FILES);
+      mark_changed (self, added, has_rows && !replaces && self->n_growing++ >= MAX_GROWING_FILES);
       return TRUE;
     }
   /* A file of an interrupted merge may be in the way, which makes this one a conflict too. */
@@ -414,9 +435,11 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
     return inf_error_set (error, local->code, "%s", local->message);
   g_autofree char *aside = inf_result_path_choose_aside (manifest, host, file->path);
   added = inf_results_write (self->dir_fd, manifest, host, file, aside, fd, is_verified, error);
-  if (added)
-    mark_changed (self, added, FALSE);
-  return added != NULL;
+  if (!added)
+    return FALSE;
+  added->is_spare = outcome == INF_MEETING_SPARE;
+  mark_changed (self, added, added->is_spare);
+  return TRUE;
 }
 
 /* Returns: (transfer container) */
@@ -547,9 +570,8 @@ drop_unwanted (InfArrayResult *self)
  */
 gboolean
 inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHashTable *removed,
-                           GString *notice, GError **error)
+                           GError **error)
 {
-  g_autofree char *folder = inf_results_get_path (self->results, self->manifest->job_name);
   g_autoptr (InfTree) rest = g_ptr_array_new ();
   g_autoptr (InfTree) exported = g_ptr_array_new ();
   GHashTableIter iter;
@@ -578,7 +600,6 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
     }
   for (g_hash_table_iter_init (&iter, self->removed); g_hash_table_iter_next (&iter, &path, NULL);)
     g_hash_table_add (removed, g_strdup (path));
-  inf_result_notice_add_merged (notice, self->manifest, folder);
   return TRUE;
 }
 

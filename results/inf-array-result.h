@@ -22,5 +22,5 @@ gboolean inf_array_result_commit (InfArrayResult *self, guint number, GHashTable
                                   GError **error);
 gboolean inf_array_result_export (InfArrayResult *self, InfExportReport **report, GError **error);
 gboolean inf_array_result_complete (InfArrayResult *self, InfExportReport **report,
-                                    GHashTable *removed, GString *notice, GError **error);
+                                    GHashTable *removed, GError **error);
 void inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input);

@@ -180,13 +180,19 @@ inf_export_decide (const InfExportFacts *facts)
         && (is_hidden (facts) || is_in_unsent_folder (facts) || changes_folder_kind (path)
             || (is_code && facts->local == INF_LOCAL_NOTHING)
             || (is_link && facts->is_in_search_path));
-  gboolean is_appendable = facts->extends_input && facts->local_extends_input && !is_program
-                           && !facts->is_executable && facts->local != INF_LOCAL_SENT
-                           && !facts->local_is_superseded
-                           && (facts->was_appended || !facts->local_has_stale_part)
-                           && !inf_job_patterns_match (manifest->checkpoint_patterns, path);
-  gboolean has_new_part = is_appendable && !facts->was_appended
-                          && facts->size_bytes > input->object.size_bytes + facts->delivered_bytes;
+  InfMeetingOutcome outcome = inf_output_rule_decide (&(InfMeeting){
+      .input = input,
+      .output = facts->version,
+      .other = facts->local_version,
+      .is_equal = facts->local == INF_LOCAL_SAME,
+      .saw_other = facts->local == INF_LOCAL_SENT || facts->local_is_superseded,
+      .is_protected = is_program || facts->is_executable
+                      || (facts->local_has_stale_part && !facts->was_appended)
+                      || inf_job_patterns_match (manifest->checkpoint_patterns, path),
+  });
+  gboolean has_new_part
+      = outcome == INF_MEETING_APPEND && !facts->was_appended
+        && facts->size_bytes > (input ? input->object.size_bytes : 0) + facts->delivered_bytes;
   gboolean may_execute
       = is_named || (facts->local == INF_LOCAL_NOTHING && !facts->is_in_search_path);
   InfExportDecision write = {
@@ -195,6 +201,8 @@ inf_export_decide (const InfExportFacts *facts)
     facts->is_executable && may_execute,
   };
 
+  if (facts->is_spare && !facts->is_selected)
+    return leave (INF_EXPORT_NO_NOTE);
   /* Empty folders are left out silently: many programs create ~/.config/NAME. */
   if (inf_job_path_is_outside (facts->job_path) && !facts->is_selected)
     return leave (is_directory ? INF_EXPORT_NO_NOTE : INF_EXPORT_OUTSIDE);
@@ -205,8 +213,8 @@ inf_export_decide (const InfExportFacts *facts)
         return leave (INF_EXPORT_NO_NOTE);
       if (write.is_executable && !facts->local_is_executable)
         return write;
-      return (InfExportDecision){ is_program ? INF_EXPORT_ACTION_NONE
-                                             : INF_EXPORT_ACTION_SET_TIME };
+      return (InfExportDecision){ is_program ? INF_EXPORT_ACTION_NONE : INF_EXPORT_ACTION_SET_TIME,
+                                  .is_repeated = outcome == INF_MEETING_REPEATED };
     }
   if (is_refused || is_withheld)
     return leave (is_directory ? INF_EXPORT_NO_NOTE
@@ -216,7 +224,7 @@ inf_export_decide (const InfExportFacts *facts)
     return leave (INF_EXPORT_BLOCKED);
   if (facts->local == INF_LOCAL_NOTHING)
     return write;
-  if (is_appendable)
+  if (outcome == INF_MEETING_APPEND)
     return has_new_part ? (InfExportDecision){ INF_EXPORT_ACTION_APPEND, INF_EXPORT_APPENDED }
                         : leave (INF_EXPORT_NO_NOTE);
   /* Python recreates stale bytecode. */
@@ -226,7 +234,7 @@ inf_export_decide (const InfExportFacts *facts)
                                                   : INF_EXPORT_PROTECTED);
   if (facts->local == INF_LOCAL_SENT && !is_link)
     write.note = INF_EXPORT_REPLACED;
-  if (facts->local == INF_LOCAL_SENT || facts->local_is_superseded || facts->force)
+  if (outcome == INF_MEETING_REPLACE || facts->force)
     return write;
   return (InfExportDecision){ INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT };
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "results/inf-export-report.h"
+#include "results/inf-output-rule.h"
 #include "results/inf-result-manifest.h"
 
 /* What the destination has at an output's path. */
@@ -22,9 +23,7 @@ typedef enum
  *   created by a job; the outermost one, if its parents are like that too
  * @magic: the first bytes of the output
  * @local_magic: the first bytes of the local file
- * @extends_input: the output starts with the input, and both are complete lines of text. Only the
- *   input of an array may be empty
- * @local_extends_input: likewise, for the local file
+ * @local_version: its mode is from this node's records, so a host cannot claim a user's file
  *
  * Everything that decides what happens to one output.
  */
@@ -47,13 +46,14 @@ typedef struct
   gboolean is_in_search_path; /* its parent is in PATH, or it is or contains a folder in PATH */
   gboolean is_in_repository;  /* with the outputs, Git would take a parent for a repository */
   gboolean has_new_target;    /* a link to a file or folder that this export created */
-  gboolean extends_input;
+  InfFileVersion version;
+  gboolean is_spare;
   gboolean was_appended; /* an earlier export put the job's part into the local file */
 
   InfLocalState local;
   char local_magic[4];
   gboolean local_is_executable;
-  gboolean local_extends_input;
+  InfFileVersion local_version;
   gboolean local_is_superseded;  /* it is the job's own earlier output, unchanged */
   gboolean local_has_stale_part; /* it may have lines from before a retry that the output lacks */
   guint64 delivered_bytes;       /* how much of the job's part it has received before */
@@ -73,6 +73,7 @@ typedef struct
   InfExportAction action;
   InfExportNote note;
   gboolean is_executable;
+  gboolean is_repeated; /* see %INF_MEETING_REPEATED */
 } InfExportDecision;
 
 InfExportDecision inf_export_decide (const InfExportFacts *facts);

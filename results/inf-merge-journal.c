@@ -43,6 +43,10 @@ static const InfField output_fields[] = {
   { "state", INF_UINT32 (Output, merge.state), .max = INF_OUTPUT_EXPORTED },
   { "note", INF_UINT32 (Output, merge.note), .max = INF_EXPORT_N_NOTES - 1 },
   { "exported", INF_RECORD (Output, merge.exported, inf_object_type) },
+  { "write-mode", INF_UINT32 (Output, entry.write_mode), .max = INF_WRITE_UPDATED,
+    .flags = INF_FIELD_OPTIONAL },
+  { "spare", INF_BOOLEAN (Output, is_spare), .flags = INF_FIELD_OPTIONAL },
+  { "header", INF_BOOLEAN (Output, merge.repeats_header), .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType output_type = { "merged output", INF_FIELDS (Output, output_fields) };
 

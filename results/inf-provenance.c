@@ -21,6 +21,7 @@ static const char tables[]
     = "CREATE TABLE outputs (size INTEGER, hash BLOB, job TEXT, PRIMARY KEY (size, hash, job))"
       "  WITHOUT ROWID;"
       "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
+      "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
       "CREATE TABLE lists (id INTEGER PRIMARY KEY, places TEXT NOT NULL UNIQUE);"
       "CREATE TABLE software (job TEXT, list INTEGER, PRIMARY KEY (job, list)) WITHOUT ROWID;";
 
@@ -254,4 +255,36 @@ inf_provenance_is_delivered (InfProvenance *self, const char *path)
 
   return real && find_delivered (self, real, &delivered) && identify (real, &found)
          && inf_object_id_equal (&found.id, &delivered);
+}
+
+/* Records that all of @content was appended by jobs to @path, which has no symbolic links. Earlier
+ * versions stay recorded, because the export may yet fail. */
+gboolean
+inf_provenance_add_appended (InfProvenance *self, const char *path, const InfObject *content,
+                             GError **error)
+{
+  if (!self)
+    return TRUE;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  return inf_db_execute (self->db, error, "INSERT OR IGNORE INTO appended VALUES (?, ?)",
+                         INF_DB_TEXT (path), INF_DB_ID (content->id));
+}
+
+/* Returns: how jobs wrote the file @path; unknown if the user has created or edited it */
+InfWriteMode
+inf_provenance_get_write_mode (InfProvenance *self, const char *path)
+{
+  g_autofree char *real = self ? realpath (path, NULL) : NULL;
+  InfObjectId delivered;
+  InfObject found;
+
+  if (!real || !find_delivered (self, real, &delivered) || !identify (real, &found))
+    return INF_WRITE_UNKNOWN;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  g_auto (InfDbQuery) query
+      = inf_db_query (self->db, NULL, "SELECT 1 FROM appended WHERE path = ? AND hash = ?",
+                      INF_DB_TEXT (real), INF_DB_ID (found.id));
+  if (inf_db_next (&query))
+    return INF_WRITE_APPENDED;
+  return inf_object_id_equal (&found.id, &delivered) ? INF_WRITE_UPDATED : INF_WRITE_UNKNOWN;
 }

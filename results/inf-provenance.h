@@ -26,7 +26,10 @@ gboolean inf_provenance_add_output (InfProvenance *self, const char *job_id,
                                     GError **error);
 gboolean inf_provenance_add_delivered (InfProvenance *self, const char *directory,
                                        const InfTree *entries, GError **error);
+gboolean inf_provenance_add_appended (InfProvenance *self, const char *path,
+                                      const InfObject *content, GError **error);
 
+InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_places);
 gboolean inf_provenance_was_delivered (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_delivered (InfProvenance *self, const char *path);

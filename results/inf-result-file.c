@@ -120,49 +120,67 @@ inf_result_file_rehash (int dir_fd, InfTreeEntry *entry, GError **error)
   return FALSE;
 }
 
-static gboolean
-check_start (int fd, const InfObject *start, gboolean needs_lines)
-{
-  g_autoptr (InfSha256) hash = inf_sha256_new ();
-  guint8 buffer[BUFFER_BYTES], found[INF_SHA256_SIZE_BYTES], last = '\n';
-  guint64 size_bytes = start->size_bytes, offset = 0;
-  gssize n;
-
-  for (;;)
-    {
-      gboolean is_start = offset < size_bytes;
-
-      if (!is_start && !needs_lines)
-        return TRUE;
-      n = pread (fd, buffer, is_start ? MIN (size_bytes - offset, sizeof buffer) : sizeof buffer,
-                 (off_t)offset);
-      if (n <= 0 || (needs_lines && memchr (buffer, '\0', (gsize)n)))
-        break;
-      offset += (guint64)n;
-      last = buffer[n - 1];
-      if (is_start)
-        inf_sha256_update (hash, buffer, (gsize)n);
-      if (offset != size_bytes)
-        continue;
-      inf_sha256_finish (hash, found);
-      if ((needs_lines && last != '\n') || memcmp (found, start->id.bytes, sizeof found) != 0)
-        break;
-    }
-  return n == 0 && offset >= size_bytes && last == '\n';
-}
-
 /* Returns: whether @fd starts with the content @start */
 gboolean
 inf_result_file_starts_with (int fd, const InfObject *start)
 {
-  return check_start (fd, start, FALSE);
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+  guint8 buffer[BUFFER_BYTES];
+  InfObject found = { 0 };
+  gssize n;
+
+  while ((n = pread (fd, buffer, MIN (start->size_bytes - found.size_bytes, sizeof buffer),
+                     (off_t)found.size_bytes))
+         > 0)
+    {
+      inf_sha256_update (hash, buffer, (gsize)n);
+      found.size_bytes += (guint64)n;
+    }
+  inf_sha256_finish (hash, found.id.bytes);
+  return inf_object_equal (&found, start);
 }
 
-/* Like inf_result_file_starts_with(), but both parts must be complete lines of text. */
-gboolean
-inf_result_file_extends (int fd, const InfObject *start)
+static gboolean
+is_line_start (int fd, guint64 offset)
 {
-  return check_start (fd, start, TRUE);
+  char last;
+
+  return offset == 0 || (pread (fd, &last, 1, (off_t)offset - 1) == 1 && last == '\n');
+}
+
+/* Compares @fd, which may be -1, with a job's @input (nullable). */
+InfFileVersion
+inf_result_file_examine (int fd, InfWriteMode mode, const InfTreeEntry *input)
+{
+  InfFileVersion version = { mode, INF_GROWTH_NONE };
+  char buffer[BUFFER_BYTES];
+  guint64 end = 0;
+  gssize n;
+
+  /* The content of other new files decides nothing, so they are not read. */
+  if (fd < 0 || (input ? input->kind != INF_ENTRY_FILE : mode != INF_WRITE_APPENDED))
+    return version;
+  while ((n = pread (fd, buffer, sizeof buffer, (off_t)end)) > 0
+         && !memchr (buffer, '\0', (gsize)n))
+    end += (guint64)n;
+  if (n == 0 && (!input || inf_result_file_starts_with (fd, &input->object)))
+    version.growth
+        = is_line_start (fd, end) && (!input || is_line_start (fd, input->object.size_bytes))
+              ? INF_GROWTH_LINES
+              : INF_GROWTH_TEXT;
+  return version;
+}
+
+/* Returns: whether both files begin with the same line */
+gboolean
+inf_result_file_repeats_header (int fd, int other_fd)
+{
+  char line[BUFFER_BYTES], other[BUFFER_BYTES];
+  gssize n = pread (fd, line, sizeof line, 0);
+  const char *end = n > 0 ? memchr (line, '\n', (gsize)n) : NULL;
+
+  n = end ? end + 1 - line : n;
+  return n > 1 && pread (other_fd, other, (gsize)n, 0) == n && memcmp (line, other, (gsize)n) == 0;
 }
 
 /* Returns: the disk space for a copy of the file @fd; 0 if @fd is -1 */

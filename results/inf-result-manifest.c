@@ -137,6 +137,9 @@ static const InfField file_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "modified-unix-ns", INF_INT64 (Output, entry.mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
   { "host", PEER (Output, host) },
+  { "write-mode", INF_UINT32 (Output, entry.write_mode), .max = INF_WRITE_UPDATED,
+    .flags = INF_FIELD_OPTIONAL },
+  { "spare", INF_BOOLEAN (Output, is_spare), .flags = INF_FIELD_OPTIONAL },
 };
 
 static const InfField directory_fields[] = {
@@ -151,6 +154,7 @@ static const InfField link_fields[] = {
   { "link", INF_STRING (Output, entry.target) },
   { "modified-unix-ns", INF_INT64 (Output, entry.mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
   { "host", PEER (Output, host) },
+  { "spare", INF_BOOLEAN (Output, is_spare), .flags = INF_FIELD_OPTIONAL },
 };
 
 /* The owner of an output may turn it into a link. */

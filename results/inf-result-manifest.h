@@ -32,14 +32,15 @@ typedef enum
   INF_OUTPUT_EXPORTED,
 } InfOutputState;
 
-/* What an array's merge journal records about an output; see inf-array-result.c. */
+/* How an output met other versions. Only an array saves this; see inf-array-result.c. */
 typedef struct
 {
   guint attempt;             /* the last one that wrote it */
   gboolean replaces_attempt; /* an earlier one had written a different file */
   gboolean is_replaceable;   /* every batch that wrote it had a failed task */
   gboolean is_combined;      /* batches that ran side by side appended to it */
-  gboolean is_repeated;      /* several batches wrote the same content */
+  gboolean is_repeated;      /* see %INF_MEETING_REPEATED */
+  gboolean repeats_header;   /* all its parts begin with the same line */
   InfOutputState state;
   guint note;         /* an #InfExportNote */
   InfObject exported; /* the version in the destination; for a link, the hash of its target */
@@ -58,6 +59,7 @@ typedef struct
   InfPeerId host;
   gint64 verified_ctime_ns;
   InfResultMergeState merge;
+  gboolean is_spare; /* see %INF_MEETING_SPARE */
 } InfResultManifestOutput;
 
 /**

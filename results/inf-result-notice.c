@@ -1,6 +1,7 @@
 #include "results/inf-result-notice.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-output-rule.h"
 #include "results/inf-result-path.h"
 
 #include <string.h>
@@ -122,15 +123,19 @@ add_list (GString *notice, const char *heading, const GPtrArray *paths, const ch
   g_string_append_printf (notice, ". %s", advice);
 }
 
-/* Reports the outputs that several batches of an array wrote. @folder is the result. */
-void
+/* Reports the outputs that several tasks or jobs wrote. @folder is the result.
+ * Returns: whether the tasks of an array have a conflict */
+gboolean
 inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
                               const char *folder)
 {
-  const char *conflict = NULL;
-  g_autoptr (GPtrArray) replaced = g_ptr_array_new ();
-  g_autoptr (GPtrArray) combined = g_ptr_array_new ();
-  g_autoptr (GPtrArray) repeated = g_ptr_array_new ();
+  g_autoptr (GPtrArray) conflicts = g_ptr_array_new (), spares = g_ptr_array_new ();
+  g_autoptr (GPtrArray) replaced = g_ptr_array_new (), combined = g_ptr_array_new ();
+  g_autoptr (GPtrArray) repeated = g_ptr_array_new (), headers = g_ptr_array_new ();
+  g_autoptr (GHashTable) seen_conflicts = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GHashTable) seen_spares = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autofree char *others
+      = g_strdup_printf ("Other versions are in %s/" INF_RESULT_PATH_PREFIX "*", folder);
   g_autofree char *backups
       = g_strdup_printf ("The old versions are in %s/" INF_RESULT_PATH_ATTEMPT "*", folder);
 
@@ -141,30 +146,36 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
 
       if (inf_job_path_is_outside (job_path))
         continue;
-      if (!conflict && job_path != path && !g_str_has_prefix (path, INF_RESULT_PATH_TASKS))
-        conflict = path;
+      if (manifest->is_array && job_path != path && !g_str_has_prefix (path, INF_RESULT_PATH_TASKS)
+          && g_hash_table_add (output->is_spare ? seen_spares : seen_conflicts, (char *)job_path))
+        g_ptr_array_add (output->is_spare ? spares : conflicts, (char *)job_path);
       if (inf_job_patterns_match (manifest->log_patterns, job_path))
         continue;
       if (output->merge.replaces_attempt)
         g_ptr_array_add (replaced, (char *)job_path);
-      if (output->merge.is_combined)
+      if (output->merge.is_combined && output->entry.write_mode != INF_WRITE_APPENDED)
         g_ptr_array_add (combined, (char *)job_path);
+      if (output->merge.repeats_header)
+        g_ptr_array_add (headers, (char *)job_path);
       if (output->merge.is_repeated && output->entry.object.size_bytes > 0 && *job_path != '.'
           && !strstr (job_path, "/.") && !strstr (job_path, "__pycache__/"))
         g_ptr_array_add (repeated, (char *)job_path);
     }
-  if (conflict)
-    inf_result_notice_add (notice,
-                           "Warning: tasks wrote different files with the same name. Some versions "
-                           "were kept, as in %s, but tasks on the same slot overwrite each other's "
-                           "files. Use {} or $SLURM_ARRAY_TASK_ID in the name, or create the file "
-                           "with a header line if tasks append to it.",
-                           conflict);
+  add_list (notice, "Error: tasks made conflicting changes to", conflicts,
+            "The other versions are in the folders " INF_RESULT_PATH_PREFIX
+            "*. To avoid this, " INF_CONFLICT_ADVICE
+            ". Use {} or $SLURM_ARRAY_TASK_ID in file names. Before you submit, "
+            "write any header line, and delete old files that all tasks overwrite.");
+  add_list (notice, "Several tasks replaced these files, and one version was delivered", spares,
+            others);
   add_list (notice, "Data appended on several slots was combined in", combined,
             "If tasks overwrite a file instead, give each its own name.");
-  add_list (notice, "Tasks wrote identical files, and one copy was kept", repeated,
-            "If they append to a file, create it first.");
+  add_list (notice, "Warning: the appended parts begin with the same line in", headers,
+            "If it is a header, create the file with that line before you submit.");
+  add_list (notice, "Warning: tasks or jobs made the same change, and one copy was kept", repeated,
+            "If each change must count, " INF_CONFLICT_ADVICE ".");
   add_list (notice, "The retry replaced earlier outputs", replaced, backups);
+  return conflicts->len > 0;
 }
 
 static gboolean
@@ -285,6 +296,7 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
     case INF_EXPORT_CONFLICT:
       g_string_append_printf (text, "The job's versions are beside them, as in %s. ",
                               report->first_beside);
+      g_string_append (text, "If jobs share a file, " INF_CONFLICT_ADVICE ". ");
       g_string_append (text, "To overwrite them, run: ");
       append_command (text, report, TRUE, report->is_partial ? paths : NULL);
       break;

@@ -11,8 +11,8 @@ void inf_result_notice_add_missing (GString *notice, const InfResultManifest *ma
                                     gboolean has_lost_data);
 void inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifest);
 void inf_result_notice_add_removed (GString *notice, const char *directory, const GPtrArray *paths);
-void inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
-                                   const char *folder);
+gboolean inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
+                                       const char *folder);
 void inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manifest);
 char *inf_result_notice_format_export (const InfExportReport *report, InfExportNote first,
                                        InfExportNote last);

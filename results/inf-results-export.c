@@ -34,9 +34,11 @@
 typedef struct
 {
   InfResultManifestOutput output;
+  InfResultMergeState *merge; /* in the manifest */
   const char *result_path;
   const InfTreeEntry *input; /* with the same path, or NULL */
-  struct stat existing;      /* file at the destination; st_mode is 0 if none */
+  guint64 input_bytes;
+  struct stat existing; /* file at the destination; st_mode is 0 if none */
   InfExportFacts facts;
   InfExportDecision decision;
   gboolean replaces_output; /* the replaced input is an unchanged output of an earlier job */
@@ -146,7 +148,7 @@ static void
 find_delivered_part (Export *export, Item *item, int fd)
 {
   InfExportFacts *facts = &item->facts;
-  guint64 end_bytes = item->input->object.size_bytes;
+  guint64 end_bytes = item->input_bytes;
   inf_autofd int output_fd = inf_result_file_open (export->from_fd, item->result_path, NULL);
 
   /* The journal of a removed result is gone too. */
@@ -167,7 +169,7 @@ find_delivered_part (Export *export, Item *item, int fd)
       else
         facts->local_has_stale_part = TRUE;
     }
-  facts->delivered_bytes = end_bytes - item->input->object.size_bytes;
+  facts->delivered_bytes = end_bytes - item->input_bytes;
 }
 
 /* @length: of the start of @path that is a folder, including its slash */
@@ -217,11 +219,16 @@ decide (Export *export, Item *item, InfCopy *copy)
   facts->local_is_superseded = is_superseded (export, item, copy);
   read_magic (fd, facts->local_magic);
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
-  facts->local_extends_input
-      = facts->extends_input && fd >= 0 && inf_result_file_extends (fd, &input->object);
+  facts->local_version = (InfFileVersion){ 0 };
   facts->was_appended = FALSE;
-  if (facts->local_extends_input)
-    find_delivered_part (export, item, fd);
+  if (fd >= 0 && inf_output_rule_is_appended (facts->version, input))
+    {
+      g_autofree char *path = g_build_filename (export->real_directory, facts->path, NULL);
+
+      facts->local_version = inf_result_file_examine (
+          fd, inf_provenance_get_write_mode (export->provenance, path), input);
+      find_delivered_part (export, item, fd);
+    }
   item->decision = inf_export_decide (facts);
   item->output.entry.mode = item->decision.is_executable ? 0111 : 0;
 }
@@ -314,10 +321,9 @@ examine_output (Export *export, Item *item)
   facts->size_bytes = output->object.size_bytes;
   facts->is_executable = inf_tree_entry_is_executable (output);
   facts->is_in_search_path = is_in_search_path (export, output->path);
-  facts->extends_input = input && input->kind == INF_ENTRY_FILE
-                         && (input->object.size_bytes > 0 || export->manifest->is_array) && fd >= 0
-                         && output->object.size_bytes >= input->object.size_bytes
-                         && inf_result_file_extends (fd, &input->object);
+  facts->version = inf_result_file_examine (fd, output->write_mode, input);
+  facts->is_spare = item->output.is_spare;
+  item->input_bytes = input ? input->object.size_bytes : 0;
   read_magic (fd, facts->magic);
   return inf_result_file_count_space (fd);
 }
@@ -423,21 +429,34 @@ stage_appended (Export *export, const Item *item, int staging_fd, GError **error
   inf_autofd int output_fd = inf_result_file_open (staging_fd, path, error);
   inf_autofd int local_fd = output_fd >= 0 ? inf_result_file_open (export->to_fd, path, error) : -1;
 
+  if (item->input_bytes + item->facts.delivered_bytes == 0)
+    item->merge->repeats_header |= inf_result_file_repeats_header (output_fd, local_fd);
   return local_fd >= 0
-         && inf_result_file_concatenate (
-             local_fd, output_fd, item->input->object.size_bytes + item->facts.delivered_bytes,
-             staging_fd, path, error);
+         && inf_result_file_concatenate (local_fd, output_fd,
+                                         item->input_bytes + item->facts.delivered_bytes,
+                                         staging_fd, path, error);
 }
 
-/* A file with appended lines differs from the output, but is the host's work too. */
+/* Records the staged file @fd, which has lines that the job appended. */
 static gboolean
-record_appended (Export *export, int fd, GError **error)
+record_appended (Export *export, const Item *item, int fd, GError **error)
 {
-  InfObject content;
+  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
+  gboolean is_merged = item->decision.action == INF_EXPORT_ACTION_APPEND;
+  gboolean is_all_appended = item->facts.local_version.mode == INF_WRITE_APPENDED
+                             || (!is_merged && item->input_bytes == 0);
+  InfObject content = item->output.entry.object;
 
-  return inf_sparse_copy (fd, -1, G_MAXUINT64, NULL, content.id.bytes, &content.size_bytes, error)
-         && inf_provenance_add_output (export->provenance, export->manifest->job_id, &content, NULL,
-                                       error);
+  /* A merged file differs from the output, but is the host's work too. */
+  if (is_merged
+      && !(inf_sparse_copy (fd, -1, G_MAXUINT64, NULL, content.id.bytes, &content.size_bytes, error)
+           && inf_provenance_add_output (export->provenance, export->manifest->job_id, &content,
+                                         NULL, error)))
+    return FALSE;
+  inf_append_journal_add (export->journal, export->real_directory, item->facts.path,
+                          &item->output.entry.object, &content);
+  return !is_all_appended
+         || inf_provenance_add_appended (export->provenance, path, &content, error);
 }
 
 /* Brings the decision and the staged file up to date. Returns whether @item is in the journal. */
@@ -456,14 +475,14 @@ prepare_move (Export *export, Item *item, int staging_fd)
     item->decision = (InfExportDecision){ INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT };
 
   gboolean appends = item->decision.action == INF_EXPORT_ACTION_APPEND;
-  if (!appends && !(item->facts.extends_input && item->decision.action == INF_EXPORT_ACTION_WRITE))
+  if (!appends
+      && !(inf_output_rule_is_appended (item->facts.version, item->input)
+           && item->decision.action == INF_EXPORT_ACTION_WRITE))
     return FALSE;
   inf_autofd int fd = !appends || stage_appended (export, item, staging_fd, &error)
                           ? inf_result_file_open (staging_fd, item->output.entry.path, &error)
                           : -1;
-  if (fd >= 0 && (!appends || record_appended (export, fd, &error))
-      && inf_append_journal_add (export->journal, export->real_directory, item->output.entry.path,
-                                 &item->output.entry.object, fd, &error))
+  if (fd >= 0 && record_appended (export, item, fd, &error))
     return TRUE;
   fail (export, item, error);
   return FALSE;
@@ -717,8 +736,8 @@ list_items (const InfResultManifest *manifest)
 
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
-      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
-      Item item = { .output = *output, .result_path = output->entry.path };
+      InfResultManifestOutput *output = manifest->outputs->pdata[i];
+      Item item = { .output = *output, .merge = &output->merge, .result_path = output->entry.path };
 
       item.output.entry.target = g_strdup (output->entry.target);
       g_ptr_array_add (items, g_memdup2 (&item, sizeof item));
@@ -937,6 +956,8 @@ run_export (Export *export, GError **error)
       InfExportNote note = is_expected ? INF_EXPORT_NO_NOTE : item->decision.note;
 
       g_ptr_array_add (report->paths[note], g_strdup (item->output.entry.path));
+      if (!item->input || !inf_object_equal (&item->input->object, &item->output.entry.object))
+        item->merge->is_repeated |= item->decision.is_repeated;
       if (export->is_merge)
         note_export (export->manifest->outputs->pdata[i], note);
     }
@@ -1061,7 +1082,7 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
  * @manifest: the one that was just passed to inf_results_finish()
  *
  * Like inf_results_export() for all outputs, but hashes only those that have changed since
- * inf_results_add() wrote them.
+ * inf_results_add() wrote them. Sets the warnings in their #InfResultMergeState.
  */
 InfExportReport *
 inf_results_export_new (InfResults *results, const InfResultManifest *manifest, const char *to_dir,

@@ -84,12 +84,17 @@ report (InfJobRunner *runner, InfCauseCode code, const char *other, const char *
 static gboolean
 check_end (InfJobRunner *runner, const InfJob *earlier)
 {
+  gboolean has_conflict
+      = earlier->had_conflict && (earlier->has_lost_outputs || earlier->undelivered[0]);
+  gboolean is_ok = earlier->state == INF_JOB_DONE && !has_conflict;
+
   for (char **item = runner->driver->job->spec->after; *item; item++)
     if (g_str_equal (inf_dependency_get_job (*item), earlier->id_text)
-        && !inf_dependency_is_met (*item, earlier->state == INF_JOB_DONE))
+        && !inf_dependency_is_met (*item, is_ok))
       {
         report (runner, INF_CAUSE_DEPENDENCY_FAILED, earlier->name,
-                earlier->state == INF_JOB_DONE     ? "it succeeded"
+                is_ok                              ? "it succeeded"
+                : earlier->state == INF_JOB_DONE   ? "its outputs have a conflict"
                 : earlier->state == INF_JOB_FAILED ? "it failed"
                                                    : "it was cancelled");
         return FALSE;

@@ -9,7 +9,9 @@
 #define REFUSED NONE, INF_EXPORT_REFUSED
 #define PROTECTED NONE, INF_EXPORT_PROTECTED
 
-#define EXTENDED .extends_input = TRUE, .local_extends_input = TRUE, .size_bytes = 8
+#define EXTENDED                                                                                   \
+  .version.growth = INF_GROWTH_LINES, .local_version.growth = INF_GROWTH_LINES, .size_bytes = 8
+#define BOTH_APPENDED .version.mode = INF_WRITE_APPENDED, .local_version.mode = INF_WRITE_APPENDED
 #define DIFFERENT .local = INF_LOCAL_DIFFERENT
 #define SAME .local = INF_LOCAL_SAME
 #define SENT .local = INF_LOCAL_SENT
@@ -37,10 +39,16 @@ static const struct
   { "table", { NONE }, { DIFFERENT, EXTENDED, .was_appended = TRUE } },
   { "table", { INF_EXPORT_ACTION_SET_TIME }, { SAME, EXTENDED, .was_appended = TRUE } },
   { "table", { WRITE, INF_EXPORT_REPLACED }, { SENT, EXTENDED, .was_appended = TRUE } },
-  { "table", { CONFLICT }, { DIFFERENT, .extends_input = TRUE } },
-  { "table", { CONFLICT }, { DIFFERENT, .local_extends_input = TRUE } },
+  { "table", { CONFLICT }, { DIFFERENT, .version.growth = INF_GROWTH_LINES } },
+  { "table", { CONFLICT }, { DIFFERENT, .local_version.growth = INF_GROWTH_LINES } },
   { "table", { PROTECTED }, { DIFFERENT, EXTENDED, .local_magic = "#!" } },
   { "job.sh", { PROTECTED }, { DIFFERENT, EXTENDED } },
+  { "new", { CONFLICT }, { DIFFERENT, EXTENDED, .version.mode = INF_WRITE_APPENDED } },
+  { "new", { APPEND }, { SAME, EXTENDED, BOTH_APPENDED } },
+  { "new.sh", { PROTECTED }, { DIFFERENT, EXTENDED, BOTH_APPENDED } },
+  { ".new", { WITHHELD }, { DIFFERENT, EXTENDED, BOTH_APPENDED } },
+  { "from-elm-2/log", { NONE }, { .is_spare = TRUE } },
+  { "from-elm-2/log", { WRITE }, { NAMED, .is_spare = TRUE } },
   { "restart", { CONFLICT }, { DIFFERENT, EXTENDED } },
 
   { "latest", { WRITE }, { NEW_LINK } },

@@ -439,10 +439,14 @@ test_only_lines_are_appended (Fixture *f, gconstpointer data)
       add_extended (f, files[i][0], files[i][1], files[i][2]);
       write_local (files[i][0], files[i][3], 0644);
     }
+  inf_tree_lookup (f->manifest->outputs, "empty")->write_mode = INF_WRITE_REPLACED;
+  add_text (f, "unsent", 0644, "1\n");
+  inf_tree_lookup (f->manifest->outputs, "unsent")->write_mode = INF_WRITE_APPENDED;
+  write_local ("unsent", "own\n", 0644);
   add_extended (f, "zero", "n\n", "n\n1\n");
   g_assert_true (g_file_set_contents ("to/zero", "n\n\0\n", 4, NULL));
   export(f, NULL, FALSE);
-  assert_noted (f, INF_EXPORT_CONFLICT, "empty job local other sent zero");
+  assert_noted (f, INF_EXPORT_CONFLICT, "empty job local other sent unsent zero");
   assert_content ("to/table", "n\n2\n1\n");
   /* Neither moving the directory nor sorting the file makes the row arrive again. */
   g_assert_no_errno (g_rename ("to", "moved"));
@@ -516,12 +520,9 @@ test_append_survives_a_crash (Fixture *f, gconstpointer was_renamed)
   write_local ("table", "n\n1\n", 0644);
   if (!was_renamed)
     write_local (".infinity-abcdefgh/table", "n\n1\n", 0644);
-  int fd = open ("to/table", O_RDONLY);
-  g_assert_true (inf_append_journal_add (journal, directory, "table",
-                                         &inf_tree_lookup (f->manifest->outputs, "table")->object,
-                                         fd, NULL));
+  const InfObject *table = &inf_tree_lookup (f->manifest->outputs, "table")->object;
+  inf_append_journal_add (journal, directory, "table", table, table);
   g_assert_true (inf_append_journal_save (journal, NULL));
-  close (fd);
   export(f, NULL, FALSE);
   export(f, NULL, FALSE);
   assert_content ("to/table", was_renamed ? "n\n1\n" : "n\n1\n1\n");

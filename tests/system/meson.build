@@ -237,6 +237,8 @@ foreach group : ['basics', 'tasks', 'sharing', 'hosts']
     suite: ['lab', group == 'basics' ? ['sanitized', 'batch'] : 'long'],
     protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 endforeach
+test('grid-shared-outputs', find_program('test-shared-outputs.py'), args: meson.project_build_root(),
+  suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-single-process', find_program('test-single-process.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-secrets', find_program('test-secrets.py'), args: meson.project_build_root(),

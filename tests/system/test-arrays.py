@@ -155,14 +155,6 @@ def retry_replaces_and_needs_result(grid):
     assert "was removed" in printed, printed
 
 
-def conflicts(grid):
-    grid.script("clash", "echo $1 >differs; echo same >same")
-    printed = grid.type("infinity run --array 1-4 ./clash {} 2>&1")
-    expect(sorted(grid.read_all("**/differs").values()), ["1\n", "2\n", "3\n", "4\n"])
-    expect(grid.read_all("**/same"), {"same": "same\n"})
-    assert "differs" in printed and "overwrite" in printed, printed
-
-
 def one_row_and_one_bill(grid):
     lists = ["jobs --all", "results", "credits history"]
     grid.await_settled()
@@ -458,7 +450,7 @@ def maximum_cost_binds(grid):
 
 GROUPS = {
     "basics": [slurm_script, indices_and_variables, hostile_names, files_go_to_one_host, output_is_whole_and_ordered,
-               conflicts, one_row_and_one_bill, failed_tasks_and_retry],
+               one_row_and_one_bill, failed_tasks_and_retry],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders],

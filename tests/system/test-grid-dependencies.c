@@ -130,7 +130,8 @@ test_removed_inputs (void)
 static void
 test_conflicts (void)
 {
-  assert_prints ("sub k 'sleep 1; echo {} >same' --array 1-2; sub l : --after k-1; end l\n"
+  assert_prints ("touch same; sub k 'sleep 1; printf {} >same' --array 1-2\n"
+                 "sub l : -d afterany:k-1; end l\n"
                  "cat /tmp/end; infinity job log l-1; sub x : --after k-1_1",
                  "*Warning: the output 'same' of job k-1 has several versions*"
                  "warning: the output 'same'*one task ('k-1_1') is not supported*");

@@ -282,6 +282,7 @@ typedef struct
   InfExportReport *report;  /* of the copy to @to */
   GError *export_error;
   gboolean has_lost_data;
+  gboolean has_conflict; /* between the tasks of an array */
   GString *notice;
 } Writing;
 
@@ -368,7 +369,13 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
       g_autoptr (GError) local = NULL;
 
       if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->rounds, file->path)) > part->round)
-        continue;
+        {
+          InfTreeEntry *later = inf_tree_lookup (manifest->outputs, file->path);
+
+          if (later && inf_job_spec_carries_over (writing->spec, file->path))
+            later->write_mode = inf_output_rule_chain (file->write_mode, later->write_mode);
+          continue;
+        }
       g_hash_table_insert (writing->rounds, g_strdup (file->path), GUINT_TO_POINTER (part->round));
       if (manifest->outputs->len >= INF_RESULT_MANIFEST_MAX_OUTPUTS)
         inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
@@ -701,10 +708,10 @@ merge_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
 static gboolean
 complete_array (Writing *writing, GError **error)
 {
-  gboolean ok = inf_array_result_open (writing->array, writing->manifest, writing->spec, error)
-                && inf_array_result_complete (writing->array, &writing->report, writing->removed,
-                                              writing->notice, error)
-                && finish_result (writing, error);
+  gboolean ok
+      = inf_array_result_open (writing->array, writing->manifest, writing->spec, error)
+        && inf_array_result_complete (writing->array, &writing->report, writing->removed, error)
+        && finish_result (writing, error);
 
   inf_array_result_close (writing->array);
   return ok;
@@ -731,6 +738,10 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
         copy_outputs (writing);
       else
         inf_result_notice_add_outside (writing->notice, writing->manifest);
+      g_autofree char *folder
+          = inf_results_get_path (writing->results, writing->manifest->job_name);
+      writing->has_conflict
+          = inf_result_notice_add_merged (writing->notice, writing->manifest, folder);
     }
   else
     g_prefix_error (&error, "cannot save the result of %s: ", writing->manifest->job_name);
@@ -765,6 +776,8 @@ finish_saving (Saving *saving)
 static void
 set_delivery (InfJob *job, const Writing *writing)
 {
+  job->had_conflict = writing->has_conflict
+                      || (writing->report && writing->report->paths[INF_EXPORT_CONFLICT]->len > 0);
   if (writing->report)
     inf_job_delivery_update (writing->report, job, TRUE);
   else if (writing->export_error)
@@ -789,7 +802,8 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
             writing->notice,
             "Error: some of the program's printed output was lost, because the "
             "log reached 256 MiB or could not be written. Write large output to a file.");
-      inf_job_set_result (saving->job, writing->has_lost_data || is_log_truncated,
+      inf_job_set_result (saving->job,
+                          writing->has_lost_data || writing->has_conflict || is_log_truncated,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
       set_delivery (saving->job, writing);
     }

@@ -132,6 +132,7 @@ static const InfField fields[] = {
   { "resources", INF_RECORD (InfJob, resources, inf_resource_use_type),
     .flags = INF_FIELD_OPTIONAL },
   { "task-reasons", INF_STRV (InfJob, task_reasons), .flags = INF_FIELD_OPTIONAL },
+  { "conflict", INF_BOOLEAN (InfJob, had_conflict), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

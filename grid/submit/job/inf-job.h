@@ -169,7 +169,8 @@ typedef struct _InfJob
 
   /* These fields describe the job's downloaded output files. */
   char *copied_to;           /* a directory besides the result folder */
-  gboolean has_lost_outputs; /* the job wrote data that is missing from its result */
+  gboolean has_lost_outputs; /* data is missing from its result, or its tasks' files conflict */
+  gboolean had_conflict;     /* when it ended; a later copy may have delivered the outputs */
   char *export_notice;       /* messages about the copy to the destination, one per line */
   char *export_errors;       /* likewise, about @undelivered */
   char **undelivered;        /* the outputs that the copy failed to deliver */

@@ -33,7 +33,7 @@ typedef struct
   InfTree *submitted; /* its files before any outputs were added */
   InfJobLayout *layout;
   GHashTable *sources; /* job path → the result's file with its content; NULL if in the store */
-  GHashTable *joined;  /* the job paths with rows that the user's own file lacks */
+  GHashTable *origins; /* job path → Origin */
   char *each;          /* the array's pattern as an absolute path, or NULL */
   GHashTable *matches; /* the absolute paths that it matched at submission */
 } Handover;
@@ -49,6 +49,15 @@ typedef struct
   InfTreeEntry entry; /* as the later job names it */
   gboolean is_moved;  /* @dir is not where @job wrote it */
 } Output;
+
+/* Describes a file of the snapshot that is from earlier jobs. */
+typedef struct
+{
+  const InfJob *job; /* the last one that wrote it */
+  gboolean is_delivered;
+  gboolean is_appended;
+  gboolean has_local_rows; /* it starts with the user's file, and so has all delivered rows */
+} Origin;
 
 static gboolean
 warn (Handover *self, const Output *output, const char *text)
@@ -170,54 +179,114 @@ store_joined (Handover *self, int first_fd, int second_fd, guint64 offset, InfOb
   return ok;
 }
 
-/* Combines the rows that the earlier job appended with those of other jobs. If that changes
- * @output, its content is then in the store. */
 static gboolean
-merge_rows (Handover *self, Output *output, GError **error)
+needs_success (Handover *self, const InfJob *job)
+{
+  for (char **item = self->request->spec->after; *item; item++)
+    if (g_str_equal (inf_dependency_get_job (*item), job->id_text)
+        && !inf_dependency_is_met (*item, FALSE))
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns: the user's file, if it still is the table that @output was appended to; otherwise -1 */
+static int
+open_local_table (Handover *self, const Output *output, InfMeeting meeting)
+{
+  inf_autofd int fd = open_file (output->local);
+  InfWriteMode mode
+      = inf_provenance_get_write_mode (inf_results_get_provenance (self->results), output->local);
+
+  meeting.other = inf_result_file_examine (fd, mode, meeting.input);
+  return inf_output_rule_decide (&meeting) == INF_MEETING_APPEND
+                 && (guint64)lseek (fd, 0, SEEK_END) >= output->entry.object.size_bytes
+             ? g_steal_fd (&fd)
+             : -1;
+}
+
+static gboolean
+report_conflict (Handover *self, const Output *output, const Origin *other, GError **error)
+{
+  /* If both versions were delivered, they have met in the user's folder without a conflict. */
+  if ((other->is_delivered && is_delivered (output)) || inf_job_path_is_outside (output->path)
+      || !(needs_success (self, output->job) || needs_success (self, other->job)))
+    return (other->has_local_rows && is_delivered (output))
+           || warn (self, output, "replaces a different file from another job");
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "its output '%s' conflicts with that of job %s; " INF_CONFLICT_ADVICE,
+                        output->path, other->job->name);
+}
+
+/* Lets @output meet the snapshot's file. If that changes @output, its content is in the store. */
+static gboolean
+merge_file (Handover *self, Output *output, GError **error)
 {
   const char *path = output->entry.path;
   const InfTreeEntry *base = inf_tree_lookup (output->manifest->inputs, output->path);
   const InfTreeEntry *current = inf_tree_lookup (self->snapshot->files->files, path);
+  const Origin *found = current ? g_hash_table_lookup (self->origins, path) : NULL;
+  const Origin before = found ? *found : (Origin){ 0 };
   InfObject *object = &output->entry.object;
-  gboolean is_changed = current && !(base && inf_object_equal (&base->object, &current->object));
-  gboolean is_joined = g_hash_table_remove (self->joined, path);
-  inf_autofd int fd = base && (base->object.size_bytes > 0 || output->manifest->is_array)
-                          ? open_file (output->source)
-                          : -1;
+  inf_autofd int fd = open_file (output->source);
+  InfMeeting meeting = {
+    .input = base,
+    .output = inf_result_file_examine (fd, output->entry.write_mode, base),
+    /* In another destination, the file is from an older run and was not the job's input. */
+    .is_protected = (output->is_moved && !is_delivered (output))
+                    || inf_job_spec_is_checkpoint_file (output->job->spec, output->path),
+  };
+  gboolean appends = !meeting.is_protected && inf_output_rule_is_appended (meeting.output, base);
+  /* The job's own rows can be copied back only if it starts with the user's order of rows. */
+  inf_autofd int local = appends && is_delivered (output)
+                                 && (base || !is_listed (output->job->withheld, output->path))
+                                 && (!found || before.is_delivered || before.has_local_rows)
+                             ? open_local_table (self, output, meeting)
+                             : -1;
+  Origin *origin = g_new (Origin, 1);
 
-  /* In another destination, the file is from an older run and was not the job's input. */
-  if (fd >= 0 && (!output->is_moved || is_delivered (output))
-      && inf_result_file_extends (fd, &base->object)
-      && !inf_job_spec_is_checkpoint_file (output->job->spec, output->path))
+  *origin = (Origin){ output->job, is_delivered (output), appends, local >= 0 };
+  g_hash_table_insert (self->origins, g_strdup (path), origin);
+  if (local >= 0 && !before.has_local_rows)
     {
-      inf_autofd int local = is_delivered (output) && !is_joined ? open_file (output->local) : -1;
-      inf_autofd int other = is_changed ? open_input (self, current) : -1;
-
-      /* The job's own rows can be copied back only if it starts with the user's order of rows. */
-      if (local >= 0 && inf_result_file_extends (local, &base->object)
-          && (guint64)lseek (local, 0, SEEK_END) >= object->size_bytes)
-        {
-          output->source = NULL;
-          return add_to_store (self, local, object, error);
-        }
-      g_hash_table_add (self->joined, g_strdup (path));
-      /* The snapshot may have the rows that an array had delivered by then. */
-      if (other >= 0
-          && (is_joined
-              || (inf_result_file_extends (other, &base->object)
-                  && (g_hash_table_contains (self->sources, path)
-                      || !inf_result_file_extends (fd, &current->object)))))
-        {
-          output->source = NULL;
-          return store_joined (self, other, fd, base->object.size_bytes, object, error)
-                 && inf_provenance_add_output (inf_results_get_provenance (self->results),
-                                               output->job->id_text, object, NULL, error);
-        }
+      output->source = NULL;
+      return add_to_store (self, local, object, error);
     }
-  if (is_changed && g_hash_table_lookup (self->sources, path)
-      && !inf_object_equal (object, &current->object))
-    warn (self, output, "replaces a different file from another job");
-  return TRUE;
+  /* The snapshot has the job's rows already, or the job has only touched its input. */
+  if (found && (local >= 0 || (base && inf_object_equal (&base->object, object))))
+    {
+      *origin = before;
+      *object = current->object;
+      output->source = g_hash_table_lookup (self->sources, path);
+      return TRUE;
+    }
+  if (!current)
+    return TRUE;
+  inf_autofd int other = appends ? open_input (self, current) : -1;
+  /* A joined table may have the rows of the job's input in another order. */
+  meeting.other
+      = before.is_appended
+            ? (InfFileVersion){ INF_WRITE_APPENDED, INF_GROWTH_LINES }
+            : inf_result_file_examine (other, found ? INF_WRITE_UPDATED : INF_WRITE_UNKNOWN, base);
+  meeting.is_equal = inf_object_equal (object, &current->object);
+  /* The snapshot may have the rows that an array had delivered by then. */
+  meeting.saw_other = (base && inf_object_equal (&base->object, &current->object))
+                      || (!found && appends && inf_result_file_starts_with (fd, &current->object));
+  InfMeetingOutcome outcome = inf_output_rule_decide (&meeting);
+  origin->is_delivered &= outcome != INF_MEETING_APPEND || !found || before.is_delivered;
+  origin->has_local_rows = before.has_local_rows && appends;
+  if (outcome == INF_MEETING_CONFLICT && found)
+    return report_conflict (self, output, &before, error);
+  if (outcome == INF_MEETING_REPEATED && found && !before.has_local_rows)
+    return warn (self, output, "has the same change as that of another job, which counts once");
+  if (outcome != INF_MEETING_APPEND)
+    return TRUE;
+  guint64 offset = base ? base->object.size_bytes : 0;
+  if (offset == 0 && inf_result_file_repeats_header (fd, other))
+    warn (self, output, "begins with the same line as that of another job, which may be a header");
+  output->source = NULL;
+  return store_joined (self, other, fd, offset, object, error)
+         && inf_provenance_add_output (inf_results_get_provenance (self->results),
+                                       output->job->id_text, object, NULL, error);
 }
 
 static gboolean
@@ -261,7 +330,7 @@ add_output (Handover *self, Output *output, InfFileList *list, GError **error)
                           "it wrote '%s', but this array's tasks were listed at submission; submit "
                           "the array again",
                           output->path);
-  if (output->entry.kind == INF_ENTRY_FILE && !merge_rows (self, output, error))
+  if (output->entry.kind == INF_ENTRY_FILE && !merge_file (self, output, error))
     return FALSE;
   if (!inf_job_layout_is_shared (self->layout, output->local)
       && !inf_job_layout_share_parent (self->layout, output->local))
@@ -302,7 +371,6 @@ add_removals (Handover *self, const InfJob *job, const InfResultManifest *manife
       const Output output = { job, manifest, dir, *removed, local, .entry = *current };
       if (classify (self, &output, own) == INF_EXPORT_PROTECTED)
         continue;
-      g_hash_table_remove (self->joined, path);
       g_ptr_array_add (list->removed, g_steal_pointer (&path));
     }
 }
@@ -368,7 +436,7 @@ add_result (Handover *self, const InfJob *job, GError **error)
 
       output.entry.path = path;
       output.entry.target = target;
-      if (inf_path_is_within (self->dir, local))
+      if (inf_path_is_within (self->dir, local) || ((InfResultManifestOutput *)entry)->is_spare)
         continue;
       if (entry->kind != INF_ENTRY_DIRECTORY && !g_str_equal (job_path, entry->path)
           && !inf_job_path_is_outside (job_path))
@@ -501,7 +569,7 @@ run_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *c
     add_results (self, &error);
   inf_record_unref (self->snapshot);
   g_hash_table_unref (self->sources);
-  g_hash_table_unref (self->joined);
+  g_hash_table_unref (self->origins);
   g_hash_table_unref (self->matches);
   g_free (self->each);
   inf_results_unref (self->results);
@@ -523,7 +591,7 @@ inf_job_handover_start (InfResults *results, InfStore *store, GTask *task)
     .store = inf_store_ref (store),
     .dir = inf_job_spec_get_working_dir (request->spec),
     .sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free),
-    .joined = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .origins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free),
     .matches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
   };
 

@@ -484,7 +484,7 @@ inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outpu
     claim_path (is_dir, &(InfTreeEntry){ .path = snapshot->program_path });
   for (guint i = 0; i < outputs->files->len; i++)
     if (claim_path (is_dir, outputs->files->pdata[i]))
-      inf_tree_add (list->files, outputs->files->pdata[i]);
+      inf_tree_add (list->files, outputs->files->pdata[i])->write_mode = INF_WRITE_UNKNOWN;
   for (guint i = 0; i < outputs->removed->len; i++)
     g_hash_table_add (dropped, outputs->removed->pdata[i]);
   for (guint i = 0; i < inputs->files->len; i++)

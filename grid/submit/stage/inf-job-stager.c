@@ -83,7 +83,8 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
       if (file)
         inf_tree_entry_assign (file, left);
       else
-        inf_tree_add (files->files, left);
+        file = inf_tree_add (files->files, left);
+      file->write_mode = INF_WRITE_UNKNOWN;
       inf_file_list_copy_parent_times (files, outputs, left->path);
       /* Pin the checkpoint file in the store, because hosts may download only pinned files. */
       if (left->kind == INF_ENTRY_FILE)

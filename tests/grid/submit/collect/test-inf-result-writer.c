@@ -254,7 +254,7 @@ test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
 }
 
 /* The tests of arrays run in the fixture's folder, with the destination "to". A list of files is
- * written as "PATH=CONTENT PATH=CONTENT". */
+ * written as "PATH=CONTENT PATH=CONTENT". Hosts report *.csv as appended, and *.log as replaced. */
 
 static _Thread_local gboolean is_merging;
 static int steps_to_crash;
@@ -314,8 +314,12 @@ store_files (Fixture *f, const char *text)
 
   for (char **word = words; *word; word += 2)
     {
-      InfObject *object = &inf_file_list_add (list, word[0], INF_ENTRY_FILE)->object;
+      InfTreeEntry *file = inf_file_list_add (list, word[0], INF_ENTRY_FILE);
+      InfObject *object = &file->object;
 
+      file->write_mode = g_str_has_suffix (word[0], ".csv")   ? INF_WRITE_APPENDED
+                         : g_str_has_suffix (word[0], ".log") ? INF_WRITE_REPLACED
+                                                              : INF_WRITE_UNKNOWN;
       g_assert_true (g_file_set_contents ("file", word[1], -1, NULL));
       g_assert_true (
           inf_store_add_file (f->store, "file", NULL, &object->id, &object->size_bytes, NULL));
@@ -391,12 +395,12 @@ finish_array (Fixture *f, const char *files)
 static void
 test_merge_survives_a_crash (Fixture *f, gconstpointer data)
 {
-  const char *inputs = "t= u=n\n s=1", *outputs = "t=1\n u=n\n1\n s=2 c=2";
+  const char *inputs = "t= u=n\n s=1", *outputs = "t=1\n u=n\n1\n s=2 c=2 n.csv=1\n";
   int step = 0;
 
   start_array (f);
   shell ("touch to/t; printf 'n\nx\n' >to/u");
-  merge (f, 1, "t= u=n\n", "t=1\n u=n\n1\n s=1 c=1");
+  merge (f, 1, "t= u=n\n", "t=1\n u=n\n1\n s=1 c=1 n.csv=1\n");
   shell ("mkdir first && cp -a results to first");
   for (;; step++)
     {
@@ -416,9 +420,9 @@ test_merge_survives_a_crash (Fixture *f, gconstpointer data)
         merge (f, 2, inputs, outputs);
       merge (f, 3, inputs, "t=1\n u=n\n1\n c=1");
       merge (f, 2, inputs, outputs);
-      assert_files ("to", "t=1\n1\n1\n u=n\nx\n1\n1\n1\n s=2 c=1 from-oak-2/c=2");
-      finish_array (f, "t=1\n1\n1\n u=n\n1\n1\n1\n s=2 c=1 from-oak-2/c=2");
-      shell ("test $(ls -A to | wc -l) = 5 && rm -r results to && cp -a first/* .");
+      assert_files ("to", "t=1\n1\n1\n u=n\nx\n1\n1\n1\n s=2 c=1 from-oak-2/c=2 n.csv=1\n1\n");
+      finish_array (f, "t=1\n1\n1\n u=n\n1\n1\n1\n s=2 c=1 from-oak-2/c=2 n.csv=1\n1\n");
+      shell ("test $(ls -A to | wc -l) = 6 && rm -r results to && cp -a first/* .");
     }
   steps_to_crash = 0;
   g_assert_cmpint (step, >, 15);
@@ -483,14 +487,31 @@ static void
 test_shared_files_are_named (Fixture *f, gconstpointer data)
 {
   start_array (f);
-  shell ("printf h >to/t");
-  merge (f, 1, "t=h", "t=h1 same=ok empty=");
-  merge (f, 2, "t=h", "t=h2\n same=ok empty=");
+  shell ("echo h >to/t");
+  merge (f, 1, "t=h\n", "t=h\n1\n same=ok empty=");
+  merge (f, 2, "t=h\n", "t=h\n2\n same=ok empty=");
   restart (f);
-  finish_array (f, "t=h12\n same=ok empty=");
-  assert_files ("to", "t=h12\n");
+  finish_array (f, "t=h\n1\n2\n same=ok empty=");
+  assert_files ("to", "t=h\n1\n2\n");
   g_assert_nonnull (strstr (f->array->run.notice, "combined in: t. "));
   g_assert_nonnull (strstr (f->array->run.notice, "kept: same. "));
+}
+
+static void
+test_write_modes_survive_a_restart (Fixture *f, gconstpointer data)
+{
+  start_array (f);
+  merge (f, 1, "", "a.csv=h\n1\n b.csv=1\n c.csv=1 s.log=1");
+  merge (f, 2, "", "a.csv=h\n2\n b.csv=1\n c.csv=2 s.log=2");
+  restart (f);
+  merge (f, 3, "s.log=1", "b.csv=3\n s.log=3");
+  merge (f, 4, "s.log=1", "b.csv=1\n s.log=4");
+  finish_array (f, "a.csv=h\n1\nh\n2\n b.csv=1\n1\n3\n1\n c.csv=12 s.log=3 from-oak-2/s.log=2 "
+                   "from-oak-4/s.log=4");
+  shell ("test $(ls to | wc -l) = 4");
+  g_assert_false (f->array->had_conflict);
+  g_assert_nonnull (strstr (f->array->run.notice, "same line in: a.csv. "));
+  g_assert_nonnull (strstr (f->array->run.notice, "delivered: s.log. "));
 }
 
 /* "b" comes back, and "c" has changed since the batch that removes it started. */
@@ -567,6 +588,7 @@ main (int argc, char **argv)
   ADD ("array/retry", test_merge_after_retry);
   ADD ("array/retry-conflict", test_retry_keeps_good_outputs);
   ADD ("array/shared-files", test_shared_files_are_named);
+  ADD ("array/write-modes", test_write_modes_survive_a_restart);
   ADD ("array/removed", test_removed_outputs);
   ADD ("array/catches-up", test_export_catches_up);
   ADD ("array/no-match", test_batch_without_a_match);

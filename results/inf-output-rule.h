@@ -1,0 +1,47 @@
+#pragma once
+
+#include "common/inf-tree.h"
+
+/* Whether a file is text that starts with a job's input. A missing input counts as empty. */
+typedef enum
+{
+  INF_GROWTH_NONE,
+  INF_GROWTH_TEXT,
+  INF_GROWTH_LINES, /* the input and the rest are complete lines, too */
+} InfGrowth;
+
+typedef struct
+{
+  InfWriteMode mode;
+  InfGrowth growth;
+} InfFileVersion;
+
+/* An output of a task or job, and the other version that is at its path already. */
+typedef struct
+{
+  const InfTreeEntry *input; /* the version that the job started with, or NULL */
+  InfFileVersion output;
+  InfFileVersion other;
+  gboolean is_equal;
+  gboolean saw_other;    /* @other is the input, or an earlier state of the job's own file */
+  gboolean is_retry;     /* @other is from a failed attempt */
+  gboolean is_one_array; /* tasks of one array wrote both */
+  gboolean is_scratch;   /* the array created the file, or Infinity truncated it for each task */
+  gboolean is_protected; /* it must not be merged, like a script or a checkpoint file */
+} InfMeeting;
+
+typedef enum
+{
+  INF_MEETING_REPLACE,
+  INF_MEETING_APPEND, /* the part after the input */
+  INF_MEETING_SAME,
+  INF_MEETING_REPEATED, /* the same, but an update may be lost, so the user is warned */
+  INF_MEETING_SPARE,    /* the output only stays in the result */
+  INF_MEETING_CONFLICT,
+} InfMeetingOutcome;
+
+#define INF_CONFLICT_ADVICE "give each task or job its own file, or only append lines to it"
+
+InfMeetingOutcome inf_output_rule_decide (const InfMeeting *meeting);
+gboolean inf_output_rule_is_appended (InfFileVersion version, const InfTreeEntry *input);
+InfWriteMode inf_output_rule_chain (InfWriteMode earlier, InfWriteMode later);

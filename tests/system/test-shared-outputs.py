@@ -1,0 +1,112 @@
+#!/usr/bin/env python3
+"""Runs tasks and jobs that write the same files, on four slots.
+
+usage: test-shared-outputs.py BUILD-DIR [CASE…]"""
+
+import contextlib
+import sys
+
+sys.dont_write_bytecode = True
+from array_grid import HOLD, STATE_DIR, expect, numbers, run_cases
+
+CONFLICT = 125
+SUBMIT = "infinity submit --parsable --no-software -n 1 --input ."
+
+
+def submit(grid, code, options="", to="."):
+    return grid.type(f"{SUBMIT} --to {to} {options} /bin/sh -c '{code}'").strip()
+
+
+def wait(grid, job, *messages, status=0):
+    printed = grid.type(f"infinity job wait {job} 2>&1", status=status)
+    for message in messages:
+        assert message in printed, printed
+    return printed
+
+
+def run_tasks(grid, n_tasks, code, status=0):
+    """Runs an array on all slots. Returns it, and a dependent job that copies its table."""
+    grid.script("job.sh", f"#SBATCH --array=1-{n_tasks} -o log --open-mode=append\n"
+                          f"N=$SLURM_ARRAY_TASK_ID; [ $N -gt 4 ] || {HOLD}\n{code}")
+    array = grid.type(f"{SUBMIT} --to . job.sh").strip()
+    later = submit(grid, "cat table.csv >seen; echo * >names", f"--after {array}")
+    grid.await_held(4)
+    grid.finish(array, status)
+    return array, later
+
+
+@contextlib.contextmanager
+def together(grid):
+    """Yields an option that holds jobs until all of them have their inputs."""
+    gate = submit(grid, ":", "--host oak")
+    yield f"-d afterany:{gate}"
+    grid.type(f"infinity job cancel {gate}")
+
+
+def expect_lines(grid, names, lines):
+    for name in names.split():
+        expect((name, sorted(grid.read(name).splitlines())), (name, sorted(map(str, lines))))
+
+
+def tasks_append(grid):
+    for n_runs in 1, 2:
+        array, later = run_tasks(grid, 12, "echo $N >>table.csv; echo hit >>tally; echo $N >scratch.log; echo $N")
+        printed = wait(grid, array, "one version was delivered: scratch.log. ")
+        expect("the same line in: tally. " in printed, n_runs == 1)
+        wait(grid, later)
+        expect_lines(grid, "table.csv seen log", numbers(1, 12) * n_runs)
+        expect_lines(grid, "tally", ["hit"] * 12 * n_runs)
+        expect(grid.read_all("from-*/*"), {})
+        assert "from-" not in grid.read("names")
+        grid.type(f"ls {STATE_DIR}/results/*-{n_runs}/from-*/scratch.log; rm scratch.log")
+
+
+def tasks_conflict(grid):
+    grid.type("echo 0 | tee count >best")
+    array, later = run_tasks(grid, 4, "echo n >table.csv; echo $N >>table.csv; echo $N >best; echo 1 >count", CONFLICT)
+    wait(grid, array, "conflicting changes to: best, table.csv. ", "its own file", "one copy was kept: count. ",
+         status=CONFLICT)
+    expect(sorted(grid.read_all("**/table.csv").values()), [f"n\n{i}\n" for i in numbers(1, 4)])
+    assert "outputs not delivered" in grid.type("infinity jobs --all")
+    wait(grid, later, "its outputs have a conflict", status=CONFLICT)
+
+
+def jobs_append(grid):
+    grid.write("empty", "")
+    for n_runs in 1, 2:
+        with together(grid) as held:
+            jobs = [submit(grid, f"echo {i} | tee -a empty >>new; echo hit >>tally", held) for i in (1, 2, 3, 3)]
+            later = submit(grid, "cp empty seen1; cp new seen2", "--after " + ",".join(jobs))
+        wait(grid, later)
+        expect(sum("tally. If it is a header" in wait(grid, job) for job in jobs), 3 if n_runs == 1 else 0)
+        grid.type(f"infinity results {jobs[0]} --to .")
+        expect_lines(grid, "empty new seen1 seen2", [1, 2, 3, 3] * n_runs)
+
+
+def jobs_meet_only_in_a_later_job(grid):
+    with together(grid) as held:
+        jobs = [submit(grid, "echo 1 >>new", held, to) for to in (".", "../apart", ".")]
+        later = submit(grid, "cp new seen", "--after " + ",".join(jobs))
+        rivals = [submit(grid, f"echo {i} >best", held, f"../rival{i}") for i in (1, 2)]
+        never = submit(grid, ":", "--after " + ",".join(rivals))
+    wait(grid, later)
+    expect_lines(grid, "seen", [1, 1, 1])
+    wait(grid, never, "'best' conflicts with that of job", status=CONFLICT)
+
+
+def jobs_conflict(grid):
+    grid.write("count", "0\n")
+    with together(grid) as held:
+        second = submit(grid, "echo 2 | tee -a own >>new; echo 1 >count", held)
+        wait(grid, submit(grid, "echo 1 | tee count >new"))
+        grid.write("own", "mine\n")
+    wait(grid, second, ": new, own. ", "its own file", "one copy was kept: count. ", status=CONFLICT)
+    expect((grid.read("new"), grid.read("own")), ("1\n", "mine\n"))
+    assert "have a conflict" in grid.type(f"! infinity run --no-software --after {second} /bin/true 2>&1")
+    grid.type(f"infinity results {second} --to . --force")
+    wait(grid, submit(grid, ":", f"--after {second}"))
+
+
+if __name__ == "__main__":
+    run_cases({"all": [tasks_append, tasks_conflict, jobs_append, jobs_meet_only_in_a_later_job, jobs_conflict]},
+              n_hosts=3)
