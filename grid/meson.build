@@ -21,6 +21,12 @@ infinity_mmap = shared_module('infinity-mmap', 'runtime/sandbox/helper/infinity-
   link_args: ['-nostdlib', '-fno-sanitize=all'],
   install: true, install_dir: libexec_dir)
 
+infinity_opens = shared_module('infinity-opens', 'runtime/folder/infinity-opens.c', write_mark_source,
+  name_prefix: '', include_directories: root_inc, gnu_symbol_visibility: 'hidden',
+  c_args: ['-fno-sanitize=all', '-fno-stack-protector'],
+  link_args: ['-nostdlib', '-fno-sanitize=all'],
+  install: true, install_dir: libexec_dir)
+
 # The helper programs are built into one directory, as they are when installed.
 infinity_sandbox = executable('infinity-sandbox', 'runtime/sandbox/helper/infinity-sandbox.c',
   dependencies: grid_sandbox_helper_dep, link_depends: infinity_mmap,
@@ -36,12 +42,12 @@ infinity_ucx = shared_module('infinity-ucx', 'runtime/mpi/infinity-ucx.c', name_
 static_c_args = ['-fno-sanitize=all']
 static_link_args = ['-static-pie', '-fno-sanitize=all']
 
-infinity_step = executable('infinity-step', step_sources, include_directories: root_inc,
+infinity_step = executable('infinity-step', step_sources, write_mark_source, include_directories: root_inc,
   c_args: static_c_args, link_args: static_link_args, pie: true,
   install: true, install_dir: libexec_dir)
 
 infinity_tee = executable('infinity-tee', 'runtime/mpi/infinity-tee.c', include_directories: root_inc,
-  c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: infinity_ucx,
+  c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: [infinity_opens, infinity_ucx],
   install: true, install_dir: libexec_dir)
 
 # The server and the client of a job's shared folder.

@@ -10,6 +10,7 @@ grid_host_lib = static_library('inf-grid-host',
   'collect/inf-lease-checkpoints.c',
   'collect/inf-lease-collector.c',
   'collect/inf-live-files.c',
+  'collect/inf-write-modes.c',
   'lease/inf-quotas.c',
   'lease/inf-deleted-leases.c',
   'lease/inf-host-admission.c',
@@ -31,8 +32,8 @@ grid_host_lib = static_library('inf-grid-host',
   'stage/inf-lease-dir.c',
   'stage/inf-lease-files.c',
   c_pch: gio_pch,
-  dependencies: [job_context_dep, grid_internet_dep, grid_mpi_dep])
+  dependencies: [job_context_dep, grid_folder_dep, grid_internet_dep, grid_mpi_dep])
 
 grid_host_dep = declare_dependency(
   link_with: grid_host_lib,
-  dependencies: [job_context_dep, grid_internet_dep, grid_mpi_dep])
+  dependencies: [job_context_dep, grid_folder_dep, grid_internet_dep, grid_mpi_dep])

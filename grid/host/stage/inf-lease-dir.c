@@ -6,6 +6,7 @@
 #include "common/inf-tree-writer.h"
 #include "common/record/inf-message.h"
 #include "discovery/files/inf-chunk-list.h"
+#include "grid/host/collect/inf-write-modes.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/runtime/folder/inf-placeholder.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -801,6 +802,8 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
     return FALSE;
   list_removed (&walk);
+  inf_write_modes_read (outputs->files->files, walk.dir->files ? walk.dir->files->files : NULL,
+                        dir->job_path, dir->working_dir);
   return inf_file_list_fits_message (outputs->files)
          || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error);
 }

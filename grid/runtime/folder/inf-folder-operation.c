@@ -1,5 +1,7 @@
 #include "grid/runtime/folder/inf-folder-operation.h"
 
+#include "grid/runtime/folder/inf-write-mark.h"
+
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,6 +25,8 @@
 /* A file modified this recently may change again without a change in its timestamps. */
 #define RECENT_S 2
 #define PERMISSIONS 01777
+/* Where the server sees the job folder. */
+#define FOLDER_ROOT "/job"
 /* The st_blksize reported for all files. Programs size their buffers by it, and each read or
  * write is a network round trip. */
 #define BLOCK_BYTES (128 * 1024)
@@ -123,6 +127,7 @@ set_attributes (InfFolderOperation *self, int fd)
       int result = writer < 0 ? writer : inf_folder_result (ftruncate (writer, (off_t)in->size));
       if (result < 0)
         return result;
+      inf_write_mark_note_truncation (writer);
     }
   if (((in->valid & FATTR_MODE) && chmod (inf_folder_fd_path (fd).text, in->mode & PERMISSIONS) < 0)
       || utimensat (AT_FDCWD, inf_folder_fd_path (fd).text, times, 0) < 0)
@@ -324,6 +329,7 @@ add_handle (InfFolderOperation *self, guint64 node_id, int fd, guint32 flags,
   guint32 access = flags & (O_ACCMODE | O_APPEND);
   gboolean is_leased = access == O_RDONLY && fcntl (fd, F_SETLEASE, F_RDLCK) == 0;
 
+  inf_write_mark_note_open (fd, (int)flags, FOLDER_ROOT);
   handle->lease = is_leased ? INF_FOLDER_LEASED : INF_FOLDER_UNLEASED;
   handle->is_cached = (is_leased && is_worth_caching (self, handle))
                       || (access == O_RDONLY && (self->caching & INF_FOLDER_CACHES_READ_ONLY))

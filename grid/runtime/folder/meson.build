@@ -1,3 +1,5 @@
+write_mark_source = files('inf-write-mark.c')
+
 # Link only GLib: infinity-folder starts on every host of a job, and each library slows that down.
 grid_folder_lib = static_library('inf-grid-folder',
   'inf-folder-client.c',
@@ -12,6 +14,7 @@ grid_folder_lib = static_library('inf-grid-folder',
   'inf-folder-server.c',
   'inf-folder-stream.c',
   'inf-folder-wait.c',
+  write_mark_source,
   include_directories: root_inc,
   c_pch: gio_pch,
   dependencies: [glib_dep, threads_dep])

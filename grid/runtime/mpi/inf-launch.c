@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-paths.h"
+#include "grid/runtime/folder/inf-write-mark.h"
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 
@@ -24,10 +25,12 @@ inf_launch_configure_sandbox (InfSandboxConfig *config, const char *log)
   g_autofree char *step = inf_paths_helper ("infinity-step");
   g_autofree char *tee = inf_paths_helper ("infinity-tee");
   g_autofree char *ucx = inf_paths_helper ("infinity-ucx.so");
+  g_autofree char *opens = inf_paths_helper ("infinity-opens.so");
 
   inf_sandbox_config_add_bind (config, step, INF_STEP_PATH);
   inf_sandbox_config_add_bind (config, tee, INF_TEE_PATH);
   inf_sandbox_config_add_bind (config, ucx, INF_UCX_LIBRARY_PATH);
+  inf_sandbox_config_add_bind (config, opens, INF_OPENS_LIBRARY_PATH);
   if (log)
     inf_sandbox_config_add_bind (config, log, INF_TEE_LOG_PATH);
 }

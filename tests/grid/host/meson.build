@@ -16,3 +16,10 @@ disk_hog = executable('disk-hog', 'run/disk-hog.c', dependencies: threads_dep,
 test('inf-disk-usage',
   executable('test-inf-disk-usage', 'run/test-inf-disk-usage.c', dependencies: grid_host_dep),
   suite: ['unit', 'root'], protocol: 'tap', env: test_env, depends: disk_hog)
+
+signalled_append = executable('signalled-append', 'collect/signalled-append.c',
+  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
+test('inf-write-modes',
+  executable('test-inf-write-modes', 'collect/test-inf-write-modes.c', dependencies: grid_host_dep),
+  args: [infinity_opens.full_path(), signalled_append.full_path()],
+  suite: 'unit', protocol: 'tap', env: test_env, depends: [infinity_opens, signalled_append])

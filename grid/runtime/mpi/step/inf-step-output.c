@@ -1,5 +1,6 @@
 #include "grid/runtime/mpi/step/inf-step-output.h"
 
+#include "grid/runtime/folder/inf-write-mark.h"
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-task.h"
 
@@ -237,10 +238,12 @@ inf_step_output_collect (const InfSrunOptions *options, const InfStepHosts *host
   for (unsigned i = 0; i < 2 * options->n_tasks; i++)
     if (step.patterns[i % 2])
       {
-        int fd = open_file (step.patterns[i % 2], i / 2, options->appends ? 0 : O_TRUNC);
+        int flags = options->appends ? 0 : O_TRUNC;
+        int fd = open_file (step.patterns[i % 2], i / 2, flags);
 
         if (fd < 0)
           return false;
+        inf_write_mark_note_open (fd, O_WRONLY | O_APPEND | flags, "");
         close (fd);
       }
   int listen_fd = inf_step_listen (INF_STEP_OUTPUT_VARIABLE);

@@ -1,5 +1,6 @@
 #include "grid/runtime/mpi/step/inf-step-script.h"
 
+#include "grid/runtime/folder/inf-write-mark.h"
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-hosts.h"
 #include "grid/runtime/mpi/step/inf-step-processes.h"
@@ -261,6 +262,8 @@ inf_step_script_run (const char *output, const char *error, char **argv)
   if ((files[0] = inf_step_task_open_output (output, flags)) < 0
       || (files[1] = inf_step_task_open_output (error, flags)) < 0)
     return 1;
+  for (int i = 0; i < 2; i++)
+    inf_write_mark_note_open (files[i], O_WRONLY | O_APPEND | flags, "");
   if (getenv ("SLURM_RESTART_COUNT"))
     dprintf (files[1], "infinity: this job was restarted; 'infinity job log' has the output of its "
                        "earlier attempts\n");

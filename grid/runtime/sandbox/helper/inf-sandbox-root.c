@@ -33,7 +33,8 @@ static const char *const reserved_dirs[] = { "/proc", "/dev", "/sys", "/infinity
  * network. */
 static const char *const sys_paths[] = { "/sys/devices/system", "/sys/kernel/mm" };
 
-static const char *const etc_names[] = { "passwd", "group", "nsswitch.conf", "hosts" };
+static const char *const etc_names[]
+    = { "passwd", "group", "nsswitch.conf", "hosts", "ld.so.preload" };
 
 /* @from is a trusted path. */
 static gboolean
@@ -69,10 +70,6 @@ add_own_files (InfMountTree *tree, InfSandboxConfig *config, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (sys_paths); i++)
     add_path (tree, sys_paths[i], sys_paths[i], INF_MOUNT_READ_ONLY, NULL);
   if (!add_path (tree, INF_STAGING_INTERFACES, "/sys/class/net", INF_MOUNT_READ_ONLY, error))
-    return FALSE;
-  if (config->polls_memory
-      && !add_path (tree, INF_STAGING_PRELOAD_LIST, "/etc/ld.so.preload", INF_MOUNT_READ_ONLY,
-                    error))
     return FALSE;
   for (guint i = 0; i < G_N_ELEMENTS (etc_names); i++)
     {

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-portable.h"
+#include "grid/runtime/folder/inf-write-mark.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
 #include "grid/runtime/sandbox/helper/inf-seccomp.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
@@ -144,6 +145,21 @@ hosts_text (InfSandboxConfig *config)
   return g_string_free (text, FALSE);
 }
 
+static char *
+list_preloaded (const InfSandboxConfig *config)
+{
+  GString *text = g_string_new (NULL);
+
+  for (guint i = 0; i < config->binds->len; i++)
+    {
+      const char *path = ((InfSandboxBind *)config->binds->pdata[i])->sandbox_path;
+
+      if (g_str_equal (path, INF_MMAP_LIBRARY_PATH) || g_str_equal (path, INF_OPENS_LIBRARY_PATH))
+        g_string_append_printf (text, "%s\n", path);
+    }
+  return g_string_free (text, FALSE);
+}
+
 static const char *
 get_user_name (const InfSandboxConfig *config)
 {
@@ -161,6 +177,7 @@ static gboolean
 write_files (Sources *staging, GError **error)
 {
   g_autofree char *hosts = hosts_text (staging->config);
+  g_autofree char *preloaded = list_preloaded (staging->config);
   /* The file's format cannot represent these characters. */
   const char *home = strpbrk (staging->config->home, ":\n") ? "/" : staging->config->home;
   g_autofree char *passwd = g_strdup_printf ("%s:x:1000:1000:job:%s:/bin/bash\n",
@@ -181,7 +198,7 @@ write_files (Sources *staging, GError **error)
          && write_text (INF_STAGING_DIR "/etc/nsswitch.conf",
                         "passwd: files\ngroup: files\nhosts: files\n", error)
          && write_text (INF_STAGING_DIR "/etc/hosts", hosts, error)
-         && write_text (INF_STAGING_PRELOAD_LIST, INF_MMAP_LIBRARY_PATH "\n", error)
+         && write_text (INF_STAGING_PRELOAD_LIST, preloaded, error)
          && write_text (INF_STAGING_EMPTY, "", error);
 }
 

@@ -1,0 +1,53 @@
+#include "grid/host/collect/inf-write-modes.h"
+
+#include "grid/runtime/folder/inf-write-mark.h"
+#include "libinfinity/spec/inf-job-folder.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+
+/* @place: the file's path in the sandbox; @input: (nullable): what was staged there */
+static InfWriteMode
+read_mode (const char *job_dir, const char *place, const InfTreeEntry *input)
+{
+  g_autofree char *path = g_strconcat (job_dir, place, NULL);
+  InfWriteMark mark;
+  struct statx info;
+
+  if (lgetxattr (path, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark) != sizeof mark
+      || statx (AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &info) != 0)
+    return INF_WRITE_UNKNOWN;
+  gboolean is_own = mark.birth_unix_ns == inf_write_mark_get_birth_unix_ns (&info);
+  /* A cached input can have the mark of the job that wrote it. */
+  if (input && !is_own)
+    return INF_WRITE_UNKNOWN;
+  if (mark.kind == INF_MARK_REPLACED)
+    return INF_WRITE_REPLACED;
+  if (mark.kind == INF_MARK_APPENDED && is_own && mark.path_hash == inf_write_mark_hash_path (place)
+      && mark.start_bytes == (input ? input->object.size_bytes : 0))
+    return INF_WRITE_APPENDED;
+  return INF_WRITE_UPDATED;
+}
+
+/**
+ * inf_write_modes_read:
+ * @inputs: (nullable): sorted
+ * @job_dir: holds the outputs at their paths in the sandbox; no process may be running in it
+ *
+ * Sets the write mode of each regular file in @outputs from its #InfWriteMark. Blocks.
+ */
+void
+inf_write_modes_read (InfTree *outputs, const InfTree *inputs, const char *job_dir,
+                      const char *working_dir)
+{
+  for (guint i = 0; i < outputs->len; i++)
+    {
+      InfTreeEntry *file = outputs->pdata[i];
+      g_autofree char *place = inf_job_path_to_absolute (working_dir, file->path);
+
+      if (file->kind == INF_ENTRY_FILE)
+        file->write_mode
+            = read_mode (job_dir, place, inputs ? inf_tree_lookup (inputs, file->path) : NULL);
+    }
+}

@@ -1,0 +1,122 @@
+#include "grid/runtime/folder/inf-write-mark.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+/* This code runs inside a job's programs, also in their signal handlers. It allocates nothing,
+ * preserves errno, and uses only functions that every version of glibc has. */
+
+/* FNV-1a */
+uint64_t
+inf_write_mark_hash_path (const char *path)
+{
+  uint64_t hash = 0xcbf29ce484222325;
+
+  for (; *path; path++)
+    hash = (hash ^ (unsigned char)*path) * 0x100000001b3;
+  return hash;
+}
+
+uint64_t
+inf_write_mark_get_birth_unix_ns (const struct statx *info)
+{
+  if (!(info->stx_mask & STATX_BTIME))
+    return 0;
+  return (uint64_t)info->stx_btime.tv_sec * 1000000000 + info->stx_btime.tv_nsec;
+}
+
+/* Not inlined, so that only a file's first append needs this much stack. */
+__attribute__ ((noinline)) static uint64_t
+hash_open_path (int fd, const char *root)
+{
+  char link[40] = "/proc/thread-self/fd/", path[PATH_MAX] = "";
+  char *digit = link + strlen (link);
+
+  for (int rest = fd; rest >= 10; rest /= 10)
+    digit++;
+  for (; *digit != '/'; fd /= 10)
+    *digit-- = (char)('0' + fd % 10);
+  syscall (SYS_readlinkat, AT_FDCWD, link, path, sizeof path - 1);
+  return inf_write_mark_hash_path (path + strlen (root));
+}
+
+/* Returns false if another process has marked the file meanwhile. */
+static bool
+try_to_mark (int fd, InfMarkKind kind, const char *root)
+{
+  const unsigned mask = STATX_TYPE | STATX_SIZE | STATX_BTIME;
+  InfWriteMark old = { 0 };
+  struct statx info;
+
+  /* Read the size first. Other processes append only after they have marked the file. */
+  if (syscall (SYS_statx, fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, mask, &info) != 0
+      || !S_ISREG (info.stx_mode))
+    return true;
+  bool has_mark = fgetxattr (fd, INF_WRITE_MARK_ATTRIBUTE, &old, sizeof old) >= 0;
+  /* Fortran opens its inputs for updating. A mark would change their ctime, and having none means
+   * the same. */
+  if (!has_mark && (errno != ENODATA || (kind == INF_MARK_UPDATED && info.stx_size > 0)))
+    return true;
+
+  InfWriteMark mark = { kind, inf_write_mark_get_birth_unix_ns (&info), 0, info.stx_size };
+  bool is_own = has_mark && old.birth_unix_ns == mark.birth_unix_ns;
+  if (is_own && (old.kind == kind || old.kind == INF_MARK_UPDATED))
+    return true;
+  if (is_own)
+    mark.kind = INF_MARK_UPDATED;
+  else if (kind == INF_MARK_APPENDED)
+    mark.path_hash = hash_open_path (fd, root);
+  int flags = has_mark ? 0 : XATTR_CREATE;
+  return fsetxattr (fd, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark, flags) == 0
+         || errno != EEXIST;
+}
+
+static InfMarkKind
+classify (int flags)
+{
+  if (flags & O_TRUNC)
+    return INF_MARK_REPLACED;
+  if ((flags & O_ACCMODE) == O_RDONLY)
+    return INF_MARK_NONE;
+  if (flags & O_APPEND)
+    return INF_MARK_APPENDED;
+  return flags & O_EXCL ? INF_MARK_REPLACED : INF_MARK_UPDATED;
+}
+
+/**
+ * inf_write_mark_note_open:
+ * @fd: the result of open() with @flags, which may have failed
+ * @root: where the caller sees the sandbox's root directory; "" in the sandbox
+ *
+ * Updates the file's mark. Call this before writing. Errors are ignored.
+ */
+void
+inf_write_mark_note_open (int fd, int flags, const char *root)
+{
+  InfMarkKind kind = classify (flags);
+  int saved_errno = errno;
+
+  if (fd >= 0 && kind != INF_MARK_NONE && !try_to_mark (fd, kind, root))
+    try_to_mark (fd, kind, root);
+  errno = saved_errno;
+}
+
+/* Programs also rewrite a file that they have opened for appending. */
+void
+inf_write_mark_note_truncation (int fd)
+{
+  InfWriteMark mark = { 0 };
+  int saved_errno = errno;
+
+  fgetxattr (fd, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark);
+  if (mark.kind == INF_MARK_APPENDED)
+    try_to_mark (fd, INF_MARK_UPDATED, "");
+  errno = saved_errno;
+}

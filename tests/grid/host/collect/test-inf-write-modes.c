@@ -1,0 +1,86 @@
+#include "grid/host/collect/inf-write-modes.h"
+
+#include <stdlib.h>
+#include <sys/xattr.h>
+
+/* Runs shell commands with infinity-opens.so, and checks the mode of the file "f". */
+
+typedef struct
+{
+  const char *name;
+  const char *command;
+  InfWriteMode expected;
+  gboolean is_input;
+} Case;
+
+#define UNWATCHED "LD_PRELOAD= "
+
+static const Case cases[] = {
+  { "sh", "echo a >>f; cat f >g; echo a >>f", INF_WRITE_APPENDED },
+  { "tee", "echo a | tee -a f >/dev/null", INF_WRITE_APPENDED },
+  { "awk", "awk 'BEGIN { print 1 >>\"f\" }'", INF_WRITE_APPENDED },
+  { "perl", "perl -e 'open F, \">>f\"; print F 1'", INF_WRITE_APPENDED },
+  { "python", "python3 -c 'open(\"f\", \"a\").write(\"1\")'", INF_WRITE_APPENDED },
+  { "signals", "\"$SIGNALLED_APPEND\" f", INF_WRITE_APPENDED },
+  { "concurrent", "for i in $(seq 30); do echo $i >>f & done; wait", INF_WRITE_APPENDED },
+  { "link", "mkdir d; cd d; ln -s ../f l; echo a >>l", INF_WRITE_APPENDED },
+  { "dirfd",
+    "mkdir d; python3 -c 'from os import *; "
+    "open(\"../f\", O_WRONLY | O_CREAT | O_APPEND, dir_fd=open(\"d\", 0))'",
+    INF_WRITE_APPENDED },
+  { "locked", "flock f sh -c 'echo a >>f'", INF_WRITE_APPENDED },
+  { "input", "echo a >>f", INF_WRITE_APPENDED, TRUE },
+  { "write", "echo a >f; echo b >f", INF_WRITE_REPLACED },
+  { "write-rename", "echo a >g; mv g f", INF_WRITE_REPLACED },
+  { "write-copy", "echo a >g; cp -a g f", INF_WRITE_REPLACED },
+  { "write-append", "echo a >f; echo b >>f", INF_WRITE_UPDATED },
+  { "write-update", "echo a >f; echo b 1<>f", INF_WRITE_UPDATED },
+  { "append-write", "echo a >>f; echo b >f", INF_WRITE_UPDATED },
+  { "append-truncate", "perl -e 'open F, \">>f\"; truncate F, 0'", INF_WRITE_UPDATED },
+  { "append-rename", "mkdir d; echo a >>d/f; mv d/f f", INF_WRITE_UPDATED },
+  { "append-copy", "echo a >>g; cp -a g f", INF_WRITE_UPDATED },
+  { "removed-input", "rm f; echo a >>f", INF_WRITE_UPDATED, TRUE },
+  { "unwatched-append", UNWATCHED "sh -c 'echo a >f'; echo b >>f", INF_WRITE_UPDATED },
+  { "unwatched", UNWATCHED "sh -c 'echo a >>f'", INF_WRITE_UNKNOWN },
+};
+
+static void
+test_case (gconstpointer data)
+{
+  const Case *test = data;
+  g_autofree char *made = g_dir_make_tmp ("infinity-modes-XXXXXX", NULL);
+  g_autofree char *dir = realpath (made, NULL);
+  /* LD_PRELOAD cannot hold a path with a space. */
+  g_autofree char *setup = g_strconcat (test->is_input ? "echo i >f; " : "",
+                                        "exec 9<\"$OPENS_LIBRARY\"; "
+                                        "LD_PRELOAD=/proc/$$/fd/9 sh -ec \"$0\"",
+                                        NULL);
+  const char *argv[] = { "/bin/sh", "-ec", setup, test->command, NULL };
+  g_autoptr (InfTree) inputs = inf_tree_new (), outputs = inf_tree_new ();
+  const InfTreeEntry *file = inf_tree_add (outputs, &(InfTreeEntry){ "f" });
+  int status;
+
+  g_assert_true (g_spawn_sync (dir, (char **)argv, NULL, 0, NULL, NULL, NULL, NULL, &status, NULL));
+  g_assert_cmpint (status, ==, 0);
+  if (test->is_input)
+    inf_tree_add (inputs, &(InfTreeEntry){ "f", .object.size_bytes = 2 });
+  inf_write_modes_read (outputs, inputs, "", dir);
+  gboolean has_attributes = setxattr (dir, "user.test", "1", 1, 0) == 0;
+  g_assert_cmpint (file->write_mode, ==, has_attributes ? test->expected : INF_WRITE_UNKNOWN);
+  g_assert_true (inf_tree_remove (dir, NULL));
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_setenv ("OPENS_LIBRARY", argv[1], TRUE);
+  g_setenv ("SIGNALLED_APPEND", argv[2], TRUE);
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *path = g_strconcat ("/write-modes/", cases[i].name, NULL);
+
+      g_test_add_data_func (path, &cases[i], test_case);
+    }
+  return g_test_run ();
+}
