@@ -248,11 +248,11 @@ mark_changed (InfArrayResult *self, Output *output, gboolean can_wait)
 }
 
 /* Like inf_result_file_examine(), but also checks that @fd has the content of @entry. */
-static InfFileVersion
+static InfOutputVersion
 examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
 {
   /* A link can only be replaced. */
-  InfFileVersion version
+  InfOutputVersion version
       = inf_result_file_examine (fd, entry->target ? INF_WRITE_REPLACED : entry->write_mode, input);
 
   if (version.growth != INF_GROWTH_NONE
@@ -265,7 +265,7 @@ examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
 /* @old_fd: the file of @old, or -1 if nothing can be appended to it */
 static InfMeetingOutcome
 meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *file,
-      InfFileVersion version, const InfTreeEntry *input)
+      InfOutputVersion version, const InfTreeEntry *input)
 {
   const InfResultManifest *manifest = self->manifest;
   InfMeeting meeting = {
@@ -379,7 +379,7 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   g_autofree char *path = inf_result_path_for_array (file->path);
   Output *old = find (self, path), *added = NULL;
   gboolean is_alike = old && old->entry.kind == file->kind;
-  InfFileVersion version = examine (fd, file, input);
+  InfOutputVersion version = examine (fd, file, input);
   gboolean has_rows = inf_output_rule_is_appended (version, input);
   const InfObject *exported = g_hash_table_lookup (self->dropped, path);
   InfResultMergeState merge = old ? old->merge : (InfResultMergeState){ 0 };

@@ -46,14 +46,14 @@ typedef struct
   gboolean is_in_search_path; /* its parent is in PATH, or it is or contains a folder in PATH */
   gboolean is_in_repository;  /* with the outputs, Git would take a parent for a repository */
   gboolean has_new_target;    /* a link to a file or folder that this export created */
-  InfFileVersion version;
+  InfOutputVersion version;
   gboolean is_spare;
   gboolean was_appended; /* an earlier export put the job's part into the local file */
 
   InfLocalState local;
   char local_magic[4];
   gboolean local_is_executable;
-  InfFileVersion local_version;
+  InfOutputVersion local_version;
   gboolean local_is_superseded;  /* it is the job's own earlier output, unchanged */
   gboolean local_has_stale_part; /* it may have lines from before a retry that the output lacks */
   guint64 delivered_bytes;       /* how much of the job's part it has received before */

@@ -6,7 +6,7 @@
 /* An input that only grew counts as appended to. Every file starts with an empty input, so the
  * host's report takes precedence there. */
 gboolean
-inf_output_rule_is_appended (InfFileVersion version, const InfTreeEntry *input)
+inf_output_rule_is_appended (InfOutputVersion version, const InfTreeEntry *input)
 {
   if (version.mode == INF_WRITE_APPENDED)
     return version.growth != INF_GROWTH_NONE;
@@ -26,7 +26,7 @@ inf_output_rule_chain (InfWriteMode earlier, InfWriteMode later)
 InfMeetingOutcome
 inf_output_rule_decide (const InfMeeting *meeting)
 {
-  InfFileVersion output = meeting->output, other = meeting->other;
+  InfOutputVersion output = meeting->output, other = meeting->other;
   /* Tasks may have read any other file before they replaced it. */
   gboolean is_overwritten = meeting->is_one_array && meeting->is_scratch
                             && output.mode == INF_WRITE_REPLACED && other.mode == output.mode;

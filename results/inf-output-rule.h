@@ -14,14 +14,14 @@ typedef struct
 {
   InfWriteMode mode;
   InfGrowth growth;
-} InfFileVersion;
+} InfOutputVersion;
 
 /* An output of a task or job, and the other version that is at its path already. */
 typedef struct
 {
   const InfTreeEntry *input; /* the version that the job started with, or NULL */
-  InfFileVersion output;
-  InfFileVersion other;
+  InfOutputVersion output;
+  InfOutputVersion other;
   gboolean is_equal;
   gboolean saw_other;    /* @other is the input, or an earlier state of the job's own file */
   gboolean is_retry;     /* @other is from a failed attempt */
@@ -43,5 +43,5 @@ typedef enum
 #define INF_CONFLICT_ADVICE "give each task or job its own file, or only append lines to it"
 
 InfMeetingOutcome inf_output_rule_decide (const InfMeeting *meeting);
-gboolean inf_output_rule_is_appended (InfFileVersion version, const InfTreeEntry *input);
+gboolean inf_output_rule_is_appended (InfOutputVersion version, const InfTreeEntry *input);
 InfWriteMode inf_output_rule_chain (InfWriteMode earlier, InfWriteMode later);

@@ -149,10 +149,10 @@ is_line_start (int fd, guint64 offset)
 }
 
 /* Compares @fd, which may be -1, with a job's @input (nullable). */
-InfFileVersion
+InfOutputVersion
 inf_result_file_examine (int fd, InfWriteMode mode, const InfTreeEntry *input)
 {
-  InfFileVersion version = { mode, INF_GROWTH_NONE };
+  InfOutputVersion version = { mode, INF_GROWTH_NONE };
   char buffer[BUFFER_BYTES];
   guint64 end = 0;
   gssize n;

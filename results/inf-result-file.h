@@ -16,7 +16,7 @@ gboolean inf_result_file_append (int fd, int from_fd, guint64 offset, const char
 int inf_result_file_truncate (int dir_fd, const InfTreeEntry *entry, GError **error);
 gboolean inf_result_file_rehash (int dir_fd, InfTreeEntry *entry, GError **error);
 gboolean inf_result_file_starts_with (int fd, const InfObject *start);
-InfFileVersion inf_result_file_examine (int fd, InfWriteMode mode, const InfTreeEntry *input);
+InfOutputVersion inf_result_file_examine (int fd, InfWriteMode mode, const InfTreeEntry *input);
 gboolean inf_result_file_repeats_header (int fd, int other_fd);
 guint64 inf_result_file_count_space (int fd);
 gboolean inf_result_file_check_space (const char *directory, guint64 needed_bytes, GError **error);

@@ -161,11 +161,12 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
           && !strstr (job_path, "/.") && !strstr (job_path, "__pycache__/"))
         g_ptr_array_add (repeated, (char *)job_path);
     }
-  add_list (notice, "Error: tasks made conflicting changes to", conflicts,
-            "The other versions are in the folders " INF_RESULT_PATH_PREFIX
-            "*. To avoid this, " INF_CONFLICT_ADVICE
-            ". Use {} or $SLURM_ARRAY_TASK_ID in file names. Before you submit, "
-            "write any header line, and delete old files that all tasks overwrite.");
+  add_list (
+      notice, "Error: tasks made conflicting changes to", conflicts,
+      "The other versions are in the folders " INF_RESULT_PATH_PREFIX
+      "*. To avoid this, " INF_CONFLICT_ADVICE
+      ". Use {} or $SLURM_ARRAY_TASK_ID in file names. Before you submit, "
+      "create shared tables with their headers, and delete old files that all tasks overwrite.");
   add_list (notice, "Several tasks replaced these files, and one version was delivered", spares,
             others);
   add_list (notice, "Data appended on several slots was combined in", combined,

@@ -219,7 +219,7 @@ decide (Export *export, Item *item, InfCopy *copy)
   facts->local_is_superseded = is_superseded (export, item, copy);
   read_magic (fd, facts->local_magic);
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
-  facts->local_version = (InfFileVersion){ 0 };
+  facts->local_version = (InfOutputVersion){ 0 };
   facts->was_appended = FALSE;
   if (fd >= 0 && inf_output_rule_is_appended (facts->version, input))
     {

@@ -7,14 +7,14 @@ import contextlib
 import sys
 
 sys.dont_write_bytecode = True
-from array_grid import HOLD, STATE_DIR, expect, numbers, run_cases
+from array_grid import HOLD, STATE_DIR, await_value, expect, numbers, run_cases
 
 CONFLICT = 125
 SUBMIT = "infinity submit --parsable --no-software -n 1 --input ."
 
 
 def submit(grid, code, options="", to="."):
-    return grid.type(f"{SUBMIT} --to {to} {options} /bin/sh -c '{code}'").strip()
+    return grid.type(f"{SUBMIT} --to {to} {options} -- /bin/sh -c '{code}'").strip()
 
 
 def wait(grid, job, *messages, status=0):
@@ -71,6 +71,17 @@ def tasks_conflict(grid):
     wait(grid, later, "its outputs have a conflict", status=CONFLICT)
 
 
+def interrupted_tasks_append_once(grid):
+    grid.script("task", f"echo $1 >scratch; printf $1 >>rows; [ $1 -le 4 ] || {HOLD}; echo >>rows")
+    array = grid.type(f"{SUBMIT} --to . --array 1-8 ./task {{}}").strip()
+    grid.await_held(4)
+    grid.type(f"infinity job cancel {array}")
+    await_value(lambda: grid.query(f"job show {array}")["state"], "cancelled")
+    grid.type(f"infinity job retry {array}")
+    grid.finish(array)
+    expect_lines(grid, "rows", numbers(1, 8))
+
+
 def jobs_append(grid):
     grid.write("empty", "")
     for n_runs in 1, 2:
@@ -108,5 +119,5 @@ def jobs_conflict(grid):
 
 
 if __name__ == "__main__":
-    run_cases({"all": [tasks_append, tasks_conflict, jobs_append, jobs_meet_only_in_a_later_job, jobs_conflict]},
-              n_hosts=3)
+    run_cases({"all": [tasks_append, tasks_conflict, interrupted_tasks_append_once, jobs_append,
+                       jobs_meet_only_in_a_later_job, jobs_conflict]}, n_hosts=3)

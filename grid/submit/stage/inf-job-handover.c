@@ -265,7 +265,7 @@ merge_file (Handover *self, Output *output, GError **error)
   /* A joined table may have the rows of the job's input in another order. */
   meeting.other
       = before.is_appended
-            ? (InfFileVersion){ INF_WRITE_APPENDED, INF_GROWTH_LINES }
+            ? (InfOutputVersion){ INF_WRITE_APPENDED, INF_GROWTH_LINES }
             : inf_result_file_examine (other, found ? INF_WRITE_UPDATED : INF_WRITE_UNKNOWN, base);
   meeting.is_equal = inf_object_equal (object, &current->object);
   /* The snapshot may have the rows that an array had delivered by then. */
