@@ -5,6 +5,7 @@
 #include "common/inf-sparse.h"
 #include "common/inf-tree-writer.h"
 #include "common/record/inf-message.h"
+#include "grid/host/collect/inf-write-modes.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/runtime/folder/inf-placeholder.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -428,7 +429,8 @@ gboolean
 inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare,
                     InfCachedInputs *inputs, InfCopy *copy, GError **error)
 {
-  if ((prepare->program_kind == INF_PROGRAM_BUILTIN && !copy_task (dir, store, prepare, error))
+  if ((prepare->program_kind == INF_PROGRAM_BUILTIN && inf_object_is_known (&prepare->program)
+       && !copy_task (dir, store, prepare, error))
       || !inf_cached_inputs_write (inputs, dir->job_path, copy, error))
     return FALSE;
   g_bytes_unref (note_staged (dir, inputs, dir->program->files));
@@ -827,6 +829,8 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
     return FALSE;
   list_removed (&walk);
+  inf_write_modes_read (outputs->files->files, walk.dir->files->files, dir->job_path,
+                        dir->working_dir);
   return inf_file_list_fits_message (outputs->files)
          || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error);
 }
