@@ -186,17 +186,26 @@ get_directory_mode (InfTreeUse use)
   return use == INF_TREE_RESULT ? 0777 : 0755;
 }
 
-/* An object may be a job's output file, with ACLs or overlayfs attributes of the job's choice. */
-gboolean
-inf_path_has_extended_attributes (const char *path)
+/* An object may be a job's output file, with ACLs or overlayfs attributes of the job's choice.
+ * Returns whether any are left. */
+static gboolean
+has_extended_attributes (const char *path, gboolean removes)
 {
   char names[256];
   gssize size_bytes = llistxattr (path, names, sizeof names);
 
   for (gssize i = 0; i < size_bytes; i += (gssize)strlen (names + i) + 1)
-    if (!g_str_equal (names + i, "security.selinux"))
+    if (!g_str_equal (names + i, "security.selinux")
+        && (!removes || lremovexattr (path, names + i) != 0))
       return TRUE;
   return size_bytes < 0 && errno != ENOTSUP;
+}
+
+/* Returns: whether @path has no extended attributes any more, except its security label */
+gboolean
+inf_path_remove_extended_attributes (const char *path)
+{
+  return !has_extended_attributes (path, TRUE);
 }
 
 /* Creates @entry as @name in @parent. Only a directory may exist already. */
@@ -233,7 +242,7 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
   struct stat info;
   if (lstat (source->path, &info) != 0 || info.st_mode != (S_IFREG | entry->mode)
       || inf_file_time_from_timespec (&info.st_mtim) != entry->mtime_unix_ns
-      || info.st_uid != geteuid () || inf_path_has_extended_attributes (source->path))
+      || info.st_uid != geteuid () || has_extended_attributes (source->path, FALSE))
     return inf_error_set (error, INF_ERROR_FAILED, "a hard link would have the wrong attributes");
   return linkat (AT_FDCWD, source->path, parent, name, 0) == 0 || fail (error);
 }

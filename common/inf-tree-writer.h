@@ -49,5 +49,5 @@ int inf_tree_open_parent (int top_fd, const char *path, mode_t make_mode, const 
 gboolean inf_tree_stat (int top_fd, const char *path, struct stat *ret_status);
 
 gboolean inf_link_stays_inside (const char *path, const char *target);
-gboolean inf_path_has_extended_attributes (const char *path);
+gboolean inf_path_remove_extended_attributes (const char *path);
 gint64 inf_fd_get_ctime_ns (int fd);
