@@ -262,6 +262,16 @@ examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
   return version;
 }
 
+/* Returns whether tasks can replace @job_path without losing data that they may have read first. */
+static gboolean
+is_scratch (InfArrayResult *self, const char *job_path)
+{
+  const InfTreeEntry *submitted = inf_tree_lookup (self->manifest->inputs, job_path);
+
+  return !submitted || inf_job_patterns_match (self->manifest->log_patterns, job_path)
+         || inf_provenance_is_scratch (inf_results_get_provenance (self->results), submitted);
+}
+
 /* @old_fd: the file of @old, or -1 if nothing can be appended to it */
 static InfMeetingOutcome
 meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *file,
@@ -276,8 +286,7 @@ meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *f
     .saw_other = is_same (&old->entry, input),
     .is_retry = old->merge.is_replaceable && old->merge.attempt < manifest->attempt,
     .is_one_array = TRUE,
-    .is_scratch = !inf_tree_lookup (manifest->inputs, file->path)
-                  || inf_job_patterns_match (manifest->log_patterns, file->path),
+    .is_scratch = is_scratch (self, file->path),
   };
 
   /* A file without a hash has passed the full check before. */
@@ -560,6 +569,26 @@ drop_unwanted (InfArrayResult *self)
   share_list (&self->manifest->outputs, wanted);
 }
 
+/* A file such as log.lammps is an input of the next run, whose tasks will replace it again. */
+static gboolean
+record_scratch (InfArrayResult *self, GError **error)
+{
+  for (guint i = 0; i < self->manifest->outputs->len; i++)
+    {
+      const Output *output = self->manifest->outputs->pdata[i];
+      const char *job_path = inf_result_path_get_job_path (output->entry.path);
+      g_autofree char *path = inf_result_path_for_array (job_path);
+      const Output *chosen = output->is_spare ? find (self, path) : NULL;
+
+      if (chosen
+          && !inf_provenance_add_scratch (
+              inf_results_get_provenance (self->results),
+              &(InfTreeEntry){ job_path, .object = chosen->entry.object }, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
 /**
  * inf_array_result_complete:
  * @report: (inout) (nullable): is replaced by one for all batches, if the array has a destination
@@ -600,7 +629,7 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
     }
   for (g_hash_table_iter_init (&iter, self->removed); g_hash_table_iter_next (&iter, &path, NULL);)
     g_hash_table_add (removed, g_strdup (path));
-  return TRUE;
+  return record_scratch (self, error);
 }
 
 /* Adds a file of the array's snapshot to the manifest, unless a batch has put it there. */

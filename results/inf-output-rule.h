@@ -26,7 +26,7 @@ typedef struct
   gboolean saw_other;    /* @other is the input, or an earlier state of the job's own file */
   gboolean is_retry;     /* @other is from a failed attempt */
   gboolean is_one_array; /* tasks of one array wrote both */
-  gboolean is_scratch;   /* the array created the file, or Infinity truncated it for each task */
+  gboolean is_scratch;   /* the file is new, a task's log, or one of an earlier array's versions */
   gboolean is_protected; /* it must not be merged, like a script or a checkpoint file */
 } InfMeeting;
 

@@ -28,7 +28,9 @@ gboolean inf_provenance_add_delivered (InfProvenance *self, const char *director
                                        const InfTree *entries, GError **error);
 gboolean inf_provenance_add_appended (InfProvenance *self, const char *path,
                                       const InfObject *content, GError **error);
+gboolean inf_provenance_add_scratch (InfProvenance *self, const InfTreeEntry *file, GError **error);
 
+gboolean inf_provenance_is_scratch (InfProvenance *self, const InfTreeEntry *file);
 InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_places);
 gboolean inf_provenance_was_delivered (InfProvenance *self, const char *path);

@@ -58,7 +58,7 @@ def tasks_append(grid):
         expect_lines(grid, "tally", ["hit"] * 12 * n_runs)
         expect(grid.read_all("from-*/*"), {})
         assert "from-" not in grid.read("names")
-        grid.type(f"ls {STATE_DIR}/results/*-{n_runs}/from-*/scratch.log; rm scratch.log")
+        grid.type(f"ls {STATE_DIR}/results/*-{n_runs}/from-*/scratch.log")
 
 
 def tasks_conflict(grid):
