@@ -187,9 +187,9 @@ get_directory_mode (InfTreeUse use)
 }
 
 /* An object may be a job's output file, with ACLs or overlayfs attributes of the job's choice.
- * Returns whether any are left. */
+ * Returns whether any are left, after removing them if @removes. */
 static gboolean
-has_extended_attributes (const char *path, gboolean removes)
+keeps_extended_attributes (const char *path, gboolean removes)
 {
   char names[256];
   gssize size_bytes = llistxattr (path, names, sizeof names);
@@ -205,7 +205,7 @@ has_extended_attributes (const char *path, gboolean removes)
 gboolean
 inf_path_remove_extended_attributes (const char *path)
 {
-  return !has_extended_attributes (path, TRUE);
+  return !keeps_extended_attributes (path, TRUE);
 }
 
 /* Creates @entry as @name in @parent. Only a directory may exist already. */
@@ -229,8 +229,12 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
     }
   if (!source->path || use == INF_TREE_RESULT)
     return copy_file (parent, name, use, entry, source, error);
+  struct stat info;
   if (use == INF_TREE_WRITABLE)
     {
+      if (lstat (source->path, &info) == 0 && (guint64)info.st_size != entry->object.size_bytes)
+        return inf_error_set (error, INF_ERROR_CORRUPT,
+                              "the content does not have the expected size");
       if (chmod (source->path, entry->mode & 0777) != 0)
         return fail (error);
       /* Some file systems do not support RENAME_NOREPLACE. */
@@ -239,10 +243,9 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
         return fail (error);
       return inf_copy_advance (source->copy, entry->object.size_bytes, error);
     }
-  struct stat info;
   if (lstat (source->path, &info) != 0 || info.st_mode != (S_IFREG | entry->mode)
       || inf_file_time_from_timespec (&info.st_mtim) != entry->mtime_unix_ns
-      || info.st_uid != geteuid () || has_extended_attributes (source->path, FALSE))
+      || info.st_uid != geteuid () || keeps_extended_attributes (source->path, FALSE))
     return inf_error_set (error, INF_ERROR_FAILED, "a hard link would have the wrong attributes");
   return linkat (AT_FDCWD, source->path, parent, name, 0) == 0 || fail (error);
 }

@@ -252,7 +252,8 @@ inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gi
       return FALSE;
   if (!has_one_user_locked (store, id) || !inf_store_get_state_locked (store, id).is_verified
       || lstat (stored, &info) != 0 || !S_ISREG (info.st_mode) || info.st_nlink != 1
-      || !inf_path_remove_extended_attributes (stored) || !name_without_replacing (stored, path))
+      || info.st_uid != geteuid () || !inf_path_remove_extended_attributes (stored)
+      || !name_without_replacing (stored, path))
     return FALSE;
   inf_store_notify (store, id, FALSE);
   return TRUE;

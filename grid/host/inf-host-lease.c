@@ -495,6 +495,13 @@ inf_host_lease_get_disk_bytes (InfHostLease *lease)
          + inf_lease_checkpoints_get_disk_bytes (lease->parts.checkpoints);
 }
 
+/* Returns: the size of the inputs that the lease keeps in the cache, and may share with others */
+guint64
+inf_host_lease_get_mounted_bytes (InfHostLease *lease)
+{
+  return inf_lease_files_get_mounted_bytes (lease->parts.files);
+}
+
 /* Records the lease's measured disk usage. The value is ignored until the input files are in
  * place, because until then the size that the submitter declared is the better estimate. */
 void

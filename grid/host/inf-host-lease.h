@@ -70,6 +70,7 @@ const char *const *inf_host_lease_get_discarded (InfHostLease *lease);
 int inf_host_lease_open_folder (InfHostLease *lease);
 char *inf_host_lease_dup_job_path (InfHostLease *lease);
 guint64 inf_host_lease_get_disk_bytes (InfHostLease *lease);
+guint64 inf_host_lease_get_mounted_bytes (InfHostLease *lease);
 void inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes);
 gint64 inf_host_lease_get_pid (InfHostLease *lease);
 gboolean inf_host_lease_holds_slots (InfHostLease *lease);

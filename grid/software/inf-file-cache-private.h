@@ -80,7 +80,8 @@ struct _InfFileCache
   char *entries_dir;
   char *tmp_dir;
   InfHostUsr *usr;
-  _Atomic guint64 used_bytes; /* an upper bound */
+  _Atomic guint64 used_bytes;   /* an upper bound */
+  _Atomic guint64 pinned_bytes; /* at the last measurement */
   _Atomic guint64 limit_bytes;
 
   GMutex lock; /* guards the fields below, and all entries and contents */

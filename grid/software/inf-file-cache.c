@@ -513,7 +513,7 @@ measure (InfFileCache *cache, Usage *ret_usage)
       count_entry (cache, entry, FALSE, &exempt);
   for (guint i = 0; i < pinned->len; i++)
     count_entry (cache, pinned->pdata[i], TRUE, &usage);
-  usage.pinned_bytes = usage.used_bytes;
+  cache->pinned_bytes = usage.pinned_bytes = usage.used_bytes;
   for (guint i = 0; i < unpinned->len; i++)
     count_entry (cache, unpinned->pdata[i], FALSE, &usage);
   g_ptr_array_sort (unpinned, compare_last_use);
@@ -690,6 +690,13 @@ guint64
 inf_file_cache_get_used_bytes (InfFileCache *cache)
 {
   return cache->used_bytes;
+}
+
+/* Returns: the part of the used space that could not be evicted lately. Doesn't block */
+guint64
+inf_file_cache_get_pinned_bytes (InfFileCache *cache)
+{
+  return MIN (cache->pinned_bytes, cache->used_bytes);
 }
 
 /* Returns: (transfer full) (element-type InfFileCacheItem): the entries, in no order */

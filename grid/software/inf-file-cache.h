@@ -81,6 +81,7 @@ InfCachedSoftware *inf_file_cache_open (InfFileCache *cache, const guint8 id[INF
                                         gboolean can_overlay, guint64 space_bytes, InfCopy *copy,
                                         GError **error);
 guint64 inf_file_cache_get_used_bytes (InfFileCache *cache);
+guint64 inf_file_cache_get_pinned_bytes (InfFileCache *cache);
 guint64 inf_file_cache_trim (InfFileCache *cache, guint64 space_bytes);
 GArray *inf_file_cache_list (InfFileCache *cache);
 void inf_file_cache_sync (InfFileCache *cache);

@@ -54,7 +54,7 @@ static const struct
     "there is no package called " OPEN_QUOTE "([A-Za-z0-9_.]++)" },
   { INF_MISSING_PERL_MODULE, TRUE, "in @INC",
     "Can't locate ([A-Za-z_][A-Za-z0-9_/]*+)\\.pm in @INC" },
-  { INF_MISSING_COPY, TRUE, "cross-device link", "(cross-device) link" },
+  { INF_MISSING_COPY, TRUE, "-device link", "[Cc]ross-(device) link" },
 };
 
 static gboolean

@@ -5,7 +5,7 @@
 #define INF_MISSING_MAX_NAME_BYTES 100
 #define INF_MISSING_MAX_REPORTS 16
 /* The only item of the kind %INF_MISSING_COPY. */
-#define INF_MISSING_COPY_ITEM "copy cross-device"
+#define INF_MISSING_COPY_ITEM "copy device"
 
 typedef enum
 {

@@ -178,7 +178,7 @@ estimate_hidden_bytes (InfDiskWatch *self, const Watched *watched)
 static guint64
 count_job_bytes (InfDiskWatch *self, const InfPeerId *submitter)
 {
-  guint64 size_bytes = 0, hidden_bytes = 0;
+  guint64 size_bytes = 0, hidden_bytes = 0, mounted_bytes = 0;
 
   for (guint i = 0; i < self->watched->len; i++)
     {
@@ -190,8 +190,10 @@ count_job_bytes (InfDiskWatch *self, const InfPeerId *submitter)
       guint64 estimate_bytes = estimate_hidden_bytes (self, watched);
       size_bytes += inf_host_lease_get_disk_bytes (watched->lease);
       hidden_bytes = MAX (hidden_bytes, estimate_bytes);
+      mounted_bytes = MAX (mounted_bytes, inf_host_lease_get_mounted_bytes (watched->lease));
     }
-  return size_bytes + hidden_bytes;
+  /* The cache's size includes mounted inputs, but their submitter is responsible for them. */
+  return size_bytes + hidden_bytes + (submitter ? mounted_bytes : 0);
 }
 
 /* Returns the largest job of the submitter that uses the most space, or NULL. A finished job

@@ -450,7 +450,9 @@ on_inputs_planned (GObject *source, GAsyncResult *result, gpointer user_data)
   self->reserved_bytes = self->plan.largest_pack_bytes;
   /* Another lease may have taken the space while the thread ran. */
   guint64 content_bytes = inf_tree_count_bytes (inf_cached_inputs_get_missing (self->inputs));
-  if (!check_input_space (self, get_space (self), &error)
+  guint64 space_bytes = get_space (self);
+  guint64 pinned_bytes = inf_file_cache_get_pinned_bytes (self->context->file_cache);
+  if (!check_input_space (self, space_bytes - MIN (pinned_bytes, space_bytes), &error)
       || !inf_store_has_space (self->context->store, 0, self->plan.disk_bytes - content_bytes,
                                &error))
     {
@@ -779,6 +781,14 @@ guint64
 inf_lease_files_get_disk_bytes (InfLeaseFiles *self)
 {
   return self->disk_bytes + get_pack_bytes (self);
+}
+
+/* Returns: the size of the inputs that the lease keeps in the cache */
+guint64
+inf_lease_files_get_mounted_bytes (InfLeaseFiles *self)
+{
+  return self->is_staged && self->inputs && self->limits.mounts_inputs ? self->limits.input_bytes
+                                                                       : 0;
 }
 
 void

@@ -64,4 +64,5 @@ InfCachedSoftware *inf_lease_files_get_software (InfLeaseFiles *files, InfManife
 InfLeaseProgress inf_lease_files_get_progress (InfLeaseFiles *files);
 gint64 inf_lease_files_get_staging_us (InfLeaseFiles *files);
 guint64 inf_lease_files_get_disk_bytes (InfLeaseFiles *files);
+guint64 inf_lease_files_get_mounted_bytes (InfLeaseFiles *files);
 void inf_lease_files_set_disk_bytes (InfLeaseFiles *files, guint64 disk_bytes);

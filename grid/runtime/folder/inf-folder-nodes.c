@@ -47,7 +47,7 @@ typedef struct
 struct _InfFolderNodes
 {
   int root_fd;
-  gboolean is_overlay;
+  gint64 layers_unix_us; /* older files may be in the layers of an overlay; 0 without one */
   InfFolderHandles *handles;
   guint max_nodes;
   guint64 last_id;
@@ -59,8 +59,10 @@ struct _InfFolderNodes
 static Identity
 identity_of (InfFolderNodes *self, const struct statx *info)
 {
+  gint64 birth_unix_us = info->stx_btime.tv_sec * G_USEC_PER_SEC + info->stx_btime.tv_nsec / 1000;
+
   return (Identity){ info->stx_ino, info->stx_mode & S_IFMT,
-                     self->is_overlay ? 0 : info->stx_btime.tv_nsec };
+                     birth_unix_us < self->layers_unix_us ? 0 : info->stx_btime.tv_nsec };
 }
 
 static gboolean
@@ -96,7 +98,8 @@ inf_folder_nodes_new (int root_fd, InfFolderHandles *handles, guint max_nodes)
   struct statfs system;
 
   self->root_fd = root_fd;
-  self->is_overlay = fstatfs (root_fd, &system) == 0 && system.f_type == OVERLAYFS_SUPER_MAGIC;
+  if (fstatfs (root_fd, &system) == 0 && system.f_type == OVERLAYFS_SUPER_MAGIC)
+    self->layers_unix_us = g_get_real_time ();
   self->handles = handles;
   self->max_nodes = max_nodes;
   self->last_id = FUSE_ROOT_ID;
@@ -118,8 +121,10 @@ static Node *
 find_node (InfFolderNodes *self, const struct statx *info)
 {
   Identity identity = identity_of (self, info);
+  Identity in_layer = { identity.inode, identity.type };
 
-  return g_hash_table_lookup (self->by_identity, &identity);
+  return g_hash_table_lookup (self->by_identity, &identity)
+             ?: g_hash_table_lookup (self->by_identity, &in_layer);
 }
 
 static void
