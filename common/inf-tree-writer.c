@@ -186,7 +186,8 @@ get_directory_mode (InfTreeUse use)
   return use == INF_TREE_RESULT ? 0777 : 0755;
 }
 
-/* An object may be a job's output file, with ACLs or overlayfs attributes of the job's choice. */
+/* An object may be a job's output file, with ACLs or overlayfs attributes of the job's choice. Its
+ * write mark (inf-write-mark.h) has no effect. */
 static gboolean
 has_extended_attributes (const char *path)
 {
@@ -194,7 +195,7 @@ has_extended_attributes (const char *path)
   gssize size_bytes = llistxattr (path, names, sizeof names);
 
   for (gssize i = 0; i < size_bytes; i += (gssize)strlen (names + i) + 1)
-    if (!g_str_equal (names + i, "security.selinux"))
+    if (!g_str_equal (names + i, "security.selinux") && !g_str_equal (names + i, "user.infinity"))
       return TRUE;
   return size_bytes < 0 && errno != ENOTSUP;
 }
