@@ -23,6 +23,7 @@ inf_job_context_new (const InfJobContext *parts)
     .pair_sync = inf_pair_sync_ref (parts->pair_sync),
     .balances = inf_balance_checker_ref (parts->balances),
     .provenance = inf_provenance_ref (parts->provenance),
+    .results = inf_results_ref (parts->results),
     .software_finder = inf_software_finder_ref (parts->software_finder),
     .file_cache = inf_file_cache_ref (parts->file_cache),
     .blocked_reason = g_strdup (parts->blocked_reason),
@@ -46,6 +47,7 @@ clear (gpointer data)
   g_free ((char *)context->blocked_reason);
   inf_file_cache_unref (context->file_cache);
   inf_software_finder_unref (context->software_finder);
+  inf_results_unref (context->results);
   inf_provenance_unref (context->provenance);
   inf_balance_checker_unref (context->balances);
   inf_pair_sync_unref (context->pair_sync);

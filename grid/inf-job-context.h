@@ -10,7 +10,7 @@
 #include "grid/runtime/net/inf-job-net.h"
 #include "grid/software/detect/inf-software-finder.h"
 #include "grid/software/inf-file-cache.h"
-#include "results/inf-provenance.h"
+#include "results/inf-results.h"
 
 /**
  * InfJobContext:
@@ -41,6 +41,7 @@ typedef struct
   InfPairSync *pair_sync;
   InfBalanceChecker *balances;
   InfProvenance *provenance;
+  InfResults *results;
   InfSoftwareFinder *software_finder;
   InfFileCache *file_cache;
   const char *blocked_reason;

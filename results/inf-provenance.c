@@ -156,9 +156,12 @@ inf_provenance_add_delivered (InfProvenance *self, const char *directory, const 
   return inf_db_end (self->db, ok, error);
 }
 
-static gboolean
-may_have_size (InfProvenance *self, gint64 size_bytes)
+/* Returns: whether a job wrote any file of this size; %TRUE after an error */
+gboolean
+inf_provenance_may_have_size (InfProvenance *self, gint64 size_bytes)
 {
+  if (!self)
+    return FALSE;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   g_auto (InfDbQuery) query = inf_db_query (self->db, NULL, "SELECT 1 FROM outputs WHERE size = ?",
                                             INF_DB_INT (size_bytes));
@@ -215,7 +218,7 @@ inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_pl
 
   if (!self || stat (path, &info) != 0 || !S_ISREG (info.st_mode) || info.st_size == 0)
     return FALSE;
-  gboolean is_recorded = may_have_size (self, info.st_size)
+  gboolean is_recorded = inf_provenance_may_have_size (self, info.st_size)
                          && (!identify (path, &object) || may_have_output (self, &object, places));
   if (!is_recorded && !inf_provenance_is_delivered (self, path))
     return FALSE;
@@ -232,6 +235,24 @@ find_delivered (InfProvenance *self, const char *path, InfObjectId *ret_id)
       self->db, NULL, "SELECT hash FROM delivered WHERE path = ?", INF_DB_TEXT (path));
 
   return inf_db_next (&query, INF_DB_INTO_ID (*ret_id));
+}
+
+/* Returns: (transfer full): the set of paths that exports wrote below the real path @directory */
+GHashTable *
+inf_provenance_list_delivered (InfProvenance *self, const char *directory)
+{
+  GHashTable *paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  if (!self)
+    return paths;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  /* In ASCII, '0' follows '/'. */
+  g_auto (InfDbQuery) query = inf_db_query (
+      self->db, NULL, "SELECT path FROM delivered WHERE path > ?1 || '/' AND path < ?1 || '0'",
+      INF_DB_TEXT (directory));
+  for (char *path; inf_db_next (&query, INF_DB_INTO (path));)
+    g_hash_table_add (paths, path);
+  return paths;
 }
 
 /* Returns: whether an export wrote what @path resolves to, even if it has changed since */

@@ -85,6 +85,17 @@ inf_result_file_append (int fd, int from_fd, guint64 offset, const char *path, G
   return n == 0 || fail_to_write (path, error);
 }
 
+/* Replaces a read-only file, which the store may share, with a writable copy. */
+static gboolean
+copy_in_place (int dir_fd, InfTreeEntry entry, guint64 size_bytes, GError **error)
+{
+  inf_autofd int fd = inf_result_file_open (dir_fd, entry.path, error);
+  const InfTreeSource source = { fd, .verified_ctime_ns = inf_fd_get_ctime_ns (fd) };
+
+  entry.object.size_bytes = size_bytes;
+  return fd >= 0 && inf_tree_write (dir_fd, INF_TREE_RESULT, &entry, &source, error);
+}
+
 /* Opens the file of @entry for writing, and truncates it to the size of @entry.
  * Returns: the descriptor or -1. It is no error if the file is missing or shorter */
 int
@@ -95,6 +106,8 @@ inf_result_file_truncate (int dir_fd, const InfTreeEntry *entry, GError **error)
 
   inf_tree_stat (dir_fd, entry->path, &info);
   if (!S_ISREG (info.st_mode) || (guint64)info.st_size < entry->object.size_bytes)
+    return -1;
+  if (!(info.st_mode & S_IWUSR) && !copy_in_place (dir_fd, *entry, (guint64)info.st_size, error))
     return -1;
   inf_autofd int parent = inf_tree_open_parent (dir_fd, entry->path, 0, &base);
   inf_autofd int fd = parent >= 0 ? openat (parent, base, O_RDWR | O_NOFOLLOW | O_CLOEXEC) : -1;

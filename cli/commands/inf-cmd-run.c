@@ -240,7 +240,7 @@ check_inputs (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID, "%s", plan->reason);
   if (plan->large_result_bytes > 0)
     inf_terminal_message ("Warning: the result will need about %s of disk space.", result_size);
-  if (inf_job_options.is_dry_run || !spec->is_folder_implied
+  if (inf_job_options.is_dry_run || !spec->is_folder_implied || plan->is_large_by_outputs
       || !inf_project_folder_is_large (plan->n_input_files, plan->input_bytes))
     return TRUE;
   g_autofree char *amount = inf_job_report_describe_inputs (plan);

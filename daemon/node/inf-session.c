@@ -86,6 +86,7 @@ create_context (InfSession *self)
     .pair_sync = self->pair_sync,
     .balances = self->balances,
     .provenance = storage->provenance,
+    .results = storage->results,
     .software_finder = storage->software_finder,
     .file_cache = storage->file_cache,
     .blocked_reason = self->parts.machine->blocked_reason,

@@ -55,6 +55,7 @@ grid_submit_lib = static_library('inf-grid-submit',
   'stage/inf-job-stager.c',
   'stage/inf-software-repair.c',
   'stage/inf-input-staging.c',
+  'stage/inf-stored-output.c',
   'stage/inf-tree-upload.c',
   c_pch: gio_pch,
   dependencies: [job_context_dep, grid_job_dep, grid_mpi_dep])

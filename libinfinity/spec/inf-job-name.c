@@ -7,7 +7,10 @@
 static gboolean
 is_printable (const char *name, gsize length)
 {
-  if (!g_utf8_validate (name, (gssize)length, NULL))
+  /* Lists have many names, and nearly all are ASCII. */
+  while (length > 0 && g_ascii_isprint (*name) && *name != '/')
+    name++, length--;
+  if (length > 0 && !g_utf8_validate (name, (gssize)length, NULL))
     return FALSE;
   for (const char *c = name; c < name + length; c = g_utf8_next_char (c))
     if (*c == '/' || !g_unichar_isprint (g_utf8_get_char (c)))

@@ -43,7 +43,7 @@ static const InfField plan_fields[] = {
   { "slow-folder", INF_BOOLEAN (InfPlanView, has_slow_folder),
     .help = "Whether they would share the job folder" },
   { "input-files", INF_UINT32 (InfPlanView, n_input_files),
-    .help = "The number of input files, counted up to 10,001; 0 for a built-in task" },
+    .help = "The number of input files, up to 10,001 besides outputs; 0 for a built-in task" },
   { "input-bytes", INF_UINT64 (InfPlanView, input_bytes), .unit = INF_UNIT_BYTES,
     .help = "The size of those files" },
   { "tasks", INF_UINT32 (InfPlanView, n_tasks),
@@ -52,6 +52,8 @@ static const InfField plan_fields[] = {
     .help = "The first match of `--each`, unless `--array` selects among them; or empty" },
   { "large-result-bytes", INF_UINT64 (InfPlanView, large_result_bytes), .unit = INF_UNIT_BYTES,
     .help = "The estimated output of a built-in task if it exceeds 2 GiB, or 0" },
+  { "large-by-outputs", INF_BOOLEAN (InfPlanView, is_large_by_outputs), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether only earlier outputs take the inputs over 100 MiB or 10,000 files" },
 };
 const InfRecordType inf_plan_view_type
     = { "plan", INF_FIELDS (InfPlanView, plan_fields), INF_RECORD_DICTIONARY };

@@ -35,6 +35,7 @@ typedef struct
   const char *first_file;
   guint n_input_files;
   guint64 input_bytes;
+  gboolean is_large_by_outputs;
   guint64 large_result_bytes;
 } InfPlanView;
 

@@ -500,6 +500,21 @@ test_strange_names_are_refused (Fixture *f, gconstpointer data)
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
+static void
+test_a_shared_file_is_copied_before_writing (Fixture *f, gconstpointer data)
+{
+  int dir_fd = open (f->dir, O_RDONLY), fd = openat (dir_fd, "stored", O_WRONLY | O_CREAT, 0400);
+
+  g_assert_cmpint (write (fd, "ab", 2), ==, 2);
+  g_assert_no_errno (linkat (dir_fd, "stored", dir_fd, "table", 0));
+  const InfTreeEntry table = { "table", .object.size_bytes = 1 };
+  g_assert_no_errno (close (inf_result_file_truncate (dir_fd, &table, NULL)));
+  assert_content (f, "table", "a");
+  assert_content (f, "stored", "ab");
+  close (fd);
+  close (dir_fd);
+}
+
 #define ADD(path, func) g_test_add (path, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -521,6 +536,7 @@ main (int argc, char **argv)
   ADD ("/results/export", test_exports_verified_copies);
   ADD ("/results/export-rollback", test_failed_export_is_rolled_back);
   ADD ("/results/export-some", test_exports_some);
+  ADD ("/results/shared-file", test_a_shared_file_is_copied_before_writing);
   ADD ("/results/finished", test_is_a_result_only_once_finished);
   ADD ("/results/strange-names", test_strange_names_are_refused);
   return g_test_run ();

@@ -121,8 +121,8 @@ count_inputs (const InfJobSpec *spec, InfProvenance *provenance, InfInputCheck *
 {
   g_autoptr (GError) local = NULL;
 
-  if (inf_input_scan_count (spec, provenance, &inputs->n_files, &inputs->size_bytes, &local)
-      || spec->is_script || !spec->working_dir || !inf_job_spec_has_input (spec, spec->working_dir))
+  if (inf_input_scan_count (spec, provenance, inputs, &local) || spec->is_script
+      || !spec->working_dir || !inf_job_spec_has_input (spec, spec->working_dir))
     return TRUE;
   g_propagate_error (error, g_steal_pointer (&local));
   return FALSE;

@@ -372,6 +372,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .first_file = inputs->first_file,
     .n_input_files = inputs->n_files,
     .input_bytes = inputs->size_bytes,
+    .is_large_by_outputs = inputs->is_large_by_outputs,
     .large_result_bytes = inputs->large_result_bytes,
   };
   g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);

@@ -429,14 +429,26 @@ read_snapshot (Writing *writing)
     writing->manifest->program_path = g_strdup (snapshot->program_path);
 }
 
+/* Lists the inputs that the job changed or removed. */
 static void
 add_inputs (Writing *writing)
 {
+  g_autoptr (GHashTable) changed = g_hash_table_new (g_str_hash, g_str_equal);
+
+  for (guint i = 0; i < writing->manifest->outputs->len; i++)
+    {
+      const char *path = inf_tree_get (writing->manifest->outputs, i)->path;
+
+      g_hash_table_add (changed, (char *)path);
+      g_hash_table_add (changed, (char *)inf_result_path_get_job_path (path));
+    }
   for (guint i = 0; writing->snapshot && i < writing->snapshot->files->files->len; i++)
     {
       const InfTreeEntry *file = writing->snapshot->files->files->pdata[i];
 
-      if (file->kind == INF_ENTRY_DIRECTORY)
+      if (file->kind == INF_ENTRY_DIRECTORY
+          || !(g_hash_table_contains (changed, file->path)
+               || g_hash_table_contains (writing->removed, file->path)))
         continue;
       if (writing->array)
         inf_array_result_add_input (writing->array, file);
@@ -515,6 +527,8 @@ count_space (const Writing *writing)
 static gboolean
 record_parts (Writing *writing, const GPtrArray *parts, GError **error)
 {
+  if (parts->len == 0)
+    return TRUE;
   /* Without this, a copy of the user's software would make the original count as an output. */
   if (writing->snapshot)
     inf_job_snapshot_load_software (writing->snapshot, writing->store, NULL);

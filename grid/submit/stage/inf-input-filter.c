@@ -30,6 +30,7 @@ typedef struct
   InfIgnoreFile *file; /* the directory's ignore file, or NULL */
   char *dir;           /* the directory's path, with a final slash */
   char *real_dir;      /* @dir with symbolic links resolved */
+  gboolean is_node_state;
 } Level;
 
 struct _InfInputFilter
@@ -91,6 +92,7 @@ inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error)
     return inf_error_set (error, INF_ERROR_FAILED, "cannot read '%s': %s", path, problem);
   level.dir = g_build_filename (dir, "/", NULL);
   level.real_dir = g_build_filename (real_dir ? real_dir : dir, "/", NULL);
+  level.is_node_state = inf_dir_is_node_state (level.real_dir);
   g_array_append_val (filter->levels, level);
   return TRUE;
 }
@@ -249,6 +251,8 @@ static gboolean
 is_secret (const InfInputFilter *filter, const char *path, gboolean is_real,
            const struct stat *info)
 {
+  if (!strstr (path, "/.") && !inf_input_names_has_secret_mode (filter->names, info))
+    return FALSE;
   g_autofree char *part = g_strdup (path), *parent = g_path_get_dirname (path);
   gboolean has_secret_mode
       = inf_input_names_has_secret_mode (filter->names, info)
@@ -316,7 +320,7 @@ inf_input_filter_check (const InfInputFilter *filter, const char *path, const st
   if (is_skipped_name (name) || match == INF_IGNORE_EXCLUDED)
     return INF_INPUT_SKIPPED;
   if ((is_directory ? inf_dir_is_node_state (path) || is_venv (filter, path)
-                    : is_state_file (real_path))
+                    : current->is_node_state)
       || (is_link && link_leads_to_skipped (filter, path)))
     return skipped;
   if (match == INF_IGNORE_INCLUDED)

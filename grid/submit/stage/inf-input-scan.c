@@ -1,8 +1,10 @@
 #include "grid/submit/stage/inf-input-scan.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-sanitize.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/software/detect/inf-file-tree.h"
 #include "grid/submit/stage/inf-input-filter.h"
 #include "grid/submit/stage/inf-job-layout.h"
 #include "libinfinity/spec/inf-activation.h"
@@ -13,6 +15,7 @@
 #include "libinfinity/spec/inf-project-folder.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -43,6 +46,7 @@ typedef struct
   gboolean is_counting;   /* see inf_input_scan_count() */
   GHashTable *matches;    /* the sources that an array's pattern matches */
   InfInputNames *names;
+  GHashTable *outputs; /* while counting, the sources that earlier jobs delivered */
 } Walk;
 
 void
@@ -51,6 +55,7 @@ inf_input_scan_free (InfInputScan *scan)
   if (!scan)
     return;
   g_hash_table_unref (scan->sources);
+  g_hash_table_unref (scan->versions);
   g_ptr_array_unref (scan->program_paths);
   g_strfreev (scan->shared_paths);
   g_ptr_array_unref (scan->skipped);
@@ -148,7 +153,7 @@ static gboolean add_path (Walk *walk, const char *source, const char *place, con
  * directory tree being copied. A symbolic link is sent as a link only if it stays inside that
  * tree. */
 static gboolean
-add_child (Walk *walk, const char *source, const char *place, const char *below,
+add_child (Walk *walk, int dir_fd, const char *source, const char *place, const char *below,
            gboolean *ret_is_added, GError **error)
 {
   struct stat own, info;
@@ -166,7 +171,7 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
   /* add_matches() adds it, even if it is ignored. */
   if (g_str_equal (source, place) && g_hash_table_contains (walk->matches, source))
     return TRUE;
-  if (lstat (source, &own) != 0)
+  if (fstatat (dir_fd, strrchr (source, '/') + 1, &own, AT_SYMLINK_NOFOLLOW) != 0)
     return errno == ENOENT
            || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
                                    source);
@@ -209,6 +214,13 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
   return add_path (walk, source, place, is_link ? "" : below, &info, error);
 }
 
+/* Several times faster than g_build_filename(). */
+static char *
+join (const char *dir, const char *name)
+{
+  return g_strconcat (dir, !*dir || g_str_has_suffix (dir, "/") ? "" : "/", name, NULL);
+}
+
 static gboolean
 add_directory (Walk *walk, const char *source, const char *place, const char *below,
                const struct stat *info, GError **error)
@@ -220,13 +232,15 @@ add_directory (Walk *walk, const char *source, const char *place, const char *be
 
   if (!dir || !inf_input_filter_enter (walk->filter, source, error))
     return FALSE;
+  /* Looking up each name from here is faster than resolving its whole path. */
+  inf_autofd int dir_fd = open (source, O_PATH | O_CLOEXEC);
   while ((name = g_dir_read_name (dir)))
     {
-      g_autofree char *child = g_build_filename (source, name, NULL);
-      g_autofree char *child_place = g_build_filename (place, name, NULL);
-      g_autofree char *child_below = g_build_filename (below, name, NULL);
+      g_autofree char *child = join (source, name);
+      g_autofree char *child_place = join (place, name);
+      g_autofree char *child_below = join (below, name);
 
-      if (!add_child (walk, child, child_place, child_below, &has_children, error))
+      if (!add_child (walk, dir_fd, child, child_place, child_below, &has_children, error))
         return FALSE;
     }
   inf_input_filter_leave (walk->filter);
@@ -244,8 +258,7 @@ add_path (Walk *walk, const char *source, const char *place, const char *below,
           const struct stat *info, GError **error)
 {
   if (!inf_copy_advance (walk->copy, 0, error)
-      || (walk->is_counting
-          && inf_project_folder_is_large (g_hash_table_size (walk->scan->sources), 0)))
+      || (walk->is_counting && inf_project_folder_is_large (walk->scan->n_own_files, 0)))
     return FALSE;
   if (!is_valid_place (walk, place))
     {
@@ -270,7 +283,16 @@ add_path (Walk *walk, const char *source, const char *place, const char *below,
   InfTreeEntry *file = put_entry (walk, place, INF_ENTRY_FILE, info);
   file->mode = info->st_mode & 0777;
   file->object.size_bytes = (guint64)info->st_size;
-  g_hash_table_insert (walk->scan->sources, g_strdup (file->path), g_strdup (source));
+  gboolean is_new
+      = g_hash_table_insert (walk->scan->sources, g_strdup (file->path), g_strdup (source));
+  const InfFileVersion version = inf_file_version_from_stat (info);
+  if (!walk->is_counting)
+    g_hash_table_insert (walk->scan->versions, file, g_memdup2 (&version, sizeof version));
+  else if (is_new && !g_hash_table_contains (walk->outputs, source))
+    {
+      walk->scan->n_own_files++;
+      walk->scan->own_bytes += version.size_bytes;
+    }
   return TRUE;
 }
 
@@ -659,6 +681,7 @@ check_parents (Walk *walk, GError **error)
   GHashTableIter iter;
   gpointer place;
 
+  g_autoptr (GHashTable) checked = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_hash_table_iter_init (&iter, walk->entries);
   while (g_hash_table_iter_next (&iter, &place, NULL))
     {
@@ -667,6 +690,8 @@ check_parents (Walk *walk, GError **error)
       for (char *slash = strrchr (parent, '/'); slash; slash = strrchr (parent, '/'))
         {
           *slash = '\0';
+          if (!g_hash_table_add (checked, g_strdup (parent)))
+            break;
           const InfTreeEntry *file = g_hash_table_lookup (walk->entries, parent);
           if (!file || file->kind == INF_ENTRY_DIRECTORY)
             continue;
@@ -749,6 +774,7 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfProvenance *pr
 
   scan->files = inf_file_list_new ();
   scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  scan->versions = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   scan->program_paths = g_ptr_array_new_with_free_func (g_free);
   scan->skipped = g_ptr_array_new_with_free_func (g_free);
   scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
@@ -758,6 +784,8 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfProvenance *pr
   scan->task_values = spec->each || spec->each_line ? g_ptr_array_ref (values) : NULL;
   g_autoptr (InfInputNames) names = walk.names
       = inf_input_names_new (spec, values, provenance, error);
+  g_autoptr (GHashTable) outputs = walk.outputs
+      = is_counting ? inf_provenance_list_delivered (provenance, walk.working_dir) : NULL;
   gboolean is_added = names && add_all (&walk, error);
   if (is_counting && !*error)
     return g_steal_pointer (&scan);
@@ -790,17 +818,19 @@ inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest, InfProv
 }
 
 /* Counts the input files for a plan, without the cost of detecting the software. Stops as soon as
- * their number is large for a project folder. The files of an array's tasks don't count, because
- * the user has named them. @error must not be %NULL. Blocks. */
+ * the user's own are too many for a project folder. The files of an array's tasks don't count,
+ * because the user has named them. @error must not be %NULL. Blocks. */
 gboolean
-inf_input_scan_count (const InfJobSpec *spec, InfProvenance *provenance, guint *ret_n_files,
-                      guint64 *ret_size_bytes, GError **error)
+inf_input_scan_count (const InfJobSpec *spec, InfProvenance *provenance, InfInputCheck *check,
+                      GError **error)
 {
   g_autoptr (InfInputScan) scan = run_scan (spec, NULL, provenance, NULL, TRUE, error);
 
   if (!scan)
     return FALSE;
-  *ret_n_files = g_hash_table_size (scan->sources);
-  *ret_size_bytes = inf_tree_count_bytes (scan->files->files);
+  check->n_files = g_hash_table_size (scan->sources);
+  check->size_bytes = inf_tree_count_bytes (scan->files->files);
+  check->is_large_by_outputs = inf_project_folder_is_large (check->n_files, check->size_bytes)
+                               && !inf_project_folder_is_large (scan->n_own_files, scan->own_bytes);
   return TRUE;
 }

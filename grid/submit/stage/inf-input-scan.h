@@ -2,6 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "grid/software/inf-manifest.h"
+#include "grid/submit/stage/inf-input-check.h"
 #include "libinfinity/spec/inf-file-list.h"
 #include "results/inf-provenance.h"
 
@@ -10,6 +11,7 @@
  * @files: everything that belongs in the job folder, except the first program. Regular files have a
  *   size, but no hash yet
  * @sources: (element-type utf8 filename): the job path of a regular file → its local path
+ * @versions: the entry of a regular file → its #InfFileVersion
  * @program_paths: (element-type utf8): the job path of the first program, then those of the spec's
  *   commands; "" for a program that is not in the job folder
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
@@ -27,6 +29,7 @@ typedef struct
 {
   InfFileList *files;
   GHashTable *sources;
+  GHashTable *versions;
   GPtrArray *program_paths;
   char **shared_paths;
   GPtrArray *skipped;
@@ -34,12 +37,16 @@ typedef struct
   GPtrArray *skipped_folders;
   GPtrArray *task_values;
   char **task_paths;
+
+  /*< private >*/
+  guint n_own_files; /* those that no job delivered */
+  guint64 own_bytes;
 } InfInputScan;
 
 InfInputScan *inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest,
                                   InfProvenance *provenance, InfCopy *copy, GError **error);
 gboolean inf_input_scan_count (const InfJobSpec *spec, InfProvenance *provenance,
-                               guint *ret_n_files, guint64 *ret_size_bytes, GError **error);
+                               InfInputCheck *check, GError **error);
 char **inf_input_scan_dup_skipped (const InfInputScan *scan, guint max_paths);
 void inf_input_scan_free (InfInputScan *scan);
 

@@ -248,7 +248,7 @@ hash_files (InfInputStaging *self)
       return;
     }
   self->watch = inf_copy_watch_new (self->hosts, "reading files");
-  inf_job_stager_hash_async (context->store, job->spec, snapshot, earlier, self->watch->copy,
+  inf_job_stager_hash_async (context, job->spec, snapshot, earlier, self->watch->copy,
                              self->driver->cancellable, on_hashed, g_object_ref (self));
 }
 

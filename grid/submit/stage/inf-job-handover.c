@@ -3,6 +3,7 @@
 #include "common/inf-fd.h"
 #include "grid/submit/stage/inf-job-layout.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
+#include "grid/submit/stage/inf-stored-output.h"
 #include "libinfinity/spec/inf-dependency.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
@@ -398,7 +399,8 @@ copy_contents (Handover *self, GError **error)
       const char *source = g_hash_table_lookup (self->sources, file->path);
       InfObject found;
 
-      if (!source || file->kind != INF_ENTRY_FILE || inf_store_owns (self->store, &file->object.id))
+      if (!source || file->kind != INF_ENTRY_FILE || inf_store_owns (self->store, &file->object.id)
+          || inf_stored_output_link (source, &file->object, self->store, self->request->pins, NULL))
         continue;
       inf_autofd int fd = open_file (source);
       if (fd >= 0 && !add_to_store (self, fd, &found, error))

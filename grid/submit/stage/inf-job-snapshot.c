@@ -9,6 +9,7 @@
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/inf-pack.h"
 #include "grid/submit/stage/inf-input-scan.h"
+#include "grid/submit/stage/inf-stored-output.h"
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-output-filter.h"
@@ -21,6 +22,8 @@
 
 #define MAX_SCRIPT_BYTES (256 * 1024)
 #define MAX_SKIPPED 100
+/* This many inputs are cached however small they are. */
+#define MIN_CACHED_FILES 500
 
 typedef struct
 {
@@ -89,21 +92,39 @@ typedef struct
   InfStorePins *pins;
   InfCopy *copy;
   InfHashCache *hashes; /* NULL if every file is read */
-  GArray *copied;       /* InfObject of each file to cache */
+  GArray *stored;       /* InfObject of each file to cache, or NULL */
+  GHashTable **outputs; /* from inf_stored_output_list(), on first use */
+  gboolean needs_sync;
 } Reader;
 
-/* Sets @object if the file need not be read, because an earlier snapshot has this version. */
 static gboolean
-find_unchanged (Reader *reader, const struct stat *info, gboolean is_copied, InfObject *object)
+find_cached (Reader *reader, const InfObject *object)
 {
   const InfJobContext *context = reader->context;
-  const InfFileVersion version = inf_file_version_from_stat (info);
 
-  object->size_bytes = version.size_bytes;
-  return reader->hashes && inf_hash_cache_lookup (reader->hashes, &version, &object->id)
-         && (!is_copied
-             || inf_file_cache_holds (context->file_cache, object,
-                                      inf_keypair_get_peer_id (context->keypair), reader->pins));
+  return context->file_cache
+         && inf_file_cache_holds (context->file_cache, object,
+                                  inf_keypair_get_peer_id (context->keypair), reader->pins);
+}
+
+static void
+keep_cached (const InfJobContext *context, const GArray *objects, const char *description)
+{
+  if (context->file_cache && objects->len > 0)
+    inf_file_cache_keep_inputs (context->file_cache, (const InfObject *)objects->data, objects->len,
+                                inf_keypair_get_peer_id (context->keypair), description,
+                                G_MAXUINT64);
+}
+
+static gboolean
+link_output (Reader *reader, const InfObject *object)
+{
+  if (!*reader->outputs)
+    *reader->outputs = inf_stored_output_list (reader->context->results);
+  const char *path = g_hash_table_lookup (*reader->outputs, object);
+  return path
+         && inf_stored_output_link (path, object, reader->context->store, reader->pins,
+                                    reader->copy);
 }
 
 static gboolean
@@ -140,8 +161,6 @@ read_file (Reader *reader, const char *source, gboolean is_copied, InfTreeEntry 
     g_set_error_literal (error, INF_ERROR, inf_error_code_for_read (errno), g_strerror (errno));
   else if (!S_ISREG (info.st_mode))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not a regular file");
-  else if (find_unchanged (reader, &info, is_copied, object))
-    is_read = inf_copy_advance (reader->copy, object->size_bytes, error);
   else
     is_read = hash_file (reader, fd, &info, is_copied, object, error);
   if (!is_read)
@@ -151,8 +170,50 @@ read_file (Reader *reader, const char *source, gboolean is_copied, InfTreeEntry 
       return FALSE;
     }
   file->mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
-  if (is_copied && reader->hashes)
-    g_array_append_val (reader->copied, *object);
+  return TRUE;
+}
+
+/* Gets an input into the store: from the cache, from a result, or else as a copy. An unchanged file
+ * that is cached is not even opened.
+ *
+ * @large_files: (nullable): lists the file instead of copying it */
+static gboolean
+add_file (Reader *reader, const char *source, const InfFileVersion *version, GPtrArray *large_files,
+          InfTreeEntry *file, GError **error)
+{
+  InfObject *object = &file->object;
+  gboolean has_hash
+      = reader->hashes && inf_hash_cache_lookup (reader->hashes, version, &object->id);
+
+  object->size_bytes = version->size_bytes;
+  file->mtime_unix_ns = inf_file_time_clamp (version->mtime_unix_ns);
+  gboolean is_stored = has_hash && find_cached (reader, object);
+  gboolean may_be_output
+      = !is_stored && object->size_bytes >= INF_STORED_OUTPUT_MIN_BYTES
+        && inf_provenance_may_have_size (reader->context->provenance, (gint64)object->size_bytes);
+  /* Large files get into the cache without a sync. */
+  reader->needs_sync |= !is_stored || large_files;
+
+  gboolean hashes_first = !has_hash && (large_files || may_be_output);
+  if (hashes_first && !read_file (reader, source, FALSE, file, error))
+    return FALSE;
+  is_stored = is_stored || (hashes_first && find_cached (reader, object))
+              || (may_be_output && link_output (reader, object));
+  if (!is_stored && !large_files)
+    {
+      inf_copy_expect (reader->copy, hashes_first ? object->size_bytes : 0);
+      if (!read_file (reader, source, TRUE, file, error))
+        return FALSE;
+    }
+  else if (has_hash && !inf_copy_advance (reader->copy, object->size_bytes, error))
+    return FALSE;
+
+  if (!is_stored && large_files)
+    g_ptr_array_add (
+        large_files,
+        inf_record_copy (&large_file_type, &(LargeFile){ (char *)file->path, (char *)source }));
+  else if (reader->hashes)
+    g_array_append_val (reader->stored, *object);
   return TRUE;
 }
 
@@ -164,8 +225,12 @@ add_programs (InfJobSnapshot *snapshot, const InfInputScan *scan, Reader *reader
     {
       const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
       InfTreeEntry program = { 0 };
+      InfFileVersion version = { 0 };
+      struct stat info;
 
-      if (source && !read_file (reader, source, TRUE, &program, error))
+      if (source && stat (source, &info) == 0)
+        version = inf_file_version_from_stat (&info);
+      if (source && !add_file (reader, source, &version, NULL, &program, error))
         return FALSE;
       g_ptr_array_add (snapshot->programs, inf_record_copy (&inf_object_type, &program.object));
       if (i == 0)
@@ -305,13 +370,15 @@ inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest, const InfJ
 
   guint64 size_bytes = count_bytes (scan);
   g_autofree char *hashes_path
-      = size_bytes >= INF_PACK_MIN_INPUT_BYTES && context->software_finder
+      = (size_bytes >= INF_PACK_MIN_INPUT_BYTES || scan->files->files->len >= MIN_CACHED_FILES)
+                && context->software_finder
             ? inf_software_finder_dup_hashes_path (context->software_finder)
             : NULL;
   g_autoptr (InfHashCache) hashes
       = hashes_path ? inf_hash_cache_open (hashes_path, g_get_real_time ()) : NULL;
-  g_autoptr (GArray) copied = g_array_new (FALSE, FALSE, sizeof (InfObject));
-  Reader reader = { context, pins, copy, hashes, copied };
+  g_autoptr (GArray) stored = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  g_autoptr (GHashTable) outputs = NULL;
+  Reader reader = { context, pins, copy, hashes, stored, &outputs };
   inf_copy_expect (copy, size_bytes);
   for (guint i = 0; i < scan->files->files->len; i++)
     {
@@ -319,22 +386,17 @@ inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest, const InfJ
       const char *source = g_hash_table_lookup (scan->sources, file->path);
       gboolean is_large = file->object.size_bytes > max_copy_bytes;
 
-      if (file->kind != INF_ENTRY_FILE)
-        continue;
-      if (!read_file (&reader, source, !is_large, file, error))
+      if (file->kind == INF_ENTRY_FILE
+          && !add_file (&reader, source, g_hash_table_lookup (scan->versions, file),
+                        is_large ? snapshot->large_files : NULL, file, error))
         return NULL;
-      if (is_large)
-        g_ptr_array_add (
-            snapshot->large_files,
-            inf_record_copy (&large_file_type, &(LargeFile){ (char *)file->path, (char *)source }));
     }
-  if (!add_programs (snapshot, scan, &reader, error) || !inf_store_pins_sync (pins, error)
+  if (!add_programs (snapshot, scan, &reader, error)
+      || (reader.needs_sync && !inf_store_pins_sync (pins, error))
       || !inf_copy_advance (copy, 0, error))
     return NULL;
   g_autofree char *name = g_path_get_basename (spec->program);
-  if (copied->len > 0)
-    inf_file_cache_keep_inputs (context->file_cache, (const InfObject *)copied->data, copied->len,
-                                inf_keypair_get_peer_id (context->keypair), name, G_MAXUINT64);
+  keep_cached (context, stored, name);
   inf_set_strv (&spec->skipped, inf_input_scan_dup_skipped (scan, MAX_SKIPPED));
   spec->n_skipped = scan->skipped->len;
   spec->n_skipped_visible = scan->n_skipped_visible;
@@ -361,8 +423,7 @@ save_software (const InfSoftware *software, const InfJobContext *context, InfSto
       g_array_append_val (saved, file->object);
       inf_store_pins_add (pins, &file->object.id);
       if (inf_store_owns (context->store, &file->object.id)
-          || inf_file_cache_holds (context->file_cache, &file->object,
-                                   inf_keypair_get_peer_id (context->keypair), pins))
+          || find_cached (&(Reader){ context, pins }, &file->object))
         continue;
       inf_copy_expect (copy, file->object.size_bytes);
       /* Syncing many files is slow, and a generated one that a power cut loses can be replaced. */
@@ -382,10 +443,7 @@ save_software (const InfSoftware *software, const InfJobContext *context, InfSto
     }
   if (!inf_store_pins_sync (synced, error))
     return NULL;
-  if (saved->len > 0)
-    inf_file_cache_keep_inputs (context->file_cache, (const InfObject *)saved->data, saved->len,
-                                inf_keypair_get_peer_id (context->keypair), "saved software",
-                                G_MAXUINT64);
+  keep_cached (context, saved, "saved software");
   return g_bytes_new (saved->data, saved->len * sizeof (InfObject));
 }
 
@@ -550,12 +608,16 @@ inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
  * @error: #INF_ERROR_INVALID if a file has changed since the snapshot; #INF_ERROR_NOT_FOUND;
  *   #INF_ERROR_TOO_LARGE if the disk is full; #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
  *
- * Copies the input files that were too large to copy at submission to @store. Blocks until done.
+ * Copies the input files that were too large to copy at submission to the store, and caches them.
+ * Uses only the store, the cache and the key pair of @context. Blocks until done.
  */
 gboolean
-inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *store,
+inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, const InfJobContext *context,
                                    InfStorePins *pins, InfCopy *copy, GError **error)
 {
+  g_autoptr (GArray) stored = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  Reader reader = { context, pins, copy };
+
   for (guint i = 0; i < snapshot->files->files->len; i++)
     {
       const InfTreeEntry *file = snapshot->files->files->pdata[i];
@@ -566,11 +628,11 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
         continue;
       /* Skip the copy if the store already has this file from another job. */
       inf_store_pins_add (pins, &file->object.id);
-      if (inf_store_owns (store, &file->object.id))
+      g_array_append_val (stored, file->object);
+      if (find_cached (&reader, &file->object) || inf_store_owns (context->store, &file->object.id))
         continue;
       inf_copy_expect (copy, file->object.size_bytes);
-      if (!read_file (&(Reader){ &(InfJobContext){ .store = store }, pins, copy }, source, TRUE,
-                      &current, error))
+      if (!read_file (&reader, source, TRUE, &current, error))
         return FALSE;
       if (inf_object_id_equal (&current.object.id, &file->object.id))
         continue;
@@ -581,6 +643,7 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
           "and run 'infinity job retry', or submit the job again",
           source);
     }
+  keep_cached (context, stored, "large inputs");
   return TRUE;
 }
 

@@ -74,8 +74,9 @@ gboolean inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *sto
 void inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outputs);
 InfTree *inf_job_snapshot_list_contents (const InfJobSnapshot *snapshot);
 void inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins);
-gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *store,
-                                            InfStorePins *pins, InfCopy *copy, GError **error);
+gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot,
+                                            const InfJobContext *context, InfStorePins *pins,
+                                            InfCopy *copy, GError **error);
 
 GBytes *inf_job_snapshot_encode (const InfJobSnapshot *snapshot);
 InfJobSnapshot *inf_job_snapshot_decode (GBytes *bytes, GError **error);

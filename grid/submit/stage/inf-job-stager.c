@@ -14,6 +14,8 @@
 typedef struct
 {
   InfStore *store;
+  InfFileCache *cache; /* NULL, like @keypair, if nothing is cached */
+  InfKeypair *keypair;
   InfJobSpec *spec;
   GBytes *snapshot;
   char *task_path;    /* the built-in program's path, otherwise NULL */
@@ -42,6 +44,8 @@ hashing_free (Hashing *hashing)
   g_bytes_unref (hashing->snapshot);
   inf_staged_files_free (hashing->staged);
   inf_store_unref (hashing->store);
+  inf_file_cache_unref (hashing->cache);
+  g_clear_pointer (&hashing->keypair, inf_keypair_unref);
   inf_record_unref (hashing->spec);
   inf_copy_unref (hashing->copy);
   g_clear_pointer (&hashing->earlier, g_ptr_array_unref);
@@ -141,8 +145,9 @@ hash_all (Hashing *hashing, GError **error)
   if (!snapshot || (hashing->task_path && !add_task (hashing, error)))
     return FALSE;
   inf_job_snapshot_pin (snapshot, staged->pins);
-  if (!inf_job_snapshot_copy_large_files (snapshot, hashing->store, staged->pins, hashing->copy,
-                                          error))
+  const InfJobContext context
+      = { .keypair = hashing->keypair, .store = hashing->store, .file_cache = hashing->cache };
+  if (!inf_job_snapshot_copy_large_files (snapshot, &context, staged->pins, hashing->copy, error))
     return FALSE;
   staged->files = inf_file_list_ref (snapshot->files);
   staged->program_mtime_unix_ns = snapshot->program_mtime_unix_ns;
@@ -179,17 +184,19 @@ hash_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
  * @copy: reports progress, and can stop the copying
  * @cancellable: (nullable): cancelling it discards the result
  *
- * Adds all files of an attempt to @store, in a thread.
+ * Adds all files of an attempt to the store, in a thread.
  */
 void
-inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot, GPtrArray *earlier,
-                           InfCopy *copy, GCancellable *cancellable, GAsyncReadyCallback callback,
-                           gpointer user_data)
+inf_job_stager_hash_async (const InfJobContext *context, InfJobSpec *spec, GBytes *snapshot,
+                           GPtrArray *earlier, InfCopy *copy, GCancellable *cancellable,
+                           GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, cancellable, callback, user_data);
   Hashing *hashing = g_new0 (Hashing, 1);
 
-  hashing->store = inf_store_ref (store);
+  hashing->store = inf_store_ref (context->store);
+  hashing->cache = context->file_cache ? inf_file_cache_ref (context->file_cache) : NULL;
+  hashing->keypair = context->keypair ? inf_keypair_ref (context->keypair) : NULL;
   hashing->spec = inf_record_ref (spec);
   hashing->snapshot = g_bytes_ref (snapshot);
   if (spec->kind == INF_PROGRAM_BUILTIN)
@@ -197,7 +204,7 @@ inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot, 
   hashing->earlier = earlier ? g_ptr_array_ref (earlier) : NULL;
   hashing->copy = inf_copy_ref (copy);
   hashing->staged = g_new0 (InfStagedFiles, 1);
-  hashing->staged->pins = inf_store_pins_new (store);
+  hashing->staged->pins = inf_store_pins_new (context->store);
   g_task_set_task_data (task, hashing, (GDestroyNotify)hashing_free);
   g_task_run_in_thread (task, hash_in_thread);
 }

@@ -2,6 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "discovery/files/inf-store-pins.h"
+#include "grid/inf-job-context.h"
 #include "libinfinity/spec/inf-file-list.h"
 
 #include <gio/gio.h>
@@ -29,7 +30,7 @@ typedef struct
   char **shared_paths;
 } InfStagedFiles;
 
-void inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot,
+void inf_job_stager_hash_async (const InfJobContext *context, InfJobSpec *spec, GBytes *snapshot,
                                 GPtrArray *earlier, InfCopy *copy, GCancellable *cancellable,
                                 GAsyncReadyCallback callback, gpointer user_data);
 InfStagedFiles *inf_job_stager_hash_finish (GAsyncResult *result, GError **error);

@@ -18,6 +18,7 @@ typedef struct
   InfCopy *copy;
   InfJobSpec *spec;
   InfManifest *manifest;
+  InfJobContext context;
 } Fixture;
 
 static void
@@ -39,6 +40,7 @@ set_up (Fixture *fixture, gconstpointer data)
   g_autofree char *objects = g_build_filename (fixture->state_dir, "objects", NULL);
   g_autofree char *program = g_build_filename (fixture->dir, "case", "solve", NULL);
   fixture->store = inf_store_new (objects, NULL);
+  fixture->context.store = fixture->store;
   fixture->pins = inf_store_pins_new (fixture->store);
   fixture->copy = inf_copy_new ();
   fixture->spec = inf_job_spec_new (INF_PROGRAM_OWN, program);
@@ -83,9 +85,9 @@ add_input (Fixture *fixture, const char *name, const char *relative)
 static GBytes *
 take (Fixture *fixture, GError **error)
 {
-  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
-      fixture->spec, fixture->manifest, &(InfJobContext){ .store = fixture->store }, fixture->pins,
-      MAX_COPY_BYTES, fixture->copy, error);
+  g_autoptr (InfJobSnapshot) snapshot
+      = inf_job_snapshot_take (fixture->spec, fixture->manifest, &fixture->context, fixture->pins,
+                               MAX_COPY_BYTES, fixture->copy, error);
 
   return snapshot ? inf_job_snapshot_encode (snapshot) : NULL;
 }
@@ -101,7 +103,7 @@ stage (Fixture *fixture, GBytes *snapshot, GError **error)
 {
   g_autoptr (GAsyncResult) result = NULL;
 
-  inf_job_stager_hash_async (fixture->store, fixture->spec, snapshot, NULL, fixture->copy, NULL,
+  inf_job_stager_hash_async (&fixture->context, fixture->spec, snapshot, NULL, fixture->copy, NULL,
                              on_staged, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
@@ -242,6 +244,26 @@ test_a_large_file_is_copied_later (Fixture *fixture, gconstpointer data)
   g_autoptr (InfStagedFiles) staged = stage (fixture, bytes, NULL);
   const InfTreeEntry *file = staged->files->files->pdata[0];
   g_assert_true (inf_store_owns (fixture->store, &file->object.id));
+}
+
+static void
+test_a_large_file_is_copied_once (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *dir = g_build_filename (fixture->state_dir, "cache", NULL);
+  g_autoptr (InfFileCache) cache = inf_file_cache_new (dir, fixture->store, NULL);
+  g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
+
+  fixture->context.file_cache = cache;
+  fixture->context.keypair = keypair;
+  shell (fixture, "seq 1000 >large");
+  add_input (fixture, "large", "large");
+  g_autoptr (GBytes) first = take (fixture, NULL);
+  inf_staged_files_free (stage (fixture, first, NULL));
+  g_autoptr (GBytes) second = take (fixture, NULL);
+  shell (fixture, "rm large");
+  g_autoptr (InfStagedFiles) staged = stage (fixture, second, NULL);
+  g_assert_true (
+      inf_store_owns (fixture->store, &inf_tree_get (staged->files->files, 0)->object.id));
 }
 
 static void
@@ -601,6 +623,7 @@ main (int argc, char **argv)
 #define ADD(path, func) g_test_add ("/job-snapshot/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("later-changes", test_later_changes_have_no_effect);
   ADD ("large-file", test_a_large_file_is_copied_later);
+  ADD ("cached-large-file", test_a_large_file_is_copied_once);
   ADD ("changed-large-file", test_a_changed_large_file_fails);
   ADD ("folder", test_a_folder_is_as_the_program_sees_it);
   ADD ("private-files", test_private_files_are_skipped);
