@@ -15,6 +15,8 @@
 #include <unistd.h>
 
 #define DIRECTORY_FLAGS (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+/* Says how an earlier job wrote the file, and has no other effect; see inf-write-mark.h. */
+#define WRITE_MARK "user.infinity"
 #define MAX_SHOWN_PATH_BYTES 1024
 
 /* Returns: whether @path is relative, and has no empty, "." or ".." component */
@@ -186,8 +188,7 @@ get_directory_mode (InfTreeUse use)
   return use == INF_TREE_RESULT ? 0777 : 0755;
 }
 
-/* An object may be a job's output file, with ACLs or overlayfs attributes of the job's choice. Its
- * write mark (inf-write-mark.h) has no effect. */
+/* An object may be a job's output file, with ACLs or overlayfs attributes of the job's choice. */
 static gboolean
 has_extended_attributes (const char *path)
 {
@@ -195,7 +196,7 @@ has_extended_attributes (const char *path)
   gssize size_bytes = llistxattr (path, names, sizeof names);
 
   for (gssize i = 0; i < size_bytes; i += (gssize)strlen (names + i) + 1)
-    if (!g_str_equal (names + i, "security.selinux") && !g_str_equal (names + i, "user.infinity"))
+    if (!g_str_equal (names + i, "security.selinux") && !g_str_equal (names + i, WRITE_MARK))
       return TRUE;
   return size_bytes < 0 && errno != ENOTSUP;
 }
@@ -225,6 +226,7 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
     {
       if (chmod (source->path, entry->mode & 0777) != 0)
         return fail (error);
+      lremovexattr (source->path, WRITE_MARK);
       /* Some file systems do not support RENAME_NOREPLACE. */
       if (renameat2 (AT_FDCWD, source->path, parent, name, RENAME_NOREPLACE) != 0
           && (linkat (AT_FDCWD, source->path, parent, name, 0) != 0 || unlink (source->path) != 0))

@@ -213,7 +213,7 @@ inf_store_build_path (const char *dir, const InfObjectId *id)
 {
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
 
-  return g_strdup_printf ("%s/%.2s/%s", dir, hex, hex + 2);
+  return g_strconcat (dir, (char[]){ '/', hex[0], hex[1], '/', '\0' }, hex + 2, NULL);
 }
 
 char *
@@ -884,6 +884,19 @@ inf_store_owns (InfStore *store, const InfObjectId *id)
 
   return inf_store_get_state (store, id).visibility != INF_OBJECT_HIDDEN && lstat (path, &info) == 0
          && S_ISREG (info.st_mode);
+}
+
+/* Like inf_store_is_verified(), for the store's own copy of @object, and with one system call. */
+gboolean
+inf_store_owns_verified (InfStore *store, const InfObject *object)
+{
+  g_autofree char *path = inf_store_get_path (store, &object->id);
+  InfObjectState state = inf_store_get_state (store, &object->id);
+  struct stat info;
+
+  return state.is_verified && lstat (path, &info) == 0 && S_ISREG (info.st_mode)
+         && (guint64)info.st_size == object->size_bytes
+         && is_same_time (&state.mtime, &info.st_mtim);
 }
 
 /* Marks an object for verification before its next use. */

@@ -83,6 +83,7 @@ void inf_store_end_sending (InfStore *store, const InfObjectId *id);
 gboolean inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path,
                              gint64 timeout_us);
 gboolean inf_store_has (InfStore *store, const InfObjectId *id);
+gboolean inf_store_owns_verified (InfStore *store, const InfObject *object);
 gboolean inf_store_owns (InfStore *store, const InfObjectId *id);
 int inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
                               GError **error);

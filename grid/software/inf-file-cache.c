@@ -254,6 +254,8 @@ gboolean
 inf_file_cache_check_content (InfFileCache *cache, const InfObject *object, InfCopy *copy,
                               GError **error)
 {
+  if (inf_store_owns_verified (cache->store, object))
+    return TRUE;
   g_autoptr (GError) damage = NULL;
   guint64 size_bytes;
   inf_autofd int fd = inf_store_open_unchecked (cache->store, &object->id, &size_bytes, &damage);
