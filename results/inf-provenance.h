@@ -33,6 +33,8 @@ gboolean inf_provenance_add_scratch (InfProvenance *self, const InfTreeEntry *fi
 gboolean inf_provenance_is_scratch (InfProvenance *self, const InfTreeEntry *file);
 InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_places);
+gboolean inf_provenance_may_have_size (InfProvenance *self, gint64 size_bytes);
+GHashTable *inf_provenance_list_delivered (InfProvenance *self, const char *directory);
 gboolean inf_provenance_was_delivered (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_delivered (InfProvenance *self, const char *path);
 

@@ -240,7 +240,7 @@ check_inputs (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID, "%s", plan->reason);
   if (plan->large_result_bytes > 0)
     inf_terminal_message ("Warning: the result will need about %s of disk space.", result_size);
-  if (inf_job_options.is_dry_run || !spec->is_folder_implied
+  if (inf_job_options.is_dry_run || !spec->is_folder_implied || plan->is_large_by_outputs
       || !inf_project_folder_is_large (plan->n_input_files, plan->input_bytes))
     return TRUE;
   g_autofree char *amount = inf_job_report_describe_inputs (plan);
@@ -331,8 +331,15 @@ fetch_plan (const InfJobSpec *spec, GError **error)
 static InfPlanView *
 check_plan (InfJobSpec *spec, GError **error)
 {
-  g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
+  g_autoptr (GPtrArray) no_inputs = g_ptr_array_new ();
+  InfJobSpec planned = *spec;
 
+  /* A project folder that the user named needs no consent, so the plan need not scan it. */
+  if (spec->kind != INF_PROGRAM_BUILTIN && !spec->is_folder_implied && !spec->is_script
+      && !spec->image && !inf_job_spec_is_array (spec)
+      && inf_job_spec_has_input (spec, spec->working_dir))
+    planned.inputs = no_inputs;
+  g_autoptr (InfPlanView) plan = fetch_plan (&planned, error);
   if (!plan || !check_inputs (spec, plan, error) || !warn_of_unknown_excluded (spec, error))
     return NULL;
   /* With whole hosts, only the plan shows that the job is too small for its script. */
