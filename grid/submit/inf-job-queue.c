@@ -6,7 +6,9 @@
 #include "common/inf-tree.h"
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-lease-protocol.h"
+#include "grid/software/detect/inf-learned-software.h"
 #include "grid/software/detect/inf-trust.h"
+#include "grid/software/inf-missing.h"
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/inf-job-dependencies.h"
@@ -17,8 +19,6 @@
 #include "grid/submit/stage/inf-job-software.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-batch-script.h"
-#include "grid/software/detect/inf-learned-software.h"
-#include "grid/software/inf-missing.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -504,7 +504,8 @@ take_snapshot (Submission *submission, GError **error)
   /* They are compared with the outputs of the earlier jobs. */
   if (spec->each && spec->after[0])
     snapshot->task_values = g_bytes_ref (submission->task_values);
-  g_auto (GStrv) learned = inf_learned_software_load (inf_software_finder_get_cache_dir (context->software_finder), spec);
+  g_auto (GStrv) learned = inf_learned_software_load (
+      inf_software_finder_get_cache_dir (context->software_finder), spec);
   snapshot->needs_copy = g_strv_contains ((const char *const *)learned, INF_MISSING_COPY_ITEM);
   submission->snapshot = inf_job_snapshot_encode (snapshot);
   return TRUE;

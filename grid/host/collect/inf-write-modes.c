@@ -19,7 +19,7 @@ read_mode (const char *job_dir, const char *place, const InfTreeEntry *input)
       || statx (AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &info) != 0)
     return INF_WRITE_UNKNOWN;
   gboolean is_own = mark.birth_unix_ns == inf_write_mark_get_birth_unix_ns (&info);
-  /* A cached input can have the mark of the job that wrote it. */
+  /* A copied mark does not say how the input was changed. */
   if (input && !is_own)
     return INF_WRITE_UNKNOWN;
   if (mark.kind == INF_MARK_REPLACED)
@@ -32,7 +32,7 @@ read_mode (const char *job_dir, const char *place, const InfTreeEntry *input)
 
 /**
  * inf_write_modes_read:
- * @inputs: (nullable): sorted
+ * @inputs: sorted
  * @job_dir: holds the outputs at their paths in the sandbox; no process may be running in it
  *
  * Sets the write mode of each regular file in @outputs from its #InfWriteMark. Blocks.
@@ -47,7 +47,6 @@ inf_write_modes_read (InfTree *outputs, const InfTree *inputs, const char *job_d
       g_autofree char *place = inf_job_path_to_absolute (working_dir, file->path);
 
       if (file->kind == INF_ENTRY_FILE)
-        file->write_mode
-            = read_mode (job_dir, place, inputs ? inf_tree_lookup (inputs, file->path) : NULL);
+        file->write_mode = read_mode (job_dir, place, inf_tree_lookup (inputs, file->path));
     }
 }

@@ -120,3 +120,17 @@ inf_write_mark_note_truncation (int fd)
     try_to_mark (fd, INF_MARK_UPDATED, "");
   errno = saved_errno;
 }
+
+/* A file that takes the place of an appended one may be a sorted or filtered version of it. Without
+ * its mark, it does not count as a plain replacement. Call this before renaming. */
+void
+inf_write_mark_note_rename (const char *from, const char *to)
+{
+  InfWriteMark mark = { 0 };
+  int saved_errno = errno;
+
+  lgetxattr (to, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark);
+  if (mark.kind == INF_MARK_APPENDED || mark.kind == INF_MARK_UPDATED)
+    lremovexattr (from, INF_WRITE_MARK_ATTRIBUTE);
+  errno = saved_errno;
+}

@@ -37,5 +37,6 @@ struct statx;
 
 void inf_write_mark_note_open (int fd, int flags, const char *root);
 void inf_write_mark_note_truncation (int fd);
+void inf_write_mark_note_rename (const char *from, const char *to);
 uint64_t inf_write_mark_hash_path (const char *path);
 uint64_t inf_write_mark_get_birth_unix_ns (const struct statx *info);

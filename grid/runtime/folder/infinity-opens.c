@@ -102,6 +102,21 @@ INTERCEPT (FILE *, freopen, (const char *path, const char *mode, FILE *stream))
   return note_stream ((next_freopen ?: freopen64) (path, mode, stream), mode);
 }
 
+INTERCEPT (int, rename, (const char *from, const char *to))
+{
+  inf_write_mark_note_rename (from, to);
+  return next_rename ? next_rename (from, to)
+                     : (int)syscall (SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+INTERCEPT (int, renameat, (int from_dir, const char *from, int to_dir, const char *to))
+{
+  if (from_dir == AT_FDCWD && to_dir == AT_FDCWD)
+    inf_write_mark_note_rename (from, to);
+  return next_renameat ? next_renameat (from_dir, from, to_dir, to)
+                       : (int)syscall (SYS_renameat2, from_dir, from, to_dir, to, 0);
+}
+
 const char *__asan_default_options (void);
 
 /* By default, AddressSanitizer exits if another library is loaded before it. */

@@ -38,6 +38,7 @@ static const Case cases[] = {
   { "append-write", "echo a >>f; echo b >f", INF_WRITE_UPDATED },
   { "append-truncate", "perl -e 'open F, \">>f\"; truncate F, 0'", INF_WRITE_UPDATED },
   { "append-rename", "mkdir d; echo a >>d/f; mv d/f f", INF_WRITE_UPDATED },
+  { "append-sort", "echo a >>f; sort f >g; mv g f", INF_WRITE_UNKNOWN },
   { "append-copy", "echo a >>g; cp -a g f", INF_WRITE_UPDATED },
   { "removed-input", "rm f; echo a >>f", INF_WRITE_UPDATED, TRUE },
   { "unwatched-append", UNWATCHED "sh -c 'echo a >f'; echo b >>f", INF_WRITE_UPDATED },
