@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Compares file transfer to one and to eight hosts with scp, rsync, iperf3 and libtorrent."""
+"""Compares file transfer to one and to eight hosts with scp, rsync, iperf3 and libtorrent, and
+measures what unchanged files cost a job."""
 
 import contextlib
 import functools
@@ -11,6 +12,7 @@ import subprocess
 import sys
 import time
 
+import job_costs
 import lab_grid
 import openssh
 import rows
@@ -57,7 +59,7 @@ class Folder:
         yield
         self.sender_mib = float(process.communicate()[0])
 
-    def _time(self, *command):
+    def time(self, *command):
         """Returns the seconds and output of a download. Deletes the downloaded files before the
         next one."""
         os.mkdir(self.target)
@@ -68,16 +70,16 @@ class Folder:
         return took_s, output
 
     def ours(self):
-        took_s, output = self._time(self.probe, "fetch", self.peer, self.address, self.list, self.target)
+        took_s, output = self.time(self.probe, "fetch", self.peer, self.address, self.list, self.target)
         self.receiver_mib.append(float(output))
         return took_s
 
     def scp(self):
-        return self._time("scp", "-q", "-O", "-r", "-F", self.ssh.split()[2], "-c", CIPHER,
-                          f"{SENDER}:{self.path}", self.target)[0]
+        return self.time("scp", "-q", "-O", "-r", "-F", self.ssh.split()[2], "-c", CIPHER,
+                         f"{SENDER}:{self.path}", self.target)[0]
 
     def rsync(self):
-        return self._time("rsync", "-a", "-e", self.ssh, f"{SENDER}:{self.path}/", self.target)[0]
+        return self.time("rsync", "-a", "-e", self.ssh, f"{SENDER}:{self.path}/", self.target)[0]
 
 
 def compare(folder, rounds, what, *references):
@@ -118,6 +120,23 @@ def measure_pair(build_dir, rounds):
             shape(lab, 1000)
             ours, wire = (LARGE_MIB << 23) / 1e6 / large.ours(), iperf_mbit(lab)
             yield rows.Row("the same file at 1 Gbit/s; iperf3", "Mbit/s", ours, wire, ours / wire, ">= 0.9")
+
+
+def measure_get(build_dir, rounds):
+    """Measures all of `infinity files get`, which syncs the file to disk."""
+    with lab_grid.LabGrid(build_dir, 2) as lab, openssh.Servers(lab, [SENDER]) as servers:
+        large = Folder(lab, servers, build_dir, "large", [LARGE_MIB << 20])
+        os.rename(f"{large.path}/0", f"{large.path}/large")
+        lab.on(SENDER, lab.infinity, "files", "add", f"{large.path}/large")
+        os.sync()
+
+        def get():
+            took_s, _ = large.time(lab.infinity, "files", "get", "--to", f"{large.target}/large", "large")
+            lab.on(RECEIVER, lab.infinity, "files", "remove", "large")
+            job_costs.await_idle(lab)
+            return took_s
+
+        yield rows.Row(f"files get of {LARGE_MIB} MiB; rsync", "s", *rows.measure_in_turn(rounds, get, large.rsync), ">= 1.0")
 
 
 def measure_memory(build_dir, _):
@@ -199,12 +218,6 @@ def measure_outputs(build_dir, _):
             yield rows.Row(f"a job with {n_files} outputs of 1 KiB, 50 ms round trip", "s", time.monotonic() - begin, None, None, limit)
 
 
-def count_received_bytes(pid):
-    with open(f"/proc/{pid}/net/dev", encoding="utf-8") as file:
-        devices = [line.split(":") for line in file if ":" in line]
-    return sum(int(counters.split()[0]) for name, counters in devices if name.strip() != "lo")
-
-
 def measure_repeated_job(build_dir, rounds):
     """Measures a job script in an unchanged folder, on a host that has run it before. The processor
     time is that of both daemons, and includes their cleanup after the job."""
@@ -219,7 +232,7 @@ def measure_repeated_job(build_dir, rounds):
         pids = [lab.daemon_pid(host) for host in lab.hosts]
 
         def read_counters():
-            return sum(map(lab_grid.core_seconds, pids)), count_received_bytes(pids[1])
+            return sum(map(lab_grid.core_seconds, pids)), job_costs.count_received_bytes(pids[1])
 
         def run_job():
             before = read_counters()
@@ -282,12 +295,14 @@ def main():
     # the CPU.
     parts = {"pair": measure_pair, "swarm": functools.partial(measure_swarm, 200),
              "slow-swarm": functools.partial(measure_swarm, 50), "simulated": measure_simulated, "memory": measure_memory,
-             "outputs": measure_outputs, "repeated-job": measure_repeated_job, "deaths": measure_deaths}
+             "outputs": measure_outputs, "repeated-job": measure_repeated_job, "deaths": measure_deaths, "get": measure_get,
+             **{name: functools.partial(job_costs.measure, part) for name, part in job_costs.PARTS.items()}}
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install the reference programs if missing")
     parser.add_argument("--only", choices=parts, help="run only this part")
     options = parser.parse_args()
-    ensure_references(options.install)
+    if options.only in (None, "pair", "swarm", "get"):
+        ensure_references(options.install)
     table = [row for name, measure in parts.items() if options.only in (None, name)
              for row in measure(os.path.abspath(options.build_dir), options.rounds)]
     return rows.finish(table, options.json)
