@@ -105,7 +105,8 @@ inf_copy_call (gpointer proxy, const char *method, GVariant *arguments, gboolean
   if (INF_DBUS_IS_JOBS1 (proxy))
     call.verb = "Preparing files";
   call.loop = g_main_loop_new (NULL, FALSE);
-  call.progress = shows_progress ? inf_progress_new () : NULL;
+  if (shows_progress)
+    call.progress = INF_DBUS_IS_JOBS1 (proxy) ? inf_progress_new_delayed () : inf_progress_new ();
   g_dbus_proxy_call (proxy, method, owned, G_DBUS_CALL_FLAGS_NONE, G_MAXINT, cancellable, on_reply,
                      &call);
   wait_for_reply (&call);

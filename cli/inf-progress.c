@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 /* Shows progress on standard error. On a terminal, one line is redrawn. Otherwise a new line is
- * printed for each label and for every 10 % of progress. */
+ * printed for each label and for every 10 % of progress, and with details after a long silence. */
 
 #define BAR_CELLS 20
 #define DEFAULT_WIDTH 80
@@ -16,6 +16,8 @@ struct _InfProgress
 {
   gboolean is_terminal;
   gboolean is_drawn;
+  gboolean is_delayed;
+  gint64 printed_us;
   char *last_line;
 };
 
@@ -25,6 +27,17 @@ inf_progress_new (void)
   InfProgress *progress = g_new0 (InfProgress, 1);
 
   progress->is_terminal = inf_terminal_is_stderr ();
+  progress->printed_us = g_get_monotonic_time ();
+  return progress;
+}
+
+/* Like inf_progress_new(), but without a terminal, an operation that ends soon prints nothing. */
+InfProgress *
+inf_progress_new_delayed (void)
+{
+  InfProgress *progress = inf_progress_new ();
+
+  progress->is_delayed = TRUE;
   return progress;
 }
 
@@ -126,7 +139,7 @@ draw_bar (InfProgress *progress, const char *label, double fraction, const char 
 /**
  * inf_progress_update:
  * @fraction: the completed part, from 0 to 1, or %INF_PROGRESS_UNKNOWN
- * @detail: extra text that is shown only on a terminal; may be empty
+ * @detail: extra text, such as sizes; may be empty
  *
  * Shows the progress. On a terminal, this overwrites the line that the cursor is in.
  */
@@ -139,8 +152,15 @@ inf_progress_update (InfProgress *progress, const char *label, double fraction, 
       return;
     }
   g_autofree char *line = inf_progress_render_line (label, fraction);
-  if (g_strcmp0 (line, progress->last_line) != 0)
+  g_autofree char *safe_detail = inf_text_make_safe (detail);
+  gint64 now_us = g_get_monotonic_time ();
+  if (*detail && now_us - progress->printed_us >= INF_PROGRESS_INTERVAL_US)
+    inf_terminal_message ("%s: %s", line, safe_detail);
+  else if (!progress->is_delayed && g_strcmp0 (line, progress->last_line) != 0)
     inf_terminal_message ("%s", line);
+  else
+    return;
+  progress->printed_us = now_us;
   g_free (progress->last_line);
   progress->last_line = g_steal_pointer (&line);
 }

@@ -3,10 +3,13 @@
 #include <glib.h>
 
 #define INF_PROGRESS_UNKNOWN (-1.0)
+/* Without a terminal, a long transfer is reported this often. */
+#define INF_PROGRESS_INTERVAL_US (30 * G_TIME_SPAN_SECOND)
 
 typedef struct _InfProgress InfProgress;
 
 InfProgress *inf_progress_new (void);
+InfProgress *inf_progress_new_delayed (void);
 void inf_progress_free (InfProgress *progress);
 
 void inf_progress_update (InfProgress *progress, const char *label, double fraction,

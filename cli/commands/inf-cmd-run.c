@@ -510,7 +510,7 @@ run_submit (char **arguments, GError **error)
     return fail_submission (spec, error);
   g_autoptr (GVariant) reply = inf_copy_call (
       jobs, "Submit", g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
-      !inf_list_options.is_quiet && inf_terminal_is_stderr (), error);
+      !inf_list_options.is_quiet, error);
   if (!reply)
     return fail_submission (spec, error);
   g_variant_get_child (reply, 0, "s", &id);

@@ -16,6 +16,7 @@ struct _InfJobStatus
   char *end_reason;  /* why the attempt is ending, or NULL */
   char *wait_reason; /* why the job waits, as last printed; NULL if it doesn't */
   gint64 wait_reported_us;
+  gint64 transfer_due_us; /* when to report the current transfer; 0 if there is none */
 };
 
 static const char *const labels[INF_JOB_N_STEPS] = {
@@ -119,6 +120,39 @@ inf_job_status_update (InfJobStatus *status, const InfJobView *job, gint64 now_u
   return g_strdup (retry ? retry : wait);
 }
 
+/* Returns: (nullable): the text that follows the label, if the job is transferring files */
+static const char *
+get_transfer_detail (const InfJobView *job)
+{
+  const char *text = job->progress_text;
+
+  if (job->state != INF_JOB_STAGING && job->state != INF_JOB_COLLECTING)
+    return NULL;
+  /* The label already says what is transferred, and the line must fit into 80 columns. */
+  return g_str_has_prefix (text, "files ") ? text + strlen ("files ") : text;
+}
+
+/**
+ * inf_job_status_describe_transfer:
+ *
+ * Call this for each change of an active @job if there is no status line.
+ *
+ * Returns: (transfer full) (nullable): a message to print, now and then during a long transfer
+ */
+char *
+inf_job_status_describe_transfer (InfJobStatus *status, const InfJobView *job, gint64 now_us)
+{
+  const char *detail = get_transfer_detail (job);
+
+  if (!detail || !status->transfer_due_us)
+    status->transfer_due_us = detail ? now_us + INF_PROGRESS_INTERVAL_US : 0;
+  if (!detail || job->transfer_progress <= 0 || now_us < status->transfer_due_us)
+    return NULL;
+  status->transfer_due_us = now_us + INF_PROGRESS_INTERVAL_US;
+  g_autofree char *safe_detail = inf_text_make_safe (detail);
+  return g_strdup_printf ("%s (%s)", labels[job->state], safe_detail);
+}
+
 /* Draws the status line of the active @job. */
 void
 inf_job_status_draw (const InfJobView *job, InfProgress *progress)
@@ -138,12 +172,8 @@ inf_job_status_draw (const InfJobView *job, InfProgress *progress)
     }
   if (*wait_reason || job->state != INF_JOB_RUNNING)
     {
-      gboolean is_transfer = job->state == INF_JOB_STAGING || job->state == INF_JOB_COLLECTING;
-      const char *detail = is_transfer ? job->progress_text : wait_reason;
+      const char *detail = get_transfer_detail (job) ?: wait_reason;
 
-      /* The label already says what is transferred, and the line must fit into 80 columns. */
-      if (is_transfer && g_str_has_prefix (detail, "files "))
-        detail += strlen ("files ");
       inf_progress_update (progress, labels[job->state],
                            fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN, detail);
       return;

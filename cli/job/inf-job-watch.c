@@ -50,8 +50,8 @@ struct _InfJobWatch
   GError *error;
 
   InfJobStatus *status;  /* reports retries; NULL without INF_JOB_WATCH_PROGRESS */
-  InfProgress *progress; /* draws the status line; NULL if there is none */
-  guint redraw_source;
+  InfProgress *progress; /* NULL without INF_JOB_WATCH_PROGRESS */
+  guint redraw_source;   /* 0 if there is no status line */
   InfLogOutput *output;
   InfLogOutput *errors; /* for the job's stderr; NULL if that goes to @output */
   gboolean has_banners; /* Open MPI's were left out of @errors */
@@ -104,7 +104,7 @@ check_over (InfJobWatch *watch)
 static void
 show_progress (InfJobWatch *watch)
 {
-  if (watch->progress && watch->job && !watch->is_final && !watch->is_over
+  if (watch->redraw_source && watch->job && !watch->is_final && !watch->is_over
       && (!watch->output || inf_log_output_allows_status_line (watch->output))
       && (!watch->errors || inf_log_output_allows_status_line (watch->errors)))
     inf_job_status_draw (watch->job, watch->progress);
@@ -136,6 +136,8 @@ report_status (InfJobWatch *watch)
   g_autofree char *message
       = inf_job_status_update (watch->status, watch->job, g_get_monotonic_time ());
 
+  if (!message && !watch->redraw_source)
+    message = inf_job_status_describe_transfer (watch->status, watch->job, g_get_monotonic_time ());
   if (message)
     {
       prepare_message (watch);
@@ -439,12 +441,12 @@ inf_job_watch_new (InfJobWatchFlags flags, GError **error)
   watch->error_tail = g_string_new ("\n");
   watch->cancellable = g_cancellable_new ();
   if (flags & INF_JOB_WATCH_PROGRESS)
-    watch->status = inf_job_status_new ();
-  if (watch->status && inf_terminal_is_stderr ())
     {
-      watch->progress = inf_progress_new ();
-      watch->redraw_source = g_timeout_add_seconds (1, on_redraw, watch);
+      watch->status = inf_job_status_new ();
+      watch->progress = inf_progress_new_delayed ();
     }
+  if (watch->status && inf_terminal_is_stderr ())
+    watch->redraw_source = g_timeout_add_seconds (1, on_redraw, watch);
   if (flags & INF_JOB_WATCH_STREAMS)
     {
       watch->output = inf_log_output_new_for_data (

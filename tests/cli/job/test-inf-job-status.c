@@ -92,6 +92,39 @@ test_absence_is_not_running_time (void)
   g_assert_cmpint (inf_job_view_get_absence_us (&job), ==, 780);
 }
 
+static void
+test_only_long_transfers_are_reported (void)
+{
+  static const struct
+  {
+    gint64 time_s;
+    InfJobState state;
+    const char *expected;
+  } steps[] = {
+    { 100, INF_JOB_STAGING },
+    { 129, INF_JOB_STAGING },
+    { 130, INF_JOB_STAGING, "Sending files (to elm: 1 GiB of 2 GiB)" },
+    { 159, INF_JOB_STAGING },
+    { 200, INF_JOB_RUNNING },
+    { 300, INF_JOB_COLLECTING },
+    { 330, INF_JOB_COLLECTING, "Retrieving outputs (from elm: 1 GiB of 2 GiB)" },
+  };
+  g_autoptr (InfJobStatus) status = inf_job_status_new ();
+
+  for (guint i = 0; i < G_N_ELEMENTS (steps); i++)
+    {
+      const InfJobView job = { .state = steps[i].state,
+                               .transfer_progress = 0.5,
+                               .progress_text = steps[i].state == INF_JOB_STAGING
+                                                    ? "files to elm: 1 GiB of 2 GiB"
+                                                    : "files from elm: 1 GiB of 2 GiB" };
+      g_autofree char *line
+          = inf_job_status_describe_transfer (status, &job, steps[i].time_s * G_USEC_PER_SEC);
+
+      g_assert_cmpstr (line, ==, steps[i].expected);
+    }
+}
+
 int
 main (int argc, char **argv)
 {
@@ -100,5 +133,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-status/queue-reason-once", test_queue_reason_is_printed_once);
   g_test_add_func ("/job-status/changing-reason", test_changing_reason_is_printed_once_a_minute);
   g_test_add_func ("/job-status/absence", test_absence_is_not_running_time);
+  g_test_add_func ("/job-status/long-transfers", test_only_long_transfers_are_reported);
   return g_test_run ();
 }
