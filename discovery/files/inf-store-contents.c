@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
+#include "discovery/files/inf-chunk-list.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -257,13 +258,22 @@ inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gi
   return TRUE;
 }
 
+/* A large object is not hashed again if the store has verified it, and it has not been written
+ * since. Files that are shared in place can be written without a change to their timestamps. */
 static gboolean
-copy_verified (int from, int to, const InfObjectId *id, const char *path, InfCopy *copy,
-               GError **error)
+copy_verified (InfStore *store, int from, int to, const InfObject *object, const char *path,
+               InfCopy *copy, GError **error)
 {
-  InfObjectId copied;
+  const InfObjectId *id = &object->id;
+  gboolean is_trusted = inf_object_is_chunked (object->size_bytes) && inf_store_owns (store, id)
+                        && inf_store_is_verified (store, id, from);
+  InfObjectId copied = *id;
 
-  if (!inf_sparse_copy (from, to, G_MAXUINT64, copy, copied.bytes, NULL, error))
+  if (!inf_sparse_copy (from, to, G_MAXUINT64, copy, is_trusted ? NULL : copied.bytes, NULL, error))
+    return FALSE;
+  /* If the object was written or replaced meanwhile, only the copy's hash can tell. */
+  if (is_trusted && !inf_store_is_verified (store, id, from)
+      && !inf_sparse_copy (to, -1, G_MAXUINT64, NULL, copied.bytes, NULL, error))
     return FALSE;
   if (!inf_object_id_equal (&copied, id))
     return inf_error_set (error, INF_ERROR_CORRUPT, "cannot write '%s': the stored copy is corrupt",
@@ -296,8 +306,9 @@ inf_store_save (InfStore *store, const InfObjectId *id, const char *path, InfCop
   if (from < 0)
     return FALSE;
   inf_copy_expect (copy, size_bytes);
-  to = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0666);
-  ok = to >= 0 && copy_verified (from, to, id, path, copy, error);
+  to = g_mkstemp_full (temporary, O_RDWR | O_CLOEXEC, 0666);
+  ok = to >= 0
+       && copy_verified (store, from, to, &(InfObject){ *id, size_bytes }, path, copy, error);
   if (to < 0)
     inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", path);
   if (ok && !name_without_replacing (temporary, path))

@@ -15,16 +15,23 @@
 /* The thread blocks when this many events are pending, so that a source cannot flood the main
  * context. */
 #define MAX_PENDING_EVENTS 64
+/* How many chunks of one source are verified at once. Each needs a buffer. */
+#define MAX_VERIFYING 4
 /* An assignment is a seeder's list of other peers to download from. Each one can make this node
  * open new channels, so assignments are rate-limited. */
 static const InfRate assignment_rate = { .per_s = 5, .burst = 64 };
 
 static InfThreadPool pool = { .name = "chunks in", .max_threads = 1024 };
+static InfThreadPool verifiers = { .name = "verify chunks", .max_threads = 16 };
 
 typedef struct
 {
   guint index;
   InfPartial *partial;
+  InfChunkDownload *download;
+  guint8 *data;
+  gboolean is_done; /* it is verified and written, or has @error */
+  GError *error;
 } ChunkRequest;
 
 struct _InfChunkDownload
@@ -34,8 +41,11 @@ struct _InfChunkDownload
   int fd;
   GAsyncQueue *requested; /* of ChunkRequest */
   GMutex lock;
-  GCond dispatched;
+  GCond changed;
   GArray *pending_events; /* of InfChunkEvent */
+  GQueue verifying;       /* of ChunkRequest, oldest first */
+  GQueue spare_buffers;
+  GError *chunk_error; /* of the first chunk that was corrupt or could not be written */
   GError *error;
 
   /* The fields below are used by the main context. */
@@ -47,11 +57,9 @@ struct _InfChunkDownload
   /* The fields below are used by the download thread. */
   GBytes *list;
   ChunkRequest *current;
-  guint8 *chunk;
   gsize got_bytes;
   gint64 progress_posted_us;
   InfRateLimiter assignments;
-  gboolean write_failed;
 };
 
 static void
@@ -60,6 +68,8 @@ chunk_request_free (gpointer data)
   ChunkRequest *requested = data;
 
   inf_partial_unref (requested->partial);
+  g_free (requested->data);
+  g_clear_error (&requested->error);
   g_free (requested);
 }
 
@@ -73,12 +83,13 @@ download_clear (gpointer data)
   inf_traffic_unref (self->traffic);
   g_async_queue_unref (self->requested);
   g_mutex_clear (&self->lock);
-  g_cond_clear (&self->dispatched);
+  g_cond_clear (&self->changed);
   g_array_unref (self->pending_events);
   g_clear_error (&self->error);
   g_object_unref (self->cancellable);
   g_clear_pointer (&self->list, g_bytes_unref);
-  g_free (self->chunk);
+  g_clear_error (&self->chunk_error);
+  g_queue_clear_full (&self->spare_buffers, g_free);
 }
 
 static void
@@ -95,11 +106,20 @@ dispatch_events (gpointer data)
 
   g_mutex_lock (&self->lock);
   g_autofree InfChunkEvent *event = g_array_steal (self->pending_events, &n_events);
-  g_cond_signal (&self->dispatched);
+  g_cond_signal (&self->changed);
   g_mutex_unlock (&self->lock);
   for (gsize i = 0; i < n_events && self->func; i++)
     self->func (&event[i], self->user_data);
   return G_SOURCE_REMOVE;
+}
+
+static void
+post_event_locked (InfChunkDownload *self, InfChunkEvent event)
+{
+  if (self->pending_events->len == 0)
+    g_idle_add_full (G_PRIORITY_DEFAULT, dispatch_events, g_atomic_rc_box_acquire (self),
+                     download_unref);
+  g_array_append_val (self->pending_events, event);
 }
 
 static void
@@ -108,11 +128,50 @@ post_event (InfChunkDownload *self, InfChunkEvent event)
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
   while (self->pending_events->len >= MAX_PENDING_EVENTS)
-    g_cond_wait (&self->dispatched, &self->lock);
-  if (self->pending_events->len == 0)
-    g_idle_add_full (G_PRIORITY_DEFAULT, dispatch_events, g_atomic_rc_box_acquire (self),
-                     download_unref);
-  g_array_append_val (self->pending_events, event);
+    g_cond_wait (&self->changed, &self->lock);
+  /* Progress refers to the oldest outstanding chunk. */
+  if (event.type != INF_CHUNK_EVENT_PROGRESS || self->verifying.length == 0)
+    post_event_locked (self, event);
+}
+
+/* Reports the finished chunks in the order of their requests, up to the first failure. */
+static void
+report_chunks_locked (InfChunkDownload *self)
+{
+  ChunkRequest *chunk;
+
+  while ((chunk = g_queue_peek_head (&self->verifying)) && chunk->is_done)
+    {
+      if (!self->chunk_error)
+        self->chunk_error = g_steal_pointer (&chunk->error);
+      if (self->chunk_error)
+        shutdown (self->fd, SHUT_RDWR); /* ends the download thread */
+      else
+        post_event_locked (self, (InfChunkEvent){ INF_CHUNK_EVENT_ARRIVED, chunk->index });
+      g_queue_push_head (&self->spare_buffers, g_steal_pointer (&chunk->data));
+      chunk_request_free (g_queue_pop_head (&self->verifying));
+    }
+  g_cond_signal (&self->changed);
+}
+
+static void
+verify_in_thread (gpointer data)
+{
+  ChunkRequest *chunk = data;
+  InfChunkDownload *self = g_atomic_rc_box_acquire (chunk->download);
+  gsize size_bytes = inf_chunk_get_size (self->request.object.size_bytes, chunk->index);
+
+  if (!inf_chunk_list_check (self->list, chunk->index, chunk->data, size_bytes))
+    inf_error_set (&chunk->error, INF_ERROR_CORRUPT, "checksum mismatch in chunk %u of the file",
+                   chunk->index);
+  else if (chunk->partial)
+    inf_partial_put (chunk->partial, self->list, chunk->index, chunk->data, &chunk->error);
+  g_clear_pointer (&chunk->partial, inf_partial_unref);
+  g_mutex_lock (&self->lock);
+  chunk->is_done = TRUE;
+  report_chunks_locked (self);
+  g_mutex_unlock (&self->lock);
+  download_unref (self);
 }
 
 /* Sends a frame without blocking. A source that lets the socket buffer fill up is disconnected. */
@@ -164,41 +223,45 @@ read_assignment (InfChunkDownload *self, const InfChunkFrame *frame)
 }
 
 static gboolean
-store_chunk (InfChunkDownload *self)
+begin_chunk (InfChunkDownload *self)
 {
-  guint index = self->current->index;
-  InfPartial *partial = self->current->partial;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
-  if (!inf_chunk_list_check (self->list, index, self->chunk, self->got_bytes))
-    return inf_error_set (&self->error, INF_ERROR_CORRUPT,
-                          "checksum mismatch in chunk %u of the file", index);
-  self->write_failed
-      = partial && !inf_partial_put (partial, self->list, index, self->chunk, &self->error);
-  if (self->write_failed)
-    return FALSE;
-  g_clear_pointer (&self->current, chunk_request_free);
+  if (!(self->current = g_async_queue_try_pop (self->requested)))
+    return fail_protocol (self);
+  self->current->data = g_queue_pop_head (&self->spare_buffers) ?: g_malloc (INF_CHUNK_BYTES);
   self->got_bytes = 0;
-  post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_ARRIVED, index });
   return TRUE;
+}
+
+static gboolean
+end_chunk (InfChunkDownload *self)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+
+  while (self->verifying.length >= MAX_VERIFYING)
+    g_cond_wait (&self->changed, &self->lock);
+  g_queue_push_tail (&self->verifying, self->current);
+  inf_thread_pool_push (&verifiers, verify_in_thread, g_steal_pointer (&self->current));
+  return !self->chunk_error;
 }
 
 static gboolean
 read_part (InfChunkDownload *self, const InfChunkFrame *frame)
 {
+  if (!self->current && !begin_chunk (self))
+    return FALSE;
   gsize hole_bytes = frame->number, end = self->got_bytes + hole_bytes + frame->body_bytes;
-
-  if (!self->current && !(self->current = g_async_queue_try_pop (self->requested)))
-    return fail_protocol (self);
   gsize chunk_bytes = inf_chunk_get_size (self->request.object.size_bytes, self->current->index);
   if (end > chunk_bytes)
     return fail_protocol (self);
-  memset (self->chunk + self->got_bytes, 0, hole_bytes);
+  memset (self->current->data + self->got_bytes, 0, hole_bytes);
   self->got_bytes += hole_bytes;
   while (self->got_bytes < end)
     {
       gsize portion = inf_traffic_get_portion (self->traffic, INF_TRAFFIC_DOWN);
-      gssize n
-          = recv (self->fd, self->chunk + self->got_bytes, MIN (end - self->got_bytes, portion), 0);
+      gssize n = recv (self->fd, self->current->data + self->got_bytes,
+                       MIN (end - self->got_bytes, portion), 0);
       if (n < 0 && errno == EINTR)
         continue;
       if (n <= 0)
@@ -210,7 +273,7 @@ read_part (InfChunkDownload *self, const InfChunkFrame *frame)
       self->progress_posted_us = g_get_monotonic_time ();
       post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_PROGRESS, (guint)self->got_bytes });
     }
-  return end < chunk_bytes || store_chunk (self);
+  return end < chunk_bytes || end_chunk (self);
 }
 
 static gboolean
@@ -240,7 +303,6 @@ download_in_thread (gpointer data)
 {
   InfChunkDownload *self = data;
 
-  self->chunk = g_malloc (INF_CHUNK_BYTES);
   while (!g_cancellable_is_cancelled (self->cancellable) && read_frame (self))
     ;
   /* Drop the references here, because the last one deletes the partial file, which would block
@@ -251,9 +313,14 @@ download_in_thread (gpointer data)
   if (!self->error)
     g_set_error_literal (&self->error, INF_ERROR, INF_ERROR_UNREACHABLE,
                          "the transfer was interrupted");
-  post_event (self, (InfChunkEvent){ self->write_failed ? INF_CHUNK_EVENT_WRITE_FAILED
-                                                        : INF_CHUNK_EVENT_ENDED,
-                                     .error = self->error });
+  g_mutex_lock (&self->lock);
+  while (self->verifying.length > 0)
+    g_cond_wait (&self->changed, &self->lock);
+  g_mutex_unlock (&self->lock);
+  InfChunkEvent event = { INF_CHUNK_EVENT_ENDED, .error = self->chunk_error ?: self->error };
+  if (self->chunk_error && !g_error_matches (self->chunk_error, INF_ERROR, INF_ERROR_CORRUPT))
+    event.type = INF_CHUNK_EVENT_WRITE_FAILED;
+  post_event (self, event);
   download_unref (self);
 }
 
@@ -298,7 +365,7 @@ inf_chunk_download_open (InfLinks *links, InfTraffic *traffic, const InfPeerId *
   self->traffic = inf_traffic_ref (traffic);
   self->requested = g_async_queue_new_full (chunk_request_free);
   g_mutex_init (&self->lock);
-  g_cond_init (&self->dispatched);
+  g_cond_init (&self->changed);
   self->pending_events = g_array_new (FALSE, FALSE, sizeof (InfChunkEvent));
   self->func = func;
   self->user_data = user_data;
@@ -342,7 +409,7 @@ inf_chunk_download_join (InfChunkDownload *download)
 void
 inf_chunk_download_request (InfChunkDownload *download, guint index, InfPartial *partial)
 {
-  const ChunkRequest requested = { index, partial ? inf_partial_ref (partial) : NULL };
+  const ChunkRequest requested = { index, partial ? inf_partial_ref (partial) : NULL, download };
 
   g_async_queue_push (download->requested, g_memdup2 (&requested, sizeof requested));
   send_frame (download, INF_CHUNK_REQUEST, index);

@@ -8,8 +8,8 @@
 /**
  * InfChunkDownload:
  *
- * A channel on which this node downloads an object's chunks from one peer. A thread reads, verifies
- * and writes the chunks.
+ * A channel on which this node downloads an object's chunks from one peer. One thread reads the
+ * chunks, and others verify and write them in parallel. Events keep the order of the requests.
  */
 typedef struct _InfChunkDownload InfChunkDownload;
 

@@ -217,6 +217,11 @@ inf_partial_put (InfPartial *partial, GBytes *list, guint index, const guint8 *d
       || !inf_sparse_write (partial->fd, data, n_bytes, (guint64)index * INF_CHUNK_BYTES, error))
     return FALSE;
   partial->is_present[index] = TRUE;
+  g_clear_pointer (&locker, g_mutex_locker_free);
+  /* A resumable download is synced later, so let the disk work during the transfer. */
+  if (partial->resume_path)
+    sync_file_range (partial->fd, (off_t)index * INF_CHUNK_BYTES, (off_t)n_bytes,
+                     SYNC_FILE_RANGE_WRITE);
   return TRUE;
 }
 

@@ -6,6 +6,7 @@
 
 #include <glib/gstdio.h>
 #include <string.h>
+#include <utime.h>
 
 typedef struct
 {
@@ -284,6 +285,17 @@ test_save_never_overwrites (Fixture *f, gconstpointer data)
   g_assert_false (inf_store_save (f->store, &id, path, NULL, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
   g_assert_false (g_file_test (path, G_FILE_TEST_EXISTS));
+
+  /* A large object is hashed again once it has been written. */
+  g_autofree char *large = g_strnfill (4 << 20, 'a');
+  id = add (f, large, "large.txt");
+  g_autofree char *large_object = inf_store_get_path (f->store, &id);
+  large[0] = 'b';
+  g_assert_true (g_file_set_contents (large_object, large, -1, NULL));
+  g_assert_cmpint (g_utime (large_object, &(struct utimbuf){ 1, 1 }), ==, 0);
+  g_clear_error (&error);
+  g_assert_false (inf_store_save (f->store, &id, path, NULL, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
 }
 
 static void
