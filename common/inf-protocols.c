@@ -5,11 +5,11 @@
 static const InfProtocols own = {
   .oldest = { [INF_PROTOCOL_LINKS] = 1,
               [INF_PROTOCOL_JOBS] = 2,
-              [INF_PROTOCOL_FILES] = 1,
+              [INF_PROTOCOL_FILES] = 2,
               [INF_PROTOCOL_CHAT] = 2 },
   .newest = { [INF_PROTOCOL_LINKS] = 1,
               [INF_PROTOCOL_JOBS] = 2,
-              [INF_PROTOCOL_FILES] = 1,
+              [INF_PROTOCOL_FILES] = 2,
               [INF_PROTOCOL_CHAT] = 2 },
 };
 

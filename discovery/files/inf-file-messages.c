@@ -117,8 +117,7 @@ static const InfRecordType request_type = { "file request", INF_FIELDS (Request,
  * @objects: (array length=n_objects): in the order in which to send them
  * @n_objects: 1 to %INF_FILE_REQUEST_MAX_OBJECTS
  *
- * Returns: (transfer full): the header of an `infinity-objects` channel. inf-object-stream.c
- *   describes the response.
+ * Returns: (transfer full): the header of an `infinity-pack` channel. The response is a pack.
  */
 GBytes *
 inf_file_request_encode (const InfObject *objects, guint n_objects)

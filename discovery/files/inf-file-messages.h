@@ -37,7 +37,7 @@ extern const InfRpcMethod inf_files_offer_method;
 /* Reports to a source that the data it sent for an #InfObjectId failed verification. */
 extern const InfRpcMethod inf_files_damaged_method;
 
-#define INF_SERVICE_OBJECTS "infinity-objects"
+#define INF_SERVICE_PACK "infinity-pack"
 /* Limited by the maximum size of a channel header. */
 #define INF_FILE_REQUEST_MAX_OBJECTS 1000
 

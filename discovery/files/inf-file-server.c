@@ -2,14 +2,14 @@
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-messages.h"
+#include "discovery/files/inf-pack-upload.h"
 #include "discovery/files/inf-store-pins.h"
-#include "discovery/files/inf-upload.h"
 #include "discovery/files/swarm/inf-chunk-upload.h"
 
 #include <string.h>
 
 /* Each upload has a thread, which blocks while the peer does not read. A well-behaved peer needs
- * two uploads for small objects, plus one for each large object. */
+ * a few uploads for packs, plus one for each large object. */
 #define MAX_UPLOADS_PER_PEER 128
 /* The limit once half of the threads are in use, so that a few peers cannot take all of them. */
 #define MAX_UPLOADS_PER_PEER_IF_BUSY 8
@@ -38,7 +38,7 @@ typedef struct
 {
   InfFileServer *server;
   InfPeerId peer_id;
-  InfUpload *objects; /* whole-object upload; if set, the rest is unused */
+  InfPackUpload *pack; /* if set, the rest is unused */
   InfChunkUpload *chunks;
   InfObjectId id;
   const InfPartialOffer *offer; /* NULL unless this node is still downloading the object */
@@ -50,8 +50,8 @@ typedef struct
 static gint64
 get_active_us (const Served *served)
 {
-  return served->objects ? inf_upload_get_active_us (served->objects)
-                         : inf_chunk_upload_get_active_us (served->chunks);
+  return served->pack ? inf_pack_upload_get_active_us (served->pack)
+                      : inf_chunk_upload_get_active_us (served->chunks);
 }
 
 static void
@@ -64,7 +64,7 @@ served_free (gpointer data)
   if (!before_us || *before_us < active_us)
     g_hash_table_replace (served->server->ended, inf_peer_id_copy (&served->peer_id),
                           g_memdup2 (&active_us, sizeof active_us));
-  g_clear_pointer (&served->objects, inf_upload_unref);
+  g_clear_pointer (&served->pack, inf_pack_upload_unref);
   g_clear_pointer (&served->chunks, inf_chunk_upload_close);
   g_free (served);
 }
@@ -80,7 +80,7 @@ admit_peer (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
   for (guint i = self->served->len; i > 0; i--)
     {
       const Served *served = self->served->pdata[i - 1];
-      if (served->objects && inf_upload_is_finished (served->objects))
+      if (served->pack && inf_pack_upload_is_finished (served->pack))
         g_ptr_array_remove_index (self->served, i - 1);
       else
         n += inf_peer_id_equal (&served->peer_id, &admitted.peer_id);
@@ -110,7 +110,7 @@ may_fetch (InfFileServer *self, const InfPeerId *peer_id, const InfObjectId *id,
 }
 
 static gboolean
-serve_objects (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
+serve_pack (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 {
   g_autoptr (GArray) ids = inf_file_request_decode (inf_link_incoming_get_header (incoming), error);
   g_autofree Served *served = ids ? admit_peer (self, incoming, error) : NULL;
@@ -120,17 +120,14 @@ serve_objects (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
   if (!served)
     return FALSE;
   InfObjectId *wanted = (InfObjectId *)ids->data;
-  if (ids->len == 1 && !may_fetch (self, &served->peer_id, wanted, error))
-    return FALSE;
-  /* A request can cover several jobs, so one denied object must not fail the others. */
   for (guint i = 0; i < ids->len; i++)
-    if (!may_fetch (self, &served->peer_id, &wanted[i], NULL))
-      wanted[i] = (InfObjectId){ 0 };
+    if (!may_fetch (self, &served->peer_id, &wanted[i], error))
+      return FALSE;
     else if (!inf_store_is_granted (self->store, &wanted[i], &served->peer_id))
       obeys_monthly_limit = TRUE;
-  served->objects = inf_upload_start (self->store, self->traffic, ids, obeys_monthly_limit,
-                                      &splice.in_fd, error);
-  if (!served->objects)
+  served->pack = inf_pack_upload_start (self->store, self->traffic, ids, obeys_monthly_limit,
+                                        &splice.in_fd, error);
+  if (!served->pack)
     return FALSE;
   g_ptr_array_add (self->served, g_steal_pointer (&served));
   g_object_unref (inf_link_incoming_accept (incoming, &splice));
@@ -138,12 +135,12 @@ serve_objects (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 }
 
 static void
-on_objects_wanted (InfLinkIncoming *incoming, gpointer user_data)
+on_pack_wanted (InfLinkIncoming *incoming, gpointer user_data)
 {
   InfFileServer *self = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (serve_objects (self, incoming, &error))
+  if (serve_pack (self, incoming, &error))
     self->started (self->started_data);
   else
     inf_link_incoming_reject (incoming, error);
@@ -373,7 +370,7 @@ inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
   self->ended = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   self->rechecked = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
   self->checker = g_thread_pool_new (check_in_thread, NULL, 1, FALSE, NULL);
-  inf_links_add_service (links, INF_SERVICE_OBJECTS, on_objects_wanted, self, NULL);
+  inf_links_add_service (links, INF_SERVICE_PACK, on_pack_wanted, self, NULL);
   inf_links_add_service (links, INF_SERVICE_CHUNKS, on_chunks_wanted, self, NULL);
   inf_rpc_add_handler (links, &inf_files_damaged_method, on_damage_reported, self, NULL);
   return self;

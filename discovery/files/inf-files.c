@@ -2,17 +2,21 @@
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-chunk-list.h"
-#include "discovery/files/inf-download.h"
+#include "discovery/files/inf-pack-download.h"
 #include "discovery/files/swarm/inf-swarm.h"
 
-/* A fetch (one call of inf_files_fetch_async()) has two parts. Its small objects go to
- * InfFetchPlan as one set, and this file opens a channel and a download for each request that
- * the plan makes. Each large object is downloaded in chunks from several peers, by an InfSwarm. */
+/* A fetch (one call of inf_files_fetch_async()) is divided into parts. A part is either a pack of
+ * small objects, or one large object, which an InfSwarm downloads in chunks from several peers.
+ * Fetches that have the same part share its download. */
 
 #define TICK_MS 500
-/* How many large objects one fetch downloads at a time. Two keep the link busy while one
- * download starts or finishes. */
-#define MAX_SWARMS 2
+/* How many parts one fetch downloads at a time. Two keep the link busy while one download starts
+ * or finishes. */
+#define MAX_DOWNLOADS_PER_FETCH 2
+/* A busy source accepts only a few requests from each peer. */
+#define MAX_PACKS_PER_SOURCE 4
+/* A pack gets no further objects once it has this much content. */
+#define FULL_PACK_BYTES (32 * 1024 * 1024)
 /* How many received objects are remembered per peer. Beyond this limit, the peer has to resend
  * objects that it already sent for an earlier job. */
 #define MAX_ARRIVED 100000
@@ -29,9 +33,7 @@ struct _InfFiles
   GHashTable *peers;       /* InfPeerId → per-peer InfFiles, borrowed */
   InfSwarmContext context; /* its pointers belong to the main InfFiles */
   InfFilesConfig config;
-  InfFetchPlan *plan;
-  GHashTable *requests; /* request id → Request */
-  GHashTable *swarms;   /* InfObject → InfSwarm */
+  GPtrArray *downloads; /* of Download */
   GHashTable *fetches;  /* fetch id → Fetch */
   guint last_fetch;
   guint timer;
@@ -42,25 +44,18 @@ G_DEFINE_FINAL_TYPE (InfFiles, inf_files, G_TYPE_OBJECT)
 typedef struct
 {
   InfFiles *files;
-  guint id;
-  InfPeerId source;
-  GArray *objects; /* of InfObject */
-  InfDownload *download;
-  GCancellable *cancellable; /* cancels opening the channel */
-  InfLinkChannel *channel;   /* NULL until the channel is open */
-  GError *failure;           /* set if the channel failed to open */
-  guint n_pending;           /* steps still running, of two: open and download */
-} Request;
+  GArray *part; /* of InfObject */
+  InfPeerId first_source;
+  InfPackDownload *pack; /* either this or @swarm is NULL */
+  InfSwarm *swarm;
+} Download;
 
 typedef struct
 {
   guint id;
-  /* The id under which InfFetchPlan tracks this fetch's small objects; 0 if none are pending. */
-  guint want;
-  guint64 small_bytes;
-  GArray *large;      /* of InfObject: large objects not yet started (a stack) */
-  GPtrArray *swarms;  /* of InfSwarm, borrowed: running large downloads */
-  GPtrArray *seeders; /* of InfPeerId: peers that have the objects */
+  GPtrArray *parts;     /* of GArray of InfObject: those not yet started (a stack) */
+  GPtrArray *downloads; /* of Download, borrowed */
+  GPtrArray *seeders;   /* of InfPeerId: peers that have the objects */
   gboolean is_resumable;
   InfFetchProgress settled; /* progress of the finished downloads only */
   GError *error;
@@ -91,10 +86,8 @@ inf_files_finalize (GObject *object)
   InfFiles *self = INF_FILES (object);
 
   g_clear_handle_id (&self->timer, g_source_remove);
-  g_hash_table_unref (self->requests);
   g_hash_table_unref (self->fetches);
-  g_hash_table_unref (self->swarms);
-  inf_fetch_plan_free (self->plan);
+  g_ptr_array_unref (self->downloads);
   g_hash_table_unref (self->arrived);
   g_hash_table_unref (self->peers);
   if (self->service)
@@ -113,22 +106,24 @@ inf_files_class_init (InfFilesClass *klass)
                 G_TYPE_NONE, 0);
 }
 
-static char *
-dup_source_name (const InfPeerId *source, gpointer user_data)
+static void
+download_free (gpointer data)
 {
-  return inf_links_dup_peer_name (INF_FILES (user_data)->context.links, source);
+  Download *download = data;
+
+  g_clear_pointer (&download->pack, inf_pack_download_free);
+  g_clear_pointer (&download->swarm, inf_swarm_free);
+  g_array_unref (download->part);
+  g_free (download);
 }
 
 static void
 inf_files_init (InfFiles *self)
 {
-  self->plan = inf_fetch_plan_new (dup_source_name, self);
   self->arrived = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
   self->peers = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
-  self->requests = g_hash_table_new (NULL, NULL);
   self->fetches = g_hash_table_new (NULL, NULL);
-  self->swarms = g_hash_table_new_full (inf_object_hash, inf_object_equal, NULL,
-                                        (GDestroyNotify)inf_swarm_free);
+  self->downloads = g_ptr_array_new_with_free_func (download_free);
 }
 
 static gboolean
@@ -231,126 +226,6 @@ record_arrival (InfFiles *self, const InfObjectId *id)
     g_hash_table_add (self->arrived, g_memdup2 (id, sizeof *id));
 }
 
-static void
-close_channel (Request *request)
-{
-  if (request->channel)
-    inf_link_channel_close (request->channel);
-  else if (!request->failure)
-    g_cancellable_cancel (request->cancellable);
-}
-
-/* Tells the download plan that object @index of @request did not arrive. Errors caused by the
- * sending peer are prefixed with the peer's name. */
-static void
-report_missed (InfFiles *self, const Request *request, guint index, const GError *failure)
-{
-  g_autofree char *source = inf_links_dup_peer_name (self->context.links, &request->source);
-  g_autoptr (GError) error = g_error_copy (failure);
-
-  if (!g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
-      && !g_error_matches (error, INF_ERROR, INF_ERROR_FAILED))
-    g_prefix_error (&error, "%s: ", source);
-  inf_fetch_plan_missed (self->plan, request->id, index, error);
-}
-
-/* Cleans up once both the channel opening and the download have finished. */
-static void
-finish_request (Request *request)
-{
-  if (--request->n_pending > 0)
-    return;
-  g_autoptr (InfFiles) self = request->files;
-  for (guint i = 0; i < request->objects->len; i++)
-    {
-      const InfObject *object = &g_array_index (request->objects, InfObject, i);
-      const GError *failure = inf_download_get_error (request->download, i);
-      if (failure)
-        report_missed (self, request, i, failure);
-      else if (inf_fetch_plan_arrived (self->plan, request->id, i))
-        record_arrival (self, &object->id);
-      else
-        inf_store_remove_unneeded (self->context.store, &object->id, NULL);
-    }
-  /* If this node cancelled the request, the per-object errors already give the reason. */
-  inf_fetch_plan_ended (self->plan, request->id,
-                        g_cancellable_is_cancelled (request->cancellable) ? NULL
-                                                                          : request->failure);
-  close_channel (request);
-  g_hash_table_remove (self->requests, GUINT_TO_POINTER (request->id));
-  g_clear_object (&request->channel);
-  g_object_unref (request->cancellable);
-  g_clear_error (&request->failure);
-  g_array_unref (request->objects);
-  inf_download_unref (request->download);
-  g_free (request);
-  advance (self);
-}
-
-/* If the channel fails to open, the download's descriptor is closed, which ends the download. */
-static void
-on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  Request *request = user_data;
-
-  request->channel = inf_file_request_open_finish (INF_LINKS (source), result, &request->failure);
-  if (request->channel && g_cancellable_is_cancelled (request->cancellable))
-    inf_link_channel_close (request->channel);
-  finish_request (request);
-}
-
-/* Closes the channel, which is no longer needed. A pending open is left to finish, because its
- * error may explain why no data arrived. */
-static void
-on_download_ended (InfDownload *download, gpointer user_data)
-{
-  Request *request = user_data;
-
-  if (request->channel)
-    inf_link_channel_close (request->channel);
-  finish_request (request);
-}
-
-static void
-begin_request (InfFiles *self, const InfFetchAction *action)
-{
-  Request *request = g_new0 (Request, 1);
-  InfSplice splice = { .in_fd = -1, .out_fd = -1 };
-  g_autoptr (GError) error = NULL;
-
-  request->download
-      = inf_download_start (self->context.store, self->context.traffic, action->objects,
-                            on_download_ended, request, &splice.out_fd, &error);
-  if (!request->download)
-    {
-      inf_fetch_plan_ended (self->plan, action->request, error);
-      g_free (request);
-      return;
-    }
-  request->files = g_object_ref (self);
-  request->id = action->request;
-  request->source = action->source;
-  request->objects = g_array_ref (action->objects);
-  request->cancellable = g_cancellable_new ();
-  request->n_pending = 2;
-  g_hash_table_insert (self->requests, GUINT_TO_POINTER (request->id), request);
-  g_autoptr (GBytes) header
-      = inf_file_request_encode ((const InfObject *)action->objects->data, action->objects->len);
-  inf_links_open_channel_async (self->context.links, &action->source, INF_SERVICE_OBJECTS, header,
-                                &splice, request->cancellable, on_opened, request);
-}
-
-static void
-stop_request (InfFiles *self, guint id)
-{
-  Request *request = g_hash_table_lookup (self->requests, GUINT_TO_POINTER (id));
-
-  if (!request)
-    return;
-  inf_download_stop (request->download);
-  close_channel (request);
-}
-
 /* Returns whether the store already has @object and this instance may use it without a download.
  * The size must match as well as the hash, because disk usage is accounted by the sizes that
  * peers claim. */
@@ -367,80 +242,127 @@ is_available (InfFiles *self, const InfObject *object)
              || inf_file_server_admits (self->context.server, &self->peer, id));
 }
 
-/* Starts downloading the next large objects of @fetch. If another fetch is already downloading
- * one of them, the two share that download. */
 static void
-join_swarms (InfFiles *self, Fetch *fetch)
+get_download_progress (const Download *download, InfFetchProgress *ret_progress)
 {
-  while (fetch->large->len > 0 && fetch->swarms->len < MAX_SWARMS)
-    {
-      const InfObject object = g_array_index (fetch->large, InfObject, fetch->large->len - 1);
-      InfSwarm *swarm = g_hash_table_lookup (self->swarms, &object);
-
-      g_array_set_size (fetch->large, fetch->large->len - 1);
-      if (is_available (self, &object))
-        {
-          fetch->settled.got_bytes += object.size_bytes;
-          continue;
-        }
-      if (!swarm)
-        {
-          swarm = inf_swarm_new (&self->context, &object);
-          g_hash_table_insert (self->swarms, (gpointer)inf_swarm_get_object (swarm), swarm);
-        }
-      if (fetch->is_resumable)
-        inf_swarm_make_resumable (swarm);
-      for (guint i = 0; i < fetch->seeders->len; i++)
-        inf_swarm_add_seeder (swarm, fetch->seeders->pdata[i]);
-      g_ptr_array_add (fetch->swarms, swarm);
-    }
+  if (download->pack)
+    inf_pack_download_get_progress (download->pack, ret_progress);
+  else
+    inf_swarm_get_progress (download->swarm, ret_progress);
 }
 
 static void
-settle_part (Fetch *fetch, guint64 size_bytes, const InfPeerId *source, const GError *error)
+add_download_source (Download *download, const InfPeerId *source)
 {
-  fetch->settled.got_bytes += size_bytes;
-  fetch->settled.source = *source;
-  if (error && !fetch->error)
-    fetch->error = g_error_copy (error);
+  if (download->pack)
+    inf_pack_download_add_source (download->pack, source);
+  else
+    inf_swarm_add_seeder (download->swarm, source);
 }
 
 static void
-on_swarm_ended (InfSwarm *swarm, const GError *error, gpointer user_data)
+end_download (gpointer user_data, const GError *error)
 {
-  InfFiles *self = user_data;
+  Download *download = user_data;
+  InfFiles *self = download->files;
   g_autoptr (GList) fetches = g_hash_table_get_values (self->fetches);
   InfFetchProgress progress;
 
-  if (!error)
-    record_arrival (self, &inf_swarm_get_object (swarm)->id);
-  inf_swarm_get_progress (swarm, &progress);
-  for (GList *fetch = fetches; fetch; fetch = fetch->next)
-    if (g_ptr_array_remove (((Fetch *)fetch->data)->swarms, swarm))
-      settle_part (fetch->data, progress.size_bytes, &progress.source, error);
-  g_hash_table_remove (self->swarms, inf_swarm_get_object (swarm));
+  for (guint i = 0; !error && i < download->part->len; i++)
+    record_arrival (self, &g_array_index (download->part, InfObject, i).id);
+  get_download_progress (download, &progress);
+  for (GList *item = fetches; item; item = item->next)
+    {
+      Fetch *fetch = item->data;
+
+      if (!g_ptr_array_remove (fetch->downloads, download))
+        continue;
+      fetch->settled.got_bytes += progress.size_bytes;
+      fetch->settled.source = progress.source;
+      if (error && !fetch->error)
+        fetch->error = g_error_copy (error);
+    }
+  g_ptr_array_remove (self->downloads, download);
   advance (self);
 }
 
-static gboolean
-has_want (gpointer id, gpointer fetch, gpointer want)
+static Download *
+find_download (InfFiles *self, const InfObject *objects, guint n_objects)
 {
-  return ((Fetch *)fetch)->want == GPOINTER_TO_UINT (want);
-}
+  for (guint i = 0; i < self->downloads->len; i++)
+    {
+      const GArray *part = ((Download *)self->downloads->pdata[i])->part;
 
-static gboolean
-has_swarm (gpointer id, gpointer fetch, gpointer swarm)
-{
-  return g_ptr_array_find (((Fetch *)fetch)->swarms, swarm, NULL);
+      if (part->len == n_objects && memcmp (part->data, objects, n_objects * sizeof *objects) == 0)
+        return self->downloads->pdata[i];
+    }
+  return NULL;
 }
 
 static void
-end_want (InfFiles *self, const InfFetchAction *action)
+on_swarm_ended (InfSwarm *swarm, const GError *error, gpointer self)
 {
-  Fetch *fetch = g_hash_table_find (self->fetches, has_want, GUINT_TO_POINTER (action->want));
+  end_download (find_download (self, inf_swarm_get_object (swarm), 1), error);
+}
 
-  fetch->want = 0;
-  settle_part (fetch, fetch->small_bytes, &action->source, action->error);
+/* Returns: (transfer none) (nullable): a download without sources; %NULL if @part has to wait */
+static Download *
+add_download (InfFiles *self, GArray *part, const InfPeerId *first_source)
+{
+  const InfSwarmContext *context = &self->context;
+  const InfObject *first = (const InfObject *)part->data;
+  gboolean is_large = inf_object_is_chunked (first->size_bytes);
+  guint n_packs = 0;
+
+  for (guint i = 0; i < self->downloads->len; i++)
+    {
+      const Download *other = self->downloads->pdata[i];
+      n_packs += other->pack && inf_peer_id_equal (&other->first_source, first_source);
+    }
+  if (!is_large && n_packs >= MAX_PACKS_PER_SOURCE)
+    return NULL;
+  Download *download = g_new (Download, 1);
+  *download = (Download){ self, g_array_ref (part), *first_source };
+  if (is_large)
+    download->swarm = inf_swarm_new (context, first);
+  else
+    download->pack = inf_pack_download_new (context->links, context->store, context->traffic, part,
+                                            end_download, download);
+  g_ptr_array_add (self->downloads, download);
+  return download;
+}
+
+/* Returns: %FALSE if @part has to wait */
+static gboolean
+start_part (InfFiles *self, Fetch *fetch, GArray *part)
+{
+  /* Other fetches may have downloaded objects meanwhile. */
+  for (; part->len > 0; g_array_set_size (part, part->len - 1))
+    {
+      const InfObject *last = &g_array_index (part, InfObject, part->len - 1);
+
+      if (!is_available (self, last))
+        break;
+      fetch->settled.got_bytes += last->size_bytes;
+    }
+  if (part->len == 0)
+    return TRUE;
+  Download *download = find_download (self, (const InfObject *)part->data, part->len)
+                           ?: add_download (self, part, fetch->seeders->pdata[0]);
+  if (!download)
+    return FALSE;
+  if (download->swarm && fetch->is_resumable)
+    inf_swarm_make_resumable (download->swarm);
+  for (guint i = 0; i < fetch->seeders->len; i++)
+    add_download_source (download, fetch->seeders->pdata[i]);
+  g_ptr_array_add (fetch->downloads, download);
+  return TRUE;
+}
+
+static gboolean
+has_download (gpointer id, gpointer fetch, gpointer download)
+{
+  return g_ptr_array_find (((Fetch *)fetch)->downloads, download, NULL);
 }
 
 static void
@@ -449,10 +371,9 @@ end_fetch (InfFiles *self, Fetch *fetch)
   g_autoptr (GTask) task = fetch->task;
 
   g_hash_table_remove (self->fetches, GUINT_TO_POINTER (fetch->id));
-  inf_fetch_plan_drop (self->plan, fetch->want);
-  for (guint i = 0; i < fetch->swarms->len; i++)
-    if (!g_hash_table_find (self->fetches, has_swarm, fetch->swarms->pdata[i]))
-      g_hash_table_remove (self->swarms, inf_swarm_get_object (fetch->swarms->pdata[i]));
+  for (guint i = 0; i < fetch->downloads->len; i++)
+    if (!g_hash_table_find (self->fetches, has_download, fetch->downloads->pdata[i]))
+      g_ptr_array_remove (self->downloads, fetch->downloads->pdata[i]);
   if (fetch->cancel_handler)
     g_cancellable_disconnect (g_task_get_cancellable (task), fetch->cancel_handler);
   if (!fetch->error && fetch->progress)
@@ -461,8 +382,8 @@ end_fetch (InfFiles *self, Fetch *fetch)
     g_task_return_error (task, fetch->error);
   else
     g_task_return_boolean (task, TRUE);
-  g_array_unref (fetch->large);
-  g_ptr_array_unref (fetch->swarms);
+  g_ptr_array_unref (fetch->parts);
+  g_ptr_array_unref (fetch->downloads);
   g_ptr_array_unref (fetch->seeders);
   g_free (fetch);
 }
@@ -488,11 +409,9 @@ report_progress (InfFiles *self)
       if (!fetch || !fetch->progress)
         continue;
       InfFetchProgress progress = fetch->settled, part;
-      if (inf_fetch_plan_get_progress (self->plan, fetch->want, &part))
-        add_progress (&progress, &part);
-      for (guint i = 0; i < fetch->swarms->len; i++)
+      for (guint i = 0; i < fetch->downloads->len; i++)
         {
-          inf_swarm_get_progress (fetch->swarms->pdata[i], &part);
+          get_download_progress (fetch->downloads->pdata[i], &part);
           add_progress (&progress, &part);
         }
       fetch->progress (&progress, fetch->progress_data);
@@ -503,16 +422,12 @@ static gboolean
 on_tick (gpointer user_data)
 {
   g_autoptr (InfFiles) self = g_object_ref (user_data);
-  GHashTableIter iter;
-  gpointer value;
 
-  g_hash_table_iter_init (&iter, self->requests);
-  while (g_hash_table_iter_next (&iter, NULL, &value))
+  for (guint i = 0; i < self->downloads->len; i++)
     {
-      const Request *request = value;
-      inf_fetch_plan_set_position (self->plan, request->id,
-                                   inf_download_get_position (request->download),
-                                   g_get_monotonic_time ());
+      const Download *download = self->downloads->pdata[i];
+      if (download->pack)
+        inf_pack_download_tick (download->pack, g_get_monotonic_time ());
     }
   advance (self);
   report_progress (self);
@@ -522,7 +437,7 @@ on_tick (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Starts the next large downloads of a fetch. Returns whether the fetch has completed or failed. */
+/* Starts the next downloads of a fetch. Returns whether the fetch has completed or failed. */
 static gboolean
 advance_fetch (gpointer id, gpointer value, gpointer self)
 {
@@ -531,34 +446,21 @@ advance_fetch (gpointer id, gpointer value, gpointer self)
   if (!fetch->error && g_cancellable_is_cancelled (g_task_get_cancellable (fetch->task)))
     fetch->error
         = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the transfer was cancelled");
-  if (!fetch->error)
-    join_swarms (self, fetch);
-  return fetch->error || (fetch->want == 0 && fetch->swarms->len == 0);
+  while (!fetch->error && fetch->parts->len > 0 && fetch->downloads->len < MAX_DOWNLOADS_PER_FETCH
+         && start_part (self, fetch, fetch->parts->pdata[fetch->parts->len - 1]))
+    g_ptr_array_remove_index (fetch->parts, fetch->parts->len - 1);
+  return fetch->error || (fetch->parts->len == 0 && fetch->downloads->len == 0);
 }
 
-/* Performs the plan's actions and completes finished fetches. It loops because a callback may
- * start another fetch. */
+/* Completes finished fetches one at a time, because a callback may start another fetch. */
 static void
 advance (InfFiles *self)
 {
   g_autoptr (InfFiles) self_ref = g_object_ref (self);
   Fetch *finished;
 
-  for (;;)
-    {
-      g_autoptr (InfFetchAction) action = inf_fetch_plan_next (self->plan, g_get_monotonic_time ());
-
-      if (action && action->type == INF_FETCH_REQUEST)
-        begin_request (self, action);
-      else if (action && action->type == INF_FETCH_STOP)
-        stop_request (self, action->request);
-      else if (action)
-        end_want (self, action);
-      else if ((finished = g_hash_table_find (self->fetches, advance_fetch, self)))
-        end_fetch (self, finished);
-      else
-        break;
-    }
+  while ((finished = g_hash_table_find (self->fetches, advance_fetch, self)))
+    end_fetch (self, finished);
   if (self->timer == 0 && g_hash_table_size (self->fetches) > 0)
     self->timer = g_timeout_add (TICK_MS, on_tick, self);
 }
@@ -578,6 +480,51 @@ on_cancelled (GCancellable *cancellable, gpointer user_data)
   g_idle_add_full (G_PRIORITY_DEFAULT, advance_later, g_object_ref (user_data), g_object_unref);
 }
 
+static GArray *
+add_part (Fetch *fetch)
+{
+  GArray *part = g_array_new (FALSE, FALSE, sizeof (InfObject));
+
+  g_ptr_array_add (fetch->parts, part);
+  return part;
+}
+
+/* Divides the missing objects into parts, or sets the error of @fetch. */
+static void
+divide_fetch (InfFiles *self, Fetch *fetch, const InfObject *objects, guint n_objects)
+{
+  g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_hash, inf_object_equal);
+  guint64 largest_bytes = 0, pack_bytes = 0;
+  GArray *pack = NULL;
+
+  for (guint i = 0; i < n_objects; i++)
+    {
+      const InfObject *object = &objects[i];
+
+      if (!g_hash_table_add (seen, (gpointer)object) || is_available (self, object))
+        continue;
+      fetch->settled.size_bytes += object->size_bytes;
+      largest_bytes = MAX (largest_bytes, object->size_bytes);
+      if (object->size_bytes >= INF_CHUNKED_MIN_BYTES)
+        {
+          g_array_append_vals (add_part (fetch), object, 1);
+          continue;
+        }
+      if (!pack || pack->len == INF_FILE_REQUEST_MAX_OBJECTS || pack_bytes >= FULL_PACK_BYTES)
+        {
+          pack = add_part (fetch);
+          pack_bytes = 0;
+        }
+      g_array_append_vals (pack, object, 1);
+      pack_bytes += object->size_bytes;
+    }
+  /* Check only that the largest object is not longer than the whole disk. The space needed is
+   * not known yet, because the objects may be sparse files. */
+  if (inf_store_has_space (self->context.store, largest_bytes, 0, &fetch->error)
+      && largest_bytes > INF_CHUNKED_MAX_BYTES)
+    inf_error_set (&fetch->error, INF_ERROR_INVALID, "cannot transfer a file larger than 4 TiB");
+}
+
 /**
  * inf_files_fetch_async:
  * @source: a peer that is expected to have the objects
@@ -587,8 +534,7 @@ on_cancelled (GCancellable *cancellable, gpointer user_data)
  * @progress: (nullable)
  * @callback: called when all objects are verified and stored, or one has failed
  *
- * Downloads objects. There is no overall timeout as long as data keeps arriving. Concurrent fetches
- * of the same object share one download.
+ * Downloads objects. There is no overall timeout as long as data keeps arriving.
  *
  * Returns: an id for inf_files_add_source() and inf_files_make_resumable()
  */
@@ -597,37 +543,18 @@ inf_files_fetch_async (InfFiles *files, const InfPeerId *source, const InfObject
                        guint n_objects, GCancellable *cancellable, InfFilesProgressFunc progress,
                        gpointer progress_data, GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_hash, inf_object_equal);
-  g_autoptr (GArray) small = g_array_new (FALSE, FALSE, sizeof (InfObject));
   Fetch *fetch = g_new0 (Fetch, 1);
   guint id = fetch->id = ++files->last_fetch;
-  guint64 largest_bytes = 0;
 
-  fetch->large = g_array_new (FALSE, FALSE, sizeof (InfObject));
-  fetch->swarms = g_ptr_array_new ();
+  fetch->parts = g_ptr_array_new_with_free_func ((GDestroyNotify)g_array_unref);
+  fetch->downloads = g_ptr_array_new ();
   fetch->seeders = g_ptr_array_new_with_free_func (g_free);
   g_ptr_array_add (fetch->seeders, inf_peer_id_copy (source));
   fetch->progress = progress;
   fetch->progress_data = progress_data;
   fetch->task = g_task_new (files, cancellable, callback, user_data);
   g_task_set_check_cancellable (fetch->task, FALSE);
-  for (guint i = 0; i < n_objects; i++)
-    {
-      const InfObject *object = &objects[i];
-      gboolean is_large = inf_object_is_chunked (object->size_bytes);
-
-      if (!g_hash_table_add (seen, (gpointer)object) || is_available (files, object))
-        continue;
-      g_array_append_vals (is_large ? fetch->large : small, object, 1);
-      fetch->settled.size_bytes += object->size_bytes;
-      fetch->small_bytes += is_large ? 0 : object->size_bytes;
-      largest_bytes = MAX (largest_bytes, object->size_bytes);
-    }
-  /* Check only that the largest object is not longer than the whole disk. The space needed is
-   * not known yet, because the objects may be sparse files. */
-  if (inf_store_has_space (files->context.store, largest_bytes, 0, &fetch->error) && small->len > 0)
-    fetch->want
-        = inf_fetch_plan_want (files->plan, (const InfObject *)small->data, small->len, source);
+  divide_fetch (files, fetch, objects, n_objects);
   g_hash_table_insert (files->fetches, GUINT_TO_POINTER (id), fetch);
   if (cancellable)
     fetch->cancel_handler
@@ -661,10 +588,9 @@ inf_files_add_source (InfFiles *files, guint fetch, const InfPeerId *source)
 
   if (!found)
     return;
-  inf_fetch_plan_add_source (files->plan, found->want, source);
   g_ptr_array_add (found->seeders, inf_peer_id_copy (source));
-  for (guint i = 0; i < found->swarms->len; i++)
-    inf_swarm_add_seeder (found->swarms->pdata[i], source);
+  for (guint i = 0; i < found->downloads->len; i++)
+    add_download_source (found->downloads->pdata[i], source);
   advance (files);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
-#include "discovery/files/inf-fetch-plan.h"
+#include "discovery/files/inf-fetch-progress.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-file-server.h"
 
 #include <gio/gio.h>
@@ -11,8 +12,8 @@ G_DECLARE_FINAL_TYPE (InfFiles, inf_files, INF, FILES, GObject)
 /**
  * InfFiles:
  *
- * Transfers objects (files identified by their hash) between peers: small objects in batches
- * (inf-fetch-plan.h) and large ones in chunks (swarm/). It also owns the server that handles
+ * Transfers objects (files identified by their hash) between peers: small objects in packs
+ * (inf-pack-download.h) and large ones in chunks (swarm/). It also owns the server that handles
  * requests from peers (inf-file-server.h).
  */
 

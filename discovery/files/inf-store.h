@@ -59,7 +59,7 @@ gboolean inf_store_adopt_cached (InfStore *store, char *path, const InfObjectId 
                                  GError **error);
 void inf_store_recall (InfStore *store, const InfObjectId *id);
 
-/* Used by the code that writes downloads directly into the store: inf-download.c and
+/* Used by the code that writes downloads directly into the store: inf-pack-codec.c and
  * swarm/inf-partial.c. */
 #define INF_STORE_RESUME_SUFFIX ".note"
 char *inf_store_get_partial_path (InfStore *store, const InfObject *object);

@@ -24,7 +24,7 @@ typedef enum
  *
  * The body of `job.pack`, which a host sends to the submitter during `lease.prepare`. The reply is
  * an #InfObject: the pack, which the host may then download, or the proof with size 0. It is all
- * zero if the submitter does not pack these inputs; the host then downloads them as they are.
+ * zero if the submitter stores no pack for these inputs; the host then fetches their objects.
  */
 typedef struct
 {

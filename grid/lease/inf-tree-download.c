@@ -7,7 +7,7 @@
 #include <sodium.h>
 #include <string.h>
 
-/* A batch is the files of one pack, those of one proof, or files that are downloaded as they are.
+/* A batch is the files of one stored pack, those of one proof, or files fetched as objects.
  * Several are in progress at once, so that the source packs, the network transfers and this node
  * unpacks at the same time:
  *

@@ -2,7 +2,6 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-sparse.h"
 #include "discovery/files/inf-chunk-list.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
@@ -11,16 +10,9 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <zstd.h>
 
 #define BUFFER_BYTES (128 * 1024)
 #define GROUP_BYTES (32 * 1024 * 1024)
-#define COMPRESSION_LEVEL 1
-#define N_SAMPLES 32
-#define SAMPLE_BYTES (8 * 1024)
-#define MIN_SAVED_PERCENT 10
-/* Limits the memory that a hostile pack can make the reader allocate to 4 MiB. */
-#define MAX_WINDOW_LOG 22
 
 /**
  * inf_pack_list_inputs:
@@ -109,13 +101,6 @@ inf_pack_count_content (const InfTree *tree, const GArray *indexes)
   return size_bytes;
 }
 
-/* Returns: the size of a pack whose content cannot be compressed at all */
-guint64
-inf_pack_get_max_size (guint64 content_bytes)
-{
-  return content_bytes + content_bytes / 128 + 1024;
-}
-
 /* Returns: the disk space that the largest pack of inf_pack_split() can need */
 guint64
 inf_pack_get_largest_size (const InfTree *tree, const GArray *indexes)
@@ -127,9 +112,6 @@ inf_pack_get_largest_size (const InfTree *tree, const GArray *indexes)
     largest_bytes = MAX (largest_bytes, inf_pack_count_content (tree, packs->pdata[i]));
   return packs->len > 0 ? inf_pack_get_max_size (largest_bytes) : 0;
 }
-
-typedef gboolean (*ConsumeFunc) (gpointer consumer, const void *data, gsize size_bytes,
-                                 GError **error);
 
 /* Returns: (transfer full): a phrase for the software that the file @name belongs to */
 static char *
@@ -177,7 +159,7 @@ refuse_source (const InfPackFiles *files, guint index, int error_number, GError 
 }
 
 static gboolean
-read_source (int fd, const InfPackFiles *files, guint index, guint8 *buffer, ConsumeFunc consume,
+read_source (int fd, const InfPackFiles *files, guint index, guint8 *buffer, InfPackSink consume,
              gpointer consumer, InfCopy *copy, GError **error)
 {
   const InfTreeEntry *entry = inf_tree_get (files->tree, index);
@@ -231,7 +213,7 @@ open_source (const InfPackFiles *files, guint index, GError **error)
 
 /* Passes the contents of the files to @consume, whose result is valid only on success. */
 static gboolean
-read_sources (const InfPackFiles *files, const GArray *indexes, ConsumeFunc consume,
+read_sources (const InfPackFiles *files, const GArray *indexes, InfPackSink consume,
               gpointer consumer, InfCopy *copy, GError **error)
 {
   g_autofree guint8 *buffer = g_malloc (BUFFER_BYTES);
@@ -247,67 +229,18 @@ read_sources (const InfPackFiles *files, const GArray *indexes, ConsumeFunc cons
   return TRUE;
 }
 
-/* Returns: whether evenly spaced samples of the files shrink enough to be worth a pack. Blocks */
-gboolean
-inf_pack_is_compressible (const InfPackFiles *files, const GArray *indexes)
+static gboolean
+compress (gpointer writer, const void *data, gsize size_bytes, GError **error)
 {
-  guint64 step_bytes
-      = MAX (inf_pack_count_content (files->tree, indexes) / N_SAMPLES, SAMPLE_BYTES);
-  g_autoptr (GByteArray) samples = g_byte_array_new ();
-  guint64 offset = 0;
-
-  for (guint i = 0; i < indexes->len; i++)
-    {
-      guint64 size_bytes = inf_pack_get_entry (files->tree, indexes, i)->object.size_bytes;
-
-      for (; offset < size_bytes; offset += step_bytes)
-        {
-          guint8 sample[SAMPLE_BYTES];
-          inf_autofd int fd = open_source (files, g_array_index (indexes, guint32, i), NULL);
-          gssize n = fd < 0 ? -1 : pread (fd, sample, sizeof sample, (off_t)offset);
-
-          if (n < 0)
-            return TRUE; /* inf_pack_write() reports the error */
-          g_byte_array_append (samples, sample, (guint)n);
-        }
-      offset -= size_bytes;
-    }
-  gsize max_bytes = ZSTD_compressBound (samples->len);
-  g_autofree guint8 *packed = g_malloc (max_bytes);
-  return ZSTD_compress (packed, max_bytes, samples->data, samples->len, COMPRESSION_LEVEL)
-         < samples->len * (100 - MIN_SAVED_PERCENT) / 100;
+  return inf_pack_writer_write (writer, data, size_bytes, error);
 }
 
-typedef struct
-{
-  ZSTD_CCtx *context;
-  int fd;
-  guint8 buffer[BUFFER_BYTES];
-} Writer;
-
-/* @data: (nullable): %NULL ends the frame */
 static gboolean
-compress (gpointer consumer, const void *data, gsize size_bytes, GError **error)
+write_file (gpointer fd, const void *data, gsize size_bytes, GError **error)
 {
-  Writer *writer = consumer;
-  ZSTD_inBuffer in = { data, size_bytes, 0 };
-  gsize result;
-
-  do
-    {
-      ZSTD_outBuffer out = { writer->buffer, sizeof writer->buffer, 0 };
-
-      result
-          = ZSTD_compressStream2 (writer->context, &out, &in, data ? ZSTD_e_continue : ZSTD_e_end);
-      if (ZSTD_isError (result))
-        return inf_error_set (error, INF_ERROR_FAILED, "cannot pack the job's files: %s",
-                              ZSTD_getErrorName (result));
-      if (!inf_fd_write_all (writer->fd, writer->buffer, out.pos))
-        return inf_error_set_errno (error, inf_error_code_for_write (errno),
-                                    "cannot pack the job's files");
-    }
-  while (data ? in.pos < in.size : result > 0);
-  return TRUE;
+  return inf_fd_write_all (GPOINTER_TO_INT (fd), data, size_bytes)
+         || inf_error_set_errno (error, inf_error_code_for_write (errno),
+                                 "cannot pack the job's files");
 }
 
 /**
@@ -324,17 +257,10 @@ gboolean
 inf_pack_write (const InfPackFiles *files, const GArray *indexes, int fd, InfCopy *copy,
                 GError **error)
 {
-  g_autofree Writer *writer = g_new (Writer, 1);
+  g_autoptr (InfPackWriter) writer = inf_pack_writer_new (write_file, GINT_TO_POINTER (fd));
 
-  writer->fd = fd;
-  writer->context = ZSTD_createCCtx ();
-  if (!writer->context)
-    g_error ("cannot allocate a compression context");
-  ZSTD_CCtx_setParameter (writer->context, ZSTD_c_compressionLevel, COMPRESSION_LEVEL);
-  gboolean is_written = read_sources (files, indexes, compress, writer, copy, error)
-                        && compress (writer, NULL, 0, error);
-  ZSTD_freeCCtx (writer->context);
-  return is_written;
+  return read_sources (files, indexes, compress, writer, copy, error)
+         && inf_pack_writer_write (writer, NULL, 0, error);
 }
 
 static gboolean
@@ -365,108 +291,10 @@ inf_proof_compute (const InfPackFiles *files, const GArray *indexes,
   return TRUE;
 }
 
-struct _InfPackReader
-{
-  ZSTD_DCtx *context;
-  int fd;
-  InfCopy *copy;
-  ZSTD_inBuffer in;
-  guint8 buffer[BUFFER_BYTES];
-};
-
-/**
- * inf_pack_reader_new:
- * @fd: (transfer full): an untrusted pack
- * @copy: (nullable): advances by the bytes of content, and can cancel reading
- *
- * Returns: (transfer full): a reader, which decompresses only as much as is read from it
- */
-InfPackReader *
-inf_pack_reader_new (int fd, InfCopy *copy)
-{
-  InfPackReader *reader = g_new0 (InfPackReader, 1);
-
-  reader->context = ZSTD_createDCtx ();
-  if (!reader->context)
-    g_error ("cannot allocate a decompression context");
-  ZSTD_DCtx_setParameter (reader->context, ZSTD_d_windowLogMax, MAX_WINDOW_LOG);
-  reader->fd = fd;
-  reader->copy = copy ? inf_copy_ref (copy) : NULL;
-  reader->in.src = reader->buffer;
-  return reader;
-}
-
-void
-inf_pack_reader_free (InfPackReader *reader)
-{
-  ZSTD_freeDCtx (reader->context);
-  close (reader->fd);
-  inf_copy_unref (reader->copy);
-  g_free (reader);
-}
-
-/**
- * inf_pack_reader_read:
- * @error: #INF_ERROR_CORRUPT, #INF_ERROR_CANCELLED or #INF_ERROR_FAILED
- *
- * Reads exactly @size_bytes of content, which the caller must verify. Blocks.
- */
-gboolean
-inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes, GError **error)
-{
-  ZSTD_outBuffer out = { buffer, size_bytes, 0 };
-
-  while (out.pos < out.size)
-    {
-      gsize before = out.pos;
-      gsize result = ZSTD_decompressStream (reader->context, &out, &reader->in);
-
-      if (ZSTD_isError (result))
-        return inf_error_set (error, INF_ERROR_CORRUPT, "cannot unpack the job's files: %s",
-                              ZSTD_getErrorName (result));
-      if (!inf_copy_advance (reader->copy, out.pos - before, error))
-        return FALSE;
-      if (out.pos > before || reader->in.pos < reader->in.size)
-        continue;
-      gssize n = TEMP_FAILURE_RETRY (read (reader->fd, reader->buffer, sizeof reader->buffer));
-      if (n <= 0)
-        return inf_error_set (error, n < 0 ? INF_ERROR_FAILED : INF_ERROR_CORRUPT,
-                              "cannot unpack the job's files: %s",
-                              n < 0 ? g_strerror (errno) : "the data is incomplete");
-      reader->in = (ZSTD_inBuffer){ reader->buffer, (gsize)n, 0 };
-    }
-  return TRUE;
-}
-
 static gboolean
 read_pack (void *buffer, gsize size_bytes, gpointer reader, GError **error)
 {
   return inf_pack_reader_read (reader, buffer, size_bytes, error);
-}
-
-/* @object: from inf_pack_list_inputs(), so it fits into memory */
-static gboolean
-extract_input (InfStore *store, InfPackReader *reader, const InfObject *object, GError **error)
-{
-  g_autofree guint8 *content = g_malloc (object->size_bytes + 1);
-  InfObjectId id;
-  char *path;
-
-  if (!inf_pack_reader_read (reader, content, object->size_bytes, error))
-    return FALSE;
-  inf_sha256_of_data (content, object->size_bytes, id.bytes);
-  if (!inf_object_id_equal (&id, &object->id))
-    return inf_error_set (error, INF_ERROR_CORRUPT, "an input does not match its hash");
-  inf_autofd int fd = inf_store_create_temporary (store, &path, error);
-  if (fd < 0)
-    return FALSE;
-  if (ftruncate (fd, (off_t)object->size_bytes) != 0)
-    inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot unpack the job's files");
-  else if (inf_store_has_space (store, 0, object->size_bytes, error)
-           && inf_sparse_write (fd, content, object->size_bytes, 0, error))
-    return inf_store_adopt (store, path, &id, NULL, error);
-  inf_store_discard (store, path);
-  return FALSE;
 }
 
 /**
@@ -490,8 +318,9 @@ inf_pack_extract (const InfPackFiles *files, const GArray *indexes, const InfObj
     {
       guint index = g_array_index (indexes, guint32, i);
 
-      if (files->cached ? !inf_cached_software_add (files->cached, index, read_pack, reader, error)
-                        : !extract_input (files->store, reader,
+      if (files->cached
+              ? !inf_cached_software_add (files->cached, index, read_pack, reader, error)
+              : !inf_pack_reader_extract (reader, files->store,
                                           &inf_tree_get (files->tree, index)->object, error))
         return FALSE;
     }

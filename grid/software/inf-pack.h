@@ -1,13 +1,12 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "discovery/files/inf-store.h"
+#include "discovery/files/inf-pack-codec.h"
 #include "grid/software/inf-file-cache.h"
 #include "grid/software/inf-software.h"
 
-/* A pack is one Zstandard frame with the contents of some of a tree's files, back to back. It
- * has no headers, because both sides know the files and their sizes. The same files always give
- * the same pack, so hosts that need the same files can download it from each other.
+/* Packs of a tree's files that are stored as objects, so that hosts that need the same files can
+ * download them from each other. See inf-pack-codec.h for the format.
  *
  * Each `indexes` argument is an array of guint32: positions of files in the tree. */
 
@@ -41,24 +40,13 @@ typedef struct
 InfTree *inf_pack_list_inputs (const InfTree *files, const InfObject *program);
 GPtrArray *inf_pack_split (const InfTree *tree, const GArray *indexes);
 guint64 inf_pack_count_content (const InfTree *tree, const GArray *indexes);
-guint64 inf_pack_get_max_size (guint64 content_bytes);
 guint64 inf_pack_get_largest_size (const InfTree *tree, const GArray *indexes);
 
-gboolean inf_pack_is_compressible (const InfPackFiles *files, const GArray *indexes);
 gboolean inf_pack_write (const InfPackFiles *files, const GArray *indexes, int fd, InfCopy *copy,
                          GError **error);
 gboolean inf_pack_extract (const InfPackFiles *files, const GArray *indexes,
                            const InfObjectId *pack, InfCopy *copy, GError **error);
 
-typedef struct _InfPackReader InfPackReader;
-
-InfPackReader *inf_pack_reader_new (int fd, InfCopy *copy);
-void inf_pack_reader_free (InfPackReader *reader);
-gboolean inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes,
-                               GError **error);
-
 gboolean inf_proof_compute (const InfPackFiles *files, const GArray *indexes,
                             const guint8 nonce[INF_PROOF_NONCE_BYTES], InfCopy *copy,
                             guint8 ret_proof[INF_SHA256_SIZE_BYTES], GError **error);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPackReader, inf_pack_reader_free)

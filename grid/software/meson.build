@@ -1,4 +1,4 @@
-grid_software_deps = [results_dep, math_dep, files_dep, archive_dep, json_dep, seccomp_dep, zstd_dep]
+grid_software_deps = [results_dep, math_dep, files_dep, archive_dep, json_dep, seccomp_dep]
 
 # Debian's name for the architecture in library paths, such as x86_64-linux-gnu.
 multiarch = run_command(meson.get_compiler('c').cmd_array(), '-print-multiarch',

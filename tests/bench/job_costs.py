@@ -47,7 +47,7 @@ def count_cpu_s(lab):
 
 def count_written_mib(lab, nodes):
     """Includes children that have exited, and files that were deleted before they reached the disk."""
-    reports = [pathlib.Path(f"/proc/{pid}/io").read_text("ascii").split() for pid in list_processes(lab, nodes)]
+    reports = [pathlib.Path(f"/proc/{pid}/io").read_text("utf-8").split() for pid in list_processes(lab, nodes)]
     return sum(int(words[words.index("write_bytes:") + 1]) for words in reports) / MIB
 
 
@@ -70,7 +70,7 @@ def make_project(lab, name, script, sizes):
     """Returns a folder with job.sh and random files. `sizes` has their bytes by path."""
     folder = pathlib.Path(lab.directory, name)
     folder.mkdir()
-    (folder / "job.sh").write_text(f"#!/bin/sh\n#SBATCH --nodes=1\n{script}\n", "ascii")
+    (folder / "job.sh").write_text(f"#!/bin/sh\n#SBATCH --nodes=1\n{script}\n", "utf-8")
     for path, size in sizes.items():
         (folder / path).parent.mkdir(exist_ok=True)
         with open(folder / path, "wb") as file:

@@ -44,7 +44,7 @@ fuzz_targets = {
   'folder-client': grid_folder_dep,
   'folder-index': files_dep,
   'folder-server': [grid_folder_dep, common_dep],
-  'object-stream': files_dep,
+  'pack': files_dep,
   'missing': grid_job_dep,
   'outside-address': grid_internet_dep,
   'pair-record': grid_credits_dep,

@@ -1,4 +1,3 @@
-#include "discovery/files/inf-object-stream.h"
 #include "discovery/files/swarm/inf-chunk-message.h"
 #include "discovery/gossip/message/inf-accusation.h"
 #include "discovery/gossip/message/inf-datagram-seal.h"
@@ -222,7 +221,7 @@ describe_datagrams (void)
 static void
 describe_frames (void)
 {
-  guint8 head[INF_OBJECT_STREAM_HEAD_BYTES];
+  guint8 head[INF_CHUNK_FRAME_BYTES];
 
   inf_link_frame_write_header (&(InfLinkFrameHeader){ INF_LINK_FRAME_ACK, 2, 8 }, head);
   print_data ("frames", "link", head, INF_LINK_FRAME_HEADER_BYTES);
@@ -230,10 +229,6 @@ describe_frames (void)
   print_data ("frames", "chunk", head, INF_CHUNK_FRAME_BYTES);
   inf_spool_frame_write_header (head, INF_SPOOL_EXIT, 4);
   print_data ("frames", "spool", head, INF_SPOOL_HEADER_BYTES);
-  inf_object_stream_write_head (head, 3, 2);
-  print_data ("frames", "object", head, INF_OBJECT_STREAM_HEAD_BYTES);
-  inf_object_stream_write_part (head, 3, TRUE);
-  print_data ("frames", "object hole", head, INF_OBJECT_STREAM_PART_BYTES);
   print_data (
       "frames", "folder hello",
       &(InfFolderHello){ .version = INF_FOLDER_VERSION, .caching = INF_FOLDER_CACHES_READ_WRITE },

@@ -27,6 +27,7 @@ UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
     | transfer\ progress""", re.VERBOSE)
 # The messages of removed features. A node refuses the methods and channels that carried them.
 REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "DHT benchmark result"}
+REMOVED_FRAMES = "object", "object hole"
 
 
 def select_stable(messages):
@@ -37,6 +38,8 @@ def recorded_messages():
     known, current = set(), set()
     for release in RELEASES:
         recorded = json.loads((release / "messages.json").read_bytes())
+        for frame in REMOVED_FRAMES:
+            recorded["frames"].pop(frame, None)
         found = describe_messages({name: base64.b64decode(fields.pop("bytes"))
                                    for name, fields in recorded.items() if "bytes" in fields})
         for name, fields in select_stable(recorded).items():

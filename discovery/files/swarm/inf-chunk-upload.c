@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "common/inf-thread-pool.h"
-#include "discovery/files/inf-upload.h"
+#include "discovery/files/inf-pack-upload.h"
 #include "discovery/files/swarm/inf-chunk-socket.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/files/inf-fetch-plan.h"
+#include "discovery/files/inf-fetch-progress.h"
 #include "discovery/files/inf-file-server.h"
 
 /**

@@ -141,10 +141,10 @@ store_pack (InfTreeUpload *self, Item *item, GError **error)
   InfObjectId *id = &item->reply.id;
   char *path;
 
-  /* Inputs are in the store already, so they can do without a pack. Both nodes must write and
-   * hash a pack too, which only pays if it saves traffic. */
+  /* Inputs are in the store already, so a host can get them in a streamed pack. Both nodes must
+   * write and hash a stored one, which only pays if hosts share it. */
   if (!self->files.software
-      && (!(item->can_swarm || inf_pack_is_compressible (&self->files, indexes))
+      && (!item->can_swarm
           || !inf_store_has_space (self->files.store, 0, MAX_THREADS * content_bytes, NULL)))
     return TRUE;
   if (!inf_store_has_space (self->files.store, 0, content_bytes, error))

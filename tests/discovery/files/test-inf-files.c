@@ -1,7 +1,9 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "discovery/files/inf-files.h"
-#include "discovery/files/inf-object-stream.h"
+#include "discovery/files/inf-pack-codec.h"
+#include "discovery/files/inf-pack-download.h"
+#include "discovery/files/inf-store-pins.h"
 #include "tests/discovery/link/link-fixture.h"
 
 #include <fcntl.h>
@@ -95,7 +97,7 @@ hold_request (InfLinkIncoming *incoming, gpointer user_data)
 static void
 serve_manually (Fixture *fixture)
 {
-  inf_links_add_service (fixture->sender->links, INF_SERVICE_OBJECTS, hold_request, fixture, NULL);
+  inf_links_add_service (fixture->sender->links, INF_SERVICE_PACK, hold_request, fixture, NULL);
 }
 
 static void
@@ -106,19 +108,21 @@ reply_with_fd (Fixture *fixture, guint number, int fd)
   g_object_unref (inf_link_incoming_accept (fixture->requests->pdata[number], &splice));
 }
 
+static gboolean
+write_pipe (gpointer fd, const void *data, gsize size_bytes, GError **error)
+{
+  return write (*(int *)fd, data, size_bytes) == (gssize)size_bytes;
+}
+
 static void
 reply_with (Fixture *fixture, guint number, const char *content)
 {
-  guint8 head[INF_OBJECT_STREAM_HEAD_BYTES], part[INF_OBJECT_STREAM_PART_BYTES];
   int fds[2];
+  g_autoptr (InfPackWriter) writer = inf_pack_writer_new (write_pipe, &fds[1]);
 
-  inf_object_stream_write_head (head, strlen (content), strlen (content));
-  inf_object_stream_write_part (part, strlen (content), FALSE);
   g_assert_true (g_unix_open_pipe (fds, FD_CLOEXEC, NULL));
-  g_assert_cmpint (write (fds[1], head, sizeof head), ==, sizeof head);
-  if (*content)
-    g_assert_cmpint (write (fds[1], part, sizeof part), ==, sizeof part);
-  g_assert_cmpint (write (fds[1], content, strlen (content)), ==, strlen (content));
+  g_assert_true (inf_pack_writer_write (writer, content, strlen (content), NULL));
+  g_assert_true (inf_pack_writer_write (writer, NULL, 0, NULL));
   close (fds[1]);
   reply_with_fd (fixture, number, fds[0]);
 }
@@ -275,7 +279,7 @@ test_reports_missing_object (Fixture *fixture, gconstpointer data)
 static void
 test_discards_wrong_content (Fixture *fixture, gconstpointer data)
 {
-  static const char *const sent[] = { "oranges", "apple", "", "apples and more" };
+  static const char *const sent[] = { "oranges", "apple", "", "more apples" };
 
   serve_manually (fixture);
   for (guint i = 0; i < G_N_ELEMENTS (sent); i++)
@@ -286,7 +290,9 @@ test_discards_wrong_content (Fixture *fixture, gconstpointer data)
       begin (fixture, &id, strlen ("apples"), NULL, &result);
       wait_until (fixture->requests->len == i + 1);
       reply_with (fixture, i, sent[i]);
-      assert_fetch_fails (fixture, &result, &id, INF_ERROR_CORRUPT);
+      assert_fetch_fails (fixture, &result, &id,
+                          strlen (sent[i]) < strlen ("apples") ? INF_ERROR_NOT_FOUND
+                                                               : INF_ERROR_CORRUPT);
     }
 }
 
@@ -490,6 +496,138 @@ test_fetch_after_cancel_restarts (Fixture *fixture, gconstpointer data)
   close (fds[1]);
 }
 
+/* Zeros after a frame header are empty blocks. */
+static void
+test_disconnects_sender_of_padding (Fixture *fixture, gconstpointer data)
+{
+  const guint8 pack[4096] = { 0x28, 0xb5, 0x2f, 0xfd };
+  InfObjectId id = id_of ("apples");
+  g_autoptr (GAsyncResult) result = NULL;
+  int fds[2];
+
+  serve_manually (fixture);
+  begin (fixture, &id, 6, NULL, &result);
+  wait_until (fixture->requests->len == 1);
+  g_assert_true (g_unix_open_pipe (fds, FD_CLOEXEC, NULL));
+  g_assert_true (write_pipe (&fds[1], pack, sizeof pack, NULL));
+  reply_with_fd (fixture, 0, fds[0]);
+  assert_fetch_fails (fixture, &result, &id, INF_ERROR_CORRUPT);
+  close (fds[1]);
+}
+
+static void
+test_each_object_needs_a_grant (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfFiles) served = inf_files_new (fixture->sender->links, fixture->sender_store,
+                                               &(InfFilesConfig){ .is_shared = share_nothing });
+  const InfObject objects[]
+      = { { add_to_sender (fixture, "open", 4), 4 }, { add_to_sender (fixture, "secret", 6), 6 } };
+  InfStorePins *pins = inf_store_pins_new (fixture->sender_store);
+  g_autoptr (GAsyncResult) result = NULL;
+
+  inf_store_pins_add (pins, &objects[0].id);
+  inf_store_pins_grant (pins, fixture->receiver->id);
+  inf_files_fetch_async (fixture->files, fixture->sender->id, objects, 2, NULL, NULL, NULL,
+                         on_result, &result);
+  assert_fetch_fails (fixture, &result, &objects[1].id, INF_ERROR_NOT_FOUND);
+  g_assert_true (fetch_for_client (fixture, &objects[0]));
+  inf_store_pins_abandon (pins);
+}
+
+/* Like a node of 0.9.0, the sender has no service for packs. */
+static void
+test_old_release_refuses (Fixture *fixture, gconstpointer data)
+{
+  InfObjectId id = id_of ("apples");
+  g_autoptr (GAsyncResult) result = NULL;
+  g_autoptr (GError) error = NULL;
+
+  begin (fixture, &id, 6, NULL, &result);
+  g_assert_false (end (fixture, &result, &error));
+  g_assert_nonnull (strstr (error->message, "does not support"));
+}
+
+static void
+test_many_fetches_take_turns (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfFiles) served = serve (fixture);
+  GAsyncResult *results[200] = { 0 };
+
+  for (guint i = 0; i < G_N_ELEMENTS (results); i++)
+    {
+      InfObjectId id = add_to_sender (fixture, (const char *)&i, sizeof i);
+      begin (fixture, &id, sizeof i, NULL, &results[i]);
+    }
+  for (guint i = 0; i < G_N_ELEMENTS (results); i++)
+    {
+      g_assert_true (end (fixture, &results[i], NULL));
+      g_object_unref (results[i]);
+    }
+}
+
+typedef struct
+{
+  InfPackDownload *download;
+  GError *error;
+} Outcome;
+
+static void
+on_pack_ended (gpointer user_data, const GError *error)
+{
+  Outcome *outcome = user_data;
+
+  outcome->error = error ? g_error_copy (error) : NULL;
+  g_clear_pointer (&outcome->download, inf_pack_download_free);
+}
+
+/* Lets the sender stall for @stall_us. @spare: (nullable): a second source */
+static GError *
+fetch_from_stalled (Fixture *fixture, gint64 stall_us, const InfPeerId *spare)
+{
+  const InfObject object = { add_to_sender (fixture, "apples", 6), 6 };
+  g_autoptr (GArray) objects
+      = g_array_append_vals (g_array_new (FALSE, FALSE, sizeof object), &object, 1);
+  Outcome outcome = { 0 };
+  int fds[2];
+
+  serve_manually (fixture);
+  outcome.download = inf_pack_download_new (fixture->receiver->links, fixture->receiver_store,
+                                            inf_files_get_traffic (fixture->files), objects,
+                                            on_pack_ended, &outcome);
+  inf_pack_download_add_source (outcome.download, fixture->sender->id);
+  if (spare)
+    inf_pack_download_add_source (outcome.download, spare);
+  wait_until (fixture->requests->len == 1);
+  g_assert_true (g_unix_open_pipe (fds, FD_CLOEXEC, NULL));
+  reply_with_fd (fixture, 0, fds[0]);
+  settle_main_context ();
+  inf_pack_download_tick (outcome.download, g_get_monotonic_time () + stall_us);
+  wait_until (!outcome.download);
+  close (fds[1]);
+  return outcome.error;
+}
+
+static void
+test_stalled_pack_times_out (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GError) error = fetch_from_stalled (fixture, INF_FETCH_IDLE_TIMEOUT_US, NULL);
+
+  g_assert_error (error, INF_ERROR, INF_ERROR_TIMED_OUT);
+}
+
+static void
+test_replaces_slow_source (Fixture *fixture, gconstpointer data)
+{
+  Node *spare = node_new ();
+  InfFiles *served = inf_files_new (spare->links, fixture->sender_store, NULL);
+  g_autoptr (GError) error = fetch_from_stalled (fixture, INF_FETCH_TRIAL_US, spare->id);
+
+  g_assert_no_error (error);
+  inf_links_stop (spare->links);
+  unref_and_wait (served);
+  node_free (spare);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -514,6 +652,12 @@ main (int argc, char **argv)
     { "overlapping-jobs-upload-once", test_overlapping_jobs_upload_once },
     { "cancel-does-not-affect-other-fetch", test_cancel_does_not_affect_other_fetch },
     { "fetch-after-cancel-restarts", test_fetch_after_cancel_restarts },
+    { "disconnects-sender-of-padding", test_disconnects_sender_of_padding },
+    { "each-object-needs-a-grant", test_each_object_needs_a_grant },
+    { "old-release-refuses", test_old_release_refuses },
+    { "many-fetches-take-turns", test_many_fetches_take_turns },
+    { "stalled-pack-times-out", test_stalled_pack_times_out },
+    { "replaces-slow-source", test_replaces_slow_source },
   };
 
   g_test_init (&argc, &argv, NULL);

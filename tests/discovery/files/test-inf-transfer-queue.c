@@ -283,7 +283,7 @@ static void
 make_liar (Peer *peer)
 {
   inf_rpc_add_handler (peer->node->links, &inf_files_find_method, on_find_lie, NULL, NULL);
-  inf_links_add_service (peer->node->links, INF_SERVICE_OBJECTS, on_fetch_lie, NULL, NULL);
+  inf_links_add_service (peer->node->links, INF_SERVICE_PACK, on_fetch_lie, NULL, NULL);
 }
 
 static void

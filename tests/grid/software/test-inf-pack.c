@@ -119,30 +119,6 @@ test_short_pack_is_refused (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
 }
 
-static void
-test_samples_cover_all_files (void)
-{
-  g_autoptr (InfStore) store = inf_store_new (g_get_user_cache_dir (), NULL);
-  g_autoptr (GPtrArray) tree = inf_tree_new ();
-  g_autoptr (GArray) indexes = g_array_new (FALSE, FALSE, sizeof (guint32));
-
-  for (guint32 i = 0; i < 3; i++)
-    {
-      gboolean is_random = i < 2;
-      InfTreeEntry file = { .path = "input", .object.size_bytes = MIB };
-      guint32 *words = g_malloc0 (MIB);
-
-      for (guint j = 0; is_random && j < MIB / sizeof *words; j++)
-        words[j] = (guint32)g_test_rand_int ();
-      g_autoptr (GBytes) bytes = g_bytes_new_take (words, MIB);
-      g_assert_true (inf_store_add_bytes (store, bytes, &file.object.id, NULL));
-      inf_tree_add (tree, &file);
-      g_array_append_val (indexes, i);
-      const InfPackFiles files = { tree, store };
-      g_assert_cmpint (inf_pack_is_compressible (&files, indexes), ==, !is_random);
-    }
-}
-
 int
 main (int argc, char **argv)
 {
@@ -153,6 +129,5 @@ main (int argc, char **argv)
                           test_bomb_yields_only_what_is_read);
   isolated_dirs_add_test ("/pack/huge-window-is-refused", test_huge_window_is_refused);
   isolated_dirs_add_test ("/pack/short-pack-is-refused", test_short_pack_is_refused);
-  isolated_dirs_add_test ("/pack/samples-cover-all-files", test_samples_cover_all_files);
   return g_test_run ();
 }

@@ -107,9 +107,9 @@ def get_balance(grid):
 
 def host(grid):
     jobs, balance = Jobs(grid, "oak", LIAR), get_balance(grid)
-    jobs.sweep(["server infinity-objects"])
+    jobs.sweep(["server infinity-pack"])
     if grid.options.slow:
-        for site in calls("reply", LEASE_METHODS) + calls("accept", "infinity-exec infinity-objects"):
+        for site in calls("reply", LEASE_METHODS) + calls("accept", "infinity-exec infinity-pack"):
             for code in ("Cancelled", "TooLarge", "Unreachable", "Refused"):
                 grid.insist(jobs.short, site, f"error={code}")
     jobs.await_end(should_cancel=not grid.options.slow)
@@ -118,7 +118,7 @@ def host(grid):
 
 def submitter(grid):
     jobs, balance = Jobs(grid, LIAR, "oak"), get_balance(grid)
-    jobs.sweep(["open infinity-exec", "server infinity-objects"])
+    jobs.sweep(["open infinity-exec", "server infinity-pack"])
     jobs.await_end(should_cancel=True)
     if grid.options.slow:
         await_idle(grid)
@@ -316,7 +316,7 @@ def sign_a_free_lease(grid):
 
 
 def claim_that_the_disk_is_full(grid):
-    done = grid.insist(Jobs(grid, "oak", LIAR).short, "accept infinity-objects", "error=TooLarge")
+    done = grid.insist(Jobs(grid, "oak", LIAR).short, "accept infinity-pack", "error=TooLarge")
     assert "cannot download the output files from ash" in done.stderr, done
 
 

@@ -1,8 +1,8 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "discovery/files/inf-files.h"
+#include "discovery/files/inf-pack-upload.h"
 #include "discovery/files/inf-store-pins.h"
-#include "discovery/files/inf-upload.h"
 #include "discovery/files/swarm/inf-chunk-socket.h"
 #include "discovery/files/swarm/inf-partial.h"
 #include "tests/discovery/link/link-fixture.h"
@@ -392,9 +392,14 @@ test_object_upload_blocks_move (void)
   guint8 first;
   int fd;
 
-  inf_store_pin (origin->store, &object.id);
+  /* Even compressed, the object must not fit into the pipe. */
+  for (guint i = 0; i < 2 * INF_CHUNK_BYTES; i++)
+    content[i] = (guint8)g_test_rand_int ();
+  g_autoptr (GBytes) small = g_bytes_new (content, 2 * INF_CHUNK_BYTES);
+  g_assert_true (inf_store_add_bytes (origin->store, small, &object.id, NULL));
   g_array_append_val (ids, object.id);
-  inf_upload_unref (inf_upload_start (origin->store, origin->traffic, ids, FALSE, &fd, NULL));
+  inf_pack_upload_unref (
+      inf_pack_upload_start (origin->store, origin->traffic, ids, FALSE, &fd, NULL));
   g_assert_cmpint (read (fd, &first, 1), ==, 1);
   g_assert_false (move_out (origin, 0));
   close (fd);
