@@ -173,6 +173,8 @@ start (Fixture *f, Submitter *submitter, Reply reply, InfLeaseFiles *leader, Wai
   g_clear_object (&submitter->upload);
   submitter->upload = inf_tree_upload_new (f->inputs.tree ? &f->inputs : &software, copy);
   inf_tree_upload_add_host (submitter->upload, inf_keypair_get_peer_id (f->host->keypair));
+  /* Packs of inputs are only stored for several hosts. */
+  inf_tree_upload_add_host (submitter->upload, &(InfPeerId){ 0 });
   g_assert_true (inf_lease_files_open (download, f->prepare, NULL));
   inf_lease_dir_set_kept (inf_lease_files_get_dir (download), TRUE);
   inf_lease_files_stage_async (download, &limits, leader, NULL, on_result, waiter);
