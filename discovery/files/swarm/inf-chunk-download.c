@@ -129,9 +129,9 @@ post_event (InfChunkDownload *self, InfChunkEvent event)
 
   while (self->pending_events->len >= MAX_PENDING_EVENTS)
     g_cond_wait (&self->changed, &self->lock);
-  /* Progress refers to the oldest outstanding chunk. */
-  if (event.type != INF_CHUNK_EVENT_PROGRESS || self->verifying.length == 0)
-    post_event_locked (self, event);
+  if (event.type == INF_CHUNK_EVENT_PROGRESS)
+    event.number += self->verifying.length * INF_CHUNK_BYTES;
+  post_event_locked (self, event);
 }
 
 /* Reports the finished chunks in the order of their requests, up to the first failure. */
@@ -268,7 +268,10 @@ read_part (InfChunkDownload *self, const InfChunkFrame *frame)
         return FALSE;
       self->got_bytes += (gsize)n;
       inf_traffic_pace (self->traffic, INF_TRAFFIC_DOWN, (gsize)n);
-      if (g_get_monotonic_time () - self->progress_posted_us < PROGRESS_INTERVAL_US)
+      /* The end of a chunk is always reported, so that the next request does not wait for its hash.
+       */
+      if (self->got_bytes < chunk_bytes
+          && g_get_monotonic_time () - self->progress_posted_us < PROGRESS_INTERVAL_US)
         continue;
       self->progress_posted_us = g_get_monotonic_time ();
       post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_PROGRESS, (guint)self->got_bytes });

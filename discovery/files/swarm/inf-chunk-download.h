@@ -19,7 +19,7 @@ typedef struct _InfChunkDownload InfChunkDownload;
  *   the object has @number MiB of data, excluding holes
  * @INF_CHUNK_EVENT_ASSIGN: a seeder sent @assignment, which names other peers to download from
  * @INF_CHUNK_EVENT_HAVE: a leecher (a peer that is still downloading) has chunk @number
- * @INF_CHUNK_EVENT_PROGRESS: @number bytes of the current chunk have arrived
+ * @INF_CHUNK_EVENT_PROGRESS: @number bytes of the outstanding chunks have been received
  * @INF_CHUNK_EVENT_ARRIVED: chunk @number is verified and written
  * @INF_CHUNK_EVENT_ENDED: the final event; @error is #INF_ERROR_CORRUPT if the peer sent invalid
  *   data

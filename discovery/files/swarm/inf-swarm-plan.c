@@ -45,7 +45,7 @@ struct _InfSwarmSource
   guint position;    /* our place in this seeder's upload queue */
   guint cursor;      /* where find_own_share() resumes */
   GQueue requested;  /* of chunk indices */
-  gsize got_bytes;   /* bytes received of the current chunk */
+  gsize got_bytes;   /* bytes received of the requested chunks */
   gint64 started_us; /* when the current chunk started */
   gint64 chunk_us;   /* average time per chunk; 0 until one has arrived */
 };
@@ -196,7 +196,7 @@ inf_swarm_plan_have (InfSwarmPlan *plan, InfSwarmSource *leecher, guint index)
   plan->chunks[index].n_neighbors++;
 }
 
-/* Records that @got_bytes of the current chunk from @source have arrived. */
+/* Records that @got_bytes of the outstanding chunks from @source are received, but not verified. */
 void
 inf_swarm_source_set_progress (InfSwarmSource *source, gsize got_bytes)
 {
@@ -218,7 +218,7 @@ inf_swarm_plan_arrived (InfSwarmPlan *plan, InfSwarmSource *source, gint64 now_u
 
   source->chunk_us = source->chunk_us ? (3 * source->chunk_us + took_us) / 4 : took_us;
   source->started_us = now_us;
-  source->got_bytes = 0;
+  source->got_bytes -= MIN (source->got_bytes, INF_CHUNK_BYTES);
   plan->chunks[index].n_requests--;
   if (plan->is_present[index])
     return FALSE;
@@ -429,7 +429,8 @@ inf_swarm_plan_count_bytes (const InfSwarmPlan *plan)
       InfSwarmSource *source = plan->sources->pdata[i];
       guint index = GPOINTER_TO_UINT (g_queue_peek_head (&source->requested));
       if (inf_swarm_source_is_busy (source) && !plan->is_present[index])
-        got_bytes += source->got_bytes / plan->chunks[index].n_requests;
+        got_bytes += MIN (source->got_bytes, inf_chunk_get_size (plan->size_bytes, index))
+                     / plan->chunks[index].n_requests;
     }
   return got_bytes;
 }
