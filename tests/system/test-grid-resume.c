@@ -117,12 +117,16 @@ test_one_of_two_hosts_is_silent (void)
                      "echo up; [ $n = 1 ] || srun sleep 3000");
   grid_assert_prints (grid, "rm -f count; infinity submit -q ./wide >/dev/null", "");
   grid_poll_log (grid, "oak", "wide-1", "up\n");
-  grid_set_hosting (grid, "oak", TRUE);
   g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
   grid_assert_prints (grid,
                       "await 'infinity jobs 2>&1 | grep -q \"waiting for elm\"'\n"
-                      "infinity job retry wide-1; infinity job wait wide-1; cat count",
-                      "*Retrying*\n1\n");
+                      "infinity job retry wide-1",
+                      "*Retrying*");
+
+  /* The submitter replaces the lost host, even if the job had to wait in the queue first. */
+  grid_await_state (grid, "oak", "wide-1", "queued");
+  grid_set_hosting (grid, "oak", TRUE);
+  grid_assert_prints (grid, "infinity job wait wide-1; cat count", "*\n1\n");
   g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
   grid_await_clean (grid);
 }

@@ -42,6 +42,7 @@ typedef struct
   InfScheduleJob scheduled;
   guint64 ticket; /* number on hosts' waitlists; 0 until needed */
   gint64 ticket_drawn_us;
+  guint first_round; /* the job's round when it was added */
   guint n_refusals;
   gint64 refused_until_us;
   gint64 silent_since_us; /* since when a host is silent and this node is online, or 0 */
@@ -299,21 +300,57 @@ update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule
     }
 }
 
-/* Returns whether a host that failed @job is now offline. It may never return. */
 static gboolean
-has_lost_host (InfDispatcher *self, const InfJob *job)
+is_offline (InfDispatcher *self, const InfPeerId *host)
 {
-  if (inf_job_get_silent_host (job))
-    return TRUE;
-  for (guint i = 0; i < job->excluded->len; i++)
-    {
-      g_autoptr (InfPeerInfo) info
-          = inf_gossip_lookup (self->context->gossip, job->excluded->pdata[i]);
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, host);
 
-      if (!info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT))
-        return TRUE;
+  return !info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT);
+}
+
+/* Returns: (transfer container): the ids of the hosts that failed the job and are now offline */
+static GPtrArray *
+list_lost_hosts (InfDispatcher *self, const Entry *entry)
+{
+  const InfJob *job = entry->job;
+  GPtrArray *lost = g_ptr_array_new ();
+
+  for (guint i = 0; i < job->excluded->len; i++)
+    if (is_offline (self, job->excluded->pdata[i]))
+      g_ptr_array_add (lost, job->excluded->pdata[i]);
+  /* A queued job excludes no hosts. Losses from before a restart don't count, because all nodes
+   * appear to be offline at first. */
+  for (guint i = 0; i < job->past_hosts->len; i++)
+    {
+      InfJobHost *host = job->past_hosts->pdata[i];
+
+      if (host->round >= entry->first_round && host->contact != INF_JOB_CONTACT_OK
+          && is_offline (self, &host->peer_id))
+        g_ptr_array_add (lost, &host->peer_id);
     }
-  return FALSE;
+  return lost;
+}
+
+/* A lost host may never return, so a job that does not fit without it may use this node. */
+static void
+decide_on_submitter (InfDispatcher *self, const InfJobPlanner *planner, const Entry *entry,
+                     InfPlanRequest *request)
+{
+  g_autoptr (GPtrArray) lost = list_lost_hosts (self, entry);
+
+  if (lost->len == 0)
+    {
+      request->avoids_submitter
+          = entry->job->avoids_submitter && !inf_job_get_silent_host (entry->job);
+      return;
+    }
+  g_autofree InfPlanCandidate *nodes
+      = g_memdup2 (planner->candidates, planner->n_candidates * sizeof *nodes);
+  for (guint i = 0; i < planner->n_candidates; i++)
+    nodes[i].has_failed
+        = g_ptr_array_find_with_equal_func (lost, &nodes[i].id, inf_peer_id_equal, NULL);
+  request->needs_submitter
+      = !inf_plan_should_avoid_submitter (request, nodes, planner->n_candidates);
 }
 
 static void
@@ -340,9 +377,8 @@ place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sched
     {
       job->request.time_limit_us = inf_job_get_time_left_us (entry->job);
       job->waits_for_hosts = inf_job_waits_for_hosts (entry->job);
-      job->request.avoids_submitter
-          = entry->job->avoids_submitter && !has_lost_host (self, entry->job);
       limit_spending (&job->request, entry->job);
+      decide_on_submitter (self, planner, entry, &job->request);
     }
   job->expected_us = MIN (expect_duration_us (self, spec), job->request.time_limit_us);
   return inf_schedule_place (schedule, job);
@@ -534,6 +570,7 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *a
   entry->runner = g_object_ref (runner);
   entry->array = array ? g_object_ref (array) : NULL;
   entry->job = runner->driver->job;
+  entry->first_round = entry->job->round;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);

@@ -909,7 +909,7 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
 {
   InfPlanRequest chosen = *request;
 
-  if (!chosen.avoids_submitter)
+  if (!chosen.avoids_submitter && !chosen.needs_submitter)
     chosen.avoids_submitter = inf_plan_should_avoid_submitter (request, candidates, n_candidates);
   g_autoptr (InfPlan) lasting = make_plan (&chosen, candidates, n_candidates);
   /* The hosts that stay available may cost more than the job can pay. */
@@ -1099,5 +1099,6 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
          && g_strcmp0 (one->open_mpi_series, other->open_mpi_series) == 0
          && g_strcmp0 (one->internet, other->internet) == 0
          && one->shares_folder == other->shares_folder && one->is_prepaid == other->is_prepaid
-         && one->avoids_submitter == other->avoids_submitter;
+         && one->avoids_submitter == other->avoids_submitter
+         && one->needs_submitter == other->needs_submitter;
 }

@@ -101,6 +101,7 @@ typedef struct
  * @is_prepaid: whether the job should not depend on the submitter. It then runs there only if
  *   @hosts says so, or if it could never fit on the other nodes
  * @avoids_submitter: whether the job is known to fit on other nodes, even if they are now unknown
+ * @needs_submitter: whether the job no longer fits on other nodes, because it has lost some
  * @launch_blocked_reason: (nullable): why the submitter cannot launch jobs
  * @membership: (nullable): tells offline @hosts from unknown ones
  */
@@ -132,6 +133,7 @@ typedef struct
   gboolean shares_folder;
   gboolean is_prepaid;
   gboolean avoids_submitter;
+  gboolean needs_submitter;
   const char *launch_blocked_reason;
   const InfMembership *membership;
   InfCause *credits_forecast; /* nullable; follows the cause if credits are lacking */
