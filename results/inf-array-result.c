@@ -262,14 +262,23 @@ examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
   return version;
 }
 
+/* Returns: (transfer full): the path of @job_path in the user's folder */
+static char *
+locate (InfArrayResult *self, const char *job_path)
+{
+  return inf_job_path_to_absolute (inf_job_spec_get_working_dir (self->spec), job_path);
+}
+
 /* Returns whether tasks can replace @job_path without losing data that they may have read first. */
 static gboolean
 is_scratch (InfArrayResult *self, const char *job_path)
 {
   const InfTreeEntry *submitted = inf_tree_lookup (self->manifest->inputs, job_path);
+  g_autofree char *place = locate (self, job_path);
 
   return !submitted || inf_job_patterns_match (self->manifest->log_patterns, job_path)
-         || inf_provenance_is_scratch (inf_results_get_provenance (self->results), submitted);
+         || inf_provenance_is_scratch (inf_results_get_provenance (self->results), place,
+                                       &submitted->object);
 }
 
 /* @old_fd: the file of @old, or -1 if nothing can be appended to it */
@@ -578,12 +587,12 @@ record_scratch (InfArrayResult *self, GError **error)
       const Output *output = self->manifest->outputs->pdata[i];
       const char *job_path = inf_result_path_get_job_path (output->entry.path);
       g_autofree char *path = inf_result_path_for_array (job_path);
+      g_autofree char *place = locate (self, job_path);
       const Output *chosen = output->is_spare ? find (self, path) : NULL;
 
       if (chosen
-          && !inf_provenance_add_scratch (
-              inf_results_get_provenance (self->results),
-              &(InfTreeEntry){ job_path, .object = chosen->entry.object }, error))
+          && !inf_provenance_add_scratch (inf_results_get_provenance (self->results), place,
+                                          &chosen->entry.object, error))
         return FALSE;
     }
   return TRUE;

@@ -180,13 +180,16 @@ inf_export_decide (const InfExportFacts *facts)
         && (is_hidden (facts) || is_in_unsent_folder (facts) || changes_folder_kind (path)
             || (is_code && facts->local == INF_LOCAL_NOTHING)
             || (is_link && facts->is_in_search_path));
+  /* With --force, the table of a repeated job replaces that of its last run. */
+  gboolean starts_over
+      = facts->force && !input && !facts->was_appended && facts->delivered_bytes == 0;
   InfMeetingOutcome outcome = inf_output_rule_decide (&(InfMeeting){
       .input = input,
       .output = facts->version,
       .other = facts->local_version,
       .is_equal = facts->local == INF_LOCAL_SAME,
       .saw_other = facts->local == INF_LOCAL_SENT || facts->local_is_superseded,
-      .is_protected = is_program || facts->is_executable
+      .is_protected = is_program || starts_over || facts->is_executable
                       || (facts->local_has_stale_part && !facts->was_appended)
                       || inf_job_patterns_match (manifest->checkpoint_patterns, path),
   });

@@ -22,7 +22,7 @@ static const char tables[]
       "  WITHOUT ROWID;"
       "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
-      "CREATE TABLE scratch (name TEXT, hash BLOB, PRIMARY KEY (name, hash)) WITHOUT ROWID;"
+      "CREATE TABLE scratch (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
       "CREATE TABLE lists (id INTEGER PRIMARY KEY, places TEXT NOT NULL UNIQUE);"
       "CREATE TABLE software (job TEXT, list INTEGER, PRIMARY KEY (job, list)) WITHOUT ROWID;";
 
@@ -311,25 +311,26 @@ inf_provenance_get_write_mode (InfProvenance *self, const char *path)
   return inf_object_id_equal (&found.id, &delivered) ? INF_WRITE_UPDATED : INF_WRITE_UNKNOWN;
 }
 
-/* Records that @file is an arbitrary one of the versions that the tasks of an array wrote. */
+/* Records that @content is an arbitrary one of the versions of @path that an array wrote. */
 gboolean
-inf_provenance_add_scratch (InfProvenance *self, const InfTreeEntry *file, GError **error)
+inf_provenance_add_scratch (InfProvenance *self, const char *path, const InfObject *content,
+                            GError **error)
 {
   if (!self)
     return TRUE;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   return inf_db_execute (self->db, error, "INSERT OR IGNORE INTO scratch VALUES (?, ?)",
-                         INF_DB_TEXT (file->path), INF_DB_ID (file->object.id));
+                         INF_DB_TEXT (path), INF_DB_ID (content->id));
 }
 
 gboolean
-inf_provenance_is_scratch (InfProvenance *self, const InfTreeEntry *file)
+inf_provenance_is_scratch (InfProvenance *self, const char *path, const InfObject *content)
 {
   if (!self)
     return FALSE;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   g_auto (InfDbQuery) query
-      = inf_db_query (self->db, NULL, "SELECT 1 FROM scratch WHERE name = ? AND hash = ?",
-                      INF_DB_TEXT (file->path), INF_DB_ID (file->object.id));
+      = inf_db_query (self->db, NULL, "SELECT 1 FROM scratch WHERE path = ? AND hash = ?",
+                      INF_DB_TEXT (path), INF_DB_ID (content->id));
   return inf_db_next (&query);
 }

@@ -28,9 +28,11 @@ gboolean inf_provenance_add_delivered (InfProvenance *self, const char *director
                                        const InfTree *entries, GError **error);
 gboolean inf_provenance_add_appended (InfProvenance *self, const char *path,
                                       const InfObject *content, GError **error);
-gboolean inf_provenance_add_scratch (InfProvenance *self, const InfTreeEntry *file, GError **error);
+gboolean inf_provenance_add_scratch (InfProvenance *self, const char *path,
+                                     const InfObject *content, GError **error);
 
-gboolean inf_provenance_is_scratch (InfProvenance *self, const InfTreeEntry *file);
+gboolean inf_provenance_is_scratch (InfProvenance *self, const char *path,
+                                    const InfObject *content);
 InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_places);
 gboolean inf_provenance_may_have_size (InfProvenance *self, gint64 size_bytes);

@@ -107,7 +107,8 @@ inf_result_file_truncate (int dir_fd, const InfTreeEntry *entry, GError **error)
   inf_tree_stat (dir_fd, entry->path, &info);
   if (!S_ISREG (info.st_mode) || (guint64)info.st_size < entry->object.size_bytes)
     return -1;
-  if (!(info.st_mode & S_IWUSR) && !copy_in_place (dir_fd, *entry, (guint64)info.st_size, error))
+  if ((!(info.st_mode & S_IWUSR) || info.st_nlink > 1)
+      && !copy_in_place (dir_fd, *entry, (guint64)info.st_size, error))
     return -1;
   inf_autofd int parent = inf_tree_open_parent (dir_fd, entry->path, 0, &base);
   inf_autofd int fd = parent >= 0 ? openat (parent, base, O_RDWR | O_NOFOLLOW | O_CLOEXEC) : -1;

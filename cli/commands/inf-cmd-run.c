@@ -331,15 +331,8 @@ fetch_plan (const InfJobSpec *spec, GError **error)
 static InfPlanView *
 check_plan (InfJobSpec *spec, GError **error)
 {
-  g_autoptr (GPtrArray) no_inputs = g_ptr_array_new ();
-  InfJobSpec planned = *spec;
+  g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  /* A project folder that the user named needs no consent, so the plan need not scan it. */
-  if (spec->kind != INF_PROGRAM_BUILTIN && !spec->is_folder_implied && !spec->is_script
-      && !spec->image && !inf_job_spec_is_array (spec)
-      && inf_job_spec_has_input (spec, spec->working_dir))
-    planned.inputs = no_inputs;
-  g_autoptr (InfPlanView) plan = fetch_plan (&planned, error);
   if (!plan || !check_inputs (spec, plan, error) || !warn_of_unknown_excluded (spec, error))
     return NULL;
   /* With whole hosts, only the plan shows that the job is too small for its script. */

@@ -105,6 +105,21 @@ def jobs_meet_only_in_a_later_job(grid):
     wait(grid, never, "'best' conflicts with that of job", status=CONFLICT)
 
 
+def a_later_job_starts_with_delivered_rows(grid):
+    with together(grid) as held:
+        apart = submit(grid, "echo 1 >>same; echo 2 >>new", held, "../elsewhere")
+        wait(grid, first := submit(grid, "echo 1 | tee -a same >>new"))
+        later = submit(grid, "cat same new >seen", f"--after {first},{apart}")
+    wait(grid, later)
+    expect_lines(grid, "seen", [1, 1, 1, 2])
+
+
+def force_replaces_the_last_table(grid):
+    for row in 1, 2:
+        wait(grid, submit(grid, f"echo {row} >>table", "--force", "out"))
+    expect_lines(grid, "out/table", [2])
+
+
 def jobs_conflict(grid):
     grid.write("count", "0\n")
     with together(grid) as held:
@@ -120,4 +135,5 @@ def jobs_conflict(grid):
 
 if __name__ == "__main__":
     run_cases({"all": [tasks_append, tasks_conflict, interrupted_tasks_append_once, jobs_append,
-                       jobs_meet_only_in_a_later_job, jobs_conflict]}, n_hosts=3)
+                       jobs_meet_only_in_a_later_job, a_later_job_starts_with_delivered_rows,
+                       force_replaces_the_last_table, jobs_conflict]}, n_hosts=3)

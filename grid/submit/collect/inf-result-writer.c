@@ -436,16 +436,18 @@ read_snapshot (Writing *writing)
     writing->manifest->program_path = g_strdup (snapshot->program_path);
 }
 
-/* Lists the inputs that the job changed or removed. */
+/* Lists the inputs that the job changed, removed or copied. */
 static void
 add_inputs (Writing *writing)
 {
   g_autoptr (GHashTable) changed = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GHashTable) contents = g_hash_table_new (inf_object_hash, inf_object_equal);
 
   for (guint i = 0; i < writing->manifest->outputs->len; i++)
     {
       const char *path = inf_tree_get (writing->manifest->outputs, i)->path;
 
+      g_hash_table_add (contents, &inf_tree_get (writing->manifest->outputs, i)->object);
       g_hash_table_add (changed, (char *)path);
       g_hash_table_add (changed, (char *)inf_result_path_get_job_path (path));
     }
@@ -455,7 +457,8 @@ add_inputs (Writing *writing)
 
       if (file->kind == INF_ENTRY_DIRECTORY
           || !(g_hash_table_contains (changed, file->path)
-               || g_hash_table_contains (writing->removed, file->path)))
+               || g_hash_table_contains (writing->removed, file->path)
+               || (file->object.size_bytes > 0 && g_hash_table_remove (contents, &file->object))))
         continue;
       if (writing->array)
         inf_array_result_add_input (writing->array, file);

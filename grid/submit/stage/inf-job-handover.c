@@ -263,25 +263,34 @@ merge_file (Handover *self, Output *output, GError **error)
   if (!current)
     return TRUE;
   inf_autofd int other = appends ? open_input (self, current) : -1;
+  InfWriteMode other_mode = found || !appends
+                                ? INF_WRITE_UPDATED
+                                : inf_provenance_get_write_mode (
+                                    inf_results_get_provenance (self->results), output->local);
   /* A joined table may have the rows of the job's input in another order. */
-  meeting.other
-      = before.is_appended
-            ? (InfOutputVersion){ INF_WRITE_APPENDED, INF_GROWTH_LINES }
-            : inf_result_file_examine (other, found ? INF_WRITE_UPDATED : INF_WRITE_UNKNOWN, base);
+  meeting.other = before.is_appended ? (InfOutputVersion){ INF_WRITE_APPENDED, INF_GROWTH_LINES }
+                                     : inf_result_file_examine (other, other_mode, base);
   meeting.is_equal = inf_object_equal (object, &current->object);
   /* The snapshot may have the rows that an array had delivered by then. */
-  meeting.saw_other = (base && inf_object_equal (&base->object, &current->object))
-                      || (!found && appends && inf_result_file_starts_with (fd, &current->object));
+  const InfTreeEntry *own = inf_tree_lookup (self->submitted, path);
+  gboolean continues_own = own && appends && is_delivered (output)
+                           && (!found || output->manifest->is_array)
+                           && inf_result_file_starts_with (fd, &own->object);
+  meeting.saw_other
+      = (base && inf_object_equal (&base->object, &current->object)) || (!found && continues_own);
   InfMeetingOutcome outcome = inf_output_rule_decide (&meeting);
   origin->is_delivered &= outcome != INF_MEETING_APPEND || !found || before.is_delivered;
   origin->has_local_rows = before.has_local_rows && appends;
   if (outcome == INF_MEETING_CONFLICT && found)
     return report_conflict (self, output, &before, error);
+  if (outcome == INF_MEETING_CONFLICT && appends)
+    return warn (self, output, "replaces a file that its lines cannot be added to");
   if (outcome == INF_MEETING_REPEATED && found && !before.has_local_rows)
     return warn (self, output, "has the same change as that of another job, which counts once");
   if (outcome != INF_MEETING_APPEND)
     return TRUE;
-  guint64 offset = base ? base->object.size_bytes : 0;
+  guint64 offset
+      = MAX (base ? base->object.size_bytes : 0, continues_own ? own->object.size_bytes : 0);
   if (offset == 0 && inf_result_file_repeats_header (fd, other))
     warn (self, output, "begins with the same line as that of another job, which may be a header");
   output->source = NULL;
