@@ -22,6 +22,7 @@ infinity_mmap = shared_module('infinity-mmap', 'runtime/sandbox/helper/infinity-
   install: true, install_dir: libexec_dir)
 
 infinity_opens = shared_module('infinity-opens', 'runtime/folder/infinity-opens.c', write_mark_source,
+  'runtime/folder/inf-directory-move.c',
   name_prefix: '', include_directories: root_inc, gnu_symbol_visibility: 'hidden',
   c_args: ['-fno-sanitize=all', '-fno-stack-protector'],
   link_args: ['-nostdlib', '-fno-sanitize=all'],

@@ -96,7 +96,7 @@ char *
 inf_missing_describe (const InfMissing *missing)
 {
   if (missing->kind == INF_MISSING_COPY)
-    return g_strdup ("copy of the inputs, which is needed to rename an input folder");
+    return g_strdup ("support for renaming input folders (on a copy of the inputs)");
   return g_strdup_printf ("%s '%s'", kinds[missing->kind].label, missing->name);
 }
 

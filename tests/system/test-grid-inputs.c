@@ -52,7 +52,7 @@ test_queued_jobs_keep_their_files_through_a_restart (void)
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "copy-1");
   g_autofree char *grep
       = g_strdup_printf ("grep -cf sums '%s/manifest.json'", grid_text (job, "result"));
-  grid_assert_prints (grid, grep, "2\n"); /* the program, and the output that equals the input */
+  grid_assert_prints (grid, grep, "3\n"); /* the program, the input and the identical output */
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the copies to be released");
 }
 

@@ -121,9 +121,18 @@ def outputs_are_not_sent_back(grid):
     assert count_received(grid) - before < MIB
 
 
-def renaming_a_folder_gets_a_copy(grid):
+def folders_can_be_renamed(grid):
     make_project(grid)
-    grid.script("rename", "perl -e 'rename \"old\", \"new\" or die $!'; cat new/y >>seen; true")
+    grid.script("rename", "perl -le 'print rename(\"data/\", $_) ? \"moved\" : $! for qw(old a /dev/shm/d empty)'; "
+                          "./describe")
+    expect(grid.type(f"{RUN} --input . ./rename"), grid.type("./rename"))
+
+
+def a_failed_rename_gets_a_copy(grid):
+    """Like a static program, this one bypasses the preloaded rename()."""
+    make_project(grid)
+    grid.script("rename", "python3 -c 'import ctypes; c = ctypes.CDLL(None); "
+                          "c.renameat2(-100, b\"old\", -100, b\"new\", 0) and c.perror(None)'; cat new/y >>seen; true")
     assert "copy of the inputs" in (printed := grid.type(f"{RUN} ./rename 2>&1")), printed
     expect(grid.read("seen"), "same\n")
     expect(grid.type(f"rm -r new; {RUN} ./rename 2>&1 | grep -c retrying || true"), "0\n")
@@ -139,5 +148,5 @@ def unlinked_files_count(grid):
 if __name__ == "__main__":
     os.environ.pop("INFINITY_MOUNT_INPUTS", None)
     run_cases({"all": [a_tree_follows_its_project, changes_are_found, a_busy_tree_is_shared, outputs_are_not_sent_back,
-                       renaming_a_folder_gets_a_copy, damage_is_repaired, removals_survive_a_restart_of_the_host,
-                       unlinked_files_count]}, 2)
+                       folders_can_be_renamed, a_failed_rename_gets_a_copy, damage_is_repaired,
+                       removals_survive_a_restart_of_the_host, unlinked_files_count]}, 2)

@@ -1,5 +1,5 @@
 /* infinity-opens.so is preloaded into a job's programs, and marks the files that they open for
- * writing. A program that bypasses it leaves no marks.
+ * writing. A program that bypasses it leaves no marks. It also lets them rename mounted folders.
  *
  * A seccomp listener would see those programs too. But a signal that arrives before the listener
  * has received a call makes open() fail with EINTR, even with WAIT_KILLABLE_RECV.
@@ -10,9 +10,11 @@
 #undef _TIME_BITS
 #undef _FORTIFY_SOURCE
 
+#include "grid/runtime/folder/inf-directory-move.h"
 #include "grid/runtime/folder/inf-write-mark.h"
 
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -105,16 +107,18 @@ INTERCEPT (FILE *, freopen, (const char *path, const char *mode, FILE *stream))
 INTERCEPT (int, rename, (const char *from, const char *to))
 {
   inf_write_mark_note_rename (from, to);
-  return next_rename ? next_rename (from, to)
-                     : (int)syscall (SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
+  int result = next_rename ? next_rename (from, to)
+                           : (int)syscall (SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
+  return result != 0 && errno == EXDEV ? inf_directory_move (AT_FDCWD, from, AT_FDCWD, to) : result;
 }
 
 INTERCEPT (int, renameat, (int from_dir, const char *from, int to_dir, const char *to))
 {
   if (from_dir == AT_FDCWD && to_dir == AT_FDCWD)
     inf_write_mark_note_rename (from, to);
-  return next_renameat ? next_renameat (from_dir, from, to_dir, to)
-                       : (int)syscall (SYS_renameat2, from_dir, from, to_dir, to, 0);
+  int result = next_renameat ? next_renameat (from_dir, from, to_dir, to)
+                             : (int)syscall (SYS_renameat2, from_dir, from, to_dir, to, 0);
+  return result != 0 && errno == EXDEV ? inf_directory_move (from_dir, from, to_dir, to) : result;
 }
 
 const char *__asan_default_options (void);

@@ -91,9 +91,6 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
         file = inf_tree_add (files->files, left);
       file->write_mode = INF_WRITE_UNKNOWN;
       inf_file_list_copy_parent_times (files, outputs, left->path);
-      /* Programs often rename a folder of checkpoint files, which an overlay would refuse. */
-      if (strchr (left->path, '/'))
-        hashing->staged->mounts_inputs = FALSE;
       /* Pin the checkpoint file in the store, because hosts may download only pinned files. */
       if (left->kind == INF_ENTRY_FILE)
         inf_store_pins_add (hashing->staged->pins, &left->object.id);
