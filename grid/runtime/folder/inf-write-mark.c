@@ -60,9 +60,8 @@ try_to_mark (int fd, InfMarkKind kind, const char *root)
       || !S_ISREG (info.stx_mode))
     return true;
   bool has_mark = fgetxattr (fd, INF_WRITE_MARK_ATTRIBUTE, &old, sizeof old) >= 0;
-  /* Fortran opens its inputs for updating. A mark would change their ctime, and having none means
-   * the same. */
-  if (!has_mark && (errno != ENODATA || (kind == INF_MARK_UPDATED && info.stx_size > 0)))
+  /* Fortran opens all files for updating, also to read or append, so this alone means nothing. */
+  if (!has_mark && (errno != ENODATA || kind == INF_MARK_UPDATED))
     return true;
 
   InfWriteMark mark = { kind, inf_write_mark_get_birth_unix_ns (&info), 0, info.stx_size };
@@ -87,6 +86,10 @@ classify (int flags)
     return INF_MARK_NONE;
   if (flags & O_APPEND)
     return INF_MARK_APPENDED;
+  /* Only touch opens a file like this, and it writes nothing. */
+  if ((flags & O_NOCTTY) && (flags & O_NONBLOCK) && (flags & O_ACCMODE) == O_WRONLY
+      && !(flags & O_EXCL))
+    return INF_MARK_NONE;
   return flags & O_EXCL ? INF_MARK_REPLACED : INF_MARK_UPDATED;
 }
 
