@@ -31,7 +31,9 @@ class Sides:
         self.job = self.start(SUBMITTER, "env", "-C", "/", lab.infinity, "run", "-q", "--host", "elm,ash",
                               "--input", "/tmp/input=input", self.work, "rank")
         self.job.stdout.readline()
-        self.dirs = {host: lab.on(host, "sh", "-c", "echo $INFINITY_HOME/leases/*/job/job").strip() for host in ("elm", "ash")}
+        # The job folder is an overlay, which only the sandbox's helper has mounted.
+        find_dir = "echo /proc/$(pgrep -P $(pgrep -o -x infinity-sandbo))/root/tmp/job/job"
+        self.dirs = {host: lab.on(host, "sh", "-c", find_dir).strip() for host in ("elm", "ash")}
 
         program = os.path.join(os.path.abspath(build_dir), "grid", "infinity-folder")
         lab.on("ash", "mkdir", "/tmp/bare", "/tmp/sshfs", "/tmp/sshfs-job")
