@@ -44,7 +44,8 @@ def cpu_seconds(directory, line, n_files, lab=None):
     folder = pathlib.Path(tempfile.mkdtemp(dir=directory))
     shell(folder, "mkdir in out")
     for i in range(n_files):
-        (folder / "in" / str(i)).write_bytes(os.urandom(FILE_BYTES))
+        # A file that happened to start with "#!" would be withheld as a script.
+        (folder / "in" / str(i)).write_bytes(b"x" + os.urandom(FILE_BYTES - 1))
     before = machine_seconds()
     shell(folder, line, lab)
     time.sleep(CLEANUP_S)
