@@ -84,6 +84,10 @@ inf_ledger_accrue (InfLedger *ledger, const InfLedgerAccrual *accrual)
   gboolean continues = known && rate > 0 && rate == get_rate (known, accrual->time_us);
   gboolean is_empty = accrual->amount_ucredits == 0 && accrual->rate_ucredits == 0;
 
+  /* After a crash, a job may count a settled lease as running again. */
+  if (!known && !is_empty && !accrual->is_income
+      && inf_ledger_is_escrow_closed (ledger, accrual->lease_id))
+    return;
   if (known)
     g_array_remove_index_fast (ledger->accruals,
                                (guint)(known - (InfLedgerAccrual *)ledger->accruals->data));

@@ -278,6 +278,15 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, gint64 now_u
   return inf_ledger_end_settlement (ledger, escrow->lease_id, FALSE, ok, error);
 }
 
+/* Returns whether this node has paid for the lease, or has released its credits. */
+gboolean
+inf_ledger_is_escrow_closed (InfLedger *ledger, const guint8 *lease_id)
+{
+  Escrow escrow;
+
+  return ledger->db && find_escrow (ledger, lease_id, &escrow, NULL) && escrow.is_closed;
+}
+
 /**
  * inf_ledger_settle_paid:
  * @lease_id: a lease that credits are set aside for
@@ -299,11 +308,6 @@ inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amoun
     return FALSE;
   if (!escrow.is_closed)
     return settle (ledger, &escrow, amount_ucredits, now_unix_us, error);
-
-  /* After a crash, a job may have counted the lease as running again. */
-  InfLedgerAccrual none = { 0 };
-  memcpy (none.lease_id, lease_id, sizeof none.lease_id);
-  inf_ledger_accrue (ledger, &none);
   return escrow.paid_ucredits == amount_ucredits || fail_closed (&escrow, error);
 }
 

@@ -72,6 +72,7 @@ gboolean inf_ledger_end_settlement (InfLedger *ledger, const guint8 *lease_id, g
 /* inf-ledger-pairs.c; both need an open database transaction */
 gboolean inf_ledger_save_record (InfLedger *ledger, const InfPairRecord *record, gboolean is_income,
                                  GError **error);
+gboolean inf_ledger_is_escrow_closed (InfLedger *ledger, const guint8 *lease_id);
 gboolean inf_ledger_correct_paid (InfLedger *ledger, const InfPeerId *host, gint64 now_unix_us,
                                   GError **error);
 void inf_ledger_get_listed_job (const guint8 *job_id, const char *array_id, guint8 *ret_id);
