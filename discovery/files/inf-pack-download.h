@@ -14,8 +14,7 @@
  */
 typedef struct _InfPackDownload InfPackDownload;
 
-/* Called when all objects are in the store, or the last source has failed. Must free the download.
- */
+/* Called when all objects are stored, or the last source has failed. Must free the download. */
 typedef void (*InfPackDownloadEnded) (gpointer user_data, const GError *error);
 
 InfPackDownload *inf_pack_download_new (InfLinks *links, InfStore *store, InfTraffic *traffic,

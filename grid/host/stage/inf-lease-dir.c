@@ -719,8 +719,7 @@ is_opaque (int dir_fd)
   return fgetxattr (dir_fd, "user.overlay.opaque", &value, 1) == 1 && value == 'y';
 }
 
-/* @place: (transfer full): is only kept if it has inputs, so that a job cannot exhaust the memory
- */
+/* @place: (transfer full): is kept only if it may hide inputs, which bounds the memory */
 static void
 note_cover (Walk *walk, char *place)
 {

@@ -739,8 +739,7 @@ inf_lease_files_began_after (InfLeaseFiles *self, InfLeaseFiles *other)
   return self->began_us > other->began_us;
 }
 
-/* Returns: (transfer full): the layers of a staged job folder; see inf_cached_inputs_dup_layers()
- */
+/* Returns: (transfer full): the layers of a staged job folder, the highest first */
 char **
 inf_lease_files_dup_layers (InfLeaseFiles *self)
 {

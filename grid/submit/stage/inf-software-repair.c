@@ -260,8 +260,7 @@ upgrade_software (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepai
   return software && replace_software (query, snapshot, software, repair, error);
 }
 
-/* Makes hosts copy the inputs of this job, if it can be retried, and of its program's later jobs.
- */
+/* Makes hosts copy the inputs for a retry, or else for the program's later jobs. */
 static gboolean
 require_copy (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *repair,
               GError **error)

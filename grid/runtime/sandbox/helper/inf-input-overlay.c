@@ -23,8 +23,7 @@ write_map (int process_fd, const char *name, guint from, guint to)
   return fd >= 0 && dprintf (fd, "%u %u 1", from, to) > 0;
 }
 
-/* Returns: (transfer full): a user namespace that maps this process's ids to those of @owner, or -1
- */
+/* Returns: (transfer full): a user namespace that maps this process's ids to @owner's, or -1 */
 static int
 open_id_mapping (const struct stat *owner)
 {
