@@ -64,6 +64,8 @@ test_small_job_runs_until_the_reserve (void)
                    ==, 0);
   g_autofree char *large = submit_hog ("mapped", "20");
   assert_stopped (large, "disk limit");
+  /* Evicting the outputs of the earlier cases would restore the reserve. */
+  grid_must (grid, "elm", "cache", "clear", NULL);
   g_assert_cmpint (
       lab_fixture_sh (grid->lab, "elm",
                       "cd $INFINITY_HOME && "
