@@ -148,9 +148,8 @@ def disk_limit_is_kept(lab):
         directory, job = make_software(lab, name, 10 * MB)
         assert checksum(directory) in type_on(lab, SUBMITTER, f"infinity run --host elm {job}")
     type_on(lab, SUBMITTER, "head -c 20M /dev/urandom >input; infinity run --host elm --input input /bin/true")
-    assert int(type_on(lab, "elm", "du -sk $INFINITY_HOME/software").split()[0]) < 5 * 1024
-    wait_until("the store is within the limit",
-               lambda: int(type_on(lab, "elm", "du -sk $INFINITY_HOME/objects; true").split()[0]) < 25 * 1024)
+    wait_until("the cache is within the limit", lambda: int(
+        type_on(lab, "elm", "cd $INFINITY_HOME; du -skc objects software; true").split()[-2]) < 25 * 1024)
     type_on(lab, "elm", "infinity host set --disk 1G")
 
 
