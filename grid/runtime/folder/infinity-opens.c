@@ -121,6 +121,16 @@ INTERCEPT (int, renameat, (int from_dir, const char *from, int to_dir, const cha
   return result != 0 && errno == EXDEV ? inf_directory_move (from_dir, from, to_dir, to) : result;
 }
 
+/* Newer versions of mv use this, and handle EXDEV themselves. */
+INTERCEPT (int, renameat2,
+           (int from_dir, const char *from, int to_dir, const char *to, unsigned flags))
+{
+  if (from_dir == AT_FDCWD && to_dir == AT_FDCWD && flags == 0)
+    inf_write_mark_note_rename (from, to);
+  return next_renameat2 ? next_renameat2 (from_dir, from, to_dir, to, flags)
+                        : (int)syscall (SYS_renameat2, from_dir, from, to_dir, to, flags);
+}
+
 const char *__asan_default_options (void);
 
 /* By default, AddressSanitizer exits if another library is loaded before it. */
