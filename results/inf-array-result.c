@@ -9,6 +9,7 @@
 #include "results/inf-results-private.h"
 
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 /* A merge writes a batch's files into the result, syncs them, and commits them with a record in the
@@ -269,6 +270,21 @@ locate (InfArrayResult *self, const char *job_path)
   return inf_job_path_to_absolute (inf_job_spec_get_working_dir (self->spec), job_path);
 }
 
+/* Programs take the first free name such as "runs/1", so each slot has a different run in it. */
+static gboolean
+is_in_new_numbered_folder (InfArrayResult *self, const char *job_path)
+{
+  for (const char *slash = strchr (job_path, '/'); slash; slash = strchr (slash + 1, '/'))
+    {
+      g_autofree char *folder = g_strndup (job_path, (gsize)(slash - job_path));
+
+      if (g_ascii_isdigit (slash[-1])
+          && !g_strv_contains ((const char **)self->manifest->sent_paths, folder))
+        return !inf_job_path_is_outside (job_path);
+    }
+  return FALSE;
+}
+
 /* Returns whether tasks can replace @job_path without losing data that they may have read first. */
 static gboolean
 is_scratch (InfArrayResult *self, const char *job_path)
@@ -276,9 +292,12 @@ is_scratch (InfArrayResult *self, const char *job_path)
   const InfTreeEntry *submitted = inf_tree_lookup (self->manifest->inputs, job_path);
   g_autofree char *place = locate (self, job_path);
 
-  return !submitted || inf_job_patterns_match (self->manifest->log_patterns, job_path)
-         || inf_provenance_is_scratch (inf_results_get_provenance (self->results), place,
-                                       &submitted->object);
+  if (inf_job_patterns_match (self->manifest->log_patterns, job_path))
+    return TRUE;
+  if (!submitted)
+    return !is_in_new_numbered_folder (self, job_path);
+  return inf_provenance_is_scratch (inf_results_get_provenance (self->results), place,
+                                    &submitted->object);
 }
 
 /* @old_fd: the file of @old, or -1 if nothing can be appended to it */
@@ -366,7 +385,7 @@ unlink_output (InfArrayResult *self, const Output *output)
  *
  * Deletes any earlier output that @input came from. Call it before adding the batch's files.
  *
- * Returns: %FALSE if another batch has changed the file. The removal must not be committed then
+ * Returns: %FALSE if another batch has written the file. The removal must not be committed then
  */
 gboolean
 inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
@@ -374,7 +393,8 @@ inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
   g_autofree char *path = inf_result_path_for_array (input->path);
   const Output *output = find (self, path);
 
-  if (!output || !is_same (&output->entry, input))
+  if (!output || !is_same (&output->entry, input)
+      || output->entry.mtime_unix_ns > input->mtime_unix_ns)
     return !output;
   unlink_output (self, output);
   drop_output (self, input->path);
@@ -626,7 +646,8 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
       else if (self->spec->to || !inf_object_is_known (&output->entry.object))
         g_ptr_array_add (rest, output);
     }
-  if (rest->len + exported->len > 0 && !export_outputs (self, rest, report, error))
+  if (rest->len + exported->len + g_hash_table_size (self->removed) > 0
+      && !export_outputs (self, rest, report, error))
     return FALSE;
   for (guint i = 0; *report && i < exported->len; i++)
     {
@@ -637,7 +658,16 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
                          g_strdup (inf_result_path_get_job_path (output->entry.path)));
     }
   for (g_hash_table_iter_init (&iter, self->removed); g_hash_table_iter_next (&iter, &path, NULL);)
-    g_hash_table_add (removed, g_strdup (path));
+    {
+      const InfObject *copy = g_hash_table_lookup (self->dropped, path);
+
+      g_hash_table_add (removed, g_strdup (path));
+      /* One batch's output was delivered before it became the input that another removed. */
+      if (copy && inf_object_is_known (copy) && !inf_tree_lookup (self->manifest->inputs, path))
+        inf_array_result_add_input (
+            self,
+            &(InfTreeEntry){ path, .object = *copy, .mtime_unix_ns = g_get_real_time () * 1000 });
+    }
   return record_scratch (self, error);
 }
 

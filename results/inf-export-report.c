@@ -13,6 +13,8 @@ inf_export_report_new (const char *name, const char *directory, const char *back
   report->backup_directory = g_strdup (backup_directory);
   for (guint i = 0; i < INF_EXPORT_N_NOTES; i++)
     report->paths[i] = g_ptr_array_new_null_terminated (0, g_free, TRUE);
+  report->deleted = g_ptr_array_new_null_terminated (0, g_free, TRUE);
+  report->not_deleted = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   return report;
 }
 
@@ -28,6 +30,8 @@ inf_export_report_free (InfExportReport *report)
   g_free (report->backup_directory);
   for (guint i = 0; i < INF_EXPORT_N_NOTES; i++)
     g_ptr_array_unref (report->paths[i]);
+  g_ptr_array_unref (report->deleted);
+  g_ptr_array_unref (report->not_deleted);
   g_clear_error (&report->error);
   g_free (report);
 }
@@ -67,6 +71,8 @@ inf_export_report_to_variant (const InfExportReport *report)
     .protected = (char **)report->paths[INF_EXPORT_PROTECTED]->pdata,
     .blocked = (char **)report->paths[INF_EXPORT_BLOCKED]->pdata,
     .failed = (char **)report->paths[INF_EXPORT_FAILED]->pdata,
+    .deleted = (char **)report->deleted->pdata,
+    .not_deleted = (char **)report->not_deleted->pdata,
   };
   return inf_record_to_variant (&inf_export_view_type, &view);
 }

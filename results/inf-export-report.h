@@ -44,6 +44,9 @@ typedef enum
  * @backup_directory: the directory that holds the old versions of replaced inputs
  * @is_partial: whether only some outputs were requested
  * @paths: (element-type utf8): for each #InfExportNote, the outputs that it applies to
+ * @deleted: (element-type utf8): the outputs of earlier jobs that were deleted, as in the job
+ * @not_deleted: (element-type utf8): the other files that the job deleted
+ * @withholds_data: whether any withheld output is neither a script nor hidden
  * @first_beside: (nullable): the name that the first %INF_EXPORT_CONFLICT output got
  * @error: (nullable): why the first %INF_EXPORT_FAILED output could not be written
  */
@@ -55,6 +58,9 @@ typedef struct
   char *backup_directory;
   gboolean is_partial;
   GPtrArray *paths[INF_EXPORT_N_NOTES];
+  GPtrArray *deleted;
+  GPtrArray *not_deleted;
+  gboolean withholds_data;
   char *first_beside;
   GError *error;
 } InfExportReport;

@@ -22,9 +22,10 @@ has_code_name (const char *path)
         &regex,
         g_regex_new ("(\\.(awk|bash|[cm]?js|class|cmake|csh|egg-link|jar|jl|ksh|lua|m|mex\\w*|mk|"
                      "nf|ninja|oct|php|pl|pm|pyc?|r|rb|sbatch|sh|slurm|smk|so(\\.\\d+)*|tcl|zsh|"
-                     "_pth|infinity-job)|"
+                     "_pth|py\\.lock|infinity-job)|"
                      "(^|/)((gnumake|make|snake|rake|just)file(\\.[^/]*)?|make\\.inc|latexmkrc|"
-                     "cmakelists\\.txt|meson\\.build|"
+                     "cmakelists\\.txt|meson\\.build|(uv|pixi)\\.(lock|toml)|\\.pixi/config\\.toml|"
+                     "pylock(\\.[^/]*)?\\.toml|\\.python-versions?|"
                      "sconstruct|nextflow\\.config|package\\.json|pyproject\\.toml|setup\\.cfg|"
                      "(pytest|tox)\\.ini|entry_points\\.txt|pkg_add|python\\d+\\.zip))$",
                      G_REGEX_CASELESS, 0, NULL));
@@ -81,13 +82,14 @@ is_interpreted (const InfResultManifest *manifest, const char *path)
              : g_str_equal (script, suffix);
 }
 
+/* Git and R run code from these files as soon as the user starts them in the folder. */
 static gboolean
-is_in_version_control (const char *path)
+has_refused_name (const char *path)
 {
   g_auto (GStrv) components = g_strsplit (path, "/", -1);
 
   for (char **name = components; *name; name++)
-    if (inf_file_name_is_version_control (*name))
+    if (inf_file_name_is_version_control (*name) || g_str_equal (*name, ".Rprofile"))
       return TRUE;
   return FALSE;
 }
@@ -96,18 +98,20 @@ is_in_version_control (const char *path)
 static gboolean
 is_hidden (const InfExportFacts *facts)
 {
-  static const char *const workflow_folders[] = { ".snakemake", ".nextflow", NULL };
   g_auto (GStrv) components = g_strsplit (facts->job_path, "/", -1);
 
   for (char **name = components; *name; name++)
     {
       gboolean is_folder = name[1] || facts->kind == INF_ENTRY_DIRECTORY;
 
+      /* Tools put a .gitignore into their own folders. */
+      if (inf_file_name_is_metadata (
+              name > components && g_str_equal (*name, ".gitignore") ? name[-1] : *name))
+        continue;
       if (!inf_output_filter_allows (facts->manifest->output_patterns, facts->job_path, *name)
           && !inf_output_filter_allows (facts->names, facts->job_path, *name)
           && !(is_folder && !inf_file_name_is_private (*name)
-               && (g_strv_contains (workflow_folders, *name)
-                   || g_strv_contains ((const char **)facts->manifest->hidden_names, *name))))
+               && g_strv_contains ((const char **)facts->manifest->hidden_names, *name)))
         return TRUE;
     }
   return FALSE;
@@ -173,8 +177,8 @@ inf_export_decide (const InfExportFacts *facts)
                         || has_shebang (facts->local_magic, FALSE)
                         || g_strcmp0 (path, manifest->program_path) == 0
                         || is_interpreted (manifest, path);
-  gboolean is_refused = facts->is_in_repository || is_in_version_control (path)
-                        || (is_link && !facts->has_new_target);
+  gboolean is_refused
+      = facts->is_in_repository || has_refused_name (path) || (is_link && !facts->has_new_target);
   gboolean is_withheld
       = !is_trusted
         && (is_hidden (facts) || is_in_unsent_folder (facts) || changes_folder_kind (path)
@@ -220,9 +224,11 @@ inf_export_decide (const InfExportFacts *facts)
                                   .is_repeated = outcome == INF_MEETING_REPEATED };
     }
   if (is_refused || is_withheld)
-    return leave (is_directory ? INF_EXPORT_NO_NOTE
-                  : is_refused ? INF_EXPORT_REFUSED
-                               : INF_EXPORT_WITHHELD);
+    return is_directory
+               ? leave (INF_EXPORT_NO_NOTE)
+               : (InfExportDecision){ .note = is_refused ? INF_EXPORT_REFUSED : INF_EXPORT_WITHHELD,
+                                      .withholds_data
+                                      = !is_code && *path != '.' && !strstr (path, "/.") };
   if (facts->local == INF_LOCAL_BLOCKED)
     return leave (INF_EXPORT_BLOCKED);
   if (facts->local == INF_LOCAL_NOTHING)

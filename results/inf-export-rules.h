@@ -73,7 +73,8 @@ typedef struct
   InfExportAction action;
   InfExportNote note;
   gboolean is_executable;
-  gboolean is_repeated; /* see %INF_MEETING_REPEATED */
+  gboolean is_repeated;    /* see %INF_MEETING_REPEATED */
+  gboolean withholds_data; /* see #InfExportReport */
 } InfExportDecision;
 
 InfExportDecision inf_export_decide (const InfExportFacts *facts);

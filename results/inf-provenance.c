@@ -21,6 +21,7 @@ static const char tables[]
     = "CREATE TABLE outputs (size INTEGER, hash BLOB, job TEXT, PRIMARY KEY (size, hash, job))"
       "  WITHOUT ROWID;"
       "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
+      "CREATE TABLE created (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
       "CREATE TABLE scratch (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
       "CREATE TABLE lists (id INTEGER PRIMARY KEY, places TEXT NOT NULL UNIQUE);"
@@ -136,10 +137,10 @@ identify (const char *path, InfObject *ret_object)
 }
 
 /* Records that an export has written the files and created the folders @entries in @directory,
- * which has no symbolic links. */
+ * which has no symbolic links. @created (nullable) is for inf_provenance_is_created(). */
 gboolean
 inf_provenance_add_delivered (InfProvenance *self, const char *directory, const InfTree *entries,
-                              GError **error)
+                              const InfTree *created, GError **error)
 {
   if (!self)
     return TRUE;
@@ -154,6 +155,13 @@ inf_provenance_add_delivered (InfProvenance *self, const char *directory, const 
       if (entry->kind == INF_ENTRY_FILE || identify (path, &object))
         ok = inf_db_execute (self->db, error, "REPLACE INTO delivered VALUES (?, ?)",
                              INF_DB_TEXT (path), INF_DB_ID (object.id));
+    }
+  for (guint i = 0; ok && created && i < created->len; i++)
+    {
+      g_autofree char *path = g_build_filename (directory, inf_tree_get (created, i)->path, NULL);
+
+      ok = inf_db_execute (self->db, error, "REPLACE INTO created VALUES (?, ?)",
+                           INF_DB_TEXT (path), INF_DB_ID (inf_tree_get (created, i)->object.id));
     }
   return inf_db_end (self->db, ok, error);
 }
@@ -277,6 +285,22 @@ inf_provenance_is_delivered (InfProvenance *self, const char *path)
 
   return real && find_delivered (self, real, &delivered) && identify (real, &found)
          && inf_object_id_equal (&found.id, &delivered);
+}
+
+/* @content: (nullable): that of the real path @path, if it is known
+ * Returns: whether a job created the file, and only jobs have changed it */
+gboolean
+inf_provenance_is_created (InfProvenance *self, const char *path, const InfObject *content)
+{
+  InfObject found;
+
+  if (!self || (!content && !identify (path, &found)))
+    return FALSE;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  g_auto (InfDbQuery) query
+      = inf_db_query (self->db, NULL, "SELECT 1 FROM created WHERE path = ? AND hash = ?",
+                      INF_DB_TEXT (path), INF_DB_ID ((content ?: &found)->id));
+  return inf_db_next (&query);
 }
 
 /* Records that all of @content was appended by jobs to @path, which has no symbolic links. Earlier

@@ -25,12 +25,15 @@ gboolean inf_provenance_add_output (InfProvenance *self, const char *job_id,
                                     const InfObject *content, const InfTree *inputs,
                                     GError **error);
 gboolean inf_provenance_add_delivered (InfProvenance *self, const char *directory,
-                                       const InfTree *entries, GError **error);
+                                       const InfTree *entries, const InfTree *created,
+                                       GError **error);
 gboolean inf_provenance_add_appended (InfProvenance *self, const char *path,
                                       const InfObject *content, GError **error);
 gboolean inf_provenance_add_scratch (InfProvenance *self, const char *path,
                                      const InfObject *content, GError **error);
 
+gboolean inf_provenance_is_created (InfProvenance *self, const char *path,
+                                    const InfObject *content);
 gboolean inf_provenance_is_scratch (InfProvenance *self, const char *path,
                                     const InfObject *content);
 InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);

@@ -125,6 +125,8 @@ static const InfField input_fields[] = {
   { "size-bytes", INF_UINT64 (Input, object.size_bytes) },
   { "sha256", INF_MEMBER (Input, object.id, sha256_field, TRUE) },
   { "link", INF_STRING (Input, target), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
+  { "modified-unix-ns", INF_INT64 (Input, mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS,
+    .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType input_type
     = { "input file", INF_FIELDS (Input, input_fields), .check = set_kind };

@@ -97,20 +97,6 @@ inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifes
     add_outside (notice, manifest->job_name, paths);
 }
 
-/* Reports the inputs at @paths, which the job removed but which are still in @directory. */
-void
-inf_result_notice_add_removed (GString *notice, const char *directory, const GPtrArray *paths)
-{
-  if (paths->len == 0)
-    return;
-  inf_result_notice_add (
-      notice, "Inputs that the job deleted or renamed were left in place in %s: ", directory);
-  append_names (notice, paths);
-  if (paths->len > MAX_LISTED)
-    g_string_append_printf (notice, " and %u more", paths->len - MAX_LISTED);
-  g_string_append_c (notice, '.');
-}
-
 static void
 add_list (GString *notice, const char *heading, const GPtrArray *paths, const char *advice)
 {
@@ -165,8 +151,10 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
       notice, "Error: tasks made conflicting changes to", conflicts,
       "The other versions are in the folders " INF_RESULT_PATH_PREFIX
       "*. To avoid this, " INF_CONFLICT_ADVICE
-      ". Use {} or $SLURM_ARRAY_TASK_ID in file names. Before you submit, "
-      "create shared tables with their headers, and delete old files that all tasks overwrite.");
+      ". Use {} or $SLURM_ARRAY_TASK_ID in file and folder names. Before you submit, "
+      "create shared tables with their headers, and delete old files that all tasks overwrite. "
+      "If tasks must see each other's changes, as in a SQLite database, run one at a time: --array "
+      "1-10%1.");
   add_list (notice, "Several tasks replaced these files, and one version was delivered", spares,
             others);
   add_list (notice, "Data appended on several slots was combined in", combined,
@@ -317,6 +305,21 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
     }
 }
 
+static void
+add_deletions (GString *notice, const InfExportReport *report)
+{
+  guint n = report->deleted->len;
+  g_autofree char *deleted = g_strdup_printf ("The job deleted %u earlier output%s in %s", n,
+                                              n == 1 ? "" : "s", report->directory);
+  g_autofree char *backup = g_strconcat ("Copies are in ", report->backup_directory, NULL);
+  g_autofree char *left
+      = g_strconcat ("Warning: inputs that the job deleted or renamed were left in place in ",
+                     report->directory, NULL);
+
+  add_list (notice, deleted, report->deleted, backup);
+  add_list (notice, left, report->not_deleted, "If they are out of date, delete them yourself.");
+}
+
 /* Returns: (transfer full): the messages about the outputs with a note from @first to @last, with
  * the command that resolves a conflict */
 char *
@@ -331,8 +334,9 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
     = "Programs that the job rebuilt stay in the result, and were not replaced in",
     [INF_EXPORT_WITHHELD] = "Warning: new scripts, hidden files, option-like names and files in "
                             "unsent folders were not copied to",
-    [INF_EXPORT_REFUSED] = "Warning: version control files, and links that lead to no new file or "
-                           "folder, were not copied to",
+    [INF_EXPORT_REFUSED]
+    = "Warning: version control files, .Rprofile, and links that lead to no new file or "
+      "folder, were not copied to",
     [INF_EXPORT_CONFLICT] = "Error: existing files differ and were not overwritten in",
     [INF_EXPORT_PROTECTED] = "Error: programs or scripts differ and were not overwritten in",
     [INF_EXPORT_BLOCKED] = "Error: a symbolic link, directory or file blocks these outputs in",
@@ -340,6 +344,8 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
   };
   GString *notice = g_string_new (NULL);
 
+  if (first == INF_EXPORT_REPLACED)
+    add_deletions (notice, report);
   for (InfExportNote note = first; note <= last; note++)
     {
       const GPtrArray *paths = report->paths[note];

@@ -10,7 +10,6 @@ void inf_result_notice_add (GString *notice, const char *format, ...) G_GNUC_PRI
 void inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifest,
                                     gboolean has_lost_data);
 void inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifest);
-void inf_result_notice_add_removed (GString *notice, const char *directory, const GPtrArray *paths);
 gboolean inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
                                        const char *folder);
 void inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manifest);

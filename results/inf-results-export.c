@@ -41,6 +41,7 @@ typedef struct
   struct stat existing; /* file at the destination; st_mode is 0 if none */
   InfExportFacts facts;
   InfExportDecision decision;
+  InfObject merged;         /* the local file with the appended part */
   gboolean replaces_output; /* the replaced input is an unchanged output of an earlier job */
 } Item;
 
@@ -67,9 +68,7 @@ typedef struct
   InfProvenance *provenance;
 } Export;
 
-/* Held while outputs are renamed into the destination. Otherwise two concurrent exports could
- * both read or replace the same file, and one would overwrite the other. */
-G_LOCK_DEFINE_STATIC (moving);
+GMutex inf_results_destination_lock;
 
 /* Returns: %FALSE if the lock is still taken after the timeout, or @copy was cancelled */
 static gboolean
@@ -254,7 +253,7 @@ is_writable (Export *export, const char *folder)
     return TRUE;
   g_autofree char *path = g_build_filename (export->real_directory, folder, NULL);
   /* Another export may have created the folder, and not yet recorded it. */
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&G_LOCK_NAME (moving));
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&inf_results_destination_lock);
   return inf_provenance_is_delivered (export->provenance, path)
          && g_hash_table_add (export->writable, g_strdup (folder));
 }
@@ -439,7 +438,7 @@ stage_appended (Export *export, const Item *item, int staging_fd, GError **error
 
 /* Records the staged file @fd, which has lines that the job appended. */
 static gboolean
-record_appended (Export *export, const Item *item, int fd, GError **error)
+record_appended (Export *export, Item *item, int fd, GError **error)
 {
   g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
   gboolean is_merged = item->decision.action == INF_EXPORT_ACTION_APPEND;
@@ -453,6 +452,7 @@ record_appended (Export *export, const Item *item, int fd, GError **error)
            && inf_provenance_add_output (export->provenance, export->manifest->job_id, &content,
                                          NULL, error)))
     return FALSE;
+  item->merged = content;
   inf_append_journal_add (export->journal, export->real_directory, item->facts.path,
                           &item->output.entry.object, &content);
   return !is_all_appended
@@ -628,12 +628,27 @@ set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directori
                                    inf_file_time_from_timespec (&info.st_mtim));
 }
 
+/* Lists the file that @item is about to become; without content if the user had a part in it */
+static void
+list_created (Export *export, const Item *item, InfTree *created)
+{
+  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
+  const InfObject *old = item->facts.local == INF_LOCAL_SENT ? &item->input->object : NULL;
+  InfTreeEntry file = { item->facts.path };
+
+  if (item->facts.local == INF_LOCAL_NOTHING
+      || inf_provenance_is_created (export->provenance, path, old))
+    file.object = item->decision.action == INF_EXPORT_ACTION_APPEND ? item->merged
+                                                                    : item->output.entry.object;
+  inf_tree_add (created, &file);
+}
+
 /* Creates the folders for @items, and records them and the files before any file appears. An
  * export that is repeated after a crash then finds its own folders. */
 static gboolean
 record_delivery (Export *export, GPtrArray *items, GError **error)
 {
-  g_autoptr (InfTree) entries = inf_tree_new ();
+  g_autoptr (InfTree) entries = inf_tree_new (), created = inf_tree_new ();
   struct stat info;
 
   for (guint i = 0; i < items->len; i++)
@@ -642,6 +657,8 @@ record_delivery (Export *export, GPtrArray *items, GError **error)
       gboolean is_file = item->facts.kind == INF_ENTRY_FILE;
       g_autofree char *path = g_strconcat (item->facts.path, is_file ? "" : "/", NULL);
 
+      if (is_file && is_to_be_written (item) && item->decision.note != INF_EXPORT_CONFLICT)
+        list_created (export, item, created);
       if (item->decision.action != INF_EXPORT_ACTION_WRITE)
         continue;
       for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
@@ -657,7 +674,8 @@ record_delivery (Export *export, GPtrArray *items, GError **error)
       if (is_file)
         inf_tree_add (entries, &item->output.entry);
     }
-  return inf_provenance_add_delivered (export->provenance, export->real_directory, entries, error)
+  return inf_provenance_add_delivered (export->provenance, export->real_directory, entries, created,
+                                       error)
          && (inf_db_wait_saved ()
              || inf_error_set (error, INF_ERROR_FAILED, "cannot save state to disk"));
 }
@@ -710,9 +728,9 @@ write_items (Export *export, GPtrArray *items, GError **error)
   /* Another node may export to the same directory. Any program can hold this lock, and then
    * has_changed() must do. */
   lock_directory (export->to_fd, ok ? DESTINATION_LOCK_TIMEOUT_US : 0, NULL);
-  G_LOCK (moving);
+  g_mutex_lock (&inf_results_destination_lock);
   ok = ok && commit (export, items, staging_fd, error);
-  G_UNLOCK (moving);
+  g_mutex_unlock (&inf_results_destination_lock);
   flock (export->to_fd, LOCK_UN);
   if (inf_append_journal_settle (export->journal, NULL) || !ok)
     remove_staging (export);
@@ -880,9 +898,9 @@ export_items (Export *export, GPtrArray *items, GError **error)
   while (g_hash_table_iter_next (&iter, &path, NULL))
     if (inf_tree_stat (export->to_fd, path, &info) && S_ISDIR (info.st_mode))
       g_hash_table_insert (export->created, g_strdup (path), g_strdup (path));
-  G_LOCK (moving);
+  g_mutex_lock (&inf_results_destination_lock);
   write_links (export, items);
-  G_UNLOCK (moving);
+  g_mutex_unlock (&inf_results_destination_lock);
   set_remaining_times (export, items, new_directories);
   return TRUE;
 }
@@ -956,6 +974,7 @@ run_export (Export *export, GError **error)
       InfExportNote note = is_expected ? INF_EXPORT_NO_NOTE : item->decision.note;
 
       g_ptr_array_add (report->paths[note], g_strdup (item->output.entry.path));
+      report->withholds_data |= item->decision.withholds_data;
       if (!item->input || !inf_object_equal (&item->input->object, &item->output.entry.object))
         item->merge->is_repeated |= item->decision.is_repeated;
       if (export->is_merge)
@@ -1071,10 +1090,13 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
                     const char *to_dir, gboolean force, InfCopy *copy, GError **error)
 {
   g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
+  InfExportReport *report = manifest ? export_result (results, name, manifest, outputs, to_dir,
+                                                      force, FALSE, copy, error)
+                                     : NULL;
 
-  return manifest
-             ? export_result (results, name, manifest, outputs, to_dir, force, FALSE, copy, error)
-             : NULL;
+  if (report && !report->is_partial)
+    inf_results_apply_deletions (results, manifest, report);
+  return report;
 }
 
 /**
@@ -1082,7 +1104,7 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
  * @manifest: the one that was just passed to inf_results_finish()
  *
  * Like inf_results_export() for all outputs, but hashes only those that have changed since
- * inf_results_add() wrote them. Sets the warnings in their #InfResultMergeState.
+ * inf_results_add() wrote them. Sets the warnings in their #InfResultMergeState. Deletes nothing.
  */
 InfExportReport *
 inf_results_export_new (InfResults *results, const InfResultManifest *manifest, const char *to_dir,

@@ -57,6 +57,8 @@ int inf_results_open_output (InfResults *results, const char *name, const char *
 InfExportReport *inf_results_export (InfResults *results, const char *name,
                                      const char *const *outputs, const char *to_dir, gboolean force,
                                      InfCopy *copy, GError **error);
+void inf_results_apply_deletions (InfResults *results, const InfResultManifest *manifest,
+                                  InfExportReport *report);
 InfExportReport *inf_results_export_new (InfResults *results, const InfResultManifest *manifest,
                                          const char *to_dir, gboolean force, GError **error);
 gboolean inf_results_archive (InfResults *results, const char *name, const char *file,

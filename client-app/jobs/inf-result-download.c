@@ -74,8 +74,9 @@ format_report (const InfExportView *report)
     { report->withheld,
       N_ ("For safety, new scripts, hidden files, names such as “-rf”, and files in unsent "
           "folders are not saved to an existing folder. These files remain in the result:") },
-    { report->refused, N_ ("Version control files, and links that lead to no new file or folder, "
-                           "are never saved:") },
+    { report->refused,
+      N_ ("Version control files, “.Rprofile”, and links that lead to no new file or folder, "
+          "are never saved:") },
     { report->rebuilt,
       N_ ("The job rebuilt these programs. The new versions remain in the result:") },
     { report->appended, N_ ("The job’s new lines were appended to these files:") },
@@ -84,6 +85,10 @@ format_report (const InfExportView *report)
     { report->not_executable, N_ ("These files were saved without execute permission:") },
     { report->replaced, N_ ("The job modified these input files. The originals are in the result’s "
                             "“replaced-inputs” folder:") },
+    { report->deleted, N_ ("The job deleted these earlier outputs. They are now in the result’s "
+                           "“replaced-inputs” folder:") },
+    { report->not_deleted,
+      N_ ("The job deleted or renamed these files, but they were left in place:") },
   };
   const guint max_listed = 5;
   g_autoptr (GString) text = g_string_new (NULL);

@@ -26,6 +26,18 @@ inf_file_name_is_private (const char *name)
          || g_str_has_prefix (name, ".env.");
 }
 
+/* Returns whether @name is hidden, but belongs to a data set or to a tool's record of its work.
+ * Such files are sent and copied back like visible ones. */
+gboolean
+inf_file_name_is_metadata (const char *name)
+{
+  static const char *const names[]
+      = { ".hydra",  ".nextflow", ".pytask", ".snakemake", ".snakemake_timestamp",
+          ".zarray", ".zattrs",   ".zgroup", ".zmetadata", NULL };
+
+  return g_strv_contains (names, name);
+}
+
 /* Returns whether @path is the state directory of any Infinity node, which contains a private
  * key. It need not be this node's, because a home directory on a network file system has a state
  * directory for each machine. */

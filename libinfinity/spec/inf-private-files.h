@@ -8,4 +8,5 @@ extern const char *const inf_credential_paths[];
 
 gboolean inf_file_name_is_version_control (const char *name);
 gboolean inf_file_name_is_private (const char *name);
+gboolean inf_file_name_is_metadata (const char *name);
 gboolean inf_dir_is_node_state (const char *path);

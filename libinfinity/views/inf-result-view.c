@@ -64,8 +64,8 @@ static const InfField export_fields[] = {
   { "rebuilt", INF_STRV (InfExportView, rebuilt),
     .help = "Not copied because the job rebuilt an existing program" },
   { "refused", INF_STRV (InfExportView, refused),
-    .help
-    = "Version control files, and links to anything that the export did not create; never copied" },
+    .help = "Version control files, .Rprofile, and links to anything that the export did not "
+            "create; never copied" },
   { "not-executable", INF_STRV (InfExportView, not_executable),
     .help = "Copied without the execute permission" },
   { "withheld", INF_STRV (InfExportView, withheld),
@@ -79,6 +79,10 @@ static const InfField export_fields[] = {
   { "blocked", INF_STRV (InfExportView, blocked),
     .help = "Not copied because a link, directory or file is in the way" },
   { "failed", INF_STRV (InfExportView, failed), .help = "Could not be written" },
+  { "deleted", INF_STRV (InfExportView, deleted),
+    .help = "Earlier outputs that the job deleted; now in the result's replaced-inputs/" },
+  { "not-deleted", INF_STRV (InfExportView, not_deleted),
+    .help = "Other inputs that the job deleted; left in place" },
 };
 const InfRecordType inf_export_view_type
     = { "export report", INF_FIELDS (InfExportView, export_fields), INF_RECORD_DICTIONARY };

@@ -70,6 +70,8 @@ typedef struct
   char **protected;
   char **blocked;
   char **failed;
+  char **deleted;
+  char **not_deleted;
 } InfExportView;
 
 extern const InfRecordType inf_output_file_view_type, inf_missing_output_view_type,

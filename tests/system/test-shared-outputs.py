@@ -133,7 +133,59 @@ def jobs_conflict(grid):
     wait(grid, submit(grid, ":", f"--after {second}"))
 
 
+def files(grid):
+    return " ".join(sorted(str(path.relative_to(grid.folder)) for path in grid.folder.rglob("*")))
+
+
+def jobs_delete_only_earlier_outputs(grid):
+    grid.write("own", "mine\n")
+    wait(grid, submit(grid, "mkdir -p old/a old/b kept; echo 1 | tee chain.1 chain.2 own edited old/a/x kept/x"))
+    grid.write("edited", "mine\n")
+    wait(grid, submit(grid, "echo 2 | tee chain.2 own edited"))
+    wait(grid, submit(grid, "rm chain.2; exit 1"), "left in place", status=1)
+    job = submit(grid, "rm -r chain.* own edited old kept/x; echo 3 >chain.1", "--name deleter")
+    wait(grid, f"-q {job}", "deleted 3 earlier outputs", ": edited, own. ")
+    expect(files(grid), "chain.1 edited kept own")
+    expect(grid.type(f"cat {STATE_DIR}/results/deleter-1/replaced-inputs/chain.2"), "2\n")
+
+
+def a_write_beats_a_deletion(grid):
+    wait(grid, submit(grid, "echo 1 | tee changed same late"))
+    with together(grid) as last:
+        late = submit(grid, "echo 2 >late", last)
+        with together(grid) as held:
+            deleter = submit(grid, "rm *", held)
+            wait(grid, submit(grid, "echo 2 >changed; echo 1 >same"))
+        wait(grid, deleter, "deleted 1 earlier output in")
+    wait(grid, late)
+    expect(grid.read_all("*"), {"changed": "2\n", "same": "1\n", "late": "2\n"})
+    grid.type(f"infinity results {deleter} --to .")
+    wait(grid, run_tasks(grid, 4, "rm same late; touch table.csv; [ $N != 2 ] || echo 1 >same")[1])
+    expect(files(grid), "changed job.sh log names same seen table.csv")
+
+
+def tasks_take_the_first_free_folder(grid):
+    grid.type("mkdir v2; touch v2/own")
+    code = "i=1; until mkdir run$i; do i=$((i+1)); done; echo $N | tee run$i/model v2/log >>run$i/rows"
+    array, _ = run_tasks(grid, 4, code, CONFLICT)
+    wait(grid, array, "conflicting changes to: run1/model. ", "%1", "delivered: v2/log. ", status=CONFLICT)
+    expect_lines(grid, "run1/rows", numbers(1, 4))
+    wait(grid, submit(grid, "N={}; " + code, "--array 1-3%1"))
+    expect([grid.read(f"run{i}/model") for i in (2, 3, 4)], ["1\n", "2\n", "3\n"])
+
+
+def only_withheld_data_stays_a_warning(grid):
+    grid.type("mkdir .pytask out; echo 1 >.pytask/db; echo out >.infinityignore")
+    wait(grid, submit(grid, "touch .x x.py; cp .pytask/db .zarray", "--name scripts"), ": .x, x.py. ")
+    expect(grid.read(".zarray"), "1\n")
+    wait(grid, submit(grid, "mkdir -p out; touch out/x", "--name data"), ": out/x. ")
+    printed = grid.type("infinity jobs 2>&1")
+    assert "data-1" in printed and "scripts-1" not in printed, printed
+
+
 if __name__ == "__main__":
     run_cases({"all": [tasks_append, tasks_conflict, interrupted_tasks_append_once, jobs_append,
                        jobs_meet_only_in_a_later_job, a_later_job_starts_with_delivered_rows,
-                       force_replaces_the_last_table, jobs_conflict]}, n_hosts=3)
+                       force_replaces_the_last_table, jobs_conflict, jobs_delete_only_earlier_outputs,
+                       a_write_beats_a_deletion, tasks_take_the_first_free_folder,
+                       only_withheld_data_stays_a_warning]}, n_hosts=3)

@@ -62,6 +62,7 @@ inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is
   /* A first copy that failed altogether found nothing to withhold, so its retry is recorded too. */
   if (is_first || has_withheld || (has_all && !report->is_partial))
     {
+      job->withholds_data = report->withholds_data;
       inf_set_strv (&job->withheld, g_steal_pointer (&withheld));
       inf_set_string (&job->export_notice, inf_result_notice_format_export (
                                                report, INF_EXPORT_REPLACED, INF_EXPORT_REFUSED));

@@ -584,10 +584,14 @@ static gboolean
 finish_result (Writing *writing, GError **error)
 {
   InfResultManifest *manifest = writing->manifest;
-  g_autofree char **removed = (char **)g_hash_table_get_keys_as_array (writing->removed, NULL);
+  g_autoptr (GList) paths
+      = g_list_sort (g_hash_table_get_keys (writing->removed), (GCompareFunc)g_strcmp0);
+  g_autoptr (GStrvBuilder) removed = g_strv_builder_new ();
 
   add_inputs (writing);
-  inf_set_strv (&manifest->removed, g_strdupv (removed));
+  for (GList *link = paths; link; link = link->next)
+    g_strv_builder_add (removed, link->data);
+  inf_set_strv (&manifest->removed, g_strv_builder_end (removed));
   if (writing->log
       && !inf_results_add_log (writing->results, manifest->job_name, writing->log, error))
     return FALSE;
@@ -628,35 +632,14 @@ list_removed (const Writing *writing, const GPtrArray *parts)
     }
 }
 
-/* A host could claim that any file was removed, so the user's files are only reported. */
-static void
-report_removed_inputs (Writing *writing)
-{
-  const InfResultManifest *manifest = writing->manifest;
-  g_autoptr (GPtrArray) left = g_ptr_array_new ();
-
-  g_autoptr (GList) paths
-      = g_list_sort (g_hash_table_get_keys (writing->removed), (GCompareFunc)g_strcmp0);
-  for (GList *link = paths; link; link = link->next)
-    {
-      char *path = link->data;
-
-      if (inf_result_manifest_find_output (manifest, path))
-        continue;
-      g_autofree char *local = g_build_filename (writing->to, path, NULL);
-      if (g_file_test (local, G_FILE_TEST_IS_REGULAR))
-        g_ptr_array_add (left, path);
-    }
-  inf_result_notice_add_removed (writing->notice, writing->to, left);
-}
-
 static void
 copy_outputs (Writing *writing)
 {
   if (!writing->array)
     writing->report = inf_results_export_new (writing->results, writing->manifest, writing->to,
                                               writing->spec->replaces, &writing->export_error);
-  report_removed_inputs (writing);
+  if (writing->report)
+    inf_results_apply_deletions (writing->results, writing->manifest, writing->report);
 }
 
 static gboolean

@@ -133,6 +133,7 @@ static const InfField fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "task-reasons", INF_STRV (InfJob, task_reasons), .flags = INF_FIELD_OPTIONAL },
   { "conflict", INF_BOOLEAN (InfJob, had_conflict), .flags = INF_FIELD_OPTIONAL },
+  { "withholds-data", INF_BOOLEAN (InfJob, withholds_data), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

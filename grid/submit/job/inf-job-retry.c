@@ -91,6 +91,7 @@ reopen (InfJobTransition *transition)
   g_clear_pointer (&job->export_notice, g_free);
   g_clear_pointer (&job->export_errors, g_free);
   inf_set_strv (&job->undelivered, g_new0 (char *, 1));
+  job->withholds_data = FALSE;
   inf_set_strv (&job->withheld, g_new0 (char *, 1));
   inf_job_transition_begin_round (transition);
 }

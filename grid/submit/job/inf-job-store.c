@@ -158,7 +158,7 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
   g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
   g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, job);
   gboolean is_undelivered
-      = job->save_error || job->has_lost_outputs || job->undelivered[0] || job->withheld[0];
+      = job->save_error || job->has_lost_outputs || job->undelivered[0] || job->withholds_data;
 
   return inf_db_execute (
              store->db, error,

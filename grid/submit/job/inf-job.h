@@ -175,6 +175,7 @@ typedef struct _InfJob
   char *export_errors;       /* likewise, about @undelivered */
   char **undelivered;        /* the outputs that the copy failed to deliver */
   char **withheld;           /* those that it left out for safety */
+  gboolean withholds_data;   /* see #InfExportReport */
 
   gboolean is_held;  /* it waits for other jobs, and not for hosts yet */
   gboolean uses_mpi; /* its program is known to load MPI; set while leasing */

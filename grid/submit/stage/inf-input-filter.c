@@ -13,10 +13,7 @@
 #define MAX_LINK_HOPS 40 /* the limit on symbolic link chains in Linux */
 
 /* Hidden names without which programs would silently compute something else. */
-static const char *const needed_names[]
-    = { ".Rprofile", ".snakemake", ".snakemake_timestamp", ".nextflow", ".zarray",
-        ".zattrs",   ".zgroup",    ".zmetadata",           ".depend",   ".deps",
-        ".libs",     NULL };
+static const char *const needed_names[] = { ".Rprofile", ".depend", ".deps", ".libs", NULL };
 
 /* An ignore file cannot re-include these, because it may come from an untrusted project. */
 static gboolean
@@ -266,7 +263,8 @@ is_secret (const InfInputFilter *filter, const char *path, gboolean is_real,
 
       if (inf_input_names_lookup (filter->names, part) >= INF_NAMED_IN_TEXT)
         break;
-      if (*name == '.' && g_strv_contains (needed_names, name))
+      if (*name == '.'
+          && (g_strv_contains (needed_names, name) || inf_file_name_is_metadata (name)))
         has_secret_mode = FALSE;
       else if (*name == '.')
         is_hidden |= match_levels (filter, part, is_real,

@@ -413,7 +413,7 @@ test_merge_survives_a_crash (Fixture *f, gconstpointer data)
       g_autoptr (InfTree) folders = inf_tree_new ();
       g_autofree char *to = realpath ("to", NULL);
       inf_tree_add (folders, &(InfTreeEntry){ "from-oak-2", .kind = INF_ENTRY_DIRECTORY });
-      g_assert_true (inf_provenance_add_delivered (f->provenance, to, folders, NULL));
+      g_assert_true (inf_provenance_add_delivered (f->provenance, to, folders, NULL, NULL));
       inf_result_writer_free (f->writer);
       f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
       if (step % 2)
