@@ -266,7 +266,7 @@ examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
 static char *
 locate (InfArrayResult *self, const char *job_path)
 {
-  return inf_job_path_to_absolute (inf_job_spec_get_working_dir (self->spec), job_path);
+  return inf_job_path_to_absolute (inf_job_spec_get_project_dir (self->spec), job_path);
 }
 
 /* Returns whether tasks can replace @job_path without losing data that they may have read first. */

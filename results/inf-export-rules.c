@@ -66,6 +66,7 @@ is_interpreted (const InfResultManifest *manifest, const char *path)
 {
   char **argument = manifest->args;
 
+  path = inf_path_get_below (path, manifest->start_folder ?: ".") ?: path;
   while (*argument && **argument == '-')
     argument++;
   if (!*argument || !strstr (*argument, path)

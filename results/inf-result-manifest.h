@@ -89,6 +89,8 @@ typedef struct
  * @program: a name or path
  * @program_sha256: (nullable): in hexadecimal
  * @program_path: (nullable): the path in the job's folder, if the submitter uploaded the program
+ * @start_folder: (nullable): the job path of the working directory
+ * @git_head: (nullable): as in #InfJobSpec
  * @args: (array zero-terminated=1)
  * @output_patterns: (array zero-terminated=1): the requested outputs; empty for all
  * @checkpoint_patterns: (array zero-terminated=1)
@@ -130,6 +132,8 @@ typedef struct
   char *program;
   char *program_sha256;
   char *program_path;
+  char *start_folder;
+  char *git_head;
   char **args;
   char **output_patterns;
   char **checkpoint_patterns;

@@ -630,7 +630,9 @@ choose_destination (GVariant *spec, const char *file, const char *destination)
 
   if (destination)
     return g_strconcat (destination, g_str_has_suffix (destination, "/") ? name : "", NULL);
-  if (real_dir && g_variant_lookup (spec, "working-dir", "&s", &working_dir))
+  if (real_dir
+      && (g_variant_lookup (spec, "project-dir", "&s", &working_dir)
+          || g_variant_lookup (spec, "working-dir", "&s", &working_dir)))
     below = inf_path_get_below (real_dir, working_dir);
   return g_build_filename (below ?: "", name, NULL);
 }

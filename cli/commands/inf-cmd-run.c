@@ -240,16 +240,19 @@ check_inputs (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID, "%s", plan->reason);
   if (plan->large_result_bytes > 0)
     inf_terminal_message ("Warning: the result will need about %s of disk space.", result_size);
-  if (inf_job_options.is_dry_run || !spec->is_folder_implied || plan->is_large_by_outputs
+  if (inf_job_options.is_dry_run || !spec->is_folder_implied || spec->is_script
+      || plan->is_large_by_outputs
       || !inf_project_folder_is_large (plan->n_input_files, plan->input_bytes))
     return TRUE;
   g_autofree char *amount = inf_job_report_describe_inputs (plan);
-  g_autofree char *question = g_strdup_printf ("Send the current directory, with %s?", amount);
+  const char *folder = spec->project_dir ?: "the current directory";
+  g_autofree char *word = spec->project_dir ? g_shell_quote (folder) : g_strdup (".");
+  g_autofree char *question = g_strdup_printf ("Send %s, with %s?", folder, amount);
   return inf_terminal_confirm (question)
-         || inf_error_set (error, INF_ERROR_DENIED,
-                           "the current directory has %s; to send it and copy the outputs back, "
-                           "add '--input . --to .', or exclude files in .infinityignore",
-                           amount);
+         || inf_error_set (
+             error, INF_ERROR_DENIED,
+             "%s has %s; add --input %s to send it, or exclude files in .infinityignore", folder,
+             amount, word);
 }
 
 static gboolean
@@ -569,10 +572,10 @@ static const GOptionEntry submit_options[] = {
   "mpirun and Slurm. "                                                                             \
   "To run two programs in one job, write '-n 1 ./master : -n 7 ./worker'.\n"                       \
   "\n"                                                                                             \
-  "If PROGRAM or an argument is a file in or below this directory, the job runs in a copy of "     \
-  "the directory, and its outputs are copied back. From your home directory, /tmp or a folder "    \
-  "such as Downloads, only the named files are sent. With --input, only those inputs are sent, "   \
-  "and only --to copies outputs back. "                                                            \
+  "If the command names a file in this directory, or it has .git, a makefile or the like, the "    \
+  "job runs in a copy of it, and outputs are copied back. From your home directory, /tmp or a "    \
+  "folder such as Downloads, only the named files are sent. --input adds outside or skipped "      \
+  "paths. If it names other files here, only named files are sent, and only --to copies back. "    \
   "Inputs that the job changed are replaced; their old versions are saved in the result. Input "   \
   "folders are sent without hidden files, small files that only you can read, venvs, and paths "   \
   "listed in .infinityignore.\n"                                                                   \
@@ -597,8 +600,8 @@ static const char common_options[]
       "  --memory SIZE      Reserve memory on each host, such as 512M or 2G\n"
       "  --time-limit TIME  Stop after TIME, such as 90s or 2h (default: 1 hour)\n"
       "  --host NAME,…      Run on these hosts (default: any)\n"
-      "\nFiles (by default, this directory, if the command names a file in it):\n"
-      "  --input FILE       Send only this file or folder; may be repeated\n"
+      "\nFiles (by default, this directory, if it is a project):\n"
+      "  --input FILE       Add a path, or send only part of this directory\n"
       "  --to DIR           Copy the output files to DIR\n"
       "  --with PACKAGE     Also send an installed package or a folder of software\n"
       "\nMany tasks, where {} in the arguments stands for:\n"

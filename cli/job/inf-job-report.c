@@ -561,6 +561,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("Tasks:", job->is_array ? inf_array_report_progress (job) : NULL);
   print_field ("Command:", g_strdup (*job->command ? job->command : job->program));
   print_field ("Folder:", abbreviate_home (job->folder));
+  print_field ("Git HEAD:", g_strdup (job->git_head));
   print_field ("CPU:", format_cpu (job));
   print_field ("Memory:", format_memory (job));
   print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
@@ -634,6 +635,8 @@ print_far_hosts (const InfPlanView *plan)
 static void
 print_plan_warnings (const InfPlanView *plan)
 {
+  if (plan->sends_no_files)
+    inf_terminal_message ("No input files are sent.");
   if (plan->prepaid_us > 0 && plan->n_tasks == 0)
     print_prepayment (plan);
   if (plan->far_hosts && plan->far_hosts[0])
@@ -762,6 +765,5 @@ inf_job_report_skipped (const InfJobView *job)
       MAX_SKIPPED);
 
   if (names)
-    inf_terminal_message (
-        "Skipped %s (to send a skipped path, name it and its folder with --input).", names);
+    inf_terminal_message ("Skipped %s (to send a skipped path, add it with --input).", names);
 }

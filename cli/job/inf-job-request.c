@@ -230,14 +230,8 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
       || !inf_job_request_override (options, spec, task != NULL, error)
       || (task && !inf_job_inputs_add_task_files (spec, task, error)))
     return NULL;
-  if (!task && spec->inputs->len == 0 && inf_project_folder_is_used (spec))
-    spec->is_folder_implied = inf_project_folder_add (spec);
-  else if (!task && spec->inputs->len == 0 && spec->after[0])
-    {
-      /* The arguments may name future outputs. Copy back as if they existed, but send nothing. */
-      inf_project_folder_add (spec);
-      g_ptr_array_set_size (spec->inputs, 0);
-    }
+  if (!task && !spec->is_script)
+    inf_project_folder_apply (spec, FALSE);
   /* A relative path is a local file, even if its absolute form looks like the image's. */
   if (spec->image && !g_str_equal (spec->program, arguments[0]))
     {

@@ -6,6 +6,7 @@
 #include "cli/job/inf-job-preview.h"
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-unsent-arguments.h"
 
 #include <stdlib.h>
@@ -65,6 +66,11 @@ inf_path_warnings_print (const InfJobSpec *spec, GError **error)
   if (!has_working_dir && !inf_list_options.is_quiet)
     inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "
                           "directory is a system directory or has an unprintable name.");
+  g_autofree char *project = inf_text_make_safe (inf_job_spec_get_project_dir (spec));
+  if (spec->project_dir && spec->is_folder_implied)
+    inf_terminal_message ("The project folder is %s, because the script changes to it.", project);
+  if (inf_project_folder_sends_history (spec))
+    inf_terminal_message ("Warning: .git sends the project's whole history to the hosts.");
   /* A directive can request this, so the command line may not show it. */
   g_autofree char *domains = spec->internet ? inf_text_make_safe (spec->internet) : NULL;
   if (spec->is_script && domains && !inf_list_options.is_quiet)

@@ -439,7 +439,9 @@ derive (gpointer item)
       = job->fraction < 0 ? g_strdup (state) : inf_ui_format_percent (job->fraction * 100);
   self->warning = job->is_active ? format_warning (&job->view) : g_strdup ("");
   self->command = g_strdup (job->view.command);
-  self->folder = g_strdup (job->view.folder);
+  self->folder = job->view.git_head && *job->view.git_head
+                     ? g_strdup_printf ("%s (Git HEAD %.12s)", job->view.folder, job->view.git_head)
+                     : g_strdup (job->view.folder);
   self->cpu = format_cpu (&job->view);
   self->memory = format_memory (&job->view);
   self->computing = format_computing (&job->view);

@@ -139,7 +139,7 @@ on_preview_changed (InfClientSubmit *self)
       /* A program from another folder, such as an interpreter, is not one of the project's files.
        */
       if (g_str_equal (input->path, spec->program)
-          && !inf_path_is_within (input->path, inf_job_spec_get_working_dir (spec)))
+          && !inf_path_is_within (input->path, inf_job_spec_get_project_dir (spec)))
         continue;
       n_files += input->n_files;
       size_bytes += input->size_bytes;
@@ -160,11 +160,17 @@ on_preview_changed (InfClientSubmit *self)
   if (skipped)
     /* Translators: “Sends 3 files (1 KiB)”, and a list of files */
     inf_set_string (&files, g_strdup_printf (_ ("%s, but not %s"), files, skipped));
+  if (spec && spec->project_dir)
+    inf_set_string (&files, g_strdup_printf ("%s: %s", spec->project_dir, files));
+  gboolean sends_history = spec && inf_project_folder_sends_history (spec);
+  if (sends_history)
+    inf_set_string (&warning, g_strjoin ("\n", _ ("“.git” sends the project’s whole history."),
+                                         unsent ? warning : NULL, NULL));
   g_object_set (self->files_label, "label", is_pending ? _ ("Checking files…") : files, "visible",
                 is_pending || n_files > 0, NULL);
-  g_object_set (self->unsent_label, "label", warning, "visible", unsent != NULL, NULL);
+  g_object_set (self->unsent_label, "label", warning, "visible", unsent || sends_history, NULL);
   /* The user must see the warning before the job runs. */
-  self->runs_when_planned &= !unsent;
+  self->runs_when_planned &= !unsent && !sends_history;
   if (preview && !self->draft->form->is_loaded)
     inf_job_draft_set (self->draft, "suggested-run", preview->uses_mpi ? "mpi" : "once");
   on_plan_changed (self);

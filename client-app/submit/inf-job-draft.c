@@ -400,7 +400,7 @@ build_spec (InfJobDraft *self)
   g_strv_builder_addv (args, (const char **)spec->args);
   inf_set_strv (&spec->args, g_strv_builder_end (args));
   if (*folder)
-    inf_project_folder_add (spec);
+    inf_project_folder_apply (spec, TRUE);
   if (!self->problem && !inf_record_validate (&inf_job_spec_type, spec, &error))
     add_error (self, NULL, g_strdup (error->message));
   return is_checked && !self->problem ? g_steal_pointer (&spec) : NULL;

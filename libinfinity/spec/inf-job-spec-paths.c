@@ -57,6 +57,23 @@ inf_job_spec_get_working_dir (const InfJobSpec *spec)
   return spec->working_dir ? spec->working_dir : INF_JOB_FOLDER_DEFAULT_DIR;
 }
 
+/* Returns: (transfer none): the directory that job paths are relative to */
+const char *
+inf_job_spec_get_project_dir (const InfJobSpec *spec)
+{
+  const char *dir = inf_job_spec_get_working_dir (spec);
+
+  return spec->project_dir && inf_path_is_within (dir, spec->project_dir) ? spec->project_dir : dir;
+}
+
+/* Returns: (transfer none): the job path of the working directory, which is usually "" */
+const char *
+inf_job_spec_get_start_folder (const InfJobSpec *spec)
+{
+  return inf_path_get_below (inf_job_spec_get_working_dir (spec),
+                             inf_job_spec_get_project_dir (spec));
+}
+
 /**
  * inf_job_spec_set_dirs:
  * @working_dir: the local directory that the job starts in, or "" if there is none
@@ -175,7 +192,8 @@ inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text)
   if (!inf_path_get_below (path, working_dir)
       && !(real = resolve_alias (path, g_environ_getenv (spec->env, "PWD"))))
     real = resolve_alias (path, spec->home_dir);
-  g_autofree char *job_path = inf_job_path_from_absolute (working_dir, real ? real : path);
+  g_autofree char *job_path
+      = inf_job_path_from_absolute (inf_job_spec_get_project_dir (spec), real ? real : path);
   return g_strdup (*job_path ? job_path : ".");
 }
 
@@ -255,10 +273,12 @@ inf_job_spec_carries_over (const InfJobSpec *spec, const char *path)
 
 /* Returns: (transfer full): a glob for Slurm's file name @pattern, such as "%x-%4j.out" */
 static char *
-to_glob (const char *pattern)
+to_glob (const InfJobSpec *spec, const char *pattern)
 {
-  GString *glob = g_string_new (NULL);
+  GString *glob = g_string_new (inf_job_spec_get_start_folder (spec));
 
+  if (glob->len > 0)
+    g_string_append_c (glob, '/');
   for (const char *at = pattern; *at; at++)
     {
       gboolean is_symbol = *at == '%' && at[1 + strspn (at + 1, G_CSET_DIGITS)];
@@ -271,9 +291,9 @@ to_glob (const char *pattern)
 }
 
 static gboolean
-matches_script_file (const char *pattern, const char *path)
+matches_script_file (const InfJobSpec *spec, const char *pattern, const char *path)
 {
-  g_autofree char *glob = to_glob (pattern);
+  g_autofree char *glob = to_glob (spec, pattern);
 
   return g_pattern_match_simple (glob, path);
 }
@@ -285,9 +305,9 @@ inf_job_spec_list_log_patterns (const InfJobSpec *spec)
   char **patterns = g_new0 (char *, 3), **next = patterns;
 
   if (spec->output_file)
-    *next++ = to_glob (spec->output_file);
+    *next++ = to_glob (spec, spec->output_file);
   if (spec->error_file)
-    *next = to_glob (spec->error_file);
+    *next = to_glob (spec, spec->error_file);
   return patterns;
 }
 
@@ -308,6 +328,6 @@ inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
 gboolean
 inf_job_spec_is_script_log (const InfJobSpec *spec, const char *path)
 {
-  return (spec->is_script && matches_script_file (spec->output_file ?: "slurm-%j.out", path))
-         || (spec->error_file && matches_script_file (spec->error_file, path));
+  return (spec->is_script && matches_script_file (spec, spec->output_file ?: "slurm-%j.out", path))
+         || (spec->error_file && matches_script_file (spec, spec->error_file, path));
 }

@@ -114,6 +114,7 @@ validate_inputs (const InfJobSpec *spec, GError **error)
     if (!validate_input (spec->inputs->pdata[i], names, error))
       return FALSE;
   return validate_dir ("working directory", spec->working_dir, error)
+         && validate_dir ("project directory", spec->project_dir, error)
          && validate_dir ("home directory", spec->home_dir, error);
 }
 

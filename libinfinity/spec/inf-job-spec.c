@@ -85,7 +85,7 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
-#define N_STORED_ONLY 8
+#define N_STORED_ONLY 9
 #define N_INTERNAL (N_STORED_ONLY + 6)
 
 static const InfField fields[] = {
@@ -97,6 +97,7 @@ static const InfField fields[] = {
   { "skipped", INF_STRV (InfJobSpec, skipped), .flags = INF_FIELD_OPTIONAL },
   { "skipped-count", INF_UINT32 (InfJobSpec, n_skipped), .flags = INF_FIELD_OPTIONAL },
   { "skipped-visible", INF_UINT32 (InfJobSpec, n_skipped_visible), .flags = INF_FIELD_OPTIONAL },
+  { "git-head", INF_STRING (InfJobSpec, git_head), .flags = UNSET },
 
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
   { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },
@@ -147,13 +148,13 @@ static const InfField fields[] = {
   { "inputs", INF_LIST (InfJobSpec, inputs, inf_job_input_type), .max = INF_JOB_SPEC_MAX_INPUTS,
     .option = "input", .short_option = 'i', .placeholder = "FILE[=NAME]",
     .help = "Send a file or folder, to the same path or to NAME",
-    .default_help = "the current directory, if the command names a file in it" },
+    .default_help = "the project folder" },
   { "outputs", INF_STRV (InfJobSpec, outputs), .max = INF_JOB_SPEC_MAX_OUTPUTS, .key = "Outputs",
     .option = "output", .short_option = 'o', .placeholder = "PATTERN",
     .help = "Retrieve only matching output files, such as '*.txt'", .default_help = "all" },
   { "to", INF_STRING (InfJobSpec, to), .flags = UNSET | INF_FIELD_PATH, .key = "SaveTo",
     .option = "to", .placeholder = "DIR", .help = "Copy output files to DIR",
-    .default_help = "the current directory, if it is sent by default" },
+    .default_help = "the project folder, if it is sent" },
   { "replace", INF_BOOLEAN (InfJobSpec, replaces), .flags = INF_FIELD_OPTIONAL, .option = "force",
     .help = "Let output files overwrite files that differ, except programs and scripts" },
   { "name", INF_STRING (InfJobSpec, name), .flags = UNSET, .key = "Name", .option = "name",
@@ -264,6 +265,9 @@ static const InfField fields[] = {
     .default_help = "that of a new plan" },
   { "no-wait", INF_BOOLEAN (InfJobSpec, no_wait), .flags = INF_FIELD_OPTIONAL, .key = "NoWait",
     .option = "no-wait", .help = "Fail if the job cannot start now, instead of waiting" },
+  { "project-dir", INF_STRING (InfJobSpec, project_dir), .flags = UNSET | INF_FIELD_PATH,
+    .key = "ProjectDirectory",
+    .help = "A parent of the working directory that outputs are relative to" },
 };
 
 /* infinityd sets these in a spec that it has received. */
@@ -273,6 +277,7 @@ clear_stored_only (gpointer record)
   g_clear_pointer (&((InfJobSpec *)record)->software, g_variant_unref);
   g_clear_pointer (&((InfJobSpec *)record)->script_notice, g_free);
   g_clear_pointer (&((InfJobSpec *)record)->skipped, g_strfreev);
+  g_clear_pointer (&((InfJobSpec *)record)->git_head, g_free);
 }
 
 const InfRecordType inf_job_spec_stored_type

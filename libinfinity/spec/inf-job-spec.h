@@ -100,6 +100,7 @@ typedef struct
   guint64 checkpoint_interval_us;
   char **env; /* overrides @software_env */
   char *working_dir;
+  char *project_dir; /* a parent of @working_dir */
   char *home_dir;
   char **software_env;
   char **exported; /* narrows what inf_activation_pass_variables() passes; empty for ALL */
@@ -126,7 +127,7 @@ typedef struct
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
   gboolean has_time_limit;    /* not a field, so a copy loses it */
-  gboolean is_folder_implied; /* likewise; the working directory is sent without --input */
+  gboolean is_folder_implied; /* likewise; the project is sent without --input */
 
   char *script_notice;  /* from inf_batch_script_apply(), if infinityd called it */
   char *activate;       /* consumed by inf_activation_put() */
@@ -139,6 +140,7 @@ typedef struct
   char **skipped;     /* the first of InfInputScan.skipped; set by infinityd, like the next two */
   guint n_skipped;
   guint n_skipped_visible;
+  char *git_head; /* the commit that was checked out at submission; set by infinityd */
 } InfJobSpec;
 
 /* Returns: (transfer full) (nullable): the replacement for the program at @index */
@@ -172,6 +174,8 @@ gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);
 /* inf-job-spec-paths.c */
 char *inf_job_spec_base_name (const InfJobSpec *spec);
 const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
+const char *inf_job_spec_get_project_dir (const InfJobSpec *spec);
+const char *inf_job_spec_get_start_folder (const InfJobSpec *spec);
 void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
 gboolean inf_job_spec_has_input (const InfJobSpec *spec, const char *path);
 char *inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name);

@@ -1,15 +1,19 @@
 #include "libinfinity/spec/inf-project-folder.h"
 
+#include "libinfinity/spec/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-script-cd.h"
+#include "libinfinity/spec/inf-script-text.h"
 #include "libinfinity/spec/inf-unsent-arguments.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-/* A job runs in a copy of its working directory, the project folder, and its outputs are copied
- * back there. These functions may block, but never read a directory. */
+/* A job runs in a copy of its project folder, which is the working directory or a parent, and its
+ * outputs are copied back there. These functions may block, but never read a directory. */
 
 #define LARGE_FILES 10000
 #define LARGE_BYTES (100 * 1024 * 1024)
@@ -56,73 +60,214 @@ inf_project_folder_is_general (const char *folder)
   return inf_path_is_within (home, real) || *(inf_path_get_below (real, home) ?: "") == '.';
 }
 
-/* Returns: whether a program, an argument or the array's files of @spec, which has no inputs yet,
- *   are in its working directory */
-gboolean
-inf_project_folder_is_used (const InfJobSpec *spec)
+static gboolean
+has_entry (const char *dir, const char *name)
 {
-  if (!spec->working_dir)
-    return FALSE;
+  g_autofree char *path = g_build_filename (dir, name, NULL);
+
+  return g_file_test (path, G_FILE_TEST_EXISTS);
+}
+
+/* Returns: whether the working directory looks like a project, or has a program, the array's files,
+ *   or any @names from the arguments */
+static gboolean
+is_used (const InfJobSpec *spec, char **names)
+{
+  static const char *const markers[]
+      = { ".git",     INF_IGNORE_FILE_NAME, "pyproject.toml", "pixi.toml",
+          "Makefile", "makefile",           "GNUmakefile" };
   const char *list = spec->each ?: spec->each_line;
   g_autofree char *path
       = list && *list != '~' ? g_canonicalize_filename (list, spec->working_dir) : NULL;
-  if (path && inf_path_is_within (path, spec->working_dir))
-    return TRUE;
+
+  for (guint i = 0; i < G_N_ELEMENTS (markers); i++)
+    if (has_entry (spec->working_dir, markers[i])
+        && !inf_project_folder_is_general (spec->working_dir))
+      return TRUE;
   for (guint i = 0; i <= spec->commands->len; i++)
     if (inf_path_is_within (inf_job_spec_get_program (spec, i), spec->working_dir))
       return TRUE;
-  g_auto (GStrv) names = inf_unsent_arguments_list_inside (spec);
-  return names[0] != NULL;
+  return names[0] || (path && inf_path_is_within (path, spec->working_dir));
+}
+
+static gboolean
+is_ignored (const char *path)
+{
+  g_autofree char *dir = g_strdup (path);
+  InfIgnoreMatch match = INF_IGNORE_NO_MATCH;
+
+  for (char *slash; match == INF_IGNORE_NO_MATCH && (slash = strrchr (dir, '/'));)
+    {
+      *slash = '\0';
+      g_autofree char *name = g_strconcat (dir, "/" INF_IGNORE_FILE_NAME, NULL);
+      g_autofree char *text = inf_script_text_read (name);
+      g_autoptr (InfIgnoreFile) file = inf_ignore_file_parse (text ?: "");
+
+      match = inf_ignore_file_match (file, path + strlen (dir) + 1,
+                                     g_file_test (path, G_FILE_TEST_IS_DIR));
+    }
+  return match == INF_IGNORE_EXCLUDED;
+}
+
+/* Returns: whether infinityd skips @path or one of its parents below @folder, whatever its mode */
+static gboolean
+is_skipped (const char *folder, const char *path)
+{
+  g_autofree char *parent = g_path_get_dirname (path), *name = g_path_get_basename (path);
+
+  return !inf_path_is_within (folder, path)
+         && (*name == '.' || inf_file_name_is_private (name) || g_str_equal (name, "__pycache__")
+             || has_entry (path, "pyvenv.cfg") || is_ignored (path) || is_skipped (folder, parent));
+}
+
+static gboolean
+is_owner_only (const char *path, goffset max_bytes)
+{
+  struct stat info;
+
+  return stat (path, &info) == 0 && S_ISREG (info.st_mode) && info.st_size < max_bytes
+         && !(info.st_mode & (S_IRGRP | S_IROTH));
+}
+
+/* Returns: whether an input replaces the working directory, or would be sent with it anyway */
+static gboolean
+selects_files (const InfJobSpec *spec, char **names)
+{
+  const char *folder = spec->working_dir;
+  g_autofree char *script = g_build_filename (folder, names[0], NULL);
+  /* With umask 077, all files look private. */
+  gboolean ignores_modes
+      = is_owner_only (spec->program, G_MAXOFFSET) || is_owner_only (script, G_MAXOFFSET);
+
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      g_autofree char *real = inf_path_resolve (input->path);
+
+      if (g_str_equal (input->name, INF_JOB_INPUT_TOP)
+          || (inf_path_is_within (input->path, folder) && !inf_project_folder_is_general (folder)
+              && !is_skipped (folder, input->path) && !is_skipped (folder, real)
+              && (ignores_modes || !is_owner_only (real, INF_PROJECT_MAX_SECRET_BYTES))))
+        return TRUE;
+    }
+  return FALSE;
 }
 
 /* An argument such as "Documents" or ".ssh/id_rsa" is no consent to send that path. */
 static void
-add_named_files (InfJobSpec *spec)
+add_named_files (InfJobSpec *spec, gboolean is_selection)
 {
-  g_auto (GStrv) names = inf_unsent_arguments_list_inside (spec);
+  InfJobSpec command = *spec;
 
+  /* A job may have written an array's list, or a link. */
+  if (is_selection)
+    command.each = command.each_line = NULL;
+  g_auto (GStrv) names = inf_unsent_arguments_list_inside (&command);
   for (char **name = names; *name; name++)
     {
       g_autofree char *path = g_build_filename (spec->working_dir, *name, NULL);
 
-      if (**name != '.' && !strstr (*name, "/.") && g_file_test (path, G_FILE_TEST_IS_REGULAR)
-          && !is_private (path))
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR) && !is_skipped (spec->working_dir, path)
+          && !is_private (path) && !(is_selection && g_file_test (path, G_FILE_TEST_IS_SYMLINK)))
         inf_job_spec_add_input (spec, *name, path);
     }
 }
 
-/**
- * inf_project_folder_add:
- * @spec: with its arguments, and the project folder as its working directory
- *
- * Sends the folder, or only the files that the arguments or the job script name if it is a general
- * folder.
- *
- * Unless @spec has a destination, the outputs are copied to the folder, if that is writable.
- * A private folder is neither sent nor written to.
- *
- * Returns: whether the whole folder is sent
+/* Returns: (nullable): the outermost input that contains the working directory and can be a project
  */
-gboolean
-inf_project_folder_add (InfJobSpec *spec)
+static const char *
+find_enclosing_input (const InfJobSpec *spec)
 {
-  const char *folder = spec->working_dir;
-  InfJobInput top = { (char *)INF_JOB_INPUT_TOP, spec->working_dir };
+  const char *found = NULL;
 
-  if (!folder || !inf_project_folder_is_usable (folder))
-    return FALSE;
-  if (!spec->to && access (folder, W_OK) == 0)
-    spec->to = g_strdup (folder);
-  if (inf_job_spec_has_input (spec, folder))
-    return TRUE;
-  if (inf_project_folder_is_general (folder))
+  for (guint i = 0; i < spec->inputs->len; i++)
     {
-      add_named_files (spec);
-      return FALSE;
+      const InfJobInput *input = spec->inputs->pdata[i];
+      g_autofree char *place = g_canonicalize_filename (input->name ?: ".", spec->working_dir);
+
+      if (g_strcmp0 (place, input->path) == 0
+          && inf_path_is_within (found ?: spec->working_dir, place)
+          && inf_project_folder_is_usable (place) && !inf_project_folder_is_general (place))
+        found = input->path;
     }
-  /* It comes first, because a later input replaces the files of an earlier one. */
-  g_ptr_array_insert (spec->inputs, 0, inf_record_copy (&inf_job_input_type, &top));
-  return TRUE;
+  return found;
+}
+
+/* The folder comes first, because a later input replaces the files of an earlier one. */
+static void
+add_folder (InfJobSpec *spec, const char *folder)
+{
+  g_autofree char *name = inf_job_folder_name_input (spec->working_dir, folder);
+
+  if (!inf_job_spec_has_input (spec, folder))
+    g_ptr_array_insert (
+        spec->inputs, 0,
+        inf_record_copy (&inf_job_input_type, &(InfJobInput){ name, (char *)folder }));
+}
+
+/* Keeps @patterns relative to @dir, although job paths are relative to the project. */
+static void
+anchor_patterns (char **patterns, const char *dir)
+{
+  for (; *patterns; patterns++)
+    if (**patterns != '*')
+      inf_set_string (patterns, g_canonicalize_filename (*patterns, dir));
+}
+
+/**
+ * inf_project_folder_apply:
+ * @spec: with its arguments, working directory and the inputs that the user named
+ * @is_wanted: whether the job needs its folder whatever it names, as a job script does
+ *
+ * Decides on the job's project, adds it to the inputs, and makes it the default destination. See
+ * "The project folder" in docs/concepts/jobs.md. A private folder is neither sent nor written to.
+ */
+void
+inf_project_folder_apply (InfJobSpec *spec, gboolean is_wanted)
+{
+  const char *dir = spec->working_dir;
+
+  if (!dir || !inf_project_folder_is_usable (dir))
+    return;
+  g_autoptr (GPtrArray) no_inputs = g_ptr_array_new ();
+  InfJobSpec command = *spec;
+  command.inputs = no_inputs;
+  g_auto (GStrv) names = is_wanted ? NULL : inf_unsent_arguments_list_inside (&command);
+  g_autofree char *script = inf_script_cd_find_script (spec);
+  g_autofree char *parent = inf_script_cd_find_parent (script, dir);
+  const char *named = find_enclosing_input (spec), *project = named ?: parent ?: dir;
+  gboolean is_sent = is_wanted || named || parent || is_used (spec, names);
+
+  if (!is_wanted && !named && selects_files (spec, names))
+    {
+      add_named_files (spec, TRUE);
+      return;
+    }
+  /* The arguments of a dependent job may name future outputs, so its own are copied back too. */
+  if ((is_sent || spec->after[0]) && (!spec->to || g_str_equal (spec->to, dir))
+      && access (project, W_OK) == 0)
+    inf_set_string (&spec->to, g_strdup (project));
+  spec->is_folder_implied = is_sent && !named && !inf_project_folder_is_general (dir);
+  if (spec->is_folder_implied)
+    add_folder (spec, project);
+  else if (is_sent && !named)
+    add_named_files (spec, FALSE);
+  inf_set_string (&spec->project_dir, g_str_equal (project, dir) ? NULL : g_strdup (project));
+  if (!spec->project_dir)
+    return;
+  if (is_skipped (project, dir))
+    add_folder (spec, dir);
+  anchor_patterns (spec->outputs, parent ?: dir);
+  anchor_patterns (spec->checkpoint_files, parent ?: dir);
+}
+
+gboolean
+inf_project_folder_sends_history (const InfJobSpec *spec)
+{
+  for (guint i = 0; i < spec->inputs->len; i++)
+    if (g_str_has_suffix (((InfJobInput *)spec->inputs->pdata[i])->path, "/.git"))
+      return TRUE;
+  return FALSE;
 }
 
 /* Returns: whether the user must confirm before a program's folder of this size is sent */

@@ -165,6 +165,8 @@ static const InfField job_fields[] = {
     .help = "The most memory that one lease has used; 0 if unknown" },
   { "memory-limit-bytes", INF_UINT64 (InfJobView, memory_limit_bytes), .unit = INF_UNIT_BYTES,
     .help = "The memory limit of that lease; 0 if unknown" },
+  { "git-head", INF_STRING (InfJobView, git_head), .flags = INF_FIELD_OPTIONAL,
+    .help = "Git's HEAD at submission; the files may have had uncommitted changes" },
 };
 const InfRecordType inf_job_view_type
     = { "job", INF_FIELDS (InfJobView, job_fields), INF_RECORD_DICTIONARY };

@@ -112,6 +112,7 @@ typedef struct
   guint n_cores;
   guint64 peak_memory_bytes;
   guint64 memory_limit_bytes;
+  const char *git_head;
 } InfJobView;
 
 /* A file of a running job. */

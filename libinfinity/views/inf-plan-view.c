@@ -54,6 +54,8 @@ static const InfField plan_fields[] = {
     .help = "The estimated output of a built-in task if it exceeds 2 GiB, or 0" },
   { "large-by-outputs", INF_BOOLEAN (InfPlanView, is_large_by_outputs), .flags = INF_FIELD_OPTIONAL,
     .help = "Whether only earlier outputs take the inputs over 100 MiB or 10,000 files" },
+  { "sends-no-files", INF_BOOLEAN (InfPlanView, sends_no_files), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether the user's program starts in an empty folder" },
 };
 const InfRecordType inf_plan_view_type
     = { "plan", INF_FIELDS (InfPlanView, plan_fields), INF_RECORD_DICTIONARY };

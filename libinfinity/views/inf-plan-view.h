@@ -36,6 +36,7 @@ typedef struct
   guint n_input_files;
   guint64 input_bytes;
   gboolean is_large_by_outputs;
+  gboolean sends_no_files;
   guint64 large_result_bytes;
 } InfPlanView;
 

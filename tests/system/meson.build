@@ -243,6 +243,8 @@ test('grid-single-process', find_program('test-single-process.py'), args: meson.
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-mounted-inputs', find_program('test-mounted-inputs.py'), args: meson.project_build_root(),
   suite: ['lab', 'root', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-projects', find_program('test-projects.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-secrets', find_program('test-secrets.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-input-cost', find_program('test-input-cost.py'), args: meson.project_build_root(),

@@ -194,7 +194,7 @@ test_paths_are_the_submitters (void)
 static void
 test_unsent_arguments_are_reported (void)
 {
-  grid_assert_prints (grid, "touch a b; infinity run -q -i a /bin/true a --mesh=b /bin/sh",
+  grid_assert_prints (grid, "touch a; mkdir b; infinity run -q -i a /bin/true a --mesh=b /bin/sh",
                       "Warning: 'b' is not sent to the hosts. *");
 }
 

@@ -56,7 +56,7 @@ def changes_are_found(grid):
     grid.type("seq 3 | gzip >n.gz")
     grid.script("change", "set -e; stat -f -c %T .; gunzip n.gz; echo more >>a; : 1<>data/ref\n"
                           "rm -r old data/deep/x; mkdir old; touch old/z")
-    expect(grid.type(f"{RUN} --input . --name first ./change"), "overlayfs\n")
+    expect(grid.type(f"{RUN} --input . --to ~/changed --name first ./change"), "overlayfs\n")
     expect(sorted(each["name"] for each in grid.query("results first-1")["outputs"]), ["a", "n", "old/z"])
     expect_same_folder(grid)
 
@@ -125,7 +125,7 @@ def folders_can_be_renamed(grid):
     make_project(grid)
     grid.script("rename", "perl -le 'print rename(\"data/\", $_) ? \"moved\" : $! for qw(old a /dev/shm/d empty)'; "
                           "./describe")
-    expect(grid.type(f"{RUN} --input . ./rename"), grid.type("./rename"))
+    expect(grid.type(f"{RUN} --input . --to ~/renamed ./rename"), grid.type("./rename"))
 
 
 def a_failed_rename_gets_a_copy(grid):

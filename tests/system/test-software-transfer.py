@@ -97,7 +97,7 @@ def inputs_are_sent_once(lab):
 
     def count_job_bytes(submitter):
         before, expected = count_received(lab, "ash"), checksum(directory)
-        assert expected in type_on(lab, submitter, f"cd {directory}; infinity run --host ash --input . "
+        assert expected in type_on(lab, submitter, f"cd {directory}; infinity run --host ash --input . --to $(mktemp -d) "
                                                    "/bin/sh -c 'cat * | sha256sum; echo changed 1<>000'")
         assert checksum(directory) == expected
         return count_received(lab, "ash") - before

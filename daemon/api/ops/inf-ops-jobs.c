@@ -122,7 +122,7 @@ count_inputs (const InfJobSpec *spec, InfProvenance *provenance, InfInputCheck *
   g_autoptr (GError) local = NULL;
 
   if (inf_input_scan_count (spec, provenance, inputs, &local) || spec->is_script
-      || !spec->working_dir || !inf_job_spec_has_input (spec, spec->working_dir))
+      || !spec->working_dir || !inf_job_spec_has_input (spec, inf_job_spec_get_project_dir (spec)))
     return TRUE;
   g_propagate_error (error, g_steal_pointer (&local));
   return FALSE;

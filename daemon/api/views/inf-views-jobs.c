@@ -324,6 +324,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .n_skipped_visible = spec->n_skipped_visible,
     .command = command,
     .folder = spec->working_dir,
+    .git_head = spec->git_head,
     .uses_mpi = job->uses_mpi || !inf_job_spec_is_one_process (spec),
     .n_cores = inf_job_is_array (job) ? 0 : count_slots (usage),
     .cpu_us = job->resources.cpu_us,
@@ -373,6 +374,8 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .n_input_files = inputs->n_files,
     .input_bytes = inputs->size_bytes,
     .is_large_by_outputs = inputs->is_large_by_outputs,
+    .sends_no_files = spec->kind != INF_PROGRAM_BUILTIN && spec->inputs->len == 0
+                      && inputs->n_files == 0 && !spec->each && !spec->after[0],
     .large_result_bytes = inputs->large_result_bytes,
   };
   g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);

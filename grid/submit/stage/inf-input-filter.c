@@ -1,7 +1,7 @@
 #include "grid/submit/stage/inf-input-filter.h"
 
 #include "common/inf-error.h"
-#include "grid/submit/stage/inf-ignore-file.h"
+#include "libinfinity/spec/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 
@@ -23,6 +23,15 @@ static gboolean
 is_skipped_name (const char *name)
 {
   return inf_file_name_is_private (name) || g_str_equal (name, "__pycache__");
+}
+
+/* The URL of a remote may contain a password. */
+static gboolean
+is_git_config (const char *path)
+{
+  return strstr (path, "/.git/")
+         && g_regex_match_simple ("/\\.git/((modules|worktrees)/.*/)?config[^/]*$", path,
+                                  G_REGEX_RAW, 0);
 }
 
 typedef struct
@@ -317,7 +326,7 @@ inf_input_filter_check (const InfInputFilter *filter, const char *path, const st
 
   if (match == INF_IGNORE_NO_MATCH && !g_str_equal (path, real_path))
     match = match_levels (filter, real_path, TRUE, is_directory);
-  if (is_skipped_name (name) || match == INF_IGNORE_EXCLUDED)
+  if (is_skipped_name (name) || is_git_config (real_path) || match == INF_IGNORE_EXCLUDED)
     return INF_INPUT_SKIPPED;
   if ((is_directory ? inf_dir_is_node_state (path) || is_venv (filter, path)
                     : current->is_node_state)

@@ -5,11 +5,11 @@
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-script-cd.h"
 #include "libinfinity/spec/inf-script-text.h"
 
 #include <string.h>
 
-#define MAX_SECRET_BYTES (64 * 1024)
 #define SCRIPT_NAME "\\.(py|sh|bash|[Rr]|jl|pl|m|rb|js|lua|tcl)$"
 #define INTERPRETER "(^|/)((ba|da|k|z)?sh|python|perl|Rscript)[\\d.]*$"
 
@@ -55,8 +55,8 @@ inf_input_names_is_from_job (const InfInputNames *self, const char *path)
 gboolean
 inf_input_names_has_secret_mode (const InfInputNames *self, const struct stat *info)
 {
-  return !self->ignores_modes && S_ISREG (info->st_mode) && info->st_size < MAX_SECRET_BYTES
-         && !(info->st_mode & (S_IRGRP | S_IROTH));
+  return !self->ignores_modes && S_ISREG (info->st_mode)
+         && info->st_size < INF_PROJECT_MAX_SECRET_BYTES && !(info->st_mode & (S_IRGRP | S_IROTH));
 }
 
 /* Returns: whether @name exists among the inputs */
@@ -81,13 +81,23 @@ static void
 add_words (InfInputNames *self, char **words)
 {
   for (char **word = words; *word; word++)
-    if (add_name (self, *word, INF_NAMED_IN_TEXT)
-        && g_regex_match_simple (SCRIPT_NAME, *word, G_REGEX_RAW, 0))
-      {
-        g_autofree char *path = inf_job_spec_find_local_path (self->spec, *word);
+    {
+      if (self->spec->project_dir && **word != '/')
+        {
+          g_autofree char *near = inf_job_spec_find_local_path (self->spec, *word);
 
-        add_script (self, path);
-      }
+          /* The script may have changed to the project directory. */
+          if (near && !g_file_test (near, G_FILE_TEST_EXISTS))
+            inf_set_string (word, g_canonicalize_filename (*word, self->spec->project_dir));
+        }
+      if (add_name (self, *word, INF_NAMED_IN_TEXT)
+          && g_regex_match_simple (SCRIPT_NAME, *word, G_REGEX_RAW, 0))
+        {
+          g_autofree char *path = inf_job_spec_find_local_path (self->spec, *word);
+
+          add_script (self, path);
+        }
+    }
   g_strfreev (words);
 }
 
@@ -209,6 +219,20 @@ check_directives (const char *script, GError **error)
                            script);
 }
 
+/* Clients also follow a script's cd to the project. */
+static gboolean
+check_project (const InfInputNames *self, GError **error)
+{
+  g_autofree char *script = inf_script_cd_find_script (self->spec);
+  g_autofree char *parent = inf_script_cd_find_parent (script, self->spec->working_dir);
+
+  return !parent || !inf_input_names_is_from_job (self, script)
+         || inf_error_set (error, INF_ERROR_INVALID,
+                           "a job wrote '%s', so its cd cannot choose the folder to send; check "
+                           "the script, and edit it to make it yours",
+                           script);
+}
+
 /* @task_values: (nullable): from inf_array_list_values() */
 InfInputNames *
 inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values,
@@ -224,6 +248,8 @@ inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values,
   if (spec->is_script && inf_input_names_is_from_job (self, spec->program))
     self->job_file = spec->program;
   if (self->job_file && !check_directives (spec->program, error))
+    return NULL;
+  if (spec->project_dir && spec->working_dir && !check_project (self, error))
     return NULL;
   /* A script's directives can set variables. */
   for (char **entry = spec->env; *entry && !self->job_file; entry++)

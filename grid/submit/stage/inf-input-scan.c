@@ -79,7 +79,7 @@ inf_input_scan_dup_skipped (const InfInputScan *scan, guint max_paths)
 static char *
 to_job_path (const Walk *walk, const char *place)
 {
-  return inf_job_path_from_absolute (walk->working_dir, place);
+  return inf_job_path_from_absolute (inf_job_spec_get_project_dir (walk->spec), place);
 }
 
 static gboolean
@@ -114,9 +114,10 @@ put_entry (Walk *walk, const char *place, InfEntryKind kind, const struct stat *
 static gboolean
 put_link (Walk *walk, const char *place, const char *target, const struct stat *info)
 {
-  char *listed = is_valid_place (walk, place)
-                     ? inf_link_target_to_list (walk->working_dir, place, target)
-                     : NULL;
+  char *listed
+      = is_valid_place (walk, place)
+            ? inf_link_target_to_list (inf_job_spec_get_project_dir (walk->spec), place, target)
+            : NULL;
 
   if (!listed)
     return FALSE;
@@ -247,7 +248,7 @@ add_directory (Walk *walk, const char *source, const char *place, const char *be
   if (*job_path && has_children)
     inf_file_list_set_parent_time (walk->scan->files, job_path,
                                    inf_file_time_from_timespec (&info->st_mtim));
-  else if (!inf_path_get_below (walk->working_dir, place))
+  else if (!inf_path_get_below (inf_job_spec_get_project_dir (walk->spec), place))
     put_entry (walk, place, INF_ENTRY_DIRECTORY, info);
   return TRUE;
 }
@@ -377,7 +378,7 @@ add_directories (Walk *walk)
   const char *shell_dir = g_environ_getenv (walk->spec->env, "PWD");
   g_autofree char *real_shell_dir = shell_dir ? realpath (shell_dir, NULL) : NULL;
 
-  inf_job_layout_share (walk->layout, walk->working_dir);
+  inf_job_layout_share (walk->layout, inf_job_spec_get_project_dir (walk->spec));
   if (walk->spec->home_dir)
     {
       g_autofree char *home = mirror_links (walk, walk->spec->home_dir);
@@ -467,7 +468,8 @@ is_private_match (const Walk *walk, const char *source)
   struct stat info;
 
   return inf_file_name_is_private (strrchr (source, '/') + 1)
-         || (real && !g_str_equal (real, source) && inf_path_is_within (real, walk->working_dir)
+         || (real && !g_str_equal (real, source)
+             && inf_path_is_within (real, inf_job_spec_get_project_dir (walk->spec))
              && stat (real, &info) == 0 && inf_input_names_has_secret_mode (walk->names, &info)
              && !inf_input_names_allows (walk->names, real));
 }
@@ -645,7 +647,8 @@ static void
 remove_first_program (Walk *walk)
 {
   const char *job_path = walk->scan->program_paths->pdata[0];
-  g_autofree char *place = inf_job_path_to_absolute (walk->working_dir, job_path);
+  g_autofree char *place
+      = inf_job_path_to_absolute (inf_job_spec_get_project_dir (walk->spec), job_path);
 
   if (*job_path)
     g_ptr_array_remove (walk->scan->files->files, g_hash_table_lookup (walk->entries, place));
@@ -743,8 +746,8 @@ list_skipped (Walk *walk)
   while (g_hash_table_iter_next (&iter, &place, &flags))
     if (!g_hash_table_contains (walk->entries, place))
       {
-        g_autofree char *job_path = to_job_path (walk, place);
-        g_autofree char *clean = inf_sanitize_line (job_path, -1, MAX_SKIPPED_PATH_BYTES);
+        g_autofree char *name = inf_job_folder_name_input (walk->working_dir, place);
+        g_autofree char *clean = inf_sanitize_line (name, -1, MAX_SKIPPED_PATH_BYTES);
         gboolean is_directory = GPOINTER_TO_INT (flags) & SKIPPED_DIRECTORY;
 
         g_ptr_array_add (GPOINTER_TO_INT (flags) & SKIPPED_VISIBLE ? walk->scan->skipped : others,
@@ -785,7 +788,9 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfProvenance *pr
   g_autoptr (InfInputNames) names = walk.names
       = inf_input_names_new (spec, values, provenance, error);
   g_autoptr (GHashTable) outputs = walk.outputs
-      = is_counting ? inf_provenance_list_delivered (provenance, walk.working_dir) : NULL;
+      = is_counting
+            ? inf_provenance_list_delivered (provenance, inf_job_spec_get_project_dir (spec))
+            : NULL;
   gboolean is_added = names && add_all (&walk, error);
   if (is_counting && !*error)
     return g_steal_pointer (&scan);

@@ -136,7 +136,7 @@ stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *hos
   prepare.program_kind = spec->kind;
   prepare.program_name = name;
   prepare.program_path = self->staged->program_path;
-  prepare.working_dir = (char *)inf_job_spec_get_working_dir (spec);
+  prepare.working_dir = (char *)inf_job_spec_get_project_dir (spec);
   prepare.home_dir = spec->home_dir;
   prepare.user = user && inf_lease_prepare_is_user_name (user) ? (char *)user : NULL;
   prepare.shared_paths = self->staged->shared_paths;

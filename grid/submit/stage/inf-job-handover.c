@@ -29,7 +29,7 @@ typedef struct
   InfJobHandover *request;
   InfResults *results;
   InfStore *store;
-  const char *dir; /* the job's working directory */
+  const char *dir; /* the job's project directory */
   InfJobSnapshot *snapshot;
   InfTree *submitted; /* its files before any outputs were added */
   InfJobLayout *layout;
@@ -141,6 +141,7 @@ classify (Handover *self, const Output *output, const InfTreeEntry *own)
   manifest.program = self->request->spec->program;
   manifest.args = self->request->spec->args;
   manifest.program_path = self->snapshot->program_path;
+  manifest.start_folder = (char *)inf_job_spec_get_start_folder (self->request->spec);
   manifest.shell_scripts = self->snapshot->shell_scripts;
   if (!inf_tree_lookup (manifest.inputs, facts.path))
     facts.unsent_folder = find_skipped_folder (self, facts.path);
@@ -403,7 +404,7 @@ add_result (Handover *self, const InfJob *job, GError **error)
   g_autoptr (GPtrArray) restored = g_ptr_array_new_with_free_func (inf_tree_entry_free);
   g_autoptr (InfFileList) list = inf_file_list_new ();
   const char *written = self->request->spec->working_dir && job->spec->working_dir
-                            ? job->spec->working_dir
+                            ? inf_job_spec_get_project_dir (job->spec)
                             : self->dir;
   g_autofree char *to = job->spec->to ? g_canonicalize_filename (job->spec->to, "/") : NULL;
   const char *dir = to && inf_path_is_within (to, self->dir) ? to : written;
@@ -495,13 +496,14 @@ list_matches (Handover *self)
   g_autoptr (GString) dir = g_string_new (NULL), pattern = g_string_new (NULL);
   const char *each = self->request->spec->each;
   gboolean is_in_home = g_str_has_prefix (each, "~/");
+  const char *working_dir = inf_job_spec_get_working_dir (self->request->spec);
   int depth = 0;
   gsize size_bytes;
   const char *values = g_bytes_get_data (self->snapshot->task_values, &size_bytes);
 
   for (gsize at = 0; at < size_bytes; at += strlen (values + at) + 1)
-    g_hash_table_add (self->matches, g_canonicalize_filename (values + at, self->dir));
-  for (const char *c = is_in_home ? g_get_home_dir () : self->dir; *c; c++)
+    g_hash_table_add (self->matches, g_canonicalize_filename (values + at, working_dir));
+  for (const char *c = is_in_home ? g_get_home_dir () : working_dir; *c; c++)
     g_string_append_printf (dir, "%s%c", strchr ("*?[\\(", *c) ? "\\" : "", *c);
   /* fnmatch() writes {a,b} as @(a|b). */
   for (const char *c = each + (is_in_home ? 2 : 0); *c; c++)
@@ -600,7 +602,7 @@ inf_job_handover_start (InfResults *results, InfStore *store, GTask *task)
     .request = request,
     .results = inf_results_ref (results),
     .store = inf_store_ref (store),
-    .dir = inf_job_spec_get_working_dir (request->spec),
+    .dir = inf_job_spec_get_project_dir (request->spec),
     .sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free),
     .origins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free),
     .matches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),

@@ -120,7 +120,7 @@ advise (InfSoftwareRepair *repair, const Query *query, const Found *found, const
 {
   g_autofree char *path = g_filename_display_name (found->path);
   gboolean is_own = !found->package && query->spec->working_dir
-                    && inf_path_is_within (found->path, query->spec->working_dir);
+                    && inf_path_is_within (found->path, inf_job_spec_get_project_dir (query->spec));
 
   if (g_str_has_suffix (path, "/__init__.py"))
     *strrchr (path, '/') = '\0';

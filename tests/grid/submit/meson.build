@@ -1,6 +1,6 @@
 subdir('job')
 
-foreach path : ['stage/inf-ignore-file', 'run/inf-job-log', 'stage/inf-job-snapshot',
+foreach path : ['run/inf-job-log', 'stage/inf-job-snapshot',
     'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
     'array/inf-array']
   name = fs.name(path)

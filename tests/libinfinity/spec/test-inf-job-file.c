@@ -175,9 +175,9 @@ test_every_path_is_reviewed (void)
     {
       const InfField *field = &inf_job_spec_type.fields[i];
 
-      /* The working directory is not sent. */
+      /* These directories are sent only if they are inputs. */
       if (!field->key || !(field->flags & INF_FIELD_PATH)
-          || g_str_equal (field->name, "working-dir"))
+          || g_str_equal (field->name, "working-dir") || g_str_equal (field->name, "project-dir"))
         continue;
       g_autofree char *line = g_strconcat (field->key, "=../private\n", NULL);
       assert_needs_confirmation (line);

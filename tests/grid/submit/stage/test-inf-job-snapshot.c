@@ -322,13 +322,13 @@ test_links_disclose_nothing (Fixture *fixture, gconstpointer data)
 static void
 test_named_paths_are_sent (Fixture *fixture, gconstpointer data)
 {
-  shell (fixture, "cd case; mkdir .git; touch .env .git/config .git/.env big.dat;"
+  shell (fixture, "cd case; mkdir .git; touch .env .git/HEAD .git/config .git/.env big.dat;"
                   "printf 'big.dat\\nsolve\\n.infinityignore' >.infinityignore");
   add_input (fixture, ".env", "case/.env");
   add_input (fixture, ".", "case");
   add_input (fixture, ".git", "case/.git");
   add_input (fixture, "big.dat", "case/big.dat");
-  assert_sends (fixture, ".env .git/config big.dat", ".infinityignore .git/.env");
+  assert_sends (fixture, ".env .git/HEAD big.dat", ".infinityignore .git/.env .git/config");
 }
 
 static void

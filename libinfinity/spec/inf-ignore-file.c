@@ -1,4 +1,4 @@
-#include "grid/submit/stage/inf-ignore-file.h"
+#include "libinfinity/spec/inf-ignore-file.h"
 
 #include <fnmatch.h>
 #include <string.h>

@@ -1,0 +1,50 @@
+#include "libinfinity/spec/inf-work-tree.h"
+
+#include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-script-text.h"
+
+/* Reads the files of gitrepository-layout(5), because running git would run the commands in a
+ * repository's configuration. These functions block. */
+
+/* Returns: (transfer full) (nullable): the top of the Git work tree that contains @dir */
+char *
+inf_work_tree_find (const char *dir)
+{
+  g_autofree char *marker = g_build_filename (dir, ".git", NULL);
+  g_autofree char *parent = g_path_get_dirname (dir);
+
+  if (inf_project_folder_is_general (dir))
+    return NULL;
+  return g_file_test (marker, G_FILE_TEST_EXISTS) ? g_strdup (dir) : inf_work_tree_find (parent);
+}
+
+/* Returns: (transfer full) (nullable): the first group of @pattern in the file @name of @dir */
+static char *
+read_match (const char *dir, const char *name, const char *pattern)
+{
+  g_autofree char *path = g_build_filename (dir, name, NULL), *text = inf_script_text_read (path);
+  g_autoptr (GRegex) regex = g_regex_new (pattern, G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
+  g_autoptr (GMatchInfo) match = NULL;
+
+  return text && regex && g_regex_match (regex, text, 0, &match) ? g_match_info_fetch (match, 1)
+                                                                 : NULL;
+}
+
+/* Returns: (transfer full) (nullable): the commit that is checked out in the work tree of @dir */
+char *
+inf_work_tree_read_head (const char *dir)
+{
+  g_autofree char *top = inf_work_tree_find (dir);
+
+  if (!top)
+    return NULL;
+  g_autofree char *linked = read_match (top, ".git", "^gitdir: ([^\r\n]+)");
+  g_autofree char *git_dir = g_canonicalize_filename (linked ?: ".git", top);
+  g_autofree char *common = read_match (git_dir, "commondir", "([^\r\n]+)");
+  g_autofree char *common_dir = g_canonicalize_filename (common ?: ".", git_dir);
+  g_autofree char *ref = read_match (git_dir, "HEAD", "^ref: (?!.*\\.\\.)(refs/[^\\\\\r\n]+)");
+  g_autofree char *packed = g_strdup_printf ("^([0-9a-f]{40,64}) \\Q%s\\E$", ref ?: "HEAD");
+
+  return read_match (ref ? common_dir : git_dir, ref ?: "HEAD", "^([0-9a-f]{40,64})$")
+             ?: read_match (common_dir, "packed-refs", packed);
+}

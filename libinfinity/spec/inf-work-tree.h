@@ -1,0 +1,6 @@
+#pragma once
+
+#include <glib.h>
+
+char *inf_work_tree_find (const char *dir);
+char *inf_work_tree_read_head (const char *dir);
