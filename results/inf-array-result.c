@@ -267,7 +267,7 @@ examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
 static char *
 locate (InfArrayResult *self, const char *job_path)
 {
-  return inf_job_path_to_absolute (inf_job_spec_get_working_dir (self->spec), job_path);
+  return inf_job_path_to_absolute (inf_job_spec_get_project_dir (self->spec), job_path);
 }
 
 /* Programs take the first free name such as "runs/1", so each slot has a different run in it. */
