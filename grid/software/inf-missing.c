@@ -7,6 +7,7 @@
 
 /* A command, which a message may give with its standard directory. */
 #define COMMAND "(?:(?:/usr)?/s?bin/)?([A-Za-z0-9_.+-]++)"
+#define PROGRAM_PATH "([A-Za-z0-9_.+@/ -]+/bin/[A-Za-z0-9_.+-]++)"
 #define OPEN_QUOTE "(?:['\"`]|\xe2\x80\x98)"
 #define CLOSE_QUOTE "(?:['\"]|\xe2\x80\x99)"
 #define SUBPROCESS_FRAME ", in _execute_child"
@@ -22,6 +23,7 @@ static const struct
   [INF_MISSING_R_PACKAGE] = { "r", "R package" },
   [INF_MISSING_PERL_MODULE] = { "perl", "Perl module" },
   [INF_MISSING_COPY] = { "copy" },
+  [INF_MISSING_PATH] = { "path", "program" },
 };
 
 /* The first match counts. Nearly every line is rejected by the keyword, which is much faster than
@@ -41,6 +43,9 @@ static const struct
     " " OPEN_QUOTE "?" COMMAND CLOSE_QUOTE "?: No such file" },
   { INF_MISSING_COMMAND, TRUE, "No such file",
     ": line \\d++: (?:/usr)?/s?bin/([A-Za-z0-9_.+-]++): No such file" },
+  { INF_MISSING_PATH, TRUE, "No such file",
+    "(?:: |" OPEN_QUOTE ")" PROGRAM_PATH CLOSE_QUOTE "?: No such file" },
+  { INF_MISSING_PATH, TRUE, "not found", ": " PROGRAM_PATH ": not found$" },
   { INF_MISSING_LIBRARY, TRUE, "cannot open shared",
     "error while loading shared libraries: ([A-Za-z0-9_.+-]++): cannot open shared" },
   { INF_MISSING_LIBRARY, FALSE, "cannot open shared",
@@ -62,6 +67,9 @@ is_valid (InfMissingKind kind, const char *name)
 {
   gsize length = strspn (name, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "_.+-:");
 
+  if (kind == INF_MISSING_PATH)
+    return strlen (name) <= INF_MISSING_MAX_NAME_BYTES
+           && g_regex_match_simple ("^" PROGRAM_PATH "\\z", name, G_REGEX_RAW, 0);
   return length > 0 && length <= INF_MISSING_MAX_NAME_BYTES && !name[length]
          && (g_ascii_isalnum (*name) || *name == '_') && !strstr (name, "..")
          && (kind != INF_MISSING_LIBRARY || strstr (name, ".so"));
@@ -147,7 +155,7 @@ read_python_traceback (InfMissingReports *reports, const char *line)
       if (g_str_has_prefix (start, "/usr/bin/"))
         start += strlen ("/usr/bin/");
       g_autofree char *name = g_strndup (start, strcspn (start, "'"));
-      add_report (reports, INF_MISSING_COMMAND, name, TRUE);
+      add_report (reports, strchr (name, '/') ? INF_MISSING_PATH : INF_MISSING_COMMAND, name, TRUE);
       reports->is_in_subprocess_traceback = FALSE;
     }
 }

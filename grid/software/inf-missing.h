@@ -2,7 +2,7 @@
 
 #include <glib.h>
 
-#define INF_MISSING_MAX_NAME_BYTES 100
+#define INF_MISSING_MAX_NAME_BYTES 200
 #define INF_MISSING_MAX_REPORTS 16
 /* The only item of the kind %INF_MISSING_COPY. */
 #define INF_MISSING_COPY_ITEM "copy device"
@@ -15,12 +15,13 @@ typedef enum
   INF_MISSING_R_PACKAGE,
   INF_MISSING_PERL_MODULE,
   INF_MISSING_COPY, /* of the inputs: an overlay cannot rename a directory of its layers */
+  INF_MISSING_PATH, /* of a program in a folder "bin"; leads only to advice */
 } InfMissingKind;
 
 /**
  * InfMissing:
- * @name: such as "awk", "libz.so.1", "scipy.linalg" or "List::Util". Never a path: it has only
- *   ASCII letters, digits and "_.+-:", and no ".."
+ * @name: such as "awk", "libz.so.1", "scipy.linalg" or "List::Util". It has only ASCII letters,
+ *   digits and "_.+-:", and no "..", unless the kind is %INF_MISSING_PATH
  *
  * Software that a job's output reports as missing. A host wrote that output, so it may be a lie.
  */

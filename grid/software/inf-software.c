@@ -199,6 +199,9 @@ describe (const InfSoftware *software)
       else if (n > 1)
         g_string_append_printf (text, "%s%u %s", separator, n, labels[i].plural);
     }
+  if (g_environ_getenv (software->env, "UV_NO_SYNC")
+      || g_environ_getenv (software->env, "PIXI_NO_INSTALL"))
+    g_string_append (text, ", with the project's environment as it is");
   return g_utf8_make_valid (text->str, -1);
 }
 

@@ -28,6 +28,13 @@ find_script (const InfJobSpec *spec)
 
   if (spec->is_script || g_regex_match_simple (pattern, spec->program, 0, 0))
     return spec->program;
+  if (g_regex_match_simple ("(^|/)(uv|pixi)$", spec->program, 0, 0) && *arg && arg[1])
+    {
+      while (*arg && !g_regex_match_simple (pattern, *arg, 0, 0))
+        arg++;
+      /* Without a script, the word after "run" is a command or a task. */
+      return *arg ?: *spec->args[1] != '-' ? spec->args[1] : spec->program;
+    }
   while (*arg && **arg == '-')
     arg++;
   return *arg && g_regex_match_simple (pattern, *arg, 0, 0) ? *arg : spec->program;

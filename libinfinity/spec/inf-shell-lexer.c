@@ -3,7 +3,7 @@
 #include <string.h>
 
 /* Splits a shell script into commands, following POSIX.1-2017, XCU 2.3 "Token Recognition". It
- * evaluates nothing and accepts any text. Here-documents, patterns, arrays, arithmetic and the
+ * evaluates nothing and accepts any text. Here-documents, patterns, arithmetic and the
  * operators in `[[ … ]]` are skipped. */
 
 #define MAX_NESTING 32
@@ -184,9 +184,11 @@ note_branches (Lexer *lexer, GArray *words)
 }
 
 static void
-end_command (Lexer *lexer, GArray *words, gboolean is_data)
+end_command (Lexer *lexer, GArray *words, gboolean is_data, gboolean is_pattern)
 {
-  if (words->len > 0 && !is_data)
+  if (words->len > 0 && is_data && lexer->funcs->array)
+    lexer->funcs->array ((InfShellWord *)words->data, words->len, lexer->user_data);
+  else if (words->len > 0 && !is_data && !is_pattern)
     lexer->funcs->command ((InfShellWord *)words->data, words->len, lexer->user_data);
   g_array_set_size (words, 0);
 }
@@ -240,7 +242,7 @@ read_list (Lexer *lexer, char end, gboolean is_data)
             lexer->is_after_test = strchr ("&|", separator)
                                    && (is_word_at (words, 1, "]") || is_word_at (words, 1, "]]")
                                        || is_word_at (words, words->len, "test"));
-          end_command (lexer, words, is_data || is_pattern);
+          end_command (lexer, words, is_data, is_pattern);
           is_test = FALSE;
           if (separator == '\n')
             skip_here_documents (lexer);
@@ -259,7 +261,7 @@ read_list (Lexer *lexer, char end, gboolean is_data)
             is_pattern = TRUE;
         }
     }
-  end_command (lexer, words, is_data || is_pattern);
+  end_command (lexer, words, is_data, is_pattern);
   lexer->at += *lexer->at != '\0';
   lexer->nesting--;
 }

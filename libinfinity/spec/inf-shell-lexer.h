@@ -21,12 +21,14 @@ typedef struct
  *   "then" and redirections are among the words
  * @comment: called for each comment that starts a line, including its "#"
  * @function: (nullable): called for each definition of the form `name ()`
+ * @array: (nullable): called for each line of elements in `name=(…)`
  */
 typedef struct
 {
   void (*command) (const InfShellWord *words, guint n_words, gpointer user_data);
   void (*comment) (const char *line, gpointer user_data);
   void (*function) (const char *name, gpointer user_data);
+  void (*array) (const InfShellWord *words, guint n_words, gpointer user_data);
 } InfShellFuncs;
 
 void inf_shell_lex (const char *script, const InfShellFuncs *funcs, gpointer user_data);

@@ -20,7 +20,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
       InfMissing missing;
 
       g_assert_true (inf_missing_from_text (*item, &missing));
-      g_assert_true (g_str_is_ascii (missing.name) && !strchr (missing.name, '/'));
+      g_assert_true (g_str_is_ascii (missing.name)
+                     && (missing.kind == INF_MISSING_PATH || !strchr (missing.name, '/')));
     }
   return 0;
 }

@@ -148,6 +148,15 @@ def venv(case):
     case.write("main.py", "import model, sys\nprint('version', model.VERSION, sys.prefix)\n")
     found = case.compare("-n 4 python3 main.py", r"version .*", first=f". {case.folder}/env/bin/activate")
     assert found == [f"version 17 {case.folder}/env"] * 4
+    hidden = "sh -c '$(echo env bin python | tr \" \" /) main.py; true' main.py 2>&1"
+    printed = case.type(f"infinity run -q {hidden} || echo status $?")
+    assert f"'--with {case.folder}/env'" in printed and "status 125" in printed, printed
+    assert "version 17" in case.type(f"infinity run -q --with {case.folder}/env {hidden}")
+    # A job's output must not make a folder look like an environment.
+    case.type("infinity run -q sh -c 'mkdir -p fake/bin; echo a=1 >fake/pyvenv.cfg; echo 2 >fake/bin/data' main.py")
+    case.write("poetry.lock", "")
+    printed = case.type("infinity run -q sh -c 'absent; echo sh: 1: fake/bin/data: not found >&2; false' 2>&1 || :")
+    assert "poetry run infinity run" in printed and "lacks an environment" not in printed, printed
 
 
 def conda_activate(case):

@@ -108,6 +108,32 @@ inf_prefix_find (InfFileTree *tree, InfFile *file, const GPtrArray *user_dirs,
   return FALSE;
 }
 
+/* Returns: (transfer full) (nullable): the conda environment or venv that has the file @path,
+ *   unless a job wrote the file that marks it as one */
+char *
+inf_prefix_dup_users_own (InfProvenance *provenance, const char *path)
+{
+  if (!g_file_test (path, G_FILE_TEST_IS_REGULAR))
+    return NULL;
+  g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+  g_autoptr (GPtrArray) user_dirs = g_ptr_array_new ();
+  InfFile *file = inf_file_tree_lookup (tree, NULL, path, NULL);
+  InfPrefix prefix;
+
+  /* The environment may share its directory with data, so only its standard folders count. */
+  g_ptr_array_add (user_dirs, file);
+  if (!file || !inf_prefix_find (tree, file, user_dirs, &prefix))
+    return NULL;
+  InfFile *marker = inf_file_tree_resolve (
+      tree, prefix.top, prefix.kind == INF_SOFTWARE_PART_VENV ? "pyvenv.cfg" : "conda-meta/history",
+      NULL);
+  if (!marker || !S_ISREG (marker->mode)
+      || inf_provenance_is_job_file (provenance, marker->path, NULL)
+      || inf_provenance_is_delivered (provenance, marker->path))
+    return NULL;
+  return g_strdup (prefix.top->path);
+}
+
 /**
  * inf_prefix_dup_base_interpreter:
  *

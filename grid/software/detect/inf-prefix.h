@@ -24,6 +24,7 @@ gboolean inf_prefix_recognize (InfFileTree *tree, InfFile *dir, const GPtrArray 
 gboolean inf_prefix_find (InfFileTree *tree, InfFile *file, const GPtrArray *user_dirs,
                           InfPrefix *ret_prefix);
 gboolean inf_prefix_omits (const InfPrefix *prefix, const InfFile *file);
+char *inf_prefix_dup_users_own (InfProvenance *provenance, const char *path);
 char *inf_prefix_dup_base_interpreter (const InfPrefix *prefix, InfTrust *trust);
 gboolean inf_program_has_home_prefix (const char *path, const char *home);
 

@@ -31,6 +31,7 @@ inf_replay_new (void)
   InfReplay *self = g_new0 (InfReplay, 1);
 
   self->stand_ins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->project_files = g_ptr_array_new_with_free_func (g_free);
   self->paths = g_ptr_array_new_with_free_func (g_free);
   self->command_dirs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->env = g_new0 (char *, 1);
@@ -47,6 +48,8 @@ inf_replay_free (InfReplay *self)
   g_ptr_array_unref (self->paths);
   g_ptr_array_unref (self->command_dirs);
   g_strfreev (self->env);
+  g_strfreev (self->job_env);
+  g_ptr_array_unref (self->project_files);
   g_clear_error (&self->error);
   g_ptr_array_unref (self->records);
   g_free (self);
@@ -158,7 +161,7 @@ inf_replay_append_change (GString *code, const char *name, const char *before, c
 char *
 inf_replay_generate (const InfReplay *self)
 {
-  if (!self->has_conda && !self->has_modules)
+  if (!self->has_conda && !self->has_modules && !self->skips_uv_sync && !self->skips_pixi_install)
     return NULL;
   g_autofree char *fixed = inf_replay_dup_script ("replay.sh");
   GString *script = g_string_new (fixed);
@@ -170,6 +173,10 @@ inf_replay_generate (const InfReplay *self)
     g_string_append (script, "conda () { _infinity_conda \"$@\"; }\n"
                              "mamba () { _infinity_conda \"$@\"; }\n"
                              "micromamba () { _infinity_conda \"$@\"; }\n");
+  if (self->skips_uv_sync)
+    g_string_append (script, "uv () { _infinity_unless sync uv \"$@\"; }\n");
+  if (self->skips_pixi_install)
+    g_string_append (script, "pixi () { _infinity_unless install pixi \"$@\"; }\n");
   if (self->has_modules)
     g_string_append (script, "module () { _infinity_module module \"$@\"; }\n"
                              "ml () { _infinity_module ml \"$@\"; }\n");

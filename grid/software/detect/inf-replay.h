@@ -6,6 +6,10 @@
  * InfReplay:
  * @has_conda: whether the job's `conda`, `mamba` and `micromamba` are replays
  * @has_modules: likewise for `module` and `ml`
+ * @skips_uv_sync: whether the job's `uv sync` does nothing
+ * @skips_pixi_install: likewise for `pixi install`
+ * @project_files: (element-type filename): the manifests and lock files that uv and pixi read
+ * @job_env: (nullable): the variables that the job needs for uv and pixi
  * @stand_ins: (element-type filename filename): maps a file of conda or the module system to the
  *   target of the link that the job gets instead
  * @paths: (element-type filename): the software that the commands activate
@@ -20,6 +24,10 @@ typedef struct
 {
   gboolean has_conda;
   gboolean has_modules;
+  gboolean skips_uv_sync;
+  gboolean skips_pixi_install;
+  GPtrArray *project_files;
+  char **job_env;
   GHashTable *stand_ins;
   GPtrArray *paths;
   GPtrArray *command_dirs;

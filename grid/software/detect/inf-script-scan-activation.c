@@ -43,9 +43,15 @@ get (const InfScanContext *context, const char *name)
 }
 
 /* The job fails if it reaches @command. It is refused only if that is certain. */
-static void
-report_failure (InfScan *scan, const char *command, const char *reason)
+void
+inf_scan_refuse (InfScan *scan, const char *command, const char *format, ...)
 {
+  va_list args;
+
+  va_start (args, format);
+  g_autofree char *raw = g_strdup_vprintf (format, args);
+  va_end (args);
+  g_autofree char *reason = g_strdelimit (g_utf8_make_valid (raw, -1), "\r\033", '?');
   g_autofree char *shown = g_strdelimit (g_utf8_make_valid (command, -1), "\n\r\033", '?');
 
   /* Users cannot change an installed script. */
@@ -402,9 +408,9 @@ repeat (InfScan *scan, InfScanContext *context, const char *text)
   char **changes = g_hash_table_lookup (scan->replies, text);
 
   if (!changes)
-    report_failure (scan, text,
-                    "a job's output cannot activate software; check the script that has this "
-                    "command, and edit it to make it yours");
+    inf_scan_refuse (scan, text,
+                     "a job's output cannot activate software; check the script that has this "
+                     "command, and edit it to make it yours");
   for (; changes && *changes; changes++)
     inf_scan_context_assign (context, *changes);
 }
@@ -435,7 +441,7 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   g_autoptr (GBytes) output = run (scan, context, (const char *const *)argv, &error);
   if (!output)
     {
-      report_failure (scan, text, error->message);
+      inf_scan_refuse (scan, text, "%s", error->message);
       return FALSE;
     }
   g_auto (GStrv) status = list_items (output, 'X'), scripts = list_items (output, 'S');
@@ -474,7 +480,7 @@ is_computed (InfScan *scan, const char *tool, const char *const *args)
   g_autofree char *text = g_strconcat (tool, " ", words, NULL);
 
   if (strpbrk (words, "$`"))
-    report_failure (scan, text, "the name is only known when the job runs; write it literally");
+    inf_scan_refuse (scan, text, "the name is only known when the job runs; write it literally");
   return strpbrk (words, "$`") != NULL;
 }
 
@@ -578,10 +584,10 @@ activate (InfScan *scan, InfScanContext *context, const char *program, const cha
   if (is_computed (scan, "conda", args))
     return;
   if (!program)
-    report_failure (scan, text, "conda is not installed on this machine, or is not in PATH");
+    inf_scan_refuse (scan, text, "conda is not installed on this machine, or is not in PATH");
   else if (!evaluate (scan, context, "conda", program, args, sourced))
-    report_failure (scan, text,
-                    "conda cannot find that environment on this machine; see 'conda env list'");
+    inf_scan_refuse (scan, text,
+                     "conda cannot find that environment on this machine; see 'conda env list'");
   else if (inf_scan_is_conda (get (context, "CONDA_PREFIX") ?: MASK))
     g_ptr_array_add (scan->replay->paths, g_strdup (get (context, "CONDA_PREFIX")));
 }
@@ -717,7 +723,7 @@ scan_activate_file (InfScan *scan, InfScanContext *context, const char *path,
     {
       /* Without an argument, it may belong to a venv that the job creates. */
       if (!path && argv[1])
-        report_failure (scan, argv[0], "there is no such file on this machine");
+        inf_scan_refuse (scan, argv[0], "there is no such file on this machine");
       else if (!path && !strpbrk (argv[0], "$`") && !scan->is_in_installed_script)
         inf_scan_warn (scan, "the script sources '%s', which does not exist on this machine",
                        argv[0]);

@@ -75,11 +75,19 @@ gboolean inf_scan_visit (InfScan *scan, const char *scope, const char *key);
 void inf_scan_add (InfScan *scan, const char *path);
 void inf_scan_add_optional_packages (InfScan *scan, const char *path);
 void inf_scan_warn (InfScan *scan, const char *format, ...) G_GNUC_PRINTF (2, 3);
+void inf_scan_refuse (InfScan *scan, const char *command, const char *format, ...)
+    G_GNUC_PRINTF (3, 4);
+gboolean inf_scan_select_environment (InfScan *scan, const InfScanContext *context,
+                                      const char *word);
 void inf_scan_add_own_file (InfScan *scan, const char *path);
 char *inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name);
 char *inf_scan_read (InfScan *scan, const char *path);
 char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);
 void inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv);
+void inf_scan_split_command (InfScan *scan, const InfScanContext *context, const char *words,
+                             const char *script, const char *const *args);
+void inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char *name,
+                            const char *const *args);
 
 gboolean inf_scan_is_packaged (InfScan *scan, const char *path);
 gboolean inf_scan_is_below (const char *path, const char *dir);
@@ -90,6 +98,7 @@ void inf_scan_add_matches (GPtrArray *paths, const char *pattern);
 void inf_scan_context_copy (InfScanContext *copy, const InfScanContext *context);
 void inf_scan_context_clear (InfScanContext *context);
 void inf_scan_context_assign (InfScanContext *context, const char *assignment);
+void inf_scan_context_activate (InfScanContext *context, const char *prefix);
 void inf_scan_context_list_dirs (const InfScanContext *context, const char *variable,
                                  GPtrArray *dirs);
 char *inf_scan_context_find_command (const InfScanContext *context, const char *name);

@@ -11,6 +11,7 @@
  * match no file. */
 
 #define MAX_WORD_BYTES 8192
+#define MAX_DEFAULT_BYTES 512 /* also limits the nesting of ${A:-${B:-…}} */
 #define MAX_WORDS 256
 #define MAX_SOURCE_DEPTH 8
 
@@ -48,6 +49,7 @@ static const char *const declarations[] = { "export", "local", "readonly", "decl
 #define LAUNCHERS "^(srun|mpirun|mpiexec|time|timeout|env|nice|nohup)\\b(?!-)"
 
 static void scan_file (Shell *shell, const char *path);
+static char *expand (const Shell *shell, const InfShellWord *word);
 
 /* @expression: the text of an expansion without its "$" and braces
  * Returns: (transfer full) (nullable) */
@@ -81,7 +83,11 @@ evaluate (const Shell *shell, const char *expression)
   if (g_str_equal (rest, "%/*") && value)
     return g_path_get_dirname (value);
   rest += *rest == ':';
-  return *rest == '-' || *rest == '=' ? g_strdup (value ? value : rest + 1) : NULL;
+  if ((*rest != '-' && *rest != '=') || strlen (rest) > MAX_DEFAULT_BYTES)
+    return NULL;
+  g_autoptr (GString) fallback = g_string_new (rest + 1);
+  g_string_replace (fallback, "\"", "", 0);
+  return value ? g_strdup (value) : expand (shell, &(InfShellWord){ fallback->str, fallback->str });
 }
 
 /* Returns: (transfer full) (nullable): the output of `$(pwd)`, `$(conda info --base)`, and the many
@@ -119,6 +125,37 @@ skip_expansion (const char *at)
   return at;
 }
 
+/* Scripts compute their project's folder in many ways. If @word has the form DIR/NAME/bin/… with an
+ * unknown DIR, and the project has a venv NAME, this replaces DIR. */
+static void
+assume_project_venv (const Shell *shell, GString *word)
+{
+  const char *start
+      = word->str + (inf_environment_is_variable (word->str) ? strcspn (word->str, "=") + 1 : 0);
+  const char *end = strstr (start, "/bin");
+  g_autofree char *named = g_strndup (start, end ? (gsize)(end - start) : 0);
+  g_autofree char *path = g_canonicalize_filename (named, shell->context.dir);
+  g_autofree char *dir = g_strdup (inf_job_spec_get_working_dir (shell->scan->spec));
+  const char *name = strrchr (named, '/');
+
+  if (!name || strstr (named, ":/") || g_file_test (path, G_FILE_TEST_EXISTS))
+    return;
+  do
+    {
+      g_autofree char *marker = g_build_filename (dir, name, "pyvenv.cfg", NULL);
+      gssize offset = start - word->str;
+
+      if (g_file_test (marker, G_FILE_TEST_IS_REGULAR)
+          && !inf_scan_is_job_code (shell->scan, marker, TRUE))
+        {
+          g_string_insert (g_string_erase (word, offset, name - named), offset, dir);
+          return;
+        }
+      *strrchr (dir, '/') = '\0';
+    }
+  while (*dir && inf_script_is_input (shell->scan->spec, dir));
+}
+
 static char *
 expand (const Shell *shell, const InfShellWord *word)
 {
@@ -146,6 +183,9 @@ expand (const Shell *shell, const InfShellWord *word)
       }
     else
       g_string_append_c (result, *at++);
+  if (!shell->scan->is_in_installed_script && strstr (result->str, "/bin")
+      && inf_scan_matches ("^(\\w+=)?[$`]", word->text))
+    assume_project_venv (shell, result);
   return g_string_free (g_string_truncate (result, MAX_WORD_BYTES), FALSE);
 }
 
@@ -222,12 +262,11 @@ source_file (Shell *shell, const char *name)
   /* A venv's script also defines `deactivate`, whose assignments must not take effect. */
   if (g_str_has_suffix (path, "/bin/activate") && g_file_test (venv_config, G_FILE_TEST_EXISTS))
     {
-      g_autofree char *bin = g_path_get_dirname (path);
-      g_autofree char *python = g_build_filename (bin, "python", NULL);
-      g_autofree char *assignment = g_strdup_printf ("PATH=%s:%.*s", bin, MAX_WORD_BYTES,
-                                                     g_environ_getenv (shell->context.env, "PATH"));
+      g_autofree char *prefix = inf_scan_dup_prefix (path);
+      g_autofree char *python = g_build_filename (prefix, "bin", "python", NULL);
 
-      inf_scan_context_assign (&shell->context, assignment);
+      inf_scan_context_activate (&shell->context, prefix);
+      shell->context.env = g_environ_setenv (shell->context.env, "VIRTUAL_ENV", prefix, TRUE);
       inf_scan_add (shell->scan, python);
     }
   else if (shell->source_depth < MAX_SOURCE_DEPTH
@@ -379,7 +418,10 @@ scan_words (Shell *shell, const InfShellWord *words, guint n_words)
   gboolean skips_functions = FALSE;
 
   for (char **word = expanded; *word; word++)
-    note_word (shell->scan, *word);
+    {
+      note_word (shell->scan, *word);
+      inf_scan_select_environment (shell->scan, &shell->context, *word);
+    }
   note_word (shell->scan, stdin_path);
   if (*first && first[1] && g_str_equal (*first, "function"))
     first += 2;
@@ -467,6 +509,20 @@ on_command (const InfShellWord *words, guint n_words, gpointer user_data)
   shell->scan->is_conditional = was_conditional;
 }
 
+/* An array often holds a command, which the script runs as "${NAME[@]}". */
+static void
+on_array (const InfShellWord *words, guint n_words, gpointer user_data)
+{
+  Shell *shell = user_data;
+  g_autofree char *stdin_path = NULL;
+  g_auto (GStrv) items = expand_words (shell, words, n_words, &stdin_path);
+
+  for (char **item = items; *item && inf_scan_step (shell->scan); item++)
+    if (inf_scan_select_environment (shell->scan, &shell->context, *item)
+        || inf_scan_matches ("(^|/)(uv|pixi)$", *item))
+      inf_scan_command (shell->scan, &shell->context, (const char *const *)item);
+}
+
 static void
 on_comment (const char *line, gpointer user_data)
 {
@@ -493,7 +549,7 @@ static void
 scan_text (Shell *shell, const char *text)
 {
   static const InfShellFuncs definitions = { find_function_keyword, on_comment, on_function };
-  static const InfShellFuncs commands = { on_command, on_comment };
+  static const InfShellFuncs commands = { on_command, on_comment, .array = on_array };
 
   inf_shell_lex (text, &definitions, shell);
   inf_shell_lex (text, &commands, shell);

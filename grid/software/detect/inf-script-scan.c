@@ -21,6 +21,7 @@
 #define MAX_INTERPRETERS 16
 #define MAX_VARIABLES (2 * INF_JOB_SPEC_MAX_ENV + 256)
 #define MAX_SEARCH_DIRS 128
+#define MAX_PATH_BYTES 8192
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 
 typedef struct
@@ -178,6 +179,24 @@ inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *n
   return path;
 }
 
+/* Returns: whether @word, or its part after "=", names a file of an environment, which is then
+ * sent. The job has its own conda, so conda's files don't select the base environment */
+gboolean
+inf_scan_select_environment (InfScan *scan, const InfScanContext *context, const char *word)
+{
+  const char *name = strchr (word, '=') ? strchr (word, '=') + 1 : word;
+
+  if (scan->is_in_installed_script || !strchr (name, '/')
+      || inf_scan_matches ("/(conda|mamba|micromamba|(de)?activate)(\\.sh)?$", name))
+    return FALSE;
+  g_autofree char *path = g_canonicalize_filename (name, context->dir);
+  g_autofree char *prefix
+      = inf_prefix_dup_users_own (scan->trust ? scan->trust->provenance : NULL, path);
+  if (prefix && inf_scan_visit (scan, "environment file", path))
+    g_ptr_array_add (scan->replay->paths, g_steal_pointer (&path));
+  return prefix != NULL;
+}
+
 /* Returns: (transfer full) (nullable): the text of a script, unless #InfTrust withholds it */
 char *
 inf_scan_read (InfScan *scan, const char *path)
@@ -307,6 +326,16 @@ inf_scan_context_assign (InfScanContext *context, const char *assignment)
     context->env = g_environ_setenv (context->env, parts[0], parts[1], TRUE);
 }
 
+/* Puts the commands of the environment @prefix first in PATH. */
+void
+inf_scan_context_activate (InfScanContext *context, const char *prefix)
+{
+  g_autofree char *assignment = g_strdup_printf ("PATH=%s/bin:%.*s", prefix, MAX_PATH_BYTES,
+                                                 g_environ_getenv (context->env, "PATH") ?: "");
+
+  inf_scan_context_assign (context, assignment);
+}
+
 /* Appends the directories of a search path such as PATH to @dirs, as absolute paths. */
 void
 inf_scan_context_list_dirs (const InfScanContext *context, const char *variable, GPtrArray *dirs)
@@ -391,9 +420,9 @@ find_language (const char *name)
 }
 
 /* Scans the command made of @words, which is split like a shell would, followed by @args. */
-static void
-scan_split_command (InfScan *scan, const InfScanContext *context, const char *words,
-                    const char *script, const char *const *args)
+void
+inf_scan_split_command (InfScan *scan, const InfScanContext *context, const char *words,
+                        const char *script, const char *const *args)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
   g_auto (GStrv) first = NULL;
@@ -453,7 +482,7 @@ scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, cons
           gboolean is_separate = !(*args)[2] && args[1];
           g_autofree char *words = g_strconcat ("env ", is_separate ? args[1] : *args + 2, NULL);
 
-          scan_split_command (scan, &context, words, NULL, args + 1 + is_separate);
+          inf_scan_split_command (scan, &context, words, NULL, args + 1 + is_separate);
           return;
         }
       if (inf_environment_is_variable (*args))
@@ -601,6 +630,7 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
       || (inf_scan_build_command (scan, context, path, argv + 1) && is_binary))
     return;
 
+  inf_scan_project_tool (scan, context, name, argv + 1);
   /* R itself is a shell script, whose commands are covered by R's package or prefix. */
   if (language && (is_binary || language->scan == inf_scan_r))
     {
@@ -621,8 +651,8 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
     {
       /* Shells and execvp() run a file without a "#!" line with /bin/sh. */
       head[strcspn (head, "\r\n")] = '\0';
-      scan_split_command (scan, context, g_str_has_prefix (head, "#!") ? head + 2 : "/bin/sh", path,
-                          argv + 1);
+      inf_scan_split_command (scan, context, g_str_has_prefix (head, "#!") ? head + 2 : "/bin/sh",
+                              path, argv + 1);
     }
 }
 
@@ -753,6 +783,8 @@ scan_program (InfScan *scan, const InfScanContext *context, const char *program,
     g_strv_builder_addv (builder, (const char **)args);
 
   g_auto (GStrv) argv = g_strv_builder_end (builder);
+  for (char **arg = argv + 1; *arg; arg++)
+    inf_scan_select_environment (scan, context, *arg);
   /* The caller knows about the program itself. */
   inf_scan_visit (scan, "result", program);
   inf_scan_command (scan, context, (const char *const *)argv);
@@ -901,7 +933,7 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, InfProvena
     path = scan_missing_command (&scan, &context, missing->name);
   else if (missing->kind == INF_MISSING_LIBRARY)
     path = scan_missing_library (&scan, &context, missing->name);
-  else
+  else if (missing->kind != INF_MISSING_PATH)
     path = scan_missing_module (&scan, &context, missing);
 
   GPtrArray *paths = scan_finish (&scan, error);
@@ -922,7 +954,7 @@ inf_script_identify (const InfJobSpec *spec)
   g_autofree char *name = g_path_get_basename (spec->program);
   const char *dir = inf_job_spec_get_working_dir (spec);
 
-  if (!find_language (name) && !get_wrapper_options (name))
+  if (!find_language (name) && !get_wrapper_options (name) && !matches_whole ("uv|pixi", name))
     return g_strdup (spec->program);
   for (char **arg = spec->args; *arg; arg++)
     {

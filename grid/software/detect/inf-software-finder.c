@@ -279,6 +279,23 @@ add_named (Search *search, const char *name, GError **error)
   return TRUE;
 }
 
+/* The inputs lack a project's manifest if the job starts in a subfolder, or if only its owner can
+ * read it, which is how `pixi add` saves it. They also lack hidden files. */
+static void
+add_project_file (gpointer path, gpointer user_data)
+{
+  Search *search = user_data;
+  InfFile *file = inf_file_tree_lookup (search->tree, NULL, path, NULL);
+  g_autofree char *name = g_filename_display_name (path);
+
+  if (file && S_ISREG (file->mode) && !file->part
+      && !(inf_job_places_is_input (search->places, file) && (file->mode & 0044)
+           && *file->name != '.'))
+    inf_file_tree_include (
+        search->tree, file,
+        inf_software_add_part (search->software, INF_SOFTWARE_PART_FILE, name, NULL));
+}
+
 /* Adds the software that a script activates, or refuses the job. */
 static gboolean
 add_activated (Search *search, GError **error)
@@ -290,6 +307,7 @@ add_activated (Search *search, GError **error)
       g_propagate_error (error, g_steal_pointer (&replay->error));
       return FALSE;
     }
+  g_ptr_array_foreach (replay->project_files, add_project_file, search);
   for (guint i = 0; i < replay->paths->len; i++)
     {
       inf_closure_add_environment (search->closure, replay->paths->pdata[i]);
@@ -749,6 +767,12 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   if (g_environ_getenv (env, "LANG") || g_environ_getenv (env, "LC_ALL")
       || g_environ_getenv (env, "LC_MESSAGES"))
     software->env = g_environ_setenv (software->env, "LANGUAGE", "C", TRUE);
+  for (char **entry = replay->job_env; entry && *entry; entry++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
+
+      software->env = g_environ_setenv (software->env, pair[0], pair[1], TRUE);
+    }
   if (software->functions)
     add_tool_variables (software, spec->tool_env);
   inf_set_strv (&software->activated_env, g_strdupv (replay->env));

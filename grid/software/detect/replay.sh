@@ -89,6 +89,21 @@ _infinity_module () {
   esac
 }
 
+# Arguments: the subcommand to skip, and a command of uv or pixi.
+_infinity_unless () {
+  _infinity_verb=$1
+  shift
+  for _infinity_item; do
+    case $_infinity_item in
+      run | pip | tool | global | exec) break ;;
+      "$_infinity_verb")
+        echo "infinity: skipped '$1 $_infinity_verb'; the job uses the environment as it is" >&2
+        return 0 ;;
+    esac
+  done
+  command "$@"
+}
+
 # Handles a command that detection has not seen.
 _infinity_unknown () {
   case $1 in

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/software/detect/inf-learned-software.h"
+#include "grid/software/detect/inf-prefix.h"
 #include "grid/software/detect/inf-script-scan.h"
 #include "grid/software/inf-cached-inputs.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
@@ -73,6 +74,25 @@ inf_software_repair_free (InfSoftwareRepair *repair)
   g_free (repair);
 }
 
+/* @program: a host's claim, so the advice names only an environment that the user has installed */
+static void
+advise_environment (const Query *query, const InfManifest *sent, const char *program,
+                    InfSoftwareRepair *repair)
+{
+  g_autofree char *path
+      = g_canonicalize_filename (program, inf_job_spec_get_working_dir (query->spec));
+  g_autofree char *prefix = inf_prefix_dup_users_own (query->context->provenance, path);
+
+  if (!prefix || inf_manifest_resolve (sent, path) || !g_utf8_validate (prefix, -1, NULL))
+    return;
+  repair->is_installed = TRUE;
+  inf_set_string (
+      &repair->advice,
+      g_strdup_printf ("the job reports that it lacks an environment; if the hosts may have it, "
+                       "run the job again with '--with %s'",
+                       prefix));
+}
+
 /* Appends to @list what this node has and did not send. Gives advice about the rest. */
 static gboolean
 search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRepair *repair,
@@ -87,6 +107,11 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
 
       if (!inf_missing_from_text (*item, &missing) || missing.kind == INF_MISSING_COPY)
         continue;
+      if (missing.kind == INF_MISSING_PATH)
+        {
+          advise_environment (query, sent, missing.name, repair);
+          continue;
+        }
       g_autoptr (GPtrArray) paths = inf_script_scan_missing (
           query->spec, dpkg, query->context->provenance, &missing, &path, query->copy, error);
       if (!paths)
@@ -101,6 +126,9 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
           g_array_append_val (list, found);
           continue;
         }
+      g_autofree char *lock
+          = g_build_filename (inf_job_spec_get_working_dir (query->spec), "poetry.lock", NULL);
+      gboolean is_poetrys = g_file_test (lock, G_FILE_TEST_EXISTS);
       /* The last message is the most likely cause of the failure. A script can change its search
        * paths in ways that no scan sees, so the advice must not claim that something is absent. */
       g_free (repair->advice);
@@ -108,8 +136,9 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
           = path
                 ? g_strdup_printf ("the %s was sent; if it needs more, add that with --with", label)
                 : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it; if it is "
-                                   "installed, add it with --with",
-                                   label);
+                                   "installed, add it with --with%s",
+                                   label,
+                                   is_poetrys ? ", or use 'poetry run infinity run COMMAND'" : "");
     }
   return TRUE;
 }

@@ -26,6 +26,8 @@ test_errors (void)
     { "bash: line 1: /usr/bin/jq: No such file or directory", "command jq" },
     { "/usr/bin/env: 'perl': No such file or directory", "command perl" },
     { "timeout: failed to run command ‘bc’: No such file or directory", "command bc" },
+    { "sh: 1: /a b/env/bin/python: not found", "path /a b/env/bin/python" },
+    { "job: line 2: ../env/bin/python: No such file or directory", "path ../env/bin/python" },
     { "xargs: bc: No such file or directory", "command bc" },
     { "Can't exec \"bc\": No such file or directory at x.pl line 1.", "command bc" },
     { "  File \"/usr/lib/python3.11/subprocess.py\", line 1901, in _execute_child\n"

@@ -343,6 +343,78 @@ test_warns_about_unsent_scripts (Fixture *f, gconstpointer data)
   g_assert_nonnull (strstr (f->software->warnings[0], "/home/settings.sh', which is not sent"));
 }
 
+/* Returns: the path of the script */
+static const char *
+write_job (Fixture *f, const char *text)
+{
+  g_assert_true (g_file_set_contents (expand (f, "@/home/work/job"), text, -1, NULL));
+  f->spec->is_script = TRUE;
+  return "@/home/work/job";
+}
+
+static void
+assert_warns (Fixture *f, const char *script, const char *text)
+{
+  find (f, write_job (f, script));
+  g_assert_nonnull (strstr (f->software->warnings[0] ?: "", text));
+}
+
+static void
+test_words_select_environments (Fixture *f, gconstpointer data)
+{
+  static const char *const cases[][2] = {
+    { "ROOT=$HOME; PY=\"${PY:-$ROOT/env/bin/tool}\"", "@/home/env/lib !@/home/work/.venv" },
+    { "command=(\"$HOME/env/bin/tool\" x.py)", "@/home/env/lib" },
+    { "unknown --python=../env/bin/tool", "@/home/env/lib" },
+    { "\"$(unknown --top)/.venv/bin/tool\"", "@/home/work/.venv/lib !@/home/env" },
+    { "PATH=$UNKNOWN/.venv/bin:$PATH; tool", "@/home/work/.venv/lib" },
+    { "echo ~/env/notes ~/env/bin/absent .venv", "!@/home/env !@/home/work/.venv" },
+  };
+
+  shell (f, "for e in home/env home/work/.venv; do mkdir -p $e/bin $e/lib; "
+            "touch $e/pyvenv.cfg $e/notes; cp /bin/true $e/bin/tool; done");
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      find (f, write_job (f, cases[i][0]));
+      assert_sent (f, cases[i][1]);
+    }
+}
+
+static void
+test_uv (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir bin; cp /bin/false bin/uv; cp bin/uv bin/poetry; cd home; "
+            "echo [tool.uv.workspace] >pyproject.toml; echo [project] >work/pyproject.toml; "
+            "touch uv.lock; echo '# /// script' >work/inline.py");
+  set_variable (f, "PATH", "@/bin:/usr/bin");
+  assert_fails (f, write_job (f, "uv run a.py $X"), INF_ERROR_NOT_FOUND, "run 'uv sync' first");
+  shell (f, "mkdir home/.venv; touch home/.venv/pyvenv.cfg");
+  find (f, write_job (f, "uv sync; srun uv -q run --frozen true --with x"));
+  assert_sent (f, "@/home/.venv/pyvenv.cfg @/home/pyproject.toml @/home/uv.lock !@/home/secret");
+  g_assert_null (f->software->warnings[0]);
+  g_assert_cmpstr (g_environ_getenv (f->software->env, "UV_NO_SYNC"), ==, "1");
+  g_assert_nonnull (strstr (f->software->functions, "\nuv ()"));
+  assert_fails (f, write_job (f, "uv run --with=x a.py"), INF_ERROR_NOT_FOUND, "'uv add'");
+  assert_fails (f, write_job (f, "uv run inline.py"), INF_ERROR_NOT_FOUND, "--script inline.py)");
+  assert_warns (f, "uv run --extra gpu true", "--extra is not applied");
+  assert_warns (f, "poetry run true", "poetry run infinity run");
+  shell (f, "touch -d yesterday home/.venv/pyvenv.cfg");
+  assert_warns (f, "uv run true", "uv.lock' is newer");
+}
+
+static void
+test_pixi (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir bin; cp /bin/false bin/pixi; cp bin/pixi bin/tool; cd home/work; "
+            "mkdir -p .pixi/envs/default/conda-meta .pixi/envs/b/conda-meta; "
+            "printf '[feature.b.tasks]\\nfit = { cmd = \"tool 1\" }\\n' >pixi.toml");
+  set_variable (f, "PATH", "@/bin:/usr/bin");
+  find (f, write_job (f, "pixi run -e b fit"));
+  assert_sent (f, "@/bin/tool @/home/work/.pixi/envs/b !@/home/work/.pixi/envs/default");
+  assert_fails (f, write_job (f, "pixi run fit"), INF_ERROR_NOT_FOUND, "-e NAME");
+  assert_fails (f, write_job (f, "pixi run -e c fit"), INF_ERROR_NOT_FOUND, "'pixi install'");
+}
+
 static void
 test_warns_about_unsent_data (Fixture *f, gconstpointer data)
 {
@@ -774,6 +846,9 @@ main (int argc, char **argv)
     { "/software-finder/adds-unowned-files-of-own-directories",
       test_adds_unowned_files_of_own_directories },
     { "/software-finder/named-files-bring-their-packages", test_named_files_bring_their_packages },
+    { "/software-finder/words-select-environments", test_words_select_environments },
+    { "/software-finder/uv", test_uv },
+    { "/software-finder/pixi", test_pixi },
     { "/software-finder/home-prefix", test_home_prefix },
     { "/software-finder/compilers-get-headers-and-libraries",
       test_compilers_get_headers_and_libraries },
