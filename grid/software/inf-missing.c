@@ -57,6 +57,20 @@ static const struct
   { INF_MISSING_COPY, TRUE, "-device link", "[Cc]ross-(device) link" },
 };
 
+/* Recognizes the messages of getaddrinfo(), of curl and wget, and of Hugging Face's libraries. */
+static gboolean
+has_failed_lookup (const char *text, gsize size_bytes)
+{
+  static const char *const phrases[]
+      = { "failure in name resolution", "Name or service not known", " resolve host",
+          "outgoing traffic has been disabled", "OfflineModeIsEnabled" };
+
+  for (gsize i = 0; i < G_N_ELEMENTS (phrases); i++)
+    if (memmem (text, size_bytes, phrases[i], strlen (phrases[i])))
+      return TRUE;
+  return FALSE;
+}
+
 static gboolean
 is_valid (InfMissingKind kind, const char *name)
 {
@@ -160,7 +174,8 @@ inf_missing_has_keyword (const char *text, gsize size_bytes)
     if ((i == 0 || !g_str_equal (messages[i].keyword, messages[i - 1].keyword))
         && memmem (text, size_bytes, messages[i].keyword, strlen (messages[i].keyword)))
       return TRUE;
-  return memmem (text, size_bytes, SUBPROCESS_FRAME, strlen (SUBPROCESS_FRAME)) != NULL;
+  return memmem (text, size_bytes, SUBPROCESS_FRAME, strlen (SUBPROCESS_FRAME))
+         || has_failed_lookup (text, size_bytes);
 }
 
 /**
@@ -171,6 +186,7 @@ void
 inf_missing_reports_add_line (InfMissingReports *reports, const char *line)
 {
   read_python_traceback (reports, line);
+  reports->needs_internet |= has_failed_lookup (line, strlen (line));
   for (gsize i = 0; i < G_N_ELEMENTS (messages); i++)
     {
       g_autofree char *found = strstr (line, messages[i].keyword) ? match_message (i, line) : NULL;

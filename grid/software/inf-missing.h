@@ -32,11 +32,14 @@ typedef struct
 
 /**
  * InfMissingReports:
+ * @needs_internet: whether a program could not look up a host name
  *
  * Collects the missing software that one attempt's output reports. All zero when empty.
  */
 typedef struct
 {
+  gboolean needs_internet;
+
   /*< private >*/
   InfMissing items[INF_MISSING_MAX_REPORTS];
   gboolean is_error[INF_MISSING_MAX_REPORTS]; /* %FALSE if the message may be only a warning */

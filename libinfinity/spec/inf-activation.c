@@ -303,7 +303,8 @@ read_r_libraries (char **environment, const char *working_dir)
   return environment;
 }
 
-/* Selects what conda, Lmod and Environment Modules need to evaluate a script's commands. */
+/* Selects what conda, Lmod and Environment Modules need to evaluate a script's commands, and the
+ * place of the user's cache. */
 static char **
 select_tool_variables (char **environment)
 {
@@ -311,7 +312,7 @@ select_tool_variables (char **environment)
   g_autoptr (GRegex) wanted
       = g_regex_new ("^(CONDA_(EXE|SHLVL|ENVS_\\w+|(PREFIX|STACKED)_\\d+)|CONDARC|MAMBARC"
                      "|MAMBA_(EXE|ROOT_PREFIX)|LOADEDMODULES|_LMFILES_|_ModuleTable\\w+"
-                     "|(__)?(LMOD_|MODULE)\\w+)=",
+                     "|(__)?(LMOD_|MODULE)\\w+|XDG_CACHE_HOME)=",
                      G_REGEX_RAW, 0, NULL);
 
   for (char **entry = environment; *entry; entry++)

@@ -1,5 +1,9 @@
 #include "libinfinity/spec/inf-private-files.h"
 
+#include <sys/stat.h>
+
+#define MAX_SECRET_BYTES (64 * 1024)
+
 gboolean
 inf_file_name_is_version_control (const char *name)
 {
@@ -24,6 +28,27 @@ inf_file_name_is_private (const char *name)
 
   return inf_file_name_is_version_control (name) || g_strv_contains (names, name)
          || g_str_has_prefix (name, ".env.");
+}
+
+/* Returns whether the absolute @path holds a Hugging Face login. HF_HOME can have any name. */
+gboolean
+inf_file_is_login_token (const char *path)
+{
+  if (!g_str_has_suffix (path, "/token"))
+    return g_str_has_suffix (path, "/stored_tokens");
+  g_autofree char *models = g_canonicalize_filename ("../hub", path);
+  g_autofree char *others = g_canonicalize_filename ("../stored_tokens", path);
+  return g_file_test (path, G_FILE_TEST_IS_REGULAR)
+         && (g_str_has_suffix (path, "huggingface/token")
+             || g_file_test (models, G_FILE_TEST_IS_DIR)
+             || g_file_test (others, G_FILE_TEST_EXISTS));
+}
+
+/* Returns whether a file is small, and only its owner can read it. */
+gboolean
+inf_file_mode_is_private (guint mode, guint64 size_bytes)
+{
+  return S_ISREG (mode) && size_bytes < MAX_SECRET_BYTES && !(mode & (S_IRGRP | S_IROTH));
 }
 
 /* Returns whether @path is the state directory of any Infinity node, which contains a private

@@ -219,6 +219,7 @@ test('grid-software', software_test,
   args: [meson.project_build_root(), 'hosts_are_bare', 'libraries', 'shell_script', 'venv', 'retries',
     'home_prefix',
     'conda_activate', 'modules',
+    'module_tools', 'sent_caches', 'no_internet',
     'named_package', 'wrong_architecture', 'paths', 'https', 'cache'],
   suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 2)
 test('grid-software-large', software_test,
@@ -227,6 +228,9 @@ test('grid-software-large', software_test,
     'real_conda_activate',
     'r_user_library', 'r_with_rmpi', 'conda', 'images'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
+
+test('grid-software-models', software_test, args: [meson.project_build_root(), 'cached_model', 'pymc'],
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
 test('grid-software-trust', find_program('test-software-trust.py'), args: meson.project_build_root(),
   suite: ['lab', 'sanitized', 'batch'], protocol: 'tap', env: test_env, timeout: 300, depends: grid_programs, priority: 2)

@@ -5,8 +5,10 @@ import pathlib
 import platform
 import re
 import shutil
+import subprocess
 import sys
 import tempfile
+from unittest import SkipTest
 
 BENCH = pathlib.Path(__file__).resolve().parents[1] / "bench"
 sys.path.insert(0, str(BENCH))
@@ -49,6 +51,19 @@ class Case:
         return found
 
 
+def download(*command):
+    """Returns the output of a command that needs the internet. Skips the case if it fails."""
+    done = subprocess.run(command, stdout=subprocess.PIPE, encoding="utf-8", check=False)
+    if done.returncode != 0:
+        raise SkipTest("a download failed")
+    return done.stdout
+
+
+def create_venv(prefix, *packages):
+    download("python3", "-m", "venv", prefix)
+    download(prefix / "bin/pip", "install", "--no-compile", *packages)
+
+
 def create_conda_environment(prefix, *packages):
     run([MICROMAMBA, "create", "--yes", "--prefix", str(prefix), "--channel", "conda-forge", *packages])
 
@@ -69,8 +84,10 @@ def run_cases(needs):
     with LabGrid(sys.argv[1], n_hosts=3, bare=True, outside="example.org=93.184.216.34", policy=["--slots", "2"]) as lab:
         for number, case in enumerate(cases, 1):
             path, package = needs[case]
-            if os.path.exists(path):
+            try:
+                if not os.path.exists(path):
+                    raise SkipTest(f"needs the package {package}")
                 case(Case(lab, case.__name__))
                 print(f"ok {number} {case.__name__}", flush=True)
-            else:
-                print(f"ok {number} {case.__name__} # SKIP needs the package {package}")
+            except SkipTest as reason:
+                print(f"ok {number} {case.__name__} # SKIP {reason}")

@@ -90,8 +90,8 @@ test_session_files_are_not_reported (void)
   grid_write (grid, "oak", "abort.sh",
               "[ $OMPI_COMM_WORLD_RANK = 3 ] || exec \"$1\" threads\n"
               "until ls /dev/shm | grep -q segment; do sleep 0.05; done\n"
-              "for file in /dev/shm/*; do touch $file.left; done\n"
-              "touch /tmp/own; exit 7\n");
+              "for file in /dev/shm/*; do echo >$file.left; done\n"
+              "touch /tmp/empty; echo >/tmp/.hidden; echo >/tmp/own; exit 7\n");
   g_autoptr (GridResult) result
       = grid_call (grid, "oak", "run", "--host", "oak,elm", "--slots", "2", "--time-limit",
                    TIME_LIMIT, "--separate-folders", "-i", program, "-i", "/tmp/abort.sh",

@@ -14,7 +14,8 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-from program_cases import BENCH, MICROMAMBA, MPI4PY, create_conda_environment, create_root_file_system, run, run_cases
+from program_cases import (BENCH, MICROMAMBA, MPI4PY, create_conda_environment, create_root_file_system, create_venv,
+                           download, run, run_cases)
 
 SOLVER = """#include <mpi.h>
 #include <stdio.h>
@@ -148,6 +149,74 @@ def venv(case):
     case.write("main.py", "import model, sys\nprint('version', model.VERSION, sys.prefix)\n")
     found = case.compare("-n 4 python3 main.py", r"version .*", first=f". {case.folder}/env/bin/activate")
     assert found == [f"version 17 {case.folder}/env"] * 4
+
+
+def module_tools(case):
+    """A module brings its commands, and a compiler brings Python's headers."""
+    def list_packages(options=""):
+        listed = case.type(f"infinity run --dry-run -n 1 {options} env/bin/python -c pass")
+        return sorted(re.findall(r"^(g\+\+|libpython(?=3\.\d+-dev))(?:3\S+)? ", listed, re.MULTILINE))
+
+    case.type("python3 -m venv --without-pip env")
+    assert list_packages() == []
+    assert list_packages("--with gcc") == ["libpython"]
+    case.type("cd env/lib/*/site-packages; touch pytensor.py")
+    assert list_packages() == ["g++", "libpython"]
+
+
+def sent_caches(case):
+    """The job finds a model but no login, and its own cache files stay on the host."""
+    case.write("job", '#!/bin/sh -e\ncd "$XDG_CACHE_HOME"; echo 1 >new; cat huggingface/hub/model/*; ls huggingface\n')
+    case.type("mkdir -p ~/.cache/huggingface/hub/model; cd ~/.cache; echo 17 >huggingface/hub/model/weights; "
+              "echo secret >huggingface/token; mkdir ~/moved; cp -r huggingface ~/moved")
+    for ranks in ("-N 2 -n 2", "--array 1-2"):
+        printed = case.type(f"infinity run -q {ranks} --with ~/.cache/huggingface/hub/model ./job")
+        assert sorted(printed.split()) == ["17", "17", "hub", "hub"], printed
+    printed = case.type("XDG_CACHE_HOME=~/moved infinity run -n 1 --with ~/moved ./job 2>&1")
+    assert re.search(r"not sent: huggingface/token;.*\n17\nhub\n(?!token).*No output files", printed, re.S), printed
+    assert "discarded" not in printed, printed
+    assert case.type("infinity run -q -n 1 --input ~/moved ls ~/moved/huggingface") == "hub\n"
+
+
+def no_internet(case):
+    case.write("get.py", "import os, socket\nprint('offline', os.environ['HF_HUB_OFFLINE'])\n"
+               "socket.getaddrinfo('example.org', 443)\n")
+    for ranks in ("-n 1", "--array 1"):
+        printed = case.type(f"! infinity run {ranks} python3 get.py 2>&1")
+        assert re.search(r"offline 1.*jobs have no internet.*--internet.*--with", printed, re.S), printed
+    printed = case.type("infinity run -n 1 echo Could not resolve host 2>&1")
+    assert "--internet" not in printed, printed
+
+
+def pymc(case):
+    case.write("fit.py", """import pathlib, pymc, pytensor
+with pymc.Model() as model:
+    pymc.Normal("y", pymc.Normal("mean"), observed=[1, 2, 3])
+    print("mean", pymc.find_MAP(progressbar=False)["mean"].round(2))
+print("compiled", any(pathlib.Path(pytensor.config.compiledir).glob("tmp*/*.so")))
+""")
+    create_venv(case.folder / "env", "pymc<6")  # Later versions compile with Numba.
+    printed = case.type("infinity run -n 1 --memory 2G env/bin/python fit.py 2>&1")
+    print("# " + printed.replace("\n", "\n# "))
+    assert "mean 1.5\n" in printed and "compiled True" in printed and "retrying" not in printed, printed
+
+
+def cached_model(case):
+    case.write("embed.py", """import huggingface_hub, onnxruntime, tokenizers
+words, model = (huggingface_hub.hf_hub_download("Xenova/all-MiniLM-L6-v2", name)
+                for name in ("tokenizer.json", "onnx/model.onnx"))
+text = tokenizers.Tokenizer.from_file(words).encode("a grid")
+inputs = {"input_ids": [text.ids], "attention_mask": [text.attention_mask], "token_type_ids": [text.type_ids]}
+print(onnxruntime.InferenceSession(model).run(None, inputs)[0][0, 0, :4].round(3))
+""")
+    create_venv(case.folder / "env", "huggingface_hub", "onnxruntime", "tokenizers")
+    expected = download("env", f"HF_HOME={case.folder}/hf", case.folder / "env/bin/python", case.folder / "embed.py")
+    case.type("mkdir -p ~/.cache/huggingface; cp -a hf/hub ~/.cache/huggingface; rm -r hf")
+    command = "-q -n 1 env/bin/python embed.py"
+    printed = case.type(f"! infinity run {command} 2>&1")
+    assert "jobs have no internet" in printed, printed
+    for folder in ("huggingface", "huggingface/hub/models--Xenova--all-MiniLM-L6-v2"):
+        assert case.type(f"infinity run --with ~/.cache/{folder} {command}") == expected
 
 
 def conda_activate(case):
@@ -455,6 +524,8 @@ def cache(case):
 MPICC = ("/usr/bin/mpicc", "libopenmpi-dev")
 NUMPY = ("/usr/lib/python3/dist-packages/numpy", "python3-numpy")
 PYTHON = ("/usr/bin/python3", "python3")
+PYTHON_HEADERS = ("/usr/bin/python3-config", "python3-dev")
+EXTENSION_TOOLS = ("/usr/bin/g++", "g++") if os.path.exists(PYTHON_HEADERS[0]) else PYTHON_HEADERS
 SHELL = ("/bin/sh", "dash")
 NEEDS = {
     hosts_are_bare: SHELL,
@@ -471,6 +542,11 @@ NEEDS = {
     retries: ("/usr/bin/ninja", "ninja-build"),
     array_retries: ("/usr/bin/xmllint", "libxml2-utils"),
     array_sweep: ("/usr/bin/gnuplot", "gnuplot-nox") if os.path.exists(NUMPY[0]) else NUMPY,
+    module_tools: EXTENSION_TOOLS,
+    sent_caches: SHELL,
+    no_internet: PYTHON,
+    cached_model: PYTHON,
+    pymc: EXTENSION_TOOLS,
     named_package: ("/usr/bin/ninja", "ninja-build"),
     wrong_architecture: SHELL,
     paths: SHELL,

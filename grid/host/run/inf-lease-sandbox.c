@@ -192,6 +192,9 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
        * hangs with OMPIO, whereas with ROMIO it fails on all ranks. */
       inf_sandbox_config_set_env (config, "OMPI_MCA_io_ompio_priority", "1");
     }
+  /* Hugging Face's libraries would retry for minutes before they use their cache. */
+  if (!self->internet)
+    inf_sandbox_config_set_env (config, "HF_HUB_OFFLINE", "1");
   inf_launch_configure_sandbox (config, log);
   inf_sandbox_config_add_bind (config, controls_path, INF_BATCH_CONTROLS_PATH);
   if (software)

@@ -12,6 +12,7 @@
 
 #define MAX_WARNINGS 10
 #define MAX_NAMED_COMMANDS 5
+#define MAX_NAMED_FILES 10
 
 /* A directory whose contents have yet to be included. */
 typedef struct
@@ -129,12 +130,23 @@ queue_prefix (InfClosure *self, const InfPrefix *prefix)
   g_array_append_val (self->pending, pending);
 }
 
+static gboolean
+has_private_mode (const InfFile *file)
+{
+  if (!inf_file_mode_is_private (file->mode, file->version.size_bytes))
+    return FALSE;
+  for (const InfFile *dir = file->parent; dir; dir = dir->parent)
+    if (dir->checks_modes)
+      return TRUE;
+  return FALSE;
+}
+
 /* Returns: whether @file is left out of the directory @top, because it or a parent is private */
 static gboolean
 is_private_within (const InfFile *file, const InfFile *top)
 {
   for (; file != top; file = file->parent)
-    if (inf_file_name_is_private (file->name) || file->is_secret)
+    if (inf_file_name_is_private (file->name) || file->is_secret || has_private_mode (file))
       return TRUE;
   return FALSE;
 }
@@ -680,8 +692,9 @@ inf_closure_has_path (InfClosure *self, const char *path)
                  && g_hash_table_contains (self->queued, prefix.top)));
 }
 
+/* @skipped: receives the private files that the user may expect to be sent */
 static void
-include_dir (InfClosure *self, const Pending *pending, InfFile *dir)
+include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *skipped)
 {
   g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, dir);
 
@@ -694,7 +707,11 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir)
           || !may_send (self, child))
         continue;
       if (pending->prefix.kind == INF_SOFTWARE_PART_DIRECTORY && is_private_within (child, dir))
-        continue;
+        {
+          if (!child->part && !S_ISDIR (child->mode) && !inf_file_name_is_private (child->name))
+            g_ptr_array_add (skipped, (char *)child->path + strlen (pending->prefix.top->path) + 1);
+          continue;
+        }
       if (pending->prefix.omits_job_folder
           && (child == self->places->working_dir || inf_job_places_is_input (self->places, child)))
         continue;
@@ -702,7 +719,7 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir)
         {
           if (should_stop (self))
             return;
-          include_dir (self, pending, child);
+          include_dir (self, pending, child, skipped);
           continue;
         }
       /* It may have been included by itself before its directory was. */
@@ -741,9 +758,21 @@ static void
 include_prefix (InfClosure *self, const Pending *pending)
 {
   g_autofree char *interpreter = inf_prefix_dup_base_interpreter (&pending->prefix, self->trust);
+  g_autoptr (GPtrArray) skipped = g_ptr_array_new_null_terminated (1, NULL, TRUE);
 
   if (may_send (self, pending->prefix.top))
-    include_dir (self, pending, pending->prefix.top);
+    include_dir (self, pending, pending->prefix.top, skipped);
+  if (skipped->len > 0)
+    {
+      gboolean has_more = skipped->len > MAX_NAMED_FILES;
+
+      g_ptr_array_set_size (skipped, (int)MIN (skipped->len, MAX_NAMED_FILES));
+      g_autofree char *names = g_strjoinv (", ", (char **)skipped->pdata);
+      warn (self,
+            "private files in '%s' are not sent: %s%s; to send one that is not a login, name it "
+            "with --with",
+            pending->prefix.top->path, names, has_more ? " and more" : "");
+    }
   if (interpreter)
     inf_closure_add_path (self, interpreter, INF_USE_COMMAND);
 }

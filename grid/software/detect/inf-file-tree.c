@@ -77,7 +77,7 @@ read_file (InfFileTree *self, InfFile *dir, const char *path)
   file->target = length > 0 ? g_string_chunk_insert_len (self->strings, target, length) : NULL;
   file->mode = info.st_mode;
   file->is_public = dir->is_public && (info.st_mode & (S_ISDIR (info.st_mode) ? S_IXOTH : S_IROTH));
-  file->is_secret = dir->is_secret
+  file->is_secret = dir->is_secret || inf_file_is_login_token (path)
                     || (*file->name == '.' && g_strv_contains (inf_credential_paths, file->name))
                     || (S_ISDIR (info.st_mode) && inf_dir_is_node_state (path));
   file->version = inf_file_version_from_stat (&info);

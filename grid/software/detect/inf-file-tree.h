@@ -44,6 +44,7 @@ typedef enum
  * @mode: as in `struct stat`
  * @is_public: whether every user can read it
  * @is_secret: whether it is or lies in a store of credentials or a node's state
+ * @checks_modes: whether the small owner-only files in this directory tree are private
  * @is_chosen_python: whether it is the standard library of a Python that the user chose
  * @is_unmodified: whether it is as an included package installed it
  * @is_stand_in: whether the job gets a link to its own `conda` or `module` instead
@@ -62,6 +63,7 @@ struct _InfFile
   mode_t mode;
   gboolean is_public;
   gboolean is_secret;
+  gboolean checks_modes;
   gboolean is_chosen_python;
   gboolean is_unmodified;
   gboolean is_stand_in;

@@ -26,6 +26,9 @@ inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec)
       if (store)
         store->is_secret = TRUE;
     }
+  const char *cache = g_environ_getenv (spec->tool_env, "XDG_CACHE_HOME");
+  self->cache
+      = inf_file_tree_resolve (tree, self->home, cache && *cache == '/' ? cache : ".cache", NULL);
   self->working_dir = resolve (tree, spec->working_dir);
   self->user_dirs = g_ptr_array_new ();
   if (self->home)
@@ -99,6 +102,23 @@ is_mount_point (const InfJobPlaces *self, const InfFile *file)
                  && inf_file_is_inside (file, self->working_dir)));
 }
 
+/* The job has a scratch directory as its cache. Links lead from there to the outermost files and
+ * folders that are sent from the user's cache. */
+static void
+link_if_cached (const InfJobPlaces *self, const InfFile *file, InfManifest *manifest)
+{
+  const InfFile *dir = file->parent;
+
+  while (dir && dir != self->cache && !dir->part)
+    dir = dir->parent;
+  if (!dir || dir != self->cache || g_str_equal (dir->path, INF_JOB_CACHE_DIR))
+    return;
+  g_autofree char *path = g_strconcat (INF_JOB_CACHE_DIR, file->path + strlen (dir->path), NULL);
+  inf_manifest_add (manifest,
+                    &(InfTreeEntry){ .path = path, .target = file->path, .kind = INF_ENTRY_LINK });
+  inf_manifest_add_mount_point (manifest, path);
+}
+
 /* Adds the included files, which must be hashed, to @manifest and to the counts of their parts. */
 void
 inf_job_places_fill_manifest (const InfJobPlaces *self, InfFileTree *tree, InfManifest *manifest)
@@ -123,6 +143,7 @@ inf_job_places_fill_manifest (const InfJobPlaces *self, InfFileTree *tree, InfMa
       if (file->part->kind == INF_SOFTWARE_PART_PACKAGE && inf_job_places_is_input (self, file))
         continue;
       inf_manifest_add (manifest, &entry);
+      link_if_cached (self, file, manifest);
       if (is_mount_point (self, file))
         inf_manifest_add_mount_point (manifest, file->path);
       file->part->n_files += !S_ISDIR (file->mode);

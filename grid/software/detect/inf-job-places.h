@@ -3,8 +3,11 @@
 #include "grid/software/detect/inf-file-tree.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
+#define INF_JOB_CACHE_DIR "/tmp/.cache"
+
 /**
  * InfJobPlaces:
+ * @cache: (nullable): the user's `XDG_CACHE_HOME`
  * @home_path: the user's home directory, whose links are not resolved
  * @home: (nullable): the user's home directory
  * @working_dir: (nullable): the job's working directory
@@ -18,6 +21,7 @@ typedef struct
   const char *home_path;
   InfFile *home;
   InfFile *working_dir;
+  InfFile *cache;
   GPtrArray *user_dirs;
   GHashTable *inputs;
 } InfJobPlaces;

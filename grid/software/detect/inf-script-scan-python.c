@@ -15,6 +15,17 @@
 #define MAX_LINES 4096
 #define OPTIONAL_MARKER '?'
 
+/* Commands that modules call. Without them, a module is much slower, or fails with a message that
+ * no retry recognizes. */
+static const struct
+{
+  const char *module;
+  const char *command;
+} module_tools[] = {
+  { "aesara", "g++" }, { "brian2", "g++" },   { "devito", "gcc" }, { "ffcx", "gcc" },
+  { "git", "git" },    { "pytensor", "g++" }, { "theano", "g++" },
+};
+
 typedef enum
 {
   DIR_OWN,      /* the script's directory, whose modules are inputs */
@@ -855,6 +866,25 @@ add_path_files (Python *python, const SearchDir *dir)
     }
 }
 
+/* In an environment, a module counts even without an import, because the scan sees only some. */
+static void
+add_tools (Python *python)
+{
+  for (guint i = 0; i < G_N_ELEMENTS (module_tools); i++)
+    {
+      const char *name = module_tools[i].module;
+      g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func (g_free);
+      gboolean is_complete;
+      const SearchDir *dir = resolve (python, name, files, &is_complete);
+
+      if (((dir && dir->kind >= DIR_VENV)
+           || g_ptr_array_find_with_equal_func (python->used, name, g_str_equal, NULL))
+          && inf_scan_visit (python->scan, "module tool", name))
+        inf_scan_command (python->scan, python->context,
+                          (const char *const[]){ module_tools[i].command, NULL });
+    }
+}
+
 /* Follows what is queued, adds its plugins and optional dependencies, and frees @python. */
 static void
 python_finish (Python *python)
@@ -862,6 +892,7 @@ python_finish (Python *python)
   g_autoptr (GPtrArray) names = g_ptr_array_new_with_free_func (g_free);
 
   follow_queues (python);
+  add_tools (python);
   for (guint i = 0; i < python->installed->len && python->used->len + python->loaders->len > 0; i++)
     add_if_plugin (python, &g_array_index (python->installed, Module, i), names);
   for (guint i = 0; i < python->extras->len; i++)
@@ -953,6 +984,9 @@ inf_scan_python (InfScan *scan, const InfScanContext *context, const char *inter
       if (dir->kind < DIR_STANDARD || !inf_scan_visit (scan, python.scope, dir->path))
         continue;
       add_whole_dir (&python, dir);
+      if (scan->notes && scan->notes->python_headers && dir->kind == DIR_STANDARD)
+        g_ptr_array_add (scan->notes->python_headers,
+                         g_strconcat (dir->path, "/../../include", strrchr (dir->path, '/'), NULL));
       if (scan->notes && dir->kind == DIR_SITE && !inf_path_is_in_system (dir->path))
         note_overrides (&python, i);
     }

@@ -21,6 +21,7 @@
 #define MAX_INTERPRETERS 16
 #define MAX_VARIABLES (2 * INF_JOB_SPEC_MAX_ENV + 256)
 #define MAX_SEARCH_DIRS 128
+#define INTERPRETER "(^|/)((ba|da|k|z)?sh|python|perl|Rscript)[\\d.]*$"
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 
 typedef struct
@@ -908,6 +909,30 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, InfProvena
   if (paths)
     *ret_path = g_steal_pointer (&path);
   return paths;
+}
+
+/* Returns: (transfer full): the script that the program interprets, or else the program */
+char *
+inf_script_find (const InfJobSpec *spec, guint command)
+{
+  const char *program = inf_job_spec_get_program (spec, command);
+  gboolean is_in_project = inf_path_is_within (program, inf_job_spec_get_working_dir (spec));
+  gboolean is_interpreter = g_regex_match_simple (INTERPRETER, program, G_REGEX_RAW, 0);
+
+  for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
+    {
+      g_autofree char *path = inf_job_spec_find_local_path (spec, *arg);
+
+      if (path && g_file_test (path, G_FILE_TEST_IS_REGULAR))
+        return g_strdup (
+            is_interpreter
+                    || (!is_in_project
+                        && g_regex_match_simple (INF_SCRIPT_NAME, path, G_REGEX_RAW, 0))
+                ? path
+                : program);
+      is_interpreter &= **arg == '-' && !g_str_has_prefix (*arg, "-m");
+    }
+  return g_strdup (program);
 }
 
 /**

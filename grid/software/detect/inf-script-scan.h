@@ -7,6 +7,8 @@
 #include "grid/software/inf-missing.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
+#define INF_SCRIPT_NAME "\\.(py|sh|bash|[Rr]|jl|pl|m|rb|js|lua|tcl)$"
+
 /**
  * InfScanNotes:
  * @replay: (nullable): the commands that activate software
@@ -21,6 +23,7 @@
  *   script starts it with
  * @optional: (element-type filename): software that is sent although the job may not use it, and
  *   that therefore must not decide which MPI the job gets
+ * @python_headers: (nullable): the directories that may have the headers of each Python
  * @warnings: (element-type utf8): messages for the user
  * @locale_files: (nullable): the set of paths from inf_locale_files_list(), for every command
  *
@@ -36,6 +39,7 @@ typedef struct
   InfReplay *replay;
   InfTrust *trust;
   GHashTable *replies;
+  GPtrArray *python_headers;
   GHashTable *words;
   GHashTable *library_paths;
 } InfScanNotes;
@@ -47,5 +51,6 @@ GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg,
                                     InfProvenance *provenance, const InfMissing *missing,
                                     char **ret_path, InfCopy *copy, GError **error);
 char **inf_script_get_variables (const InfJobSpec *spec, InfTrust *trust);
+char *inf_script_find (const InfJobSpec *spec, guint command);
 char *inf_script_identify (const InfJobSpec *spec);
 gboolean inf_script_is_input (const InfJobSpec *spec, const char *path);

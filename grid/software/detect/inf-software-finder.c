@@ -249,6 +249,18 @@ check_programs (Search *search, const char *const *programs, GError **error)
   return TRUE;
 }
 
+/* Returns: whether the user's script is owner-only, as all files are with umask 077 */
+static gboolean
+has_private_script (Search *search)
+{
+  g_autofree char *script = inf_script_find (search->spec, 0);
+  struct stat info;
+
+  return stat (script, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH))
+         && !inf_provenance_is_delivered (search->notes.trust->provenance, script)
+         && !inf_provenance_is_job_file (search->notes.trust->provenance, script, NULL);
+}
+
 static gboolean
 add_named (Search *search, const char *name, GError **error)
 {
@@ -262,7 +274,7 @@ add_named (Search *search, const char *name, GError **error)
           "machine; for a directory, write './%s'",
           name, name);
     }
-  const InfFile *file = inf_file_tree_resolve (search->tree, NULL, name, NULL);
+  InfFile *file = inf_file_tree_resolve (search->tree, NULL, name, NULL);
   const char *reason = NULL;
   if (!file)
     reason = g_strerror (ENOENT);
@@ -275,6 +287,7 @@ add_named (Search *search, const char *name, GError **error)
   if (reason)
     return inf_error_set (error, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
                           "cannot add '%s' to the job's software: %s", name, reason);
+  file->checks_modes = !has_private_script (search);
   inf_closure_add_path (search->closure, name, INF_USE_NAMED);
   return TRUE;
 }
@@ -419,6 +432,25 @@ add_library_overrides (Search *search)
     }
 }
 
+/* A Python job with a compiler usually builds extension modules, from code that it generates. */
+static void
+add_python_headers (Search *search, const char *compiler_path)
+{
+  const InfFile *compiler = inf_file_tree_resolve (search->tree, NULL, compiler_path, NULL);
+
+  for (guint i = 0; compiler && compiler->part && i < search->notes.python_headers->len; i++)
+    {
+      g_autofree char *dir = g_canonicalize_filename (search->notes.python_headers->pdata[i], NULL);
+      g_autofree char *header = g_build_filename (dir, "Python.h", NULL);
+
+      /* A retry may add only packages. */
+      if (inf_dpkg_find_owner (search->dpkg, header))
+        inf_closure_add_path (search->closure, header, INF_USE_SUPPORT);
+      else if (compiler->chooser == INF_CHOOSER_USER && g_file_test (header, G_FILE_TEST_EXISTS))
+        inf_closure_add_path (search->closure, dir, INF_USE_SUPPORT);
+    }
+}
+
 /* @launcher: (transfer full) (nullable) */
 static void
 use_launcher (Search *search, char *launcher)
@@ -528,6 +560,8 @@ complete (Search *search, GError **error)
     add_mentioned (search);
   if (!add_overrides (search, error))
     return FALSE;
+  add_python_headers (search, "/usr/bin/gcc");
+  add_python_headers (search, "/usr/bin/clang");
   if (spec->internet)
     add_certificates (search);
   /* A host starts no launcher for a single process that cannot use MPI. */
@@ -669,6 +703,10 @@ finish_manifest (InfSoftware *software, const InfJobPlaces *places, InfFileTree 
       if (index < entries->len && g_str_equal (inf_tree_get (entries, index)->path, file->path))
         origins[index] = origin;
     }
+  for (guint i = 0; i < entries->len; i++)
+    if (origins[i] == INF_ORIGIN_PACKAGE
+        && g_str_has_prefix (inf_tree_get (entries, i)->path, INF_JOB_CACHE_DIR "/"))
+      origins[i] = INF_ORIGIN_OWN;
   g_bytes_unref (software->origins);
   software->origins = g_bytes_new_take (origins, entries->len);
   remove_empty_parts (software);
@@ -711,6 +749,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   g_autoptr (GHashTable) replies = search.notes.replies
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_strfreev);
+  g_autoptr (GPtrArray) python_headers = search.notes.python_headers
+      = g_ptr_array_new_with_free_func (g_free);
   struct utsname machine;
 
   if (!check_programs (&search, programs, error))
@@ -745,6 +785,9 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
       inf_set_strv (&software->env,
                     inf_job_places_filter_env (places, tree, manifest, spec->software_env));
     }
+  /* The default is elsewhere if /tmp is part of the job's folder. */
+  if (inf_tree_lookup (manifest->entries, INF_JOB_CACHE_DIR))
+    software->env = g_environ_setenv (software->env, "XDG_CACHE_HOME", INF_JOB_CACHE_DIR, TRUE);
   /* Retries recognize only English messages, and some programs, such as R, bring translations. */
   if (g_environ_getenv (env, "LANG") || g_environ_getenv (env, "LC_ALL")
       || g_environ_getenv (env, "LC_MESSAGES"))

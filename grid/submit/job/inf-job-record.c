@@ -285,6 +285,15 @@ inf_job_add_not_found (InfJob *job, const char *const *items)
     }
 }
 
+/* Explains why a program that has failed could not look up a host name. */
+void
+inf_job_add_no_internet (InfJob *job)
+{
+  add_notice (job, NOT_FOUND_PREFIX
+              "server that it tried to reach, because jobs have no internet access. Request it "
+              "with --internet, or send the downloaded files with --with.");
+}
+
 /* Copies those warnings from @batch. */
 void
 inf_job_add_batch_not_found (InfJob *array, const InfJob *batch)

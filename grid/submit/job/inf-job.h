@@ -262,6 +262,7 @@ void inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us);
 void inf_job_set_checkpoint_warning (InfJob *job, const char *text);
 void inf_job_mark_log_truncated (InfJob *job);
 void inf_job_add_not_found (InfJob *job, const char *const *items);
+void inf_job_add_no_internet (InfJob *job);
 void inf_job_add_batch_not_found (InfJob *array, const InfJob *batch);
 void inf_job_set_result (InfJob *job, gboolean has_lost_outputs, const char *notice);
 

@@ -288,15 +288,14 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
 }
 
 /* A batch exits with status 0 even if its tasks have failed. */
-static char **
-list_missing (InfJobProgram *self, int wait_status)
+static gboolean
+has_failed (InfJobProgram *self, int wait_status)
 {
-  const InfMissingReports *missing = inf_job_log_get_missing (self->log);
   g_auto (InfBatchReport) tasks = { 0 };
 
-  if (inf_job_is_batch (self->job) && missing->n_items > 0)
+  if (inf_job_is_batch (self->job))
     inf_batch_report_update (&tasks, &self->job->batch, self->job->log_path);
-  return inf_missing_reports_list (missing, wait_status == 0 && tasks.n_failed == 0);
+  return wait_status != 0 || tasks.n_failed > 0;
 }
 
 static void
@@ -306,7 +305,10 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
   g_autofree char *text = inf_epilogue_explain (epilogue, WEXITSTATUS (wait_status),
                                                 find_failed_host (self->job, epilogue));
-  g_auto (GStrv) missing = self->log ? list_missing (self, wait_status) : NULL;
+  const InfMissingReports *reports = self->log ? inf_job_log_get_missing (self->log) : NULL;
+  gboolean may_be_cause = reports && (reports->n_items > 0 || reports->needs_internet)
+                          && has_failed (self, wait_status);
+  g_auto (GStrv) missing = reports ? inf_missing_reports_list (reports, !may_be_cause) : NULL;
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PROGRAM_EXITED,
     .round = round,
@@ -322,6 +324,9 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   flush_lines (self);
   for (guint i = 0; i < self->job->hosts->len; i++)
     inf_job_hosts_report_spent (self->hosts, self->job->hosts->pdata[i]);
+  if (may_be_cause && reports->needs_internet && !self->job->spec->internet
+      && round == self->job->round)
+    inf_job_add_no_internet (self->job);
   if (missing && round == self->job->round && self->job->state <= INF_JOB_RUNNING)
     inf_software_repair_learn (self->driver->context, self->job, event.exit.missing);
   inf_job_driver_handle (self->driver, &event);

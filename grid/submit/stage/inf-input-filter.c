@@ -206,7 +206,9 @@ link_leads_to_skipped (const InfInputFilter *filter, const char *link)
       if (has_skipped_name (filter, path))
         return TRUE;
     }
-  return real && (has_skipped_name (filter, real) || is_state_file (real));
+  return real
+         && (has_skipped_name (filter, real) || is_state_file (real)
+             || inf_file_is_login_token (real));
 }
 
 /* Matches @path against the ignore files of its parent directories, innermost first. @is_real
@@ -320,7 +322,7 @@ inf_input_filter_check (const InfInputFilter *filter, const char *path, const st
   if (is_skipped_name (name) || match == INF_IGNORE_EXCLUDED)
     return INF_INPUT_SKIPPED;
   if ((is_directory ? inf_dir_is_node_state (path) || is_venv (filter, path)
-                    : current->is_node_state)
+                    : current->is_node_state || inf_file_is_login_token (real_path))
       || (is_link && link_leads_to_skipped (filter, path)))
     return skipped;
   if (match == INF_IGNORE_INCLUDED)

@@ -1,17 +1,15 @@
 #include "grid/submit/stage/inf-input-names.h"
 
 #include "common/inf-error.h"
+#include "grid/software/detect/inf-script-scan.h"
 #include "grid/software/detect/inf-source-cache.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
 
 #include <string.h>
-
-#define MAX_SECRET_BYTES (64 * 1024)
-#define SCRIPT_NAME "\\.(py|sh|bash|[Rr]|jl|pl|m|rb|js|lua|tcl)$"
-#define INTERPRETER "(^|/)((ba|da|k|z)?sh|python|perl|Rscript)[\\d.]*$"
 
 struct _InfInputNames
 {
@@ -55,8 +53,7 @@ inf_input_names_is_from_job (const InfInputNames *self, const char *path)
 gboolean
 inf_input_names_has_secret_mode (const InfInputNames *self, const struct stat *info)
 {
-  return !self->ignores_modes && S_ISREG (info->st_mode) && info->st_size < MAX_SECRET_BYTES
-         && !(info->st_mode & (S_IRGRP | S_IROTH));
+  return !self->ignores_modes && inf_file_mode_is_private (info->st_mode, (guint64)info->st_size);
 }
 
 /* Returns: whether @name exists among the inputs */
@@ -82,7 +79,7 @@ add_words (InfInputNames *self, char **words)
 {
   for (char **word = words; *word; word++)
     if (add_name (self, *word, INF_NAMED_IN_TEXT)
-        && g_regex_match_simple (SCRIPT_NAME, *word, G_REGEX_RAW, 0))
+        && g_regex_match_simple (INF_SCRIPT_NAME, *word, G_REGEX_RAW, 0))
       {
         g_autofree char *path = inf_job_spec_find_local_path (self->spec, *word);
 
@@ -110,34 +107,11 @@ add_argument (InfInputNames *self, const char *arg)
     add_words (self, inf_script_text_find_paths (arg, TRUE));
 }
 
-/* Returns: (transfer full): the script that the program interprets, or else the program */
-static char *
-find_script (const InfJobSpec *spec, guint command)
-{
-  const char *program = inf_job_spec_get_program (spec, command);
-  gboolean is_in_project = inf_path_is_within (program, inf_job_spec_get_working_dir (spec));
-  gboolean is_interpreter = g_regex_match_simple (INTERPRETER, program, G_REGEX_RAW, 0);
-
-  for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
-    {
-      g_autofree char *path = inf_job_spec_find_local_path (spec, *arg);
-
-      if (path && g_file_test (path, G_FILE_TEST_IS_REGULAR))
-        return g_strdup (
-            is_interpreter
-                    || (!is_in_project && g_regex_match_simple (SCRIPT_NAME, path, G_REGEX_RAW, 0))
-                ? path
-                : program);
-      is_interpreter &= **arg == '-' && !g_str_has_prefix (*arg, "-m");
-    }
-  return g_strdup (program);
-}
-
 static void
 add_command (InfInputNames *self, guint command)
 {
   const char *program = inf_job_spec_get_program (self->spec, command);
-  g_autofree char *script = find_script (self->spec, command);
+  g_autofree char *script = inf_script_find (self->spec, command);
   struct stat info;
 
   for (char **arg = inf_job_spec_get_args (self->spec, command); *arg; arg++)

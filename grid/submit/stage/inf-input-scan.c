@@ -467,6 +467,7 @@ is_private_match (const Walk *walk, const char *source)
   struct stat info;
 
   return inf_file_name_is_private (strrchr (source, '/') + 1)
+         || inf_file_is_login_token (real ?: source)
          || (real && !g_str_equal (real, source) && inf_path_is_within (real, walk->working_dir)
              && stat (real, &info) == 0 && inf_input_names_has_secret_mode (walk->names, &info)
              && !inf_input_names_allows (walk->names, real));

@@ -1,12 +1,12 @@
 #include "grid/runtime/sandbox/helper/inf-scratch.h"
 
-#include "grid/runtime/folder/inf-placeholder.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
 
 #include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* Limits for listing the files that a job left in /tmp and /dev/shm. The job may still be
@@ -16,12 +16,12 @@
 #define MAX_ENTRIES 20000
 
 /* Files that are not reported as left behind: session files and caches of Open MPI, OpenMP,
- * Java, the C library and Infinity. */
+ * Java and the C library. */
 static const char *const ignored[] = {
-  "/tmp/.cache",          "/tmp/hsperfdata_*",     "/dev/shm/__KMP_REGISTERED_LIB_*",
-  "/dev/shm/open_mpi.*",  "/dev/shm/osc_rdma.*",   "/dev/shm/osc_sm.*",
-  "/dev/shm/sem.*",       "/dev/shm/sm_segment.*", "/dev/shm/vader_segment.*",
-  "/dev/shm/.infinity-*",
+  "/tmp/hsperfdata_*",     "/dev/shm/__KMP_REGISTERED_LIB_*",
+  "/dev/shm/open_mpi.*",   "/dev/shm/osc_rdma.*",
+  "/dev/shm/osc_sm.*",     "/dev/shm/sem.*",
+  "/dev/shm/sm_segment.*", "/dev/shm/vader_segment.*",
 };
 
 typedef struct
@@ -69,15 +69,13 @@ scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
     {
       g_autofree char *child = g_strconcat (path, "/", entry->d_name, NULL);
 
-      if (g_str_equal (entry->d_name, ".") || g_str_equal (entry->d_name, "..")
-          || is_ignored (child))
+      if (*entry->d_name == '.' || is_ignored (child))
         continue;
       /* tmpfs always sets d_type. */
       if (entry->d_type == DT_DIR)
         scan_directory (scan, fd, entry->d_name, child);
       else if (entry->d_type == DT_REG
-               && (fstatat (fd, entry->d_name, &info, AT_SYMLINK_NOFOLLOW) < 0
-                   || !inf_is_placeholder (&info)))
+               && (fstatat (fd, entry->d_name, &info, AT_SYMLINK_NOFOLLOW) < 0 || info.st_size > 0))
         add_path (scan, child);
     }
   closedir (stream);
@@ -88,7 +86,8 @@ scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
  * @scratch_dir: the job's $TMPDIR, which ends in "/tmp"
  *
  * Lists the regular files in the job's `/tmp` and `/dev/shm`, which vanish with the sandbox. A
- * directory that cannot be read is listed in place of its files.
+ * directory that cannot be read is listed in place of its files. Empty and hidden files, such as
+ * locks, caches and mount points, are left out.
  *
  * Returns: (transfer full): the first 50, as absolute paths inside the sandbox, in valid UTF-8
  */

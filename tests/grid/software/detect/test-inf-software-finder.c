@@ -322,6 +322,16 @@ test_with (Fixture *f, gconstpointer data)
   assert_sent (f, "@/home/data/.git/config !@/home/data/.git/HEAD !@/home/data/.ssh "
                   "!@/home/data/.env !@/home/data/node");
 
+  shell (f, "cd home/data; mkdir hub; touch token stored_tokens key named hub/token; "
+            "truncate -s 64K large; chmod 600 key named large; install -m 700 /bin/true ../work/a");
+  set_with (f, "@/home/data @/home/data/named");
+  find (f, "/bin/true");
+  assert_sent (f, "@/home/data/named @/home/data/large @/home/data/hub/token !@/home/data/key "
+                  "!@/home/data/token !@/home/data/stored_tokens");
+  g_assert_nonnull (strstr (f->software->warnings[0], " key"));
+  find (f, "@/home/work/a");
+  assert_sent (f, "@/home/data/key !@/home/data/token");
+
   set_with (f, "no-such-package");
   assert_fails (f, "/bin/true", INF_ERROR_NOT_FOUND, "'no-such-package'");
   set_with (f, "@/nothing");
