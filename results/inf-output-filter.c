@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* Cache directories that programs create in their home directory. */
-static const char *const home_caches[] = { ".cache", ".ccache", ".nv", NULL };
+static const char *const home_caches[] = { ".cache", ".ccache", ".nv", ".pytensor", NULL };
 
 /* Returns whether a path component is hidden or looks like a command-line option: "rm *" would
  * treat a file named "-rf" as an option. Negative numbers such as "-1.5.dat" or "-1e-05" are

@@ -197,21 +197,20 @@ print("compiled", any(pathlib.Path(pytensor.config.compiledir).glob("tmp*/*.so")
 """)
     create_venv(case.folder / "env", "pymc<6")  # Later versions compile with Numba.
     printed = case.type("infinity run -n 1 --memory 2G env/bin/python fit.py 2>&1")
-    print("# " + printed.replace("\n", "\n# "))
     assert "mean 1.5\n" in printed and "compiled True" in printed and "retrying" not in printed, printed
 
 
 def cached_model(case):
-    case.write("embed.py", """import huggingface_hub, onnxruntime, tokenizers
-words, model = (huggingface_hub.hf_hub_download("Xenova/all-MiniLM-L6-v2", name)
-                for name in ("tokenizer.json", "onnx/model.onnx"))
-text = tokenizers.Tokenizer.from_file(words).encode("a grid")
-inputs = {"input_ids": [text.ids], "attention_mask": [text.attention_mask], "token_type_ids": [text.type_ids]}
+    case.write("embed.py", """import huggingface_hub, onnxruntime
+model = huggingface_hub.hf_hub_download("Xenova/all-MiniLM-L6-v2", "onnx/model.onnx")
+inputs = {"input_ids": [[101, 8370, 102]], "attention_mask": [[1] * 3], "token_type_ids": [[0] * 3]}
 print(onnxruntime.InferenceSession(model).run(None, inputs)[0][0, 0, :4].round(3))
 """)
-    create_venv(case.folder / "env", "huggingface_hub", "onnxruntime", "tokenizers")
-    expected = download("env", f"HF_HOME={case.folder}/hf", case.folder / "env/bin/python", case.folder / "embed.py")
+    create_venv(case.folder / "env", "huggingface_hub", "onnxruntime")
+    download("env", f"HF_HOME={case.folder}/hf", case.folder / "env/bin/hf", "download", "Xenova/all-MiniLM-L6-v2",
+             "onnx/model.onnx")
     case.type("mkdir -p ~/.cache/huggingface; cp -a hf/hub ~/.cache/huggingface; rm -r hf")
+    expected = case.type("HF_HUB_OFFLINE=1 env/bin/python embed.py")
     command = "-q -n 1 env/bin/python embed.py"
     printed = case.type(f"! infinity run {command} 2>&1")
     assert "jobs have no internet" in printed, printed
