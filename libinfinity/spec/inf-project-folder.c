@@ -121,12 +121,12 @@ is_skipped (const char *folder, const char *path)
 }
 
 static gboolean
-is_owner_only (const char *path, goffset max_bytes)
+is_owner_only (const char *path, gboolean must_be_small)
 {
   struct stat info;
 
-  return stat (path, &info) == 0 && S_ISREG (info.st_mode) && info.st_size < max_bytes
-         && !(info.st_mode & (S_IRGRP | S_IROTH));
+  return stat (path, &info) == 0
+         && inf_file_mode_is_private (info.st_mode, must_be_small ? (guint64)info.st_size : 0);
 }
 
 /* Returns: whether an input replaces the working directory, or would be sent with it anyway */
@@ -136,8 +136,7 @@ selects_files (const InfJobSpec *spec, char **names)
   const char *folder = spec->working_dir;
   g_autofree char *script = g_build_filename (folder, names[0], NULL);
   /* With umask 077, all files look private. */
-  gboolean ignores_modes
-      = is_owner_only (spec->program, G_MAXOFFSET) || is_owner_only (script, G_MAXOFFSET);
+  gboolean ignores_modes = is_owner_only (spec->program, FALSE) || is_owner_only (script, FALSE);
 
   for (guint i = 0; i < spec->inputs->len; i++)
     {
@@ -147,7 +146,7 @@ selects_files (const InfJobSpec *spec, char **names)
       if (g_str_equal (input->name, INF_JOB_INPUT_TOP)
           || (inf_path_is_within (input->path, folder) && !inf_project_folder_is_general (folder)
               && !is_skipped (folder, input->path) && !is_skipped (folder, real)
-              && (ignores_modes || !is_owner_only (real, INF_PROJECT_MAX_SECRET_BYTES))))
+              && (ignores_modes || !is_owner_only (real, TRUE))))
         return TRUE;
     }
   return FALSE;

@@ -228,7 +228,7 @@ is_jobs_file (InfScan *scan, const InfScanContext *context, const char *name)
 {
   g_autofree char *path = g_canonicalize_filename (name, context->dir);
   g_autofree char *real = inf_path_resolve (path);
-  g_autofree char *dir = inf_path_resolve (inf_job_spec_get_working_dir (scan->spec));
+  g_autofree char *dir = inf_path_resolve (inf_job_spec_get_project_dir (scan->spec));
 
   return g_file_test (path, G_FILE_TEST_EXISTS)
          && (inf_scan_is_job_code (scan, path, FALSE) || inf_scan_is_below (dir, real)

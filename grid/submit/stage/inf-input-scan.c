@@ -468,6 +468,7 @@ is_private_match (const Walk *walk, const char *source)
   struct stat info;
 
   return inf_file_name_is_private (strrchr (source, '/') + 1)
+         || inf_file_is_login_token (real ?: source)
          || (real && !g_str_equal (real, source)
              && inf_path_is_within (real, inf_job_spec_get_project_dir (walk->spec))
              && stat (real, &info) == 0 && inf_input_names_has_secret_mode (walk->names, &info)
