@@ -48,13 +48,24 @@ has_shebang (const char magic[4], gboolean is_executable)
   return memcmp (magic, "#!", 2) == 0 && (is_executable || memcmp (magic, "#! F", 4) != 0);
 }
 
+/* joblib never runs this copy of a function. Without it, it would not notice that the function has
+ * changed, and would return old results from its cache. */
+static gboolean
+is_joblib_record (const InfExportFacts *facts)
+{
+  return g_str_has_suffix (facts->path, "/func_code.py")
+         && memcmp (facts->local == INF_LOCAL_NOTHING ? facts->magic : facts->local_magic,
+                    "# first line:", sizeof facts->magic)
+                == 0;
+}
+
 /* Sourced files and Tcl module files can have any name. */
 static gboolean
 is_code_file (const InfExportFacts *facts)
 {
   const char *slash = strrchr (facts->path, '/');
 
-  return has_code_name (facts->path) || is_path_file (facts)
+  return (has_code_name (facts->path) && !is_joblib_record (facts)) || is_path_file (facts)
          || has_shebang (facts->magic, facts->is_executable)
          || memcmp (facts->magic, "#%Module", sizeof facts->magic) == 0
          || g_strv_contains ((const char **)facts->manifest->shell_scripts,
@@ -209,7 +220,8 @@ inf_export_decide (const InfExportFacts *facts)
     facts->is_executable && may_execute,
   };
 
-  if (facts->is_spare && !facts->is_selected)
+  /* Even "git status" rewrites the index. */
+  if ((facts->is_spare || g_str_equal (path, ".git/index")) && !facts->is_selected)
     return leave (INF_EXPORT_NO_NOTE);
   /* Empty folders are left out silently: many programs create ~/.config/NAME. */
   if (inf_job_path_is_outside (facts->job_path) && !facts->is_selected)

@@ -103,7 +103,7 @@ inf_results_apply_deletions (InfResults *results, const InfResultManifest *manif
   inf_autofd int to_fd = open (real, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const Deletion self = { manifest, inf_results_get_provenance (results), real, result_fd, to_fd };
   gboolean is_success = g_str_equal (manifest->state, "done")
-                        && inf_export_report_is_complete (report)
+                        && inf_export_report_is_complete (report) && !report->withholds_data
                         && manifest->n_missing <= manifest->n_harmless;
   g_autoptr (InfTree) backups = inf_tree_new ();
   g_autoptr (GPtrArray) stale = g_ptr_array_new ();

@@ -158,13 +158,14 @@ match_message (gsize index, const char *line)
 static void
 read_python_traceback (InfMissingReports *reports, const char *line)
 {
-  static const char exception[] = "FileNotFoundError: [Errno 2] No such file or directory: '";
+  static const char exception[] = "FileNotFoundError: [Errno 2] No such file or directory: ";
 
   if (strstr (line, SUBPROCESS_FRAME))
     reports->is_in_subprocess_traceback = TRUE;
-  else if (reports->is_in_subprocess_traceback && g_str_has_prefix (line, exception))
+  else if (reports->is_in_subprocess_traceback && g_str_has_prefix (line, exception)
+           && strchr (line, '\''))
     {
-      const char *start = line + strlen (exception);
+      const char *start = strchr (line, '\'') + 1; /* it may follow "PosixPath(" */
 
       if (g_str_has_prefix (start, "/usr/bin/"))
         start += strlen ("/usr/bin/");

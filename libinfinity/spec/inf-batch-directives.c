@@ -154,8 +154,10 @@ find_inside (const Reader *reader, const char *path)
 {
   const char *dir = inf_job_spec_get_working_dir (reader->given);
   g_autofree char *absolute = g_canonicalize_filename (path, dir);
-  g_autofree char *job_path = inf_job_spec_to_job_path (reader->given, absolute);
+  InfJobSpec spec = *reader->given;
 
+  spec.project_dir = NULL;
+  g_autofree char *job_path = inf_job_spec_to_job_path (&spec, absolute);
   return inf_job_path_is_outside (job_path) ? NULL : g_steal_pointer (&job_path);
 }
 

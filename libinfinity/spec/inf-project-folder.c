@@ -116,8 +116,9 @@ is_skipped (const char *folder, const char *path)
   g_autofree char *parent = g_path_get_dirname (path), *name = g_path_get_basename (path);
 
   return !inf_path_is_within (folder, path)
-         && (*name == '.' || inf_file_name_is_private (name) || g_str_equal (name, "__pycache__")
-             || has_entry (path, "pyvenv.cfg") || is_ignored (path) || is_skipped (folder, parent));
+         && ((*name == '.' && !inf_file_name_is_metadata (name)) || inf_file_name_is_private (name)
+             || g_str_equal (name, "__pycache__") || has_entry (path, "pyvenv.cfg")
+             || is_ignored (path) || is_skipped (folder, parent));
 }
 
 static gboolean
@@ -129,12 +130,11 @@ is_owner_only (const char *path, gboolean must_be_small)
          && inf_file_mode_is_private (info.st_mode, must_be_small ? (guint64)info.st_size : 0);
 }
 
-/* Returns: whether an input replaces the working directory, or would be sent with it anyway */
+/* Returns: whether an input replaces the working directory, or would be sent with @folder anyway */
 static gboolean
-selects_files (const InfJobSpec *spec, char **names)
+selects_files (const InfJobSpec *spec, const char *folder, char **names)
 {
-  const char *folder = spec->working_dir;
-  g_autofree char *script = g_build_filename (folder, names[0], NULL);
+  g_autofree char *script = g_build_filename (spec->working_dir, names[0], NULL);
   /* With umask 077, all files look private. */
   gboolean ignores_modes = is_owner_only (spec->program, FALSE) || is_owner_only (script, FALSE);
 
@@ -186,6 +186,7 @@ find_enclosing_input (const InfJobSpec *spec)
 
       if (g_strcmp0 (place, input->path) == 0
           && inf_path_is_within (found ?: spec->working_dir, place)
+          && (g_str_equal (place, spec->working_dir) || access (place, W_OK) == 0)
           && inf_project_folder_is_usable (place) && !inf_project_folder_is_general (place))
         found = input->path;
     }
@@ -237,7 +238,7 @@ inf_project_folder_apply (InfJobSpec *spec, gboolean is_wanted)
   const char *named = find_enclosing_input (spec), *project = named ?: parent ?: dir;
   gboolean is_sent = is_wanted || named || parent || is_used (spec, names);
 
-  if (!is_wanted && !named && selects_files (spec, names))
+  if (!is_wanted && !named && selects_files (spec, project, names))
     {
       add_named_files (spec, TRUE);
       return;

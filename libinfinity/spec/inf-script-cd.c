@@ -10,6 +10,7 @@
 #define MAX_EXPANSIONS 16
 #define EXPANSION                                                                                  \
   "(?|\\$(\\w+)|\\$\\{(\\w+)(?:\\[0\\])?(?::?-([^${}]*))?\\}|\\$\\((pwd)\\)"                       \
+  "|`(dirname) +([^$`]*)`|\\$\\{(0%)/\\*\\}|\\$\\(git rev-parse --(show-toplevel)\\)"              \
   "|\\$\\( *(dirname|realpath|readlink|cd) +(?:-\\S* +)*([^$()]*?) *(?:[&;>][^$()]*)?\\))"
 
 typedef struct
@@ -41,7 +42,7 @@ expand (const Search *search, const InfShellWord *word)
 
   for (guint i = 0; i < MAX_EXPANSIONS && text && strlen (text) < PATH_MAX; i++)
     {
-      if (!strchr (text, '$'))
+      if (!strpbrk (text, "$`"))
         return g_steal_pointer (&text);
       inf_set_string (&text, g_regex_replace_eval (search->regex, text, -1, 0, 0, append_value,
                                                    search->env, NULL));
@@ -53,7 +54,8 @@ static void
 on_command (const InfShellWord *words, guint n_words, gpointer user_data)
 {
   Search *search = user_data;
-  gboolean is_cd = n_words > 1 && g_str_equal (words[0].text, "cd");
+  gboolean is_cd
+      = n_words > 1 && (g_str_equal (words[0].text, "cd") || g_str_equal (words[0].text, "pushd"));
 
   if (search->target)
     return;
@@ -82,7 +84,7 @@ inf_script_cd_find_script (const InfJobSpec *spec)
   gboolean is_shell = g_regex_match_simple ("(^|/)(ba|da|k|z)?sh$", spec->program, G_REGEX_RAW, 0);
   char **arg = spec->args;
 
-  while (*arg && **arg == '-')
+  while (*arg && (**arg == '-' || g_str_equal (*arg, "pipefail")))
     arg++;
   return g_canonicalize_filename (is_shell && *arg ? *arg : spec->program, spec->working_dir);
 }
@@ -99,11 +101,14 @@ inf_script_cd_find_parent (const char *script, const char *working_dir)
   if (!text || !inf_script_text_is_shell (text))
     return NULL;
   g_autoptr (GRegex) regex = g_regex_new (EXPANSION, G_REGEX_RAW, 0, NULL);
+  g_autofree char *script_dir = g_path_get_dirname (script);
   Search search = { working_dir, regex, g_environ_setenv (NULL, "0", script, TRUE) };
   search.env = g_environ_setenv (search.env, "BASH_SOURCE", script, TRUE);
   search.env = g_environ_setenv (search.env, "HOME", g_get_home_dir (), TRUE);
   search.env = g_environ_setenv (search.env, "PWD", working_dir, TRUE);
   search.env = g_environ_setenv (search.env, "SLURM_SUBMIT_DIR", working_dir, TRUE);
+  search.env = g_environ_setenv (search.env, "0%", script_dir, TRUE);
+  search.env = g_environ_setenv (search.env, "show-toplevel", top, TRUE);
   inf_shell_lex (text, &(InfShellFuncs){ on_command, on_comment }, &search);
   g_strfreev (search.env);
   g_autofree char *target = search.target;

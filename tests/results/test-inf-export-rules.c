@@ -74,6 +74,8 @@ static const struct
   { ".pytask/.envrc", { WITHHELD } },
   { ".gitignore", { WITHHELD } },
   { "a/.Rprofile", { REFUSED }, { NAMED, .is_new_directory = TRUE } },
+  { "cache/f/func_code.py", { WRITE }, { .magic = { '#', ' ', 'f', 'i' } } },
+  { "own/func_code.py", { PROTECTED }, { SENT, .magic = { '#', ' ', 'f', 'i' } } },
   { "uv.toml", { WITHHELD } },
   { "sim.py.lock", { WITHHELD } },
   { "uv.lock", { PROTECTED }, { SENT } },

@@ -74,6 +74,7 @@ def first_cd(grid):
     expect(list_sent(grid, "./job", "s"), ["job"])
     grid.type("mkdir .git")
     for line in ("cd ..", 'cd "$(dirname "$0")/.." || exit', "cd $SLURM_SUBMIT_DIR; cd ..",
+                 "cd `dirname $0`/..", 'pushd "${0%/*}/.."', 'cd "$(git rev-parse --show-toplevel)"',
                  'D="$(cd -- "$(dirname "${BASH_SOURCE[0]}")" && pwd)"\ncd "${ROOT:-$D/..}"'):
         grid.script("s/job", line)
         expect(list_sent(grid, "bash job", "s"), ["a", "s/job"])

@@ -128,7 +128,7 @@ inf_scan_is_job_code (InfScan *scan, const char *path, gboolean allows_environme
       || inf_provenance_is_delivered (provenance, file->path))
     return TRUE;
   return inf_job_places_is_input (places, file)
-         && !(allows_environment && file != places->working_dir
+         && !(allows_environment && !inf_file_is_inside (places->working_dir, file)
               && inf_prefix_find (tree, file, places->user_dirs, &prefix));
 }
 

@@ -103,7 +103,8 @@ find_project (Call *call)
       inf_set_string (&call->root, g_strdup (dir));
       inf_set_string (&call->manifest, g_steal_pointer (&text));
       g_ptr_array_add (call->scan->replay->project_files, g_steal_pointer (&path));
-      if (!call->manifest || call->tool == &pixi || has_entry (dir, uv.lock_file))
+      if (!call->manifest || call->tool == &pixi || has_entry (dir, uv.lock_file)
+          || has_entry (dir, ".venv"))
         return;
     }
 }
@@ -145,10 +146,9 @@ add_lock_file (const Call *call, const char *prefix)
   for (guint i = 0; i < records->len; i++)
     if (stat (records->pdata[i], &record) == 0 && record.st_mtime + 1 >= lock.st_mtime)
       return;
-  inf_scan_warn (
-      call->scan,
-      "'%s' is newer than the environment, which the job uses as it is; run '%s %s' first", path,
-      call->tool->name, call->tool->install_verb);
+  inf_scan_warn (call->scan,
+                 "'%s' is newer than the environment, which the job uses as it is; run '%s' first",
+                 path, call->tool == &uv ? "uv sync --reinstall" : "pixi install");
 }
 
 static void
@@ -285,6 +285,11 @@ inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char 
     find_project (&call);
   if (!call.root || call.manifest)
     scan_call (&call);
+  else
+    inf_scan_refuse (scan, text,
+                     "the manifest in '%s' is unreadable, or a job wrote it; check it, and edit it "
+                     "to make it yours",
+                     call.root);
   inf_scan_context_clear (&call.context);
   g_free (call.root);
   g_free (call.manifest);

@@ -22,8 +22,8 @@ static const struct
   const char *module;
   const char *command;
 } module_tools[] = {
-  { "aesara", "g++" }, { "brian2", "g++" },   { "devito", "gcc" }, { "ffcx", "gcc" },
-  { "git", "git" },    { "pytensor", "g++" }, { "theano", "g++" },
+  { "aesara", "g++" }, { "brian2", "g++" },   { "devito", "gcc" },   { "ffcx", "gcc" },
+  { "git", "git" },    { "graphviz", "dot" }, { "pytensor", "g++" }, { "theano", "g++" },
 };
 
 typedef enum

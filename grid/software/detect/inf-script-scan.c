@@ -948,7 +948,7 @@ char *
 inf_script_find (const InfJobSpec *spec, guint command)
 {
   const char *program = inf_job_spec_get_program (spec, command);
-  gboolean is_in_project = inf_path_is_within (program, inf_job_spec_get_working_dir (spec));
+  gboolean is_in_project = inf_path_is_within (program, inf_job_spec_get_project_dir (spec));
   gboolean is_interpreter = g_regex_match_simple (INTERPRETER, program, G_REGEX_RAW, 0);
 
   for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)

@@ -287,7 +287,7 @@ add_named (Search *search, const char *name, GError **error)
   if (reason)
     return inf_error_set (error, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
                           "cannot add '%s' to the job's software: %s", name, reason);
-  file->checks_modes = !has_private_script (search);
+  file->checks_modes = (file->mode & (S_IRGRP | S_IROTH)) || !has_private_script (search);
   inf_closure_add_path (search->closure, name, INF_USE_NAMED);
   return TRUE;
 }

@@ -101,6 +101,7 @@ _infinity_unless () {
         return 0 ;;
     esac
   done
+  [ -z "${_infinity_is_program-}" ] || exec "$@"
   command "$@"
 }
 

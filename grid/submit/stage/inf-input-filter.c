@@ -27,8 +27,8 @@ static gboolean
 is_git_config (const char *path)
 {
   return strstr (path, "/.git/")
-         && g_regex_match_simple ("/\\.git/((modules|worktrees)/.*/)?config[^/]*$", path,
-                                  G_REGEX_RAW, 0);
+         && g_regex_match_simple ("/\\.git/((modules|worktrees)/.*/)?(config|credentials)[^/]*$",
+                                  path, G_REGEX_RAW, 0);
 }
 
 typedef struct
@@ -326,7 +326,8 @@ inf_input_filter_check (const InfInputFilter *filter, const char *path, const st
 
   if (match == INF_IGNORE_NO_MATCH && !g_str_equal (path, real_path))
     match = match_levels (filter, real_path, TRUE, is_directory);
-  if (is_skipped_name (name) || is_git_config (real_path) || match == INF_IGNORE_EXCLUDED)
+  if (is_skipped_name (name) || is_git_config (path) || is_git_config (real_path)
+      || match == INF_IGNORE_EXCLUDED)
     return INF_INPUT_SKIPPED;
   if ((is_directory ? inf_dir_is_node_state (path) || is_venv (filter, path)
                     : current->is_node_state || inf_file_is_login_token (real_path))

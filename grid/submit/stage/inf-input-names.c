@@ -220,6 +220,9 @@ inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values,
                            g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL) };
   for (guint i = 0; i <= spec->commands->len; i++)
     add_command (self, i);
+  /* Otherwise Git would report changes in a clean tree. */
+  if (inf_project_folder_sends_history (spec))
+    add_words (self, g_strsplit (".gitignore .gitattributes", " ", -1));
   if (spec->is_script && inf_input_names_is_from_job (self, spec->program))
     self->job_file = spec->program;
   if (self->job_file && !check_directives (spec->program, error))

@@ -267,10 +267,9 @@ list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan, InfProvenan
 
   for (char **argument = spec->args; *argument; argument++)
     {
-      g_autofree char *path = inf_job_spec_to_job_path (
-          spec, *argument + (g_str_has_prefix (*argument, "./") ? 2 : 0));
       g_autofree char *local
           = g_canonicalize_filename (*argument, inf_job_spec_get_working_dir (spec));
+      g_autofree char *path = inf_job_spec_to_job_path (spec, local);
       g_autofree char *word = g_strdup (*argument);
 
       /* The shell's "*" may have matched a name that a host chose, such as "a .config .csv". */

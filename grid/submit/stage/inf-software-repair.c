@@ -127,7 +127,7 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
           continue;
         }
       g_autofree char *lock
-          = g_build_filename (inf_job_spec_get_working_dir (query->spec), "poetry.lock", NULL);
+          = g_build_filename (inf_job_spec_get_project_dir (query->spec), "poetry.lock", NULL);
       gboolean is_poetrys = g_file_test (lock, G_FILE_TEST_EXISTS);
       /* The last message is the most likely cause of the failure. A script can change its search
        * paths in ways that no scan sees, so the advice must not claim that something is absent. */

@@ -94,6 +94,26 @@ write_file (const char *path, const char *text, mode_t mode)
   return fd >= 0 && inf_step_write_all (fd, text, strlen (text)) && close (fd) == 0;
 }
 
+#define LOAD ". " INF_STEP_FUNCTIONS_FILE "\n"
+#define WRAPPER_DIR INF_STEP_DIR "/wrappers"
+
+/* Lets other shells than bash use the function that wraps the program @name, if there is one. */
+static bool
+create_wrapper (const char *functions, const char *name)
+{
+  static const char script[] = "#!/bin/sh\n" LOAD "_infinity_is_program=1\n"
+                               "PATH=${PATH%%" WRAPPER_DIR ":*}${PATH#*" WRAPPER_DIR ":}\n"
+                               "\"${0##*/}\" \"$@\"\n";
+  char definition[32], file[128], *path;
+
+  snprintf (definition, sizeof definition, "\n%s () {", name);
+  snprintf (file, sizeof file, WRAPPER_DIR "/%s", name);
+  return !strstr (functions, definition)
+         || (make_dir (WRAPPER_DIR) && write_file (file, script, 0700)
+             && asprintf (&path, "PATH=" WRAPPER_DIR ":%s", getenv ("PATH") ?: "/usr/bin:/bin") > 0
+             && putenv (path) == 0);
+}
+
 /* Gives every bash the functions that replace conda and the module system. */
 static bool
 create_functions (void)
@@ -102,7 +122,6 @@ create_functions (void)
   const char *functions = getenv (INF_STEP_FUNCTIONS_VARIABLE);
   char *path;
 
-#define LOAD ". " INF_STEP_FUNCTIONS_FILE "\n"
   return !functions
          || (create_links (INF_STEP_ACTIVATION_DIR, programs, "conda")
              && write_file (INF_STEP_FUNCTIONS_FILE, functions, 0600)
@@ -113,6 +132,7 @@ create_functions (void)
                             LOAD "_infinity_conda activate \"$@\"\n", 0600)
              && write_file (INF_STEP_ACTIVATION_DIR "/deactivate",
                             LOAD "_infinity_conda deactivate\n", 0600)
+             && create_wrapper (functions, "uv") && create_wrapper (functions, "pixi")
              && unsetenv (INF_STEP_FUNCTIONS_VARIABLE) == 0
              && setenv ("BASH_ENV", INF_STEP_FUNCTIONS_FILE, 1) == 0
              && asprintf (&path, "PATH=%s:" INF_STEP_ACTIVATION_DIR,

@@ -330,6 +330,9 @@ test_with (Fixture *f, gconstpointer data)
                   "!@/home/data/token !@/home/data/stored_tokens");
   g_assert_nonnull (strstr (f->software->warnings[0], " key"));
   find (f, "@/home/work/a");
+  assert_sent (f, "!@/home/data/key");
+  shell (f, "chmod 700 home/data");
+  find (f, "@/home/work/a");
   assert_sent (f, "@/home/data/key !@/home/data/token");
 
   set_with (f, "no-such-package");
