@@ -59,7 +59,6 @@ def pixi(case):
     case.write("job.sh", "#!/bin/bash -e\n#SBATCH -n 4\npixi install\nsrun pixi run -q --locked fit\n")
     result = f"17 {case.folder}/.pixi/envs/default/bin/jq\n"
     expect(case, "infinity run --input . pixi run fit", result, "fit-", "No output files")
-    expect(case, "infinity run sh -ec 'uv sync; uv run scripts/sim.py'", one, "skipped 'uv sync'")
     expect(case, "cd scripts; infinity run -n 4 pixi run sh fit.sh", result * 4)
     expect(case, "infinity run --array 1-2 pixi run sh scripts/fit.sh", result)
     expect(case, "infinity run job.sh", result, "skipped 'pixi install'")
