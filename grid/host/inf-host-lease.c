@@ -129,7 +129,8 @@ stop_heartbeat (InfHostLease *self)
 {
   const InfHostFault own
       = { inf_lease_files_get_prepare (self->parts.files)->own_index,
-          .reason = self->machine.end_reason, .is_over_limit = self->machine.fault.is_over_limit };
+          .reason = self->machine.end_reason, .is_over_limit = self->machine.fault.is_over_limit,
+          .is_reclaimed = self->machine.fault.is_reclaimed };
 
   inf_lease_heartbeat_stop (self->parts.heartbeat, self->machine.fault.host_index
                                                        ? &self->machine.fault
@@ -265,7 +266,7 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
     .retention = saved->is_over_disk_limit ? INF_LEASE_RETAIN_BRIEFLY : INF_LEASE_RETAIN_FULLY,
     .end_reason = g_strdup (saved->end_reason),
     .fault = { saved->fault.host_index, saved->fault.is_lost, g_strdup (saved->fault.reason),
-               saved->fault.is_over_limit },
+               saved->fault.is_over_limit, saved->fault.is_reclaimed },
   };
   inf_lease_files_restore (self->parts.files, path, saved->prepare);
   inf_lease_spool_restore (self->parts.spool, path);

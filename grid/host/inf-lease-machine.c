@@ -135,7 +135,7 @@ set_reason (InfLeaseMachine *self, const char *reason, const InfHostFault *fault
   self->end_reason = g_strdup (reason);
   if (fault)
     self->fault = (InfHostFault){ fault->host_index, fault->is_lost, g_strdup (fault->reason),
-                                  fault->is_over_limit };
+                                  fault->is_over_limit, fault->is_reclaimed };
 }
 
 static InfLeaseActions
@@ -267,6 +267,8 @@ inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *reading
         break;
       return self->storage == INF_LEASE_UNSAVED ? INF_LEASE_DO_SAVE : 0;
     case INF_LEASE_ON_WITHDRAW:
+      if (self->phase < INF_LEASE_PHASE_RUNNING || is_program_running (self))
+        set_reason (self, event->reason, &(InfHostFault){ .is_reclaimed = TRUE });
       return withdraw (self, event->reason, now_us + event->notice_s * G_TIME_SPAN_SECOND);
     case INF_LEASE_ON_OVERDRAWN:
       if (is_withdrawing (self))

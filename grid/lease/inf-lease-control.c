@@ -52,6 +52,7 @@ static const InfField fault_fields[] = {
   { "over-limit", INF_BOOLEAN (InfHostFault, is_over_limit) },
   { "reason", INF_STRING (InfHostFault, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+  { "reclaimed", INF_BOOLEAN (InfHostFault, is_reclaimed), .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_host_fault_type = { "host fault", INF_FIELDS (InfHostFault, fault_fields) };
 

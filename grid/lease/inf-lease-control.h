@@ -170,6 +170,7 @@ typedef struct
  * @reason: (nullable): why it ended the job
  * @is_over_limit: the job used too much memory or disk space there, or too many processes. Without
  *   @host_index, this describes the sender
+ * @is_reclaimed: likewise, that the owner has stopped the job or the node
  *
  * The failure of one of a job's hosts.
  */
@@ -179,6 +180,7 @@ typedef struct
   gboolean is_lost;
   char *reason;
   gboolean is_over_limit;
+  gboolean is_reclaimed;
 } InfHostFault;
 
 /* The request and the reply of `lease.heartbeat`: whether the job has ended on the sender. */
