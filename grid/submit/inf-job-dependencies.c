@@ -9,7 +9,7 @@
 
 #define AWAITED_KEY "awaited-jobs"
 
-/* Returns whether @name has the form ARRAY_INDEX. */
+/* Returns whether @name has the form JOB_INDEX, for a job with several tasks. */
 static gboolean
 names_task (InfJobStore *store, const char *name)
 {
@@ -18,7 +18,7 @@ names_task (InfJobStore *store, const char *name)
       = end && g_ascii_isdigit (end[1]) ? g_strndup (name, (gsize)(end - name)) : NULL;
   g_autoptr (InfJob) job = start ? inf_job_store_get (store, start, NULL) : NULL;
 
-  return job && inf_job_is_array (job);
+  return job && job->spec->n_tasks > 1;
 }
 
 /**
@@ -85,7 +85,8 @@ static gboolean
 check_end (InfJobRunner *runner, const InfJob *earlier)
 {
   gboolean has_conflict
-      = earlier->had_conflict && (earlier->has_lost_outputs || earlier->undelivered[0]);
+      = earlier->delivery.had_conflict
+        && (earlier->delivery.has_lost_outputs || earlier->delivery.undelivered[0]);
   gboolean is_ok = earlier->state == INF_JOB_DONE && !has_conflict;
 
   for (char **item = runner->driver->job->spec->after; *item; item++)
@@ -131,7 +132,7 @@ on_handed_over (GObject *source, GAsyncResult *result, gpointer user_data)
       report (runner, INF_CAUSE_DEPENDENCY_FAILED, handover->current->name, error->message);
       return;
     }
-  inf_result_writer_hold_inputs (runner->driver->result_writer, job,
+  inf_result_writer_hold_inputs (runner->driver->result_writer, &job->run,
                                  g_steal_pointer (&handover->pins));
   for (guint i = 0; i < handover->warnings->len; i++)
     inf_job_program_announce (runner->program, handover->warnings->pdata[i]);

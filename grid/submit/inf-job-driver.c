@@ -38,6 +38,8 @@ inf_job_driver_finalize (GObject *object)
   inf_job_driver_suspend (self);
   g_ptr_array_unref (self->waiting_actions);
   g_object_unref (self->cancellable);
+  if (!self->drives_job)
+    inf_record_unref (self->run);
   inf_record_unref (self->job);
   inf_job_store_unref (self->job_store);
   inf_job_context_unref (self->context);
@@ -75,12 +77,13 @@ inf_job_driver_init (InfJobDriver *self)
 /**
  * inf_job_driver_new:
  * @job: must be in the job store
+ * @run: (nullable): the only run to drive
  *
  * Returns: (transfer full): a driver; start it with inf_job_driver_begin()
  */
 InfJobDriver *
 inf_job_driver_new (InfJobContext *context, InfJobStore *job_store, InfResultWriter *result_writer,
-                    InfJob *job)
+                    InfJob *job, InfRun *run)
 {
   InfJobDriver *self = g_object_new (INF_TYPE_JOB_DRIVER, NULL);
 
@@ -88,14 +91,35 @@ inf_job_driver_new (InfJobContext *context, InfJobStore *job_store, InfResultWri
   self->job_store = inf_job_store_ref (job_store);
   self->result_writer = result_writer;
   self->job = inf_record_ref (job);
+  self->run = run ? inf_record_ref (run) : &job->run;
+  self->drives_job = !run;
   return self;
+}
+
+static InfJobState
+get_state (InfJobDriver *self)
+{
+  return self->drives_job ? self->job->state : self->run->state;
+}
+
+/* Stores a change that no event has made. The error is that of the job store. */
+gboolean
+inf_job_driver_save (InfJobDriver *self, GError **error)
+{
+  return self->drives_job ? inf_job_store_put (self->job_store, self->job, error)
+                          : inf_job_store_put_run (self->job_store, self->run, error);
 }
 
 /* Returns: (transfer none): the job, with its timestamps adjusted to any jump of the wall clock */
 InfJob *
 inf_job_driver_sync_clock (InfJobDriver *self)
 {
-  inf_job_shift_times (self->job, inf_clock_take_step_us (&self->boot_unix_us));
+  gint64 step_us = inf_clock_take_step_us (&self->boot_unix_us);
+
+  if (self->drives_job)
+    inf_job_shift_times (self->job, step_us);
+  else
+    inf_job_steps_shift (self->run->steps, step_us);
   return self->job;
 }
 
@@ -105,14 +129,14 @@ inf_job_driver_get_time_in_state_us (InfJobDriver *self)
 {
   inf_job_driver_sync_clock (self);
   return self->boot_unix_us + inf_clock_get_boottime_us ()
-         - self->job->steps[self->job->state].began_unix_us;
+         - (self->drives_job ? self->job->steps : self->run->steps)[get_state (self)].began_unix_us;
 }
 
 /* Returns whether the job is still in @state of @round, so that work for that state is wanted. */
 gboolean
 inf_job_driver_is_at (InfJobDriver *self, guint round, InfJobState state)
 {
-  return !self->is_suspended && self->job->round == round && self->job->state == state;
+  return !self->is_suspended && self->run->round == round && get_state (self) == state;
 }
 
 /**
@@ -123,7 +147,7 @@ inf_job_driver_is_at (InfJobDriver *self, guint round, InfJobState state)
 gboolean
 inf_job_driver_is_waiting (InfJobDriver *self)
 {
-  return self->restart_timer > 0 || self->job->state <= INF_JOB_PLANNING;
+  return self->restart_timer > 0 || get_state (self) <= INF_JOB_PLANNING;
 }
 
 /**
@@ -134,15 +158,15 @@ inf_job_driver_is_waiting (InfJobDriver *self)
 gboolean
 inf_job_driver_wants_hosts (InfJobDriver *self)
 {
-  return self->job->state <= INF_JOB_PLANNING && self->restart_timer == 0 && !self->is_suspended
-         && !self->job->is_held;
+  return get_state (self) <= INF_JOB_PLANNING && self->restart_timer == 0 && !self->is_suspended
+         && self->drives_job && !self->job->is_held;
 }
 
 /* Returns whether the job waits for unresponsive hosts: it is running and not terminating. */
 gboolean
 inf_job_driver_tolerates_outage (InfJobDriver *self)
 {
-  return self->job->state == INF_JOB_RUNNING && !self->job->reason;
+  return get_state (self) == INF_JOB_RUNNING && !self->run->cause;
 }
 
 static void
@@ -175,7 +199,7 @@ on_notify_timer (gpointer user_data)
 void
 inf_job_driver_notify (InfJobDriver *self, InfJobChange kind)
 {
-  InfJobState state = self->job->state;
+  InfJobState state = get_state (self);
   /* Each payment causes several changes in quick succession, so combine them. */
   gboolean can_wait
       = self->notify_timer > 0 || (state == INF_JOB_RUNNING && kind == INF_JOB_CHANGE_PROPERTIES);
@@ -212,7 +236,7 @@ take_action (InfJobDriver *self, const InfJobAction *action)
   /* Closing the leases aborts the downloads that are still running, and withdraws the requests
    * that have no reply yet. */
   if (action->type == INF_JOB_ACTION_SETTLE || action->type == INF_JOB_ACTION_FINISHED
-      || (action->type == INF_JOB_ACTION_RELEASE && action->round == self->job->round))
+      || (action->type == INF_JOB_ACTION_RELEASE && action->round == self->run->round))
     g_cancellable_cancel (self->cancellable);
   g_signal_emit (self, signals[SIGNAL_ACTION], 0, action);
   if (action->type == INF_JOB_ACTION_PLAN)
@@ -235,7 +259,7 @@ on_timer (gpointer user_data)
 static void
 arm_timer (InfJobDriver *self)
 {
-  gint64 deadline_us = self->job->deadline_us;
+  gint64 deadline_us = self->drives_job ? self->job->deadline_us : self->run->deadline_us;
 
   g_clear_handle_id (&self->timer, g_source_remove);
   if (deadline_us == G_MAXINT64)
@@ -262,8 +286,8 @@ store_job (InfJobDriver *self)
 {
   g_autoptr (GError) error = NULL;
 
-  self->was_log_truncated = self->job->is_log_truncated;
-  if (inf_job_store_put (self->job_store, self->job, &error))
+  self->was_log_truncated = self->run->log.is_truncated;
+  if (inf_job_driver_save (self, &error))
     return TRUE;
   g_warning ("cannot write job %s to the job store: %s", self->job->name, error->message);
   if (self->store_timer == 0)
@@ -328,7 +352,7 @@ on_disk_timer (gpointer user_data)
   self->disk_timer = 0;
   /* Report progress, so that the download of the outputs does not time out. Hosts keep output
    * files for a day. */
-  if (text && self->job->state == INF_JOB_COLLECTING)
+  if (text && get_state (self) == INF_JOB_COLLECTING)
     inf_job_driver_handle (
         self, &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .transfer.text = text });
   if (text || self->is_disk_full)
@@ -351,7 +375,7 @@ inf_job_driver_watch_disk (InfJobDriver *self)
 static gboolean
 is_fault_of_own_disk (InfJobDriver *self, const InfJobEvent *event)
 {
-  InfJobState state = self->job->state;
+  InfJobState state = get_state (self);
 
   if (state < INF_JOB_LEASING || state > INF_JOB_RUNNING || !inf_db_is_disk_full ())
     return FALSE;
@@ -380,15 +404,17 @@ inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event)
   if (is_fault_of_own_disk (self, event))
     event = &disk_full;
   inf_job_driver_sync_clock (self);
-  InfJobState before = self->job->state;
-  g_autoptr (GPtrArray) actions
-      = inf_job_handle (self->job, g_get_monotonic_time (), g_get_real_time (), event);
+  InfJobState before = get_state (self);
+  gint64 now_us = g_get_monotonic_time (), unix_us = g_get_real_time ();
+  g_autoptr (GPtrArray) actions = self->drives_job
+                                      ? inf_job_handle (self->job, now_us, unix_us, event)
+                                      : inf_run_handle (self->run, now_us, unix_us, event);
   g_ptr_array_extend_and_steal (self->waiting_actions, g_steal_pointer (&actions));
   arm_timer (self);
-  if (self->waiting_actions->len > 0 || self->job->state != before
-      || self->job->is_log_truncated != self->was_log_truncated || is_worth_storing (event->type))
+  if (self->waiting_actions->len > 0 || get_state (self) != before
+      || self->run->log.is_truncated != self->was_log_truncated || is_worth_storing (event->type))
     store_and_act (self);
-  InfJobState after = self->job->state;
+  InfJobState after = get_state (self);
   if (after != INF_JOB_QUEUED)
     inf_job_driver_watch_disk (self);
   g_signal_emit (self, signals[SIGNAL_HANDLED], 0, event);
@@ -484,7 +510,7 @@ on_restart_timer (gpointer user_data)
 static gboolean
 are_hosts_known (InfJobDriver *self)
 {
-  GPtrArray *hosts = self->job->hosts;
+  GPtrArray *hosts = self->run->hosts;
   InfJobSpec *spec = self->job->spec;
 
   if (hosts->len == 0 && !self->job->is_held && !inf_job_waits_for_hosts (self->job))
@@ -512,8 +538,8 @@ are_hosts_known (InfJobDriver *self)
 void
 inf_job_driver_begin (InfJobDriver *self, InfJobEventType type)
 {
-  if (type != INF_JOB_EVENT_RESTARTED || self->job->state == INF_JOB_SAVING
-      || (inf_job_is_batch (self->job) && self->job->hosts->len == 0) || are_hosts_known (self))
+  if (type != INF_JOB_EVENT_RESTARTED || get_state (self) == INF_JOB_SAVING
+      || are_hosts_known (self))
     begin_job (self, type);
   else
     self->restart_timer = g_timeout_add_seconds (RESTART_TIMEOUT_S, on_restart_timer, self);
@@ -528,7 +554,7 @@ inf_job_driver_cancel (InfJobDriver *self, const char *reason)
     begin_job (self, INF_JOB_EVENT_RESTARTED);
   /* Abort pending setup calls. A running program and the cleanup after it are left to the state
    * machine. */
-  if (self->job->state < INF_JOB_RUNNING)
+  if (get_state (self) < INF_JOB_RUNNING)
     abort_calls (self);
   inf_job_driver_handle (self, &event);
 }

@@ -15,10 +15,12 @@ typedef enum
 
 /**
  * InfJobDriver:
+ * @drives_job: whether events go to @job, which passes them to its successive runs in @run.
+ *   Otherwise they go only to @run
  * @cancellable: for new calls to the hosts; cancelled when the job no longer needs their replies
  * @is_suspended: whether events are ignored until the node restarts
  *
- * Connects a job's state machine to the main loop and the job store. The fields are read-only.
+ * Connects a state machine to the main loop and the job store. The fields are read-only.
  *
  * Signals:
  * `action` (const InfJobAction *action): the job is stored, and the action must be performed
@@ -37,6 +39,8 @@ struct _InfJobDriver
   InfJobStore *job_store;
   InfResultWriter *result_writer; /* borrowed from the queue */
   InfJob *job;
+  InfRun *run;
+  gboolean drives_job;
   GCancellable *cancellable;
   gboolean is_suspended;
 
@@ -59,7 +63,8 @@ struct _InfJobDriver
 };
 
 InfJobDriver *inf_job_driver_new (InfJobContext *context, InfJobStore *job_store,
-                                  InfResultWriter *result_writer, InfJob *job);
+                                  InfResultWriter *result_writer, InfJob *job, InfRun *run);
+gboolean inf_job_driver_save (InfJobDriver *self, GError **error);
 InfJob *inf_job_driver_sync_clock (InfJobDriver *self);
 gint64 inf_job_driver_get_time_in_state_us (InfJobDriver *self);
 gboolean inf_job_driver_is_at (InfJobDriver *self, guint round, InfJobState state);

@@ -42,7 +42,7 @@ struct _InfJobQueue
   InfResultWriter *result_writer;
   InfDispatcher *dispatcher;
   gboolean is_closing;      /* new jobs are refused */
-  GHashTable *runners;      /* job id text → InfJobRunner, for the active jobs and batches */
+  GHashTable *runners;      /* run id text → InfJobRunner */
   GHashTable *arrays;       /* job id text → InfArray, for those that are arrays */
   InfTaskTable *last_table; /* of a finished array, which clients read in many pages; or NULL */
   GPtrArray *waiters;       /* GTasks of pending cancel and stop calls */
@@ -108,7 +108,7 @@ inf_job_queue_find_active (InfJobQueue *self, const guint8 *job_id)
 
   g_hash_table_iter_init (&iter, self->runners);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
-    if (memcmp (runner->driver->job->id, job_id, INF_JOB_ID_SIZE_BYTES) == 0)
+    if (memcmp (runner->driver->run->id, job_id, INF_JOB_ID_SIZE_BYTES) == 0)
       return runner;
   return NULL;
 }
@@ -208,8 +208,8 @@ static void
 suspend_runner (InfJobQueue *self, InfJobRunner *runner)
 {
   inf_job_runner_suspend (runner);
-  g_hash_table_remove (self->arrays, runner->driver->job->id_text);
-  g_hash_table_remove (self->runners, runner->driver->job->id_text);
+  g_hash_table_remove (self->arrays, runner->driver->run->id_text);
+  g_hash_table_remove (self->runners, runner->driver->run->id_text);
 }
 
 /* Returns whether the job has no leases, and can go on after a restart. */
@@ -219,16 +219,15 @@ is_at_rest (InfJobDriver *driver)
   const InfJob *job = driver->job;
 
   return inf_job_driver_is_waiting (driver)
-         || (inf_job_is_array (job) && job->state == INF_JOB_RUNNING)
-         || (inf_job_is_batch (job) && job->state >= INF_JOB_SAVING);
+         || (job->state == INF_JOB_RUNNING && !inf_run_is_active (driver->run));
 }
 
 static void
 on_changed (InfJobDriver *driver, InfJobQueue *self)
 {
-  if (!inf_job_is_batch (driver->job))
+  if (driver->drives_job)
     g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, inf_job_driver_sync_clock (driver));
-  InfJobRunner *runner = g_hash_table_lookup (self->runners, driver->job->id_text);
+  InfJobRunner *runner = g_hash_table_lookup (self->runners, driver->run->id_text);
   if (!self->is_closing || !runner || !is_at_rest (driver))
     return;
   suspend_runner (self, runner);
@@ -249,9 +248,9 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (InfJob) job = ending->job;
 
   if (is_saved && !inf_job_needs_inputs (job))
-    inf_result_writer_release_inputs (self->result_writer, job);
+    inf_result_writer_release_inputs (self->result_writer, &job->run);
   if (is_saved && !inf_job_needs_outputs (job))
-    inf_result_writer_release_outputs (self->result_writer, job);
+    inf_result_writer_release_outputs (self->result_writer, &job->run);
   g_hash_table_remove (self->arrays, job->id_text);
   g_hash_table_remove (self->runners, job->id_text);
   g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, job);
@@ -273,7 +272,7 @@ on_finished (InfJobDriver *driver, InfJobQueue *self)
 static void
 add_runner (InfJobQueue *self, InfJobRunner *runner)
 {
-  const char *id = runner->driver->job->id_text;
+  const char *id = runner->driver->run->id_text;
 
   g_hash_table_insert (self->runners, g_strdup (id), g_object_ref (runner));
   g_signal_connect_object (runner->driver, "changed", G_CALLBACK (on_changed), self, 0);
@@ -283,7 +282,7 @@ add_runner (InfJobQueue *self, InfJobRunner *runner)
 static void
 on_batch_removed (InfArray *array, InfJobRunner *runner, InfJobQueue *self)
 {
-  g_hash_table_remove (self->runners, runner->driver->job->id_text);
+  g_hash_table_remove (self->runners, runner->driver->run->id_text);
   g_signal_emit (self, signals[SIGNAL_BATCH_ENDED], 0);
 }
 
@@ -297,14 +296,13 @@ static void
 start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
 {
   g_autoptr (InfJobRunner) runner = inf_job_runner_new (
-      inf_job_driver_new (self->context, self->job_store, self->result_writer, job), in);
+      inf_job_driver_new (self->context, self->job_store, self->result_writer, job, NULL), in);
+  InfArray *array = inf_job_is_array (job) ? inf_array_new (runner) : NULL;
 
   /* A retry changes the tasks. */
   g_clear_pointer (&self->last_table, inf_task_table_free);
-  if (inf_job_is_array (job))
+  if (array)
     {
-      InfArray *array = inf_array_new (runner);
-
       g_hash_table_insert (self->arrays, g_strdup (job->id_text), array);
       g_signal_connect_object (array, "batch-added", G_CALLBACK (add_runner), self,
                                G_CONNECT_SWAPPED);
@@ -314,35 +312,11 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
   g_signal_connect_object (runner->driver, "log-grew", G_CALLBACK (on_log_grew), self, 0);
   g_signal_connect_object (runner->driver, "finished", G_CALLBACK (on_finished), self, 0);
   inf_job_driver_begin (runner->driver, type);
+  if (array && job->state <= INF_JOB_RUNNING)
+    inf_array_resume (array);
   if (job->is_held)
     g_signal_connect_object (self, "job-changed", G_CALLBACK (update_held_job), runner, 0);
   inf_job_dependencies_watch (self->runners, runner);
-}
-
-/* Starts the oldest first, to preserve the queue order. */
-static gboolean
-resume_jobs (InfJobQueue *self, const char *filter, GError **error)
-{
-  g_autoptr (InfJobRows) rows
-      = inf_job_store_select (self->job_store, filter, 0, MAX_RESUMED, NULL, error);
-
-  for (guint i = rows ? inf_job_rows_get_n (rows) : 0; i-- > 0;)
-    {
-      g_autoptr (InfJob) job = inf_job_rows_read (rows, i);
-
-      if (!job || g_hash_table_contains (self->runners, job->id_text))
-        continue;
-      g_autoptr (InfJob) array
-          = inf_job_is_batch (job) ? inf_job_store_get (self->job_store, job->batch.array_id, NULL)
-                                   : NULL;
-      if (!inf_job_is_batch (job))
-        start_runner (self, job, NULL, INF_JOB_EVENT_RESTARTED);
-      else if (g_hash_table_contains (self->arrays, job->batch.array_id))
-        inf_array_resume_batch (g_hash_table_lookup (self->arrays, job->batch.array_id), job);
-      else if (!array)
-        inf_job_store_remove (self->job_store, job, NULL);
-    }
-  return rows != NULL;
 }
 
 /**
@@ -361,8 +335,17 @@ inf_job_queue_resume (InfJobQueue *jobs)
   if (!inf_tree_remove (launch_dir, &error))
     g_warning ("%s", error->message);
   g_clear_error (&error);
-  if (!resume_jobs (jobs, INF_JOB_FILTER_ACTIVE, &error)
-      || !resume_jobs (jobs, INF_JOB_FILTER_BATCHES, &error))
+  g_autoptr (InfJobRows) rows
+      = inf_job_store_select (jobs->job_store, INF_JOB_FILTER_ACTIVE, 0, MAX_RESUMED, NULL, &error);
+  /* The oldest starts first, to preserve the queue order. */
+  for (guint i = rows ? inf_job_rows_get_n (rows) : 0; i-- > 0;)
+    {
+      g_autoptr (InfJob) job = inf_job_rows_read (rows, i);
+
+      if (job && !g_hash_table_contains (jobs->runners, job->id_text))
+        start_runner (jobs, job, NULL, INF_JOB_EVENT_RESTARTED);
+    }
+  if (!rows)
     g_warning ("cannot read unfinished jobs: %s", error->message);
   return error == NULL;
 }
@@ -560,7 +543,6 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
     return FALSE;
   InfJob *job = submission->job = inf_job_new (submission->id, name, spec, g_get_real_time ());
   job->avoids_submitter = inf_job_planner_should_avoid_submitter (self->context, spec);
-  job->is_held = spec->after[0] != NULL;
   /* A job that is submitted again needs a new quote. */
   spec->has_max_cost = FALSE;
   spec->max_cost_ucredits = 0;
@@ -569,7 +551,8 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
           && !inf_task_table_create (store, job, submission->task_values, error))
       || !inf_job_store_put (store, job, error))
     return FALSE;
-  inf_result_writer_hold_inputs (self->result_writer, job, g_steal_pointer (&submission->pins));
+  inf_result_writer_hold_inputs (self->result_writer, &job->run,
+                                 g_steal_pointer (&submission->pins));
   start_runner (self, job, g_steal_pointer (&submission->in), INF_JOB_EVENT_SUBMITTED);
   return TRUE;
 }
@@ -596,7 +579,8 @@ quote (InfJobQueue *self, const InfJobSpec *spec, const InfJob *job)
   gint64 time_us = job ? inf_job_get_time_left_us (job) : (gint64)spec->time_limit_us;
 
   if (inf_job_spec_is_array (spec))
-    time_us = inf_array_get_task_lease_us (spec) * (spec->n_tasks - (job ? job->array.n_done : 0));
+    time_us = inf_array_get_task_lease_us (spec)
+              * (spec->n_tasks - (job ? job->tasks.counts.n_done : 0));
   return inf_job_planner_quote (self->context, spec, time_us);
 }
 
@@ -723,7 +707,7 @@ inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job)
 
   if (runner)
     return inf_job_program_get_log_size_bytes (runner->program);
-  g_autofree char *path = inf_job_runner_dup_log_path (jobs->context, job);
+  g_autofree char *path = inf_job_runner_dup_log_path (jobs->context, &job->run);
   return g_stat (path, &info) == 0 ? (guint64)info.st_size : 0;
 }
 
@@ -776,15 +760,15 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
 gboolean
 inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
 {
-  g_autofree char *log = inf_job_runner_dup_log_path (jobs->context, job);
+  g_autofree char *log = inf_job_runner_dup_log_path (jobs->context, &job->run);
 
   if (g_hash_table_contains (jobs->runners, job->id_text))
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
                           job->name);
   if (!inf_job_store_remove (jobs->job_store, job, error))
     return FALSE;
-  inf_result_writer_release_inputs (jobs->result_writer, job);
-  inf_result_writer_release_outputs (jobs->result_writer, job);
+  inf_result_writer_release_inputs (jobs->result_writer, &job->run);
+  inf_result_writer_release_outputs (jobs->result_writer, &job->run);
   inf_job_log_remove (log);
   return TRUE;
 }
@@ -798,17 +782,17 @@ inf_job_queue_count_active (InfJobQueue *jobs)
 
   g_hash_table_iter_init (&iter, jobs->runners);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
-    n_jobs += !inf_job_is_batch (runner->driver->job);
+    n_jobs += runner->driver->drives_job;
   return n_jobs;
 }
 
-/* Returns whether @job loses nothing if this node stops at once. */
+/* Returns whether @run loses nothing if this node stops at once. */
 static gboolean
-can_be_left (InfJobQueue *self, const InfJob *job)
+can_be_left (InfJobQueue *self, const InfRun *run)
 {
-  return (inf_job_is_detached (job)
-          || (inf_job_waits_for_outputs (job) && inf_job_is_blocked (job)))
-         && !inf_job_get_host (job, inf_keypair_get_peer_id (self->context->keypair));
+  return (inf_run_is_detached (run)
+          || (inf_run_waits_for_outputs (run) && inf_run_is_blocked (run)))
+         && !inf_run_get_host (run, inf_keypair_get_peer_id (self->context->keypair));
 }
 
 /**
@@ -826,7 +810,7 @@ inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached)
   g_hash_table_iter_init (&iter, jobs->runners);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
     if (!is_at_rest (runner->driver)
-        && (counts_detached || !can_be_left (jobs, runner->driver->job)))
+        && (counts_detached || !can_be_left (jobs, runner->driver->run)))
       return FALSE;
   return TRUE;
 }
@@ -846,7 +830,7 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
   const char *reason = inf_job_queue_is_finishing (jobs, job) ? "its result is still being saved"
                                                               : inf_job_check_retry (job);
 
-  if (!reason && !job->save_error && job->array.n_done > 0
+  if (!reason && !job->save_error && job->tasks.counts.n_done > 0
       && !inf_result_writer_has_result (jobs->result_writer, job->name))
     reason = "the result of its finished tasks was removed; submit it again";
   if (reason)
@@ -862,9 +846,6 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
     inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_RETRY_REQUESTED });
   else
     start_runner (jobs, job, NULL, INF_JOB_EVENT_RETRY_REQUESTED);
-  /* An array that could not read its tasks has left its batches behind. */
-  if (inf_job_is_array (job) && !resume_jobs (jobs, INF_JOB_FILTER_BATCHES, error))
-    return FALSE;
   /* The event decides how much time is left. The job is planned later, from the main loop. */
   inf_job_renew_quote (job, quote (jobs, job->spec, job));
   return inf_job_store_put (jobs->job_store, job, error);
@@ -914,7 +895,7 @@ stop_jobs (InfJobQueue *jobs, const char *reason, GTask *task)
     {
       InfJobRunner *runner = runners->pdata[i];
 
-      if (is_at_rest (runner->driver) || can_be_left (jobs, runner->driver->job))
+      if (is_at_rest (runner->driver) || can_be_left (jobs, runner->driver->run))
         suspend_runner (jobs, runner);
       else
         inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_STOPPING,
@@ -990,6 +971,8 @@ open_tasks (InfJobQueue *self, InfJob *job, Tasks *tasks, GError **error)
 {
   InfArray *array = g_hash_table_lookup (self->arrays, job->id_text);
 
+  if (!inf_job_is_array (job))
+    return inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
   tasks->array = array && inf_array_get_table (array) ? array : NULL;
   if (!tasks->array
       && !(self->last_table && g_str_equal (self->last_table->job->id_text, job->id_text)))
@@ -1021,6 +1004,8 @@ inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state, gui
 {
   g_auto (Tasks) tasks = { 0 };
 
+  if (!inf_job_is_array (job))
+    return inf_task_describe_only (job, state, offset, limit, ret_total);
   return open_tasks (jobs, job, &tasks, error)
              ? inf_task_table_describe (tasks.table, tasks.rows, state, offset, limit, ret_total)
              : NULL;
@@ -1034,6 +1019,15 @@ inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index, guint6
   g_auto (Tasks) tasks = { 0 };
   guint position;
 
+  if (!inf_job_is_array (job))
+    {
+      g_autofree char *path = inf_job_runner_dup_log_path (jobs->context, &job->run);
+
+      if (index == INF_TASK_ONLY_INDEX)
+        return inf_array_log_read_whole (path, offset, error);
+      inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no task %u", job->name, index);
+      return NULL;
+    }
   if (!open_tasks (jobs, job, &tasks, error)
       || !inf_task_table_find (tasks.table, index, &position, error))
     return NULL;

@@ -52,7 +52,7 @@ report_not_added (InfJobRunner *self, const char *advice, gboolean is_result_wro
 {
   inf_job_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
-                                         .round = self->driver->job->round,
+                                         .round = self->driver->run->round,
                                          .not_added.advice = advice,
                                          .not_added.is_result_wrong = is_result_wrong });
 }
@@ -68,11 +68,11 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
       "system packages changed after the job was submitted; using the new versions: ",
       repair->changes, NULL);
 
-  if (!inf_job_store_put_inputs (store, self->driver->job->id_text, repair->snapshot, error))
+  if (!inf_job_store_put_inputs (store, self->driver->run->id_text, repair->snapshot, error))
     return FALSE;
-  inf_result_writer_hold_inputs (self->driver->result_writer, self->driver->job,
+  inf_result_writer_hold_inputs (self->driver->result_writer, self->driver->run,
                                  g_steal_pointer (&repair->pins));
-  if (repair->added && !inf_job_store_remove_last_parts (store, self->driver->job, error))
+  if (repair->added && !inf_job_store_remove_last_parts (store, self->driver->run, error))
     return FALSE;
   if (repair->changes)
     inf_job_program_announce (self->program, changes);
@@ -81,7 +81,7 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
   inf_job_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_ADDED,
-                                         .round = self->driver->job->round,
+                                         .round = self->driver->run->round,
                                          .added.description = repair->description,
                                          .added.items = (const char *const *)repair->added });
   return TRUE;
@@ -102,7 +102,7 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_error_matches (error, INF_ERROR, INF_ERROR_BUSY))
     {
       inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
-                                                           .round = self->driver->job->round,
+                                                           .round = self->driver->run->round,
                                                            .transfer.text = error->message,
                                                            .transfer.is_blocked = TRUE });
       g_timeout_add_once (SEARCH_RETRY_MS, search_software, g_object_ref (self));
@@ -113,7 +113,7 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
     report_not_added (self, repair->advice, repair->is_installed);
   else if (!repair || !retry (self, repair, &error))
     {
-      g_autofree char *advice = g_strconcat (self->driver->job->run.has_outdated_packages
+      g_autofree char *advice = g_strconcat (self->driver->run->has_outdated_packages
                                                  ? "cannot use the upgraded packages: "
                                                  : "cannot add the missing software: ",
                                              error->message, NULL);
@@ -126,11 +126,11 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
 static const char *
 check_retry (InfJobRunner *self)
 {
-  if (self->driver->job->run.has_outdated_packages)
+  if (self->driver->run->has_outdated_packages)
     return self->n_upgrades > MAX_UPGRADES_PER_LAUNCH
                ? "their files keep changing or cannot be read; run 'dpkg --verify'"
                : NULL;
-  if (!inf_job_can_add_software (self->driver->job))
+  if (!inf_retry_policy_can_add_software (self->driver->run))
     return "a job is retried only in its first minute, and at most three times";
   if (!inf_job_program_can_repeat_stdin (self->program))
     return "the job cannot be retried, because its standard input cannot be read again";
@@ -157,7 +157,7 @@ on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!g_task_propagate_boolean (G_TASK (result), &error))
     g_message ("%s", error->message);
   inf_job_driver_reply (self->driver, error ? INF_JOB_EVENT_SAVE_FAILED : INF_JOB_EVENT_SAVED,
-                        self->driver->job->round, NULL, error);
+                        self->driver->run->round, NULL, error);
 }
 
 /* Actions wait while the job store cannot be written. By the time they are performed, the job may
@@ -173,8 +173,8 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       inf_job_hosts_clear (self->hosts);
       break;
     case INF_JOB_ACTION_STAGE:
-      if (driver->job->attempt > 1)
-        inf_result_writer_prune_outputs (self->driver->result_writer, driver->job);
+      if (driver->run->attempt > 1)
+        inf_result_writer_prune_outputs (self->driver->result_writer, driver->run);
       self->staging = inf_input_staging_start (self->hosts, action->round, self->leaser->software);
       break;
     case INF_JOB_ACTION_CHECK:
@@ -204,15 +204,13 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
                                  action->hosts->pdata[i]);
       break;
     case INF_JOB_ACTION_FIND_SOFTWARE:
-      if (driver->job->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
+      if (driver->run->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
         break;
       self->search = inf_copy_watch_new (self->hosts, "reading files");
-      self->n_upgrades += driver->job->run.has_outdated_packages;
+      self->n_upgrades += driver->run->has_outdated_packages;
       search_software (g_object_ref (self));
       break;
     case INF_JOB_ACTION_SAVE:
-      if (inf_job_is_batch (driver->job))
-        break; /* its array delivers it */
       inf_result_writer_save (self->driver->result_writer, driver->job,
                               g_task_new (self, NULL, on_saved, NULL));
       break;
@@ -231,14 +229,15 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
 static void
 log_failed_attempt (InfJobRunner *self)
 {
-  const InfJob *job = self->driver->job;
+  const InfRun *run = self->driver->run;
 
-  if (job->spec->is_attached || job->state != INF_JOB_SETTLING
-      || job->run.outcome != INF_JOB_OUTCOME_RETRY || !job->reason || job->missing[0]
-      || self->logged_attempt == job->attempt)
+  if (run->job->spec->is_attached || run->state != INF_JOB_SETTLING
+      || run->outcome != INF_JOB_OUTCOME_RETRY || !run->job->reason || run->missing[0]
+      || self->logged_attempt == run->attempt)
     return;
-  g_autofree char *message = g_strdup_printf ("attempt %u failed: %s", job->attempt, job->reason);
-  self->logged_attempt = job->attempt;
+  g_autofree char *message
+      = g_strdup_printf ("attempt %u failed: %s", run->attempt, run->job->reason);
+  self->logged_attempt = run->attempt;
   inf_job_program_announce (self->program, message);
 }
 
@@ -249,9 +248,9 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
   log_failed_attempt (self);
   if (event->type == INF_JOB_EVENT_RETRY_REQUESTED)
     inf_job_program_announce (self->program, "retrying at the user's request");
-  if (self->staging && driver->job->state != INF_JOB_STAGING)
+  if (self->staging && driver->run->state != INF_JOB_STAGING)
     inf_input_staging_stop_sending (self->staging);
-  if (driver->job->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
+  if (driver->run->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
     g_clear_pointer (&self->search, inf_copy_watch_free);
 }
 
@@ -266,7 +265,7 @@ InfJobRunner *
 inf_job_runner_new (InfJobDriver *driver, InfJobStdin *in)
 {
   InfJobRunner *self = g_object_new (INF_TYPE_JOB_RUNNER, NULL);
-  g_autofree char *log_path = inf_job_runner_dup_log_path (driver->context, driver->job);
+  g_autofree char *log_path = inf_job_runner_dup_log_path (driver->context, driver->run);
 
   self->driver = driver;
   self->hosts = inf_job_hosts_new (self->driver);
@@ -280,9 +279,9 @@ inf_job_runner_new (InfJobDriver *driver, InfJobStdin *in)
 }
 
 char *
-inf_job_runner_dup_log_path (const InfJobContext *context, const InfJob *job)
+inf_job_runner_dup_log_path (const InfJobContext *context, const InfRun *run)
 {
-  g_autofree char *file = g_strconcat (job->id_text, ".log", NULL);
+  g_autofree char *file = g_strconcat (run->id_text, ".log", NULL);
 
   return g_build_filename (context->state_dir, "logs", file, NULL);
 }

@@ -37,6 +37,6 @@ struct _InfJobRunner
 
 InfJobRunner *inf_job_runner_new (InfJobDriver *driver, InfJobStdin *in);
 void inf_job_runner_suspend (InfJobRunner *self);
-char *inf_job_runner_dup_log_path (const InfJobContext *context, const InfJob *job);
+char *inf_job_runner_dup_log_path (const InfJobContext *context, const InfRun *run);
 InfJob *inf_job_runner_find_job (GHashTable *runners, InfJobStore *store, const char *text,
                                  GError **error);

@@ -170,6 +170,15 @@ def one_row_and_one_bill(grid):
     assert 0.36 / 2 * CREDIT <= job["spent"] <= job["worst-case"] <= (maximum + 1) * CREDIT, (job, printed)
 
 
+def plain_job_has_one_task(grid):
+    grid.script("single", "echo out; exit 7")
+    grid.type("infinity run --host elm ./single", status=7)
+    expect([(task["index"], task["state"], task["host"], task["exit-status"])
+            for task in grid.query("job tasks single-1 --failed")], [(1, "failed", "elm", 7)])
+    expect(grid.type("infinity job log single-1_1"), "out\n")
+    assert "has no task 2" in grid.type("! infinity job log single-1_2 2>&1")
+
+
 def percent_limits(grid):
     grid.script("timed", "echo $(date +%s%N) 1; sleep 2; echo $(date +%s%N) -1")
     events = sorted(grid.type("infinity run --array 1-14%3 ./timed").splitlines())
@@ -450,7 +459,7 @@ def maximum_cost_binds(grid):
 
 GROUPS = {
     "basics": [slurm_script, indices_and_variables, hostile_names, files_go_to_one_host, output_is_whole_and_ordered,
-               one_row_and_one_bill, failed_tasks_and_retry],
+               one_row_and_one_bill, failed_tasks_and_retry, plain_job_has_one_task],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders],

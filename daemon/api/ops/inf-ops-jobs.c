@@ -285,9 +285,8 @@ on_client_closed (GObject *client, gboolean has_vanished, GError *error, const c
   InfNode *node = g_object_get_data (client, "node");
   g_autoptr (InfJob) job = has_vanished ? inf_ops_find_job (node, id, NULL) : NULL;
 
-  if (job && job->spec->is_attached && job->run.outcome != INF_JOB_OUTCOME_DONE
-      && job->run.outcome != INF_JOB_OUTCOME_FAILED
-      && job->run.outcome != INF_JOB_OUTCOME_CANCELLED)
+  if (job && job->spec->is_attached && job->outcome != INF_JOB_OUTCOME_DONE
+      && job->outcome != INF_JOB_OUTCOME_FAILED && job->outcome != INF_JOB_OUTCOME_CANCELLED)
     inf_job_queue_cancel_async (inf_node_get_jobs (node), job, "its 'infinity run' was killed",
                                 NULL, NULL);
 }
@@ -423,7 +422,7 @@ inf_ops_find_job_log (InfNode *node, const char *text, GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
 
-  return job ? inf_job_runner_dup_log_path (inf_node_get_context (node), job) : NULL;
+  return job ? inf_job_runner_dup_log_path (inf_node_get_context (node), &job->run) : NULL;
 }
 
 static InfJobRunner *

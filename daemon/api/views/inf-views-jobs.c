@@ -3,7 +3,6 @@
 #include "common/inf-credits.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include <sys/wait.h>
 
 /* Returns: (transfer container): @steps, filled with the steps that have begun */
 static GPtrArray *
@@ -74,16 +73,6 @@ list_costs (InfNode *node, InfJob *job, const GArray *shares)
   return costs;
 }
 
-static int
-exit_status (InfJob *job)
-{
-  int status = job->run.exit_status;
-
-  if (status < 0)
-    return -1;
-  return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
-}
-
 static void
 usage_free (gpointer usage)
 {
@@ -147,13 +136,14 @@ is_on_node (InfJob *job, InfNode *node)
 {
   InfKeypair *keypair = inf_identity_get_keypair (inf_node_get_account (node)->identity);
 
-  return keypair && inf_job_get_host (job, inf_keypair_get_peer_id (keypair));
+  return keypair && inf_run_get_host (&job->run, inf_keypair_get_peer_id (keypair));
 }
 
 static char *
 join_notices (InfNode *node, const InfJob *job, const GArray *shares)
 {
-  const char *parts[] = { job->run.notice, job->export_notice, job->export_errors };
+  const char *parts[]
+      = { job->run.notice, job->delivery.export_notice, job->delivery.export_errors };
   GString *text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
@@ -248,58 +238,62 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_autoptr (GArray) shares = inf_ledger_list_job_shares (inf_node_get_account (node)->ledger,
                                                           job->id, g_get_monotonic_time ());
   g_autoptr (GPtrArray) usage = list_usage (job, shares), costs = list_costs (node, job, shares);
-  g_autofree char **hosts = g_new0 (char *, job->hosts->len + 1);
+  g_autofree char **hosts = g_new0 (char *, job->run.hosts->len + 1);
   g_autoptr (InfSoftwareView) software
       = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
                        : NULL;
   g_autofree char *notice = join_notices (node, job, shares);
-  g_autoptr (InfCause) silence = inf_job_describe_silence (job, inf_job_get_silent_host (job));
+  g_autoptr (InfCause) silence
+      = inf_run_describe_silence (&job->run, inf_run_get_silent_host (&job->run));
   g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
   g_autofree char *command = format_command (spec);
+  InfResourceUse resources = job->resources;
+
+  inf_resource_use_add (&resources, &job->run.resources);
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
     .program = spec->program,
     .state = state,
-    .reason = silence ? inf_job_get_progress_text (job) : job->reason,
+    .reason = silence ? inf_run_get_progress_text (&job->run) : job->reason,
     .cause = silence ?: job->cause,
     .failure = failed ? inf_error_code_name (job->error_code) : "",
     .progress = job->run.progress,
-    .progress_text = inf_job_get_progress_text (job),
-    .transfer_progress = inf_job_get_transfer_progress (job),
-    .is_blocked = inf_job_is_blocked (job),
+    .progress_text = inf_run_get_progress_text (&job->run),
+    .transfer_progress = inf_run_get_transfer_progress (&job->run),
+    .is_blocked = inf_run_is_blocked (&job->run),
     .unusable_hosts = unusable,
     .summary = job->run.summary,
     .answer = job->run.answer,
     .answer_label = job->run.answer_label,
-    .exit_status = exit_status (job),
-    .n_nodes = spec->nodes > 0 ? spec->nodes : job->hosts->len,
+    .exit_status = inf_run_get_exit_code (&job->run),
+    .n_nodes = spec->nodes > 0 ? spec->nodes : job->run.hosts->len,
     .hosts = hosts,
     .usage = usage,
     .network = network,
     .is_unencrypted = spec->is_unencrypted,
-    .price = inf_job_get_price_ucredits (job),
+    .price = inf_run_get_price_ucredits (&job->run),
     .spent = get_spent_ucredits (job, shares, NULL),
     .host_costs = costs,
     .worst_case = job->max_cost_ucredits,
-    .paid_until_unix = job->state == INF_JOB_RUNNING && inf_job_uses_leases (job)
-                               && job->funded_us < inf_job_get_time_left_us (job)
-                           ? job->steps[INF_JOB_RUNNING].began_unix_us + job->funded_us
+    .paid_until_unix = job->state == INF_JOB_RUNNING && inf_run_uses_leases (&job->run)
+                               && job->run.funded_us < inf_job_get_time_left_us (job)
+                           ? job->steps[INF_JOB_RUNNING].began_unix_us + job->run.funded_us
                            : 0,
     .time_limit_us = spec->time_limit_us,
     .kept_us = job->kept_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job),
     .can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job),
     .can_extend = inf_job_can_extend (job),
-    .prepaid_us
-    = inf_job_is_prepaid (job)
-              && (inf_job_is_array (job) || (inf_job_uses_leases (job) && !is_on_node (job, node)))
-          ? (guint64)job->funded_us
-          : 0,
+    .prepaid_us = inf_job_is_prepaid (job)
+                          && (inf_job_is_array (job)
+                              || (inf_run_uses_leases (&job->run) && !is_on_node (job, node)))
+                      ? (guint64)job->run.funded_us
+                      : 0,
     .software = software ? *software : (InfSoftwareView){ 0 },
     .has_software = software != NULL,
-    .array = job->array,
+    .array = job->tasks.counts,
     .is_array = inf_job_is_array (job),
     .submitted_unix = job->submitted_unix_us,
     .started_unix = job->steps[INF_JOB_RUNNING].began_unix_us,
@@ -311,13 +305,14 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .result = result,
     .save_error = job->save_error,
     .to = spec->to,
-    .copied_to = job->copied_to,
+    .copied_to = job->delivery.copied_to,
     .notice = notice,
     .script_notice = spec->script_notice,
     .slurm_job_id = slurm_id,
-    .delivery = job->has_lost_outputs || job->undelivered[0] ? INF_DELIVERY_INCOMPLETE
-                : job->withheld[0]                           ? INF_DELIVERY_WITHHELD
-                                                             : INF_DELIVERY_COMPLETE,
+    .delivery = job->delivery.has_lost_outputs || job->delivery.undelivered[0]
+                    ? INF_DELIVERY_INCOMPLETE
+                : job->delivery.withheld[0] ? INF_DELIVERY_WITHHELD
+                                            : INF_DELIVERY_COMPLETE,
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = spec->skipped,
     .n_skipped = spec->n_skipped,
@@ -327,14 +322,14 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .git_head = spec->git_head,
     .uses_mpi = job->uses_mpi || !inf_job_spec_is_one_process (spec),
     .n_cores = inf_job_is_array (job) ? 0 : count_slots (usage),
-    .cpu_us = job->resources.cpu_us,
-    .reserved_cpu_us = job->resources.reserved_cpu_us,
-    .peak_memory_bytes = job->resources.peak_memory_bytes,
-    .memory_limit_bytes = job->resources.memory_limit_bytes,
+    .cpu_us = resources.cpu_us,
+    .reserved_cpu_us = resources.reserved_cpu_us,
+    .peak_memory_bytes = resources.peak_memory_bytes,
+    .memory_limit_bytes = resources.memory_limit_bytes,
   };
 
-  for (guint i = 0; i < job->hosts->len; i++)
-    hosts[i] = ((InfJobHost *)job->hosts->pdata[i])->name;
+  for (guint i = 0; i < job->run.hosts->len; i++)
+    hosts[i] = ((InfJobHost *)job->run.hosts->pdata[i])->name;
   return inf_record_to_variant (&inf_job_view_type, &view);
 }
 

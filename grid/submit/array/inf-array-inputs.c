@@ -56,9 +56,9 @@ divide (InfArrayInputs *self)
 }
 
 static InfJobSnapshot *
-load_snapshot (InfJobDriver *driver, const InfJob *job, GError **error)
+load_snapshot (InfJobDriver *driver, const InfRun *run, GError **error)
 {
-  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (driver->job_store, job->id_text, error);
+  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (driver->job_store, run->id_text, error);
 
   return bytes ? inf_job_snapshot_decode (bytes, error) : NULL;
 }
@@ -69,7 +69,7 @@ InfArrayInputs *
 inf_array_inputs_load (InfJobDriver *driver, GError **error)
 {
   InfJob *array = driver->job;
-  InfJobSnapshot *snapshot = load_snapshot (driver, array, error);
+  InfJobSnapshot *snapshot = load_snapshot (driver, &array->run, error);
 
   if (!snapshot)
     return NULL;
@@ -115,15 +115,15 @@ inf_array_inputs_count_bytes (const InfArrayInputs *self, guint position)
 }
 
 static gboolean
-save_snapshot (InfArrayInputs *self, InfJob *job, const InfJobSnapshot *snapshot, GError **error)
+save_snapshot (InfArrayInputs *self, InfRun *run, const InfJobSnapshot *snapshot, GError **error)
 {
   g_autoptr (GBytes) bytes = inf_job_snapshot_encode (snapshot);
 
-  if (!inf_job_store_put_inputs (self->driver->job_store, job->id_text, bytes, error))
+  if (!inf_job_store_put_inputs (self->driver->job_store, run->id_text, bytes, error))
     return FALSE;
   InfStorePins *pins = inf_store_pins_new (self->driver->context->store);
   inf_job_snapshot_pin (snapshot, pins);
-  inf_result_writer_hold_inputs (self->driver->result_writer, job, pins);
+  inf_result_writer_hold_inputs (self->driver->result_writer, run, pins);
   return TRUE;
 }
 
@@ -137,7 +137,7 @@ add_files (InfArrayInputs *self, InfFileList *list, const InfTree *files)
 
 /* Saves the snapshot of @batch, which runs the tasks at @positions (of guint32). */
 gboolean
-inf_array_inputs_give (InfArrayInputs *self, InfJob *batch, const GArray *positions, GError **error)
+inf_array_inputs_give (InfArrayInputs *self, InfRun *batch, const GArray *positions, GError **error)
 {
   g_autoptr (InfFileList) files = inf_file_list_new ();
   InfJobSnapshot part = *self->snapshot;
@@ -153,7 +153,7 @@ inf_array_inputs_give (InfArrayInputs *self, InfJob *batch, const GArray *positi
 
 /* Makes the outputs of @batch inputs of later batches, and adds their size to @total_bytes. */
 gboolean
-inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch, guint64 *total_bytes,
+inf_array_inputs_add_outputs (InfArrayInputs *self, const InfRun *batch, guint64 *total_bytes,
                               GError **error)
 {
   g_autoptr (GPtrArray) parts
@@ -161,7 +161,8 @@ inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch, guint64
 
   for (guint i = 0; parts && i < parts->len; i++)
     {
-      g_autoptr (InfFileList) outputs = inf_job_part_decode (parts->pdata[i], batch->spec, error);
+      g_autoptr (InfFileList) outputs
+          = inf_job_part_decode (parts->pdata[i], self->array->spec, error);
 
       if (!outputs)
         return FALSE;
@@ -172,12 +173,12 @@ inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch, guint64
   if (self->snapshot->files->files->len > INF_FILE_LIST_MAX_FILES)
     return inf_error_set (error, INF_ERROR_INVALID, "the tasks' folder has more than %d files",
                           INF_FILE_LIST_MAX_FILES);
-  return parts && save_snapshot (self, self->array, self->snapshot, error);
+  return parts && save_snapshot (self, &self->array->run, self->snapshot, error);
 }
 
 /* Gives later batches the software that @batch has added or upgraded. */
 gboolean
-inf_array_inputs_adopt_software (InfArrayInputs *self, const InfJob *batch, GError **error)
+inf_array_inputs_adopt_software (InfArrayInputs *self, const InfRun *batch, GError **error)
 {
   InfJobSnapshot *repaired = load_snapshot (self->driver, batch, error);
 
@@ -188,7 +189,6 @@ inf_array_inputs_adopt_software (InfArrayInputs *self, const InfJob *batch, GErr
   repaired->files = inf_file_list_ref (old->files);
   inf_set_strv (&repaired->task_paths, g_strdupv (old->task_paths));
   self->snapshot = repaired;
-  self->array->n_software_retries = batch->n_software_retries;
-  inf_set_strv (&self->array->added, g_strdupv (batch->added));
-  return save_snapshot (self, self->array, repaired, error);
+  inf_job_adopt_software (self->array, batch);
+  return save_snapshot (self, &self->array->run, repaired, error);
 }

@@ -14,7 +14,7 @@
 static char *
 dup_kept_path (const InfJob *array, guint batch)
 {
-  return g_strdup_printf ("%s" INF_JOB_LOG_BATCHES_SUFFIX "/%u", array->log_path, batch);
+  return g_strdup_printf ("%s" INF_JOB_LOG_BATCHES_SUFFIX "/%u", array->run.log.path, batch);
 }
 
 static gboolean
@@ -34,8 +34,8 @@ inf_array_log_init (InfArrayLog *self, InfJob *job, InfJobLog *log, const InfTas
   for (guint i = 0; i < table->n_tasks; i++)
     is_resumed |= has_ended_in_attempt (self, i) && table->rows[i].batch > 0;
   if (!is_resumed)
-    job->log_start_bytes = inf_job_log_get_size_bytes (log);
-  inf_job_log_replay_from (log, job->log_start_bytes);
+    job->run.log.start_bytes = inf_job_log_get_size_bytes (log);
+  inf_job_log_replay_from (log, job->run.log.start_bytes);
 }
 
 static gboolean
@@ -71,7 +71,7 @@ inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
       self->offset = self->offset ?: row->log_start_bytes;
       if (!inf_batch_report_read_output (path, &self->offset, row->log_end_bytes, copy_output, self)
           || inf_job_log_is_truncated (self->log))
-        inf_job_mark_log_truncated (self->job);
+        inf_run_mark_log_truncated (&self->job->run);
       else if (g_get_monotonic_time () >= self->deadline_us)
         return TRUE;
     }
@@ -94,13 +94,13 @@ keep_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 
 /* Makes the log of @batch outlast the batch and a power failure. The #GTask returns a boolean. */
 void
-inf_array_log_keep_async (const InfJob *array, const InfJob *batch, GAsyncReadyCallback callback,
+inf_array_log_keep_async (const InfJob *array, const InfRun *batch, GAsyncReadyCallback callback,
                           gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
   g_autofree char *to = dup_kept_path (array, batch->batch.number);
 
-  g_task_set_task_data (task, g_strdupv ((char *[]){ batch->log_path, to, NULL }),
+  g_task_set_task_data (task, g_strdupv ((char *[]){ batch->log.path, to, NULL }),
                         (GDestroyNotify)g_strfreev);
   g_task_run_in_thread (task, keep_in_thread);
 }
@@ -145,5 +145,19 @@ inf_array_log_read_task (const InfJob *array, const InfTaskRow *row, const char 
                                     &(Reading){ offset, output }))
     return g_byte_array_free_to_bytes (g_steal_pointer (&output));
   inf_error_set (error, INF_ERROR_CORRUPT, "the task's output is damaged or was deleted");
+  return NULL;
+}
+
+/* Likewise for the only task of a plain job, whose output is the log at @path. */
+GBytes *
+inf_array_log_read_whole (const char *path, guint64 offset, GError **error)
+{
+  g_autofree char *data = g_malloc (MAX_READ_BYTES);
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
+  gssize size_bytes = fd < 0 ? -1 : pread (fd, data, MAX_READ_BYTES, (off_t)offset);
+
+  if (size_bytes >= 0)
+    return g_bytes_new (data, size_bytes);
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read the task's output");
   return NULL;
 }

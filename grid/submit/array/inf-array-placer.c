@@ -61,10 +61,8 @@ avoid (InfArrayPlacer *self, const InfPeerId *host, InfError code)
 void
 inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
 {
-  const InfJob *job = batch->job;
-  const GPtrArray *hosts = job->hosts->len > 0 ? job->hosts : job->past_hosts;
-  InfCause *cause = job->cause ?: job->problem;
-  gboolean is_named = job->excluded->len + job->busy_hosts->len > 0 || (cause && *cause->host);
+  const GPtrArray *hosts = batch->run->hosts;
+  const InfCause *cause = inf_retry_policy_get_problem (batch->run);
 
   if (batch->verdict == INF_BATCH_ACCEPTED)
     self->n_failures = 0;
@@ -73,13 +71,13 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
+      InfJobFault fault = inf_retry_policy_judge_host (batch->run, host);
 
       if (batch->verdict == INF_BATCH_ACCEPTED)
         g_hash_table_remove (self->refusals, &host->peer_id);
       else if (batch->report.is_invalid)
         avoid (self, &host->peer_id, INF_ERROR_REFUSED);
-      else if (inf_job_is_excluded (job, &host->peer_id)
-               || (cause && g_str_equal (cause->host, host->name)))
+      else if (fault == INF_JOB_FAULT_FAILED)
         {
           self->n_failures += avoid (self, &host->peer_id, INF_ERROR_REFUSED)
                               && (inf_cause_is (cause, INF_CAUSE_STAGING_FAILED)
@@ -88,9 +86,7 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
           inf_record_unref (self->problem);
           self->problem = inf_cause_copy (cause);
         }
-      else if (!is_named
-               || g_ptr_array_find_with_equal_func (job->busy_hosts, &host->peer_id,
-                                                    inf_peer_id_equal, NULL))
+      else if (fault == INF_JOB_FAULT_BUSY)
         avoid (self, &host->peer_id, INF_ERROR_BUSY);
     }
 }
@@ -136,11 +132,11 @@ sum_funded_ucredits (const InfArrayPlacer *self, InfJobLease lease, guint64 *rat
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      for (guint k = 0; k < batch->job->hosts->len; k++)
+      for (guint k = 0; k < batch->run->hosts->len; k++)
         {
-          const InfJobHost *host = batch->job->hosts->pdata[k];
+          const InfJobHost *host = batch->run->hosts->pdata[k];
           guint64 funded
-              = inf_price_cost (host->price_ucredits, inf_price_served_ms (batch->job->funded_us));
+              = inf_price_cost (host->price_ucredits, inf_price_served_ms (batch->run->funded_us));
 
           if (host->lease != lease)
             continue;

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* A batch is an ordinary job until its leases are closed. The array then delivers it:
+/* A batch is an ordinary run until its leases are closed. The array then delivers it:
  *
  *   keep its log ──▶ commit its tasks ──▶ merge its outputs ──▶ remove it
  *
@@ -112,7 +112,7 @@ inf_array_get_table (InfArray *self)
   self->table = log ? inf_task_table_load (self->driver->job_store, self->job, &error) : NULL;
   if (self->table)
     inf_array_log_init (&self->log, self->job, log, self->table);
-  else if (self->job->run.outcome == INF_JOB_OUTCOME_NONE)
+  else if (self->job->outcome == INF_JOB_OUTCOME_NONE)
     fail (self, error ? error->message : "cannot open the job's log");
   return self->table;
 }
@@ -128,15 +128,23 @@ load_inputs (InfArray *self, GError **error)
 
 /* @added: (nullable): a batch that is not in the list yet */
 static void
-count_batches (InfArray *self, InfJob *added)
+count_batches (InfArray *self, InfRun *added)
 {
-  g_autoptr (GPtrArray) jobs = g_ptr_array_new ();
+  const InfPeerId *own = inf_keypair_get_peer_id (self->driver->context->keypair);
+  g_autoptr (GPtrArray) runs = g_ptr_array_new ();
+  gint64 funded_us = 0;
 
   for (guint i = 0; i < self->batches->len; i++)
-    g_ptr_array_add (jobs, ((InfBatch *)self->batches->pdata[i])->job);
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      g_ptr_array_add (runs, batch->run);
+      if (inf_batch_is_working (batch) && !inf_run_get_host (batch->run, own))
+        funded_us = MAX (funded_us, batch->run->funded_us);
+    }
   if (added)
-    g_ptr_array_add (jobs, added);
-  inf_job_count_batches (self->job, jobs);
+    g_ptr_array_add (runs, added);
+  inf_run_sum_batches (&self->job->run, runs, funded_us);
 }
 
 /* Replaces pending tasks in @rows, from inf_task_table_list_rows(), with what hosts have reported.
@@ -168,8 +176,8 @@ inf_array_find_log (InfArray *self, const InfTaskRow *row)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      if (row == &batch->report.running || row->batch == batch->job->batch.number)
-        return batch->job->log_path;
+      if (row == &batch->report.running || row->batch == batch->run->batch.number)
+        return batch->run->log.path;
     }
   return NULL;
 }
@@ -179,21 +187,16 @@ static void
 refresh (InfArray *self)
 {
   g_autofree const InfTaskRow **rows = inf_task_table_list_rows (self->table);
-  InfArrayView *view = &self->job->array;
+  InfArrayView *view = &self->job->tasks.counts;
   gint64 ended_us = 0, running_us = 0;
   guint n_working = 0;
 
-  self->job->funded_us = 0;
   for (guint i = 0; i < self->batches->len; i++)
     {
       InfBatch *batch = self->batches->pdata[i];
 
       inf_batch_update (batch, self->table);
       n_working += inf_batch_is_working (batch) && batch->silent_us == 0;
-      if (inf_batch_is_working (batch)
-          && !inf_job_get_host (batch->job,
-                                inf_keypair_get_peer_id (self->driver->context->keypair)))
-        self->job->funded_us = MAX (self->job->funded_us, batch->job->funded_us);
     }
   inf_array_show_reports (self, rows);
   inf_task_table_summarize (self->table, rows, view);
@@ -214,10 +217,7 @@ refresh (InfArray *self)
                       : -1;
   count_batches (self, NULL);
   if (self->delivery_error)
-    {
-      inf_set_string (&self->job->in_state.status, g_strdup (self->delivery_error->message));
-      self->job->in_state.is_blocked = TRUE;
-    }
+    inf_run_set_blocked (&self->job->run, self->delivery_error->message);
 }
 
 /* @user_data: (transfer full): the runner of a removed batch */
@@ -225,33 +225,29 @@ static void
 on_removal_saved (gboolean is_saved, gpointer user_data)
 {
   g_autoptr (InfJobRunner) runner = user_data;
-  InfJob *job = runner->driver->job;
+  InfRun *run = runner->driver->run;
 
   if (!is_saved)
     return;
-  inf_result_writer_release_inputs (runner->driver->result_writer, job);
-  inf_result_writer_release_outputs (runner->driver->result_writer, job);
-  if (job->log_path)
-    inf_job_log_remove (job->log_path);
+  inf_result_writer_release_inputs (runner->driver->result_writer, run);
+  inf_result_writer_release_outputs (runner->driver->result_writer, run);
+  if (run->log.path)
+    inf_job_log_remove (run->log.path);
 }
 
-/* A task that kills its batch would otherwise be repeated forever. It fails only if it ran alone,
- * because the last records may be lost, and the files of earlier tasks count toward the limits. */
+/* Fails the task that has killed @batch, or makes it run alone next time. */
 static void
 blame_last_task (InfArray *self, const InfBatch *batch)
 {
   const InfBatchReport *report = &batch->report;
   guint place = report->next_place - (report->running.state == INF_ARRAY_TASK_RUNNING);
-  gboolean is_too_long = report->undone_us > 0 && report->next_place == 1
-                         && inf_cause_is (batch->job->cause, INF_CAUSE_TIME_LIMIT);
-  InfTaskStop stop = batch->is_over_limit              ? INF_TASK_STOP_RESOURCE_LIMIT
-                     : is_too_long                     ? INF_TASK_STOP_TIME_LIMIT
-                     : batch->job->run.has_failed_exit ? INF_TASK_STOP_CRASH
-                                                       : INF_TASK_STOP_NONE;
+  gboolean had_whole_run = report->undone_us > 0 && report->next_place == 1, fails;
+  gboolean is_too_long = had_whole_run && inf_cause_is (batch->run->cause, INF_CAUSE_TIME_LIMIT);
   InfTaskRow *row
       = &self->table->rows[is_too_long ? report->running.position
                                        : g_array_index (batch->positions, guint32,
                                                         MIN (place, batch->positions->len - 1))];
+  InfTaskStop stop = inf_retry_policy_judge_task (batch->run, had_whole_run, row->stop, &fails);
 
   if (stop == INF_TASK_STOP_NONE || batch->verdict == INF_BATCH_ACCEPTED
       || row->state != INF_ARRAY_TASK_QUEUED)
@@ -262,35 +258,24 @@ blame_last_task (InfArray *self, const InfBatch *batch)
                               .exit_status = -1,
                               .state = INF_ARRAY_TASK_FAILED,
                               .stop = stop };
-  if (batch->is_over_limit && batch->positions->len == 1 && batch->job->cause)
-    inf_task_table_set_reason (self->table, row, batch->job->cause->detail);
-  if (is_too_long || (batch->positions->len == 1 && (batch->is_over_limit || row->stop == stop)))
+  if (fails && stop == INF_TASK_STOP_RESOURCE_LIMIT && batch->run->cause)
+    inf_task_table_set_reason (self->table, row, batch->run->cause->detail);
+  if (fails)
     inf_task_table_commit (self->table, g_array_append_val (rows, failed), NULL);
   row->stop = stop;
-}
-
-/* Returns whether @batch has failed in a way that the next one would repeat on any host. */
-static gboolean
-is_fatal (const InfJob *batch)
-{
-  return batch->run.outcome == INF_JOB_OUTCOME_FAILED && batch->cause && !*batch->cause->host
-         && (batch->cause->code == INF_CAUSE_INCOMPATIBLE_PROGRAM
-             || batch->cause->code == INF_CAUSE_MISSING_SOFTWARE
-             || batch->cause->code == INF_CAUSE_STAGING_FAILED
-             || batch->cause->code == INF_CAUSE_LAUNCHING_FAILED);
 }
 
 static gboolean
 remove_batch (InfArray *self, InfBatch *batch, GError **error)
 {
   g_autoptr (InfJobRunner) runner = g_object_ref (batch->runner);
-  InfJob *job = batch->job;
+  InfRun *run = batch->run;
 
-  if (is_fatal (job))
-    report (self, INF_JOB_EVENT_ARRAY_FAILED, job->error_code, job->cause);
+  if (inf_retry_policy_is_fatal (run))
+    report (self, INF_JOB_EVENT_ARRAY_FAILED, run->error_code, run->cause);
   if (batch->verdict == INF_BATCH_ACCEPTED)
-    inf_job_add_batch_not_found (self->job, job);
-  if (!inf_job_store_remove_batch (self->driver->job_store, self->job, job, error))
+    inf_run_add_batch_not_found (&self->job->run, run);
+  if (!inf_job_store_remove_run (self->driver->job_store, self->job, run, error))
     return FALSE;
   blame_last_task (self, batch);
   inf_array_placer_note_end (&self->placer, batch);
@@ -319,7 +304,7 @@ give_up_delivery (InfArray *self, InfBatch *batch)
 static void
 end_delivery (InfArray *self, GError *error)
 {
-  if (error && self->job->run.outcome == INF_JOB_OUTCOME_CANCELLED && !self->driver->is_suspended)
+  if (error && self->job->outcome == INF_JOB_OUTCOME_CANCELLED && !self->driver->is_suspended)
     give_up_delivery (self, self->delivering);
   g_clear_error (&self->delivery_error);
   self->delivery_error = error;
@@ -333,11 +318,12 @@ end_delivery (InfArray *self, GError *error)
 static gboolean
 carry_outputs (InfArray *self, const InfBatch *batch, GError **error)
 {
-  self->job->is_parallel |= self->table->range.max_running != 1
-                            && (self->carried_bytes > MAX_CARRIED_BYTES || batch->report.is_lossy);
-  if (self->job->is_parallel
+  self->job->tasks.is_parallel
+      |= self->table->range.max_running != 1
+         && (self->carried_bytes > MAX_CARRIED_BYTES || batch->report.is_lossy);
+  if (self->job->tasks.is_parallel
       || (load_inputs (self, error)
-          && inf_array_inputs_add_outputs (self->inputs, batch->job, &self->carried_bytes, error)))
+          && inf_array_inputs_add_outputs (self->inputs, batch->run, &self->carried_bytes, error)))
     return TRUE;
   if (inf_db_is_disk_full ())
     return FALSE;
@@ -363,9 +349,9 @@ on_committed (gboolean is_saved, gpointer user_data)
 {
   InfArray *self = user_data;
 
-  self->delivering->job->batch.has_failed_task = self->delivering->report.n_failed > 0;
+  self->delivering->run->batch.has_failed_task = self->delivering->report.n_failed > 0;
   if (is_saved && !self->driver->is_suspended)
-    inf_result_writer_merge (self->runner->driver->result_writer, self->job, self->delivering->job,
+    inf_result_writer_merge (self->runner->driver->result_writer, self->job, self->delivering->run,
                              g_task_new (NULL, NULL, on_merged, self));
   else
     end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
@@ -407,7 +393,7 @@ deliver_next (InfArray *self)
   if (self->delivering && self->delivering->verdict == INF_BATCH_ACCEPTED)
     inf_db_when_saved (on_committed, g_object_ref (self));
   else if (self->delivering)
-    inf_array_log_keep_async (self->job, self->delivering->job, on_log_kept, g_object_ref (self));
+    inf_array_log_keep_async (self->job, self->delivering->run, on_log_kept, g_object_ref (self));
 }
 
 static guint
@@ -440,7 +426,7 @@ has_too_many_fails (InfArray *self)
 static gboolean
 is_stopping (const InfJob *job)
 {
-  return job->run.outcome != INF_JOB_OUTCOME_NONE;
+  return job->outcome != INF_JOB_OUTCOME_NONE;
 }
 
 static void
@@ -504,7 +490,7 @@ update (gpointer array)
 }
 
 static void
-adopt_software (InfArray *self, const InfJob *batch, const InfJobEvent *event)
+adopt_software (InfArray *self, const InfRun *batch, const InfJobEvent *event)
 {
   g_autoptr (GError) error = NULL;
   g_autofree char *message
@@ -528,42 +514,50 @@ on_batch_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self
   if (self->driver->is_suspended)
     return;
   if (event->type == INF_JOB_EVENT_SOFTWARE_ADDED)
-    adopt_software (self, driver->job, event);
-  for (guint i = 0; event->type == INF_JOB_EVENT_HOST_LOST && i < self->batches->len; i++)
-    if (((InfBatch *)self->batches->pdata[i])->job == driver->job)
-      ((InfBatch *)self->batches->pdata[i])->is_over_limit |= event->loss.is_over_limit;
-  if (driver->job->state <= INF_JOB_PLANNING || driver->job->state >= INF_JOB_SAVING)
+    adopt_software (self, driver->run, event);
+  if (!inf_run_is_active (driver->run))
     update_soon (self);
 }
 
 /* @plan: (nullable): the hosts of a new batch */
 static InfBatch *
-add_batch (InfArray *self, InfJob *job, InfPlan *plan)
+add_batch (InfArray *self, InfRun *run, InfPlan *plan)
 {
   InfJobRunner *runner
       = inf_job_runner_new (inf_job_driver_new (self->driver->context, self->driver->job_store,
-                                                self->driver->result_writer, job),
+                                                self->driver->result_writer, self->job, run),
                             NULL);
 
   g_signal_emit_by_name (self, "batch-added", runner);
-  inf_job_driver_begin (runner->driver, plan ? INF_JOB_EVENT_SUBMITTED : INF_JOB_EVENT_RESTARTED);
   if (plan)
     inf_job_leaser_follow_plan (runner->leaser, plan);
+  else
+    inf_job_driver_begin (runner->driver, INF_JOB_EVENT_RESTARTED);
   g_signal_connect_object (runner->driver, "handled", G_CALLBACK (on_batch_handled), self, 0);
-  count_batches (self, job);
+  count_batches (self, run);
 
   InfBatch *batch = inf_batch_new (runner, self->job, self->table);
   g_ptr_array_add (self->batches, batch);
   return batch;
 }
 
-/* Adds a batch from before a restart. Call this for each, before the main loop runs again. */
+/* Adds the stored batches. Call this after the job's first event, before the main loop runs again.
+ */
 void
-inf_array_resume_batch (InfArray *self, InfJob *batch)
+inf_array_resume (InfArray *self)
 {
-  self->job->n_batches = MAX (self->job->n_batches, batch->batch.number);
-  if (inf_array_get_table (self))
-    add_batch (self, batch, NULL);
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GPtrArray) runs = inf_job_store_list_runs (self->driver->job_store, self->job, &error);
+
+  if (!runs)
+    fail (self, error->message);
+  for (guint i = 0; runs && i < runs->len && inf_array_get_table (self); i++)
+    {
+      InfRun *run = runs->pdata[i];
+
+      self->job->tasks.n_batches = MAX (self->job->tasks.n_batches, run->batch.number);
+      add_batch (self, run, NULL);
+    }
 }
 
 static GBytes *
@@ -595,20 +589,19 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
     if (self->table->range.max_running == 1)
       ((InfBatch *)self->batches->pdata[i])->verdict = INF_BATCH_DISCARDED;
     else
-      self->job->is_parallel
+      self->job->tasks.is_parallel
           |= ((InfBatch *)self->batches->pdata[i])->verdict != INF_BATCH_DISCARDED;
   inf_owned_id_generate (inf_keypair_get_peer_id (context->keypair), id);
 
-  g_autoptr (InfJob) job
-      = inf_job_new_batch (id, self->job, positions, limit_us, g_get_real_time ());
-  job->max_cost_ucredits = plan->worst_case_ucredits;
-  job->batch.list = encode_list (self->table, positions);
-  job->batch.turn_us
-      = MAX (self->placer.longest_us ?: (gint64)job->batch.task_limit_us, G_TIME_SPAN_MINUTE);
+  g_autoptr (InfRun) run
+      = inf_run_new_batch (id, self->job, ++self->job->tasks.n_batches, positions, limit_us);
+  run->batch.list = encode_list (self->table, positions);
+  run->batch.turn_us
+      = MAX (self->placer.longest_us ?: (gint64)run->batch.task_limit_us, G_TIME_SPAN_MINUTE);
   if (!inf_job_store_put (self->driver->job_store, self->job, error)
-      || !inf_array_inputs_give (self->inputs, job, positions, error))
+      || !inf_array_inputs_give (self->inputs, run, positions, error))
     return FALSE;
-  const InfBatch *batch = add_batch (self, job, plan);
+  const InfBatch *batch = add_batch (self, run, plan);
   for (guint i = 0; i < positions->len; i++)
     self->table->rows[g_array_index (positions, guint32, i)].host = batch->host;
   return TRUE;
@@ -646,7 +639,7 @@ inf_array_prepare_absence (InfArray *self)
 
       batch->keeps_slot = TRUE;
       inf_batch_control (batch, self->table, G_MAXUINT);
-      is_ready &= batch->job->state == INF_JOB_RUNNING || inf_job_is_blocked (batch->job);
+      is_ready &= batch->run->state == INF_JOB_RUNNING || inf_run_is_blocked (batch->run);
     }
   return is_ready || !inf_job_is_prepaid (self->job);
 }
@@ -673,7 +666,7 @@ must_await_delivery (InfArray *self)
                     && batch->silent_us == 0;
     }
   return self->delivery_error || has_too_many_fails (self) || inf_db_is_disk_full ()
-         || n_finished > (self->job->is_parallel ? MAX_UNDELIVERED : 0);
+         || n_finished > (self->job->tasks.is_parallel ? MAX_UNDELIVERED : 0);
 }
 
 /* Counts the batches that have returned tasks, but not yet their slots. Their share is kept. */
@@ -686,9 +679,9 @@ count_returning (InfArray *self)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      n += batch->report.is_done && batch->report.next_place < batch->job->batch.n_allowed
+      n += batch->report.is_done && batch->report.next_place < batch->run->batch.n_allowed
            && batch->is_current && !inf_batch_is_over (batch)
-           && inf_job_hosts_holds_slots (batch->runner->hosts, batch->job->hosts->pdata[0]);
+           && inf_job_hosts_holds_slots (batch->runner->hosts, batch->run->hosts->pdata[0]);
     }
   return n;
 }
@@ -701,8 +694,8 @@ explain_wait (InfArray *self, InfPlan *refusal)
   const InfCause both
       = { INF_CAUSE_NO_OTHER_HOSTS, .first = self->placer.problem, .then = refusal->cause };
   gboolean is_busy = refusal->code == INF_ERROR_BUSY;
-  gboolean waits_for_hosts
-      = inf_job_waits_for_hosts (job) || self->placer.longest_us > 0 || job->array.n_failed > 0;
+  gboolean waits_for_hosts = inf_job_waits_for_hosts (job) || self->placer.longest_us > 0
+                             || job->tasks.counts.n_failed > 0;
   gboolean can_wait = is_busy || self->batches->len > 0
                       || (waits_for_hosts && self->placer.n_failures < MAX_FAILURES);
 

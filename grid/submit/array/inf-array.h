@@ -18,7 +18,7 @@ G_DECLARE_FINAL_TYPE (InfArray, inf_array, INF, ARRAY, GObject)
  */
 
 InfArray *inf_array_new (InfJobRunner *runner);
-void inf_array_resume_batch (InfArray *self, InfJob *batch);
+void inf_array_resume (InfArray *self);
 
 gboolean inf_array_is_working (InfArray *self);
 gboolean inf_array_prepare_absence (InfArray *self);

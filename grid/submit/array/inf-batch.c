@@ -14,32 +14,32 @@
 
 /**
  * inf_batch_new:
- * @runner: (transfer full): of a job with hosts, or one that was saved before a restart
- * @array: must have counted the job's hosts
+ * @runner: (transfer full): of a run with hosts, or one that was saved before a restart
+ * @array: must have counted the run's hosts
  */
 InfBatch *
 inf_batch_new (InfJobRunner *runner, const InfJob *array, const InfTaskTable *table)
 {
   InfBatch *self = g_new0 (InfBatch, 1);
-  InfJob *job = self->job = runner->driver->job;
+  InfRun *run = self->run = runner->driver->run;
   gsize size_bytes;
-  gconstpointer positions = g_bytes_get_data (job->batch.positions, &size_bytes);
+  gconstpointer positions = g_bytes_get_data (run->batch.positions, &size_bytes);
 
   self->runner = runner;
-  self->is_first_turn = array->array.n_done + array->array.n_failed == 0;
+  self->is_first_turn = array->tasks.counts.n_done + array->tasks.counts.n_failed == 0;
   self->positions = g_array_new (FALSE, FALSE, sizeof (guint32));
   g_array_append_vals (self->positions, positions, size_bytes / sizeof (guint32));
   self->updated_us = g_get_monotonic_time ();
-  if (job->state >= INF_JOB_RUNNING)
+  if (run->state >= INF_JOB_RUNNING)
     self->current_from_us = self->updated_us + MAX_REPORT_AGE_US;
-  for (guint i = 0; job->hosts->len > 0 && i < array->hosts->len; i++)
-    if (inf_job_get_host (job, &((InfJobHost *)array->hosts->pdata[i])->peer_id)
-        == job->hosts->pdata[0])
+  for (guint i = 0; run->hosts->len > 0 && i < array->run.hosts->len; i++)
+    if (inf_run_get_host (run, &((InfJobHost *)array->run.hosts->pdata[i])->peer_id)
+        == run->hosts->pdata[0])
       self->host = i + 1;
   for (guint i = 0; i < self->positions->len; i++)
-    if (table->rows[g_array_index (self->positions, guint32, i)].batch == job->batch.number)
+    if (table->rows[g_array_index (self->positions, guint32, i)].batch == run->batch.number)
       self->verdict = INF_BATCH_ACCEPTED;
-  inf_batch_report_update (&self->report, &job->batch, job->log_path);
+  inf_batch_report_update (&self->report, &run->batch, run->log.path);
   return self;
 }
 
@@ -56,7 +56,7 @@ inf_batch_free (InfBatch *self)
 gboolean
 inf_batch_is_over (const InfBatch *self)
 {
-  return self->job->state <= INF_JOB_PLANNING || self->job->state >= INF_JOB_SAVING;
+  return !inf_run_is_active (self->run);
 }
 
 /* Returns whether it may still finish tasks that count. */
@@ -79,7 +79,7 @@ inf_batch_get_running (const InfBatch *self)
 guint
 inf_batch_count_unstarted (const InfBatch *self)
 {
-  guint n_allowed = self->job->batch.n_allowed;
+  guint n_allowed = self->run->batch.n_allowed;
 
   return inf_batch_is_working (self) ? n_allowed - MIN (self->report.next_place, n_allowed) : 0;
 }
@@ -88,13 +88,13 @@ inf_batch_count_unstarted (const InfBatch *self)
 static gboolean
 has_outputs (const InfBatch *self)
 {
-  const GPtrArray *hosts = self->job->hosts;
+  const GPtrArray *hosts = self->run->hosts;
 
-  for (guint i = 0; i < hosts->len && (i == 0 || self->job->spec->separate_folders); i++)
-    if (!inf_result_writer_has_outputs (self->runner->driver->result_writer, self->job,
+  for (guint i = 0; i < hosts->len && (i == 0 || self->run->job->spec->separate_folders); i++)
+    if (!inf_result_writer_has_outputs (self->runner->driver->result_writer, self->run,
                                         hosts->pdata[i]))
       return FALSE;
-  return self->job->state == INF_JOB_SAVING && hosts->len > 0;
+  return self->run->outcome < INF_JOB_OUTCOME_RETRY && hosts->len > 0;
 }
 
 /* The files of a batch cannot be divided among its tasks, so none of those may have a result yet.
@@ -123,21 +123,21 @@ can_count (const InfBatch *self, const InfTaskTable *table)
     return FALSE;
   if (inf_batch_is_over (self))
     return report->is_done && has_outputs (self)
-           && !inf_cause_is (self->job->cause, INF_CAUSE_MISSING_SOFTWARE);
-  return report->is_done || self->job->state <= INF_JOB_RUNNING
-         || self->job->in_state.phase == INF_JOB_PHASE_STOPPING;
+           && !inf_cause_is (self->run->cause, INF_CAUSE_MISSING_SOFTWARE);
+  return report->is_done || self->run->state <= INF_JOB_RUNNING
+         || self->run->in_state.phase == INF_JOB_PHASE_STOPPING;
 }
 
 static const InfJobHost *
-find_silent_host (const InfJob *job)
+find_silent_host (const InfRun *run)
 {
-  const InfJobHost *first = job->state == INF_JOB_RUNNING ? job->hosts->pdata[0] : NULL;
+  const InfJobHost *first = run->state == INF_JOB_RUNNING ? run->hosts->pdata[0] : NULL;
 
   if (first
-      && g_get_real_time () - MAX (first->seen_unix_us, job->steps[INF_JOB_RUNNING].began_unix_us)
+      && g_get_real_time () - MAX (first->seen_unix_us, run->steps[INF_JOB_RUNNING].began_unix_us)
              > MAX_REPORT_AGE_US)
     return first;
-  return inf_job_get_silent_host (job);
+  return inf_run_get_silent_host (run);
 }
 
 /* Reads the new records, advances the durations, and discards the batch if it cannot count. */
@@ -145,13 +145,13 @@ void
 inf_batch_update (InfBatch *self, const InfTaskTable *table)
 {
   InfBatchReport *report = &self->report;
-  const InfJobHost *silent = find_silent_host (self->job);
+  const InfJobHost *silent = find_silent_host (self->run);
   guint progress = report->next_place + report->ended->len + report->is_done;
   gint64 now_us = g_get_monotonic_time (), elapsed_us = now_us - self->updated_us;
 
-  inf_batch_report_update (report, &self->job->batch, self->job->log_path);
+  inf_batch_report_update (report, &self->run->batch, self->run->log.path);
   gboolean has_advanced = report->next_place + report->ended->len + report->is_done != progress
-                          || self->job->state != self->state;
+                          || self->run->state != self->state;
   self->stalled_us = has_advanced ? 0 : self->stalled_us + elapsed_us;
   self->silent_us
       = silent && inf_job_planner_is_online (self->runner->driver->context, &silent->peer_id)
@@ -161,8 +161,9 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
   if (silent || (has_advanced && now_us < self->current_from_us))
     self->current_from_us = now_us + MAX_REPORT_AGE_US;
   self->is_current = now_us >= self->current_from_us;
-  self->age_us = MIN (g_get_real_time () - self->job->submitted_unix_us, self->job->funded_us);
-  self->state = self->job->state;
+  self->age_us = MIN (g_get_real_time () - self->run->steps[INF_JOB_LEASING].began_unix_us,
+                      self->run->funded_us);
+  self->state = self->run->state;
   self->updated_us = now_us;
 
   report->running.run_us = self->stalled_us;
@@ -172,7 +173,7 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
       InfTaskRow *row = &g_array_index (report->ended, InfTaskRow, i);
 
       row->host = self->host;
-      row->batch = self->job->batch.number;
+      row->batch = self->run->batch.number;
       /* The array's log may have passed a task that was cancelled too late. */
       if (table->rows[row->position].state == INF_ARRAY_TASK_CANCELLED)
         row->log_end_bytes = 0;
@@ -184,15 +185,16 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
 static gboolean
 is_turn_over (const InfBatch *self)
 {
-  const InfJob *job = self->job;
-  gint64 setup_us = job->steps[INF_JOB_RUNNING].began_unix_us - job->submitted_unix_us;
+  const InfRun *run = self->run;
+  gint64 setup_us
+      = run->steps[INF_JOB_RUNNING].began_unix_us - run->steps[INF_JOB_LEASING].began_unix_us;
   gint64 turn_us = CLAMP (TURN_PER_SETUP_TIME * setup_us, MIN_TURN_US, MAX_TURN_US);
 
   /* Slots take their turns at different times, so that a sudden outage finds few between two. */
-  turn_us -= job->batch.number % TURN_SPREAD_S * G_TIME_SPAN_SECOND;
+  turn_us -= run->batch.number % TURN_SPREAD_S * G_TIME_SPAN_SECOND;
   if (self->is_first_turn)
     turn_us = FIRST_TURN_US;
-  return job->state == INF_JOB_RUNNING
+  return run->state == INF_JOB_RUNNING
          && inf_job_driver_get_time_in_state_us (self->runner->driver) >= turn_us;
 }
 
@@ -205,7 +207,7 @@ is_turn_over (const InfBatch *self)
 void
 inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
 {
-  InfJobBatch *controls = &self->job->batch;
+  InfJobBatch *controls = &self->run->batch;
   g_autoptr (GArray) skipped = g_array_new (FALSE, FALSE, sizeof (guint32));
   guint32 place = self->report.next_place - (inf_batch_get_running (self) ? 1 : 0);
 
@@ -227,8 +229,8 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
   gboolean is_revoked = controls->ends_turn && self->keeps_slot;
   controls->ends_turn = !self->keeps_slot && is_turn_over (self);
   if (is_shorter)
-    inf_job_store_put (self->runner->driver->job_store, self->job, NULL);
-  if (self->job->state == INF_JOB_RUNNING
+    inf_job_driver_save (self->runner->driver, NULL);
+  if (self->run->state == INF_JOB_RUNNING
       && (is_shorter || is_revoked
           || (skipped->len > 0 && !(old && g_bytes_equal (old, controls->skipped)))))
     inf_job_hosts_send_status (self->runner->hosts);
@@ -239,19 +241,19 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
 void
 inf_batch_stop (InfBatch *self, gboolean is_final)
 {
-  const InfJob *job = self->job;
+  const InfRun *run = self->run;
   InfJobDriver *driver = self->runner->driver;
 
-  if (inf_batch_is_over (self) || job->state == INF_JOB_SETTLING
-      || job->in_state.phase == INF_JOB_PHASE_STOPPING)
+  if (inf_batch_is_over (self) || run->state == INF_JOB_SETTLING
+      || run->in_state.phase == INF_JOB_PHASE_STOPPING)
     return;
-  if (inf_job_get_silent_host (job) && (self->verdict == INF_BATCH_DISCARDED || is_final))
+  if (inf_run_get_silent_host (run) && (self->verdict == INF_BATCH_DISCARDED || is_final))
     inf_job_driver_handle (driver, &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
   /* The end of a runner that has finished is about to arrive, with the reason. */
-  else if (job->state == INF_JOB_RUNNING && self->report.is_done
-           && (self->stalled_us < MAX_REPORT_AGE_US || inf_job_get_silent_host (job)))
+  else if (run->state == INF_JOB_RUNNING && self->report.is_done
+           && (self->stalled_us < MAX_REPORT_AGE_US || inf_run_get_silent_host (run)))
     return;
   else if (self->verdict == INF_BATCH_DISCARDED
-           || (job->state <= INF_JOB_RUNNING && job->run.outcome == INF_JOB_OUTCOME_NONE))
+           || (run->state <= INF_JOB_RUNNING && run->outcome == INF_JOB_OUTCOME_NONE))
     inf_job_driver_cancel (driver, NULL);
 }

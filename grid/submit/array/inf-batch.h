@@ -18,7 +18,6 @@ typedef enum
  * @silent_us: for how long its host has not replied, while this node was online
  * @age_us: the most running time that would be lost with it
  * @is_current: whether @report can be trusted to be only moments old
- * @is_over_limit: see #InfJobLoss
  * @keeps_slot: whether its turn must not end, because this node could not start the next one
  *
  * What an array knows about one of its batches.
@@ -26,7 +25,7 @@ typedef enum
 typedef struct
 {
   InfJobRunner *runner;
-  InfJob *job;
+  InfRun *run;
   GArray *positions;
   guint16 host;
   InfBatchReport report;
@@ -35,7 +34,6 @@ typedef struct
   gint64 silent_us;
   gint64 age_us;
   gboolean is_current;
-  gboolean is_over_limit;
   gboolean keeps_slot;
 
   /*< private >*/

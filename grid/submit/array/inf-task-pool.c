@@ -46,12 +46,12 @@ judge (const InfTaskPool *self, const InfBatch *batch)
   gint64 due_us = MAX (OVERDUE_PER_MEAN * self->mean_us, MIN_OVERDUE_US);
 
   if (self->mean_us == 0 && inf_batch_get_running (batch))
-    due_us += (gint64)batch->job->batch.task_limit_us;
+    due_us += (gint64)batch->run->batch.task_limit_us;
   else if (self->mean_us == 0 || batch->report.is_done)
     due_us += G_TIME_SPAN_MINUTE + batch->age_us / AGE_PER_DELAY;
   if (batch->silent_us >= MAX_SILENCE_US + batch->age_us / AGE_PER_DELAY)
     return CLAIM_SILENT;
-  return batch->is_current && batch->stalled_us >= due_us && batch->job->state < INF_JOB_SETTLING
+  return batch->is_current && batch->stalled_us >= due_us && batch->run->state < INF_JOB_SETTLING
              ? CLAIM_SLOW
              : CLAIM_FIRM;
 }
@@ -63,7 +63,7 @@ add_claims (InfTaskPool *self, const InfBatch *batch, guint8 *claims)
   Claim claim = judge (self, batch);
 
   if (claim == CLAIM_SLOW)
-    g_ptr_array_add (self->slow_hosts, &((InfJobHost *)batch->job->hosts->pdata[0])->peer_id);
+    g_ptr_array_add (self->slow_hosts, &((InfJobHost *)batch->run->hosts->pdata[0])->peer_id);
   if (running)
     add_claim (claims, running->position, claim);
   /* Once the slow task is done elsewhere, an honest host skips it and delivers the others. */
@@ -120,7 +120,7 @@ inf_task_pool_init (InfTaskPool *self, InfTaskTable *table, GPtrArray *batches, 
       self->n_wanted += count_stealable (self, batch);
       if (judge (self, batch) != CLAIM_SILENT)
         n_running
-            += max_running == 1 || (batch->job->state <= INF_JOB_RUNNING && !batch->report.is_done);
+            += max_running == 1 || (batch->run->state <= INF_JOB_RUNNING && !batch->report.is_done);
     }
   /* Tasks that run one at a time may depend on their order. */
   list_claimed (self, claims, CLAIM_NONE, max_running == 1 ? CLAIM_SILENT : CLAIM_NONE,
@@ -154,7 +154,7 @@ steal (InfTaskPool *self)
       victim = self->batches->pdata[i];
   if (!victim)
     return FALSE;
-  guint end = victim->job->batch.n_allowed, start = end - count_stealable (self, victim);
+  guint end = victim->run->batch.n_allowed, start = end - count_stealable (self, victim);
   for (guint i = start; i < end; i++)
     if (inf_task_table_is_pending (self->table, g_array_index (victim->positions, guint32, i)))
       g_array_append_val (self->unassigned, g_array_index (victim->positions, guint32, i));
@@ -169,8 +169,8 @@ is_cached (const InfTaskPool *self, guint position, const InfPeerId *host)
   const InfJob *array = self->table->job;
   guint index = self->table->rows[position].host - 1u;
 
-  return array->spec->each && index < array->hosts->len
-         && inf_peer_id_equal (&((InfJobHost *)array->hosts->pdata[index])->peer_id, host);
+  return array->spec->each && index < array->run.hosts->len
+         && inf_peer_id_equal (&((InfJobHost *)array->run.hosts->pdata[index])->peer_id, host);
 }
 
 /* Moves every nth task from @source to @list, so that all slots work on the lowest indices first.

@@ -59,18 +59,13 @@ apply (InfTaskTable *self, GBytes *record)
 
 /**
  * inf_task_table_load:
- * @error: #INF_ERROR_INVALID if @job is no array; #INF_ERROR_CORRUPT; an error from the job store
+ * @error: #INF_ERROR_CORRUPT; an error from the job store
  *
  * Returns: (transfer full) (nullable): the tasks in the job's current attempt
  */
 InfTaskTable *
 inf_task_table_load (InfJobStore *store, InfJob *job, GError **error)
 {
-  if (!inf_job_is_array (job))
-    {
-      inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
-      return NULL;
-    }
   g_autoptr (GPtrArray) journal = inf_job_store_list_tasks (store, job, error);
   if (!journal)
     return NULL;
@@ -171,7 +166,7 @@ inf_task_table_list_rows (const InfTaskTable *table)
 static InfArrayTaskState
 get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
 {
-  return row->state == INF_ARRAY_TASK_QUEUED && self->job->run.outcome != INF_JOB_OUTCOME_NONE
+  return row->state == INF_ARRAY_TASK_QUEUED && self->job->outcome != INF_JOB_OUTCOME_NONE
              ? INF_ARRAY_TASK_CANCELLED
              : row->state;
 }
@@ -209,9 +204,9 @@ inf_task_table_set_reason (InfTaskTable *table, const InfTaskRow *row, const cha
   g_autofree char *key = g_strdup_printf ("%u", row->position);
   InfJob *job = table->job;
 
-  job->task_reasons = g_environ_unsetenv (job->task_reasons, key);
-  if (*reason && g_strv_length (job->task_reasons) < MAX_REASONS)
-    job->task_reasons = g_environ_setenv (job->task_reasons, key, reason, TRUE);
+  job->tasks.reasons = g_environ_unsetenv (job->tasks.reasons, key);
+  if (*reason && g_strv_length (job->tasks.reasons) < MAX_REASONS)
+    job->tasks.reasons = g_environ_setenv (job->tasks.reasons, key, reason, TRUE);
 }
 
 /* Returns: (transfer full) (nullable): why a failed task was stopped */
@@ -224,7 +219,7 @@ describe_stop (const InfJob *job, const InfTaskRow *row)
   if (row->stop == INF_TASK_STOP_TIME_LIMIT)
     return g_strdup_printf ("time limit of %s exceeded; raise it with --time-limit", limit);
   if (row->stop == INF_TASK_STOP_RESOURCE_LIMIT)
-    return g_strdup (g_environ_getenv (job->task_reasons, key)
+    return g_strdup (g_environ_getenv (job->tasks.reasons, key)
                          ?: "too much memory, disk space or processes; try a larger --memory");
   return g_strdup (row->stop == INF_TASK_STOP_CRASH ? "killed the task runner" : NULL);
 }
@@ -240,7 +235,7 @@ GPtrArray *
 inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, const char *state,
                          guint offset, guint limit, guint *ret_total)
 {
-  const GPtrArray *hosts = table->job->hosts;
+  const GPtrArray *hosts = table->job->run.hosts;
   GPtrArray *list = inf_record_list_new ();
 
   *ret_total = 0;
@@ -268,5 +263,31 @@ inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, con
               .reason = reason,
           });
     }
+  return list;
+}
+
+/* Like inf_task_table_describe() for a plain job, whose only task has the job's state. */
+GPtrArray *
+inf_task_describe_only (const InfJob *job, const char *state, guint offset, guint limit,
+                        guint *ret_total)
+{
+  const InfJobHost *host = job->run.hosts->len > 0 ? job->run.hosts->pdata[0] : NULL;
+  const InfArrayTaskView view = {
+    .index = INF_TASK_ONLY_INDEX,
+    .state = job->state < INF_JOB_RUNNING   ? INF_ARRAY_TASK_QUEUED
+             : job->state < INF_JOB_DONE    ? INF_ARRAY_TASK_RUNNING
+             : job->state == INF_JOB_DONE   ? INF_ARRAY_TASK_DONE
+             : job->state == INF_JOB_FAILED ? INF_ARRAY_TASK_FAILED
+                                            : INF_ARRAY_TASK_CANCELLED,
+    .host = host ? host->name : NULL,
+    .run_us = host ? host->run_us ?: host->served_us : 0,
+    .exit_status = inf_run_get_exit_code (&job->run),
+    .reason = job->state == INF_JOB_FAILED && !job->run.has_failed_exit ? job->reason : NULL,
+  };
+  GPtrArray *list = inf_record_list_new ();
+
+  *ret_total = !*state || g_str_equal (state, inf_array_task_state_names[view.state]);
+  if (offset < *ret_total && limit > 0)
+    inf_record_list_add (list, &inf_array_task_view_type, &view);
   return list;
 }

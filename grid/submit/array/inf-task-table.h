@@ -3,15 +3,8 @@
 #include "grid/submit/job/inf-job-store.h"
 #include "libinfinity/spec/inf-array-range.h"
 
-/* Why a task that has failed did not exit by itself. */
-typedef enum
-{
-  INF_TASK_STOP_NONE,
-  INF_TASK_STOP_TIME_LIMIT,
-  INF_TASK_STOP_RESOURCE_LIMIT,
-  INF_TASK_STOP_CRASH,
-  INF_N_TASK_STOPS,
-} InfTaskStop;
+/* The number of a plain job's task. */
+#define INF_TASK_ONLY_INDEX 1
 
 /**
  * InfTaskRow:
@@ -77,5 +70,7 @@ void inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **row
 void inf_task_table_set_reason (InfTaskTable *table, const InfTaskRow *row, const char *reason);
 GPtrArray *inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows,
                                     const char *state, guint offset, guint limit, guint *ret_total);
+GPtrArray *inf_task_describe_only (const InfJob *job, const char *state, guint offset, guint limit,
+                                   guint *ret_total);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTaskTable, inf_task_table_free)

@@ -53,12 +53,12 @@ inf_job_checkpoints_new (InfJobDriver *driver)
 static const InfJobHost *
 get_first_host (InfJobCheckpoints *self)
 {
-  const InfJob *job = self->driver->job;
+  const InfRun *run = self->driver->run;
 
-  return job->spec->checkpoint_files[0] && job->state >= INF_JOB_LAUNCHING
-                 && job->state <= INF_JOB_COLLECTING && job->hosts->len > 0
+  return run->job->spec->checkpoint_files[0] && run->state >= INF_JOB_LAUNCHING
+                 && run->state <= INF_JOB_COLLECTING && run->hosts->len > 0
                  && !self->driver->is_suspended
-             ? job->hosts->pdata[0]
+             ? run->hosts->pdata[0]
              : NULL;
 }
 
@@ -74,8 +74,8 @@ check_attempt (InfJobCheckpoints *self, const InfCheckpoint *checkpoint, GError 
 static gboolean
 is_new (InfJobCheckpoints *self, const InfCheckpoint *checkpoint)
 {
-  const InfJob *job = self->driver->job;
-  g_autoptr (GBytes) statement = inf_job_store_get_statement (self->driver->job_store, job, TRUE);
+  const InfRun *run = self->driver->run;
+  g_autoptr (GBytes) statement = inf_job_store_get_statement (self->driver->job_store, run, TRUE);
   g_autoptr (InfCheckpoint) stored
       = statement ? inf_signed_decode (&inf_checkpoint_type, statement, NULL) : NULL;
 
@@ -86,16 +86,17 @@ static gboolean
 record (InfJobCheckpoints *self, const InfCheckpointFiles *files, GError **error)
 {
   InfJob *job = inf_job_driver_sync_clock (self->driver);
-  gint64 began_unix_us = MAX (job->steps[INF_JOB_LAUNCHING].began_unix_us,
-                              job->steps[INF_JOB_RUNNING].began_unix_us);
+  InfRun *run = self->driver->run;
+  gint64 began_unix_us = MAX (run->steps[INF_JOB_LAUNCHING].began_unix_us,
+                              run->steps[INF_JOB_RUNNING].began_unix_us);
 
-  if (!inf_result_writer_set_checkpoint (self->driver->result_writer, job, files->list,
+  if (!inf_result_writer_set_checkpoint (self->driver->result_writer, run, files->list,
                                          files->statement, error))
     return FALSE;
   inf_job_set_checkpoint_time (
       job, MIN (began_unix_us + (gint64)files->checkpoint->run_us, g_get_real_time ()));
   /* If this fails, the time is saved with the job's next change. */
-  inf_job_store_put (self->driver->job_store, job, NULL);
+  inf_job_driver_save (self->driver, NULL);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);
   return TRUE;
 }
@@ -113,8 +114,8 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       inf_checkpoint_files_free (self->latest);
       self->latest = g_steal_pointer (&files);
-      if (self->driver->job->state == INF_JOB_COLLECTING)
-        inf_job_set_checkpoint_warning (self->driver->job, NULL);
+      if (self->driver->run->state == INF_JOB_COLLECTING)
+        inf_run_set_checkpoint_warning (self->driver->run, NULL);
     }
   if (error)
     g_task_return_error (task, error);
@@ -146,9 +147,9 @@ receive (GTask *task, const InfPeerId *source, GBytes *statement, InfFilesProgre
 static void
 set_warning (InfJobCheckpoints *self, const char *warning)
 {
-  if (!get_first_host (self) || g_strcmp0 (warning, self->driver->job->run.checkpoint_warning) == 0)
+  if (!get_first_host (self) || g_strcmp0 (warning, self->driver->run->checkpoint_warning) == 0)
     return;
-  inf_job_set_checkpoint_warning (self->driver->job, warning);
+  inf_run_set_checkpoint_warning (self->driver->run, warning);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);
 }
 
@@ -247,7 +248,8 @@ inf_job_checkpoints_collect_async (InfJobCheckpoints *self, InfLeaseClient *clie
 {
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
   g_autoptr (InfLeaseOutputs) outputs
-      = get_first_host (self) && inf_job_get_end_state (self->driver->job) == INF_JOB_FAILED
+      = get_first_host (self) && self->driver->run->outcome != INF_JOB_OUTCOME_DONE
+                && self->driver->run->outcome != INF_JOB_OUTCOME_CANCELLED
             ? inf_signed_decode (&inf_lease_outputs_type, inf_lease_client_get_statement (client),
                                  NULL)
             : NULL;

@@ -64,7 +64,7 @@ should_wait_for_space (Collector *self, const GError *error)
   return inf_db_is_disk_full ()
          || (inf_lease_client_get_statement (self->client)
              && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
-             && self->driver->job->state == INF_JOB_COLLECTING
+             && self->driver->run->state == INF_JOB_COLLECTING
              && inf_job_driver_get_time_in_state_us (self->driver) < MAX_DISK_WAIT_US);
 }
 
@@ -73,11 +73,11 @@ should_wait_for_space (Collector *self, const GError *error)
 static gboolean
 is_result_complete (Collector *self)
 {
-  const InfJob *job = self->driver->job;
+  const InfRun *run = self->driver->run;
   g_autoptr (GBytes) statement
-      = job->spec->separate_folders
+      = run->job->spec->separate_folders
             ? NULL
-            : inf_job_store_get_statement (self->driver->job_store, job, FALSE);
+            : inf_job_store_get_statement (self->driver->job_store, run, FALSE);
   g_autoptr (InfLeaseOutputs) outputs
       = statement ? inf_signed_decode (&inf_lease_outputs_type, statement, NULL) : NULL;
 
@@ -89,10 +89,10 @@ is_result_complete (Collector *self)
 static gboolean
 retry_checkpoint (Collector *self, const GError *error)
 {
-  const InfJob *job = self->driver->job;
+  const InfRun *run = self->driver->run;
 
   if (!inf_job_driver_is_at (self->driver, self->round, INF_JOB_COLLECTING)
-      || !inf_job_spec_resumes (job->spec) || job->run.outcome != INF_JOB_OUTCOME_RETRY
+      || !inf_job_spec_resumes (run->job->spec) || run->outcome != INF_JOB_OUTCOME_RETRY
       || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID)
       || (inf_error_is_not_found (error) && !inf_lease_client_get_statement (self->client))
       || self->n_checkpoint_retries++ >= MAX_CHECKPOINT_RETRIES)
@@ -120,9 +120,9 @@ collect_failed (Collector *self, const GError *error)
     .failure.message = error->message,
   };
   gboolean is_away = event.failure.code == INF_ERROR_UNREACHABLE
-                     && inf_job_waits_for_outputs (self->driver->job);
+                     && inf_run_waits_for_outputs (self->driver->run);
   const InfJobHost *first
-      = self->driver->job->hosts->len > 0 ? self->driver->job->hosts->pdata[0] : NULL;
+      = self->driver->run->hosts->len > 0 ? self->driver->run->hosts->pdata[0] : NULL;
   gboolean is_deleted
       = code == INF_ERROR_NOT_FOUND && first && !inf_peer_id_equal (&first->peer_id, event.host);
 
@@ -169,7 +169,7 @@ record_outputs (Collector *self)
   const InfPeerId *id = inf_lease_client_get_host_id (self->client);
   g_autoptr (GError) error = NULL;
   gboolean is_added = inf_result_writer_add_outputs (
-      self->driver->result_writer, self->driver->job, inf_job_get_host (self->driver->job, id),
+      self->driver->result_writer, self->driver->run, inf_run_get_host (self->driver->run, id),
       self->outputs, inf_lease_client_get_statement (self->client), &error);
 
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
@@ -227,7 +227,7 @@ report_host_stop (Collector *self)
               .is_over_limit = inf_lease_client_is_over_limit (self->client) },
   };
 
-  if (event.loss.detail && self->round == self->driver->job->round)
+  if (event.loss.detail && self->round == self->driver->run->round)
     inf_job_driver_handle (self->driver, &event);
 }
 
@@ -235,7 +235,7 @@ report_host_stop (Collector *self)
 static GPtrArray *
 list_clients (Collector *self)
 {
-  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *hosts = self->driver->run->hosts;
   GPtrArray *clients = g_ptr_array_new_with_free_func (g_object_unref);
 
   for (guint i = 0; i < hosts->len; i++)
@@ -292,7 +292,7 @@ inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, gui
   InfLeaseClient *client = inf_job_hosts_need_client (hosts, host);
 
   /* The outputs may have been collected before this node restarted. */
-  if (inf_result_writer_has_outputs (driver->result_writer, driver->job, host))
+  if (inf_result_writer_has_outputs (driver->result_writer, driver->run, host))
     inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECTED, round, &host->peer_id, NULL);
   else if (!client || !inf_lease_client_get_lease (client))
     inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECT_FAILED, round, &host->peer_id,

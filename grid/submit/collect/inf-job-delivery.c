@@ -55,24 +55,28 @@ inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is
   g_auto (GStrv) withheld = list_pending (report, INF_EXPORT_WITHHELD, INF_EXPORT_REFUSED);
   g_auto (GStrv) undelivered = list_pending (report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED);
 
-  if (!is_first && !job->withheld[0] && !job->undelivered[0])
+  if (!is_first && !job->delivery.withheld[0] && !job->delivery.undelivered[0])
     return FALSE;
-  gboolean has_all = remove_delivered (report, job->undelivered, !undelivered[0]);
-  gboolean has_withheld = remove_delivered (report, job->withheld, !undelivered[0] && !withheld[0]);
+  gboolean has_all = remove_delivered (report, job->delivery.undelivered, !undelivered[0]);
+  gboolean has_withheld
+      = remove_delivered (report, job->delivery.withheld, !undelivered[0] && !withheld[0]);
   /* A first copy that failed altogether found nothing to withhold, so its retry is recorded too. */
   if (is_first || has_withheld || (has_all && !report->is_partial))
     {
-      job->withholds_data = report->withholds_data;
-      inf_set_strv (&job->withheld, g_steal_pointer (&withheld));
-      inf_set_string (&job->export_notice, inf_result_notice_format_export (
-                                               report, INF_EXPORT_REPLACED, INF_EXPORT_REFUSED));
+      job->delivery.withholds_data = report->withholds_data;
+      inf_set_strv (&job->delivery.withheld, g_steal_pointer (&withheld));
+      inf_set_string (
+          &job->delivery.export_notice,
+          inf_result_notice_format_export (report, INF_EXPORT_REPLACED, INF_EXPORT_REFUSED));
     }
   if (is_first || has_all)
     {
-      inf_set_string (&job->copied_to, undelivered[0] ? NULL : g_strdup (report->directory));
-      inf_set_strv (&job->undelivered, g_steal_pointer (&undelivered));
-      inf_set_string (&job->export_errors, inf_result_notice_format_export (
-                                               report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED));
+      inf_set_string (&job->delivery.copied_to,
+                      undelivered[0] ? NULL : g_strdup (report->directory));
+      inf_set_strv (&job->delivery.undelivered, g_steal_pointer (&undelivered));
+      inf_set_string (
+          &job->delivery.export_errors,
+          inf_result_notice_format_export (report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED));
     }
   return TRUE;
 }
@@ -81,6 +85,27 @@ inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is
 void
 inf_job_delivery_update_array (const InfExportReport *report, InfJob *array)
 {
-  if (!array->undelivered[0] && (!array->withheld[0] || !inf_export_report_is_complete (report)))
+  if (!array->delivery.undelivered[0]
+      && (!array->delivery.withheld[0] || !inf_export_report_is_complete (report)))
     inf_job_delivery_update (report, array, TRUE);
+}
+
+/* @report: (nullable): of the first copy
+ * @has_conflict: between the job's tasks */
+void
+inf_job_delivery_set_losses (InfJob *job, const InfExportReport *report, gboolean has_lost_data,
+                             gboolean has_conflict)
+{
+  job->delivery.has_lost_outputs = has_lost_data || has_conflict || job->run.log.is_truncated;
+  job->delivery.had_conflict
+      = has_conflict || (report && report->paths[INF_EXPORT_CONFLICT]->len > 0);
+}
+
+/* Records that no output could be copied to the job's destination. */
+void
+inf_job_delivery_fail (InfJob *job, const GError *error)
+{
+  inf_set_strv (&job->delivery.undelivered, g_strsplit (INF_JOB_ALL_OUTPUTS, " ", 1));
+  inf_set_string (&job->delivery.export_errors,
+                  inf_result_notice_format_failure (job->name, job->spec->to, error));
 }

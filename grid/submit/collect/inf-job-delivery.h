@@ -5,3 +5,6 @@
 
 gboolean inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is_first);
 void inf_job_delivery_update_array (const InfExportReport *report, InfJob *array);
+void inf_job_delivery_set_losses (InfJob *job, const InfExportReport *report,
+                                  gboolean has_lost_data, gboolean has_conflict);
+void inf_job_delivery_fail (InfJob *job, const GError *error);

@@ -56,7 +56,7 @@ find_client (InfJobHosts *self, const InfJobHost *host)
 {
   InfLeaseClient *client = inf_job_hosts_get_client (self, host);
 
-  if (!self->driver->job->spec->separate_folders && host != self->driver->job->hosts->pdata[0])
+  if (!self->driver->job->spec->separate_folders && host != self->driver->run->hosts->pdata[0])
     return NULL;
   return client && inf_lease_client_get_lease (client) && host->contact == INF_JOB_CONTACT_OK
              ? client
@@ -130,7 +130,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_job_files_list_async (InfJobHosts *self, GAsyncReadyCallback callback, gpointer user_data)
 {
-  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *hosts = self->driver->run->hosts;
   g_autoptr (GTask) task = file_request_new (self, NULL, "", 0, callback, user_data);
   FileRequest *request = g_task_get_task_data (task);
 
@@ -213,7 +213,7 @@ return_chunk (GTask *task, GBytes *chunk)
     {
       g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_recorded, g_object_ref (task));
       Download download = { inf_provenance_ref (context->provenance),
-                            g_strdup (job->batch.array_id ?: job->id_text),
+                            g_strdup (job->id_text),
                             inf_job_store_get_inputs (self->driver->job_store, job->id_text, NULL),
                             { .size_bytes = request->offset } };
 
@@ -261,7 +261,7 @@ try_next_host (GTask *task)
   g_autoptr (GTask) owned = task;
   InfJobHosts *self = g_task_get_source_object (task);
   FileRequest *request = g_task_get_task_data (task);
-  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *hosts = self->driver->run->hosts;
 
   while (request->next < hosts->len)
     {
@@ -321,8 +321,8 @@ check_put (InfJobHosts *self, const char *job_path, GBytes *data, GError **error
     return inf_error_set (error, INF_ERROR_TOO_LARGE,
                           "the file is too large for a running job (the limit is %d MiB)",
                           INF_JOB_FOLDER_MAX_PUT_BYTES >> 20);
-  for (guint i = 0; i < (job->spec->separate_folders ? job->hosts->len : 1); i++)
-    if (!find_client (self, job->hosts->pdata[i]))
+  for (guint i = 0; i < (job->spec->separate_folders ? job->run.hosts->len : 1); i++)
+    if (!find_client (self, job->run.hosts->pdata[i]))
       return inf_error_set (error, INF_ERROR_UNREACHABLE, "a host of job %s is unreachable",
                             job->name);
   return TRUE;
@@ -355,7 +355,7 @@ void
 inf_job_files_put_async (InfJobHosts *self, const char *path, GBytes *data,
                          GAsyncReadyCallback callback, gpointer user_data)
 {
-  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *hosts = self->driver->run->hosts;
   g_autoptr (GTask) task = file_request_new (self, NULL, path, 0, callback, user_data);
   FileRequest *request = g_task_get_task_data (task);
 

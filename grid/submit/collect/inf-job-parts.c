@@ -8,18 +8,18 @@
 /* Returns: (transfer full) (nullable): the #InfFileList of each of @parts, then that of the inputs
  */
 static GPtrArray *
-decode_lists (InfJobStore *store, const InfJob *job, const GPtrArray *parts, GError **error)
+decode_lists (InfJobStore *store, const InfRun *run, const GPtrArray *parts, GError **error)
 {
   g_autoptr (GPtrArray) lists
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_file_list_unref);
-  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (store, job->id_text, error);
+  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (store, run->id_text, error);
   g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, error) : NULL;
 
   if (!snapshot)
     return NULL;
   for (guint i = 0; i < parts->len; i++)
     {
-      InfFileList *list = inf_job_part_decode (parts->pdata[i], job->spec, error);
+      InfFileList *list = inf_job_part_decode (parts->pdata[i], run->job->spec, error);
 
       if (!list)
         return NULL;
@@ -52,12 +52,12 @@ shows_progress (const InfJobSpec *spec, const InfTreeEntry *file)
 /* Returns: how long the program had run at @unix_ns on @host's clock, or 0. That clock may differ
  *   from this node's, but the lease was signed at a time that is known on both. */
 static gint64
-get_run_us (const InfJob *job, const InfJobHost *host, gint64 unix_ns)
+get_run_us (const InfRun *run, const InfJobHost *host, gint64 unix_ns)
 {
   g_autoptr (InfLease) lease
       = host && host->signed_lease ? inf_lease_from_bytes (host->signed_lease, NULL) : NULL;
   gint64 setup_us
-      = job->steps[INF_JOB_RUNNING].began_unix_us - job->steps[INF_JOB_LEASING].ended_unix_us;
+      = run->steps[INF_JOB_RUNNING].began_unix_us - run->steps[INF_JOB_LEASING].ended_unix_us;
   gint64 unix_us = MAX (unix_ns / 1000, 0);
 
   if (!lease || setup_us < 0)
@@ -70,21 +70,21 @@ get_run_us (const InfJob *job, const InfJobHost *host, gint64 unix_ns)
  * inf_job_parts_review:
  * @error: the stored lists cannot be read
  *
- * Tells @job whether the files of its current attempt include a newer checkpoint. Files that a
+ * Tells @run whether the files of its current attempt include a newer checkpoint. Files that a
  * retry would not use don't count, nor do files that were written again with the same contents.
  */
 gboolean
-inf_job_parts_review (InfJobStore *store, InfJob *job, GError **error)
+inf_job_parts_review (InfJobStore *store, InfRun *run, GError **error)
 {
-  g_autoptr (GPtrArray) parts = inf_job_store_list_parts_before (store, job, job->round + 1, error);
-  g_autoptr (GPtrArray) lists = parts ? decode_lists (store, job, parts, error) : NULL;
+  g_autoptr (GPtrArray) parts = inf_job_store_list_parts_before (store, run, run->round + 1, error);
+  g_autoptr (GPtrArray) lists = parts ? decode_lists (store, run, parts, error) : NULL;
   gboolean is_newer = FALSE;
   gint64 run_us = 0;
   guint n_current = 0;
 
   if (!lists)
     return FALSE;
-  while (n_current < parts->len && ((InfJobPart *)parts->pdata[n_current])->round == job->round)
+  while (n_current < parts->len && ((InfJobPart *)parts->pdata[n_current])->round == run->round)
     n_current++;
   for (guint i = 0; i < n_current; i++)
     {
@@ -92,18 +92,18 @@ inf_job_parts_review (InfJobStore *store, InfJob *job, GError **error)
       gint64 unix_ns = 0;
 
       for (guint k = 0; k < files->len; k++)
-        if (shows_progress (job->spec, files->pdata[k])
+        if (shows_progress (run->job->spec, files->pdata[k])
             && is_changed (files->pdata[k], lists, n_current))
           {
             is_newer = TRUE;
             unix_ns = MAX (unix_ns, inf_tree_get (files, k)->mtime_unix_ns);
           }
       gint64 host_us
-          = get_run_us (job, inf_job_part_find_host (parts->pdata[i], job->hosts), unix_ns);
+          = get_run_us (run, inf_job_part_find_host (parts->pdata[i], run->hosts), unix_ns);
       run_us = MAX (run_us, host_us);
     }
   /* Many scripts with --requeue ignore their old files, and need the whole time limit again. */
-  inf_job_set_newer_checkpoint (job, is_newer, job->spec->checkpoint_files[0] ? run_us : 0);
+  inf_run_set_newer_checkpoint (run, is_newer, run->job->spec->checkpoint_files[0] ? run_us : 0);
   return TRUE;
 }
 
@@ -155,17 +155,17 @@ is_same_part (gconstpointer a, gconstpointer b)
 
 /**
  * inf_job_parts_prune:
- * @job: a job whose current round has no files yet
+ * @run: a job whose current round has no files yet
  * @error: the stored lists cannot be read or written
  *
  * Forgets the files of earlier attempts that neither a retry nor the result would use.
  */
 gboolean
-inf_job_parts_prune (InfJobStore *store, InfJob *job, GError **error)
+inf_job_parts_prune (InfJobStore *store, InfRun *run, GError **error)
 {
-  g_autoptr (GPtrArray) all = inf_job_store_list_parts (store, job->id_text, error);
-  g_autoptr (GPtrArray) used = all ? inf_job_store_list_earlier_parts (store, job, error) : NULL;
-  g_autoptr (GPtrArray) lists = used ? decode_lists (store, job, used, error) : NULL;
+  g_autoptr (GPtrArray) all = inf_job_store_list_parts (store, run->id_text, error);
+  g_autoptr (GPtrArray) used = all ? inf_job_store_list_earlier_parts (store, run, error) : NULL;
+  g_autoptr (GPtrArray) lists = used ? decode_lists (store, run, used, error) : NULL;
   g_autoptr (GHashTable) rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 
   if (!lists)

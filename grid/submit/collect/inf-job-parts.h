@@ -4,5 +4,5 @@
 
 /* Compares the stored output lists (see #InfJobPart) of a job's attempts. */
 
-gboolean inf_job_parts_review (InfJobStore *store, InfJob *job, GError **error);
-gboolean inf_job_parts_prune (InfJobStore *store, InfJob *job, GError **error);
+gboolean inf_job_parts_review (InfJobStore *store, InfRun *run, GError **error);
+gboolean inf_job_parts_prune (InfJobStore *store, InfRun *run, GError **error);

@@ -139,12 +139,12 @@ inf_job_pins_free (InfJobPins *self)
 
 /* @pins: (transfer full) (nullable): replaces the job's previous ones */
 void
-inf_job_pins_set_inputs (InfJobPins *self, const InfJob *job, InfStorePins *pins)
+inf_job_pins_set_inputs (InfJobPins *self, const InfRun *run, InfStorePins *pins)
 {
   if (pins)
-    g_hash_table_insert (self->inputs, g_strdup (job->id_text), pins);
+    g_hash_table_insert (self->inputs, g_strdup (run->id_text), pins);
   else
-    g_hash_table_remove (self->inputs, job->id_text);
+    g_hash_table_remove (self->inputs, run->id_text);
 }
 
 static gboolean
@@ -154,22 +154,22 @@ is_of_job (gpointer key, gpointer pins, gpointer job_id)
 }
 
 void
-inf_job_pins_release_parts (InfJobPins *self, const InfJob *job)
+inf_job_pins_release_parts (InfJobPins *self, const InfRun *run)
 {
-  g_hash_table_remove (self->outputs, job->id_text);
-  g_hash_table_foreach_remove (self->copies, is_of_job, job->id_text);
+  g_hash_table_remove (self->outputs, run->id_text);
+  g_hash_table_foreach_remove (self->copies, is_of_job, run->id_text);
 }
 
-/* Moves the pins of @job from @table to @stolen. */
+/* Moves the pins of @run from @table to @stolen. */
 static void
-steal_pins (GHashTable *table, const InfJob *job, GPtrArray *stolen)
+steal_pins (GHashTable *table, const InfRun *run, GPtrArray *stolen)
 {
   GHashTableIter iter;
   gpointer key, pins;
 
   g_hash_table_iter_init (&iter, table);
   while (g_hash_table_iter_next (&iter, &key, &pins))
-    if (is_of_job (key, pins, job->id_text))
+    if (is_of_job (key, pins, run->id_text))
       {
         g_hash_table_iter_steal (&iter);
         g_ptr_array_add (stolen, pins);
@@ -179,12 +179,12 @@ steal_pins (GHashTable *table, const InfJob *job, GPtrArray *stolen)
 
 /* Releases the files that @parts don't name, once the job store is on disk. */
 void
-inf_job_pins_replace_parts (InfJobPins *self, const InfJob *job, GPtrArray *parts)
+inf_job_pins_replace_parts (InfJobPins *self, const InfRun *run, GPtrArray *parts)
 {
   g_autoptr (GPtrArray) old = g_ptr_array_new ();
 
-  steal_pins (self->outputs, job, old);
-  steal_pins (self->copies, job, old);
+  steal_pins (self->outputs, run, old);
+  steal_pins (self->copies, run, old);
   for (guint i = 0; i < parts->len; i++)
     pin_earlier (self, parts->pdata[i]);
   for (guint i = 0; i < old->len; i++)
@@ -192,9 +192,9 @@ inf_job_pins_replace_parts (InfJobPins *self, const InfJob *job, GPtrArray *part
 }
 
 gboolean
-inf_job_pins_has_outputs (InfJobPins *self, const InfJob *job)
+inf_job_pins_has_outputs (InfJobPins *self, const InfRun *run)
 {
-  return g_hash_table_contains (self->outputs, job->id_text);
+  return g_hash_table_contains (self->outputs, run->id_text);
 }
 
 /* Returns: (transfer full) (element-type InfObjectId): the files of finished jobs */

@@ -78,12 +78,12 @@ inf_result_writer_free (InfResultWriter *writer)
 /* Lists the output that each host delivered (one #InfJobPart per host) in the job's last
  * attempt. Output from earlier attempts is left out. */
 static GPtrArray *
-list_parts (InfResultWriter *self, InfJob *job, GError **error)
+list_parts (InfResultWriter *self, InfRun *run, GError **error)
 {
-  GPtrArray *parts = inf_job_store_list_parts (self->job_store, job->id_text, error);
+  GPtrArray *parts = inf_job_store_list_parts (self->job_store, run->id_text, error);
 
   for (guint i = 0; parts && i < parts->len;)
-    if (((InfJobPart *)parts->pdata[i])->round != job->round)
+    if (((InfJobPart *)parts->pdata[i])->round != run->round)
       g_ptr_array_remove_index (parts, i);
     else
       i++;
@@ -106,9 +106,9 @@ part_of (GPtrArray *parts, const InfPeerId *host)
 /* Takes ownership of the pins that keep a new job's input files in the store. The pins outlast the
  * session and, while the job needs them, a restart. */
 void
-inf_result_writer_hold_inputs (InfResultWriter *self, InfJob *job, InfStorePins *pins)
+inf_result_writer_hold_inputs (InfResultWriter *self, InfRun *run, InfStorePins *pins)
 {
-  inf_job_pins_set_inputs (self->pins, job, pins);
+  inf_job_pins_set_inputs (self->pins, run, pins);
 }
 
 /* Runs @task, whose data is an #InfJobHandover, and which returns a boolean. */
@@ -119,55 +119,55 @@ inf_result_writer_hand_over (InfResultWriter *self, GTask *task)
 }
 
 void
-inf_result_writer_release_inputs (InfResultWriter *self, InfJob *job)
+inf_result_writer_release_inputs (InfResultWriter *self, InfRun *run)
 {
-  inf_job_pins_set_inputs (self->pins, job, NULL);
+  inf_job_pins_set_inputs (self->pins, run, NULL);
 }
 
 /* Deletes the recorded output files from the store. */
 void
-inf_result_writer_release_outputs (InfResultWriter *self, InfJob *job)
+inf_result_writer_release_outputs (InfResultWriter *self, InfRun *run)
 {
-  inf_job_pins_release_parts (self->pins, job);
+  inf_job_pins_release_parts (self->pins, run);
 }
 
 /* Frees the files of earlier attempts that later ones have replaced. */
 void
-inf_result_writer_prune_outputs (InfResultWriter *self, InfJob *job)
+inf_result_writer_prune_outputs (InfResultWriter *self, InfRun *run)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GPtrArray) parts
-      = inf_job_parts_prune (self->job_store, job, &error)
-            ? inf_job_store_list_parts (self->job_store, job->id_text, &error)
+      = inf_job_parts_prune (self->job_store, run, &error)
+            ? inf_job_store_list_parts (self->job_store, run->id_text, &error)
             : NULL;
 
   if (!parts)
     {
-      g_message ("cannot free the old checkpoints of job %s: %s", job->name, error->message);
+      g_message ("cannot free the old checkpoints of job %s: %s", run->job->name, error->message);
       return;
     }
-  inf_job_pins_replace_parts (self->pins, job, parts);
+  inf_job_pins_replace_parts (self->pins, run, parts);
 }
 
 /* Returns: whether the outputs of @host were added since the job last chose hosts */
 gboolean
-inf_result_writer_has_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host)
+inf_result_writer_has_outputs (InfResultWriter *self, InfRun *run, const InfJobHost *host)
 {
-  if (!inf_job_pins_has_outputs (self->pins, job))
+  if (!inf_job_pins_has_outputs (self->pins, run))
     return FALSE;
-  g_autoptr (GPtrArray) parts = list_parts (self, job, NULL);
+  g_autoptr (GPtrArray) parts = list_parts (self, run, NULL);
   const InfJobPart *part = parts ? part_of (parts, &host->peer_id) : NULL;
   return part && part->kind != INF_JOB_PART_COPY;
 }
 
 static gboolean
-put_part (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfJobPartKind kind,
+put_part (InfResultWriter *self, InfRun *run, const InfJobHost *host, InfJobPartKind kind,
           InfFileList *outputs, GBytes *statement, GError **error)
 {
   g_autoptr (GBytes) encoded = inf_file_list_encode (outputs);
-  const InfJobPart part = { .job_id = (char *)job->id_text,
+  const InfJobPart part = { .job_id = (char *)run->id_text,
                             .host = host->peer_id,
-                            .round = job->round,
+                            .round = run->round,
                             .outputs = encoded,
                             .statement = statement,
                             .kind = kind };
@@ -176,9 +176,9 @@ put_part (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfJobPart
     return FALSE;
   inf_job_pins_add_part (self->pins, &part, outputs);
   g_autoptr (GError) problem = NULL;
-  if (inf_job_spec_resumes (job->spec) && outputs->files->len > 0
-      && !inf_job_parts_review (self->job_store, job, &problem))
-    g_message ("cannot compare the checkpoints of job %s: %s", job->name, problem->message);
+  if (inf_job_spec_resumes (run->job->spec) && outputs->files->len > 0
+      && !inf_job_parts_review (self->job_store, run, &problem))
+    g_message ("cannot compare the checkpoints of job %s: %s", run->job->name, problem->message);
   return TRUE;
 }
 
@@ -201,19 +201,19 @@ classify_outputs (const InfJobSpec *spec, const InfFileList *outputs, GBytes *st
 /* Records a host's output files, which are verified objects in the store, and its signed list of
  * them. They survive a crash, so the host can delete its copy. Hosts are added in any order. */
 gboolean
-inf_result_writer_add_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host,
+inf_result_writer_add_outputs (InfResultWriter *self, InfRun *run, const InfJobHost *host,
                                InfFileList *outputs, GBytes *statement, GError **error)
 {
-  return put_part (self, job, host, classify_outputs (job->spec, outputs, statement), outputs,
+  return put_part (self, run, host, classify_outputs (run->job->spec, outputs, statement), outputs,
                    statement, error);
 }
 
 /* Likewise records a copy of the checkpoint files, in place of the round's last. */
 gboolean
-inf_result_writer_set_checkpoint (InfResultWriter *self, InfJob *job, InfFileList *files,
+inf_result_writer_set_checkpoint (InfResultWriter *self, InfRun *run, InfFileList *files,
                                   GBytes *statement, GError **error)
 {
-  return put_part (self, job, job->hosts->pdata[0], INF_JOB_PART_COPY, files, statement, error);
+  return put_part (self, run, run->hosts->pdata[0], INF_JOB_PART_COPY, files, statement, error);
 }
 
 /* The job lacks the user's PATH if it brings no software, so that of infinityd counts too. */
@@ -256,7 +256,7 @@ describe_job (InfJob *job)
   manifest->n_merged_outputs = job->n_merged_outputs;
   manifest->is_array = inf_job_is_array (job);
   manifest->n_earlier_results = manifest->is_array ? 0 : job->n_earlier_results;
-  manifest->nodes = job->hosts->len;
+  manifest->nodes = job->run.hosts->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = job->submitted_unix_us;
   manifest->started_unix_us = job->steps[INF_JOB_RUNNING].began_unix_us;
@@ -779,16 +779,11 @@ finish_saving (Saving *saving)
 static void
 set_delivery (InfJob *job, const Writing *writing)
 {
-  job->had_conflict = writing->has_conflict
-                      || (writing->report && writing->report->paths[INF_EXPORT_CONFLICT]->len > 0);
+  inf_job_delivery_set_losses (job, writing->report, writing->has_lost_data, writing->has_conflict);
   if (writing->report)
     inf_job_delivery_update (writing->report, job, TRUE);
   else if (writing->export_error)
-    {
-      inf_set_strv (&job->undelivered, g_strsplit (INF_JOB_ALL_OUTPUTS, " ", 1));
-      inf_set_string (&job->export_errors, inf_result_notice_format_failure (
-                                               job->name, writing->to, writing->export_error));
-    }
+    inf_job_delivery_fail (job, writing->export_error);
 }
 
 static void
@@ -796,7 +791,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   const Writing *writing = g_task_get_task_data (G_TASK (result));
   Saving *saving = user_data;
-  gboolean is_log_truncated = saving->job->is_log_truncated;
+  gboolean is_log_truncated = saving->job->run.log.is_truncated;
 
   if (g_task_propagate_boolean (G_TASK (result), &saving->error))
     {
@@ -805,8 +800,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
             writing->notice,
             "Error: some of the program's printed output was lost, because the "
             "log reached 256 MiB or could not be written. Write large output to a file.");
-      inf_job_set_result (saving->job,
-                          writing->has_lost_data || writing->has_conflict || is_log_truncated,
+      inf_run_set_notice (&saving->job->run,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
       set_delivery (saving->job, writing);
     }
@@ -835,9 +829,9 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-describe_hosts (InfJob *job, Writing *writing)
+describe_hosts (InfRun *run, Writing *writing)
 {
-  GPtrArray *hosts = job->hosts;
+  GPtrArray *hosts = run->hosts;
 
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -850,8 +844,8 @@ describe_hosts (InfJob *job, Writing *writing)
       InfResultManifestHost *entry = inf_result_manifest_add_host (
           writing->manifest, &host->peer_id, writing->batch ? numbered : host->name);
       entry->slots = host->slots;
-      entry->spent_ucredits = inf_job_is_array (job)
-                                  ? inf_job_get_spent_on_ucredits (job, &host->peer_id)
+      entry->spent_ucredits = writing->array && !writing->batch
+                                  ? inf_job_get_spent_on_ucredits (run->job, &host->peer_id)
                                   : host->spent_ucredits;
       entry->statement = part ? g_bytes_ref (part->statement) : NULL;
     }
@@ -882,9 +876,9 @@ report_abandoned_outputs (InfJob *job, Writing *writing)
 {
   if (writing->array || !job->cause || *job->cause->host)
     return;
-  for (guint i = 0; i < job->hosts->len && (i == 0 || job->spec->separate_folders); i++)
+  for (guint i = 0; i < job->run.hosts->len && (i == 0 || job->spec->separate_folders); i++)
     {
-      const InfJobHost *host = job->hosts->pdata[i];
+      const InfJobHost *host = job->run.hosts->pdata[i];
       const InfJobPart *part = part_of (writing->parts, &host->peer_id);
 
       if (host->run_us > 0 && (!part || part->kind == INF_JOB_PART_COPY))
@@ -907,16 +901,17 @@ take_array (InfResultWriter *self, InfJob *job)
 }
 
 /* Writes the result in a thread, because copying and hashing can take a long time.
- * @source: the job that has the outputs: @job itself, or one of its batches */
+ * @source: the run that has the outputs */
 static void
-start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
+start_writing (InfResultWriter *self, InfJob *job, InfRun *source, GTask *task)
 {
   gboolean is_array = inf_job_is_array (job);
   GError *error = NULL;
   g_autoptr (GPtrArray) parts = list_parts (self, source, &error);
-  GPtrArray *earlier = !parts     ? NULL
-                       : is_array ? g_ptr_array_new ()
-                                  : inf_job_store_list_earlier_parts (self->job_store, job, &error);
+  GPtrArray *earlier = !parts ? NULL
+                       : is_array
+                           ? g_ptr_array_new ()
+                           : inf_job_store_list_earlier_parts (self->job_store, &job->run, &error);
 
   if (!earlier)
     {
@@ -936,7 +931,7 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
   writing->parts = g_ptr_array_ref (parts);
   writing->earlier = earlier;
   writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  writing->log = g_strdup (job->log_path);
+  writing->log = g_strdup (job->run.log.path);
   writing->to = is_array || parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
   writing->spec = inf_record_ref (job->spec);
   writing->notice = g_string_new (job->run.notice);
@@ -960,9 +955,9 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
   saving->job = inf_record_ref (job);
   saving->task = task;
   g_autoptr (GTask) thread
-      = g_task_new (NULL, NULL, source == job ? on_written : on_merged, saving);
+      = g_task_new (NULL, NULL, source == &job->run ? on_written : on_merged, saving);
   g_task_set_task_data (thread, writing, writing_free);
-  g_task_run_in_thread (thread, source == job ? write_in_thread : merge_in_thread);
+  g_task_run_in_thread (thread, source == &job->run ? write_in_thread : merge_in_thread);
 }
 
 /* Builds the result from the recorded outputs. @task (transfer full) returns %TRUE when the result
@@ -970,14 +965,14 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
 void
 inf_result_writer_save (InfResultWriter *self, InfJob *job, GTask *task)
 {
-  start_writing (self, job, job, task);
+  start_writing (self, job, &job->run, task);
 }
 
 /* Adds the recorded outputs of @batch to its array's result and destination. @task is as for
  * inf_result_writer_save(). An array has one merge at a time, and repeats it after a crash or an
  * error. */
 void
-inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfJob *batch, GTask *task)
+inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfRun *batch, GTask *task)
 {
   start_writing (self, array, batch, task);
 }

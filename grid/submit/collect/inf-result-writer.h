@@ -13,20 +13,20 @@ InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
                                         InfJobStore *job_store);
 void inf_result_writer_free (InfResultWriter *writer);
 
-void inf_result_writer_hold_inputs (InfResultWriter *writer, InfJob *job, InfStorePins *pins);
-void inf_result_writer_release_inputs (InfResultWriter *writer, InfJob *job);
+void inf_result_writer_hold_inputs (InfResultWriter *writer, InfRun *run, InfStorePins *pins);
+void inf_result_writer_release_inputs (InfResultWriter *writer, InfRun *run);
 void inf_result_writer_hand_over (InfResultWriter *writer, GTask *task);
-gboolean inf_result_writer_has_outputs (InfResultWriter *writer, InfJob *job,
+gboolean inf_result_writer_has_outputs (InfResultWriter *writer, InfRun *run,
                                         const InfJobHost *host);
-gboolean inf_result_writer_add_outputs (InfResultWriter *writer, InfJob *job,
+gboolean inf_result_writer_add_outputs (InfResultWriter *writer, InfRun *run,
                                         const InfJobHost *host, InfFileList *outputs,
                                         GBytes *statement, GError **error);
-gboolean inf_result_writer_set_checkpoint (InfResultWriter *writer, InfJob *job, InfFileList *files,
+gboolean inf_result_writer_set_checkpoint (InfResultWriter *writer, InfRun *run, InfFileList *files,
                                            GBytes *statement, GError **error);
-void inf_result_writer_prune_outputs (InfResultWriter *writer, InfJob *job);
+void inf_result_writer_prune_outputs (InfResultWriter *writer, InfRun *run);
 void inf_result_writer_save (InfResultWriter *writer, InfJob *job, GTask *task);
-void inf_result_writer_release_outputs (InfResultWriter *writer, InfJob *job);
-void inf_result_writer_merge (InfResultWriter *writer, InfJob *array, InfJob *batch, GTask *task);
+void inf_result_writer_release_outputs (InfResultWriter *writer, InfRun *run);
+void inf_result_writer_merge (InfResultWriter *writer, InfJob *array, InfRun *batch, GTask *task);
 gboolean inf_result_writer_has_result (InfResultWriter *writer, const char *name);
 
 GArray *inf_result_writer_list_retained (InfResultWriter *writer);

@@ -6,6 +6,9 @@
 /* Computes a job's cost, and keeps it within the maximum that the user accepted. An attempt starts
  * only if its whole remaining time fits into what the earlier attempts have left. */
 
+/* The most hosts that a job remembers although it never ran on them. A queued job may choose hosts
+ * many times in a week. */
+#define MAX_UNUSED_HOSTS 512
 #define MAX_TOP_UP_INTERVAL_US (10 * G_TIME_SPAN_MINUTE)
 #define MIN_TOP_UP_US (100 * G_TIME_SPAN_MILLISECOND)
 
@@ -34,35 +37,6 @@ sum_spent (GPtrArray *hosts)
   return sum;
 }
 
-static void
-set_paid (GPtrArray *hosts, guint round, const InfPeerId *peer_id, guint64 ucredits)
-{
-  for (guint i = 0; i < hosts->len; i++)
-    {
-      InfJobHost *host = hosts->pdata[i];
-      if (host->round == round && inf_peer_id_equal (&host->peer_id, peer_id))
-        {
-          host->spent_ucredits = ucredits;
-          host->promised_ucredits = 0;
-        }
-    }
-}
-
-/**
- * inf_job_set_paid:
- * @round: the number of the plan (choice of hosts) in which @peer_id was leased
- * @ucredits: the amount last promised to the host, which may exceed the cost of the time used
- *
- * Records the final payment for a lease that was closed without the host's confirmation. The job
- * may already be finished.
- */
-void
-inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 ucredits)
-{
-  set_paid (job->hosts, round, peer_id, ucredits);
-  set_paid (job->past_hosts, round, peer_id, ucredits);
-}
-
 /**
  * inf_job_get_spent_ucredits:
  *
@@ -71,7 +45,7 @@ inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 uc
 guint64
 inf_job_get_spent_ucredits (const InfJob *job)
 {
-  return sum_spent (job->hosts) + sum_spent (job->past_hosts);
+  return sum_spent (job->run.hosts) + sum_spent (job->past_hosts);
 }
 
 static gboolean
@@ -98,7 +72,7 @@ sum_spent_on (GPtrArray *hosts, const InfPeerId *peer_id)
 guint64
 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id)
 {
-  return sum_spent_on (job->hosts, peer_id) + sum_spent_on (job->past_hosts, peer_id);
+  return sum_spent_on (job->run.hosts, peer_id) + sum_spent_on (job->past_hosts, peer_id);
 }
 
 /* Returns the rate of @host, or its mean over the paid time if other attempts had other rates. */
@@ -107,10 +81,11 @@ inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host)
 {
   double paid_s = 0;
 
-  for (guint i = 0; i < job->hosts->len + job->past_hosts->len; i++)
+  for (guint i = 0; i < job->run.hosts->len + job->past_hosts->len; i++)
     {
-      const InfJobHost *other = i < job->hosts->len ? job->hosts->pdata[i]
-                                                    : job->past_hosts->pdata[i - job->hosts->len];
+      const InfJobHost *other = i < job->run.hosts->len
+                                    ? job->run.hosts->pdata[i]
+                                    : job->past_hosts->pdata[i - job->run.hosts->len];
 
       if (other->price_ucredits > 0 && inf_peer_id_equal (&other->peer_id, &host->peer_id))
         paid_s += (double)other->spent_ucredits / (double)other->price_ucredits;
@@ -131,8 +106,8 @@ inf_job_list_paid_hosts (const InfJob *job)
 {
   GPtrArray *listed = g_ptr_array_new ();
 
-  for (guint i = 0; i < job->hosts->len; i++)
-    g_ptr_array_add (listed, job->hosts->pdata[i]);
+  for (guint i = 0; i < job->run.hosts->len; i++)
+    g_ptr_array_add (listed, job->run.hosts->pdata[i]);
   for (guint i = 0; i < job->past_hosts->len; i++)
     {
       InfJobHost *host = job->past_hosts->pdata[i];
@@ -185,14 +160,14 @@ void
 inf_job_renew_quote (InfJob *job, guint64 quote_ucredits)
 {
   job->max_cost_ucredits = inf_credits_round_up (
-      add (add (sum_owed (job->past_hosts), sum_owed (job->hosts)), quote_ucredits));
+      add (add (sum_owed (job->past_hosts), sum_owed (job->run.hosts)), quote_ucredits));
 }
 
 /* Returns the part of the maximum cost that is neither paid nor promised. */
 guint64
 inf_job_get_budget_ucredits (const InfJob *job)
 {
-  guint64 owed_ucredits = add (sum_owed (job->past_hosts), sum_owed (job->hosts));
+  guint64 owed_ucredits = add (sum_owed (job->past_hosts), sum_owed (job->run.hosts));
 
   return job->max_cost_ucredits - MIN (owed_ucredits, job->max_cost_ucredits);
 }
@@ -204,21 +179,15 @@ inf_job_host_get_cost_ucredits (const InfJobHost *host, gint64 time_us)
   return scale (host->price_ucredits, scale ((guint64)time_us, 1, 1000), 1000);
 }
 
-static guint64
-cost_on_all (const InfJob *job, gint64 time_us)
+/* Returns the cost of the hosts until the time limit. */
+guint64
+inf_run_get_max_cost_ucredits (const InfRun *run)
 {
   guint64 sum = 0;
 
-  for (guint i = 0; i < job->hosts->len; i++)
-    sum = add (sum, inf_job_host_get_cost_ucredits (job->hosts->pdata[i], time_us));
+  for (guint i = 0; i < run->hosts->len; i++)
+    sum = add (sum, inf_job_host_get_cost_ucredits (run->hosts->pdata[i], run->limit_us));
   return sum;
-}
-
-/* Returns the cost of the current hosts until the time limit. */
-guint64
-inf_job_get_attempt_cost_ucredits (const InfJob *job)
-{
-  return cost_on_all (job, inf_job_get_time_left_us (job));
 }
 
 /* Raises the maximum cost in proportion to the time limit, or further if the hosts need that. */
@@ -226,26 +195,13 @@ void
 inf_job_scale_quote (InfJob *job, guint64 old_limit_us)
 {
   guint64 scaled = scale (job->max_cost_ucredits, job->spec->time_limit_us, old_limit_us);
-  guint64 needed = add (sum_owed (job->past_hosts), inf_job_get_attempt_cost_ucredits (job));
+  guint64 needed = add (sum_owed (job->past_hosts), inf_run_get_max_cost_ucredits (&job->run));
 
   job->max_cost_ucredits = inf_credits_round_up (MAX (scaled, needed));
 }
 
-/* Raises the funded time of a job that uses its leases. From the launch on, its hosts may hold
- * vouchers for that time. */
-void
-inf_job_fund (InfJob *job, gint64 funded_us)
-{
-  job->funded_us = CLAMP (funded_us, job->funded_us, inf_job_get_time_left_us (job));
-  for (guint i = 0; job->run.is_metered && i < job->hosts->len; i++)
-    {
-      InfJobHost *host = job->hosts->pdata[i];
-      host->promised_ucredits = inf_job_host_get_cost_ucredits (host, job->funded_us);
-    }
-}
-
 /**
- * inf_job_find_top_up_us:
+ * inf_run_find_top_up_us:
  * @available_ucredits: the credits that no job has reserved
  *
  * Replaces the running time that the job has used. If the balance has grown, the job again takes
@@ -254,29 +210,29 @@ inf_job_fund (InfJob *job, gint64 funded_us)
  * Returns: the new funded time, or 0 if no top-up is due or possible
  */
 gint64
-inf_job_find_top_up_us (const InfJob *job, guint64 available_ucredits)
+inf_run_find_top_up_us (const InfRun *run, guint64 available_ucredits)
 {
-  gint64 limit_us = inf_job_get_time_left_us (job), funded_us = job->funded_us;
-  guint64 rate_ucredits = inf_job_get_price_ucredits (job);
+  gint64 limit_us = run->limit_us, funded_us = run->funded_us;
+  guint64 rate_ucredits = inf_run_get_price_ucredits (run);
 
-  if (job->state != INF_JOB_RUNNING || job->run.outcome != INF_JOB_OUTCOME_NONE
-      || funded_us >= limit_us || rate_ucredits == 0 || available_ucredits <= job->hosts->len)
+  if (run->state != INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE || funded_us >= limit_us
+      || rate_ucredits == 0 || available_ucredits <= run->hosts->len)
     return 0;
-  gint64 served_us = ((InfJobHost *)job->hosts->pdata[0])->served_us;
+  gint64 served_us = ((InfJobHost *)run->hosts->pdata[0])->served_us;
   /* After a restart the time is unknown, and after SIGTERM it is too late. */
   if (served_us == 0 || served_us >= funded_us - inf_job_grace_us (funded_us))
     return 0;
 
   /* The cost of each host is rounded up. */
-  Wide spare_ms = (Wide)(available_ucredits - job->hosts->len) * 1000 / rate_ucredits;
+  Wide spare_ms = (Wide)(available_ucredits - run->hosts->len) * 1000 / rate_ucredits;
   gint64 affordable_us = funded_us + (gint64)MIN (spare_ms * 1000, (Wide)limit_us);
   /* A batch keeps the share that its array gave it. */
-  if (inf_job_is_batch (job))
-    affordable_us = MIN (affordable_us, served_us + job->top_up_us + inf_job_grace_us (served_us));
+  if (inf_run_is_batch (run))
+    affordable_us = MIN (affordable_us, served_us + run->top_up_us + inf_job_grace_us (served_us));
   if (affordable_us >= limit_us)
     return limit_us;
   gint64 ahead_us
-      = MAX (job->top_up_us + inf_job_grace_us (served_us), (affordable_us - served_us) / 2);
+      = MAX (run->top_up_us + inf_job_grace_us (served_us), (affordable_us - served_us) / 2);
   gint64 wanted_us = MIN (served_us + ahead_us, limit_us), new_us = MIN (wanted_us, affordable_us);
   gboolean is_due = wanted_us == limit_us
                     || wanted_us - funded_us >= MIN (ahead_us / 8, MAX_TOP_UP_INTERVAL_US);
@@ -292,21 +248,92 @@ inf_job_pauses_for_credits (const InfJob *job)
 }
 
 /**
- * inf_job_get_price_ucredits:
+ * inf_run_get_price_ucredits:
  *
  * Returns: the combined price of the leased hosts, in micro-credits per second
  */
 guint64
-inf_job_get_price_ucredits (const InfJob *job)
+inf_run_get_price_ucredits (const InfRun *run)
 {
   guint64 price_ucredits = 0;
 
-  for (guint i = 0; i < job->hosts->len; i++)
+  for (guint i = 0; i < run->hosts->len; i++)
     {
-      const InfJobHost *host = job->hosts->pdata[i];
+      const InfJobHost *host = run->hosts->pdata[i];
       if (host->lease >= INF_JOB_LEASE_HELD
           && !g_uint64_checked_add (&price_ucredits, price_ucredits, host->price_ucredits))
         return G_MAXUINT64;
     }
   return price_ucredits;
+}
+
+static void
+prune_past_hosts (InfJob *job)
+{
+  guint n_unused = 0;
+
+  for (guint i = job->past_hosts->len; i-- > 0;)
+    {
+      const InfJobHost *host = job->past_hosts->pdata[i];
+      if (host->spent_ucredits == 0 && host->promised_ucredits == 0 && host->run_us == 0
+          && ++n_unused > MAX_UNUSED_HOSTS)
+        g_ptr_array_remove_index (job->past_hosts, i);
+    }
+}
+
+/* Keeps the lease of @host, which has no bill yet, and warns once for all those of its node. */
+static void
+add_unbilled (InfJob *job, const InfJobHost *host, guint batch)
+{
+  InfJobHost *unbilled = inf_record_copy (&inf_job_host_type, host);
+  guint64 reserved_ucredits = host->spent_ucredits;
+
+  unbilled->round = batch;
+  g_ptr_array_add (job->past_hosts, unbilled);
+  for (guint i = 0; i < job->past_hosts->len; i++)
+    {
+      const InfJobHost *other = job->past_hosts->pdata[i];
+
+      if (inf_peer_id_equal (&other->peer_id, &host->peer_id))
+        reserved_ucredits
+            += other->promised_ucredits - MIN (other->spent_ucredits, other->promised_ucredits);
+    }
+  inf_run_remove_missing_bill (&job->run, host);
+  inf_run_add_missing_bill (&job->run, host, reserved_ucredits);
+}
+
+/* An array has too many runs to list all their hosts. */
+static void
+add_to_totals (InfJob *job, InfJobHost *host, guint batch)
+{
+  if (host->promised_ucredits > 0)
+    add_unbilled (job, host, batch);
+  else if (host->spent_ucredits > 0)
+    {
+      InfJobHost *total = inf_job_host_get_total (job->past_hosts, host);
+
+      total->spent_ucredits += host->spent_ucredits;
+      total->price_ucredits = host->price_ucredits;
+    }
+  inf_job_host_set_paid (host, 0);
+}
+
+/* Moves the cost and resource use of the ended @run to @job. A second call has no effect. */
+void
+inf_job_take_cost (InfJob *job, InfRun *run)
+{
+  inf_resource_use_add (&job->resources, &run->resources);
+  run->resources = (InfResourceUse){ 0 };
+  for (guint i = 0; i < run->hosts->len; i++)
+    {
+      InfJobHost *host = run->hosts->pdata[i];
+
+      /* Only a held lease is needed, and these would fill the record after many runs. */
+      g_clear_pointer (&host->signed_lease, g_bytes_unref);
+      if (inf_run_is_batch (run))
+        add_to_totals (job, host, run->batch.number);
+      else
+        g_ptr_array_add (job->past_hosts, g_ptr_array_steal_index (run->hosts, i--));
+    }
+  prune_past_hosts (job);
 }

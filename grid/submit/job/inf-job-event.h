@@ -34,8 +34,8 @@
  *   id is all zero; reply SETTLED or SETTLE_FAILED for each host
  * @INF_JOB_ACTION_ABANDON: close the lease of an unreachable host locally, at the amount of the
  *   last voucher; no reply
- * @INF_JOB_ACTION_FIND_SOFTWARE: search this node for #InfJob.missing, and add it to the job
- *   if inf_job_can_add_software(), or else replace its outdated packages;
+ * @INF_JOB_ACTION_FIND_SOFTWARE: search this node for #InfRun.missing, and add it to the job
+ *   if inf_retry_policy_can_add_software(), or else replace its outdated packages;
  *   reply SOFTWARE_ADDED or SOFTWARE_NOT_ADDED
  * @INF_JOB_ACTION_SAVE: write the result to the local disk; reply SAVED or SAVE_FAILED
  * @INF_JOB_ACTION_FINISHED: the job has reached its final state; no reply

@@ -1,11 +1,12 @@
 #include "grid/submit/job/inf-job-private.h"
 
 #include "common/inf-base32.h"
+#include "common/inf-wire.h"
 #include "common/record/inf-message.h"
 
 #include <string.h>
 
-/* The field table of a job, which gives its stored form and its lifetime. */
+/* The field tables of jobs and runs, which give their stored forms and their lifetimes. */
 
 #define MAX_SIZE_BYTES (64 * 1024 * 1024)
 #define UNSET INF_FIELD_NULLABLE
@@ -49,91 +50,139 @@ clear_peers (const InfField *field, gpointer member)
 static const InfFieldType peers_type = { "ay", pack_peers, unpack_peers, clear_peers, init_peers };
 
 static const InfField run_fields[] = {
-  { "outcome", INF_UINT32 (InfJobRun, outcome), .max = INF_JOB_OUTCOME_QUEUE },
-  { "metered", INF_BOOLEAN (InfJobRun, is_metered) },
-  { "failed-exit", INF_BOOLEAN (InfJobRun, has_failed_exit) },
-  { "uses-retry", INF_BOOLEAN (InfJobRun, uses_retry) },
-  { "newer-checkpoint", INF_BOOLEAN (InfJobRun, has_newer_checkpoint) },
-  { "checkpoint-run-us", INF_INT64 (InfJobRun, checkpoint_run_us) },
-  { "outdated-packages", INF_BOOLEAN (InfJobRun, has_outdated_packages) },
-  { "exit-status", INF_INT32 (InfJobRun, exit_status), .initial = -1 },
-  { "progress", INF_DOUBLE (InfJobRun, progress), .initial = -1 },
-  { "progress-text", INF_STRING (InfJobRun, progress_text), .flags = UNSET },
-  { "summary", INF_STRING (InfJobRun, summary), .flags = UNSET },
-  { "answer", INF_STRING (InfJobRun, answer), .flags = UNSET },
-  { "answer-label", INF_STRING (InfJobRun, answer_label), .flags = UNSET },
-  { "checkpoint-warning", INF_STRING (InfJobRun, checkpoint_warning), .flags = UNSET },
-  { "notice", INF_STRING (InfJobRun, notice), .flags = UNSET },
+  { "id", INF_FIXED_BYTES (InfRun, id) },
+  { "state", INF_UINT32 (InfRun, state), .max = INF_JOB_N_STATES - 1 },
+  { "attempt", INF_UINT32 (InfRun, attempt), .initial = 1 },
+  { "steps", INF_MEMBER (InfRun, steps, inf_field_fixed_bytes, TRUE) },
+  { "error-code", INF_UINT32 (InfRun, error_code), .max = INF_N_ERRORS - 1 },
+  { "cause", INF_CAUSE (InfRun, cause) },
+  { "refusal-code", INF_UINT32 (InfRun, problem_code), .max = INF_N_ERRORS - 1 },
+  { "refusal", INF_CAUSE (InfRun, problem) },
+  { "software-retries", INF_UINT32 (InfRun, n_software_retries) },
+  { "added", INF_STRV (InfRun, added) },
+  { "lease-resources", INF_RECORD (InfRun, resources, inf_resource_use_type) },
+  { "round", INF_UINT32 (InfRun, round) },
+  { "hosts", INF_LIST (InfRun, hosts, inf_job_host_type) },
+  { "phase", INF_UINT32 (InfRun, in_state.phase), .max = INF_JOB_PHASE_FINDING_SOFTWARE },
+  { "top-up-us", INF_INT64 (InfRun, top_up_us) },
+  { "funded-us", INF_INT64 (InfRun, funded_us) },
+  { "missing", INF_STRV (InfRun, missing) },
+  { "log-path", INF_STRING (InfRun, log.path), .flags = UNSET },
+  { "log-start", INF_UINT64 (InfRun, log.start_bytes) },
+  { "log-truncated", INF_BOOLEAN (InfRun, log.is_truncated) },
+  { "limit-us", INF_INT64 (InfRun, limit_us), .max = INF_JOB_SPEC_MAX_TIME_US },
+  { "refused", INF_BOOLEAN (InfRun, is_refused) },
+  { "over-limit", INF_BOOLEAN (InfRun, is_over_limit) },
+  { "outcome", INF_UINT32 (InfRun, outcome), .max = INF_JOB_OUTCOME_QUEUE },
+  { "metered", INF_BOOLEAN (InfRun, is_metered) },
+  { "failed-exit", INF_BOOLEAN (InfRun, has_failed_exit) },
+  { "uses-retry", INF_BOOLEAN (InfRun, uses_retry) },
+  { "newer-checkpoint", INF_BOOLEAN (InfRun, has_newer_checkpoint) },
+  { "checkpoint-run-us", INF_INT64 (InfRun, checkpoint_run_us) },
+  { "outdated-packages", INF_BOOLEAN (InfRun, has_outdated_packages) },
+  { "exit-status", INF_INT32 (InfRun, exit_status), .initial = -1 },
+  { "progress", INF_DOUBLE (InfRun, progress), .initial = -1 },
+  { "progress-text", INF_STRING (InfRun, progress_text), .flags = UNSET },
+  { "summary", INF_STRING (InfRun, summary), .flags = UNSET },
+  { "answer", INF_STRING (InfRun, answer), .flags = UNSET },
+  { "answer-label", INF_STRING (InfRun, answer_label), .flags = UNSET },
+  { "checkpoint-warning", INF_STRING (InfRun, checkpoint_warning), .flags = UNSET },
+  { "notice", INF_STRING (InfRun, notice), .flags = UNSET },
+  { "number", INF_UINT32 (InfRun, batch.number) },
+  { "positions", INF_BYTES (InfRun, batch.positions), .flags = UNSET },
+  { "task-limit-us", INF_UINT64 (InfRun, batch.task_limit_us) },
+  { "turn-us", INF_INT64 (InfRun, batch.turn_us) },
+  { "allowed", INF_UINT32 (InfRun, batch.n_allowed) },
 };
 
-const InfRecordType inf_job_run_type = { "job run", INF_FIELDS (InfJobRun, run_fields) };
+static gboolean
+check_run (gpointer record, GError **error)
+{
+  const InfRun *run = record;
 
-static const InfField batch_fields[] = {
-  { "array-id", INF_STRING (InfJobBatch, array_id), .flags = UNSET },
-  { "array-name", INF_STRING (InfJobBatch, array_name), .flags = UNSET },
-  { "number", INF_UINT32 (InfJobBatch, number) },
-  { "positions", INF_BYTES (InfJobBatch, positions), .flags = UNSET },
-  { "task-limit-us", INF_UINT64 (InfJobBatch, task_limit_us) },
-  { "turn-us", INF_INT64 (InfJobBatch, turn_us) },
-  { "allowed", INF_UINT32 (InfJobBatch, n_allowed) },
+  if ((run->in_state.phase == INF_JOB_PHASE_STOPPING && run->state != INF_JOB_COLLECTING)
+      || (run->in_state.phase == INF_JOB_PHASE_FINDING_SOFTWARE && run->state != INF_JOB_SETTLING))
+    return inf_field_reject (error, "'phase' does not match 'state'");
+  return TRUE;
+}
+
+/* Sets the id of a new or decoded run, and the members that are not saved. */
+void
+inf_run_attach (InfRun *run, const InfJob *job, const guint8 id[INF_JOB_ID_SIZE_BYTES])
+{
+  memmove (run->id, id, sizeof run->id);
+  run->id_text = inf_base32_encode (run->id, sizeof run->id);
+  run->job = job;
+  run->deadline_us = G_MAXINT64;
+}
+
+static void
+clear_run (gpointer record)
+{
+  InfRun *run = record;
+
+  g_free (run->id_text);
+  g_free (run->in_state.status);
+  g_bytes_unref (run->batch.list);
+  g_bytes_unref (run->batch.skipped);
+}
+
+const InfRecordType inf_run_type
+    = { "saved run", INF_FIELDS (InfRun, run_fields), .max_size_bytes = MAX_SIZE_BYTES,
+        .check = check_run, .clear = clear_run };
+
+static const InfField delivery_fields[] = {
+  { "copied-to", INF_STRING (InfJobDelivery, copied_to), .flags = UNSET },
+  { "lost-outputs", INF_BOOLEAN (InfJobDelivery, has_lost_outputs) },
+  { "conflict", INF_BOOLEAN (InfJobDelivery, had_conflict) },
+  { "export-notice", INF_STRING (InfJobDelivery, export_notice), .flags = UNSET },
+  { "export-errors", INF_STRING (InfJobDelivery, export_errors), .flags = UNSET },
+  { "undelivered", INF_STRV (InfJobDelivery, undelivered) },
+  { "withheld", INF_STRV (InfJobDelivery, withheld) },
+  { "withholds-data", INF_BOOLEAN (InfJobDelivery, withholds_data) },
 };
 
-static const InfRecordType batch_type = { "batch", INF_FIELDS (InfJobBatch, batch_fields) };
+const InfRecordType inf_job_delivery_type
+    = { "saved delivery", INF_FIELDS (InfJobDelivery, delivery_fields) };
 
 static const InfField fields[] = {
   { "id", INF_FIXED_BYTES (InfJob, id) },
   { "name", INF_STRING (InfJob, name) },
   { "state", INF_UINT32 (InfJob, state), .max = INF_JOB_N_STATES - 1 },
   { "attempt", INF_UINT32 (InfJob, attempt), .initial = 1 },
-  { "round", INF_UINT32 (InfJob, round) },
-  { "refusals", INF_UINT32 (InfJob, refusals) },
+  { "refusals", INF_UINT32 (InfJob, retries.refusals) },
   { "avoids-submitter", INF_BOOLEAN (InfJob, avoids_submitter) },
   { "submitted-unix", INF_INT64 (InfJob, submitted_unix_us) },
   { "ended-unix", INF_INT64 (InfJob, ended_unix_us) },
   /* In this machine's byte order, because a stored job is never sent. */
   { "steps", INF_MEMBER (InfJob, steps, inf_field_fixed_bytes, TRUE) },
-  { "hosts", INF_LIST (InfJob, hosts, inf_job_host_type) },
   { "past-hosts", INF_LIST (InfJob, past_hosts, inf_job_host_type) },
-  { "excluded", INF_MEMBER (InfJob, excluded, peers_type, INF_IS (InfJob, excluded, GPtrArray *)) },
+  { "excluded", INF_MEMBER (InfJob, retries.excluded, peers_type,
+                            INF_IS (InfJob, retries.excluded, GPtrArray *)) },
   { "error-code", INF_UINT32 (InfJob, error_code), .max = INF_N_ERRORS - 1 },
   { "cause", INF_CAUSE (InfJob, cause) },
   { "reason", INF_STRING (InfJob, reason), .flags = UNSET },
-  { "problem-code", INF_UINT32 (InfJob, problem_code), .max = INF_N_ERRORS - 1 },
-  { "problem", INF_CAUSE (InfJob, problem) },
-  { "phase", INF_UINT32 (InfJob, in_state.phase), .max = INF_JOB_PHASE_FINDING_SOFTWARE },
-  { "run", INF_RECORD (InfJob, run, inf_job_run_type) },
+  { "problem-code", INF_UINT32 (InfJob, retries.problem_code), .max = INF_N_ERRORS - 1 },
+  { "problem", INF_CAUSE (InfJob, retries.problem) },
+  { "run", INF_RECORD (InfJob, run, inf_run_type) },
   { "max-cost", INF_UINT64 (InfJob, max_cost_ucredits), .max = G_MAXINT64 },
-  { "top-up-us", INF_INT64 (InfJob, top_up_us) },
-  { "log-path", INF_STRING (InfJob, log_path), .flags = UNSET },
-  { "log-start", INF_UINT64 (InfJob, log_start_bytes) },
-  { "funded-us", INF_INT64 (InfJob, funded_us) },
   { "checkpoint-unix", INF_INT64 (InfJob, checkpoint_unix_us) },
   { "kept-us", INF_INT64 (InfJob, kept_us), .max = INF_JOB_SPEC_MAX_TIME_US },
-  { "failures", INF_UINT32 (InfJob, n_failures) },
+  { "failures", INF_UINT32 (InfJob, retries.n_failures) },
   { "earlier-results", INF_UINT32 (InfJob, n_earlier_results) },
   { "software-retries", INF_UINT32 (InfJob, n_software_retries) },
-  { "missing", INF_STRV (InfJob, missing) },
   { "added", INF_STRV (InfJob, added) },
   { "save-error", INF_STRING (InfJob, save_error), .flags = UNSET },
-  { "copied-to", INF_STRING (InfJob, copied_to), .flags = UNSET },
-  { "lost-outputs", INF_BOOLEAN (InfJob, has_lost_outputs) },
-  { "export-notice", INF_STRING (InfJob, export_notice), .flags = UNSET },
-  { "export-errors", INF_STRING (InfJob, export_errors), .flags = UNSET },
-  { "undelivered", INF_STRV (InfJob, undelivered) },
-  { "withheld", INF_STRV (InfJob, withheld) },
   { "held", INF_BOOLEAN (InfJob, is_held) },
-  { "batch", INF_RECORD (InfJob, batch, batch_type) },
-  { "array", INF_RECORD (InfJob, array, inf_array_view_type) },
-  { "batches", INF_UINT32 (InfJob, n_batches) },
+  { "array", INF_RECORD (InfJob, tasks.counts, inf_array_view_type) },
+  { "batches", INF_UINT32 (InfJob, tasks.n_batches) },
   { "merged-outputs", INF_UINT32 (InfJob, n_merged_outputs) },
-  { "parallel", INF_BOOLEAN (InfJob, is_parallel) },
-  { "log-truncated", INF_BOOLEAN (InfJob, is_log_truncated), .flags = INF_FIELD_OPTIONAL },
-  { "uses-mpi", INF_BOOLEAN (InfJob, uses_mpi), .flags = INF_FIELD_OPTIONAL },
-  { "resources", INF_RECORD (InfJob, resources, inf_resource_use_type),
-    .flags = INF_FIELD_OPTIONAL },
-  { "task-reasons", INF_STRV (InfJob, task_reasons), .flags = INF_FIELD_OPTIONAL },
-  { "conflict", INF_BOOLEAN (InfJob, had_conflict), .flags = INF_FIELD_OPTIONAL },
-  { "withholds-data", INF_BOOLEAN (InfJob, withholds_data), .flags = INF_FIELD_OPTIONAL },
+  { "parallel", INF_BOOLEAN (InfJob, tasks.is_parallel) },
+  { "uses-mpi", INF_BOOLEAN (InfJob, uses_mpi) },
+  { "resources", INF_RECORD (InfJob, resources, inf_resource_use_type) },
+  { "task-reasons", INF_STRV (InfJob, tasks.reasons) },
+  { "outcome", INF_UINT32 (InfJob, outcome), .max = INF_JOB_OUTCOME_QUEUE },
+  { "delivery", INF_RECORD (InfJob, delivery, inf_job_delivery_type) },
 };
 
 static gboolean
@@ -141,10 +190,7 @@ check_job (gpointer record, GError **error)
 {
   const InfJob *job = record;
 
-  if ((job->in_state.phase == INF_JOB_PHASE_STOPPING && job->state != INF_JOB_COLLECTING)
-      || (job->in_state.phase == INF_JOB_PHASE_FINDING_SOFTWARE && job->state != INF_JOB_SETTLING))
-    return inf_field_reject (error, "'phase' does not match 'state'");
-  return job->n_software_retries == 0 || job->n_batches > 0
+  return job->n_software_retries == 0 || job->tasks.n_batches > 0
          || job->n_software_retries < job->attempt
          || inf_field_reject (error, "'software-retries' must be less than 'attempt'");
 }
@@ -155,7 +201,8 @@ init_unsaved (InfJob *job, InfJobSpec *spec)
   job->id_text = inf_base32_encode (job->id, sizeof job->id);
   job->spec = inf_record_ref (spec);
   job->deadline_us = G_MAXINT64;
-  job->busy_hosts = g_ptr_array_new_with_free_func (g_free);
+  inf_run_attach (&job->run, job, job->id);
+  job->retries.busy_hosts = g_ptr_array_new_with_free_func (g_free);
 }
 
 static void
@@ -165,14 +212,11 @@ clear_unsaved (gpointer record)
 
   g_free (job->id_text);
   inf_record_unref (job->spec);
-  g_clear_pointer (&job->busy_hosts, g_ptr_array_unref);
-  g_free (job->in_state.status);
-  g_bytes_unref (job->batch.list);
-  g_bytes_unref (job->batch.skipped);
+  g_clear_pointer (&job->retries.busy_hosts, g_ptr_array_unref);
 }
 
 const InfRecordType inf_job_type
-    = { "job record", INF_FIELDS (InfJob, fields), .max_size_bytes = MAX_SIZE_BYTES,
+    = { "saved job", INF_FIELDS (InfJob, fields), .max_size_bytes = MAX_SIZE_BYTES,
         .check = check_job, .clear = clear_unsaved };
 
 InfJob *
@@ -184,6 +228,100 @@ inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobS
   inf_set_string (&job->name, g_strdup (name));
   init_unsaved (job, spec);
   return job;
+}
+
+/* Release 0.9.0 had one record for jobs and runs. These are its fields, with its nested "run" and
+ * "batch" in line. Each goes to the current fields of the same name. */
+#define OLD_RECORD_NAME "job record"
+#define OLD_RUN_INDEX 19
+#define OLD_BATCH_INDEX 40
+static const char old_fields[]
+    = "id name state attempt round refusals avoids-submitter submitted-unix ended-unix steps "
+      "hosts past-hosts excluded error-code cause reason problem-code problem phase outcome "
+      "metered failed-exit uses-retry newer-checkpoint checkpoint-run-us outdated-packages "
+      "exit-status progress progress-text summary answer answer-label checkpoint-warning notice "
+      "max-cost top-up-us log-path log-start funded-us checkpoint-unix kept-us failures "
+      "earlier-results software-retries missing added save-error copied-to lost-outputs "
+      "export-notice export-errors undelivered withheld held array-id array-name number positions"
+      " task-limit-us turn-us allowed array batches merged-outputs parallel log-truncated "
+      "uses-mpi resources task-reasons conflict withholds-data";
+
+static gboolean
+set_by_name (const InfRecordType *type, gpointer record, const char *name, GVariant *value)
+{
+  const InfField *field = record ? inf_record_find_field (type, name) : NULL;
+
+  return !field || inf_field_set (field, record, value, NULL);
+}
+
+static gboolean
+read_old_tuple (GVariant *tuple, char ***name, InfJob *job, InfRun *run)
+{
+  gboolean ok = g_variant_is_of_type (tuple, G_VARIANT_TYPE_TUPLE);
+
+  for (gsize i = 0; ok && **name && i < g_variant_n_children (tuple); i++)
+    {
+      g_autoptr (GVariant) value = g_variant_get_child_value (tuple, i);
+
+      if (i == OLD_RUN_INDEX || i == OLD_BATCH_INDEX)
+        ok = read_old_tuple (value, name, job, run);
+      else
+        ok = set_by_name (&inf_job_type, job, **name, value)
+             && set_by_name (&inf_job_delivery_type, job ? &job->delivery : NULL, **name, value)
+             && set_by_name (&inf_run_type, run, *(*name)++, value);
+    }
+  return ok;
+}
+
+/* @job: (nullable). Returns: whether @bytes are a valid record of release 0.9.0 */
+static gboolean
+read_old_record (GBytes *bytes, InfJob *job, InfRun *run)
+{
+  gsize size_bytes;
+  const char *data = g_bytes_get_data (bytes, &size_bytes), *end = data + size_bytes;
+  const char *type = data + sizeof OLD_RECORD_NAME, *nul = memchr (type, '\0', end - type);
+
+  if (!nul || !g_variant_type_string_is_valid (type)
+      || !g_variant_type_is_definite (G_VARIANT_TYPE (type)))
+    return FALSE;
+  g_autoptr (GVariant) body = inf_wire_read_variant (G_VARIANT_TYPE (type), nul + 1, end - nul - 1);
+  g_auto (GStrv) names = g_strsplit (old_fields, " ", -1);
+  char **name = names;
+  return body && read_old_tuple (body, &name, job, run)
+         && g_variant_n_children (body) > OLD_BATCH_INDEX && check_run (run, NULL);
+}
+
+static gboolean
+is_old (GBytes *bytes)
+{
+  return inf_message_has_type (&(InfRecordType){ OLD_RECORD_NAME }, bytes);
+}
+
+static InfJob *
+decode_old_job (GBytes *bytes, const InfJobSpec *spec)
+{
+  g_autoptr (InfJob) job = is_old (bytes) ? inf_record_new (&inf_job_type) : NULL;
+
+  if (!job || !read_old_record (bytes, job, &job->run))
+    return NULL;
+  job->run.limit_us = MAX ((gint64)spec->time_limit_us - job->kept_us, G_TIME_SPAN_SECOND);
+  if (job->tasks.counts.n_tasks > 0)
+    job->run.state = INF_JOB_QUEUED;
+  return g_steal_pointer (&job);
+}
+
+/* Returns: (transfer full) (nullable): a batch of @job, unless @bytes are corrupt */
+InfRun *
+inf_run_decode (GBytes *bytes, const InfJob *job)
+{
+  g_autoptr (InfRun) run = is_old (bytes) ? inf_record_new (&inf_run_type)
+                                          : inf_message_decode (&inf_run_type, bytes, NULL);
+
+  if (!run || (is_old (bytes) && !read_old_record (bytes, NULL, run)) || !run->batch.positions)
+    return NULL;
+  run->limit_us = run->limit_us ?: run->funded_us;
+  inf_run_attach (run, job, run->id);
+  return g_steal_pointer (&run);
 }
 
 /**
@@ -198,7 +336,7 @@ InfJob *
 inf_job_decode (GBytes *bytes, InfJobSpec *spec, GError **error)
 {
   g_autoptr (GError) problem = NULL;
-  InfJob *job = inf_message_decode (&inf_job_type, bytes, &problem);
+  InfJob *job = decode_old_job (bytes, spec) ?: inf_message_decode (&inf_job_type, bytes, &problem);
 
   if (job)
     init_unsaved (job, spec);

@@ -19,6 +19,8 @@ static const InfField fields[] = {
   { "cores", INF_UINT32 (InfJobHost, cores) },
   { "run-us", INF_INT64 (InfJobHost, run_us) },
   { "network", INF_RECORD (InfJobHost, network, inf_network_use_type) },
+  { "fault", INF_UINT32 (InfJobHost, fault), .max = INF_JOB_FAULT_FAILED,
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 void
@@ -55,4 +57,12 @@ inf_job_host_new (const InfPeerId *peer_id, const char *name, guint slots, guint
   host->slots = slots;
   host->price_ucredits = price_ucredits;
   return host;
+}
+
+/* Records the final payment for a lease that was closed without the host's confirmation. */
+void
+inf_job_host_set_paid (InfJobHost *host, guint64 ucredits)
+{
+  host->spent_ucredits = ucredits;
+  host->promised_ucredits = 0;
 }

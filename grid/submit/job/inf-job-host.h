@@ -31,6 +31,14 @@ typedef enum
   INF_JOB_CONTACT_DEAD, /* it is known to be down, so no requests are sent to it */
 } InfJobContact;
 
+/* Why a host could not serve a run. */
+typedef enum
+{
+  INF_JOB_FAULT_NONE,
+  INF_JOB_FAULT_BUSY,
+  INF_JOB_FAULT_FAILED,
+} InfJobFault;
+
 /* Reset whenever the job enters a state, and not saved. */
 typedef struct
 {
@@ -63,7 +71,7 @@ typedef struct
  * @seen_unix_us: when the host last reported on the program, or 0
  * @served_us: the running time that the host has reported; not saved
  *
- * A host in one attempt of a job. Only the state machine modifies it.
+ * A host of one run. Only the state machine modifies it.
  */
 typedef struct
 {
@@ -76,6 +84,7 @@ typedef struct
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   GBytes *signed_lease;
   InfJobContact contact;
+  InfJobFault fault;
   guint64 spent_ucredits;
   guint64 promised_ucredits;
   guint attempt;
@@ -93,6 +102,7 @@ extern const InfRecordType inf_job_host_type;
 
 InfJobHost *inf_job_host_new (const InfPeerId *peer_id, const char *name, guint slots,
                               guint64 price_ucredits);
+void inf_job_host_set_paid (InfJobHost *host, guint64 ucredits);
 void inf_job_host_reset_state (InfJobHost *host);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobHost, inf_record_unref)

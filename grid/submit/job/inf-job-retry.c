@@ -17,30 +17,11 @@ inf_job_needs_outputs (const InfJob *job)
          || (!inf_job_check_retry (job) && inf_job_spec_resumes (job->spec));
 }
 
-/* Returns: (nullable): a host that does not reply, and that the job would otherwise wait for */
-InfJobHost *
-inf_job_get_silent_host (const InfJob *job)
-{
-  return inf_job_is_detached (job) || inf_job_waits_for_outputs (job) ? job->in_state.silent_host
-                                                                      : NULL;
-}
-
-/* Returns: (transfer full) (nullable): that the job waits for @host, or %NULL if that is %NULL */
-InfCause *
-inf_job_describe_silence (const InfJob *job, const InfJobHost *host)
-{
-  if (!host)
-    return NULL;
-  return inf_cause_copy (&(InfCause){
-      INF_CAUSE_HOST_SILENT, .host = host->name,
-      .time_unix_us = host->seen_unix_us ?: job->steps[INF_JOB_RUNNING].began_unix_us });
-}
-
 /* Returns: (nullable): why the user cannot retry the job now */
 const char *
 inf_job_check_retry (const InfJob *job)
 {
-  if (inf_job_get_silent_host (job)
+  if (inf_run_get_silent_host (&job->run)
       || (job->state <= INF_JOB_RUNNING && inf_cause_is (job->cause, INF_CAUSE_ABOVE_MAX_COST)))
     return NULL;
   if (!inf_job_is_finished (job))
@@ -50,23 +31,6 @@ inf_job_check_retry (const InfJob *job)
   if (job->state == INF_JOB_DONE)
     return "it has succeeded; submit it again to repeat it";
   return job->spec->needs_stdin ? "its standard input was not stored; run it again" : NULL;
-}
-
-/* Ends the attempt that waits for a silent host, whose lease is closed when it returns. */
-void
-inf_job_transition_give_up_host (InfJobTransition *transition, gboolean uses_retry)
-{
-  InfJob *job = transition->job;
-  InfJobHost *host = inf_job_get_silent_host (job);
-
-  if (!host)
-    return;
-  const InfCause cause
-      = inf_job_describe_loss (job, host, &(InfJobLoss){ INF_JOB_LOSS_UNREACHABLE });
-  inf_job_host_note_loss (host, INF_JOB_LOSS_DEAD);
-  job->run.uses_retry = uses_retry;
-  inf_job_exclude (job, &host->peer_id);
-  inf_job_transition_end (transition, INF_JOB_OUTCOME_RETRY, INF_ERROR_JOB_FAILED, &cause);
 }
 
 static void
@@ -80,19 +44,10 @@ reopen (InfJobTransition *transition)
     job->kept_us = 0;
   job->attempt += !job->is_held;
   job->n_earlier_results += job->steps[INF_JOB_SAVING].began_unix_us != 0;
-  job->refusals = 0;
   job->ended_unix_us = 0;
   memset (job->steps, 0, sizeof job->steps);
-  g_ptr_array_set_size (job->excluded, 0);
-  inf_job_set_problem (job, INF_ERROR_FAILED, NULL);
-
-  job->has_lost_outputs = FALSE;
-  g_clear_pointer (&job->copied_to, g_free);
-  g_clear_pointer (&job->export_notice, g_free);
-  g_clear_pointer (&job->export_errors, g_free);
-  inf_set_strv (&job->undelivered, g_new0 (char *, 1));
-  job->withholds_data = FALSE;
-  inf_set_strv (&job->withheld, g_new0 (char *, 1));
+  inf_record_clear (&inf_job_delivery_type, &job->delivery);
+  inf_record_init (&inf_job_delivery_type, &job->delivery);
   inf_job_transition_begin_round (transition);
 }
 
@@ -104,11 +59,11 @@ inf_job_transition_retry (InfJobTransition *transition)
 
   if (job->save_error || inf_job_check_retry (job))
     return;
-  job->n_failures = 0;
+  inf_retry_policy_restore (job);
   if (inf_job_is_finished (job))
     reopen (transition);
   else if (job->state == INF_JOB_QUEUED)
     inf_job_transition_begin_round (transition);
   else
-    inf_job_transition_give_up_host (transition, FALSE);
+    inf_run_transition_give_up_host (transition, FALSE);
 }

@@ -20,6 +20,17 @@ struct _InfJobStore
   InfDb *db;
 };
 
+/* Each kind of job listing has an index, so that no listing reads jobs that it does not show. */
+#define JOB_INDEXES                                                                                \
+  "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"                                         \
+  "CREATE INDEX jobs_by_end ON jobs (finished, submitted_unix_us);"                                \
+  "CREATE INDEX jobs_by_state ON jobs (state, submitted_unix_us);"                                 \
+  "CREATE INDEX jobs_by_delivery ON jobs (undelivered, submitted_unix_us);"
+/* The runs that have their own id. A removed one stays, without a record, if a bill is missing. */
+#define RUNS_TABLE                                                                                 \
+  "CREATE TABLE runs (id TEXT PRIMARY KEY NOT NULL, job TEXT NOT NULL, record BLOB);"
+#define AND_RUNS " UNION ALL SELECT id FROM runs WHERE record NOT NULL"
+
 static const char tables[]
     = "CREATE TABLE jobs ("
       "  id TEXT PRIMARY KEY NOT NULL, name TEXT NOT NULL UNIQUE, state TEXT NOT NULL,"
@@ -27,19 +38,10 @@ static const char tables[]
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
       /* `save_error` is why the result was not saved. */
       "  save_error TEXT, undelivered INTEGER NOT NULL,"
-      "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL,"
-      "  is_batch INTEGER NOT NULL);"
-      /* Each kind of job listing has an index, so that no listing reads jobs that it does not
-       * show. */
-      "CREATE INDEX jobs_by_time ON jobs (is_batch, submitted_unix_us);"
-      "CREATE INDEX jobs_by_end ON jobs (is_batch, finished, submitted_unix_us);"
-      "CREATE INDEX jobs_by_state ON jobs (is_batch, state, submitted_unix_us);"
-      "CREATE INDEX jobs_by_delivery ON jobs (is_batch, undelivered, submitted_unix_us);"
+      "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL);" JOB_INDEXES RUNS_TABLE
       "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
       "CREATE TABLE tasks (id INTEGER PRIMARY KEY, job TEXT NOT NULL, record BLOB NOT NULL);"
       "CREATE INDEX tasks_by_job ON tasks (job);"
-      /* The array of each removed batch whose host may still send a bill. */
-      "CREATE TABLE unbilled (batch TEXT PRIMARY KEY NOT NULL, job TEXT NOT NULL);"
       "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);"
       /* Each row lists the output files from one host in one attempt. */
       "CREATE TABLE parts ("
@@ -47,15 +49,28 @@ static const char tables[]
       "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
       "  PRIMARY KEY (job, host, round, is_copy));";
 
-const InfDbSchema inf_job_store_schema
-    = { .label = "job store", .application_id = 0x496e664a /* "InfJ" */, .sql = tables };
+static const InfDbMigration migrations[] = {
+  { RUNS_TABLE
+    "INSERT INTO runs SELECT batch, job, NULL FROM unbilled; DROP TABLE unbilled;"
+    "INSERT OR REPLACE INTO runs SELECT b.id, a.id, b.record FROM jobs b, jobs a"
+    "  WHERE b.is_batch AND rtrim (b.name, '0123456789') = a.name || '.batch' ORDER BY b.rowid;"
+    "DELETE FROM jobs WHERE is_batch; DROP INDEX jobs_by_time; DROP INDEX jobs_by_end;"
+    "DROP INDEX jobs_by_state; DROP INDEX jobs_by_delivery;"
+    "ALTER TABLE jobs DROP COLUMN is_batch;" JOB_INDEXES },
+  { NULL },
+};
+
+const InfDbSchema inf_job_store_schema = { .label = "job store",
+                                           .application_id = 0x496e664a /* "InfJ" */,
+                                           .sql = tables,
+                                           .migrations = migrations };
 
 /* Deletes the rows that a crash may have left behind for jobs that no longer need them. */
 static const char delete_stale_parts[]
-    = "DELETE FROM parts WHERE job NOT IN (SELECT id FROM jobs WHERE needs_parts);"
+    = "DELETE FROM runs WHERE job NOT IN (SELECT id FROM jobs);"
+      "DELETE FROM parts WHERE job NOT IN (SELECT id FROM jobs WHERE needs_parts" AND_RUNS ");"
       "DELETE FROM tasks WHERE job NOT IN (SELECT id FROM jobs);"
-      "DELETE FROM unbilled WHERE job NOT IN (SELECT id FROM jobs);"
-      "DELETE FROM inputs WHERE job NOT IN (SELECT id FROM jobs WHERE needs_inputs);";
+      "DELETE FROM inputs WHERE job NOT IN (SELECT id FROM jobs WHERE needs_inputs" AND_RUNS ");";
 
 /**
  * inf_job_store_open:
@@ -131,17 +146,17 @@ inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
 }
 
 static gboolean
-delete_parts (InfJobStore *store, InfJob *job, GError **error)
+delete_parts (InfJobStore *store, InfRun *run, GError **error)
 {
   return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1",
-                         INF_DB_TEXT (job->id_text));
+                         INF_DB_TEXT (run->id_text));
 }
 
 static gboolean
-delete_inputs (InfJobStore *store, InfJob *job, GError **error)
+delete_inputs (InfJobStore *store, InfRun *run, GError **error)
 {
   return inf_db_execute (store->db, error, "DELETE FROM inputs WHERE job = ?1",
-                         INF_DB_TEXT (job->id_text));
+                         INF_DB_TEXT (run->id_text));
 }
 
 /**
@@ -157,13 +172,13 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 {
   g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
   g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, job);
-  gboolean is_undelivered
-      = job->save_error || job->has_lost_outputs || job->undelivered[0] || job->withholds_data;
+  gboolean is_undelivered = job->save_error || job->delivery.has_lost_outputs
+                            || job->delivery.undelivered[0] || job->delivery.withholds_data;
 
   return inf_db_execute (
              store->db, error,
              "INSERT INTO jobs "
-             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14) "
+             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13) "
              "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
              "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10, undelivered = ?11, "
              "needs_inputs = ?12, needs_parts = ?13",
@@ -173,10 +188,9 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
              INF_DB_INT (job->submitted_unix_us),
              INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
              INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered),
-             INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)),
-             INF_DB_INT (inf_job_is_batch (job)))
-         && (inf_job_needs_inputs (job) || delete_inputs (store, job, error))
-         && (inf_job_needs_outputs (job) || delete_parts (store, job, error));
+             INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)))
+         && (inf_job_needs_inputs (job) || delete_inputs (store, &job->run, error))
+         && (inf_job_needs_outputs (job) || delete_parts (store, &job->run, error));
 }
 
 typedef struct
@@ -295,8 +309,8 @@ find_slurm_id (InfJobStore *store, const char *text)
 {
   if (text[strspn (text, "0123456789")] != '\0')
     return NULL;
-  g_auto (InfDbQuery) query = inf_db_query (
-      store->db, NULL, "SELECT id FROM jobs WHERE is_batch = 0 ORDER BY submitted_unix_us DESC");
+  g_auto (InfDbQuery) query
+      = inf_db_query (store->db, NULL, "SELECT id FROM jobs ORDER BY submitted_unix_us DESC");
   for (char *id; inf_db_next (&query, INF_DB_INTO (id)); g_free (id))
     {
       g_autofree char *slurm_id = inf_job_id_to_slurm (id);
@@ -312,8 +326,8 @@ find_slurm_id (InfJobStore *store, const char *text)
  * @text: a job's name or id, a prefix of either, or its SLURM_JOB_ID
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if the prefix is ambiguous
  *
- * Looks up a job. An exact match takes precedence over prefix matches. A batch is found only by its
- * full id. An id prefix needs four characters, so that a short name does not match a random id.
+ * Looks up a job. An exact match takes precedence over prefix matches. An
+ * id prefix needs four characters, so that a short name does not match a random id.
  *
  * Returns: (transfer full) (nullable): the job
  */
@@ -334,7 +348,7 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
   g_auto (InfDbQuery) query
       = inf_db_query (store->db, error,
                       "SELECT " COLUMNS " FROM jobs "
-                      "WHERE id = ?1 OR is_batch = 0 AND (substr (name, 1, length (?1)) = ?1 "
+                      "WHERE id = ?1 OR (substr (name, 1, length (?1)) = ?1 "
                       "OR length (?1) >= 4 AND substr (id, 1, length (?1)) = lower (?1)) "
                       "ORDER BY (name = ?1 OR id = ?1) DESC, submitted_unix_us DESC LIMIT 5",
                       INF_DB_TEXT (text));
@@ -368,8 +382,7 @@ count_jobs (InfJobStore *store, const char *where, const char *filter, guint *re
 /**
  * inf_job_store_select:
  * @filter: %INF_JOB_FILTER_ALL, %INF_JOB_FILTER_ACTIVE for unfinished jobs,
- *   %INF_JOB_FILTER_UNDELIVERED for jobs with outputs that the user lacks, or a state name.
- *   Only %INF_JOB_FILTER_BATCHES selects the batches of arrays
+ *   %INF_JOB_FILTER_UNDELIVERED for jobs with outputs that the user lacks, or a state name
  * @offset: the number of rows to skip
  * @limit: the maximum number of rows
  * @ret_total: (out) (optional): the number of jobs that match @filter
@@ -381,13 +394,10 @@ InfJobRows *
 inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guint limit,
                       guint *ret_total, GError **error)
 {
-  const char *where = g_str_equal (filter, INF_JOB_FILTER_BATCHES) ? "WHERE is_batch = 1"
-                      : g_str_equal (filter, INF_JOB_FILTER_ALL)   ? "WHERE is_batch = 0"
-                      : g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
-                          ? "WHERE is_batch = 0 AND finished = 0"
-                      : g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED)
-                          ? "WHERE is_batch = 0 AND undelivered = 1"
-                          : "WHERE is_batch = 0 AND state = ?1";
+  const char *where = g_str_equal (filter, INF_JOB_FILTER_ALL)           ? ""
+                      : g_str_equal (filter, INF_JOB_FILTER_ACTIVE)      ? "WHERE finished = 0"
+                      : g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED) ? "WHERE undelivered = 1"
+                                                                         : "WHERE state = ?1";
   g_autofree char *sql
       = g_strconcat ("SELECT " COLUMNS " FROM jobs ", where,
                      " ORDER BY submitted_unix_us DESC, rowid DESC LIMIT ?2 OFFSET ?3", NULL);
@@ -408,32 +418,66 @@ inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guin
 gboolean
 inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
 {
-  if (!inf_job_is_finished (job) && !inf_job_is_batch (job))
+  if (!inf_job_is_finished (job))
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
                           job->name);
   return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
                          INF_DB_TEXT (job->id_text))
-         && delete_inputs (store, job, error) && delete_parts (store, job, error)
+         && delete_inputs (store, &job->run, error) && delete_parts (store, &job->run, error)
          && inf_db_execute (store->db, error, "DELETE FROM tasks WHERE job = ?1",
                             INF_DB_TEXT (job->id_text));
 }
 
-/* Removes @batch and moves its cost to @array, atomically. The error is as for inf_db_fail(). */
+/* Inserts or updates a run from inf_run_new_batch(). The error is as for inf_db_fail(). */
 gboolean
-inf_job_store_remove_batch (InfJobStore *store, InfJob *array, InfJob *batch, GError **error)
+inf_job_store_put_run (InfJobStore *store, const InfRun *run, GError **error)
+{
+  g_autoptr (GBytes) record = inf_message_encode (&inf_run_type, run);
+
+  return inf_db_execute (
+      store->db, error,
+      "INSERT INTO runs VALUES (?1, ?2, ?3) ON CONFLICT (id) DO UPDATE SET record = ?3",
+      INF_DB_TEXT (run->id_text), INF_DB_TEXT (run->job->id_text), INF_DB_BYTES (record));
+}
+
+/* Returns: (transfer full) (nullable) (element-type InfRun): those of @job, oldest first */
+GPtrArray *
+inf_job_store_list_runs (InfJobStore *store, const InfJob *job, GError **error)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, error, "SELECT record FROM runs WHERE job = ?1 AND length (record) ORDER BY rowid",
+      INF_DB_TEXT (job->id_text));
+  g_autoptr (GPtrArray) runs = inf_record_list_new ();
+
+  for (GBytes *record; inf_db_next (&query, INF_DB_INTO (record)); g_bytes_unref (record))
+    {
+      InfRun *run = inf_run_decode (record, job);
+
+      if (run)
+        g_ptr_array_add (runs, run);
+      else
+        g_warning ("job %s: the record of a run is corrupt", job->name);
+    }
+  return query.has_failed ? NULL : g_steal_pointer (&runs);
+}
+
+/* Removes @run and moves its cost to @job, atomically. The error is as for inf_db_fail(). */
+gboolean
+inf_job_store_remove_run (InfJobStore *store, InfJob *job, InfRun *run, GError **error)
 {
   gboolean is_unbilled = FALSE;
 
-  inf_job_add_batch_cost (array, batch);
-  for (guint i = 0; i < array->past_hosts->len; i++)
-    is_unbilled |= ((InfJobHost *)array->past_hosts->pdata[i])->round == batch->batch.number;
+  inf_job_take_cost (job, run);
+  for (guint i = 0; i < job->past_hosts->len; i++)
+    is_unbilled |= ((InfJobHost *)job->past_hosts->pdata[i])->round == run->batch.number;
 
   gboolean is_written
-      = inf_db_begin (store->db, error) && inf_job_store_put (store, array, error)
-        && inf_job_store_remove (store, batch, error)
-        && (!is_unbilled
-            || inf_db_execute (store->db, error, "INSERT INTO unbilled VALUES (?1, ?2)",
-                               INF_DB_TEXT (batch->id_text), INF_DB_TEXT (array->id_text)));
+      = inf_db_begin (store->db, error) && inf_job_store_put (store, job, error)
+        && delete_inputs (store, run, error) && delete_parts (store, run, error)
+        && inf_db_execute (store->db, error,
+                           is_unbilled ? "UPDATE runs SET record = NULL WHERE id = ?1"
+                                       : "DELETE FROM runs WHERE id = ?1",
+                           INF_DB_TEXT (run->id_text));
   return inf_db_end (store->db, is_written, error);
 }
 
@@ -441,8 +485,8 @@ inf_job_store_remove_batch (InfJobStore *store, InfJob *array, InfJob *batch, GE
 char *
 inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id)
 {
-  g_auto (InfDbQuery) query = inf_db_query (
-      store->db, NULL, "SELECT job FROM unbilled WHERE batch = ?1", INF_DB_TEXT (job_id));
+  g_auto (InfDbQuery) query
+      = inf_db_query (store->db, NULL, "SELECT job FROM runs WHERE id = ?1", INF_DB_TEXT (job_id));
   char *array_id;
 
   return inf_db_next (&query, INF_DB_INTO (array_id)) ? array_id : g_strdup (job_id);
@@ -527,19 +571,20 @@ list_ids (InfJobStore *store, const char *sql, GError **error)
  * inf_job_store_list_with_inputs:
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): the ids of the jobs for which inf_job_needs_inputs()
+ * Returns: (transfer full) (nullable): the ids of the jobs for which inf_job_needs_inputs(), and of
+ * the runs
  */
 char **
 inf_job_store_list_with_inputs (InfJobStore *store, GError **error)
 {
-  return list_ids (store, "SELECT id FROM jobs WHERE needs_inputs", error);
+  return list_ids (store, "SELECT id FROM jobs WHERE needs_inputs" AND_RUNS, error);
 }
 
 /* Likewise for the jobs that have not ended. */
 char **
 inf_job_store_list_unfinished (InfJobStore *store, GError **error)
 {
-  return list_ids (store, "SELECT id FROM jobs WHERE finished = 0", error);
+  return list_ids (store, "SELECT id FROM jobs WHERE finished = 0" AND_RUNS, error);
 }
 
 void
@@ -586,19 +631,19 @@ inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **
 
 /**
  * inf_job_store_get_statement:
- * @job: must have hosts
+ * @run: must have hosts
  * @is_copy: whether to read the %INF_JOB_PART_COPY instead of the output files
  *
  * Returns: (transfer full) (nullable): the first host's signed statement for the current round
  */
 GBytes *
-inf_job_store_get_statement (InfJobStore *store, const InfJob *job, gboolean is_copy)
+inf_job_store_get_statement (InfJobStore *store, const InfRun *run, gboolean is_copy)
 {
-  const InfJobHost *first = job->hosts->pdata[0];
+  const InfJobHost *first = run->hosts->pdata[0];
   g_auto (InfDbQuery) query = inf_db_query (
       store->db, NULL,
       "SELECT statement FROM parts WHERE job = ?1 AND host = ?2 AND round = ?3 AND is_copy = ?4",
-      INF_DB_TEXT (job->id_text), INF_DB_ID (first->peer_id), INF_DB_INT (job->round),
+      INF_DB_TEXT (run->id_text), INF_DB_ID (first->peer_id), INF_DB_INT (run->round),
       INF_DB_INT (is_copy));
   GBytes *statement = NULL;
 
@@ -681,7 +726,7 @@ inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **er
 /* Chooses the checkpoint files that the round after @round starts from. Files that may be
  * half-written are used only if the job has never had complete ones. */
 static void
-choose_checkpoint (GPtrArray *parts, const InfJob *job, guint round, gboolean *has_complete)
+choose_checkpoint (GPtrArray *parts, const InfRun *run, guint round, gboolean *has_complete)
 {
   InfJobPart *copy = NULL, *first = NULL;
   gboolean is_spread = FALSE;
@@ -692,14 +737,14 @@ choose_checkpoint (GPtrArray *parts, const InfJob *job, guint round, gboolean *h
 
       if (part->round != round || part->kind == INF_JOB_PART_PLAIN)
         continue;
-      const InfJobHost *host = inf_job_part_find_host (part, job->hosts)
-                                   ?: inf_job_part_find_host (part, job->past_hosts);
+      const InfJobHost *host = inf_job_part_find_host (part, run->hosts)
+                                   ?: inf_job_part_find_host (part, run->job->past_hosts);
       if (part->kind == INF_JOB_PART_COPY)
         copy = part;
       else if (host && host->index == FIRST_HOST_INDEX)
         first = part;
       else
-        is_spread |= job->spec->separate_folders;
+        is_spread |= run->job->spec->separate_folders;
     }
   /* A copy would not match the files in the other hosts' separate folders. */
   gboolean uses_outputs = is_spread || (first && first->kind == INF_JOB_PART_COMPLETE);
@@ -731,26 +776,26 @@ compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
  *   empty unless inf_job_spec_resumes(). Read the lists with inf_job_part_decode()
  */
 GPtrArray *
-inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error)
+inf_job_store_list_earlier_parts (InfJobStore *store, InfRun *run, GError **error)
 {
-  return inf_job_store_list_parts_before (store, job, job->round, error);
+  return inf_job_store_list_parts_before (store, run, run->round, error);
 }
 
 /* Like inf_job_store_list_earlier_parts(), for an attempt that starts in @round. */
 GPtrArray *
-inf_job_store_list_parts_before (InfJobStore *store, InfJob *job, guint round, GError **error)
+inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint round, GError **error)
 {
-  if (!inf_job_spec_resumes (job->spec))
+  if (!inf_job_spec_resumes (run->job->spec))
     return g_ptr_array_new ();
-  GPtrArray *parts = inf_job_store_list_parts (store, job->id_text, error);
+  GPtrArray *parts = inf_job_store_list_parts (store, run->id_text, error);
   if (!parts)
     return NULL;
-  g_ptr_array_sort_with_data (parts, compare_parts, job->past_hosts);
+  g_ptr_array_sort_with_data (parts, compare_parts, run->job->past_hosts);
   while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round >= round)
     g_ptr_array_remove_index (parts, 0);
   gboolean has_complete = FALSE;
   for (guint earlier = 0; earlier < round; earlier++)
-    choose_checkpoint (parts, job, earlier, &has_complete);
+    choose_checkpoint (parts, run, earlier, &has_complete);
   return parts;
 }
 
@@ -762,8 +807,8 @@ inf_job_store_list_parts_before (InfJobStore *store, InfJob *job, guint round, G
  * nor used as checkpoint files.
  */
 gboolean
-inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error)
+inf_job_store_remove_last_parts (InfJobStore *store, InfRun *run, GError **error)
 {
   return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1 AND round = ?2",
-                         INF_DB_TEXT (job->id_text), INF_DB_INT (job->round));
+                         INF_DB_TEXT (run->id_text), INF_DB_INT (run->round));
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/job/inf-job.h"
+#include "grid/submit/job/inf-retry-policy.h"
 #include "libinfinity/spec/inf-file-list.h"
 
 #include <glib.h>
@@ -8,7 +8,6 @@
 #define INF_JOB_FILTER_ALL ""
 #define INF_JOB_FILTER_ACTIVE "active"
 #define INF_JOB_FILTER_UNDELIVERED "undelivered"
-#define INF_JOB_FILTER_BATCHES "batches"
 
 typedef struct _InfJobStore InfJobStore;
 
@@ -79,19 +78,20 @@ GBytes *inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError
 char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
 char **inf_job_store_list_with_inputs (InfJobStore *store, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
-GBytes *inf_job_store_get_statement (InfJobStore *store, const InfJob *job, gboolean is_copy);
-gboolean inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error);
+GBytes *inf_job_store_get_statement (InfJobStore *store, const InfRun *run, gboolean is_copy);
+gboolean inf_job_store_remove_last_parts (InfJobStore *store, InfRun *run, GError **error);
 gboolean inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **error);
-GPtrArray *inf_job_store_list_parts_before (InfJobStore *store, InfJob *job, guint round,
+GPtrArray *inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint round,
                                             GError **error);
-GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error);
+GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfRun *run, GError **error);
 GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);
 
 gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GBytes *record,
                                      GError **error);
 GPtrArray *inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error);
-gboolean inf_job_store_remove_batch (InfJobStore *store, InfJob *array, InfJob *batch,
-                                     GError **error);
+gboolean inf_job_store_put_run (InfJobStore *store, const InfRun *run, GError **error);
+GPtrArray *inf_job_store_list_runs (InfJobStore *store, const InfJob *job, GError **error);
+gboolean inf_job_store_remove_run (InfJobStore *store, InfJob *job, InfRun *run, GError **error);
 char *inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id);
 
 guint inf_job_rows_get_n (const InfJobRows *rows);

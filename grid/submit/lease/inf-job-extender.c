@@ -85,7 +85,7 @@ check_wanted (GTask *task, GError **error)
   if (!inf_job_can_extend (driver->job))
     return inf_error_set (error, INF_ERROR_INVALID, "the job is already ending");
   if (extension->clients
-      && (driver->job->round != extension->round || !inf_job_uses_leases (driver->job)))
+      && (driver->run->round != extension->round || !inf_run_uses_leases (driver->run)))
     return inf_error_set (error, INF_ERROR_FAILED, "the job is moving to other hosts; try again");
   return TRUE;
 }
@@ -107,10 +107,10 @@ get_duration_us (const Extension *extension)
 static gint64
 get_extended_funding_us (const Extension *extension)
 {
-  const InfJob *job = extension->extender->driver->job;
+  const InfRun *run = extension->extender->driver->run;
 
-  if (job->funded_us < inf_job_get_time_left_us (job))
-    return job->funded_us;
+  if (run->funded_us < run->limit_us)
+    return run->funded_us;
   return get_duration_us (extension);
 }
 
@@ -161,7 +161,7 @@ static void
 renew_vouchers (InfJobExtender *self, GPtrArray *clients)
 {
   for (guint i = 0; i < clients->len; i++)
-    inf_lease_client_extend_payment (clients->pdata[i], self->driver->job->funded_us);
+    inf_lease_client_extend_payment (clients->pdata[i], self->driver->run->funded_us);
 }
 
 static gboolean
@@ -223,8 +223,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer task)
       && commit (extension, &extension->error))
     complete (task);
   else
-    ask_hosts (task, inf_job_get_time_left_us (extension->extender->driver->job), NULL,
-               on_restored);
+    ask_hosts (task, extension->extender->driver->run->limit_us, NULL, on_restored);
 }
 
 /* Finds the job's leases and checks the balance, so that no host is asked in vain. */
@@ -232,13 +231,13 @@ static gboolean
 prepare (Extension *extension, GError **error)
 {
   InfJobExtender *self = extension->extender;
-  const InfJob *job = self->driver->job;
+  const InfRun *run = self->driver->run;
 
-  extension->round = job->round;
+  extension->round = run->round;
   extension->clients = g_ptr_array_new_with_free_func (g_object_unref);
-  for (guint i = 0; i < job->hosts->len; i++)
+  for (guint i = 0; i < run->hosts->len; i++)
     {
-      const InfJobHost *host = job->hosts->pdata[i];
+      const InfJobHost *host = run->hosts->pdata[i];
       InfLeaseClient *client = inf_job_hosts_need_client (self->hosts, host);
 
       if (!client || !inf_lease_client_get_lease (client))
@@ -266,7 +265,7 @@ advance (gpointer task)
 {
   Extension *extension = g_task_get_task_data (task);
   InfJobDriver *driver = extension->extender->driver;
-  InfJobState state = driver->job->state;
+  InfJobState state = driver->run->state;
 
   if (extension->n_pending > 0)
     {
@@ -280,7 +279,7 @@ advance (gpointer task)
   else if (state == INF_JOB_LEASING
            || (state > INF_JOB_LEASING && inf_job_driver_is_waiting (driver)))
     return G_SOURCE_CONTINUE;
-  else if (!inf_job_uses_leases (driver->job))
+  else if (!inf_run_uses_leases (driver->run))
     {
       raise_limit (extension);
       complete (task);
@@ -351,17 +350,17 @@ inf_job_extender_extend_finish (GAsyncResult *result, GError **error)
 static void
 top_up (InfJobExtender *self)
 {
-  const InfJob *job = self->driver->job;
+  const InfRun *run = self->driver->run;
   gint64 funded_us
-      = inf_job_find_top_up_us (job, inf_ledger_get_balance (self->driver->context->ledger));
+      = inf_run_find_top_up_us (run, inf_ledger_get_balance (self->driver->context->ledger));
   g_autoptr (GError) error = NULL;
 
   if (funded_us == 0)
     return;
   g_autoptr (GPtrArray) clients = g_ptr_array_new_with_free_func (g_object_unref);
-  for (guint i = 0; i < job->hosts->len; i++)
+  for (guint i = 0; i < run->hosts->len; i++)
     {
-      InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, job->hosts->pdata[i]);
+      InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, run->hosts->pdata[i]);
 
       /* A voucher for a lost host would only lock up more credits. */
       if (!client || inf_lease_client_get_outage_us (client) > 0)
@@ -370,7 +369,7 @@ top_up (InfJobExtender *self)
     }
   if (!reserve (self, clients, funded_us, &error))
     {
-      g_debug ("cannot top up job %s yet: %s", job->name, error->message);
+      g_debug ("cannot top up job %s yet: %s", run->job->name, error->message);
       return;
     }
   inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_TOPPED_UP,
@@ -382,18 +381,18 @@ top_up (InfJobExtender *self)
 static void
 on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobExtender *self)
 {
-  const InfJob *job = driver->job;
+  const InfRun *run = driver->run;
 
   if (event->type == INF_JOB_EVENT_SPENT)
     top_up (self);
-  if ((self->warned_round == job->round && self->warned_limit_us == job->spec->time_limit_us)
-      || !inf_job_is_near_time_limit (job))
+  if ((self->warned_round == run->round && self->warned_limit_us == run->job->spec->time_limit_us)
+      || !inf_job_is_near_time_limit (run->job))
     return;
-  self->warned_round = job->round;
-  self->warned_limit_us = job->spec->time_limit_us;
+  self->warned_round = run->round;
+  self->warned_limit_us = run->job->spec->time_limit_us;
   g_autofree char *warning = inf_time_limit_format_warning (
-      job->name, job->spec->time_limit_us,
-      job->kept_us + g_get_real_time () - job->steps[INF_JOB_RUNNING].began_unix_us);
+      run->job->name, run->job->spec->time_limit_us,
+      run->job->kept_us + g_get_real_time () - run->steps[INF_JOB_RUNNING].began_unix_us);
   inf_job_program_announce (self->program, warning);
 }
 

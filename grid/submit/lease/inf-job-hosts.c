@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "grid/runtime/mpi/inf-launch.h"
 #include "grid/submit/plan/inf-job-planner.h"
+#include "grid/submit/run/inf-job-command.h"
 
 #include <string.h>
 
@@ -63,16 +64,16 @@ inf_job_hosts_report_spent (InfJobHosts *self, const InfJobHost *host)
 static void
 save_host_reports (InfJobHosts *self)
 {
-  InfJob *job = self->driver->job;
+  InfRun *run = self->driver->run;
   gboolean has_changed = FALSE;
 
-  for (guint i = 0; i < job->hosts->len; i++)
+  for (guint i = 0; i < run->hosts->len; i++)
     {
-      InfJobHost *host = job->hosts->pdata[i];
+      InfJobHost *host = run->hosts->pdata[i];
       InfLeaseClient *client = inf_job_hosts_get_client (self, host);
       gint64 seen_unix_us = client ? inf_lease_client_get_seen_unix_us (client) : 0;
 
-      if (client && job->hosts->len > 1 && job->run.is_metered)
+      if (client && run->hosts->len > 1 && run->is_metered)
         has_changed
             |= inf_network_use_merge (&host->network, inf_lease_client_get_network_use (client));
       if (seen_unix_us == 0)
@@ -81,7 +82,7 @@ save_host_reports (InfJobHosts *self)
       host->seen_unix_us = seen_unix_us;
     }
   if (has_changed && !self->driver->is_suspended)
-    inf_job_store_put (self->driver->job_store, job, NULL);
+    inf_job_driver_save (self->driver, NULL);
 }
 
 /* Returns: (nullable): the client of @host, if it can be sent messages about its lease */
@@ -98,18 +99,16 @@ get_reachable_client (InfJobHosts *self, const InfJobHost *host)
 void
 inf_job_hosts_send_status (InfJobHosts *self)
 {
-  InfJob *job = self->driver->job;
-  const char *text = inf_job_is_blocked (job) ? NULL : inf_job_get_progress_text (job);
-  g_autoptr (GBytes) controls = inf_job_is_batch (job) ? inf_launch_encode_controls (
-                                    job->batch.n_allowed, job->batch.ends_turn, job->batch.skipped)
-                                                       : NULL;
+  InfRun *run = self->driver->run;
+  const char *text = inf_run_is_blocked (run) ? NULL : inf_run_get_progress_text (run);
+  g_autoptr (GBytes) controls = inf_job_command_encode_controls (run);
 
-  for (guint i = 0; job->state == INF_JOB_RUNNING && i < job->hosts->len; i++)
+  for (guint i = 0; run->state == INF_JOB_RUNNING && i < run->hosts->len; i++)
     {
-      InfLeaseClient *client = get_reachable_client (self, job->hosts->pdata[i]);
+      InfLeaseClient *client = get_reachable_client (self, run->hosts->pdata[i]);
 
       if (client)
-        inf_lease_client_send_status (client, job->run.progress, text, i == 0 ? controls : NULL);
+        inf_lease_client_send_status (client, run->progress, text, i == 0 ? controls : NULL);
     }
 }
 
@@ -117,7 +116,7 @@ static gboolean
 on_status_timer (gpointer user_data)
 {
   g_autoptr (InfJobHosts) self = g_object_ref (user_data);
-  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *hosts = self->driver->run->hosts;
 
   inf_job_hosts_send_status (self);
   for (guint i = 0; i < hosts->len; i++)
@@ -128,12 +127,12 @@ on_status_timer (gpointer user_data)
       if (!client)
         continue;
       /* Keep the granted leases while other hosts wait for their owners. */
-      if (self->driver->job->state == INF_JOB_LEASING)
+      if (self->driver->run->state == INF_JOB_LEASING)
         inf_lease_client_send_keepalive (client);
       else
         inf_job_hosts_report_spent (self, host);
     }
-  if (self->driver->job->state == INF_JOB_RUNNING)
+  if (self->driver->run->state == INF_JOB_RUNNING)
     inf_job_hosts_check_outages (self);
   return G_SOURCE_CONTINUE;
 }
@@ -142,7 +141,7 @@ on_status_timer (gpointer user_data)
 static void
 follow_state (InfJobHosts *self)
 {
-  InfJobState state = self->driver->job->state;
+  InfJobState state = self->driver->run->state;
   GHashTableIter iter;
   gpointer client;
 
@@ -198,10 +197,10 @@ inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean
 
   /* This node may be the one that is offline. The launcher or the collector decides. A job
    * with a terminal cannot outlive its link, which carries the standard input. */
-  if (inf_job_is_detached (self->driver->job) || inf_job_waits_for_outputs (self->driver->job))
+  if (inf_run_is_detached (self->driver->run) || inf_run_waits_for_outputs (self->driver->run))
     return;
-  const InfJobHost *host = inf_job_get_host (self->driver->job, peer_id);
-  event.loss.has_survivors = host && host != self->driver->job->hosts->pdata[0];
+  const InfJobHost *host = inf_run_get_host (self->driver->run, peer_id);
+  event.loss.has_survivors = host && host != self->driver->run->hosts->pdata[0];
   if (host && !inf_job_driver_is_waiting (self->driver))
     inf_job_hosts_report (self, &event);
 }
@@ -211,7 +210,7 @@ inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean
 void
 inf_job_hosts_check_outages (InfJobHosts *self)
 {
-  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *hosts = self->driver->run->hosts;
   InfJobEvent event = { .type = INF_JOB_EVENT_BLOCKED };
 
   for (guint i = 0; i < hosts->len; i++)
@@ -230,7 +229,7 @@ inf_job_hosts_check_outages (InfJobHosts *self)
       else if (!event.host)
         event = (InfJobEvent){ .type = INF_JOB_EVENT_HOST_SILENT, .host = &host->peer_id };
     }
-  if (self->driver->job->state == INF_JOB_RUNNING && !inf_db_is_disk_full ())
+  if (self->driver->run->state == INF_JOB_RUNNING && !inf_db_is_disk_full ())
     inf_job_driver_handle (self->driver, &event);
 }
 
@@ -244,7 +243,7 @@ report_progress (InfJobHosts *self, const char *text, double fraction)
   gpointer client;
 
   g_hash_table_iter_init (&iter, self->clients);
-  while (self->driver->job->state == INF_JOB_STAGING
+  while (self->driver->run->state == INF_JOB_STAGING
          && g_hash_table_iter_next (&iter, NULL, &client))
     inf_lease_client_send_keepalive (client);
   inf_job_driver_handle (self->driver, &event);
@@ -260,8 +259,8 @@ report_progress (InfJobHosts *self, const char *text, double fraction)
 void
 inf_job_hosts_report_progress (InfJobHosts *self, const char *local_text)
 {
-  gboolean is_download = self->driver->job->state == INF_JOB_COLLECTING;
-  GPtrArray *hosts = self->driver->job->hosts;
+  gboolean is_download = self->driver->run->state == INF_JOB_COLLECTING;
+  GPtrArray *hosts = self->driver->run->hosts;
   const char *name = NULL;
   guint64 done_bytes = 0, size_bytes = 0, rate = 0;
   guint n_moving = 0;
@@ -282,7 +281,7 @@ inf_job_hosts_report_progress (InfJobHosts *self, const char *local_text)
       name = host->name;
       n_moving++;
     }
-  if (local_text && (size_bytes == 0 || self->driver->job->state != INF_JOB_STAGING))
+  if (local_text && (size_bytes == 0 || self->driver->run->state != INF_JOB_STAGING))
     {
       report_progress (self, local_text, 0);
       return;
@@ -322,7 +321,7 @@ on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfJobHosts *self)
     .usage.network_bytes_s = usage->network_bytes_s,
   };
 
-  if (self->driver->job->state == INF_JOB_RUNNING)
+  if (self->driver->run->state == INF_JOB_RUNNING)
     inf_job_driver_handle (self->driver, &event);
 }
 
@@ -367,7 +366,7 @@ is_lease_of (InfJobHosts *self, const InfJobHost *host, const InfLedgerEscrow *h
   if (memcmp (host->lease_id, unknown, sizeof unknown) != 0)
     return memcmp (held->lease_id, host->lease_id, sizeof held->lease_id) == 0;
   return inf_peer_id_equal (&held->host, &host->peer_id)
-         && memcmp (held->job_id, self->driver->job->id, sizeof held->job_id) == 0;
+         && memcmp (held->job_id, self->driver->run->id, sizeof held->job_id) == 0;
 }
 
 /* Recreates a lease client after a node restart. The ledger stores every lease that has reserved
@@ -433,7 +432,7 @@ GPtrArray *
 inf_job_hosts_list_participants (InfJobHosts *self)
 {
   GPtrArray *participants = inf_record_list_new ();
-  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *hosts = self->driver->run->hosts;
 
   g_ptr_array_add (participants,
                    inf_participant_new (INF_SANDBOX_SUBMITTER_INDEX,

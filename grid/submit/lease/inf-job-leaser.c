@@ -115,7 +115,7 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
     {
       InfJobEvent event = {
         .type = INF_JOB_EVENT_NO_HOSTS,
-        .round = self->driver->job->round,
+        .round = self->driver->run->round,
         .no_hosts.code = plan->code,
         .no_hosts.cause = plan->cause,
       };
@@ -130,7 +130,7 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PLANNED,
-    .round = self->driver->job->round,
+    .round = self->driver->run->round,
     .plan.hosts = hosts,
     .plan.funded_us = plan->funded_us,
   };
@@ -139,20 +139,6 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
   inf_plan_unref (self->plan);
   self->plan = inf_plan_ref (plan);
   inf_job_driver_handle (self->driver, &event);
-}
-
-/* A host may grant a batch less time than it requested. */
-static void
-adopt_duration (InfJob *job, const InfLease *lease)
-{
-  gint64 limit_us = inf_lease_get_time_limit_us (lease);
-
-  if (!inf_job_is_batch (job) || limit_us >= inf_job_get_time_left_us (job))
-    return;
-  job->spec->time_limit_us = (guint64)limit_us;
-  job->funded_us = MIN (job->funded_us, limit_us);
-  if (job->funded_us == limit_us)
-    job->top_up_us = 0;
 }
 
 /* Reserves the credits for a granted lease before the job continues, so that another job cannot
@@ -173,11 +159,11 @@ escrow (InfJobLeaser *self, InfLeaseClient *client, GError **error)
   memcpy (held.job_id, terms->job_id, sizeof held.job_id);
   held.number = terms->number;
   held.price_ucredits = terms->price_ucredits;
-  held.name = self->driver->job->batch.array_name ?: self->driver->job->name;
-  held.array_id = self->driver->job->batch.array_id;
+  held.name = self->driver->job->name;
+  held.array_id = inf_run_get_array_id (self->driver->run);
   held.amount_ucredits = MIN (
       planned->escrow_ucredits,
-      inf_price_cost (planned->price_ucredits, inf_price_served_ms (self->driver->job->funded_us)));
+      inf_price_cost (planned->price_ucredits, inf_price_served_ms (self->driver->run->funded_us)));
   return inf_ledger_escrow (self->driver->context->ledger, &held, 1, g_get_real_time (), error);
 }
 
@@ -195,11 +181,13 @@ accept_grant (gpointer user_data)
                         .lease = { NULL } };
 
   if (inf_job_driver_is_at (self->driver, call->round, INF_JOB_LEASING))
-    adopt_duration (self->driver->job, inf_lease_client_get_lease (call->client));
-  if (call->round != self->driver->job->round || escrow (self, call->client, &error))
+    inf_run_adopt_duration (
+        self->driver->run, inf_lease_get_time_limit_us (inf_lease_client_get_lease (call->client)));
+  if (call->round != self->driver->run->round || self->driver->is_suspended
+      || escrow (self, call->client, &error))
     {
       InfLease *lease = inf_lease_client_get_lease (call->client);
-      InfJobHost *host = inf_job_get_host (self->driver->job, event.host);
+      InfJobHost *host = inf_run_get_host (self->driver->run, event.host);
 
       /* A host may sign a lower rate than it announced. */
       if (host && host->round == call->round)
@@ -237,7 +225,7 @@ retry_grant (gpointer user_data)
 {
   InfJobDriver *driver = ((Call *)user_data)->leaser->driver;
 
-  return !driver->is_suspended && driver->job->state == INF_JOB_LEASING && accept_grant (user_data);
+  return !driver->is_suspended && driver->run->state == INF_JOB_LEASING && accept_grant (user_data);
 }
 
 static void
@@ -269,7 +257,7 @@ lease_one (InfJobLeaser *self, guint round, const InfJobHost *host, char **libra
   InfLeaseClient *client
       = inf_lease_client_new (self->driver->context, &info->public_key, host->name);
   inf_job_hosts_add (self->hosts, client);
-  inf_job_planner_fill_request (self->driver->context, self->driver->job, host, request);
+  inf_job_planner_fill_request (self->driver->context, self->driver->run, host, request);
   inf_lease_request_set_libraries (request, libraries);
   inf_lease_client_request_async (client, request, self->driver->cancellable, on_leased,
                                   call_new (self, round, client));
@@ -280,14 +268,17 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Call) call = user_data;
   InfJobLeaser *self = call->leaser;
-  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *hosts = self->driver->run->hosts;
   g_autoptr (GError) error = NULL;
 
   if (!inf_job_driver_is_at (self->driver, call->round, INF_JOB_LEASING))
     return;
   g_clear_pointer (&self->software, inf_record_unref);
-  g_auto (GStrv) libraries = inf_job_needs_find_finish (
-      result, &self->needs_mpi, &self->driver->job->uses_mpi, &self->software, &error);
+  gboolean uses_mpi = FALSE;
+  g_auto (GStrv) libraries
+      = inf_job_needs_find_finish (result, &self->needs_mpi, &uses_mpi, &self->software, &error);
+  if (libraries)
+    inf_job_set_uses_mpi (self->driver->job, uses_mpi);
   for (guint i = 0; libraries && i < hosts->len; i++)
     lease_one (self, call->round, hosts->pdata[i], libraries);
   if (!libraries)
@@ -299,7 +290,7 @@ request_leases (InfJobLeaser *self, const InfJobAction *action)
 {
   GError *error = NULL;
   g_autoptr (GBytes) snapshot
-      = inf_job_store_get_inputs (self->driver->job_store, self->driver->job->id_text, &error);
+      = inf_job_store_get_inputs (self->driver->job_store, self->driver->run->id_text, &error);
 
   if (snapshot)
     inf_job_needs_find_async (self->driver->job->spec, self->driver->context->store, snapshot,
@@ -319,7 +310,7 @@ start_meter (InfJobLeaser *self, const InfJobAction *action)
       InfLeaseClient *client = inf_job_hosts_need_client (self->hosts, action->hosts->pdata[i]);
 
       if (client)
-        inf_lease_client_start_paying (client, self->driver->job->funded_us, now_us);
+        inf_lease_client_start_paying (client, self->driver->run->funded_us, now_us);
     }
 }
 
@@ -392,7 +383,7 @@ close_one (InfJobLeaser *self, const InfJobAction *action, const InfJobHost *hos
   if (has_lease_id (host))
     inf_lease_client_release (self->driver->context, &host->peer_id, host->lease_id);
   else
-    inf_lease_client_release_unknown (self->driver->context, &host->peer_id, self->driver->job->id);
+    inf_lease_client_release_unknown (self->driver->context, &host->peer_id, self->driver->run->id);
   inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_SETTLED, action->round, &host->peer_id,
                               NULL);
 }
@@ -400,15 +391,15 @@ close_one (InfJobLeaser *self, const InfJobAction *action, const InfJobHost *hos
 /* Settling without a bill would cost the whole prepayment, so it stays reserved until
  * #InfSettlementSender reaches the host. */
 static void
-note_open_prepayment (InfJob *job, const InfJobHost *host, InfLeaseClient *client)
+note_open_prepayment (InfRun *run, const InfJobHost *host, InfLeaseClient *client)
 {
   guint64 price_ucredits
       = inf_lease_get_terms (inf_lease_client_get_lease (client))->price_ucredits;
 
   inf_lease_client_show_spent (client, host->spent_ucredits);
   inf_lease_client_stop_paying (client);
-  inf_job_add_missing_bill (job, host,
-                            inf_price_cost (price_ucredits, inf_price_served_ms (job->funded_us)));
+  inf_run_add_missing_bill (run, host,
+                            inf_price_cost (price_ucredits, inf_price_served_ms (run->funded_us)));
 }
 
 static void
@@ -426,13 +417,13 @@ abandon (InfJobLeaser *self, const InfJobAction *action)
       if (!client)
         continue;
       if (inf_lease_client_is_prepaid (client) && !inf_lease_client_is_stopped (client))
-        note_open_prepayment (self->driver->job, host, client);
+        note_open_prepayment (self->driver->run, host, client);
       else if (inf_lease_client_close_locally (client, &paid, &error))
-        inf_job_set_paid (self->driver->job, action->round, &host->peer_id, paid);
+        inf_job_host_set_paid (action->hosts->pdata[i], paid);
       else
         g_warning ("cannot close the lease with %s locally: %s", host->name, error->message);
     }
-  if (!inf_job_store_put (self->driver->job_store, self->driver->job, &store_error))
+  if (!inf_job_driver_save (self->driver, &store_error))
     g_warning ("cannot write job %s to the job store: %s", self->driver->job->name,
                store_error->message);
 }

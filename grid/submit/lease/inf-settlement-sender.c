@@ -127,14 +127,25 @@ is_peer_alive (InfSettlementSender *self, const InfPeerId *peer_id)
   return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
 }
 
+/* Returns: (nullable): the driver of the run that has requested the lease with @terms */
+static InfJobDriver *
+find_driver (InfSettlementSender *self, const InfLeaseTerms *terms)
+{
+  InfJobRunner *runner = self->jobs ? inf_job_queue_find_active (self->jobs, terms->job_id) : NULL;
+
+  return runner ? runner->driver : NULL;
+}
+
 /* Returns: (nullable): the host of @job, in any attempt, that granted the lease with @terms */
 static InfJobHost *
-find_host (const InfJob *job, const InfLeaseTerms *terms)
+find_host (InfSettlementSender *self, const InfJob *job, const InfLeaseTerms *terms)
 {
-  for (guint i = 0; job && i < job->hosts->len + job->past_hosts->len; i++)
+  InfJobDriver *driver = find_driver (self, terms);
+  const GPtrArray *hosts = driver ? driver->run->hosts : job ? job->run.hosts : NULL;
+
+  for (guint i = 0; job && i < hosts->len + job->past_hosts->len; i++)
     {
-      InfJobHost *host = i < job->hosts->len ? job->hosts->pdata[i]
-                                             : job->past_hosts->pdata[i - job->hosts->len];
+      InfJobHost *host = i < hosts->len ? hosts->pdata[i] : job->past_hosts->pdata[i - hosts->len];
 
       if (memcmp (host->lease_id, terms->lease_id, sizeof host->lease_id) == 0)
         return host;
@@ -165,18 +176,21 @@ record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guin
                      gboolean may_bill)
 {
   g_autoptr (InfJob) job = get_job (self, terms);
-  InfJobHost *host = find_host (job, terms);
+  InfJobHost *host = find_host (self, job, terms);
 
   if (!host)
     return;
-  inf_job_remove_missing_bill (job, host);
+  InfJobDriver *driver = find_driver (self, terms);
+  inf_run_remove_missing_bill (driver ? driver->run : &job->run, host);
   if (may_bill)
     host->spent_ucredits = paid_ucredits;
   else
-    inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
-  inf_job_store_put (self->job_store, job, NULL);
-  if (!inf_job_is_batch (job))
-    g_signal_emit_by_name (self->jobs, "job-changed", job);
+    inf_job_host_set_paid (host, paid_ucredits);
+  if (driver)
+    inf_job_driver_save (driver, NULL);
+  else
+    inf_job_store_put (self->job_store, job, NULL);
+  g_signal_emit_by_name (self->jobs, "job-changed", job);
 }
 
 /* Pays the last cost that the host reported, and refunds the rest. If the host ever returns, its
@@ -188,7 +202,7 @@ settle_without_bill (InfSettlementSender *self, const InfLeaseTerms *terms,
                      const InfPairRecord *published)
 {
   g_autoptr (InfJob) job = get_job (self, terms);
-  const InfJobHost *host = find_host (job, terms);
+  const InfJobHost *host = find_host (self, job, terms);
   guint64 paid_ucredits = host ? host->spent_ucredits : 0;
   g_autoptr (GError) error = NULL;
 
@@ -275,16 +289,18 @@ static gboolean
 is_abandoned (InfSettlementSender *self, const InfLedgerEscrow *held)
 {
   InfJobRunner *runner = inf_job_queue_find_active (self->jobs, held->job_id);
-  const InfJobHost *host = runner ? inf_job_get_host (runner->driver->job, &held->host) : NULL;
+  const InfJobHost *host = runner ? inf_run_get_host (runner->driver->run, &held->host) : NULL;
 
   if (!runner)
     {
       /* A job that is suspended for a shutdown has no runner either. */
       g_autofree char *id = inf_base32_encode (held->job_id, sizeof held->job_id);
       g_autoptr (GError) error = NULL;
-      g_autoptr (InfJob) job = inf_job_queue_get (self->jobs, id, &error);
+      g_autofree char *payer_id = inf_job_store_dup_payer_id (self->job_store, id);
+      g_autoptr (InfJob) job = inf_job_queue_get (self->jobs, payer_id, &error);
 
-      return job ? inf_job_is_finished (job) : inf_error_is_not_found (error);
+      return job ? inf_job_is_finished (job) || inf_job_queue_find_active (self->jobs, job->id)
+                 : inf_error_is_not_found (error);
     }
   return !host || host->lease == INF_JOB_LEASE_CLOSED
          || memcmp (host->lease_id, held->lease_id, sizeof held->lease_id) != 0;
@@ -378,8 +394,8 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 static gboolean
 has_lost_host (const InfJob *job)
 {
-  for (guint i = 0; i < job->hosts->len; i++)
-    if (((InfJobHost *)job->hosts->pdata[i])->contact != INF_JOB_CONTACT_OK)
+  for (guint i = 0; i < job->run.hosts->len; i++)
+    if (((InfJobHost *)job->run.hosts->pdata[i])->contact != INF_JOB_CONTACT_OK)
       return TRUE;
   return inf_job_is_finished (job) && job->run.notice;
 }
@@ -420,7 +436,7 @@ static void
 restore_accrual (InfSettlementSender *self, const InfLeaseTerms *terms)
 {
   g_autoptr (InfJob) job = get_job (self, terms);
-  const InfJobHost *host = find_host (job, terms);
+  const InfJobHost *host = find_host (self, job, terms);
   InfLedgerAccrual accrual = { .amount_ucredits = host ? host->spent_ucredits : 0 };
 
   memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);

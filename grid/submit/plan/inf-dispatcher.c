@@ -39,6 +39,7 @@ typedef struct
   InfJobRunner *runner;
   InfArray *array; /* or NULL */
   InfJob *job;
+  InfRun *run;
   InfScheduleJob scheduled;
   guint64 ticket; /* number on hosts' waitlists; 0 until needed */
   gint64 ticket_drawn_us;
@@ -122,10 +123,10 @@ entry_free (gpointer data)
 static void
 note_duration (InfDispatcher *self, InfJob *job)
 {
-  const InfJobStep *step = &job->steps[INF_JOB_RUNNING];
+  const InfJobStep *step = &job->run.steps[INF_JOB_RUNNING];
   gint64 ran_us = step->ended_unix_us - step->began_unix_us;
 
-  if (job->state == INF_JOB_DONE && ran_us > 0 && !inf_job_is_array (job))
+  if (job->state == INF_JOB_DONE && ran_us > 0)
     g_hash_table_replace (self->durations, g_strdup (job->spec->program),
                           g_memdup2 (&ran_us, sizeof ran_us));
 }
@@ -186,9 +187,9 @@ inf_dispatcher_free (InfDispatcher *dispatcher)
 static gboolean
 is_silence_overdue (const Entry *entry)
 {
-  return entry->silent_since_us != 0 && inf_job_get_silent_host (entry->job)
+  return entry->silent_since_us != 0 && inf_run_get_silent_host (entry->run)
          && g_get_monotonic_time () - entry->silent_since_us >= SILENCE_TIMEOUT_US
-         && inf_job_has_retries_left (entry->job);
+         && inf_retry_policy_has_retries_left (entry->run);
 }
 
 static InfSchedule *
@@ -219,13 +220,13 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
     {
       Entry *entry = self->entries->pdata[i];
       InfJobSpec *spec = entry->job->spec;
-      InfJobState state = entry->job->state;
-      GPtrArray *hosts = entry->job->hosts;
-      gint64 left_us = state > INF_JOB_RUNNING || inf_job_is_batch (entry->job)
+      InfJobState state = entry->run->state;
+      GPtrArray *hosts = entry->run->hosts;
+      gint64 left_us = state > INF_JOB_RUNNING || !entry->runner->driver->drives_job
                            ? 0
                            : expect_duration_us (self, spec);
 
-      left_us = MIN (left_us, inf_job_get_time_left_us (entry->job));
+      left_us = MIN (left_us, entry->run->limit_us);
       if (state == INF_JOB_RUNNING)
         left_us -= inf_job_driver_get_time_in_state_us (entry->runner->driver);
       /* The other hosts of an overdue job have long ended it, and can run its next attempt. */
@@ -247,7 +248,7 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
 static void
 track_refusers (InfDispatcher *self, Entry *entry)
 {
-  GPtrArray *excluded = entry->job->excluded, *busy = entry->job->busy_hosts;
+  GPtrArray *excluded = entry->job->retries.excluded, *busy = entry->job->retries.busy_hosts;
   GHashTable **refusers = &entry->scheduled.refusers;
 
   if (self->last_pass_us >= entry->refused_until_us)
@@ -275,10 +276,10 @@ update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule
 
   for (guint i = 0; i < self->entries->len; i++)
     {
-      InfJob *job = ((Entry *)self->entries->pdata[i])->job;
-      GPtrArray *hosts = job->hosts;
+      const InfRun *run = ((Entry *)self->entries->pdata[i])->run;
+      GPtrArray *hosts = run->hosts;
 
-      for (guint k = 0; job->state == INF_JOB_LEASING && k < hosts->len; k++)
+      for (guint k = 0; run->state == INF_JOB_LEASING && k < hosts->len; k++)
         g_hash_table_add (leasing_hosts, &((InfJobHost *)hosts->pdata[k])->peer_id);
     }
   for (guint i = 0; i < planner->n_candidates; i++)
@@ -315,9 +316,9 @@ list_lost_hosts (InfDispatcher *self, const Entry *entry)
   const InfJob *job = entry->job;
   GPtrArray *lost = g_ptr_array_new ();
 
-  for (guint i = 0; i < job->excluded->len; i++)
-    if (is_offline (self, job->excluded->pdata[i]))
-      g_ptr_array_add (lost, job->excluded->pdata[i]);
+  for (guint i = 0; i < job->retries.excluded->len; i++)
+    if (is_offline (self, job->retries.excluded->pdata[i]))
+      g_ptr_array_add (lost, job->retries.excluded->pdata[i]);
   /* A queued job excludes no hosts. Losses from before a restart don't count, because all nodes
    * appear to be offline at first. */
   for (guint i = 0; i < job->past_hosts->len; i++)
@@ -341,7 +342,7 @@ decide_on_submitter (InfDispatcher *self, const InfJobPlanner *planner, const En
   if (lost->len == 0)
     {
       request->avoids_submitter
-          = entry->job->avoids_submitter && !inf_job_get_silent_host (entry->job);
+          = entry->job->avoids_submitter && !inf_run_get_silent_host (entry->run);
       return;
     }
   g_autofree InfPlanCandidate *nodes
@@ -359,10 +360,11 @@ limit_spending (InfPlanRequest *request, const InfJob *job)
   request->has_budget = TRUE;
   request->budget_ucredits = inf_job_get_budget_ucredits (job);
   /* Higher prices must not use up the maximum cost before the first retry. */
-  if (request->budget_ucredits == job->max_cost_ucredits && inf_job_has_retries_left (job))
+  if (request->budget_ucredits == job->max_cost_ucredits
+      && inf_retry_policy_has_retries_left (&job->run))
     request->budget_ucredits /= 2;
   /* Shorter attempts would spend the credits on starting and stopping. */
-  if ((job->attempt > 1 || inf_job_get_silent_host (job)) && inf_job_pauses_for_credits (job))
+  if ((job->attempt > 1 || inf_run_get_silent_host (&job->run)) && inf_job_pauses_for_credits (job))
     request->min_run_us = (gint64)job->spec->checkpoint_interval_us;
 }
 
@@ -390,7 +392,8 @@ static void
 follow_plan (Entry *entry, const InfJobPlanner *planner, InfPlan *plan)
 {
   gboolean is_outage = plan->code == INF_ERROR_NO_HOSTS && entry->job->state == INF_JOB_QUEUED
-                       && !entry->scheduled.waits_for_hosts && entry->job->excluded->len == 0
+                       && !entry->scheduled.waits_for_hosts
+                       && entry->job->retries.excluded->len == 0
                        && inf_job_planner_fits_if_online (planner, &entry->scheduled.request);
   g_autoptr (InfPlan) waiting = is_outage ? inf_plan_new_busy (plan->cause) : NULL;
 
@@ -408,7 +411,7 @@ replace_silent_host (InfDispatcher *self, const InfJobPlanner *planner, InfSched
   job->refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   job->can_defer = FALSE;
   g_hash_table_insert (job->refusers,
-                       inf_peer_id_copy (&inf_job_get_silent_host (entry->job)->peer_id),
+                       inf_peer_id_copy (&inf_run_get_silent_host (entry->run)->peer_id),
                        GINT_TO_POINTER (INF_ERROR_REFUSED));
   g_autoptr (InfPlan) plan = place_job (self, planner, schedule, job, entry->job->spec);
   if (inf_plan_is_possible (plan))
@@ -420,8 +423,7 @@ replace_silent_host (InfDispatcher *self, const InfJobPlanner *planner, InfSched
 static gboolean
 wants_hosts (const Entry *entry)
 {
-  return !inf_job_spec_is_array (entry->job->spec)
-         && inf_job_driver_wants_hosts (entry->runner->driver);
+  return !entry->array && inf_job_driver_wants_hosts (entry->runner->driver);
 }
 
 static gboolean
@@ -544,7 +546,7 @@ static void
 track_silence (Entry *entry)
 {
   InfDispatcher *self = entry->dispatcher;
-  const InfJobHost *silent = inf_job_get_silent_host (entry->job);
+  const InfJobHost *silent = inf_run_get_silent_host (entry->run);
 
   if (!silent || !inf_job_planner_is_online (self->context, &silent->peer_id))
     entry->silent_since_us = 0;
@@ -570,7 +572,8 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *a
   entry->runner = g_object_ref (runner);
   entry->array = array ? g_object_ref (array) : NULL;
   entry->job = runner->driver->job;
-  entry->first_round = entry->job->round;
+  entry->run = runner->driver->run;
+  entry->first_round = entry->run->round;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);

@@ -291,28 +291,28 @@ inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec, gin
  * Fills in the lease request for one host of a planned job.
  */
 void
-inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
+inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
                               const InfJobHost *host, InfLeaseRequest *request)
 {
-  const InfJobSpec *spec = job->spec;
+  const InfJobSpec *spec = run->job->spec;
   g_autoptr (InfPeerInfo) self
       = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
 
-  memcpy (request->job_id, job->id, sizeof request->job_id);
+  memcpy (request->job_id, run->id, sizeof request->job_id);
   request->slots = host->slots;
   request->memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
   request->max_price_ucredits = host->price_ucredits;
-  request->duration_us = MIN (inf_job_get_time_left_us (job), INF_LEASE_MAX_DURATION_US);
-  request->step_us = inf_job_get_step_us (job);
+  request->duration_us = MIN (run->limit_us, INF_LEASE_MAX_DURATION_US);
+  request->step_us = inf_job_get_step_us (run->job);
   request->program = g_strdup (get_required_program (spec));
   request->arch = g_strdup (get_required_arch (spec, self));
   if (inf_job_spec_uses_host_software (spec))
     request->open_mpi_series = open_mpi_series (self->open_mpi_version);
   request->internet = g_strdup (spec->internet);
-  request->job_name = g_strdup (job->batch.array_name ?: job->name);
-  request->array_id = g_strdup (job->batch.array_id);
-  request->min_duration_us = MIN ((gint64)job->batch.task_limit_us, request->duration_us);
-  request->turn_us = CLAMP (job->batch.turn_us, 0, request->duration_us);
+  request->job_name = g_strdup (run->job->name);
+  request->array_id = g_strdup (inf_run_get_array_id (run));
+  request->min_duration_us = MIN ((gint64)run->batch.task_limit_us, request->duration_us);
+  request->turn_us = CLAMP (run->batch.turn_us, 0, request->duration_us);
 }
 
 /* Returns whether the host @silent is offline, rather than this node. In a grid of two nodes, no

@@ -39,7 +39,7 @@ gboolean inf_job_planner_should_avoid_submitter (const InfJobContext *context,
 guint64 inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec,
                                gint64 time_us);
 gboolean inf_job_planner_is_online (const InfJobContext *context, const InfPeerId *silent);
-void inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
+void inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
                                    const InfJobHost *host, InfLeaseRequest *request);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfJobPlanner, inf_job_planner_clear)

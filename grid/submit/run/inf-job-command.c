@@ -44,16 +44,16 @@ has_uncounted_tasks (const InfJobSpec *spec)
 
 /* Adds the variables of Slurm that do not depend on the hosts; see inf-step-script.c. */
 static char **
-add_slurm_env (char **env, InfJob *job)
+add_slurm_env (char **env, InfRun *run)
 {
-  const InfJobSpec *spec = job->spec;
+  const InfJobSpec *spec = run->job->spec;
   g_autofree char *script = g_path_get_basename (spec->program);
-  g_autofree char *id = inf_job_id_to_slurm (job->id_text);
+  g_autofree char *id = inf_job_id_to_slurm (run->id_text);
 
   env = g_environ_setenv (env, "SLURM_JOB_ID", id, TRUE);
   env = g_environ_setenv (env, "SLURM_JOBID", id, TRUE);
-  if (job->attempt > job->n_software_retries + 1)
-    env = set_number (env, "SLURM_RESTART_COUNT", job->attempt - job->n_software_retries - 1);
+  if (run->attempt > run->n_software_retries + 1)
+    env = set_number (env, "SLURM_RESTART_COUNT", run->attempt - run->n_software_retries - 1);
   if (spec->cpus_per_rank > 0)
     env = set_number (env, "SLURM_CPUS_PER_TASK", spec->cpus_per_rank);
   if (has_uncounted_tasks (spec))
@@ -74,13 +74,13 @@ add_slurm_env (char **env, InfJob *job)
 
 /* Adds the variables that all tasks of an array share; see inf-step-batch.c. */
 static char **
-add_array_env (char **env, InfJob *batch)
+add_array_env (char **env, const InfJob *array)
 {
-  g_autofree char *id = inf_job_id_to_slurm (batch->batch.array_id);
+  g_autofree char *id = inf_job_id_to_slurm (array->id_text);
   g_auto (InfArrayRange) range = { 0 };
-  guint n_tasks = batch->spec->n_tasks, first = 1, last = n_tasks, step = 1;
+  guint n_tasks = array->spec->n_tasks, first = 1, last = n_tasks, step = 1;
 
-  if (batch->spec->array && inf_array_range_parse (&range, batch->spec->array, NULL))
+  if (array->spec->array && inf_array_range_parse (&range, array->spec->array, NULL))
     {
       const guint32 *indices = (const guint32 *)range.indices->data;
 
@@ -90,7 +90,7 @@ add_array_env (char **env, InfJob *batch)
       for (guint i = 1; i < n_tasks; i++)
         step = i == 1 || indices[i] - indices[i - 1] == step ? indices[i] - indices[i - 1] : 1;
     }
-  env = g_environ_setenv (env, "INFINITY_JOB", batch->batch.array_id, FALSE);
+  env = g_environ_setenv (env, "INFINITY_JOB", array->id_text, FALSE);
   env = g_environ_setenv (env, "SLURM_ARRAY_JOB_ID", id, TRUE);
   env = set_number (env, "SLURM_ARRAY_TASK_COUNT", n_tasks);
   env = set_number (env, "SLURM_ARRAY_TASK_MIN", first);
@@ -100,18 +100,18 @@ add_array_env (char **env, InfJob *batch)
 }
 
 static char **
-make_rank_env (InfJob *job, gboolean has_stdin)
+make_rank_env (InfRun *run, gboolean has_stdin)
 {
-  const InfJobSpec *spec = job->spec;
+  const InfJobSpec *spec = run->job->spec;
   g_autofree char *submitter = inf_sandbox_address_text (INF_SANDBOX_SUBMITTER_INDEX);
   g_autofree char *dht_url = g_strdup_printf ("http://%s:%d/api/dht", submitter, INF_JOB_DHT_PORT);
   g_autofree char *input = g_strdup_printf ("%s:%d", submitter, INF_JOB_STDIN_PORT);
   g_autofree char *n_threads = g_strdup_printf ("%u", choose_thread_count (spec));
   char **env = g_strdupv (spec->env);
 
-  if (inf_job_is_batch (job))
-    env = add_array_env (env, job);
-  env = g_environ_setenv (env, "INFINITY_JOB", job->id_text, FALSE);
+  if (inf_run_is_batch (run))
+    env = add_array_env (env, run->job);
+  env = g_environ_setenv (env, "INFINITY_JOB", run->id_text, FALSE);
   env = g_environ_setenv (env, "INFINITY_DHT", dht_url, FALSE);
   if (spec->is_script && !g_environ_getenv (env, "OMP_NUM_THREADS")
       && inf_thread_count_find ((const char *const *)spec->args) == 0)
@@ -124,7 +124,7 @@ make_rank_env (InfJob *job, gboolean has_stdin)
       && !g_environ_getenv (spec->software_env, "OMP_STACKSIZE"))
     env = g_environ_setenv (env, "OMP_STACKSIZE", "8M", FALSE);
   if (spec->is_script)
-    env = add_slurm_env (env, job);
+    env = add_slurm_env (env, run);
   return has_stdin ? g_environ_setenv (env, "INFINITY_STDIN", input, TRUE) : env;
 }
 
@@ -167,27 +167,36 @@ open_setups (const InfLaunch *launch, GError **error)
   return g_steal_pointer (&fds);
 }
 
+/* Returns: (transfer full) (nullable): the controls for the task runner, if @run has one */
+GBytes *
+inf_job_command_encode_controls (const InfRun *run)
+{
+  return inf_run_is_batch (run) ? inf_launch_encode_controls (
+             run->batch.n_allowed, run->batch.ends_turn, run->batch.skipped)
+                                : NULL;
+}
+
 /**
  * inf_job_command_open_setups:
- * @job: must have hosts
+ * @run: must have hosts
  * @error: #INF_ERROR_UNSUPPORTED without Open MPI, or an error of inf_launch_open_setup()
  *
  * Returns: (transfer full) (element-type int) (nullable): the standard input for each host's
  *   `infinity-step`. The array closes the descriptors that are not set to -1
  */
 GArray *
-inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, GError **error)
+inf_job_command_open_setups (InfRun *run, const InfJobCommandOptions *options, GError **error)
 {
-  const InfJobSpec *spec = job->spec;
+  const InfJobSpec *spec = run->job->spec;
   const InfSoftware *software = options->software;
-  GPtrArray *job_hosts = job->hosts;
+  GPtrArray *job_hosts = run->hosts;
   g_autofree InfLaunchHost *hosts = g_new (InfLaunchHost, job_hosts->len);
   g_autofree InfLaunchCommand *commands = g_new (InfLaunchCommand, spec->commands->len + 1);
   g_auto (GStrv) paths = g_new0 (char *, spec->commands->len + 2);
-  g_auto (GStrv) rank_env = make_rank_env (job, options->has_stdin && !inf_job_is_batch (job));
+  g_auto (GStrv) rank_env = make_rank_env (run, options->has_stdin && !inf_run_is_batch (run));
   guint capacity = 0;
 
-  if (inf_job_is_batch (job) && !job->batch.list)
+  if (inf_run_is_batch (run) && !run->batch.list)
     {
       inf_error_set (error, INF_ERROR_INVALID, "the list of tasks was lost in a restart");
       return NULL;
@@ -224,16 +233,15 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
                            "Open MPI is no longer installed on this node");
       return NULL;
     }
-  g_autoptr (GBytes) controls
-      = inf_launch_encode_controls (job->batch.n_allowed, job->batch.ends_turn, job->batch.skipped);
-  gint64 left_us = inf_job_get_time_left_us (job);
+  g_autoptr (GBytes) controls = inf_job_command_encode_controls (run);
+  gint64 left_us = run->limit_us;
   const InfLaunchBatch batch = {
-    .list = job->batch.list,
+    .list = run->batch.list,
     .controls = controls,
     .array_id = g_environ_getenv (rank_env, "SLURM_ARRAY_JOB_ID"),
     .limit_us = left_us - inf_job_grace_us (left_us),
-    .task_limit_us = (gint64)job->batch.task_limit_us,
-    .grace_us = inf_job_grace_us ((gint64)job->batch.task_limit_us),
+    .task_limit_us = (gint64)run->batch.task_limit_us,
+    .grace_us = inf_job_grace_us ((gint64)run->batch.task_limit_us),
     .has_lines = spec->each_line != NULL,
     .has_one_folder = job_hosts->len == 1 || !spec->separate_folders,
   };
@@ -250,11 +258,11 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
     .mpi = mpi,
     .output_file = !spec->is_script         ? NULL
                    : spec->output_file      ? spec->output_file
-                   : inf_job_is_batch (job) ? "slurm-%A_%a.out"
+                   : inf_run_is_batch (run) ? "slurm-%A_%a.out"
                                             : "slurm-%j.out",
     .error_file = spec->error_file,
-    .batch = inf_job_is_batch (job) ? &batch : NULL,
-    .uses_mpi = job->uses_mpi,
+    .batch = inf_run_is_batch (run) ? &batch : NULL,
+    .uses_mpi = run->job->uses_mpi,
     /* Programs buffer their output unless it is a terminal, and the log must be live. */
     .stdout_columns = spec->is_attached ? spec->stdout_columns : INF_JOB_SPEC_DEFAULT_COLUMNS,
     .stderr_columns = spec->is_attached ? spec->stderr_columns : 0,

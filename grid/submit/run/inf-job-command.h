@@ -18,5 +18,6 @@ typedef struct
   gboolean has_stdin;
 } InfJobCommandOptions;
 
-GArray *inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options,
+GBytes *inf_job_command_encode_controls (const InfRun *run);
+GArray *inf_job_command_open_setups (InfRun *run, const InfJobCommandOptions *options,
                                      GError **error);

@@ -18,7 +18,7 @@ struct _InfJobLauncher
   GObject parent;
 
   InfJobContext *context;
-  InfJob *job;
+  InfJobDriver *driver;
   InfSoftware *software; /* NULL if the job uses the hosts' software */
   gboolean needs_mpi;
   guint round;
@@ -62,7 +62,7 @@ inf_job_launcher_finalize (GObject *object)
   g_object_unref (self->cancellable);
   inf_mpiexec_output_free (self->filter);
   g_clear_pointer (&self->software, inf_record_unref);
-  inf_record_unref (self->job);
+  g_object_unref (self->driver);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_job_launcher_parent_class)->finalize (object);
 }
@@ -98,16 +98,15 @@ inf_job_launcher_init (InfJobLauncher *self)
  * Returns: (transfer full): a launcher for the job's current attempt
  */
 InfJobLauncher *
-inf_job_launcher_new (InfJobContext *context, InfJob *job, InfSoftware *software,
-                      gboolean needs_mpi)
+inf_job_launcher_new (InfJobDriver *driver, InfSoftware *software, gboolean needs_mpi)
 {
   InfJobLauncher *self = g_object_new (INF_TYPE_JOB_LAUNCHER, NULL);
 
-  self->context = inf_job_context_ref (context);
-  self->job = inf_record_ref (job);
+  self->context = inf_job_context_ref (driver->context);
+  self->driver = g_object_ref (driver);
   self->software = software ? inf_record_ref (software) : NULL;
   self->needs_mpi = needs_mpi;
-  self->round = job->round;
+  self->round = driver->run->round;
   return self;
 }
 
@@ -171,7 +170,7 @@ on_frame (InfLeaseFollower *follower, const InfSpoolFrame *frame, InfJobLauncher
   else if (frame->type == INF_SPOOL_STDERR)
     emit_output (self, inf_mpiexec_output_feed (self->filter, data), TRUE);
   else if (frame->type == INF_SPOOL_TRUNCATED)
-    inf_job_mark_log_truncated (self->job);
+    inf_run_mark_log_truncated (self->driver->run);
   else if (frame->type == INF_SPOOL_EXIT && frame->size_bytes == 1)
     self->exit_status = frame->data[0];
 }
@@ -354,7 +353,7 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, GPtrArray *clients, gboole
   const InfJobCommandOptions options
       = { launcher->software, own->open_mpi_version, launcher->needs_mpi, has_stdin };
   GError *error = NULL;
-  g_autoptr (GArray) setups = inf_job_command_open_setups (launcher->job, &options, &error);
+  g_autoptr (GArray) setups = inf_job_command_open_setups (launcher->driver->run, &options, &error);
 
   if (!setups)
     {
@@ -364,7 +363,7 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, GPtrArray *clients, gboole
   launcher->run = g_steal_pointer (&task);
   launcher->n_starting = clients->len;
   for (guint i = 0; i < clients->len; i++)
-    start_step (launcher, launcher->job->hosts->pdata[i], clients->pdata[i],
+    start_step (launcher, launcher->driver->run->hosts->pdata[i], clients->pdata[i],
                 g_steal_fd (&g_array_index (setups, int, i)));
 }
 
@@ -406,7 +405,8 @@ inf_job_launcher_has_lost_host (InfJobLauncher *launcher)
 void
 inf_job_launcher_stop (InfJobLauncher *launcher)
 {
-  const InfJobHost *first = launcher->followers->len > 0 ? launcher->job->hosts->pdata[0] : NULL;
+  const InfJobHost *first
+      = launcher->followers->len > 0 ? launcher->driver->run->hosts->pdata[0] : NULL;
 
   launcher->is_stopping = TRUE;
   if (!first || first->contact != INF_JOB_CONTACT_OK)

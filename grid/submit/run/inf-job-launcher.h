@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/software/inf-software.h"
+#include "grid/submit/inf-job-driver.h"
 #include "grid/submit/job/inf-job.h"
 #include "grid/submit/lease/inf-lease-client.h"
 
@@ -24,7 +25,7 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
  * `event` (const InfJobEvent *event): all hosts have started, or one host failed or was lost
  */
 
-InfJobLauncher *inf_job_launcher_new (InfJobContext *context, InfJob *job, InfSoftware *software,
+InfJobLauncher *inf_job_launcher_new (InfJobDriver *driver, InfSoftware *software,
                                       gboolean needs_mpi);
 
 void inf_job_launcher_run_async (InfJobLauncher *launcher, GPtrArray *clients, gboolean has_stdin,

@@ -25,6 +25,7 @@ struct _InfJobProgram
   InfJobHosts *hosts;
   InfJobDriver *driver;
   InfJob *job;
+  InfRun *run;
   InfJobLog *log;  /* the job's log; NULL if it could not be opened */
   InfJobStdin *in; /* NULL if the program has no standard input */
 
@@ -138,13 +139,13 @@ on_line (const InfProgressLine *line, gpointer user_data)
 void
 inf_job_program_announce (InfJobProgram *self, const char *message)
 {
-  if (!self->log || inf_job_is_batch (self->job))
+  if (!self->log || inf_run_is_batch (self->run))
     return;
   guint64 before_bytes = inf_job_log_get_size_bytes (self->log);
   inf_job_log_announce (self->log, message);
   /* The line must not count as the program's output when that is replayed. */
-  self->job->log_start_bytes += inf_job_log_get_size_bytes (self->log) - before_bytes;
-  inf_job_store_put (self->driver->job_store, self->job, NULL);
+  self->run->log.start_bytes += inf_job_log_get_size_bytes (self->log) - before_bytes;
+  inf_job_driver_save (self->driver, NULL);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
 }
 
@@ -158,9 +159,9 @@ open_log (InfJobProgram *self, const char *path, GError **error)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", dir);
   self->log = inf_job_log_open (path, on_line, self, error);
   if (self->log)
-    inf_job_set_log_path (self->job, path);
+    inf_set_string (&self->run->log.path, g_strdup (path));
   if (self->log && inf_job_log_is_truncated (self->log))
-    inf_job_mark_log_truncated (self->job);
+    inf_run_mark_log_truncated (self->run);
   return self->log != NULL;
 }
 
@@ -180,6 +181,7 @@ inf_job_program_new (InfJobHosts *hosts, const char *log_path, InfJobStdin *in)
   self->hosts = g_object_ref (hosts);
   self->driver = hosts->driver;
   self->job = hosts->driver->job;
+  self->run = hosts->driver->run;
   self->in = in;
   if (!open_log (self, log_path, &error))
     g_warning ("cannot open the log of job %s: %s", self->job->name, error->message);
@@ -220,14 +222,14 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
   g_autoptr (GBytes) shown = loss < 0 ? g_bytes_ref (data) : g_bytes_new (text, (gsize)loss);
   self->has_lost_daemon |= loss >= 0;
   /* The log of a batch has only the records of its task runner. */
-  if (self->log && loss != 0 && is_error && inf_job_is_batch (self->job))
+  if (self->log && loss != 0 && is_error && inf_run_is_batch (self->run))
     inf_job_log_scan_errors (self->log, shown);
   else if (self->log && loss != 0)
     inf_job_log_add (self->log, shown, is_error);
   if (self->log && loss >= 0 && !self->is_stopping)
     inf_job_log_get_epilogue (self->log)->has_lost_daemon = TRUE;
   if (!self->log || inf_job_log_is_truncated (self->log))
-    inf_job_mark_log_truncated (self->job);
+    inf_run_mark_log_truncated (self->run);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
 }
 
@@ -244,11 +246,11 @@ inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean ne
   g_autoptr (GPtrArray) participants = inf_job_hosts_list_participants (self->hosts);
   g_autoptr (GError) error = NULL;
 
-  self->round = self->job->round;
-  self->launcher = inf_job_launcher_new (self->driver->context, self->job, software, needs_mpi);
+  self->round = self->run->round;
+  self->launcher = inf_job_launcher_new (self->driver, software, needs_mpi);
   g_signal_connect_object (self->launcher, "output", G_CALLBACK (on_output), self, 0);
   g_signal_connect_object (self->launcher, "event", G_CALLBACK (on_event), self, 0);
-  self->net_member = inf_job_net_join (self->driver->context->net, self->job->id,
+  self->net_member = inf_job_net_join (self->driver->context->net, self->run->id,
                                        INF_SANDBOX_SUBMITTER_INDEX, participants, NULL, &error);
   if (error)
     g_warning ("job %s: %s", self->job->name, error->message);
@@ -259,10 +261,10 @@ inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean ne
  * done only if the job uses all of its slots. With free slots, ranks may be placed differently,
  * and spawned processes have their own rank numbers. */
 static const char *
-find_failed_host (InfJob *job, const InfEpilogue *epilogue)
+find_failed_host (InfRun *run, const InfEpilogue *epilogue)
 {
-  const InfJobSpec *spec = job->spec;
-  GPtrArray *hosts = job->hosts;
+  const InfJobSpec *spec = run->job->spec;
+  GPtrArray *hosts = run->hosts;
   const char *name = NULL;
   guint capacity = 0;
 
@@ -293,8 +295,8 @@ has_failed (InfJobProgram *self, int wait_status)
 {
   g_auto (InfBatchReport) tasks = { 0 };
 
-  if (inf_job_is_batch (self->job))
-    inf_batch_report_update (&tasks, &self->job->batch, self->job->log_path);
+  if (inf_run_is_batch (self->run))
+    inf_batch_report_update (&tasks, &self->run->batch, self->run->log.path);
   return wait_status != 0 || tasks.n_failed > 0;
 }
 
@@ -304,7 +306,7 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   const InfEpilogue *epilogue
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
   g_autofree char *text = inf_epilogue_explain (epilogue, WEXITSTATUS (wait_status),
-                                                find_failed_host (self->job, epilogue));
+                                                find_failed_host (self->run, epilogue));
   const InfMissingReports *reports = self->log ? inf_job_log_get_missing (self->log) : NULL;
   gboolean may_be_cause = reports && (reports->n_items > 0 || reports->needs_internet)
                           && has_failed (self, wait_status);
@@ -322,13 +324,13 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   /* Typed input counts only once there was some. A retry without it could give a wrong result. */
   self->job->spec->needs_stdin |= self->in && inf_job_stdin_is_consumed (self->in);
   flush_lines (self);
-  for (guint i = 0; i < self->job->hosts->len; i++)
-    inf_job_hosts_report_spent (self->hosts, self->job->hosts->pdata[i]);
+  for (guint i = 0; i < self->run->hosts->len; i++)
+    inf_job_hosts_report_spent (self->hosts, self->run->hosts->pdata[i]);
   if (may_be_cause && reports->needs_internet && !self->job->spec->internet
-      && round == self->job->round)
-    inf_job_add_no_internet (self->job);
-  if (missing && round == self->job->round && self->job->state <= INF_JOB_RUNNING)
-    inf_software_repair_learn (self->driver->context, self->job, event.exit.missing);
+      && round == self->run->round)
+    inf_run_add_no_internet (self->run);
+  if (missing && round == self->run->round && self->run->state <= INF_JOB_RUNNING)
+    inf_software_repair_learn (self->driver->context, self->run, event.exit.missing);
   inf_job_driver_handle (self->driver, &event);
 }
 
@@ -357,7 +359,7 @@ stop_new (InfJobProgram *self)
   Stop *stop = g_rc_box_new0 (Stop);
 
   stop->program = g_object_ref (self);
-  stop->round = self->job->round;
+  stop->round = self->run->round;
   stop->wait_status = SIGTERM;
   return stop;
 }
@@ -404,7 +406,7 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       inf_job_log_end_output (self->log);
       if (inf_job_log_is_truncated (self->log))
-        inf_job_mark_log_truncated (self->job);
+        inf_run_mark_log_truncated (self->run);
       self->has_lost_daemon |= inf_job_log_get_epilogue (self->log)->has_lost_daemon;
     }
   /* mpiexec 5.0 exits with status 0 when it loses a host. */
@@ -446,7 +448,7 @@ open_stdin (InfJobProgram *self, GError **error)
 void
 inf_job_program_launch (InfJobProgram *self)
 {
-  GPtrArray *hosts = self->job->hosts;
+  GPtrArray *hosts = self->run->hosts;
   g_autoptr (GPtrArray) clients = g_ptr_array_new ();
   g_autoptr (GError) error = NULL;
 
@@ -461,8 +463,8 @@ inf_job_program_launch (InfJobProgram *self)
     inf_job_log_begin_attempt (self->log);
   /* A program that starts over prints the lost output again. */
   if (self->log && !inf_job_spec_resumes (self->job->spec))
-    self->job->is_log_truncated = inf_job_log_is_truncated (self->log);
-  self->job->log_start_bytes = inf_job_program_get_log_size_bytes (self);
+    self->run->log.is_truncated = inf_job_log_is_truncated (self->log);
+  self->run->log.start_bytes = inf_job_program_get_log_size_bytes (self);
   self->is_running = TRUE;
   inf_job_launcher_run_async (self->launcher, clients, self->in != NULL, on_program_ended,
                               g_object_ref (self));
@@ -472,7 +474,7 @@ inf_job_program_launch (InfJobProgram *self)
 void
 inf_job_program_attach (InfJobProgram *self)
 {
-  GPtrArray *hosts = self->job->hosts;
+  GPtrArray *hosts = self->run->hosts;
   g_autoptr (GPtrArray) clients = g_ptr_array_new ();
 
   for (guint i = 0; i < hosts->len; i++)
@@ -486,10 +488,10 @@ inf_job_program_attach (InfJobProgram *self)
     }
   inf_job_program_prepare (self, NULL, FALSE);
   if (self->log)
-    inf_job_log_replay_from (self->log, self->job->log_start_bytes);
+    inf_job_log_replay_from (self->log, self->run->log.start_bytes);
   /* The host sends this attempt's output again. */
-  if (self->log && (self->job->attempt == 1 || !inf_job_spec_resumes (self->job->spec)))
-    self->job->is_log_truncated = inf_job_log_is_truncated (self->log);
+  if (self->log && (self->run->attempt == 1 || !inf_job_spec_resumes (self->job->spec)))
+    self->run->log.is_truncated = inf_job_log_is_truncated (self->log);
   self->is_running = TRUE;
   inf_job_launcher_attach_async (self->launcher, clients, on_program_ended, g_object_ref (self));
 }
@@ -518,8 +520,8 @@ inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action)
 {
   gboolean has_lost_host = FALSE;
 
-  for (guint i = 0; i < self->job->hosts->len; i++)
-    has_lost_host |= ((InfJobHost *)self->job->hosts->pdata[i])->contact != INF_JOB_CONTACT_OK;
+  for (guint i = 0; i < self->run->hosts->len; i++)
+    has_lost_host |= ((InfJobHost *)self->run->hosts->pdata[i])->contact != INF_JOB_CONTACT_OK;
   self->n_terminating = action->hosts->len;
   for (guint i = 0; i < action->hosts->len; i++)
     inf_lease_client_terminate_async (
@@ -556,7 +558,7 @@ complete_stop_later (gpointer user_data)
 void
 inf_job_program_stop (InfJobProgram *self)
 {
-  GPtrArray *hosts = self->job->hosts;
+  GPtrArray *hosts = self->run->hosts;
 
   if (self->stop)
     return; /* the stop in progress will report the exit */

@@ -129,7 +129,7 @@ stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *hos
   /* All fields are borrowed, so this struct must not be cleared. */
   memset (&prepare, 0, sizeof prepare);
   memcpy (prepare.lease_id, host->lease_id, sizeof prepare.lease_id);
-  memcpy (prepare.job_id, self->driver->job->id, sizeof prepare.job_id);
+  memcpy (prepare.job_id, self->driver->run->id, sizeof prepare.job_id);
   g_autofree char *name = g_path_get_basename (spec->program);
   prepare.participants = participants;
   prepare.own_index = host->index;
@@ -149,10 +149,10 @@ stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *hos
   prepare.memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
   prepare.checkpoint_files = spec->checkpoint_files;
   prepare.checkpoint_interval_us = spec->checkpoint_interval_us;
-  prepare.time_limit_us = (guint64)inf_job_get_time_left_us (self->driver->job);
+  prepare.time_limit_us = (guint64)self->driver->run->limit_us;
   prepare.streams_output = spec->is_attached;
   prepare.is_unencrypted = spec->is_unencrypted;
-  prepare.shares_folder = !spec->separate_folders && self->driver->job->hosts->len > 1;
+  prepare.shares_folder = !spec->separate_folders && self->driver->run->hosts->len > 1;
   inf_lease_client_prepare_async (client, &prepare, self->driver->cancellable, on_staged,
                                   g_object_ref (self));
 }
@@ -178,7 +178,7 @@ start_upload (InfInputStaging *self, InfTree *tree, InfSoftware *software)
 {
   const InfPackFiles files = { tree, self->driver->context->store, software };
   InfTreeUpload *upload = inf_tree_upload_new (&files, self->watch->copy);
-  const GPtrArray *hosts = self->driver->job->hosts;
+  const GPtrArray *hosts = self->driver->run->hosts;
 
   g_signal_connect_object (upload, "failed", G_CALLBACK (on_upload_failed), self, 0);
   g_signal_connect_object (upload, "should-retry", G_CALLBACK (wait_for_space), self,
@@ -192,7 +192,7 @@ static void
 send_files (InfInputStaging *self)
 {
   g_autoptr (GPtrArray) participants = inf_job_hosts_list_participants (self->hosts);
-  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *hosts = self->driver->run->hosts;
 
   self->watch = inf_copy_watch_new (self->hosts, "packing files");
   self->input_upload = start_upload (self, self->staged->packable, NULL);
@@ -235,12 +235,12 @@ static void
 hash_files (InfInputStaging *self)
 {
   InfJobContext *context = self->driver->context;
-  InfJob *job = self->driver->job;
+  InfRun *run = self->driver->run;
   GError *error = NULL;
   g_autoptr (GBytes) snapshot
-      = inf_job_store_get_inputs (self->driver->job_store, job->id_text, &error);
+      = inf_job_store_get_inputs (self->driver->job_store, run->id_text, &error);
   g_autoptr (GPtrArray) earlier
-      = snapshot ? inf_job_store_list_earlier_parts (self->driver->job_store, job, &error) : NULL;
+      = snapshot ? inf_job_store_list_earlier_parts (self->driver->job_store, run, &error) : NULL;
 
   if (!earlier)
     {
@@ -249,7 +249,7 @@ hash_files (InfInputStaging *self)
       return;
     }
   self->watch = inf_copy_watch_new (self->hosts, "reading files");
-  inf_job_stager_hash_async (context, job->spec, snapshot, earlier, self->watch->copy,
+  inf_job_stager_hash_async (context, run->job->spec, snapshot, earlier, self->watch->copy,
                              self->driver->cancellable, on_hashed, g_object_ref (self));
 }
 
@@ -277,7 +277,7 @@ report_unreachable (InfInputStaging *self, const InfPeerId *host, const InfLease
 {
   const InfJobHost *other = inf_peer_id_equal (&checked->unreachable, host)
                                 ? NULL
-                                : inf_job_get_host (self->driver->job, &checked->unreachable);
+                                : inf_run_get_host (self->driver->run, &checked->unreachable);
   g_autofree char *prefix
       = g_strdup_printf ("cannot reach %s: ", other ? other->name : "the submitter");
   g_autofree char *text = g_strconcat (g_str_has_prefix (checked->reason, prefix) ? "" : prefix,

@@ -111,7 +111,7 @@ is_delivered (const Output *output)
   g_autofree char *to = job->spec->to ? g_canonicalize_filename (job->spec->to, "/") : NULL;
 
   return to && g_str_equal (to, output->dir) && !inf_job_path_is_outside (output->path)
-         && !is_listed (job->undelivered, output->path);
+         && !is_listed (job->delivery.undelivered, output->path);
 }
 
 static const char *
@@ -239,11 +239,12 @@ merge_file (Handover *self, Output *output, GError **error)
   };
   gboolean appends = !meeting.is_protected && inf_output_rule_is_appended (meeting.output, base);
   /* The job's own rows can be copied back only if it starts with the user's order of rows. */
-  inf_autofd int local = appends && is_delivered (output)
-                                 && (base || !is_listed (output->job->withheld, output->path))
-                                 && (!found || before.is_delivered || before.has_local_rows)
-                             ? open_local_table (self, output, meeting)
-                             : -1;
+  inf_autofd int local
+      = appends && is_delivered (output)
+                && (base || !is_listed (output->job->delivery.withheld, output->path))
+                && (!found || before.is_delivered || before.has_local_rows)
+            ? open_local_table (self, output, meeting)
+            : -1;
   Origin *origin = g_new (Origin, 1);
 
   *origin = (Origin){ output->job, is_delivered (output), appends, local >= 0 };
@@ -327,7 +328,7 @@ add_output (Handover *self, Output *output, InfFileList *list, GError **error)
     return TRUE;
   if (is_old && is_delivered (output) && note != INF_EXPORT_REBUILT
       && (own
-          || (!is_listed (output->job->withheld, output->path)
+          || (!is_listed (output->job->delivery.withheld, output->path)
               && lstat (output->local, &info) != 0)))
     return TRUE;
   if (own == &program && note == INF_EXPORT_REBUILT && !is_old && !is_same)
@@ -412,7 +413,7 @@ add_result (Handover *self, const InfJob *job, GError **error)
 
   if (!manifest && inf_error_is_not_found (*error) && can_skip_result (self, job))
     {
-      if (g_strcmp0 (to, dir) != 0 || job->undelivered[0] || job->withheld[0])
+      if (g_strcmp0 (to, dir) != 0 || job->delivery.undelivered[0] || job->delivery.withheld[0])
         g_ptr_array_add (
             self->request->warnings,
             g_strdup_printf (

@@ -385,7 +385,7 @@ repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
  *   this reason
  * @copy: counts the bytes that are hashed, and can cancel the search
  *
- * Searches this node for #InfJob.missing or for the job's upgraded packages, in a thread.
+ * Searches this node for #InfRun.missing or for the job's upgraded packages, in a thread.
  * Does not change the job.
  */
 void
@@ -395,8 +395,8 @@ inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reason, In
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
   GError *error = NULL;
   InfJobContext *context = driver->context;
-  InfJob *job = driver->job;
-  GBytes *snapshot = inf_job_store_get_inputs (driver->job_store, job->id_text, &error);
+  InfRun *run = driver->run;
+  GBytes *snapshot = inf_job_store_get_inputs (driver->job_store, run->id_text, &error);
 
   if (!snapshot)
     {
@@ -406,11 +406,11 @@ inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reason, In
 
   const Query query = {
     .context = inf_job_context_ref (context),
-    .spec = inf_record_ref (job->spec),
+    .spec = inf_record_ref (run->job->spec),
     .snapshot = snapshot,
-    .missing = g_strdupv ((char **)job->missing),
-    .added_earlier = g_strdupv ((char **)job->added),
-    .is_upgrade = job->run.has_outdated_packages,
+    .missing = g_strdupv ((char **)run->missing),
+    .added_earlier = g_strdupv ((char **)run->added),
+    .is_upgrade = run->has_outdated_packages,
     .no_retry_reason = no_retry_reason,
     .copy = inf_copy_ref (copy),
   };
@@ -463,11 +463,11 @@ learn_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
 
 /* Remembers the added software that helped: the program got past it, and no longer reports it. */
 void
-inf_software_repair_learn (InfJobContext *context, InfJob *job, const char *const *still_missing)
+inf_software_repair_learn (InfJobContext *context, InfRun *run, const char *const *still_missing)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
-  for (char **item = job->added; *item; item++)
+  for (char **item = run->added; *item; item++)
     if (!g_strv_contains (still_missing, *item))
       g_strv_builder_add (builder, *item);
 
@@ -476,7 +476,7 @@ inf_software_repair_learn (InfJobContext *context, InfJob *job, const char *cons
     return;
   g_autoptr (GTask) task = g_task_new (NULL, NULL, NULL, NULL);
   Learning learning = { g_strdup (inf_software_finder_get_cache_dir (context->software_finder)),
-                        inf_record_ref (job->spec), g_steal_pointer (&items) };
+                        inf_record_ref (run->job->spec), g_steal_pointer (&items) };
   g_task_set_task_data (task, g_memdup2 (&learning, sizeof learning), learning_free);
   g_task_run_in_thread (task, learn_in_thread);
 }

@@ -35,7 +35,7 @@ void inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reaso
 InfSoftwareRepair *inf_software_repair_finish (GAsyncResult *result, GError **error);
 void inf_software_repair_free (InfSoftwareRepair *repair);
 
-void inf_software_repair_learn (InfJobContext *context, InfJob *job,
+void inf_software_repair_learn (InfJobContext *context, InfRun *run,
                                 const char *const *still_missing);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftwareRepair, inf_software_repair_free)

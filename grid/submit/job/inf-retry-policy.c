@@ -1,0 +1,245 @@
+#include "grid/submit/job/inf-job-private.h"
+
+/* Decides what runs again when a run ends, and on which hosts. A plain job repeats its task while
+ * it has retries. An array repeats its unfinished tasks for as long as its maximum cost allows. A
+ * run asks as soon as it fails, because it does not download outputs that a retry would replace. */
+
+/* A dishonest host can invent a newer checkpoint in every attempt, at no cost in time or credits.
+ * Later attempts than this therefore don't reset the count of retries. */
+#define MAX_RESETTING_ATTEMPT 1000
+/* How many times in a row a job may choose new hosts before launch without using a retry. */
+#define MAX_FREE_ROUNDS 8
+#define MAX_REFUSED_ROUNDS 3
+
+static guint
+count_used_retries (const InfJob *job)
+{
+  return job->run.has_newer_checkpoint && job->attempt <= MAX_RESETTING_ATTEMPT
+             ? 0
+             : job->retries.n_failures;
+}
+
+/* Returns whether the job would be retried if this attempt failed and no more files arrived. */
+gboolean
+inf_retry_policy_has_retries_left (const InfRun *run)
+{
+  return !inf_run_is_batch (run) && count_used_retries (run->job) < run->job->spec->retries;
+}
+
+/* Returns whether the job is being retried without a user who waits for it. */
+gboolean
+inf_job_is_requeued (const InfJob *job)
+{
+  return !job->spec->is_attached && job->attempt > 1;
+}
+
+/* Returns whether the job stays queued even if the grid has too few suitable hosts. */
+gboolean
+inf_job_waits_for_hosts (const InfJob *job)
+{
+  return job->spec->wait_for_hosts || inf_job_is_requeued (job);
+}
+
+static void
+keep_checkpoint (InfJob *job)
+{
+  const InfJobHost *first = job->run.hosts->pdata[0];
+
+  job->retries.n_failures = count_used_retries (job);
+  job->kept_us = MIN (job->kept_us + CLAMP (job->run.checkpoint_run_us, 0, first->run_us),
+                      (gint64)job->spec->time_limit_us);
+  inf_run_set_newer_checkpoint (&job->run, FALSE, 0);
+  /* This job would run out of hosts, because it does not get them back by being queued. */
+  for (guint i = job->retries.excluded->len; job->spec->is_attached && i-- > 0;)
+    if (!inf_run_get_host (&job->run, job->retries.excluded->pdata[i]))
+      g_ptr_array_remove_index (job->retries.excluded, i);
+}
+
+/**
+ * inf_job_is_excluded:
+ *
+ * Returns: whether @peer_id must not be chosen as a host again, because it refused a lease or
+ *   caused an attempt to fail
+ */
+gboolean
+inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id)
+{
+  return g_ptr_array_find_with_equal_func (job->retries.excluded, peer_id, inf_peer_id_equal, NULL);
+}
+
+/* Records the failure that makes the job choose new hosts. @cause may be %NULL. */
+static void
+set_problem (InfJob *job, InfError code, const InfCause *cause)
+{
+  inf_record_unref (job->retries.problem);
+  job->retries.problem = inf_cause_copy (cause);
+  job->retries.problem_code = code;
+}
+
+/* Gives later runs the software that @run has added. */
+void
+inf_job_adopt_software (InfJob *job, const InfRun *run)
+{
+  job->n_software_retries = run->n_software_retries;
+  inf_set_strv (&job->added, g_strdupv (run->added));
+}
+
+static void
+note_faults (InfJob *job, const InfRun *run)
+{
+  if (run->steps[INF_JOB_STAGING].began_unix_us != 0)
+    g_ptr_array_set_size (job->retries.busy_hosts, 0);
+  for (guint i = 0; i < run->hosts->len; i++)
+    {
+      const InfJobHost *host = run->hosts->pdata[i];
+
+      if (host->fault != INF_JOB_FAULT_NONE && !inf_job_is_excluded (job, &host->peer_id))
+        g_ptr_array_add (host->fault == INF_JOB_FAULT_BUSY ? job->retries.busy_hosts
+                                                           : job->retries.excluded,
+                         inf_peer_id_copy (&host->peer_id));
+    }
+  job->retries.refusals += run->is_refused;
+  if (run->problem)
+    set_problem (job, run->problem_code, run->problem);
+}
+
+/* Counts the ended run of a plain job. Returns: how the job continues */
+InfJobOutcome
+inf_retry_policy_end_run (InfJob *job)
+{
+  const InfRun *run = &job->run;
+
+  note_faults (job, run);
+  inf_job_adopt_software (job, run);
+  if (run->has_newer_checkpoint && run->hosts->len > 0)
+    keep_checkpoint (job);
+  if (run->outcome != INF_JOB_OUTCOME_RETRY)
+    return run->outcome;
+  if (run->uses_retry && !inf_retry_policy_has_retries_left (run))
+    return INF_JOB_OUTCOME_FAILED;
+  job->retries.n_failures += run->uses_retry;
+  job->retries.refusals = 0;
+  job->attempt++;
+  set_problem (job, run->error_code, run->cause);
+  return INF_JOB_OUTCOME_RETRY;
+}
+
+/* Busy hosts become eligible again, and so do excluded ones if the job waits for hosts. */
+void
+inf_retry_policy_note_queued (InfJob *job)
+{
+  g_ptr_array_set_size (job->retries.busy_hosts, 0);
+  if (inf_job_waits_for_hosts (job))
+    g_ptr_array_set_size (job->retries.excluded, 0);
+  job->retries.refusals = 0;
+}
+
+/* Restores the retries at the user's request. A finished job also gets all hosts back. */
+void
+inf_retry_policy_restore (InfJob *job)
+{
+  job->retries.n_failures = 0;
+  if (!inf_job_is_finished (job))
+    return;
+  job->retries.refusals = 0;
+  g_ptr_array_set_size (job->retries.excluded, 0);
+  set_problem (job, INF_ERROR_FAILED, NULL);
+}
+
+/* Returns whether a failure of @run may start a new attempt. */
+gboolean
+inf_retry_policy_may_retry (const InfRun *run)
+{
+  /* The files that are still to be downloaded may reset the count. */
+  return inf_retry_policy_has_retries_left (run)
+         || (!inf_run_is_batch (run) && run->job->spec->retries > 0
+             && inf_job_spec_resumes (run->job->spec));
+}
+
+gboolean
+inf_retry_policy_has_free_round (const InfRun *run)
+{
+  return run->job->retries.refusals < MAX_FREE_ROUNDS;
+}
+
+/* Returns the outcome of a run that a host has refused a lease. */
+InfJobOutcome
+inf_retry_policy_judge_refusal (const InfRun *run)
+{
+  if (run->job->retries.refusals < MAX_REFUSED_ROUNDS)
+    return INF_JOB_OUTCOME_REPLAN;
+  return inf_job_waits_for_hosts (run->job) ? INF_JOB_OUTCOME_QUEUE : INF_JOB_OUTCOME_FAILED;
+}
+
+/**
+ * inf_retry_policy_can_add_software:
+ *
+ * Returns: whether the job has a software retry left, and is a batch or ended within a minute
+ */
+gboolean
+inf_retry_policy_can_add_software (const InfRun *run)
+{
+  return run->n_software_retries < INF_JOB_MAX_SOFTWARE_RETRIES && run->hosts->len > 0
+         && (inf_run_is_batch (run)
+             || ((InfJobHost *)run->hosts->pdata[0])->run_us <= INF_JOB_MAX_SOFTWARE_RUN_US);
+}
+
+/* Returns whether @run has failed in a way that the next one would repeat on any host. */
+gboolean
+inf_retry_policy_is_fatal (const InfRun *run)
+{
+  return run->outcome == INF_JOB_OUTCOME_FAILED && run->cause && !*run->cause->host
+         && (run->cause->code == INF_CAUSE_INCOMPATIBLE_PROGRAM
+             || run->cause->code == INF_CAUSE_MISSING_SOFTWARE
+             || run->cause->code == INF_CAUSE_STAGING_FAILED
+             || run->cause->code == INF_CAUSE_LAUNCHING_FAILED);
+}
+
+/* Returns: (nullable): the failure of @run that should affect later ones */
+const InfCause *
+inf_retry_policy_get_problem (const InfRun *run)
+{
+  return run->outcome == INF_JOB_OUTCOME_REPLAN ? run->problem : run->cause;
+}
+
+/* Returns why an array should avoid @host for a while, after @run has delivered nothing. */
+InfJobFault
+inf_retry_policy_judge_host (const InfRun *run, const InfJobHost *host)
+{
+  const InfCause *cause = inf_retry_policy_get_problem (run);
+  gboolean is_named = cause && *cause->host;
+
+  if (cause && g_str_equal (cause->host, host->name))
+    return INF_JOB_FAULT_FAILED;
+  for (guint i = 0; i < run->hosts->len; i++)
+    is_named |= ((InfJobHost *)run->hosts->pdata[i])->fault != INF_JOB_FAULT_NONE;
+  return is_named ? host->fault : INF_JOB_FAULT_BUSY;
+}
+
+/**
+ * inf_retry_policy_judge_task:
+ * @run: a batch that has delivered nothing
+ * @had_whole_run: whether its first task was interrupted
+ * @before: how its last task has ended an earlier batch
+ * @ret_fails: (out): whether that task must not run again
+ *
+ * A task that kills its batch would otherwise be repeated forever. It fails only if it ran alone,
+ * because the last records may be lost, and the files of earlier tasks count toward the limits.
+ *
+ * Returns: how the last task has ended @run
+ */
+InfTaskStop
+inf_retry_policy_judge_task (const InfRun *run, gboolean had_whole_run, InfTaskStop before,
+                             gboolean *ret_fails)
+{
+  gboolean is_alone = g_bytes_get_size (run->batch.positions) == sizeof (guint32);
+  gboolean is_too_long = had_whole_run && inf_cause_is (run->cause, INF_CAUSE_TIME_LIMIT);
+  gboolean has_crashed = run->has_failed_exit && run->outcome < INF_JOB_OUTCOME_RETRY;
+  InfTaskStop stop = run->is_over_limit ? INF_TASK_STOP_RESOURCE_LIMIT
+                     : is_too_long      ? INF_TASK_STOP_TIME_LIMIT
+                     : has_crashed      ? INF_TASK_STOP_CRASH
+                                        : INF_TASK_STOP_NONE;
+
+  *ret_fails = is_too_long || (is_alone && (run->is_over_limit || (has_crashed && before == stop)));
+  return stop;
+}

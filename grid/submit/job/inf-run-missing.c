@@ -1,0 +1,113 @@
+#include "grid/submit/job/inf-job-private.h"
+
+/* The part of the state machine that retries a job with the software that its output reports as
+ * missing, or with upgraded packages. The search is the last phase of SETTLING, so that no host
+ * waits for it. */
+
+#define SEARCH_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
+
+/* @missing: (nullable) */
+void
+inf_run_set_missing (InfRun *run, const char *const *missing)
+{
+  inf_set_strv (&run->missing, missing ? g_strdupv ((char **)missing) : g_new0 (char *, 1));
+}
+
+/* Returns: whether the attempt's outcome depends on a search, which has then been started */
+gboolean
+inf_run_transition_find_software (InfJobTransition *transition)
+{
+  InfRun *run = transition->run;
+  gboolean has_ended
+      = run->outcome == INF_JOB_OUTCOME_DONE || run->outcome == INF_JOB_OUTCOME_FAILED;
+
+  if (!(run->missing[0] && has_ended)
+      && !(run->has_outdated_packages && run->outcome == INF_JOB_OUTCOME_REPLAN))
+    {
+      inf_run_set_missing (run, NULL);
+      return FALSE;
+    }
+  inf_run_transition_enter (transition, INF_JOB_SETTLING, SEARCH_IDLE_TIMEOUT_US);
+  run->in_state.phase = INF_JOB_PHASE_FINDING_SOFTWARE;
+  inf_run_transition_act (transition, INF_JOB_ACTION_FIND_SOFTWARE);
+  return TRUE;
+}
+
+static void
+software_added (InfRun *run, const InfJobEvent *event)
+{
+  g_autoptr (GStrvBuilder) added = g_strv_builder_new ();
+
+  g_strv_builder_addv (added, (const char **)run->added);
+  if (event->added.items)
+    g_strv_builder_addv (added, (const char **)event->added.items);
+  inf_set_strv (&run->added, g_strv_builder_end (added));
+  run->n_software_retries++;
+  inf_run_set_newer_checkpoint (run, FALSE, 0); /* the attempt's files are discarded */
+  run->outcome = INF_JOB_OUTCOME_RETRY;
+  inf_run_set_cause (run, INF_ERROR_JOB_FAILED,
+                     &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->added.description,
+                                  .missing = run->missing });
+}
+
+/* @advice: (nullable)
+ * @is_result_wrong: whether the program would have found the software on this node */
+static void
+software_not_added (InfRun *run, const char *advice, gboolean is_result_wrong)
+{
+  if (run->has_outdated_packages)
+    {
+      run->outcome = INF_JOB_OUTCOME_FAILED;
+      inf_run_set_cause (run, INF_ERROR_FAILED,
+                         &(InfCause){ INF_CAUSE_STAGING_FAILED, .detail = advice });
+    }
+  else if (advice && run->outcome == INF_JOB_OUTCOME_FAILED && run->cause)
+    {
+      InfCause cause = *run->cause;
+
+      cause.advice = advice;
+      inf_run_set_cause (run, run->error_code, &cause);
+    }
+  else if (advice && is_result_wrong)
+    {
+      run->outcome = INF_JOB_OUTCOME_FAILED;
+      /* Without a list, the cause reports exit status 0, which a batch has even if tasks failed. */
+      inf_run_set_cause (
+          run, INF_ERROR_JOB_FAILED,
+          &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = advice,
+                       .missing = inf_run_has_task_status (run) ? NULL : run->missing });
+    }
+}
+
+/* Returns: whether the search has ended */
+gboolean
+inf_run_transition_in_finding_software (InfJobTransition *transition, const InfJobEvent *event)
+{
+  InfRun *run = transition->run;
+
+  switch (event->type)
+    {
+    case INF_JOB_EVENT_SOFTWARE_ADDED:
+      if (!run->has_outdated_packages)
+        software_added (run, event);
+      break;
+    case INF_JOB_EVENT_SOFTWARE_NOT_ADDED:
+      software_not_added (run, event->not_added.advice, event->not_added.is_result_wrong);
+      break;
+    case INF_JOB_EVENT_TICK:
+      software_not_added (run,
+                          run->has_outdated_packages
+                              ? "timed out reading the upgraded packages"
+                              : "timed out searching for missing software; add it with --with",
+                          TRUE);
+      break;
+    case INF_JOB_EVENT_TRANSFER_PROGRESS:
+      inf_run_transition_note_progress (transition, event, SEARCH_IDLE_TIMEOUT_US);
+      return FALSE;
+    default:
+      return FALSE;
+    }
+  run->has_outdated_packages = FALSE;
+  inf_run_set_missing (run, NULL);
+  return TRUE;
+}

@@ -1,0 +1,217 @@
+#include "grid/submit/job/inf-job-private.h"
+
+#include "common/inf-sanitize.h"
+
+#include <string.h>
+
+/* Helpers for a run's state machine: entering states, emitting actions and handling late replies.
+ */
+
+#define MAX_STEP_STATUS_BYTES 256
+
+void
+inf_run_set_cause (InfRun *run, InfError code, const InfCause *cause)
+{
+  g_autoptr (InfCause) old = run->cause; /* @cause may refer to it */
+
+  run->cause = inf_cause_copy (cause);
+  run->error_code = code;
+}
+
+void
+inf_run_set_problem (InfRun *run, InfError code, const InfCause *cause)
+{
+  inf_record_unref (run->problem);
+  run->problem = inf_cause_copy (cause);
+  run->problem_code = code;
+}
+
+void
+inf_job_steps_advance (InfJobStep *steps, InfJobState from, InfJobState to, gint64 unix_us)
+{
+  if (from < INF_JOB_N_STEPS)
+    steps[from].ended_unix_us = unix_us;
+  if (to < INF_JOB_N_STEPS)
+    steps[to] = (InfJobStep){ .began_unix_us = unix_us };
+}
+
+/* See inf_job_shift_times(). */
+void
+inf_job_steps_shift (InfJobStep *steps, gint64 step_us)
+{
+  for (guint i = 0; i < INF_JOB_N_STEPS; i++)
+    {
+      if (steps[i].began_unix_us != 0)
+        steps[i].began_unix_us += step_us;
+      if (steps[i].ended_unix_us != 0)
+        steps[i].ended_unix_us += step_us;
+    }
+}
+
+/* A host that stopped the job can still send the output files, so it stays in contact. */
+void
+inf_job_host_note_loss (InfJobHost *host, InfJobLossKind kind)
+{
+  if (kind == INF_JOB_LOSS_DEAD)
+    host->contact = INF_JOB_CONTACT_DEAD;
+  else if (kind != INF_JOB_LOSS_STOPPED && host->contact == INF_JOB_CONTACT_OK)
+    host->contact = INF_JOB_CONTACT_LOST;
+}
+
+/* Returns: a cause that borrows from the arguments */
+InfCause
+inf_run_describe_loss (const InfRun *run, const InfJobHost *host, const InfJobLoss *loss)
+{
+  InfCauseCode code = loss->kind == INF_JOB_LOSS_DEAD          ? INF_CAUSE_HOST_DIED
+                      : loss->kind == INF_JOB_LOSS_UNREACHABLE ? INF_CAUSE_LINK_LOST
+                      : loss->kind == INF_JOB_LOSS_FORGOTTEN   ? INF_CAUSE_HOST_FORGOT
+                                                               : INF_CAUSE_HOST_STOPPED;
+
+  return (InfCause){ code, .host = host->name, .phase = inf_job_state_to_text (run->state),
+                     .detail = loss->detail };
+}
+
+static void
+record_end_of_run (InfRun *run, gint64 unix_us)
+{
+  for (guint i = 0; i < run->hosts->len; i++)
+    {
+      InfJobHost *host = run->hosts->pdata[i];
+
+      host->run_us = MAX (unix_us - run->steps[INF_JOB_RUNNING].began_unix_us, 0);
+      /* The program may have ended long before this node learned of it. */
+      if (host->served_us > 0)
+        host->run_us = MIN (host->run_us, host->served_us);
+    }
+}
+
+/* Enters @state and sets its deadline to @timeout_us from now. */
+void
+inf_run_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us)
+{
+  InfRun *run = transition->run;
+
+  if (run->state == INF_JOB_RUNNING)
+    record_end_of_run (run, transition->unix_us);
+  inf_job_steps_advance (run->steps, run->state, state, transition->unix_us);
+  run->state = state;
+  run->deadline_us = state < INF_RUN_ENDED ? transition->now_us + timeout_us : G_MAXINT64;
+  inf_run_reset_state (run);
+}
+
+void
+inf_run_reset_state (InfRun *run)
+{
+  g_free (run->in_state.status);
+  run->in_state = (InfJobStateData){ INF_JOB_PHASE_MAIN };
+  for (guint i = 0; i < run->hosts->len; i++)
+    inf_job_host_reset_state (run->hosts->pdata[i]);
+}
+
+/* Records transfer progress and restarts the timeout of the run's current state. */
+void
+inf_run_transition_note_progress (InfJobTransition *transition, const InfJobEvent *event,
+                                  gint64 timeout_us)
+{
+  InfRun *run = transition->run;
+
+  run->deadline_us = transition->now_us + timeout_us;
+  g_free (run->in_state.status);
+  run->in_state.transferred = event->transfer.fraction;
+  run->in_state.status = inf_sanitize_line (event->transfer.text, -1, MAX_STEP_STATUS_BYTES);
+  run->in_state.is_blocked = event->transfer.is_blocked;
+  run->in_state.silent_host = NULL;
+}
+
+/* Returns whether every host has replied to the request sent in the run's current state. */
+gboolean
+inf_run_are_hosts_ready (const InfRun *run)
+{
+  for (guint i = 0; i < run->hosts->len; i++)
+    if (!((InfJobHost *)run->hosts->pdata[i])->in_state.has_replied)
+      return FALSE;
+  return TRUE;
+}
+
+/* Adds an action that concerns no particular host to the actions that inf_job_handle() returns. */
+void
+inf_run_transition_act (InfJobTransition *transition, InfJobActionType type)
+{
+  g_ptr_array_add (transition->actions, inf_job_action_new (type, transition->run->round));
+}
+
+/* Adds an action for @host to the actions that inf_job_handle() returns. If the previous action
+ * has the same @type and @round, @host is added to that action instead. */
+void
+inf_run_transition_act_on (InfJobTransition *transition, InfJobActionType type, guint round,
+                           InfJobHost *host)
+{
+  InfJobAction *action = NULL;
+
+  if (transition->actions->len > 0)
+    action = transition->actions->pdata[transition->actions->len - 1];
+  if (!action || action->type != type || action->round != round || action->hosts->len == 0)
+    {
+      action = inf_job_action_new (type, round);
+      g_ptr_array_add (transition->actions, action);
+    }
+  g_ptr_array_add (action->hosts, inf_record_ref (host));
+}
+
+/* Emits an action for every host that holds a lease and is not lost. */
+void
+inf_run_transition_act_on_held (InfJobTransition *transition, InfJobActionType type)
+{
+  InfRun *run = transition->run;
+
+  for (guint i = 0; i < run->hosts->len; i++)
+    {
+      InfJobHost *host = run->hosts->pdata[i];
+      if (host->lease == INF_JOB_LEASE_HELD && host->contact == INF_JOB_CONTACT_OK)
+        inf_run_transition_act_on (transition, type, run->round, host);
+    }
+}
+
+static InfJobHost *
+find_past_host (GPtrArray *hosts, const InfJobEvent *event)
+{
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      InfJobHost *host = hosts->pdata[i];
+      if (host->round == event->round && inf_peer_id_equal (&host->peer_id, event->host))
+        return host;
+    }
+  return NULL;
+}
+
+static void
+release_late_lease (InfJobTransition *transition, InfJobHost *found, const InfJobEvent *event)
+{
+  g_autoptr (InfJobHost) host
+      = found ? inf_record_ref (found) : inf_job_host_new (event->host, "", 0, 0);
+
+  if (event->lease.id)
+    memcpy (host->lease_id, event->lease.id, sizeof host->lease_id);
+  host->lease = INF_JOB_LEASE_CLOSING;
+  inf_run_transition_act_on (transition, INF_JOB_ACTION_RELEASE, event->round, host);
+}
+
+/* Handles a reply from a host that the job no longer uses. A lease that was granted too late is
+ * released, and the confirmation of that release is recorded. All other late replies are
+ * ignored. */
+void
+inf_run_transition_late_reply (InfJobTransition *transition, GPtrArray *hosts,
+                               const InfJobEvent *event)
+{
+  if (!event->host)
+    return;
+  InfJobHost *host = find_past_host (hosts, event);
+  if (event->type == INF_JOB_EVENT_LEASED)
+    release_late_lease (transition, host, event);
+  if (!host || host->lease != INF_JOB_LEASE_CLOSING)
+    return;
+  if (event->type == INF_JOB_EVENT_SETTLED || event->type == INF_JOB_EVENT_SETTLE_FAILED)
+    host->lease = INF_JOB_LEASE_CLOSED;
+  if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
+    inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, event->round, host);
+}

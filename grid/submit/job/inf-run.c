@@ -1,0 +1,537 @@
+#include "grid/submit/job/inf-job-private.h"
+
+#include "common/inf-sanitize.h"
+
+#include <string.h>
+
+/* The state machine of a run. Like that of a job, it does no I/O.
+ *
+ *  ──planned──▶ LEASING ──▶ STAGING ──▶ CHECKING ──▶ LAUNCHING ──▶ RUNNING
+ *                  │           │           │             │            │ stop, exit
+ *                  └───────────┼───────────┘             ▼            │
+ *                              ▼ refused, failed     COLLECTING ◀─────┘
+ *               ENDED ◀──── SETTLING ◀───────────────────┘
+ *
+ *  - Every state has a deadline, after which missing replies count as failures.
+ *  - Every failure goes through SETTLING. Each lease that a host holds, or may hold
+ *    because its reply is missing, is settled, released or abandoned before the run ends.
+ *  - A program first receives SIGTERM if it is cancelled, this node shuts down, or a host other
+ *    than the first is lost. The run stays RUNNING, and keeps paying, during the grace period.
+ *  - The hosts end the program at its time limit, or when its credits are used up.
+ *  - A prepaid job stays RUNNING across restarts of this node.
+ *  - COLLECTING starts by stopping the program, unless it has already exited.
+ *  - SETTLING ends with a search if the program reported missing software, or after a package
+ *    upgrade. */
+
+#define CHECK_TIMEOUT_US (30 * G_USEC_PER_SEC)
+#define LAUNCH_TIMEOUT_US (60 * G_USEC_PER_SEC)
+/* The exit status follows the output. This lets a host's full buffers drain at 16 kB/s. */
+#define DRAIN_TIMEOUT_US (120 * G_USEC_PER_SEC)
+#define MAX_PROGRESS_BYTES 256
+
+/* Less processor use counts as idle. One busy process is enough on any number of slots. */
+#define IDLE_MILLI_PER_SLOT 50
+#define MAX_IDLE_MILLI 500
+
+static void
+begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
+            InfJobActionType type)
+{
+  inf_run_transition_enter (transition, state, timeout_us);
+  inf_run_transition_act_on_held (transition, type);
+}
+
+/* The first host enforces the time limit. This is for a host that does not report the end. */
+static gint64
+get_run_timeout_us (const InfRun *run)
+{
+  return run->limit_us
+         + CLAMP (inf_job_get_step_us (run->job), DRAIN_TIMEOUT_US, INF_JOB_RESULT_TIMEOUT_US);
+}
+
+static void
+step_done (InfJobTransition *transition)
+{
+  switch (transition->run->state)
+    {
+    case INF_JOB_STAGING:
+      begin_step (transition, INF_JOB_CHECKING, CHECK_TIMEOUT_US, INF_JOB_ACTION_CHECK);
+      return;
+    case INF_JOB_CHECKING:
+      begin_step (transition, INF_JOB_LAUNCHING, LAUNCH_TIMEOUT_US, INF_JOB_ACTION_LAUNCH);
+      return;
+    default:
+      transition->run->is_metered = TRUE;
+      inf_run_fund (transition->run, transition->run->funded_us);
+      begin_step (transition, INF_JOB_RUNNING, get_run_timeout_us (transition->run),
+                  INF_JOB_ACTION_START_METER);
+      return;
+    }
+}
+
+static void
+host_ready (InfJobTransition *transition, InfJobHost *host)
+{
+  if (!host)
+    return;
+  host->in_state.has_replied = TRUE;
+  if (transition->run->state == INF_JOB_STAGING)
+    transition->run->deadline_us = transition->now_us + INF_JOB_STAGE_IDLE_TIMEOUT_US;
+  if (inf_run_are_hosts_ready (transition->run))
+    step_done (transition);
+}
+
+/* Returns whether other hosts may be chosen without using a retry. */
+static gboolean
+use_free_round (InfRun *run)
+{
+  run->is_refused = TRUE;
+  return inf_retry_policy_has_free_round (run);
+}
+
+static void
+step_failed (InfJobTransition *transition, InfJobHost *host, InfJobEventType type, InfError code,
+             const char *message)
+{
+  static const InfCauseCode codes[INF_JOB_N_STEPS] = {
+    [INF_JOB_STAGING] = INF_CAUSE_STAGING_FAILED,
+    [INF_JOB_CHECKING] = INF_CAUSE_CHECKING_FAILED,
+    [INF_JOB_LAUNCHING] = INF_CAUSE_LAUNCHING_FAILED,
+  };
+  const InfCause cause
+      = { codes[transition->run->state], .host = host ? host->name : NULL, .detail = message };
+
+  /* Two hosts cannot reach each other. Nothing has run yet and neither host is at fault, so this
+   * does not count as an attempt. */
+  if (type == INF_JOB_EVENT_HOSTS_PARTITIONED && use_free_round (transition->run))
+    inf_run_transition_end (transition, INF_JOB_OUTCOME_REPLAN, code, &cause);
+  /* Nor does a host that has no space for the job's software. */
+  else if (type == INF_JOB_EVENT_STAGE_FAILED && host && code == INF_ERROR_REFUSED
+           && use_free_round (transition->run))
+    {
+      host->fault = INF_JOB_FAULT_FAILED;
+      inf_run_set_problem (transition->run, code, &cause);
+      inf_run_transition_end (transition, INF_JOB_OUTCOME_REPLAN, code, &cause);
+    }
+  /* Nor does a package upgrade on this node. */
+  else if (type == INF_JOB_EVENT_STAGE_FAILED && !host && code == INF_ERROR_EXPIRED)
+    {
+      transition->run->has_outdated_packages = TRUE;
+      inf_run_transition_end (transition, INF_JOB_OUTCOME_REPLAN, code, &cause);
+    }
+  else if (host)
+    inf_run_transition_fail (transition, host, code, &cause);
+  else
+    inf_run_transition_end (transition, INF_JOB_OUTCOME_FAILED, code, &cause);
+}
+
+static InfJobHost *
+first_unready (const InfRun *run)
+{
+  for (guint i = 0; i < run->hosts->len; i++)
+    if (!((InfJobHost *)run->hosts->pdata[i])->in_state.has_replied)
+      return run->hosts->pdata[i];
+  return NULL;
+}
+
+static void
+step_deadline (InfJobTransition *transition)
+{
+  InfRun *run = transition->run;
+  InfJobHost *host = first_unready (run);
+  InfCauseCode code
+      = run->state == INF_JOB_STAGING ? INF_CAUSE_STAGING_TIMEOUT : INF_CAUSE_CHECKING_TIMEOUT;
+
+  /* The program may have finished long ago on a host that this node cannot reach. */
+  if (inf_run_is_detached (run) && inf_run_is_blocked (run))
+    run->deadline_us = transition->now_us + INF_JOB_RESULT_TIMEOUT_US;
+  else if (run->state == INF_JOB_RUNNING)
+    inf_run_transition_terminate (
+        transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_TIMED_OUT,
+        &(InfCause){ INF_CAUSE_TIME_LIMIT, .limit_us = run->job->spec->time_limit_us });
+  else if (run->state == INF_JOB_LAUNCHING)
+    inf_run_transition_fail (transition, NULL, INF_ERROR_TIMED_OUT,
+                             &(InfCause){ INF_CAUSE_LAUNCHING_TIMEOUT });
+  else
+    inf_run_transition_fail (transition, host, INF_ERROR_TIMED_OUT,
+                             &(InfCause){ code, .host = host ? host->name : NULL });
+}
+
+static void
+host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
+{
+  if (!host || host->contact != INF_JOB_CONTACT_OK)
+    return;
+  const InfCause cause = inf_run_describe_loss (transition->run, host, loss);
+  inf_job_host_note_loss (host, loss->kind);
+  if (loss->is_over_limit)
+    inf_run_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_JOB_FAILED, &cause);
+  else if (loss->has_survivors && transition->run->state == INF_JOB_RUNNING)
+    {
+      inf_run_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, transition->run->round,
+                                 host);
+      inf_run_transition_terminate (transition, inf_run_note_failure (transition->run, host),
+                                    INF_ERROR_JOB_FAILED, &cause);
+    }
+  else
+    inf_run_transition_fail (transition, host, INF_ERROR_JOB_FAILED, &cause);
+}
+
+/* Returns whether an event of @type replies to the action that @state is waiting for. */
+static gboolean
+is_reply_for_state (InfJobState state, InfJobEventType type)
+{
+  switch (state)
+    {
+    case INF_JOB_STAGING:
+      return type == INF_JOB_EVENT_STAGED || type == INF_JOB_EVENT_STAGE_FAILED;
+    case INF_JOB_CHECKING:
+      return type == INF_JOB_EVENT_CHECKED || type == INF_JOB_EVENT_CHECK_FAILED
+             || type == INF_JOB_EVENT_HOSTS_PARTITIONED;
+    case INF_JOB_LAUNCHING:
+      return type == INF_JOB_EVENT_LAUNCHED || type == INF_JOB_EVENT_LAUNCH_FAILED
+             || type == INF_JOB_EVENT_PROGRAM_EXITED;
+    default:
+      return type == INF_JOB_EVENT_PROGRAM_EXITED;
+    }
+}
+
+static void
+handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+{
+  switch (event->type)
+    {
+    case INF_JOB_EVENT_STAGED:
+    case INF_JOB_EVENT_CHECKED:
+      host_ready (transition, host);
+      return;
+    case INF_JOB_EVENT_LAUNCHED:
+      step_done (transition);
+      return;
+    case INF_JOB_EVENT_PROGRAM_EXITED:
+      inf_run_transition_exited (transition, event);
+      return;
+    case INF_JOB_EVENT_HOSTS_PARTITIONED:
+      step_failed (transition, host, event->type, INF_ERROR_UNREACHABLE, event->partition.message);
+      return;
+    default:
+      if (host && event->failure.code == INF_ERROR_DECLINED)
+        host_lost (transition, host, &(InfJobLoss){ INF_JOB_LOSS_STOPPED, event->failure.message });
+      else
+        step_failed (transition, host, event->type, event->failure.code, event->failure.message);
+      return;
+    }
+}
+
+/* Handles an event in STAGING, CHECKING, LAUNCHING or RUNNING, where any failure ends the
+ * attempt. */
+static void
+in_step (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+{
+  InfRun *run = transition->run;
+
+  if (run->state == INF_JOB_RUNNING && run->outcome != INF_JOB_OUTCOME_NONE)
+    {
+      inf_run_transition_in_grace (transition, host, event);
+      return;
+    }
+  switch (event->type)
+    {
+    case INF_JOB_EVENT_HOST_LOST:
+      host_lost (transition, host, &event->loss);
+      return;
+    case INF_JOB_EVENT_TRANSFER_PROGRESS:
+      if (run->state == INF_JOB_STAGING)
+        inf_run_transition_note_progress (transition, event, INF_JOB_STAGE_IDLE_TIMEOUT_US);
+      return;
+    case INF_JOB_EVENT_TICK:
+      step_deadline (transition);
+      return;
+    default:
+      if (is_reply_for_state (run->state, event->type))
+        handle_reply (transition, host, event);
+      return;
+    }
+}
+
+/* Resumes a run after a node restart. Only a prepaid program may still be running, and earlier
+ * requests may or may not have taken effect. */
+static void
+restarted (InfJobTransition *transition)
+{
+  InfRun *run = transition->run;
+  const InfCause cause = { INF_CAUSE_RESTARTED, .phase = inf_job_state_to_text (run->state) };
+
+  switch (run->state)
+    {
+    case INF_JOB_LEASING:
+    case INF_JOB_STAGING:
+    case INF_JOB_CHECKING:
+      inf_run_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED, &cause);
+      return;
+    case INF_JOB_LAUNCHING:
+    case INF_JOB_RUNNING:
+      if (run->outcome != INF_JOB_OUTCOME_NONE)
+        {
+          inf_run_transition_stop_program (transition); /* SIGTERM was already sent */
+          return;
+        }
+      if (inf_run_is_detached (run))
+        {
+          run->deadline_us = transition->now_us + get_run_timeout_us (run);
+          inf_run_transition_act (transition, INF_JOB_ACTION_ATTACH);
+          inf_run_transition_act_on_held (transition, INF_JOB_ACTION_START_METER);
+          return;
+        }
+      inf_run_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, &cause);
+      return;
+    case INF_JOB_COLLECTING:
+      if (run->in_state.phase == INF_JOB_PHASE_STOPPING)
+        inf_run_transition_stop_program (transition);
+      else
+        inf_run_transition_collect (transition);
+      return;
+    default:
+      inf_run_transition_settle (transition);
+      return;
+    }
+}
+
+/* Prepares a job for a node shutdown. A job that has not launched is planned again after the
+ * restart, and a running program is terminated. Collecting, settling and saving resume later. */
+static void
+node_stopping (InfJobTransition *transition, const char *text)
+{
+  const InfCause cause = { INF_CAUSE_NODE_STOPPED, .detail = text };
+
+  switch (transition->run->state)
+    {
+    case INF_JOB_LEASING:
+    case INF_JOB_STAGING:
+    case INF_JOB_CHECKING:
+      inf_run_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED, &cause);
+      return;
+    case INF_JOB_LAUNCHING:
+    case INF_JOB_RUNNING:
+      inf_run_transition_interrupt (transition, &cause);
+      return;
+    default:
+      return;
+    }
+}
+
+static void
+out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
+{
+  InfRun *run = transition->run;
+  /* Another job reserved the credits first. Choose hosts again, based on the remaining balance. */
+  gboolean can_replan
+      = run->state == INF_JOB_LEASING && (run->job->spec->wait_for_hosts || use_free_round (run));
+
+  if (run->state == INF_JOB_RUNNING && run->outcome != INF_JOB_OUTCOME_NONE)
+    inf_run_transition_stop_program (transition);
+  else if (run->state <= INF_JOB_RUNNING)
+    inf_run_transition_end (
+        transition, can_replan ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
+        INF_ERROR_NO_CREDITS, &(InfCause){ INF_CAUSE_OUT_OF_CREDITS, .detail = event->reason });
+}
+
+/* @funded_us: untrusted; it lacks the top-ups that did not reach the host in time */
+static void
+paid_time_over (InfRun *run, guint64 funded_us)
+{
+  gboolean lacks_credits
+      = run->top_up_us > 0 && MIN (funded_us, (guint64)run->funded_us) < (guint64)run->limit_us;
+
+  if (run->state != INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE)
+    return;
+  run->outcome = lacks_credits && inf_job_pauses_for_credits (run->job) ? INF_JOB_OUTCOME_RETRY
+                                                                        : INF_JOB_OUTCOME_FAILED;
+  if (lacks_credits)
+    inf_run_set_cause (run, INF_ERROR_NO_CREDITS,
+                       &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
+                                    .detail = "the credits reserved for the job are used up" });
+  else
+    inf_run_set_cause (
+        run, INF_ERROR_TIMED_OUT,
+        &(InfCause){ INF_CAUSE_TIME_LIMIT, .limit_us = run->job->spec->time_limit_us });
+}
+
+static void
+node_failed (InfJobTransition *transition, const char *text)
+{
+  /* Choosing hosts again is safe: the program has not run yet, and no new leases are requested
+   * until the job can be saved to disk. */
+  gboolean can_retry = inf_job_waits_for_hosts (transition->run->job)
+                       && transition->run->state < INF_JOB_LAUNCHING
+                       && use_free_round (transition->run);
+
+  if (transition->run->state == INF_JOB_RUNNING && transition->run->outcome != INF_JOB_OUTCOME_NONE)
+    inf_run_transition_stop_program (transition);
+  else if (transition->run->state <= INF_JOB_RUNNING)
+    inf_run_transition_end (transition, can_retry ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
+                            INF_ERROR_FAILED, &(InfCause){ INF_CAUSE_NODE_FAILED, .detail = text });
+}
+
+static void
+record_answer (InfRun *run, const char *text)
+{
+  g_autofree char *line = inf_sanitize_line (text, -1, MAX_PROGRESS_BYTES);
+  const char *space = strchr (line, ' ');
+
+  g_free (run->answer);
+  g_free (run->answer_label);
+  run->answer = space ? g_strndup (line, (gsize)(space - line)) : g_strdup (line);
+  run->answer_label = space ? g_strchug (g_strdup (space)) : NULL;
+}
+
+static void
+record_status (InfRun *run, const InfJobEvent *event, gint64 now_us)
+{
+  InfJobHost *host = event->host ? inf_run_get_host (run, event->host) : NULL;
+
+  if (event->type == INF_JOB_EVENT_SPENT && host && run->is_metered)
+    {
+      host->spent_ucredits = MAX (host->spent_ucredits, event->spent.ucredits);
+      host->served_us = MAX (host->served_us, event->spent.served_us);
+    }
+  if (event->type == INF_JOB_EVENT_HOST_SILENT && host)
+    {
+      g_autoptr (InfCause) cause = inf_run_describe_silence (run, host);
+
+      inf_set_string (&run->in_state.status, inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE));
+      run->in_state.is_blocked = TRUE;
+      run->in_state.silent_host = host;
+    }
+  if (event->type == INF_JOB_EVENT_USAGE && host && run->state == INF_JOB_RUNNING)
+    {
+      if (host->in_state.cpu_milli < 0 || event->usage.cpu_milli < 0
+          || event->usage.cpu_milli >= MIN (host->slots * IDLE_MILLI_PER_SLOT, MAX_IDLE_MILLI))
+        host->in_state.busy_us = now_us;
+      host->in_state.is_idle = now_us - host->in_state.busy_us >= G_TIME_SPAN_MINUTE;
+      host->in_state.cpu_milli = event->usage.cpu_milli;
+      host->in_state.memory_used_bytes = event->usage.memory_bytes;
+      host->in_state.network_bytes_s = event->usage.network_bytes_s;
+    }
+  if (event->type != INF_JOB_EVENT_REPORTED)
+    return;
+  if (event->report.answer)
+    record_answer (run, event->report.answer);
+  if (event->report.summary)
+    inf_set_string (&run->summary,
+                    inf_sanitize_line (event->report.summary, -1, MAX_PROGRESS_BYTES));
+  if (!event->report.step)
+    return;
+  if ((run->state == INF_JOB_LAUNCHING || run->state == INF_JOB_RUNNING)
+      && event->report.fraction >= 0 && event->report.fraction <= 1)
+    run->progress = event->report.fraction;
+  inf_set_string (&run->progress_text,
+                  inf_sanitize_line (event->report.step, -1, MAX_PROGRESS_BYTES));
+}
+
+static void
+handle_in_state (InfJobTransition *transition, const InfJobEvent *event)
+{
+  InfRun *run = transition->run;
+  InfJobHost *host = event->host ? inf_run_get_host (run, event->host) : NULL;
+
+  switch (run->state)
+    {
+    case INF_JOB_LEASING:
+      inf_run_transition_in_leasing (transition, host, event);
+      return;
+    case INF_JOB_COLLECTING:
+      inf_run_transition_in_collecting (transition, host, event);
+      return;
+    case INF_JOB_SETTLING:
+      inf_run_transition_in_settling (transition, host, event);
+      return;
+    default:
+      in_step (transition, host, event);
+      return;
+    }
+}
+
+/* Handles an event that is due, while the run is active. */
+void
+inf_run_transition_dispatch (InfJobTransition *transition, const InfJobEvent *event)
+{
+  InfRun *run = transition->run;
+
+  run->is_over_limit |= event->type == INF_JOB_EVENT_HOST_LOST && event->loss.is_over_limit;
+  switch (event->type)
+    {
+    case INF_JOB_EVENT_CANCEL_REQUESTED:
+      inf_run_transition_cancel (transition, event->reason);
+      return;
+    case INF_JOB_EVENT_SILENCE_EXPIRED:
+      inf_run_transition_give_up_host (transition, TRUE);
+      return;
+    case INF_JOB_EVENT_RESTARTED:
+      restarted (transition);
+      return;
+    case INF_JOB_EVENT_NODE_STOPPING:
+      node_stopping (transition, event->reason ? event->reason : "this node was stopped");
+      return;
+    case INF_JOB_EVENT_PAID_TIME_OVER:
+      paid_time_over (run, event->limit_us);
+      return;
+    case INF_JOB_EVENT_TOPPED_UP:
+      if (run->state == INF_JOB_RUNNING)
+        inf_run_fund (run, (gint64)event->limit_us);
+      return;
+    case INF_JOB_EVENT_OUT_OF_CREDITS:
+      out_of_credits (transition, event);
+      return;
+    case INF_JOB_EVENT_NODE_FAILED:
+      node_failed (transition, event->reason);
+      return;
+    default:
+      record_status (run, event, transition->now_us);
+      handle_in_state (transition, event);
+      return;
+    }
+}
+
+/* @reason: (nullable): %NULL if the run is no longer blocked */
+void
+inf_run_set_blocked (InfRun *run, const char *reason)
+{
+  inf_set_string (&run->in_state.status,
+                  reason ? inf_sanitize_line (reason, -1, MAX_PROGRESS_BYTES) : NULL);
+  run->in_state.is_blocked = TRUE;
+  run->in_state.silent_host = NULL;
+}
+
+/* A tick counts only once the deadline has passed, and a reply only in its own round. */
+gboolean
+inf_run_transition_is_due (InfJobTransition *transition, gint64 deadline_us,
+                           const InfJobEvent *event)
+{
+  if (event->type == INF_JOB_EVENT_TICK)
+    return transition->now_us >= deadline_us;
+  return event->round == transition->run->round
+         || (event->round == 0 && !inf_job_event_is_reply (event));
+}
+
+/* Like inf_job_handle(), for a run from inf_run_new_batch() or inf_run_decode(). */
+GPtrArray *
+inf_run_handle (InfRun *run, gint64 now_us, gint64 unix_us, const InfJobEvent *event)
+{
+  InfJobTransition transition = { NULL, run, now_us, unix_us };
+
+  transition.actions = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_action_free);
+  if (event->type == INF_JOB_EVENT_BLOCKED)
+    inf_run_set_blocked (run, event->reason);
+  else if (event->type == INF_JOB_EVENT_PLANNED && run->state < INF_JOB_LEASING)
+    {
+      inf_run_set_hosts (run, event->plan.hosts);
+      inf_run_transition_start (&transition, event->plan.funded_us);
+    }
+  else if (inf_run_is_active (run)
+           && inf_run_transition_is_due (&transition, run->deadline_us, event))
+    inf_run_transition_dispatch (&transition, event);
+  else
+    inf_run_transition_late_reply (&transition, run->hosts, event);
+  return transition.actions;
+}

@@ -1,0 +1,196 @@
+#pragma once
+
+#include "common/inf-error.h"
+#include "grid/lease/inf-lease-times.h"
+#include "grid/submit/job/inf-job-event.h"
+#include "grid/submit/job/inf-job-host.h"
+#include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/views/inf-array-view.h"
+#include "libinfinity/views/inf-cause.h"
+#include "libinfinity/views/inf-job-state.h"
+
+#include <glib.h>
+
+/* The state of a run whose leases are closed. Its outputs remain to be saved. */
+#define INF_RUN_ENDED INF_JOB_SAVING
+
+typedef struct _InfJob InfJob;
+
+/**
+ * InfJobStep:
+ * @began_unix_us: when the step was last entered, or 0 if never
+ * @ended_unix_us: when it was last left, or 0 if it has not been left yet
+ */
+typedef struct
+{
+  gint64 began_unix_us;
+  gint64 ended_unix_us;
+} InfJobStep;
+
+/* How a run or a job has ended. With the last three, a run leaves its tasks to another one. */
+typedef enum
+{
+  INF_JOB_OUTCOME_NONE,
+  INF_JOB_OUTCOME_DONE,
+  INF_JOB_OUTCOME_FAILED,
+  INF_JOB_OUTCOME_CANCELLED,
+  INF_JOB_OUTCOME_RETRY,
+  INF_JOB_OUTCOME_REPLAN,
+  INF_JOB_OUTCOME_QUEUE,
+} InfJobOutcome;
+
+typedef enum
+{
+  INF_JOB_PHASE_MAIN,
+  INF_JOB_PHASE_STOPPING,         /* the start of COLLECTING, until the program has exited */
+  INF_JOB_PHASE_FINDING_SOFTWARE, /* the end of SETTLING */
+} InfJobPhase;
+
+/* Reset whenever the run enters a state. Only the phase is saved. */
+typedef struct
+{
+  InfJobPhase phase;
+  char *status;       /* transfer progress, or why the job is blocked */
+  double transferred; /* the completed part of that transfer, or 0 */
+  gboolean is_blocked;
+  InfJobHost *silent_host; /* the host that blocks the job by not replying, or NULL */
+} InfJobStateData;
+
+/**
+ * InfJobBatch:
+ * @number: counts the array's batches from 1
+ * @positions: a guint32 for each task in the list: its position in the array
+ * @task_limit_us: the time limit of each task
+ * @turn_us: how long the array expects a batch to keep its slots while other jobs wait
+ * @list: two NUL-terminated strings for each task: its index, and the value of {}; not saved
+ * @has_failed_task: set for the merge; not saved
+ * @n_allowed: the runner starts only this many tasks, from the start of the list
+ * @ends_turn: whether it should start no further task while this node is online; not saved
+ * @skipped: (nullable): a guint32 for each place in the list, from 0, whose task is no longer
+ *   wanted; not saved
+ *
+ * The task list of an array's run. The last three fields are its controls, which change while it
+ * runs.
+ */
+typedef struct
+{
+  guint number;
+  GBytes *positions;
+  guint64 task_limit_us;
+  gint64 turn_us;
+  GBytes *list;
+  gboolean has_failed_task;
+
+  guint n_allowed;
+  gboolean ends_turn;
+  GBytes *skipped;
+} InfJobBatch;
+
+#define INF_JOB_BATCH_MAX_SKIPPED 1024
+
+typedef struct
+{
+  char *path;
+  guint64 start_bytes;   /* where this attempt's output starts */
+  gboolean is_truncated; /* it lacks some output */
+} InfRunLog;
+
+/**
+ * InfRun:
+ * @job: must outlive the run
+ * @id: names the run on its hosts, and its files in the job store. Successive runs of a plain job
+ *   share the job's id and log, and @round tells them apart
+ * @batch: written by grid/submit/array/; empty if the run has the only task of a plain job
+ * @log: written by the module that fills the log
+ *
+ * One set of leases that works on some of a job's tasks. It never chooses other hosts: it ends with
+ * an outcome. Outside inf-run*.c, the other fields are read-only. Texts are %NULL if unset.
+ */
+typedef struct
+{
+  const InfJob *job;
+  guint8 id[INF_JOB_ID_SIZE_BYTES];
+  char *id_text;
+  guint round;
+  guint attempt;
+  InfJobBatch batch;
+  InfRunLog log;
+
+  InfJobState state;
+  InfJobStateData in_state;
+  InfJobStep steps[INF_JOB_N_STEPS];
+  gint64 deadline_us; /* the monotonic time at which a TICK is due, or G_MAXINT64 for never */
+
+  GPtrArray *hosts; /* of InfJobHost, starting with that of rank 0 */
+  gint64 limit_us;  /* how long the program may run */
+  gint64 funded_us; /* the part of that which has credits */
+  gint64 top_up_us; /* how far ahead it is kept funded; 0 if it began fully funded */
+  gboolean is_metered;
+  InfResourceUse resources; /* of the settled leases */
+
+  InfJobOutcome outcome;
+  InfError error_code;
+  InfCause *cause; /* of the outcome, or NULL */
+  InfError problem_code;
+  InfCause *problem;        /* why the first host refused the run, or NULL */
+  gboolean has_failed_exit; /* a host that then turns out to be dead becomes the cause instead */
+  gboolean is_over_limit;   /* see #InfJobLoss */
+  gboolean is_refused;      /* it counts against the job's rounds that use no retry */
+  gboolean uses_retry;      /* it counts against the retries in the spec */
+
+  /* Software, as items for inf_missing_from_text(). */
+  char **missing; /* reported by the program, and not searched for yet */
+  char **added;   /* by this run and by those before it */
+  guint n_software_retries;
+  gboolean has_outdated_packages; /* a host needs files that an upgrade has replaced */
+
+  gboolean has_newer_checkpoint;
+  gint64 checkpoint_run_us; /* the running time that this checkpoint holds, or 0 if unknown */
+  int exit_status;          /* the program's wait status, or -1 until it exits */
+  double progress;          /* from 0 to 1, or -1 if the program has reported none */
+  char *progress_text;
+  char *summary;
+  char *answer; /* the short result that the program reported, such as a number */
+  char *answer_label;
+  char *checkpoint_warning; /* why the latest checkpoint is incomplete or out of date */
+  char *notice;             /* messages about the result, one per line */
+} InfRun;
+
+gint64 inf_run_find_top_up_us (const InfRun *run, guint64 available_ucredits);
+guint64 inf_run_get_price_ucredits (const InfRun *run);
+
+InfRun *inf_run_decode (GBytes *bytes, const InfJob *job);
+
+void inf_run_set_blocked (InfRun *run, const char *reason);
+GPtrArray *inf_run_handle (InfRun *run, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
+
+InfRun *inf_run_new_batch (const guint8 id[INF_JOB_ID_SIZE_BYTES], const InfJob *array,
+                           guint number, const GArray *positions, gint64 limit_us);
+gboolean inf_run_is_active (const InfRun *run);
+char *inf_run_get_array_id (const InfRun *run);
+int inf_run_get_exit_code (const InfRun *run);
+gboolean inf_run_is_batch (const InfRun *run);
+gboolean inf_run_is_detached (const InfRun *run);
+gboolean inf_run_waits_for_outputs (const InfRun *run);
+InfJobHost *inf_run_get_host (const InfRun *run, const InfPeerId *peer_id);
+const char *inf_run_get_progress_text (const InfRun *run);
+gboolean inf_run_is_blocked (const InfRun *run);
+double inf_run_get_transfer_progress (const InfRun *run);
+void inf_run_set_checkpoint_warning (InfRun *run, const char *text);
+void inf_run_mark_log_truncated (InfRun *run);
+void inf_run_set_notice (InfRun *run, const char *notice);
+void inf_run_add_not_found (InfRun *run, const char *const *items);
+void inf_run_add_no_internet (InfRun *run);
+void inf_run_add_batch_not_found (InfRun *sum, const InfRun *batch);
+void inf_run_add_missing_bill (InfRun *run, const InfJobHost *host, guint64 reserved_ucredits);
+void inf_run_remove_missing_bill (InfRun *run, const InfJobHost *host);
+gboolean inf_run_uses_leases (const InfRun *run);
+InfJobHost *inf_run_get_silent_host (const InfRun *run);
+InfCause *inf_run_describe_silence (const InfRun *run, const InfJobHost *host);
+void inf_run_set_newer_checkpoint (InfRun *run, gboolean is_newer, gint64 run_us);
+void inf_run_adopt_duration (InfRun *run, gint64 limit_us);
+void inf_run_sum_batches (InfRun *sum, GPtrArray *batches, gint64 funded_us);
+
+void inf_job_steps_shift (InfJobStep *steps, gint64 step_us);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRun, inf_record_unref)
