@@ -23,7 +23,7 @@
  * @INF_ERROR_JOB_FAILED: the job ran and failed
  * @INF_ERROR_NEEDS_APPROVAL: the operation may lose data, so the user must confirm it
  * @INF_ERROR_DECLINED: the host has ended the lease, or does not allow remote administration
- * @INF_ERROR_BUSY: the request could be granted once other jobs end
+ * @INF_ERROR_BUSY: the request could be granted once other jobs end, or the owner allows it
  *
  * The project's only error domain. A code distinguishes cases that a caller can act on. Details
  * belong in the message, which says what failed, why, and what to do.

@@ -50,7 +50,9 @@ check_not_ended (InfHostLease *lease, GError **error)
   if (!*reason)
     return TRUE;
   g_clear_error (error);
-  return inf_error_set (error, INF_ERROR_DECLINED, "%s", reason);
+  return inf_error_set (
+      error, inf_host_lease_get_fault (lease)->is_reclaimed ? INF_ERROR_BUSY : INF_ERROR_DECLINED,
+      "%s", reason);
 }
 
 static InfLeaseDir *
@@ -503,7 +505,8 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer call)
   inf_rpc_return (call, &(InfLeaseStopped){ bill, (char *)inf_host_lease_get_end_reason (lease),
                                             inf_host_lease_get_fault (lease)->is_over_limit,
                                             inf_host_lease_get_network_use (lease),
-                                            inf_host_lease_get_resource_use (lease) });
+                                            inf_host_lease_get_resource_use (lease),
+                                            inf_host_lease_get_fault (lease)->is_reclaimed });
 }
 
 void

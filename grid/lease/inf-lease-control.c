@@ -104,6 +104,7 @@ const InfRecordType inf_lease_stop_type
 static const InfField stopped_fields[] = {
   { "bill", INF_BYTES (InfLeaseStopped, bill), .flags = INF_FIELD_NULLABLE },
   { "over-limit", INF_BOOLEAN (InfLeaseStopped, is_over_limit) },
+  { "reclaimed", INF_BOOLEAN (InfLeaseStopped, is_reclaimed) },
   { "reason", INF_STRING (InfLeaseStopped, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
   { "network", INF_RECORD (InfLeaseStopped, network, inf_network_use_type) },

@@ -76,6 +76,7 @@ typedef struct
  * @bill: (nullable): the signed bill; %NULL if the host never received a payment
  * @reason: (nullable): why the host ended the lease; %NULL if the submitter ended it
  * @is_over_limit: see #InfHostFault
+ * @is_reclaimed: likewise
  * @network: the final value; a short job can end before this host replies to `lease.follow`
  *
  * The reply to `lease.stop`.
@@ -87,6 +88,7 @@ typedef struct
   gboolean is_over_limit;
   InfNetworkUse network;
   InfResourceUse resources;
+  gboolean is_reclaimed;
 } InfLeaseStopped;
 
 /**

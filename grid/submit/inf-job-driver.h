@@ -25,8 +25,8 @@ typedef enum
  * Signals:
  * `action` (const InfJobAction *action): the job is stored, and the action must be performed
  * `handled` (const InfJobEvent *event): the job has processed an event
- * `changed`: something other than the log changed; at most ten times a second, except for state
- * changes
+ * `changed`: something other than the log changed; at most ten times a second, except for the main
+ * changes of state
  * `log-grew`: at most ten times a second
  * `slots-changed`: the job needs, acquired or released slots
  * `finished`: the job reached its final state; emitted once

@@ -384,9 +384,32 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
   inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
 
+/* Lets the jobs that no longer fit on the other members use this node. */
+static void
+reconsider_submitter (InfJobQueue *self)
+{
+  g_autoptr (GPtrArray) runners = list_runners (self);
+
+  for (guint i = 0; i < runners->len; i++)
+    {
+      InfJob *job = INF_JOB_RUNNER (runners->pdata[i])->driver->job;
+
+      if (!job->avoids_submitter
+          || inf_job_planner_should_avoid_submitter (self->context, job->spec))
+        continue;
+      inf_job_set_avoids_submitter (job, FALSE);
+      inf_job_store_put (self->job_store, job, NULL);
+    }
+}
+
 static void
 on_peer_left (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 {
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, peer_id);
+
+  /* A host that only shuts down keeps announcing its slots. */
+  if (!info || info->slots_total == 0)
+    reconsider_submitter (user_data);
   report_loss (user_data, peer_id, TRUE, "left the grid");
 }
 
@@ -542,7 +565,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   if (!name)
     return FALSE;
   InfJob *job = submission->job = inf_job_new (submission->id, name, spec, g_get_real_time ());
-  job->avoids_submitter = inf_job_planner_should_avoid_submitter (self->context, spec);
+  inf_job_set_avoids_submitter (job, inf_job_planner_should_avoid_submitter (self->context, spec));
   /* A job that is submitted again needs a new quote. */
   spec->has_max_cost = FALSE;
   spec->max_cost_ucredits = 0;

@@ -244,6 +244,10 @@ foreach group : ['basics', 'tasks', 'sharing', 'hosts']
     suite: ['lab', group == 'basics' ? ['sanitized', 'batch'] : 'long'],
     protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 endforeach
+foreach group, suite : {'hosts': ['lab', 'long'], 'outputs': 'slow'}
+  test('grid-bad-' + group, find_program('test-bad-hosts.py'), args: [meson.project_build_root(), group],
+    suite: suite, protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, grid_clock])
+endforeach
 test('grid-shared-outputs', find_program('test-shared-outputs.py'), args: meson.project_build_root(),
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-single-process', find_program('test-single-process.py'), args: meson.project_build_root(),

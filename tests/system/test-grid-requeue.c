@@ -38,6 +38,22 @@ take_back (const char *job, guint count, const char *state)
   grid_must (grid, "elm", "host", "resume", NULL);
 }
 
+/* Unlike an owner's stop, a crash of the host uses a retry. */
+static void
+break_down (const char *job, guint count, const char *state)
+{
+  g_autofree char *script
+      = g_strdup_printf (OBJECTS "await 'grep -rqx \"generation %u\" $objects'", MIN (count, 3));
+
+  await_restart (job, count);
+  grid_assert_prints (grid, script, "");
+  grid_must (grid, "elm", "host", "pause", NULL);
+  grid_kill_node (grid, "elm");
+  grid_must (grid, "elm", "daemon", "start", NULL);
+  grid_await_state (grid, "oak", job, state);
+  grid_must (grid, "elm", "host", "resume", NULL);
+}
+
 static gint64
 get_number (const char *job, const char *key)
 {
@@ -88,13 +104,13 @@ test_newer_checkpoint_resets_the_count (void)
   submit ("steps", "--retries 1 --checkpoint-files state",
           COUNT "echo generation $((n < 3 ? n : 3)) >state; echo '@infinity checkpoint'\n" WAIT);
   for (guint i = 0; i < 4; i++)
-    take_back ("steps-1", i, "queued");
+    break_down ("steps-1", i, "queued");
   await_restart ("steps-1", 4);
   grid_assert_prints (grid,
                       OBJECTS "await '! grep -rqx \"generation [012]\" $objects'\n"
                               "grep -rhx 'generation .' $objects | uniq",
                       "generation 3\n");
-  take_back ("steps-1", 4, "failed");
+  break_down ("steps-1", 4, "failed");
   grid_assert_cause (grid, "steps-1", "host-stopped", "elm");
 }
 

@@ -224,7 +224,8 @@ report_host_stop (Collector *self)
     .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (self->client),
     .loss = { INF_JOB_LOSS_STOPPED, inf_lease_client_get_end_reason (self->client),
-              .is_over_limit = inf_lease_client_is_over_limit (self->client) },
+              .is_over_limit = inf_lease_client_get_fault (self->client)->is_over_limit,
+              .is_reclaimed = inf_lease_client_get_fault (self->client)->is_reclaimed },
   };
 
   if (event.loss.detail && self->round == self->driver->run->round)

@@ -147,6 +147,7 @@ typedef struct
   gboolean is_unpaid;     /* no voucher has reached the host for the lease's whole grace period */
   gboolean is_over_limit; /* see #InfHostFault; a retry would only fail again */
   gboolean has_survivors; /* the program may still be running on the first host */
+  gboolean is_reclaimed;  /* see #InfHostFault */
 } InfJobLoss;
 
 typedef struct
@@ -156,6 +157,7 @@ typedef struct
   const char *error_line;     /* for the #InfCause */
   const char *const *missing; /* software that the output names, for inf_missing_from_text() */
   gboolean is_aborted;        /* the program called MPI_Abort() */
+  const char *unfit_host;     /* it may lack an instruction, and the job fits without it; or NULL */
 } InfJobExit;
 
 /**

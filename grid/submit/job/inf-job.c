@@ -11,8 +11,9 @@
  *                     └─ refused or retry ─┘
  *
  *  - While it has a run (inf-run.c), the job passes events to it and shows its state.
- *  - The deadline of QUEUED is a week from when the attempt was first queued, or this node started.
- *    A job that is held for other jobs has none. SAVING waits only for the local disk.
+ *  - The deadline of QUEUED is a week from when the attempt was first queued, this node started, or
+ * the grid was last only busy. A job that is held for other jobs has none. SAVING waits only for
+ * the local disk.
  *  - DONE means that the result is on disk. If it cannot be written, the job fails but retains the
  *    downloaded output files, so that saving can be retried.
  *  - The user can send a job from FAILED or CANCELLED back to PLANNING.
@@ -149,6 +150,12 @@ inf_job_get_time_left_us (const InfJob *job)
   gint64 limit_us = (gint64)job->spec->time_limit_us;
 
   return MAX (limit_us - job->kept_us, MIN (limit_us, MIN_TIME_LEFT_US));
+}
+
+void
+inf_job_set_avoids_submitter (InfJob *job, gboolean avoids_submitter)
+{
+  job->avoids_submitter = avoids_submitter;
 }
 
 void
@@ -440,10 +447,21 @@ update_hold (InfJobTransition *transition, const InfCause *cause)
 }
 
 static void
+renew_deadline_if_busy (InfJobTransition *transition)
+{
+  InfJob *job = transition->job;
+
+  if (job->error_code == INF_ERROR_BUSY && !job->is_held
+      && !inf_cause_is (job->cause, INF_CAUSE_ABOVE_MAX_COST))
+    job->deadline_us = job->queue_deadline_us = transition->now_us + MAX_QUEUED_US;
+}
+
+static void
 in_queued (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
 
+  renew_deadline_if_busy (transition);
   switch (event->type)
     {
     case INF_JOB_EVENT_SUBMITTED:
@@ -462,8 +480,9 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
       lack_hosts (transition, event->no_hosts.code, event->no_hosts.cause);
       return;
     case INF_JOB_EVENT_TICK:
-      inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS,
-                              &(InfCause){ INF_CAUSE_QUEUE_TIMEOUT, .first = job->cause });
+      if (transition->now_us >= job->deadline_us)
+        inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS,
+                                &(InfCause){ INF_CAUSE_QUEUE_TIMEOUT, .first = job->cause });
       return;
     default:
       return;

@@ -1,11 +1,13 @@
 #include "grid/submit/job/inf-job-private.h"
 
+#include <sys/wait.h>
+
 /* Decides what runs again when a run ends, and on which hosts. A plain job repeats its task while
  * it has retries. An array repeats its unfinished tasks for as long as its maximum cost allows. A
  * run asks as soon as it fails, because it does not download outputs that a retry would replace. */
 
-/* A dishonest host can invent a newer checkpoint in every attempt, at no cost in time or credits.
- * Later attempts than this therefore don't reset the count of retries. */
+/* A dishonest host can invent a newer checkpoint or an owner's stop in every attempt, at no cost in
+ * time or credits. Later attempts than this therefore always use a retry. */
 #define MAX_RESETTING_ATTEMPT 1000
 /* How many times in a row a job may choose new hosts before launch without using a retry. */
 #define MAX_FREE_ROUNDS 8
@@ -24,6 +26,44 @@ gboolean
 inf_retry_policy_has_retries_left (const InfRun *run)
 {
   return !inf_run_is_batch (run) && count_used_retries (run->job) < run->job->spec->retries;
+}
+
+static gboolean
+is_repeatable (const InfRun *run)
+{
+  return !inf_run_is_batch (run) && run->job->spec->retries > 0;
+}
+
+/* An owner's stop is an ordinary event, so only the maximum cost limits those. */
+static gboolean
+is_retry_free (const InfRun *run)
+{
+  return is_repeatable (run) && run->is_reclaimed && run->attempt <= MAX_RESETTING_ATTEMPT;
+}
+
+/* Returns whether a program that has ended with @wait_status is worth a try on another processor.
+ */
+gboolean
+inf_retry_policy_wants_other_host (const InfRun *run, int wait_status)
+{
+  int number = WIFSIGNALED (wait_status) ? WTERMSIG (wait_status) : WEXITSTATUS (wait_status) - 128;
+
+  return number == SIGILL && is_repeatable (run) && !run->job->retries.has_moved
+         && !run->job->spec->needs_stdin;
+}
+
+/* Unlike a host that has failed, this one stays excluded while the job is queued. */
+void
+inf_retry_policy_drop_host (InfJob *job, const char *name)
+{
+  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
+
+  g_strv_builder_addv (names, (const char **)job->spec->excluded);
+  if (g_strv_length (job->spec->excluded) < INF_JOB_SPEC_MAX_NODES)
+    g_strv_builder_add (names, name);
+  inf_set_strv (&job->spec->excluded, g_strv_builder_end (names));
+  job->retries.has_moved = TRUE;
+  inf_job_set_avoids_submitter (job, FALSE);
 }
 
 /* Returns whether the job is being retried without a user who waits for it. */
@@ -115,9 +155,12 @@ inf_retry_policy_end_run (InfJob *job)
     keep_checkpoint (job);
   if (run->outcome != INF_JOB_OUTCOME_RETRY)
     return run->outcome;
-  if (run->uses_retry && !inf_retry_policy_has_retries_left (run))
+  if (run->unfit_host)
+    inf_retry_policy_drop_host (job, run->unfit_host);
+  gboolean uses_retry = run->uses_retry && !is_retry_free (run);
+  if (uses_retry && !inf_retry_policy_has_retries_left (run))
     return INF_JOB_OUTCOME_FAILED;
-  job->retries.n_failures += run->uses_retry;
+  job->retries.n_failures += uses_retry;
   job->retries.refusals = 0;
   job->attempt++;
   set_problem (job, run->error_code, run->cause);
@@ -151,9 +194,8 @@ gboolean
 inf_retry_policy_may_retry (const InfRun *run)
 {
   /* The files that are still to be downloaded may reset the count. */
-  return inf_retry_policy_has_retries_left (run)
-         || (!inf_run_is_batch (run) && run->job->spec->retries > 0
-             && inf_job_spec_resumes (run->job->spec));
+  return inf_retry_policy_has_retries_left (run) || is_retry_free (run)
+         || (is_repeatable (run) && inf_job_spec_resumes (run->job->spec));
 }
 
 gboolean

@@ -16,6 +16,8 @@ gboolean inf_retry_policy_has_retries_left (const InfRun *run);
 InfJobOutcome inf_retry_policy_end_run (InfJob *job);
 void inf_retry_policy_note_queued (InfJob *job);
 void inf_retry_policy_restore (InfJob *job);
+gboolean inf_retry_policy_wants_other_host (const InfRun *run, int wait_status);
+void inf_retry_policy_drop_host (InfJob *job, const char *name);
 gboolean inf_retry_policy_may_retry (const InfRun *run);
 gboolean inf_retry_policy_has_free_round (const InfRun *run);
 InfJobOutcome inf_retry_policy_judge_refusal (const InfRun *run);

@@ -310,7 +310,8 @@ inf_run_transition_exited (InfJobTransition *transition, const InfJobEvent *even
       InfCause cause = describe_exit (&event->exit);
 
       cause.missing = run->missing;
-      run->outcome = INF_JOB_OUTCOME_FAILED;
+      inf_set_string (&run->unfit_host, g_strdup (event->exit.unfit_host));
+      run->outcome = run->unfit_host ? INF_JOB_OUTCOME_RETRY : INF_JOB_OUTCOME_FAILED;
       run->has_failed_exit = cause.code == INF_CAUSE_EXITED || cause.code == INF_CAUSE_KILLED;
       inf_run_set_cause (run, run->has_failed_exit ? INF_ERROR_JOB_FAILED : INF_ERROR_BAD_DATA,
                          &cause);

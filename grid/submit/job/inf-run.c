@@ -215,7 +215,8 @@ handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent 
       step_failed (transition, host, event->type, INF_ERROR_UNREACHABLE, event->partition.message);
       return;
     default:
-      if (host && event->failure.code == INF_ERROR_DECLINED)
+      transition->run->is_reclaimed = host && event->failure.code == INF_ERROR_BUSY;
+      if (transition->run->is_reclaimed || (host && event->failure.code == INF_ERROR_DECLINED))
         host_lost (transition, host, &(InfJobLoss){ INF_JOB_LOSS_STOPPED, event->failure.message });
       else
         step_failed (transition, host, event->type, event->failure.code, event->failure.message);
@@ -459,6 +460,7 @@ inf_run_transition_dispatch (InfJobTransition *transition, const InfJobEvent *ev
   InfRun *run = transition->run;
 
   run->is_over_limit |= event->type == INF_JOB_EVENT_HOST_LOST && event->loss.is_over_limit;
+  run->is_reclaimed |= event->type == INF_JOB_EVENT_HOST_LOST && event->loss.is_reclaimed;
   switch (event->type)
     {
     case INF_JOB_EVENT_CANCEL_REQUESTED:

@@ -135,6 +135,8 @@ typedef struct
   InfCause *problem;        /* why the first host refused the run, or NULL */
   gboolean has_failed_exit; /* a host that then turns out to be dead becomes the cause instead */
   gboolean is_over_limit;   /* see #InfJobLoss */
+  gboolean is_reclaimed;    /* likewise */
+  char *unfit_host;         /* see #InfJobExit */
   gboolean is_refused;      /* it counts against the job's rounds that use no retry */
   gboolean uses_retry;      /* it counts against the retries in the spec */
 

@@ -531,7 +531,8 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       g_free (self->end_reason);
       self->end_reason = g_steal_pointer (&stopped->reason);
-      self->is_over_limit = stopped->is_over_limit;
+      self->fault.is_over_limit = stopped->is_over_limit;
+      self->fault.is_reclaimed = stopped->is_reclaimed;
     }
   g_task_return_boolean (task, TRUE);
 }
@@ -582,11 +583,11 @@ inf_lease_client_get_end_reason (InfLeaseClient *client)
   return client->end_reason;
 }
 
-/* Returns whether the host's stop reply says that the job exceeded a limit. */
-gboolean
-inf_lease_client_is_over_limit (InfLeaseClient *client)
+/* Returns why the host ended the job, according to its stop reply. */
+const InfHostFault *
+inf_lease_client_get_fault (InfLeaseClient *client)
 {
-  return client->is_over_limit;
+  return &client->fault;
 }
 
 /* Writes @data to the file with the job path @path, while the program is running. */

@@ -87,7 +87,7 @@ gint64 inf_lease_client_get_seen_unix_us (InfLeaseClient *client);
 gint64 inf_lease_client_get_outage_us (InfLeaseClient *client);
 gboolean inf_lease_client_is_stopped (InfLeaseClient *client);
 const char *inf_lease_client_get_end_reason (InfLeaseClient *client);
-gboolean inf_lease_client_is_over_limit (InfLeaseClient *client);
+const InfHostFault *inf_lease_client_get_fault (InfLeaseClient *client);
 gboolean inf_lease_client_stop_finish (InfLeaseClient *client, GAsyncResult *result,
                                        GError **error);
 

@@ -233,6 +233,25 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
   return inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);
 }
 
+/* Returns: whether @spec would fit on the online nodes other than @host, if they were idle */
+gboolean
+inf_job_planner_fits_without (const InfJobContext *context, const InfJobSpec *spec,
+                              const char *host)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  inf_job_planner_init (&planner, context);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  request.needs_submitter = TRUE;
+  for (guint i = 0; i < planner.n_candidates; i++)
+    {
+      planner.candidates[i].is_alive &= !g_str_equal (planner.candidates[i].name, host);
+      planner.candidates[i].slots_free = planner.candidates[i].slots_total;
+    }
+  g_autoptr (InfPlan) plan = inf_plan_new (&request, planner.candidates, planner.n_candidates);
+  return plan->hosts->len > 0;
+}
+
 /* Returns: inf_plan_should_avoid_submitter() for @spec and the currently known nodes */
 gboolean
 inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJobSpec *spec)

@@ -36,6 +36,8 @@ gboolean inf_job_planner_fits_if_online (const InfJobPlanner *planner,
 InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec);
 gboolean inf_job_planner_should_avoid_submitter (const InfJobContext *context,
                                                  const InfJobSpec *spec);
+gboolean inf_job_planner_fits_without (const InfJobContext *context, const InfJobSpec *spec,
+                                       const char *host);
 guint64 inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec,
                                gint64 time_us);
 gboolean inf_job_planner_is_online (const InfJobContext *context, const InfPeerId *silent);

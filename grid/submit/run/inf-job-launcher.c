@@ -189,7 +189,8 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
   InfJobEvent event = {
     .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (follower->client),
-    .loss = { INF_JOB_LOSS_UNREACHABLE, .is_over_limit = follower->fault.is_over_limit },
+    .loss = { INF_JOB_LOSS_UNREACHABLE, .is_over_limit = follower->fault.is_over_limit,
+              .is_reclaimed = follower->fault.is_reclaimed },
   };
   const InfHostFault *fault = &follower->fault;
   guint position = fault->host_index - INF_SANDBOX_FIRST_HOST_INDEX;

@@ -5,6 +5,8 @@
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/net/inf-job-net.h"
 #include "grid/submit/array/inf-batch-report.h"
+#include "grid/submit/job/inf-retry-policy.h"
+#include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/run/inf-job-launcher.h"
 #include "grid/submit/stage/inf-software-repair.h"
 
@@ -323,6 +325,15 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
 
   /* Typed input counts only once there was some. A retry without it could give a wrong result. */
   self->job->spec->needs_stdin |= self->in && inf_job_stdin_is_consumed (self->in);
+  if (inf_run_uses_leases (self->run) && !self->driver->is_suspended
+      && inf_retry_policy_wants_other_host (self->run, wait_status))
+    {
+      const char *host = find_failed_host (self->run, epilogue)
+                             ?: ((InfJobHost *)self->run->hosts->pdata[0])->name;
+
+      if (inf_job_planner_fits_without (self->driver->context, self->job->spec, host))
+        event.exit.unfit_host = host;
+    }
   flush_lines (self);
   for (guint i = 0; i < self->run->hosts->len; i++)
     inf_job_hosts_report_spent (self->hosts, self->run->hosts->pdata[i]);
