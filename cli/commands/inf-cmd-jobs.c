@@ -763,7 +763,7 @@ const InfCommand inf_commands_jobs[] = {
     .run = run_show },
   { .name = "job tasks",
     .arguments = "JOB",
-    .summary = "List the tasks of an array",
+    .summary = "List the tasks of a job",
     .examples = "infinity job tasks sim-1 --failed",
     .options = task_options,
     JOB_ARGUMENT,

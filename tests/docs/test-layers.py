@@ -30,4 +30,12 @@ for path in sources:
 
 names = collections.Counter(path.name for path in [*sources, *(ROOT / "tests").rglob("*.[ch]")])
 problems += [f"{count} files are named {name}" for name, count in names.items() if count > 1]
+
+# Code should work on jobs and runs alike. Specs, views and user interfaces may tell arrays apart.
+MAX_ASKING = 10
+EXEMPT = re.compile(r"(libinfinity|daemon/api|cli|[a-z]+-app|widgets)/|.*/inf-job-defaults.c|.*[.]h")
+asking = [path.name for path in sources if not EXEMPT.match(str(path.relative_to(ROOT)))
+          and re.search(r"inf_(job_is_array|job_spec_is_array|run_is_batch) \(", path.read_text(encoding="utf-8"))]
+if len(asking) > MAX_ASKING:
+    problems.append(f"more than {MAX_ASKING} files ask whether a job is an array: {', '.join(sorted(asking))}")
 sys.exit("\n".join(problems) or None)

@@ -42,9 +42,14 @@ try_record (GBytes *bytes)
 {
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_BUILTIN, "taskadd");
   g_autoptr (InfJob) job = inf_job_decode (bytes, spec, NULL);
+  g_autoptr (InfJob) array = inf_job_new ((guint8[INF_JOB_ID_SIZE_BYTES]){ 1 }, "a-1", spec, 1);
+  g_autoptr (InfRun) run = inf_run_decode (bytes, array);
   const InfJobEventType types[]
       = { INF_JOB_EVENT_RESTARTED, INF_JOB_EVENT_CANCEL_REQUESTED, INF_JOB_EVENT_TICK };
 
+  for (guint i = 0; run && i < G_N_ELEMENTS (types); i++)
+    g_ptr_array_unref (
+        inf_run_handle (run, i * G_USEC_PER_SEC, 0, &(InfJobEvent){ .type = types[i] }));
   for (guint i = 0; job && i < G_N_ELEMENTS (types); i++)
     {
       g_autoptr (GPtrArray) actions

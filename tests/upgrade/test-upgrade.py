@@ -27,6 +27,9 @@ UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
     | transfer\ progress""", re.VERBOSE)
 # The messages of removed features. A node refuses the methods and channels that carried them.
 REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "DHT benchmark result"}
+# inf-job-fields.c converts these, which saved_state() checks. No release has their successors yet.
+REMOVED |= {"job record", "job run", "batch"}
+UNRELEASED = {"saved job", "saved run", "saved delivery"}
 REMOVED_FRAMES = "object", "object hole"
 
 
@@ -35,7 +38,7 @@ def select_stable(messages):
 
 
 def recorded_messages():
-    known, current = set(), set()
+    known, current = set(UNRELEASED), set()
     for release in RELEASES:
         recorded = json.loads((release / "messages.json").read_bytes())
         for frame in REMOVED_FRAMES:

@@ -21,7 +21,7 @@ batch_free (gpointer data)
 
   inf_batch_report_clear (&batch->report);
   g_array_unref (batch->positions);
-  inf_record_unref (batch->job);
+  inf_record_unref (batch->run);
 }
 
 static void
@@ -60,8 +60,8 @@ tear_down (Fixture *f, gconstpointer indices)
 static void
 receive (InfBatch *batch, const char *log, gssize size_bytes)
 {
-  g_assert_true (g_file_set_contents_full (batch->job->log_path, log, size_bytes, 0, 0600, NULL));
-  inf_batch_report_update (&batch->report, &batch->job->batch, batch->job->log_path);
+  g_assert_true (g_file_set_contents_full (batch->run->log.path, log, size_bytes, 0, 0600, NULL));
+  inf_batch_report_update (&batch->report, &batch->run->batch, batch->run->log.path);
 }
 
 /* Adds a running batch with the positions from @first to @last, whose runner has printed @log. */
@@ -73,11 +73,11 @@ add_batch (Fixture *f, guint32 first, guint32 last, const char *log)
   batch->positions = g_array_new (FALSE, FALSE, sizeof first);
   for (; first <= last; first++)
     g_array_append_val (batch->positions, first);
-  batch->job = inf_job_new_batch ((guint8[INF_JOB_ID_SIZE_BYTES]){ 2, f->batches->len }, f->array,
-                                  batch->positions, G_TIME_SPAN_DAY, 1);
-  batch->job->log_path = g_build_filename (g_get_home_dir (), batch->job->name, NULL);
-  batch->job->state = INF_JOB_RUNNING;
-  g_ptr_array_add (batch->job->hosts, inf_job_host_new (&(InfPeerId){ 0 }, "oak", 1, 1000));
+  batch->run = inf_run_new_batch ((guint8[INF_JOB_ID_SIZE_BYTES]){ 2, f->batches->len }, f->array,
+                                  f->batches->len + 1, batch->positions, G_TIME_SPAN_DAY);
+  batch->run->log.path = g_build_filename (g_get_home_dir (), batch->run->id_text, NULL);
+  batch->run->state = INF_JOB_RUNNING;
+  g_ptr_array_add (batch->run->hosts, inf_job_host_new (&(InfPeerId){ 0 }, "oak", 1, 1000));
   batch->is_current = TRUE;
   receive (batch, log, -1);
   g_ptr_array_add (f->batches, batch);
@@ -101,7 +101,7 @@ test_report_arrives_in_pieces (Fixture *f, gconstpointer indices)
 
   const InfTaskRow *rows = (InfTaskRow *)batch->report.ended->data;
   g_autoptr (GBytes) output
-      = inf_array_log_read_task (f->array, rows, batch->job->log_path, 6, NULL);
+      = inf_array_log_read_task (f->array, rows, batch->run->log.path, 6, NULL);
   g_assert_cmpmem (g_bytes_get_data (output, NULL), g_bytes_get_size (output), "done\nno", 7);
   g_assert_cmpuint (rows[1].position, ==, 2);
   g_assert_cmpuint (rows[1].state, ==, INF_ARRAY_TASK_FAILED);
@@ -132,8 +132,8 @@ assert_map (Fixture *f, const char *expected)
 {
   g_autofree const InfTaskRow **rows = inf_task_table_list_rows (f->table);
 
-  inf_task_table_summarize (f->table, rows, &f->array->array);
-  g_assert_cmpstr (f->array->array.map, ==, expected);
+  inf_task_table_summarize (f->table, rows, &f->array->tasks.counts);
+  g_assert_cmpstr (f->array->tasks.counts.map, ==, expected);
 }
 
 static void
@@ -198,23 +198,74 @@ test_limit_counts_running_batches (Fixture *f, gconstpointer indices)
 static void
 test_missing_bill_counts_until_it_arrives (Fixture *f, gconstpointer indices)
 {
-  InfJob *batch = add_batch (f, 0, 1, "")->job;
+  InfRun *batch = add_batch (f, 0, 1, "")->run;
   InfJobHost *host = batch->hosts->pdata[0];
 
   f->array->max_cost_ucredits = 1000;
   host->spent_ucredits = 100;
   host->promised_ucredits = 700;
-  g_assert_true (inf_job_store_remove_batch (f->store, f->array, batch, NULL));
+  g_assert_true (inf_job_store_put_run (f->store, batch, NULL));
+  g_assert_true (inf_job_store_remove_run (f->store, f->array, batch, NULL));
   g_assert_cmpuint (inf_job_get_budget_ucredits (f->array), ==, 300);
 
   g_autofree char *payer = inf_job_store_dup_payer_id (f->store, batch->id_text);
   g_assert_cmpstr (payer, ==, f->array->id_text);
-  inf_job_set_paid (f->array, batch->batch.number, &host->peer_id, 200);
+  inf_job_host_set_paid (f->array->past_hosts->pdata[0], 200);
   g_assert_cmpuint (inf_job_get_budget_ucredits (f->array), ==, 800);
 }
 
 #define add_test(name, indices, func)                                                              \
   g_test_add ("/array/" name, Fixture, indices, set_up, func, tear_down)
+
+static void
+test_run_is_stored_until_removed (Fixture *f, gconstpointer indices)
+{
+  InfRun *run = add_batch (f, 1, 2, "")->run;
+
+  g_assert_true (inf_job_store_put_run (f->store, run, NULL));
+  g_assert_null (inf_job_store_get (f->store, run->id_text, NULL));
+  g_autoptr (GPtrArray) runs = inf_job_store_list_runs (f->store, f->array, NULL);
+  g_assert_cmpuint (runs->len, ==, 1);
+  const InfRun *read = runs->pdata[0];
+  g_assert_cmpstr (read->id_text, ==, run->id_text);
+  g_assert_cmpint (read->limit_us, ==, G_TIME_SPAN_DAY);
+  g_assert_true (g_bytes_equal (read->batch.positions, run->batch.positions));
+
+  g_assert_true (inf_job_store_remove_run (f->store, f->array, run, NULL));
+  g_autoptr (GPtrArray) left = inf_job_store_list_runs (f->store, f->array, NULL);
+  g_assert_cmpuint (left->len, ==, 0);
+}
+
+static void
+test_refused_run_ends (Fixture *f, gconstpointer indices)
+{
+  InfRun *run = add_batch (f, 0, 1, "")->run;
+  InfJobHost *host = run->hosts->pdata[0];
+  const InfJobEvent event = { INF_JOB_EVENT_LEASE_REFUSED, run->round, &host->peer_id,
+                              .failure = { INF_ERROR_REFUSED, "no" } };
+
+  run->state = INF_JOB_LEASING;
+  g_autoptr (GPtrArray) actions = inf_run_handle (run, 1, 1, &event);
+  g_assert_cmpuint (actions->len, ==, 0);
+  g_assert_false (inf_run_is_active (run));
+  g_assert_false (inf_retry_policy_is_fatal (run));
+  g_assert_cmpint (inf_retry_policy_judge_host (run, host), ==, INF_JOB_FAULT_FAILED);
+}
+
+static void
+test_crashing_task_fails_only_alone (Fixture *f, gconstpointer indices)
+{
+  InfRun *shared = add_batch (f, 0, 1, "")->run, *alone = add_batch (f, 1, 1, "")->run;
+  gboolean fails;
+
+  shared->has_failed_exit = alone->has_failed_exit = TRUE;
+  InfTaskStop stop = inf_retry_policy_judge_task (alone, FALSE, INF_TASK_STOP_NONE, &fails);
+  g_assert_false (fails);
+  inf_retry_policy_judge_task (shared, FALSE, stop, &fails);
+  g_assert_false (fails);
+  inf_retry_policy_judge_task (alone, FALSE, stop, &fails);
+  g_assert_true (fails);
+}
 
 int
 main (int argc, char **argv)
@@ -228,5 +279,8 @@ main (int argc, char **argv)
   add_test ("limit-counts-running-batches", "1-100%2", test_limit_counts_running_batches);
   add_test ("missing-bill-counts-until-it-arrives", "1-2",
             test_missing_bill_counts_until_it_arrives);
+  add_test ("run-is-stored-until-removed", "1-4", test_run_is_stored_until_removed);
+  add_test ("refused-run-ends", "1-4", test_refused_run_ends);
+  add_test ("crashing-task-fails-only-alone", "1-4", test_crashing_task_fails_only_alone);
   return g_test_run ();
 }

@@ -100,8 +100,8 @@ deliver_outputs (Fixture *f, InfJob *job, const char *name, const char *text)
   file->mode = 0644;
   file->object.size_bytes = size_bytes;
   file->object.id = object;
-  g_assert_true (inf_result_writer_add_outputs (f->writer, job, inf_job_get_host (job, &id),
-                                                outputs, statement, &error));
+  g_assert_true (inf_result_writer_add_outputs (
+      f->writer, &job->run, inf_run_get_host (&job->run, &id), outputs, statement, &error));
   inf_store_unpin (f->store, &object);
 }
 
@@ -152,10 +152,10 @@ test_survives_in_every_state (Fixture *f, gconstpointer data)
       g_assert_true (inf_job_store_put (f->job_store, j.job, NULL));
       restart (f);
       job_fixture_restart (&j);
-      g_assert_true (
-          inf_result_writer_has_outputs (f->writer, j.job, inf_job_get_host (j.job, &oak)));
-      g_assert_false (
-          inf_result_writer_has_outputs (f->writer, j.job, inf_job_get_host (j.job, &ash)));
+      g_assert_true (inf_result_writer_has_outputs (f->writer, &j.job->run,
+                                                    inf_run_get_host (&j.job->run, &oak)));
+      g_assert_false (inf_result_writer_has_outputs (f->writer, &j.job->run,
+                                                     inf_run_get_host (&j.job->run, &ash)));
       job_fixture_emit (&j, INF_JOB_EVENT_RESTARTED, NULL);
       job_fixture_advance (&j, INF_JOB_SAVING);
       keep (f, j.job, &error);
@@ -228,10 +228,11 @@ test_result_without_outputs (Fixture *f, gconstpointer data)
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_COLLECTING);
-  inf_result_writer_add_outputs (f->writer, j.job, inf_job_get_host (j.job, &oak), none, statement,
-                                 &error);
+  inf_result_writer_add_outputs (f->writer, &j.job->run, inf_run_get_host (&j.job->run, &oak), none,
+                                 statement, &error);
   g_assert_no_error (error);
-  g_assert_true (inf_result_writer_has_outputs (f->writer, j.job, inf_job_get_host (j.job, &oak)));
+  g_assert_true (
+      inf_result_writer_has_outputs (f->writer, &j.job->run, inf_run_get_host (&j.job->run, &oak)));
   job_fixture_advance (&j, INF_JOB_SAVING);
   g_assert_true (keep (f, j.job, NULL));
 }
@@ -250,7 +251,8 @@ test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
   job_fixture_emit (&j, INF_JOB_EVENT_SETTLED, "oak");
   assert_state (&j, "planning");
   job_fixture_plan (&j, "oak elm");
-  g_assert_false (inf_result_writer_has_outputs (f->writer, j.job, inf_job_get_host (j.job, &oak)));
+  g_assert_false (
+      inf_result_writer_has_outputs (f->writer, &j.job->run, inf_run_get_host (&j.job->run, &oak)));
 }
 
 /* The tests of arrays run in the fixture's folder, with the destination "to". A list of files is
@@ -339,8 +341,8 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_SAVING);
-  j.job->batch.number = number;
-  j.job->batch.has_failed_task = f->has_failed_task;
+  j.job->run.batch.number = number;
+  j.job->run.batch.has_failed_task = f->has_failed_task;
   f->has_failed_task = FALSE;
   if (f->removed)
     g_ptr_array_add (made->removed, g_strdup (g_steal_pointer (&f->removed)));
@@ -348,9 +350,10 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   g_autoptr (GBytes) bytes
       = inf_job_snapshot_encode (&(InfJobSnapshot){ .files = sent, .programs = programs });
   g_assert_true (inf_job_store_put_inputs (f->job_store, j.job->id_text, bytes, NULL));
-  g_assert_true (
-      inf_result_writer_add_outputs (f->writer, j.job, j.job->hosts->pdata[0], made, bytes, NULL));
-  inf_result_writer_merge (f->writer, f->array, j.job, g_task_new (NULL, NULL, on_saved, &result));
+  g_assert_true (inf_result_writer_add_outputs (f->writer, &j.job->run, j.job->run.hosts->pdata[0],
+                                                made, bytes, NULL));
+  inf_result_writer_merge (f->writer, f->array, &j.job->run,
+                           g_task_new (NULL, NULL, on_saved, &result));
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_task_propagate_boolean (G_TASK (result), &error);
@@ -377,9 +380,9 @@ finish_array (Fixture *f, const char *files)
 {
   g_auto (GStrv) words = g_strsplit (files, " ", -1);
 
-  inf_job_set_result (f->array, FALSE, NULL);
+  inf_run_set_notice (&f->array->run, NULL);
   g_assert_true (keep (f, f->array, NULL));
-  g_assert_null (f->array->undelivered[0]);
+  g_assert_null (f->array->delivery.undelivered[0]);
   assert_files ("results/sim-1", files);
   g_autoptr (GPtrArray) checks = inf_results_verify (f->results, "sim-1", NULL);
   g_assert_cmpuint (checks->len, ==, g_strv_length (words));
@@ -433,7 +436,7 @@ test_merge_conflicts (Fixture *f, gconstpointer data)
 {
   start_array (f);
   merge (f, 3, "", "log.txt=1 a=1 run.sh=1");
-  g_assert_cmpstr (f->array->withheld[0], ==, "run.sh");
+  g_assert_cmpstr (f->array->delivery.withheld[0], ==, "run.sh");
   shell ("printf '%050d' 0 >>results/sim-1/.infinity-merged; touch results/sim-1/b");
   restart (f);
   merge (f, 1, "", "log.txt=2 a/a=2 b/b=2 lie=2");
@@ -442,8 +445,8 @@ test_merge_conflicts (Fixture *f, gconstpointer data)
       f,
       "from-tasks/log.txt=1 a=1 run.sh=1 from-oak-1/log.txt=2 from-oak-1/a/a=2 from-oak-1/b/b=2");
   g_assert_nonnull (strstr (f->array->run.notice, "{}"));
-  g_assert_cmpstr (f->array->withheld[0], ==, "run.sh");
-  g_assert_true (f->array->has_lost_outputs);
+  g_assert_cmpstr (f->array->delivery.withheld[0], ==, "run.sh");
+  g_assert_true (f->array->delivery.has_lost_outputs);
   g_autofree char *archive = g_build_filename (f->dir, "sim.zip", NULL);
   g_assert_true (inf_results_archive (f->results, "sim-1", archive, NULL, NULL));
 }
@@ -469,7 +472,7 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   restart (f);
   merge (f, 3, "t=", "t=3\n");
   finish_array (f, "t=3\n");
-  g_assert_true (f->array->has_lost_outputs);
+  g_assert_true (f->array->delivery.has_lost_outputs);
   assert_files ("to", "t=1\n2\n3\n");
 }
 
@@ -509,7 +512,7 @@ test_write_modes_survive_a_restart (Fixture *f, gconstpointer data)
   finish_array (f, "a.csv=h\n1\nh\n2\n b.csv=1\n1\n3\n1\n c.csv=12 s.log=3 from-oak-2/s.log=2 "
                    "from-oak-4/s.log=4");
   shell ("test $(ls to | wc -l) = 4");
-  g_assert_false (f->array->had_conflict);
+  g_assert_false (f->array->delivery.had_conflict);
   g_assert_nonnull (strstr (f->array->run.notice, "same line in: a.csv. "));
   g_assert_nonnull (strstr (f->array->run.notice, "delivered: s.log. "));
 }
@@ -547,7 +550,7 @@ test_export_catches_up (Fixture *f, gconstpointer data)
   merge (f, 1, "t=", "t=1\n");
   shell ("mv to away && touch to");
   merge (f, 2, "t=1\n", "t=1\n2\n a=2");
-  g_assert_nonnull (f->array->undelivered[0]);
+  g_assert_nonnull (f->array->delivery.undelivered[0]);
   shell ("rm to && mv away to");
   merge (f, 3, "t=", large);
   merge (f, 4, "t=", "t=4\n");

@@ -1,3 +1,4 @@
+#include "grid/submit/job/inf-retry-policy.h"
 #include "tests/grid/submit/job/job-fixture.h"
 
 /* Tests jobs whose hosts are missing, refuse, die or time out, and jobs across a node restart. */
@@ -9,7 +10,7 @@ impossible (JobFixture *f)
                            .remedy = INF_REMEDY_NODES, .value = 1 };
 
   return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_NO_HOSTS,
-                                             .round = f->job->round,
+                                             .round = f->job->run.round,
                                              .no_hosts.code = INF_ERROR_NO_HOSTS,
                                              .no_hosts.cause = &cause });
 }
@@ -87,7 +88,7 @@ test_invented_checkpoints_end (void)
       f.now_us += G_TIME_SPAN_SECOND;
       job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "ash", NULL);
       job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
-      inf_job_set_newer_checkpoint (f.job, TRUE, G_TIME_SPAN_DAY);
+      inf_run_set_newer_checkpoint (&f.job->run, TRUE, G_TIME_SPAN_DAY);
       job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "oak");
       job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
     }
@@ -135,7 +136,7 @@ test_queued_job_reports_the_refusal (void)
   job_fixture_emit (&f, INF_JOB_EVENT_SUBMITTED, NULL);
   job_fixture_plan (&f, "oak");
   job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "oak", INF_ERROR_REFUSED, "disk full");
-  event.round = f.job->round;
+  event.round = f.job->run.round;
   for (guint i = 0; i < 2; i++)
     {
       job_fixture_send (&f, event);
@@ -418,7 +419,7 @@ test_host_without_space_is_replaced (void)
   assert_actions (job_fixture_emit_text (&f, INF_JOB_EVENT_STAGE_FAILED, "ash", INF_ERROR_REFUSED,
                                          "not enough disk space"),
                   "release oak ash");
-  g_assert_cmpuint (f.job->excluded->len, ==, 1);
+  g_assert_cmpuint (f.job->retries.excluded->len, ==, 1);
 }
 
 static void
@@ -467,10 +468,10 @@ test_progress_prevents_timeout (void)
           job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL);
           g_assert_cmpint (f.job->state, ==, steps[i]);
         }
-      g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, "1 of 9 MB");
+      g_assert_cmpstr (inf_run_get_progress_text (&f.job->run), ==, "1 of 9 MB");
       job_fixture_expire (&f);
       g_assert_cmpint (f.job->state, !=, steps[i]);
-      g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, NULL);
+      g_assert_cmpstr (inf_run_get_progress_text (&f.job->run), ==, NULL);
     }
 }
 
@@ -609,7 +610,7 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
   f->now_us += run_us;
   job_fixture_send (f,
                     (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                   .round = f->job->round,
+                                   .round = f->job->run.round,
                                    .exit.wait_status = status,
                                    .exit.missing = (const char *const[]){ "command bc", NULL } });
   job_fixture_emit (f, INF_JOB_EVENT_COLLECTED, "oak");
@@ -621,9 +622,9 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
 static const char *
 end_search (JobFixture *f, InfJobEventType type, gboolean is_installed)
 {
-  InfJobEvent added
-      = { type, f->job->round, .added = { (const char *const *)f->job->missing, "use --with" } };
-  InfJobEvent not_added = { type, f->job->round, .not_added = { "use --with", is_installed } };
+  InfJobEvent added = { type, f->job->run.round,
+                        .added = { (const char *const *)f->job->run.missing, "use --with" } };
+  InfJobEvent not_added = { type, f->job->run.round, .not_added = { "use --with", is_installed } };
 
   return job_fixture_send (f, type == INF_JOB_EVENT_SOFTWARE_ADDED ? added : not_added);
 }
@@ -639,13 +640,13 @@ test_software_retries_are_separate (void)
       assert_actions (exit_with_missing (&f, 127 << 8, G_USEC_PER_SEC), "find-software");
       job_fixture_restart (&f);
       assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL), "find-software");
-      g_assert_true (inf_job_can_add_software (f.job));
+      g_assert_true (inf_retry_policy_can_add_software (&f.job->run));
       assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_ADDED, TRUE), "plan");
     }
   g_assert_cmpstr (f.job->added[0], ==, "command bc");
 
   job_fixture_advance (&f, INF_JOB_STAGING);
-  g_assert_false (inf_job_can_add_software (f.job));
+  g_assert_false (inf_retry_policy_can_add_software (&f.job->run));
   job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
 }
@@ -679,7 +680,7 @@ test_late_failure_gets_advice (void)
 
   init_own_program (&f, 0);
   exit_with_missing (&f, 127 << 8, G_TIME_SPAN_MINUTE + 1);
-  g_assert_false (inf_job_can_add_software (f.job));
+  g_assert_false (inf_retry_policy_can_add_software (&f.job->run));
   assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, TRUE), "save");
   assert_reason (&f, "the program exited with status 127; use --with");
 }

@@ -1,5 +1,6 @@
 #include "common/record/inf-message.h"
 #include "grid/submit/job/inf-job.h"
+#include "grid/submit/job/inf-retry-policy.h"
 
 #include <string.h>
 
@@ -239,8 +240,9 @@ act (World *world, const InfJobAction *action)
       break;
     case INF_JOB_ACTION_FIND_SOFTWARE:
       answer_step (world, action->round, NULL,
-                   inf_job_can_add_software (world->job) ? INF_JOB_EVENT_SOFTWARE_ADDED
-                                                         : INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
+                   inf_retry_policy_can_add_software (&world->job->run)
+                       ? INF_JOB_EVENT_SOFTWARE_ADDED
+                       : INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
                    INF_JOB_EVENT_SOFTWARE_NOT_ADDED);
       break;
     case INF_JOB_ACTION_SAVE:
@@ -278,12 +280,12 @@ sign_vouchers (World *world)
 {
   const InfJob *job = world->job;
 
-  for (guint i = 0; job->state == INF_JOB_RUNNING && i < job->hosts->len; i++)
+  for (guint i = 0; job->state == INF_JOB_RUNNING && i < job->run.hosts->len; i++)
     {
-      const InfJobHost *host = job->hosts->pdata[i];
+      const InfJobHost *host = job->run.hosts->pdata[i];
       g_hash_table_insert (
-          world->debts, lease_key (job->round, &host->peer_id),
-          GSIZE_TO_POINTER (host->price_ucredits * (guint64)job->funded_us / G_USEC_PER_SEC));
+          world->debts, lease_key (job->run.round, &host->peer_id),
+          GSIZE_TO_POINTER (host->price_ucredits * (guint64)job->run.funded_us / G_USEC_PER_SEC));
     }
 }
 
@@ -291,7 +293,7 @@ sign_vouchers (World *world)
 static void
 make_bill (World *world, InfJobEvent *event)
 {
-  const InfJobHost *host = inf_job_get_host (world->job, event->host);
+  const InfJobHost *host = inf_run_get_host (&world->job->run, event->host);
 
   if (!host || host->round != event->round || host->lease != INF_JOB_LEASE_CLOSING)
     return;
@@ -348,7 +350,7 @@ deliver (World *world, guint index)
   if (answer->event.type == INF_JOB_EVENT_LEASED)
     set_lease (world, answer->event.round, &answer->host, TRUE);
   if (answer->event.type == INF_JOB_EVENT_PROGRAM_EXITED
-      && answer->event.round == world->job->round)
+      && answer->event.round == world->job->run.round)
     world->may_run = FALSE;
   send (world, &answer->event);
   answer_free (answer);
@@ -419,7 +421,7 @@ static const InfJobEvent faults[] = {
 static void
 inject_fault (World *world)
 {
-  guint round = world->job->round;
+  guint round = world->job->run.round;
   InfPeerId id = peer ((guint)g_rand_int_range (world->rand, 0, N_PEERS));
   InfJobEvent event = faults[g_rand_int_range (world->rand, 0, G_N_ELEMENTS (faults))];
 

@@ -112,8 +112,8 @@ test_job_survives_reopening (Fixture *f, gconstpointer data)
 
   send (job, INF_JOB_EVENT_SUBMITTED);
   put (f, job);
-  inf_job_set_log_path (job, "/some/log.txt");
-  inf_job_mark_log_truncated (job);
+  job->run.log.path = g_strdup ("/some/log.txt");
+  inf_run_mark_log_truncated (&job->run);
   put (f, job);
   inf_job_store_unref (f->store);
   open_store (f);
@@ -123,8 +123,8 @@ test_job_survives_reopening (Fixture *f, gconstpointer data)
   g_autoptr (GBytes) two = inf_message_encode (&inf_job_type, again);
   g_assert_true (g_bytes_equal (one, two));
   g_assert_cmpint (again->state, ==, INF_JOB_PLANNING);
-  g_assert_cmpstr (again->log_path, ==, "/some/log.txt");
-  g_assert_true (again->is_log_truncated);
+  g_assert_cmpstr (again->run.log.path, ==, "/some/log.txt");
+  g_assert_true (again->run.log.is_truncated);
 }
 
 static void

@@ -69,7 +69,7 @@ test_counts_spent_credits (void)
               .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &oak, .paid_ucredits = 35 });
   g_assert_cmpuint (inf_job_get_spent_ucredits (f.job), ==, 65);
   /* The bill is for 3.5 s, which is longer than the job has existed. */
-  g_assert_cmpint (inf_job_get_host (f.job, &oak)->run_us, <, f.now_us);
+  g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->run_us, <, f.now_us);
 }
 
 static void
@@ -91,14 +91,13 @@ static void
 test_open_voucher_counts_until_billed (void)
 {
   g_auto (JobFixture) f;
-  InfPeerId oak = job_fixture_peer ("oak");
 
   job_fixture_init (&f, 2, 2, FALSE);
   inf_job_renew_quote (f.job, 100000);
   job_fixture_advance (&f, INF_JOB_LEASING);
-  g_assert_cmpuint (inf_job_get_price_ucredits (f.job), ==, 0);
+  g_assert_cmpuint (inf_run_get_price_ucredits (&f.job->run), ==, 0);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpuint (inf_job_get_price_ucredits (f.job), ==, 20);
+  g_assert_cmpuint (inf_run_get_price_ucredits (&f.job->run), ==, 20);
   job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
@@ -106,7 +105,7 @@ test_open_voucher_counts_until_billed (void)
   g_assert_true (inf_cause_is (f.job->cause, INF_CAUSE_ABOVE_MAX_COST));
   g_assert_cmpuint (f.job->cause->free_ucredits, ==, 100000 - 36000);
 
-  inf_job_set_paid (f.job, 1, &oak, 40);
+  inf_job_host_set_paid (f.job->past_hosts->pdata[0], 40);
   job_fixture_emit (&f, INF_JOB_EVENT_HOSTS_FOUND, NULL);
   g_assert_cmpstr (job_fixture_plan (&f, "ash elm"), ==, "lease ash elm");
 }
@@ -119,9 +118,10 @@ test_late_top_up_is_no_time_limit (void)
   job_fixture_init (&f, 2, 0, FALSE);
   f.is_underfunded = TRUE;
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  ((InfJobHost *)f.job->hosts->pdata[0])->served_us = 1;
-  g_assert_cmpint (inf_job_find_top_up_us (f.job, 3600 * inf_job_get_price_ucredits (f.job)), ==,
-                   G_TIME_SPAN_HOUR);
+  ((InfJobHost *)f.job->run.hosts->pdata[0])->served_us = 1;
+  g_assert_cmpint (
+      inf_run_find_top_up_us (&f.job->run, 3600 * inf_run_get_price_ucredits (&f.job->run)), ==,
+      G_TIME_SPAN_HOUR);
   job_fixture_send (&f, (InfJobEvent){ INF_JOB_EVENT_TOPPED_UP, .limit_us = G_TIME_SPAN_HOUR });
   job_fixture_send (
       &f, (InfJobEvent){ INF_JOB_EVENT_PAID_TIME_OVER, .limit_us = G_TIME_SPAN_HOUR / 2 });
@@ -139,7 +139,7 @@ test_reports_progress_and_summary (void)
                                        .report.fraction = 0.25,
                                        .report.step = "adding\033[2J\n" });
   g_assert_cmpfloat (f.job->run.progress, ==, 0.25);
-  g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, "adding [2J");
+  g_assert_cmpstr (inf_run_get_progress_text (&f.job->run), ==, "adding [2J");
   job_fixture_send (&f,
                     (InfJobEvent){ INF_JOB_EVENT_REPORTED, .report.summary = "sum has 7 digits" });
   g_assert_cmpstr (f.job->run.summary, ==, "sum has 7 digits");
@@ -156,23 +156,23 @@ test_reports_answer_and_usage (void)
   g_assert_cmpfloat (f.job->run.progress, ==, -1);
   job_fixture_send (
       &f, (InfJobEvent){ .type = INF_JOB_EVENT_USAGE, .host = &oak, .usage.cpu_milli = 1900 });
-  g_assert_cmpint (inf_job_get_host (f.job, &oak)->in_state.cpu_milli, ==, 1900);
+  g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->in_state.cpu_milli, ==, 1900);
   for (guint i = 1; i <= 2; i++)
     {
       f.now_us += G_TIME_SPAN_MINUTE / 2;
       job_fixture_emit (&f, INF_JOB_EVENT_USAGE, "oak");
-      g_assert_cmpint (inf_job_get_host (f.job, &oak)->in_state.is_idle, ==, i == 2);
+      g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->in_state.is_idle, ==, i == 2);
     }
   job_fixture_send (
       &f, (InfJobEvent){ INF_JOB_EVENT_REPORTED, .report.answer = "5050 Sum of 100 integers" });
   f.now_us += G_USEC_PER_SEC;
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
-  g_assert_cmpint (inf_job_get_host (f.job, &oak)->in_state.cpu_milli, ==, -1);
+  g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->in_state.cpu_milli, ==, -1);
 
   job_fixture_restart (&f);
   g_assert_cmpstr (f.job->run.answer, ==, "5050");
   g_assert_cmpstr (f.job->run.answer_label, ==, "Sum of 100 integers");
-  g_assert_cmpint (inf_job_get_host (f.job, &oak)->run_us, >=, G_USEC_PER_SEC);
+  g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->run_us, >=, G_USEC_PER_SEC);
 }
 
 static void
