@@ -533,7 +533,7 @@ test_removed_outputs (Fixture *f, gconstpointer data)
   merge (f, 5, "", "b=5");
   finish_array (f, "b=5 c=1");
   shell ("test ! -e results/sim-1/a");
-  g_assert_true (g_str_has_suffix (f->array->run.notice, "/to: a."));
+  g_assert_nonnull (strstr (f->array->delivery.export_notice, "/to: a. "));
 }
 
 /* The destination is unusable for one batch, and then the table is too large to copy each time. */

@@ -419,6 +419,7 @@ test_host_without_space_is_replaced (void)
   assert_actions (job_fixture_emit_text (&f, INF_JOB_EVENT_STAGE_FAILED, "ash", INF_ERROR_REFUSED,
                                          "not enough disk space"),
                   "release oak ash");
+  job_fixture_expire (&f);
   g_assert_cmpuint (f.job->retries.excluded->len, ==, 1);
 }
 
