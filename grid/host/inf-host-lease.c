@@ -1,6 +1,8 @@
 #include "grid/host/inf-host-lease.h"
 
 #include "common/inf-clock.h"
+#include "common/inf-fd.h"
+#include "grid/host/collect/inf-checkpoint-dir.h"
 #include "grid/host/lease/inf-saved-lease.h"
 
 #include <fcntl.h>
@@ -24,6 +26,8 @@ struct _InfHostLease
   guint timer;             /* fires at the machine's deadline */
   GQueue stop_waiters;     /* GTasks that finish when the lease has stopped */
   gboolean is_preemptible; /* as of the last charge */
+  gboolean is_contended;   /* see #InfLeaseFollowed */
+  gboolean drops_folder;   /* only the checkpoint of a batch is kept */
   InfSavedLease *restored; /* NULL unless the lease is from before a restart */
 
   gint64 granted_boottime_us;
@@ -294,6 +298,36 @@ inf_host_lease_get_array_id (InfHostLease *lease)
   return lease->array_id;
 }
 
+/* Returns whether the lease is for the task runner of a batch. */
+gboolean
+inf_host_lease_runs_tasks (InfHostLease *lease)
+{
+  return lease->array_id
+         && inf_lease_files_get_prepare (lease->parts.files)->own_index
+                == INF_SANDBOX_FIRST_HOST_INDEX;
+}
+
+/* Returns whether the outputs of a stopped lease are those of its task runner's last checkpoint. */
+gboolean
+inf_host_lease_has_only_checkpoint (InfHostLease *lease)
+{
+  return inf_host_lease_runs_tasks (lease)
+         && (lease->drops_folder
+             || !inf_checkpoint_dir_is_complete (get_dir (lease), (char *[]){ NULL }));
+}
+
+void
+inf_host_lease_set_contended (InfHostLease *lease, gboolean is_contended)
+{
+  lease->is_contended = is_contended;
+}
+
+gboolean
+inf_host_lease_is_contended (InfHostLease *lease)
+{
+  return lease->is_contended;
+}
+
 /* Returns: (nullable): the name that the submitter claims; %NULL for a restored lease */
 const char *
 inf_host_lease_get_job_name (InfHostLease *lease)
@@ -423,7 +457,7 @@ inf_host_lease_get_resource_use (InfHostLease *lease)
     return lease->restored->resources;
   if (!get_sandbox (lease) || served_ms == 0)
     return (InfResourceUse){ 0 };
-  InfResourceUse use = inf_sandbox_get_resource_use (get_sandbox (lease));
+  InfResourceUse use = inf_lease_sandbox_get_resource_use (lease->parts.sandbox);
   use.reserved_cpu_us = served_ms * 1000 * inf_lease_get_terms (lease->lease)->slots;
   return use;
 }
@@ -490,7 +524,8 @@ inf_host_lease_get_disk_bytes (InfHostLease *lease)
   if (lease->machine.retention == INF_LEASE_RETAIN_NOTHING
       || lease->machine.phase == INF_LEASE_PHASE_CLOSED)
     return 0;
-  return inf_lease_files_get_disk_bytes (lease->parts.files)
+  return (lease->drops_folder ? 0 : inf_lease_files_get_disk_bytes (lease->parts.files))
+         + inf_lease_sandbox_get_saved_bytes (lease->parts.sandbox)
          + inf_lease_spool_get_disk_bytes (lease->parts.spool)
          + inf_lease_checkpoints_get_disk_bytes (lease->parts.checkpoints);
 }
@@ -766,7 +801,26 @@ inf_host_lease_discard (InfHostLease *lease)
   handle (lease, (InfLeaseEvent){ INF_LEASE_ON_DISCARD, "another job needs the disk space" });
 }
 
-/* Ends the lease. Its files are retained briefly, and only while no other job needs the space. */
+static void
+drop_folder_in_thread (GTask *task, gpointer files, gpointer data, GCancellable *cancellable)
+{
+  InfLeaseDir *dir = inf_lease_files_get_dir (files);
+
+  inf_checkpoint_dir_mark_torn (dir);
+  inf_fd_sync_path (inf_lease_dir_get_path (dir));
+  g_task_return_boolean (task, inf_tree_remove (inf_lease_dir_get_job_path (dir), NULL));
+}
+
+static void
+on_stopped_to_drop_folder (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (INF_HOST_LEASE (source)->parts.files, NULL, NULL, NULL);
+
+  g_task_run_in_thread (task, drop_folder_in_thread);
+}
+
+/* Ends the lease. Its files are retained briefly, and only while no other job needs the space.
+ * A batch first gives up its folder instead, and keeps its checkpoint. */
 void
 inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
 {
@@ -778,6 +832,14 @@ inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
   const InfHostFault fault
       = { .is_over_limit = inf_host_lease_get_disk_bytes (lease) > limit_bytes };
 
+  if (!lease->drops_folder && inf_host_lease_runs_tasks (lease)
+      && !inf_lease_collector_needs_folder (lease->parts.collector)
+      && inf_checkpoint_dir_read_disk_bytes (get_dir (lease)) > 0)
+    {
+      lease->drops_folder = TRUE;
+      inf_host_lease_end_async (lease, reason, on_stopped_to_drop_folder, NULL);
+      return;
+    }
   lease->is_preemptible |= lease->machine.phase == INF_LEASE_PHASE_STOPPED;
   handle (lease, (InfLeaseEvent){ INF_LEASE_ON_OVER_DISK_LIMIT, reason, .fault = &fault });
 }

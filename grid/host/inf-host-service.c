@@ -79,6 +79,7 @@ on_prepare (InfRpcCall *call, gpointer request, gpointer user_data)
     .get_space_bytes = inf_host_disk_get_software_space,
     .input_bytes = input_bytes,
     .memory_bytes = inf_host_lease_get_terms (lease)->memory_bytes,
+    .may_roll_back = inf_host_lease_get_array_id (lease) != NULL,
   };
   inf_lease_serve_prepare (lease, call, &limits, find_leader (self, lease, prepare));
 }
@@ -278,6 +279,7 @@ inf_host_service_new (InfJobContext *context)
     { &inf_method_lease_terminate, inf_lease_serve_terminate, self },
     { &inf_method_lease_stop, inf_lease_serve_stop, self },
     { &inf_method_lease_outputs, inf_lease_serve_outputs, self },
+    { &inf_method_lease_checkpoint, inf_lease_serve_checkpoint, self },
   };
   const CheckpointMethod checkpoint_methods[] = {
     { &inf_method_checkpoint_request, inf_lease_checkpoints_serve_request, self },

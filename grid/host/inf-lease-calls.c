@@ -127,7 +127,7 @@ inf_lease_serve_prepare (InfHostLease *lease, InfRpcCall *call, const InfSoftwar
       return;
     }
   inf_lease_spool_prepare (parts->spool, inf_lease_dir_get_path (get_dir (lease)),
-                           prepare->streams_output);
+                           prepare->streams_output && !inf_host_lease_runs_tasks (lease));
   inf_host_payments_set_program (parts->payments, prepare->program_name);
   inf_host_lease_handle (lease, INF_LEASE_ON_PREPARE);
   inf_lease_files_stage_async (parts->files, limits, leader, inf_rpc_get_cancellable (call),
@@ -257,15 +257,20 @@ inf_lease_serve_exec (InfHostLease *lease, InfLinkIncoming *incoming)
 
   if (check_not_ended (lease, &error) && !(is_ready (lease) && get_sandbox (lease)))
     inf_error_set (&error, INF_ERROR_INVALID, "the lease is not ready to run");
+  g_autoptr (InfLeaseTasks) tasks = NULL;
+  if (!error && inf_host_lease_runs_tasks (lease))
+    tasks = inf_lease_tasks_new (parts->context, parts->files, parts->checkpoints, parts->spool,
+                                 &error);
   if (error
-      || !inf_lease_sandbox_exec (parts->sandbox, incoming, parts->spool, on_program_exited, lease,
-                                  &error))
+      || !inf_lease_sandbox_exec (parts->sandbox, incoming, parts->spool, tasks, on_program_exited,
+                                  lease, &error))
     {
       inf_link_incoming_reject (incoming, error);
       return;
     }
   g_object_ref (lease); /* for on_program_exited() */
-  inf_lease_checkpoints_start (parts->checkpoints);
+  if (!tasks)
+    inf_lease_checkpoints_start (parts->checkpoints);
   inf_meter_host_launched (parts->meter, g_get_monotonic_time ());
   inf_lease_heartbeat_start (parts->heartbeat);
   inf_host_lease_handle (lease, INF_LEASE_ON_LAUNCH);
@@ -315,6 +320,7 @@ on_spool_read (GObject *source, GAsyncResult *result, gpointer user_data)
     .reason = (char *)inf_host_lease_get_end_reason (lease),
     .fault = *inf_host_lease_get_fault (lease),
     .network = inf_host_lease_get_network_use (lease),
+    .is_contended = inf_host_lease_is_contended (lease),
     .served_ms = inf_meter_host_get_served_ms (parts->meter, g_get_monotonic_time ()),
   };
 
@@ -531,7 +537,8 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer call)
   if (inf_lease_files_is_staged (inf_host_lease_get_parts (lease)->files))
     inf_lease_collector_run_async (
         inf_host_lease_get_parts (lease)->collector, inf_host_lease_get_discarded (lease),
-        inf_host_lease_is_end_confirmed (lease), on_collected, pending_new (lease, call));
+        inf_host_lease_is_end_confirmed (lease), inf_host_lease_has_only_checkpoint (lease),
+        on_collected, pending_new (lease, call));
   else
     inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the lease has no files");
 }
@@ -540,6 +547,19 @@ void
 inf_lease_serve_outputs (InfHostLease *lease, InfRpcCall *call)
 {
   inf_host_lease_end_async (lease, NULL, on_stopped_to_collect, call);
+}
+
+void
+inf_lease_serve_checkpoint (InfHostLease *lease, InfRpcCall *call)
+{
+  InfLeaseCollector *collector = inf_host_lease_get_parts (lease)->collector;
+
+  if (inf_host_lease_get_state (lease) == INF_HOST_LEASE_RUNNING
+      && !inf_lease_collector_is_running (collector))
+    inf_lease_collector_run_async (collector, NULL, FALSE, TRUE, on_collected,
+                                   pending_new (lease, call));
+  else
+    inf_rpc_return_new_error (call, INF_ERROR_REFUSED, "the job is not running on this host");
 }
 
 static void

@@ -10,7 +10,7 @@
  * InfCheckpoint:
  * @lease_id: the lease of the job's first host
  * @host: that host, which signs the message
- * @generation: counts the lease's checkpoints, from 1
+ * @generation: counts the lease's checkpoints, from 1; in a batch, its ended tasks
  * @run_us: how long the program had run
  * @list: the stored #InfFileList of the checkpoint files that differ from the staged ones
  * @disk_bytes: at least inf_checkpoint_count_bytes() of that list

@@ -80,6 +80,7 @@ static const InfField followed_fields[] = {
   { "fault", INF_RECORD (InfLeaseFollowed, fault, inf_host_fault_type) },
   { "served-ms", INF_UINT64 (InfLeaseFollowed, served_ms) },
   { "network", INF_RECORD (InfLeaseFollowed, network, inf_network_use_type) },
+  { "contended", INF_BOOLEAN (InfLeaseFollowed, is_contended), .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_followed_type
     = { "lease follow reply", INF_FIELDS (InfLeaseFollowed, followed_fields),

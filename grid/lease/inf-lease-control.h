@@ -212,6 +212,7 @@ typedef struct
  * @reason: (nullable): why the host ended the lease
  * @fault: the other host whose failure is the cause of @reason, if any
  * @served_ms: the running time so far
+ * @is_contended: whether another submitter waits for the host's slots
  *
  * The reply to `lease.follow`.
  */
@@ -224,6 +225,7 @@ typedef struct
   InfHostFault fault;
   guint64 served_ms;
   InfNetworkUse network;
+  gboolean is_contended;
 } InfLeaseFollowed;
 
 extern const InfRecordType inf_lease_follow_type, inf_lease_followed_type;

@@ -78,3 +78,12 @@ inf_stored_manifest_get (InfStore *store, const InfObject *object, GError **erro
 
   return bytes ? inf_manifest_decode_shared (bytes, object->id.bytes, error) : NULL;
 }
+
+/* Adds the regular files of @tree to @pins. */
+void
+inf_stored_tree_pin (InfStorePins *pins, const InfTree *tree)
+{
+  for (guint i = 0; i < tree->len; i++)
+    if (inf_tree_get (tree, i)->kind == INF_ENTRY_FILE)
+      inf_store_pins_add (pins, &inf_tree_get (tree, i)->object.id);
+}

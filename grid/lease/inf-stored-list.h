@@ -14,3 +14,5 @@ InfFileList *inf_stored_list_get (InfStore *store, const InfObject *object, GErr
 gboolean inf_stored_manifest_put (InfStore *store, InfStorePins *pins, const InfManifest *manifest,
                                   InfObject *ret_object, GError **error);
 InfManifest *inf_stored_manifest_get (InfStore *store, const InfObject *object, GError **error);
+
+void inf_stored_tree_pin (InfStorePins *pins, const InfTree *tree);

@@ -608,3 +608,31 @@ inf_cached_inputs_write (InfCachedInputs *self, const char *upper_dir, InfCopy *
   set_directory_times (self, upper_fd);
   return TRUE;
 }
+
+/* Like inf_cached_inputs_write(), which must have succeeded, but for a later state of the folder.
+ * The store must have the @wanted files that are not mounted inputs, and keeps them. */
+gboolean
+inf_cached_inputs_rewrite (InfCachedInputs *self, GHashTable *wanted, const char *upper_dir,
+                           GError **error)
+{
+  g_autoptr (InfTree) missing = g_ptr_array_new ();
+  InfCachedInputs later = { self->cache, .wanted = wanted, .view = self->view, .missing = missing };
+  GHashTableIter iter;
+  InfTreeEntry *file;
+
+  for (guint i = 0; self->fills_tree && i < self->missing->len; i++)
+    g_hash_table_insert (self->view, (char *)inf_tree_get (self->missing, i)->path,
+                         self->missing->pdata[i]);
+  g_hash_table_iter_init (&iter, wanted);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&file))
+    if (!provides (self->view, file) || !provides (self->wanted, file))
+      g_ptr_array_add (missing, file);
+  inf_tree_sort (missing);
+
+  inf_autofd int upper_fd = open (upper_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  if (!hide_unwanted (&later, upper_fd, error)
+      || !write_missing (&later, upper_fd, NULL, NULL, error))
+    return FALSE;
+  set_directory_times (&later, upper_fd);
+  return TRUE;
+}

@@ -20,6 +20,8 @@ gboolean inf_cached_inputs_recover (InfCachedInputs *inputs, const InfObject *ob
                                     InfStorePins *pins, InfCopy *copy);
 gboolean inf_cached_inputs_write (InfCachedInputs *inputs, const char *upper_dir, InfCopy *copy,
                                   GError **error);
+gboolean inf_cached_inputs_rewrite (InfCachedInputs *self, GHashTable *wanted,
+                                    const char *upper_dir, GError **error);
 
 /* These don't block. */
 const InfTree *inf_cached_inputs_get_missing (InfCachedInputs *inputs);

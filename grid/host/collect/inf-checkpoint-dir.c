@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glib/gstdio.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 /*   LEASE/checkpoint/statement   the latest signed InfCheckpoint
@@ -51,7 +52,8 @@ inf_checkpoint_dir_save (InfLeaseDir *dir, InfStore *store, const InfCheckpointF
   inf_autofd int fd = mkdir (path, 0700) == 0 || errno == EEXIST
                           ? open (path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                           : -1;
-  gboolean is_linked = fd >= 0 && link_object (store, &files->checkpoint->list, fd, names);
+  gboolean is_linked = fd >= 0 && flock (fd, LOCK_EX) == 0
+                       && link_object (store, &files->checkpoint->list, fd, names);
 
   for (guint i = 0; is_linked && i < files->list->files->len; i++)
     {
@@ -109,7 +111,9 @@ GBytes *
 inf_checkpoint_dir_load (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy)
 {
   g_autofree char *path = locate (dir, OBJECTS_DIR);
-  g_autoptr (GBytes) statement = read_statement (dir);
+  /* The next checkpoint of a batch may be saved meanwhile. */
+  inf_autofd int lock_fd = open (path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  g_autoptr (GBytes) statement = flock (lock_fd, LOCK_SH) == 0 ? read_statement (dir) : NULL;
   g_autoptr (GDir) stream = statement ? g_dir_open (path, 0, NULL) : NULL;
 
   if (!stream)

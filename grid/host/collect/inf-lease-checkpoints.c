@@ -102,8 +102,9 @@ get_first_host (InfLeaseCheckpoints *self)
       ->participants->pdata[INF_SANDBOX_FIRST_HOST_INDEX - 1];
 }
 
-static gboolean
-make_space (gpointer user_data, guint64 size_bytes, GError **error)
+/* Emits `make-space`. @error must not be %NULL. */
+gboolean
+inf_lease_checkpoints_make_space (gpointer user_data, guint64 size_bytes, GError **error)
 {
   InfLeaseCheckpoints *self = user_data;
   gboolean has_space = FALSE;
@@ -123,7 +124,8 @@ inf_lease_checkpoints_start (InfLeaseCheckpoints *self)
 
   self->is_running = prepare->checkpoint_files[0] != NULL;
   if (self->is_running && prepare->own_index == INF_SANDBOX_FIRST_HOST_INDEX)
-    self->sender = inf_checkpoint_sender_start (self->context, self->files, make_space, self);
+    self->sender = inf_checkpoint_sender_start (self->context, self->files,
+                                                inf_lease_checkpoints_make_space, self);
 }
 
 /* Call this before the program is killed. */
@@ -281,7 +283,7 @@ inf_lease_checkpoints_serve_replicate (InfLeaseCheckpoints *self, InfRpcCall *ca
   self->call = call;
   if (!checkpoint
       || (self->replica && checkpoint->generation <= self->replica->checkpoint->generation)
-      || !make_space (self, size_bytes, &error))
+      || !inf_lease_checkpoints_make_space (self, size_bytes, &error))
     {
       end_replication (self, error);
       return;

@@ -22,6 +22,8 @@ InfLeaseCheckpoints *inf_lease_checkpoints_new (InfJobContext *context, InfLease
 void inf_lease_checkpoints_restore (InfLeaseCheckpoints *checkpoints, gboolean is_interrupted);
 void inf_lease_checkpoints_start (InfLeaseCheckpoints *checkpoints);
 void inf_lease_checkpoints_stop (InfLeaseCheckpoints *checkpoints);
+gboolean inf_lease_checkpoints_make_space (gpointer checkpoints, guint64 size_bytes,
+                                           GError **error);
 guint64 inf_lease_checkpoints_get_disk_bytes (InfLeaseCheckpoints *checkpoints);
 
 void inf_lease_checkpoints_feed (const guint8 *output, gsize size_bytes, gpointer checkpoints);

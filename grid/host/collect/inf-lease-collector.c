@@ -1,5 +1,6 @@
 #include "grid/host/collect/inf-lease-collector.h"
 
+#include "discovery/identity/inf-signed.h"
 #include "grid/host/collect/inf-checkpoint-dir.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
 
@@ -15,6 +16,7 @@ struct _InfLeaseCollector
   InfCopy *copy;      /* (nullable) (unowned): the progress of the latest run */
   guint n_runs;       /* a submitter may repeat its request before the first run has ended */
   gint64 listed_us;
+  gboolean needs_folder;
 };
 
 typedef struct
@@ -45,6 +47,26 @@ inf_lease_collector_free (InfLeaseCollector *self)
 {
   g_clear_pointer (&self->pins, inf_store_pins_free);
   g_free (self);
+}
+
+/* Lists the last checkpoint of a batch in place of its folder. */
+static void
+load_tasks_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  Run *run = task_data;
+  InfLeaseCollector *self = run->collector;
+  g_autoptr (GBytes) statement = inf_checkpoint_dir_load (
+      inf_lease_files_get_dir (self->files), self->context->store, run->pins, run->copy);
+  g_autoptr (InfCheckpoint) checkpoint
+      = statement ? inf_signed_decode (&inf_checkpoint_type, statement, NULL) : NULL;
+
+  run->outputs->is_checkpoint = TRUE;
+  if (checkpoint)
+    {
+      run->outputs->list = checkpoint->list;
+      run->outputs->n_tasks = (guint)checkpoint->generation;
+    }
+  g_task_return_boolean (task, TRUE);
 }
 
 static void
@@ -106,11 +128,12 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
  * @self: the collector of a lease whose files are staged
  * @discarded: (nullable): the files that were lost with the sandbox's temporary directory
  * @is_end_confirmed: see #InfLeaseOutputs
+ * @is_checkpoint: likewise; the lease may then be running
  */
 void
 inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *discarded,
-                               gboolean is_end_confirmed, GAsyncReadyCallback callback,
-                               gpointer user_data)
+                               gboolean is_end_confirmed, gboolean is_checkpoint,
+                               GAsyncReadyCallback callback, gpointer user_data)
 {
   Run *run = g_new0 (Run, 1);
   g_autoptr (GTask) worker = g_task_new (NULL, NULL, on_collected, run);
@@ -127,7 +150,8 @@ inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *disca
   for (; discarded && *discarded; discarded++)
     inf_file_list_add_missing (run->outputs->files, *discarded, INF_MISSING_TEMPORARY);
   g_task_set_task_data (worker, run, NULL);
-  g_task_run_in_thread (worker, collect_in_thread);
+  self->needs_folder |= !is_checkpoint;
+  g_task_run_in_thread (worker, is_checkpoint ? load_tasks_in_thread : collect_in_thread);
 }
 
 /* Returns: (transfer full) (nullable): the signed #InfLeaseOutputs */
@@ -186,6 +210,13 @@ inf_lease_collector_get_progress (InfLeaseCollector *self, InfLeaseProgress *pro
 {
   if (self->copy)
     inf_copy_get_progress (self->copy, &progress->done_bytes, &progress->size_bytes);
+}
+
+/* Returns whether the files in the job folder were requested. */
+gboolean
+inf_lease_collector_needs_folder (InfLeaseCollector *self)
+{
+  return self->needs_folder;
 }
 
 gboolean

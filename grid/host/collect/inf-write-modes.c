@@ -33,7 +33,7 @@ read_mode (const char *job_dir, const char *place, const InfTreeEntry *input)
 /**
  * inf_write_modes_read:
  * @inputs: sorted
- * @job_dir: holds the outputs at their paths in the sandbox; no process may be running in it
+ * @job_dir: holds the outputs at their paths in the sandbox
  *
  * Sets the write mode of each regular file in @outputs from its #InfWriteMark. Blocks.
  */
@@ -48,5 +48,30 @@ inf_write_modes_read (InfTree *outputs, const InfTree *inputs, const char *job_d
 
       if (file->kind == INF_ENTRY_FILE)
         file->write_mode = read_mode (job_dir, place, inf_tree_lookup (inputs, file->path));
+    }
+}
+
+/* The reverse of inf_write_modes_read(), for @outputs that this node has just written. */
+void
+inf_write_modes_restore (const InfTree *outputs, const InfTree *inputs, const char *job_dir,
+                         const char *working_dir)
+{
+  static const InfMarkKind kinds[] = { [INF_WRITE_REPLACED] = INF_MARK_REPLACED,
+                                       [INF_WRITE_APPENDED] = INF_MARK_APPENDED,
+                                       [INF_WRITE_UPDATED] = INF_MARK_UPDATED };
+
+  for (guint i = 0; i < outputs->len; i++)
+    {
+      const InfTreeEntry *file = outputs->pdata[i], *input = inf_tree_lookup (inputs, file->path);
+      g_autofree char *place = inf_job_path_to_absolute (working_dir, file->path);
+      g_autofree char *path = g_strconcat (job_dir, place, NULL);
+      struct statx info;
+
+      if (!file->write_mode || statx (AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &info) != 0)
+        continue;
+      const InfWriteMark mark
+          = { kinds[file->write_mode], inf_write_mark_get_birth_unix_ns (&info),
+              inf_write_mark_hash_path (place), input ? input->object.size_bytes : 0 };
+      lsetxattr (path, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark, 0);
     }
 }

@@ -125,6 +125,13 @@ inf_host_reservations_offer (InfHostReservations *reservations)
   inf_set_string (&reservations->holder_name, g_strdup (holder.job_name));
   inf_waitlist_advance (reservations->list, reservations->count (NULL, reservations->user_data),
                         now_us);
+  for (guint i = 0; i < reservations->leases->all->len; i++)
+    {
+      InfHostLease *lease = reservations->leases->all->pdata[i];
+
+      inf_host_lease_set_contended (
+          lease, inf_waitlist_has_other (reservations->list, inf_host_lease_get_submitter (lease)));
+    }
   g_hash_table_iter_init (&iter, reservations->calls);
   while (g_hash_table_iter_next (&iter, &submitter, &value))
     {

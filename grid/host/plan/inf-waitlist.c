@@ -72,6 +72,15 @@ inf_waitlist_is_empty (const InfWaitlist *list)
   return list->entries->len == 0;
 }
 
+gboolean
+inf_waitlist_has_other (const InfWaitlist *list, const InfPeerId *submitter)
+{
+  for (guint i = 0; i < list->entries->len; i++)
+    if (!inf_peer_id_equal (&g_array_index (list->entries, Entry, i).submitter, submitter))
+      return TRUE;
+  return FALSE;
+}
+
 guint64
 inf_waitlist_get_last_ticket (const InfWaitlist *list)
 {

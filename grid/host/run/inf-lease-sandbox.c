@@ -1,6 +1,7 @@
 #include "grid/host/run/inf-lease-sandbox.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "grid/runtime/mpi/inf-launch.h"
@@ -30,8 +31,11 @@ struct _InfLeaseSandbox
   InfJobNetMember *net_member;
   InfDirectSockets *direct; /* NULL with one host, or with a @forward_reason */
   InfForwardReason forward_reason;
-  GSList *holds;        /* InfLinkHold: keeps links to the job's nodes open */
-  InfLeaseSpool *spool; /* set while the program runs */
+  GSList *holds;           /* InfLinkHold: keeps links to the job's nodes open */
+  InfLeaseSpool *spool;    /* set while the program runs */
+  InfLeaseTasks *tasks;    /* NULL unless the program is the task runner of a batch */
+  int out_fd, error_fd;    /* the program's ends of the spool's pipes, or -1 */
+  InfResourceUse past_use; /* of the sandboxes that were replaced */
   gboolean withholds_status;
   GCancellable *cancellable;
 };
@@ -44,6 +48,7 @@ inf_lease_sandbox_finalize (GObject *object)
   InfLeaseSandbox *self = INF_LEASE_SANDBOX (object);
 
   inf_lease_sandbox_disconnect (self);
+  g_clear_object (&self->tasks);
   g_clear_object (&self->direct);
   g_clear_object (&self->sandbox);
   g_object_unref (self->cancellable);
@@ -65,7 +70,7 @@ inf_lease_sandbox_class_init (InfLeaseSandboxClass *klass)
 static void
 inf_lease_sandbox_init (InfLeaseSandbox *self)
 {
-  self->controls_fd = -1;
+  self->controls_fd = self->out_fd = self->error_fd = -1;
   self->log = inf_lease_log_new ();
   self->cancellable = g_cancellable_new ();
 }
@@ -207,11 +212,23 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
   return sandbox;
 }
 
-static void
-on_sandbox_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
+/* See inf_lease_tasks_get_resumable(). */
+static InfFileList *
+get_resumable (InfLeaseSandbox *self)
 {
-  if (reason)
-    g_signal_emit_by_name (user_data, "ended", reason, inf_sandbox_is_over_limit (sandbox));
+  if (!self->tasks || !self->spool || self->withholds_status
+      || g_cancellable_is_cancelled (self->cancellable))
+    return NULL;
+  return inf_lease_tasks_get_resumable (self->tasks, inf_sandbox_is_over_limit (self->sandbox));
+}
+
+static void
+on_sandbox_ended (InfSandbox *sandbox, const char *reason, InfLeaseSandbox *self)
+{
+  if (reason && get_resumable (self))
+    inf_lease_tasks_set_reason (self->tasks, reason);
+  else if (reason)
+    g_signal_emit_by_name (self, "ended", reason, inf_sandbox_is_over_limit (sandbox));
 }
 
 static void
@@ -255,7 +272,7 @@ inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
       inf_job_net_member_set_direct (self->net_member, self->direct);
     }
   g_signal_connect_object (sandbox, "ended", G_CALLBACK (on_sandbox_ended), self, 0);
-  self->sandbox = g_steal_pointer (&sandbox);
+  g_set_object (&self->sandbox, sandbox);
   return self->sandbox;
 }
 
@@ -265,19 +282,98 @@ exit_status_of (int wait_status)
   return WIFEXITED (wait_status) ? WEXITSTATUS (wait_status) : 128 + WTERMSIG (wait_status);
 }
 
+/* After a task of a batch was killed, the program continues in a new sandbox:
+ *
+ *   run the step ─▶ stop the sandbox ─▶ roll the folder back ─▶ start a sandbox ─▶ run the step
+ *
+ * Each of these functions takes over the task of inf_lease_sandbox_exec(). */
+static void run_step (GTask *task, int in_fd);
+
+/* @error: (nullable): why the program cannot continue */
 static void
-on_step_ended (GObject *source, GAsyncResult *result, gpointer user_data)
+end_program (GTask *task, const GError *error)
 {
-  g_autoptr (GTask) task = user_data;
   InfLeaseSandbox *self = g_task_get_source_object (task);
-  g_autoptr (InfLeaseSpool) spool = g_steal_pointer (&self->spool);
+
+  g_clear_object (&self->spool);
+  inf_fd_clear (&self->out_fd);
+  inf_fd_clear (&self->error_fd);
+  if (self->tasks)
+    inf_lease_tasks_end (self->tasks);
+  if (error && !g_cancellable_is_cancelled (self->cancellable))
+    g_signal_emit_by_name (self, "ended", error->message,
+                           inf_sandbox_is_over_limit (self->sandbox));
+  g_task_return_boolean (task, TRUE);
+  g_object_unref (task);
+}
+
+/* If the sandbox has failed to start, so does the step. */
+static void
+on_ready_for_runner (GObject *source, GAsyncResult *result, gpointer task)
+{
+  InfLeaseSandbox *self = g_task_get_source_object (task);
+
+  run_step (task, inf_lease_tasks_rewind (self->tasks));
+}
+
+static void
+on_rolled_back (GObject *source, GAsyncResult *result, gpointer task)
+{
+  InfLeaseSandbox *self = g_task_get_source_object (task);
+  const InfResourceUse use = inf_lease_sandbox_get_resource_use (self);
+  g_autoptr (GError) error = NULL;
+
+  g_clear_pointer (&self->net_member, inf_job_net_member_leave);
+  if (!inf_lease_files_roll_back_finish (self->files, result, &error)
+      || !inf_lease_sandbox_create (self, &error))
+    {
+      end_program (task, error);
+      return;
+    }
+  self->past_use = use;
+  inf_sandbox_start_async (self->sandbox, NULL, on_ready_for_runner, task);
+}
+
+static void
+on_stopped_to_resume (GObject *source, GAsyncResult *result, gpointer task)
+{
+  InfLeaseSandbox *self = g_task_get_source_object (task);
+  InfFileList *outputs = get_resumable (self);
+  g_autoptr (GError) error = NULL;
+
+  if (inf_sandbox_stop_finish (self->sandbox, result, &error) && outputs)
+    inf_lease_files_roll_back_async (self->files, outputs, on_rolled_back, task);
+  else
+    end_program (task, error);
+}
+
+static void
+on_step_ended (GObject *source, GAsyncResult *result, gpointer task)
+{
+  InfLeaseSandbox *self = g_task_get_source_object (task);
   int wait_status = 0;
   gboolean has_status = inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, NULL)
                         && !self->withholds_status;
 
+  if (get_resumable (self)
+      && ((has_status && wait_status == 0) || inf_sandbox_is_over_limit (self->sandbox)))
+    {
+      inf_sandbox_stop_async (self->sandbox, NULL, on_stopped_to_resume, task);
+      return;
+    }
   if (has_status)
-    inf_lease_spool_set_exit_status (spool, (guint8)exit_status_of (wait_status));
-  g_task_return_boolean (task, TRUE);
+    inf_lease_spool_set_exit_status (self->spool, (guint8)exit_status_of (wait_status));
+  end_program (task, NULL);
+}
+
+static void
+run_step (GTask *task, int in_fd)
+{
+  InfLeaseSandbox *self = g_task_get_source_object (task);
+
+  inf_sandbox_exec_async (self->sandbox, (const char *[]){ INF_STEP_PATH, NULL }, NULL, "/",
+                          (int[]){ in_fd, self->out_fd, self->error_fd }, NULL, on_step_ended,
+                          task);
 }
 
 static gboolean
@@ -344,6 +440,7 @@ hold_links (InfLeaseSandbox *self)
  * inf_lease_sandbox_exec:
  * @incoming: the submitter's channel; consumed on success
  * @spool: receives the output and exit status
+ * @tasks: (nullable): for the first host of a batch
  * @on_exit: called when the program has exited, if this succeeds
  *
  * Starts `infinity-step`, which reads the job's command from the channel. This node does not parse
@@ -351,22 +448,27 @@ hold_links (InfLeaseSandbox *self)
  */
 gboolean
 inf_lease_sandbox_exec (InfLeaseSandbox *self, InfLinkIncoming *incoming, InfLeaseSpool *spool,
-                        GAsyncReadyCallback on_exit, gpointer user_data, GError **error)
+                        InfLeaseTasks *tasks, GAsyncReadyCallback on_exit, gpointer user_data,
+                        GError **error)
 {
   int pipes[3][2];
 
   if (!make_pipes (pipes, error))
     return FALSE;
-  const int fds[3] = { pipes[0][0], pipes[1][1], pipes[2][1] };
+  inf_autofd int in_fd = pipes[0][0];
+  GTask *task = g_task_new (self, NULL, on_exit, user_data);
   const InfSplice splice = { .in_fd = -1, .out_fd = pipes[0][1] };
 
   self->spool = g_object_ref (spool);
   inf_lease_spool_capture (spool, pipes[1][0], pipes[2][0]);
   g_object_unref (inf_link_incoming_accept (incoming, &splice));
-  inf_sandbox_exec_async (self->sandbox, (const char *[]){ INF_STEP_PATH, NULL }, NULL, "/", fds,
-                          NULL, on_step_ended, g_task_new (self, NULL, on_exit, user_data));
-  for (guint i = 0; i < 3; i++)
-    close (fds[i]);
+  self->out_fd = pipes[1][1];
+  self->error_fd = pipes[2][1];
+  if (g_set_object (&self->tasks, tasks))
+    inf_lease_tasks_read_setup_async (tasks, g_steal_fd (&in_fd), self->cancellable,
+                                      on_ready_for_runner, task);
+  else
+    run_step (task, in_fd);
   hold_links (self);
   g_signal_connect_object (self->context->links, "link-down", G_CALLBACK (on_link_down), self, 0);
   return TRUE;
@@ -459,6 +561,23 @@ gboolean
 inf_lease_sandbox_is_running_program (InfLeaseSandbox *self)
 {
   return self->spool != NULL;
+}
+
+/* Returns what the sandboxes that have ended have used. There must be a sandbox. */
+InfResourceUse
+inf_lease_sandbox_get_resource_use (InfLeaseSandbox *self)
+{
+  InfResourceUse use = inf_sandbox_get_resource_use (self->sandbox);
+
+  inf_resource_use_add (&use, &self->past_use);
+  return use;
+}
+
+/* Returns the size of a batch's checkpoint. */
+guint64
+inf_lease_sandbox_get_saved_bytes (InfLeaseSandbox *self)
+{
+  return self->tasks ? inf_lease_tasks_get_disk_bytes (self->tasks) : 0;
 }
 
 InfNetworkUse

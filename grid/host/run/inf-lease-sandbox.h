@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/host/collect/inf-lease-tasks.h"
 #include "grid/host/run/inf-lease-internet.h"
 #include "grid/host/run/inf-lease-spool.h"
 #include "grid/host/stage/inf-lease-files.h"
@@ -26,8 +27,8 @@ void inf_lease_sandbox_set_forward_reason (InfLeaseSandbox *sandbox, InfForwardR
 
 InfSandbox *inf_lease_sandbox_create (InfLeaseSandbox *sandbox, GError **error);
 gboolean inf_lease_sandbox_exec (InfLeaseSandbox *sandbox, InfLinkIncoming *incoming,
-                                 InfLeaseSpool *spool, GAsyncReadyCallback on_exit,
-                                 gpointer user_data, GError **error);
+                                 InfLeaseSpool *spool, InfLeaseTasks *tasks,
+                                 GAsyncReadyCallback on_exit, gpointer user_data, GError **error);
 void inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *sandbox, guint lost_index,
                                             GAsyncReadyCallback callback, gpointer user_data);
 void inf_lease_sandbox_set_controls (InfLeaseSandbox *sandbox, GBytes *controls);
@@ -40,3 +41,5 @@ InfLeaseLog *inf_lease_sandbox_get_log (InfLeaseSandbox *sandbox);
 gboolean inf_lease_sandbox_is_running_program (InfLeaseSandbox *sandbox);
 InfNetworkUse inf_lease_sandbox_get_network_use (InfLeaseSandbox *sandbox);
 guint64 inf_lease_sandbox_get_traffic_bytes (InfLeaseSandbox *sandbox);
+InfResourceUse inf_lease_sandbox_get_resource_use (InfLeaseSandbox *sandbox);
+guint64 inf_lease_sandbox_get_saved_bytes (InfLeaseSandbox *sandbox);

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glib-unix.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -101,6 +102,7 @@ inf_lease_spool_class_init (InfLeaseSpoolClass *klass)
 
   G_OBJECT_CLASS (klass)->finalize = inf_lease_spool_finalize;
   g_signal_new ("grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("written", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   g_signal_new ("failed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
                 G_TYPE_STRING);
 }
@@ -205,6 +207,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       drop_from_buffer (self, range->size_bytes);
       self->size_bytes = MAX (self->size_bytes, self->buffer_offset);
+      g_signal_emit_by_name (self, "written");
     }
   else
     {
@@ -359,6 +362,16 @@ inf_lease_spool_finish_async (InfLeaseSpool *self, GAsyncReadyCallback callback,
   self->is_streamed = FALSE;
   self->finishing = g_task_new (self, NULL, callback, user_data);
   update (self);
+}
+
+/* Returns whether the file has all that the running program has written to standard output. */
+gboolean
+inf_lease_spool_is_written (InfLeaseSpool *self)
+{
+  int n_unread;
+
+  return self->buffer->len == 0 && ioctl (self->streams[0].fd, FIONREAD, &n_unread) == 0
+         && n_unread == 0;
 }
 
 /* Returns the offset at which the output ends. */

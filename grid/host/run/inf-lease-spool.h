@@ -13,6 +13,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseSpool, inf_lease_spool, INF, LEASE_SPOOL, GObject)
  *
  * Signals:
  * `grew`: there is more to read
+ * `written`: the file has grown
  * `failed` (char *reason): output cannot be saved, so the lease must end
  */
 
@@ -26,6 +27,7 @@ void inf_lease_spool_set_exit_status (InfLeaseSpool *spool, guint8 exit_status);
 void inf_lease_spool_finish_async (InfLeaseSpool *spool, GAsyncReadyCallback callback,
                                    gpointer user_data);
 
+gboolean inf_lease_spool_is_written (InfLeaseSpool *spool);
 guint64 inf_lease_spool_get_size_bytes (InfLeaseSpool *spool);
 guint64 inf_lease_spool_get_disk_bytes (InfLeaseSpool *spool);
 void inf_lease_spool_acknowledge (InfLeaseSpool *spool, guint64 offset);

@@ -43,6 +43,8 @@
 #define MAX_ENTRIES (2 * INF_FILE_LIST_MAX_FILES)
 /* Limits the markers in PATH/put, which disk scans don't count. */
 #define MAX_PUTS 10000
+/* Changes within one tick of the kernel's clock get the same ctime. */
+#define TICK_US 10000
 /* The job cannot reach the top of its folder, where inf_lease_dir_put() writes a file first. */
 #define PUT_PREFIX ".infinity-put-"
 
@@ -58,6 +60,7 @@ struct _InfLeaseDir
   InfFileList *program;  /* likewise the user's own program, if any */
   GBytes *is_mounted;    /* (nullable): a byte for each of @files, set if it comes from a layer */
   GHashTable *inodes;    /* InfTreeEntry of a copied input → its inode number */
+  GHashTable *versions;  /* (nullable): those of the last inf_lease_dir_copy() */
   gint64 filled_unix_ns; /* the ctime of PATH/inputs */
   gboolean is_restored;  /* the list of inputs is only on disk */
   gboolean is_kept;
@@ -155,6 +158,7 @@ inf_lease_dir_free (InfLeaseDir *dir)
   inf_file_list_unref (dir->program);
   g_hash_table_unref (dir->made);
   g_hash_table_unref (dir->inodes);
+  g_clear_pointer (&dir->versions, g_hash_table_unref);
   g_strfreev (dir->shared_paths);
   g_free (dir->working_dir);
   g_free (dir->program_path);
@@ -289,12 +293,12 @@ want_shared_paths (InfLeaseDir *dir, GHashTable *wanted, const InfLeasePrepare *
 }
 
 static void
-want_parent_times (const InfLeaseDir *dir, GHashTable *wanted)
+want_parent_times (const InfLeaseDir *dir, GHashTable *wanted, const InfFileList *files)
 {
   GHashTableIter iter;
   gpointer parent, mtime_unix_ns;
 
-  g_hash_table_iter_init (&iter, dir->files->parent_times);
+  g_hash_table_iter_init (&iter, files->parent_times);
   while (g_hash_table_iter_next (&iter, &parent, &mtime_unix_ns))
     {
       g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, parent);
@@ -303,6 +307,23 @@ want_parent_times (const InfLeaseDir *dir, GHashTable *wanted)
       if (entry && entry->kind == INF_ENTRY_DIRECTORY)
         entry->mtime_unix_ns = *(gint64 *)mtime_unix_ns;
     }
+}
+
+static GHashTable *
+list_wanted (InfLeaseDir *dir, const InfLeasePrepare *prepare, const InfTree *program,
+             const InfTree *files, GError **error)
+{
+  g_autoptr (GHashTable) wanted
+      = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, inf_tree_entry_free);
+
+  if (!want_directory (dir, wanted, dir->working_dir, error)
+      || !want_files (dir, wanted, program, FALSE, error)
+      || !want_files (dir, wanted, files, FALSE, error)
+      || !want_shared_paths (dir, wanted, prepare, error)
+      || !want_files (dir, wanted, files, TRUE, error))
+    return NULL;
+  want_parent_times (dir, wanted, dir->files);
+  return g_steal_pointer (&wanted);
 }
 
 /**
@@ -317,8 +338,6 @@ GHashTable *
 inf_lease_dir_plan (InfLeaseDir *dir, const InfLeasePrepare *prepare, InfFileList *files,
                     GError **error)
 {
-  g_autoptr (GHashTable) wanted
-      = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, inf_tree_entry_free);
   const InfTreeEntry program = { prepare->program_path, .mode = 0755, .object = prepare->program,
                                  .mtime_unix_ns = prepare->program_mtime_unix_ns };
 
@@ -328,14 +347,7 @@ inf_lease_dir_plan (InfLeaseDir *dir, const InfLeasePrepare *prepare, InfFileLis
     inf_tree_add (dir->program->files, &program);
   inf_set_string (&dir->working_dir, g_strdup (prepare->working_dir));
   inf_set_strv (&dir->shared_paths, g_strdupv (prepare->shared_paths));
-  if (!want_directory (dir, wanted, dir->working_dir, error)
-      || !want_files (dir, wanted, dir->program->files, FALSE, error)
-      || !want_files (dir, wanted, files->files, FALSE, error)
-      || !want_shared_paths (dir, wanted, prepare, error)
-      || !want_files (dir, wanted, files->files, TRUE, error))
-    return NULL;
-  want_parent_times (dir, wanted);
-  return g_steal_pointer (&wanted);
+  return list_wanted (dir, prepare, dir->program->files, files->files, error);
 }
 
 static gboolean
@@ -439,6 +451,45 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
   return save_inputs (dir, error);
 }
 
+/**
+ * inf_lease_dir_roll_back:
+ * @dir: no sandbox may be using it
+ * @outputs: from inf_lease_dir_copy(), sorted
+ * @error: as for inf_lease_dir_plan() and inf_lease_dir_fill()
+ *
+ * Replaces the job folder with one that has the inputs and @outputs.
+ */
+gboolean
+inf_lease_dir_roll_back (InfLeaseDir *dir, const InfLeasePrepare *prepare, InfCachedInputs *inputs,
+                         const InfFileList *outputs, GError **error)
+{
+  g_autofree char *work_path = g_strconcat (dir->job_path, ".work", NULL);
+  g_autoptr (GHashTable) removed = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (InfTree) files = g_ptr_array_new ();
+
+  for (guint i = 0; i < outputs->removed->len; i++)
+    g_hash_table_add (removed, outputs->removed->pdata[i]);
+  for (guint i = 0; i < dir->files->files->len; i++)
+    {
+      InfTreeEntry *input = dir->files->files->pdata[i];
+
+      if (!g_hash_table_contains (removed, input->path)
+          && !inf_tree_lookup (outputs->files, input->path))
+        g_ptr_array_add (files, input);
+    }
+  g_ptr_array_extend (files, outputs->files, NULL, NULL);
+
+  g_autoptr (GHashTable) wanted = list_wanted (dir, prepare, dir->program->files, files, error);
+  if (!wanted || !inf_tree_remove (dir->job_path, error) || !inf_tree_remove (work_path, error))
+    return FALSE;
+  want_parent_times (dir, wanted, outputs);
+  g_mkdir (dir->job_path, 0700);
+  if (!inf_cached_inputs_rewrite (inputs, wanted, dir->job_path, error))
+    return FALSE;
+  inf_write_modes_restore (outputs->files, dir->files->files, dir->job_path, dir->working_dir);
+  return TRUE;
+}
+
 /* Returns: (transfer none) (nullable): the input or the program that was staged at @path */
 static const InfTreeEntry *
 find_staged (const InfLeaseDir *dir, const char *path)
@@ -478,6 +529,7 @@ typedef struct
   GHashTable *covers;     /* the sandbox paths of the entries that hide the layers' entries */
   gboolean is_incomplete; /* some entries were not examined */
   char **patterns;        /* selects the entries of a running job; otherwise NULL */
+  GHashTable *versions;   /* "INODE CTIME PATH" → InfObject; NULL unless files are copied */
 } Walk;
 
 static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *place,
@@ -510,7 +562,8 @@ open_entry (const Walk *walk, int dir_fd, const char *name)
   int fd = openat (dir_fd, name, flags);
 
   /* A running job could swap the entry for a link, which fchmodat() would follow. */
-  if (fd < 0 && errno == EACCES && !walk->patterns && fchmodat (dir_fd, name, 0700, 0) == 0)
+  if (fd < 0 && errno == EACCES && !walk->patterns && !walk->versions
+      && fchmodat (dir_fd, name, 0700, 0) == 0)
     fd = openat (dir_fd, name, flags);
   return fd;
 }
@@ -532,37 +585,58 @@ is_unchanged_input (Walk *walk, int fd, const char *path, const struct stat *inf
                  && inf_object_id_equal (&id, &staged->object.id)));
 }
 
+/* Sets the object of @file, and adds that to the store unless it is an unchanged input. */
+static gboolean
+store_file (Walk *walk, int fd, InfTreeEntry *file, const struct stat *info, GError **error)
+{
+  InfObject *object = &file->object;
+
+  inf_copy_expect (walk->copy, (guint64)info->st_size);
+  if (is_unchanged_input (walk, fd, file->path, info))
+    {
+      *object = find_staged (walk->dir, file->path)->object;
+      return TRUE;
+    }
+  /* Check the free space even if the file is not copied. This rejects a huge sparse file, which
+   * would take too long to hash. */
+  if (!inf_store_has_space (walk->store, (guint64)info->st_size, 0, error)
+      || !(walk->versions ? inf_store_add_fd : inf_store_add_linked) (
+          walk->store, fd, walk->copy, &object->id, &object->size_bytes, error))
+    {
+      g_prefix_error (error, "%s: ", file->path);
+      return FALSE;
+    }
+  inf_store_pins_take (walk->pins, &object->id);
+  return TRUE;
+}
+
 static gboolean
 collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const struct stat *info,
               GError **error)
 {
-  InfObjectId id;
-  guint64 size_bytes;
-  inf_autofd int fd = open_entry (walk, dir_fd, name);
+  InfTreeEntry file = { path, .mode = info->st_mode & 0777,
+                        .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
+  g_autofree char *version
+      = g_strdup_printf ("%ju %jd %s", (uintmax_t)info->st_ino,
+                         (intmax_t)inf_file_time_from_timespec (&info->st_ctim), path);
+  const InfObject *known = walk->versions && walk->dir->versions
+                               ? g_hash_table_lookup (walk->dir->versions, version)
+                               : NULL;
+  inf_autofd int fd = known ? -1 : open_entry (walk, dir_fd, name);
 
-  if (fd < 0)
+  if (known)
+    file.object = *known;
+  else if (fd < 0)
     {
+      walk->is_incomplete |= walk->versions != NULL;
       inf_file_list_add_missing (walk->files, path, INF_MISSING_UNREADABLE);
       return TRUE;
     }
-  inf_copy_expect (walk->copy, (guint64)info->st_size);
-  if (is_unchanged_input (walk, fd, path, info))
-    return TRUE;
-  /* Check the free space even though the file is not copied. This rejects a huge sparse file,
-   * which would take too long to hash. */
-  gboolean is_added
-      = inf_store_has_space (walk->store, (guint64)info->st_size, 0, error)
-        && inf_store_add_linked (walk->store, fd, walk->copy, &id, &size_bytes, error);
-  if (!is_added)
-    {
-      g_prefix_error (error, "%s: ", path);
-      return FALSE;
-    }
-  inf_store_pins_take (walk->pins, &id);
-  InfTreeEntry file = { .path = path, .mode = info->st_mode & 0777 };
-  file.object.id = id;
-  file.object.size_bytes = size_bytes;
-  file.mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim);
+  else if (!store_file (walk, fd, &file, info, error))
+    return FALSE;
+  if (walk->versions)
+    g_hash_table_insert (walk->versions, g_steal_pointer (&version),
+                         g_memdup2 (&file.object, sizeof file.object));
   list_file (walk, &file);
   return TRUE;
 }
@@ -832,6 +906,37 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
                         dir->working_dir);
   return inf_file_list_fits_message (outputs->files)
          || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error);
+}
+
+/**
+ * inf_lease_dir_copy:
+ * @dir: the job may be running in it, but should not be writing
+ * @pins: receives only the files that have changed since the last call. The caller must still have
+ *   the others
+ *
+ * Like inf_lease_dir_collect(), but copies the files, and fails if any is unreadable.
+ */
+gboolean
+inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy,
+                    InfFileList *outputs, GError **error)
+{
+  g_autoptr (GHashTable) found = g_hash_table_new (NULL, NULL);
+  g_autoptr (GHashTable) covers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Walk walk
+      = { dir,     store,
+          pins,    copy,
+          outputs, found,
+          covers,  .versions = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free) };
+  gboolean is_copied = collect_dir (&walk, AT_FDCWD, dir->job_path, "", error);
+
+  g_clear_pointer (&dir->versions, g_hash_table_unref);
+  dir->versions = walk.versions;
+  list_removed (&walk);
+  inf_write_modes_read (outputs->files, dir->files->files, dir->job_path, dir->working_dir);
+  g_usleep (TICK_US);
+  return is_copied
+         && (!walk.is_incomplete
+             || inf_error_set (error, INF_ERROR_FAILED, "some files cannot be read"));
 }
 
 /**

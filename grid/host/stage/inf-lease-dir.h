@@ -24,6 +24,11 @@ gboolean inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePr
                              InfCachedInputs *inputs, InfCopy *copy, GError **error);
 gboolean inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins,
                                 InfCopy *copy, InfLeaseOutputs *outputs, GError **error);
+gboolean inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy,
+                             InfFileList *outputs, GError **error);
+gboolean inf_lease_dir_roll_back (InfLeaseDir *dir, const InfLeasePrepare *prepare,
+                                  InfCachedInputs *inputs, const InfFileList *outputs,
+                                  GError **error);
 InfFileList *inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error);
 int inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path);
 gboolean inf_lease_dir_put (InfLeaseDir *dir, int folder_fd, const char *job_path, GBytes *data,

@@ -45,11 +45,13 @@ struct _InfLeaseFiles
   _Atomic guint64 disk_bytes; /* current or expected disk usage */
   InfTreeDownload *download;  /* after staging, it holds packs for the job's other hosts */
   InfCachedInputs *inputs;
+  InfStorePins *originals; /* (nullable): the copied inputs, for a rollback */
   InfCachedSoftware *software;
   InfManifest *manifest;
   GCancellable *cancellable; /* cancelled when the lease stops */
   gint64 staging_us;         /* how long staging took; 0 until it has ended */
   gboolean is_staged;
+  gboolean is_rolling_back;
 
   /* These are set only during staging. */
   GTask *task;              /* keeps this object alive */
@@ -278,6 +280,9 @@ fill (gpointer data, InfCopy *copy, GError **error)
   /* From now on, the cache counts these files. */
   if (inf_cached_inputs_fills_tree (self->inputs))
     self->disk_bytes = 0;
+  else if (self->limits.may_roll_back)
+    inf_stored_tree_pin (self->originals = inf_store_pins_new (self->context->store),
+                         inf_cached_inputs_get_missing (self->inputs));
   return inf_lease_dir_fill (self->dir, self->context->store, self->prepare, self->inputs, copy,
                              error);
 }
@@ -642,6 +647,39 @@ inf_lease_files_stage_finish (GAsyncResult *result, GError **error)
   return g_task_propagate_boolean (G_TASK (result), error);
 }
 
+static void
+roll_back_in_thread (GTask *task, gpointer source, gpointer outputs, GCancellable *cancellable)
+{
+  InfLeaseFiles *self = source;
+  GError *error = NULL;
+
+  if (inf_lease_dir_roll_back (self->dir, self->prepare, self->inputs, outputs, &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+/* See inf_lease_dir_roll_back(). @outputs must exist until @callback has finished the result. */
+void
+inf_lease_files_roll_back_async (InfLeaseFiles *self, InfFileList *outputs,
+                                 GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (self, self->cancellable, callback, user_data);
+
+  self->is_rolling_back = TRUE;
+  g_task_set_task_data (task, outputs, NULL);
+  g_task_run_in_thread (task, roll_back_in_thread);
+}
+
+gboolean
+inf_lease_files_roll_back_finish (InfLeaseFiles *self, GAsyncResult *result, GError **error)
+{
+  self->is_rolling_back = FALSE;
+  if (g_cancellable_is_cancelled (self->cancellable))
+    inf_lease_files_release_software (self);
+  return g_task_propagate_boolean (G_TASK (result), error);
+}
+
 /* Resets the meter's idle timeout if staging has made progress since the last call. */
 void
 inf_lease_files_note_progress (InfLeaseFiles *self)
@@ -677,13 +715,14 @@ inf_lease_files_release_packs (InfLeaseFiles *self)
 void
 inf_lease_files_release_software (InfLeaseFiles *self)
 {
-  /* Staging releases the software when it fails. */
-  if (self->task)
+  /* Staging and a rollback release the software when they are cancelled. */
+  if (self->task || self->is_rolling_back)
     {
       inf_lease_files_cancel (self);
       return;
     }
   g_clear_object (&self->download);
+  g_clear_pointer (&self->originals, inf_store_pins_free);
   g_clear_pointer (&self->inputs, inf_cached_inputs_free);
   g_clear_pointer (&self->software, inf_cached_software_free);
   g_clear_pointer (&self->manifest, inf_manifest_unref);

@@ -27,6 +27,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseFiles, inf_lease_files, INF, LEASE_FILES, GObject)
  *   the files and packs of all leases; %G_MAXUINT64 if there is no limit. Called in the main thread
  * @input_bytes: the size of the job's inputs
  * @memory_bytes: the lease's memory, which limits the size of the manifest
+ * @may_roll_back: whether the inputs may be needed again
  */
 typedef struct
 {
@@ -36,6 +37,7 @@ typedef struct
   guint64 (*get_space_bytes) (GObject *service);
   guint64 input_bytes;
   guint64 memory_bytes;
+  gboolean may_roll_back;
 } InfSoftwareLimits;
 
 InfLeaseFiles *inf_lease_files_new (InfJobContext *context, const InfPeerId *submitter,
@@ -47,6 +49,10 @@ void inf_lease_files_stage_async (InfLeaseFiles *files, const InfSoftwareLimits 
                                   InfLeaseFiles *leader, GCancellable *cancellable,
                                   GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_lease_files_stage_finish (GAsyncResult *result, GError **error);
+void inf_lease_files_roll_back_async (InfLeaseFiles *files, InfFileList *outputs,
+                                      GAsyncReadyCallback callback, gpointer user_data);
+gboolean inf_lease_files_roll_back_finish (InfLeaseFiles *files, GAsyncResult *result,
+                                           GError **error);
 void inf_lease_files_note_progress (InfLeaseFiles *files);
 void inf_lease_files_cancel (InfLeaseFiles *files);
 void inf_lease_files_release_packs (InfLeaseFiles *files);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "grid/runtime/mpi/inf-step-protocol.h"
+
 /* The task runner of a batch reports on its standard output, which nothing else writes to. Each
  * record is a line that starts with the prefix. PLACE is a task's place in the list, from 0.
  *
@@ -7,13 +9,18 @@
  *   out SIZE, err SIZE        followed by SIZE bytes of the task's output, and a newline
  *   end STATUS MICROSECONDS   the task has exited; STATUS is as in a shell
  *   timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit
- *   undone MICROSECONDS       the task was interrupted, and has left no trace in the job folder
+ *   killed SIZE               it exceeded a limit of the host; followed by the reason, like output
+ *   undone MICROSECONDS       it was interrupted, so the job folder is useless
+ *   save                      the host is asked for a checkpoint of the tasks that have ended
+ *   reset                     the folder and the report are back at the last `save`, or the start
  *   done                      the job folder has the work of exactly the tasks that have ended
- *   lossy                     likewise, but it lacks inputs that an interrupted task had changed
  *
- * A batch without one of the last two records is discarded. */
+ * A runner may be killed within a record. The next one then completes it with padding. Lines that
+ * are empty or end with the padding are ignored. */
 
 #define INF_BATCH_PREFIX "@task "
+#define INF_BATCH_PADDING "~\n"
+#define INF_BATCH_MAX_REASON_BYTES 256
 #define INF_BATCH_MAX_OUTPUT_BYTES 65536
 #define INF_BATCH_MAX_LIST_BYTES (1024 * 1024)
 
@@ -33,8 +40,37 @@ typedef enum
   INF_BATCH_WORD_TASK_LIMIT_US,
   INF_BATCH_WORD_GRACE_US,
   INF_BATCH_WORD_HAS_LINES,
-  INF_BATCH_WORD_HAS_ONE_FOLDER,
   INF_BATCH_WORD_CONTROLS,
   INF_BATCH_WORD_N_TASKS,
   INF_BATCH_WORD_LIST,
 } InfBatchWord;
+
+typedef enum
+{
+  INF_BATCH_PHASE_IDLE,
+  INF_BATCH_PHASE_IN_TASK,
+  INF_BATCH_PHASE_SAVING,  /* the runner waits until the host sets IDLE or UNSAVED */
+  INF_BATCH_PHASE_UNSAVED, /* the checkpoint has failed, so the batch must end */
+  INF_BATCH_PHASE_SKIPPED, /* the runner has killed a task, and exits in order to be restarted */
+  INF_BATCH_PHASE_DONE,
+} InfBatchPhase;
+
+/* The runner's standard input. Both the host and the runner map it, so it outlasts the sandbox. The
+ * job can write all of it. */
+typedef struct
+{
+  char setup[sizeof (InfStepFrameHeader) + INF_STEP_MAX_FRAME_BYTES];
+  _Atomic uint32_t phase;
+  uint32_t n_saved; /* the number of ended tasks at the last `save` */
+
+  /* Set by the host. */
+  uint32_t can_save;
+  char reason[INF_BATCH_MAX_REASON_BYTES]; /* why it last killed a task */
+
+  /* Only for the next runner. */
+  uint32_t place, saved_place, n_allowed;
+  _Atomic uint32_t is_reporting;
+  uint64_t report_bytes;
+  int64_t start_us;
+  uint8_t fates[INF_BATCH_MAX_LIST_BYTES / 2];
+} InfBatchState;

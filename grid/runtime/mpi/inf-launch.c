@@ -118,7 +118,6 @@ end_environment (GString *setup, const InfLaunchBatch *batch)
   add_number (setup, batch->task_limit_us);
   add_number (setup, batch->grace_us);
   add_number (setup, batch->has_lines);
-  add_number (setup, batch->has_one_folder);
   add_word (g_string_append_len (setup, controls, (gssize)controls_bytes), "");
   add_number (setup, n_strings / 2);
   g_string_append_len (setup, list, (gssize)list_bytes);

@@ -37,7 +37,6 @@ typedef struct
  * @limit_us: the time in which all tasks must end
  * @grace_us: how long before @task_limit_us a task gets SIGTERM
  * @has_lines: whether the values are the lines of a file
- * @has_one_folder: whether all the job's files are on the first host
  */
 typedef struct
 {
@@ -48,7 +47,6 @@ typedef struct
   gint64 task_limit_us;
   gint64 grace_us;
   gboolean has_lines;
-  gboolean has_one_folder;
 } InfLaunchBatch;
 
 /**

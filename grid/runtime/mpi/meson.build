@@ -31,5 +31,4 @@ step_sources = files(
   'step/inf-step-srun-options.c',
   'step/inf-step-srun.c',
   'step/inf-step-task.c',
-  'step/inf-step-undo.c',
   'step/infinity-step.c')

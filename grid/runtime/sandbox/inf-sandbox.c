@@ -750,6 +750,13 @@ inf_sandbox_terminate_finish (InfSandbox *self, GAsyncResult *result, GError **e
   return g_task_propagate_boolean (G_TASK (result), error);
 }
 
+static void
+complete_stop (GTask *task)
+{
+  g_task_return_boolean (task, TRUE);
+  g_object_unref (task);
+}
+
 /**
  * inf_sandbox_stop_async:
  * @cancellable: (nullable): cancels only the wait
@@ -772,8 +779,7 @@ inf_sandbox_stop_async (InfSandbox *self, GCancellable *cancellable, GAsyncReady
     }
   if (self->stop)
     {
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
-                               "the sandbox is already stopping");
+      g_signal_connect_swapped (self, "ended", G_CALLBACK (complete_stop), g_steal_pointer (&task));
       return;
     }
   self->stop = g_steal_pointer (&task);

@@ -235,7 +235,6 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
     .task_limit_us = (gint64)job->batch.task_limit_us,
     .grace_us = inf_job_grace_us ((gint64)job->batch.task_limit_us),
     .has_lines = spec->each_line != NULL,
-    .has_one_folder = job_hosts->len == 1 || !spec->separate_folders,
   };
   const InfLaunch launch = {
     .hosts = hosts,

@@ -9,12 +9,12 @@
 #include "grid/runtime/mpi/step/inf-step-processes.h"
 #include "grid/runtime/mpi/step/inf-step-report.h"
 #include "grid/runtime/mpi/step/inf-step-script.h"
-#include "grid/runtime/mpi/step/inf-step-undo.h"
 
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -30,14 +30,17 @@
 /* How long output is still copied after a task has exited, if it left processes behind. */
 #define DRAIN_US 500000
 /* The OOM killer may kill only the task. The sandbox then needs up to its MAX_WATCH_MS to notice,
- * and to end the batch while that task is still the current one. */
+ * and to end itself while that task is still the current one. */
 #define OOM_NOTICE_US 1500000
 /* For the time between the start of the lease and that of the runner. */
 #define START_MARGIN_US 1000000
 /* Tasks start during this part of the lease, even if the host allows it only one task's limit. */
 #define MIN_START_PART 16
-/* A host returns at most 250,000 files. */
-#define MAX_NEW_FILES 100000
+/* The time between two checkpoints is a multiple of their cost. It is also at least the batch's
+ * age, up to a few seconds. */
+#define SAVE_INTERVAL_PER_COST 20
+#define SAVE_INTERVAL_US 3000000
+#define SAVE_POLL_US 2000
 /* Temporary files count toward the memory limit, which is about the size of their file systems. */
 #define MAX_SCRATCH_PART 8
 
@@ -50,8 +53,17 @@ enum
   SCRIPT_PROGRAM,
 };
 
+/* The values in #InfBatchState.fates. */
+enum
+{
+  FATE_RUN,
+  FATE_SKIPPED,
+  FATE_KILLED,
+};
+
 static struct
 {
+  InfBatchState *state;
   char **words;
   char **command;
   size_t command_length;
@@ -62,8 +74,10 @@ static struct
     KIND_LAUNCHER,
   } kind;
   int signals_fd, controls_fd;
-  size_t n_tasks, n_allowed;
-  bool *is_skipped;
+  size_t n_tasks;
+  uint32_t n_ended;
+  long long next_save_us;
+  long long n_oom_kills;
   long long turn_over_until_us;
   long long flush_us;
   InfStepAgentState hosts; /* whether any host is stopping or lost */
@@ -77,6 +91,7 @@ typedef struct
   int status; /* -1 until it has exited */
   long long start_us, exit_us;
   bool is_timed_out;
+  bool may_lack_memory;
 } Task;
 
 static long long
@@ -85,19 +100,25 @@ get_setting (InfBatchWord index)
   return atoll (batch.words[index]);
 }
 
+static bool
+is_skipped (size_t place)
+{
+  return batch.state->fates[place] == FATE_SKIPPED;
+}
+
 static void
 apply_controls (char *line)
 {
   size_t n_allowed = strtoul (line, &line, 10);
 
-  batch.n_allowed = MIN (n_allowed, batch.n_tasks);
+  batch.state->n_allowed = MIN (n_allowed, batch.n_tasks);
   batch.turn_over_until_us = strtoul (line, &line, 10) ? inf_step_now_us () + TURN_END_VALID_US : 0;
   while (*line == ' ')
     {
       size_t place = strtoul (line + 1, &line, 10);
 
       if (place < batch.n_tasks)
-        batch.is_skipped[place] = true;
+        batch.state->fates[place] = FATE_SKIPPED;
     }
 }
 
@@ -155,7 +176,7 @@ exec_task (char **argv, int out_fd, int error_fd)
   _exit (INF_STEP_EXIT_FAILED);
 }
 
-/* fork() would take longer the more files there are to track. */
+/* vfork() is faster, which matters for short tasks. */
 static __attribute__ ((noinline)) pid_t
 spawn (char **argv, int out_fd, int error_fd)
 {
@@ -225,6 +246,21 @@ read_output (Task *task, int stream)
   task->fds[stream] = -1;
 }
 
+/* Returns whether the OOM killer has acted anywhere on this machine since the last call. A script
+ * may succeed although one of its commands was killed. */
+static bool
+has_new_oom_kill (void)
+{
+  char text[16384] = "";
+  int fd = open ("/proc/vmstat", O_RDONLY);
+  const char *line = read (fd, text, sizeof text - 1) > 0 ? strstr (text, "\noom_kill ") : NULL;
+  long long n_before = batch.n_oom_kills;
+
+  close (fd);
+  batch.n_oom_kills = line ? atoll (strchr (line, ' ')) : 0;
+  return batch.n_oom_kills != n_before;
+}
+
 static void
 handle_events (Task *task, long long timeout_us)
 {
@@ -247,6 +283,7 @@ handle_events (Task *task, long long timeout_us)
     if (pid == task->pid && task->status < 0)
       {
         task->status = inf_step_exit_status (wait_status);
+        task->may_lack_memory = has_new_oom_kill () || task->status == 128 + SIGKILL;
         task->exit_us = inf_step_now_us ();
       }
 }
@@ -258,12 +295,12 @@ supervise (Task *task)
   long long kill_us = task->start_us + get_setting (INF_BATCH_WORD_TASK_LIMIT_US);
   long long terminate_us = kill_us - get_setting (INF_BATCH_WORD_GRACE_US);
 
-  while (!batch.hosts && !(batch.is_skipped[task->place] && task->status < 0))
+  while (!batch.hosts && !(is_skipped (task->place) && task->status < 0))
     {
       long long now_us = inf_step_now_us ();
 
       if (task->status >= 0 && !task->is_timed_out
-          && (task->status != 128 + SIGKILL || now_us >= task->exit_us + OOM_NOTICE_US)
+          && (!task->may_lack_memory || now_us >= task->exit_us + OOM_NOTICE_US)
           && ((task->fds[0] < 0 && task->fds[1] < 0) || now_us >= task->exit_us + DRAIN_US))
         return;
       if (now_us >= batch.flush_us)
@@ -282,7 +319,7 @@ supervise (Task *task)
     }
 }
 
-/* Kills what is left of the task, and reports its end. Returns false if it cannot be undone. */
+/* Kills what is left of the task, and reports its end. Returns false if it was interrupted. */
 static bool
 end_task (Task *task)
 {
@@ -304,14 +341,14 @@ end_task (Task *task)
     }
   /* A host's SIGURG precedes its SIGTERM, so it is pending by now if the task got the latter. */
   read_signals ();
-  if (!batch.hosts && !batch.is_skipped[task->place] && (task->status >= 0 || task->is_timed_out))
+  bool has_ended
+      = !batch.hosts && !is_skipped (task->place) && (task->status >= 0 || task->is_timed_out);
+  if (has_ended)
     inf_step_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
-  else if (!(batch.hosts & INF_STEP_AGENT_LOST) && get_setting (INF_BATCH_WORD_HAS_ONE_FOLDER)
-           && inf_step_undo_roll_back ())
-    inf_step_report_add ("undone %lld", run_us);
   else
-    return false;
-  return true;
+    inf_step_report_add ("undone %lld", run_us);
+  batch.state->phase = has_ended || batch.hosts ? INF_BATCH_PHASE_IDLE : INF_BATCH_PHASE_SKIPPED;
+  return has_ended;
 }
 
 static bool
@@ -324,56 +361,120 @@ is_filling_up (const char *dir)
 }
 
 static bool
-may_start_another (long long last_start_us)
+may_start_another (void)
 {
   long long now_us = inf_step_now_us ();
+  long long limit_us = get_setting (INF_BATCH_WORD_LIMIT_US) - START_MARGIN_US;
+  long long max_age_us
+      = MAX (limit_us - get_setting (INF_BATCH_WORD_TASK_LIMIT_US), limit_us / MIN_START_PART);
 
-  return now_us >= batch.turn_over_until_us && now_us <= last_start_us
-         && !inf_step_undo_has_lost_inputs () && !inf_step_report_is_full ()
-         && inf_step_undo_count_new_files () < MAX_NEW_FILES && !is_filling_up (getenv ("TMPDIR"))
+  return now_us >= batch.turn_over_until_us && now_us - batch.state->start_us <= max_age_us
+         && !inf_step_report_is_full () && !is_filling_up (getenv ("TMPDIR"))
          && !is_filling_up (INF_STEP_DIR);
+}
+
+/* Has the host take a checkpoint, if one is due. Returns whether the batch may continue. */
+static bool
+save_if_due (void)
+{
+  InfBatchState *state = batch.state;
+  long long began_us = inf_step_now_us ();
+
+  if (!state->can_save || batch.n_ended == state->n_saved || began_us < batch.next_save_us)
+    return true;
+  /* The host syncs the report as soon as it sees the phase, so that must come last. */
+  inf_step_report_add ("save");
+  inf_step_report_flush ();
+  state->n_saved = batch.n_ended;
+  state->saved_place = state->place;
+  state->phase = INF_BATCH_PHASE_SAVING;
+  inf_step_report_add ("~"); /* padding, which wakes the host */
+  inf_step_report_flush ();
+  for (; state->phase == INF_BATCH_PHASE_SAVING && !batch.hosts; read_signals ())
+    usleep (SAVE_POLL_US);
+
+  long long now_us = inf_step_now_us ();
+  batch.next_save_us = now_us
+                       + MAX (SAVE_INTERVAL_PER_COST * (now_us - began_us),
+                              MIN (now_us - state->start_us, SAVE_INTERVAL_US));
+  return state->phase == INF_BATCH_PHASE_IDLE && !batch.hosts;
+}
+
+/* Continues at the last checkpoint, to which the host has returned the folder. */
+static void
+resume (void)
+{
+  InfBatchState *state = batch.state;
+
+  if (state->phase == INF_BATCH_PHASE_IN_TASK)
+    state->fates[state->place] = FATE_KILLED;
+  state->phase = INF_BATCH_PHASE_IDLE;
+  state->place = state->saved_place;
+  batch.n_ended = state->n_saved;
+  inf_step_report_add ("reset");
 }
 
 static int
 run_tasks (void)
 {
-  long long limit_us = get_setting (INF_BATCH_WORD_LIMIT_US) - START_MARGIN_US;
-  long long last_start_us
-      = inf_step_now_us ()
-        + MAX (limit_us - get_setting (INF_BATCH_WORD_TASK_LIMIT_US), limit_us / MIN_START_PART);
-  bool is_first = true, is_clean = true;
+  InfBatchState *state = batch.state;
 
   /* An agent notices that its host is stopping only once it runs. */
   call_hosts (INF_STEP_AGENT_POLL);
-  for (size_t place = 0; is_clean && !batch.hosts && place < batch.n_tasks; place++)
+  has_new_oom_kill ();
+  for (; !batch.hosts; state->place++)
     {
-      Task task = { place, .status = -1 };
+      Task task = { state->place, .status = -1 };
 
-      inf_step_undo_commit ();
       read_controls ();
-      if (place >= batch.n_allowed || !(is_first || may_start_another (last_start_us)))
+      if (task.place >= state->n_allowed)
         break;
-      if (batch.is_skipped[place])
+      if (is_skipped (task.place))
         continue;
+      if (state->fates[task.place] == FATE_KILLED)
+        {
+          inf_step_report_add ("start %zu", task.place);
+          inf_step_report_add_data ("killed", state->reason, strlen (state->reason));
+          batch.n_ended++;
+          batch.next_save_us = 0;
+          continue;
+        }
+      if (batch.n_ended > 0 && !(may_start_another () && save_if_due ()))
+        break;
+      state->phase = INF_BATCH_PHASE_IN_TASK;
       if (!start_task (&task))
         {
           inf_step_fail ("cannot start a task");
-          if (is_first)
+          if (batch.n_ended == 0)
             return 1;
           break;
         }
-      is_first = false;
-      inf_step_report_add ("start %zu", place);
+      inf_step_report_add ("start %zu", task.place);
       supervise (&task);
-      is_clean = end_task (&task);
+      if (!end_task (&task))
+        {
+          inf_step_report_flush ();
+          return !!(batch.hosts & INF_STEP_AGENT_LOST);
+        }
+      batch.n_ended++;
     }
-  errno = 0;
-  if (is_clean)
-    inf_step_report_add ("%s", inf_step_undo_has_lost_inputs () ? "lossy" : "done");
-  else
-    inf_step_fail ("cannot undo an interrupted task");
+  inf_step_report_add ("done");
   inf_step_report_flush ();
-  return !is_clean;
+  state->phase = INF_BATCH_PHASE_DONE;
+  return 0;
+}
+
+/* Maps @fd if it is an #InfBatchState. Without one, a batch has no checkpoints. */
+void
+inf_step_batch_map_state (int fd)
+{
+  static InfBatchState unshared;
+
+  batch.state = &unshared;
+  if (lseek (fd, 0, SEEK_END) == sizeof unshared)
+    batch.state = mmap (NULL, sizeof unshared, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  if (batch.state == MAP_FAILED)
+    _exit (inf_step_fail ("cannot start the task runner"));
 }
 
 /* @words: (array zero-terminated=1): the strings after the environment in the setup
@@ -413,8 +514,6 @@ inf_step_batch_run (char **words, pid_t server)
                : strcmp (batch.command[2], "--script") == 0 ? KIND_SCRIPT
                                                             : KIND_LONE;
   batch.n_tasks = (size_t)get_setting (INF_BATCH_WORD_N_TASKS);
-  batch.is_skipped = inf_step_need (calloc (batch.n_tasks + 1, sizeof (bool)));
-  apply_controls (words[INF_BATCH_WORD_CONTROLS]);
   if (!inf_step_agents_start (server))
     return inf_step_fail ("cannot reach the other hosts");
 
@@ -431,6 +530,13 @@ inf_step_batch_run (char **words, pid_t server)
   batch.controls_fd = open (INF_BATCH_CONTROLS_PATH, O_RDONLY | O_NONBLOCK);
   if (batch.kind == KIND_LONE)
     inf_step_intercept_launchers (INF_STEP_MARKER_FILE);
-  inf_step_report_open (batch.kind == KIND_LAUNCHER);
+  inf_step_report_open (batch.state, batch.kind == KIND_LAUNCHER);
+  if (batch.state->start_us > 0)
+    resume ();
+  else
+    {
+      batch.state->start_us = inf_step_now_us ();
+      apply_controls (words[INF_BATCH_WORD_CONTROLS]);
+    }
   return run_tasks ();
 }

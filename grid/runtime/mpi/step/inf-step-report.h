@@ -1,8 +1,12 @@
 #pragma once
 
-#include <stdbool.h>
+#include "grid/runtime/mpi/inf-batch-protocol.h"
 
-void inf_step_report_open (bool is_from_launcher);
+#include <stdbool.h>
+#include <stddef.h>
+
+void inf_step_report_open (InfBatchState *state, bool is_from_launcher);
+void inf_step_report_add_data (const char *kind, const char *data, size_t size_bytes);
 void inf_step_report_add (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
 bool inf_step_report_read_output (int fd, bool is_error);
 void inf_step_report_add_message (const char *text);

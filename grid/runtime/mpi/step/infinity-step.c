@@ -166,6 +166,7 @@ start_job (void)
   const char *host_file = strings[0], *working_dir = strings[1];
   for (strings += 2; *strings && **strings; strings++)
     putenv (*strings);
+  inf_step_batch_map_state (STDIN_FILENO);
   if (!freopen ("/dev/null", "r", stdin) || !create_files (host_file))
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
   if (chdir (working_dir) != 0 || setenv ("PWD", working_dir, 1) != 0)

@@ -1,0 +1,256 @@
+#include "grid/host/collect/inf-lease-tasks.h"
+
+#include "common/inf-fd.h"
+#include "discovery/identity/inf-signed.h"
+#include "grid/host/collect/inf-checkpoint-dir.h"
+#include "grid/lease/inf-stored-list.h"
+#include "grid/runtime/mpi/inf-batch-protocol.h"
+#include "grid/runtime/sandbox/inf-sandbox.h"
+
+#include <fcntl.h>
+#include <gio/gunixinputstream.h>
+#include <sys/mman.h>
+
+/* A checkpoint lists all outputs so far, and replaces the previous one. Its steps are:
+ *
+ *   the report is in the spool ─▶ copy the changed files ─▶ check the disk limit ─▶ sync */
+
+/* A batch ends well before its list of outputs is full. */
+#define MAX_FILES 100000
+
+struct _InfLeaseTasks
+{
+  GObject parent;
+
+  InfJobContext *context; /* @files keeps it alive */
+  InfLeaseFiles *files;
+  InfLeaseCheckpoints *checkpoints;
+  int state_fd;
+  InfBatchState *state; /* untrusted */
+  InfCopy *copy;
+  InfCheckpointFiles *latest; /* empty at first */
+  InfCheckpointFiles *next;   /* NULL between checkpoints */
+  guint64 disk_bytes;
+  GError *error; /* no checkpoint follows one that has failed */
+};
+
+G_DEFINE_FINAL_TYPE (InfLeaseTasks, inf_lease_tasks, G_TYPE_OBJECT)
+
+static void
+inf_lease_tasks_finalize (GObject *object)
+{
+  InfLeaseTasks *self = INF_LEASE_TASKS (object);
+
+  munmap (self->state, sizeof *self->state);
+  close (self->state_fd);
+  g_clear_error (&self->error);
+  inf_checkpoint_files_free (self->latest);
+  inf_copy_unref (self->copy);
+  g_object_unref (self->checkpoints);
+  g_object_unref (self->files);
+  G_OBJECT_CLASS (inf_lease_tasks_parent_class)->finalize (object);
+}
+
+static void
+inf_lease_tasks_class_init (InfLeaseTasksClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_lease_tasks_finalize;
+}
+
+static void
+inf_lease_tasks_init (InfLeaseTasks *self)
+{
+  self->copy = inf_copy_new ();
+}
+
+static InfCheckpointFiles *
+make_checkpoint (InfLeaseTasks *self)
+{
+  const InfCheckpointFiles files
+      = { NULL, inf_record_new (&inf_checkpoint_type), inf_file_list_new (),
+          inf_store_pins_new (self->context->store) };
+
+  files.checkpoint->generation = self->state->n_saved;
+  return g_memdup2 (&files, sizeof files);
+}
+
+static void
+run_step (InfLeaseTasks *self, GTaskThreadFunc step, GAsyncReadyCallback callback)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, g_object_ref (self));
+
+  g_task_set_task_data (task, self, NULL);
+  g_task_run_in_thread (task, step);
+}
+
+static void
+copy_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  InfLeaseTasks *self = task_data;
+  InfCheckpointFiles *next = self->next;
+  InfStore *store = self->context->store;
+
+  if (inf_lease_dir_copy (inf_lease_files_get_dir (self->files), store, next->pins, self->copy,
+                          next->list, &self->error))
+    inf_stored_list_put (store, next->pins, next->list, &next->checkpoint->list, &self->error);
+  next->checkpoint->disk_bytes
+      = inf_checkpoint_count_bytes (next->list) + next->checkpoint->list.size_bytes;
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
+sync_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  /* After a reboot, the checkpoint is useless without the report and the saved lease. */
+  static const char *const needed[] = { "spool", "started", ".", ".." };
+  InfLeaseTasks *self = task_data;
+  InfCheckpointFiles *next = self->next;
+  InfLeaseDir *dir = inf_lease_files_get_dir (self->files);
+
+  for (guint i = 0; i < G_N_ELEMENTS (needed) && !self->error; i++)
+    {
+      g_autofree char *path = g_build_filename (inf_lease_dir_get_path (dir), needed[i], NULL);
+
+      if (!inf_fd_sync_path (path) && errno != ENOENT)
+        inf_error_set_errno (&self->error, INF_ERROR_FAILED, "cannot sync '%s'", path);
+    }
+  next->statement
+      = inf_signed_encode (&inf_checkpoint_type, next->checkpoint, self->context->keypair);
+  if (!self->error && inf_store_pins_sync (next->pins, &self->error))
+    inf_checkpoint_dir_save (dir, self->context->store, next, &self->error);
+  inf_stored_tree_pin (next->pins, next->list->files);
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfLeaseTasks) self = user_data;
+  g_autoptr (InfCheckpointFiles) unused = self->error ? self->next : self->latest;
+
+  if (self->error)
+    g_message ("cannot save the finished tasks of a job: %s", self->error->message);
+  else
+    self->latest = self->next;
+  self->next = NULL;
+  self->disk_bytes = self->latest->checkpoint->disk_bytes;
+  /* A runner that is being stopped does not wait. */
+  if (self->state->phase == INF_BATCH_PHASE_SAVING)
+    self->state->phase = self->error || self->latest->list->files->len > MAX_FILES
+                             ? INF_BATCH_PHASE_UNSAVED
+                             : INF_BATCH_PHASE_IDLE;
+}
+
+static void
+on_copied (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfLeaseTasks) self = user_data;
+  guint64 size_bytes = self->next->checkpoint->disk_bytes;
+
+  if (!self->error && size_bytes > self->disk_bytes
+      && inf_lease_checkpoints_make_space (self->checkpoints, size_bytes - self->disk_bytes,
+                                           &self->error))
+    self->disk_bytes = size_bytes;
+  run_step (self, sync_in_thread, on_synced);
+}
+
+static void
+on_report_written (InfLeaseSpool *spool, InfLeaseTasks *self)
+{
+  if (self->next || self->error || self->state->phase != INF_BATCH_PHASE_SAVING
+      || !inf_lease_spool_is_written (spool))
+    return;
+  self->next = make_checkpoint (self);
+  run_step (self, copy_in_thread, on_copied);
+}
+
+static gboolean
+has_one_host (InfLeaseTasks *self)
+{
+  return inf_lease_files_get_prepare (self->files)->participants->len
+         == INF_SANDBOX_FIRST_HOST_INDEX;
+}
+
+/* @files must be staged. Fails with #INF_ERROR_FAILED. */
+InfLeaseTasks *
+inf_lease_tasks_new (InfJobContext *context, InfLeaseFiles *files, InfLeaseCheckpoints *checkpoints,
+                     InfLeaseSpool *spool, GError **error)
+{
+  inf_autofd int fd = memfd_create ("tasks", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+  InfBatchState *state;
+
+  /* Without the seals, a job could crash this node by truncating the file. */
+  if (ftruncate (fd, sizeof *state) != 0
+      || fcntl (fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) != 0
+      || (state = mmap (NULL, sizeof *state, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0))
+             == MAP_FAILED)
+    {
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot start the task runner");
+      return NULL;
+    }
+  InfLeaseTasks *self = g_object_new (INF_TYPE_LEASE_TASKS, NULL);
+  self->context = context;
+  self->files = g_object_ref (files);
+  self->checkpoints = g_object_ref (checkpoints);
+  self->state_fd = g_steal_fd (&fd);
+  self->state = state;
+  self->latest = make_checkpoint (self);
+  state->can_save = has_one_host (self) || inf_lease_files_get_prepare (files)->shares_folder;
+  g_signal_connect_object (spool, "written", G_CALLBACK (on_report_written), self, 0);
+  return self;
+}
+
+/* Reads the job's command from @fd (transfer full). @self must exist until @callback, which need
+ * not finish the result: the runner reports an incomplete command. */
+void
+inf_lease_tasks_read_setup_async (InfLeaseTasks *self, int fd, GCancellable *cancellable,
+                                  GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GInputStream) stream = g_unix_input_stream_new (fd, TRUE);
+
+  g_input_stream_read_all_async (stream, self->state->setup, sizeof self->state->setup,
+                                 G_PRIORITY_DEFAULT, cancellable, callback, user_data);
+}
+
+/* Returns: (transfer none): the standard input for a new runner */
+int
+inf_lease_tasks_rewind (InfLeaseTasks *self)
+{
+  lseek (self->state_fd, 0, SEEK_SET);
+  return self->state_fd;
+}
+
+/* Returns: (transfer none) (nullable): the outputs from which a new runner can continue, if the
+ *   last one has ended because a task was killed */
+InfFileList *
+inf_lease_tasks_get_resumable (InfLeaseTasks *self, gboolean is_over_limit)
+{
+  gboolean is_killed = self->state->phase == INF_BATCH_PHASE_SKIPPED
+                       || (self->state->phase == INF_BATCH_PHASE_IN_TASK && is_over_limit);
+
+  return is_killed && has_one_host (self) && !self->next && self->latest->list->n_missing == 0
+             ? self->latest->list
+             : NULL;
+}
+
+/* Passes the limit that the running task has exceeded to the next runner. */
+void
+inf_lease_tasks_set_reason (InfLeaseTasks *self, const char *reason)
+{
+  g_strlcpy (self->state->reason, reason, sizeof self->state->reason);
+}
+
+/* Call this after the last runner. If that ended between tasks, the folder itself is the result. */
+void
+inf_lease_tasks_end (InfLeaseTasks *self)
+{
+  inf_copy_cancel (self->copy);
+  if (self->state->phase == INF_BATCH_PHASE_DONE)
+    inf_checkpoint_dir_mark_complete (inf_lease_files_get_dir (self->files), "");
+}
+
+guint64
+inf_lease_tasks_get_disk_bytes (InfLeaseTasks *self)
+{
+  return self->disk_bytes;
+}

@@ -1,0 +1,20 @@
+#pragma once
+
+#include "grid/host/collect/inf-lease-checkpoints.h"
+#include "grid/host/run/inf-lease-spool.h"
+
+/* The host's side of a batch's task runner: it holds the #InfBatchState, and takes the checkpoints
+ * that the runner requests. */
+#define INF_TYPE_LEASE_TASKS (inf_lease_tasks_get_type ())
+G_DECLARE_FINAL_TYPE (InfLeaseTasks, inf_lease_tasks, INF, LEASE_TASKS, GObject)
+
+InfLeaseTasks *inf_lease_tasks_new (InfJobContext *context, InfLeaseFiles *files,
+                                    InfLeaseCheckpoints *checkpoints, InfLeaseSpool *spool,
+                                    GError **error);
+void inf_lease_tasks_read_setup_async (InfLeaseTasks *tasks, int fd, GCancellable *cancellable,
+                                       GAsyncReadyCallback callback, gpointer user_data);
+int inf_lease_tasks_rewind (InfLeaseTasks *tasks);
+InfFileList *inf_lease_tasks_get_resumable (InfLeaseTasks *tasks, gboolean is_over_limit);
+void inf_lease_tasks_set_reason (InfLeaseTasks *tasks, const char *reason);
+void inf_lease_tasks_end (InfLeaseTasks *tasks);
+guint64 inf_lease_tasks_get_disk_bytes (InfLeaseTasks *tasks);
