@@ -38,12 +38,13 @@ struct _InfArrayResult
   int dir_fd;
   int journal_fd;
   guint64 journal_bytes;
-  GHashTable *batches; /* the set of merged numbers */
+  GHashTable *batches; /* number → how many of its tasks are merged */
   GHashTable *removed; /* the set of inputs that batches have removed */
   GHashTable *dropped; /* path → the exported #InfObject of an output that a batch removed */
   GHashTable *changed; /* the set of the paths of outputs that are uncommitted or due */
   guint n_recorded_missing;
   guint n_growing;
+  guint n_tasks; /* see #InfMergeRecord */
 };
 
 InfArrayResult *
@@ -83,7 +84,8 @@ inf_array_result_free (InfArrayResult *self)
 static void
 note_batch (InfArrayResult *self, const InfMergeRecord *record)
 {
-  g_hash_table_add (self->batches, GUINT_TO_POINTER (record->batch));
+  g_hash_table_insert (self->batches, GUINT_TO_POINTER (record->batch),
+                       GUINT_TO_POINTER (record->n_tasks ?: G_MAXUINT));
   for (char **path = record->removed; *path; path++)
     g_hash_table_add (self->removed, g_strdup (*path));
   for (guint i = 0; i < record->outputs->len; i++)
@@ -147,6 +149,7 @@ replay (InfArrayResult *self, GError **error)
           Output *added = inf_result_manifest_add_output (manifest, &output->entry, &output->host);
 
           added->merge = output->merge;
+          added->merge = merge;
           added->is_spare = output->is_spare;
         }
       for (guint i = 0; i < record->inputs->len; i++)
@@ -216,10 +219,14 @@ inf_array_result_close (InfArrayResult *self)
   inf_fd_clear (&self->dir_fd);
 }
 
+/* Starts to merge batch @number up to @n_tasks, which is as in #InfMergeRecord. Returns %FALSE if
+ * that is done already. */
 gboolean
-inf_array_result_has_batch (InfArrayResult *self, guint number)
+inf_array_result_begin (InfArrayResult *self, guint number, guint n_tasks)
 {
-  return g_hash_table_contains (self->batches, GUINT_TO_POINTER (number));
+  self->n_tasks = n_tasks;
+  return GPOINTER_TO_UINT (g_hash_table_lookup (self->batches, GUINT_TO_POINTER (number)))
+         < (n_tasks ?: G_MAXUINT);
 }
 
 static gboolean
@@ -337,8 +344,9 @@ append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEn
 
   if (entry->object.size_bytes > offset && file->object.size_bytes > offset)
     {
-      merge->repeats_header = offset == 0 && (merge->repeats_header || !merge->is_combined)
-                              && inf_result_file_repeats_header (fd, table_fd);
+      if (offset == 0)
+        merge->repeats_header = (merge->repeats_header || !merge->is_combined)
+                                && inf_result_file_repeats_header (fd, table_fd);
       merge->is_combined = TRUE;
     }
   if (!inf_result_file_append (table_fd, fd, offset, entry->path, error))
@@ -405,13 +413,14 @@ inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
  * inf_array_result_add:
  * @host: its name must be unique to the batch
  * @input: (nullable): the version of @file that the batch started with
+ * @previous: (nullable): the version in the batch's last merged checkpoint
  *
  * Like inf_results_add(), but inf_output_rule_decide() says how @file meets an earlier output.
  */
 gboolean
 inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
-                      const InfTreeEntry *file, const InfTreeEntry *input, int fd,
-                      gboolean is_verified, GError **error)
+                      const InfTreeEntry *file, const InfTreeEntry *input,
+                      const InfTreeEntry *previous, int fd, gboolean is_verified, GError **error)
 {
   InfResultManifest *manifest = self->manifest;
   g_autofree char *path = inf_result_path_for_array (file->path);
@@ -423,7 +432,17 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   InfResultMergeState merge = old ? old->merge : (InfResultMergeState){ 0 };
   g_autoptr (GError) local = NULL;
 
-  if ((old && is_same (file, input))
+  g_autofree char *own_path
+      = g_strconcat (INF_RESULT_PATH_PREFIX, host->name, "/", file->path, NULL);
+  const Output *own = previous ? find (self, own_path) : NULL;
+  gboolean follows_own = is_alike && !own && is_same (&old->entry, previous) && !merge.is_repeated;
+
+  /* Only rows that continue the merged ones can be added. */
+  if (has_rows && previous
+      && (own || previous->kind != INF_ENTRY_FILE
+          || !inf_result_file_starts_with (fd, &previous->object)))
+    has_rows = FALSE;
+  if ((old && is_same (file, input) && !previous)
       || (file->kind == INF_ENTRY_DIRECTORY
           && (is_alike || inf_result_manifest_has_below (manifest, path))))
     return TRUE;
@@ -434,8 +453,12 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
     return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
   InfMeetingOutcome outcome
       = is_alike ? meet (self, old, table_fd, file, version, input) : INF_MEETING_CONFLICT;
+  if (follows_own)
+    outcome = INF_MEETING_REPLACE;
+  else if (own && outcome != INF_MEETING_SPARE)
+    outcome = outcome == INF_MEETING_SAME ? INF_MEETING_SPARE : INF_MEETING_CONFLICT;
   if (outcome == INF_MEETING_APPEND)
-    return append_rows (self, old, table_fd, file, input, fd, error);
+    return append_rows (self, old, table_fd, file, previous ?: input, fd, error);
   if (outcome == INF_MEETING_SAME || outcome == INF_MEETING_REPEATED)
     {
       old->merge.is_repeated |= outcome == INF_MEETING_REPEATED;
@@ -444,7 +467,7 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
       return TRUE;
     }
   gboolean replaces = outcome == INF_MEETING_REPLACE;
-  if (replaces && !is_same (&old->entry, input) && !is_same (&old->entry, file))
+  if (replaces && !follows_own && !is_same (&old->entry, input) && !is_same (&old->entry, file))
     {
       if (!back_up (self, old, error))
         return FALSE;
@@ -471,10 +494,13 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   if (local && inf_tree_stat (self->dir_fd, path, &info)
       && (info.st_mode == 0 || S_ISDIR (info.st_mode) == (file->kind == INF_ENTRY_DIRECTORY)))
     return inf_error_set (error, local->code, "%s", local->message);
-  g_autofree char *aside = inf_result_path_choose_aside (manifest, host, file->path);
+  merge = own ? own->merge : (InfResultMergeState){ 0 };
+  g_autofree char *aside
+      = own ? g_strdup (own_path) : inf_result_path_choose_aside (manifest, host, file->path);
   added = inf_results_write (self->dir_fd, manifest, host, file, aside, fd, is_verified, error);
   if (!added)
     return FALSE;
+  added->merge = merge;
   added->is_spare = outcome == INF_MEETING_SPARE;
   mark_changed (self, added, added->is_spare);
   return TRUE;
@@ -500,7 +526,7 @@ write_record (InfArrayResult *self, guint number, InfTree *outputs, char **remov
   const InfResultManifest *manifest = self->manifest;
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
   g_autoptr (GPtrArray) missing = g_ptr_array_new ();
-  InfMergeRecord record = { number, outputs, inputs, missing, removed };
+  InfMergeRecord record = { number, outputs, inputs, missing, removed, .n_tasks = self->n_tasks };
 
   for (guint i = 0; number > 0 && i < outputs->len; i++)
     {

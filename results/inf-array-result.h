@@ -13,11 +13,12 @@ gboolean inf_array_result_open (InfArrayResult *self, InfResultManifest *manifes
                                 GError **error);
 void inf_array_result_close (InfArrayResult *self);
 
-gboolean inf_array_result_has_batch (InfArrayResult *self, guint number);
+gboolean inf_array_result_begin (InfArrayResult *self, guint number, guint n_tasks);
 gboolean inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input);
 gboolean inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
-                               const InfTreeEntry *file, const InfTreeEntry *input, int fd,
-                               gboolean is_verified, GError **error);
+                               const InfTreeEntry *file, const InfTreeEntry *input,
+                               const InfTreeEntry *previous, int fd, gboolean is_verified,
+                               GError **error);
 gboolean inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed,
                                   GError **error);
 gboolean inf_array_result_export (InfArrayResult *self, InfExportReport **report, GError **error);

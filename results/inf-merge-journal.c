@@ -61,6 +61,7 @@ static const InfField fields[] = {
   { "harmless-count", INF_UINT64 (InfMergeRecord, n_harmless) },
   { "creating-attempt", INF_UINT32 (InfMergeRecord, creating_attempt) },
   { "match", INF_BOOLEAN (InfMergeRecord, has_match) },
+  { "tasks", INF_UINT32 (InfMergeRecord, n_tasks), .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType record_type
     = { "merge", INF_FIELDS (InfMergeRecord, fields), .max_size_bytes = G_MAXINT32 };

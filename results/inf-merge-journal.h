@@ -9,6 +9,7 @@
  * @inputs: (element-type InfTreeEntry): the submitted versions of new outputs
  * @missing: (element-type InfResultManifestMissing): the new entries
  * @removed: the inputs that the batch removed. Earlier outputs at these paths are gone
+ * @n_tasks: those of the merged checkpoint, or 0 after the end of the batch
  *
  * An atomic change to the unfinished result of an array. The other fields are the manifest's.
  */
@@ -24,6 +25,7 @@ typedef struct
   guint64 n_harmless;
   guint creating_attempt;
   gboolean has_match;
+  guint n_tasks;
 } InfMergeRecord;
 
 int inf_merge_journal_open (int dir_fd, GError **error);

@@ -547,6 +547,17 @@ print_field (const char *label, char *value)
   g_free (value);
 }
 
+static char *
+format_discarded (const InfArrayView *array)
+{
+  g_autofree char *time = inf_quantity_format_duration (array->discarded_us);
+
+  if (array->n_discarded == 0)
+    return NULL;
+  return g_strdup_printf ("%s of work, from %u interrupted or repeated task%s", time,
+                          array->n_discarded, array->n_discarded == 1 ? "" : "s");
+}
+
 /* Prints what the job ran and used. Its warnings, its other properties, the hosts of all its
  * attempts and its steps follow. @result may be %NULL. */
 void
@@ -559,6 +570,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_headline (job);
   print_field ("Reason:", format_reason (job));
   print_field ("Tasks:", job->is_array ? inf_array_report_progress (job) : NULL);
+  print_field ("Discarded:", format_discarded (&job->array));
   print_field ("Command:", g_strdup (*job->command ? job->command : job->program));
   print_field ("Folder:", abbreviate_home (job->folder));
   print_field ("Git HEAD:", g_strdup (job->git_head));

@@ -17,6 +17,10 @@ static const InfField array_fields[] = {
             "them has: failed, running, queued, cancelled, done" },
   { "group-size", INF_UINT32 (InfArrayView, group_size), .initial = 1,
     .help = "The number of tasks in each group of `map`" },
+  { "discarded", INF_UINT32 (InfArrayView, n_discarded),
+    .help = "How many times a task was interrupted, or its result was not used" },
+  { "discarded-us", INF_INT64 (InfArrayView, discarded_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The running time of those tasks, as far as it is known" },
 };
 const InfRecordType inf_array_view_type
     = { "array", INF_FIELDS (InfArrayView, array_fields), INF_RECORD_DICTIONARY };

@@ -24,6 +24,8 @@ typedef struct
   gint64 left_us;
   char *map;
   guint group_size;
+  guint n_discarded;
+  gint64 discarded_us;
 } InfArrayView;
 
 typedef struct

@@ -320,8 +320,8 @@ def straggler(grid):
 
 
 def submitter_is_off(grid):
-    """The tasks outlast the first turn. The last one of each slot shows that its list is done."""
-    write_task(grid, "night", f"if [ $1 -le 4 ] || [ $1 -gt 36 ]; then {HOLD}; else sleep 1; fi")
+    """The last task of each slot shows that its list is done."""
+    write_task(grid, "night", f"if [ $1 -le 4 ] || [ $1 -gt 36 ]; then {HOLD}; else sleep 0.1; fi")
     grid.type("infinity submit --array 1-40 ./night {}")
     first = grid.await_held(4)
     await_value(lambda: grid.count("night-1", "running"), 4)
@@ -373,6 +373,94 @@ def host_returns_with_duplicates(grid):
     check_outputs(grid, "twice-1", numbers(1, 4))
 
 
+def start_night(grid, name, options):
+    """Switches oak off while elm holds the first task of an array in one slot."""
+    grid.set_hosting("ash", False)
+    grid.await_settled()
+    grid.type(f"infinity submit --input . {options} ./{name} {{}}")
+    first = grid.await_held(1)
+    await_value(lambda: grid.count(f"{name}-1", "running"), 1)
+    grid.control("kill", "oak")
+    grid.release(first)
+
+
+def await_task(grid, index):
+    await_value(lambda: [task.index for task in grid.held("elm")], [index])
+    return grid.held("elm")
+
+
+def night_with_a_hungry_task(grid, name="greedy"):
+    """The killed task also damages inputs and earlier outputs."""
+    grid.type("mkdir gone; echo 1 | tee input gone/file")
+    write_task(grid, name, f"""set -e; case $1 in
+1) rm -r gone; ln -s input link; {HOLD};;
+13) rm input 1.out link; echo >2.out; dd if=/dev/zero of=/dev/null bs=300M || true;;
+16) test ! -e gone; grep -q 1 link; {HOLD};;
+esac""")
+    start_night(grid, name, "--memory 100M --array 1-16%1")
+    grid.release(await_task(grid, 16))
+    grid.control("boot", "oak")
+    grid.type(f"infinity job wait {name}-1", status=TASKS_FAILED)
+    grid.set_hosting("ash", True)
+    check_only_failure(grid, f"{name}-1", 13, "over its memory")
+    check_outputs(grid, f"{name}-1", numbers(1, 12) + numbers(14, 16))
+    assert "Discarded:" in grid.type(f"infinity job show {name}-1")
+
+
+def night_with_mounted_inputs(grid):
+    grid.type("head -c 17M /dev/zero >large")
+    night_with_a_hungry_task(grid, "mounted")
+
+
+def finish_on_ash(grid, job, n_tasks):
+    """Returns how many tasks elm has kept. The others run on ash."""
+    grid.type("infinity host stop", "elm")
+    grid.type("infinity host start", "ash")
+    grid.control("boot", "oak")
+    grid.finish(job)
+    grid.set_hosting("elm", True)
+    check_outputs(grid, job, numbers(1, n_tasks))
+    return grid.tasks(job, "host").count("elm")
+
+
+def night_with_a_power_failure(grid):
+    """Task 13 lasts until a checkpoint is due, unless the disk is very slow."""
+    write_task(grid, "dark", f"case $1$INFINITY_HOST in 1elm|14elm) {HOLD};; 13elm) sleep 4;; esac")
+    start_night(grid, "dark", "--array 1-20%1")
+    await_task(grid, 14)
+    report = grid.type(f"cat {STATE_DIR}/leases/*/spool | grep -aoE '@task (end|save)'", "elm")
+    grid.control("kill", "elm")
+    grid.control("boot", "elm")
+    expect(finish_on_ash(grid, "dark-1", 20), report[:report.rindex("save")].count("end"))
+
+
+def night_at_the_disk_limit(grid):
+    write_task(grid, "bulky", f"""case $1$INFINITY_HOST in
+1elm) {HOLD};;
+6elm) head -c 80M /dev/urandom >huge; {HOLD};;
+esac; head -c 1M /dev/urandom >$1.dat""")
+    grid.type("infinity host set --disk 64M", "elm")
+    start_night(grid, "bulky", "--no-software --array 1-8%1")
+    await_value(lambda: grid.type(f"find {STATE_DIR}/leases -maxdepth 2 -name job", "elm"), "")
+    assert 1 <= finish_on_ash(grid, "bulky-1", 8) <= 5
+    expect((len(list(grid.folder.glob("*.dat"))), grid.read_all("huge")), (8, {}))
+    grid.type("infinity host set --disk 10G", "elm")
+
+
+def checkpoints_arrive_early(grid):
+    """Each slot continues its rows and its scratch file, and removes a file that was delivered."""
+    write_task(grid, "early", f"echo $1 >>new; echo $1 >scratch; rm -f *.last; echo >$1.last; [ $1 -le 4 ] || {HOLD}")
+    grid.type("infinity submit --array 1-12 ./early {}")
+    held = grid.await_held(4)
+    await_value(lambda: len(grid.read_all("*.out")), 4)
+    grid.control("kill", "oak")
+    grid.control("boot", "oak")
+    assert set(held) <= set(grid.held())
+    grid.finish("early-1")
+    check_outputs(grid, "early-1", numbers(1, 12))
+    expect((sorted(map(int, grid.read("new").split())), grid.read_all("[1-4].last")), (numbers(1, 12), {}))
+
+
 def start_endless_array(grid, name):
     """Returns once all slots work on lists that would take hours. The first task of each turn finds
     no outputs, and prints the time into its own."""
@@ -404,7 +492,7 @@ def own_job_gets_a_turn(grid):
 
 
 def other_user_gets_a_turn(grid):
-    """The first outputs arrive while the array runs. Only the turns after that have full length."""
+    """The first outputs arrive while the array runs. That ends no turn."""
     build_ranks(grid)
     start_endless_array(grid, "other")
     await_value(lambda: len(grid.read_all("[1-4].out")), 4)
@@ -412,7 +500,7 @@ def other_user_gets_a_turn(grid):
     started = run_on_all_slots(grid, "elm")
     cancel_endless_array(grid, "other")
     turns = [float(text) - started for text in grid.read_all("*.out").values() if text.strip()]
-    assert 4 < sum(began < 0 for began in turns) <= 8, f"no slot may have a third turn before the job: {turns}"
+    assert sum(began < 0 for began in turns) == 4, f"no slot may have a second turn before the job: {turns}"
 
 
 def set_prices(grid, credits):
@@ -455,6 +543,8 @@ GROUPS = {
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
+    "night": [checkpoints_arrive_early, night_with_a_hungry_task, night_with_mounted_inputs, night_with_a_power_failure,
+              night_at_the_disk_limit],
     "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, submitter_stops_before_a_turn,
               host_loses_power,
               host_returns_with_duplicates, hosts_join],

@@ -147,7 +147,8 @@ on_copied (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfLeaseTasks) self = user_data;
   guint64 size_bytes = self->next->checkpoint->disk_bytes;
 
-  if (!self->error && size_bytes > self->disk_bytes
+  if (!self->error && inf_copy_advance (self->copy, 0, &self->error)
+      && size_bytes > self->disk_bytes
       && inf_lease_checkpoints_make_space (self->checkpoints, size_bytes - self->disk_bytes,
                                            &self->error))
     self->disk_bytes = size_bytes;

@@ -61,6 +61,7 @@ struct _InfLeaseDir
   GBytes *is_mounted;    /* (nullable): a byte for each of @files, set if it comes from a layer */
   GHashTable *inodes;    /* InfTreeEntry of a copied input → its inode number */
   GHashTable *versions;  /* (nullable): those of the last inf_lease_dir_copy() */
+  GHashTable *changed;   /* the set of inputs that any such copy has listed; they stay outputs */
   gint64 filled_unix_ns; /* the ctime of PATH/inputs */
   gboolean is_restored;  /* the list of inputs is only on disk */
   gboolean is_kept;
@@ -100,6 +101,7 @@ lease_dir_new (const char *path, const char *working_dir, char **shared_paths)
   dir->shared_paths = g_strdupv (shared_paths);
   dir->program = inf_file_list_new ();
   dir->files = inf_file_list_new ();
+  dir->changed = g_hash_table_new (NULL, NULL);
   dir->inodes = g_hash_table_new (NULL, NULL);
   dir->made = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   return dir;
@@ -158,6 +160,7 @@ inf_lease_dir_free (InfLeaseDir *dir)
   inf_file_list_unref (dir->program);
   g_hash_table_unref (dir->made);
   g_hash_table_unref (dir->inodes);
+  g_hash_table_unref (dir->changed);
   g_clear_pointer (&dir->versions, g_hash_table_unref);
   g_strfreev (dir->shared_paths);
   g_free (dir->working_dir);
@@ -542,7 +545,8 @@ is_as_staged (const InfLeaseDir *dir, const InfTreeEntry *file)
 {
   const InfTreeEntry *staged = find_staged (dir, file->path);
 
-  return staged && staged->kind == file->kind && staged->mtime_unix_ns == file->mtime_unix_ns
+  return staged && !g_hash_table_contains (dir->changed, staged) && staged->kind == file->kind
+         && staged->mtime_unix_ns == file->mtime_unix_ns
          && inf_object_id_equal (&staged->object.id, &file->object.id);
 }
 
@@ -576,8 +580,8 @@ is_unchanged_input (Walk *walk, int fd, const char *path, const struct stat *inf
   const InfTreeEntry *staged = find_staged (walk->dir, path);
   InfObjectId id;
 
-  return staged && staged->kind == INF_ENTRY_FILE
-         && staged->object.size_bytes == (guint64)info->st_size
+  return staged && !g_hash_table_contains (walk->dir->changed, staged)
+         && staged->kind == INF_ENTRY_FILE && staged->object.size_bytes == (guint64)info->st_size
          && staged->mtime_unix_ns == inf_file_time_from_timespec (&info->st_mtim)
          && ((g_hash_table_lookup (walk->dir->inodes, staged) == GSIZE_TO_POINTER (info->st_ino)
               && inf_file_time_from_timespec (&info->st_ctim) < walk->dir->filled_unix_ns)
@@ -933,6 +937,11 @@ inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCo
   dir->versions = walk.versions;
   list_removed (&walk);
   inf_write_modes_read (outputs->files, dir->files->files, dir->job_path, dir->working_dir);
+  for (guint i = 0; i < outputs->files->len; i++)
+    g_hash_table_add (dir->changed,
+                      (gpointer)find_staged (dir, inf_tree_get (outputs->files, i)->path));
+  for (guint i = 0; i < outputs->removed->len; i++)
+    g_hash_table_add (dir->changed, (gpointer)find_staged (dir, outputs->removed->pdata[i]));
   g_usleep (TICK_US);
   return is_copied
          && (!walk.is_incomplete

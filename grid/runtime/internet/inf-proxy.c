@@ -9,6 +9,7 @@
 #include "grid/runtime/internet/inf-proxy-request.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <gio/gio.h>
 #include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
@@ -33,6 +34,8 @@
 #define MAX_ADDRESSES 6
 /* How long to back off when the machine runs out of file descriptors. */
 #define RETRY_MS 200
+/* poll() does not notice that the listening socket was replaced. */
+#define NEW_SOCKET_POLL_MS 1000
 #define DRAIN_TIMEOUT_MS 1000
 #define MAX_DRAIN_READS 256
 /* Block plain HTTP to other well-known ports, where it could be used to attack other protocols. */
@@ -667,8 +670,11 @@ accept_all (gpointer data)
 {
   g_autoptr (InfProxy) self = data;
 
-  while (wait_for (self, self->listening_fd, POLLIN, -1, NULL) && acquire_slot (self))
+  for (;;)
     {
+      wait_for (self, self->listening_fd, POLLIN, NEW_SOCKET_POLL_MS, NULL);
+      if (!acquire_slot (self))
+        break;
       int fd = accept4 (self->listening_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
       Connection *connection;
 
@@ -750,12 +756,17 @@ inf_proxy_set_members (InfProxy *proxy, GArray *members)
  * @listening_fd: (transfer full): a listening, non-blocking TCP socket
  * @max_connections: the limit on concurrent connections; further ones wait
  *
- * Starts serving. Call this only once.
+ * Starts serving. A later call replaces the socket.
  */
 void
 inf_proxy_serve (InfProxy *proxy, int listening_fd, guint max_connections)
 {
-  g_return_if_fail (proxy->listening_fd < 0);
+  if (proxy->listening_fd >= 0)
+    {
+      dup3 (listening_fd, proxy->listening_fd, O_CLOEXEC);
+      close (listening_fd);
+      return;
+    }
   proxy->listening_fd = listening_fd;
   proxy->max_connections = max_connections;
   g_thread_unref (g_thread_new ("internet", accept_all, proxy_ref (proxy)));

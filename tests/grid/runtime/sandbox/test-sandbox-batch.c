@@ -9,7 +9,6 @@
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 #define RUN_LINE WORDS ("sh", "-c", "{}")
 #define WAIT "trap 'exit 0' TERM; echo waiting; sleep 1000 & wait"
-#define LIST_FOLDER "find . -printf '%p %y %m %T@ %l\\n' -type f -exec cksum {} + | sort"
 
 typedef struct
 {
@@ -39,8 +38,7 @@ set_up (Fixture *f, gconstpointer n_hosts)
   f->batch = (InfLaunchBatch){ .array_id = "500",
                                .limit_us = G_TIME_SPAN_DAY,
                                .task_limit_us = G_TIME_SPAN_HOUR,
-                               .has_lines = TRUE,
-                               .has_one_folder = TRUE };
+                               .has_lines = TRUE };
 }
 
 static void
@@ -91,9 +89,7 @@ assert_report (Fixture *f, const char *pattern)
     }
   if (!g_pattern_match_simple (pattern, found->str))
     g_assert_cmpstr (found->str, ==, pattern);
-  g_assert_cmpint (status == 0, ==,
-                   g_str_has_suffix (found->str, "[done]")
-                       || g_str_has_suffix (found->str, "[lossy 0]"));
+  g_assert_true (status == 0 || !g_str_has_suffix (found->str, "[done]"));
 }
 
 static void
@@ -155,10 +151,13 @@ test_placeholders (Fixture *f, gconstpointer data)
 static void
 test_controls (Fixture *f, gconstpointer data)
 {
-  begin (f, RUN_LINE, WORDS ("touch a; " WAIT, "touch b", "ls", "false"));
+  begin (f, RUN_LINE, WORDS (WAIT, "true"));
   test_run_wait_for_output (f->run, "waiting");
   send_controls (f, "3 0 0 1 99\n");
-  assert_report (f, "[start 0]waiting\n[undone][start 2][end 0][done]");
+  assert_report (f, "[start 0]waiting\n[undone]");
+  send_controls (f, "3 0 0 1 99\n");
+  begin (f, RUN_LINE, WORDS ("false", "false", "true", "false"));
+  assert_report (f, "[start 2][end 0][done]");
   send_controls (f, "2 1\n");
   begin (f, RUN_LINE, WORDS ("true", "true"));
   assert_report (f, "[start 0][end 0][done]");
@@ -173,63 +172,6 @@ test_turn_end_expires (Fixture *f, gconstpointer data)
   send_controls (f, "2 1\n");
   begin (f, RUN_LINE, WORDS ("sleep 3.1", "true"));
   assert_report (f, "[start 0][end 0][start 1][end 0][done]");
-}
-
-static void
-test_undo (Fixture *f, gconstpointer data)
-{
-  run_shell (f, "echo head >table; echo in >input; mkdir -p empty old/sub; echo x >old/sub/x");
-  begin (
-      f, RUN_LINE,
-      WORDS ("echo 1 >>table; echo one >scratch; echo 1 >removed; ln -s a link",
-             "mv old new; ln -s new old; echo two >scratch",
-             "echo y >new/sub/y; mkdir -p d/e; echo 3 >d/e/f; " LIST_FOLDER " >/tmp/before",
-             "echo 4 | tee -a table input new/sub/y d/e/f d/e/g; echo 444 >scratch; rm -r removed "
-             "empty; ln -sf b link; chmod 700 input; mkdir -p p/q; touch p/q/r; chmod 0 p; " WAIT,
-             "true"));
-  interrupt (f, 2);
-  assert_report (f, "*[start 3]4\nwaiting\n[undone][done]");
-  run_shell (f, LIST_FOLDER " | diff - /tmp/before");
-}
-
-static void
-test_undo_after_many_events (Fixture *f, gconstpointer data)
-{
-  begin (f, RUN_LINE,
-         WORDS ("true",
-                "for i in $(seq 9000); do echo; echo >&2; done >a 2>b; touch late; " LIST_FOLDER
-                " >/tmp/before",
-                "echo >>a; " WAIT));
-  interrupt (f, 2);
-  assert_report (f, "*[undone][done]");
-  run_shell (f, LIST_FOLDER " | diff - /tmp/before");
-}
-
-static void
-test_rewrite_is_no_append (Fixture *f, gconstpointer data)
-{
-  run_shell (f, "echo short >input");
-  begin (f, RUN_LINE, WORDS ("true", "echo much longer >input; " WAIT));
-  interrupt (f, 2);
-  assert_report (f, "[start 0][end 0][start 1]waiting\n[undone][lossy 0]");
-  run_shell (f, "test ! -e input");
-}
-
-static void
-test_rewritten_output (Fixture *f, gconstpointer data)
-{
-  begin (f, RUN_LINE, WORDS ("true", "echo short >output", "echo much longer >output; " WAIT));
-  interrupt (f, 2);
-  assert_report (f, "*[start 2]waiting\n");
-}
-
-static void
-test_separate_folders (Fixture *f, gconstpointer data)
-{
-  f->batch.has_one_folder = FALSE;
-  begin (f, RUN_LINE, WORDS (WAIT));
-  interrupt (f, 2);
-  assert_report (f, "[start 0]waiting\n");
 }
 
 static void
@@ -284,8 +226,8 @@ test_script (Fixture *f, gconstpointer data)
                           "srun printenv SLURM_STEP_ID", "mpirun printenv SLURM_JOB_ID", WAIT));
   interrupt (f, 2);
   assert_report (f, "[start 0]0\n0\n[end 0][start 1]*[end 143][start 2]0\n0\n[end 0][start "
-                    "3]504\n504\n[end 0][start 4]waiting\n[undone][done]");
-  run_shell (f, "grep 504 logs/504_0004; test ! -e logs/505_0005");
+                    "3]504\n504\n[end 0][start 4]waiting\n[undone]");
+  run_shell (f, "grep 504 logs/504_0004");
 }
 
 static void
@@ -295,7 +237,7 @@ test_other_host_stops (Fixture *f, gconstpointer data)
                           "sleep 1000 & echo waiting; wait\"",
                           "true"));
   interrupt (f, 3);
-  assert_report (f, "[start 0]waiting\n[undone][done]");
+  assert_report (f, "[start 0]waiting\n[undone]");
 }
 
 static void
@@ -304,7 +246,7 @@ test_other_host_is_lost (Fixture *f, gconstpointer data)
   begin (f, WORDS ("/run/program/mpi-hello", "{}"), WORDS ("spin", "ring"));
   test_run_wait_for_output (f->run, "spinning");
   inf_sandbox_stop_async (test_job_get_sandbox (f->job, 3), NULL, NULL, NULL);
-  assert_report (f, "[start 0]spinning*\n");
+  assert_report (f, "[start 0]spinning*[undone]");
 }
 
 static void
@@ -320,11 +262,6 @@ main (int argc, char **argv)
   add ("/batch/tasks-are-independent", 1, test_tasks_are_independent);
   add ("/batch/placeholders", 1, test_placeholders);
   add ("/batch/controls", 1, test_controls);
-  add ("/batch/undo", 1, test_undo);
-  add ("/batch/undo-after-many-events", 1, test_undo_after_many_events);
-  add ("/batch/rewrite-is-no-append", 1, test_rewrite_is_no_append);
-  add ("/batch/rewritten-output", 1, test_rewritten_output);
-  add ("/batch/separate-folders", 1, test_separate_folders);
   add ("/batch/other-host-stops", 2, test_other_host_stops);
   add ("/batch/long/ranks", 2, test_ranks);
   add ("/batch/long/script", 2, test_script);
