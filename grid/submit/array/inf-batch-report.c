@@ -1,5 +1,6 @@
 #include "grid/submit/array/inf-batch-report.h"
 
+#include "common/inf-sanitize.h"
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 
 #include <stdio.h>
@@ -11,6 +12,7 @@ typedef struct
 {
   char kind[8]; /* empty if the record is malformed */
   guint64 numbers[2];
+  gboolean is_padding;
   gboolean is_output;
   char output[INF_BATCH_MAX_OUTPUT_BYTES + 1];
 } Record;
@@ -34,15 +36,35 @@ read_record (FILE *file, guint32 *offset, Record *record)
   gsize size_bytes = strlen (line);
   *record->kind = '\0';
   record->numbers[0] = record->numbers[1] = G_MAXUINT64;
-  if (g_str_has_suffix (line, "\n"))
+  record->is_padding = g_str_equal (line, "\n") || g_str_has_suffix (line, INF_BATCH_PADDING);
+  if (g_str_has_suffix (line, "\n") && !record->is_padding)
     sscanf (line, INF_BATCH_PREFIX "%7s %18" G_GUINT64_FORMAT " %18" G_GUINT64_FORMAT, record->kind,
             &record->numbers[0], &record->numbers[1]);
-  record->is_output = (g_str_equal (record->kind, "out") || g_str_equal (record->kind, "err"))
+  record->is_output = (g_str_equal (record->kind, "out") || g_str_equal (record->kind, "err")
+                       || g_str_equal (record->kind, "killed"))
                       && record->numbers[0] <= INF_BATCH_MAX_OUTPUT_BYTES;
   if (record->is_output && fread (record->output, record->numbers[0] + 1, 1, file) != 1)
     return FALSE;
   *offset += size_bytes + (record->is_output ? record->numbers[0] + 1 : 0);
   return TRUE;
+}
+
+/* Counts the running task and all but the first @n_kept ended ones as discarded. */
+void
+inf_batch_report_discard (InfBatchReport *self, guint n_kept)
+{
+  if (self->running.state == INF_ARRAY_TASK_RUNNING)
+    g_array_append_val (self->ended, self->running);
+  self->running.state = INF_ARRAY_TASK_QUEUED;
+  for (guint i = n_kept; i < self->ended->len; i++)
+    {
+      const InfTaskRow *row = &g_array_index (self->ended, InfTaskRow, i);
+
+      self->n_failed -= row->state == INF_ARRAY_TASK_FAILED;
+      self->n_discarded++;
+      self->discarded_us = MIN (self->discarded_us + row->run_us, (gint64)INF_JOB_SPEC_MAX_TIME_US);
+    }
+  g_array_set_size (self->ended, MIN (n_kept, self->ended->len));
 }
 
 static gboolean
@@ -52,8 +74,13 @@ take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record
   const char *positions = g_bytes_get_data (batch->positions, &size_bytes);
   guint64 place = record->numbers[0];
 
-  self->is_lossy = g_str_equal (record->kind, "lossy");
-  self->is_done = self->is_lossy || g_str_equal (record->kind, "done");
+  if (g_str_equal (record->kind, "save"))
+    {
+      self->n_saved = self->ended->len;
+      self->saved_place = self->next_place;
+      return TRUE;
+    }
+  self->is_done = g_str_equal (record->kind, "done");
   if (!g_str_equal (record->kind, "start") || place < self->next_place
       || place >= size_bytes / sizeof (guint32))
     return self->is_done;
@@ -71,13 +98,23 @@ take_in_task (InfBatchReport *self, const InfJobBatch *batch, const Record *reco
   InfTaskRow *row = &self->running;
   gboolean is_timeout = g_str_equal (record->kind, "timeout");
 
-  if (record->is_output)
+  if (record->is_output && g_str_equal (record->kind, "killed"))
+    {
+      g_hash_table_insert (self->reasons, GUINT_TO_POINTER (row->position),
+                           inf_sanitize_line (record->output, (gssize)record->numbers[0],
+                                              INF_BATCH_MAX_REASON_BYTES));
+      row->stop = INF_TASK_STOP_RESOURCE_LIMIT;
+      row->state = INF_ARRAY_TASK_FAILED;
+      self->n_failed++;
+      g_array_append_val (self->ended, *row);
+    }
+  else if (record->is_output)
     row->log_end_bytes = self->offset;
   else if (g_str_equal (record->kind, "undone"))
     {
-      row->state = INF_ARRAY_TASK_QUEUED;
-      self->undone_us
-          = MAX (self->undone_us, (gint64)MIN (record->numbers[0], batch->task_limit_us));
+      row->run_us = (gint64)MIN (record->numbers[0], batch->task_limit_us);
+      self->undone_us = MAX (self->undone_us, row->run_us);
+      inf_batch_report_discard (self, self->ended->len);
     }
   else if ((is_timeout || g_str_equal (record->kind, "end")) && record->numbers[0] <= G_MAXUINT8)
     {
@@ -108,18 +145,28 @@ inf_batch_report_update (InfBatchReport *report, const InfJobBatch *batch, const
   Record record;
 
   if (!report->ended)
-    report->ended = g_array_new (FALSE, FALSE, sizeof (InfTaskRow));
+    {
+      report->ended = g_array_new (FALSE, FALSE, sizeof (InfTaskRow));
+      report->reasons = g_hash_table_new_full (NULL, NULL, NULL, g_free);
+    }
   while (file && !report->is_done && !report->is_invalid
          && read_record (file, &report->offset, &record))
-    report->is_invalid = report->running.state == INF_ARRAY_TASK_RUNNING
-                             ? !take_in_task (report, batch, &record)
-                             : !take_between_tasks (report, batch, &record);
+    if (g_str_equal (record.kind, "reset"))
+      {
+        inf_batch_report_discard (report, report->n_saved);
+        report->next_place = report->saved_place;
+      }
+    else if (!record.is_padding)
+      report->is_invalid = report->running.state == INF_ARRAY_TASK_RUNNING
+                               ? !take_in_task (report, batch, &record)
+                               : !take_between_tasks (report, batch, &record);
 }
 
 void
 inf_batch_report_clear (InfBatchReport *report)
 {
   g_clear_pointer (&report->ended, g_array_unref);
+  g_clear_pointer (&report->reasons, g_hash_table_unref);
 }
 
 /**

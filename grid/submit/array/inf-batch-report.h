@@ -9,7 +9,9 @@
  * @next_place: the place in the list after the last task that has started
  * @undone_us: the longest running time of a task that was interrupted
  * @is_done: whether the job folder has the work of exactly the tasks in @ended
- * @is_lossy: whether it lacks inputs that those tasks did not remove
+ * @n_saved: how many of them were ended when the runner last requested a checkpoint
+ * @n_discarded: the tasks that were interrupted, or dropped from @ended; they took @discarded_us
+ * @reasons: position → why the host killed that task
  * @is_invalid: whether the host broke the protocol
  *
  * The untrusted records that a batch's task runner has printed; see inf-batch-protocol.h.
@@ -22,11 +24,15 @@ typedef struct
   guint n_failed;
   gint64 undone_us;
   gboolean is_done;
-  gboolean is_lossy;
+  guint n_saved;
+  guint n_discarded;
+  gint64 discarded_us;
+  GHashTable *reasons;
   gboolean is_invalid;
 
   /*< private >*/
   guint32 offset;
+  guint saved_place;
 } InfBatchReport;
 
 /* Returns: whether to continue */
@@ -34,6 +40,7 @@ typedef gboolean (*InfTaskOutputFunc) (GBytes *data, gboolean is_error, gpointer
 
 void inf_batch_report_update (InfBatchReport *report, const InfJobBatch *batch,
                               const char *log_path);
+void inf_batch_report_discard (InfBatchReport *report, guint n_kept);
 void inf_batch_report_clear (InfBatchReport *report);
 gboolean inf_batch_report_read_output (const char *log_path, guint32 *offset, guint32 end,
                                        InfTaskOutputFunc func, gpointer user_data);

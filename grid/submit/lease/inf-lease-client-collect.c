@@ -20,12 +20,16 @@
  * this host's files are downloaded, and unwanted files are dropped when the result is written. */
 typedef struct
 {
+  InfPeerId host_id;
   InfStore *store;
   InfTreeDownload *download;
   InfJobSpec *spec;
   InfLeaseOutputs *outputs; /* the host's reply */
   GPtrArray *all_clients;   /* InfLeaseClient for each of the job's hosts */
   gint64 deadline_us;       /* monotonic time limit for other hosts' lists */
+  gboolean is_running;      /* the files are a checkpoint of a running batch */
+  GBytes *statement;
+  InfStorePins *synced;
   gboolean has_match;
   InfFileList *wanted;    /* files to download; NULL until chosen */
   InfFileList *unmatched; /* files to download if no host has a match, or NULL */
@@ -34,6 +38,8 @@ typedef struct
 static void
 collect_free (Collect *collect)
 {
+  g_bytes_unref (collect->statement);
+  inf_store_pins_free (collect->synced);
   inf_record_unref (collect->spec);
   inf_record_unref (collect->outputs);
   g_ptr_array_unref (collect->all_clients);
@@ -105,6 +111,17 @@ choose (gpointer data, InfCopy *copy, GError **ret_error)
 }
 
 static gboolean
+sync_files (gpointer data, InfCopy *copy, GError **error)
+{
+  Collect *collect = data;
+
+  collect->synced = inf_tree_download_steal_pins (collect->download);
+  /* This spares the host sending the unchanged files of the next checkpoint. */
+  inf_store_pins_grant (collect->synced, &collect->host_id);
+  return inf_store_pins_sync (collect->synced, error);
+}
+
+static gboolean
 fetch_when_decided (gpointer user_data)
 {
   GTask *task = user_data;
@@ -126,10 +143,11 @@ fetch_when_decided (gpointer user_data)
       inf_file_list_unref (collect->wanted);
       collect->wanted = g_steal_pointer (&collect->unmatched);
     }
-  inf_tree_download_watch (collect->download, on_progress, task);
+  if (!collect->is_running)
+    inf_tree_download_watch (collect->download, on_progress, task);
   inf_tree_download_add_tree (collect->download, collect->wanted->files);
-  inf_tree_download_run_async (collect->download, NULL, g_task_get_cancellable (task), on_fetched,
-                               g_object_ref (task));
+  inf_tree_download_run_async (collect->download, collect->is_running ? sync_files : NULL,
+                               g_task_get_cancellable (task), on_fetched, g_object_ref (task));
   return G_SOURCE_REMOVE;
 }
 
@@ -160,7 +178,8 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfLeaseData) reply = NULL;
   GError *error = NULL;
 
-  inf_lease_client_stop_polling (self);
+  if (!collect->is_running)
+    inf_lease_client_stop_polling (self);
   if (!inf_lease_client_take_reply (task, result, &reply))
     return;
   collect->outputs = inf_lease_outputs_verify (reply->data, &self->host_key, &error);
@@ -169,8 +188,9 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_error (task, as_list_error (error));
       return;
     }
-  g_clear_pointer (&self->statement, g_bytes_unref);
-  self->statement = g_bytes_ref (reply->data);
+  GBytes **statement = collect->is_running ? &collect->statement : &self->statement;
+  g_bytes_unref (*statement);
+  *statement = g_bytes_ref (reply->data);
   if (inf_object_is_known (&collect->outputs->list))
     inf_tree_download_add (collect->download, &collect->outputs->list);
   inf_tree_download_run_async (collect->download, choose, g_task_get_cancellable (task), on_chosen,
@@ -181,7 +201,8 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
  * inf_lease_client_collect_async:
  * @client: a client whose host has stopped the job
  * @spec: selects the wanted outputs
- * @all_clients: (element-type InfLeaseClient): all of the job's clients that are collecting
+ * @all_clients: (element-type InfLeaseClient) (nullable): all of the job's clients that are
+ *   collecting; %NULL to get the last checkpoint of a batch that keeps running
  * @cancellable: (nullable)
  *
  * Downloads the wanted output files into the store. They stay pinned as long as the #GAsyncResult
@@ -199,11 +220,15 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
   collect->download = inf_tree_download_new (client->context->files, collect->store,
                                              &client->host_id, NULL, collect);
   collect->spec = inf_record_ref (spec);
-  collect->all_clients = g_ptr_array_ref (all_clients);
+  collect->all_clients = all_clients ? g_ptr_array_ref (all_clients) : g_ptr_array_new ();
+  collect->is_running = !all_clients;
+  collect->host_id = client->host_id;
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);
-  inf_lease_client_start_polling (client);
-  inf_lease_client_call (task, &inf_method_lease_outputs, inf_lease_client_get_lease_id (client),
-                         on_outputs);
+  if (all_clients)
+    inf_lease_client_start_polling (client);
+  inf_lease_client_call (task,
+                         all_clients ? &inf_method_lease_outputs : &inf_method_lease_checkpoint,
+                         inf_lease_client_get_lease_id (client), on_outputs);
 }
 
 /**
@@ -217,6 +242,13 @@ InfFileList *
 inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
+}
+
+/* Returns: (transfer none): the signed #InfLeaseOutputs of a checkpoint that was downloaded */
+GBytes *
+inf_lease_client_get_checkpoint (GAsyncResult *result)
+{
+  return ((Collect *)g_task_get_task_data (G_TASK (result)))->statement;
 }
 
 static void

@@ -162,6 +162,7 @@ inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *
   payments->served_ms = MIN (reply->served_ms, payments->schedule.covers_ms);
   payments->seen_unix_us = g_get_real_time ();
   payments->has_ended = reply->is_stopped && !reply->has_more;
+  client->is_contended = reply->is_contended;
   inf_network_use_merge (&client->network, reply->network);
   if (reply->is_stopped)
     inf_lease_client_stop_paying (client);
@@ -223,4 +224,11 @@ inf_lease_client_is_prepaid (InfLeaseClient *client)
 {
   return client->signed_ucredits > 0
          && inf_lease_get_terms (client->lease)->step_us > INF_LEASE_STEP_US;
+}
+
+/* See #InfLeaseFollowed. */
+gboolean
+inf_lease_client_is_contended (InfLeaseClient *client)
+{
+  return client->is_contended;
 }

@@ -33,6 +33,7 @@ struct _InfLeaseClient
   GBytes *bill;     /* the host's signed bill; NULL until stopped */
   char *end_reason; /* why the host ended the lease, or NULL */
   gboolean is_over_limit;
+  gboolean is_contended;
   GBytes *statement;           /* the host's signed list of outputs, once received */
   gboolean has_listed;         /* the host's list of outputs was read */
   gboolean has_match;          /* a listed file matches an output pattern */

@@ -88,7 +88,9 @@ static void
 test_report_arrives_in_pieces (Fixture *f, gconstpointer indices)
 {
   const char *log = "@task start 0\n@task out 11\n@task done\n\n@task err 2\nno\n@task end 0 7\n"
-                    "@task start 2\n@task timeout 0 9\n@task start 3\n@task undone 5\n@task done\n";
+                    "@task start 2\n@task timeout 0 9\n@task save\n@task ~\n"
+                    "@task start 3\n@task end 1 5\n@ta~\n~\n@task reset\n"
+                    "@task start 3\n@task undone 5\n@task reset\n@task done\n";
   InfBatch *batch = add_batch (f, 0, 3, "");
 
   for (gssize n = 1; log[n - 1]; n++)
@@ -98,6 +100,7 @@ test_report_arrives_in_pieces (Fixture *f, gconstpointer indices)
     }
   g_assert_true (batch->report.is_done);
   g_assert_cmpuint (batch->report.ended->len, ==, 2);
+  g_assert_cmpint (batch->report.discarded_us, ==, 10);
 
   const InfTaskRow *rows = (InfTaskRow *)batch->report.ended->data;
   g_autoptr (GBytes) output
@@ -116,6 +119,9 @@ test_false_reports_are_invalid (Fixture *f, gconstpointer indices)
     "@task start\n",
     "@task end 0 1\n",
     "hello\n",
+    "@task start 0\n@task save\n",
+    "@task start 0\n@task killed 65537\n",
+    "@task start 0\n@task end 0 1\n@task save\n@task reset\n@task start 0\n",
     "@task start 0\n@task done\n",
     "@task start 0\n@task start 1\n",
     "@task start 0\n@task end 256 1\n",
