@@ -930,10 +930,8 @@ typedef struct
   GTask *task;
   char *reason;
   guint n_polls;
-  gboolean was_ready;
 } Stop;
 
-/* Arrays must be ready twice in a row, because a host may just be ending a turn. */
 static gboolean
 try_to_stop (gpointer user_data)
 {
@@ -943,12 +941,9 @@ try_to_stop (gpointer user_data)
   gboolean is_ready = TRUE;
 
   for (GList *array = arrays; array; array = array->next)
-    is_ready &= inf_array_prepare_absence (array->data);
-  if (arrays && !(is_ready && stop->was_ready) && stop->n_polls++ < MAX_ABSENCE_POLLS)
-    {
-      stop->was_ready = is_ready;
-      return G_SOURCE_CONTINUE;
-    }
+    is_ready &= !inf_array_is_starting (array->data);
+  if (!is_ready && stop->n_polls++ < MAX_ABSENCE_POLLS)
+    return G_SOURCE_CONTINUE;
   stop_jobs (self, stop->reason, stop->task);
   g_free (stop->reason);
   g_free (stop);

@@ -151,17 +151,15 @@ inf_array_inputs_give (InfArrayInputs *self, InfJob *batch, const GArray *positi
   return save_snapshot (self, batch, &part, error);
 }
 
-/* Makes the outputs of @batch inputs of later batches, and adds their size to @total_bytes. */
+/* Makes the files in @parts inputs of later batches, and adds their size to @total_bytes. */
 gboolean
-inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch, guint64 *total_bytes,
+inf_array_inputs_add_outputs (InfArrayInputs *self, const GPtrArray *parts, guint64 *total_bytes,
                               GError **error)
 {
-  g_autoptr (GPtrArray) parts
-      = inf_job_store_list_parts (self->driver->job_store, batch->id_text, error);
-
-  for (guint i = 0; parts && i < parts->len; i++)
+  for (guint i = 0; i < parts->len; i++)
     {
-      g_autoptr (InfFileList) outputs = inf_job_part_decode (parts->pdata[i], batch->spec, error);
+      g_autoptr (InfFileList) outputs
+          = inf_job_part_decode (parts->pdata[i], self->array->spec, error);
 
       if (!outputs)
         return FALSE;
@@ -172,7 +170,7 @@ inf_array_inputs_add_outputs (InfArrayInputs *self, const InfJob *batch, guint64
   if (self->snapshot->files->files->len > INF_FILE_LIST_MAX_FILES)
     return inf_error_set (error, INF_ERROR_INVALID, "the tasks' folder has more than %d files",
                           INF_FILE_LIST_MAX_FILES);
-  return parts && save_snapshot (self, self->array, self->snapshot, error);
+  return save_snapshot (self, self->array, self->snapshot, error);
 }
 
 /* Gives later batches the software that @batch has added or upgraded. */

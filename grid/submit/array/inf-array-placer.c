@@ -66,7 +66,7 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
   InfCause *cause = job->cause ?: job->problem;
   gboolean is_named = job->excluded->len + job->busy_hosts->len > 0 || (cause && *cause->host);
 
-  if (batch->verdict == INF_BATCH_ACCEPTED)
+  if (batch->n_committed > 0 && !batch->report.is_invalid)
     self->n_failures = 0;
   if (inf_cause_is (cause, INF_CAUSE_OUT_OF_CREDITS))
     self->unfunded_us = MAX (self->unfunded_us, batch->report.undone_us);
@@ -74,7 +74,7 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
     {
       const InfJobHost *host = hosts->pdata[i];
 
-      if (batch->verdict == INF_BATCH_ACCEPTED)
+      if (batch->n_committed > 0 && !batch->report.is_invalid)
         g_hash_table_remove (self->refusals, &host->peer_id);
       else if (batch->report.is_invalid)
         avoid (self, &host->peer_id, INF_ERROR_REFUSED);

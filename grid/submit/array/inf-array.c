@@ -7,13 +7,13 @@
 
 #include <string.h>
 
-/* A batch is an ordinary job until its leases are closed. The array then delivers it:
+/* The array delivers the checkpoints of a running batch, and its final outputs, in these steps:
  *
- *   keep its log ──▶ commit its tasks ──▶ merge its outputs ──▶ remove it
+ *   keep the log ──▶ commit the new tasks ──▶ merge the changed outputs
  *
- * The commit decides that the batch counts, and is on disk before any output is copied. A batch
- * that is found again after a restart repeats the steps after its commit. Batches are delivered one
- * at a time, so two of them can never commit the same task. */
+ * The commit decides that a checkpoint counts, and is on disk before any output is copied. A merge
+ * is repeated after a restart. There is one delivery at a time, so two batches can never commit the
+ * same task. */
 
 #define UPDATE_INTERVAL_MS 500
 #define DELIVERY_RETRY_US (5 * G_TIME_SPAN_SECOND)
@@ -38,9 +38,11 @@ struct _InfArray
   InfArrayPlacer placer;
   GPtrArray *batches; /* of InfBatch, oldest first */
   guint timer;
+  gboolean lacks_slots;
   guint64 carried_bytes;
 
   InfBatch *delivering; /* or NULL */
+  guint n_delivering;   /* its ended tasks whose records the kept log has */
   GError *delivery_error;
   gint64 delivery_retry_us;
 };
@@ -253,8 +255,7 @@ blame_last_task (InfArray *self, const InfBatch *batch)
                                        : g_array_index (batch->positions, guint32,
                                                         MIN (place, batch->positions->len - 1))];
 
-  if (stop == INF_TASK_STOP_NONE || batch->verdict == INF_BATCH_ACCEPTED
-      || row->state != INF_ARRAY_TASK_QUEUED)
+  if (stop == INF_TASK_STOP_NONE || report->is_done || row->state != INF_ARRAY_TASK_QUEUED)
     return;
   g_autoptr (GArray) rows = g_array_new (FALSE, FALSE, sizeof *row);
   const InfTaskRow failed = { .position = row->position,
@@ -288,11 +289,14 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
 
   if (is_fatal (job))
     report (self, INF_JOB_EVENT_ARRAY_FAILED, job->error_code, job->cause);
-  if (batch->verdict == INF_BATCH_ACCEPTED)
+  if (batch->n_committed > 0)
     inf_job_add_batch_not_found (self->job, job);
   if (!inf_job_store_remove_batch (self->driver->job_store, self->job, job, error))
     return FALSE;
   blame_last_task (self, batch);
+  inf_batch_report_discard (&batch->report, batch->n_committed);
+  self->job->array.n_discarded += batch->report.n_discarded;
+  self->job->array.discarded_us += batch->report.discarded_us;
   inf_array_placer_note_end (&self->placer, batch);
   inf_job_runner_suspend (runner);
   g_ptr_array_remove (self->batches, batch);
@@ -302,25 +306,13 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
   return TRUE;
 }
 
-/* Lets a cancelled array end although the batch cannot be merged. A retry runs its tasks again. */
-static void
-give_up_delivery (InfArray *self, InfBatch *batch)
-{
-  g_autoptr (GArray) rows = g_array_copy (batch->report.ended);
-
-  for (guint i = 0; i < rows->len; i++)
-    g_array_index (rows, InfTaskRow, i).state = INF_ARRAY_TASK_CANCELLED;
-  if (batch->verdict != INF_BATCH_ACCEPTED || inf_task_table_commit (self->table, rows, NULL))
-    batch->verdict = INF_BATCH_DISCARDED;
-}
-
 /* @self: (transfer full)
  * @error: (transfer full) (nullable): why the delivery must be tried again */
 static void
 end_delivery (InfArray *self, GError *error)
 {
   if (error && self->job->run.outcome == INF_JOB_OUTCOME_CANCELLED && !self->driver->is_suspended)
-    give_up_delivery (self, self->delivering);
+    inf_batch_give_up (self->delivering, self->table);
   g_clear_error (&self->delivery_error);
   self->delivery_error = error;
   self->delivery_retry_us = error ? g_get_monotonic_time () + DELIVERY_RETRY_US : 0;
@@ -331,13 +323,13 @@ end_delivery (InfArray *self, GError *error)
 
 /* Lets tasks that run one after another share their folder, across turns and hosts. */
 static gboolean
-carry_outputs (InfArray *self, const InfBatch *batch, GError **error)
+carry_outputs (InfArray *self, const GPtrArray *parts, GError **error)
 {
-  self->job->is_parallel |= self->table->range.max_running != 1
-                            && (self->carried_bytes > MAX_CARRIED_BYTES || batch->report.is_lossy);
+  self->job->is_parallel
+      |= self->table->range.max_running != 1 && self->carried_bytes > MAX_CARRIED_BYTES;
   if (self->job->is_parallel
       || (load_inputs (self, error)
-          && inf_array_inputs_add_outputs (self->inputs, batch->job, &self->carried_bytes, error)))
+          && inf_array_inputs_add_outputs (self->inputs, parts, &self->carried_bytes, error)))
     return TRUE;
   if (inf_db_is_disk_full ())
     return FALSE;
@@ -353,8 +345,13 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
 
   if (g_task_propagate_boolean (G_TASK (result), &error) && !self->driver->is_suspended
-      && carry_outputs (self, self->delivering, &error))
-    remove_batch (self, self->delivering, &error);
+      && carry_outputs (self, g_task_get_task_data (G_TASK (result)), &error))
+    {
+      if (self->delivering->verdict == INF_BATCH_ACCEPTED)
+        remove_batch (self, self->delivering, &error);
+      else
+        inf_batch_note_merged (self->delivering, &error);
+    }
   end_delivery (self, error);
 }
 
@@ -362,10 +359,13 @@ static void
 on_committed (gboolean is_saved, gpointer user_data)
 {
   InfArray *self = user_data;
+  InfBatch *batch = self->delivering;
 
-  self->delivering->job->batch.has_failed_task = self->delivering->report.n_failed > 0;
+  batch->job->batch.has_failed_task
+      = inf_batch_count_failed (batch, batch->n_merged, batch->n_committed) > 0;
   if (is_saved && !self->driver->is_suspended)
-    inf_result_writer_merge (self->runner->driver->result_writer, self->job, self->delivering->job,
+    inf_result_writer_merge (self->runner->driver->result_writer, self->job, batch->job,
+                             batch->verdict == INF_BATCH_ACCEPTED ? 0 : batch->n_committed,
                              g_task_new (NULL, NULL, on_merged, self));
   else
     end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
@@ -381,11 +381,10 @@ on_log_kept (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_task_propagate_boolean (G_TASK (result), &error) && !self->driver->is_suspended)
     {
       inf_batch_update (batch, self->table);
-      if (batch->verdict == INF_BATCH_OPEN
-          && inf_task_table_commit (self->table, batch->report.ended, &error))
-        batch->verdict = INF_BATCH_ACCEPTED;
+      if (inf_batch_count_acceptable (batch) == self->n_delivering)
+        inf_batch_accept (batch, self->table, self->n_delivering, &error);
     }
-  if (batch->verdict == INF_BATCH_ACCEPTED)
+  if (inf_batch_must_merge (batch))
     inf_db_when_saved (on_committed, self);
   else
     end_delivery (self, error);
@@ -400,11 +399,11 @@ deliver_next (InfArray *self)
     {
       InfBatch *batch = self->batches->pdata[i];
 
-      if (batch->verdict == INF_BATCH_ACCEPTED
-          || (!self->delivering && batch->verdict == INF_BATCH_OPEN && inf_batch_is_over (batch)))
+      if (inf_batch_must_merge (batch)
+          || (!self->delivering && (self->n_delivering = inf_batch_count_acceptable (batch)) > 0))
         self->delivering = batch;
     }
-  if (self->delivering && self->delivering->verdict == INF_BATCH_ACCEPTED)
+  if (self->delivering && inf_batch_must_merge (self->delivering))
     inf_db_when_saved (on_committed, g_object_ref (self));
   else if (self->delivering)
     inf_array_log_keep_async (self->job, self->delivering->job, on_log_kept, g_object_ref (self));
@@ -432,7 +431,7 @@ has_too_many_fails (InfArray *self)
       const InfBatch *batch = self->batches->pdata[i];
 
       if (batch->verdict == INF_BATCH_OPEN && batch->silent_us == 0)
-        n_failed += batch->report.n_failed;
+        n_failed += inf_batch_count_failed (batch, batch->n_committed, batch->report.ended->len);
     }
   return n_failed >= self->job->spec->max_fails;
 }
@@ -454,7 +453,7 @@ control_batches (InfArray *self)
       InfBatch *batch = self->batches->pdata[i];
 
       if (batch->verdict == INF_BATCH_DISCARDED && inf_batch_is_over (batch)
-          && batch != self->delivering)
+          && batch != self->delivering && !inf_batch_must_merge (batch))
         {
           if (remove_batch (self, batch, NULL))
             update_soon (self);
@@ -462,7 +461,10 @@ control_batches (InfArray *self)
       else if (!inf_batch_is_working (batch) || is_stopping (self->job))
         inf_batch_stop (batch, is_stopping (self->job));
       else
-        inf_batch_control (batch, self->table, n_allowed);
+        {
+          inf_batch_control (batch, self->table, n_allowed);
+          inf_batch_download (batch);
+        }
     }
 }
 
@@ -628,27 +630,34 @@ inf_array_is_working (InfArray *self)
   return FALSE;
 }
 
-/**
- * inf_array_prepare_absence:
- *
- * Lets the batches keep their slots while this node is off. Call this repeatedly.
- *
- * Returns: %FALSE while a slot is between two turns, and would be idle until this node returns
- */
+/* Returns whether a slot is between two batches, and would be idle if this node stopped now. */
 gboolean
-inf_array_prepare_absence (InfArray *self)
+inf_array_is_starting (InfArray *self)
 {
   gboolean is_ready = self->job->state != INF_JOB_PLANNING;
 
   for (guint i = 0; i < self->batches->len; i++)
     {
-      InfBatch *batch = self->batches->pdata[i];
+      const InfBatch *batch = self->batches->pdata[i];
 
-      batch->keeps_slot = TRUE;
-      inf_batch_control (batch, self->table, G_MAXUINT);
       is_ready &= batch->job->state == INF_JOB_RUNNING || inf_job_is_blocked (batch->job);
     }
-  return is_ready || !inf_job_is_prepaid (self->job);
+  return !is_ready && inf_job_is_prepaid (self->job);
+}
+
+/* Returns whether the last inf_array_place() found too few free slots. */
+gboolean
+inf_array_lacks_slots (InfArray *self)
+{
+  return self->lacks_slots && inf_array_wants_hosts (self);
+}
+
+/* Sets whether another job of this node waits for slots, so that turns end. */
+void
+inf_array_set_contended (InfArray *self, gboolean is_contended)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    inf_batch_set_contended (self->batches->pdata[i], is_contended);
 }
 
 /* Returns whether inf_array_place() should be called. */
@@ -669,8 +678,9 @@ must_await_delivery (InfArray *self)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      n_finished += batch->verdict != INF_BATCH_DISCARDED && !inf_batch_is_working (batch)
-                    && batch->silent_us == 0;
+      n_finished += inf_batch_must_merge (batch)
+                    || (batch->verdict != INF_BATCH_DISCARDED && !inf_batch_is_working (batch)
+                        && batch->silent_us == 0);
     }
   return self->delivery_error || has_too_many_fails (self) || inf_db_is_disk_full ()
          || n_finished > (self->job->is_parallel ? MAX_UNDELIVERED : 0);
@@ -739,6 +749,7 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   inf_task_pool_init (&pool, self->table, self->batches, self->placer.mean_us);
   g_autoptr (GPtrArray) plans
       = inf_array_placer_place (&self->placer, schedule, job, &pool, &refusal);
+  self->lacks_slots = refusal && refusal->code == INF_ERROR_BUSY;
   gboolean is_waiting = plans->len == 0 && pool.n_wanted > 0;
   for (guint i = 0; i < n_before; i++)
     is_waiting &= ((InfBatch *)self->batches->pdata[i])->silent_us > 0;

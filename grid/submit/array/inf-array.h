@@ -21,7 +21,9 @@ InfArray *inf_array_new (InfJobRunner *runner);
 void inf_array_resume_batch (InfArray *self, InfJob *batch);
 
 gboolean inf_array_is_working (InfArray *self);
-gboolean inf_array_prepare_absence (InfArray *self);
+gboolean inf_array_is_starting (InfArray *self);
+gboolean inf_array_lacks_slots (InfArray *self);
+void inf_array_set_contended (InfArray *self, gboolean is_contended);
 gboolean inf_array_wants_hosts (InfArray *self);
 gboolean inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job);
 

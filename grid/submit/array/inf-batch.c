@@ -1,16 +1,55 @@
 #include "grid/submit/array/inf-batch.h"
 
+#include "discovery/identity/inf-signed.h"
+#include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
 /* A host that runs a batch replies every second. */
 #define MAX_REPORT_AGE_US (5 * G_TIME_SPAN_SECOND)
 /* A turn is longer if starting the batch was slow, but other users must wait less than a minute. */
 #define TURN_PER_SETUP_TIME 20
-#define MIN_TURN_US (30 * G_TIME_SPAN_SECOND)
+#define MIN_TURN_US (10 * G_TIME_SPAN_SECOND)
 #define MAX_TURN_US (45 * G_TIME_SPAN_SECOND)
-#define TURN_SPREAD_S 4
-/* The first results, and the first failure, should arrive early. */
-#define FIRST_TURN_US (5 * G_TIME_SPAN_SECOND)
+/* The pause before the next checkpoint is downloaded. It is longer if the last merge was slow. */
+#define DOWNLOAD_PAUSE_US (3 * G_TIME_SPAN_SECOND)
+#define PAUSE_PER_MERGE_TIME 10
+
+/* Returns how many ended tasks the signed #InfLeaseOutputs cover; 0 unless the report agrees. */
+static guint
+count_stated (const InfBatch *self, GBytes *statement, gboolean is_final)
+{
+  g_autoptr (InfLeaseOutputs) outputs
+      = inf_signed_decode (&inf_lease_outputs_type, statement, NULL);
+
+  if (outputs && outputs->is_checkpoint)
+    return outputs->n_tasks <= self->report.n_saved ? outputs->n_tasks : 0;
+  return outputs && is_final && self->report.is_done ? self->report.ended->len : 0;
+}
+
+static guint
+count_recorded (const InfBatch *self, guint round)
+{
+  g_autoptr (InfJobPart) part
+      = inf_result_writer_find_part (self->runner->driver->result_writer, self->job, round);
+
+  return part ? count_stated (self, part->statement, round < INF_ROUND_MERGED) : 0;
+}
+
+/* Finds out how far the delivery had come before a restart. */
+static void
+recover (InfBatch *self, const InfTaskTable *table)
+{
+  for (guint i = 0; i < self->report.ended->len; i++)
+    if (table->rows[g_array_index (self->report.ended, InfTaskRow, i).position].batch
+        == self->job->batch.number)
+      self->n_committed = i + 1;
+  if (self->n_committed == 0)
+    return;
+  self->n_merged = count_recorded (self, INF_ROUND_MERGED);
+  /* A checkpoint is recorded before its tasks are committed. */
+  if (inf_batch_must_merge (self) && count_recorded (self, INF_ROUND_ACCEPTED) != self->n_committed)
+    self->verdict = INF_BATCH_ACCEPTED;
+}
 
 /**
  * inf_batch_new:
@@ -26,7 +65,6 @@ inf_batch_new (InfJobRunner *runner, const InfJob *array, const InfTaskTable *ta
   gconstpointer positions = g_bytes_get_data (job->batch.positions, &size_bytes);
 
   self->runner = runner;
-  self->is_first_turn = array->array.n_done + array->array.n_failed == 0;
   self->positions = g_array_new (FALSE, FALSE, sizeof (guint32));
   g_array_append_vals (self->positions, positions, size_bytes / sizeof (guint32));
   self->updated_us = g_get_monotonic_time ();
@@ -36,16 +74,19 @@ inf_batch_new (InfJobRunner *runner, const InfJob *array, const InfTaskTable *ta
     if (inf_job_get_host (job, &((InfJobHost *)array->hosts->pdata[i])->peer_id)
         == job->hosts->pdata[0])
       self->host = i + 1;
-  for (guint i = 0; i < self->positions->len; i++)
-    if (table->rows[g_array_index (self->positions, guint32, i)].batch == job->batch.number)
-      self->verdict = INF_BATCH_ACCEPTED;
+  self->next_download_us = self->updated_us + DOWNLOAD_PAUSE_US;
   inf_batch_report_update (&self->report, &job->batch, job->log_path);
+  recover (self, table);
   return self;
 }
 
 void
 inf_batch_free (InfBatch *self)
 {
+  g_cancellable_cancel (self->download);
+  g_clear_object (&self->download);
+  g_clear_object (&self->downloaded);
+  g_bytes_unref (self->outputs);
   inf_batch_report_clear (&self->report);
   g_array_unref (self->positions);
   g_object_unref (self->runner);
@@ -63,7 +104,9 @@ inf_batch_is_over (const InfBatch *self)
 gboolean
 inf_batch_is_working (const InfBatch *self)
 {
-  return self->verdict == INF_BATCH_OPEN && !self->report.is_done;
+  return self->verdict == INF_BATCH_OPEN && !self->report.is_done
+         && (self->job->state <= INF_JOB_RUNNING
+             || self->job->in_state.phase == INF_JOB_PHASE_STOPPING);
 }
 
 /* Returns: (nullable): the task that it is running */
@@ -97,17 +140,25 @@ has_outputs (const InfBatch *self)
   return self->job->state == INF_JOB_SAVING && hosts->len > 0;
 }
 
-/* The files of a batch cannot be divided among its tasks, so none of those may have a result yet.
- */
+/* Returns how many ended tasks the final outputs of a batch that is over cover. */
+static guint
+count_final (const InfBatch *self)
+{
+  return has_outputs (self) && !inf_cause_is (self->job->cause, INF_CAUSE_MISSING_SOFTWARE)
+             ? count_recorded (self, self->job->round)
+             : 0;
+}
+
+/* Files cannot be divided among the uncommitted tasks, so none of those may have a result yet. */
 static gboolean
 can_count (const InfBatch *self, const InfTaskTable *table)
 {
   const InfBatchReport *report = &self->report;
   const InfTaskRow *running = inf_batch_get_running (self);
-  gboolean is_useful
-      = report->ended->len > 0 || (running && inf_task_table_is_pending (table, running->position));
+  gboolean is_useful = report->ended->len > self->n_committed
+                       || (running && inf_task_table_is_pending (table, running->position));
 
-  for (guint i = 0; i < report->ended->len; i++)
+  for (guint i = self->n_committed; i < report->ended->len; i++)
     {
       InfArrayTaskState state
           = table->rows[g_array_index (report->ended, InfTaskRow, i).position].state;
@@ -118,14 +169,10 @@ can_count (const InfBatch *self, const InfTaskTable *table)
   for (guint i = 0; !is_useful && i < inf_batch_count_unstarted (self); i++)
     is_useful = inf_task_table_is_pending (
         table, g_array_index (self->positions, guint32, report->next_place + i));
-  /* The folder of an array that runs one task at a time goes on to its next batch. */
-  if (!is_useful || report->is_invalid || (report->is_lossy && table->range.max_running == 1))
-    return FALSE;
-  if (inf_batch_is_over (self))
-    return report->is_done && has_outputs (self)
-           && !inf_cause_is (self->job->cause, INF_CAUSE_MISSING_SOFTWARE);
-  return report->is_done || self->job->state <= INF_JOB_RUNNING
-         || self->job->in_state.phase == INF_JOB_PHASE_STOPPING;
+  return is_useful && !report->is_invalid
+         && (inf_batch_is_over (self) ? count_final (self) > self->n_committed
+                                      : inf_batch_is_working (self) || report->is_done
+                                            || report->n_saved > self->n_committed);
 }
 
 static const InfJobHost *
@@ -181,17 +228,199 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
     self->verdict = INF_BATCH_DISCARDED;
 }
 
+/* Counts the failures among the ended tasks from @start up to @end. */
+guint
+inf_batch_count_failed (const InfBatch *self, guint start, guint end)
+{
+  guint n = 0;
+
+  for (guint i = start; i < end; i++)
+    n += g_array_index (self->report.ended, InfTaskRow, i).state == INF_ARRAY_TASK_FAILED;
+  return n;
+}
+
+/* Returns whether the search for software at the batch's end may make its tasks run again. */
+static gboolean
+may_lack_software (const InfBatch *self)
+{
+  InfJobLog *log = inf_job_program_get_log (self->runner->program);
+  g_auto (GStrv) missing
+      = log ? inf_missing_reports_list (inf_job_log_get_missing (log), self->report.n_failed == 0)
+            : NULL;
+
+  return missing && missing[0] && inf_job_spec_can_add_software (self->job->spec);
+}
+
+static void
+on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfBatch *self = user_data;
+  g_autoptr (InfFileList) files
+      = inf_lease_client_collect_finish (INF_LEASE_CLIENT (source), result, NULL);
+
+  /* The batch has been freed. */
+  if (g_cancellable_is_cancelled (g_task_get_cancellable (G_TASK (result))))
+    return;
+  g_clear_object (&self->download);
+  self->downloaded_us = g_get_monotonic_time ();
+  self->next_download_us = self->downloaded_us + DOWNLOAD_PAUSE_US;
+  /* A lasting error is reported for the final outputs. */
+  if (!files)
+    return;
+  g_set_object (&self->downloaded, result);
+  g_bytes_unref (self->outputs);
+  self->outputs = inf_file_list_encode (files);
+}
+
+/* Starts to download the latest checkpoint of a working batch, if that is due. */
+void
+inf_batch_download (InfBatch *self)
+{
+  guint n_present
+      = self->downloaded
+            ? count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE)
+            : self->n_committed;
+
+  if (self->job->state != INF_JOB_RUNNING || !self->is_current || self->download
+      || self->report.n_saved <= n_present || g_get_monotonic_time () < self->next_download_us
+      || inf_batch_must_merge (self) || inf_batch_count_acceptable (self) > 0)
+    return;
+  InfLeaseClient *client
+      = inf_job_hosts_get_client (self->runner->hosts, self->job->hosts->pdata[0]);
+  if (client)
+    inf_lease_client_collect_async (client, self->job->spec, NULL,
+                                    self->download = g_cancellable_new (), on_downloaded, self);
+}
+
+/**
+ * inf_batch_count_acceptable:
+ * @self: just updated
+ *
+ * Decides whether the downloaded checkpoint, or the final outputs, can be accepted now.
+ *
+ * Returns: how many ended tasks would then be committed in all; 0 to wait
+ */
+guint
+inf_batch_count_acceptable (const InfBatch *self)
+{
+  guint n_tasks = 0;
+
+  if (self->verdict != INF_BATCH_OPEN)
+    return 0;
+  if (inf_batch_is_over (self))
+    n_tasks = count_final (self);
+  else if (self->downloaded && self->job->state == INF_JOB_RUNNING && !may_lack_software (self))
+    n_tasks = count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE);
+  return n_tasks > self->n_committed ? n_tasks : 0;
+}
+
+static GArray *
+copy_ended (const InfBatch *self, guint start, guint end)
+{
+  GArray *rows = g_array_copy (self->report.ended);
+
+  return g_array_remove_range (g_array_set_size (rows, end), 0, start);
+}
+
+/* Commits the @n_tasks of inf_batch_count_acceptable(). The error is the job store's. */
+gboolean
+inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **error)
+{
+  g_autoptr (GArray) rows = copy_ended (self, self->n_committed, n_tasks);
+
+  if (!inf_batch_is_over (self))
+    {
+      const InfJobPart part = {
+        self->job->id_text, ((InfJobHost *)self->job->hosts->pdata[0])->peer_id, INF_ROUND_ACCEPTED,
+        self->outputs,      inf_lease_client_get_checkpoint (self->downloaded),  INF_JOB_PART_COPY
+      };
+
+      if (!inf_result_writer_keep_tasks (self->runner->driver->result_writer, &part, error))
+        return FALSE;
+    }
+  if (!inf_task_table_commit (table, rows, error))
+    return FALSE;
+  for (guint i = 0; i < rows->len; i++)
+    {
+      const InfTaskRow *row = &g_array_index (rows, InfTaskRow, i);
+
+      if (row->stop == INF_TASK_STOP_RESOURCE_LIMIT)
+        inf_task_table_set_reason (
+            table, row,
+            g_hash_table_lookup (self->report.reasons, GUINT_TO_POINTER (row->position)));
+    }
+  g_clear_object (&self->downloaded);
+  self->n_committed = n_tasks;
+  if (inf_batch_is_over (self))
+    self->verdict = INF_BATCH_ACCEPTED;
+  return TRUE;
+}
+
+/* Returns whether it has committed tasks whose outputs are not merged. */
+gboolean
+inf_batch_must_merge (const InfBatch *self)
+{
+  return self->n_merged < self->n_committed;
+}
+
+/* Makes the accepted checkpoint the base of the next one. */
+gboolean
+inf_batch_note_merged (InfBatch *self, GError **error)
+{
+  InfResultWriter *writer = self->runner->driver->result_writer;
+  g_autoptr (InfJobPart) part = inf_result_writer_find_part (writer, self->job, INF_ROUND_ACCEPTED);
+
+  if (!part)
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot read a checkpoint in the job store");
+  part->round = INF_ROUND_MERGED;
+  if (!inf_result_writer_keep_tasks (writer, part, error))
+    return FALSE;
+  self->n_merged = self->n_committed;
+  if (self->downloaded_us > 0)
+    self->next_download_us += MIN (
+        PAUSE_PER_MERGE_TIME * (g_get_monotonic_time () - self->downloaded_us), G_TIME_SPAN_MINUTE);
+  return TRUE;
+}
+
+/* Lets a cancelled array end although the batch cannot be merged. A retry runs its tasks again. */
+void
+inf_batch_give_up (InfBatch *self, InfTaskTable *table)
+{
+  g_autoptr (GArray) rows = copy_ended (self, self->n_merged, self->n_committed);
+
+  for (guint i = 0; i < rows->len; i++)
+    g_array_index (rows, InfTaskRow, i).state = INF_ARRAY_TASK_CANCELLED;
+  if (!inf_task_table_commit (table, rows, NULL))
+    return;
+  self->n_committed = self->n_merged;
+  self->verdict = INF_BATCH_DISCARDED;
+}
+
+/* Sets whether another job of this node waits for slots. */
+void
+inf_batch_set_contended (InfBatch *self, gboolean is_contended)
+{
+  self->is_contended = is_contended;
+}
+
 static gboolean
 is_turn_over (const InfBatch *self)
 {
   const InfJob *job = self->job;
   gint64 setup_us = job->steps[INF_JOB_RUNNING].began_unix_us - job->submitted_unix_us;
   gint64 turn_us = CLAMP (TURN_PER_SETUP_TIME * setup_us, MIN_TURN_US, MAX_TURN_US);
+  gboolean is_contended = self->is_contended;
 
-  /* Slots take their turns at different times, so that a sudden outage finds few between two. */
-  turn_us -= job->batch.number % TURN_SPREAD_S * G_TIME_SPAN_SECOND;
-  if (self->is_first_turn)
-    turn_us = FIRST_TURN_US;
+  for (guint i = 0; i < job->hosts->len; i++)
+    {
+      InfLeaseClient *client = inf_job_hosts_get_client (self->runner->hosts, job->hosts->pdata[i]);
+
+      is_contended |= client && inf_lease_client_is_contended (client);
+    }
+  if (may_lack_software (self))
+    turn_us = MIN_TURN_US / 2;
+  else if (!is_contended)
+    return FALSE;
   return job->state == INF_JOB_RUNNING
          && inf_job_driver_get_time_in_state_us (self->runner->driver) >= turn_us;
 }
@@ -224,17 +453,15 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
   gboolean is_shorter = n_allowed < controls->n_allowed;
   controls->skipped = g_bytes_new (skipped->data, skipped->len * sizeof place);
   controls->n_allowed = n_allowed;
-  gboolean is_revoked = controls->ends_turn && self->keeps_slot;
-  controls->ends_turn = !self->keeps_slot && is_turn_over (self);
+  controls->ends_turn = is_turn_over (self);
   if (is_shorter)
     inf_job_store_put (self->runner->driver->job_store, self->job, NULL);
   if (self->job->state == INF_JOB_RUNNING
-      && (is_shorter || is_revoked
-          || (skipped->len > 0 && !(old && g_bytes_equal (old, controls->skipped)))))
+      && (is_shorter || (skipped->len > 0 && !(old && g_bytes_equal (old, controls->skipped)))))
     inf_job_hosts_send_status (self->runner->hosts);
 }
 
-/* Ends the batch early. It still delivers the tasks that have ended, unless it is discarded. With
+/* Ends the batch early. It still delivers the tasks that are saved, unless it is discarded. With
  * @is_final, it does not wait for a silent host. This may be called repeatedly. */
 void
 inf_batch_stop (InfBatch *self, gboolean is_final)

@@ -6,7 +6,7 @@
 typedef enum
 {
   INF_BATCH_OPEN,
-  INF_BATCH_ACCEPTED, /* its tasks are committed, and its outputs must be merged */
+  INF_BATCH_ACCEPTED, /* its last tasks are committed, and its final outputs must be merged */
   INF_BATCH_DISCARDED,
 } InfBatchVerdict;
 
@@ -19,7 +19,8 @@ typedef enum
  * @age_us: the most running time that would be lost with it
  * @is_current: whether @report can be trusted to be only moments old
  * @is_over_limit: see #InfJobLoss
- * @keeps_slot: whether its turn must not end, because this node could not start the next one
+ * @n_committed: how many of the report's ended tasks are committed
+ * @n_merged: how many of them are in the last merged checkpoint
  *
  * What an array knows about one of its batches.
  */
@@ -36,11 +37,17 @@ typedef struct
   gint64 age_us;
   gboolean is_current;
   gboolean is_over_limit;
-  gboolean keeps_slot;
+  guint n_committed;
+  guint n_merged;
 
   /*< private >*/
   InfJobState state;
-  gboolean is_first_turn;
+  gboolean is_contended;
+  GCancellable *download;   /* NULL unless a checkpoint is being downloaded */
+  GAsyncResult *downloaded; /* (nullable): keeps the files of the next checkpoint in the store */
+  GBytes *outputs;          /* its list */
+  gint64 downloaded_us;
+  gint64 next_download_us;
   gint64 updated_us;
   gint64 current_from_us;
 } InfBatch;
@@ -54,5 +61,14 @@ gboolean inf_batch_is_working (const InfBatch *self);
 const InfTaskRow *inf_batch_get_running (const InfBatch *self);
 guint inf_batch_count_unstarted (const InfBatch *self);
 
+guint inf_batch_count_failed (const InfBatch *self, guint start, guint end);
+void inf_batch_download (InfBatch *self);
+guint inf_batch_count_acceptable (const InfBatch *self);
+gboolean inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **error);
+gboolean inf_batch_must_merge (const InfBatch *self);
+gboolean inf_batch_note_merged (InfBatch *self, GError **error);
+void inf_batch_give_up (InfBatch *self, InfTaskTable *table);
+
+void inf_batch_set_contended (InfBatch *self, gboolean is_contended);
 void inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed);
 void inf_batch_stop (InfBatch *self, gboolean is_final);

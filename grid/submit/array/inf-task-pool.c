@@ -15,7 +15,7 @@
 
 #define MAX_INPUT_BYTES ((guint64)256 * 1024 * 1024)
 #define MAX_SILENCE_US (20 * G_TIME_SPAN_SECOND)
-/* Repeating one finished task discards its whole batch, so a night's work gets more time. */
+/* One repeated task discards a batch's undelivered ones, so a night's work gets more time. */
 #define AGE_PER_DELAY 10
 /* Less work is not worth a lease, and could be started before the victim learns of the theft. */
 #define MIN_STOLEN_US (2 * G_TIME_SPAN_SECOND)

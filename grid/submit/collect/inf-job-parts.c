@@ -183,3 +183,61 @@ inf_job_parts_prune (InfJobStore *store, InfJob *job, GError **error)
       return FALSE;
   return TRUE;
 }
+
+/**
+ * inf_job_part_subtract:
+ * @base: an earlier checkpoint of the batch that @part is from
+ * @inputs: (nullable): the batch's
+ *
+ * Leaves only the changes since @base in @part. Files that are gone count as removed.
+ */
+gboolean
+inf_job_part_subtract (InfJobPart *part, const InfFileList *base, const InfTree *inputs,
+                       GError **error)
+{
+  g_autoptr (InfFileList) all = inf_file_list_decode (part->outputs, error);
+  g_autoptr (InfFileList) changes = inf_file_list_new ();
+  g_autoptr (GHashTable) absent = g_hash_table_new (g_str_hash, g_str_equal);
+
+  if (!all)
+    return FALSE;
+  for (guint i = 0; i < all->files->len; i++)
+    {
+      const InfTreeEntry *file = all->files->pdata[i],
+                         *old = inf_tree_lookup (base->files, file->path);
+
+      if (!old || old->mtime_unix_ns != file->mtime_unix_ns || old->mode != file->mode
+          || !inf_object_equal (&old->object, &file->object)
+          || g_strcmp0 (old->target, file->target) != 0)
+        inf_file_list_copy_parent_times (changes, all, inf_tree_add (changes->files, file)->path);
+    }
+  for (guint i = 0; i < base->removed->len; i++)
+    g_hash_table_add (absent, base->removed->pdata[i]);
+  for (guint i = 0; i < all->removed->len; i++)
+    if (inputs && inf_tree_lookup (inputs, all->removed->pdata[i])
+        && g_hash_table_add (absent, all->removed->pdata[i]))
+      g_ptr_array_add (changes->removed, g_strdup (all->removed->pdata[i]));
+  for (guint i = 0; i < base->files->len; i++)
+    {
+      const char *path = inf_tree_get (base->files, i)->path;
+
+      if (!inf_tree_lookup (all->files, path) && !g_hash_table_contains (all->parent_times, path)
+          && !(inputs && inf_tree_lookup (inputs, path)))
+        g_ptr_array_add (changes->removed, g_strdup (path));
+    }
+  g_hash_table_remove_all (absent);
+  for (guint i = 0; i < base->missing->len; i++)
+    g_hash_table_add (absent, ((InfMissingFile *)base->missing->pdata[i])->path);
+  for (guint i = 0; i < all->missing->len; i++)
+    {
+      const InfMissingFile *file = all->missing->pdata[i];
+
+      if (!g_hash_table_contains (absent, file->path))
+        inf_file_list_add_missing (changes, file->path, file->reason);
+    }
+  changes->n_missing
+      = MAX (changes->n_missing, all->n_missing - MIN (base->n_missing, all->n_missing));
+  g_bytes_unref (part->outputs);
+  part->outputs = inf_file_list_encode (changes);
+  return TRUE;
+}

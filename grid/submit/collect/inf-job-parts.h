@@ -6,3 +6,6 @@
 
 gboolean inf_job_parts_review (InfJobStore *store, InfJob *job, GError **error);
 gboolean inf_job_parts_prune (InfJobStore *store, InfJob *job, GError **error);
+
+gboolean inf_job_part_subtract (InfJobPart *part, const InfFileList *base, const InfTree *inputs,
+                                GError **error);

@@ -1,6 +1,7 @@
 #include "grid/submit/collect/inf-job-pins.h"
 
 #include "common/inf-db.h"
+#include "grid/lease/inf-stored-list.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 
 #include <string.h>
@@ -38,13 +39,7 @@ inf_job_pins_add_part (InfJobPins *self, const InfJobPart *part, const InfFileLi
       pins = inf_store_pins_new (self->store);
       g_hash_table_insert (table, g_steal_pointer (&key), pins);
     }
-  for (guint i = 0; i < outputs->files->len; i++)
-    {
-      const InfTreeEntry *file = outputs->files->pdata[i];
-
-      if (file->kind == INF_ENTRY_FILE)
-        inf_store_pins_add (pins, &file->object.id);
-    }
+  inf_stored_tree_pin (pins, outputs->files);
   /* After a crash, the job store may still name the previous copy. */
   if (replaced)
     inf_db_when_saved (free_when_saved, replaced);

@@ -75,15 +75,14 @@ inf_result_writer_free (InfResultWriter *writer)
     g_rc_box_release_full (writer, clear);
 }
 
-/* Lists the output that each host delivered (one #InfJobPart per host) in the job's last
- * attempt. Output from earlier attempts is left out. */
+/* Lists the output that each host delivered (one #InfJobPart per host) in @round. */
 static GPtrArray *
-list_parts (InfResultWriter *self, InfJob *job, GError **error)
+list_parts (InfResultWriter *self, InfJob *job, guint round, GError **error)
 {
   GPtrArray *parts = inf_job_store_list_parts (self->job_store, job->id_text, error);
 
   for (guint i = 0; parts && i < parts->len;)
-    if (((InfJobPart *)parts->pdata[i])->round != job->round)
+    if (((InfJobPart *)parts->pdata[i])->round != round)
       g_ptr_array_remove_index (parts, i);
     else
       i++;
@@ -155,7 +154,7 @@ inf_result_writer_has_outputs (InfResultWriter *self, InfJob *job, const InfJobH
 {
   if (!inf_job_pins_has_outputs (self->pins, job))
     return FALSE;
-  g_autoptr (GPtrArray) parts = list_parts (self, job, NULL);
+  g_autoptr (GPtrArray) parts = list_parts (self, job, job->round, NULL);
   const InfJobPart *part = parts ? part_of (parts, &host->peer_id) : NULL;
   return part && part->kind != INF_JOB_PART_COPY;
 }
@@ -214,6 +213,32 @@ inf_result_writer_set_checkpoint (InfResultWriter *self, InfJob *job, InfFileLis
                                   GBytes *statement, GError **error)
 {
   return put_part (self, job, job->hosts->pdata[0], INF_JOB_PART_COPY, files, statement, error);
+}
+
+/* Likewise records a checkpoint of a batch. @part has an #InfCheckpointRound. */
+gboolean
+inf_result_writer_keep_tasks (InfResultWriter *self, const InfJobPart *part, GError **error)
+{
+  g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, error);
+
+  if (!outputs || !inf_job_store_put_part (self->job_store, part, error))
+    return FALSE;
+  inf_job_pins_add_part (self->pins, part, outputs);
+  return TRUE;
+}
+
+/* Returns: (transfer full) (nullable): the part of the first host in @round */
+InfJobPart *
+inf_result_writer_find_part (InfResultWriter *self, InfJob *batch, guint round)
+{
+  g_autoptr (GPtrArray) parts = list_parts (self, batch, round, NULL);
+
+  for (guint i = 0; parts && i < parts->len; i++)
+    if (batch->hosts->len == 0
+        || inf_job_get_host (batch, &((InfJobPart *)parts->pdata[i])->host)
+               == batch->hosts->pdata[0])
+      return g_ptr_array_steal_index (parts, i);
+  return NULL;
 }
 
 /* The job lacks the user's PATH if it brings no software, so that of infinityd counts too. */
@@ -281,6 +306,9 @@ typedef struct
   InfJobSnapshot *snapshot; /* decoded from @inputs, or NULL */
   InfArrayResult *array;    /* NULL unless the job is an array */
   guint batch;              /* the number of the batch to merge, or 0 */
+  guint n_tasks;            /* as in #InfMergeRecord */
+  InfJobPart *merged;       /* the batch's last merged checkpoint, or NULL */
+  InfFileList *base;        /* decoded from @merged */
   GHashTable *removed;      /* the set of paths that the job removed */
   InfExportReport *report;  /* of the copy to @to */
   GError *export_error;
@@ -298,6 +326,8 @@ writing_free (gpointer data)
   g_clear_pointer (&writing->inputs, g_bytes_unref);
   g_clear_pointer (&writing->snapshot, inf_record_unref);
   g_clear_pointer (&writing->array, inf_array_result_free);
+  g_clear_pointer (&writing->merged, inf_job_part_free);
+  inf_file_list_unref (writing->base);
   g_hash_table_unref (writing->removed);
   g_ptr_array_unref (writing->parts);
   g_ptr_array_unref (writing->earlier);
@@ -319,6 +349,12 @@ find_input (const Writing *writing, const char *path)
   return writing->snapshot ? inf_tree_lookup (writing->snapshot->files->files, path) : NULL;
 }
 
+static const InfTreeEntry *
+find_merged (const Writing *writing, const char *path)
+{
+  return writing->base ? inf_tree_lookup (writing->base->files, path) : NULL;
+}
+
 static gboolean
 add_output (Writing *writing, const InfResultManifestHost *host, const InfTreeEntry *file,
             GError **error)
@@ -334,8 +370,8 @@ add_output (Writing *writing, const InfResultManifestHost *host, const InfTreeEn
     }
   gboolean is_verified = fd >= 0 && inf_store_is_verified (writing->store, &file->object.id, fd);
   if (writing->array)
-    return inf_array_result_add (writing->array, host, file, find_input (writing, file->path), fd,
-                                 is_verified, error);
+    return inf_array_result_add (writing->array, host, file, find_input (writing, file->path),
+                                 find_merged (writing, file->path), fd, is_verified, error);
   return inf_results_add (writing->results, writing->manifest->job_name, writing->manifest, host,
                           file, fd, is_verified, error);
 }
@@ -628,7 +664,8 @@ list_removed (const Writing *writing, const GPtrArray *parts)
       g_autoptr (InfFileList) list = inf_job_part_decode (parts->pdata[i], writing->spec, NULL);
 
       for (guint k = 0; list && k < list->removed->len; k++)
-        if (find_input (writing, list->removed->pdata[k])
+        if ((find_input (writing, list->removed->pdata[k])
+             || find_merged (writing, list->removed->pdata[k]))
             && (parts == writing->parts
                 || inf_job_spec_carries_over (writing->spec, list->removed->pdata[k])))
           g_hash_table_add (writing->removed, g_strdup (list->removed->pdata[k]));
@@ -664,7 +701,7 @@ static gboolean
 apply_removal (gpointer path, gpointer value, gpointer user_data)
 {
   Writing *writing = user_data;
-  const InfTreeEntry *input = find_input (writing, path);
+  const InfTreeEntry *input = find_merged (writing, path) ?: find_input (writing, path);
 
   /* The array's own snapshot may lose the file, but later jobs need to know its version. */
   if (input->kind != INF_ENTRY_DIRECTORY)
@@ -676,13 +713,21 @@ static gboolean
 merge_outputs (Writing *writing, GError **error)
 {
   InfArrayResult *array = writing->array;
+  InfJobPart *part
+      = writing->merged ? (InfJobPart *)part_of (writing->parts, &writing->merged->host) : NULL;
 
   read_snapshot (writing);
+  if (part
+      && (!(writing->base = inf_file_list_decode (writing->merged->outputs, error))
+          || !inf_job_part_subtract (part, writing->base,
+                                     writing->snapshot ? writing->snapshot->files->files : NULL,
+                                     error)))
+    return FALSE;
   /* An interrupted export must end before its files change again. */
   if (!inf_array_result_open (array, writing->manifest, writing->spec, error)
       || !inf_array_result_export (array, &writing->report, error))
     return FALSE;
-  if (inf_array_result_has_batch (array, writing->batch))
+  if (!inf_array_result_begin (array, writing->batch, writing->n_tasks))
     return TRUE;
   writing->manifest->has_match |= has_match (writing);
   list_removed (writing, writing->parts);
@@ -699,7 +744,7 @@ merge_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
 {
   Writing *writing = task_data;
   GError *error = NULL;
-  gboolean ok = !has_changes (writing) || merge_outputs (writing, &error);
+  gboolean ok = (!writing->merged && !has_changes (writing)) || merge_outputs (writing, &error);
 
   inf_array_result_close (writing->array);
   if (ok)
@@ -826,6 +871,8 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
 
       saving->job->n_merged_outputs
           = (guint)CLAMP (n_outputs, manifest->n_merged_outputs, G_MAXINT);
+      g_task_set_task_data (saving->task, g_ptr_array_ref (writing->parts),
+                            (GDestroyNotify)g_ptr_array_unref);
       g_hash_table_insert (saving->writer->arrays, g_strdup (saving->job->id_text),
                            g_steal_pointer (&writing->array));
       if (writing->report)
@@ -837,7 +884,8 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 describe_hosts (InfJob *job, Writing *writing)
 {
-  GPtrArray *hosts = job->hosts;
+  /* A batch gives up its hosts when it finds missing software. */
+  GPtrArray *hosts = writing->n_tasks > 0 && job->hosts->len == 0 ? job->past_hosts : job->hosts;
 
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -909,11 +957,12 @@ take_array (InfResultWriter *self, InfJob *job)
 /* Writes the result in a thread, because copying and hashing can take a long time.
  * @source: the job that has the outputs: @job itself, or one of its batches */
 static void
-start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
+start_writing (InfResultWriter *self, InfJob *job, InfJob *source, guint n_tasks, GTask *task)
 {
   gboolean is_array = inf_job_is_array (job);
   GError *error = NULL;
-  g_autoptr (GPtrArray) parts = list_parts (self, source, &error);
+  g_autoptr (GPtrArray) parts
+      = list_parts (self, source, n_tasks ? INF_ROUND_ACCEPTED : source->round, &error);
   GPtrArray *earlier = !parts     ? NULL
                        : is_array ? g_ptr_array_new ()
                                   : inf_job_store_list_earlier_parts (self->job_store, job, &error);
@@ -932,6 +981,9 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
   writing->array = is_array ? take_array (self, job) : NULL;
   writing->batch = source->batch.number;
   writing->manifest->has_failed_task = source->batch.has_failed_task;
+  writing->n_tasks = n_tasks;
+  writing->merged
+      = writing->batch ? inf_result_writer_find_part (self, source, INF_ROUND_MERGED) : NULL;
   writing->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->parts = g_ptr_array_ref (parts);
   writing->earlier = earlier;
@@ -970,16 +1022,19 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
 void
 inf_result_writer_save (InfResultWriter *self, InfJob *job, GTask *task)
 {
-  start_writing (self, job, job, task);
+  start_writing (self, job, job, 0, task);
 }
 
 /* Adds the recorded outputs of @batch to its array's result and destination. @task is as for
  * inf_result_writer_save(). An array has one merge at a time, and repeats it after a crash or an
- * error. */
+ * error.
+ * @n_tasks: those of the accepted checkpoint, to merge that; 0 for the final outputs
+ * @task: on success, its data is a #GPtrArray with an #InfJobPart for each host's changes */
 void
-inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfJob *batch, GTask *task)
+inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfJob *batch, guint n_tasks,
+                         GTask *task)
 {
-  start_writing (self, array, batch, task);
+  start_writing (self, array, batch, n_tasks, task);
 }
 
 gboolean

@@ -26,7 +26,19 @@ gboolean inf_result_writer_set_checkpoint (InfResultWriter *writer, InfJob *job,
 void inf_result_writer_prune_outputs (InfResultWriter *writer, InfJob *job);
 void inf_result_writer_save (InfResultWriter *writer, InfJob *job, GTask *task);
 void inf_result_writer_release_outputs (InfResultWriter *writer, InfJob *job);
-void inf_result_writer_merge (InfResultWriter *writer, InfJob *array, InfJob *batch, GTask *task);
+
+/* The checkpoints of a running batch are saved as copies from these rounds. */
+typedef enum
+{
+  INF_ROUND_MERGED = 1 << 30,
+  INF_ROUND_ACCEPTED,
+} InfCheckpointRound;
+
+gboolean inf_result_writer_keep_tasks (InfResultWriter *writer, const InfJobPart *part,
+                                       GError **error);
+InfJobPart *inf_result_writer_find_part (InfResultWriter *writer, InfJob *batch, guint round);
+void inf_result_writer_merge (InfResultWriter *writer, InfJob *array, InfJob *batch, guint n_tasks,
+                              GTask *task);
 gboolean inf_result_writer_has_result (InfResultWriter *writer, const char *name);
 
 GArray *inf_result_writer_list_retained (InfResultWriter *writer);

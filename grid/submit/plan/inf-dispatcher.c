@@ -456,6 +456,21 @@ place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sc
     }
 }
 
+/* An array's turns end while any other job waits.
+ * @n_waiting: positive if a job that is no array does */
+static void
+report_contention (InfDispatcher *self, guint n_waiting)
+{
+  Entry **entries = (Entry **)self->entries->pdata;
+
+  for (guint i = 0; i < self->entries->len; i++)
+    n_waiting += entries[i]->array && inf_array_lacks_slots (entries[i]->array);
+  for (guint i = 0; i < self->entries->len; i++)
+    if (entries[i]->array)
+      inf_array_set_contended (entries[i]->array,
+                               n_waiting > (guint)inf_array_lacks_slots (entries[i]->array));
+}
+
 static void
 place_jobs (InfDispatcher *self)
 {
@@ -490,6 +505,7 @@ place_jobs (InfDispatcher *self)
         schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
     }
   place_arrays (self, &planner, schedule);
+  report_contention (self, ahead.other != NULL);
   update_waitlists (self, &planner, schedule);
   for (guint i = 0; i < self->entries->len; i++)
     if (is_silence_overdue (self->entries->pdata[i]))

@@ -350,7 +350,8 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   g_assert_true (inf_job_store_put_inputs (f->job_store, j.job->id_text, bytes, NULL));
   g_assert_true (
       inf_result_writer_add_outputs (f->writer, j.job, j.job->hosts->pdata[0], made, bytes, NULL));
-  inf_result_writer_merge (f->writer, f->array, j.job, g_task_new (NULL, NULL, on_saved, &result));
+  inf_result_writer_merge (f->writer, f->array, j.job, 0,
+                           g_task_new (NULL, NULL, on_saved, &result));
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_task_propagate_boolean (G_TASK (result), &error);
