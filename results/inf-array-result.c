@@ -149,7 +149,6 @@ replay (InfArrayResult *self, GError **error)
           Output *added = inf_result_manifest_add_output (manifest, &output->entry, &output->host);
 
           added->merge = output->merge;
-          added->merge = merge;
           added->is_spare = output->is_spare;
         }
       for (guint i = 0; i < record->inputs->len; i++)

@@ -349,7 +349,6 @@ inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **e
             table, row,
             g_hash_table_lookup (self->report.reasons, GUINT_TO_POINTER (row->position)));
     }
-  g_clear_object (&self->downloaded);
   self->n_committed = n_tasks;
   if (inf_batch_is_over (self))
     self->verdict = INF_BATCH_ACCEPTED;

@@ -44,7 +44,7 @@ typedef struct
   InfJobState state;
   gboolean is_contended;
   GCancellable *download;   /* NULL unless a checkpoint is being downloaded */
-  GAsyncResult *downloaded; /* (nullable): keeps the files of the next checkpoint in the store */
+  GAsyncResult *downloaded; /* (nullable): keeps the files of the last one in the store */
   GBytes *outputs;          /* its list */
   gint64 downloaded_us;
   gint64 next_download_us;

@@ -20,6 +20,7 @@
  * this host's files are downloaded, and unwanted files are dropped when the result is written. */
 typedef struct
 {
+  InfPeerId host_id;
   InfStore *store;
   InfTreeDownload *download;
   InfJobSpec *spec;
@@ -115,6 +116,8 @@ sync_files (gpointer data, InfCopy *copy, GError **error)
   Collect *collect = data;
 
   collect->synced = inf_tree_download_steal_pins (collect->download);
+  /* A peer must send every object that it could not download, even if this node has it. */
+  inf_store_pins_grant (collect->synced, &collect->host_id);
   return inf_store_pins_sync (collect->synced, error);
 }
 
@@ -219,6 +222,7 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
   collect->spec = inf_record_ref (spec);
   collect->all_clients = all_clients ? g_ptr_array_ref (all_clients) : g_ptr_array_new ();
   collect->is_running = !all_clients;
+  collect->host_id = client->host_id;
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);
   if (all_clients)
     inf_lease_client_start_polling (client);
