@@ -30,7 +30,7 @@ static guint
 count_recorded (const InfBatch *self, guint round)
 {
   g_autoptr (InfJobPart) part
-      = inf_result_writer_find_part (self->runner->driver->result_writer, self->job, round);
+      = inf_result_writer_find_part (self->runner->driver->result_writer, self->run, round);
 
   return part ? count_stated (self, part->statement, round < INF_ROUND_MERGED) : 0;
 }
@@ -41,7 +41,7 @@ recover (InfBatch *self, const InfTaskTable *table)
 {
   for (guint i = 0; i < self->report.ended->len; i++)
     if (table->rows[g_array_index (self->report.ended, InfTaskRow, i).position].batch
-        == self->job->batch.number)
+        == self->run->batch.number)
       self->n_committed = i + 1;
   if (self->n_committed == 0)
     return;
@@ -53,29 +53,29 @@ recover (InfBatch *self, const InfTaskTable *table)
 
 /**
  * inf_batch_new:
- * @runner: (transfer full): of a job with hosts, or one that was saved before a restart
- * @array: must have counted the job's hosts
+ * @runner: (transfer full): of a run with hosts, or one that was saved before a restart
+ * @array: must have counted the run's hosts
  */
 InfBatch *
 inf_batch_new (InfJobRunner *runner, const InfJob *array, const InfTaskTable *table)
 {
   InfBatch *self = g_new0 (InfBatch, 1);
-  InfJob *job = self->job = runner->driver->job;
+  InfRun *run = self->run = runner->driver->run;
   gsize size_bytes;
-  gconstpointer positions = g_bytes_get_data (job->batch.positions, &size_bytes);
+  gconstpointer positions = g_bytes_get_data (run->batch.positions, &size_bytes);
 
   self->runner = runner;
   self->positions = g_array_new (FALSE, FALSE, sizeof (guint32));
   g_array_append_vals (self->positions, positions, size_bytes / sizeof (guint32));
   self->updated_us = g_get_monotonic_time ();
-  if (job->state >= INF_JOB_RUNNING)
+  if (run->state >= INF_JOB_RUNNING)
     self->current_from_us = self->updated_us + MAX_REPORT_AGE_US;
-  for (guint i = 0; job->hosts->len > 0 && i < array->hosts->len; i++)
-    if (inf_job_get_host (job, &((InfJobHost *)array->hosts->pdata[i])->peer_id)
-        == job->hosts->pdata[0])
+  for (guint i = 0; run->hosts->len > 0 && i < array->run.hosts->len; i++)
+    if (inf_run_get_host (run, &((InfJobHost *)array->run.hosts->pdata[i])->peer_id)
+        == run->hosts->pdata[0])
       self->host = i + 1;
   self->next_download_us = self->updated_us + DOWNLOAD_PAUSE_US;
-  inf_batch_report_update (&self->report, &job->batch, job->log_path);
+  inf_batch_report_update (&self->report, &run->batch, run->log.path);
   recover (self, table);
   return self;
 }
@@ -97,7 +97,7 @@ inf_batch_free (InfBatch *self)
 gboolean
 inf_batch_is_over (const InfBatch *self)
 {
-  return self->job->state <= INF_JOB_PLANNING || self->job->state >= INF_JOB_SAVING;
+  return !inf_run_is_active (self->run);
 }
 
 /* Returns whether it may still finish tasks that count. */
@@ -105,8 +105,8 @@ gboolean
 inf_batch_is_working (const InfBatch *self)
 {
   return self->verdict == INF_BATCH_OPEN && !self->report.is_done
-         && (self->job->state <= INF_JOB_RUNNING
-             || self->job->in_state.phase == INF_JOB_PHASE_STOPPING);
+         && (self->run->state <= INF_JOB_RUNNING
+             || self->run->in_state.phase == INF_JOB_PHASE_STOPPING);
 }
 
 /* Returns: (nullable): the task that it is running */
@@ -122,7 +122,7 @@ inf_batch_get_running (const InfBatch *self)
 guint
 inf_batch_count_unstarted (const InfBatch *self)
 {
-  guint n_allowed = self->job->batch.n_allowed;
+  guint n_allowed = self->run->batch.n_allowed;
 
   return inf_batch_is_working (self) ? n_allowed - MIN (self->report.next_place, n_allowed) : 0;
 }
@@ -131,21 +131,21 @@ inf_batch_count_unstarted (const InfBatch *self)
 static gboolean
 has_outputs (const InfBatch *self)
 {
-  const GPtrArray *hosts = self->job->hosts;
+  const GPtrArray *hosts = self->run->hosts;
 
-  for (guint i = 0; i < hosts->len && (i == 0 || self->job->spec->separate_folders); i++)
-    if (!inf_result_writer_has_outputs (self->runner->driver->result_writer, self->job,
+  for (guint i = 0; i < hosts->len && (i == 0 || self->run->job->spec->separate_folders); i++)
+    if (!inf_result_writer_has_outputs (self->runner->driver->result_writer, self->run,
                                         hosts->pdata[i]))
       return FALSE;
-  return self->job->state == INF_JOB_SAVING && hosts->len > 0;
+  return self->run->outcome < INF_JOB_OUTCOME_RETRY && hosts->len > 0;
 }
 
 /* Returns how many ended tasks the final outputs of a batch that is over cover. */
 static guint
 count_final (const InfBatch *self)
 {
-  return has_outputs (self) && !inf_cause_is (self->job->cause, INF_CAUSE_MISSING_SOFTWARE)
-             ? count_recorded (self, self->job->round)
+  return has_outputs (self) && !inf_cause_is (self->run->cause, INF_CAUSE_MISSING_SOFTWARE)
+             ? count_recorded (self, self->run->round)
              : 0;
 }
 
@@ -176,15 +176,15 @@ can_count (const InfBatch *self, const InfTaskTable *table)
 }
 
 static const InfJobHost *
-find_silent_host (const InfJob *job)
+find_silent_host (const InfRun *run)
 {
-  const InfJobHost *first = job->state == INF_JOB_RUNNING ? job->hosts->pdata[0] : NULL;
+  const InfJobHost *first = run->state == INF_JOB_RUNNING ? run->hosts->pdata[0] : NULL;
 
   if (first
-      && g_get_real_time () - MAX (first->seen_unix_us, job->steps[INF_JOB_RUNNING].began_unix_us)
+      && g_get_real_time () - MAX (first->seen_unix_us, run->steps[INF_JOB_RUNNING].began_unix_us)
              > MAX_REPORT_AGE_US)
     return first;
-  return inf_job_get_silent_host (job);
+  return inf_run_get_silent_host (run);
 }
 
 /* Reads the new records, advances the durations, and discards the batch if it cannot count. */
@@ -192,13 +192,13 @@ void
 inf_batch_update (InfBatch *self, const InfTaskTable *table)
 {
   InfBatchReport *report = &self->report;
-  const InfJobHost *silent = find_silent_host (self->job);
+  const InfJobHost *silent = find_silent_host (self->run);
   guint progress = report->next_place + report->ended->len + report->is_done;
   gint64 now_us = g_get_monotonic_time (), elapsed_us = now_us - self->updated_us;
 
-  inf_batch_report_update (report, &self->job->batch, self->job->log_path);
+  inf_batch_report_update (report, &self->run->batch, self->run->log.path);
   gboolean has_advanced = report->next_place + report->ended->len + report->is_done != progress
-                          || self->job->state != self->state;
+                          || self->run->state != self->state;
   self->stalled_us = has_advanced ? 0 : self->stalled_us + elapsed_us;
   self->silent_us
       = silent && inf_job_planner_is_online (self->runner->driver->context, &silent->peer_id)
@@ -208,8 +208,9 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
   if (silent || (has_advanced && now_us < self->current_from_us))
     self->current_from_us = now_us + MAX_REPORT_AGE_US;
   self->is_current = now_us >= self->current_from_us;
-  self->age_us = MIN (g_get_real_time () - self->job->submitted_unix_us, self->job->funded_us);
-  self->state = self->job->state;
+  self->age_us = MIN (g_get_real_time () - self->run->steps[INF_JOB_LEASING].began_unix_us,
+                      self->run->funded_us);
+  self->state = self->run->state;
   self->updated_us = now_us;
 
   report->running.run_us = self->stalled_us;
@@ -219,7 +220,7 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
       InfTaskRow *row = &g_array_index (report->ended, InfTaskRow, i);
 
       row->host = self->host;
-      row->batch = self->job->batch.number;
+      row->batch = self->run->batch.number;
       /* The array's log may have passed a task that was cancelled too late. */
       if (table->rows[row->position].state == INF_ARRAY_TASK_CANCELLED)
         row->log_end_bytes = 0;
@@ -248,7 +249,7 @@ may_lack_software (const InfBatch *self)
       = log ? inf_missing_reports_list (inf_job_log_get_missing (log), self->report.n_failed == 0)
             : NULL;
 
-  return missing && missing[0] && inf_job_spec_can_add_software (self->job->spec);
+  return missing && missing[0] && inf_job_spec_can_add_software (self->run->job->spec);
 }
 
 static void
@@ -281,14 +282,14 @@ inf_batch_download (InfBatch *self)
             ? count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE)
             : self->n_committed;
 
-  if (self->job->state != INF_JOB_RUNNING || !self->is_current || self->download
+  if (self->run->state != INF_JOB_RUNNING || !self->is_current || self->download
       || self->report.n_saved <= n_present || g_get_monotonic_time () < self->next_download_us
       || inf_batch_must_merge (self) || inf_batch_count_acceptable (self) > 0)
     return;
   InfLeaseClient *client
-      = inf_job_hosts_get_client (self->runner->hosts, self->job->hosts->pdata[0]);
+      = inf_job_hosts_get_client (self->runner->hosts, self->run->hosts->pdata[0]);
   if (client)
-    inf_lease_client_collect_async (client, self->job->spec, NULL,
+    inf_lease_client_collect_async (client, self->run->job->spec, NULL,
                                     self->download = g_cancellable_new (), on_downloaded, self);
 }
 
@@ -309,7 +310,7 @@ inf_batch_count_acceptable (const InfBatch *self)
     return 0;
   if (inf_batch_is_over (self))
     n_tasks = count_final (self);
-  else if (self->downloaded && self->job->state == INF_JOB_RUNNING && !may_lack_software (self))
+  else if (self->downloaded && self->run->state == INF_JOB_RUNNING && !may_lack_software (self))
     n_tasks = count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE);
   return n_tasks > self->n_committed ? n_tasks : 0;
 }
@@ -331,7 +332,7 @@ inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **e
   if (!inf_batch_is_over (self))
     {
       const InfJobPart part = {
-        self->job->id_text, ((InfJobHost *)self->job->hosts->pdata[0])->peer_id, INF_ROUND_ACCEPTED,
+        self->run->id_text, ((InfJobHost *)self->run->hosts->pdata[0])->peer_id, INF_ROUND_ACCEPTED,
         self->outputs,      inf_lease_client_get_checkpoint (self->downloaded),  INF_JOB_PART_COPY
       };
 
@@ -367,7 +368,7 @@ gboolean
 inf_batch_note_merged (InfBatch *self, GError **error)
 {
   InfResultWriter *writer = self->runner->driver->result_writer;
-  g_autoptr (InfJobPart) part = inf_result_writer_find_part (writer, self->job, INF_ROUND_ACCEPTED);
+  g_autoptr (InfJobPart) part = inf_result_writer_find_part (writer, self->run, INF_ROUND_ACCEPTED);
 
   if (!part)
     return inf_error_set (error, INF_ERROR_FAILED, "cannot read a checkpoint in the job store");
@@ -405,14 +406,15 @@ inf_batch_set_contended (InfBatch *self, gboolean is_contended)
 static gboolean
 is_turn_over (const InfBatch *self)
 {
-  const InfJob *job = self->job;
-  gint64 setup_us = job->steps[INF_JOB_RUNNING].began_unix_us - job->submitted_unix_us;
+  const InfRun *run = self->run;
+  gint64 setup_us
+      = run->steps[INF_JOB_RUNNING].began_unix_us - run->steps[INF_JOB_LEASING].began_unix_us;
   gint64 turn_us = CLAMP (TURN_PER_SETUP_TIME * setup_us, MIN_TURN_US, MAX_TURN_US);
   gboolean is_contended = self->is_contended;
 
-  for (guint i = 0; i < job->hosts->len; i++)
+  for (guint i = 0; i < run->hosts->len; i++)
     {
-      InfLeaseClient *client = inf_job_hosts_get_client (self->runner->hosts, job->hosts->pdata[i]);
+      InfLeaseClient *client = inf_job_hosts_get_client (self->runner->hosts, run->hosts->pdata[i]);
 
       is_contended |= client && inf_lease_client_is_contended (client);
     }
@@ -420,7 +422,7 @@ is_turn_over (const InfBatch *self)
     turn_us = MIN_TURN_US / 2;
   else if (!is_contended)
     return FALSE;
-  return job->state == INF_JOB_RUNNING
+  return run->state == INF_JOB_RUNNING
          && inf_job_driver_get_time_in_state_us (self->runner->driver) >= turn_us;
 }
 
@@ -433,7 +435,7 @@ is_turn_over (const InfBatch *self)
 void
 inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
 {
-  InfJobBatch *controls = &self->job->batch;
+  InfJobBatch *controls = &self->run->batch;
   g_autoptr (GArray) skipped = g_array_new (FALSE, FALSE, sizeof (guint32));
   guint32 place = self->report.next_place - (inf_batch_get_running (self) ? 1 : 0);
 
@@ -454,8 +456,8 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
   controls->n_allowed = n_allowed;
   controls->ends_turn = is_turn_over (self);
   if (is_shorter)
-    inf_job_store_put (self->runner->driver->job_store, self->job, NULL);
-  if (self->job->state == INF_JOB_RUNNING
+    inf_job_driver_save (self->runner->driver, NULL);
+  if (self->run->state == INF_JOB_RUNNING
       && (is_shorter || (skipped->len > 0 && !(old && g_bytes_equal (old, controls->skipped)))))
     inf_job_hosts_send_status (self->runner->hosts);
 }
@@ -465,19 +467,19 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
 void
 inf_batch_stop (InfBatch *self, gboolean is_final)
 {
-  const InfJob *job = self->job;
+  const InfRun *run = self->run;
   InfJobDriver *driver = self->runner->driver;
 
-  if (inf_batch_is_over (self) || job->state == INF_JOB_SETTLING
-      || job->in_state.phase == INF_JOB_PHASE_STOPPING)
+  if (inf_batch_is_over (self) || run->state == INF_JOB_SETTLING
+      || run->in_state.phase == INF_JOB_PHASE_STOPPING)
     return;
-  if (inf_job_get_silent_host (job) && (self->verdict == INF_BATCH_DISCARDED || is_final))
+  if (inf_run_get_silent_host (run) && (self->verdict == INF_BATCH_DISCARDED || is_final))
     inf_job_driver_handle (driver, &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
   /* The end of a runner that has finished is about to arrive, with the reason. */
-  else if (job->state == INF_JOB_RUNNING && self->report.is_done
-           && (self->stalled_us < MAX_REPORT_AGE_US || inf_job_get_silent_host (job)))
+  else if (run->state == INF_JOB_RUNNING && self->report.is_done
+           && (self->stalled_us < MAX_REPORT_AGE_US || inf_run_get_silent_host (run)))
     return;
   else if (self->verdict == INF_BATCH_DISCARDED
-           || (job->state <= INF_JOB_RUNNING && job->run.outcome == INF_JOB_OUTCOME_NONE))
+           || (run->state <= INF_JOB_RUNNING && run->outcome == INF_JOB_OUTCOME_NONE))
     inf_job_driver_cancel (driver, NULL);
 }

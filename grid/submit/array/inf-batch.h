@@ -18,7 +18,6 @@ typedef enum
  * @silent_us: for how long its host has not replied, while this node was online
  * @age_us: the most running time that would be lost with it
  * @is_current: whether @report can be trusted to be only moments old
- * @is_over_limit: see #InfJobLoss
  * @n_committed: how many of the report's ended tasks are committed
  * @n_merged: how many of them are in the last merged checkpoint
  *
@@ -27,7 +26,7 @@ typedef enum
 typedef struct
 {
   InfJobRunner *runner;
-  InfJob *job;
+  InfRun *run;
   GArray *positions;
   guint16 host;
   InfBatchReport report;
@@ -36,7 +35,6 @@ typedef struct
   gint64 silent_us;
   gint64 age_us;
   gboolean is_current;
-  gboolean is_over_limit;
   guint n_committed;
   guint n_merged;
 
