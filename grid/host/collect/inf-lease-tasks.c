@@ -134,6 +134,9 @@ on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
     self->latest = self->next;
   self->next = NULL;
   self->disk_bytes = self->latest->checkpoint->disk_bytes;
+  /* After the runner's end, the collector may be reading the folder. */
+  if (inf_copy_advance (self->copy, 0, NULL))
+    inf_lease_dir_note_saved (inf_lease_files_get_dir (self->files), self->latest->list);
   /* A runner that is being stopped does not wait. */
   if (self->state->phase == INF_BATCH_PHASE_SAVING)
     self->state->phase = self->error || self->latest->list->files->len > MAX_FILES

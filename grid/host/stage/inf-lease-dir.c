@@ -61,7 +61,7 @@ struct _InfLeaseDir
   GBytes *is_mounted;    /* (nullable): a byte for each of @files, set if it comes from a layer */
   GHashTable *inodes;    /* InfTreeEntry of a copied input → its inode number */
   GHashTable *versions;  /* (nullable): those of the last inf_lease_dir_copy() */
-  GHashTable *changed;   /* the set of inputs that any such copy has listed; they stay outputs */
+  GHashTable *changed;   /* a set of inputs; see inf_lease_dir_note_saved() */
   gint64 filled_unix_ns; /* the ctime of PATH/inputs */
   gboolean is_restored;  /* the list of inputs is only on disk */
   gboolean is_kept;
@@ -937,15 +937,22 @@ inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCo
   dir->versions = walk.versions;
   list_removed (&walk);
   inf_write_modes_read (outputs->files, dir->files->files, dir->job_path, dir->working_dir);
+  g_usleep (TICK_US);
+  return is_copied
+         && (!walk.is_incomplete
+             || inf_error_set (error, INF_ERROR_FAILED, "some files cannot be read"));
+}
+
+/* Makes the inputs that a saved checkpoint has changed stay outputs, even if the job restores them.
+ * No thread may be using @dir. */
+void
+inf_lease_dir_note_saved (InfLeaseDir *dir, const InfFileList *outputs)
+{
   for (guint i = 0; i < outputs->files->len; i++)
     g_hash_table_add (dir->changed,
                       (gpointer)find_staged (dir, inf_tree_get (outputs->files, i)->path));
   for (guint i = 0; i < outputs->removed->len; i++)
     g_hash_table_add (dir->changed, (gpointer)find_staged (dir, outputs->removed->pdata[i]));
-  g_usleep (TICK_US);
-  return is_copied
-         && (!walk.is_incomplete
-             || inf_error_set (error, INF_ERROR_FAILED, "some files cannot be read"));
 }
 
 /**

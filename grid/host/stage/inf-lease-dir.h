@@ -26,6 +26,7 @@ gboolean inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins 
                                 InfCopy *copy, InfLeaseOutputs *outputs, GError **error);
 gboolean inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy,
                              InfFileList *outputs, GError **error);
+void inf_lease_dir_note_saved (InfLeaseDir *dir, const InfFileList *outputs);
 gboolean inf_lease_dir_roll_back (InfLeaseDir *dir, const InfLeasePrepare *prepare,
                                   InfCachedInputs *inputs, const InfFileList *outputs,
                                   GError **error);

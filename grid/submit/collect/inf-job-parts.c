@@ -217,7 +217,7 @@ inf_job_part_subtract (InfJobPart *part, const InfFileList *base, const InfTree 
     if (inputs && inf_tree_lookup (inputs, all->removed->pdata[i])
         && g_hash_table_add (absent, all->removed->pdata[i]))
       g_ptr_array_add (changes->removed, g_strdup (all->removed->pdata[i]));
-  for (guint i = 0; i < base->files->len; i++)
+  for (guint i = 0; i < base->files->len && changes->removed->len < INF_FILE_LIST_MAX_FILES; i++)
     {
       const char *path = inf_tree_get (base->files, i)->path;
 

@@ -218,7 +218,7 @@ inf_retry_policy_judge_host (const InfRun *run, const InfJobHost *host)
 
 /**
  * inf_retry_policy_judge_task:
- * @run: a batch that has delivered nothing
+ * @run: a batch that has not ended between two tasks
  * @had_whole_run: whether its first task was interrupted
  * @before: how its last task has ended an earlier batch
  * @ret_fails: (out): whether that task must not run again
