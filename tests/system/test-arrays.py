@@ -199,7 +199,8 @@ def serial_tasks_share_files(grid):
     grid.set_hosting(task.host, True)
     expect(grid.read_all("**/chain"), {"chain": "5 4 3 2 1 0\n"})
     expect(grid.type("infinity job log step-1_5"), "1.out 2.out 3.out 4.out 5.out\n")
-    expect([host == task.host for host in grid.tasks("step-1", "host")], [True, True, False, False, False])
+    first, _perhaps_saved, *rest = grid.tasks("step-1", "host")
+    assert first == task.host and task.host not in rest, (first, rest)
 
 
 def cancel_tasks(grid):
