@@ -554,7 +554,7 @@ format_discarded (const InfArrayView *array)
 
   if (array->n_discarded == 0)
     return NULL;
-  return g_strdup_printf ("%s of work, from %u interrupted or repeated task%s", time,
+  return g_strdup_printf ("%s of discarded work, from %u interrupted or repeated task%s", time,
                           array->n_discarded, array->n_discarded == 1 ? "" : "s");
 }
 
@@ -570,7 +570,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_headline (job);
   print_field ("Reason:", format_reason (job));
   print_field ("Tasks:", job->is_array ? inf_array_report_progress (job) : NULL);
-  print_field ("Discarded:", format_discarded (&job->array));
+  print_field ("Lost:", format_discarded (&job->array));
   print_field ("Command:", g_strdup (*job->command ? job->command : job->program));
   print_field ("Folder:", abbreviate_home (job->folder));
   print_field ("Git HEAD:", g_strdup (job->git_head));

@@ -414,7 +414,7 @@ esac""")
     grid.set_hosting("ash", True)
     check_only_failure(grid, f"{name}-1", 13, "over its memory")
     check_outputs(grid, f"{name}-1", numbers(1, 12) + numbers(14, 16))
-    assert "Discarded:" in grid.type(f"infinity job show {name}-1")
+    assert "of discarded work" in grid.type(f"infinity job show {name}-1")
 
 
 def night_with_mounted_inputs(grid):

@@ -13,6 +13,7 @@
 /* The pause before the next checkpoint is downloaded. It is longer if the last merge was slow. */
 #define DOWNLOAD_PAUSE_US (3 * G_TIME_SPAN_SECOND)
 #define PAUSE_PER_MERGE_TIME 10
+#define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
 
 /* Returns how many ended tasks the signed #InfLeaseOutputs cover; 0 unless the report agrees. */
 static guint
@@ -187,6 +188,15 @@ find_silent_host (const InfRun *run)
   return inf_run_get_silent_host (run);
 }
 
+/* Returns: (nullable): the client for the first host, while the batch is running */
+static InfLeaseClient *
+get_client (const InfBatch *self)
+{
+  return self->run->state == INF_JOB_RUNNING
+             ? inf_job_hosts_get_client (self->runner->hosts, self->run->hosts->pdata[0])
+             : NULL;
+}
+
 /* Reads the new records, advances the durations, and discards the batch if it cannot count. */
 void
 inf_batch_update (InfBatch *self, const InfTaskTable *table)
@@ -205,7 +215,9 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
             ? self->silent_us + elapsed_us
             : 0;
   /* After an outage, the records take a while to arrive. */
-  if (silent || (has_advanced && now_us < self->current_from_us))
+  if (silent
+      || (now_us < self->current_from_us && get_client (self)
+          && !inf_lease_client_has_caught_up (get_client (self))))
     self->current_from_us = now_us + MAX_REPORT_AGE_US;
   self->is_current = now_us >= self->current_from_us;
   self->age_us = MIN (g_get_real_time () - self->run->steps[INF_JOB_LEASING].began_unix_us,
@@ -282,15 +294,12 @@ inf_batch_download (InfBatch *self)
             ? count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE)
             : self->n_committed;
 
-  if (self->run->state != INF_JOB_RUNNING || !self->is_current || self->download
-      || self->report.n_saved <= n_present || g_get_monotonic_time () < self->next_download_us
-      || inf_batch_must_merge (self) || inf_batch_count_acceptable (self) > 0)
+  if (!get_client (self) || !self->is_current || self->download || self->report.n_saved <= n_present
+      || g_get_monotonic_time () < self->next_download_us || inf_batch_must_merge (self)
+      || inf_batch_count_acceptable (self) > 0)
     return;
-  InfLeaseClient *client
-      = inf_job_hosts_get_client (self->runner->hosts, self->run->hosts->pdata[0]);
-  if (client)
-    inf_lease_client_collect_async (client, self->run->job->spec, NULL,
-                                    self->download = g_cancellable_new (), on_downloaded, self);
+  inf_lease_client_collect_async (get_client (self), self->run->job->spec, NULL,
+                                  self->download = g_cancellable_new (), on_downloaded, self);
 }
 
 /**
@@ -378,7 +387,7 @@ inf_batch_note_merged (InfBatch *self, GError **error)
   self->n_merged = self->n_committed;
   if (self->downloaded_us > 0)
     self->next_download_us += MIN (
-        PAUSE_PER_MERGE_TIME * (g_get_monotonic_time () - self->downloaded_us), G_TIME_SPAN_MINUTE);
+        PAUSE_PER_MERGE_TIME * (g_get_monotonic_time () - self->downloaded_us), MAX_PAUSE_US);
   return TRUE;
 }
 

@@ -162,6 +162,7 @@ inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *
   payments->served_ms = MIN (reply->served_ms, payments->schedule.covers_ms);
   payments->seen_unix_us = g_get_real_time ();
   payments->has_ended = reply->is_stopped && !reply->has_more;
+  client->has_caught_up = !reply->has_more;
   client->is_contended = reply->is_contended;
   inf_network_use_merge (&client->network, reply->network);
   if (reply->is_stopped)
@@ -231,4 +232,11 @@ gboolean
 inf_lease_client_is_contended (InfLeaseClient *client)
 {
   return client->is_contended;
+}
+
+/* Returns whether the last reply to `lease.follow` reached the end of the output. */
+gboolean
+inf_lease_client_has_caught_up (InfLeaseClient *client)
+{
+  return client->has_caught_up;
 }

@@ -34,6 +34,7 @@ struct _InfLeaseClient
   char *end_reason; /* why the host ended the lease, or NULL */
   gboolean is_over_limit;
   gboolean is_contended;
+  gboolean has_caught_up;
   GBytes *statement;           /* the host's signed list of outputs, once received */
   gboolean has_listed;         /* the host's list of outputs was read */
   gboolean has_match;          /* a listed file matches an output pattern */

@@ -88,6 +88,7 @@ gint64 inf_lease_client_get_outage_us (InfLeaseClient *client);
 gboolean inf_lease_client_is_stopped (InfLeaseClient *client);
 const char *inf_lease_client_get_end_reason (InfLeaseClient *client);
 GBytes *inf_lease_client_get_checkpoint (GAsyncResult *result);
+gboolean inf_lease_client_has_caught_up (InfLeaseClient *client);
 gboolean inf_lease_client_is_contended (InfLeaseClient *client);
 gboolean inf_lease_client_is_over_limit (InfLeaseClient *client);
 gboolean inf_lease_client_stop_finish (InfLeaseClient *client, GAsyncResult *result,
