@@ -490,9 +490,12 @@
     </method>
     <!-- Starts another attempt from the last checkpoint, and returns the job with its new maximum
          cost. Fails unless the job has "can-retry". A job with a "save-error" does not run; it only
-         passes through the state "saving" again. -->
+         passes through the state "saving" again. A job that has ended reads its input files again,
+         and accepts "time-limit-us" and "memory-bytes" as limits. -->
     <method name="Retry">
       <arg name="job" type="s" direction="in"/>
+      <arg name="limits" type="a{sv}" direction="in"/>
+      <arg name="copy_id" type="s" direction="in"/>
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
     <!-- Returns two read-only files, or none if the job has no log yet. The first is the log. The

@@ -8,8 +8,10 @@
 #include "results/inf-result-path.h"
 #include "results/inf-results-private.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
 /* A merge writes a batch's files into the result, syncs them, and commits them with a record in the
@@ -42,6 +44,7 @@ struct _InfArrayResult
   GHashTable *removed; /* the set of inputs that batches have removed */
   GHashTable *dropped; /* path → the exported #InfObject of an output that a batch removed */
   GHashTable *changed; /* the set of the paths of outputs that are uncommitted or due */
+  GHashTable *failed;  /* path → a GArray of each #InfOutputPart that a failed task appended */
   guint n_recorded_missing;
   guint n_growing;
 };
@@ -58,6 +61,8 @@ inf_array_result_new (InfResults *results)
   self->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->dropped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->changed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->failed
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_array_unref);
   return self;
 }
 
@@ -71,6 +76,7 @@ inf_array_result_free (InfArrayResult *self)
   g_hash_table_unref (self->removed);
   g_hash_table_unref (self->dropped);
   g_hash_table_unref (self->changed);
+  g_hash_table_unref (self->failed);
   g_free (self);
 }
 
@@ -79,6 +85,19 @@ inf_array_result_free (InfArrayResult *self)
   ((to)->n_missing = (from)->n_missing, (to)->n_scratch = (from)->n_scratch,                       \
    (to)->n_harmless = (from)->n_harmless, (to)->has_match = (from)->has_match,                     \
    (to)->creating_attempt = (from)->creating_attempt)
+
+/* A record has only the last failed part of each output, so that the journal grows linearly. */
+static void
+note_failed_part (InfArrayResult *self, const Output *output)
+{
+  GArray *parts = g_hash_table_lookup (self->failed, output->entry.path);
+
+  if (!parts)
+    g_hash_table_insert (self->failed, g_strdup (output->entry.path),
+                         parts = g_array_new (FALSE, TRUE, sizeof (InfOutputPart)));
+  g_array_set_size (parts, output->merge.n_failed_parts - 1);
+  g_array_append_val (parts, output->merge.failed);
+}
 
 static void
 note_batch (InfArrayResult *self, const InfMergeRecord *record)
@@ -90,6 +109,8 @@ note_batch (InfArrayResult *self, const InfMergeRecord *record)
     {
       const Output *output = record->outputs->pdata[i];
 
+      if (output->merge.n_failed_parts > 0)
+        note_failed_part (self, output);
       if (output->merge.state == INF_OUTPUT_DUE)
         g_hash_table_add (self->changed, g_strdup (output->entry.path));
       else
@@ -170,6 +191,43 @@ share_list (GPtrArray **to, GPtrArray *from)
   *to = g_ptr_array_ref (from);
 }
 
+/* Reads the finished result @name into a new object, which cannot be opened afterwards.
+ * Returns: (transfer none) (nullable): its outputs, with their #InfResultMergeState */
+InfTree *
+inf_array_result_read (InfArrayResult *self, const char *name, GError **error)
+{
+  if ((self->dir_fd = inf_results_open_folder (self->results, name, error)) < 0
+      || (self->journal_fd = inf_merge_journal_open (self->dir_fd, error)) < 0)
+    return NULL;
+  return replay (self, error) ? self->manifest->outputs : NULL;
+}
+
+/* Writes @output to the empty file @fd, without the parts that failed tasks have appended.
+ * @path: the file in the result that has its content */
+gboolean
+inf_array_result_copy_finished (InfArrayResult *self, const InfResultManifestOutput *output,
+                                const char *path, int fd, GError **error)
+{
+  const GArray *parts = g_hash_table_lookup (self->failed, output->entry.path);
+  inf_autofd int from_fd = inf_result_file_open (self->dir_fd, path, error);
+  const InfOutputPart last = { output->entry.object.size_bytes };
+  off_t offset = 0;
+
+  for (guint i = 0; from_fd >= 0 && i <= parts->len; i++)
+    {
+      InfOutputPart part = i < parts->len ? g_array_index (parts, InfOutputPart, i) : last;
+
+      for (errno = ENODATA; (guint64)offset < part.start;)
+        if (sendfile (fd, from_fd, &offset, part.start - (guint64)offset) <= 0)
+          return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot copy '%s'",
+                                      path);
+      offset = MAX (offset, (off_t)part.end);
+    }
+  return from_fd >= 0;
+}
+
+static gboolean remove_failed_rows (InfArrayResult *self, GError **error);
+
 /**
  * inf_array_result_open:
  * @manifest: describes the array, and receives the files and totals of the merged batches
@@ -188,6 +246,7 @@ inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJob
   self->spec = spec;
   if (g_mkdir_with_parents (folder, 0700) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", folder);
+  gboolean is_first = self->journal_bytes == 0;
   if ((self->dir_fd = inf_results_open_folder (self->results, manifest->job_name, error)) < 0
       || (self->journal_fd = inf_merge_journal_open (self->dir_fd, error)) < 0)
     return FALSE;
@@ -205,7 +264,7 @@ inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJob
       share_list (&manifest->inputs, before->inputs);
       share_list (&manifest->missing, before->missing);
     }
-  return replay (self, error);
+  return replay (self, error) && (!is_first || remove_failed_rows (self, error));
 }
 
 /* Unlocks the result. The object keeps its list of files for the next batch. */
@@ -325,6 +384,20 @@ meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *f
   return inf_output_rule_decide (&meeting);
 }
 
+/* Records that the batch has appended the bytes from @start up to @end. */
+static void
+mark_appended (InfArrayResult *self, InfResultMergeState *merge, guint64 start, guint64 end)
+{
+  if (!self->manifest->has_failed_task || start == end)
+    return;
+  if (merge->n_failed_parts == 0 || merge->failed.end != start)
+    {
+      merge->n_failed_parts++;
+      merge->failed.start = start;
+    }
+  merge->failed.end = end;
+}
+
 static gboolean
 append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEntry *file,
              const InfTreeEntry *input, int fd, GError **error)
@@ -344,6 +417,7 @@ append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEn
   if (!inf_result_file_append (table_fd, fd, offset, entry->path, error))
     return FALSE;
   merge->is_replaceable &= self->manifest->has_failed_task;
+  mark_appended (self, merge, entry->object.size_bytes, size_bytes);
   entry->object = (InfObject){ .size_bytes = size_bytes };
   entry->mtime_unix_ns = MAX (entry->mtime_unix_ns, file->mtime_unix_ns);
   output->verified_ctime_ns = 0;
@@ -353,12 +427,18 @@ append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEn
   return TRUE;
 }
 
+static char *
+get_backup_path (const Output *output)
+{
+  return g_strdup_printf (INF_RESULT_PATH_ATTEMPT "%u/%s", output->merge.attempt,
+                          inf_result_path_get_job_path (output->entry.path));
+}
+
 /* Keeps the file of an earlier attempt. It is no longer an output, so it is not exported. */
 static gboolean
 back_up (InfArrayResult *self, const Output *output, GError **error)
 {
-  g_autofree char *path = g_strdup_printf (INF_RESULT_PATH_ATTEMPT "%u/%s", output->merge.attempt,
-                                           inf_result_path_get_job_path (output->entry.path));
+  g_autofree char *path = get_backup_path (output);
   struct stat info;
 
   inf_tree_stat (self->dir_fd, path, &info);
@@ -401,6 +481,19 @@ inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
   return TRUE;
 }
 
+/* Returns whether @input is the user's edit of @old, which an earlier attempt has delivered. */
+static gboolean
+is_edited (InfArrayResult *self, const Output *old, const InfTreeEntry *input)
+{
+  if (!input || old->merge.attempt == self->manifest->attempt || !self->spec->to
+      || !inf_object_is_known (&old->merge.exported) || old->merge.note == INF_EXPORT_CONFLICT
+      || inf_object_equal (&input->object, &old->merge.exported)
+      || is_same (input, inf_tree_lookup (self->manifest->inputs, input->path)))
+    return FALSE;
+  inf_autofd int to_fd = open (self->spec->to, O_PATH | O_CLOEXEC);
+  return inf_result_file_check (to_fd, input, NULL) == INF_RESULT_VERIFIED;
+}
+
 /**
  * inf_array_result_add:
  * @host: its name must be unique to the batch
@@ -432,8 +525,10 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
       = is_alike && has_rows ? inf_result_file_truncate (self->dir_fd, &old->entry, &local) : -1;
   if (local)
     return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
-  InfMeetingOutcome outcome
-      = is_alike ? meet (self, old, table_fd, file, version, input) : INF_MEETING_CONFLICT;
+  gboolean follows_edit = is_alike && is_edited (self, old, input);
+  InfMeetingOutcome outcome = follows_edit ? INF_MEETING_REPLACE
+                              : is_alike   ? meet (self, old, table_fd, file, version, input)
+                                           : INF_MEETING_CONFLICT;
   if (outcome == INF_MEETING_APPEND)
     return append_rows (self, old, table_fd, file, input, fd, error);
   if (outcome == INF_MEETING_SAME || outcome == INF_MEETING_REPEATED)
@@ -454,14 +549,18 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
     version.mode = inf_output_rule_chain (old->entry.write_mode, version.mode);
   if (!old && exported)
     merge.exported = *exported;
-  merge.is_replaceable = manifest->has_failed_task && (!old || !has_rows || merge.is_replaceable);
+  merge.is_replaceable = manifest->has_failed_task && (!old || merge.is_replaceable);
+  if (!has_rows)
+    merge.n_failed_parts = 0;
+  else
+    mark_appended (self, &merge, input ? input->object.size_bytes : 0, file->object.size_bytes);
   if (replaces || inf_result_path_is_free (manifest, path))
     added = inf_results_write (self->dir_fd, manifest, host, file, path, fd, is_verified, &local);
   if (added)
     {
       added->merge = merge;
       added->entry.write_mode = version.mode;
-      if (!replaces && input && input->kind != INF_ENTRY_DIRECTORY)
+      if ((!replaces || follows_edit) && input && input->kind != INF_ENTRY_DIRECTORY)
         inf_result_manifest_add_input (manifest, input);
       mark_changed (self, added, has_rows && !replaces && self->n_growing++ >= MAX_GROWING_FILES);
       return TRUE;
@@ -524,6 +623,44 @@ write_record (InfArrayResult *self, guint number, InfTree *outputs, char **remov
     return FALSE;
   note_batch (self, &record);
   return TRUE;
+}
+
+/* A retry runs the failed tasks again, so their rows must go. Each file is rebuilt from its backup,
+ * which can be repeated after a crash. */
+static gboolean
+remove_failed_rows (InfArrayResult *self, GError **error)
+{
+  g_autoptr (InfTree) tables = g_ptr_array_new ();
+
+  for (guint i = 0; i < self->manifest->outputs->len; i++)
+    {
+      Output *output = self->manifest->outputs->pdata[i];
+      const char *name;
+
+      if (output->merge.n_failed_parts == 0 || output->merge.attempt == self->manifest->attempt
+          || (self->manifest->has_match && !is_wanted (self, output)))
+        continue;
+      g_autofree char *backup = get_backup_path (output);
+      if (!back_up (self, output, error))
+        return FALSE;
+      inf_autofd int parent = inf_tree_open_parent (self->dir_fd, output->entry.path, 0, &name);
+      inf_autofd int fd
+          = parent < 0 ? -1
+                       : openat (parent, name,
+                                 O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
+      if (fd < 0)
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'",
+                                    output->entry.path);
+      if (!inf_array_result_copy_finished (self, output, backup, fd, error))
+        return FALSE;
+      output->entry.object = (InfObject){ .size_bytes = (guint64)lseek (fd, 0, SEEK_END) };
+      output->merge.n_failed_parts = 0;
+      output->merge.state = INF_OUTPUT_DEFERRED;
+      g_ptr_array_add (tables, output);
+    }
+  return tables->len == 0
+         || (inf_result_file_sync (self->dir_fd, tables, error)
+             && write_record (self, 0, tables, (char *[]){ NULL }, error));
 }
 
 /* Makes the added files durable. @removed is the set of inputs that batch @number removed. */

@@ -24,3 +24,10 @@ gboolean inf_array_result_export (InfArrayResult *self, InfExportReport **report
 gboolean inf_array_result_complete (InfArrayResult *self, InfExportReport **report,
                                     GHashTable *removed, GError **error);
 void inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input);
+
+InfTree *inf_array_result_read (InfArrayResult *self, const char *name, GError **error);
+gboolean inf_array_result_copy_finished (InfArrayResult *self,
+                                         const InfResultManifestOutput *output, const char *path,
+                                         int fd, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfArrayResult, inf_array_result_free)

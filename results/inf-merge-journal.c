@@ -47,6 +47,9 @@ static const InfField output_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "spare", INF_BOOLEAN (Output, is_spare), .flags = INF_FIELD_OPTIONAL },
   { "header", INF_BOOLEAN (Output, merge.repeats_header), .flags = INF_FIELD_OPTIONAL },
+  { "failed-parts", INF_UINT32 (Output, merge.n_failed_parts), .flags = INF_FIELD_OPTIONAL },
+  { "failed-start", INF_UINT64 (Output, merge.failed.start), .flags = INF_FIELD_OPTIONAL },
+  { "failed-end", INF_UINT64 (Output, merge.failed.end), .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType output_type = { "merged output", INF_FIELDS (Output, output_fields) };
 

@@ -32,6 +32,13 @@ typedef enum
   INF_OUTPUT_EXPORTED,
 } InfOutputState;
 
+/* The bytes from @start up to @end of a file. */
+typedef struct
+{
+  guint64 start;
+  guint64 end;
+} InfOutputPart;
+
 /* How an output met other versions. Only an array saves this; see inf-array-result.c. */
 typedef struct
 {
@@ -42,8 +49,10 @@ typedef struct
   gboolean is_repeated;      /* see %INF_MEETING_REPEATED */
   gboolean repeats_header;   /* all its parts begin with the same line */
   InfOutputState state;
-  guint note;         /* an #InfExportNote */
-  InfObject exported; /* the version in the destination; for a link, the hash of its target */
+  guint note;           /* an #InfExportNote */
+  InfObject exported;   /* the version in the destination; for a link, the hash of its target */
+  guint n_failed_parts; /* that failed tasks have appended */
+  InfOutputPart failed; /* the last of them */
 } InfResultMergeState;
 
 /**

@@ -118,6 +118,7 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
   g_autoptr (GPtrArray) conflicts = g_ptr_array_new (), spares = g_ptr_array_new ();
   g_autoptr (GPtrArray) replaced = g_ptr_array_new (), combined = g_ptr_array_new ();
   g_autoptr (GPtrArray) repeated = g_ptr_array_new (), headers = g_ptr_array_new ();
+  g_autoptr (GPtrArray) partial = g_ptr_array_new ();
   g_autoptr (GHashTable) seen_conflicts = g_hash_table_new (g_str_hash, g_str_equal);
   g_autoptr (GHashTable) seen_spares = g_hash_table_new (g_str_hash, g_str_equal);
   g_autofree char *others
@@ -137,6 +138,9 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
         g_ptr_array_add (output->is_spare ? spares : conflicts, (char *)job_path);
       if (inf_job_patterns_match (manifest->log_patterns, job_path))
         continue;
+      if ((output->merge.is_replaceable || output->merge.n_failed_parts > 0) && job_path == path
+          && output->entry.kind == INF_ENTRY_FILE && !strstr (path, "__pycache__/"))
+        g_ptr_array_add (partial, (char *)path);
       if (output->merge.replaces_attempt)
         g_ptr_array_add (replaced, (char *)job_path);
       if (output->merge.is_combined && output->entry.write_mode != INF_WRITE_APPENDED)
@@ -163,6 +167,8 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
             "If it is a header, create the file with that line before you submit.");
   add_list (notice, "Warning: tasks or jobs made the same change, and one copy was kept", repeated,
             "If each change must count, " INF_CONFLICT_ADVICE ".");
+  add_list (notice, "Warning: tasks that failed or were stopped at a limit left partial output in",
+            partial, "Check these files before you use them.");
   add_list (notice, "The retry replaced earlier outputs", replaced, backups);
   return conflicts->len > 0;
 }

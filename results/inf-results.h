@@ -49,6 +49,7 @@ gboolean inf_results_finish (InfResults *results, const char *name,
 
 GStrv inf_results_list (InfResults *results, GError **error);
 InfResultManifest *inf_results_load (InfResults *results, const char *name, GError **error);
+GPtrArray *inf_results_load_superseded (InfResults *results, const InfResultManifest *manifest);
 guint64 inf_results_get_size_bytes (InfResults *results, const InfResultManifest *manifest);
 guint64 inf_results_get_total_bytes (InfResults *results);
 GPtrArray *inf_results_verify (InfResults *results, const char *name, GError **error);

@@ -1,4 +1,5 @@
 #include "cli/inf-command.h"
+#include "cli/inf-copy-call.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-older-than.h"
@@ -33,6 +34,7 @@ static gboolean opt_follow;
 static char *opt_tail;
 static gboolean opt_failed;
 static char *opt_host;
+static InfRecordOptions limit_options = { &inf_job_limits_type };
 
 static const char *
 choose_filter (GError **error)
@@ -505,7 +507,8 @@ retry_saving (InfDBusJobs1 *jobs, const char *name, int *ret_status, GError **er
 
   if (!before || !*before->save_error)
     return TRUE;
-  *ret_status = inf_dbus_jobs1_call_retry_sync (jobs, name, &reply, NULL, error)
+  *ret_status = inf_dbus_jobs1_call_retry_sync (jobs, name, g_variant_new ("a{sv}", NULL), "",
+                                                &reply, NULL, error)
                     ? wait_for_job (name, error)
                     : INF_EXIT_FAILURE;
   g_autoptr (InfJobView) after = *error ? NULL : inf_client_fetch_job (jobs, name, error);
@@ -515,9 +518,11 @@ retry_saving (InfDBusJobs1 *jobs, const char *name, int *ret_status, GError **er
 static int
 run_retry (char **arguments, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (GVariant) limits = inf_record_options_parse (&limit_options, error);
 
+  if (!limits)
+    return INF_EXIT_USAGE;
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs)
     return INF_EXIT_FAILURE;
   const char *indices;
@@ -538,9 +543,12 @@ run_retry (char **arguments, GError **error)
       inf_error_set (error, INF_ERROR_CANCELLED, "job %s was not retried", arguments[0]);
       return INF_EXIT_FAILURE;
     }
-  if (!inf_dbus_jobs1_call_retry_sync (jobs, arguments[0], &reply, NULL, error))
+  g_autoptr (GVariant) reply = inf_copy_call (
+      jobs, "Retry", g_variant_new ("(s@a{sv}s)", arguments[0], limits, INF_COPY_ID), TRUE, error);
+  if (!reply)
     return INF_EXIT_FAILURE;
-  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, reply, error);
+  g_autoptr (GVariant) info = g_variant_get_child_value (reply, 0);
+  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, info, error);
   if (!job)
     return INF_EXIT_FAILURE;
   inf_job_report_retry (job);
@@ -791,13 +799,15 @@ const InfCommand inf_commands_jobs[] = {
     .arguments = "JOB",
     .summary = "Resume a failed or cancelled job, or one with a silent host",
     .details
-    = "The job uses your files as they were at submission; submit a new job to use changed files. "
+    = "A job that has ended uses your files as they are now, without its own partial outputs. "
       "It starts from its last checkpoint, if it has one. It gets a new maximum cost at the "
       "current prices, so this also starts a job that waits because a price has risen. "
       "An array runs only its failed and cancelled tasks again.\n"
       "A result that could not be saved is saved first. If only saving had failed, the job does "
       "not run again.",
-    .examples = "infinity job retry melt-1",
+    .examples = "infinity job retry melt-1\n"
+                "infinity job retry --time-limit 2h --memory 8G sim-1",
+    .record_options = &limit_options,
     JOB_ARGUMENT,
     .run = run_retry },
   { .name = "job extend",

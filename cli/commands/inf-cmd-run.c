@@ -586,7 +586,7 @@ static const GOptionEntry submit_options[] = {
   "\n"                                                                                             \
   "--array, --each and --each-line run many tasks, each with the given size and time limit. In "   \
   "the arguments, {} is the task's number, file or line, {.} omits the extension, {/} the "        \
-  "directory, and {/.} both.\n"                                                                    \
+  "directory, and {/.} both. {#} is always the task's number.\n"                                   \
   "\n"                                                                                             \
   "A job file, NAME.infinity-job, can take the place of PROGRAM and its arguments. Options "       \
   "override the file. Its local paths are listed, and those that may be private need "             \

@@ -75,13 +75,9 @@ inf_array_report_failures (const InfJobView *job)
   g_autofree char *counts = inf_array_report_progress (job);
   inf_terminal_message ("Tasks: %s. See 'infinity job tasks %s%s'.", counts, name,
                         job->array.n_failed > 0 ? " --failed" : "");
-  /* A retry would use the files as they were at submission. */
-  if (job->array.n_failed == job->array.n_tasks)
-    inf_terminal_message ("Fix the error, and run the same command again.");
-  else
-    inf_terminal_message ("Run the %s tasks with 'infinity job retry %s'.",
-                          job->array.n_failed == 0      ? "cancelled"
-                          : job->array.n_cancelled == 0 ? "failed"
-                                                        : "failed and cancelled",
-                          name);
+  inf_terminal_message ("Run the %s tasks with 'infinity job retry %s'.",
+                        job->array.n_failed == 0      ? "cancelled"
+                        : job->array.n_cancelled == 0 ? "failed"
+                                                      : "failed and cancelled",
+                        name);
 }

@@ -14,6 +14,7 @@
 
 /* Formats jobs and plans as messages and as table columns. */
 
+#define MAX_CHANGED 10
 #define MAX_SKIPPED 30
 
 /* Returns "1,448 credits". */
@@ -447,10 +448,19 @@ void
 inf_job_report_retry (const InfJobView *job)
 {
   g_autofree char *name = inf_text_make_safe (job->name);
+  g_autofree char *changed = inf_job_view_join_skipped (job->changed, job->n_changed, MAX_CHANGED);
 
-  inf_terminal_message ("Retrying %sjob %s.\n"
-                        "It uses your files as they were at submission.",
+  inf_terminal_message ("Retrying %sjob %s.",
                         job->is_array ? "the failed and cancelled tasks of " : "", name);
+  if (!job->is_refreshed)
+    inf_terminal_message ("It keeps its earlier input files. To change them, submit a new job.");
+  else if (!changed)
+    inf_terminal_message ("No input files have changed.");
+  else
+    inf_terminal_message ("Changed files: %s", changed);
+  if (changed && job->array.n_done > 0)
+    inf_terminal_message ("Finished tasks used the old files. The list of tasks stays the same.");
+  inf_job_report_skipped (job);
 }
 
 static gboolean
@@ -722,6 +732,24 @@ inf_job_report_running (const InfPlanView *plan, const InfJobView *job)
   print_plan_warnings (&actual);
 }
 
+static void
+print_unattended (const InfPlanView *plan, const InfJobView *job)
+{
+  g_autofree char *time = inf_quantity_format_limit ((guint64)plan->unattended_us);
+
+  if (plan->unattended_us == 0)
+    inf_terminal_message ("The array does not continue while this node is off.");
+  else if (job->divided_bytes <= plan->unattended_bytes)
+    inf_terminal_message ("Once tasks run, they continue for up to %s while this node is off.",
+                          time);
+  else
+    inf_terminal_message ("Once tasks run, about %.0f of them fit on the hosts' disks, and "
+                          "continue for up to %s while this node is off.",
+                          MAX (1, (double)plan->n_tasks * (double)plan->unattended_bytes
+                                      / (double)job->divided_bytes),
+                          time);
+}
+
 /* Prints the name and the plan of a job that was just submitted, and how to follow it. */
 void
 inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboolean has_dependencies)
@@ -741,6 +769,8 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   else
     inf_terminal_message ("Submitted %s %s %s.", name, plan->n_tasks > 0 ? "with" : "to", text);
   print_plan_warnings (plan);
+  if (plan->is_possible && plan->n_tasks > 0)
+    print_unattended (plan, job);
   if (inf_cause_is (job->cause, INF_CAUSE_DEPENDENCY_FAILED))
     inf_terminal_message ("Warning: %s.", reason);
   inf_terminal_message ("Follow it with 'infinity job log -f'.");
@@ -766,4 +796,7 @@ inf_job_report_skipped (const InfJobView *job)
 
   if (names)
     inf_terminal_message ("Skipped %s (to send a skipped path, add it with --input).", names);
+  if (job->divided_bytes > 0)
+    inf_terminal_message ("The matching files exceed 100 MiB, so a task can read only its own. To "
+                          "send some to all tasks, name them or their folder with --input.");
 }

@@ -4,6 +4,7 @@
 #include "cli/inf-suggestion.h"
 #include "cli/job/inf-local-path.h"
 #include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-tasks.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -128,6 +129,15 @@ find_program (const InfJobSpec *spec, const char *program, gboolean is_task, GEr
 
   if (is_in_image (spec, program))
     return g_strdup (program);
+  if (strpbrk (program, " |<>;") && !g_file_test (program, G_FILE_TEST_EXISTS)
+      && (strpbrk (program, "|<>;") || inf_array_find_placeholder (program)))
+    {
+      g_autofree char *quoted = g_shell_quote (program);
+
+      g_set_error (error, INF_EXIT_ERROR, INF_EXIT_NO_PROGRAM,
+                   "no such program; to run a shell command, write: sh -c %s", quoted);
+      return NULL;
+    }
   if (strchr (program, '/'))
     absolute = inf_local_path_make_absolute (program);
   else if (is_task || !inf_activation_is_used (spec))

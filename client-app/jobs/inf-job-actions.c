@@ -90,6 +90,38 @@ remove_earlier_results (GObject *proxy, GAsyncResult *result, gpointer user_data
 }
 
 static void
+on_retried (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfJobActions) self = user_data;
+  g_autoptr (GVariant) reply = finish_call (self, proxy, result);
+  g_autoptr (GVariant) info = reply ? g_variant_get_child_value (reply, 0) : NULL;
+  g_autoptr (InfJobView) job
+      = info ? inf_record_from_variant (&inf_job_view_type, info, NULL) : NULL;
+
+  if (!job || job->state == INF_JOB_SAVING)
+    return;
+  g_autofree char *names = inf_job_view_join_skipped (job->changed, job->n_changed, 3);
+  g_autofree char *message
+      = !names ? g_strdup (_ ("Retrying with the same files"))
+               : g_strdup_printf (job->array.n_done > 0
+                                      ? _ ("Changed files: %s. Finished tasks used the old files.")
+                                      : _ ("Changed files: %s"),
+                                  names);
+  inf_client_model_show_toast (self->model, message);
+}
+
+static void
+retry (InfJobActions *self, InfJobItem *job)
+{
+  gpointer jobs = inf_service_get_jobs (get_service (self));
+
+  if (jobs)
+    g_dbus_proxy_call (
+        jobs, "Retry", g_variant_new ("(sa{sv}s)", job->view.id, NULL, ""), G_DBUS_CALL_FLAGS_NONE,
+        G_MAXINT, inf_client_model_get_cancellable (self->model), on_retried, g_object_ref (self));
+}
+
+static void
 on_response (InfJobActions *self, const char *response, GObject *dialog)
 {
   InfJobItem *job = g_object_get_data (dialog, "job");
@@ -100,7 +132,7 @@ on_response (InfJobActions *self, const char *response, GObject *dialog)
   if (g_str_equal (response, "cancel-job"))
     call (self, jobs, "Cancel", job->view.id, on_called);
   if (g_str_equal (response, "retry-job"))
-    call (self, jobs, "Retry", job->view.id, on_called);
+    retry (self, job);
   if ((removes_all || g_str_equal (response, "remove-job")) && !job->is_removed)
     call (self, jobs, "Remove", job->view.id, on_called);
   if (removes_all && results)
@@ -186,7 +218,7 @@ activate_retry (GSimpleAction *action, GVariant *parameter, gpointer user_data)
     present_dialog (create_dialog (self, heading, body, _ ("_Keep Waiting")), "retry-job",
                     _ ("Re_try"));
   else
-    call (self, inf_service_get_jobs (get_service (self)), "Retry", self->job->view.id, on_called);
+    retry (self, self->job);
 }
 
 static void

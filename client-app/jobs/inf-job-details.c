@@ -117,9 +117,6 @@ find_remedy (InfJobItem *job)
       return (Remedy){ failure, again,
                        N_ ("A router or firewall probably blocks the connection. Open or forward "
                            "the port of one node and set its public address, or use a VPN.") };
-  /* If every task failed, the program needs a fix, and a retry would use the old files. */
-  if (job->view.is_array && job->view.array.n_failed == job->view.array.n_tasks)
-    return (Remedy){ failure, "job.run-again", NULL };
   if (inf_job_item_get_lost_host (job) || (job->view.is_array && job->view.can_retry))
     return (Remedy){ failure, again, NULL };
   if (job->view.state == INF_JOB_FAILED)

@@ -118,7 +118,7 @@ describe_matches (const InfPlanView *plan, const InfJobSpec *spec)
 
   inf_array_complete_args (first);
   for (char **arg = first->args; *arg; arg++)
-    inf_set_string (arg, inf_array_expand (*arg, plan->first_file));
+    inf_set_string (arg, inf_array_expand (*arg, plan->first_file, 1));
   g_autoptr (GVariant) value = inf_field_get (field, first);
   g_autofree char *args = inf_job_field_format (field, value);
   g_autofree char *command = inf_job_field_join_command (basename (spec->program), args);

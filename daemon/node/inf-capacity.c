@@ -1,5 +1,7 @@
 #include "daemon/node/inf-capacity.h"
 
+#include "grid/host/stage/inf-host-disk.h"
+
 G_STATIC_ASSERT (sizeof (InfPeerId) == INF_SETTINGS_NODE_ID_SIZE_BYTES);
 
 #define LOAD_INTERVAL_S 15
@@ -46,6 +48,8 @@ publish (InfCapacity *self)
 
   info->cores = machine->cores;
   info->memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes);
+  info->disk_mib
+      = (guint32)MIN (inf_host_disk_get_limit (self->host->leases->disk) >> 20, G_MAXUINT32);
   /* Submitters plan and quote for the return of a host that restarts or shuts down. */
   info->slots_total = is_host ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;
   info->slots_free = hosting && !is_paused ? info->slots_total - MIN (used, info->slots_total) : 0;

@@ -17,24 +17,25 @@
 #define MAX_LINE_BYTES 8192
 #define MAX_LIST_MIB 64
 
-/* Returns: (nullable): the first {}, {.}, {/} or {/.} in @arg */
+/* Returns: (nullable): the first {}, {.}, {/}, {/.} or {#} in @arg */
 const char *
 inf_array_find_placeholder (const char *arg)
 {
-  for (; (arg = strchr (arg, '{')); arg++)
+  for (const char *start = arg; (arg = strchr (arg, '{')); arg++)
     {
       const char *end = arg + 1 + (arg[1] == '/');
 
-      if (end[*end == '.'] == '}')
+      if (end[*end == '.'] == '}'
+          || (g_str_has_prefix (arg, "{#}") && (arg == start || arg[-1] != '$')))
         return arg;
     }
   return NULL;
 }
 
 /* Returns: (transfer full): @arg with @value for each placeholder. A "/" in the placeholder removes
- *   the directory, and a "." the extension */
+ *   the directory, and a "." the extension. {#} is @number, or @value if that is 0 */
 char *
-inf_array_expand (const char *arg, const char *value)
+inf_array_expand (const char *arg, const char *value, guint number)
 {
   const char *name = strchr (value, '/') ? strrchr (value, '/') + 1 : value;
   GString *text = g_string_new (NULL);
@@ -45,7 +46,10 @@ inf_array_expand (const char *arg, const char *value)
       const char *end = strchr (at, '}')[-1] == '.' ? strrchr (name, '.') : NULL;
 
       g_string_append_len (text, arg, at - arg);
-      g_string_append_len (text, start, end ? end - start : -1);
+      if (at[1] == '#' && number > 0)
+        g_string_append_printf (text, "%u", number);
+      else
+        g_string_append_len (text, start, end ? end - start : -1);
     }
   return g_string_free (g_string_append (text, arg), FALSE);
 }
@@ -115,19 +119,14 @@ has_placeholder (const InfJobSpec *spec)
   return FALSE;
 }
 
-/* Returns: (nullable): an argument with one of GNU parallel's other placeholders. Code such as
- *   ${1}, a{3}, [a-z]{1} and "{0} {1}" does not count */
+/* Returns: (nullable): an argument with one of GNU parallel's other placeholders and nothing
+ *   else. Within a longer argument, it may be code such as A{3} */
 const char *
 inf_array_find_unsupported (const InfJobSpec *spec)
 {
-  gboolean is_complete = has_placeholder (spec);
-
   for (guint i = 0; i <= spec->commands->len; i++)
     for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
-      if (g_regex_match_simple ("^\\{([1-9]\\d*[/.]*|#|%|//)\\}$", *arg, G_REGEX_RAW, 0)
-          || (!is_complete && !strstr (*arg, "{0}")
-              && g_regex_match_simple ("(?<![]$).]|\\\\\\w)\\{(1[/.]*|#|%|//)\\}", *arg,
-                                       G_REGEX_RAW, 0)))
+      if (g_regex_match_simple ("^\\{([1-9]\\d*[/.]*|%|//)\\}$", *arg, G_REGEX_RAW, 0))
         return *arg;
   return NULL;
 }
@@ -291,6 +290,8 @@ inf_array_list_values (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (GPtrArray) values = g_ptr_array_new_with_free_func (g_free);
 
+  if (spec->matches)
+    return g_ptr_array_ref (spec->matches);
   if (!(spec->each        ? add_matches (values, spec, error)
         : spec->each_line ? add_lines (values, spec->each_line, error)
                           : add_indices (values, spec->array, error)))

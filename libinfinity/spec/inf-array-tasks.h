@@ -3,7 +3,7 @@
 #include "libinfinity/spec/inf-job-spec.h"
 
 const char *inf_array_find_placeholder (const char *arg);
-char *inf_array_expand (const char *arg, const char *value);
+char *inf_array_expand (const char *arg, const char *value, guint number);
 char *inf_array_dup_folder (const char *arg);
 char **inf_array_list_words (const InfJobSpec *spec, guint command, const char *line);
 const char *inf_array_find_unsupported (const InfJobSpec *spec);

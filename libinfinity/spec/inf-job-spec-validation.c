@@ -366,8 +366,7 @@ inf_job_spec_check (const InfJobSpec *spec, GError **error)
 
   if (unsupported)
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "unsupported placeholder in '%s': use {}, {.}, {/} or {/.}; the task's "
-                          "number is in $SLURM_ARRAY_TASK_ID",
+                          "unsupported placeholder in '%s': use {}, {.}, {/}, {/.} or {#}",
                           unsupported);
   if (conflict)
     return inf_error_set (error, INF_ERROR_INVALID, "%s", conflict);

@@ -85,7 +85,7 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
-#define N_STORED_ONLY 9
+#define N_STORED_ONLY 13
 #define N_INTERNAL (N_STORED_ONLY + 6)
 
 static const InfField fields[] = {
@@ -98,6 +98,10 @@ static const InfField fields[] = {
   { "skipped-count", INF_UINT32 (InfJobSpec, n_skipped), .flags = INF_FIELD_OPTIONAL },
   { "skipped-visible", INF_UINT32 (InfJobSpec, n_skipped_visible), .flags = INF_FIELD_OPTIONAL },
   { "git-head", INF_STRING (InfJobSpec, git_head), .flags = UNSET },
+  { "divided-bytes", INF_UINT64 (InfJobSpec, divided_bytes), .flags = INF_FIELD_OPTIONAL },
+  { "refreshed", INF_BOOLEAN (InfJobSpec, is_refreshed), .flags = INF_FIELD_OPTIONAL },
+  { "changed", INF_STRV (InfJobSpec, changed), .flags = INF_FIELD_OPTIONAL },
+  { "changed-count", INF_UINT32 (InfJobSpec, n_changed), .flags = INF_FIELD_OPTIONAL },
 
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
   { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },
@@ -295,6 +299,17 @@ const InfRecordType inf_job_spec_type = { "job spec",
 const InfRecordType inf_job_spec_request_type
     = { "job spec", sizeof (InfJobSpec), fields + N_INTERNAL, G_N_ELEMENTS (fields) - N_INTERNAL,
         INF_RECORD_STRICT_DICTIONARY };
+
+static const InfField limit_fields[] = {
+  { "time-limit-us", INF_UINT64 (InfJobLimits, time_limit_us), .unit = INF_UNIT_MICROSECONDS,
+    .max = INF_JOB_SPEC_MAX_TIME_US, .option = "time-limit", .parse_option = parse_time_limit,
+    .help = "Stop the program after this time", .default_help = "unchanged" },
+  { "memory-bytes", INF_UINT64 (InfJobLimits, memory_bytes), .unit = INF_UNIT_BYTES,
+    .max = G_MAXINT64, .option = "memory", .short_option = 'm',
+    .help = "Reserve SIZE of memory on each host", .default_help = "unchanged" },
+};
+const InfRecordType inf_job_limits_type
+    = { "job limits", INF_FIELDS (InfJobLimits, limit_fields), INF_RECORD_STRICT_DICTIONARY };
 
 /**
  * inf_job_spec_new:

@@ -140,8 +140,22 @@ typedef struct
   char **skipped;     /* the first of InfInputScan.skipped; set by infinityd, like the next two */
   guint n_skipped;
   guint n_skipped_visible;
-  char *git_head; /* the commit that was checked out at submission; set by infinityd */
+  char *git_head;        /* the commit that was checked out at submission; set by infinityd */
+  guint64 divided_bytes; /* set by infinityd, like the next three; see #InfJobView */
+  gboolean is_refreshed;
+  char **changed;
+  guint n_changed;
+  GPtrArray *matches; /* borrowed during a retry: what @each matched at submission */
 } InfJobSpec;
+
+/* The limits of a retry; 0 keeps the job's own. */
+typedef struct
+{
+  guint64 time_limit_us;
+  guint64 memory_bytes;
+} InfJobLimits;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobLimits, inf_record_unref)
 
 /* Returns: (transfer full) (nullable): the replacement for the program at @index */
 typedef char *(*InfJobProgramFunc) (const InfJobSpec *spec, guint index, gconstpointer user_data,
@@ -149,7 +163,7 @@ typedef char *(*InfJobProgramFunc) (const InfJobSpec *spec, guint index, gconstp
 
 /* The spec as clients handle it; only the keys that a new job may have; and the stored form. */
 extern const InfRecordType inf_job_spec_type, inf_job_spec_request_type, inf_job_spec_stored_type;
-extern const InfRecordType inf_job_input_type, inf_job_command_type;
+extern const InfRecordType inf_job_input_type, inf_job_command_type, inf_job_limits_type;
 extern const char *const inf_program_kind_names[];
 
 InfJobSpec *inf_job_spec_new (InfProgramKind kind, const char *program);

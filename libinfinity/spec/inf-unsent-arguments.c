@@ -159,7 +159,8 @@ check_tasks (Search *search, const InfJobSpec *spec, guint command)
 
           if (folder && search->is_inside_only)
             check_value (search, "", folder);
-          inf_set_string (arg, inf_array_expand (*arg, value));
+          inf_set_string (
+              arg, inf_array_expand (*arg, value, spec->each || spec->each_line ? i + 1 : 0));
           /* Options stay, because they say what the next word is. */
           if (**arg != '-' && !g_hash_table_add (checked, g_strdup (*arg)))
             **arg = '\0';

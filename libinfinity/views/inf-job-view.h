@@ -104,6 +104,10 @@ typedef struct
   char **skipped;
   guint n_skipped;
   guint n_skipped_visible;
+  guint64 divided_bytes;
+  gboolean is_refreshed;
+  char **changed;
+  guint n_changed;
   const char *command;
   const char *folder;
   gboolean uses_mpi;

@@ -38,6 +38,8 @@ typedef struct
   gboolean is_large_by_outputs;
   gboolean sends_no_files;
   guint64 large_result_bytes;
+  gint64 unattended_us;
+  guint64 unattended_bytes;
 } InfPlanView;
 
 typedef struct

@@ -3,6 +3,7 @@
 
 usage: test-arrays.py BUILD-DIR [GROUP|CASE…]"""
 
+import json
 import pathlib
 import re
 import shutil
@@ -86,7 +87,7 @@ def indices_select_values(grid):
         grid.write(f"{name}.fa", name)
     grid.script("job.sh", "#SBATCH --array=3 -o %a.out\necho $1 *.fa")
     grid.type("infinity run --each '*.fa' job.sh")
-    expect(grid.read_all("*.out"), {"3.out": "c.fa c.fa\n"})
+    expect(grid.read_all("*.out"), {"3.out": "c.fa a.fa b.fa c.fa d.fa\n"})
     expect(grid.type("infinity run --each '*.fa' --array %1 cat"), "abcd")
     grid.write("lines", "a b\n\nc d\ne f\n")
     expect(grid.type("infinity run --each-line lines --array 2-3 sh -c 'set -- $1; echo $2 $1' sh {}"), "d c\nf e\n")
@@ -96,24 +97,27 @@ def indices_select_values(grid):
 def other_placeholders(grid):
     grid.write("lines", "a\n")
     start = "infinity run --dry-run --each-line lines echo"
-    for arguments in "{} {2}", "{} {//}", "out{#}.txt", "'{1} {2}'", "--slot={%}":
+    for arguments in "{} {2}", "{} {//}", "{%}":
         assert "unsupported placeholder" in grid.type(f"! {start} {arguments} 2>&1"), arguments
     grid.type(start + " '${1} ${#}' 'a{3}[0-9]{1}' '{print $1}' '{0} {1}'")
     grid.type(start + " a{1} {}")
+    expect(grid.type("infinity run --each-line lines echo {} n{#} '${#}' 'A{3}'"), "a n1 ${#} A{3}\n")
+    expect(grid.type("infinity run --array 7 sh -c 'echo {#} ${#}'"), "7 0\n")
+    assert "sh -c './a {} | sort'" in grid.type("infinity run --array 1 './a {} | sort' 2>&1", status=127)
 
 
 def files_go_to_one_host(grid):
     for i in range(4):
         grid.write(f"data/{i}.fa", f"sequence-{i}\n")
     grid.write("data/common", "")
-    grid.script("staged", f"{HOLD}; echo data/*")
-    grid.type("infinity submit --each 'data/*.fa' ./staged {}")
+    grid.script("staged", f"{HOLD}; echo $(find data -type f | sort) $(find data -xtype l | wc -l)")
+    assert "--input" in grid.type("truncate -s 26M data/*.fa; infinity submit -q --each 'data/*.fa' ./staged {} 2>&1")
     hosts = [task.host for task in grid.await_held(4)]
     for host in "elm", "ash":
         stored = grid.type(f"grep -rahoE 'sequence-[0-9]' {STATE_DIR} | sort -u", host).split()
         expect(stored, [f"sequence-{i}" for i in range(4) if hosts[i] == host])
     grid.finish("staged-1")
-    expect(grid.type("infinity job log staged-1").splitlines(), [f"data/{i}.fa data/common" for i in range(4)])
+    expect(grid.type("infinity job log staged-1").splitlines(), [f"data/{i}.fa data/common 3" for i in range(4)])
 
 
 def output_is_whole_and_ordered(grid):
@@ -137,10 +141,10 @@ def failed_tasks_and_retry(grid):
 
     grid.set_hosting("ash", False)
     assert "infinity job retry picky-1'" in grid.type("! infinity job retry picky-1_8 2>&1")
-    assert "at submission" in grid.type("infinity job retry picky-1 2>&1; infinity job wait picky-1")
+    assert "No input files have changed" in grid.type("infinity job retry picky-1 2>&1; infinity job wait picky-1")
     grid.set_hosting("ash", True)
     expect(grid.tasks("picky-1", "state"), ["done"] * 8)
-    expect(sorted(map(int, grid.read("runs").split())), sorted(numbers(1, 8) + indices))
+    expect(sorted(map(int, grid.read("runs").split())), numbers(1, 8))
     expect(grid.type(f"infinity job log picky-1_{indices[0]}"), f"{indices[0]} on elm\n")
     expect(grid.type("infinity results -q | grep picky"), "picky-1\n")
 
@@ -153,6 +157,69 @@ def retry_replaces_and_needs_result(grid):
     assert grid.read("partial") != before
     printed = grid.type("infinity results rm flaky-1 && ! infinity job retry flaky-1 2>&1")
     assert "was removed" in printed, printed
+
+
+def fix_and_retry(grid):
+    """Tasks 6 and 7 fail between others on their slots."""
+    for name, options in ("wide", ""), ("serial", "--array %1"):
+        grid.use_folder(f"fix-{name}")
+        for i in numbers(1, 12):
+            grid.write(f"in/{i:02}", "")
+        grid.write("rows", "0\n")
+        start = "set -e; mkdir out/$2; echo half >out/$2/a; echo $2 >>rows; echo $2 >>new; echo x >>$1"
+        grid.script("task", start + "; [ $2 != 6 ]; [ $2 != 7 ]")
+        printed = grid.type(f"mkdir out; infinity run --name fix{name} {options} --each 'in/*' ./task {{}} {{#}} 2>&1",
+                            status=TASKS_FAILED)
+        assert "partial output in: in/06, in/07, new, " in printed, printed
+        grid.script("task", start + "; echo whole >out/$2/a")
+        grid.write("in/00", "")
+        grid.write("in/07", "y\n")
+        printed = grid.type(f"infinity job retry fix{name}-1 2>&1; infinity job wait fix{name}-1")
+        assert "Changed files: task, in/00, in/07\nFinished tasks used the old files" in printed, printed
+        expect(sorted(map(int, grid.read("rows").split())), numbers(0, 12))
+        expect(sorted(map(int, grid.read("new").split())), numbers(1, 12))
+        expect([grid.read(path) for path in ("in/00", "in/06", "in/07", "out/5/a", "out/6/a")],
+               ["", "x\n", "y\nx\n", "half\n", "whole\n"])
+        grid.type(f"infinity results --verify fix{name}-1")
+
+
+def retry_with_new_limits(grid):
+    grid.script("long", "[ ! -e part ] || exit; echo >part; sleep 1.5")
+    printed = grid.type("infinity run --array 1 --time-limit 1s ./long 2>&1", status=TASKS_FAILED)
+    assert "partial output in: part." in printed, printed
+    assert "memory" in grid.type("! infinity job retry --memory 1K long-1 2>&1")
+    grid.type("infinity job retry --time-limit 1m --memory 200M long-1; infinity job wait long-1")
+    expect(grid.query("job show long-1")["time-limit-us"], 60_000_000)
+
+
+def retry_of_a_plain_job(grid):
+    grid.type("echo 0 >rows; touch gone; infinity run --name before --to ../apart sh -c 'echo 1 >given; cat rows'")
+    grid.script("plain", "set -e; [ ! -e part ]; echo >part; rm gone; cat given >>rows; cat fix")
+    grid.type("infinity submit --after before-1 ./plain; ! infinity job wait plain-1")
+    assert "cannot retry" in grid.type("mv plain away; ! infinity job retry plain-1 2>&1; mv away plain")
+    printed = grid.type("touch fix; infinity job retry plain-1 2>&1; infinity job wait plain-1")
+    assert "Changed files: fix\n" in printed, printed
+    expect(grid.read("rows"), "0\n1\n")
+
+
+def companions_are_sent(grid):
+    grid.type("mkdir ../reads; cd ../reads; touch a.bam a.bam.bai a.bai a.txt")
+    expect(grid.type("infinity run --each '../reads/*.bam' sh -c 'ls \"$(dirname {})\"'").split(),
+           ["a.bai", "a.bam", "a.bam.bai"])
+
+
+def lists_fit_the_disk(grid):
+    """A slot gets a sixth of its host's disk limit."""
+    grid.type("infinity host set --disk 1800M", "elm")
+    grid.type("mkdir in; truncate -s 130M in/1 in/2 in/3")
+    grid.script("sent", f"{HOLD}; find i[n] -type f | wc -l")
+    options = "--host elm --array %1 --each 'in/*' ./sent"
+    await_value(lambda: json.loads(grid.type(f"infinity submit --dry-run --json {options}"))["plan"]["unattended-bytes"],
+                300 << 20)
+    printed = grid.type(f"infinity submit {options} 2>&1")
+    assert "about 2 of them" in printed and "while this node is off" in printed, printed
+    grid.finish("sent-1")
+    expect(grid.type("infinity job log sent-1").split(), ["2", "2", "1"])
 
 
 def one_row_and_one_bill(grid):
@@ -453,7 +520,8 @@ GROUPS = {
                one_row_and_one_bill, failed_tasks_and_retry],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
-              shell_code_names_files, indices_select_values, other_placeholders],
+              shell_code_names_files, indices_select_values, other_placeholders, fix_and_retry, retry_with_new_limits,
+              retry_of_a_plain_job, companions_are_sent, lists_fit_the_disk],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
     "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, submitter_stops_before_a_turn,
               host_loses_power,

@@ -161,7 +161,7 @@ test_ended_jobs (void)
                  "[ $n = 3 ] || while :; do sleep 0.1; done");
   grid_assert_prints (grid,
                       "infinity run -q --checkpoint-files state ./count; echo $?\n"
-                      "echo 'exit 9' >count; rm state",
+                      "rm state",
                       "step 1\n*3\n");
   grid_restart_with_clocks (grid, "oak");
   grid_assert_prints (
@@ -171,8 +171,8 @@ test_ended_jobs (void)
       "Retrying job count-1.*still active*Cancelled job count-1.*");
   grid_assert_prints (grid,
                       "echo mine >edited; infinity job retry count-1; infinity job wait count-1\n"
-                      "echo files; cat state notes edited edited.count-1",
-                      "*files\n3\nmine\n3\nmine\n3\n");
+                      "echo files; cat state notes edited",
+                      "*files\n3\nmine\n3\n3\n");
   grid_assert_prints (grid, "infinity job log count-1; infinity job retry count-1",
                       "step 1\n*retrying*step 2\n*retrying*step 3\n*it has succeeded*");
   grid_assert_prints (grid,

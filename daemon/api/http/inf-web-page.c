@@ -148,6 +148,7 @@ static const struct
   { "DhtVersion", &inf_dht_version_view_type },
   { "HealthCheck", &inf_health_check_type, TRUE },
   { "JobExtension", &inf_job_extension_type, TRUE },
+  { "JobLimits", &inf_job_limits_type, TRUE },
   { "JobSpec", &inf_job_spec_request_type, TRUE },
   { "Registration", &inf_registration_type, TRUE },
 };

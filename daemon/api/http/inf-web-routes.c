@@ -242,8 +242,15 @@ handle_extend (InfHttpCall *call, InfWeb *web, GError **error)
 static void
 handle_retry (InfHttpCall *call, InfWeb *web, GError **error)
 {
+  g_autoptr (InfJobLimits) request
+      = inf_record_json_read (&inf_job_limits_type, inf_http_call_get_object (call), error);
+
+  if (!request)
+    return;
+  g_autoptr (GVariant) limits
+      = g_variant_ref_sink (inf_record_to_variant (&inf_job_limits_type, request));
   inf_ops_retry_job (inf_http_call_begin_op (call, web->node, send_job),
-                     inf_http_call_get_name (call), error);
+                     inf_http_call_get_name (call), limits, "", error);
 }
 
 static void

@@ -318,7 +318,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_op_return (op, NULL, error);
       return;
     }
-  if (job->spec->is_attached && op->client)
+  if (request->spec && job->spec->is_attached && op->client)
     cancel_with_client (op, job);
   inf_op_set_value (op, request->describe (op->node, job));
   inf_db_when_saved (on_submission_saved, op);
@@ -381,14 +381,17 @@ inf_ops_cancel_job (InfOp *op, const char *text, GError **error)
 
 /* Starts another attempt, and returns the job once that is on disk. */
 void
-inf_ops_retry_job (InfOp *op, const char *text, GError **error)
+inf_ops_retry_job (InfOp *op, const char *text, GVariant *dictionary, const char *copy_id,
+                   GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+  g_autoptr (InfJobLimits) limits
+      = job ? inf_record_from_variant (&inf_job_limits_type, dictionary, error) : NULL;
 
-  if (!job || !inf_job_queue_retry (inf_node_get_jobs (op->node), job, error))
-    return;
-  inf_op_set_value (op, inf_view_describe_job (op->node, job));
-  inf_db_when_saved (on_submission_saved, op);
+  set_request (op, (Request){ .describe = inf_view_describe_job });
+  if (limits && begin_cancellable_copy (op, copy_id, error))
+    inf_job_queue_retry_async (inf_node_get_jobs (op->node), job, limits, op->copy, on_submitted,
+                               op);
 }
 
 static void

@@ -75,7 +75,8 @@ void inf_ops_list_jobs (InfOp *op, const char *filter, GError **error);
 void inf_ops_list_job_range (InfOp *op, const char *filter, guint offset, guint limit,
                              GError **error);
 void inf_ops_cancel_job (InfOp *op, const char *text, GError **error);
-void inf_ops_retry_job (InfOp *op, const char *text, GError **error);
+void inf_ops_retry_job (InfOp *op, const char *text, GVariant *dictionary, const char *copy_id,
+                        GError **error);
 void inf_ops_extend_job (InfOp *op, const char *text, guint64 extra_us, GError **error);
 char *inf_ops_find_job_log (InfNode *node, const char *text, GError **error);
 void inf_ops_list_job_files (InfOp *op, const char *text, GError **error);

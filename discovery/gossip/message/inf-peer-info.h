@@ -148,6 +148,7 @@ typedef struct
   gboolean is_relay;
   guint cores;
   guint64 memory_bytes;
+  guint32 disk_mib; /* the limit for all jobs, or 0 if unknown */
   guint slots_total;
   guint slots_free;
   guint load_milli;

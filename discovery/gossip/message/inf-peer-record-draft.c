@@ -117,6 +117,10 @@ extensions_to_variant (const InfPeerRecordDraft *draft)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_AWAY, draft->away_until_unix_us);
   else if (draft->capacity->stops_jobs_unix_us > 0)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_STOPS_JOBS, draft->capacity->stops_jobs_unix_us);
+  /* A full record omits this together with its neighbors. */
+  if (draft->capacity->disk_mib > 0 && draft->neighbors)
+    add_extension (&builder, INF_PEER_RECORD_EXTENSION_DISK,
+                   &(guint32){ GUINT32_TO_LE (draft->capacity->disk_mib) }, sizeof (guint32));
   if (draft->coordinate && inf_coordinate_is_known (draft->coordinate))
     {
       guint8 data[INF_COORDINATE_SIZE_BYTES];

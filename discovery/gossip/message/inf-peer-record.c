@@ -105,7 +105,7 @@ extension_data (GVariant *value, gsize *ret_size)
 }
 
 static guint32
-read_unix_s (GVariant *body, guint8 extension)
+read_uint32 (GVariant *body, guint8 extension)
 {
   g_autoptr (GVariant) value = find_extension (body, extension);
   gsize size;
@@ -156,7 +156,7 @@ inf_peer_record_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
                            "the peer record belongs to another grid");
       return NULL;
     }
-  record->away_until_s = read_unix_s (body, INF_PEER_RECORD_EXTENSION_AWAY);
+  record->away_until_s = read_uint32 (body, INF_PEER_RECORD_EXTENSION_AWAY);
   inf_peer_id_of_key (&record->subject, &record->peer_id);
   return g_steal_pointer (&record);
 }
@@ -485,7 +485,8 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->hosting = (record->flags & INF_PEER_RECORD_FLAG_HOSTING) != 0;
   info->is_reclaimed = (record->flags & INF_PEER_RECORD_FLAG_RECLAIMED) != 0;
   info->stops_jobs_unix_us
-      = (gint64)read_unix_s (body, INF_PEER_RECORD_EXTENSION_STOPS_JOBS) * G_USEC_PER_SEC;
+      = (gint64)read_uint32 (body, INF_PEER_RECORD_EXTENSION_STOPS_JOBS) * G_USEC_PER_SEC;
+  info->disk_mib = read_uint32 (body, INF_PEER_RECORD_EXTENSION_DISK);
   info->can_share_folder = (record->flags & INF_PEER_RECORD_FLAG_SHARED_FOLDER) != 0;
   info->internet = record->flags & INF_PEER_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL
                    : record->flags & INF_PEER_RECORD_FLAG_SOME_INTERNET ? INF_PEER_INTERNET_SOME

@@ -262,7 +262,7 @@ inf_swim_supersede_incarnation (InfSwim *swim, guint32 incarnation, gint64 now_u
 static gboolean
 major_fields_differ (const InfPeerInfo *a, const InfPeerInfo *b)
 {
-  return a->cores != b->cores || a->memory_bytes != b->memory_bytes
+  return a->cores != b->cores || a->memory_bytes != b->memory_bytes || a->disk_mib != b->disk_mib
          || a->slots_total != b->slots_total || a->slots_free != b->slots_free
          || a->price_ucredits != b->price_ucredits || a->hosting != b->hosting
          || a->is_reclaimed != b->is_reclaimed || a->internet != b->internet

@@ -6,6 +6,8 @@
 
 /* Staging a file costs about as much as staging this many more bytes. */
 #define FILE_OVERHEAD_BYTES (32 * 1024)
+/* The files of other tasks are links to this, so that a task which needs them fails. */
+#define UNSENT_TARGET "not-sent-to-this-task/name-it-with--input"
 
 struct _InfArrayInputs
 {
@@ -135,6 +137,20 @@ add_files (InfArrayInputs *self, InfFileList *list, const InfTree *files)
                                      inf_tree_add (list->files, files->pdata[i])->path);
 }
 
+/* @files: sorted */
+static void
+add_unsent_links (InfArrayInputs *self, InfTree *files)
+{
+  const InfTree *all = self->snapshot->files->files;
+  InfTree *links = inf_tree_new ();
+
+  for (guint i = 0; files->len < all->len && i < all->len; i++)
+    if (!inf_tree_lookup (files, inf_tree_get (all, i)->path))
+      inf_tree_add (links,
+                    &(InfTreeEntry){ inf_tree_get (all, i)->path, UNSENT_TARGET, INF_ENTRY_LINK });
+  g_ptr_array_extend_and_steal (files, links);
+}
+
 /* Saves the snapshot of @batch, which runs the tasks at @positions (of guint32). */
 gboolean
 inf_array_inputs_give (InfArrayInputs *self, InfJob *batch, const GArray *positions, GError **error)
@@ -145,6 +161,8 @@ inf_array_inputs_give (InfArrayInputs *self, InfJob *batch, const GArray *positi
   add_files (self, files, self->shared);
   for (guint i = 0; i < positions->len; i++)
     add_files (self, files, get_task_files (self, g_array_index (positions, guint32, i)));
+  inf_tree_sort (files->files);
+  add_unsent_links (self, files->files);
   part.files = files;
   part.task_values = NULL;
   part.task_paths = (char *[]){ NULL };

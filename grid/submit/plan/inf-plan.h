@@ -180,6 +180,8 @@ typedef struct
   guint64 worst_case_ucredits;
   guint64 quote_ucredits;
   gint64 affordable_us;
+  gint64 unattended_us; /* as in #InfPlanView, like the next */
+  guint64 unattended_bytes;
   gint64 funded_us;
   gboolean is_underfunded;
   gboolean uses_submitter;

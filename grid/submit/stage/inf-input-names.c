@@ -141,7 +141,7 @@ add_command (InfInputNames *self, guint command)
 
 /* Adds the arguments of one array task, unless a job chose its @value. */
 static void
-add_task (InfInputNames *self, const char *value)
+add_task (InfInputNames *self, const char *value, guint number)
 {
   const InfJobSpec *spec = self->spec;
   g_autofree char *match = g_canonicalize_filename (value, inf_job_spec_get_working_dir (spec));
@@ -149,7 +149,7 @@ add_task (InfInputNames *self, const char *value)
   for (guint i = 0; i <= spec->commands->len; i++)
     for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
       {
-        g_autofree char *expanded = inf_array_expand (*arg, value);
+        g_autofree char *expanded = inf_array_expand (*arg, value, number);
 
         if (g_str_equal (expanded, *arg) || (spec->each && g_str_equal (expanded, value)))
           continue;
@@ -244,7 +244,7 @@ inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values,
           add_name (self, task_values->pdata[i], INF_NAMED_AS_ARGUMENT);
         /* Clients stop here too. */
         if (i <= INF_JOB_SPEC_MAX_INPUTS)
-          add_task (self, task_values->pdata[i]);
+          add_task (self, task_values->pdata[i], spec->each || spec->each_line ? i + 1 : 0);
       }
   return check_general_folder (self, error) ? g_steal_pointer (&self) : NULL;
 }

@@ -25,6 +25,8 @@
  * A @source is a path on this machine, and a @place is an absolute path in the sandbox. */
 
 #define MAX_SKIPPED_PATH_BYTES 256
+/* Every task of an array gets all matches, unless they are larger than this. */
+#define MAX_UNDIVIDED_BYTES (100 * 1024 * 1024)
 
 typedef enum
 {
@@ -46,7 +48,8 @@ typedef struct
   gboolean is_counting;   /* see inf_input_scan_count() */
   GHashTable *matches;    /* the sources that an array's pattern matches */
   InfInputNames *names;
-  GHashTable *outputs; /* while counting, the sources that earlier jobs delivered */
+  GHashTable *outputs;   /* while counting, the sources that earlier jobs delivered */
+  GPtrArray *companions; /* the sources that add_companions() has found */
 } Walk;
 
 void
@@ -505,6 +508,29 @@ list_matches (Walk *walk, GError **error)
   return TRUE;
 }
 
+/* Adds the index files that programs expect beside @source, such as a.bam.bai or a.bai. */
+static gboolean
+add_companions (Walk *walk, const char *source, GError **error)
+{
+  static const char *const suffixes[] = { "bai", "crai", "csi", "tbi", "fai", "gzi", "idx" };
+  g_autofree char *stem = inf_array_expand ("{.}", source, 0);
+  struct stat info;
+
+  for (guint i = 0; i < 2 * G_N_ELEMENTS (suffixes); i++)
+    {
+      g_autofree char *path = g_strconcat (i % 2 ? stem : source, ".", suffixes[i / 2], NULL);
+
+      if (stat (path, &info) != 0 || !S_ISREG (info.st_mode) || g_str_equal (path, source)
+          || g_hash_table_contains (walk->skipped, path) || is_private_match (walk, path)
+          || inf_input_names_has_secret_mode (walk->names, &info))
+        continue;
+      if (!add_input (walk, &(InfJobInput){ path, path }, error))
+        return FALSE;
+      g_ptr_array_add (walk->companions, g_steal_pointer (&path));
+    }
+  return TRUE;
+}
+
 static gboolean
 add_matches (Walk *walk, GError **error)
 {
@@ -513,7 +539,11 @@ add_matches (Walk *walk, GError **error)
       g_autofree char *source
           = g_canonicalize_filename (walk->scan->task_values->pdata[i], walk->working_dir);
 
-      if (!add_input (walk, &(InfJobInput){ source, source }, error))
+      /* Before a retry, tasks such as gzip may have removed their files. */
+      if (walk->spec->matches && !g_file_test (source, G_FILE_TEST_EXISTS))
+        continue;
+      if (!add_input (walk, &(InfJobInput){ source, source }, error)
+          || !add_companions (walk, source, error))
         return FALSE;
     }
   return TRUE;
@@ -572,6 +602,27 @@ share_argument (const Walk *walk, GHashTable *owners, const char *arg)
       *(char *)task_path = '\0';
 }
 
+/* Returns the size of the files that only one task would get. */
+static guint64
+count_divided_bytes (const Walk *walk, GHashTable *owners)
+{
+  guint64 size_bytes = 0;
+  GHashTableIter iter;
+  gpointer key, entry;
+
+  for (g_hash_table_iter_init (&iter, walk->entries); g_hash_table_iter_next (&iter, &key, &entry);)
+    {
+      g_autofree char *place = g_strdup (key);
+      const char *task_path;
+
+      while (!(task_path = g_hash_table_lookup (owners, place)) && *place)
+        *strrchr (place, '/') = '\0';
+      if (task_path && *task_path)
+        size_bytes += ((InfTreeEntry *)entry)->object.size_bytes;
+    }
+  return size_bytes;
+}
+
 static void
 list_task_paths (Walk *walk)
 {
@@ -594,7 +645,9 @@ list_task_paths (Walk *walk)
     }
   share_match (walk, owners, ".", NULL);
   for (guint i = 0; !inf_array_matches_inputs (spec) && i < spec->inputs->len; i++)
-    share_match (walk, owners, ((InfJobInput *)spec->inputs->pdata[i])->name, NULL);
+    share_argument (walk, owners, ((InfJobInput *)spec->inputs->pdata[i])->name);
+  for (guint i = 0; i < walk->companions->len; i++)
+    share_match (walk, owners, walk->companions->pdata[i], NULL);
   for (g_hash_table_iter_init (&iter, walk->entries);
        g_hash_table_iter_next (&iter, &link, &entry);)
     if (((InfTreeEntry *)entry)->kind == INF_ENTRY_LINK)
@@ -611,6 +664,11 @@ list_task_paths (Walk *walk)
             share_argument (walk, owners, *word);
         }
     }
+  guint64 size_bytes = count_divided_bytes (walk, owners);
+  if (size_bytes > MAX_UNDIVIDED_BYTES)
+    walk->scan->divided_bytes = size_bytes;
+  else
+    g_clear_pointer (&walk->scan->task_paths, g_strfreev);
 }
 
 static gboolean
@@ -775,6 +833,7 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfProvenance *pr
   Walk walk = { scan,   spec,        copy,    inf_job_spec_get_working_dir (spec),
                 layout, entries,     skipped, aliases,
                 NULL,   is_counting, matches };
+  g_autoptr (GPtrArray) companions = walk.companions = g_ptr_array_new_with_free_func (g_free);
 
   scan->files = inf_file_list_new ();
   scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);

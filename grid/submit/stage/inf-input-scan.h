@@ -37,6 +37,7 @@ typedef struct
   GPtrArray *skipped_folders;
   GPtrArray *task_values;
   char **task_paths;
+  guint64 divided_bytes; /* the size of the files in those paths */
 
   /*< private >*/
   guint n_own_files; /* those that no job delivered */

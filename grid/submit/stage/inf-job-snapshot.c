@@ -400,6 +400,7 @@ inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest, const InfJ
   keep_cached (context, stored, name);
   inf_set_strv (&spec->skipped, inf_input_scan_dup_skipped (scan, MAX_SKIPPED));
   inf_set_string (&spec->git_head, inf_work_tree_read_head (inf_job_spec_get_working_dir (spec)));
+  spec->divided_bytes = scan->divided_bytes;
   spec->n_skipped = scan->skipped->len;
   spec->n_skipped_visible = scan->n_skipped_visible;
   return g_steal_pointer (&snapshot);

@@ -82,7 +82,7 @@ test_action_depends_on_failure (void)
   check ("{'state': <'failed'>, 'save-error': <'full'>}", "action", "job.retry");
   check ("{'state': <'failed'>, 'can-retry': <true>,"
          " 'array': <{'tasks': <@u 2>, 'failed': <@u 2>}>}",
-         "action", "job.run-again");
+         "action", "job.retry");
   check ("{'state': <'done'>, 'removed': <true>}", "action", "");
   check ("{'state': <'done'>, 'delivery': <'incomplete'>}", "subtitle", "Outputs Not Delivered");
 }

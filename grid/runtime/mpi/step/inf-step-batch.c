@@ -201,7 +201,8 @@ start_task (Task *task)
   for (size_t i = 1; argv[i]; i++)
     if (is_program (i))
       inf_step_placeholders_expand (batch.command + i, batch.kind == KIND_LAUNCHER ? "=" : "",
-                                    item[1], get_setting (INF_BATCH_WORD_HAS_LINES), argv + i);
+                                    item[0], item[1], get_setting (INF_BATCH_WORD_HAS_LINES),
+                                    argv + i);
   set_variables (atoll (item[0]));
   task->start_us = inf_step_now_us ();
   task->pid = spawn (argv, out[1], err[1]);

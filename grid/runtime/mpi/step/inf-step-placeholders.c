@@ -5,22 +5,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Replaces {}, {.}, {/} and {/.} in the arguments of an array task, as GNU parallel does. */
+/* Replaces {}, {.}, {/}, {/.} and {#} in the arguments of an array task, as GNU parallel does. */
 
-#define N_FORMS 4
+#define N_FORMS 5
 #define MAX_DEPTH 64
 #define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./+-"
 #define VARIABLE "INFINITY_VALUE_%d"
 
-static const char *const forms[N_FORMS] = { "{}", "{.}", "{/}", "{/.}" };
+static const char *const forms[N_FORMS] = { "{}", "{.}", "{/}", "{/.}", "{#}" };
 
-/* Returns the index of the placeholder that @text starts with, or -1. */
+/* Returns the index of the placeholder that @text starts with, or -1. ${#} is the shell's. */
 static int
-find_form (const char *text)
+find_form (const char *text, char previous)
 {
   for (int i = 0; *text == '{' && i < N_FORMS; i++)
     if (strncmp (text, forms[i], strlen (forms[i])) == 0)
-      return i;
+      return previous == '$' && text[1] == '#' ? -1 : i;
   return -1;
 }
 
@@ -115,7 +115,7 @@ put_shell_code (const char *code, char *const values[N_FORMS], FILE *stream)
     {
       bool is_in_document = at >= document.start && at < document.end;
       char closer = is_in_document ? '"' : closers[depth], previous = at > code ? at[-1] : ' ';
-      int form = find_form (at);
+      int form = find_form (at, previous);
 
       if (form >= 0)
         {
@@ -159,8 +159,10 @@ put_shell_code (const char *code, char *const values[N_FORMS], FILE *stream)
 static void
 put_word (const char *word, char *const values[N_FORMS], FILE *stream)
 {
+  const char *start = word;
+
   for (int form; *word; word += form < 0 ? 1 : strlen (forms[form]))
-    if ((form = find_form (word)) < 0)
+    if ((form = find_form (word, word > start ? word[-1] : ' ')) < 0)
       fputc (*word, stream);
     else
       fputs (values[form], stream);
@@ -173,12 +175,13 @@ put_word (const char *word, char *const values[N_FORMS], FILE *stream)
  * @expanded: receives a new string at the index of each argument that may have a placeholder
  */
 void
-inf_step_placeholders_expand (char *const *command, const char *prefix, const char *value,
-                              bool is_line, char **expanded)
+inf_step_placeholders_expand (char *const *command, const char *prefix, const char *number,
+                              const char *value, bool is_line, char **expanded)
 {
   const char *dot = strrchr (basename (value), '.');
   char *stem = inf_step_need (strndup (value, dot ? (size_t)(dot - value) : strlen (value)));
-  char *const values[N_FORMS] = { (char *)value, stem, basename (value), basename (stem) };
+  char *const values[N_FORMS]
+      = { (char *)value, stem, basename (value), basename (stem), (char *)number };
   size_t n_words = 0, prefix_bytes = strlen (prefix), size_bytes;
 
   while (command[n_words] && strncmp (command[n_words], prefix, prefix_bytes) == 0)

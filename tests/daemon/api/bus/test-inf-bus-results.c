@@ -174,12 +174,12 @@ test_retry_save (NodeFixture *fixture, gconstpointer data)
   g_assert_nonnull (strstr (failed_save_error, "cannot save the result of sum-1"));
   node_fixture_restart (fixture);
   g_assert_cmpint (g_unlink (results), ==, 0);
-  node_fixture_must (fixture, "Jobs1.Retry", g_variant_new ("(s)", "sum-1"));
+  node_fixture_must (fixture, "Jobs1.Retry", g_variant_new ("(sa{sv}s)", "sum-1", NULL, ""));
   g_autofree char *done = wait_for_end (fixture, &done_save_error);
   g_assert_cmpstr (done, ==, "done");
   g_assert_cmpstr (done_save_error, ==, "");
   node_fixture_must (fixture, "Results1.Get", g_variant_new ("(s)", "sum-1"));
-  node_fixture_must_fail (fixture, "Jobs1.Retry", g_variant_new ("(s)", "sum-1"),
+  node_fixture_must_fail (fixture, "Jobs1.Retry", g_variant_new ("(sa{sv}s)", "sum-1", NULL, ""),
                           INF_ERROR_INVALID);
 }
 

@@ -459,8 +459,8 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   finish_array (f, "t=1\n a=half b=1");
   f->array->attempt++;
   merge (f, 2, "t=", "t=2\n a=whole");
-  assert_files ("to", "t=1\n2\n a=whole");
-  finish_array (f, "t=1\n2\n a=whole b=1");
+  assert_files ("to", "t=2\n a=whole");
+  finish_array (f, "t=2\n a=whole b=1");
   assert_files ("results/sim-1", "from-attempt1/a=half");
   g_assert_nonnull (strstr (f->array->run.notice, ": a. The old versions"));
 
@@ -470,7 +470,7 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   merge (f, 3, "t=", "t=3\n");
   finish_array (f, "t=3\n");
   g_assert_true (f->array->has_lost_outputs);
-  assert_files ("to", "t=1\n2\n3\n");
+  assert_files ("to", "t=2\n3\n");
 }
 
 static void

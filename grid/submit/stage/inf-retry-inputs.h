@@ -1,0 +1,7 @@
+#pragma once
+
+#include "grid/submit/stage/inf-job-snapshot.h"
+
+gboolean inf_retry_inputs_revert (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
+                                  InfJobSpec *spec, const InfResultManifest *result,
+                                  const InfJobContext *context, InfStorePins *pins, GError **error);
