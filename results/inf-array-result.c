@@ -40,11 +40,13 @@ struct _InfArrayResult
   int dir_fd;
   int journal_fd;
   guint64 journal_bytes;
-  GHashTable *batches; /* number → how many of its tasks are merged */
-  GHashTable *removed; /* the set of inputs that batches have removed */
-  GHashTable *dropped; /* path → the exported #InfObject of an output that a batch removed */
-  GHashTable *changed; /* the set of the paths of outputs that are uncommitted or due */
-  GHashTable *failed;  /* path → a GArray of each #InfOutputPart that a failed task appended */
+  GHashTable *batches;   /* number → how many of its tasks are merged */
+  GHashTable *removed;   /* the set of inputs that batches have removed */
+  GHashTable *dropped;   /* path → the exported #InfObject of an output that a batch removed */
+  GHashTable *changed;   /* the set of the paths of outputs that are uncommitted or due */
+  GHashTable *failed;    /* path → each #InfOutputPart that a failed task appended */
+  GPtrArray *new_failed; /* those that are uncommitted */
+  GHashTable *reported; /* path in the sandbox → each #InfOutputPart in the report of the batch */
   guint n_recorded_missing;
   guint n_growing;
   guint n_tasks; /* see #InfMergeRecord */
@@ -63,7 +65,9 @@ inf_array_result_new (InfResults *results)
   self->dropped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->changed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->failed
-      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_array_unref);
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_ptr_array_unref);
+  self->reported = g_hash_table_new_similar (self->failed);
+  self->new_failed = inf_record_list_new ();
   return self;
 }
 
@@ -78,6 +82,8 @@ inf_array_result_free (InfArrayResult *self)
   g_hash_table_unref (self->dropped);
   g_hash_table_unref (self->changed);
   g_hash_table_unref (self->failed);
+  g_hash_table_unref (self->reported);
+  g_ptr_array_unref (self->new_failed);
   g_free (self);
 }
 
@@ -87,17 +93,21 @@ inf_array_result_free (InfArrayResult *self)
    (to)->n_harmless = (from)->n_harmless, (to)->has_match = (from)->has_match,                     \
    (to)->creating_attempt = (from)->creating_attempt)
 
-/* A record has only the last failed part of each output, so that the journal grows linearly. */
 static void
-note_failed_part (InfArrayResult *self, const Output *output)
+add_part (GHashTable *table, InfOutputPart *part, gboolean is_first)
 {
-  GArray *parts = g_hash_table_lookup (self->failed, output->entry.path);
+  if (is_first || !g_hash_table_contains (table, part->path))
+    g_hash_table_insert (table, g_strdup (part->path), inf_record_list_new ());
+  g_ptr_array_add (g_hash_table_lookup (table, part->path), inf_record_ref (part));
+}
 
-  if (!parts)
-    g_hash_table_insert (self->failed, g_strdup (output->entry.path),
-                         parts = g_array_new (FALSE, TRUE, sizeof (InfOutputPart)));
-  g_array_set_size (parts, output->merge.n_failed_parts - 1);
-  g_array_append_val (parts, output->merge.failed);
+/* Sets the untrusted @parts (nullable) that the next batch to be merged has reported. */
+void
+inf_array_result_set_parts (InfArrayResult *self, const GPtrArray *parts)
+{
+  g_hash_table_remove_all (self->reported);
+  for (guint i = 0; parts && i < parts->len; i++)
+    add_part (self->reported, parts->pdata[i], FALSE);
 }
 
 static void
@@ -111,13 +121,15 @@ note_batch (InfArrayResult *self, const InfMergeRecord *record)
     {
       const Output *output = record->outputs->pdata[i];
 
-      if (output->merge.n_failed_parts > 0)
-        note_failed_part (self, output);
       if (output->merge.state == INF_OUTPUT_DUE)
         g_hash_table_add (self->changed, g_strdup (output->entry.path));
       else
         g_hash_table_remove (self->changed, output->entry.path);
     }
+  for (guint i = 0; i < record->failed->len; i++)
+    add_part (self->failed, record->failed->pdata[i],
+              ((InfOutputPart *)record->failed->pdata[i])->index == 0);
+  g_ptr_array_set_size (self->new_failed, 0);
   self->n_recorded_missing = self->manifest->missing->len;
 }
 
@@ -170,7 +182,6 @@ replay (InfArrayResult *self, GError **error)
           Output *added = inf_result_manifest_add_output (manifest, &output->entry, &output->host);
 
           added->merge = output->merge;
-          added->merge = merge;
           added->is_spare = output->is_spare;
         }
       for (guint i = 0; i < record->inputs->len; i++)
@@ -211,14 +222,15 @@ gboolean
 inf_array_result_copy_finished (InfArrayResult *self, const InfResultManifestOutput *output,
                                 const char *path, int fd, GError **error)
 {
-  const GArray *parts = g_hash_table_lookup (self->failed, output->entry.path);
+  const GPtrArray *parts = g_hash_table_lookup (self->failed, output->entry.path);
+  guint n_parts = parts ? parts->len : 0;
   inf_autofd int from_fd = inf_result_file_open (self->dir_fd, path, error);
-  const InfOutputPart last = { output->entry.object.size_bytes };
+  const InfOutputPart last = { .start = output->entry.object.size_bytes };
   off_t offset = 0;
 
-  for (guint i = 0; from_fd >= 0 && i <= parts->len; i++)
+  for (guint i = 0; from_fd >= 0 && i <= n_parts; i++)
     {
-      InfOutputPart part = i < parts->len ? g_array_index (parts, InfOutputPart, i) : last;
+      InfOutputPart part = i < n_parts ? *(InfOutputPart *)parts->pdata[i] : last;
 
       for (errno = ENODATA; (guint64)offset < part.start;)
         if (sendfile (fd, from_fd, &offset, part.start - (guint64)offset) <= 0)
@@ -391,18 +403,31 @@ meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *f
   return inf_output_rule_decide (&meeting);
 }
 
-/* Records that the batch has appended the bytes from @start up to @end. */
+/* Records in @merge what failed tasks have done to @file.
+ * @from: where its new rows begin, or its size if it has none
+ * @to: where they begin in the result's file */
 static void
-mark_appended (InfArrayResult *self, InfResultMergeState *merge, guint64 start, guint64 end)
+mark_failures (InfArrayResult *self, InfResultMergeState *merge, const InfTreeEntry *file,
+               guint64 from, guint64 to)
 {
-  if (!self->manifest->has_failed_task || start == end)
-    return;
-  if (merge->n_failed_parts == 0 || merge->failed.end != start)
+  g_autofree char *place = locate (self, file->path),
+                  *path = inf_result_path_for_array (file->path);
+  const GPtrArray *parts = g_hash_table_lookup (self->reported, place);
+  gboolean is_partial = FALSE;
+
+  for (guint i = 0; parts && i < parts->len; i++)
     {
-      merge->n_failed_parts++;
-      merge->failed.start = start;
+      const InfOutputPart *part = parts->pdata[i];
+
+      if (self->n_tasks > 0 && part->index >= self->n_tasks)
+        break;
+      is_partial = part->is_partial;
+      if (from <= part->start && part->start < part->end && part->end <= file->object.size_bytes)
+        inf_record_list_add (self->new_failed, &inf_output_part_type,
+                             &(InfOutputPart){ path, merge->n_failed_parts++,
+                                               part->start - from + to, part->end - from + to });
     }
-  merge->failed.end = end;
+  merge->is_replaceable &= is_partial;
 }
 
 static gboolean
@@ -424,8 +449,7 @@ append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEn
     }
   if (!inf_result_file_append (table_fd, fd, offset, entry->path, error))
     return FALSE;
-  merge->is_replaceable &= self->manifest->has_failed_task;
-  mark_appended (self, merge, entry->object.size_bytes, size_bytes);
+  mark_failures (self, merge, file, offset, entry->object.size_bytes);
   entry->object = (InfObject){ .size_bytes = size_bytes };
   entry->mtime_unix_ns = MAX (entry->mtime_unix_ns, file->mtime_unix_ns);
   output->verified_ctime_ns = 0;
@@ -556,7 +580,7 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   if (outcome == INF_MEETING_SAME || outcome == INF_MEETING_REPEATED)
     {
       old->merge.is_repeated |= outcome == INF_MEETING_REPEATED;
-      old->merge.is_replaceable &= manifest->has_failed_task;
+      mark_failures (self, &old->merge, file, file->object.size_bytes, 0);
       g_hash_table_add (self->changed, g_strdup (path));
       return TRUE;
     }
@@ -571,15 +595,17 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
     version.mode = inf_output_rule_chain (old->entry.write_mode, version.mode);
   if (!old && exported)
     merge.exported = *exported;
-  merge.is_replaceable = manifest->has_failed_task && (!old || merge.is_replaceable);
+  merge.is_replaceable |= !old;
   if (!has_rows)
     merge.n_failed_parts = 0;
-  else
-    mark_appended (self, &merge, input ? input->object.size_bytes : 0, file->object.size_bytes);
   if (replaces || inf_result_path_is_free (manifest, path))
     added = inf_results_write (self->dir_fd, manifest, host, file, path, fd, is_verified, &local);
   if (added)
     {
+      const InfTreeEntry *base = has_rows ? previous ?: input : file;
+      guint64 start = base ? base->object.size_bytes : 0;
+
+      mark_failures (self, &merge, file, start, start);
       added->merge = merge;
       added->entry.write_mode = version.mode;
       if ((!replaces || follows_edit) && input && input->kind != INF_ENTRY_DIRECTORY)
@@ -624,7 +650,9 @@ write_record (InfArrayResult *self, guint number, InfTree *outputs, char **remov
   const InfResultManifest *manifest = self->manifest;
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
   g_autoptr (GPtrArray) missing = g_ptr_array_new ();
-  InfMergeRecord record = { number, outputs, inputs, missing, removed, .n_tasks = self->n_tasks };
+  InfMergeRecord record = {
+    number, outputs, inputs, missing, removed, .n_tasks = self->n_tasks, .failed = self->new_failed
+  };
 
   for (guint i = 0; number > 0 && i < outputs->len; i++)
     {

@@ -26,6 +26,7 @@ gboolean inf_array_result_complete (InfArrayResult *self, InfExportReport **repo
                                     GHashTable *removed, GError **error);
 void inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input);
 
+void inf_array_result_set_parts (InfArrayResult *self, const GPtrArray *parts);
 InfTree *inf_array_result_read (InfArrayResult *self, const char *name, GError **error);
 gboolean inf_array_result_copy_finished (InfArrayResult *self,
                                          const InfResultManifestOutput *output, const char *path,

@@ -32,11 +32,14 @@ typedef enum
   INF_OUTPUT_EXPORTED,
 } InfOutputState;
 
-/* The bytes from @start up to @end of a file. */
+/* What an array task did to a file; see `wrote` in inf-batch-protocol.h. */
 typedef struct
 {
+  char *path;
+  guint index; /* in a report, of the task among the ended ones; in a journal, within the file */
   guint64 start;
   guint64 end;
+  gboolean is_partial;
 } InfOutputPart;
 
 /* How an output met other versions. Only an array saves this; see inf-array-result.c. */
@@ -44,7 +47,7 @@ typedef struct
 {
   guint attempt;             /* the last one that wrote it */
   gboolean replaces_attempt; /* an earlier one had written a different file */
-  gboolean is_replaceable;   /* every batch that wrote it had a failed task */
+  gboolean is_replaceable;   /* only failed tasks wrote it */
   gboolean is_combined;      /* batches that ran side by side appended to it */
   gboolean is_repeated;      /* see %INF_MEETING_REPEATED */
   gboolean repeats_header;   /* all its parts begin with the same line */
@@ -52,7 +55,6 @@ typedef struct
   guint note;           /* an #InfExportNote */
   InfObject exported;   /* the version in the destination; for a link, the hash of its target */
   guint n_failed_parts; /* that failed tasks have appended */
-  InfOutputPart failed; /* the last of them */
 } InfResultMergeState;
 
 /**
@@ -170,15 +172,14 @@ typedef struct
   gboolean is_array;
 
   /* These are not in manifest.json. */
-  gboolean has_match;       /* an output pattern matches a file */
-  guint creating_attempt;   /* the attempt of an array that created the destination, or 0 */
-  guint n_merged_outputs;   /* as in #InfJob */
-  gboolean has_failed_task; /* in the batch that is being merged */
+  gboolean has_match;     /* an output pattern matches a file */
+  guint creating_attempt; /* the attempt of an array that created the destination, or 0 */
+  guint n_merged_outputs; /* as in #InfJob */
 } InfResultManifest;
 
 /* The fields of manifest.json. Those of an output depend on its #InfEntryKind. */
 extern const InfRecordType inf_result_manifest_type, inf_result_output_types[INF_ENTRY_LINK + 1];
-extern const InfRecordType inf_result_missing_type;
+extern const InfRecordType inf_result_missing_type, inf_output_part_type;
 
 InfResultManifest *inf_result_manifest_new (const char *job_id, const char *job_name,
                                             const char *state, const char *program);

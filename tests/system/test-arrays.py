@@ -193,9 +193,9 @@ def retry_with_new_limits(grid):
 
 
 def retry_of_a_plain_job(grid):
-    grid.type("echo 0 >rows; touch gone; infinity run --name before --to ../apart sh -c 'echo 1 >given; cat rows'")
+    grid.type("echo 0 >rows; touch gone; infinity run --name before --to ../apart sh -c 'echo 1 >given'")
     grid.script("plain", "set -e; [ ! -e part ]; echo >part; rm gone; cat given >>rows; cat fix")
-    grid.type("infinity submit --after before-1 ./plain; ! infinity job wait plain-1")
+    grid.type("infinity submit --after before-1 --input . --to . ./plain; ! infinity job wait plain-1")
     assert "cannot retry" in grid.type("mv plain away; ! infinity job retry plain-1 2>&1; mv away plain")
     printed = grid.type("touch fix; infinity job retry plain-1 2>&1; infinity job wait plain-1")
     assert "Changed files: fix\n" in printed, printed

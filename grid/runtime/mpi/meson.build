@@ -31,4 +31,5 @@ step_sources = files(
   'step/inf-step-srun-options.c',
   'step/inf-step-srun.c',
   'step/inf-step-task.c',
+  'step/inf-step-writes.c',
   'step/infinity-step.c')

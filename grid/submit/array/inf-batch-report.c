@@ -2,9 +2,12 @@
 
 #include "common/inf-sanitize.h"
 #include "grid/runtime/mpi/inf-batch-protocol.h"
+#include "results/inf-result-manifest.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define MAX_PARTS 1000000
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (FILE, fclose)
 
@@ -40,9 +43,10 @@ read_record (FILE *file, guint32 *offset, Record *record)
   if (g_str_has_suffix (line, "\n") && !record->is_padding)
     sscanf (line, INF_BATCH_PREFIX "%7s %18" G_GUINT64_FORMAT " %18" G_GUINT64_FORMAT, record->kind,
             &record->numbers[0], &record->numbers[1]);
-  record->is_output = (g_str_equal (record->kind, "out") || g_str_equal (record->kind, "err")
-                       || g_str_equal (record->kind, "killed"))
-                      && record->numbers[0] <= INF_BATCH_MAX_OUTPUT_BYTES;
+  record->is_output
+      = (g_str_equal (record->kind, "out") || g_str_equal (record->kind, "err")
+         || g_str_equal (record->kind, "killed") || g_str_equal (record->kind, "wrote"))
+        && record->numbers[0] <= INF_BATCH_MAX_OUTPUT_BYTES;
   if (record->is_output && fread (record->output, record->numbers[0] + 1, 1, file) != 1)
     return FALSE;
   *offset += size_bytes + (record->is_output ? record->numbers[0] + 1 : 0);
@@ -65,6 +69,9 @@ inf_batch_report_discard (InfBatchReport *self, guint n_kept)
       self->discarded_us = MIN (self->discarded_us + row->run_us, (gint64)INF_JOB_SPEC_MAX_TIME_US);
     }
   g_array_set_size (self->ended, MIN (n_kept, self->ended->len));
+  while (self->parts->len > 0
+         && ((InfOutputPart *)self->parts->pdata[self->parts->len - 1])->index >= self->ended->len)
+    g_ptr_array_remove_index (self->parts, self->parts->len - 1);
 }
 
 static gboolean
@@ -92,6 +99,20 @@ take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record
   return TRUE;
 }
 
+/* A file whose name is not UTF-8 is no output, so its record is ignored. */
+static void
+add_part (InfBatchReport *self, const Record *record)
+{
+  g_autofree char *text = g_strndup (record->output, record->numbers[0]);
+  InfOutputPart part = { strchr (text, '/'), self->ended->len, .is_partial = *text == '1' };
+
+  if (part.path && strlen (text) < PATH_MAX && g_utf8_validate (text, -1, NULL)
+      && self->parts->len < MAX_PARTS
+      && sscanf (text, "%*c %18" G_GUINT64_FORMAT " %18" G_GUINT64_FORMAT, &part.start, &part.end)
+             == 2)
+    inf_record_list_add (self->parts, &inf_output_part_type, &part);
+}
+
 static gboolean
 take_in_task (InfBatchReport *self, const InfJobBatch *batch, const Record *record)
 {
@@ -108,6 +129,8 @@ take_in_task (InfBatchReport *self, const InfJobBatch *batch, const Record *reco
       self->n_failed++;
       g_array_append_val (self->ended, *row);
     }
+  else if (record->is_output && g_str_equal (record->kind, "wrote"))
+    add_part (self, record);
   else if (record->is_output)
     row->log_end_bytes = self->offset;
   else if (g_str_equal (record->kind, "undone"))
@@ -147,6 +170,7 @@ inf_batch_report_update (InfBatchReport *report, const InfJobBatch *batch, const
   if (!report->ended)
     {
       report->ended = g_array_new (FALSE, FALSE, sizeof (InfTaskRow));
+      report->parts = inf_record_list_new ();
       report->reasons = g_hash_table_new_full (NULL, NULL, NULL, g_free);
     }
   while (file && !report->is_done && !report->is_invalid
@@ -166,6 +190,7 @@ void
 inf_batch_report_clear (InfBatchReport *report)
 {
   g_clear_pointer (&report->ended, g_array_unref);
+  g_clear_pointer (&report->parts, g_ptr_array_unref);
   g_clear_pointer (&report->reasons, g_hash_table_unref);
 }
 

@@ -28,6 +28,7 @@ typedef struct
   guint n_discarded;
   gint64 discarded_us;
   GHashTable *reasons;
+  GPtrArray *parts; /* an InfOutputPart for each `wrote` */
   gboolean is_invalid;
 
   /*< private >*/

@@ -9,6 +9,7 @@
 #include "grid/runtime/mpi/step/inf-step-processes.h"
 #include "grid/runtime/mpi/step/inf-step-report.h"
 #include "grid/runtime/mpi/step/inf-step-script.h"
+#include "grid/runtime/mpi/step/inf-step-writes.h"
 
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -345,6 +346,8 @@ end_task (Task *task)
   bool has_ended
       = !batch.hosts && !is_skipped (task->place) && (task->status >= 0 || task->is_timed_out);
   if (has_ended)
+    inf_step_writes_report (task->is_timed_out || status != 0);
+  if (has_ended)
     inf_step_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
   else
     inf_step_report_add ("undone %lld", run_us);
@@ -539,5 +542,6 @@ inf_step_batch_run (char **words, pid_t server)
       batch.state->start_us = inf_step_now_us ();
       apply_controls (words[INF_BATCH_WORD_CONTROLS]);
     }
+  inf_step_writes_watch ();
   return run_tasks ();
 }

@@ -1,0 +1,6 @@
+#pragma once
+
+#include <stdbool.h>
+
+void inf_step_writes_watch (void);
+void inf_step_writes_report (bool has_failed);
