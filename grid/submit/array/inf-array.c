@@ -7,13 +7,13 @@
 
 #include <string.h>
 
-/* A batch is an ordinary job until its leases are closed. The array then delivers it:
+/* The array delivers the checkpoints of a running batch, and its final outputs, in these steps:
  *
- *   keep its log ──▶ commit its tasks ──▶ merge its outputs ──▶ remove it
+ *   keep the log ──▶ commit the new tasks ──▶ merge the changed outputs
  *
- * The commit decides that the batch counts, and is on disk before any output is copied. A batch
- * that is found again after a restart repeats the steps after its commit. Batches are delivered one
- * at a time, so two of them can never commit the same task. */
+ * The commit decides that a checkpoint counts, and is on disk before any output is copied. A merge
+ * is repeated after a restart. There is one delivery at a time, so two batches can never commit the
+ * same task. */
 
 #define UPDATE_INTERVAL_MS 500
 #define DELIVERY_RETRY_US (5 * G_TIME_SPAN_SECOND)
@@ -38,9 +38,11 @@ struct _InfArray
   InfArrayPlacer placer;
   GPtrArray *batches; /* of InfBatch, oldest first */
   guint timer;
+  gboolean lacks_slots;
   guint64 carried_bytes;
 
   InfBatch *delivering; /* or NULL */
+  guint n_delivering;   /* its ended tasks whose records the kept log has */
   GError *delivery_error;
   gint64 delivery_retry_us;
 };
@@ -112,7 +114,7 @@ inf_array_get_table (InfArray *self)
   self->table = log ? inf_task_table_load (self->driver->job_store, self->job, &error) : NULL;
   if (self->table)
     inf_array_log_init (&self->log, self->job, log, self->table);
-  else if (self->job->run.outcome == INF_JOB_OUTCOME_NONE)
+  else if (self->job->outcome == INF_JOB_OUTCOME_NONE)
     fail (self, error ? error->message : "cannot open the job's log");
   return self->table;
 }
@@ -128,15 +130,23 @@ load_inputs (InfArray *self, GError **error)
 
 /* @added: (nullable): a batch that is not in the list yet */
 static void
-count_batches (InfArray *self, InfJob *added)
+count_batches (InfArray *self, InfRun *added)
 {
-  g_autoptr (GPtrArray) jobs = g_ptr_array_new ();
+  const InfPeerId *own = inf_keypair_get_peer_id (self->driver->context->keypair);
+  g_autoptr (GPtrArray) runs = g_ptr_array_new ();
+  gint64 funded_us = 0;
 
   for (guint i = 0; i < self->batches->len; i++)
-    g_ptr_array_add (jobs, ((InfBatch *)self->batches->pdata[i])->job);
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      g_ptr_array_add (runs, batch->run);
+      if (inf_batch_is_working (batch) && !inf_run_get_host (batch->run, own))
+        funded_us = MAX (funded_us, batch->run->funded_us);
+    }
   if (added)
-    g_ptr_array_add (jobs, added);
-  inf_job_count_batches (self->job, jobs);
+    g_ptr_array_add (runs, added);
+  inf_run_sum_batches (&self->job->run, runs, funded_us);
 }
 
 /* Replaces pending tasks in @rows, from inf_task_table_list_rows(), with what hosts have reported.
@@ -168,8 +178,8 @@ inf_array_find_log (InfArray *self, const InfTaskRow *row)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      if (row == &batch->report.running || row->batch == batch->job->batch.number)
-        return batch->job->log_path;
+      if (row == &batch->report.running || row->batch == batch->run->batch.number)
+        return batch->run->log.path;
     }
   return NULL;
 }
@@ -179,21 +189,16 @@ static void
 refresh (InfArray *self)
 {
   g_autofree const InfTaskRow **rows = inf_task_table_list_rows (self->table);
-  InfArrayView *view = &self->job->array;
+  InfArrayView *view = &self->job->tasks.counts;
   gint64 ended_us = 0, running_us = 0;
   guint n_working = 0;
 
-  self->job->funded_us = 0;
   for (guint i = 0; i < self->batches->len; i++)
     {
       InfBatch *batch = self->batches->pdata[i];
 
       inf_batch_update (batch, self->table);
       n_working += inf_batch_is_working (batch) && batch->silent_us == 0;
-      if (inf_batch_is_working (batch)
-          && !inf_job_get_host (batch->job,
-                                inf_keypair_get_peer_id (self->driver->context->keypair)))
-        self->job->funded_us = MAX (self->job->funded_us, batch->job->funded_us);
     }
   inf_array_show_reports (self, rows);
   inf_task_table_summarize (self->table, rows, view);
@@ -214,10 +219,7 @@ refresh (InfArray *self)
                       : -1;
   count_batches (self, NULL);
   if (self->delivery_error)
-    {
-      inf_set_string (&self->job->in_state.status, g_strdup (self->delivery_error->message));
-      self->job->in_state.is_blocked = TRUE;
-    }
+    inf_run_set_blocked (&self->job->run, self->delivery_error->message);
 }
 
 /* @user_data: (transfer full): the runner of a removed batch */
@@ -225,36 +227,31 @@ static void
 on_removal_saved (gboolean is_saved, gpointer user_data)
 {
   g_autoptr (InfJobRunner) runner = user_data;
-  InfJob *job = runner->driver->job;
+  InfRun *run = runner->driver->run;
 
   if (!is_saved)
     return;
-  inf_result_writer_release_inputs (runner->driver->result_writer, job);
-  inf_result_writer_release_outputs (runner->driver->result_writer, job);
-  if (job->log_path)
-    inf_job_log_remove (job->log_path);
+  inf_result_writer_release_inputs (runner->driver->result_writer, run);
+  inf_result_writer_release_outputs (runner->driver->result_writer, run);
+  if (run->log.path)
+    inf_job_log_remove (run->log.path);
 }
 
-/* A task that kills its batch would otherwise be repeated forever. It fails only if it ran alone,
- * because the last records may be lost, and the files of earlier tasks count toward the limits. */
+/* Fails the task that has killed @batch, or makes it run alone next time. */
 static void
 blame_last_task (InfArray *self, const InfBatch *batch)
 {
   const InfBatchReport *report = &batch->report;
   guint place = report->next_place - (report->running.state == INF_ARRAY_TASK_RUNNING);
-  gboolean is_too_long = report->undone_us > 0 && report->next_place == 1
-                         && inf_cause_is (batch->job->cause, INF_CAUSE_TIME_LIMIT);
-  InfTaskStop stop = batch->is_over_limit              ? INF_TASK_STOP_RESOURCE_LIMIT
-                     : is_too_long                     ? INF_TASK_STOP_TIME_LIMIT
-                     : batch->job->run.has_failed_exit ? INF_TASK_STOP_CRASH
-                                                       : INF_TASK_STOP_NONE;
+  gboolean had_whole_run = report->undone_us > 0 && report->next_place == 1, fails;
+  gboolean is_too_long = had_whole_run && inf_cause_is (batch->run->cause, INF_CAUSE_TIME_LIMIT);
   InfTaskRow *row
       = &self->table->rows[is_too_long ? report->running.position
                                        : g_array_index (batch->positions, guint32,
                                                         MIN (place, batch->positions->len - 1))];
+  InfTaskStop stop = inf_retry_policy_judge_task (batch->run, had_whole_run, row->stop, &fails);
 
-  if (stop == INF_TASK_STOP_NONE || batch->verdict == INF_BATCH_ACCEPTED
-      || row->state != INF_ARRAY_TASK_QUEUED)
+  if (stop == INF_TASK_STOP_NONE || report->is_done || row->state != INF_ARRAY_TASK_QUEUED)
     return;
   g_autoptr (GArray) rows = g_array_new (FALSE, FALSE, sizeof *row);
   const InfTaskRow failed = { .position = row->position,
@@ -262,37 +259,29 @@ blame_last_task (InfArray *self, const InfBatch *batch)
                               .exit_status = -1,
                               .state = INF_ARRAY_TASK_FAILED,
                               .stop = stop };
-  if (batch->is_over_limit && batch->positions->len == 1 && batch->job->cause)
-    inf_task_table_set_reason (self->table, row, batch->job->cause->detail);
-  if (is_too_long || (batch->positions->len == 1 && (batch->is_over_limit || row->stop == stop)))
+  if (fails && stop == INF_TASK_STOP_RESOURCE_LIMIT && batch->run->cause)
+    inf_task_table_set_reason (self->table, row, batch->run->cause->detail);
+  if (fails)
     inf_task_table_commit (self->table, g_array_append_val (rows, failed), NULL);
   row->stop = stop;
-}
-
-/* Returns whether @batch has failed in a way that the next one would repeat on any host. */
-static gboolean
-is_fatal (const InfJob *batch)
-{
-  return batch->run.outcome == INF_JOB_OUTCOME_FAILED && batch->cause && !*batch->cause->host
-         && (batch->cause->code == INF_CAUSE_INCOMPATIBLE_PROGRAM
-             || batch->cause->code == INF_CAUSE_MISSING_SOFTWARE
-             || batch->cause->code == INF_CAUSE_STAGING_FAILED
-             || batch->cause->code == INF_CAUSE_LAUNCHING_FAILED);
 }
 
 static gboolean
 remove_batch (InfArray *self, InfBatch *batch, GError **error)
 {
   g_autoptr (InfJobRunner) runner = g_object_ref (batch->runner);
-  InfJob *job = batch->job;
+  InfRun *run = batch->run;
 
-  if (is_fatal (job))
-    report (self, INF_JOB_EVENT_ARRAY_FAILED, job->error_code, job->cause);
-  if (batch->verdict == INF_BATCH_ACCEPTED)
-    inf_job_add_batch_not_found (self->job, job);
-  if (!inf_job_store_remove_batch (self->driver->job_store, self->job, job, error))
+  if (inf_retry_policy_is_fatal (run))
+    report (self, INF_JOB_EVENT_ARRAY_FAILED, run->error_code, run->cause);
+  if (batch->n_committed > 0)
+    inf_run_add_batch_not_found (&self->job->run, run);
+  if (!inf_job_store_remove_run (self->driver->job_store, self->job, run, error))
     return FALSE;
   blame_last_task (self, batch);
+  inf_batch_report_discard (&batch->report, batch->n_committed);
+  self->job->tasks.counts.n_discarded += batch->report.n_discarded;
+  self->job->tasks.counts.discarded_us += batch->report.discarded_us;
   inf_array_placer_note_end (&self->placer, batch);
   inf_job_runner_suspend (runner);
   g_ptr_array_remove (self->batches, batch);
@@ -302,25 +291,13 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
   return TRUE;
 }
 
-/* Lets a cancelled array end although the batch cannot be merged. A retry runs its tasks again. */
-static void
-give_up_delivery (InfArray *self, InfBatch *batch)
-{
-  g_autoptr (GArray) rows = g_array_copy (batch->report.ended);
-
-  for (guint i = 0; i < rows->len; i++)
-    g_array_index (rows, InfTaskRow, i).state = INF_ARRAY_TASK_CANCELLED;
-  if (batch->verdict != INF_BATCH_ACCEPTED || inf_task_table_commit (self->table, rows, NULL))
-    batch->verdict = INF_BATCH_DISCARDED;
-}
-
 /* @self: (transfer full)
  * @error: (transfer full) (nullable): why the delivery must be tried again */
 static void
 end_delivery (InfArray *self, GError *error)
 {
-  if (error && self->job->run.outcome == INF_JOB_OUTCOME_CANCELLED && !self->driver->is_suspended)
-    give_up_delivery (self, self->delivering);
+  if (error && self->job->outcome == INF_JOB_OUTCOME_CANCELLED && !self->driver->is_suspended)
+    inf_batch_give_up (self->delivering, self->table);
   g_clear_error (&self->delivery_error);
   self->delivery_error = error;
   self->delivery_retry_us = error ? g_get_monotonic_time () + DELIVERY_RETRY_US : 0;
@@ -331,13 +308,13 @@ end_delivery (InfArray *self, GError *error)
 
 /* Lets tasks that run one after another share their folder, across turns and hosts. */
 static gboolean
-carry_outputs (InfArray *self, const InfBatch *batch, GError **error)
+carry_outputs (InfArray *self, const GPtrArray *parts, GError **error)
 {
-  self->job->is_parallel |= self->table->range.max_running != 1
-                            && (self->carried_bytes > MAX_CARRIED_BYTES || batch->report.is_lossy);
-  if (self->job->is_parallel
+  self->job->tasks.is_parallel
+      |= self->table->range.max_running != 1 && self->carried_bytes > MAX_CARRIED_BYTES;
+  if (self->job->tasks.is_parallel
       || (load_inputs (self, error)
-          && inf_array_inputs_add_outputs (self->inputs, batch->job, &self->carried_bytes, error)))
+          && inf_array_inputs_add_outputs (self->inputs, parts, &self->carried_bytes, error)))
     return TRUE;
   if (inf_db_is_disk_full ())
     return FALSE;
@@ -353,8 +330,13 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
 
   if (g_task_propagate_boolean (G_TASK (result), &error) && !self->driver->is_suspended
-      && carry_outputs (self, self->delivering, &error))
-    remove_batch (self, self->delivering, &error);
+      && carry_outputs (self, g_task_get_task_data (G_TASK (result)), &error))
+    {
+      if (self->delivering->verdict == INF_BATCH_ACCEPTED)
+        remove_batch (self, self->delivering, &error);
+      else
+        inf_batch_note_merged (self->delivering, &error);
+    }
   end_delivery (self, error);
 }
 
@@ -362,10 +344,13 @@ static void
 on_committed (gboolean is_saved, gpointer user_data)
 {
   InfArray *self = user_data;
+  InfBatch *batch = self->delivering;
 
-  self->delivering->job->batch.has_failed_task = self->delivering->report.n_failed > 0;
+  batch->run->batch.has_failed_task
+      = inf_batch_count_failed (batch, batch->n_merged, batch->n_committed) > 0;
   if (is_saved && !self->driver->is_suspended)
-    inf_result_writer_merge (self->runner->driver->result_writer, self->job, self->delivering->job,
+    inf_result_writer_merge (self->runner->driver->result_writer, self->job, batch->run,
+                             batch->verdict == INF_BATCH_ACCEPTED ? 0 : batch->n_committed,
                              g_task_new (NULL, NULL, on_merged, self));
   else
     end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
@@ -381,11 +366,10 @@ on_log_kept (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_task_propagate_boolean (G_TASK (result), &error) && !self->driver->is_suspended)
     {
       inf_batch_update (batch, self->table);
-      if (batch->verdict == INF_BATCH_OPEN
-          && inf_task_table_commit (self->table, batch->report.ended, &error))
-        batch->verdict = INF_BATCH_ACCEPTED;
+      if (inf_batch_count_acceptable (batch) == self->n_delivering)
+        inf_batch_accept (batch, self->table, self->n_delivering, &error);
     }
-  if (batch->verdict == INF_BATCH_ACCEPTED)
+  if (inf_batch_must_merge (batch))
     inf_db_when_saved (on_committed, self);
   else
     end_delivery (self, error);
@@ -400,14 +384,14 @@ deliver_next (InfArray *self)
     {
       InfBatch *batch = self->batches->pdata[i];
 
-      if (batch->verdict == INF_BATCH_ACCEPTED
-          || (!self->delivering && batch->verdict == INF_BATCH_OPEN && inf_batch_is_over (batch)))
+      if (inf_batch_must_merge (batch)
+          || (!self->delivering && (self->n_delivering = inf_batch_count_acceptable (batch)) > 0))
         self->delivering = batch;
     }
-  if (self->delivering && self->delivering->verdict == INF_BATCH_ACCEPTED)
+  if (self->delivering && inf_batch_must_merge (self->delivering))
     inf_db_when_saved (on_committed, g_object_ref (self));
   else if (self->delivering)
-    inf_array_log_keep_async (self->job, self->delivering->job, on_log_kept, g_object_ref (self));
+    inf_array_log_keep_async (self->job, self->delivering->run, on_log_kept, g_object_ref (self));
 }
 
 static guint
@@ -432,7 +416,7 @@ has_too_many_fails (InfArray *self)
       const InfBatch *batch = self->batches->pdata[i];
 
       if (batch->verdict == INF_BATCH_OPEN && batch->silent_us == 0)
-        n_failed += batch->report.n_failed;
+        n_failed += inf_batch_count_failed (batch, batch->n_committed, batch->report.ended->len);
     }
   return n_failed >= self->job->spec->max_fails;
 }
@@ -440,7 +424,7 @@ has_too_many_fails (InfArray *self)
 static gboolean
 is_stopping (const InfJob *job)
 {
-  return job->run.outcome != INF_JOB_OUTCOME_NONE;
+  return job->outcome != INF_JOB_OUTCOME_NONE;
 }
 
 static void
@@ -454,7 +438,7 @@ control_batches (InfArray *self)
       InfBatch *batch = self->batches->pdata[i];
 
       if (batch->verdict == INF_BATCH_DISCARDED && inf_batch_is_over (batch)
-          && batch != self->delivering)
+          && batch != self->delivering && !inf_batch_must_merge (batch))
         {
           if (remove_batch (self, batch, NULL))
             update_soon (self);
@@ -462,7 +446,10 @@ control_batches (InfArray *self)
       else if (!inf_batch_is_working (batch) || is_stopping (self->job))
         inf_batch_stop (batch, is_stopping (self->job));
       else
-        inf_batch_control (batch, self->table, n_allowed);
+        {
+          inf_batch_control (batch, self->table, n_allowed);
+          inf_batch_download (batch);
+        }
     }
 }
 
@@ -504,7 +491,7 @@ update (gpointer array)
 }
 
 static void
-adopt_software (InfArray *self, const InfJob *batch, const InfJobEvent *event)
+adopt_software (InfArray *self, const InfRun *batch, const InfJobEvent *event)
 {
   g_autoptr (GError) error = NULL;
   g_autofree char *message
@@ -528,42 +515,50 @@ on_batch_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self
   if (self->driver->is_suspended)
     return;
   if (event->type == INF_JOB_EVENT_SOFTWARE_ADDED)
-    adopt_software (self, driver->job, event);
-  for (guint i = 0; event->type == INF_JOB_EVENT_HOST_LOST && i < self->batches->len; i++)
-    if (((InfBatch *)self->batches->pdata[i])->job == driver->job)
-      ((InfBatch *)self->batches->pdata[i])->is_over_limit |= event->loss.is_over_limit;
-  if (driver->job->state <= INF_JOB_PLANNING || driver->job->state >= INF_JOB_SAVING)
+    adopt_software (self, driver->run, event);
+  if (!inf_run_is_active (driver->run))
     update_soon (self);
 }
 
 /* @plan: (nullable): the hosts of a new batch */
 static InfBatch *
-add_batch (InfArray *self, InfJob *job, InfPlan *plan)
+add_batch (InfArray *self, InfRun *run, InfPlan *plan)
 {
   InfJobRunner *runner
       = inf_job_runner_new (inf_job_driver_new (self->driver->context, self->driver->job_store,
-                                                self->driver->result_writer, job),
+                                                self->driver->result_writer, self->job, run),
                             NULL);
 
   g_signal_emit_by_name (self, "batch-added", runner);
-  inf_job_driver_begin (runner->driver, plan ? INF_JOB_EVENT_SUBMITTED : INF_JOB_EVENT_RESTARTED);
   if (plan)
     inf_job_leaser_follow_plan (runner->leaser, plan);
+  else
+    inf_job_driver_begin (runner->driver, INF_JOB_EVENT_RESTARTED);
   g_signal_connect_object (runner->driver, "handled", G_CALLBACK (on_batch_handled), self, 0);
-  count_batches (self, job);
+  count_batches (self, run);
 
   InfBatch *batch = inf_batch_new (runner, self->job, self->table);
   g_ptr_array_add (self->batches, batch);
   return batch;
 }
 
-/* Adds a batch from before a restart. Call this for each, before the main loop runs again. */
+/* Adds the stored batches. Call this after the job's first event, before the main loop runs again.
+ */
 void
-inf_array_resume_batch (InfArray *self, InfJob *batch)
+inf_array_resume (InfArray *self)
 {
-  self->job->n_batches = MAX (self->job->n_batches, batch->batch.number);
-  if (inf_array_get_table (self))
-    add_batch (self, batch, NULL);
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GPtrArray) runs = inf_job_store_list_runs (self->driver->job_store, self->job, &error);
+
+  if (!runs)
+    fail (self, error->message);
+  for (guint i = 0; runs && i < runs->len && inf_array_get_table (self); i++)
+    {
+      InfRun *run = runs->pdata[i];
+
+      self->job->tasks.n_batches = MAX (self->job->tasks.n_batches, run->batch.number);
+      add_batch (self, run, NULL);
+    }
 }
 
 static GBytes *
@@ -595,20 +590,19 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
     if (self->table->range.max_running == 1)
       ((InfBatch *)self->batches->pdata[i])->verdict = INF_BATCH_DISCARDED;
     else
-      self->job->is_parallel
+      self->job->tasks.is_parallel
           |= ((InfBatch *)self->batches->pdata[i])->verdict != INF_BATCH_DISCARDED;
   inf_owned_id_generate (inf_keypair_get_peer_id (context->keypair), id);
 
-  g_autoptr (InfJob) job
-      = inf_job_new_batch (id, self->job, positions, limit_us, g_get_real_time ());
-  job->max_cost_ucredits = plan->worst_case_ucredits;
-  job->batch.list = encode_list (self->table, positions);
-  job->batch.turn_us
-      = MAX (self->placer.longest_us ?: (gint64)job->batch.task_limit_us, G_TIME_SPAN_MINUTE);
+  g_autoptr (InfRun) run
+      = inf_run_new_batch (id, self->job, ++self->job->tasks.n_batches, positions, limit_us);
+  run->batch.list = encode_list (self->table, positions);
+  run->batch.turn_us
+      = MAX (self->placer.longest_us ?: (gint64)run->batch.task_limit_us, G_TIME_SPAN_MINUTE);
   if (!inf_job_store_put (self->driver->job_store, self->job, error)
-      || !inf_array_inputs_give (self->inputs, job, positions, error))
+      || !inf_array_inputs_give (self->inputs, run, positions, error))
     return FALSE;
-  const InfBatch *batch = add_batch (self, job, plan);
+  const InfBatch *batch = add_batch (self, run, plan);
   for (guint i = 0; i < positions->len; i++)
     self->table->rows[g_array_index (positions, guint32, i)].host = batch->host;
   return TRUE;
@@ -628,27 +622,34 @@ inf_array_is_working (InfArray *self)
   return FALSE;
 }
 
-/**
- * inf_array_prepare_absence:
- *
- * Lets the batches keep their slots while this node is off. Call this repeatedly.
- *
- * Returns: %FALSE while a slot is between two turns, and would be idle until this node returns
- */
+/* Returns whether a slot is between two batches, and would be idle if this node stopped now. */
 gboolean
-inf_array_prepare_absence (InfArray *self)
+inf_array_is_starting (InfArray *self)
 {
   gboolean is_ready = self->job->state != INF_JOB_PLANNING;
 
   for (guint i = 0; i < self->batches->len; i++)
     {
-      InfBatch *batch = self->batches->pdata[i];
+      const InfBatch *batch = self->batches->pdata[i];
 
-      batch->keeps_slot = TRUE;
-      inf_batch_control (batch, self->table, G_MAXUINT);
-      is_ready &= batch->job->state == INF_JOB_RUNNING || inf_job_is_blocked (batch->job);
+      is_ready &= batch->run->state == INF_JOB_RUNNING || inf_run_is_blocked (batch->run);
     }
-  return is_ready || !inf_job_is_prepaid (self->job);
+  return !is_ready && inf_job_is_prepaid (self->job);
+}
+
+/* Returns whether the last inf_array_place() found too few free slots. */
+gboolean
+inf_array_lacks_slots (InfArray *self)
+{
+  return self->lacks_slots && inf_array_wants_hosts (self);
+}
+
+/* Sets whether another job of this node waits for slots, so that turns end. */
+void
+inf_array_set_contended (InfArray *self, gboolean is_contended)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    inf_batch_set_contended (self->batches->pdata[i], is_contended);
 }
 
 /* Returns whether inf_array_place() should be called. */
@@ -669,11 +670,12 @@ must_await_delivery (InfArray *self)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      n_finished += batch->verdict != INF_BATCH_DISCARDED && !inf_batch_is_working (batch)
-                    && batch->silent_us == 0;
+      n_finished += inf_batch_must_merge (batch)
+                    || (batch->verdict != INF_BATCH_DISCARDED && !inf_batch_is_working (batch)
+                        && batch->silent_us == 0);
     }
   return self->delivery_error || has_too_many_fails (self) || inf_db_is_disk_full ()
-         || n_finished > (self->job->is_parallel ? MAX_UNDELIVERED : 0);
+         || n_finished > (self->job->tasks.is_parallel ? MAX_UNDELIVERED : 0);
 }
 
 /* Counts the batches that have returned tasks, but not yet their slots. Their share is kept. */
@@ -686,9 +688,9 @@ count_returning (InfArray *self)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      n += batch->report.is_done && batch->report.next_place < batch->job->batch.n_allowed
+      n += batch->report.is_done && batch->report.next_place < batch->run->batch.n_allowed
            && batch->is_current && !inf_batch_is_over (batch)
-           && inf_job_hosts_holds_slots (batch->runner->hosts, batch->job->hosts->pdata[0]);
+           && inf_job_hosts_holds_slots (batch->runner->hosts, batch->run->hosts->pdata[0]);
     }
   return n;
 }
@@ -701,8 +703,8 @@ explain_wait (InfArray *self, InfPlan *refusal)
   const InfCause both
       = { INF_CAUSE_NO_OTHER_HOSTS, .first = self->placer.problem, .then = refusal->cause };
   gboolean is_busy = refusal->code == INF_ERROR_BUSY;
-  gboolean waits_for_hosts
-      = inf_job_waits_for_hosts (job) || self->placer.longest_us > 0 || job->array.n_failed > 0;
+  gboolean waits_for_hosts = inf_job_waits_for_hosts (job) || self->placer.longest_us > 0
+                             || job->tasks.counts.n_failed > 0;
   gboolean can_wait = is_busy || self->batches->len > 0
                       || (waits_for_hosts && self->placer.n_failures < MAX_FAILURES);
 
@@ -739,6 +741,7 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   inf_task_pool_init (&pool, self->table, self->batches, self->placer.mean_us);
   g_autoptr (GPtrArray) plans
       = inf_array_placer_place (&self->placer, schedule, job, &pool, &refusal);
+  self->lacks_slots = refusal && refusal->code == INF_ERROR_BUSY;
   gboolean is_waiting = plans->len == 0 && pool.n_wanted > 0;
   for (guint i = 0; i < n_before; i++)
     is_waiting &= ((InfBatch *)self->batches->pdata[i])->silent_us > 0;

@@ -75,15 +75,14 @@ inf_result_writer_free (InfResultWriter *writer)
     g_rc_box_release_full (writer, clear);
 }
 
-/* Lists the output that each host delivered (one #InfJobPart per host) in the job's last
- * attempt. Output from earlier attempts is left out. */
+/* Lists the output that each host delivered (one #InfJobPart per host) in @round. */
 static GPtrArray *
-list_parts (InfResultWriter *self, InfJob *job, GError **error)
+list_parts (InfResultWriter *self, InfRun *run, guint round, GError **error)
 {
-  GPtrArray *parts = inf_job_store_list_parts (self->job_store, job->id_text, error);
+  GPtrArray *parts = inf_job_store_list_parts (self->job_store, run->id_text, error);
 
   for (guint i = 0; parts && i < parts->len;)
-    if (((InfJobPart *)parts->pdata[i])->round != job->round)
+    if (((InfJobPart *)parts->pdata[i])->round != round)
       g_ptr_array_remove_index (parts, i);
     else
       i++;
@@ -106,9 +105,9 @@ part_of (GPtrArray *parts, const InfPeerId *host)
 /* Takes ownership of the pins that keep a new job's input files in the store. The pins outlast the
  * session and, while the job needs them, a restart. */
 void
-inf_result_writer_hold_inputs (InfResultWriter *self, InfJob *job, InfStorePins *pins)
+inf_result_writer_hold_inputs (InfResultWriter *self, InfRun *run, InfStorePins *pins)
 {
-  inf_job_pins_set_inputs (self->pins, job, pins);
+  inf_job_pins_set_inputs (self->pins, run, pins);
 }
 
 /* Runs @task, whose data is an #InfJobHandover, and which returns a boolean. */
@@ -119,55 +118,55 @@ inf_result_writer_hand_over (InfResultWriter *self, GTask *task)
 }
 
 void
-inf_result_writer_release_inputs (InfResultWriter *self, InfJob *job)
+inf_result_writer_release_inputs (InfResultWriter *self, InfRun *run)
 {
-  inf_job_pins_set_inputs (self->pins, job, NULL);
+  inf_job_pins_set_inputs (self->pins, run, NULL);
 }
 
 /* Deletes the recorded output files from the store. */
 void
-inf_result_writer_release_outputs (InfResultWriter *self, InfJob *job)
+inf_result_writer_release_outputs (InfResultWriter *self, InfRun *run)
 {
-  inf_job_pins_release_parts (self->pins, job);
+  inf_job_pins_release_parts (self->pins, run);
 }
 
 /* Frees the files of earlier attempts that later ones have replaced. */
 void
-inf_result_writer_prune_outputs (InfResultWriter *self, InfJob *job)
+inf_result_writer_prune_outputs (InfResultWriter *self, InfRun *run)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GPtrArray) parts
-      = inf_job_parts_prune (self->job_store, job, &error)
-            ? inf_job_store_list_parts (self->job_store, job->id_text, &error)
+      = inf_job_parts_prune (self->job_store, run, &error)
+            ? inf_job_store_list_parts (self->job_store, run->id_text, &error)
             : NULL;
 
   if (!parts)
     {
-      g_message ("cannot free the old checkpoints of job %s: %s", job->name, error->message);
+      g_message ("cannot free the old checkpoints of job %s: %s", run->job->name, error->message);
       return;
     }
-  inf_job_pins_replace_parts (self->pins, job, parts);
+  inf_job_pins_replace_parts (self->pins, run, parts);
 }
 
 /* Returns: whether the outputs of @host were added since the job last chose hosts */
 gboolean
-inf_result_writer_has_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host)
+inf_result_writer_has_outputs (InfResultWriter *self, InfRun *run, const InfJobHost *host)
 {
-  if (!inf_job_pins_has_outputs (self->pins, job))
+  if (!inf_job_pins_has_outputs (self->pins, run))
     return FALSE;
-  g_autoptr (GPtrArray) parts = list_parts (self, job, NULL);
+  g_autoptr (GPtrArray) parts = list_parts (self, run, run->round, NULL);
   const InfJobPart *part = parts ? part_of (parts, &host->peer_id) : NULL;
   return part && part->kind != INF_JOB_PART_COPY;
 }
 
 static gboolean
-put_part (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfJobPartKind kind,
+put_part (InfResultWriter *self, InfRun *run, const InfJobHost *host, InfJobPartKind kind,
           InfFileList *outputs, GBytes *statement, GError **error)
 {
   g_autoptr (GBytes) encoded = inf_file_list_encode (outputs);
-  const InfJobPart part = { .job_id = (char *)job->id_text,
+  const InfJobPart part = { .job_id = (char *)run->id_text,
                             .host = host->peer_id,
-                            .round = job->round,
+                            .round = run->round,
                             .outputs = encoded,
                             .statement = statement,
                             .kind = kind };
@@ -176,9 +175,9 @@ put_part (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfJobPart
     return FALSE;
   inf_job_pins_add_part (self->pins, &part, outputs);
   g_autoptr (GError) problem = NULL;
-  if (inf_job_spec_resumes (job->spec) && outputs->files->len > 0
-      && !inf_job_parts_review (self->job_store, job, &problem))
-    g_message ("cannot compare the checkpoints of job %s: %s", job->name, problem->message);
+  if (inf_job_spec_resumes (run->job->spec) && outputs->files->len > 0
+      && !inf_job_parts_review (self->job_store, run, &problem))
+    g_message ("cannot compare the checkpoints of job %s: %s", run->job->name, problem->message);
   return TRUE;
 }
 
@@ -201,19 +200,43 @@ classify_outputs (const InfJobSpec *spec, const InfFileList *outputs, GBytes *st
 /* Records a host's output files, which are verified objects in the store, and its signed list of
  * them. They survive a crash, so the host can delete its copy. Hosts are added in any order. */
 gboolean
-inf_result_writer_add_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host,
+inf_result_writer_add_outputs (InfResultWriter *self, InfRun *run, const InfJobHost *host,
                                InfFileList *outputs, GBytes *statement, GError **error)
 {
-  return put_part (self, job, host, classify_outputs (job->spec, outputs, statement), outputs,
+  return put_part (self, run, host, classify_outputs (run->job->spec, outputs, statement), outputs,
                    statement, error);
 }
 
 /* Likewise records a copy of the checkpoint files, in place of the round's last. */
 gboolean
-inf_result_writer_set_checkpoint (InfResultWriter *self, InfJob *job, InfFileList *files,
+inf_result_writer_set_checkpoint (InfResultWriter *self, InfRun *run, InfFileList *files,
                                   GBytes *statement, GError **error)
 {
-  return put_part (self, job, job->hosts->pdata[0], INF_JOB_PART_COPY, files, statement, error);
+  return put_part (self, run, run->hosts->pdata[0], INF_JOB_PART_COPY, files, statement, error);
+}
+
+/* Likewise records a checkpoint of a batch. @part has an #InfCheckpointRound. */
+gboolean
+inf_result_writer_keep_tasks (InfResultWriter *self, const InfJobPart *part, GError **error)
+{
+  g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, error);
+
+  if (!outputs || !inf_job_store_put_part (self->job_store, part, error))
+    return FALSE;
+  inf_job_pins_add_part (self->pins, part, outputs);
+  return TRUE;
+}
+
+/* Returns: (transfer full) (nullable): the part of the first host in @round */
+InfJobPart *
+inf_result_writer_find_part (InfResultWriter *self, InfRun *batch, guint round)
+{
+  g_autoptr (GPtrArray) parts = list_parts (self, batch, round, NULL);
+
+  for (guint i = 0; parts && i < parts->len; i++)
+    if (inf_run_get_host (batch, &((InfJobPart *)parts->pdata[i])->host) == batch->hosts->pdata[0])
+      return g_ptr_array_steal_index (parts, i);
+  return NULL;
 }
 
 /* The job lacks the user's PATH if it brings no software, so that of infinityd counts too. */
@@ -256,7 +279,7 @@ describe_job (InfJob *job)
   manifest->n_merged_outputs = job->n_merged_outputs;
   manifest->is_array = inf_job_is_array (job);
   manifest->n_earlier_results = manifest->is_array ? 0 : job->n_earlier_results;
-  manifest->nodes = job->hosts->len;
+  manifest->nodes = job->run.hosts->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = job->submitted_unix_us;
   manifest->started_unix_us = job->steps[INF_JOB_RUNNING].began_unix_us;
@@ -281,6 +304,9 @@ typedef struct
   InfJobSnapshot *snapshot; /* decoded from @inputs, or NULL */
   InfArrayResult *array;    /* NULL unless the job is an array */
   guint batch;              /* the number of the batch to merge, or 0 */
+  guint n_tasks;            /* as in #InfMergeRecord */
+  InfJobPart *merged;       /* the batch's last merged checkpoint, or NULL */
+  InfFileList *base;        /* decoded from @merged */
   GHashTable *removed;      /* the set of paths that the job removed */
   InfExportReport *report;  /* of the copy to @to */
   GError *export_error;
@@ -298,6 +324,8 @@ writing_free (gpointer data)
   g_clear_pointer (&writing->inputs, g_bytes_unref);
   g_clear_pointer (&writing->snapshot, inf_record_unref);
   g_clear_pointer (&writing->array, inf_array_result_free);
+  g_clear_pointer (&writing->merged, inf_job_part_free);
+  inf_file_list_unref (writing->base);
   g_hash_table_unref (writing->removed);
   g_ptr_array_unref (writing->parts);
   g_ptr_array_unref (writing->earlier);
@@ -319,6 +347,12 @@ find_input (const Writing *writing, const char *path)
   return writing->snapshot ? inf_tree_lookup (writing->snapshot->files->files, path) : NULL;
 }
 
+static const InfTreeEntry *
+find_merged (const Writing *writing, const char *path)
+{
+  return writing->base ? inf_tree_lookup (writing->base->files, path) : NULL;
+}
+
 static gboolean
 add_output (Writing *writing, const InfResultManifestHost *host, const InfTreeEntry *file,
             GError **error)
@@ -334,8 +368,8 @@ add_output (Writing *writing, const InfResultManifestHost *host, const InfTreeEn
     }
   gboolean is_verified = fd >= 0 && inf_store_is_verified (writing->store, &file->object.id, fd);
   if (writing->array)
-    return inf_array_result_add (writing->array, host, file, find_input (writing, file->path), fd,
-                                 is_verified, error);
+    return inf_array_result_add (writing->array, host, file, find_input (writing, file->path),
+                                 find_merged (writing, file->path), fd, is_verified, error);
   return inf_results_add (writing->results, writing->manifest->job_name, writing->manifest, host,
                           file, fd, is_verified, error);
 }
@@ -628,7 +662,8 @@ list_removed (const Writing *writing, const GPtrArray *parts)
       g_autoptr (InfFileList) list = inf_job_part_decode (parts->pdata[i], writing->spec, NULL);
 
       for (guint k = 0; list && k < list->removed->len; k++)
-        if (find_input (writing, list->removed->pdata[k])
+        if ((find_input (writing, list->removed->pdata[k])
+             || find_merged (writing, list->removed->pdata[k]))
             && (parts == writing->parts
                 || inf_job_spec_carries_over (writing->spec, list->removed->pdata[k])))
           g_hash_table_add (writing->removed, g_strdup (list->removed->pdata[k]));
@@ -664,7 +699,7 @@ static gboolean
 apply_removal (gpointer path, gpointer value, gpointer user_data)
 {
   Writing *writing = user_data;
-  const InfTreeEntry *input = find_input (writing, path);
+  const InfTreeEntry *input = find_merged (writing, path) ?: find_input (writing, path);
 
   /* The array's own snapshot may lose the file, but later jobs need to know its version. */
   if (input->kind != INF_ENTRY_DIRECTORY)
@@ -676,13 +711,21 @@ static gboolean
 merge_outputs (Writing *writing, GError **error)
 {
   InfArrayResult *array = writing->array;
+  InfJobPart *part
+      = writing->merged ? (InfJobPart *)part_of (writing->parts, &writing->merged->host) : NULL;
 
   read_snapshot (writing);
+  if (part
+      && (!(writing->base = inf_file_list_decode (writing->merged->outputs, error))
+          || !inf_job_part_subtract (part, writing->base,
+                                     writing->snapshot ? writing->snapshot->files->files : NULL,
+                                     error)))
+    return FALSE;
   /* An interrupted export must end before its files change again. */
   if (!inf_array_result_open (array, writing->manifest, writing->spec, error)
       || !inf_array_result_export (array, &writing->report, error))
     return FALSE;
-  if (inf_array_result_has_batch (array, writing->batch))
+  if (!inf_array_result_begin (array, writing->batch, writing->n_tasks))
     return TRUE;
   writing->manifest->has_match |= has_match (writing);
   list_removed (writing, writing->parts);
@@ -699,7 +742,7 @@ merge_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
 {
   Writing *writing = task_data;
   GError *error = NULL;
-  gboolean ok = !has_changes (writing) || merge_outputs (writing, &error);
+  gboolean ok = (!writing->merged && !has_changes (writing)) || merge_outputs (writing, &error);
 
   inf_array_result_close (writing->array);
   if (ok)
@@ -779,16 +822,11 @@ finish_saving (Saving *saving)
 static void
 set_delivery (InfJob *job, const Writing *writing)
 {
-  job->had_conflict = writing->has_conflict
-                      || (writing->report && writing->report->paths[INF_EXPORT_CONFLICT]->len > 0);
+  inf_job_delivery_set_losses (job, writing->report, writing->has_lost_data, writing->has_conflict);
   if (writing->report)
     inf_job_delivery_update (writing->report, job, TRUE);
   else if (writing->export_error)
-    {
-      inf_set_strv (&job->undelivered, g_strsplit (INF_JOB_ALL_OUTPUTS, " ", 1));
-      inf_set_string (&job->export_errors, inf_result_notice_format_failure (
-                                               job->name, writing->to, writing->export_error));
-    }
+    inf_job_delivery_fail (job, writing->export_error);
 }
 
 static void
@@ -796,7 +834,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   const Writing *writing = g_task_get_task_data (G_TASK (result));
   Saving *saving = user_data;
-  gboolean is_log_truncated = saving->job->is_log_truncated;
+  gboolean is_log_truncated = saving->job->run.log.is_truncated;
 
   if (g_task_propagate_boolean (G_TASK (result), &saving->error))
     {
@@ -805,8 +843,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
             writing->notice,
             "Error: some of the program's printed output was lost, because the "
             "log reached 256 MiB or could not be written. Write large output to a file.");
-      inf_job_set_result (saving->job,
-                          writing->has_lost_data || writing->has_conflict || is_log_truncated,
+      inf_run_set_notice (&saving->job->run,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
       set_delivery (saving->job, writing);
     }
@@ -826,6 +863,8 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
 
       saving->job->n_merged_outputs
           = (guint)CLAMP (n_outputs, manifest->n_merged_outputs, G_MAXINT);
+      g_task_set_task_data (saving->task, g_ptr_array_ref (writing->parts),
+                            (GDestroyNotify)g_ptr_array_unref);
       g_hash_table_insert (saving->writer->arrays, g_strdup (saving->job->id_text),
                            g_steal_pointer (&writing->array));
       if (writing->report)
@@ -835,9 +874,9 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-describe_hosts (InfJob *job, Writing *writing)
+describe_hosts (InfRun *run, Writing *writing)
 {
-  GPtrArray *hosts = job->hosts;
+  GPtrArray *hosts = run->hosts;
 
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -850,8 +889,8 @@ describe_hosts (InfJob *job, Writing *writing)
       InfResultManifestHost *entry = inf_result_manifest_add_host (
           writing->manifest, &host->peer_id, writing->batch ? numbered : host->name);
       entry->slots = host->slots;
-      entry->spent_ucredits = inf_job_is_array (job)
-                                  ? inf_job_get_spent_on_ucredits (job, &host->peer_id)
+      entry->spent_ucredits = writing->array && !writing->batch
+                                  ? inf_job_get_spent_on_ucredits (run->job, &host->peer_id)
                                   : host->spent_ucredits;
       entry->statement = part ? g_bytes_ref (part->statement) : NULL;
     }
@@ -882,9 +921,9 @@ report_abandoned_outputs (InfJob *job, Writing *writing)
 {
   if (writing->array || !job->cause || *job->cause->host)
     return;
-  for (guint i = 0; i < job->hosts->len && (i == 0 || job->spec->separate_folders); i++)
+  for (guint i = 0; i < job->run.hosts->len && (i == 0 || job->spec->separate_folders); i++)
     {
-      const InfJobHost *host = job->hosts->pdata[i];
+      const InfJobHost *host = job->run.hosts->pdata[i];
       const InfJobPart *part = part_of (writing->parts, &host->peer_id);
 
       if (host->run_us > 0 && (!part || part->kind == INF_JOB_PART_COPY))
@@ -907,16 +946,18 @@ take_array (InfResultWriter *self, InfJob *job)
 }
 
 /* Writes the result in a thread, because copying and hashing can take a long time.
- * @source: the job that has the outputs: @job itself, or one of its batches */
+ * @source: the run that has the outputs */
 static void
-start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
+start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks, GTask *task)
 {
   gboolean is_array = inf_job_is_array (job);
   GError *error = NULL;
-  g_autoptr (GPtrArray) parts = list_parts (self, source, &error);
-  GPtrArray *earlier = !parts     ? NULL
-                       : is_array ? g_ptr_array_new ()
-                                  : inf_job_store_list_earlier_parts (self->job_store, job, &error);
+  g_autoptr (GPtrArray) parts
+      = list_parts (self, source, n_tasks ? INF_ROUND_ACCEPTED : source->round, &error);
+  GPtrArray *earlier = !parts ? NULL
+                       : is_array
+                           ? g_ptr_array_new ()
+                           : inf_job_store_list_earlier_parts (self->job_store, &job->run, &error);
 
   if (!earlier)
     {
@@ -932,11 +973,14 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
   writing->array = is_array ? take_array (self, job) : NULL;
   writing->batch = source->batch.number;
   writing->manifest->has_failed_task = source->batch.has_failed_task;
+  writing->n_tasks = n_tasks;
+  writing->merged
+      = writing->batch ? inf_result_writer_find_part (self, source, INF_ROUND_MERGED) : NULL;
   writing->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->parts = g_ptr_array_ref (parts);
   writing->earlier = earlier;
   writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  writing->log = g_strdup (job->log_path);
+  writing->log = g_strdup (job->run.log.path);
   writing->to = is_array || parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
   writing->spec = inf_record_ref (job->spec);
   writing->notice = g_string_new (job->run.notice);
@@ -960,9 +1004,9 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
   saving->job = inf_record_ref (job);
   saving->task = task;
   g_autoptr (GTask) thread
-      = g_task_new (NULL, NULL, source == job ? on_written : on_merged, saving);
+      = g_task_new (NULL, NULL, source == &job->run ? on_written : on_merged, saving);
   g_task_set_task_data (thread, writing, writing_free);
-  g_task_run_in_thread (thread, source == job ? write_in_thread : merge_in_thread);
+  g_task_run_in_thread (thread, source == &job->run ? write_in_thread : merge_in_thread);
 }
 
 /* Builds the result from the recorded outputs. @task (transfer full) returns %TRUE when the result
@@ -970,16 +1014,19 @@ start_writing (InfResultWriter *self, InfJob *job, InfJob *source, GTask *task)
 void
 inf_result_writer_save (InfResultWriter *self, InfJob *job, GTask *task)
 {
-  start_writing (self, job, job, task);
+  start_writing (self, job, &job->run, 0, task);
 }
 
 /* Adds the recorded outputs of @batch to its array's result and destination. @task is as for
  * inf_result_writer_save(). An array has one merge at a time, and repeats it after a crash or an
- * error. */
+ * error.
+ * @n_tasks: those of the accepted checkpoint, to merge that; 0 for the final outputs
+ * @task: on success, its data is a #GPtrArray with an #InfJobPart for each host's changes */
 void
-inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfJob *batch, GTask *task)
+inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfRun *batch, guint n_tasks,
+                         GTask *task)
 {
-  start_writing (self, array, batch, task);
+  start_writing (self, array, batch, n_tasks, task);
 }
 
 gboolean

@@ -116,7 +116,7 @@ sync_files (gpointer data, InfCopy *copy, GError **error)
   Collect *collect = data;
 
   collect->synced = inf_tree_download_steal_pins (collect->download);
-  /* This spares the host sending the unchanged files of the next checkpoint. */
+  /* A peer must send every object that it could not download, even if this node has it. */
   inf_store_pins_grant (collect->synced, &collect->host_id);
   return inf_store_pins_sync (collect->synced, error);
 }
