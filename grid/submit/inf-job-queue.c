@@ -17,6 +17,7 @@
 #include "grid/submit/run/inf-job-log.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-software.h"
+#include "grid/submit/stage/inf-retry-inputs.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-batch-script.h"
 
@@ -432,7 +433,7 @@ typedef struct
   InfStorePins *pins;
   GBytes *snapshot;
   GBytes *task_values;
-  InfJob *job;
+  InfJob *job; /* a retry starts with this and the previous two */
   guint8 id[INF_JOB_ID_SIZE_BYTES];
 } Submission;
 
@@ -452,22 +453,23 @@ submission_free (gpointer data)
   g_free (submission);
 }
 
-static gboolean
-take_snapshot (Submission *submission, GError **error)
+static InfJobSnapshot *
+read_project (Submission *submission, GError **error)
 {
   const InfJobContext *context = submission->context;
   InfJobSpec *spec = submission->spec;
   g_autoptr (InfSoftware) software = NULL;
 
   if (!inf_batch_script_check_job (spec, NULL, error))
-    return FALSE;
+    return NULL;
   if (!inf_job_spec_uses_host_software (spec))
     {
-      software
-          = inf_job_software_find (context->software_finder, spec, NULL, submission->copy, error);
+      software = inf_job_software_find (
+          context->software_finder, spec,
+          submission->job ? (const char **)submission->job->added : NULL, submission->copy, error);
       g_autofree char *id = inf_base32_encode (submission->id, sizeof submission->id);
       if (!software || !inf_trust_record_sent (context->provenance, id, software, error))
-        return FALSE;
+        return NULL;
     }
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
       spec, software ? software->manifest : NULL, context, submission->pins,
@@ -476,13 +478,15 @@ take_snapshot (Submission *submission, GError **error)
       || (software
           && !inf_job_snapshot_set_software (snapshot, software, context, submission->pins,
                                              submission->copy, error)))
-    return FALSE;
+    return NULL;
   /* The files may have changed since they were counted. */
-  if (snapshot->task_values && !inf_array_count_tasks (spec, snapshot->n_task_values, error))
-    return FALSE;
+  if (!submission->job && snapshot->task_values
+      && !inf_array_count_tasks (spec, snapshot->n_task_values, error))
+    return NULL;
   spec->object = *(InfObject *)snapshot->programs->pdata[0];
   g_clear_pointer (&spec->software, g_variant_unref);
   spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;
+  g_bytes_unref (submission->task_values);
   submission->task_values = g_steal_pointer (&snapshot->task_values);
   /* They are compared with the outputs of the earlier jobs. */
   if (spec->each && spec->after[0])
@@ -490,6 +494,50 @@ take_snapshot (Submission *submission, GError **error)
   g_auto (GStrv) learned = inf_learned_software_load (
       inf_software_finder_get_cache_dir (context->software_finder), spec);
   snapshot->needs_copy = g_strv_contains ((const char *const *)learned, INF_MISSING_COPY_ITEM);
+  return g_steal_pointer (&snapshot);
+}
+
+/* Returns: (transfer full): the snapshot for a retry, which has the same tasks */
+static InfJobSnapshot *
+read_project_again (Submission *retry, GError **error)
+{
+  g_autoptr (InfResultManifest) result
+      = inf_results_load (retry->context->results, retry->job->name, NULL);
+  g_autoptr (InfJobSnapshot) old = inf_job_snapshot_decode (retry->snapshot, error);
+  g_autoptr (GPtrArray) matches = g_ptr_array_new_with_free_func (g_free);
+  InfJobSpec *spec = retry->spec;
+  gsize size_bytes = 0;
+  const char *values = spec->each ? g_bytes_get_data (retry->task_values, &size_bytes) : NULL;
+
+  if (!old)
+    return NULL;
+  /* These must stay until the new snapshot is on disk. */
+  inf_job_snapshot_pin (old, retry->pins);
+  for (gsize at = 0; at < size_bytes; at += strnlen (values + at, size_bytes - at) + 1)
+    g_ptr_array_add (matches, g_strndup (values + at, strnlen (values + at, size_bytes - at)));
+  /* An upload has no project. Without the result, outputs would pass for the user's changes. */
+  spec->is_refreshed = spec->working_dir && (result || !inf_job_has_saved_result (retry->job));
+  spec->matches = spec->each ? matches : NULL;
+  g_autoptr (InfJobSnapshot) snapshot = spec->is_refreshed
+                                            ? read_project (retry, error)
+                                            : inf_job_snapshot_decode (retry->snapshot, error);
+  spec->matches = NULL;
+  if (snapshot
+      && inf_retry_inputs_revert (snapshot, old, spec, result, retry->context, retry->pins, error))
+    return g_steal_pointer (&snapshot);
+  g_prefix_error (error, "cannot retry job %s: ", retry->job->name);
+  return NULL;
+}
+
+static gboolean
+take_snapshot (Submission *submission, GError **error)
+{
+  g_autoptr (InfJobSnapshot) snapshot
+      = (submission->job ? read_project_again : read_project) (submission, error);
+
+  if (!snapshot)
+    return FALSE;
+  g_bytes_unref (submission->snapshot);
   submission->snapshot = inf_job_snapshot_encode (snapshot);
   return TRUE;
 }
@@ -557,6 +605,8 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   return TRUE;
 }
 
+static gboolean renew_job (InfJobQueue *self, Submission *retry, GError **error);
+
 static void
 on_snapshot_taken (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -566,7 +616,8 @@ on_snapshot_taken (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
 
   if (g_task_propagate_boolean (G_TASK (result), &error) && check_open (self, &error)
-      && inf_copy_advance (submission->copy, 0, &error) && add_job (self, submission, &error))
+      && inf_copy_advance (submission->copy, 0, &error)
+      && (submission->job ? renew_job : add_job) (self, submission, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -591,7 +642,32 @@ inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec)
   InfPlan *plan = inf_dispatcher_plan (jobs->dispatcher, spec);
 
   plan->quote_ucredits = quote (jobs, spec, NULL);
+  if (spec->n_tasks > 0 && inf_plan_is_possible (plan))
+    inf_array_estimate_absence (jobs->context, spec, plan);
   return plan;
+}
+
+/* Returns: (transfer none): the new data of @task */
+static Submission *
+add_submission (GTask *task, InfCopy *copy)
+{
+  InfJobQueue *self = g_task_get_source_object (task);
+  Submission *submission = g_new0 (Submission, 1);
+
+  submission->copy = inf_copy_ref (copy);
+  submission->context = inf_job_context_ref (self->context);
+  submission->pins = inf_store_pins_new (self->context->store);
+  g_task_set_task_data (task, submission, submission_free);
+  return submission;
+}
+
+static void
+start_snapshot (GTask *task)
+{
+  g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_snapshot_taken, g_object_ref (task));
+
+  g_task_set_task_data (thread, g_task_get_task_data (task), NULL);
+  g_task_run_in_thread (thread, take_snapshot_in_thread);
 }
 
 /**
@@ -608,17 +684,13 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
                             GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (jobs, NULL, callback, user_data);
-  Submission *submission = g_new0 (Submission, 1);
+  Submission *submission = add_submission (task, copy);
   GError *error = NULL;
 
   submission->spec = inf_record_ref (spec);
   G_STATIC_ASSERT (sizeof submission->id == INF_OWNED_ID_SIZE_BYTES);
   inf_owned_id_generate (inf_keypair_get_peer_id (jobs->context->keypair), submission->id);
   submission->in = in;
-  submission->copy = inf_copy_ref (copy);
-  submission->context = inf_job_context_ref (jobs->context);
-  submission->pins = inf_store_pins_new (jobs->context->store);
-  g_task_set_task_data (task, submission, submission_free);
   if (!inf_job_spec_validate (spec, &error) || !check_open (jobs, &error)
       || !inf_job_dependencies_resolve (jobs->job_store, spec, &error))
     {
@@ -627,9 +699,7 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
     }
   if (!spec->has_max_cost)
     spec->max_cost_ucredits = quote (jobs, spec, NULL);
-  g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_snapshot_taken, g_steal_pointer (&task));
-  g_task_set_task_data (thread, submission, NULL);
-  g_task_run_in_thread (thread, take_snapshot_in_thread);
+  start_snapshot (task);
 }
 
 /**
@@ -815,18 +885,9 @@ inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached)
   return TRUE;
 }
 
-/**
- * inf_job_queue_retry:
- * @job: from inf_job_queue_get()
- * @error: #INF_ERROR_INVALID as for inf_job_check_retry(); #INF_ERROR_REFUSED during shutdown
- *
- * Starts another attempt, from the job's last checkpoint and with a new maximum cost. If the job's
- * result could not be saved, this only retries saving, because another attempt would discard it.
- */
-gboolean
-inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
+static gboolean
+check_retry (InfJobQueue *jobs, InfJob *job, GError **error)
 {
-  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
   const char *reason = inf_job_queue_is_finishing (jobs, job) ? "its result is still being saved"
                                                               : inf_job_check_retry (job);
 
@@ -835,8 +896,14 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
     reason = "the result of its finished tasks was removed; submit it again";
   if (reason)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot retry job %s: %s", job->name, reason);
-  if (!check_open (jobs, error))
-    return FALSE;
+  return check_open (jobs, error);
+}
+
+static gboolean
+retry_job (InfJobQueue *jobs, InfJob *job, GError **error)
+{
+  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
+
   if (job->save_error)
     {
       start_runner (jobs, job, NULL, INF_JOB_EVENT_SAVE_REQUESTED);
@@ -849,6 +916,76 @@ inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error)
   /* The event decides how much time is left. The job is planned later, from the main loop. */
   inf_job_renew_quote (job, quote (jobs, job->spec, job));
   return inf_job_store_put (jobs->job_store, job, error);
+}
+
+/* Retries a job with the snapshot that has just been taken. */
+static gboolean
+renew_job (InfJobQueue *self, Submission *retry, GError **error)
+{
+  InfJob *job = retry->job;
+  g_autoptr (InfJob) current = inf_job_queue_get (self, job->id_text, error);
+
+  if (!current || !check_retry (self, current, error))
+    return FALSE;
+  if (current->ended_unix_us != job->ended_unix_us)
+    return inf_error_set (error, INF_ERROR_INVALID, "job %s has just been retried", job->name);
+  if (!inf_job_store_put_inputs (self->job_store, job->id_text, retry->snapshot, error))
+    return FALSE;
+  /* A late bill may have changed the stored job. */
+  retry->job = inf_record_ref (current);
+  inf_record_unref (job);
+  inf_job_set_spec (current, retry->spec);
+  inf_result_writer_hold_inputs (self->result_writer, &current->run,
+                                 g_steal_pointer (&retry->pins));
+  return retry_job (self, current, error);
+}
+
+static gboolean
+prepare_retry (InfJobQueue *self, Submission *retry, const InfJobLimits *limits, GError **error)
+{
+  InfJob *job = retry->job;
+  InfJobSpec *spec = retry->spec = inf_record_ref (job->spec);
+
+  memcpy (retry->id, job->id, sizeof retry->id);
+  spec->time_limit_us = limits->time_limit_us ?: spec->time_limit_us;
+  spec->memory_bytes = limits->memory_bytes ?: spec->memory_bytes;
+  g_autoptr (InfTaskTable) table = NULL;
+  if (spec->each && !(table = inf_task_table_load (self->job_store, job, error)))
+    return FALSE;
+  retry->task_values = table ? g_bytes_ref (table->value_bytes) : NULL;
+  retry->snapshot = inf_job_store_get_inputs (self->job_store, job->id_text, error);
+  return retry->snapshot && inf_job_spec_validate (spec, error);
+}
+
+/**
+ * inf_job_queue_retry_async:
+ * @job: from inf_job_queue_get()
+ *
+ * Starts another attempt, from the job's last checkpoint and with a new maximum cost. A job that
+ * has ended gets @limits and a new snapshot. If its result could not be saved, this only retries
+ * saving, because another attempt would discard it. Finish with inf_job_queue_submit_finish().
+ */
+void
+inf_job_queue_retry_async (InfJobQueue *jobs, InfJob *job, const InfJobLimits *limits,
+                           InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (jobs, NULL, callback, user_data);
+  Submission *retry = add_submission (task, copy);
+  gboolean has_ended = inf_job_is_finished (job) && !job->save_error;
+  GError *error = NULL;
+
+  retry->job = inf_record_ref (job);
+  if (!has_ended && (limits->time_limit_us || limits->memory_bytes))
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_INVALID,
+                             "cannot change the limits of job %s; cancel it first", job->name);
+  else if (!check_retry (jobs, job, &error)
+           || !(has_ended ? prepare_retry (jobs, retry, limits, &error)
+                          : retry_job (jobs, job, &error)))
+    g_task_return_error (task, error);
+  else if (has_ended)
+    start_snapshot (task);
+  else
+    g_task_return_boolean (task, TRUE);
 }
 
 /**

@@ -47,7 +47,8 @@ GBytes *inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index
 gboolean inf_job_queue_cancel_tasks (InfJobQueue *jobs, InfJob *job, const char *indices,
                                      GError **error);
 
-gboolean inf_job_queue_retry (InfJobQueue *jobs, InfJob *job, GError **error);
+void inf_job_queue_retry_async (InfJobQueue *jobs, InfJob *job, const InfJobLimits *limits,
+                                InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data);
 void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
                                  GAsyncReadyCallback callback, gpointer user_data);
 void inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,

@@ -3,12 +3,16 @@
 #include "common/inf-backoff.h"
 #include "grid/lease/inf-lease-times.h"
 #include "grid/lease/inf-price.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 /* How long a slot starts new tasks while the submitter is off. */
 #define MAX_UNATTENDED_US (12 * G_TIME_SPAN_HOUR)
 /* A lost host keeps its reservation for a week, so leases allow only for tasks that take this many
  * times as long as the longest so far. */
 #define LEASE_PER_LONGEST 4
+/* A host also needs space for its cached copy of each input, and for the outputs. */
+#define DISK_PER_INPUT 3
+#define UNKNOWN_DISK_MIB 4096
 
 static const InfBackoff busy_backoff
     = { 250 * G_TIME_SPAN_MILLISECOND, 2, 15 * G_TIME_SPAN_SECOND };
@@ -271,4 +275,58 @@ inf_array_placer_fund (InfArrayPlacer *self, GPtrArray *plans, guint index, guin
           = inf_price_cost (host->price_ucredits, inf_price_served_ms (plan->funded_us));
     }
   return limit_us;
+}
+
+/* Returns how much of the tasks' own files @slots of @host (nullable) can hold. */
+static guint64
+get_space_bytes (const InfPeerInfo *host, guint slots)
+{
+  return host ? ((guint64)(host->disk_mib ?: UNKNOWN_DISK_MIB) << 20) / DISK_PER_INPUT
+                    / MAX (host->slots_total, slots) * slots
+              : 0;
+}
+
+/* Likewise for the hosts of @plan. A host's disk may be fuller than its limit suggests, so it gets
+ * less after each failure. */
+guint64
+inf_array_placer_get_space_bytes (InfArrayPlacer *self, InfGossip *gossip, const InfPlan *plan)
+{
+  const InfPlanHost *first = plan->hosts->pdata[0];
+  const Refusal *refusal = g_hash_table_lookup (self->refusals, &first->id);
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, &first->id);
+
+  return get_space_bytes (info, first->slots)
+         >> (refusal && refusal->code != INF_ERROR_BUSY ? MIN (2 * refusal->n_retries, 63) : 0);
+}
+
+/* Estimates in @plan, which is for one task, how much of the array runs while this node is off. */
+void
+inf_array_estimate_absence (const InfJobContext *context, const InfJobSpec *spec, InfPlan *plan)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+  g_auto (InfArrayRange) range = { 0 };
+  guint64 n_slots = 0, rate_ucredits = 0;
+
+  if (!inf_array_range_parse_or_all (&range, spec->array, spec->n_tasks, NULL))
+    return;
+  for (guint i = 0; i < plan->hosts->len; i++)
+    n_slots += ((InfPlanHost *)plan->hosts->pdata[i])->slots;
+  n_slots *= MIN (range.max_running ?: G_MAXUINT, spec->n_tasks);
+  inf_job_planner_init (&planner, context);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  for (guint i = 0; i < planner.n_candidates; i++)
+    {
+      InfPlanCandidate *node = &planner.candidates[i];
+      guint slots = (guint)MIN (node->slots_total, n_slots);
+
+      node->slots_free = node->slots_total;
+      if (slots == 0 || node->is_self || !inf_plan_can_use (&request, node))
+        continue;
+      n_slots -= slots;
+      rate_ucredits
+          = inf_ucredits_add (rate_ucredits, node->price_ucredits / node->slots_total * slots);
+      plan->unattended_bytes += get_space_bytes (planner.peers->pdata[i], slots);
+      plan->unattended_us = MIN (get_affordable_us (request.balance_ucredits / 2, rate_ucredits),
+                                 MAX_UNATTENDED_US);
+    }
 }

@@ -35,3 +35,8 @@ GPtrArray *inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, 
 gint64 inf_array_placer_fund (InfArrayPlacer *self, GPtrArray *plans, guint index, guint n_tasks,
                               guint64 balance_ucredits);
 gint64 inf_array_get_task_lease_us (const InfJobSpec *spec);
+
+guint64 inf_array_placer_get_space_bytes (InfArrayPlacer *self, InfGossip *gossip,
+                                          const InfPlan *plan);
+void inf_array_estimate_absence (const InfJobContext *context, const InfJobSpec *spec,
+                                 InfPlan *plan);

@@ -346,12 +346,10 @@ on_committed (gboolean is_saved, gpointer user_data)
   InfArray *self = user_data;
   InfBatch *batch = self->delivering;
 
-  batch->run->batch.has_failed_task
-      = inf_batch_count_failed (batch, batch->n_merged, batch->n_committed) > 0;
   if (is_saved && !self->driver->is_suspended)
     inf_result_writer_merge (self->runner->driver->result_writer, self->job, batch->run,
                              batch->verdict == INF_BATCH_ACCEPTED ? 0 : batch->n_committed,
-                             g_task_new (NULL, NULL, on_merged, self));
+                             batch->report.parts, g_task_new (NULL, NULL, on_merged, self));
   else
     end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
 }
@@ -753,9 +751,10 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   for (guint i = 0; i < plans->len && !error && load_inputs (self, &error); i++)
     {
       InfPlan *plan = plans->pdata[i];
-      g_autoptr (GArray) positions
-          = inf_task_pool_take (&pool, self->inputs, &((InfPlanHost *)plan->hosts->pdata[0])->id,
-                                plans->len - i + count_returning (self));
+      g_autoptr (GArray) positions = inf_task_pool_take (
+          &pool, self->inputs, &((InfPlanHost *)plan->hosts->pdata[0])->id,
+          inf_array_placer_get_space_bytes (&self->placer, self->driver->context->gossip, plan),
+          plans->len - i + count_returning (self));
 
       if (positions->len > 0)
         start_batch (

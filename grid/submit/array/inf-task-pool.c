@@ -13,7 +13,6 @@
  *
  * None of this affects correctness: if two batches finish a task, the later one is discarded. */
 
-#define MAX_INPUT_BYTES ((guint64)256 * 1024 * 1024)
 #define MAX_SILENCE_US (20 * G_TIME_SPAN_SECOND)
 /* One repeated task discards a batch's undelivered ones, so a night's work gets more time. */
 #define AGE_PER_DELAY 10
@@ -177,7 +176,7 @@ is_cached (const InfTaskPool *self, guint position, const InfPeerId *host)
  * Tasks whose files @host already has are preferred. */
 static void
 deal (InfTaskPool *self, GArray *source, const InfArrayInputs *inputs, const InfPeerId *host,
-      guint n_batches, GArray *list)
+      guint64 space_bytes, guint n_batches, GArray *list)
 {
   guint32 *positions = (guint32 *)source->data;
   guint share = (source->len + n_batches - 1) / n_batches, n_cached = 0, n_left = 0;
@@ -202,7 +201,7 @@ deal (InfTaskPool *self, GArray *source, const InfArrayInputs *inputs, const Inf
                         + (self->table->values ? strlen (self->table->values[position]) : 0);
           /* A task that may have killed its batch must run alone. */
           is_full = list->len > 0
-                    && (input_bytes > MAX_INPUT_BYTES || list_bytes > INF_BATCH_MAX_LIST_BYTES
+                    && (input_bytes > space_bytes || list_bytes > INF_BATCH_MAX_LIST_BYTES
                         || self->table->rows[position].stop != INF_TASK_STOP_NONE
                         || self->table->rows[g_array_index (list, guint32, 0)].stop
                                != INF_TASK_STOP_NONE);
@@ -218,21 +217,22 @@ deal (InfTaskPool *self, GArray *source, const InfArrayInputs *inputs, const Inf
 /**
  * inf_task_pool_take:
  * @host: the first host of a new batch
+ * @space_bytes: limits the size of the tasks' own files
  * @n_batches: how many batches are still to be filled, including this one
  *
  * Returns: (transfer full) (element-type guint32): the positions of its tasks, possibly none
  */
 GArray *
 inf_task_pool_take (InfTaskPool *self, const InfArrayInputs *inputs, const InfPeerId *host,
-                    guint n_batches)
+                    guint64 space_bytes, guint n_batches)
 {
   GArray *list = g_array_new (FALSE, FALSE, sizeof (guint32));
 
   if (self->unassigned->len > 0)
-    deal (self, self->unassigned, inputs, host, n_batches, list);
+    deal (self, self->unassigned, inputs, host, space_bytes, n_batches, list);
   else if (steal (self))
-    deal (self, self->unassigned, inputs, host, 1, list);
+    deal (self, self->unassigned, inputs, host, space_bytes, 1, list);
   else if (!g_ptr_array_find_with_equal_func (self->slow_hosts, host, inf_peer_id_equal, NULL))
-    deal (self, self->overdue, inputs, host, n_batches, list);
+    deal (self, self->overdue, inputs, host, space_bytes, n_batches, list);
   return list;
 }

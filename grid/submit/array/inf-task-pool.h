@@ -29,6 +29,6 @@ void inf_task_pool_init (InfTaskPool *self, InfTaskTable *table, GPtrArray *batc
                          gint64 mean_us);
 void inf_task_pool_clear (InfTaskPool *self);
 GArray *inf_task_pool_take (InfTaskPool *self, const InfArrayInputs *inputs, const InfPeerId *host,
-                            guint n_batches);
+                            guint64 space_bytes, guint n_batches);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfTaskPool, inf_task_pool_clear)

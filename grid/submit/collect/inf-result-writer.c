@@ -972,7 +972,6 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
   writing->inputs = inf_job_store_get_inputs (self->job_store, source->id_text, NULL);
   writing->array = is_array ? take_array (self, job) : NULL;
   writing->batch = source->batch.number;
-  writing->manifest->has_failed_task = source->batch.has_failed_task;
   writing->n_tasks = n_tasks;
   writing->merged
       = writing->batch ? inf_result_writer_find_part (self, source, INF_ROUND_MERGED) : NULL;
@@ -1024,8 +1023,12 @@ inf_result_writer_save (InfResultWriter *self, InfJob *job, GTask *task)
  * @task: on success, its data is a #GPtrArray with an #InfJobPart for each host's changes */
 void
 inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfRun *batch, guint n_tasks,
-                         GTask *task)
+                         const GPtrArray *parts, GTask *task)
 {
+  InfArrayResult *result = take_array (self, array);
+
+  inf_array_result_set_parts (result, parts);
+  g_hash_table_insert (self->arrays, g_strdup (array->id_text), result);
   start_writing (self, array, batch, n_tasks, task);
 }
 

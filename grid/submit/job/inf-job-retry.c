@@ -17,6 +17,20 @@ inf_job_needs_outputs (const InfJob *job)
          || (!inf_job_check_retry (job) && inf_job_spec_resumes (job->spec));
 }
 
+gboolean
+inf_job_has_saved_result (const InfJob *job)
+{
+  return job->n_earlier_results > 0 || job->steps[INF_JOB_SAVING].began_unix_us != 0;
+}
+
+/* Replaces the spec of a finished job before it is retried. */
+void
+inf_job_set_spec (InfJob *job, InfJobSpec *spec)
+{
+  inf_record_unref (job->spec);
+  job->spec = inf_record_ref (spec);
+}
+
 /* Returns: (nullable): why the user cannot retry the job now */
 const char *
 inf_job_check_retry (const InfJob *job)
@@ -43,6 +57,8 @@ reopen (InfJobTransition *transition)
   if (inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT))
     job->kept_us = 0;
   job->attempt += !job->is_held;
+  /* A new snapshot lacks the outputs of the jobs that this one depends on. */
+  job->is_held |= job->spec->is_refreshed && job->spec->after[0];
   job->n_earlier_results += job->steps[INF_JOB_SAVING].began_unix_us != 0;
   job->ended_unix_us = 0;
   memset (job->steps, 0, sizeof job->steps);
@@ -60,6 +76,8 @@ inf_job_transition_retry (InfJobTransition *transition)
   if (job->save_error || inf_job_check_retry (job))
     return;
   inf_retry_policy_restore (job);
+  if (!inf_job_is_finished (job))
+    job->spec->n_changed = job->spec->is_refreshed = FALSE;
   if (inf_job_is_finished (job))
     reopen (transition);
   else if (job->state == INF_JOB_QUEUED)

@@ -129,6 +129,8 @@ void inf_job_take_cost (InfJob *job, InfRun *run);
 
 gboolean inf_job_needs_inputs (const InfJob *job);
 gboolean inf_job_needs_outputs (const InfJob *job);
+gboolean inf_job_has_saved_result (const InfJob *job);
+void inf_job_set_spec (InfJob *job, InfJobSpec *spec);
 const char *inf_job_check_retry (const InfJob *job);
 
 gboolean inf_job_waits_for_hosts (const InfJob *job);

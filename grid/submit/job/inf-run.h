@@ -63,7 +63,6 @@ typedef struct
  * @task_limit_us: the time limit of each task
  * @turn_us: how long the array expects a batch to keep its slots while other jobs wait
  * @list: two NUL-terminated strings for each task: its index, and the value of {}; not saved
- * @has_failed_task: set for the merge; not saved
  * @n_allowed: the runner starts only this many tasks, from the start of the list
  * @ends_turn: whether it should start no further task while this node is online; not saved
  * @skipped: (nullable): a guint32 for each place in the list, from 0, whose task is no longer
@@ -79,7 +78,6 @@ typedef struct
   guint64 task_limit_us;
   gint64 turn_us;
   GBytes *list;
-  gboolean has_failed_task;
 
   guint n_allowed;
   gboolean ends_turn;

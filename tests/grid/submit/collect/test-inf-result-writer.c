@@ -340,7 +340,16 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_SAVING);
   j.job->batch.number = number;
-  j.job->batch.has_failed_task = f->has_failed_task;
+  g_autoptr (GPtrArray) parts = inf_record_list_new ();
+  for (guint i = 0; f->has_failed_task && i < made->files->len; i++)
+    {
+      const InfTreeEntry *file = made->files->pdata[i];
+      g_autofree char *place
+          = g_build_filename (inf_job_spec_get_working_dir (f->array->spec), file->path, NULL);
+
+      inf_record_list_add (parts, &inf_output_part_type,
+                           &(InfOutputPart){ place, 0, 0, file->object.size_bytes, TRUE });
+    }
   f->has_failed_task = FALSE;
   if (f->removed)
     g_ptr_array_add (made->removed, g_strdup (g_steal_pointer (&f->removed)));
@@ -350,7 +359,7 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   g_assert_true (inf_job_store_put_inputs (f->job_store, j.job->id_text, bytes, NULL));
   g_assert_true (
       inf_result_writer_add_outputs (f->writer, j.job, j.job->hosts->pdata[0], made, bytes, NULL));
-  inf_result_writer_merge (f->writer, f->array, j.job, 0,
+  inf_result_writer_merge (f->writer, f->array, j.job, 0, parts,
                            g_task_new (NULL, NULL, on_saved, &result));
   while (!result)
     g_main_context_iteration (NULL, TRUE);
