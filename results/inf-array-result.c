@@ -696,6 +696,9 @@ remove_failed_rows (InfArrayResult *self, GError **error)
       g_autofree char *backup = get_backup_path (output);
       if (!back_up (self, output, error))
         return FALSE;
+      /* A file that the user has deleted from the result is left to fail verification. */
+      if (faccessat (self->dir_fd, backup, F_OK, 0) != 0)
+        continue;
       inf_autofd int parent = inf_tree_open_parent (self->dir_fd, output->entry.path, 0, &name);
       inf_autofd int fd
           = parent < 0 ? -1

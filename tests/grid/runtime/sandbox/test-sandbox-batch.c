@@ -84,7 +84,7 @@ assert_report (Fixture *f, const char *pattern)
           g_string_append_len (found, end + 1, number);
           end += number + 1;
         }
-      else
+      else if (!g_str_equal (name, "wrote"))
         g_string_append_printf (found, strstr (name, "done") ? "[%s]" : "[%s %d]", name, number);
     }
   if (!g_pattern_match_simple (pattern, found->str))

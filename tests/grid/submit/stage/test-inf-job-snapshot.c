@@ -182,6 +182,8 @@ test_matches_are_inputs (Fixture *fixture, gconstpointer data)
   inf_set_strv (&spec->args, g_strsplit ("--ref=ref.fa {} out/{/}", " ", -1));
   assert_sends (fixture, "-a.fa b c.fa d.fa/x l.fa out/ ref.fa t.fa", "");
   add_input (fixture, ".", "case");
+  assert_tasks (fixture, "./-a.fa|b c.fa|d.fa|l.fa|ref.fa|t.fa", "");
+  shell (fixture, "truncate -s 101M case/d.fa/x");
   assert_tasks (fixture, "./-a.fa|b c.fa|d.fa|l.fa|ref.fa|t.fa", "-a.fa|b c.fa|d.fa|l.fa||");
   inf_set_string (&spec->each, g_strdup ("{s*,../case/d*/}"));
   assert_tasks (fixture, "../case/d.fa|solve", "d.fa|");
