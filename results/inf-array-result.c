@@ -8,8 +8,10 @@
 #include "results/inf-result-path.h"
 #include "results/inf-results-private.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
 /* A merge writes a batch's files into the result, syncs them, and commits them with a record in the
@@ -38,10 +40,13 @@ struct _InfArrayResult
   int dir_fd;
   int journal_fd;
   guint64 journal_bytes;
-  GHashTable *batches; /* number → how many of its tasks are merged */
-  GHashTable *removed; /* the set of inputs that batches have removed */
-  GHashTable *dropped; /* path → the exported #InfObject of an output that a batch removed */
-  GHashTable *changed; /* the set of the paths of outputs that are uncommitted or due */
+  GHashTable *batches;   /* number → how many of its tasks are merged */
+  GHashTable *removed;   /* the set of inputs that batches have removed */
+  GHashTable *dropped;   /* path → the exported #InfObject of an output that a batch removed */
+  GHashTable *changed;   /* the set of the paths of outputs that are uncommitted or due */
+  GHashTable *failed;    /* path → each #InfOutputPart that a failed task appended */
+  GPtrArray *new_failed; /* those that are uncommitted */
+  GHashTable *reported; /* path in the sandbox → each #InfOutputPart in the report of the batch */
   guint n_recorded_missing;
   guint n_growing;
   guint n_tasks; /* see #InfMergeRecord */
@@ -59,6 +64,10 @@ inf_array_result_new (InfResults *results)
   self->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->dropped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->changed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->failed
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_ptr_array_unref);
+  self->reported = g_hash_table_new_similar (self->failed);
+  self->new_failed = inf_record_list_new ();
   return self;
 }
 
@@ -72,6 +81,9 @@ inf_array_result_free (InfArrayResult *self)
   g_hash_table_unref (self->removed);
   g_hash_table_unref (self->dropped);
   g_hash_table_unref (self->changed);
+  g_hash_table_unref (self->failed);
+  g_hash_table_unref (self->reported);
+  g_ptr_array_unref (self->new_failed);
   g_free (self);
 }
 
@@ -80,6 +92,23 @@ inf_array_result_free (InfArrayResult *self)
   ((to)->n_missing = (from)->n_missing, (to)->n_scratch = (from)->n_scratch,                       \
    (to)->n_harmless = (from)->n_harmless, (to)->has_match = (from)->has_match,                     \
    (to)->creating_attempt = (from)->creating_attempt)
+
+static void
+add_part (GHashTable *table, InfOutputPart *part, gboolean is_first)
+{
+  if (is_first || !g_hash_table_contains (table, part->path))
+    g_hash_table_insert (table, g_strdup (part->path), inf_record_list_new ());
+  g_ptr_array_add (g_hash_table_lookup (table, part->path), inf_record_ref (part));
+}
+
+/* Sets the untrusted @parts (nullable) that the next batch to be merged has reported. */
+void
+inf_array_result_set_parts (InfArrayResult *self, const GPtrArray *parts)
+{
+  g_hash_table_remove_all (self->reported);
+  for (guint i = 0; parts && i < parts->len; i++)
+    add_part (self->reported, parts->pdata[i], FALSE);
+}
 
 static void
 note_batch (InfArrayResult *self, const InfMergeRecord *record)
@@ -97,6 +126,10 @@ note_batch (InfArrayResult *self, const InfMergeRecord *record)
       else
         g_hash_table_remove (self->changed, output->entry.path);
     }
+  for (guint i = 0; i < record->failed->len; i++)
+    add_part (self->failed, record->failed->pdata[i],
+              ((InfOutputPart *)record->failed->pdata[i])->index == 0);
+  g_ptr_array_set_size (self->new_failed, 0);
   self->n_recorded_missing = self->manifest->missing->len;
 }
 
@@ -172,6 +205,44 @@ share_list (GPtrArray **to, GPtrArray *from)
   *to = g_ptr_array_ref (from);
 }
 
+/* Reads the finished result @name into a new object, which cannot be opened afterwards.
+ * Returns: (transfer none) (nullable): its outputs, with their #InfResultMergeState */
+InfTree *
+inf_array_result_read (InfArrayResult *self, const char *name, GError **error)
+{
+  if ((self->dir_fd = inf_results_open_folder (self->results, name, error)) < 0
+      || (self->journal_fd = inf_merge_journal_open (self->dir_fd, error)) < 0)
+    return NULL;
+  return replay (self, error) ? self->manifest->outputs : NULL;
+}
+
+/* Writes @output to the empty file @fd, without the parts that failed tasks have appended.
+ * @path: the file in the result that has its content */
+gboolean
+inf_array_result_copy_finished (InfArrayResult *self, const InfResultManifestOutput *output,
+                                const char *path, int fd, GError **error)
+{
+  const GPtrArray *parts = g_hash_table_lookup (self->failed, output->entry.path);
+  guint n_parts = parts ? parts->len : 0;
+  inf_autofd int from_fd = inf_result_file_open (self->dir_fd, path, error);
+  const InfOutputPart last = { .start = output->entry.object.size_bytes };
+  off_t offset = 0;
+
+  for (guint i = 0; from_fd >= 0 && i <= n_parts; i++)
+    {
+      InfOutputPart part = i < n_parts ? *(InfOutputPart *)parts->pdata[i] : last;
+
+      for (errno = ENODATA; (guint64)offset < part.start;)
+        if (sendfile (fd, from_fd, &offset, part.start - (guint64)offset) <= 0)
+          return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot copy '%s'",
+                                      path);
+      offset = MAX (offset, (off_t)part.end);
+    }
+  return from_fd >= 0;
+}
+
+static gboolean remove_failed_rows (InfArrayResult *self, GError **error);
+
 /**
  * inf_array_result_open:
  * @manifest: describes the array, and receives the files and totals of the merged batches
@@ -190,6 +261,7 @@ inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJob
   self->spec = spec;
   if (g_mkdir_with_parents (folder, 0700) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", folder);
+  gboolean is_first = self->journal_bytes == 0;
   if ((self->dir_fd = inf_results_open_folder (self->results, manifest->job_name, error)) < 0
       || (self->journal_fd = inf_merge_journal_open (self->dir_fd, error)) < 0)
     return FALSE;
@@ -207,7 +279,7 @@ inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJob
       share_list (&manifest->inputs, before->inputs);
       share_list (&manifest->missing, before->missing);
     }
-  return replay (self, error);
+  return replay (self, error) && (!is_first || remove_failed_rows (self, error));
 }
 
 /* Unlocks the result. The object keeps its list of files for the next batch. */
@@ -331,6 +403,33 @@ meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *f
   return inf_output_rule_decide (&meeting);
 }
 
+/* Records in @merge what failed tasks have done to @file.
+ * @from: where its new rows begin, or its size if it has none
+ * @to: where they begin in the result's file */
+static void
+mark_failures (InfArrayResult *self, InfResultMergeState *merge, const InfTreeEntry *file,
+               guint64 from, guint64 to)
+{
+  g_autofree char *place = locate (self, file->path),
+                  *path = inf_result_path_for_array (file->path);
+  const GPtrArray *parts = g_hash_table_lookup (self->reported, place);
+  gboolean is_partial = FALSE;
+
+  for (guint i = 0; parts && i < parts->len; i++)
+    {
+      const InfOutputPart *part = parts->pdata[i];
+
+      if (self->n_tasks > 0 && part->index >= self->n_tasks)
+        break;
+      is_partial = part->is_partial;
+      if (from <= part->start && part->start < part->end && part->end <= file->object.size_bytes)
+        inf_record_list_add (self->new_failed, &inf_output_part_type,
+                             &(InfOutputPart){ path, merge->n_failed_parts++,
+                                               part->start - from + to, part->end - from + to });
+    }
+  merge->is_replaceable &= is_partial;
+}
+
 static gboolean
 append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEntry *file,
              const InfTreeEntry *input, int fd, GError **error)
@@ -350,7 +449,7 @@ append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEn
     }
   if (!inf_result_file_append (table_fd, fd, offset, entry->path, error))
     return FALSE;
-  merge->is_replaceable &= self->manifest->has_failed_task;
+  mark_failures (self, merge, file, offset, entry->object.size_bytes);
   entry->object = (InfObject){ .size_bytes = size_bytes };
   entry->mtime_unix_ns = MAX (entry->mtime_unix_ns, file->mtime_unix_ns);
   output->verified_ctime_ns = 0;
@@ -360,12 +459,18 @@ append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEn
   return TRUE;
 }
 
+static char *
+get_backup_path (const Output *output)
+{
+  return g_strdup_printf (INF_RESULT_PATH_ATTEMPT "%u/%s", output->merge.attempt,
+                          inf_result_path_get_job_path (output->entry.path));
+}
+
 /* Keeps the file of an earlier attempt. It is no longer an output, so it is not exported. */
 static gboolean
 back_up (InfArrayResult *self, const Output *output, GError **error)
 {
-  g_autofree char *path = g_strdup_printf (INF_RESULT_PATH_ATTEMPT "%u/%s", output->merge.attempt,
-                                           inf_result_path_get_job_path (output->entry.path));
+  g_autofree char *path = get_backup_path (output);
   struct stat info;
 
   inf_tree_stat (self->dir_fd, path, &info);
@@ -406,6 +511,19 @@ inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
   unlink_output (self, output);
   drop_output (self, input->path);
   return TRUE;
+}
+
+/* Returns whether @input is the user's edit of @old, which an earlier attempt has delivered. */
+static gboolean
+is_edited (InfArrayResult *self, const Output *old, const InfTreeEntry *input)
+{
+  if (!input || old->merge.attempt == self->manifest->attempt || !self->spec->to
+      || !inf_object_is_known (&old->merge.exported) || old->merge.note == INF_EXPORT_CONFLICT
+      || inf_object_equal (&input->object, &old->merge.exported)
+      || is_same (input, inf_tree_lookup (self->manifest->inputs, input->path)))
+    return FALSE;
+  inf_autofd int to_fd = open (self->spec->to, O_PATH | O_CLOEXEC);
+  return inf_result_file_check (to_fd, input, NULL) == INF_RESULT_VERIFIED;
 }
 
 /**
@@ -450,9 +568,10 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
       = is_alike && has_rows ? inf_result_file_truncate (self->dir_fd, &old->entry, &local) : -1;
   if (local)
     return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
+  gboolean follows_edit = is_alike && !previous && is_edited (self, old, input);
   InfMeetingOutcome outcome
       = is_alike ? meet (self, old, table_fd, file, version, input) : INF_MEETING_CONFLICT;
-  if (follows_own)
+  if (follows_own || follows_edit)
     outcome = INF_MEETING_REPLACE;
   else if (own && outcome != INF_MEETING_SPARE)
     outcome = outcome == INF_MEETING_SAME ? INF_MEETING_SPARE : INF_MEETING_CONFLICT;
@@ -461,7 +580,7 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   if (outcome == INF_MEETING_SAME || outcome == INF_MEETING_REPEATED)
     {
       old->merge.is_repeated |= outcome == INF_MEETING_REPEATED;
-      old->merge.is_replaceable &= manifest->has_failed_task;
+      mark_failures (self, &old->merge, file, file->object.size_bytes, 0);
       g_hash_table_add (self->changed, g_strdup (path));
       return TRUE;
     }
@@ -476,14 +595,20 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
     version.mode = inf_output_rule_chain (old->entry.write_mode, version.mode);
   if (!old && exported)
     merge.exported = *exported;
-  merge.is_replaceable = manifest->has_failed_task && (!old || !has_rows || merge.is_replaceable);
+  merge.is_replaceable |= !old;
+  if (!has_rows)
+    merge.n_failed_parts = 0;
   if (replaces || inf_result_path_is_free (manifest, path))
     added = inf_results_write (self->dir_fd, manifest, host, file, path, fd, is_verified, &local);
   if (added)
     {
+      const InfTreeEntry *base = has_rows ? previous ?: input : file;
+      guint64 start = base ? base->object.size_bytes : 0;
+
+      mark_failures (self, &merge, file, start, start);
       added->merge = merge;
       added->entry.write_mode = version.mode;
-      if (!replaces && input && input->kind != INF_ENTRY_DIRECTORY)
+      if ((!replaces || follows_edit) && input && input->kind != INF_ENTRY_DIRECTORY)
         inf_result_manifest_add_input (manifest, input);
       mark_changed (self, added, has_rows && !replaces && self->n_growing++ >= MAX_GROWING_FILES);
       return TRUE;
@@ -525,7 +650,9 @@ write_record (InfArrayResult *self, guint number, InfTree *outputs, char **remov
   const InfResultManifest *manifest = self->manifest;
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
   g_autoptr (GPtrArray) missing = g_ptr_array_new ();
-  InfMergeRecord record = { number, outputs, inputs, missing, removed, .n_tasks = self->n_tasks };
+  InfMergeRecord record = {
+    number, outputs, inputs, missing, removed, .n_tasks = self->n_tasks, .failed = self->new_failed
+  };
 
   for (guint i = 0; number > 0 && i < outputs->len; i++)
     {
@@ -549,6 +676,47 @@ write_record (InfArrayResult *self, guint number, InfTree *outputs, char **remov
     return FALSE;
   note_batch (self, &record);
   return TRUE;
+}
+
+/* A retry runs the failed tasks again, so their rows must go. Each file is rebuilt from its backup,
+ * which can be repeated after a crash. */
+static gboolean
+remove_failed_rows (InfArrayResult *self, GError **error)
+{
+  g_autoptr (InfTree) tables = g_ptr_array_new ();
+
+  for (guint i = 0; i < self->manifest->outputs->len; i++)
+    {
+      Output *output = self->manifest->outputs->pdata[i];
+      const char *name;
+
+      if (output->merge.n_failed_parts == 0 || output->merge.attempt == self->manifest->attempt
+          || (self->manifest->has_match && !is_wanted (self, output)))
+        continue;
+      g_autofree char *backup = get_backup_path (output);
+      if (!back_up (self, output, error))
+        return FALSE;
+      /* A file that the user has deleted from the result is left to fail verification. */
+      if (faccessat (self->dir_fd, backup, F_OK, 0) != 0)
+        continue;
+      inf_autofd int parent = inf_tree_open_parent (self->dir_fd, output->entry.path, 0, &name);
+      inf_autofd int fd
+          = parent < 0 ? -1
+                       : openat (parent, name,
+                                 O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
+      if (fd < 0)
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'",
+                                    output->entry.path);
+      if (!inf_array_result_copy_finished (self, output, backup, fd, error))
+        return FALSE;
+      output->entry.object = (InfObject){ .size_bytes = (guint64)lseek (fd, 0, SEEK_END) };
+      output->merge.n_failed_parts = 0;
+      output->merge.state = INF_OUTPUT_DEFERRED;
+      g_ptr_array_add (tables, output);
+    }
+  return tables->len == 0
+         || (inf_result_file_sync (self->dir_fd, tables, error)
+             && write_record (self, 0, tables, (char *[]){ NULL }, error));
 }
 
 /* Makes the added files durable. @removed is the set of inputs that batch @number removed. */

@@ -9,6 +9,7 @@
 #include "grid/runtime/mpi/step/inf-step-processes.h"
 #include "grid/runtime/mpi/step/inf-step-report.h"
 #include "grid/runtime/mpi/step/inf-step-script.h"
+#include "grid/runtime/mpi/step/inf-step-writes.h"
 
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -222,7 +223,8 @@ start_task (Task *task)
   for (size_t i = 1; argv[i]; i++)
     if (is_program (i))
       inf_step_placeholders_expand (batch.command + i, batch.kind == KIND_LAUNCHER ? "=" : "",
-                                    item[1], get_setting (INF_BATCH_WORD_HAS_LINES), argv + i);
+                                    item[0], item[1], get_setting (INF_BATCH_WORD_HAS_LINES),
+                                    argv + i);
   set_variables (atoll (item[0]));
   task->start_us = inf_step_now_us ();
   task->pid = spawn (argv, out[1], err[1]);
@@ -343,6 +345,8 @@ end_task (Task *task)
   read_signals ();
   bool has_ended
       = !batch.hosts && !is_skipped (task->place) && (task->status >= 0 || task->is_timed_out);
+  if (has_ended)
+    inf_step_writes_report (task->is_timed_out || status != 0);
   if (has_ended)
     inf_step_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
   else
@@ -538,5 +542,6 @@ inf_step_batch_run (char **words, pid_t server)
       batch.state->start_us = inf_step_now_us ();
       apply_controls (words[INF_BATCH_WORD_CONTROLS]);
     }
+  inf_step_writes_watch ();
   return run_tasks ();
 }

@@ -342,7 +342,16 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_SAVING);
   j.job->run.batch.number = number;
-  j.job->run.batch.has_failed_task = f->has_failed_task;
+  g_autoptr (GPtrArray) parts = inf_record_list_new ();
+  for (guint i = 0; f->has_failed_task && i < made->files->len; i++)
+    {
+      const InfTreeEntry *file = made->files->pdata[i];
+      g_autofree char *place
+          = g_build_filename (inf_job_spec_get_working_dir (f->array->spec), file->path, NULL);
+
+      inf_record_list_add (parts, &inf_output_part_type,
+                           &(InfOutputPart){ place, 0, 0, file->object.size_bytes, TRUE });
+    }
   f->has_failed_task = FALSE;
   if (f->removed)
     g_ptr_array_add (made->removed, g_strdup (g_steal_pointer (&f->removed)));
@@ -352,7 +361,7 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   g_assert_true (inf_job_store_put_inputs (f->job_store, j.job->id_text, bytes, NULL));
   g_assert_true (inf_result_writer_add_outputs (f->writer, &j.job->run, j.job->run.hosts->pdata[0],
                                                 made, bytes, NULL));
-  inf_result_writer_merge (f->writer, f->array, &j.job->run, 0,
+  inf_result_writer_merge (f->writer, f->array, &j.job->run, 0, parts,
                            g_task_new (NULL, NULL, on_saved, &result));
   while (!result)
     g_main_context_iteration (NULL, TRUE);
@@ -462,8 +471,8 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   finish_array (f, "t=1\n a=half b=1");
   f->array->attempt++;
   merge (f, 2, "t=", "t=2\n a=whole");
-  assert_files ("to", "t=1\n2\n a=whole");
-  finish_array (f, "t=1\n2\n a=whole b=1");
+  assert_files ("to", "t=2\n a=whole");
+  finish_array (f, "t=2\n a=whole b=1");
   assert_files ("results/sim-1", "from-attempt1/a=half");
   g_assert_nonnull (strstr (f->array->run.notice, ": a. The old versions"));
 
@@ -473,7 +482,7 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   merge (f, 3, "t=", "t=3\n");
   finish_array (f, "t=3\n");
   g_assert_true (f->array->delivery.has_lost_outputs);
-  assert_files ("to", "t=1\n2\n3\n");
+  assert_files ("to", "t=2\n3\n");
 }
 
 static void
