@@ -400,6 +400,7 @@ reconsider_submitter (InfJobQueue *self)
         continue;
       inf_job_set_avoids_submitter (job, FALSE);
       inf_job_store_put (self->job_store, job, NULL);
+      inf_dispatcher_peers_changed (self->dispatcher);
     }
 }
 
@@ -442,6 +443,8 @@ inf_job_queue_watch_peers (InfJobQueue *jobs)
 
   g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_dead), jobs, 0);
   g_signal_connect_object (gossip, "peer-left", G_CALLBACK (on_peer_left), jobs, 0);
+  g_signal_connect_object (gossip, "membership-changed", G_CALLBACK (reconsider_submitter), jobs,
+                           G_CONNECT_SWAPPED);
   g_signal_connect_object (gossip, "peer-joined", G_CALLBACK (on_peer_changed), jobs, 0);
   g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), jobs, 0);
   g_signal_connect_object (jobs->context->links, "link-down", G_CALLBACK (on_link_down), jobs, 0);

@@ -38,7 +38,7 @@ def one_host_fails_every_task(grid):
 
 
 def failures_that_are_not_the_hosts(grid):
-    """Only the tasks that elm gets first succeed. They learn that from the test."""
+    """Only the tasks that elm gets first succeed."""
     grid.set_hosting("ash", False)
     job = submit(grid, f"echo $1 >>rows; [ $1 -le 2 ] || exit 3; {HOLD}", "--array 1-24")
     grid.await_held(2)
@@ -57,15 +57,14 @@ def tasks_fail_everywhere(grid):
 
 
 def illegal_instruction(grid):
-    grid.type("infinity host set --price 0.5", "ash")
-    await_value(lambda: "ash" in grid.type("infinity run --no-software --dry-run /bin/true"), True)
+    grid.type("infinity host set --price 0.1", "ash")
+    await_value(lambda: [peer["price"] for peer in grid.query("peers") if peer["name"] == "ash"], [100_000])
     for code, options, status, n_attempts in (("[ $INFINITY_HOST = elm ] || kill -ILL $$", "", 0, 2),
                                               ("exit 132", "", 132, 2), ("exit 132", "--no-requeue", 132, 1),
                                               ("exit 132", "--host ash", 132, 1)):
         job = submit(grid, code, options)
         grid.finish(job, status)
         expect(show(grid, job)["attempt"], n_attempts)
-    grid.type("infinity host set --price 1", "ash")
 
 
 def owners_return(grid):
@@ -84,10 +83,10 @@ def a_week_in_a_busy_grid(grid):
     grid.type("infinity daemon stop")
     grid.on(SUBMITTER, "env", "ASAN_OPTIONS=verify_asan_link_order=0", *preload(module), f"GRID_CLOCK_FILE={clock}",
             grid.infinity, "daemon", "start")
-    rival = grid.type(f"{SUBMIT} --host elm --slots 2 /bin/sleep 1h 0", "ash").strip()
+    rival = grid.type(f"{SUBMIT} --host elm --slots 2 /bin/sh -c '{WAIT}'", "ash").strip()
     grid.await_held(2)
     waiting, hopeless = submit(grid, ":", "--host elm"), submit(grid, ":", "--nodes 9")
-    await_value(lambda: "sleep" in show(grid, waiting)["reason"], True)
+    await_value(lambda: "ash" in show(grid, waiting)["reason"], True)
     await_state(grid, hopeless, "queued")
     with clock.open("r+b") as file:
         file.write(struct.pack("3q", 0, 0, 8 * 24 * 3600))

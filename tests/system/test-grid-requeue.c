@@ -48,7 +48,7 @@ break_down (const char *job, guint count, const char *state)
   await_restart (job, count);
   grid_assert_prints (grid, script, "");
   grid_must (grid, "elm", "host", "pause", NULL);
-  grid_kill_node (grid, "elm");
+  grid_signal_node (grid, "elm", SIGKILL);
   grid_must (grid, "elm", "daemon", "start", NULL);
   grid_await_state (grid, "oak", job, state);
   grid_must (grid, "elm", "host", "resume", NULL);

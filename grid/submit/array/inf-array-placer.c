@@ -31,12 +31,14 @@ void
 inf_array_placer_init (InfArrayPlacer *self, InfJob *array, GPtrArray *batches)
 {
   *self = (InfArrayPlacer){ .array = array, .batches = batches };
+  self->bad_hosts = inf_bad_hosts_new (array, batches);
   self->refusals = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
 }
 
 void
 inf_array_placer_clear (InfArrayPlacer *self)
 {
+  inf_bad_hosts_free (self->bad_hosts);
   g_hash_table_unref (self->refusals);
   inf_record_unref (self->problem);
 }
@@ -188,6 +190,10 @@ inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfSchedule
        g_hash_table_iter_next (&iter, &host, (gpointer *)&refusal);)
     if (g_get_monotonic_time () < refusal->until_us)
       add_refuser (job, host, refusal->code);
+  for (guint i = 0; i < self->array->run.hosts->len; i++)
+    if (inf_bad_hosts_is_suspect (self->bad_hosts, i + 1))
+      add_refuser (job, &((InfJobHost *)self->array->run.hosts->pdata[i])->peer_id,
+                   INF_ERROR_REFUSED);
 
   while (plans->len < pool->n_wanted + pool->n_repeats)
     {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/submit/array/inf-bad-hosts.h"
 #include "grid/submit/array/inf-task-pool.h"
 #include "grid/submit/plan/inf-schedule.h"
 
@@ -18,6 +19,7 @@ typedef struct
   gint64 longest_us;
   InfCause *problem;
   guint n_failures;
+  InfBadHosts *bad_hosts;
 
   /*< private >*/
   InfJob *array;

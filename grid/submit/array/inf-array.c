@@ -354,6 +354,19 @@ on_committed (gboolean is_saved, gpointer user_data)
     end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
 }
 
+/* Stops the array, and discards @batch, if its new outputs would not fit into the result. */
+static gboolean
+check_output_limit (InfArray *self, InfBatch *batch)
+{
+  if (self->job->n_merged_outputs + inf_batch_count_new_outputs (batch) <= INF_FILE_LIST_MAX_FILES)
+    return TRUE;
+  G_STATIC_ASSERT (INF_FILE_LIST_MAX_FILES == 250000);
+  batch->verdict = INF_BATCH_DISCARDED;
+  fail (self, "the array stopped at the limit of 250,000 output files; submit the other tasks as a "
+              "new array, or write fewer files");
+  return FALSE;
+}
+
 static void
 on_log_kept (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -364,7 +377,8 @@ on_log_kept (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_task_propagate_boolean (G_TASK (result), &error) && !self->driver->is_suspended)
     {
       inf_batch_update (batch, self->table);
-      if (inf_batch_count_acceptable (batch) == self->n_delivering)
+      if (inf_batch_count_acceptable (batch) == self->n_delivering
+          && check_output_limit (self, batch))
         inf_batch_accept (batch, self->table, self->n_delivering, &error);
     }
   if (inf_batch_must_merge (batch))
@@ -383,7 +397,8 @@ deliver_next (InfArray *self)
       InfBatch *batch = self->batches->pdata[i];
 
       if (inf_batch_must_merge (batch)
-          || (!self->delivering && (self->n_delivering = inf_batch_count_acceptable (batch)) > 0))
+          || (!self->delivering && !inf_bad_hosts_holds_back (self->placer.bad_hosts, batch)
+              && (self->n_delivering = inf_batch_count_acceptable (batch)) > 0))
         self->delivering = batch;
     }
   if (self->delivering && inf_batch_must_merge (self->delivering))
@@ -472,6 +487,9 @@ update (gpointer array)
     report (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED,
             &(InfCause){ INF_CAUSE_TOO_MANY_FAILS, .found = job->spec->max_fails });
   refresh (self);
+  g_autofree const InfTaskRow **rows = inf_task_table_list_rows (self->table);
+  inf_array_show_reports (self, rows);
+  inf_bad_hosts_update (self->placer.bad_hosts, self->table, rows);
   gboolean is_over = self->batches->len == 0 && (is_stopping (job) || !has_pending);
   control_batches (self);
 
@@ -670,7 +688,8 @@ must_await_delivery (InfArray *self)
 
       n_finished += inf_batch_must_merge (batch)
                     || (batch->verdict != INF_BATCH_DISCARDED && !inf_batch_is_working (batch)
-                        && batch->silent_us == 0);
+                        && batch->silent_us == 0
+                        && !inf_bad_hosts_holds_back (self->placer.bad_hosts, batch));
     }
   return self->delivery_error || has_too_many_fails (self) || inf_db_is_disk_full ()
          || n_finished > (self->job->tasks.is_parallel ? MAX_UNDELIVERED : 0);
@@ -740,6 +759,8 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   g_autoptr (GPtrArray) plans
       = inf_array_placer_place (&self->placer, schedule, job, &pool, &refusal);
   self->lacks_slots = refusal && refusal->code == INF_ERROR_BUSY;
+  if (plans->len == 0 && refusal && !self->lacks_slots && !inf_array_is_working (self))
+    inf_bad_hosts_abandon_trials (self->placer.bad_hosts);
   gboolean is_waiting = plans->len == 0 && pool.n_wanted > 0;
   for (guint i = 0; i < n_before; i++)
     is_waiting &= ((InfBatch *)self->batches->pdata[i])->silent_us > 0;

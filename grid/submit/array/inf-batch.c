@@ -324,6 +324,28 @@ inf_batch_count_acceptable (const InfBatch *self)
   return n_tasks > self->n_committed ? n_tasks : 0;
 }
 
+/* @outputs: (nullable): replaces the list that is recorded for @round */
+static gint64
+count_outputs (const InfBatch *self, guint round, GBytes *outputs)
+{
+  g_autoptr (InfJobPart) part
+      = outputs
+            ? NULL
+            : inf_result_writer_find_part (self->runner->driver->result_writer, self->run, round);
+  g_autoptr (InfFileList) list
+      = outputs || part ? inf_file_list_decode (outputs ?: part->outputs, NULL) : NULL;
+
+  return list ? list->files->len : 0;
+}
+
+/* Returns by how many files the acceptable outputs exceed those that are merged. */
+gint64
+inf_batch_count_new_outputs (const InfBatch *self)
+{
+  return count_outputs (self, self->run->round, inf_batch_is_over (self) ? NULL : self->outputs)
+         - count_outputs (self, INF_ROUND_MERGED, NULL);
+}
+
 static GArray *
 copy_ended (const InfBatch *self, guint start, guint end)
 {

@@ -62,6 +62,7 @@ guint inf_batch_count_unstarted (const InfBatch *self);
 guint inf_batch_count_failed (const InfBatch *self, guint start, guint end);
 void inf_batch_download (InfBatch *self);
 guint inf_batch_count_acceptable (const InfBatch *self);
+gint64 inf_batch_count_new_outputs (const InfBatch *self);
 gboolean inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **error);
 gboolean inf_batch_must_merge (const InfBatch *self);
 gboolean inf_batch_note_merged (InfBatch *self, GError **error);

@@ -202,6 +202,16 @@ inf_run_add_not_found (InfRun *run, const char *const *items)
     }
 }
 
+void
+inf_run_add_dropped_host (InfRun *run, const InfJobHost *host)
+{
+  g_autofree char *text = g_strdup_printf ("Warning: %s failed every task, so its tasks ran again "
+                                           "on other hosts. To avoid it, use --exclude %s.",
+                                           host->name, host->name);
+
+  add_notice (run, text);
+}
+
 /* Explains why a program that has failed could not look up a host name. */
 void
 inf_run_add_no_internet (InfRun *run)

@@ -180,6 +180,7 @@ void inf_run_set_checkpoint_warning (InfRun *run, const char *text);
 void inf_run_mark_log_truncated (InfRun *run);
 void inf_run_set_notice (InfRun *run, const char *notice);
 void inf_run_add_not_found (InfRun *run, const char *const *items);
+void inf_run_add_dropped_host (InfRun *run, const InfJobHost *host);
 void inf_run_add_no_internet (InfRun *run);
 void inf_run_add_batch_not_found (InfRun *sum, const InfRun *batch);
 void inf_run_add_missing_bill (InfRun *run, const InfJobHost *host, guint64 reserved_ucredits);
