@@ -44,7 +44,7 @@ def failures_that_are_not_the_hosts(grid):
     grid.await_held(2)
     grid.set_hosting("ash", True)
     await_value(lambda: grid.count(job, "failed") >= 3, True)
-    grid.finish(job, 3)
+    grid.finish(job, 123)
     expect(grid.tasks(job, "state"), ["done"] * 2 + ["failed"] * 22)
     expect(sorted(map(int, grid.read("rows").split())), numbers(1, 24))
     assert "ash failed" not in show(grid, job)["notice"]
@@ -52,7 +52,7 @@ def failures_that_are_not_the_hosts(grid):
 
 def tasks_fail_everywhere(grid):
     job = submit(grid, "echo $1 >>rows; exit 3", "--array 1-24")
-    grid.finish(job, 3)
+    grid.finish(job, 123)
     expect(sorted(map(int, grid.read("rows").split())), numbers(1, 24))
 
 
