@@ -451,7 +451,7 @@ def night_at_the_disk_limit(grid):
 esac; head -c 1M /dev/urandom >$1.dat""")
     grid.type("infinity host set --disk 64M", "elm")
     start_night(grid, "bulky", "--no-software --array 1-8%1")
-    await_value(lambda: grid.type(f"find {STATE_DIR}/leases -maxdepth 2 -name job", "elm"), "")
+    await_value(lambda: grid.type(f"find {STATE_DIR}/leases -maxdepth 2 -name job || true", "elm"), "")
     assert 1 <= finish_on_ash(grid, "bulky-1", 8) <= 5
     expect((len(list(grid.folder.glob("*.dat"))), grid.read_all("huge")), (8, {}))
     grid.type("infinity host set --disk 10G", "elm")
@@ -517,6 +517,7 @@ def set_prices(grid, credits):
     for host in "elm", "ash":
         grid.type(f"infinity host set --price {credits}", host)
     grid.await_agreement()
+    await_value(lambda: {peer["price"] for peer in grid.query("peers") if peer["name"] in ("elm", "ash")}, {credits * CREDIT})
 
 
 def small_balance_is_divided(grid):
