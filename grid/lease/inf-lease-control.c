@@ -105,12 +105,12 @@ const InfRecordType inf_lease_stop_type
 static const InfField stopped_fields[] = {
   { "bill", INF_BYTES (InfLeaseStopped, bill), .flags = INF_FIELD_NULLABLE },
   { "over-limit", INF_BOOLEAN (InfLeaseStopped, is_over_limit) },
-  { "reclaimed", INF_BOOLEAN (InfLeaseStopped, is_reclaimed) },
   { "reason", INF_STRING (InfLeaseStopped, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
   { "network", INF_RECORD (InfLeaseStopped, network, inf_network_use_type) },
   { "resources", INF_RECORD (InfLeaseStopped, resources, inf_resource_use_type),
     .flags = INF_FIELD_OPTIONAL },
+  { "reclaimed", INF_BOOLEAN (InfLeaseStopped, is_reclaimed), .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_stopped_type
     = { "lease stop reply", INF_FIELDS (InfLeaseStopped, stopped_fields) };

@@ -361,7 +361,7 @@ check_output_limit (InfArray *self, InfBatch *batch)
   if (self->job->n_merged_outputs + inf_batch_count_new_outputs (batch) <= INF_FILE_LIST_MAX_FILES)
     return TRUE;
   G_STATIC_ASSERT (INF_FILE_LIST_MAX_FILES == 250000);
-  batch->verdict = INF_BATCH_DISCARDED;
+  inf_batch_discard (batch);
   fail (self, "the array stopped at the limit of 250,000 output files; submit the other tasks as a "
               "new array, or write fewer files");
   return FALSE;
@@ -604,7 +604,7 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
   /* With a limit of one, any other batch is on a silent host. */
   for (guint i = 0; i < self->batches->len; i++)
     if (self->table->range.max_running == 1)
-      ((InfBatch *)self->batches->pdata[i])->verdict = INF_BATCH_DISCARDED;
+      inf_batch_discard (self->batches->pdata[i]);
     else
       self->job->tasks.is_parallel
           |= ((InfBatch *)self->batches->pdata[i])->verdict != INF_BATCH_DISCARDED;

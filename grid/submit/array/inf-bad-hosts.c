@@ -26,7 +26,8 @@ typedef enum
 typedef struct
 {
   Standing standing;
-  guint n_failed;
+  guint n_failed; /* not committed yet */
+  gboolean has_failed;
   gboolean is_working;
   guint position;           /* ON_TRIAL: the failed task that runs elsewhere */
   guint n_software_retries; /* ON_TRIAL: those of the job when the trial began */
@@ -89,7 +90,7 @@ start_trial (InfBadHosts *self, const InfTaskTable *table, guint number)
                 .position
                 = g_array_index (chosen->report.ended, InfTaskRow, chosen->n_committed).position,
                 .n_software_retries = self->array->n_software_retries };
-  chosen->verdict = INF_BATCH_DISCARDED;
+  inf_batch_discard (chosen);
   /* The task would otherwise wait for the end of another slot's list. */
   if (other && other->is_current)
     inf_batch_control (other, table, other->report.next_place + 1);
@@ -108,7 +109,7 @@ drop (InfBadHosts *self, guint number)
       InfBatch *batch = self->batches->pdata[i];
 
       if (batch->host == number && batch->verdict == INF_BATCH_OPEN)
-        batch->verdict = INF_BATCH_DISCARDED;
+        inf_batch_discard (batch);
     }
 }
 
@@ -125,7 +126,9 @@ count_results (InfBadHosts *self, const InfTaskTable *table, const InfTaskRow **
       Host *host = get_host (self, rows[i]->host);
       gboolean is_earlier = rows[i] == &table->rows[i] && rows[i]->attempt != self->array->attempt;
 
-      host->n_failed += rows[i]->state == INF_ARRAY_TASK_FAILED;
+      host->n_failed
+          += rows[i]->state == INF_ARRAY_TASK_FAILED && inf_task_table_is_pending (table, i);
+      host->has_failed |= rows[i]->state == INF_ARRAY_TASK_FAILED;
       has_success |= rows[i]->state == INF_ARRAY_TASK_DONE && !is_earlier;
       if (rows[i]->state == INF_ARRAY_TASK_DONE)
         host->standing = TRUSTED;
@@ -160,11 +163,11 @@ inf_bad_hosts_update (InfBadHosts *self, const InfTaskTable *table, const InfTas
       Host *host = get_host (self, number);
       gboolean has_same_software = host->n_software_retries == job->n_software_retries;
 
-      self->can_compare |= host->is_working && host->n_failed == 0;
+      self->can_compare |= host->is_working && !host->has_failed;
       if (host->standing == UNPROVEN && host->n_failed >= MIN_FAILURES && has_success)
         start_trial (self, table, number);
       else if (host->standing == ON_TRIAL && has_same_software
-               && rows[host->position]->state == INF_ARRAY_TASK_DONE)
+               && table->rows[host->position].state == INF_ARRAY_TASK_DONE)
         drop (self, number);
       else if (host->standing == ON_TRIAL && !inf_task_table_is_pending (table, host->position))
         host->standing = TRUSTED;

@@ -413,6 +413,13 @@ inf_batch_note_merged (InfBatch *self, GError **error)
   return TRUE;
 }
 
+/* Lets its uncommitted tasks run again. */
+void
+inf_batch_discard (InfBatch *self)
+{
+  self->verdict = INF_BATCH_DISCARDED;
+}
+
 /* Lets a cancelled array end although the batch cannot be merged. A retry runs its tasks again. */
 void
 inf_batch_give_up (InfBatch *self, InfTaskTable *table)

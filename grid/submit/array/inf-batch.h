@@ -66,6 +66,7 @@ gint64 inf_batch_count_new_outputs (const InfBatch *self);
 gboolean inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **error);
 gboolean inf_batch_must_merge (const InfBatch *self);
 gboolean inf_batch_note_merged (InfBatch *self, GError **error);
+void inf_batch_discard (InfBatch *self);
 void inf_batch_give_up (InfBatch *self, InfTaskTable *table);
 
 void inf_batch_set_contended (InfBatch *self, gboolean is_contended);

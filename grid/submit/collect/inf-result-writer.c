@@ -861,8 +861,8 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
       const InfResultManifest *manifest = writing->manifest;
       guint64 n_outputs = manifest->outputs->len + manifest->n_missing - manifest->n_harmless;
 
-      saving->job->n_merged_outputs
-          = (guint)CLAMP (n_outputs, manifest->n_merged_outputs, G_MAXINT);
+      inf_job_set_merged_outputs (saving->job,
+                                  (guint)CLAMP (n_outputs, manifest->n_merged_outputs, G_MAXINT));
       g_task_set_task_data (saving->task, g_ptr_array_ref (writing->parts),
                             (GDestroyNotify)g_ptr_array_unref);
       g_hash_table_insert (saving->writer->arrays, g_strdup (saving->job->id_text),

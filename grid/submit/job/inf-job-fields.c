@@ -170,7 +170,7 @@ static const InfField fields[] = {
   { "max-cost", INF_UINT64 (InfJob, max_cost_ucredits), .max = G_MAXINT64 },
   { "checkpoint-unix", INF_INT64 (InfJob, checkpoint_unix_us) },
   { "kept-us", INF_INT64 (InfJob, kept_us), .max = INF_JOB_SPEC_MAX_TIME_US },
-  { "moved", INF_BOOLEAN (InfJob, retries.has_moved) },
+  { "dropped", INF_UINT32 (InfJob, retries.n_dropped) },
   { "failures", INF_UINT32 (InfJob, retries.n_failures) },
   { "earlier-results", INF_UINT32 (InfJob, n_earlier_results) },
   { "software-retries", INF_UINT32 (InfJob, n_software_retries) },

@@ -159,6 +159,12 @@ inf_job_set_avoids_submitter (InfJob *job, gboolean avoids_submitter)
 }
 
 void
+inf_job_set_merged_outputs (InfJob *job, guint n_outputs)
+{
+  job->n_merged_outputs = n_outputs;
+}
+
+void
 inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi)
 {
   job->uses_mpi = uses_mpi;

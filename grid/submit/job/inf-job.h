@@ -31,8 +31,8 @@ typedef struct
   GPtrArray *excluded;   /* the InfPeerId of each node that must not be chosen again */
   GPtrArray *busy_hosts; /* likewise: refused for now, but not excluded; not saved */
   guint refusals;
-  guint n_failures;   /* the retries used since the last newer checkpoint */
-  gboolean has_moved; /* to another host, after an illegal instruction */
+  guint n_failures; /* the retries used since the last newer checkpoint */
+  guint n_dropped;  /* the hosts that were appended to the spec's excluded ones */
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
   InfCause *problem;
@@ -113,6 +113,7 @@ void inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us);
 char *inf_job_id_to_slurm (const char *id_text);
 gint64 inf_job_get_time_left_us (const InfJob *job);
 void inf_job_set_avoids_submitter (InfJob *job, gboolean avoids_submitter);
+void inf_job_set_merged_outputs (InfJob *job, guint n_outputs);
 void inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi);
 void inf_job_shift_times (InfJob *job, gint64 step_us);
 gboolean inf_job_can_extend (const InfJob *job);
