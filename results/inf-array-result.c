@@ -30,6 +30,8 @@
 #define GROWTH_DIVISOR 16
 #define MAX_GROWING_FILES 1000
 
+#define NO_ROWS G_MAXUINT64
+
 typedef InfResultManifestOutput Output;
 
 struct _InfArrayResult
@@ -47,6 +49,7 @@ struct _InfArrayResult
   GHashTable *failed;    /* path → each #InfOutputPart that a failed task appended */
   GPtrArray *new_failed; /* those that are uncommitted */
   GHashTable *reported; /* path in the sandbox → each #InfOutputPart in the report of the batch */
+  GStrvBuilder *gone;   /* uncommitted removals; a leading slash marks a path in the result */
   guint n_recorded_missing;
   guint n_growing;
   guint n_tasks; /* see #InfMergeRecord */
@@ -68,6 +71,7 @@ inf_array_result_new (InfResults *results)
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_ptr_array_unref);
   self->reported = g_hash_table_new_similar (self->failed);
   self->new_failed = inf_record_list_new ();
+  self->gone = g_strv_builder_new ();
   return self;
 }
 
@@ -84,6 +88,7 @@ inf_array_result_free (InfArrayResult *self)
   g_hash_table_unref (self->failed);
   g_hash_table_unref (self->reported);
   g_ptr_array_unref (self->new_failed);
+  g_strv_builder_unref (self->gone);
   g_free (self);
 }
 
@@ -116,7 +121,7 @@ note_batch (InfArrayResult *self, const InfMergeRecord *record)
   g_hash_table_insert (self->batches, GUINT_TO_POINTER (record->batch),
                        GUINT_TO_POINTER (record->n_tasks ?: G_MAXUINT));
   for (char **path = record->removed; *path; path++)
-    g_hash_table_add (self->removed, g_strdup (*path));
+    g_hash_table_add (self->removed, g_strdup (*path + (**path == '/')));
   for (guint i = 0; i < record->outputs->len; i++)
     {
       const Output *output = record->outputs->pdata[i];
@@ -142,7 +147,8 @@ find (InfArrayResult *self, const char *path)
 static void
 drop_output (InfArrayResult *self, const char *job_path)
 {
-  g_autofree char *path = inf_result_path_for_array (job_path);
+  g_autofree char *path
+      = *job_path == '/' ? g_strdup (job_path + 1) : inf_result_path_for_array (job_path);
   const Output *output = find (self, path);
 
   if (!output)
@@ -301,13 +307,6 @@ inf_array_result_begin (InfArrayResult *self, guint number, guint n_tasks)
 }
 
 static gboolean
-is_same (const InfTreeEntry *one, const InfTreeEntry *other)
-{
-  return one && other && one->kind == other->kind && inf_object_equal (&one->object, &other->object)
-         && g_strcmp0 (one->target, other->target) == 0;
-}
-
-static gboolean
 is_wanted (InfArrayResult *self, const Output *output)
 {
   return inf_job_spec_wants_output (self->spec, inf_result_path_get_job_path (output->entry.path));
@@ -388,8 +387,8 @@ meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *f
     .input = input,
     .output = version,
     .other.mode = old->entry.write_mode,
-    .is_equal = is_same (&old->entry, file),
-    .saw_other = is_same (&old->entry, input),
+    .is_equal = inf_result_file_equal (&old->entry, file),
+    .saw_other = inf_result_file_equal (&old->entry, input),
     .is_retry = old->merge.is_replaceable && old->merge.attempt < manifest->attempt,
     .is_one_array = TRUE,
     .is_scratch = is_scratch (self, file->path),
@@ -403,12 +402,22 @@ meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *f
   return inf_output_rule_decide (&meeting);
 }
 
+/* An empty part stands for changes that a retry cannot undo. */
+static void
+add_failed (InfArrayResult *self, InfResultMergeState *merge, const char *path, guint64 start,
+            guint64 end)
+{
+  inf_record_list_add (self->new_failed, &inf_output_part_type,
+                       &(InfOutputPart){ (char *)path, merge->n_failed_parts++, start, end });
+}
+
 /* Records in @merge what failed tasks have done to @file.
- * @from: where its new rows begin, or its size if it has none
- * @to: where they begin in the result's file */
+ * @from: where its new rows begin, or NO_ROWS
+ * @to: where they begin in the result's file
+ * @updated_fd: its content, or -1 if tasks have only appended to it */
 static void
 mark_failures (InfArrayResult *self, InfResultMergeState *merge, const InfTreeEntry *file,
-               guint64 from, guint64 to)
+               guint64 from, guint64 to, int updated_fd)
 {
   g_autofree char *place = locate (self, file->path),
                   *path = inf_result_path_for_array (file->path);
@@ -422,10 +431,17 @@ mark_failures (InfArrayResult *self, InfResultMergeState *merge, const InfTreeEn
       if (self->n_tasks > 0 && part->index >= self->n_tasks)
         break;
       is_partial = part->is_partial;
-      if (from <= part->start && part->start < part->end && part->end <= file->object.size_bytes)
-        inf_record_list_add (self->new_failed, &inf_output_part_type,
-                             &(InfOutputPart){ path, merge->n_failed_parts++,
-                                               part->start - from + to, part->end - from + to });
+      /* The task that created an updated table has also written its header. */
+      gboolean is_rows = updated_fd < 0
+                         || (part->start > 0 && part->start < part->end
+                             && inf_result_file_is_line_start (updated_fd, part->start)
+                             && inf_result_file_is_line_start (updated_fd, part->end));
+      if (is_rows && from <= part->start && part->start < part->end
+          && part->end <= file->object.size_bytes)
+        add_failed (self, merge, path, part->start - from + to, part->end - from + to);
+      else if (file->kind == INF_ENTRY_FILE && part->start + part->end > 0
+               && (from == NO_ROWS ? merge->n_failed_parts == 0 : !is_rows && from <= part->start))
+        add_failed (self, merge, path, 0, 0);
     }
   merge->is_replaceable &= is_partial;
 }
@@ -449,7 +465,7 @@ append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEn
     }
   if (!inf_result_file_append (table_fd, fd, offset, entry->path, error))
     return FALSE;
-  mark_failures (self, merge, file, offset, entry->object.size_bytes);
+  mark_failures (self, merge, file, offset, entry->object.size_bytes, -1);
   entry->object = (InfObject){ .size_bytes = size_bytes };
   entry->mtime_unix_ns = MAX (entry->mtime_unix_ns, file->mtime_unix_ns);
   output->verified_ctime_ns = 0;
@@ -491,6 +507,20 @@ unlink_output (InfArrayResult *self, const Output *output)
     unlinkat (parent, name, output->entry.kind == INF_ENTRY_DIRECTORY ? AT_REMOVEDIR : 0);
 }
 
+/* Deletes the conflicting version of @job_path from an earlier checkpoint of the batch. */
+static void
+remove_own_copy (InfArrayResult *self, const char *job_path)
+{
+  const InfResultManifestHost *host = self->manifest->hosts->pdata[0];
+  g_autofree char *path = g_strconcat ("/" INF_RESULT_PATH_PREFIX, host->name, "/", job_path, NULL);
+
+  if (!find (self, path + 1))
+    return;
+  unlink_output (self, find (self, path + 1));
+  drop_output (self, path);
+  g_strv_builder_add (self->gone, path);
+}
+
 /**
  * inf_array_result_remove:
  * @input: a file that the batch started with and removed
@@ -505,7 +535,8 @@ inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
   g_autofree char *path = inf_result_path_for_array (input->path);
   const Output *output = find (self, path);
 
-  if (!output || !is_same (&output->entry, input)
+  remove_own_copy (self, input->path);
+  if (!output || !inf_result_file_equal (&output->entry, input)
       || output->entry.mtime_unix_ns > input->mtime_unix_ns)
     return !output;
   unlink_output (self, output);
@@ -520,7 +551,7 @@ is_edited (InfArrayResult *self, const Output *old, const InfTreeEntry *input)
   if (!input || old->merge.attempt == self->manifest->attempt || !self->spec->to
       || !inf_object_is_known (&old->merge.exported) || old->merge.note == INF_EXPORT_CONFLICT
       || inf_object_equal (&input->object, &old->merge.exported)
-      || is_same (input, inf_tree_lookup (self->manifest->inputs, input->path)))
+      || inf_result_file_equal (input, inf_tree_lookup (self->manifest->inputs, input->path)))
     return FALSE;
   inf_autofd int to_fd = open (self->spec->to, O_PATH | O_CLOEXEC);
   return inf_result_file_check (to_fd, input, NULL) == INF_RESULT_VERIFIED;
@@ -552,14 +583,18 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   g_autofree char *own_path
       = g_strconcat (INF_RESULT_PATH_PREFIX, host->name, "/", file->path, NULL);
   const Output *own = previous ? find (self, own_path) : NULL;
-  gboolean follows_own = is_alike && !own && is_same (&old->entry, previous) && !merge.is_repeated;
+  gboolean follows_own
+      = is_alike && !own && inf_result_file_equal (&old->entry, previous) && !merge.is_repeated;
 
+  /* The report is only about the folder of the first host, whose files come first. */
+  if (host != manifest->hosts->pdata[0])
+    g_hash_table_remove_all (self->reported);
   /* Only rows that continue the merged ones can be added. */
   if (has_rows && previous
       && (own || previous->kind != INF_ENTRY_FILE
           || !inf_result_file_starts_with (fd, &previous->object)))
     has_rows = FALSE;
-  if ((old && is_same (file, input) && !previous)
+  if ((old && inf_result_file_equal (file, input) && !previous)
       || (file->kind == INF_ENTRY_DIRECTORY
           && (is_alike || inf_result_manifest_has_below (manifest, path))))
     return TRUE;
@@ -580,12 +615,13 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   if (outcome == INF_MEETING_SAME || outcome == INF_MEETING_REPEATED)
     {
       old->merge.is_repeated |= outcome == INF_MEETING_REPEATED;
-      mark_failures (self, &old->merge, file, file->object.size_bytes, 0);
+      mark_failures (self, &old->merge, file, NO_ROWS, 0, -1);
       g_hash_table_add (self->changed, g_strdup (path));
       return TRUE;
     }
   gboolean replaces = outcome == INF_MEETING_REPLACE;
-  if (replaces && !follows_own && !is_same (&old->entry, input) && !is_same (&old->entry, file))
+  if (replaces && !follows_own && !inf_result_file_equal (&old->entry, input)
+      && !inf_result_file_equal (&old->entry, file))
     {
       if (!back_up (self, old, error))
         return FALSE;
@@ -596,16 +632,25 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   if (!old && exported)
     merge.exported = *exported;
   merge.is_replaceable |= !old;
-  if (!has_rows)
-    merge.n_failed_parts = 0;
   if (replaces || inf_result_path_is_free (manifest, path))
     added = inf_results_write (self->dir_fd, manifest, host, file, path, fd, is_verified, &local);
   if (added)
     {
-      const InfTreeEntry *base = has_rows ? previous ?: input : file;
-      guint64 start = base ? base->object.size_bytes : 0;
+      const InfTreeEntry *base = previous ?: input;
+      gboolean has_grown = has_rows
+                           || (file->write_mode == INF_WRITE_UPDATED
+                               && inf_result_file_examine (fd, INF_WRITE_APPENDED, base).growth
+                                      == INF_GROWTH_LINES);
+      guint64 start = !has_grown ? NO_ROWS : base ? base->object.size_bytes : 0;
 
-      mark_failures (self, &merge, file, start, start);
+      if (!has_grown && merge.n_failed_parts > 0)
+        {
+          merge.n_failed_parts = 0;
+          add_failed (self, &merge, path, 0, 0);
+        }
+      mark_failures (self, &merge, file, start, start, has_rows ? -1 : fd);
+      if (own)
+        remove_own_copy (self, file->path);
       added->merge = merge;
       added->entry.write_mode = version.mode;
       if ((!replaces || follows_edit) && input && input->kind != INF_ENTRY_DIRECTORY)
@@ -693,6 +738,17 @@ remove_failed_rows (InfArrayResult *self, GError **error)
       if (output->merge.n_failed_parts == 0 || output->merge.attempt == self->manifest->attempt
           || (self->manifest->has_match && !is_wanted (self, output)))
         continue;
+      const GPtrArray *parts = g_hash_table_lookup (self->failed, output->entry.path);
+      guint n_empty = 0;
+      for (guint k = 0; parts && k < parts->len; k++)
+        n_empty += ((InfOutputPart *)parts->pdata[k])->end == 0;
+      gboolean stays_partial = n_empty > 0 && !output->merge.is_replaceable
+                               && output->entry.write_mode != INF_WRITE_REPLACED;
+      if (!parts || n_empty == parts->len)
+        {
+          output->merge.n_failed_parts = stays_partial ? n_empty : 0;
+          continue;
+        }
       g_autofree char *backup = get_backup_path (output);
       if (!back_up (self, output, error))
         return FALSE;
@@ -711,6 +767,8 @@ remove_failed_rows (InfArrayResult *self, GError **error)
         return FALSE;
       output->entry.object = (InfObject){ .size_bytes = (guint64)lseek (fd, 0, SEEK_END) };
       output->merge.n_failed_parts = 0;
+      if (stays_partial)
+        add_failed (self, &output->merge, output->entry.path, 0, 0);
       output->merge.state = INF_OUTPUT_DEFERRED;
       g_ptr_array_add (tables, output);
     }
@@ -724,8 +782,10 @@ gboolean
 inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed, GError **error)
 {
   g_autoptr (InfTree) outputs = list_changed (self);
-  g_autofree char **paths = (char **)g_hash_table_get_keys_as_array (removed, NULL);
+  g_autofree const char **inputs = (const char **)g_hash_table_get_keys_as_array (removed, NULL);
 
+  g_strv_builder_addv (self->gone, inputs);
+  g_auto (GStrv) paths = g_strv_builder_end (self->gone);
   if (self->spec->to && !g_file_test (self->spec->to, G_FILE_TEST_EXISTS)
       && g_mkdir_with_parents (self->spec->to, 0777) == 0)
     self->manifest->creating_attempt = self->manifest->attempt;

@@ -154,8 +154,8 @@ inf_result_file_starts_with (int fd, const InfObject *start)
   return inf_object_equal (&found, start);
 }
 
-static gboolean
-is_line_start (int fd, guint64 offset)
+gboolean
+inf_result_file_is_line_start (int fd, guint64 offset)
 {
   char last;
 
@@ -179,7 +179,8 @@ inf_result_file_examine (int fd, InfWriteMode mode, const InfTreeEntry *input)
     end += (guint64)n;
   if (n == 0 && (!input || inf_result_file_starts_with (fd, &input->object)))
     version.growth
-        = is_line_start (fd, end) && (!input || is_line_start (fd, input->object.size_bytes))
+        = inf_result_file_is_line_start (fd, end)
+                  && (!input || inf_result_file_is_line_start (fd, input->object.size_bytes))
               ? INF_GROWTH_LINES
               : INF_GROWTH_TEXT;
   return version;
@@ -315,4 +316,12 @@ inf_result_file_move (int from_fd, const char *from_path, int to_fd, const char 
   return (from >= 0 && to >= 0 && keep_permissions (from, to, base)
           && renameat (from, from_base, to, base) == 0)
          || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'", path);
+}
+
+/* Returns whether both entries exist and have the same content. */
+gboolean
+inf_result_file_equal (const InfTreeEntry *one, const InfTreeEntry *other)
+{
+  return one && other && one->kind == other->kind && inf_object_equal (&one->object, &other->object)
+         && g_strcmp0 (one->target, other->target) == 0;
 }

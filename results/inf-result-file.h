@@ -15,6 +15,8 @@ gboolean inf_result_file_append (int fd, int from_fd, guint64 offset, const char
                                  GError **error);
 int inf_result_file_truncate (int dir_fd, const InfTreeEntry *entry, GError **error);
 gboolean inf_result_file_rehash (int dir_fd, InfTreeEntry *entry, GError **error);
+gboolean inf_result_file_equal (const InfTreeEntry *one, const InfTreeEntry *other);
+gboolean inf_result_file_is_line_start (int fd, guint64 offset);
 gboolean inf_result_file_starts_with (int fd, const InfObject *start);
 InfOutputVersion inf_result_file_examine (int fd, InfWriteMode mode, const InfTreeEntry *input);
 gboolean inf_result_file_repeats_header (int fd, int other_fd);

@@ -183,6 +183,43 @@ def fix_and_retry(grid):
         grid.type(f"infinity results --verify fix{name}-1")
 
 
+def retry_of_updated_files(grid):
+    """The task that wrote a header keeps its row, so that file stays in the warning."""
+    grid.script("head", "add() { [ -f $1 ] || echo hdr >$1; echo $2 >>$1; }\n"
+                "add a $1; [ $1 = 1 ] || add b $1; [ $1 != 2 ] || [ -e fix ]")
+    printed = grid.type("infinity run --array 1-3%1 ./head {} 2>&1", status=TASKS_FAILED)
+    assert "partial output in: a, b." in printed, printed
+    printed = grid.type("touch fix; infinity job retry head-1; infinity job wait head-1 2>&1")
+    assert "partial output in: b." in printed, printed
+    expect(grid.read("a").split(), ["hdr", "1", "3", "2"])
+
+
+def retry_after_a_rollback(grid):
+    grid.script("back", "[ -e fix ] || [ $1 != 2 ] || dd if=/dev/zero of=/dev/null bs=300M || exit\n"
+                "echo $(cat db) $1 >next; mv next db; [ $1 != 3 ] || [ -e fix ]")
+    grid.type("infinity run --array 1-3%1 --memory 100M ./back {}", status=TASKS_FAILED)
+    grid.type("touch fix; infinity job retry back-1; infinity job wait back-1")
+    expect(grid.read("db").split()[0], "1")
+
+
+def retry_keeps_edits(grid):
+    grid.script("edit", "grep -q mine rows || { echo 1 >>rows; sleep 9; }")
+    printed = grid.type("touch data; infinity run --time-limit 1s ./edit 2>&1", status=124)
+    assert "partial output in: rows." in printed, printed
+    assert "has grown" in grid.type("truncate -s 101M data; ! infinity job retry edit-1 2>&1; : >data")
+    printed = grid.type("echo mine >rows; infinity job retry --time-limit 1m edit-1 2>&1; infinity job wait edit-1")
+    assert "Changed files: rows\n" in printed, printed
+
+
+def removed_file_is_no_conflict(grid):
+    grid.script("tidy", f"if [ $1 -le 4 ]; then echo $1 >temp; echo >>temp; else {HOLD}; rm -f temp; fi")
+    grid.type("infinity submit --array 1-8 ./tidy {}")
+    grid.await_held(4)
+    await_value(lambda: len(grid.read_all("**/temp")), 4)
+    grid.finish("tidy-1")
+    expect(grid.read_all("**/temp"), {})
+
+
 def retry_with_new_limits(grid):
     grid.script("long", "[ ! -e part ] || exit; echo >part; sleep 1.5")
     printed = grid.type("infinity run --array 1 --time-limit 1s ./long 2>&1", status=TASKS_FAILED)
@@ -620,6 +657,7 @@ GROUPS = {
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders, fix_and_retry, retry_with_new_limits,
+              retry_of_updated_files, retry_after_a_rollback, retry_keeps_edits, removed_file_is_no_conflict,
               retry_of_a_plain_job, companions_are_sent, lists_fit_the_disk],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
     "night": [checkpoints_arrive_early, night_with_a_hungry_task, night_with_mounted_inputs, night_with_a_power_failure,

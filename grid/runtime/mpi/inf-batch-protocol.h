@@ -8,9 +8,10 @@
  *   start PLACE               places ascend; a skipped task has no records
  *   out SIZE, err SIZE        followed by SIZE bytes of the task's output, and a newline
  *   wrote SIZE                followed by "PARTIAL START END PATH", like output. The task has
- * failed, and changed that file's size from START to END. PARTIAL is 1 if only failed tasks wrote
- * it; "0 0 0" says that this is no longer so end STATUS MICROSECONDS   the task has exited; STATUS
- * is as in a shell timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit
+ *                             failed, and changed that file's size from START to END. PARTIAL is 1
+ *                             if only failed tasks wrote it; "0 0 0" says that this is no longer so
+ *   end STATUS MICROSECONDS   the task has exited; STATUS is as in a shell
+ *   timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit
  *   killed SIZE               it exceeded a limit of the host; followed by the reason, like output
  *   undone MICROSECONDS       it was interrupted, so the job folder is useless
  *   save                      the host is asked for a checkpoint of the tasks that have ended

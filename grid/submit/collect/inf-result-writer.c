@@ -310,6 +310,7 @@ typedef struct
   GHashTable *removed;      /* the set of paths that the job removed */
   InfExportReport *report;  /* of the copy to @to */
   GError *export_error;
+  gboolean is_at_limit; /* a limit has stopped the program */
   gboolean has_lost_data;
   gboolean has_conflict; /* between the tasks of an array */
   GString *notice;
@@ -702,7 +703,7 @@ apply_removal (gpointer path, gpointer value, gpointer user_data)
   const InfTreeEntry *input = find_merged (writing, path) ?: find_input (writing, path);
 
   /* The array's own snapshot may lose the file, but later jobs need to know its version. */
-  if (input->kind != INF_ENTRY_DIRECTORY)
+  if (input->kind != INF_ENTRY_DIRECTORY && find_input (writing, path))
     inf_array_result_add_input (writing->array, input);
   return !inf_array_result_remove (writing->array, input);
 }
@@ -786,6 +787,9 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
         inf_result_notice_add_outside (writing->notice, writing->manifest);
       g_autofree char *folder
           = inf_results_get_path (writing->results, writing->manifest->job_name);
+      for (guint i = 0; writing->is_at_limit && i < writing->manifest->outputs->len; i++)
+        ((InfResultManifestOutput *)writing->manifest->outputs->pdata[i])->merge.is_replaceable
+            = TRUE;
       writing->has_conflict
           = inf_result_notice_add_merged (writing->notice, writing->manifest, folder);
     }
@@ -983,7 +987,14 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
   writing->to = is_array || parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
   writing->spec = inf_record_ref (job->spec);
   writing->notice = g_string_new (job->run.notice);
+  writing->is_at_limit
+      = !is_array && inf_job_get_end_state (job) == INF_JOB_FAILED
+        && (job->run.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
   report_abandoned_outputs (job, writing);
+  if (is_array && job->attempt > 1 && job->spec->separate_folders && job->spec->nodes != 1)
+    inf_result_notice_add (writing->notice,
+                           "Warning: with --separate-folders, a retry removes only the rows that a "
+                           "failed task appended on its first host. Check for repeated rows.");
   if (earlier->len > 0 && !job->spec->requeue)
     inf_result_notice_add (writing->notice,
                            "Warning: the job took %u attempts. Only checkpoint files were carried "

@@ -28,13 +28,6 @@ typedef struct
   GHashTable *paths; /* the set of the paths in @reverted */
 } Retry;
 
-static gboolean
-is_same (const InfTreeEntry *one, const InfTreeEntry *other)
-{
-  return one && other && one->kind == other->kind && inf_object_equal (&one->object, &other->object)
-         && g_strcmp0 (one->target, other->target) == 0;
-}
-
 /* @entry: (nullable): what the retry finds at @path. Only the first call for a path counts */
 static void
 revert (Retry *self, const char *path, const InfTreeEntry *entry)
@@ -91,7 +84,7 @@ has_only_grown (Retry *self, const InfTreeEntry *current, const InfTreeEntry *ou
     return FALSE;
   inf_autofd int fd
       = inf_store_open_object (self->context->store, &current->object.id, &size_bytes, NULL);
-  return !input || fd < 0 || inf_result_file_starts_with (fd, &input->object);
+  return fd < 0 || inf_result_file_starts_with (fd, &(input ?: output)->object);
 }
 
 static gboolean
@@ -107,15 +100,16 @@ revert_output (Retry *self, const InfResultManifest *result, const InfResultMani
   const InfTreeEntry *old = inf_tree_lookup (self->old, path);
   const InfTreeEntry *input = inf_tree_lookup (result->inputs, path);
 
-  if (!g_str_equal (copy, path) && is_same (inf_tree_lookup (self->current, copy), &output->entry))
+  if (!g_str_equal (copy, path)
+      && inf_result_file_equal (inf_tree_lookup (self->current, copy), &output->entry))
     revert (self, copy, NULL);
   if (g_hash_table_contains (self->paths, path))
     return TRUE;
-  if (current && !is_same (current, &output->entry) && !is_same (current, input)
-      && !is_same (current, old)
+  if (current && !inf_result_file_equal (current, &output->entry)
+      && !inf_result_file_equal (current, input) && !inf_result_file_equal (current, old)
       && !(g_str_equal (copy, path) && has_only_grown (self, current, &output->entry, input)))
     return TRUE;
-  if (old && old->kind == INF_ENTRY_FILE && !is_same (old, input)
+  if (old && old->kind == INF_ENTRY_FILE && !inf_result_file_equal (old, input)
       && output->merge.n_failed_parts > 0 && !output->merge.is_replaceable)
     {
       char *temporary = NULL;
@@ -132,7 +126,8 @@ revert_output (Retry *self, const InfResultManifest *result, const InfResultMani
   /* The store lacks inputs that were too large to copy. */
   if (old && input && input->kind == INF_ENTRY_FILE
       && (output->merge.is_replaceable || !inf_store_owns (self->context->store, &old->object.id)))
-    return is_same (current, input) || revert_to_input (self, result, old, input, error);
+    return inf_result_file_equal (current, input)
+           || revert_to_input (self, result, old, input, error);
   revert (self, path, output->merge.is_replaceable ? input : old);
   return TRUE;
 }
@@ -171,7 +166,7 @@ list_changes (Retry *self, const InfResultManifest *result, GPtrArray *changed, 
       const InfTreeEntry *old = inf_tree_lookup (self->old, file->path);
 
       if (g_hash_table_contains (self->paths, file->path)
-          || (is_same (file, old) && file->mode == old->mode))
+          || (inf_result_file_equal (file, old) && file->mode == old->mode))
         continue;
       if (result && inf_job_spec_carries_over (self->spec, file->path)
           && inf_result_manifest_find_output (result, file->path))
@@ -181,7 +176,8 @@ list_changes (Retry *self, const InfResultManifest *result, GPtrArray *changed, 
             file->path);
       g_ptr_array_add (changed, (char *)file->path);
       n_added += !old;
-      added_bytes += old ? 0 : file->object.size_bytes;
+      added_bytes += file->object.size_bytes
+                     - (old ? MIN (old->object.size_bytes, file->object.size_bytes) : 0);
     }
   for (guint i = 0; i < self->old->len; i++)
     {

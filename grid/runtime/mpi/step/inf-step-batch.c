@@ -542,6 +542,6 @@ inf_step_batch_run (char **words, pid_t server)
       batch.state->start_us = inf_step_now_us ();
       apply_controls (words[INF_BATCH_WORD_CONTROLS]);
     }
-  inf_step_writes_watch ();
+  inf_step_writes_watch (batch.n_ended > 0);
   return run_tasks ();
 }

@@ -23,7 +23,7 @@ typedef struct
 {
   const char *path;
   long long size_bytes, mtime_ns;
-  bool has_failed_writer, has_finished_writer;
+  bool may_be_reported_partial, has_finished_writer;
 } File;
 
 static struct
@@ -32,7 +32,7 @@ static struct
   int inotify_fd;
   const char *watched[MAX_WATCHES];
   bool lacks_watch;
-  bool is_after_task, has_failed;
+  bool is_resumed, is_after_task, has_failed;
 } folder;
 
 static int
@@ -51,9 +51,9 @@ note_write (File *file, long long size_bytes)
               size_bytes, file->path);
   else
     snprintf (text, sizeof text, "0 0 0 %s", file->path);
-  if (folder.has_failed || (file->has_failed_writer && !file->has_finished_writer))
+  if (folder.has_failed || file->may_be_reported_partial)
     inf_step_report_add_data ("wrote", text, strlen (text));
-  file->has_failed_writer |= folder.has_failed;
+  file->may_be_reported_partial = folder.has_failed && !file->has_finished_writer;
   file->has_finished_writer |= !folder.has_failed;
 }
 
@@ -74,6 +74,8 @@ visit (const char *path, const struct stat *info, int type, struct FTW *walk)
       **node = (File){ inf_step_need (strdup (path)), .mtime_ns = -1 };
     }
   File *file = *node;
+  if (folder.is_resumed && !folder.is_after_task)
+    file->may_be_reported_partial = file->has_finished_writer = true;
   if (folder.is_after_task && (file->mtime_ns != mtime_ns || file->size_bytes != info->st_size))
     note_write (file, info->st_size);
   file->mtime_ns = mtime_ns;
@@ -102,10 +104,11 @@ scan (void)
   endmntent (mounts);
 }
 
-/* Call this before the first task. */
+/* Call this before the first task. If @is_resumed, any file may have the work of ended tasks. */
 void
-inf_step_writes_watch (void)
+inf_step_writes_watch (bool is_resumed)
 {
+  folder.is_resumed = is_resumed;
   folder.inotify_fd = inotify_init1 (IN_NONBLOCK | IN_CLOEXEC);
   scan ();
   folder.is_after_task = true;
