@@ -17,6 +17,10 @@
 
 /* A batch ends well before its list of outputs is full. */
 #define MAX_FILES 100000
+/* Checkpoints and restarts are work outside the job's limits. Each kind may take a tenth of the
+ * time, and may use its share of the next minute in advance. An honest runner saves less often. */
+#define TIME_PER_COST 10
+#define ADVANCE_US G_TIME_SPAN_MINUTE
 
 struct _InfLeaseTasks
 {
@@ -31,6 +35,8 @@ struct _InfLeaseTasks
   InfCheckpointFiles *latest; /* empty at first */
   InfCheckpointFiles *next;   /* NULL between checkpoints */
   guint64 disk_bytes;
+  InfLeasePace pace;
+  guint timer;
   GError *error; /* no checkpoint follows one that has failed */
 };
 
@@ -41,6 +47,7 @@ inf_lease_tasks_finalize (GObject *object)
 {
   InfLeaseTasks *self = INF_LEASE_TASKS (object);
 
+  g_clear_handle_id (&self->timer, g_source_remove);
   munmap (self->state, sizeof *self->state);
   close (self->state_fd);
   g_clear_error (&self->error);
@@ -61,6 +68,24 @@ static void
 inf_lease_tasks_init (InfLeaseTasks *self)
 {
   self->copy = inf_copy_new ();
+}
+
+/* Returns how many milliseconds the next piece of work must wait. */
+guint
+inf_lease_pace_begin (InfLeasePace *self)
+{
+  gint64 now_us = g_get_monotonic_time ();
+
+  self->began_us = MAX (now_us, self->used_until_us - ADVANCE_US);
+  return (guint)((self->began_us - now_us) / G_TIME_SPAN_MILLISECOND);
+}
+
+void
+inf_lease_pace_end (InfLeasePace *self)
+{
+  if (self->began_us > 0)
+    self->used_until_us = MAX (self->used_until_us, self->began_us)
+                          + TIME_PER_COST * (g_get_monotonic_time () - self->began_us);
 }
 
 static InfCheckpointFiles *
@@ -133,6 +158,7 @@ on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
   else
     self->latest = self->next;
   self->next = NULL;
+  inf_lease_pace_end (&self->pace);
   self->disk_bytes = self->latest->checkpoint->disk_bytes;
   /* After the runner's end, the collector may be reading the folder. */
   if (inf_copy_advance (self->copy, 0, NULL))
@@ -159,13 +185,23 @@ on_copied (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-on_report_written (InfLeaseSpool *spool, InfLeaseTasks *self)
+on_pause_over (gpointer user_data)
 {
-  if (self->next || self->error || self->state->phase != INF_BATCH_PHASE_SAVING
-      || !inf_lease_spool_is_written (spool))
+  InfLeaseTasks *self = user_data;
+
+  self->timer = 0;
+  if (self->state->phase != INF_BATCH_PHASE_SAVING)
     return;
   self->next = make_checkpoint (self);
   run_step (self, copy_in_thread, on_copied);
+}
+
+static void
+on_report_written (InfLeaseSpool *spool, InfLeaseTasks *self)
+{
+  if (!self->timer && !self->next && !self->error && self->state->phase == INF_BATCH_PHASE_SAVING
+      && inf_lease_spool_is_written (spool))
+    self->timer = g_timeout_add_once (inf_lease_pace_begin (&self->pace), on_pause_over, self);
 }
 
 static gboolean
@@ -248,6 +284,7 @@ inf_lease_tasks_set_reason (InfLeaseTasks *self, const char *reason)
 void
 inf_lease_tasks_end (InfLeaseTasks *self)
 {
+  g_clear_handle_id (&self->timer, g_source_remove);
   inf_copy_cancel (self->copy);
   if (self->state->phase == INF_BATCH_PHASE_DONE)
     inf_checkpoint_dir_mark_complete (inf_lease_files_get_dir (self->files), "");

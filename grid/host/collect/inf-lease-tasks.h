@@ -18,3 +18,12 @@ InfFileList *inf_lease_tasks_get_resumable (InfLeaseTasks *tasks, gboolean is_ov
 void inf_lease_tasks_set_reason (InfLeaseTasks *tasks, const char *reason);
 void inf_lease_tasks_end (InfLeaseTasks *tasks);
 guint64 inf_lease_tasks_get_disk_bytes (InfLeaseTasks *tasks);
+
+/* Limits the time that the host spends on one kind of request of a runner. All zero at first. */
+typedef struct
+{
+  gint64 began_us, used_until_us;
+} InfLeasePace;
+
+guint inf_lease_pace_begin (InfLeasePace *self);
+void inf_lease_pace_end (InfLeasePace *self);

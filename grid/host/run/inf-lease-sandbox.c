@@ -36,6 +36,7 @@ struct _InfLeaseSandbox
   InfLeaseTasks *tasks;    /* NULL unless the program is the task runner of a batch */
   int out_fd, error_fd;    /* the program's ends of the spool's pipes, or -1 */
   InfResourceUse past_use; /* of the sandboxes that were replaced */
+  InfLeasePace restarts;
   gboolean withholds_status;
   GCancellable *cancellable;
 };
@@ -284,7 +285,7 @@ exit_status_of (int wait_status)
 
 /* After a task of a batch was killed, the program continues in a new sandbox:
  *
- *   run the step ─▶ stop the sandbox ─▶ roll the folder back ─▶ start a sandbox ─▶ run the step
+ *   stop the sandbox ─▶ pause ─▶ roll the folder back ─▶ start a sandbox ─▶ run the step
  *
  * Each of these functions takes over the task of inf_lease_sandbox_exec(). */
 static void run_step (GTask *task, int in_fd);
@@ -313,6 +314,7 @@ on_ready_for_runner (GObject *source, GAsyncResult *result, gpointer task)
 {
   InfLeaseSandbox *self = g_task_get_source_object (task);
 
+  inf_lease_pace_end (&self->restarts);
   run_step (task, inf_lease_tasks_rewind (self->tasks));
 }
 
@@ -334,15 +336,31 @@ on_rolled_back (GObject *source, GAsyncResult *result, gpointer task)
   inf_sandbox_start_async (self->sandbox, NULL, on_ready_for_runner, task);
 }
 
+static gboolean
+on_pause_over (GCancellable *cancellable, gpointer task)
+{
+  InfLeaseSandbox *self = g_task_get_source_object (task);
+  InfFileList *outputs = get_resumable (self);
+
+  if (outputs)
+    inf_lease_files_roll_back_async (self->files, outputs, on_rolled_back, task);
+  else
+    end_program (task, NULL);
+  return G_SOURCE_REMOVE;
+}
+
 static void
 on_stopped_to_resume (GObject *source, GAsyncResult *result, gpointer task)
 {
   InfLeaseSandbox *self = g_task_get_source_object (task);
-  InfFileList *outputs = get_resumable (self);
+  g_autoptr (GSource) pause = g_cancellable_source_new (self->cancellable);
+  g_autoptr (GSource) timeout = g_timeout_source_new (inf_lease_pace_begin (&self->restarts));
   g_autoptr (GError) error = NULL;
 
-  if (inf_sandbox_stop_finish (self->sandbox, result, &error) && outputs)
-    inf_lease_files_roll_back_async (self->files, outputs, on_rolled_back, task);
+  g_source_set_dummy_callback (timeout);
+  g_source_add_child_source (pause, timeout);
+  if (inf_sandbox_stop_finish (self->sandbox, result, &error))
+    g_task_attach_source (task, pause, G_SOURCE_FUNC (on_pause_over));
   else
     end_program (task, error);
 }
