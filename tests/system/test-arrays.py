@@ -327,6 +327,26 @@ def max_fails(grid):
     expect(grid.held(), [])
 
 
+def stops_keep_unsaved_tasks(grid):
+    grid.script("brief", "sleep 0.3; [ $1 != 8 ] || sleep 1.5; [ $1 != 7 ]")
+    grid.type("infinity run --array 1-99%1 --max-fails 1 ./brief {}", status=TASKS_FAILED)
+    expect(grid.tasks("brief-1", "state")[:7], ["done"] * 6 + ["failed"])
+    grid.type("infinity submit --name steady --array 1-999%1 sleep 0.2")
+    await_value(lambda: grid.count("steady-1", "done") >= 10, True)
+    n_done = grid.count("steady-1", "done")
+    grid.type("infinity job cancel steady-1")
+    await_value(lambda: grid.query("job show steady-1")["state"], "cancelled")
+    assert grid.count("steady-1", "done") >= n_done
+
+
+def separate_folders_deliver_early(grid):
+    grid.script("apart", "sleep 0.5; echo >$1.out")
+    grid.type("infinity submit -n 4 --separate-folders --array 1-999 ./apart {}")
+    await_value(lambda: bool(grid.read_all("**/1.out")), True)
+    grid.type("infinity job cancel apart-1")
+    grid.await_settled()
+
+
 def check_only_failure(grid, job, index, reason):
     tasks = [task for task in grid.query(f"job tasks {job}") if task["state"] != "done"]
     assert [(task["index"], task["state"], reason in task["reason"]) for task in tasks] == [(index, "failed", True)], tasks
@@ -621,7 +641,8 @@ GROUPS = {
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders, fix_and_retry, retry_with_new_limits,
               retry_of_a_plain_job, companions_are_sent, lists_fit_the_disk],
-    "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds],
+    "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds,
+                stops_keep_unsaved_tasks, separate_folders_deliver_early],
     "night": [checkpoints_arrive_early, night_with_a_hungry_task, night_with_mounted_inputs, night_with_a_power_failure,
               night_at_the_disk_limit],
     "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, submitter_stops_before_a_turn,

@@ -444,7 +444,7 @@ static void
 control_batches (InfArray *self)
 {
   /* The array fails only once the failures are delivered, because added software may cure them. */
-  guint n_allowed = has_too_many_fails (self) ? 0 : G_MAXUINT;
+  guint n_allowed = has_too_many_fails (self) || is_stopping (self->job) ? 0 : G_MAXUINT;
 
   for (guint i = self->batches->len; i-- > 0;)
     {
@@ -456,7 +456,8 @@ control_batches (InfArray *self)
           if (remove_batch (self, batch, NULL))
             update_soon (self);
         }
-      else if (!inf_batch_is_working (batch) || is_stopping (self->job))
+      else if (!inf_batch_is_working (batch)
+               || (is_stopping (self->job) && !inf_batch_may_finish (batch)))
         inf_batch_stop (batch, is_stopping (self->job));
       else
         {

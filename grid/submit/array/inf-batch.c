@@ -14,6 +14,8 @@
 #define DOWNLOAD_PAUSE_US (3 * G_TIME_SPAN_SECOND)
 #define PAUSE_PER_MERGE_TIME 10
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
+/* How long a halted batch may continue its task, in order to keep the unsaved ones before it. */
+#define MAX_FINISH_US (5 * G_TIME_SPAN_SECOND)
 
 /* Returns how many ended tasks the signed #InfLeaseOutputs cover; 0 unless the report agrees. */
 static guint
@@ -449,6 +451,7 @@ is_turn_over (const InfBatch *self)
       = run->steps[INF_JOB_RUNNING].began_unix_us - run->steps[INF_JOB_LEASING].began_unix_us;
   gint64 turn_us = CLAMP (TURN_PER_SETUP_TIME * setup_us, MIN_TURN_US, MAX_TURN_US);
   gboolean is_contended = self->is_contended;
+  gboolean can_save = run->hosts->len == 1 || !run->job->spec->separate_folders;
 
   for (guint i = 0; i < run->hosts->len; i++)
     {
@@ -458,15 +461,23 @@ is_turn_over (const InfBatch *self)
     }
   if (may_lack_software (self))
     turn_us = MIN_TURN_US / 2;
-  else if (!is_contended)
+  else if (!is_contended && can_save)
     return FALSE;
   return run->state == INF_JOB_RUNNING
          && inf_job_driver_get_time_in_state_us (self->runner->driver) >= turn_us;
 }
 
+/* Returns whether interrupting it should wait, because that would discard tasks that have ended. */
+gboolean
+inf_batch_may_finish (const InfBatch *self)
+{
+  return self->is_current && self->report.ended->len > self->report.n_saved
+         && (self->halted_us == 0 || self->updated_us < self->halted_us + MAX_FINISH_US);
+}
+
 /**
  * inf_batch_control:
- * @n_allowed: shortens the list to this length; 0 also interrupts the running task
+ * @n_allowed: shortens the list to this length; 0 also interrupts the running task, soon
  *
  * Tells the task runner which tasks are no longer wanted, and when its turn is over.
  */
@@ -480,10 +491,12 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
   if (!inf_batch_is_working (self))
     return;
   n_allowed = MIN (n_allowed, controls->n_allowed);
+  if (n_allowed == 0 && self->halted_us == 0)
+    self->halted_us = self->updated_us;
   for (;
        place < MAX (n_allowed, self->report.next_place) && skipped->len < INF_JOB_BATCH_MAX_SKIPPED;
        place++)
-    if (n_allowed == 0
+    if ((n_allowed == 0 && !inf_batch_may_finish (self))
         || !inf_task_table_is_pending (table, g_array_index (self->positions, guint32, place)))
       g_array_append_val (skipped, place);
   n_allowed = MIN (n_allowed, place);

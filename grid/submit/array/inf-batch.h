@@ -47,6 +47,7 @@ typedef struct
   gint64 downloaded_us;
   gint64 next_download_us;
   gint64 updated_us;
+  gint64 halted_us; /* when its list was shortened to nothing, or 0 */
   gint64 current_from_us;
 } InfBatch;
 
@@ -70,5 +71,6 @@ void inf_batch_discard (InfBatch *self);
 void inf_batch_give_up (InfBatch *self, InfTaskTable *table);
 
 void inf_batch_set_contended (InfBatch *self, gboolean is_contended);
+gboolean inf_batch_may_finish (const InfBatch *self);
 void inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed);
 void inf_batch_stop (InfBatch *self, gboolean is_final);
