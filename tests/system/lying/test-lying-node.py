@@ -156,6 +156,34 @@ def prepaid(grid):
     get_balance(grid)
 
 
+def array(grid):
+    """The second task lasts until the submitter has asked for the checkpoint of the first."""
+    def submit(node, server):
+        grid.shell(node, f"id=$({SUBMIT} --host {server} --array 0,5%1 "
+                         "/bin/sh -c 'echo {} | tee {}.out; sleep {}') || exit\n"
+                         "timeout 20 infinity job wait $id || infinity job cancel $id; infinity job tasks $id")
+
+    def as_host(_):
+        submit("oak", LIAR)
+
+    def as_submitter(_):
+        submit(LIAR, "oak")
+
+    def tell_at_once(site, lies):
+        grid.plan(site, *lies)
+        for _ in lies[1:]:
+            grid.start(as_host)
+        grid.tell(as_host, site, lies)
+
+    grid.sweep(as_host, ["reply lease.checkpoint"], is_costly=True)
+    for site in calls("reply", "lease.checkpoint lease.outputs"):
+        tell_at_once(site, [f".data.signed.{lie}" for lie in ("tasks=max", "tasks=plus-1", "is-checkpoint=inverse")])
+    grid.sweep(as_submitter, ["request lease.checkpoint"], is_costly=True)
+    Jobs(grid, "oak", LIAR).await_end(should_cancel=True)
+    Jobs(grid, LIAR, "oak").await_end(should_cancel=True)
+    get_balance(grid)
+
+
 def direct(grid):
     """Each rank connects to the other, so the liar both dials and listens."""
     ranks = ("import os, socket, time\n"
@@ -381,7 +409,8 @@ def check_honest_nodes(grid):
 
 def main():
     roles = {role.__name__: role
-             for role in (host, submitter, prepaid, direct, replica, supernode, chat, member, relay, regressions)}
+             for role in (host, submitter, prepaid, array, direct, replica, supernode, chat, member, relay,
+                          regressions)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build_dir")
     parser.add_argument("role", choices=roles)
