@@ -131,20 +131,21 @@ def output_is_whole_and_ordered(grid):
 def failed_tasks_and_retry(grid):
     grid.write("runs", "")
     grid.script("picky", "echo $1 >>runs; echo $1 on $INFINITY_HOST; [ $INFINITY_HOST = elm ] || exit 7")
-    printed = grid.type("infinity run --array 1-8 ./picky {} 2>&1", status=TASKS_FAILED)
+    # With three failures, ash would be dropped.
+    printed = grid.type("infinity run --array 1-4 ./picky {} 2>&1", status=TASKS_FAILED)
     assert "infinity job retry picky-1" in printed, printed
     failed = grid.query("job tasks picky-1 --failed")
     expect({(task["state"], task["host"], task["exit-status"]) for task in failed}, {("failed", "ash", 7)})
     indices = [task["index"] for task in failed]
-    expect(sorted(map(int, grid.read("runs").split())), numbers(1, 8))
+    expect(sorted(map(int, grid.read("runs").split())), numbers(1, 4))
     expect(grid.type(f"infinity job log picky-1_{indices[0]}"), f"{indices[0]} on ash\n")
 
     grid.set_hosting("ash", False)
-    assert "infinity job retry picky-1'" in grid.type("! infinity job retry picky-1_8 2>&1")
+    assert "infinity job retry picky-1'" in grid.type("! infinity job retry picky-1_4 2>&1")
     assert "No input files have changed" in grid.type("infinity job retry picky-1 2>&1; infinity job wait picky-1")
     grid.set_hosting("ash", True)
-    expect(grid.tasks("picky-1", "state"), ["done"] * 8)
-    expect(sorted(map(int, grid.read("runs").split())), numbers(1, 8))
+    expect(grid.tasks("picky-1", "state"), ["done"] * 4)
+    expect(sorted(map(int, grid.read("runs").split())), numbers(1, 4))
     expect(grid.type(f"infinity job log picky-1_{indices[0]}"), f"{indices[0]} on elm\n")
     expect(grid.type("infinity results -q | grep picky"), "picky-1\n")
 

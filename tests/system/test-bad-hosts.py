@@ -6,6 +6,7 @@ usage: test-bad-hosts.py BUILD-DIR [GROUP|CASE…]"""
 import pathlib
 import struct
 import sys
+import time
 
 sys.dont_write_bytecode = True
 from array_grid import HOLD, SUBMITTER, await_value, expect, numbers, run_cases
@@ -54,6 +55,15 @@ def tasks_fail_everywhere(grid):
     job = submit(grid, "echo $1 >>rows; exit 3", "--array 1-24")
     grid.finish(job, 123)
     expect(sorted(map(int, grid.read("rows").split())), numbers(1, 24))
+
+
+def the_last_task_hangs(grid):
+    job = submit(grid, f"echo $1 >>rows; [ $1 -le 9 ] || {HOLD}", "--array 1-10%1")
+    grid.await_held(1)
+    await_value(lambda: grid.count(job, "done"), 9)
+    grid.type(f"infinity job cancel {job}")
+    await_state(grid, job, "cancelled")
+    expect(list(map(int, grid.read("rows").split())), numbers(1, 9))
 
 
 def illegal_instruction(grid):
@@ -109,9 +119,11 @@ def the_last_host_leaves(grid):
 
 
 def too_many_outputs(grid):
-    job = submit(grid, "mkdir d$1; cd d$1; seq 5000 | xargs touch", "--array 1-400")
-    for n_done in range(0, 50, 5):
-        await_value(lambda: len(list(grid.folder.glob("d*"))) >= n_done or show(grid, job)["state"] == "failed", True)
+    job = submit(grid, "mkdir d$1; cd d$1; seq 5000 | xargs touch; sleep 2", "--array 1-400")
+    deadline = time.monotonic() + 600
+    while show(grid, job)["state"] != "failed":
+        assert time.monotonic() < deadline and grid.count(job, "done") < 200, show(grid, job)
+        time.sleep(1)
     assert "250,000" in grid.type(f"infinity job wait {job} 2>&1", status=125)
     done = [task["index"] for task in grid.query(f"job tasks {job}") if task["state"] == "done"]
     assert 0 < len(done) <= 50, done
@@ -120,5 +132,6 @@ def too_many_outputs(grid):
 
 if __name__ == "__main__":
     run_cases({"hosts": [one_host_fails_every_task, failures_that_are_not_the_hosts, tasks_fail_everywhere,
-                         illegal_instruction, owners_return, a_week_in_a_busy_grid, the_last_host_leaves],
+                         the_last_task_hangs, illegal_instruction, owners_return, a_week_in_a_busy_grid,
+                         the_last_host_leaves],
                "outputs": [too_many_outputs]}, n_hosts=3)

@@ -440,11 +440,34 @@ is_stopping (const InfJob *job)
   return job->outcome != INF_JOB_OUTCOME_NONE;
 }
 
+/* Returns whether the tasks that await delivery may fill the result, judging by the earlier ones.
+ */
+static gboolean
+is_near_output_limit (InfArray *self)
+{
+  guint64 n_merged = self->table->n_tasks - count_committed (self->table, INF_ARRAY_TASK_QUEUED),
+          n_due = 0;
+
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      n_merged -= batch->n_committed - batch->n_merged;
+      if (batch->verdict != INF_BATCH_DISCARDED && batch->silent_us == 0
+          && !inf_bad_hosts_holds_back (self->placer.bad_hosts, batch))
+        n_due += batch->report.ended->len - batch->n_merged;
+    }
+  return n_due > 0
+         && self->job->n_merged_outputs * (n_merged + n_due)
+                > INF_FILE_LIST_MAX_FILES * MAX (n_merged, 1);
+}
+
 static void
 control_batches (InfArray *self)
 {
   /* The array fails only once the failures are delivered, because added software may cure them. */
   guint n_allowed = has_too_many_fails (self) || is_stopping (self->job) ? 0 : G_MAXUINT;
+  gboolean pauses = n_allowed > 0 && is_near_output_limit (self);
 
   for (guint i = self->batches->len; i-- > 0;)
     {
@@ -461,7 +484,8 @@ control_batches (InfArray *self)
         inf_batch_stop (batch, is_stopping (self->job));
       else
         {
-          inf_batch_control (batch, self->table, n_allowed);
+          inf_batch_control (batch, self->table,
+                             pauses ? MAX (batch->report.next_place, 1) : n_allowed);
           inf_batch_download (batch);
         }
     }
@@ -692,7 +716,8 @@ must_await_delivery (InfArray *self)
                         && batch->silent_us == 0
                         && !inf_bad_hosts_holds_back (self->placer.bad_hosts, batch));
     }
-  return self->delivery_error || has_too_many_fails (self) || inf_db_is_disk_full ()
+  return self->delivery_error || is_near_output_limit (self) || has_too_many_fails (self)
+         || inf_db_is_disk_full ()
          || n_finished > (self->job->tasks.is_parallel ? MAX_UNDELIVERED : 0);
 }
 

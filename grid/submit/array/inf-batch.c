@@ -14,8 +14,8 @@
 #define DOWNLOAD_PAUSE_US (3 * G_TIME_SPAN_SECOND)
 #define PAUSE_PER_MERGE_TIME 10
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
-/* How long a halted batch may continue its task, in order to keep the unsaved ones before it. */
-#define MAX_FINISH_US (5 * G_TIME_SPAN_SECOND)
+/* How long a halted batch may take to finish or repeat its unsaved tasks. */
+#define MAX_FINISH_US (10 * G_TIME_SPAN_SECOND)
 
 /* Returns how many ended tasks the signed #InfLeaseOutputs cover; 0 unless the report agrees. */
 static guint
@@ -471,8 +471,9 @@ is_turn_over (const InfBatch *self)
 gboolean
 inf_batch_may_finish (const InfBatch *self)
 {
-  return self->is_current && self->report.ended->len > self->report.n_saved
-         && (self->halted_us == 0 || self->updated_us < self->halted_us + MAX_FINISH_US);
+  if (self->halted_us == 0)
+    return self->is_current && self->report.ended->len > self->report.n_saved;
+  return self->run->batch.n_allowed > 0 && self->updated_us < self->halted_us + MAX_FINISH_US;
 }
 
 /**
@@ -490,13 +491,19 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
 
   if (!inf_batch_is_working (self))
     return;
+  /* Interrupting a task makes the host repeat the unsaved ones before it, so those stay listed. */
+  if (n_allowed == 0 && inf_batch_may_finish (self))
+    {
+      n_allowed = self->halted_us == 0 ? place : controls->n_allowed;
+      self->halted_us = self->halted_us ?: self->updated_us;
+    }
   n_allowed = MIN (n_allowed, controls->n_allowed);
-  if (n_allowed == 0 && self->halted_us == 0)
-    self->halted_us = self->updated_us;
+  gboolean interrupts
+      = n_allowed == 0 || (self->halted_us > 0 && self->stalled_us > G_TIME_SPAN_SECOND);
   for (;
        place < MAX (n_allowed, self->report.next_place) && skipped->len < INF_JOB_BATCH_MAX_SKIPPED;
        place++)
-    if ((n_allowed == 0 && !inf_batch_may_finish (self))
+    if ((interrupts && place >= n_allowed)
         || !inf_task_table_is_pending (table, g_array_index (self->positions, guint32, place)))
       g_array_append_val (skipped, place);
   n_allowed = MIN (n_allowed, place);
