@@ -167,11 +167,15 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
             "If it is a header, create the file with that line before you submit.");
   add_list (notice, "Warning: tasks or jobs made the same change, and one copy was kept", repeated,
             "If each change must count, " INF_CONFLICT_ADVICE ".");
-  add_list (notice,
-            manifest->is_array
-                ? "Warning: tasks that failed or were stopped at a limit left partial output in"
-                : "Warning: the job was stopped at a limit and may have left partial output in",
-            partial, "Check these files before you use them.");
+  add_list (
+      notice,
+      manifest->is_array
+          ? "Warning: tasks that failed or were stopped at a limit left partial output in"
+          : "Warning: the job was stopped at a limit and may have left partial output in",
+      partial,
+      g_str_equal (manifest->state, "done") || !manifest->is_array
+          ? "Check these files before you use them."
+          : "A retry removes the rows that those tasks appended, unless the table has changed.");
   add_list (notice, "The retry replaced earlier outputs", replaced, backups);
   return conflicts->len > 0;
 }

@@ -750,7 +750,8 @@ print_unattended (const InfPlanView *plan, const InfJobView *job)
   g_autofree char *time = inf_quantity_format_limit ((guint64)plan->unattended_us);
 
   if (plan->unattended_us == 0)
-    inf_terminal_message ("The array does not continue while this node is off.");
+    inf_terminal_message (
+        "The array does not continue while this node is off, unless it gets other hosts.");
   else if (job->divided_bytes <= plan->unattended_bytes)
     inf_terminal_message ("Once tasks run, they continue for up to %s while this node is off.",
                           time);
