@@ -33,6 +33,8 @@
 /* The OOM killer may kill only the task. The sandbox then needs up to its MAX_WATCH_MS to notice,
  * and to end itself while that task is still the current one. */
 #define OOM_NOTICE_US 1500000
+/* A shorter task cannot fill its memory, and the check would slow it down. */
+#define MIN_OOM_US 10000
 /* For the time between the start of the lease and that of the runner. */
 #define START_MARGIN_US 1000000
 /* Tasks start during this part of the lease, even if the host allows it only one task's limit. */
@@ -285,8 +287,9 @@ handle_events (Task *task, long long timeout_us)
     if (pid == task->pid && task->status < 0)
       {
         task->status = inf_step_exit_status (wait_status);
-        task->may_lack_memory = has_new_oom_kill () || task->status == 128 + SIGKILL;
         task->exit_us = inf_step_now_us ();
+        task->may_lack_memory = (task->exit_us - task->start_us > MIN_OOM_US && has_new_oom_kill ())
+                                || task->status == 128 + SIGKILL;
       }
 }
 
