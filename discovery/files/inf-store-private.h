@@ -31,9 +31,10 @@ struct _InfStore
   GHashTable *states; /* set of InfObjectState */
   gboolean is_swept;  /* objects without a state are hidden */
   gboolean defers_removal;
-  GPtrArray *grants;  /* of InfStorePins that give peers access, borrowed */
-  GPtrArray *sending; /* of InfObjectId, borrowed: one for each upload */
-  GCond sent;         /* signaled when an upload ends */
+  char last_synced[128]; /* names the file of the last inf_store_sync(), and its version */
+  GPtrArray *grants;     /* of InfStorePins that give peers access, borrowed */
+  GPtrArray *sending;    /* of InfObjectId, borrowed: one for each upload */
+  GCond sent;            /* signaled when an upload ends */
   InfStoreChanged changed;
   gpointer changed_data;
 };

@@ -11,6 +11,7 @@
 #include <glib/gstdio.h>
 #include <linux/fs.h>
 #include <linux/openat2.h>
+#include <stdint.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
@@ -1086,8 +1087,21 @@ inf_store_sync (InfStore *store, const InfObjectId *id, GError **error)
 {
   g_autofree char *path = inf_store_get_path (store, id);
   g_autofree char *dir = g_path_get_dirname (path);
+  struct stat info;
 
-  if (inf_fd_sync_path (path) && inf_fd_sync_path (dir) && inf_fd_sync_path (store->dir))
-    return TRUE;
-  return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+  if (stat (path, &info) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+  /* Jobs in a series have the same software manifest. */
+  g_autofree char *version
+      = g_strdup_printf ("%s %ju %jd.%ld", path + strlen (store->dir), (uintmax_t)info.st_ino,
+                         (intmax_t)info.st_ctime, info.st_ctim.tv_nsec);
+  g_mutex_lock (&store->lock);
+  gboolean is_synced = g_str_equal (version, store->last_synced);
+  g_mutex_unlock (&store->lock);
+  if (!is_synced
+      && !(inf_fd_sync_path (path) && inf_fd_sync_path (dir) && inf_fd_sync_path (store->dir)))
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+  g_strlcpy (store->last_synced, version, sizeof store->last_synced);
+  return TRUE;
 }
