@@ -32,6 +32,7 @@ names = collections.Counter(path.name for path in [*sources, *(ROOT / "tests").r
 problems += [f"{count} files are named {name}" for name, count in names.items() if count > 1]
 
 # Code should work on jobs and runs alike. Specs, views and user interfaces may tell arrays apart.
+# This counts calls of the predicates, not the flags that results and leases derive from them.
 MAX_ASKING = 10
 EXEMPT = re.compile(r"(libinfinity|daemon/api|cli|[a-z]+-app|widgets)/|.*/inf-job-defaults.c|.*[.]h")
 asking = [path.name for path in sources if not EXEMPT.match(str(path.relative_to(ROOT)))
