@@ -742,8 +742,12 @@ remove_failed_rows (InfArrayResult *self, GError **error)
       guint n_empty = 0;
       for (guint k = 0; parts && k < parts->len; k++)
         n_empty += ((InfOutputPart *)parts->pdata[k])->end == 0;
-      gboolean stays_partial = n_empty > 0 && !output->merge.is_replaceable
-                               && output->entry.write_mode != INF_WRITE_REPLACED;
+      /* A retried task may read what it wrote before it failed. */
+      gboolean is_rewritten
+          = output->entry.write_mode == INF_WRITE_REPLACED
+            && is_scratch (self, inf_result_path_get_job_path (output->entry.path))
+            && !g_str_has_suffix (self->spec->array ?: "", "%1");
+      gboolean stays_partial = n_empty > 0 && !output->merge.is_replaceable && !is_rewritten;
       if (!parts || n_empty == parts->len)
         {
           output->merge.n_failed_parts = stays_partial ? n_empty : 0;

@@ -199,7 +199,7 @@ def retry_after_a_rollback(grid):
     grid.script("back", "[ -e fix ] || [ $1 != 2 ] || dd if=/dev/zero of=/dev/null bs=300M || exit\n"
                 "echo $(cat db) $1 >next; mv next db; [ $1 != 3 ] || [ -e fix ]")
     grid.type("infinity run --array 1-3%1 --memory 100M ./back {}", status=TASKS_FAILED)
-    grid.type("touch fix; infinity job retry back-1; infinity job wait back-1")
+    assert "partial output in: db." in grid.type("touch fix; infinity job retry back-1; infinity job wait back-1 2>&1")
     expect(grid.read("db").split()[0], "1")
 
 
