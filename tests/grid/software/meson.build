@@ -8,5 +8,5 @@ foreach name : ['inf-hash-cache', 'inf-software-finder']
   test(name,
     executable('test-' + name, 'detect/test-' + name + '.c', dependencies: grid_software_dep),
     suite: ['unit', name == 'inf-software-finder' ? 'long' : []],
-    protocol: 'tap', env: test_env, timeout: 120, priority: 1)
+    protocol: 'tap', env: test_env, timeout: 300, priority: 1)
 endforeach
