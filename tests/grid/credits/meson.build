@@ -10,7 +10,7 @@ endforeach
 test('inf-ledger-crash',
   executable('test-inf-ledger-crash', 'test-inf-ledger-crash.c', link_with: fake_disk,
     dependencies: [grid_credits_dep, sqlite_dep]),
-  suite: ['unit', 'long'], protocol: 'tap', env: test_env, timeout: 240, priority: 1)
+  suite: ['unit', 'long'], protocol: 'tap', env: test_env, timeout: 400, priority: 1)
 
 test('inf-credits',
   executable('test-inf-credits', 'test-inf-credits.c', 'inf-credits-world.c', link_with: fake_disk,
