@@ -204,14 +204,10 @@ inf_job_driver_notify (InfJobDriver *self, InfJobChange kind)
   gboolean can_wait
       = self->notify_timer > 0 || (state == INF_JOB_RUNNING && kind == INF_JOB_CHANGE_PROPERTIES);
 
-  /* A small job passes these steps in milliseconds. */
-  gboolean is_routine = state > INF_JOB_STAGING && state < INF_JOB_DONE && state != INF_JOB_RUNNING
-                        && !self->job->cause;
-
   self->changes |= kind;
   if (self->notify_timer == 0)
     self->notify_timer = g_timeout_add (NOTIFY_INTERVAL_MS, on_notify_timer, self);
-  if (can_wait && (state == self->announced_state || is_routine))
+  if (can_wait && state == self->announced_state)
     return;
   self->announced_state = state;
   announce_changes (self);
