@@ -1,5 +1,7 @@
 #include "common/inf-namespaces-remedy.h"
 
+#include "common/inf-paths.h"
+
 typedef struct
 {
   const char *file;
@@ -35,11 +37,17 @@ applies (const Remedy *remedy)
 char *
 inf_namespaces_remedy (void)
 {
-  g_autoptr (GPtrArray) commands = g_ptr_array_new ();
+  g_autoptr (GPtrArray) commands = g_ptr_array_new_with_free_func (g_free);
 
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
     if (applies (&remedies[i]))
-      g_ptr_array_add (commands, (char *)remedies[i].command);
+      {
+        const char *command = remedies[i].command;
+        g_autofree char *script
+            = g_str_has_suffix (command, ".sh") ? inf_paths_helper (command) : NULL;
+
+        g_ptr_array_add (commands, script ? g_shell_quote (script) : g_strdup (command));
+      }
   g_ptr_array_add (commands, NULL);
   return g_strjoinv (" && ", (char **)commands->pdata);
 }

@@ -29,6 +29,8 @@ infinity_opens = shared_module('infinity-opens', 'runtime/folder/infinity-opens.
   install: true, install_dir: libexec_dir)
 
 # The helper programs are built into one directory, as they are when installed.
+configure_file(input: '../packaging/apparmor/allow-namespaces.sh', output: '@PLAINNAME@', copy: true,
+  install_dir: libexec_dir)
 infinity_sandbox = executable('infinity-sandbox', 'runtime/sandbox/helper/infinity-sandbox.c',
   dependencies: grid_sandbox_helper_dep, link_depends: infinity_mmap,
   install: true, install_dir: libexec_dir)

@@ -48,6 +48,7 @@ add_runtime() {
     "${tasks[@]}" /usr/bin/bwrap
   # These run in sandboxes, with the libraries that they find there.
   install -s "$build"/grid/infinity-{step,tee,chat-rank,mmap.so,opens.so,ucx.so} "$helpers"
+  install "$build/grid/allow-namespaces.sh" "$helpers"
   install -D -t "$runtime/gio" "$tls"
   install -D -m 644 -t "$runtime/locale/C.utf8" /usr/lib/locale/C.utf8/LC_CTYPE
   { list_libraries "$runtime"/* "$tls" && echo "$system/libgcc_s.so.1"; } | sort -u >"$work/libraries"

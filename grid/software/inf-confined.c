@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-portable.h"
+#include "common/inf-paths.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -111,8 +111,8 @@ spawn (const char *const *argv, const char *const *environment, const char *work
   g_subprocess_launcher_take_fd (launcher, g_steal_fd (&options_fd), OPTIONS_FD);
   g_subprocess_launcher_take_fd (launcher, g_steal_fd (&filter_fd), FILTER_FD);
   g_subprocess_launcher_take_fd (launcher, g_steal_fd (&status_copy), STATUS_FD);
-  g_autofree char *bubblewrap = inf_portable_find_bubblewrap ();
-  g_strv_builder_add_many (builder, bubblewrap, "--args", "3", "--", NULL);
+  g_autofree char *helper = inf_paths_helper ("infinity-sandbox");
+  g_strv_builder_add_many (builder, helper, "--bubblewrap", "--args", "3", "--", NULL);
   g_strv_builder_addv (builder, (const char **)argv);
   g_auto (GStrv) command = g_strv_builder_end (builder);
   return g_subprocess_launcher_spawnv (launcher, (const char *const *)command, error);

@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import pty
 import shutil
 import subprocess
 import tempfile
@@ -51,9 +52,9 @@ class Dev(unittest.TestCase):
     def read(self, name):
         return (self.dir / name).read_text()
 
-    def dev(self, line, status=0, **variables):
+    def dev(self, line, status=0, stdin=subprocess.DEVNULL, **variables):
         env = {"PATH": f"{self.dir}/bin:{os.environ['PATH']}", "TMPDIR": self.dir, **variables}
-        done = subprocess.run(["./dev", *line.split()], cwd=self.dir, env=env, stdout=subprocess.PIPE,
+        done = subprocess.run(["./dev", *line.split()], cwd=self.dir, env=env, stdin=stdin, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, check=False)
         self.assertEqual(done.returncode, status, done.stdout)
         return done.stdout
@@ -80,6 +81,21 @@ class Dev(unittest.TestCase):
         self.assertIn("1.0.0 or newer", self.dev("build", 1, OLD="meson"))
         self.assertIn("no package libssh-dev", self.dev("build", 1, LACKING="libssh-dev"))
         self.assertEqual(self.read("installed"), "")
+
+    def test_offers_a_profile_on_ubuntu(self):
+        script = "packaging/apparmor/allow-namespaces.sh"
+        self.write(script, (ROOT / script).read_text().replace("/etc/apparmor.d", str(self.dir)))
+        self.write("bin/apparmor_parser", "#!/bin/sh\ncat >loaded")
+        self.write("tests/lab/vm/namespaces.sh", f"#!/bin/sh\ntest -e loaded || ! echo {script} .")
+        self.write("tests/lab/demo.py", "print('the demo ran')")
+        keyboard, terminal = (self.enterContext(open(fd, "r+b", 0)) for fd in pty.openpty())
+        self.assertIn(script, self.dev("demo", 1, LACKING="user-mode-linux"))
+        keyboard.write(b"\n")
+        self.assertIn("Nothing was changed", self.dev("demo", 1, terminal, LACKING="user-mode-linux"))
+        keyboard.write(b"y\n")
+        self.assertIn("the demo ran", self.dev("demo", 0, terminal, LACKING="user-mode-linux"))
+        self.assertIn(f'"{self.dir.resolve()}/**"', self.read("loaded"))
+        self.assertEqual([path.read_text() for path in self.dir.glob("infinity-" + "?" * 12)], [self.read("loaded")])
 
     def test_lacking_package_skips_its_tests(self):
         self.assertIn("skipped: app (needs xdotool)\n1 passed, 0 failed, 1 skipped", self.dev("test", LACKING="xdotool"))

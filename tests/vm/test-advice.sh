@@ -40,5 +40,5 @@ all_advise() {
   advises "$@" "${in_grid[@]}" host start
 }
 
-all_advise /proc/sys/kernel/apparmor_restrict_unprivileged_userns kernel.apparmor_restrict_unprivileged_userns=0
+all_advise /proc/sys/kernel/apparmor_restrict_unprivileged_userns /allow-namespaces.sh
 all_advise /.dockerenv "docker run --security-opt seccomp=unconfined --security-opt systempaths=unconfined"

@@ -15,6 +15,7 @@ commands=
 while IFS='"' read -r macro file _ forbids _ command _; do
   if [ "$macro" = 'REMEDY (' ] && [ -e "$file" ] &&
     { [ -z "$forbids" ] || [ "$(cat "$file")" = "$forbids" ]; }; then
+    [[ $command != *.sh ]] || command="packaging/apparmor/$command ."
     commands+=${commands:+ && }$command
   fi
 done <../../../common/inf-namespaces-remedy.def

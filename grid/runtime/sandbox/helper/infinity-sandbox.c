@@ -14,6 +14,7 @@
  * Exit status: 0 after a stop, 1 if the sandbox could not be created, 2 for a usage error. */
 
 #include "common/inf-error.h"
+#include "common/inf-portable.h"
 #include "grid/runtime/sandbox/helper/inf-cgroup.h"
 #include "grid/runtime/sandbox/helper/inf-lease-uid.h"
 #include "grid/runtime/sandbox/helper/inf-namespaces.h"
@@ -248,6 +249,17 @@ block_signals (sigset_t *ret_signals)
   prctl (PR_SET_PDEATHSIG, SIGTERM);
 }
 
+/* AppArmor may allow only this program to create user namespaces. Bubblewrap inherits that. */
+static int
+exec_bubblewrap (char **argv)
+{
+  g_autofree char *program = argv[0] = inf_portable_find_bubblewrap ();
+
+  execvp (program, argv);
+  g_printerr ("cannot run '%s': %s\n", program, g_strerror (errno));
+  return 1;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -255,6 +267,8 @@ main (int argc, char **argv)
   Supervisor supervisor = { .lease_uid.lock_fd = -1 };
   sigset_t signals;
 
+  if (argc > 1 && g_str_equal (argv[1], "--bubblewrap"))
+    return exec_bubblewrap (argv + 1);
   closefrom (STDERR_FILENO + 1);
   if (argc == 3 && g_str_equal (argv[1], "--self-test"))
     return inf_self_test_run (argv[2]);
@@ -262,7 +276,7 @@ main (int argc, char **argv)
   if (argc != 1 || supervisor.control_fd < 0)
     {
       g_printerr (
-          "usage: infinity-sandbox [--self-test DIR]\n"
+          "usage: infinity-sandbox [--self-test DIR | --bubblewrap ARGUMENT...]\n"
           "This program is started by infinityd, with a control socket on standard input.\n");
       return 2;
     }
