@@ -128,7 +128,7 @@ check_retry (InfJobRunner *self)
 {
   if (self->driver->run->has_outdated_packages)
     return self->n_upgrades > MAX_UPGRADES_PER_LAUNCH
-               ? "their files keep changing or cannot be read; run 'dpkg --verify'"
+               ? "their files keep changing or cannot be read; verify or reinstall them"
                : NULL;
   if (!inf_retry_policy_can_add_software (self->driver->run))
     return "a job is retried only in its first minute, and at most three times";

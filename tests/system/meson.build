@@ -256,6 +256,12 @@ test('grid-mounted-inputs', find_program('test-mounted-inputs.py'), args: meson.
   suite: ['lab', 'root', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-projects', find_program('test-projects.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+if find_program('rpmbuild', required: false).found()
+  foreach group, suite : {'basic': 'long', 'programs': 'slow'}
+    test('grid-without-dpkg-' + group, find_program('test-without-dpkg.py'), args: [meson.project_build_root(), group],
+      suite: ['lab', suite], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+  endforeach
+endif
 test('grid-secrets', find_program('test-secrets.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-input-cost', find_program('test-input-cost.py'), args: meson.project_build_root(),

@@ -71,7 +71,7 @@ inf_sandbox_report_free (InfSandboxReport *report)
  * inf_sandbox_report_add:
  *
  * Appends a test result; see #InfSandboxCapability for the parameters. @found is joined into one
- * line, and @remedy is ignored if @works.
+ * line, and @remedy is ignored if @works, or if it needs apt on a system without it.
  */
 void
 inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean works, gboolean needed,
@@ -86,7 +86,9 @@ inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean wor
   g_strdelimit (capability->found, "\r\n", ' ');
   g_strstrip (capability->found);
   capability->purpose = g_strdup (purpose);
-  capability->remedy = g_strdup (works ? "" : remedy);
+  gboolean is_foreign
+      = !works && g_str_has_prefix (remedy, INSTALL) && access ("/var/lib/dpkg/status", F_OK) != 0;
+  capability->remedy = g_strdup (works || is_foreign ? "" : remedy);
   g_ptr_array_add (report->capabilities, capability);
 }
 

@@ -23,7 +23,7 @@ typedef struct
 
 struct _InfClosure
 {
-  const InfDpkg *dpkg;
+  const InfPackageDb *package_db;
   InfFileTree *tree;
   InfLoader *loader;
   InfTrust *trust;
@@ -44,13 +44,13 @@ struct _InfClosure
 
 /* All arguments must outlive the closure. Parts and warnings are added to @software. */
 InfClosure *
-inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader, InfTrust *trust,
-                 InfJobPlaces *places, InfSoftware *software, InfCopy *progress)
+inf_closure_new (const InfPackageDb *package_db, InfFileTree *tree, InfLoader *loader,
+                 InfTrust *trust, InfJobPlaces *places, InfSoftware *software, InfCopy *progress)
 {
   InfClosure *self = g_new (InfClosure, 1);
 
-  *self = (InfClosure){ dpkg, tree, loader, trust, places, software, progress };
-  self->packages = inf_package_set_new (dpkg, tree, software);
+  *self = (InfClosure){ package_db, tree, loader, trust, places, software, progress };
+  self->packages = inf_package_set_new (package_db, tree, software);
   self->claimed = g_hash_table_new (NULL, NULL);
   self->queued = g_hash_table_new (NULL, NULL);
   self->passed_dirs = g_hash_table_new (NULL, NULL);
@@ -205,11 +205,11 @@ claim_for_package (InfClosure *self, InfFile *file, InfUse use)
     return FALSE;
   if (file->part && !is_command)
     return file->part->kind == INF_SOFTWARE_PART_PACKAGE;
-  const InfPackage *owner = inf_dpkg_find_owner (self->dpkg, file->path);
+  const InfPackage *owner = inf_package_db_find_owner (self->package_db, file->path);
   /* A link such as libmpi.so works without the headers and compilers of its package. */
   if (!owner
       || (file->target && g_str_has_suffix (file->name, ".so")
-          && g_str_has_suffix (owner->name, "-dev")))
+          && inf_package_is_for_development (owner)))
     return FALSE;
   InfSoftwarePart *part = inf_package_set_add (self->packages, owner);
   if (is_command)
@@ -292,7 +292,7 @@ has_home_prefix (InfClosure *self, InfFile *file, const char *path)
   return S_ISREG (file->mode) && (file->mode & 0111) && g_str_equal (file->parent->name, "bin")
          && inf_program_has_home_prefix (path, self->places->home_path)
          && !inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
-         && !is_queued (self, file) && !inf_dpkg_find_owner (self->dpkg, file->path)
+         && !is_queued (self, file) && !inf_package_db_find_owner (self->package_db, file->path)
          && inf_trust_may_read (self->trust, file->path);
 }
 
@@ -515,7 +515,7 @@ add_dir (InfClosure *self, InfFile *dir, InfUse use)
     return;
   /* Packages list /opt, /home and /usr/local, but have no files there. */
   if (inf_file_is_below_path (dir, "/usr") && !inf_file_is_below_path (dir, "/usr/local")
-      && inf_dpkg_find_owner (self->dpkg, dir->path))
+      && inf_package_db_find_owner (self->package_db, dir->path))
     add_package_dir (self, dir, use);
   else if (use == INF_USE_NAMED || !inf_job_places_is_input (self->places, dir))
     {
@@ -581,7 +581,7 @@ inf_closure_add_path (InfClosure *self, const char *path, InfUse use)
 gboolean
 inf_closure_add_package (InfClosure *self, const char *name, InfUse use)
 {
-  const InfPackage *package = inf_dpkg_lookup (self->dpkg, name);
+  const InfPackage *package = inf_package_db_lookup (self->package_db, name);
 
   if (package)
     inf_package_set_add (self->packages, package);
@@ -604,16 +604,16 @@ add_owner (InfClosure *self, const char *path, gboolean with_dirs)
       const InfFile *step = steps->pdata[i];
 
       if (!inf_file_is_below_path (step, "/usr") && !inf_file_is_below_path (step, "/etc")
-          && step->parent->parent && !inf_dpkg_find_owner (self->dpkg, step->path))
+          && step->parent->parent && !inf_package_db_find_owner (self->package_db, step->path))
         return;
     }
   if (S_ISREG (file->mode)
       && (file->part ? file->part->kind == INF_SOFTWARE_PART_PACKAGE
-                     : inf_dpkg_find_owner (self->dpkg, file->path) != NULL))
+                     : inf_package_db_find_owner (self->package_db, file->path) != NULL))
     inf_closure_add_path (self, path, INF_USE_SUPPORT);
   else if (with_dirs && inf_system_dir_can_be_owned (file))
     {
-      g_autoptr (GPtrArray) owners = inf_dpkg_list_dir_owners (self->dpkg, file->path);
+      g_autoptr (GPtrArray) owners = inf_package_db_list_dir_owners (self->package_db, file->path);
 
       for (guint i = 0; i < owners->len; i++)
         inf_package_set_add (self->packages, owners->pdata[i]);
@@ -661,7 +661,7 @@ inf_closure_add_mentioned (InfClosure *self, const char *text, gboolean with_dir
 void
 inf_closure_add_generated_file (InfClosure *self, const char *path, const char *package_name)
 {
-  const InfPackage *package = inf_dpkg_lookup (self->dpkg, package_name);
+  const InfPackage *package = inf_package_db_lookup (self->package_db, package_name);
   InfFile *file = inf_closure_add_path (self, path, INF_USE_SUPPORT);
 
   if (package && file && file->part)
@@ -850,7 +850,7 @@ inf_closure_add_libc_data (InfClosure *self, const char *path)
 {
   g_autoptr (GPtrArray) steps = g_ptr_array_new ();
   InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, steps);
-  const InfPackage *libc = inf_dpkg_lookup (self->dpkg, "libc-bin");
+  const InfPackage *libc = inf_package_db_lookup (self->package_db, "libc-bin");
 
   if (!file || !S_ISREG (file->mode) || !may_send (self, file))
     return;
@@ -901,7 +901,7 @@ inf_closure_check (InfClosure *self, GError **error)
   for (guint i = 0; i < files->len; i++)
     if (inf_trust_needs_checksum (files->pdata[i]))
       g_ptr_array_add (unverified, files->pdata[i]);
-  inf_dpkg_verify (self->dpkg, unverified);
+  inf_package_db_verify (self->package_db, unverified);
   for (guint i = 0; i < files->len; i++)
     {
       InfFile *file = files->pdata[i];

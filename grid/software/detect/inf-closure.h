@@ -1,9 +1,9 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/detect/inf-job-places.h"
 #include "grid/software/detect/inf-loader.h"
+#include "grid/software/detect/inf-package-db.h"
 
 /**
  * InfUse:
@@ -32,7 +32,7 @@ typedef enum
  */
 typedef struct _InfClosure InfClosure;
 
-InfClosure *inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader,
+InfClosure *inf_closure_new (const InfPackageDb *package_db, InfFileTree *tree, InfLoader *loader,
                              InfTrust *trust, InfJobPlaces *places, InfSoftware *software,
                              InfCopy *progress);
 void inf_closure_free (InfClosure *self);

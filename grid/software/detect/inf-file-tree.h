@@ -27,7 +27,7 @@ typedef enum
   INF_CHOOSER_UPGRADE, /* it is new in one of the job's packages */
 } InfChooser;
 
-/* How a file compares with dpkg's record. */
+/* How a file compares with its package's record. */
 typedef enum
 {
   INF_CHECKSUM_UNKNOWN,

@@ -153,7 +153,7 @@ typedef struct
 static gboolean
 add_items (Search *search, char **items, guint n_items, GError **error)
 {
-  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (search->finder);
+  g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (search->finder);
   guint n_accepted = search->extra->len;
 
   for (guint i = 0; i < n_items; i++)
@@ -164,8 +164,8 @@ add_items (Search *search, char **items, guint n_items, GError **error)
       if (!inf_missing_from_text (items[i], &missing) || missing.kind == INF_MISSING_COPY)
         continue;
       g_autoptr (GPtrArray) paths = inf_script_scan_missing (
-          search->spec, dpkg, inf_software_finder_get_provenance (search->finder), &missing, &path,
-          search->copy, error);
+          search->spec, package_db, inf_software_finder_get_provenance (search->finder), &missing,
+          &path, search->copy, error);
       if (!paths)
         return FALSE;
       for (guint j = 0; path && j < paths->len; j++)

@@ -6,7 +6,7 @@
 
 struct _InfPackageSet
 {
-  const InfDpkg *dpkg;
+  const InfPackageDb *package_db;
   InfFileTree *tree;
   InfSoftware *software;
   GHashTable *parts; /* InfPackage -> InfSoftwarePart */
@@ -21,6 +21,7 @@ static const char *const unused_packages[] = {
   "base-passwd",
   "debconf",
   "dpkg",
+  "filesystem",
   "init-system-helpers",
   "install-info",
   "mailcap",
@@ -28,7 +29,9 @@ static const char *const unused_packages[] = {
   "passwd",
   "libhwloc-plugins",
   "openssh-client",
+  "openssh-clients",
   "python3-pythran",
+  "setup",
   "systemd",
   "ucf",
   "udev",
@@ -104,11 +107,11 @@ is_unused_path (const char *path)
 
 /* All arguments must outlive the set. Each package becomes a part of @software. */
 InfPackageSet *
-inf_package_set_new (const InfDpkg *dpkg, InfFileTree *tree, InfSoftware *software)
+inf_package_set_new (const InfPackageDb *package_db, InfFileTree *tree, InfSoftware *software)
 {
   InfPackageSet *self = g_new (InfPackageSet, 1);
 
-  *self = (InfPackageSet){ dpkg, tree, software, g_hash_table_new (NULL, NULL) };
+  *self = (InfPackageSet){ package_db, tree, software, g_hash_table_new (NULL, NULL) };
   self->dirs = g_hash_table_new (NULL, NULL);
   return self;
 }
@@ -167,7 +170,7 @@ is_used_dependency (const InfPackage *package, const InfPackage *dependency)
 {
   /* A library with Fortran module files depends on the compiler that can read them. */
   if (g_str_has_prefix (dependency->name, "gfortran") && g_str_has_prefix (package->name, "lib")
-      && !g_str_has_suffix (package->name, "-dev"))
+      && !inf_package_is_for_development (package))
     return FALSE;
   /* UCX's optional plugins for AMD GPUs need LLVM, which is four times the size of all the rest. */
   if (g_str_has_prefix (package->name, "libucx")
@@ -195,17 +198,18 @@ inf_package_set_add (InfPackageSet *self, const InfPackage *package)
                                 package->version);
   g_hash_table_insert (self->parts, (gpointer)package, part);
 
-  g_autoptr (GPtrArray) needed = inf_dpkg_list_related (self->dpkg, package, package->depends);
+  g_autoptr (GPtrArray) needed
+      = inf_package_db_list_related (self->package_db, package, package->depends);
   g_autoptr (GPtrArray) steps = g_ptr_array_new ();
-  gint64 installed_unix_ns = inf_dpkg_read_install_time (self->dpkg, package);
-  char *list = inf_dpkg_read_file_list (self->dpkg, package);
+  gint64 installed_unix_ns = inf_package_db_read_install_time (self->package_db, package);
+  char *list = inf_package_db_read_file_list (self->package_db, package);
   for (char *rest = list, *path; (path = strsep (&rest, "\n"));)
     {
       const char *moved_to;
 
       if (*path != '/' || is_unused_path (path))
         continue;
-      const InfPackage *diverter = inf_dpkg_find_diverter (self->dpkg, path, &moved_to);
+      const InfPackage *diverter = inf_package_db_find_diverter (self->package_db, path, &moved_to);
       add_listed_path (self, path, installed_unix_ns, steps, part);
       if (moved_to)
         add_listed_path (self, moved_to, installed_unix_ns, steps, part);
@@ -226,15 +230,16 @@ inf_package_set_add (InfPackageSet *self, const InfPackage *package)
 void
 inf_package_set_add_companions (InfPackageSet *self, const InfPackage *package)
 {
-  g_autoptr (GPtrArray) others = inf_dpkg_list_related (self->dpkg, package, package->recommends);
+  g_autoptr (GPtrArray) others
+      = inf_package_db_list_related (self->package_db, package, package->recommends);
 
-  g_ptr_array_extend_and_steal (others, inf_dpkg_list_add_ons (self->dpkg, package));
+  g_ptr_array_extend_and_steal (others, inf_package_db_list_add_ons (self->package_db, package));
   for (guint i = 0; i < others->len; i++)
     {
       const InfPackage *other = others->pdata[i];
 
       if (!strstr (other->name, "-doc")
-          && (!g_str_has_suffix (other->name, "-dev") || g_str_equal (other->name, "libc6-dev"))
+          && (!inf_package_is_for_development (other) || g_str_equal (other->name, "libc6-dev"))
           && !g_str_equal (other->name, "bash-completion") && is_used_dependency (package, other))
         inf_package_set_add (self, other);
     }
@@ -305,7 +310,7 @@ add_byte_code (InfPackageSet *self, InfFile *dir)
 static InfSoftwarePart *
 find_dir_owner (InfPackageSet *self, const InfFile *dir)
 {
-  g_autoptr (GPtrArray) owners = inf_dpkg_list_dir_owners (self->dpkg, dir->path);
+  g_autoptr (GPtrArray) owners = inf_package_db_list_dir_owners (self->package_db, dir->path);
   InfSoftwarePart *part = NULL;
 
   for (guint i = 0; !part && i < owners->len; i++)
@@ -333,7 +338,8 @@ add_unowned (InfPackageSet *self, InfFile *dir, InfSoftwarePart *part, GPtrArray
         continue;
       if (!part && !(part = find_dir_owner (self, dir)))
         return;
-      if ((is_listed || !S_ISDIR (child->mode)) && inf_dpkg_find_owner (self->dpkg, child->path))
+      if ((is_listed || !S_ISDIR (child->mode))
+          && inf_package_db_find_owner (self->package_db, child->path))
         continue;
       if (child->target)
         g_ptr_array_add (links, child);
@@ -356,7 +362,7 @@ add_all_unowned (InfPackageSet *self)
   for (guint i = 0; i < G_N_ELEMENTS (generated_settings); i++)
     {
       InfSoftwarePart *part = g_hash_table_lookup (
-          self->parts, inf_dpkg_lookup (self->dpkg, generated_settings[i].package));
+          self->parts, inf_package_db_lookup (self->package_db, generated_settings[i].package));
 
       if (part && (dir = inf_file_tree_lookup (self->tree, NULL, generated_settings[i].dir, NULL))
           && S_ISDIR (((InfFile *)dir)->mode))
@@ -370,7 +376,7 @@ add_all_unowned (InfPackageSet *self)
 void
 inf_package_set_add_generated_files (InfPackageSet *self)
 {
-  const GPtrArray *alternatives = inf_dpkg_get_alternatives (self->dpkg);
+  const GPtrArray *alternatives = inf_package_db_get_alternatives (self->package_db);
   GPtrArray *files = inf_file_tree_get_included (self->tree);
   g_autoptr (GHashTable) python_dirs = g_hash_table_new (NULL, NULL);
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/detect/inf-file-tree.h"
+#include "grid/software/detect/inf-package-db.h"
 
 /**
  * InfPackageSet:
@@ -10,7 +10,8 @@
  */
 typedef struct _InfPackageSet InfPackageSet;
 
-InfPackageSet *inf_package_set_new (const InfDpkg *dpkg, InfFileTree *tree, InfSoftware *software);
+InfPackageSet *inf_package_set_new (const InfPackageDb *package_db, InfFileTree *tree,
+                                    InfSoftware *software);
 void inf_package_set_free (InfPackageSet *self);
 
 InfSoftwarePart *inf_package_set_add (InfPackageSet *self, const InfPackage *package);

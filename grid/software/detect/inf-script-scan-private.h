@@ -27,7 +27,7 @@ typedef struct _InfScanBuild InfScanBuild;
 typedef struct
 {
   const InfJobSpec *spec;
-  const InfDpkg *dpkg;
+  const InfPackageDb *package_db;
   InfCopy *copy;
   GPtrArray *paths;
   InfScanNotes *notes;

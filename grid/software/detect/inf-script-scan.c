@@ -110,7 +110,7 @@ inf_scan_add (InfScan *scan, const char *path)
 static void
 add_package (InfScan *scan, const InfPackage *package)
 {
-  g_autofree char *list = inf_dpkg_read_file_list (scan->dpkg, package);
+  g_autofree char *list = inf_package_db_read_file_list (scan->package_db, package);
   struct stat info;
 
   for (char *rest = list, *path; (path = strsep (&rest, "\n"));)
@@ -129,14 +129,15 @@ inf_scan_add_optional_packages (InfScan *scan, const char *path)
 {
   static const char modules[] = "^(python3-|r-(cran|bioc)-|lib.*-perl$)(?!(.*-)?(dev|doc|dbg)$)";
   g_autofree char *real_path = inf_path_resolve (path);
-  const InfPackage *owner = scan->is_optional ? NULL : inf_dpkg_find_owner (scan->dpkg, real_path);
+  const InfPackage *owner
+      = scan->is_optional ? NULL : inf_package_db_find_owner (scan->package_db, real_path);
 
   if (!owner || !g_regex_match_simple (modules, owner->name, G_REGEX_RAW, 0)
       || !inf_scan_visit (scan, "optional packages", owner->name))
     return;
 
   g_autofree char *relations = g_strconcat (owner->recommends, ",", owner->suggests, NULL);
-  g_autoptr (GPtrArray) others = inf_dpkg_list_related (scan->dpkg, owner, relations);
+  g_autoptr (GPtrArray) others = inf_package_db_list_related (scan->package_db, owner, relations);
   scan->is_optional = TRUE;
   for (guint i = 0; i < others->len; i++)
     if (g_regex_match_simple (modules, ((InfPackage *)others->pdata[i])->name, G_REGEX_RAW, 0))
@@ -249,7 +250,7 @@ inf_scan_is_packaged (InfScan *scan, const char *path)
       g_autofree char *real_path = inf_path_resolve (path);
 
       is_owned = GINT_TO_POINTER (!inf_scan_is_below (real_path, "/usr/local")
-                                  && inf_dpkg_find_owner (scan->dpkg, real_path));
+                                  && inf_package_db_find_owner (scan->package_db, real_path));
       g_hash_table_insert (scan->ownership, g_strdup (path), is_owned);
     }
   return is_owned != NULL;
@@ -725,12 +726,12 @@ inf_script_get_variables (const InfJobSpec *spec, InfTrust *trust)
 }
 
 static void
-scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, const InfDpkg *dpkg,
-           InfScanNotes *notes, InfTrust *trust, InfCopy *copy)
+scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
+           const InfPackageDb *package_db, InfScanNotes *notes, InfTrust *trust, InfCopy *copy)
 {
   *scan = (InfScan){
     .spec = spec,
-    .dpkg = dpkg,
+    .package_db = package_db,
     .copy = copy,
     .notes = notes,
     .trust = trust,
@@ -808,13 +809,13 @@ scan_program (InfScan *scan, const InfScanContext *context, const char *program,
  * Returns: (transfer full) (element-type filename): absolute paths, which may be symbolic links
  */
 GPtrArray *
-inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *program,
+inf_script_scan (const InfJobSpec *spec, const InfPackageDb *package_db, const char *program,
                  const char *const *args, InfScanNotes *notes, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   InfScan scan;
 
-  scan_init (&scan, &context, spec, dpkg, notes, notes ? notes->trust : NULL, copy);
+  scan_init (&scan, &context, spec, package_db, notes, notes ? notes->trust : NULL, copy);
   scan_program (&scan, &context, program, args);
   return scan_finish (&scan, error);
 }
@@ -919,8 +920,9 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
  *   it uses. This may include the user's own files; see inf_trust_check()
  */
 GPtrArray *
-inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, InfProvenance *provenance,
-                         const InfMissing *missing, char **ret_path, InfCopy *copy, GError **error)
+inf_script_scan_missing (const InfJobSpec *spec, const InfPackageDb *package_db,
+                         InfProvenance *provenance, const InfMissing *missing, char **ret_path,
+                         InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   g_autofree char *path = NULL;
@@ -928,7 +930,7 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, InfProvena
   InfScan scan;
 
   inf_trust_init (&trust, provenance);
-  scan_init (&scan, &context, spec, dpkg, NULL, &trust, copy);
+  scan_init (&scan, &context, spec, package_db, NULL, &trust, copy);
   rehearse (&scan, &context, missing);
   if (missing->kind == INF_MISSING_COMMAND)
     path = scan_missing_command (&scan, &context, missing->name);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "grid/software/detect/inf-dpkg.h"
+#include "grid/software/detect/inf-package-db.h"
 #include "grid/software/detect/inf-replay.h"
 #include "grid/software/detect/inf-trust.h"
 #include "grid/software/inf-missing.h"
@@ -44,10 +44,10 @@ typedef struct
   GHashTable *library_paths;
 } InfScanNotes;
 
-GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *program,
-                            const char *const *args, InfScanNotes *notes, InfCopy *copy,
-                            GError **error);
-GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg,
+GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfPackageDb *package_db,
+                            const char *program, const char *const *args, InfScanNotes *notes,
+                            InfCopy *copy, GError **error);
+GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfPackageDb *package_db,
                                     InfProvenance *provenance, const InfMissing *missing,
                                     char **ret_path, InfCopy *copy, GError **error);
 char **inf_script_get_variables (const InfJobSpec *spec, InfTrust *trust);

@@ -26,8 +26,8 @@ struct _InfSoftwareFinder
   InfFileCache *images;
   InfProvenance *provenance;
   char *admin_dir;
-  GMutex lock;   /* guards @dpkg */
-  InfDpkg *dpkg; /* NULL until the first search */
+  GMutex lock;              /* guards @package_db */
+  InfPackageDb *package_db; /* NULL until the first search */
 };
 
 /* One call of inf_software_finder_find(). */
@@ -38,7 +38,7 @@ typedef struct
   InfFileTree *tree;
   InfLoader *loader;
   const InfJobPlaces *places;
-  const InfDpkg *dpkg;
+  const InfPackageDb *package_db;
   InfClosure *closure;
   InfSoftware *software;
   InfCopy *progress;
@@ -69,6 +69,14 @@ static const char *const paths_without_dpkg[] = {
   "/usr/lib/" INF_MULTIARCH "/libgcc_s.so.1",
   "/usr/lib64/libgcc_s.so.1",
   "/usr/lib/locale/C.utf8",
+};
+
+/* Data that programs open by name at run time, and that Debian's dependencies would bring. */
+static const char *const data_without_dpkg[] = {
+  "/usr/share/zoneinfo",
+  "/usr/lib/" INF_MULTIARCH "/gconv",
+  "/usr/lib/gconv",
+  "/usr/lib64/gconv",
 };
 
 /**
@@ -116,7 +124,7 @@ clear (gpointer data)
   inf_provenance_unref (self->provenance);
   g_free (self->admin_dir);
   g_mutex_clear (&self->lock);
-  inf_dpkg_unref (self->dpkg);
+  inf_package_db_unref (self->package_db);
 }
 
 void
@@ -139,23 +147,23 @@ inf_software_finder_get_cache_dir (InfSoftwareFinder *self)
 }
 
 /* Returns: (transfer full): the current package database. Blocks if it has changed */
-InfDpkg *
-inf_software_finder_ref_dpkg (InfSoftwareFinder *self)
+InfPackageDb *
+inf_software_finder_ref_package_db (InfSoftwareFinder *self)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
-  if (!self->dpkg || !inf_dpkg_is_current (self->dpkg))
+  if (!self->package_db || !inf_package_db_is_current (self->package_db))
     {
-      inf_dpkg_unref (self->dpkg);
-      self->dpkg = inf_dpkg_read (self->admin_dir);
+      inf_package_db_unref (self->package_db);
+      self->package_db = inf_package_db_read (self->admin_dir, self->cache_dir);
     }
-  return inf_dpkg_ref (self->dpkg);
+  return inf_package_db_ref (self->package_db);
 }
 
 static void
 add_base (Search *search)
 {
-  if (inf_dpkg_lookup (search->dpkg, "coreutils"))
+  if (inf_package_db_lookup (search->package_db, "libc-bin"))
     for (guint i = 0; i < G_N_ELEMENTS (base_packages); i++)
       inf_closure_add_package (search->closure, base_packages[i], INF_USE_SUPPORT);
   else
@@ -184,6 +192,8 @@ add_certificates (Search *search)
   inf_closure_add_generated_file (search->closure, "/etc/ssl/certs/ca-certificates.crt",
                                   "ca-certificates");
   inf_closure_add_path (search->closure, "/usr/lib/ssl/cert.pem", INF_USE_SUPPORT);
+  inf_closure_add_path (search->closure, "/etc/pki/tls/certs/ca-bundle.crt", INF_USE_SUPPORT);
+  inf_closure_add_path (search->closure, "/etc/pki/tls/cert.pem", INF_USE_SUPPORT);
 }
 
 /* Returns: whether the program neither loads code nor starts processes */
@@ -333,7 +343,7 @@ static gboolean
 add_script (Search *search, const char *program, char **args, GError **error)
 {
   g_autoptr (GPtrArray) paths
-      = inf_script_scan (search->spec, search->dpkg, program, (const char *const *)args,
+      = inf_script_scan (search->spec, search->package_db, program, (const char *const *)args,
                          &search->notes, search->progress, error);
   const char *library_path = g_environ_getenv (search->env, "LD_LIBRARY_PATH");
 
@@ -416,9 +426,9 @@ add_overrides (Search *search, GError **error)
 
       g_strlcpy (module.name, name, sizeof module.name);
       g_hash_table_foreach_remove (overrides, is_named, copy);
-      g_autoptr (GPtrArray) paths
-          = inf_script_scan_missing (search->spec, search->dpkg, search->notes.trust->provenance,
-                                     &module, &path, search->progress, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
+          search->spec, search->package_db, search->notes.trust->provenance, &module, &path,
+          search->progress, error);
       if (!paths)
         return FALSE;
       for (guint i = 0; i < paths->len; i++)
@@ -462,7 +472,7 @@ add_python_headers (Search *search, const char *compiler_path)
       g_autofree char *header = g_build_filename (dir, "Python.h", NULL);
 
       /* A retry may add only packages. */
-      if (inf_dpkg_find_owner (search->dpkg, header))
+      if (inf_package_db_find_owner (search->package_db, header))
         inf_closure_add_path (search->closure, header, INF_USE_SUPPORT);
       else if (compiler->chooser == INF_CHOOSER_USER && g_file_test (header, G_FILE_TEST_EXISTS))
         inf_closure_add_path (search->closure, dir, INF_USE_SUPPORT);
@@ -562,6 +572,24 @@ add_programs (Search *search, const char *const *programs, GError **error)
   return !search->runs_other_code || add_scripts (search, programs[0], error);
 }
 
+static void
+add_data_without_dpkg (Search *search)
+{
+  InfPackageManager manager = inf_package_db_get_manager (search->package_db);
+
+  if (manager == INF_PACKAGE_MANAGER_DPKG)
+    return;
+  for (guint i = 0; i < G_N_ELEMENTS (data_without_dpkg); i++)
+    inf_closure_add_path (search->closure, data_without_dpkg[i], INF_USE_SUPPORT);
+  if (manager == INF_PACKAGE_MANAGER_NONE && search->runs_other_code
+      && !(search->spec->with && *search->spec->with)
+      && !g_environ_getenv (search->env, "CONDA_PREFIX"))
+    inf_closure_warn (
+        search->closure,
+        "software detection is limited, because this machine has no dpkg or RPM database; if the "
+        "job misses a file, add its folder with --with, or use a conda environment");
+}
+
 /* Adds all that the software found so far implies. */
 static gboolean
 complete (Search *search, GError **error)
@@ -575,7 +603,10 @@ complete (Search *search, GError **error)
       inf_closure_add_environment (search->closure, g_environ_getenv (search->env, "CONDA_PREFIX"));
     }
   if (spec->kind != INF_PROGRAM_BUILTIN)
-    add_mentioned (search);
+    {
+      add_mentioned (search);
+      add_data_without_dpkg (search);
+    }
   if (!add_overrides (search, error))
     return FALSE;
   add_python_headers (search, "/usr/bin/gcc");
@@ -778,13 +809,13 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
   g_autoptr (InfManifest) manifest = inf_manifest_new (machine.machine, release);
   g_autoptr (InfSoftware) software = inf_software_new (manifest);
-  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (self);
+  g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
   g_autoptr (InfClosure) closure
-      = inf_closure_new (dpkg, tree, loader, &trust, places, software, progress);
+      = inf_closure_new (package_db, tree, loader, &trust, places, software, progress);
 
   search.software = software;
   search.closure = closure;
-  search.dpkg = dpkg;
+  search.package_db = package_db;
   add_base (&search);
   if (!add_all (&search, programs, extra, error)
       || !inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
@@ -892,9 +923,9 @@ inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
   g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec);
   g_autoptr (InfLoader) loader = inf_loader_new (tree, &trust, places->working_dir, NULL, NULL);
   g_autoptr (InfSoftware) software = inf_record_copy (&inf_software_type, old);
-  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (self);
+  g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
   g_autoptr (InfClosure) closure
-      = inf_closure_new (dpkg, tree, loader, &trust, places, software, progress);
+      = inf_closure_new (package_db, tree, loader, &trust, places, software, progress);
   InfSoftwarePart unlisted = { INF_SOFTWARE_PART_PACKAGE, (char *)"" };
   InfFile *file;
 
@@ -941,13 +972,13 @@ inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
 char *
 inf_software_finder_dup_owner (InfSoftwareFinder *self, const char *path)
 {
-  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (self);
+  g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
   InfFile *files[] = { inf_file_tree_lookup (tree, NULL, path, NULL),
                        inf_file_tree_resolve (tree, NULL, path, NULL) };
   const InfPackage *owner = NULL;
 
   for (guint i = 0; !owner && i < G_N_ELEMENTS (files); i++)
-    owner = files[i] ? inf_dpkg_find_owner (dpkg, files[i]->path) : NULL;
+    owner = files[i] ? inf_package_db_find_owner (package_db, files[i]->path) : NULL;
   return owner ? g_strdup (owner->name) : NULL;
 }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "grid/software/detect/inf-dpkg.h"
+#include "grid/software/detect/inf-package-db.h"
 #include "grid/software/inf-file-cache.h"
 #include "grid/software/inf-software.h"
 #include "libinfinity/spec/inf-job-spec.h"
@@ -29,7 +29,7 @@ InfSoftware *inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec
 InfSoftware *inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
                                           const InfSoftware *old, InfCopy *progress,
                                           GError **error);
-InfDpkg *inf_software_finder_ref_dpkg (InfSoftwareFinder *self);
+InfPackageDb *inf_software_finder_ref_package_db (InfSoftwareFinder *self);
 char *inf_software_finder_dup_owner (InfSoftwareFinder *self, const char *path);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftwareFinder, inf_software_finder_unref)

@@ -98,7 +98,8 @@ static gboolean
 search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRepair *repair,
         GError **error)
 {
-  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (query->context->software_finder);
+  g_autoptr (InfPackageDb) package_db
+      = inf_software_finder_ref_package_db (query->context->software_finder);
 
   for (char **item = query->missing; *item; item++)
     {
@@ -113,7 +114,7 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
           continue;
         }
       g_autoptr (GPtrArray) paths = inf_script_scan_missing (
-          query->spec, dpkg, query->context->provenance, &missing, &path, query->copy, error);
+          query->spec, package_db, query->context->provenance, &missing, &path, query->copy, error);
       if (!paths)
         return FALSE;
 
@@ -363,13 +364,14 @@ repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
 {
   g_autoptr (InfSoftwareRepair) repair = g_new0 (InfSoftwareRepair, 1);
   const Query *query = task_data;
-  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (query->context->software_finder);
+  g_autoptr (InfPackageDb) package_db
+      = inf_software_finder_ref_package_db (query->context->software_finder);
   g_autoptr (GError) error = NULL;
-  gboolean is_busy = query->is_upgrade && inf_dpkg_is_busy (dpkg);
+  gboolean is_busy = query->is_upgrade && inf_package_db_is_busy (package_db);
   gboolean is_done = !is_busy && repair_software (query, repair, &error);
 
   /* During an installation, a search can find half of each version. */
-  if (is_busy || (query->is_upgrade && inf_dpkg_is_busy (dpkg)))
+  if (is_busy || (query->is_upgrade && inf_package_db_is_busy (package_db)))
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_BUSY,
                              "waiting for a package installation to finish");
   else if (is_done)

@@ -16,7 +16,7 @@
 #define SITE ".local/lib/python3.9/site-packages/"
 #define ELF "\177ELF"
 
-static InfDpkg *dpkg;
+static InfPackageDb *package_db;
 
 static char *
 in_home (const char *name)
@@ -94,7 +94,7 @@ static void
 assert_scan (const char *command, const char *variable, const char *expected)
 {
   g_autoptr (InfJobSpec) spec = make_spec (command, variable);
-  g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program,
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, package_db, spec->program,
                                                  (const char *const *)spec->args, NULL, NULL, NULL);
 
   assert_paths (paths, expected);
@@ -148,7 +148,8 @@ test_job_script (void)
   put ("opt/bin/mpirun", ELF);
   g_assert_no_errno (chmod (spec->program, 0600));
   spec->is_script = TRUE;
-  g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program, NULL, NULL, NULL, NULL);
+  g_autoptr (GPtrArray) paths
+      = inf_script_scan (spec, package_db, spec->program, NULL, NULL, NULL, NULL);
   assert_paths (paths, "d e awk bc sh work/a work/b work/c");
 }
 
@@ -164,7 +165,8 @@ test_values_are_not_programs (void)
   put ("work/core", ELF);
   put ("work/log", ELF);
   spec->is_script = TRUE;
-  g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program, NULL, NULL, NULL, NULL);
+  g_autoptr (GPtrArray) paths
+      = inf_script_scan (spec, package_db, spec->program, NULL, NULL, NULL, NULL);
   assert_paths (paths, "awk bc dc env");
 }
 
@@ -362,7 +364,7 @@ assert_missing (const char *item, gboolean is_found, const char *expected)
 
   g_assert_true (inf_missing_from_text (item, &missing));
   g_autoptr (GPtrArray) paths
-      = inf_script_scan_missing (spec, dpkg, NULL, &missing, &path, NULL, NULL);
+      = inf_script_scan_missing (spec, package_db, NULL, &missing, &path, NULL, NULL);
   g_assert_cmpint (path != NULL, ==, is_found);
   assert_paths (paths, expected);
 }
@@ -401,7 +403,8 @@ test_missing_software_is_sought_as_the_job_would (void)
       InfMissing missing;
 
       g_assert_true (inf_missing_from_text (items[i][0], &missing));
-      g_ptr_array_unref (inf_script_scan_missing (spec, dpkg, NULL, &missing, &path, NULL, NULL));
+      g_ptr_array_unref (
+          inf_script_scan_missing (spec, package_db, NULL, &missing, &path, NULL, NULL));
       g_assert_cmpstr (path, ==, expected);
     }
 }
@@ -429,7 +432,7 @@ test_cancel (void)
   g_autoptr (GError) error = NULL;
 
   inf_copy_cancel (copy);
-  g_assert_null (inf_script_scan (spec, dpkg, spec->program, NULL, NULL, copy, &error));
+  g_assert_null (inf_script_scan (spec, package_db, spec->program, NULL, NULL, copy, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
 }
 
@@ -445,7 +448,7 @@ test_debian_numpy (void)
       g_test_skip ("python3-numpy is not installed");
       return;
     }
-  g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program,
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, package_db, spec->program,
                                                  (const char *const *)spec->args, NULL, NULL, NULL);
   for (guint i = 0; i < paths->len; i++)
     {
@@ -464,15 +467,16 @@ test_unowned_module_in_usr (void)
 {
   static const char numpy[] = "/usr/lib/python3/dist-packages/numpy";
   g_autoptr (InfJobSpec) spec = make_spec ("/usr/bin/python3 -c 'import numpy'", NULL);
-  g_autoptr (InfDpkg) no_packages = inf_dpkg_read (g_get_home_dir ());
+  g_autoptr (InfPackageDb) no_packages = inf_package_db_read (g_get_home_dir (), g_get_home_dir ());
   const char *const *args = (const char *const *)spec->args;
 
-  if (!inf_dpkg_find_owner (dpkg, numpy))
+  if (!inf_package_db_find_owner (package_db, numpy))
     {
       g_test_skip ("python3-numpy is not installed");
       return;
     }
-  g_autoptr (GPtrArray) owned = inf_script_scan (spec, dpkg, spec->program, args, NULL, NULL, NULL);
+  g_autoptr (GPtrArray) owned
+      = inf_script_scan (spec, package_db, spec->program, args, NULL, NULL, NULL);
   g_autoptr (GPtrArray) unowned
       = inf_script_scan (spec, no_packages, spec->program, args, NULL, NULL, NULL);
   g_assert_false (g_ptr_array_find_with_equal_func (owned, numpy, g_str_equal, NULL));
@@ -483,7 +487,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
-  dpkg = inf_dpkg_read ("/var/lib/dpkg");
+  package_db = inf_package_db_read ("/var/lib/dpkg", g_get_user_cache_dir ());
   isolated_dirs_add_test ("/script-scan/shebangs-and-wrappers", test_shebangs_and_wrappers);
   isolated_dirs_add_test ("/script-scan/shell", test_shell);
   isolated_dirs_add_test ("/script-scan/job-script", test_job_script);
@@ -507,6 +511,6 @@ main (int argc, char **argv)
   isolated_dirs_add_test ("/script-scan/debian-numpy", test_debian_numpy);
   isolated_dirs_add_test ("/script-scan/unowned-module-in-usr", test_unowned_module_in_usr);
   int status = g_test_run ();
-  inf_dpkg_unref (dpkg);
+  inf_package_db_unref (package_db);
   return status;
 }

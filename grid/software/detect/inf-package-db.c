@@ -1,7 +1,9 @@
-#include "grid/software/detect/inf-dpkg.h"
+#include "grid/software/detect/inf-package-db.h"
 
 #include "common/inf-fd.h"
 #include "common/inf-tree.h"
+#include "common/record/inf-field.h"
+#include "grid/software/detect/inf-rpm.h"
 
 #include <fcntl.h>
 #include <stdint.h>
@@ -14,7 +16,7 @@
  * submission may. The index has four bytes per installed file: a hash of its path. A match is
  * confirmed in the package's file list. */
 
-#define NAME_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-._"
+#define NAME_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-._/"
 /* An installation that makes no progress for this long has failed or was interrupted. */
 #define INSTALL_IDLE_TIMEOUT_S 600
 
@@ -24,9 +26,10 @@ typedef struct
   const char *package; /* ":" if the administrator made the diversion */
 } Diversion;
 
-struct _InfDpkg
+struct _InfPackageDb
 {
   char *admin_dir;
+  char *rpm_dir; /* the database that @admin_dir was exported from, or NULL */
   char *stamp;
   const char *native_arch;
   gboolean has_unconfigured;
@@ -40,7 +43,7 @@ struct _InfDpkg
 };
 
 static char *
-read_admin_file (const InfDpkg *self, const char *name)
+read_admin_file (const InfPackageDb *self, const char *name)
 {
   g_autofree char *path = g_build_filename (self->admin_dir, name, NULL);
   char *text = NULL;
@@ -51,14 +54,15 @@ read_admin_file (const InfDpkg *self, const char *name)
 
 /* Returns: (transfer full): a text that changes whenever the database does */
 static char *
-read_stamp (const char *admin_dir)
+read_stamp (const InfPackageDb *self)
 {
-  static const char *const names[] = { "status", "info", "diversions", "alternatives" };
+  static const char *const names[] = { "status",       "info",     "diversions", "alternatives",
+                                       "rpmdb.sqlite", "Packages", "Packages.db" };
   GString *stamp = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     {
-      g_autofree char *path = g_build_filename (admin_dir, names[i], NULL);
+      g_autofree char *path = g_build_filename (self->rpm_dir ?: self->admin_dir, names[i], NULL);
       struct stat info = { 0 };
 
       stat (path, &info);
@@ -81,7 +85,7 @@ next_name (const char **relations)
 }
 
 static void
-add_provider (InfDpkg *self, const char *name, InfPackage *package)
+add_provider (InfPackageDb *self, const char *name, InfPackage *package)
 {
   GPtrArray *providers = g_hash_table_lookup (self->providers, name);
 
@@ -104,7 +108,7 @@ dup_field (const char *paragraph, const char *key)
 }
 
 static char *
-store_field (InfDpkg *self, const char *paragraph, const char *key)
+store_field (InfPackageDb *self, const char *paragraph, const char *key)
 {
   g_autofree char *value = dup_field (paragraph, key);
 
@@ -113,7 +117,7 @@ store_field (InfDpkg *self, const char *paragraph, const char *key)
 
 /* Returns: the field's lines, which are like " /etc/x MD5" or " /etc/x MD5 obsolete" */
 static const char *
-store_conffiles (InfDpkg *self, const char *paragraph)
+store_conffiles (InfPackageDb *self, const char *paragraph)
 {
   const char *field = strstr (paragraph, "\nConffiles:\n");
   const char *start = field ? field + strlen ("\nConffiles:") : "", *end = start;
@@ -124,7 +128,7 @@ store_conffiles (InfDpkg *self, const char *paragraph)
 }
 
 static void
-parse_package (InfDpkg *self, const char *paragraph)
+parse_package (InfPackageDb *self, const char *paragraph)
 {
   g_autofree char *status = dup_field (paragraph, "\nStatus: ");
 
@@ -156,7 +160,7 @@ parse_package (InfDpkg *self, const char *paragraph)
   const char *rest = provides;
   for (char *name; (name = next_name (&rest)); g_free (name))
     add_provider (self, name, package);
-  if (g_str_equal (package->name, "dpkg"))
+  if (g_str_equal (package->name, self->rpm_dir ? "rpm" : "dpkg"))
     self->native_arch = package->arch;
 }
 
@@ -184,9 +188,9 @@ hash_key (const char *key, gsize length)
 }
 
 static void
-index_files (InfDpkg *self, InfPackage *package)
+index_files (InfPackageDb *self, InfPackage *package)
 {
-  g_autofree char *list = inf_dpkg_read_file_list (self, package);
+  g_autofree char *list = inf_package_db_read_file_list (self, package);
 
   for (const char *line = list, *end; (end = strchr (line, '\n')); line = end + 1)
     {
@@ -200,7 +204,7 @@ index_files (InfDpkg *self, InfPackage *package)
 
 /* The file has three lines per diversion: the original path, the new path and the package. */
 static void
-read_diversions (InfDpkg *self)
+read_diversions (InfPackageDb *self)
 {
   g_autofree char *text = read_admin_file (self, "diversions");
   g_auto (GStrv) lines = g_strsplit (text ? text : "", "\n", -1);
@@ -218,16 +222,18 @@ read_diversions (InfDpkg *self)
 
 /* Each file starts with the mode, the main link, and the name and link of each follower. */
 static void
-read_alternatives (InfDpkg *self)
+read_alternatives (InfPackageDb *self)
 {
-  g_autofree char *path = g_build_filename (self->admin_dir, "alternatives", NULL);
+  g_autofree char *path
+      = g_build_filename (self->rpm_dir ? "/var/lib" : self->admin_dir, "alternatives", NULL);
   g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
 
   for (const char *name; dir && (name = g_dir_read_name (dir));)
     {
-      g_autofree char *relative = g_build_filename ("alternatives", name, NULL);
-      g_autofree char *text = read_admin_file (self, relative);
+      g_autofree char *file = g_build_filename (path, name, NULL);
+      g_autofree char *text = NULL;
 
+      g_file_get_contents (file, &text, NULL, NULL);
       for (char *rest = text, *line; (line = strsep (&rest, "\n")) && *line;)
         if (*line == '/')
           g_ptr_array_add (self->alternatives, g_string_chunk_insert (self->strings, line));
@@ -237,14 +243,14 @@ read_alternatives (InfDpkg *self)
 /* Each line has a directory and the package whose trigger runs when its contents change. The
  * trigger writes its index into that directory or into the parent. */
 static void
-read_triggers (InfDpkg *self)
+read_triggers (InfPackageDb *self)
 {
   g_autofree char *text = read_admin_file (self, "triggers/File");
 
   for (char *rest = text, *line; (line = strsep (&rest, "\n"));)
     {
       const char *dir = strsep (&line, " ");
-      const InfPackage *package = line ? inf_dpkg_lookup (self, strsep (&line, "/")) : NULL;
+      const InfPackage *package = line ? inf_package_db_lookup (self, strsep (&line, "/")) : NULL;
 
       if (!package)
         continue;
@@ -253,19 +259,38 @@ read_triggers (InfDpkg *self)
     }
 }
 
-/**
- * inf_dpkg_read:
- * @admin_dir: usually /var/lib/dpkg
- *
- * Returns: (transfer full): the index. It is empty on a system without dpkg
+/* Returns: (transfer full) (nullable): the status file of RPM's database, which becomes the source
  */
-InfDpkg *
-inf_dpkg_read (const char *admin_dir)
+static char *
+import_rpm (InfPackageDb *self, const char *cache_dir)
 {
-  InfDpkg *self = g_atomic_rc_box_new0 (InfDpkg);
+  g_autoptr (GError) error = NULL;
+
+  if (!(self->rpm_dir = inf_rpm_find_database ()))
+    return NULL;
+  inf_set_string (&self->admin_dir, g_build_filename (cache_dir, "rpm", NULL));
+  inf_set_string (&self->stamp, read_stamp (self));
+  if (inf_rpm_export (self->admin_dir, &error))
+    return read_admin_file (self, "status");
+  g_message ("cannot read RPM's database: %s", error->message);
+  *self->stamp = '\0'; /* so that the next search tries again */
+  return NULL;
+}
+
+/**
+ * inf_package_db_read:
+ * @admin_dir: usually /var/lib/dpkg
+ * @cache_dir: where to export RPM's database, which is used if dpkg has no packages
+ *
+ * Returns: (transfer full): the index. It is empty on a system with neither
+ */
+InfPackageDb *
+inf_package_db_read (const char *admin_dir, const char *cache_dir)
+{
+  InfPackageDb *self = g_atomic_rc_box_new0 (InfPackageDb);
 
   self->admin_dir = g_strdup (admin_dir);
-  self->stamp = read_stamp (admin_dir);
+  self->stamp = read_stamp (self);
   self->native_arch = "all";
   self->strings = g_string_chunk_new (64 * 1024);
   self->packages = g_ptr_array_new_with_free_func (g_free);
@@ -277,6 +302,8 @@ inf_dpkg_read (const char *admin_dir)
   self->hashes = g_array_new (FALSE, FALSE, sizeof (wchar_t));
 
   g_autofree char *status = read_admin_file (self, "status");
+  if (!status || !*status)
+    inf_set_string (&status, import_rpm (self, cache_dir));
   for (char *paragraph = status, *end; paragraph; paragraph = end ? end + 2 : NULL)
     {
       if ((end = strstr (paragraph, "\n\n")))
@@ -291,8 +318,8 @@ inf_dpkg_read (const char *admin_dir)
   return self;
 }
 
-InfDpkg *
-inf_dpkg_ref (InfDpkg *self)
+InfPackageDb *
+inf_package_db_ref (InfPackageDb *self)
 {
   return g_atomic_rc_box_acquire (self);
 }
@@ -300,9 +327,10 @@ inf_dpkg_ref (InfDpkg *self)
 static void
 clear (gpointer data)
 {
-  InfDpkg *self = data;
+  InfPackageDb *self = data;
 
   g_free (self->admin_dir);
+  g_free (self->rpm_dir);
   g_free (self->stamp);
   g_string_chunk_free (self->strings);
   g_ptr_array_unref (self->packages);
@@ -314,17 +342,25 @@ clear (gpointer data)
 }
 
 void
-inf_dpkg_unref (InfDpkg *self)
+inf_package_db_unref (InfPackageDb *self)
 {
   if (self)
     g_atomic_rc_box_release_full (self, clear);
 }
 
+InfPackageManager
+inf_package_db_get_manager (const InfPackageDb *self)
+{
+  if (self->packages->len == 0)
+    return INF_PACKAGE_MANAGER_NONE;
+  return self->rpm_dir ? INF_PACKAGE_MANAGER_RPM : INF_PACKAGE_MANAGER_DPKG;
+}
+
 /* Returns: whether the database is unchanged since it was read */
 gboolean
-inf_dpkg_is_current (const InfDpkg *self)
+inf_package_db_is_current (const InfPackageDb *self)
 {
-  g_autofree char *stamp = read_stamp (self->admin_dir);
+  g_autofree char *stamp = read_stamp (self);
 
   return g_str_equal (stamp, self->stamp);
 }
@@ -333,7 +369,7 @@ inf_dpkg_is_current (const InfDpkg *self)
  *   root can test dpkg's lock, but dpkg has a journal while it runs, and apt leaves packages
  *   unconfigured between two runs */
 gboolean
-inf_dpkg_is_busy (const InfDpkg *self)
+inf_package_db_is_busy (const InfPackageDb *self)
 {
   g_autofree char *path = g_build_filename (self->admin_dir, "updates", NULL);
   g_autoptr (GDir) journal = g_dir_open (path, 0, NULL);
@@ -342,18 +378,18 @@ inf_dpkg_is_busy (const InfDpkg *self)
   return (journal && (self->has_unconfigured || g_dir_read_name (journal))
           && stat (path, &info) == 0
           && ABS (g_get_real_time () / G_USEC_PER_SEC - info.st_mtime) < INSTALL_IDLE_TIMEOUT_S)
-         || !inf_dpkg_is_current (self);
+         || !inf_package_db_is_current (self);
 }
 
 /**
- * inf_dpkg_lookup:
+ * inf_package_db_lookup:
  * @name: NAME or NAME:ARCH
  *
  * Returns: (transfer none) (nullable): the package of that name, preferably of the native
  *   architecture, or else a package that provides the name
  */
 const InfPackage *
-inf_dpkg_lookup (const InfDpkg *self, const char *name)
+inf_package_db_lookup (const InfPackageDb *self, const char *name)
 {
   const char *colon = strchr (name, ':');
   g_autofree char *plain = g_strndup (name, strcspn (name, ":"));
@@ -388,9 +424,9 @@ is_same_file (const char *a, const char *b)
 
 /* Returns: whether @package lists a path with @key, and that file is installed at @path */
 static gboolean
-installs (const InfDpkg *self, const InfPackage *package, const char *key, const char *path)
+installs (const InfPackageDb *self, const InfPackage *package, const char *key, const char *path)
 {
-  g_autofree char *list = inf_dpkg_read_file_list (self, package);
+  g_autofree char *list = inf_package_db_read_file_list (self, package);
 
   for (char *rest = list, *line; (line = strsep (&rest, "\n"));)
     if (g_str_equal (get_key (line), key))
@@ -406,7 +442,7 @@ installs (const InfDpkg *self, const InfPackage *package, const char *key, const
 
 /* @index: (inout): the first package to check; afterwards, the one after the result */
 static const InfPackage *
-search (const InfDpkg *self, const char *listed_path, const char *path, guint *index)
+search (const InfPackageDb *self, const char *listed_path, const char *path, guint *index)
 {
   const char *key = get_key (listed_path);
   const wchar_t *hashes = (const wchar_t *)self->hashes->data;
@@ -427,14 +463,14 @@ search (const InfDpkg *self, const char *listed_path, const char *path, guint *i
 }
 
 /**
- * inf_dpkg_find_owner:
+ * inf_package_db_find_owner:
  * @path: an absolute path whose directories are not symbolic links
  *
  * Returns: (transfer none) (nullable): the package that installed @path; for a directory, one of
  *   the packages
  */
 const InfPackage *
-inf_dpkg_find_owner (const InfDpkg *self, const char *path)
+inf_package_db_find_owner (const InfPackageDb *self, const char *path)
 {
   const InfPackage *owner = search (self, path, path, &(guint){ 0 });
   GHashTableIter iter;
@@ -448,8 +484,8 @@ inf_dpkg_find_owner (const InfDpkg *self, const char *path)
 }
 
 /**
- * inf_dpkg_list_dir_owners:
- * @path: a directory, as for inf_dpkg_find_owner()
+ * inf_package_db_list_dir_owners:
+ * @path: a directory, as for inf_package_db_find_owner()
  *
  * A directory is a package's own if only packages of the same source have it. One that others add
  * plugins to, such as /usr/share/glib-2.0/schemas, belongs to the source that indexes them.
@@ -457,7 +493,7 @@ inf_dpkg_find_owner (const InfDpkg *self, const char *path)
  * Returns: (transfer container) (element-type InfPackage): the packages whose own directory it is
  */
 GPtrArray *
-inf_dpkg_list_dir_owners (const InfDpkg *self, const char *path)
+inf_package_db_list_dir_owners (const InfPackageDb *self, const char *path)
 {
   const InfPackage *watcher = g_hash_table_lookup (self->watchers, path), *first = watcher;
   GPtrArray *owners = g_ptr_array_new ();
@@ -478,7 +514,7 @@ inf_dpkg_list_dir_owners (const InfDpkg *self, const char *path)
 }
 
 /**
- * inf_dpkg_find_diverter:
+ * inf_package_db_find_diverter:
  * @path: a line of a package's file list
  * @ret_moved_to: (out) (transfer none) (nullable): where other packages' versions of @path are
  *   installed, or %NULL if it is not diverted
@@ -486,22 +522,22 @@ inf_dpkg_list_dir_owners (const InfDpkg *self, const char *path)
  * Returns: (transfer none) (nullable): the package that has replaced @path with its own version
  */
 const InfPackage *
-inf_dpkg_find_diverter (const InfDpkg *self, const char *path, const char **ret_moved_to)
+inf_package_db_find_diverter (const InfPackageDb *self, const char *path, const char **ret_moved_to)
 {
   const Diversion *diversion = g_hash_table_lookup (self->diversions, path);
 
   *ret_moved_to = diversion ? diversion->moved_to : NULL;
-  return diversion ? inf_dpkg_lookup (self, diversion->package) : NULL;
+  return diversion ? inf_package_db_lookup (self, diversion->package) : NULL;
 }
 
 static const char *
-get_effective_arch (const InfDpkg *self, const InfPackage *package)
+get_effective_arch (const InfPackageDb *self, const InfPackage *package)
 {
   return g_str_equal (package->arch, "all") ? self->native_arch : package->arch;
 }
 
 /**
- * inf_dpkg_list_related:
+ * inf_package_db_list_related:
  * @relations: the @depends or @recommends of @package
  *
  * Lists every installed choice and provider, because update-alternatives may point to any of them.
@@ -509,14 +545,19 @@ get_effective_arch (const InfDpkg *self, const InfPackage *package)
  * Returns: (transfer container) (element-type InfPackage): the packages that satisfy @relations
  */
 GPtrArray *
-inf_dpkg_list_related (const InfDpkg *self, const InfPackage *package, const char *relations)
+inf_package_db_list_related (const InfPackageDb *self, const InfPackage *package,
+                             const char *relations)
 {
   GPtrArray *related = g_ptr_array_new ();
 
   for (char *name; (name = next_name (&relations)); g_free (name))
     {
       GPtrArray *providers = g_hash_table_lookup (self->providers, name);
+      /* An RPM package can depend on a file. */
+      const InfPackage *owner = *name == '/' ? inf_package_db_find_owner (self, name) : NULL;
 
+      if (owner)
+        g_ptr_array_add (related, (gpointer)owner);
       for (guint i = 0; providers && i < providers->len; i++)
         {
           InfPackage *other = providers->pdata[i];
@@ -531,16 +572,16 @@ inf_dpkg_list_related (const InfDpkg *self, const InfPackage *package, const cha
 }
 
 static gboolean
-lists_path (const InfDpkg *self, const InfPackage *package, const char *path)
+lists_path (const InfPackageDb *self, const InfPackage *package, const char *path)
 {
-  g_autofree char *list = inf_dpkg_read_file_list (self, package);
+  g_autofree char *list = inf_package_db_read_file_list (self, package);
   g_autofree char *line = g_strconcat (path, "\n", NULL);
 
   return strstr (list, line) != NULL;
 }
 
 /**
- * inf_dpkg_list_add_ons:
+ * inf_package_db_list_add_ons:
  *
  * Lists the packages of the same source that hold the data or the plugins of @package: NAME-data,
  * and those with files in /usr/lib/PACKAGE.
@@ -548,7 +589,7 @@ lists_path (const InfDpkg *self, const InfPackage *package, const char *path)
  * Returns: (transfer container) (element-type InfPackage)
  */
 GPtrArray *
-inf_dpkg_list_add_ons (const InfDpkg *self, const InfPackage *package)
+inf_package_db_list_add_ons (const InfPackageDb *self, const InfPackage *package)
 {
   GPtrArray *related = g_ptr_array_new ();
   g_autofree char *plugins = g_strconcat ("/usr/lib/", package->name, NULL);
@@ -578,7 +619,7 @@ dup_info_name (const InfPackage *package, const char *extension)
 
 /* Returns: when @package was unpacked, in nanoseconds since 1970; 0 if that is unknown */
 gint64
-inf_dpkg_read_install_time (const InfDpkg *self, const InfPackage *package)
+inf_package_db_read_install_time (const InfPackageDb *self, const InfPackage *package)
 {
   g_autofree char *name = dup_info_name (package, ".list");
   g_autofree char *path = g_build_filename (self->admin_dir, name, NULL);
@@ -588,7 +629,7 @@ inf_dpkg_read_install_time (const InfDpkg *self, const InfPackage *package)
 }
 
 static char *
-read_info_file (const InfDpkg *self, const InfPackage *package, const char *extension)
+read_info_file (const InfPackageDb *self, const InfPackage *package, const char *extension)
 {
   g_autofree char *name = dup_info_name (package, extension);
   char *text = read_admin_file (self, name);
@@ -598,25 +639,26 @@ read_info_file (const InfDpkg *self, const InfPackage *package, const char *exte
 
 /* Returns: (transfer full): the paths of the package's files and directories, one per line */
 char *
-inf_dpkg_read_file_list (const InfDpkg *self, const InfPackage *package)
+inf_package_db_read_file_list (const InfPackageDb *self, const InfPackage *package)
 {
   return read_info_file (self, package, ".list");
 }
 
-/* Adds "KEY" for each file of @package to @known, and "KEY MD5" for each that has a checksum. */
+/* Adds "KEY" for each file of @package to @known, and "KEY SUM" for each that has a checksum. */
 static void
-read_checksums (const InfDpkg *self, const InfPackage *package, GHashTable *known)
+read_checksums (const InfPackageDb *self, const InfPackage *package, GHashTable *known)
 {
-  const gsize n_digits = 32;
-  g_autofree char *list = inf_dpkg_read_file_list (self, package);
-  g_autofree char *sums = read_info_file (self, package, ".md5sums");
+  const gsize n_digits = self->rpm_dir ? 64 : 32;
+  g_autofree char *list = inf_package_db_read_file_list (self, package);
+  g_autofree char *sums
+      = read_info_file (self, package, self->rpm_dir ? ".sha256sums" : ".md5sums");
   g_autofree char *conffiles = g_strdup (package->conffiles);
 
   for (char *rest = list, *line; (line = strsep (&rest, "\n"));)
     g_hash_table_add (known, g_strdup (get_key (line)));
   for (char *rest = conffiles, *line; (line = strsep (&rest, "\n"));)
     g_hash_table_add (known, g_strdup (get_key (g_strchug (line))));
-  /* These lines are like "MD5  usr/bin/x". */
+  /* These lines are like "SUM  usr/bin/x". */
   for (char *rest = sums, *line; (line = strsep (&rest, "\n"));)
     if (strlen (line) > n_digits + 2)
       {
@@ -627,9 +669,10 @@ read_checksums (const InfDpkg *self, const InfPackage *package, GHashTable *know
 }
 
 static gboolean
-has_known_checksum (GHashTable *known, const char *path)
+has_known_checksum (const InfPackageDb *self, GHashTable *known, const char *path)
 {
-  g_autoptr (GChecksum) checksum = g_checksum_new (G_CHECKSUM_MD5);
+  g_autoptr (GChecksum) checksum
+      = g_checksum_new (self->rpm_dir ? G_CHECKSUM_SHA256 : G_CHECKSUM_MD5);
   inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
   guint8 buffer[65536];
   gssize n_read;
@@ -643,13 +686,13 @@ has_known_checksum (GHashTable *known, const char *path)
 }
 
 /**
- * inf_dpkg_verify:
+ * inf_package_db_verify:
  * @files: (element-type InfFile): regular files that are included with packages
  *
  * Sets the `checksum` of each file that one of those packages lists. Reads the files.
  */
 void
-inf_dpkg_verify (const InfDpkg *self, const GPtrArray *files)
+inf_package_db_verify (const InfPackageDb *self, const GPtrArray *files)
 {
   g_autoptr (GHashTable) known = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) package_names = g_hash_table_new (g_str_hash, g_str_equal);
@@ -664,14 +707,21 @@ inf_dpkg_verify (const InfDpkg *self, const GPtrArray *files)
       InfFile *file = files->pdata[i];
 
       if (g_hash_table_contains (known, get_key (file->path)))
-        file->checksum
-            = has_known_checksum (known, file->path) ? INF_CHECKSUM_MATCHES : INF_CHECKSUM_DIFFERS;
+        file->checksum = has_known_checksum (self, known, file->path) ? INF_CHECKSUM_MATCHES
+                                                                      : INF_CHECKSUM_DIFFERS;
     }
 }
 
 /* Returns: (transfer none) (element-type filename): the links that update-alternatives manages */
 const GPtrArray *
-inf_dpkg_get_alternatives (const InfDpkg *self)
+inf_package_db_get_alternatives (const InfPackageDb *self)
 {
   return self->alternatives;
+}
+
+/* Returns: whether @package has the headers and links for compiling against a library */
+gboolean
+inf_package_is_for_development (const InfPackage *package)
+{
+  return g_str_has_suffix (package->name, "-dev") || g_str_has_suffix (package->name, "-devel");
 }
