@@ -14,13 +14,14 @@ fail() {
 dir=$(realpath -e "${1:-$(dirname "$0")}")
 if [ $# -gt 0 ] || [ -e "$dir/../build.ninja" ]; then
   [ $# -gt 0 ] || dir=${dir%/*}
-  pattern=$dir/** programs="all programs in $dir"
+  pattern="$dir/**" programs="all programs in $dir"
 elif [ -e "$dir/infinity-sandbox" ]; then
   pattern=$dir/infinity-sandbox programs=$pattern
 else
   fail "usage: $0 SOURCE-TREE"
 fi
-[[ $dir != *[]\[\"*?{}^\\[:cntrl:]]* ]] ||
+special='[]["*?{}^\[:cntrl:]]'
+[[ ! $dir =~ $special ]] ||
   fail "cannot write a profile for '$dir', because of its special characters; rename the folder"
 
 # Two profiles for one path would cancel each other, so replace the package's.

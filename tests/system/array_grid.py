@@ -34,8 +34,8 @@ def numbers(first, last):
 class ArrayGrid(LabGrid):
     """Each host has two slots. Commands run in `folder`."""
 
-    def __init__(self, n_hosts, routers=()):
-        super().__init__(sys.argv[1], n_hosts + 1, policy=["--slots", "2"], routers=routers)
+    def __init__(self, n_hosts, routers=(), bare=False):
+        super().__init__(sys.argv[1], n_hosts + 1, policy=["--slots", "2"], routers=routers, bare=bare)
         self.folder = None
 
     def _prepare(self):
@@ -127,14 +127,14 @@ class ArrayGrid(LabGrid):
         await_value(sum_accounts, (0, 0))
 
 
-def run_cases(groups, n_hosts, routers=()):
+def run_cases(groups, n_hosts, routers=(), bare=False):
     """Runs the groups and cases named on the command line, or all, in one grid, and prints TAP."""
     cases = [case for name, group in groups.items() for case in group
              if {name, case.__name__} & set(sys.argv[2:] or groups)]
     assert cases, "no such case"
     os.environ["PATH"] = "/usr/bin:/usr/sbin"
     print(f"1..{len(cases)}")
-    with ArrayGrid(n_hosts, routers) as grid:
+    with ArrayGrid(n_hosts, routers, bare) as grid:
         for number, case in enumerate(cases, 1):
             began = time.monotonic()
             grid.use_folder(case.__name__)

@@ -35,7 +35,7 @@ def install_rpms(grid, packages):
     grid.write(".rpm/spec", f"{spec}%install\nmkdir -p %buildroot\n"
                "tar -C / -c --no-recursion -T %_topdir/paths | tar -C %buildroot -x --no-same-owner\n")
     grid.type("""rpmbuild --quiet -bb -D "_topdir $PWD/.rpm" -D "_tmppath $PWD/.rpm" .rpm/spec
-        rpm -U --force-debian --force --justdb --nodeps .rpm/RPMS/*/*; rm -r .rpm""")
+        rpm -U --dbpath ~/.rpmdb --force-debian --force --justdb --nodeps .rpm/RPMS/*/*; rm -r .rpm""")
 
 
 def hide_dpkg(grid):
@@ -53,7 +53,7 @@ def no_database(grid):
 def rpm_database(grid):
     hide_dpkg(grid)
     top = "/usr/share/common-licenses"
-    tags = ("Requires: libx.so.1()(64bit), (gone or (choice >= 1 if condition)), "
+    tags = ("Requires: libx.so.1()(64bit), ((gone or choice >= 1) if condition), "
             f"{top}/BSD\nRequires(post): installer\nRecommends: plugin")
     install_rpms(grid, {"rpm": ("", []), "app": (tags, ["/usr/bin/vdir", f"%ghost {top}/GPL-1"]),
                         "libx": ("Provides: libx.so.1()(64bit)", [f"{top}/Apache-2.0"]),
@@ -101,4 +101,4 @@ def rpm_programs(grid):
             print(f"# {name} is not installed")
 
 
-run_cases({"basic": [no_database, rpm_database], "programs": [rpm_programs]}, 2)
+run_cases({"basic": [no_database, rpm_database], "programs": [rpm_programs]}, 2, bare=True)

@@ -273,7 +273,6 @@ import_rpm (InfPackageDb *self, const char *cache_dir)
   if (inf_rpm_export (self->admin_dir, &error))
     return read_admin_file (self, "status");
   g_message ("cannot read RPM's database: %s", error->message);
-  *self->stamp = '\0'; /* so that the next search tries again */
   return NULL;
 }
 

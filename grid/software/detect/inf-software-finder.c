@@ -152,7 +152,9 @@ inf_software_finder_ref_package_db (InfSoftwareFinder *self)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
-  if (!self->package_db || !inf_package_db_is_current (self->package_db))
+  /* An empty index may be the result of a temporary failure. */
+  if (!self->package_db || !inf_package_db_is_current (self->package_db)
+      || inf_package_db_get_manager (self->package_db) == INF_PACKAGE_MANAGER_NONE)
     {
       inf_package_db_unref (self->package_db);
       self->package_db = inf_package_db_read (self->admin_dir, self->cache_dir);
