@@ -52,18 +52,18 @@ def no_database(grid):
 
 def rpm_database(grid):
     hide_dpkg(grid)
-    top = "/usr/share/common-licenses"
+    top = "/usr/include/netinet"
     tags = ("Requires: libx.so.1()(64bit), ((gone or choice >= 1) if condition), "
-            f"{top}/BSD\nRequires(post): installer\nRecommends: plugin")
-    install_rpms(grid, {"rpm": ("", []), "app": (tags, ["/usr/bin/vdir", f"%ghost {top}/GPL-1"]),
-                        "libx": ("Provides: libx.so.1()(64bit)", [f"{top}/Apache-2.0"]),
-                        "choice": ("BuildArch: noarch", [f"{top}/Artistic"]), "by-path": ("", [f"{top}/BSD"]),
-                        "condition": ("", [f"{top}/GPL-2"]), "installer": ("", [f"{top}/GPL-3"]),
+            f"{top}/in.h\nRequires(post): installer\nRecommends: plugin")
+    install_rpms(grid, {"rpm": ("", []), "app": (tags, ["/usr/bin/vdir", f"%ghost {top}/ip6.h"]),
+                        "libx": ("Provides: libx.so.1()(64bit)", [f"{top}/ether.h"]),
+                        "choice": ("BuildArch: noarch", [f"{top}/icmp6.h"]), "by-path": ("", [f"{top}/in.h"]),
+                        "condition": ("", [f"{top}/tcp.h"]), "installer": ("", [f"{top}/udp.h"]),
                         "late": ("", ["/usr/bin/factor"])})
     command = f"infinity run -q sh -c 'cd /; vdir -C {top[1:]}' 2>&1"
-    expect(grid.type(command).split(), ["Apache-2.0", "Artistic", "BSD"])
-    install_rpms(grid, {"plugin": ("", [f"{top}/CC0-1.0"])})
-    expect(grid.type(command).split(), ["Apache-2.0", "Artistic", "BSD", "CC0-1.0"])
+    expect(grid.type(command).split(), ["ether.h", "icmp6.h", "in.h"])
+    install_rpms(grid, {"plugin": ("", [f"{top}/ip.h"])})
+    expect(grid.type(command).split(), ["ether.h", "icmp6.h", "in.h", "ip.h"])
     # A retry adds a file only if it has the recorded checksum.
     expect(grid.type("infinity run sh -c '$(echo FACTOR | tr A-Z a-z) 6'"), "6: 2 3\n")
 
