@@ -8,7 +8,8 @@ test_env = environment({
   'INFINITY_TEST_ROOT': meson.project_build_root(),
   'INFINITY_NORMAL_PRIORITY': '1',
   'G_SLICE': 'always-malloc', # GLib's own allocator would hide errors from AddressSanitizer
-  'ASAN_OPTIONS': 'detect_leaks=1:abort_on_error=1',
+  # With the default of 256 MiB for freed blocks, page faults and fork() slow the tests down.
+  'ASAN_OPTIONS': 'detect_leaks=1:abort_on_error=1:quarantine_size_mb=32',
   'UBSAN_OPTIONS': 'print_stacktrace=1:abort_on_error=1',
   'PYTHONUNBUFFERED': '', # jobs would inherit it, and mix the words of several ranks
   'PYTHONDONTWRITEBYTECODE': '',

@@ -5,6 +5,7 @@
 #include "tests/grid/credits/inf-ledger-fixture.h"
 
 #include <signal.h>
+#include <spawn.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -143,14 +144,12 @@ crash_once (Fixture *f, guint first_step, guint crash_at, guint32 seed, guint n_
   g_autofree char *words
       = g_strdup_printf ("%u %u %u %u %d", first_step, crash_at, seed, n_at_once, fds[1]);
   g_auto (GStrv) numbers = g_strsplit (words, " ", -1);
-  pid_t child = fork ();
-  g_assert_cmpint (child, >=, 0);
-  if (child == 0)
-    {
-      execl ("/proc/self/exe", "ledger-crash", SCRIPT, f->path, numbers[0], numbers[1], numbers[2],
-             numbers[3], numbers[4], NULL);
-      _exit (1);
-    }
+  const char *argv[] = { "ledger-crash", SCRIPT,     f->path,    numbers[0], numbers[1],
+                         numbers[2],     numbers[3], numbers[4], NULL };
+  pid_t child;
+  /* Under the sanitizers, fork() would take most of the test's time. */
+  g_assert_cmpint (posix_spawn (&child, "/proc/self/exe", NULL, NULL, (char **)argv, environ), ==,
+                   0);
   close (fds[1]);
   *ret_done = 0;
   while (read (fds[0], &done, 1) == 1)
