@@ -141,7 +141,8 @@
     <!-- Creates an invite that is valid for LIFETIME_S seconds (0: one day) and USES nodes (0:
          one). GIVES_GRANT says whether those nodes get the welcome grant. Only administrators
          may call it. This node must be online when the invite is used. IS_LOCAL says that it
-         probably works only on this node's network. -->
+         probably works only on this node's network. CODE, such as "k4xm-2f7q-9hte", fetches TOKEN
+         through ResolveInvite. -->
     <method name="Invite">
       <arg name="lifetime_s" type="u" direction="in"/>
       <arg name="uses" type="u" direction="in"/>
@@ -149,6 +150,17 @@
       <arg name="token" type="s" direction="out"/>
       <arg name="expires_unix" type="x" direction="out"/>
       <arg name="is_local" type="b" direction="out"/>
+      <arg name="code" type="s" direction="out"/>
+    </method>
+    <!-- Describes an invite without using it, and needs no identity. TEXT is a token, a code, or
+         CODE@HOST[:PORT]. INVITER is "" if an older token doesn't name it. Fails with Invalid for
+         malformed text, Expired for an expired token, NotFound if HOST is unknown, and Unreachable
+         if no node replies to the code within a few seconds. -->
+    <method name="ResolveInvite">
+      <arg name="text" type="s" direction="in"/>
+      <arg name="token" type="s" direction="out"/>
+      <arg name="grid_name" type="s" direction="out"/>
+      <arg name="inviter" type="s" direction="out"/>
     </method>
     <!-- Revokes this node's open invites. USES is the number of nodes that could still have
          joined. -->

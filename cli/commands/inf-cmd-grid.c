@@ -126,7 +126,7 @@ run_invite (char **arguments, GError **error)
   if (!node
       || !inf_dbus_node1_call_invite_sync (node, (guint32)lifetime_s, (guint32)opt_uses,
                                            opt_uses == 1 || opt_gives_grant, &token,
-                                           &expires_unix_us, &is_local, NULL, error))
+                                           &expires_unix_us, &is_local, NULL, NULL, error))
     return INF_EXIT_FAILURE;
   safe = inf_text_make_safe (token);
   line = g_strconcat (safe, "\n", NULL);

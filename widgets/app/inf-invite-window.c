@@ -70,7 +70,7 @@ on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
   gboolean is_local;
 
   if (!inf_dbus_node1_call_invite_finish (INF_DBUS_NODE1 (source), &token, &expires_unix, &is_local,
-                                          result, &error))
+                                          NULL, result, &error))
     {
       /* After cancellation, the window may already be destroyed. */
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))

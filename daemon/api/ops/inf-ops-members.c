@@ -41,8 +41,8 @@ inf_ops_invite (InfNode *node, guint lifetime_s, guint uses, gboolean gives_gran
   if (!invite)
     return NULL;
   g_autofree char *token = inf_invite_to_text (invite);
-  return g_variant_new ("(sxb)", token, invite->expires_unix_us,
-                        inf_reachability_is_local_only (session->reachability));
+  return g_variant_new ("(sxbs)", token, invite->expires_unix_us,
+                        inf_reachability_is_local_only (session->reachability), "");
 }
 
 GVariant *
