@@ -113,7 +113,7 @@ require_utf8 (char *line, const char *noun, GError **error)
 
 /**
  * inf_passphrase_read_stdin:
- * @prompt: the name of the secret, such as "Invite token"
+ * @prompt: the name of the secret, such as "Invite code or token"
  *
  * Reads a secret from standard input, with a prompt and without echo if that is a terminal.
  *

@@ -10,6 +10,8 @@
 #include "libinfinity/views/inf-identity-view.h"
 #include "libinfinity/views/inf-member-view.h"
 
+#include <unistd.h>
+
 static char *opt_node_name;
 static char *opt_grant;
 static char *opt_allowance;
@@ -99,7 +101,7 @@ revoke_invites (GError **error)
 static int
 run_invite (char **arguments, GError **error)
 {
-  g_autofree char *token = NULL, *safe = NULL, *line = NULL, *expires = NULL;
+  g_autofree char *token = NULL, *safe = NULL, *line = NULL, *expires = NULL, *code = NULL;
   InfDBusNode1 *node;
   guint64 lifetime_s = 0;
   gint64 expires_unix_us;
@@ -126,7 +128,7 @@ run_invite (char **arguments, GError **error)
   if (!node
       || !inf_dbus_node1_call_invite_sync (node, (guint32)lifetime_s, (guint32)opt_uses,
                                            opt_uses == 1 || opt_gives_grant, &token,
-                                           &expires_unix_us, &is_local, NULL, NULL, error))
+                                           &expires_unix_us, &is_local, &code, NULL, error))
     return INF_EXIT_FAILURE;
   safe = inf_text_make_safe (token);
   line = g_strconcat (safe, "\n", NULL);
@@ -136,15 +138,14 @@ run_invite (char **arguments, GError **error)
                           "create' before other nodes join.");
   expires = inf_quantity_format_time (expires_unix_us);
   if (opt_uses == 1)
-    inf_terminal_message (
-        "Paste this token into 'infinity grid join' on one node. It expires at %s.", expires);
+    inf_terminal_message ("Run 'infinity grid join %s' on one node, or use the token.", code);
   else
-    inf_terminal_message (
-        "Paste this token into 'infinity grid join' on up to %d nodes. It expires "
-        "at %s. Each node gets %s.",
-        opt_uses, expires,
-        opt_gives_grant ? "the starting credits"
-                        : "no starting credits; add --grant to include them");
+    inf_terminal_message ("Run 'infinity grid join %s' on up to %d nodes, or use the token.\n"
+                          "Each node gets %s.",
+                          code, opt_uses,
+                          opt_gives_grant ? "the starting credits"
+                                          : "no starting credits; add --grant to include them");
+  inf_terminal_message ("The invite expires at %s.", expires);
   if (is_local)
     inf_terminal_message (
         "This invite works only on this network or its VPN. For a friend elsewhere, invite from "
@@ -152,6 +153,8 @@ run_invite (char **arguments, GError **error)
         "%u to this node, run 'infinity host set --address HOST' with the router's public address, "
         "and invite again.",
         inf_dbus_node1_get_port (node));
+  else
+    inf_terminal_message ("On another network, add this node's address: %s@ADDRESS", code);
   return INF_EXIT_SUCCESS;
 }
 
@@ -201,15 +204,36 @@ join_grid (InfDBusNode1 *node, char **arguments, GError **error)
   return TRUE;
 }
 
+/* Unlike inf_terminal_confirm(), this defaults to yes, also without a terminal. */
+static gboolean
+confirm_join (const char *grid_name, const char *inviter, GError **error)
+{
+  char answer[64] = "";
+
+  if (!isatty (STDIN_FILENO) || !inf_terminal_is_stderr ())
+    return TRUE;
+  g_printerr ("Join the grid '%s'%s%s? [Y/n] ", grid_name, *inviter ? ", invited by " : "",
+              inviter);
+  if (read (STDIN_FILENO, answer, sizeof answer) > 0 && strchr ("yY\n", answer[0]))
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_REFUSED, "this node has not joined; the invite is unused");
+}
+
 static int
 run_join (char **arguments, GError **error)
 {
   g_autoptr (InfPassphrase) typed = NULL;
-  char *token[] = { arguments[0], NULL };
+  g_autofree char *token = NULL, *grid_name = NULL, *inviter = NULL;
+  const char *text = arguments[0];
 
-  if (!token[0] || g_str_equal (token[0], "-"))
-    token[0] = typed = inf_passphrase_read_stdin ("Invite token", error);
-  if (!token[0] || !change_grid (join_grid, token, error))
+  if (!text || g_str_equal (text, "-"))
+    text = typed = inf_passphrase_read_stdin ("Invite code or token", error);
+  InfDBusNode1 *node
+      = text ? inf_client_get_node (inf_daemon_connection_open (error), error) : NULL;
+  if (!node
+      || !inf_dbus_node1_call_resolve_invite_sync (node, text, &token, &grid_name, &inviter, NULL,
+                                                   error)
+      || !confirm_join (grid_name, inviter, error) || !change_grid (join_grid, &token, error))
     return INF_EXIT_FAILURE;
   return INF_EXIT_SUCCESS;
 }
@@ -277,18 +301,20 @@ const InfCommand inf_commands_grid[] = {
     .max_arguments = 1,
     .run = run_create },
   { .name = "grid invite",
-    .summary = "Create an invite and print its token, or revoke invites",
+    .summary = "Create an invite code and token, or revoke invites",
     .examples = "infinity grid invite\n"
                 "infinity grid invite --uses 30 --lifetime 7d --grant",
     .options = invite_options,
     .run = run_invite },
   { .name = "grid join",
-    .arguments = "[TOKEN]",
-    .summary = "Join a grid with an invite token",
-    .details = "Without TOKEN, the command prompts for it or reads it from standard input. Prefer "
-               "that, because other users of this machine can see command lines. A node that is a "
-               "copy of another node joins with a new identity, which has no passphrase.",
-    .examples = "infinity grid join\n"
+    .arguments = "[INVITE]",
+    .summary = "Join a grid with an invite code or token",
+    .details = "INVITE is a code, CODE@HOST[:PORT] from another network, or a token. Without it, "
+               "the command prompts for it or reads it from standard input. Prefer that on a "
+               "shared machine, where other users can see command lines. A node that is a copy of "
+               "another node joins with a new identity, which has no passphrase.",
+    .examples = "infinity grid join k4xm-2f7q-9hte\n"
+                "infinity grid join k4xm-2f7q-9hte@oak.example.org\n"
                 "infinity grid join < token.txt",
     .options = join_options,
     .max_arguments = 1,

@@ -6,6 +6,7 @@
 #include "discovery/gossip/message/inf-digest-message.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
+#include "discovery/identity/inf-invite-code.h"
 
 #include <string.h>
 
@@ -36,6 +37,7 @@ enum
   SIGNAL_MEMBERSHIP_CHANGED,
   SIGNAL_NETWORK_CHANGED,
   SIGNAL_CLONED,
+  SIGNAL_CODE_REQUESTED,
   N_SIGNALS,
 };
 
@@ -67,6 +69,10 @@ inf_gossip_class_init (InfGossipClass *klass)
   /* This node is a copy of the node at the given address, and has stopped talking to peers. */
   signals[SIGNAL_CLONED] = g_signal_new ("cloned", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL,
                                          NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  /* An outsider sent the tag of an invite code. The handler returns borrowed GBytes, or NULL. */
+  signals[SIGNAL_CODE_REQUESTED]
+      = g_signal_new ("code-requested", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                      G_TYPE_POINTER, 1, G_TYPE_POINTER);
   signals[SIGNAL_PEER_JOINED] = new_peer_signal ("peer-joined");
   signals[SIGNAL_PEER_CHANGED] = new_peer_signal ("peer-changed");
   signals[SIGNAL_PEER_DEAD] = new_peer_signal ("peer-dead");
@@ -257,10 +263,18 @@ static void
 on_datagram (const guint8 *data, gsize size_bytes, const InfAddress *from, gpointer user_data)
 {
   InfGossip *self = user_data;
+  const guint8 *tag = inf_invite_code_read_request (data, size_bytes);
+  GBytes *reply = NULL;
 
   inf_clone_watch_receive (self->clone_watch, data, size_bytes, from);
-  if (!inf_clone_watch_is_muted (self->clone_watch))
+  if (inf_clone_watch_is_muted (self->clone_watch))
+    return;
+  if (tag)
+    g_signal_emit (self, signals[SIGNAL_CODE_REQUESTED], 0, tag, &reply);
+  else
     inf_gossip_core_receive (self->core, data, size_bytes, from, g_get_monotonic_time ());
+  if (reply)
+    inf_gossip_socket_send (self->socket, from, reply);
 }
 
 /* Detects a system suspend or a stopped process. This runs before reading the sockets, because

@@ -5,6 +5,7 @@
 #include "common/inf-sha256.h"
 #include "discovery/identity/inf-secret-file.h"
 
+#include <sodium.h>
 #include <string.h>
 
 /* The states of an entry:
@@ -25,6 +26,8 @@ typedef struct
   gboolean is_redeemed;
   InfPeerId subject;   /* the node that joined */
   GBytes *certificate; /* that node's certificate */
+  guint8 code_tag[INF_INVITE_TAG_SIZE_BYTES];
+  GBytes *code_reply; /* only in the last entry of an invite, until that is redeemed */
 } Entry;
 
 struct _InfInviteStore
@@ -39,6 +42,8 @@ static const InfField entry_fields[] = {
   { "redeemed", INF_BOOLEAN (Entry, is_redeemed) },
   { "subject", INF_FIXED_BYTES (Entry, subject) },
   { "certificate", INF_BYTES (Entry, certificate) },
+  { "code-tag", INF_FIXED_BYTES (Entry, code_tag), .flags = INF_FIELD_OPTIONAL },
+  { "code-reply", INF_BYTES (Entry, code_reply), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 static const InfRecordType entry_type = { "invite entry", INF_FIELDS (Entry, entry_fields) };
 
@@ -147,6 +152,39 @@ inf_invite_store_add (InfInviteStore *store, const guint8 secret[INF_INVITE_SECR
   return TRUE;
 }
 
+/* Adds the @code of a new @invite to its last entry, which find() uses last. */
+void
+inf_invite_store_add_code (InfInviteStore *store, const InfInvite *invite,
+                           const InfInviteCode *code)
+{
+  guint8 digest[INF_SHA256_SIZE_BYTES];
+
+  inf_sha256_of_data (invite->secret, sizeof invite->secret, digest);
+  for (guint i = store->entries->len; i-- > 0;)
+    {
+      Entry *entry = store->entries->pdata[i];
+      if (memcmp (entry->digest, digest, sizeof digest) != 0)
+        continue;
+      memcpy (entry->code_tag, code->tag, sizeof entry->code_tag);
+      entry->code_reply = inf_invite_code_seal_reply (code, invite);
+      return;
+    }
+}
+
+/* Returns: (transfer none) (nullable): the reply to the untrusted @tag, if its invite is open */
+GBytes *
+inf_invite_store_get_code_reply (InfInviteStore *store, const guint8 *tag, gint64 now_unix_us)
+{
+  for (guint i = 0; i < store->entries->len; i++)
+    {
+      const Entry *entry = store->entries->pdata[i];
+      if (entry->code_reply && now_unix_us < entry->expires_unix_us
+          && crypto_verify_16 (entry->code_tag, tag) == 0)
+        return entry->code_reply;
+    }
+  return NULL;
+}
+
 /**
  * inf_invite_store_check:
  * @secret: an untrusted secret
@@ -251,6 +289,7 @@ inf_invite_store_redeem (InfInviteStore *store, const guint8 secret[INF_INVITE_S
   g_return_if_fail (entry && !entry->is_redeemed);
   entry->is_redeemed = TRUE;
   entry->subject = *subject;
+  g_clear_pointer (&entry->code_reply, g_bytes_unref);
   g_bytes_unref (entry->certificate);
   entry->certificate = g_bytes_ref (certificate);
 }

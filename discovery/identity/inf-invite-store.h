@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/identity/inf-invite.h"
+#include "discovery/identity/inf-invite-code.h"
 #include "discovery/identity/inf-peer-id.h"
 
 #include <glib.h>
@@ -26,7 +26,7 @@ typedef struct
  * InfInviteStore:
  *
  * The issuer's record of invites: their expiry times and the nodes that redeemed them. It stores
- * only hashes of the secrets. The caller supplies the time and the random secrets.
+ * secrets only hashed or encrypted. The caller supplies the time and the random secrets.
  */
 typedef struct _InfInviteStore InfInviteStore;
 
@@ -38,6 +38,10 @@ gboolean inf_invite_store_save (const InfInviteStore *store, const char *state_d
 gboolean inf_invite_store_add (InfInviteStore *store,
                                const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
                                gint64 now_unix_us, const InfInviteTerms *terms, GError **error);
+void inf_invite_store_add_code (InfInviteStore *store, const InfInvite *invite,
+                                const InfInviteCode *code);
+GBytes *inf_invite_store_get_code_reply (InfInviteStore *store, const guint8 *tag,
+                                         gint64 now_unix_us);
 gboolean inf_invite_store_check (InfInviteStore *store,
                                  const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
                                  const InfPeerId *subject, gint64 now_unix_us, GError **error);

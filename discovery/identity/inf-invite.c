@@ -16,6 +16,8 @@
 #define CHECK_SIZE_BYTES 4
 #define MAX_SIZE_BYTES 1024
 #define MAX_ADDRESS_LENGTH 96
+/* Tokens of release 0.9.0 end before the issuer's name. */
+#define UNNAMED_SIGNATURE "(aysayasayx)"
 
 static gboolean
 is_valid_address (const char *address)
@@ -39,6 +41,8 @@ static const InfField invite_fields[] = {
     .is_valid = is_valid_address },
   { "secret", INF_FIXED_BYTES (InfInvite, secret) },
   { "expires", INF_INT64 (InfInvite, expires_unix_us) },
+  { "issuer-name", INF_STRING (InfInvite, issuer_name), .is_valid = inf_name_is_valid,
+    .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 static const InfRecordType invite_type
     = { "invite", INF_FIELDS (InfInvite, invite_fields), .clear = wipe_secret };
@@ -71,6 +75,47 @@ inf_invite_new (const InfGrid *grid, const InfPublicKey *issuer, const char *con
   return invite;
 }
 
+/* Makes @address the first address of @invite, unless it doesn't fit into a token. */
+void
+inf_invite_prefer_address (InfInvite *invite, const char *address)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  if (!is_valid_address (address))
+    return;
+  g_strv_builder_add (builder, address);
+  for (guint i = 0; i < INF_INVITE_MAX_ADDRESSES - 1 && invite->addresses[i]; i++)
+    if (!g_str_equal (invite->addresses[i], address))
+      g_strv_builder_add (builder, invite->addresses[i]);
+  inf_set_strv (&invite->addresses, g_strv_builder_end (builder));
+}
+
+/* Returns: (transfer full): the binary form of the token, without its checksum */
+GBytes *
+inf_invite_encode (const InfInvite *invite)
+{
+  return inf_wire_encode (INF_KIND_INVITE, inf_record_to_variant (&invite_type, invite));
+}
+
+static InfInvite *
+decode_as (GBytes *envelope, const char *signature)
+{
+  g_autoptr (GVariant) body = inf_wire_decode (envelope, INF_KIND_INVITE,
+                                               G_VARIANT_TYPE (signature), MAX_SIZE_BYTES, NULL);
+
+  return body ? inf_record_from_variant (&invite_type, body, NULL) : NULL;
+}
+
+/* Returns: (transfer full) (nullable): the invite in the untrusted @envelope */
+InfInvite *
+inf_invite_decode (GBytes *envelope)
+{
+  g_autofree char *signature = inf_record_dup_signature (&invite_type);
+  InfInvite *invite = decode_as (envelope, signature);
+
+  return invite ? invite : decode_as (envelope, UNNAMED_SIGNATURE);
+}
+
 /**
  * inf_invite_to_text:
  *
@@ -79,8 +124,7 @@ inf_invite_new (const InfGrid *grid, const InfPublicKey *issuer, const char *con
 char *
 inf_invite_to_text (const InfInvite *invite)
 {
-  g_autoptr (GBytes) envelope
-      = inf_wire_encode (INF_KIND_INVITE, inf_record_to_variant (&invite_type, invite));
+  g_autoptr (GBytes) envelope = inf_invite_encode (invite);
   guint8 digest[INF_SHA256_SIZE_BYTES];
   gsize size;
   const void *data = g_bytes_get_data (envelope, &size);
@@ -124,15 +168,8 @@ InfInvite *
 inf_invite_from_text (const char *text, GError **error)
 {
   g_autoptr (GBytes) envelope = envelope_from_text (text);
-  g_autofree char *signature = inf_record_dup_signature (&invite_type);
-  g_autoptr (GVariant) body = NULL;
-  InfInvite *invite = NULL;
+  InfInvite *invite = envelope ? inf_invite_decode (envelope) : NULL;
 
-  if (envelope)
-    body = inf_wire_decode (envelope, INF_KIND_INVITE, G_VARIANT_TYPE (signature), MAX_SIZE_BYTES,
-                            NULL);
-  if (body)
-    invite = inf_record_from_variant (&invite_type, body, NULL);
   if (!invite)
     g_set_error_literal (
         error, INF_ERROR, INF_ERROR_INVALID,

@@ -101,9 +101,27 @@ inf_enrollment_service_invite (InfEnrollmentService *service, const InfInviteTer
       || !inf_invite_store_add (service->invites, secret, now_unix_us, terms, error)
       || !inf_invite_store_save (service->invites, service->state_dir, error))
     return NULL;
-  return inf_invite_new (inf_membership_get_grid (service->membership),
-                         &inf_membership_get_certificate (service->membership)->terms.subject,
-                         (const char *const *)addresses, secret, now_unix_us + terms->lifetime_us);
+  const InfCertificate *own = inf_membership_get_certificate (service->membership);
+  InfInvite *invite
+      = inf_invite_new (inf_membership_get_grid (service->membership), &own->terms.subject,
+                        (const char *const *)addresses, secret, now_unix_us + terms->lifetime_us);
+  invite->issuer_name = g_strdup (inf_membership_get_name (service->membership, &own->peer_id));
+  return invite;
+}
+
+/* Replies to requests for @code as long as the new @invite is open. */
+gboolean
+inf_enrollment_service_add_code (InfEnrollmentService *service, const InfInvite *invite,
+                                 const InfInviteCode *code, GError **error)
+{
+  inf_invite_store_add_code (service->invites, invite, code);
+  return inf_invite_store_save (service->invites, service->state_dir, error);
+}
+
+static GBytes *
+on_code_requested (InfGossip *gossip, const guint8 *tag, InfEnrollmentService *service)
+{
+  return inf_invite_store_get_code_reply (service->invites, tag, g_get_real_time ());
 }
 
 /* Makes this node's invites expire. @ret_n_uses is the number of nodes that could have joined. */
@@ -141,6 +159,7 @@ inf_enrollment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *m
   service->state_dir = g_strdup (state_dir);
   inf_links_set_enroll (links, may_enroll, service, NULL);
   inf_rpc_add_handler (links, &enroll_method, on_enroll, service, NULL);
+  g_signal_connect (gossip, "code-requested", G_CALLBACK (on_code_requested), service);
   return service;
 }
 
@@ -149,6 +168,7 @@ inf_enrollment_service_free (InfEnrollmentService *service)
 {
   if (!service)
     return;
+  g_signal_handlers_disconnect_by_data (service->gossip, service);
   inf_membership_unref (service->membership);
   inf_record_unref (service->invites);
   g_free (service->state_dir);
@@ -173,7 +193,7 @@ join_free (Join *join)
   g_free (join);
 }
 
-/* An invite does not contain its issuer's name. */
+/* A joining node has no member list to look up names in. */
 static char *
 name_issuer (const InfPeerId *peer_id, gpointer user_data)
 {

@@ -16,6 +16,8 @@ void inf_enrollment_service_free (InfEnrollmentService *service);
 
 InfInvite *inf_enrollment_service_invite (InfEnrollmentService *service,
                                           const InfInviteTerms *terms, GError **error);
+gboolean inf_enrollment_service_add_code (InfEnrollmentService *service, const InfInvite *invite,
+                                          const InfInviteCode *code, GError **error);
 gboolean inf_enrollment_service_withdraw (InfEnrollmentService *service, guint *ret_n_uses,
                                           GError **error);
 

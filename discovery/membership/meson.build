@@ -1,6 +1,7 @@
 membership_lib = static_library('inf-membership',
   'inf-enrollment-service.c',
   'inf-gossip-carrier.c',
+  'inf-invite-lookup.c',
   'inf-membership-sync.c',
   'inf-peer-network.c',
   'inf-port-check.c',

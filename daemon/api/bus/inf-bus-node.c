@@ -152,7 +152,8 @@ handle_quit (InfOp *op, GError **error)
 
 static const InfBusMethod methods[] = {
   { "CreateGrid", G_CALLBACK (handle_create_grid), INF_BUS_OP },
-  { "Invite", G_CALLBACK (inf_ops_invite) },
+  { "Invite", G_CALLBACK (inf_ops_invite), INF_BUS_OP },
+  { "ResolveInvite", G_CALLBACK (inf_ops_resolve_invite), INF_BUS_OP },
   { "WithdrawInvites", G_CALLBACK (inf_ops_withdraw_invites) },
   { "JoinGrid", G_CALLBACK (handle_join_grid), INF_BUS_OP },
   { "LeaveGrid", G_CALLBACK (handle_leave_grid), INF_BUS_OP },

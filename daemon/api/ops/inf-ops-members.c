@@ -5,6 +5,7 @@
 #include "discovery/identity/inf-administration.h"
 #include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-recovery-key.h"
+#include "discovery/membership/inf-invite-lookup.h"
 #include "libinfinity/views/inf-member-view.h"
 
 #define CATCH_UP_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
@@ -28,21 +29,73 @@ require_member_session (InfNode *node, GError **error)
   return session && inf_peer_network_check_not_removed (session->network, error) ? session : NULL;
 }
 
-GVariant *
-inf_ops_invite (InfNode *node, guint lifetime_s, guint uses, gboolean gives_grant, GError **error)
+typedef struct
 {
-  InfSession *session = require_member_session (node, error);
+  InfInvite *invite;
+  InfInviteCode code;
+} Invitation;
+
+static gboolean
+derive_code (InfOp *op, GError **error)
+{
+  Invitation *invitation = op->data;
+
+  return inf_invite_code_derive (&invitation->code, invitation->invite, error);
+}
+
+static gboolean
+publish_code (InfOp *op, GError **error)
+{
+  const Invitation *invitation = op->data;
+  InfSession *session = require_member_session (op->node, error);
+
+  if (!session
+      || !inf_enrollment_service_add_code (session->network->enrollment, invitation->invite,
+                                           &invitation->code, error))
+    return FALSE;
+  g_autofree char *token = inf_invite_to_text (invitation->invite);
+  inf_op_return (op,
+                 g_variant_new ("(sxbs)", token, invitation->invite->expires_unix_us,
+                                inf_reachability_is_local_only (session->reachability),
+                                invitation->code.text),
+                 NULL);
+  return TRUE;
+}
+
+void
+inf_ops_invite (InfOp *op, guint lifetime_s, guint uses, gboolean gives_grant, GError **error)
+{
+  InfSession *session = require_member_session (op->node, error);
   const InfInviteTerms terms = { lifetime_s ? lifetime_s * G_TIME_SPAN_SECOND : G_TIME_SPAN_DAY,
                                  MAX (uses, 1), gives_grant };
-  g_autoptr (InfInvite) invite
+  InfInvite *invite
       = session ? inf_enrollment_service_invite (session->network->enrollment, &terms, error)
                 : NULL;
 
   if (!invite)
-    return NULL;
+    return;
+  const Invitation invitation = { inf_op_own (op, invite, inf_record_unref) };
+  inf_op_set_data (op, &invitation, sizeof invitation);
+  inf_op_run_in_thread (op, derive_code, publish_code);
+}
+
+static gboolean
+look_up_invite (InfOp *op, GError **error)
+{
+  g_autoptr (InfInvite) invite = inf_invite_lookup (op->data, op->cancellable, error);
+
+  if (!invite || !inf_invite_check_expiry (invite, g_get_real_time (), error))
+    return FALSE;
   g_autofree char *token = inf_invite_to_text (invite);
-  return g_variant_new ("(sxbs)", token, invite->expires_unix_us,
-                        inf_reachability_is_local_only (session->reachability), "");
+  return inf_op_set_value (op, g_variant_new ("(sss)", token, invite->grid_name,
+                                              invite->issuer_name ? invite->issuer_name : ""));
+}
+
+void
+inf_ops_resolve_invite (InfOp *op, const char *text, GError **error)
+{
+  op->data = (gpointer)text;
+  inf_op_run_in_thread (op, look_up_invite, NULL);
 }
 
 GVariant *

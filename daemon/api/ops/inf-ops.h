@@ -112,8 +112,8 @@ void inf_ops_list_keys (InfOp *op, const char *prefix, const char *after, GError
 GVariant *inf_ops_list_replicas (InfNode *node, const char *key, GError **error);
 GVariant *inf_ops_get_dht_stats (InfNode *node, GError **error);
 
-GVariant *inf_ops_invite (InfNode *node, guint lifetime_s, guint uses, gboolean gives_grant,
-                          GError **error);
+void inf_ops_invite (InfOp *op, guint lifetime_s, guint uses, gboolean gives_grant, GError **error);
+void inf_ops_resolve_invite (InfOp *op, const char *text, GError **error);
 GVariant *inf_ops_withdraw_invites (InfNode *node, GError **error);
 GVariant *inf_ops_list_members (InfNode *node);
 gboolean inf_ops_remove_member (InfNode *node, const char *member, GError **error);
