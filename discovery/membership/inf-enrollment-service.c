@@ -105,7 +105,7 @@ inf_enrollment_service_invite (InfEnrollmentService *service, const InfInviteTer
   InfInvite *invite
       = inf_invite_new (inf_membership_get_grid (service->membership), &own->terms.subject,
                         (const char *const *)addresses, secret, now_unix_us + terms->lifetime_us);
-  invite->issuer_name = g_strdup (inf_membership_get_name (service->membership, &own->peer_id));
+  invite->issuer_name = g_strdup (own->terms.name);
   return invite;
 }
 

@@ -96,7 +96,17 @@ on_invite (InfDBusNode1 *node, GDBusMethodInvocation *invocation, guint lifetime
   inf_fake_node_record (fake, "Invite %u %u %s", lifetime_s, uses, gives_grant ? "true" : "false");
   if (!inf_fake_node_fails (fake, invocation))
     inf_dbus_node1_complete_invite (node, invocation, "infinity:abcdef", 1700000000000000,
-                                    uses == 1);
+                                    uses == 1, "k4xm-2f7q-9hte");
+  return TRUE;
+}
+
+static gboolean
+on_resolve_invite (InfDBusNode1 *node, GDBusMethodInvocation *invocation, const char *text,
+                   InfFakeNode *fake)
+{
+  inf_dbus_node1_complete_resolve_invite (
+      node, invocation, g_str_equal (text, "k4xm-2f7q-9hte") ? "infinity:abcdef" : text, "lab",
+      "oak");
   return TRUE;
 }
 
@@ -234,6 +244,7 @@ connect_methods (InfFakeNode *fake)
     { fake->node, "handle-add-peer-address", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->node, "handle-quit", G_CALLBACK (on_quit) },
     { fake->node, "handle-invite", G_CALLBACK (on_invite) },
+    { fake->node, "handle-resolve-invite", G_CALLBACK (on_resolve_invite) },
     { fake->node, "handle-list-peers", G_CALLBACK (on_list_peers) },
     { fake->node, "handle-get-peer", G_CALLBACK (on_get_peer) },
     { fake->node, "handle-connect", G_CALLBACK (inf_fake_node_on_plain_call) },

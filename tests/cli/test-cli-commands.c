@@ -101,6 +101,7 @@ test_calls (Fixture *fixture, gconstpointer data)
     { { "grid", "join", "infinity:abc", "--node-name=elm" },
       "JoinGrid ('infinity:abc', 'elm', false)" },
     { { "grid", "join", "infinity:abc", "--force" }, "JoinGrid ('infinity:abc', '', true)" },
+    { { "grid", "join", "k4xm-2f7q-9hte" }, "JoinGrid ('infinity:abcdef', '', false)" },
     { { "grid", "leave" }, "LeaveGrid (false,)" },
     { { "grid", "leave", "--force" }, "LeaveGrid (true,)" },
     { { "grid", "remove", "elm" }, "RemoveMember ('elm',)" },
@@ -262,16 +263,28 @@ test_join_reads_standard_input (Fixture *fixture, gconstpointer data)
 static gboolean
 has_prompted (gpointer run)
 {
-  return strstr (((InfCliRun *)run)->out->str, "Invite token: ") != NULL;
+  return strstr (((InfCliRun *)run)->out->str, "Invite code or token: ") != NULL;
+}
+
+static gboolean
+has_asked_to_join (gpointer run)
+{
+  return strstr (((InfCliRun *)run)->out->str, "Join the grid 'lab', invited by oak? [Y/n] ")
+         != NULL;
 }
 
 static InfCliRun *
-type_token (Fixture *fixture, const char *keys)
+type_token (Fixture *fixture, const char *keys, const char *answer)
 {
   InfCliRun *run = inf_cli_run_start_on_terminal (fixture->dir, 80, NULL, join);
 
   inf_cli_run_wait_for (run, has_prompted, run);
   g_assert_cmpint (write (run->terminal, keys, strlen (keys)), >, 0);
+  if (answer)
+    {
+      inf_cli_run_wait_for (run, has_asked_to_join, run);
+      g_assert_cmpint (write (run->terminal, answer, strlen (answer)), >, 0);
+    }
   inf_cli_run_wait (run);
   return run;
 }
@@ -279,10 +292,14 @@ type_token (Fixture *fixture, const char *keys)
 static void
 test_join_prompts (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfCliRun) interrupted = type_token (fixture, "infi\003");
-  g_autoptr (InfCliRun) run = type_token (fixture, "infinity:abc\n");
+  g_autoptr (InfCliRun) interrupted = type_token (fixture, "infi\003", NULL);
+  g_autoptr (InfCliRun) declined = type_token (fixture, "infinity:no\n", "n\n");
+  g_autoptr (InfCliRun) run = type_token (fixture, "infinity:abc\n", "\n");
 
-  inf_cli_assert_contains (interrupted->out->str, "cannot read the invite token: interrupted");
+  g_assert_cmpint (declined->status, ==, 1);
+  g_assert_false (inf_fake_node_was_called (fixture->fake, "JoinGrid ('infinity:no', '', false)"));
+  inf_cli_assert_contains (interrupted->out->str,
+                           "cannot read the invite code or token: interrupted");
   g_assert_null (strstr (run->out->str, "infinity:abc"));
   g_assert_true (inf_fake_node_was_called (fixture->fake, "JoinGrid ('infinity:abc', '', false)"));
 }
@@ -381,7 +398,7 @@ test_help (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (group->out->str, "remove MEMBER");
   g_assert_null (strstr (group->out->str, "credits"));
   g_assert_cmpstr (one->out->str, ==, same->out->str);
-  inf_cli_assert_contains (one->out->str, "infinity grid join [OPTION…] [TOKEN]");
+  inf_cli_assert_contains (one->out->str, "infinity grid join [OPTION…] [INVITE]");
   g_assert_true (g_str_has_prefix (version->out->str, "infinity "));
   g_assert_cmpint (overview->status + group->status + one->status + same->status + version->status,
                    ==, 0);

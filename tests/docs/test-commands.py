@@ -20,6 +20,7 @@ BUILD = pathlib.Path(sys.argv[1]).resolve()
 TUTORIAL = [ROOT / "docs" / "tutorial" / f"{name}.md"
             for name in ("first-job", "two-machines", "your-own-program", "desktop-apps")]
 TIMEOUT_S = 90
+CODE = "k4xm-2f7q-9hte"
 AMOUNT = r"\d(?:[\d.]|,\d)*(?: (?:ms|s)\b)?"
 COST = rf"cost (?:nothing|{AMOUNT} credits?)"
 
@@ -53,7 +54,7 @@ class Reader:
         self.environment = dict(os.environ, INFINITY_LAB_DIR=f"{directory}/labs", INFINITY_LAB="lab", CLONE=str(ROOT),
                                 PATH=os.pathsep.join([*programs, os.environ["PATH"]]))
         self.directory = directory
-        self.token = None
+        self.code = CODE
         self.working_dirs = {}
 
     def run(self, host, command, check=True):
@@ -73,13 +74,14 @@ class Reader:
             if NOT_RUN.match(command):
                 continue
             print(f"# {host}$ {command.splitlines()[0]}", flush=True)
-            if expected[:1] == ["Invite token:"]:
-                command, expected = f"{command} <<< {self.token}", expected[1:]
-            output = self.run(host, command)
+            # Questions appear only on a terminal.
+            expected = [line for line in expected if not line.endswith("[Y/n]")]
+            output = self.run(host, command.replace(CODE, self.code))
             if command.startswith("cd "):
                 self.working_dirs[host] = command[3:]
-            if token := re.search(r"(?m)^infinity:\w+$", output):
-                self.token = token[0]
+            if code := re.search(r"grid join (\w{4}-\w{4}-\w{4})", output):
+                self.code = code[1]
+                output = output.replace(self.code, CODE)
             lines = [" ".join(line.split()) for line in output.splitlines()]
             for line in expected:
                 pattern = to_pattern(line, is_exact="infinity" not in command)

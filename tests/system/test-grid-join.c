@@ -80,6 +80,39 @@ test_machines_join_by_a_file (void)
     }
 }
 
+static void
+test_codes (void)
+{
+  g_autoptr (Grid) grid = start_with_founder (4);
+  g_autoptr (GridResult) invite = grid_call (grid, "oak", "grid", "invite", "--uses", "3", NULL);
+  g_autofree char *code = g_strndup (strstr (invite->err, "grid join ") + strlen ("grid join "),
+                                     strlen (INF_INVITE_CODE_EXAMPLE));
+  g_autofree char *by_name = g_strconcat (code, "@oak", NULL);
+  g_autofree char *by_ipv6 = g_strconcat (code, "@[fd66::1]:" NODE_PORT, NULL);
+  g_autofree char *bad_port = g_strconcat (code, "@oak:70000", NULL);
+  /* The route for multicast leads to another interface than the one to oak. */
+  g_autofree char *on_terminal = g_strdup_printf (
+      "PATH=$PATH:/usr/sbin; ip link add side type veth peer name far && ip link set side up && "
+      "ip address add 192.0.2.1/24 dev side && ip route add 239.0.0.0/8 dev side && "
+      "echo y | script -qec 'infinity grid join %s' /dev/null",
+      code);
+
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_must (grid, "oak", "daemon", "start", NULL);
+  grid_assert_prints_on (grid, "elm", on_terminal, "*, invited by oak? [Y/n] *Joined the grid*");
+  join_and_be_refused (grid, "ash", code + 1, "a code has 12 letters and digits");
+  join_and_be_refused (grid, "ash", bad_port, "invalid address");
+  grid_must (grid, "ash", "grid", "join", by_name, NULL);
+  grid_assert_prints_on (grid, "oak",
+                         "PATH=$PATH:/usr/sbin; ip address add fd66::1/64 dev eth0 nodad", "");
+  grid_assert_prints_on (grid, "fir",
+                         "PATH=$PATH:/usr/sbin; ip address add fd66::2/64 dev eth0 nodad", "");
+  grid_must (grid, "fir", "grid", "join", by_ipv6, NULL);
+  grid_await_peer_state (grid, "oak", "fir", "alive");
+  /* The invite is used up. */
+  grid_refused (grid, 3, "@ADDRESS", "fir", "grid", "join", code, NULL);
+}
+
 static gboolean
 is_past (gpointer data)
 {
@@ -431,6 +464,7 @@ add_tests (void)
 {
   g_test_add_func ("/system/join/by-a-file", test_machines_join_by_a_file);
   g_test_add_func ("/system/join/works-once", test_an_invite_works_once);
+  g_test_add_func ("/system/join/codes", test_codes);
   g_test_add_func ("/system/join/expired", test_an_expired_invite);
   g_test_add_func ("/system/join/expiry-altered", test_an_invite_whose_expiry_was_altered);
   g_test_add_func ("/system/join/secret-altered", test_an_invite_whose_secret_was_altered);

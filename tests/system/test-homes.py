@@ -149,13 +149,17 @@ def move_to_direct(grid):
 
 def forwarded_port(grid):
     """elm shares oak's home, and ash is the first friend elsewhere."""
-    assert LOCAL_INVITE in grid.type("infinity grid invite 2>&1")
+    printed = grid.type("infinity grid invite 2>&1")
+    assert LOCAL_INVITE in printed
+    code = printed.split("grid join ")[1].split("'")[0]
     grid.type("infinity host set --address 203.0.113.1")
     assert LOCAL_INVITE not in grid.type("infinity grid invite 2>&1")
     grid.join("ash")
     grid.await_agreement()
     expect(get_relay(grid, "ash", "elm"), "oak")
     check_job(grid, "ash", "elm")
+    # This invite lacks the public address, so the one after the code must be used.
+    grid.type(f"export INFINITY_HOME=/tmp/second; infinity grid join {code}@203.0.113.1; infinity daemon stop", "ash")
 
 
 def direct_over_ipv6(grid):

@@ -49,7 +49,7 @@ cd / || exit
   sudo modprobe -a bridge veth
   infinity lab start --hosts 2 --share "$here/.."
   on oak infinity grid create test
-  on elm infinity grid join "$(on oak infinity grid invite | head -n 1)"
+  on elm infinity grid join "$(on oak infinity grid invite | head -n 1)" </dev/null
 } >&2
 hello=$build/tests/grid/runtime/sandbox/mpi-hello
 check "status suggests the module" suggests_module

@@ -244,6 +244,137 @@ test_store_survives_a_restart (Fixture *fixture, gconstpointer data)
   g_rmdir (dir);
 }
 
+static GBytes *
+reply_to (Fixture *fixture, const InfInviteCode *code, gint64 now_us)
+{
+  g_autoptr (GBytes) request = inf_invite_code_make_request (code);
+  const guint8 *tag
+      = inf_invite_code_read_request (g_bytes_get_data (request, NULL), g_bytes_get_size (request));
+
+  return inf_invite_store_get_code_reply (fixture->store, tag, now_us);
+}
+
+static gboolean
+opens (const InfInviteCode *code, GBytes *reply)
+{
+  g_autoptr (InfInvite) invite
+      = inf_invite_code_open_reply (code, g_bytes_get_data (reply, NULL), g_bytes_get_size (reply));
+
+  return invite != NULL;
+}
+
+static InfInviteCode
+add_code (Fixture *fixture, const InfInvite *invite)
+{
+  InfInviteCode code;
+
+  g_assert_true (inf_invite_code_derive (&code, invite, NULL));
+  inf_invite_store_add_code (fixture->store, invite, &code);
+  return code;
+}
+
+static void
+test_code_spelling (Fixture *fixture, gconstpointer data)
+{
+  const char *const wrong[]
+      = { "", "011v-2f7q-9ht", "011v-2f7q-9htee", "011v-2f7q-9ht!", "011v-2f7q-9hä" };
+  InfInviteCode code, typed;
+
+  g_assert_true (inf_invite_code_parse (&code, "011v-2f7q-9hte", NULL));
+  g_assert_true (inf_invite_code_parse (&typed, " OIlu2F7 q9-hte\n", NULL));
+  g_assert_cmpmem (&code, sizeof code, &typed, sizeof typed);
+  for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
+    g_assert_false (inf_invite_code_parse (&typed, wrong[i], NULL));
+}
+
+static void
+test_code_eavesdropper (Fixture *fixture, gconstpointer data)
+{
+  const InfInviteCode code = add_code (fixture, fixture->invite);
+  g_autoptr (GBytes) request = inf_invite_code_make_request (&code);
+  g_autoptr (GBytes) saved = inf_message_encode (&inf_invite_store_type, fixture->store);
+  GBytes *reply = reply_to (fixture, &code, NOW_US);
+  GBytes *seen[] = { request, reply, saved };
+  const void *hidden[]
+      = { code.text, code.key, secret, &fixture->invite->grid_id, &fixture->invite->issuer };
+
+  for (guint i = 0; i < G_N_ELEMENTS (seen); i++)
+    for (guint j = 0; j < G_N_ELEMENTS (hidden); j++)
+      g_assert_null (
+          memmem (g_bytes_get_data (seen[i], NULL), g_bytes_get_size (seen[i]), hidden[j], 8));
+
+  /* A replay gets the same bytes, and the tag neither opens them nor admits a node. */
+  InfInviteCode overheard = { 0 };
+  memcpy (overheard.tag, code.tag, sizeof code.tag);
+  g_assert_true (g_bytes_equal (reply_to (fixture, &overheard, NOW_US), reply));
+  g_assert_false (opens (&overheard, reply));
+  g_assert_false (inf_invite_store_check (fixture->store, code.tag, NULL, NOW_US, NULL));
+  g_assert_true (inf_invite_store_check (fixture->store, secret, NULL, NOW_US, NULL));
+  overheard.tag[15] ^= 1;
+  g_assert_null (reply_to (fixture, &overheard, NOW_US));
+
+  g_assert_cmpuint (g_bytes_get_size (reply), <, g_bytes_get_size (request));
+  for (gsize size = 0; size < g_bytes_get_size (request); size++)
+    g_assert_null (inf_invite_code_read_request (g_bytes_get_data (request, NULL), size));
+}
+
+static void
+test_code_false_replies (Fixture *fixture, gconstpointer data)
+{
+  const InfInviteCode code = add_code (fixture, fixture->invite);
+  GBytes *reply = reply_to (fixture, &code, NOW_US);
+  gsize size = g_bytes_get_size (reply);
+  InfInviteCode other;
+
+  for (gsize i = 0; i < size; i++)
+    {
+      g_autofree guint8 *changed = g_memdup2 (g_bytes_get_data (reply, NULL), size);
+      changed[i] ^= 1;
+      g_assert_null (inf_invite_code_open_reply (&code, changed, size));
+      g_assert_null (inf_invite_code_open_reply (&code, changed, i));
+    }
+
+  /* The attacker knows the code, and changes the issuer's key, name or address. */
+  for (guint i = 0; i < 3; i++)
+    {
+      g_autoptr (InfInvite) forged = invite_with_secret (fixture, secret);
+      if (i == 0)
+        forged->issuer = *inf_keypair_get_public_key (fixture->joiner);
+      else if (i == 1)
+        forged->issuer_name = g_strdup ("mallory");
+      else
+        inf_invite_prefer_address (forged, "192.0.2.66:7848");
+      g_autoptr (GBytes) false_reply = inf_invite_code_seal_reply (&code, forged);
+      g_assert_false (opens (&code, false_reply));
+      g_assert_true (inf_invite_code_derive (&other, forged, NULL));
+      g_assert_false (opens (&other, reply));
+    }
+  g_assert_true (opens (&code, reply));
+}
+
+static void
+test_code_ends_with_invite (Fixture *fixture, gconstpointer data)
+{
+  const guint8 shared[INF_INVITE_SECRET_SIZE_BYTES] = "for two nodes";
+  g_autoptr (InfInvite) invite = invite_with_secret (fixture, shared);
+
+  inf_invite_store_add (fixture->store, shared, NOW_US, &(InfInviteTerms){ HOUR_US, 2 }, NULL);
+  const InfInviteCode used = add_code (fixture, invite),
+                      unused = add_code (fixture, fixture->invite);
+  for (guint i = 0; i < 2; i++)
+    {
+      g_autoptr (InfKeypair) joiner = inf_keypair_generate ();
+      g_assert_nonnull (reply_to (fixture, &used, NOW_US));
+      inf_record_unref (request_join (fixture, joiner, invite, NOW_US, NULL));
+    }
+  g_assert_null (reply_to (fixture, &used, NOW_US));
+  g_assert_null (reply_to (fixture, &(InfInviteCode){ 0 }, NOW_US));
+  g_assert_nonnull (reply_to (fixture, &unused, NOW_US + HOUR_US - 1));
+  g_assert_null (reply_to (fixture, &unused, NOW_US + HOUR_US));
+  inf_invite_store_withdraw (fixture->store, NOW_US);
+  g_assert_null (reply_to (fixture, &unused, NOW_US));
+}
+
 static void
 add (const char *path, void (*test) (Fixture *, gconstpointer))
 {
@@ -262,5 +393,9 @@ main (int argc, char **argv)
   add ("/enrollment/reply-about-another-grid-is-refused", test_reply_about_another_grid_is_refused);
   add ("/enrollment/multi-use-invite", test_multi_use_invite);
   add ("/enrollment/store-survives-a-restart", test_store_survives_a_restart);
+  add ("/enrollment/code-spelling", test_code_spelling);
+  add ("/enrollment/code-eavesdropper", test_code_eavesdropper);
+  add ("/enrollment/code-false-replies", test_code_false_replies);
+  add ("/enrollment/code-ends-with-invite", test_code_ends_with_invite);
   return g_test_run ();
 }
