@@ -88,6 +88,23 @@ inf_paths_state_dir (void)
   return g_build_filename (dir, machine, NULL);
 }
 
+/* Returns: whether @state_dir is on a network file system, and %INF_PATHS_LOCAL_DISK is a disk */
+gboolean
+inf_paths_should_use_local_disk (const char *state_dir)
+{
+  return is_on_network (state_dir) && !is_on_network (INF_PATHS_LOCAL_DISK)
+         && get_file_system_type (INF_PATHS_LOCAL_DISK) != TMPFS_MAGIC;
+}
+
+/* Returns: (transfer full) (nullable): where the cache and job folders are, if not in @state_dir */
+char *
+inf_paths_local_dir (const char *state_dir)
+{
+  g_autofree char *link = g_build_filename (state_dir, INF_PATHS_LOCAL_LINK, NULL);
+
+  return g_file_read_link (link, NULL);
+}
+
 /**
  * inf_paths_is_system_node:
  *

@@ -3,8 +3,12 @@
 #include <glib.h>
 
 #define INF_PATHS_SYSTEM_STATE_DIR "/var/lib/infinity"
+#define INF_PATHS_LOCAL_DISK "/var/tmp"
+#define INF_PATHS_LOCAL_LINK "local"
 
 char *inf_paths_state_dir (void);
+gboolean inf_paths_should_use_local_disk (const char *state_dir);
+char *inf_paths_local_dir (const char *state_dir);
 gboolean inf_paths_is_system_node (void);
 char *inf_paths_socket (const char *state_dir);
 char *inf_paths_helper (const char *program);

@@ -12,6 +12,7 @@ inf_job_context_new (const InfJobContext *parts)
 
   *context = (InfJobContext){
     .state_dir = g_strdup (parts->state_dir),
+    .local_dir = g_strdup (parts->local_dir),
     .keypair = inf_keypair_ref (parts->keypair),
     .gossip = g_object_ref (parts->gossip),
     .links = g_object_ref (parts->links),
@@ -59,6 +60,7 @@ clear (gpointer data)
   g_object_unref (context->links);
   inf_keypair_unref (context->keypair);
   g_free ((char *)context->state_dir);
+  g_free ((char *)context->local_dir);
 }
 
 /**

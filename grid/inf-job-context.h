@@ -30,6 +30,7 @@
 typedef struct
 {
   const char *state_dir;
+  const char *local_dir; /* has the job folders, and is on the file system of @store */
   InfKeypair *keypair;
   InfGossip *gossip;
   InfLinks *links;

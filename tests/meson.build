@@ -7,6 +7,7 @@ test_env = environment({
   'G_TEST_BUILDDIR': meson.current_build_dir(),
   'INFINITY_TEST_ROOT': meson.project_build_root(),
   'INFINITY_NORMAL_PRIORITY': '1',
+  'INFINITY_PROCESSOR': '500,1024,3',
   'G_SLICE': 'always-malloc', # GLib's own allocator would hide errors from AddressSanitizer
   'ASAN_OPTIONS': 'detect_leaks=1:abort_on_error=1',
   'UBSAN_OPTIONS': 'print_stacktrace=1:abort_on_error=1',

@@ -4,6 +4,7 @@
 #include "cli/inf-remote-call.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-damaged-file.h"
+#include "common/inf-paths.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
@@ -94,6 +95,16 @@ format_dht (gconstpointer record)
 }
 
 static char *
+format_state_dir (gconstpointer record)
+{
+  const char *state_dir = ((const InfNodeView *)record)->state_dir;
+  g_autofree char *local_dir = inf_paths_local_dir (state_dir);
+
+  return local_dir ? g_strdup_printf ("%s (cache and job folders: %s)", state_dir, local_dir)
+                   : g_strdup (state_dir);
+}
+
+static char *
 format_chat_ranks (gconstpointer record)
 {
   char **names = ((const InfNodeView *)record)->chat_ranks;
@@ -115,7 +126,7 @@ static const InfColumn columns[] = {
   { "balance", "Credits", INF_CELL_CREDITS },
   { "rate", "Credits per second", INF_CELL_PRICE },
   { "port", "Port", INF_CELL_NUMBER },
-  { "state-directory", "State directory", INF_CELL_TEXT },
+  { "state-directory", "State directory", INF_CELL_TEXT, .format_record = format_state_dir },
   { "version", "Version", INF_CELL_TEXT },
   { .row_type = &inf_node_view_type },
 };

@@ -47,6 +47,7 @@ publish (InfCapacity *self)
   guint used = inf_host_admission_get_slots_used (self->host->admission);
 
   info->cores = machine->cores;
+  info->processor = machine->processor;
   info->memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes);
   info->disk_mib
       = (guint32)MIN (inf_host_disk_get_limit (self->host->leases->disk) >> 20, G_MAXUINT32);

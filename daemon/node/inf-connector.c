@@ -56,6 +56,25 @@ count_found (InfConnector *self, guint *ret_known)
   return n;
 }
 
+/* Returns: (nullable): another architecture in the grid, unless most nodes have this node's */
+static char *
+find_other_arch (InfSession *session)
+{
+  g_autoptr (GPtrArray) peers = inf_gossip_list (session->gossip);
+  const char *other = NULL;
+  guint n_same = 0;
+
+  for (guint i = 0; i < peers->len; i++)
+    {
+      const InfPeerInfo *info = peers->pdata[i];
+      if (!*info->arch || g_str_equal (info->arch, session->parts.machine->arch))
+        n_same++;
+      else
+        other = info->arch;
+    }
+  return 2 * n_same > peers->len ? NULL : g_strdup (other);
+}
+
 /* Returns: (nullable): the name of a live peer for which inf_protocols_compare() returns @order */
 static char *
 find_incompatible_peer (InfSession *session, int order)
@@ -154,12 +173,14 @@ inf_connector_describe_state (InfConnector *self)
   guint found = count_found (self, &known);
   g_autofree char *newer_peer = self->session ? find_incompatible_peer (self->session, 1) : NULL;
   g_autofree char *older_peer = self->session ? find_incompatible_peer (self->session, -1) : NULL;
+  g_autofree char *other_arch = self->session ? find_other_arch (self->session) : NULL;
   const InfConnectionView view = {
     .reason = connection->reason,
     .message = connection->error,
     .is_removed = self->session && self->session->network->is_removed,
     .newer_peer = newer_peer,
     .older_peer = older_peer,
+    .other_arch = other_arch,
     .since_unix = connection->since_unix_us,
     .n_peers_found = found,
     .n_peers_known = known,

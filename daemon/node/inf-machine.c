@@ -4,10 +4,14 @@
 #include "grid/runtime/sandbox/inf-delegated-cgroup.h"
 
 #include <sched.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
+
+#define BENCHMARK_ROUNDS 10
+#define BENCHMARK_STEPS 200000
 
 /* Returns field @index of the file as a number, or 0 if it is "max", -1 or missing. */
 static guint64
@@ -71,6 +75,81 @@ inf_machine_init (InfMachine *machine)
   inf_machine_confine (machine, "/sys/fs/cgroup");
 }
 
+/* Times a mix of integer, floating-point and cache operations for about a millisecond. Nodes
+ * compare the results, so a step must be the same in every release. */
+static guint16
+measure_speed (void)
+{
+  volatile double cells[1024] = { 0 };
+  struct timespec start, end;
+
+  clock_gettime (CLOCK_THREAD_CPUTIME_ID, &start);
+  for (guint32 i = 0; i < BENCHMARK_STEPS; i++)
+    {
+      guint32 hash = (i ^ i >> 7) * 2654435761u;
+      cells[i % 1024] = (cells[(i + 512) % 1024] * 0.5 + (hash >> 8)) / (1.5 + (hash & 7));
+    }
+  clock_gettime (CLOCK_THREAD_CPUTIME_ID, &end);
+  double time_us = (end.tv_sec - start.tv_sec) * 1e6 + (end.tv_nsec - start.tv_nsec) / 1e3;
+  return time_us > 0 ? (guint16)CLAMP (BENCHMARK_STEPS / time_us, 1, G_MAXUINT16) : 0;
+}
+
+/* Counts only the cores that this process may use. Returns 0 if the topology is unknown. */
+static guint
+count_physical_cores (void)
+{
+  g_autoptr (GHashTable) cores = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  cpu_set_t allowed = { 0 };
+
+  sched_getaffinity (0, sizeof allowed, &allowed);
+  for (guint i = 0; i < CPU_SETSIZE; i++)
+    {
+      g_autofree char *path
+          = g_strdup_printf ("/sys/devices/system/cpu/cpu%u/topology/thread_siblings_list", i);
+      char *siblings;
+
+      if (CPU_ISSET (i, &allowed) && g_file_get_contents (path, &siblings, NULL, NULL))
+        g_hash_table_add (cores, siblings);
+    }
+  return g_hash_table_size (cores);
+}
+
+/* Tests the features that tell the levels apart, because older compilers don't know their names. */
+static guint8
+detect_level (void)
+{
+#ifdef __x86_64__
+  if (__builtin_cpu_supports ("avx512vl") && __builtin_cpu_supports ("avx512bw"))
+    return 4;
+  if (__builtin_cpu_supports ("avx2") && __builtin_cpu_supports ("fma")
+      && __builtin_cpu_supports ("bmi2"))
+    return 3;
+  return __builtin_cpu_supports ("sse4.2") && __builtin_cpu_supports ("popcnt") ? 2 : 1;
+#else
+  return 0;
+#endif
+}
+
+/* Blocks for a few milliseconds. The best round counts, because other load only slows one down. */
+InfProcessor
+inf_machine_measure_processor (const InfMachine *machine)
+{
+  InfProcessor found;
+
+  if (sscanf (g_getenv ("INFINITY_PROCESSOR") ?: "", "%hu,%hu,%hhu", &found.speed,
+              &found.physical_cores, &found.level)
+      == 3)
+    return found;
+  guint cores = count_physical_cores () ?: machine->cores;
+  found = (InfProcessor){ 0, MIN (cores, machine->cores), detect_level () };
+  for (guint i = 0; i < BENCHMARK_ROUNDS; i++)
+    {
+      guint16 speed = measure_speed ();
+      found.speed = MAX (found.speed, speed);
+    }
+  return found;
+}
+
 static char *
 describe_blocked_reason (const InfSandboxReport *report)
 {
@@ -104,11 +183,12 @@ log_missing_capabilities (const InfSandboxReport *report)
  * starting any child process.
  */
 void
-inf_machine_probe (InfMachine *machine, const char *state_dir)
+inf_machine_probe (InfMachine *machine, const char *local_dir)
 {
   inf_delegated_cgroup_claim ();
-  machine->report = inf_sandbox_probe (state_dir);
+  machine->report = inf_sandbox_probe (local_dir);
   inf_open_mpi_probe (machine->report);
+  machine->processor = inf_machine_measure_processor (machine);
   log_missing_capabilities (machine->report);
   if (machine->report->can_sandbox)
     return;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "discovery/gossip/message/inf-peer-info.h"
 #include "grid/runtime/sandbox/inf-sandbox-probe.h"
 
 /**
@@ -16,6 +17,7 @@
 typedef struct
 {
   guint cores;
+  InfProcessor processor; /* unknown before inf_machine_probe() */
   guint64 memory_bytes;
   char *arch;
   char *os;
@@ -25,8 +27,9 @@ typedef struct
 
 void inf_machine_init (InfMachine *machine);
 void inf_machine_confine (InfMachine *machine, const char *cgroup_dir);
-void inf_machine_probe (InfMachine *machine, const char *state_dir);
+void inf_machine_probe (InfMachine *machine, const char *local_dir);
 void inf_machine_clear (InfMachine *machine);
 
+InfProcessor inf_machine_measure_processor (const InfMachine *machine);
 guint inf_machine_load_milli (void);
 char **inf_machine_list_offers (const char *names);

@@ -119,7 +119,7 @@ inf_node_leave_grid (InfNode *node, GError **error)
   inf_connector_drop_membership (inf_node_get_connector (node));
   const char *state_dir = inf_node_get_storage (node)->state_dir;
   return inf_membership_delete (state_dir, error)
-         && inf_lease_table_delete_saved (state_dir, error);
+         && inf_lease_table_delete_saved (inf_node_get_storage (node)->local_dir, error);
 }
 
 typedef struct

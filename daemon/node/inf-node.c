@@ -162,7 +162,7 @@ inf_node_start (InfNode *node, GError **error)
 {
   InfIdentityState identity = inf_identity_get_state (node->account->identity);
 
-  inf_machine_probe (&node->machine, node->storage->state_dir);
+  inf_machine_probe (&node->machine, node->storage->local_dir);
   inf_usage_monitor_start (node->resources);
   inf_sharing_apply_settings (node->sharing);
   if (identity == INF_IDENTITY_UNLOCKED)

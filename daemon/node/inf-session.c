@@ -75,6 +75,7 @@ create_context (InfSession *self)
   g_autoptr (InfJobNet) net = inf_job_net_new (self->links);
   const InfJobContext parts = {
     .state_dir = storage->state_dir,
+    .local_dir = storage->local_dir,
     .keypair = self->parts.keypair,
     .gossip = self->gossip,
     .links = self->links,

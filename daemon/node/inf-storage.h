@@ -20,6 +20,9 @@
 typedef struct
 {
   char *state_dir;
+  char *local_dir; /* has the store, the cache and the job folders; usually @state_dir */
+  int local_fd;
+  GFileMonitor *local_monitor;
   InfStore *store;
   InfFileCache *file_cache;
   InfSoftwareFinder *software_finder;

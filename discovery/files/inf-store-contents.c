@@ -67,6 +67,39 @@ list_ids (InfStore *store)
   return ids;
 }
 
+/* Copies an object, unless @to has it or it is shared in place. The copy has no state, like an
+ * object from an earlier run. */
+gboolean
+inf_store_mirror (InfStore *from, InfStore *to, const InfObjectId *id, GError **error)
+{
+  g_autofree char *path = inf_store_get_path (from, id);
+  InfObjectId copied;
+
+  if (inf_store_owns (to, id) || g_file_test (path, G_FILE_TEST_IS_SYMLINK))
+    return TRUE;
+  if (!inf_store_add_file (to, path, NULL, &copied, NULL, error))
+    return FALSE;
+  g_mutex_lock (&to->lock);
+  g_hash_table_remove (to->states, &copied);
+  g_mutex_unlock (&to->lock);
+  /* A restored object need not be synced, because the backup remains. */
+  return to != from->backup || inf_store_sync (to, id, error);
+}
+
+/* Protects a new store whose disk may be wiped. Restores the objects that only @backup has, and
+ * makes inf_store_sync() copy objects there. Blocks. */
+gboolean
+inf_store_set_backup (InfStore *store, InfStore *backup, GError **error)
+{
+  g_autoptr (GArray) ids = list_ids (backup);
+
+  for (guint i = 0; i < ids->len; i++)
+    if (!inf_store_mirror (backup, store, &g_array_index (ids, InfObjectId, i), error))
+      return FALSE;
+  store->backup = inf_store_ref (backup);
+  return TRUE;
+}
+
 /* Unlike list_ids(), this doesn't read the directories, which the cache can make very large. */
 static GArray *
 list_known_ids (InfStore *store)

@@ -113,7 +113,7 @@ inf_store_pins_get_ids (InfStorePins *pins)
 gboolean
 inf_store_pins_sync (InfStorePins *pins, GError **error)
 {
-  if (pins->ids->len <= MAX_SYNCED_ALONE)
+  if (pins->ids->len <= MAX_SYNCED_ALONE || pins->store->backup)
     {
       for (guint i = 0; i < pins->ids->len; i++)
         if (!inf_store_sync (pins->store, &g_array_index (pins->ids, InfObjectId, i), error))

@@ -26,6 +26,7 @@ struct _InfStore
   gatomicrefcount ref_count;
   char *dir;
   char *tmp_dir;
+  InfStore *backup; /* nullable; has a copy of each synced object */
   gint next_tmp;
   GMutex lock;
   GHashTable *states; /* set of InfObjectState */
@@ -46,3 +47,4 @@ InfObjectState inf_store_get_state_locked (InfStore *store, const InfObjectId *i
 char *inf_store_release_locked (InfStore *store, const InfObjectId *id);
 void inf_store_delete_detached (char *path);
 void inf_store_notify (InfStore *store, const InfObjectId *id, gboolean is_present);
+gboolean inf_store_mirror (InfStore *from, InfStore *to, const InfObjectId *id, GError **error);

@@ -192,6 +192,7 @@ inf_store_unref (InfStore *store)
 {
   if (!store || !g_atomic_ref_count_dec (&store->ref_count))
     return;
+  inf_store_unref (store->backup);
   g_hash_table_unref (store->states);
   g_ptr_array_unref (store->grants);
   g_ptr_array_unref (store->sending);
@@ -597,6 +598,8 @@ inf_store_release_locked (InfStore *store, const InfObjectId *id)
 
   if (state.n_pins > 0)
     return NULL;
+  if (!state.is_cached && !store->defers_removal && store->backup)
+    inf_store_remove_unneeded (store->backup, id, NULL);
   if (!state.is_cached && !store->defers_removal)
     return detach_locked (store, id);
   hide_locked (store, id, TRUE);
@@ -1091,6 +1094,8 @@ inf_store_sync (InfStore *store, const InfObjectId *id, GError **error)
 
   if (stat (path, &info) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+  if (store->backup && !inf_store_mirror (store, store->backup, id, error))
+    return FALSE;
   /* Jobs in a series have the same software manifest. */
   g_autofree char *version
       = g_strdup_printf ("%s %ju %jd.%ld", path + strlen (store->dir), (uintmax_t)info.st_ino,

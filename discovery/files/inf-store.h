@@ -27,6 +27,7 @@ typedef struct
 typedef void (*InfStoreChanged) (const InfObjectId *id, gboolean is_present, gpointer user_data);
 
 InfStore *inf_store_new (const char *dir, GError **error);
+gboolean inf_store_set_backup (InfStore *store, InfStore *backup, GError **error);
 InfStore *inf_store_ref (InfStore *store);
 void inf_store_unref (InfStore *store);
 

@@ -170,7 +170,7 @@ on_submitter_gone (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_da
 static void
 restore_leases (InfLeaseTable *self)
 {
-  g_autofree char *parent = g_build_filename (self->context->state_dir, "leases", NULL);
+  g_autofree char *parent = g_build_filename (self->context->local_dir, "leases", NULL);
   g_autoptr (GDir) dir = g_dir_open (parent, 0, NULL);
   const char *name;
 
@@ -215,9 +215,9 @@ inf_lease_table_new (InfJobContext *context)
 
 /* Deletes the results that a host keeps for absent submitters. No table may exist. */
 gboolean
-inf_lease_table_delete_saved (const char *state_dir, GError **error)
+inf_lease_table_delete_saved (const char *local_dir, GError **error)
 {
-  g_autofree char *path = g_build_filename (state_dir, "leases", NULL);
+  g_autofree char *path = g_build_filename (local_dir, "leases", NULL);
 
   return inf_tree_remove (path, error);
 }

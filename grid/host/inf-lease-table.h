@@ -33,7 +33,7 @@ struct _InfLeaseTable
 };
 
 InfLeaseTable *inf_lease_table_new (InfJobContext *context);
-gboolean inf_lease_table_delete_saved (const char *state_dir, GError **error);
+gboolean inf_lease_table_delete_saved (const char *local_dir, GError **error);
 gboolean inf_lease_table_make_room (InfLeaseTable *table, const InfPeerId *submitter, guint slots);
 void inf_lease_table_add (InfLeaseTable *table, InfHostLease *lease);
 void inf_lease_table_release_unused (InfLeaseTable *table, const InfPeerId *submitter,

@@ -65,6 +65,11 @@ check_connection (const InfConnectionView *detail)
                         _ ("This node cannot work with %s, which runs an older release. Update "
                            "Infinity on that node."),
                         detail->older_peer);
+  if (*detail->other_arch)
+    return warning_new (FALSE, _ ("Different processor architecture"), "",
+                        _ ("This node cannot compute for the grid's %s nodes, because their "
+                           "programs need that architecture."),
+                        detail->other_arch);
   return NULL;
 }
 

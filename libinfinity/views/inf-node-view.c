@@ -22,6 +22,8 @@ static const InfField connection_fields[] = {
     .help = "A live peer whose release is too new to work with this node; empty if none" },
   { "older-peer", INF_STRING (InfConnectionView, older_peer),
     .help = "A live peer whose release is too old to work with this node; empty if none" },
+  { "other-arch", INF_STRING (InfConnectionView, other_arch),
+    .help = "Another architecture in the grid; empty if most nodes have this node's" },
 };
 const InfRecordType inf_connection_view_type
     = { "connection detail", INF_FIELDS (InfConnectionView, connection_fields),

@@ -15,6 +15,7 @@ typedef struct
   guint n_jobs_left;
   const char *newer_peer;
   const char *older_peer;
+  const char *other_arch;
 } InfConnectionView;
 
 typedef struct

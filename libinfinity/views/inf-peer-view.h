@@ -41,6 +41,9 @@ typedef struct
   const char *observed_address;
   const char *via;
   guint cores;
+  guint physical_cores;
+  guint speed;
+  const char *level;
   guint64 memory_bytes;
   guint slots_total;
   guint slots_free;

@@ -29,6 +29,8 @@ grid_newer_node = executable('grid-newer-node', '../../daemon/infinityd.c', 'fix
   dependencies: daemon_dep)
 grid_guest = executable('grid-guest', 'fixture/grid-guest.c', dependencies: grid_chat_dep)
 grid_halt = shared_module('grid-halt', 'fixture/grid-halt.c', name_prefix: '', dependencies: glib_dep)
+grid_machine = shared_module('grid-machine', 'fixture/grid-machine.c', name_prefix: '',
+  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
 grid_liar = executable('grid-liar', 'fixture/grid-liar.c', dependencies: gossip_dep)
 # This stands in for a user's program. It forks thousands of times, which is too slow with a
 # sanitizer.
@@ -278,6 +280,9 @@ endforeach
 
 test('grid-examples', find_program('test-examples.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+
+test('grid-unequal-hosts', find_program('test-unequal-hosts.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: [grid_programs, grid_machine], priority: 1)
 
 # Nodes behind routers.
 foreach lab : ['kinds', 'near', 'owner', 'changes', 'forward', 'campus', 'ipv6', 'two-relays']

@@ -107,7 +107,14 @@ derive (gpointer item)
   self->price_text = self->is_sharing ? inf_ui_format_price (MIN (peer->price, G_MAXINT64)) : NULL;
   self->rtt_text = inf_ui_format_round_trip (self->is_online ? peer->rtt_us : -1);
   self->rtt_order = (guint64)peer->rtt_us; /* sorts unknown times (-1) last */
-  self->system = g_strconcat (peer->os, *peer->os && *peer->arch ? ", " : "", peer->arch, NULL);
+  self->system = g_strconcat (peer->os, *peer->os && *peer->arch ? ", " : "",
+                              *peer->level ? peer->level : peer->arch, NULL);
+  self->processor
+      = peer->speed
+            ? g_strdup_printf (ngettext ("%u physical core, speed %u",
+                                         "%u physical cores, speed %u", peer->physical_cores),
+                               peer->physical_cores, peer->speed)
+            : NULL;
   self->short_id = inf_ui_format_short_id (peer->id);
 
   /* Unlike "neighbors", these do not change with every round-trip time. */
@@ -135,6 +142,7 @@ static const InfField derived_fields[] = {
   { "price-text", INF_STRING (InfPeerItem, price_text) },
   { "rtt-text", INF_STRING (InfPeerItem, rtt_text) },
   { "rtt-order", INF_UINT64 (InfPeerItem, rtt_order) },
+  { "processor", INF_STRING (InfPeerItem, processor) },
   { "system", INF_STRING (InfPeerItem, system) },
   { "short-id", INF_STRING (InfPeerItem, short_id) },
 };

@@ -38,6 +38,7 @@ struct _InfPeerItem
   char *price_text;
   char *rtt_text;
   guint64 rtt_order;
+  char *processor;
   char *system;
   char *short_id;
 };

@@ -335,6 +335,7 @@ inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
   g_object_bind_property (peer, "name", self, "title", G_BINDING_SYNC_CREATE);
   add_detail (self, _ ("Address"), "address", NULL);
   add_detail (self, _ ("Capacity"), "capacity", NULL);
+  add_detail (self, _ ("Processor"), "processor", NULL);
   add_detail (self, _ ("Memory"), "memory-text", NULL);
   add_detail (self, _ ("Price"), "price-text", NULL);
   add_detail (self, _ ("System"), "system", NULL);

@@ -66,7 +66,7 @@ inf_bus_resources_new (InfNode *node)
   g_object_set_data_full (G_OBJECT (skeleton), "view", view, view_free);
   inf_dbus_resources1_set_cores (skeleton, inf_node_get_machine (node)->cores);
   inf_dbus_resources1_set_memory_total (skeleton, inf_node_get_machine (node)->memory_bytes);
-  if (statvfs (inf_node_get_storage (node)->state_dir, &disk) == 0)
+  if (statvfs (inf_node_get_storage (node)->local_dir, &disk) == 0)
     inf_dbus_resources1_set_disk_total (skeleton, (guint64)disk.f_blocks * disk.f_frsize);
   inf_bus_add_methods (skeleton, methods, node, view->subscribers);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

@@ -67,6 +67,8 @@ inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
   g_autofree char *via = context && inf_links_get_relay (context->links, &info->id, &relay)
                              ? inf_view_get_peer_name (node, &relay)
                              : NULL;
+  g_autofree char *level
+      = info->processor.level ? g_strdup_printf ("x86-64-v%u", info->processor.level) : NULL;
   const InfPeerView view = {
     .id = id,
     .name = info->name,
@@ -77,6 +79,9 @@ inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
     .observed_address = info->observed_address,
     .via = via,
     .cores = info->cores,
+    .physical_cores = info->processor.physical_cores,
+    .speed = info->processor.speed,
+    .level = level,
     .memory_bytes = info->memory_bytes,
     .slots_total = info->slots_total,
     .slots_free = info->slots_free,

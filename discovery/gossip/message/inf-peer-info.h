@@ -77,6 +77,14 @@ typedef struct
   guint16 loss_permille;
 } InfNeighbor;
 
+/* Each field is 0 if it is unknown. */
+typedef struct
+{
+  guint16 speed; /* of one core, in millions of benchmark steps per second of CPU time */
+  guint16 physical_cores;
+  guint8 level; /* 3 for x86-64-v3 */
+} InfProcessor;
+
 /**
  * InfPeerInfo:
  * @certificate: (transfer none) (nullable): the peer's verified certificate; %NULL only in the
@@ -147,6 +155,7 @@ typedef struct
   InfSupernode supernode;
   gboolean is_relay;
   guint cores;
+  InfProcessor processor;
   guint64 memory_bytes;
   guint32 disk_mib; /* the limit for all jobs, or 0 if unknown */
   guint slots_total;

@@ -117,10 +117,17 @@ extensions_to_variant (const InfPeerRecordDraft *draft)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_AWAY, draft->away_until_unix_us);
   else if (draft->capacity->stops_jobs_unix_us > 0)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_STOPS_JOBS, draft->capacity->stops_jobs_unix_us);
-  /* A full record omits this together with its neighbors. */
+  /* A full record omits these two together with its neighbors. */
   if (draft->capacity->disk_mib > 0 && draft->neighbors)
     add_extension (&builder, INF_PEER_RECORD_EXTENSION_DISK,
                    &(guint32){ GUINT32_TO_LE (draft->capacity->disk_mib) }, sizeof (guint32));
+  if (draft->capacity->processor.physical_cores > 0 && draft->neighbors)
+    {
+      guint8 data[5] = { [4] = draft->capacity->processor.level };
+      inf_le_write (data, 2, draft->capacity->processor.speed);
+      inf_le_write (data + 2, 2, draft->capacity->processor.physical_cores);
+      add_extension (&builder, INF_PEER_RECORD_EXTENSION_PROCESSOR, data, sizeof data);
+    }
   if (draft->coordinate && inf_coordinate_is_known (draft->coordinate))
     {
       guint8 data[INF_COORDINATE_SIZE_BYTES];

@@ -456,6 +456,17 @@ inf_peer_record_get_neighbors (const InfPeerRecord *record,
   return n;
 }
 
+static InfProcessor
+read_processor (GVariant *body)
+{
+  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_PROCESSOR);
+  gsize size;
+  const guint8 *data = extension_data (value, &size);
+
+  return size >= 5 ? (InfProcessor){ inf_le_read (data, 2), inf_le_read (data + 2, 2), data[4] }
+                   : (InfProcessor){ 0 };
+}
+
 static void
 take_string (char **field, GVariant *body, guint index)
 {
@@ -486,6 +497,7 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->is_reclaimed = (record->flags & INF_PEER_RECORD_FLAG_RECLAIMED) != 0;
   info->stops_jobs_unix_us
       = (gint64)read_uint32 (body, INF_PEER_RECORD_EXTENSION_STOPS_JOBS) * G_USEC_PER_SEC;
+  info->processor = read_processor (body);
   info->disk_mib = read_uint32 (body, INF_PEER_RECORD_EXTENSION_DISK);
   info->can_share_folder = (record->flags & INF_PEER_RECORD_FLAG_SHARED_FOLDER) != 0;
   info->internet = record->flags & INF_PEER_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL

@@ -394,7 +394,7 @@ inf_disk_watch_new (InfJobContext *context, InfHostDisk *disk)
   self->cache = context->file_cache;
   self->store = context->store;
   self->disk = disk;
-  self->path = g_build_filename (context->state_dir, "leases", NULL);
+  self->path = g_build_filename (context->local_dir, "leases", NULL);
   self->watched = g_ptr_array_new_with_free_func (watched_free);
   self->least_used_bytes = G_MAXINT64;
   return self;

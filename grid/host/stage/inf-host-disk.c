@@ -65,7 +65,7 @@ inf_host_disk_set_limit (InfHostDisk *self, guint64 limit_bytes)
 {
   guint64 previous_bytes = self->limit_bytes;
   struct statvfs disk;
-  gboolean has_size = statvfs (self->context->state_dir, &disk) == 0 && disk.f_blocks > 0;
+  gboolean has_size = statvfs (self->context->local_dir, &disk) == 0 && disk.f_blocks > 0;
 
   self->limit_bytes = limit_bytes
                           ? limit_bytes

@@ -126,7 +126,7 @@ gboolean
 inf_lease_files_open (InfLeaseFiles *self, InfLeasePrepare *prepare, GError **error)
 {
   g_autofree char *id = g_uuid_string_random ();
-  g_autofree char *path = g_build_filename (self->context->state_dir, "leases", id, NULL);
+  g_autofree char *path = g_build_filename (self->context->local_dir, "leases", id, NULL);
 
   self->dir = inf_lease_dir_new (path, error);
   if (!self->dir)

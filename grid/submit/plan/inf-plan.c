@@ -19,6 +19,10 @@
 #define MIN_SHARED_RUN_MS (G_TIME_SPAN_HOUR / 1000)
 /* Limits the search in a grid with many sites. */
 #define MAX_GROUPS 16
+/* The default price limit, as a multiple of the usual price. */
+#define MAX_PRICE_FACTOR 10
+/* A host with this share of another's speed counts as equally fast. */
+#define EQUAL_SPEED_PERCENT 80
 
 static void
 host_free (gpointer data)
@@ -833,7 +837,8 @@ inf_plan_get_default_max_price (const InfPlanCandidate *candidates, guint n_cand
       g_array_append_val (prices, candidates[i].price_ucredits);
   g_array_sort (prices, compare_amounts);
   guint64 median = prices->len > 0 ? g_array_index (prices, guint64, (prices->len - 1) / 2) : 0;
-  return 10 * CLAMP (median, INF_DEFAULT_PRICE_UCREDITS, INF_UCREDITS_MAX / 10);
+  return MAX_PRICE_FACTOR
+         * CLAMP (median, INF_DEFAULT_PRICE_UCREDITS, INF_UCREDITS_MAX / MAX_PRICE_FACTOR);
 }
 
 static char **
@@ -854,6 +859,89 @@ static int
 grade_funding (const InfPlan *plan)
 {
   return inf_plan_is_possible (plan) ? 2 - plan->is_underfunded : 0;
+}
+
+/* Returns @host with only the free slots that meet @least. Its `physical_cores` is per slot. */
+static InfPlanCandidate
+restrict_slots (InfPlanCandidate host, InfProcessor least)
+{
+  guint cores = host.processor.physical_cores;
+  guint n_busy = host.slots_total - MIN (host.slots_free, host.slots_total);
+
+  if (host.processor.level < least.level || host.processor.speed < least.speed)
+    host.slots_free = 0;
+  else if (least.physical_cores > 0 && cores > 0)
+    host.slots_free = MIN (host.slots_free, cores - MIN (n_busy, cores));
+  return host;
+}
+
+/* Returns whether the job fits on slots that meet @least, stay available, and cost at most the
+ * usual price. A host therefore cannot earn a higher price by claiming a better processor. */
+static gboolean
+fits_on_processors (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                    guint n_candidates, InfProcessor least)
+{
+  g_autofree InfPlanCandidate *hosts = g_new (InfPlanCandidate, n_candidates);
+  g_autoptr (GPtrArray) usable = g_ptr_array_new ();
+
+  for (guint i = 0; i < n_candidates; i++)
+    {
+      hosts[i] = restrict_slots (candidates[i], least);
+      if (price_of (&hosts[i]) <= request->default_max_price_ucredits / MAX_PRICE_FACTOR
+          && count_missing_us (&hosts[i], request->expected_us) == 0
+          && inf_plan_can_use (request, &hosts[i]))
+        g_ptr_array_add (usable, &hosts[i]);
+    }
+  return spread_over (request, usable).n_hosts > 0;
+}
+
+/* Returns the highest demands with which the job fits: first the submitter's level, then a physical
+ * core for each slot, then speed. A job is as fast as its slowest host, so one minimum applies to
+ * all. Comparing pairs of hosts with a tolerance would not give a consistent order. */
+static InfProcessor
+choose_processor (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                  guint n_candidates)
+{
+  InfProcessor least = { .level = request->level };
+  guint low = G_MAXUINT16, high = 0;
+
+  if (!fits_on_processors (request, candidates, n_candidates, least))
+    least.level = 0;
+  least.physical_cores = !request->all_slots && !request->is_exclusive;
+  if (!fits_on_processors (request, candidates, n_candidates, least))
+    least.physical_cores = 0;
+  for (guint i = 0; i < n_candidates; i++)
+    {
+      low = MIN (low, candidates[i].processor.speed);
+      high = MAX (high, candidates[i].processor.speed);
+    }
+  while (low < high)
+    {
+      least.speed = (low + high + 1) / 2;
+      if (fits_on_processors (request, candidates, n_candidates, least))
+        low = least.speed;
+      else
+        high = least.speed - 1;
+    }
+  least.speed = low * EQUAL_SPEED_PERCENT / 100;
+  return least;
+}
+
+/* Like make_plan(), but prefers better processors if the credits and the user's choice allow. */
+static InfPlan *
+make_fast_plan (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                guint n_candidates)
+{
+  g_autoptr (InfPlan) any = make_plan (request, candidates, n_candidates);
+
+  if (!inf_plan_is_possible (any) || (request->hosts && request->hosts[0]))
+    return g_steal_pointer (&any);
+  InfProcessor least = choose_processor (request, candidates, n_candidates);
+  g_autofree InfPlanCandidate *hosts = g_new (InfPlanCandidate, n_candidates);
+  for (guint i = 0; i < n_candidates; i++)
+    hosts[i] = restrict_slots (candidates[i], least);
+  g_autoptr (InfPlan) fast = make_plan (request, hosts, n_candidates);
+  return inf_plan_ref (grade_funding (fast) >= grade_funding (any) ? fast : any);
 }
 
 /**
@@ -911,7 +999,7 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
 
   if (!chosen.avoids_submitter && !chosen.needs_submitter)
     chosen.avoids_submitter = inf_plan_should_avoid_submitter (request, candidates, n_candidates);
-  g_autoptr (InfPlan) lasting = make_plan (&chosen, candidates, n_candidates);
+  g_autoptr (InfPlan) lasting = make_fast_plan (&chosen, candidates, n_candidates);
   /* The hosts that stay available may cost more than the job can pay. */
   chosen.expected_us = 0;
   g_autoptr (InfPlan) cheapest = lasting->hosts->len > 0 && grade_funding (lasting) < 2

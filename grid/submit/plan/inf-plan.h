@@ -57,6 +57,7 @@ typedef struct
   guint slots_total;
   guint slots_free;
   guint64 memory_bytes;
+  InfProcessor processor;
   guint load_milli;
   const char *arch;
   const char *open_mpi_version;
@@ -128,6 +129,7 @@ typedef struct
   gint64 min_run_us;
   const char *program;
   const char *arch;
+  guint level; /* the submitter's x86-64 level, which hosts should have too */
   const char *open_mpi_series;
   const char *internet;
   gboolean shares_folder;

@@ -11,6 +11,12 @@ test_a_machine_has_cores_memory_and_names (void)
   g_assert_cmpuint (machine.memory_bytes, >, 1 << 20);
   g_assert_cmpstr (machine.arch, !=, "");
   g_assert_cmpstr (machine.os, !=, "");
+  g_unsetenv ("INFINITY_PROCESSOR");
+  InfProcessor processor = inf_machine_measure_processor (&machine);
+  g_test_message ("speed %u, level %u", processor.speed, processor.level);
+  g_assert_cmpuint (processor.physical_cores, >, 0);
+  g_assert_cmpuint (processor.physical_cores, <=, machine.cores);
+  g_assert_cmpint (processor.level > 0, ==, g_str_equal (machine.arch, "x86_64"));
   inf_machine_clear (&machine);
   g_assert_null (machine.arch);
 }

@@ -113,7 +113,7 @@ set_up (Fixture *f, gconstpointer data)
   f->context = g_atomic_rc_box_new0 (InfJobContext);
   g_autoptr (InfLease) lease = fixture_lease (0);
   f->meter = inf_meter_host_new (lease);
-  f->context->state_dir = f->dir;
+  f->context->local_dir = f->dir;
   f->context->keypair = f->host->keypair;
   f->context->links = f->host->links;
   f->context->store = inf_store_new (received, NULL);

@@ -95,6 +95,49 @@ test_order_is_price_slots_load_distance_id (void)
   g_assert_cmpstr (names, ==, "cheap roomy idle near id-low id-high unknown");
 }
 
+static void
+test_better_processors_are_preferred (void)
+{
+  /* The hosts' prices rise from a to c. Only d is above the usual price. */
+  static const struct
+  {
+    InfProcessor processors[3];
+    guint ranks;
+    guint64 balance_ucredits;
+    const char *names;
+  } cases[] = {
+    { { { 900, 4, 2 }, { 100, 1, 3 }, { 900, 4, 1 } }, 2, 1000000, "b" },
+    { { { 900, 1, 3 }, { 100, 4, 4 }, { 900, 4, 2 } }, 2, 1000000, "b" },
+    { { { 70, 4, 3 }, { 85, 4, 3 }, { 100, 4, 3 } }, 4, 1000000, "b" },
+    { { { 70, 4, 3 }, { 85, 4, 3 }, { 900, 4, 3 } }, 8, 1000000, "a b" },
+    { { { 50, 4, 3 }, { 85, 4, 3 }, { 900, 4, 3 } }, 8, 1000000, "b c" },
+    { { { 0, 0, 0 }, { 85, 1, 1 }, { 900, 4, 3 } }, 12, 1000000, "a b c" },
+    { { { 50, 4, 3 }, { 85, 4, 3 }, { 900, 4, 3 } }, 4, 10000, "a" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      InfPlanCandidate peers[]
+          = { candidate ("a", 1), candidate ("b", 2), candidate ("c", 3), candidate ("d", 4) };
+      InfPlanRequest request = request_for (0);
+
+      for (guint k = 0; k < 3; k++)
+        {
+          peers[k].processor = cases[i].processors[k];
+          peers[k].price_ucredits = 100 * (k + 1);
+        }
+      peers[3].processor = (InfProcessor){ G_MAXUINT16, G_MAXUINT16, G_MAXUINT8 };
+      request.slots_per_node = 0;
+      request.ranks = cases[i].ranks;
+      request.level = 3;
+      request.default_max_price_ucredits = 3000;
+      request.balance_ucredits = cases[i].balance_ucredits;
+      g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, G_N_ELEMENTS (peers));
+      g_autofree char *names = names_of (plan);
+      g_assert_cmpstr (names, ==, cases[i].names);
+    }
+}
+
 static gboolean
 uses_submitter (const InfPlanRequest *request)
 {
@@ -787,6 +830,7 @@ main (int argc, char **argv)
   g_test_add_func ("/plan/prepaid-job-avoids-submitter", test_prepaid_job_avoids_submitter);
   g_test_add_func ("/plan/not-offered", test_a_program_that_nobody_offers_can_be_sent);
   ADD ("prepaid-job-waits-for-other-hosts", test_prepaid_job_waits_for_other_hosts);
+  ADD ("better-processors-are-preferred", test_better_processors_are_preferred);
   ADD ("whole-job-costs-least", test_whole_job_costs_least);
   ADD ("hosts-should-stay-available", test_hosts_should_stay_available);
   ADD ("one-host-cannot-raise-the-usual-price", test_one_host_cannot_raise_the_usual_price);
