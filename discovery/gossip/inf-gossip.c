@@ -7,6 +7,7 @@
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
 
+#include <gio/gio.h>
 #include <string.h>
 
 /* Connects the gossip protocol (InfGossipCore) to sockets, the clock, the disk and the main
