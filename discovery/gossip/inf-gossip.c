@@ -8,6 +8,7 @@
 #include "discovery/gossip/socket/inf-interfaces.h"
 #include "discovery/identity/inf-invite-code.h"
 
+#include <gio/gio.h>
 #include <string.h>
 
 /* Connects the gossip protocol (InfGossipCore) to sockets, the clock, the disk and the main
