@@ -129,6 +129,9 @@
     <!-- Details of State: the view "connection detail". -->
     <property name="StateDetail" type="a{sv}" access="read"/>
 
+    <!-- Creates a single-node grid without a recovery key, unless this node is in a grid.
+         Submitting a job does the same. -->
+    <method name="EnsureGrid"/>
     <!-- Creates a grid named NAME. NODE_NAME is this node's name in it; "" selects the
          identity's name, or else the host name. OPTIONS is the view "grid options".
          Show RECOVERY_KEY to the user: it is not stored. -->

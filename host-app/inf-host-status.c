@@ -18,8 +18,6 @@ static const StatusText pauses[] = {
   { "outside-hours", N_ ("Paused: Outside Scheduled Hours"), "" },
   { "on-battery", N_ ("Paused: On Battery Power"),
     N_ ("Sharing will resume when this node is plugged in.") },
-  { "power-unknown", N_ ("Paused: Power Source Unknown"),
-    N_ ("To share anyway, turn off “Only When Plugged In” on the Sharing page.") },
   { "in-use", N_ ("Paused: Node in Use"), N_ ("Sharing will resume when this node is idle.") },
   { "idle-unknown", N_ ("Paused: Cannot Detect Idle Time"),
     N_ ("To share anyway, turn off “Only When Idle” on the Sharing page.") },

@@ -21,6 +21,7 @@ struct _InfCapacity
   GHashTable *allowed;       /* of InfPeerId: the allow list */
   const char *paused_reason; /* why sharing is paused; NULL if it is not */
   gint64 hours_end_unix_us;
+  gboolean is_alone;
   gboolean is_draining;
   gboolean is_withdrawn;
 
@@ -41,7 +42,8 @@ publish (InfCapacity *self)
 {
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
   const InfMachine *machine = self->machine;
-  gboolean is_host = self->settings->hosting && !machine->blocked_reason && !self->is_withdrawn;
+  gboolean is_host = (self->settings->hosting || self->is_alone) && !machine->blocked_reason
+                     && !self->is_withdrawn;
   gboolean hosting = is_host && !self->is_draining;
   gboolean is_paused = hosting && self->paused_reason;
   guint used = inf_host_admission_get_slots_used (self->host->admission);
@@ -154,7 +156,8 @@ static void
 fill_allowed (InfCapacity *self)
 {
   g_hash_table_remove_all (self->allowed);
-  for (guint i = 0; i < self->settings->allowed.n_ids; i++)
+  for (guint i = 0;
+       (self->settings->hosting || !self->is_alone) && i < self->settings->allowed.n_ids; i++)
     g_hash_table_add (self->allowed,
                       g_memdup2 (self->settings->allowed.ids[i], sizeof (InfPeerId)));
 }
@@ -162,8 +165,10 @@ fill_allowed (InfCapacity *self)
 static void
 apply_policy (InfCapacity *self)
 {
+  /* The empty allow list of an unshared node refuses a member that has only just joined. */
+  gboolean is_private = self->is_alone && !self->settings->hosting;
   InfHostPolicy policy = {
-    .hosting = self->settings->hosting,
+    .hosting = self->settings->hosting || self->is_alone,
     .paused_reason = self->paused_reason,
     .slots = inf_settings_get_slots (self->settings, self->machine->cores),
     .memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes),
@@ -172,7 +177,8 @@ apply_policy (InfCapacity *self)
     .max_duration_us = (gint64)self->settings->max_lease_s * G_USEC_PER_SEC,
     .notice_s = self->settings->grace_s,
     .grace_us = (gint64)self->settings->submitter_timeout_s * G_USEC_PER_SEC,
-    .allowed_submitters = self->settings->submitters == INF_ADMIT_LISTED ? self->allowed : NULL,
+    .allowed_submitters
+    = is_private || self->settings->submitters == INF_ADMIT_LISTED ? self->allowed : NULL,
     .internet = &self->settings->internet,
     .forward_reason = !self->settings->allows_direct_sockets      ? INF_FORWARD_REFUSED
                       : !self->machine->report->can_guard_sockets ? INF_FORWARD_UNSUPPORTED
@@ -233,6 +239,17 @@ inf_capacity_set_draining (InfCapacity *capacity, gboolean is_draining)
   capacity->is_draining = is_draining;
   inf_host_admission_set_draining (capacity->host->admission, is_draining);
   publish_soon (capacity);
+}
+
+/* The only member of a grid runs its own jobs even if hosting is off. */
+void
+inf_capacity_set_alone (InfCapacity *capacity, gboolean is_alone)
+{
+  if (capacity->is_alone == is_alone)
+    return;
+  capacity->is_alone = is_alone;
+  if (!capacity->settings->hosting)
+    inf_capacity_apply (capacity);
 }
 
 /* Announces no slots from now on, so that no job waits for a node that has left the grid. */

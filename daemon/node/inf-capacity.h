@@ -28,4 +28,5 @@ void inf_capacity_free (InfCapacity *capacity);
 void inf_capacity_apply (InfCapacity *capacity);
 void inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gint64 hours_end_unix_us);
 void inf_capacity_set_draining (InfCapacity *capacity, gboolean is_draining);
+void inf_capacity_set_alone (InfCapacity *capacity, gboolean is_alone);
 void inf_capacity_withdraw (InfCapacity *capacity);

@@ -340,8 +340,12 @@ start_join (GTask *task, const char *token, const char *node_name)
                                "this node is already in a grid; run 'infinity grid leave' first");
       return;
     }
-  inf_enrollment_join_async (inf_identity_get_keypair (account->identity), token, name, on_joined,
-                             g_object_ref (task));
+  /* Refuse before the invite is used up. */
+  if (account->membership && !check_can_leave (node, &error))
+    g_task_return_error (task, error);
+  else
+    inf_enrollment_join_async (inf_identity_get_keypair (account->identity), token, name, on_joined,
+                               g_object_ref (task));
 }
 
 static gboolean

@@ -141,7 +141,8 @@ inf_node_new (const char *state_dir, GError **error)
   };
   self->tasks = inf_task_catalog_load (tasks);
   self->connector = inf_connector_new (self->account, &parts);
-  self->sharing = inf_sharing_new (self->connector, &parts, on_capacity_changed, self);
+  self->sharing
+      = inf_sharing_new (self->connector, self->account, &parts, on_capacity_changed, self);
   g_signal_connect_object (self->account->identity, "opened", G_CALLBACK (on_identity_opened), self,
                            0);
   g_signal_connect_object (self->connector, "session-opened", G_CALLBACK (on_session_opened), self,

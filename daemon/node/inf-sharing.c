@@ -6,6 +6,7 @@
 struct _InfSharing
 {
   InfConnector *connector;
+  const InfAccount *account;
   const InfSettings *settings;
   const InfMachine *machine;
   InfUsageMonitor *resources;
@@ -60,15 +61,6 @@ apply_verdict (InfSharing *self)
                                   NULL);
 }
 
-static void
-on_verdict_changed (gpointer user_data)
-{
-  InfSharing *self = user_data;
-
-  apply_verdict (self);
-  self->changed (self->user_data);
-}
-
 static guint
 count_jobs (InfSharing *self)
 {
@@ -80,6 +72,41 @@ count_jobs (InfSharing *self)
   return n;
 }
 
+/* A job that outlasts the mains power must not drain the battery, unless the owner allows it. */
+static void
+update_inhibitor (InfSharing *self)
+{
+  gboolean saves_battery
+      = self->settings->rules.mains_only && inf_owner_is_on_battery (self->owner);
+
+  inf_suspend_inhibitor_set (self->inhibitor, self->settings->inhibits_suspend && !saves_battery
+                                                  && count_jobs (self) > 0);
+}
+
+static void
+on_verdict_changed (gpointer user_data)
+{
+  InfSharing *self = user_data;
+
+  apply_verdict (self);
+  update_inhibitor (self);
+  self->changed (self->user_data);
+}
+
+/* A node that is alone runs only its owner's jobs, so it needs neither sharing nor mains power. */
+static void
+apply_rules (InfSharing *self)
+{
+  InfSession *session = inf_connector_get_session (self->connector);
+  gboolean is_alone = inf_account_is_only_member (self->account);
+  InfOwnerRules rules = self->settings->rules;
+
+  rules.mains_only &= !is_alone;
+  inf_owner_set_rules (self->owner, &rules);
+  if (session)
+    inf_capacity_set_alone (session->capacity, is_alone);
+}
+
 /* Updates the lock that prevents suspend, and the claim that lets only one user's node host jobs
  * on this machine. Call this whenever the settings or the leases change. */
 static void
@@ -87,8 +114,7 @@ apply_limits (InfSharing *self)
 {
   InfSession *session = inf_connector_get_session (self->connector);
 
-  inf_suspend_inhibitor_set (self->inhibitor,
-                             self->settings->inhibits_suspend && count_jobs (self) > 0);
+  update_inhibitor (self);
   inf_owner_set_hosting (self->owner, session && !session->network->is_removed
                                           && self->settings->hosting
                                           && !self->machine->blocked_reason);
@@ -106,6 +132,8 @@ on_session_opened (InfSharing *self, InfSession *session)
 {
   g_signal_connect_swapped (session, "capacity-changed", G_CALLBACK (on_capacity_changed), self);
   g_signal_connect_swapped (session->network, "removed-changed", G_CALLBACK (apply_limits), self);
+  g_signal_connect_swapped (session->gossip, "membership-changed", G_CALLBACK (apply_rules), self);
+  apply_rules (self);
   apply_verdict (self);
   apply_limits (self);
 }
@@ -118,8 +146,8 @@ on_session_opened (InfSharing *self, InfSession *session)
  * Returns: (transfer full): an object that applies no rules until inf_sharing_apply_settings()
  */
 InfSharing *
-inf_sharing_new (InfConnector *connector, const InfSessionParts *parts, InfCapacityChanged changed,
-                 gpointer user_data)
+inf_sharing_new (InfConnector *connector, const InfAccount *account, const InfSessionParts *parts,
+                 InfCapacityChanged changed, gpointer user_data)
 {
   const InfOwnerFuncs funcs
       = { .changed = on_verdict_changed, .jobs_ticks = jobs_ticks, .month_bytes = get_month_bytes };
@@ -127,6 +155,7 @@ inf_sharing_new (InfConnector *connector, const InfSessionParts *parts, InfCapac
 
   *self = (InfSharing){
     .connector = connector,
+    .account = account,
     .settings = parts->settings,
     .machine = parts->machine,
     .resources = parts->resources,
@@ -168,7 +197,7 @@ inf_sharing_apply_settings (InfSharing *self)
           self->settings->rules.month_bytes };
 
   inf_traffic_set_limits (self->traffic, &limits);
-  inf_owner_set_rules (self->owner, &self->settings->rules);
+  apply_rules (self);
   if (session)
     inf_session_apply_settings (session);
   on_capacity_changed (self);

@@ -10,8 +10,9 @@
  */
 typedef struct _InfSharing InfSharing;
 
-InfSharing *inf_sharing_new (InfConnector *connector, const InfSessionParts *parts,
-                             InfCapacityChanged changed, gpointer user_data);
+InfSharing *inf_sharing_new (InfConnector *connector, const InfAccount *account,
+                             const InfSessionParts *parts, InfCapacityChanged changed,
+                             gpointer user_data);
 void inf_sharing_free (InfSharing *sharing);
 
 void inf_sharing_apply_settings (InfSharing *sharing);

@@ -76,7 +76,7 @@ on_bus (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!bus)
     {
       g_clear_object (&self->cancellable);
-      g_message ("cannot prevent suspend while a job runs: %s", error->message);
+      g_debug ("cannot prevent suspend while a job runs: %s", error->message);
       return;
     }
   g_dbus_connection_call_with_unix_fd_list (

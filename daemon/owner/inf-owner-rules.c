@@ -110,7 +110,7 @@ are_others_busy (const InfOwnerRules *rules, int busy_percent, InfOwnerReason be
  *
  * If a rule needs a reading that is unavailable, sharing is paused: an owner who set a rule would
  * rather earn nothing than be disturbed. The CPU load is exempt, because it becomes known after a
- * few seconds.
+ * few seconds. So is the power source, which servers and containers may not report.
  *
  * Returns: the first reason to pause sharing, or %INF_OWNER_SHARING if there is none
  */
@@ -128,8 +128,6 @@ inf_owner_rules_evaluate (const InfOwnerRules *rules, const InfOwnerSensors *sen
     return make_verdict (INF_OWNER_OUTSIDE_HOURS, next_begin_unix_us (rules, now));
   if (rules->mains_only && sensors->power == INF_POWER_BATTERY)
     return make_verdict (INF_OWNER_ON_BATTERY, 0);
-  if (rules->mains_only && sensors->power == INF_POWER_UNKNOWN)
-    return make_verdict (INF_OWNER_POWER_UNKNOWN, 0);
   if (rules->idle_minutes > 0 && sensors->idle_s < 0)
     return make_verdict (INF_OWNER_IDLE_UNKNOWN, 0);
   if (rules->idle_minutes > 0 && sensors->idle_s < (gint64)rules->idle_minutes * 60)
@@ -166,9 +164,15 @@ inf_owner_rules_tomorrow_unix_us (GDateTime *now)
 const char *
 inf_owner_reason_to_text (InfOwnerReason reason)
 {
-  static const char *const texts[]
-      = { "",       "snoozed",      "outside-hours", "on-battery",           "power-unknown",
-          "in-use", "idle-unknown", "busy",          "shared-by-other-node", "traffic-limit" };
+  static const char *const texts[] = { "",
+                                       "snoozed",
+                                       "outside-hours",
+                                       "on-battery",
+                                       "in-use",
+                                       "idle-unknown",
+                                       "busy",
+                                       "shared-by-other-node",
+                                       "traffic-limit" };
 
   return texts[reason];
 }
@@ -187,7 +191,6 @@ inf_owner_reason_describe (InfOwnerReason reason)
     case INF_OWNER_OUTSIDE_HOURS:
       return "paused outside its sharing hours";
     case INF_OWNER_ON_BATTERY:
-    case INF_OWNER_POWER_UNKNOWN:
       return "paused while not on AC power";
     case INF_OWNER_IN_USE:
     case INF_OWNER_IDLE_UNKNOWN:

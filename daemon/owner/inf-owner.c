@@ -19,6 +19,8 @@ struct _InfOwner
   InfIdleWatch *idle_watch; /* NULL unless a rule needs it */
   InfMachineClaim *claim;   /* exclusive right to host; NULL if hosting is off */
   guint timer;
+  gboolean has_battery;
+  InfPower power; /* at the last evaluation */
 
   InfCpuTimes times; /* the machine's CPU times at the last sample */
   guint64 jobs_ticks;
@@ -52,7 +54,7 @@ static void
 read_sensors (InfOwner *self, InfOwnerSensors *ret_sensors, const char **ret_idle_source)
 {
   ret_sensors->idle_s = inf_idle_watch_get_idle_s (self->idle_watch, ret_idle_source);
-  ret_sensors->power = inf_power_read (POWER_SUPPLIES);
+  ret_sensors->power = inf_power_read (POWER_SUPPLIES, &self->has_battery);
   ret_sensors->busy_percent = (int)self->busy_percent;
   ret_sensors->month_bytes = self->funcs.month_bytes (self->user_data);
   ret_sensors->is_shared_by_other_node = self->claim && !inf_machine_claim_hold (self->claim);
@@ -63,14 +65,16 @@ evaluate (InfOwner *self)
 {
   g_autoptr (GDateTime) now = g_date_time_new_now_local ();
   InfOwnerVerdict before = self->verdict;
+  InfPower power_before = self->power;
   InfOwnerSensors sensors;
   const char *idle_source;
 
   read_sensors (self, &sensors, &idle_source);
+  self->power = sensors.power;
   self->verdict = inf_owner_rules_evaluate (&self->rules, &sensors, now, before.reason);
   /* While the owner uses the machine, the expected end of the pause changes constantly. Do not
    * report those changes. */
-  if (self->verdict.reason != before.reason
+  if (self->verdict.reason != before.reason || self->power != power_before
       || self->verdict.hours_end_unix_us != before.hours_end_unix_us
       || (self->verdict.reason != INF_OWNER_IN_USE
           && self->verdict.until_unix_us != before.until_unix_us))
@@ -88,8 +92,8 @@ on_timer (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* Returns whether the rules must be evaluated periodically. Without rules there is no timer, so
- * an idle node does not wake up. */
+/* Returns whether the rules must be evaluated periodically. Without rules or a battery there is no
+ * timer, so an idle node does not wake up. */
 static gboolean
 needs_timer (const InfOwner *self)
 {
@@ -97,7 +101,7 @@ needs_timer (const InfOwner *self)
 
   return self->verdict.reason == INF_OWNER_SHARED_BY_OTHER_NODE
          || (self->claim && !inf_machine_claim_is_listening (self->claim))
-         || rules->hours.n_ranges > 0 || rules->idle_minutes > 0 || rules->mains_only
+         || rules->hours.n_ranges > 0 || rules->idle_minutes > 0 || self->has_battery
          || rules->busy_percent > 0 || rules->month_bytes > 0
          || (rules->snoozed_until_unix_us > 0
              && rules->snoozed_until_unix_us != INF_OWNER_SNOOZED_UNTIL_RESUMED);
@@ -177,6 +181,12 @@ inf_owner_set_hosting (InfOwner *owner, gboolean is_sharing)
   else
     g_clear_pointer (&owner->claim, inf_machine_claim_free);
   reevaluate (owner);
+}
+
+gboolean
+inf_owner_is_on_battery (InfOwner *owner)
+{
+  return owner->power == INF_POWER_BATTERY;
 }
 
 InfOwnerVerdict

@@ -29,6 +29,7 @@ InfOwner *inf_owner_new (const InfOwnerFuncs *funcs, gpointer user_data);
 void inf_owner_free (InfOwner *owner);
 void inf_owner_set_rules (InfOwner *owner, const InfOwnerRules *rules);
 void inf_owner_set_hosting (InfOwner *owner, gboolean is_sharing);
+gboolean inf_owner_is_on_battery (InfOwner *owner);
 InfOwnerVerdict inf_owner_get_verdict (InfOwner *owner);
 void inf_owner_read_sensors (InfOwner *owner, InfOwnerSensors *ret_sensors,
                              const char **ret_idle_source);

@@ -89,6 +89,7 @@ file_says (const char *dir, const char *supply, const char *name, const char *ex
 /**
  * inf_power_read:
  * @supplies_dir: normally "/sys/class/power_supply"
+ * @ret_has_battery: (out): whether the power source can change
  *
  * A machine that lists no supply, like most desktops, counts as on mains power. Batteries with the
  * scope "Device", such as those of keyboards and mice, are ignored.
@@ -96,12 +97,13 @@ file_says (const char *dir, const char *supply, const char *name, const char *ex
  * Returns: the machine's power source
  */
 InfPower
-inf_power_read (const char *supplies_dir)
+inf_power_read (const char *supplies_dir, gboolean *ret_has_battery)
 {
   g_autoptr (GDir) dir = g_dir_open (supplies_dir, 0, NULL);
-  gboolean discharges = FALSE;
+  gboolean discharges = FALSE, is_online = FALSE;
   const char *name;
 
+  *ret_has_battery = FALSE;
   if (!dir)
     return INF_POWER_UNKNOWN;
   while ((name = g_dir_read_name (dir)))
@@ -109,11 +111,11 @@ inf_power_read (const char *supplies_dir)
       if (file_says (supplies_dir, name, "scope", "Device"))
         continue;
       gboolean is_battery = file_says (supplies_dir, name, "type", "Battery");
-      if (!is_battery && file_says (supplies_dir, name, "online", "1"))
-        return INF_POWER_MAINS;
+      *ret_has_battery |= is_battery;
+      is_online |= !is_battery && file_says (supplies_dir, name, "online", "1");
       discharges
           = discharges || (is_battery && file_says (supplies_dir, name, "status", "Discharging"));
     }
   /* Decide by the battery's status, because some machines list a battery but no AC adapter. */
-  return discharges ? INF_POWER_BATTERY : INF_POWER_MAINS;
+  return discharges && !is_online ? INF_POWER_BATTERY : INF_POWER_MAINS;
 }

@@ -21,7 +21,7 @@ gboolean inf_cpu_times_read (InfCpuTimes *ret_times);
 gboolean inf_memory_used_parse (const char *meminfo, guint64 *ret_bytes);
 gboolean inf_memory_used_read (guint64 *ret_bytes);
 
-InfPower inf_power_read (const char *supplies_dir);
+InfPower inf_power_read (const char *supplies_dir, gboolean *ret_has_battery);
 
 gint64 inf_terminals_idle_s (const char *dev_dir, gint64 now_unix_s);
 

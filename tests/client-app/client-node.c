@@ -30,7 +30,11 @@ static void
 on_call (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
 {
   if (g_str_equal (method, "Identity1.Register"))
-    inf_desktop_node_set (node, "Identity1.State", "'unlocked'");
+    {
+      inf_desktop_node_set (node, "Identity1.State", "'unlocked'");
+      inf_desktop_node_answer (node, "Node1.ResolveInvite",
+                               g_variant_new ("(sss)", "infinity:abc", "Physics Lab", "oak"));
+    }
   else if (g_str_equal (method, "Node1.JoinGrid"))
     inf_client_scenario_ready (node);
   else if (g_str_equal (method, "Identity1.Unlock"))

@@ -50,7 +50,7 @@ if xvfb_run.found() and dbus_run_session.found() and has_atspi
 endif
 
 # Run from tests/system.
-client_lab_command = [files('test-client-lab.py'), infinity_client, infinity_exe]
+client_lab_command = [files('test-client-lab.py'), infinity_client, infinity_exe, infinity_host]
 files_apps_command = [files('test-files-apps.py'), infinity_client, infinity_host, infinity_exe]
 chat_apps_command = [files('test-chat-apps.py'), infinity_client, infinity_host, infinity_exe]
 demo_apps_test = files('test-demo-apps.py')

@@ -60,7 +60,7 @@ def main():
         # This marker means that the user stopped infinityd, so the app does not start it.
         with open(os.path.join(home, "stopped"), "w", encoding="utf-8"):
             pass
-        with App([infinity_client], environment) as app:
+        with App([infinity_client, "infinity:abc"], environment) as app:
             app.wait_shows("Infinity Is Not Running")
             report.check(app, "service down")
             with serve_contract(client_node, home, "--sign-in") as node:
@@ -70,8 +70,8 @@ def main():
                 app.enter("password")
                 app.wait_shows("Join a Grid")
                 report.check(app, "join")
-                app.enter("infinity:abc")
-                app.wait_shows("Share This Node?")
+                app.enter("")
+                app.wait_shows("Invited by oak")
                 report.check(app, "share")
                 app.enter("")
                 unlock(app, node, report)

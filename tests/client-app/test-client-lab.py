@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Drives the client app through AT-SPI on a grid of four nodes.
 
-Registers, creates a grid, runs a job file on the other three nodes, checks the notification
-and the result, and checks that the jobs are still listed after the app is killed.
+Registers and runs a job alone. Then invites a node, whose host app joins with nothing but the code.
+Runs a job file on the other three nodes, checks the notification and the result, and checks that
+the jobs are still listed after the app is killed.
 
-usage: test-client-lab.py INFINITY-CLIENT INFINITY"""
+usage: test-client-lab.py INFINITY-CLIENT INFINITY INFINITY-HOST"""
 
 import json
 import os
@@ -14,7 +15,7 @@ import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "host-app"))
 from desktop import App, Steps, wait_for  # noqa: E402  (the path comes first)
-from machines import Lab, Machines  # noqa: E402
+from machines import SESSION, Lab, Machines  # noqa: E402
 from notifications import Notifications  # noqa: E402
 
 PASSPHRASE = "correct horse battery"
@@ -42,17 +43,31 @@ def read_sum(lab, name):
         return int(file.read())
 
 
-def create_grid(app, lab):
-    """Creates the grid in the app. The other nodes join with the CLI."""
-    app.wait_shows("Welcome to Infinity")
-    app.register(PASSPHRASE)
-    app.create_grid("Don’t Share")
-    app.wait_shows("Add Integers")
+def join(infinity_host, code):
+    """Runs on elm."""
+    with App([infinity_host], {"LC_ALL": "C.UTF-8"}) as app:
+        app.press("Register")
+        app.wait_shows("solo · 1 node")
+        app.press("Main Menu")
+        app.press("Join a Grid…")
+        app.type("Invite Code", code.upper())
+        app.press("Join")
+        app.wait_shows("Join “my-grid”, Invited by oak?")
+        app.press("Join and Share")
+        app.wait_shows("my-grid · 2 nodes")
+    return 0
+
+
+def form_grid(app, lab, infinity_host):
+    code = app.create_grid(is_shared=False)
+    # A node that isn't shared runs its own jobs until another node joins.
     assert not json.loads(lab.infinity_on("oak", "status", "--json"))["hosting"]
-    app.wait_shows("This grid has no other nodes yet")
-    assert app.find("Invite") and not app.find("Queue Job")
-    for host in HOSTS[1:]:
-        lab.infinity_on(host, "grid", "join", lab.infinity_on("oak", "grid", "invite").split()[0])
+    lab.infinity_on("oak", "run", "true")
+    lab.on("elm", *SESSION, sys.executable, os.path.abspath(__file__), "--join", infinity_host, code)
+    app.wait_shows("elm has joined")
+    app.close_invite()
+    app.select("Pages", "New Job")
+    app.wait_shows("Runs on elm ·")
 
 
 def add_a_million(app, folder):
@@ -64,24 +79,31 @@ def add_a_million(app, folder):
     app.press("Select")
     app.wait_shows("million.txt")
     app.wait_shows(" lines · 6.6")
-    app.set_number("Number of Nodes", 2)
-    app.wait_shows("Runs on")
+    app.wait_shows("Runs on elm ·")
     app.press("Run")
 
 
-def drive(infinity_client, infinity):
+def drive(infinity_client, infinity, infinity_host):
     """Runs the test on oak."""
     steps = Steps()
     lab = Machines(infinity, "oak")
     with Notifications() as notices, tempfile.TemporaryDirectory() as folder:
         with App([infinity_client], {"LC_ALL": "C.UTF-8"}) as app:
-            with steps.step("registers and creates a grid"):
-                create_grid(app, lab)
+            with steps.step("runs a job right after registering"):
+                app.wait_shows("Welcome to Infinity")
+                app.register(PASSPHRASE)
+                app.wait_shows("Runs on oak")
+                app.press("Run")
+                wait_for("a notification", lambda: notices.find("taskadd-1 finished"))
+            with steps.step("forms a grid with the host app, by a code"):
+                form_grid(app, lab, infinity_host)
             with steps.step("adds the integers of a chosen file"):
                 add_a_million(app, folder)
-                wait_for("a notification", lambda: notices.find("taskadd-1"))
-                assert read_sum(lab, "taskadd") == 500000500000
+                wait_for("a notification", lambda: notices.find("taskadd-2"))
+                assert read_sum(lab, "taskadd-2") == 500000500000
             with steps.step("opens a job file and plans it"):
+                for host in HOSTS[2:]:
+                    lab.infinity_on(host, "grid", "join", lab.infinity_on("oak", "grid", "invite").split()[0])
                 # The second instance passes the file to the first and exits.
                 subprocess.run([infinity_client, write_job(folder)], check=True, timeout=30)
                 # The toast can expire while a busy machine reads the window. The job's name stays.
@@ -107,6 +129,8 @@ def drive(infinity_client, infinity):
 
 
 def main():
+    if sys.argv[1] == "--join":
+        return join(*sys.argv[2:])
     if sys.argv[1] == "--inside":
         return drive(*sys.argv[2:])
     return Lab(sys.argv[2], "client-app", HOSTS).drive(__file__, sys.argv[1:])

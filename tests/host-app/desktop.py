@@ -308,16 +308,32 @@ class App:
         if remember:
             self.press("Remember Passphrase")
         self.press("Register")
-        self.wait_shows("Join a Grid")
+        self.wait_signed_in()
 
-    def create_grid(self, sharing="Share"):
-        """Creates a grid with the default name, and closes the dialog that ends the setup."""
-        self.press("Create Grid")
-        self.press(sharing)
+    def wait_signed_in(self):
+        self.wait("the sidebar", lambda: self.find("Pages"))
+
+    def create_grid(self, is_shared=True):
+        """Creates the first invite, and so a grid with the default name. Returns the invite's code."""
+        self.wait_shows("solo · 1 node")
+        self.press("Main Menu")
+        self.press("Invite Nodes")
+        if not is_shared:
+            self.press("Run Other People’s Jobs")
+        self.press("Create Invite")
         self.press("I Saved the Key")
-        self.wait("the Invite dialog", lambda: name_of(self.focused()) == "Create Invite")
-        self.key(KEY_ESCAPE)
-        self.wait("no Invite dialog", lambda: not self.find("Create Invite"))
+        if is_shared:
+            self.press("Start at Login")
+        return self.wait("the code", lambda: next(
+            (text for text in self.texts() if re.fullmatch(r"\w{4}-\w{4}-\w{4}", text)), None))
+
+    def close_invite(self):
+        window = self.wait("the Invite dialog", lambda: next(
+            (window for window in children(self.root) if name_of(window) == "Invite Nodes"), None))
+        close = self.wait("its Close button", lambda: next(
+            (node for node in walk(window) if name_of(node) == "Close" and role_of(node) in CONTROLS), None))
+        close.get_action_iface().do_action(0)
+        self.wait("no Invite dialog", lambda: not self.find("Copy Link"))
 
     def type_location(self, title, path):
         """Enters a path in the named file chooser. Typing "/" opens its location entry."""

@@ -48,8 +48,6 @@ on_call (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer
   else if (g_str_equal (method, "Node1.UnsubscribePeers"))
     state->wants_peers = FALSE;
   else if (g_str_equal (method, "Identity1.Register"))
-    inf_desktop_node_set (node, "Identity1.State", "'unlocked'");
-  else if (g_str_equal (method, "Node1.CreateGrid"))
     inf_host_scenario_hosting (node);
 }
 

@@ -58,10 +58,10 @@ inf_host_scenario_ready (InfDesktopNode *node)
       g_variant_new_parsed ("(@a(xtu) [(0, 41200000, 3), (1, 12640000, 2)],)"));
   inf_desktop_node_answer (
       node, "Node1.Invite",
-      g_variant_new ("(sxb)",
+      g_variant_new ("(sxbs)",
                      "infinity:aebagbafaydqqcikbmga2dqpcaireeyuculbogazdinryhi6d"
                      "4qccirdeqssmjzifevcwlbnfyxtamjsgm2dkmrx",
-                     g_get_real_time () + G_TIME_SPAN_DAY, FALSE));
+                     g_get_real_time () + G_TIME_SPAN_DAY, FALSE, "k4xm-2f7q-9hte"));
 }
 
 static GVariant *

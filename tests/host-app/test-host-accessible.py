@@ -38,8 +38,6 @@ def main():
                 app.wait_shows("Welcome to Infinity")
                 report.check(app, "register")
                 app.register("correct horse")
-                report.check(app, "join")
-                app.create_grid()
                 app.wait_shows("Running 2 Jobs")
                 report.check(app, "overview")
                 for screen, text in (("Jobs", "47 minutes ago"), ("Earnings", "Last 7 Days"),

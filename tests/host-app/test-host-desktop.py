@@ -104,11 +104,11 @@ def register(steps, app, infinity, keyring):
 def open_links(steps, app, infinity_host):
     with steps.step("fills in an invite that the desktop opens"):
         subprocess.run(["gio", "open", INVITE], check=True)
-        app.wait("the invite", lambda: app.read("Invite") == INVITE)
+        app.wait("the invite", lambda: app.read("Invite Code") == INVITE)
     with steps.step("fills in an invite of a second start"):
-        app.type("Invite", "")
+        app.type("Invite Code", "")
         subprocess.run([infinity_host, f"infinity://{INVITE[9:]}"], check=True)
-        app.wait("the invite", lambda: app.read("Invite") == INVITE)
+        app.wait("the invite", lambda: app.read("Invite Code") == INVITE)
 
 
 def choose_autostart(steps, app, home):
@@ -139,7 +139,7 @@ def stay_stopped(steps, infinity_host, infinity):
             app.wait_shows("Infinity Is Not Running")
         with steps.step("starts the service on request"):
             app.press("Start")
-            app.wait_shows("Join a Grid")
+            app.wait_signed_in()
 
 
 def log_in(steps, command, infinity, keyring, peer_id):
@@ -151,7 +151,7 @@ def log_in(steps, command, infinity, keyring, peer_id):
         with steps.step("shows its window when it is started again"):
             subprocess.run(["gapplication", "launch", APP], check=True)
             app.await_window()
-            app.wait_shows("Join a Grid")
+            app.wait_signed_in()
         with steps.step("forgets the passphrase"):
             open_settings(app)
             app.activate_row("Forget Saved Passphrase")
@@ -182,7 +182,7 @@ def import_elsewhere(steps, infinity_host, infinity, path, peer_id):
             app.wait_shows("Join a Grid")
             assert infinity.identity()["id"] == peer_id
         with steps.step("fills in the invite from the command line"):
-            assert app.read("Invite") == INVITE
+            assert app.read("Invite Code") == INVITE
 
 
 def drive(infinity_host, program):

@@ -76,6 +76,7 @@ def drive(infinity_host, infinity, payload):
             app.press("Register")
         with steps.step("creates a grid"):
             app.create_grid()
+            app.close_invite()
             app.wait_shows("Ready for Jobs")
         with steps.step("shows another node joining"):
             token = lab.infinity_on("oak", "grid", "invite").split()[0]

@@ -35,6 +35,7 @@ def leave(infinity_host, infinity):
             app.register(PASSPHRASE)
         with steps.step("creates a grid"):
             app.create_grid()
+            app.close_invite()
             app.wait_shows("Ready for Jobs")
         with steps.step("shows another node joining"):
             lab.infinity_on(OTHER, "grid", "join", lab.infinity_on(OLD, "grid", "invite").split()[0])

@@ -29,6 +29,7 @@ test_signing_in (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Welcome to Infinity"));
   inf_keyboard_walk_check (fixture->root, "register");
   inf_desktop_node_set (fixture->node, "Identity1.State", "'unlocked'");
+  inf_main_window_open_invite (INF_MAIN_WINDOW (fixture->window), "");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Join a Grid"));
   inf_keyboard_walk_check (fixture->root, "join");
 }

@@ -13,7 +13,7 @@
  *
  * A container that shows the app's main pages (the "content" property) only when the node is ready.
  * Otherwise it shows the service page if infinityd is not running, or the sign-in page if the node
- * has no unlocked identity or no grid.
+ * has no unlocked identity or is joining a grid.
  */
 struct _InfGate
 {
@@ -44,7 +44,7 @@ choose_page (InfGate *self)
 {
   if (inf_service_get_state (self->service) != INF_SERVICE_UP)
     return "service";
-  return inf_sign_in_is_needed (self->service) ? "sign-in" : "main";
+  return inf_sign_in_is_needed (self->sign_in) ? "sign-in" : "main";
 }
 
 static void
@@ -178,18 +178,18 @@ inf_gate_set_service (InfGate *self, InfService *service)
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
   on_service_state (self);
-  g_signal_connect_swapped (service, "node-changed", G_CALLBACK (update_gate), self);
+  g_signal_connect_object (self->sign_in, "changed", G_CALLBACK (update_gate), self,
+                           G_CONNECT_SWAPPED);
   update_gate (self);
 }
 
 /**
  * inf_gate_open_invite:
  *
- * Fills in an invite on the sign-in page. Returns %FALSE if the node is already in a grid.
+ * Opens the page for joining a grid. Returns %FALSE if the node must leave its grid first.
  */
 gboolean
 inf_gate_open_invite (InfGate *self, const char *text)
 {
-  inf_sign_in_set_invite (self->sign_in, text);
-  return !g_str_equal (choose_page (self), "main");
+  return inf_sign_in_set_invite (self->sign_in, text);
 }

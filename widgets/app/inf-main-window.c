@@ -349,6 +349,12 @@ do_invite (GSimpleAction *action, GVariant *parameter, gpointer self)
 }
 
 static void
+do_join (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  inf_main_window_open_invite (self, "");
+}
+
+static void
 do_show_log (GSimpleAction *action, GVariant *parameter, gpointer self)
 {
   g_autofree char *state_dir = inf_paths_state_dir ();
@@ -409,7 +415,7 @@ static const GActionEntry page_actions[] = {
   { "browse-files", do_browse_files, "(ss)" }, { "invite", do_invite },
   { "show-nth-page", do_show_nth_page, "i" },  { "show-page", do_show_page, "s" },
   { "show-room", do_show_room, "s" },          { "show-warnings", do_show_warnings },
-  { "toggle-sidebar", do_toggle_sidebar },
+  { "toggle-sidebar", do_toggle_sidebar },     { "join", do_join },
 };
 
 static void
@@ -647,7 +653,7 @@ inf_main_window_show_toast (InfMainWindow *self, const char *message)
   inf_toast_show (get_private (self)->toasts, adw_toast_new (escaped));
 }
 
-/* Fills in the invite on the sign-in page, unless the node is already in a grid. */
+/* Opens the page for joining with an invite, unless the node must leave its grid first. */
 void
 inf_main_window_open_invite (InfMainWindow *self, const char *text)
 {

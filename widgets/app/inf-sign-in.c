@@ -1,19 +1,18 @@
 #include "widgets/app/inf-sign-in.h"
 
 #include "common/inf-error.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-identity-view.h"
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-keyring.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
 
 #define MIN_PASSPHRASE_CHARS 8
-#define DEFAULT_GRID_NAME "my-grid"
 #define INVITE_PREFIX "infinity:"
 
 /* A D-Bus call that adds this node to a grid. */
@@ -30,14 +29,14 @@ typedef struct
  * InfSignIn:
  *
  * The sign-in flow: create, import or unlock an identity, or take back one that was moved to
- * another machine; then create or join a grid. The state of the identity and of the node determines
- * the visible page.
+ * another machine. A node without a grid then gets one of its own, so that it can run jobs at once.
+ * The pages for joining appear on request, and for a copy of another node.
  *
- *   register ──┬──▶ grid ──▶ share ──▶ (signed in)
+ *   register ──┬──▶ (signed in) ──▶ grid ──▶ share ──▶ (signed in)
  *   unlock ────┘
  *
- * The "share" page comes before the call that makes the node a member of a grid,
- * because a member accepts jobs by default.
+ * The "share" page confirms the call that makes the node a member of a grid, because a member
+ * accepts jobs by default.
  *
  * Each step shows the "busy" page during its D-Bus call and returns with an error if it fails.
  */
@@ -47,8 +46,10 @@ struct _InfSignIn
 
   InfService *service;
   GCancellable *cancellable; /* cancels the pending D-Bus call; NULL if there is none */
-  char *pending_page;        /* the page that started the pending call, or NULL */
-  char *secret;              /* passphrase to save in the keyring if correct, or NULL */
+  const char *pending_page;  /* the page that started the last call */
+  const char *pending_method;
+  gboolean is_joining; /* the "grid" page was requested */
+  char *secret;        /* passphrase to save in the keyring if correct, or NULL */
   guint countdown_id;
   JoinCall *join_call; /* waits for the answer on the "share" page, or NULL */
 
@@ -75,10 +76,10 @@ struct _InfSignIn
   GtkWidget *keep_identity;
   GtkEditable *invite;
   GtkWidget *join;
-  GtkEditable *grid_name;
-  GtkWidget *create;
   GtkLabel *grid_problem;
   GtkSwitch *login;
+  GtkLabel *share_title;
+  GtkButton *accept;
   GtkWidget *decline;
   GtkLabel *share_problem;
   GtkLabel *busy_text;
@@ -113,28 +114,42 @@ is_without_grid (InfService *service)
 }
 
 static gboolean
-is_cloned (InfService *service)
+has_node_state (InfService *service, const char *state)
 {
   InfDBusNode1 *node = inf_service_get_node (service);
 
-  return node && g_strcmp0 (inf_dbus_node1_get_state (node), "cloned") == 0;
+  return node && g_strcmp0 (inf_dbus_node1_get_state (node), state) == 0;
 }
 
-/**
- * inf_sign_in_is_needed:
- *
- * Returns whether the node lacks an unlocked identity of its own or a grid. @service must be
- * connected.
- */
-gboolean
-inf_sign_in_is_needed (InfService *service)
+/* Returns whether the node lacks an unlocked identity of its own or a grid. */
+static gboolean
+needs_setup (InfService *service)
 {
   const char *state = get_identity_state (service);
 
   if (g_str_equal (state, "unregistered") || g_str_equal (state, "locked")
       || g_str_equal (state, "moved"))
     return TRUE;
-  return is_without_grid (service) || is_cloned (service);
+  return is_without_grid (service) || has_node_state (service, "cloned");
+}
+
+/* Returns whether @self must be shown instead of the app's pages. The signal "changed" follows it.
+ */
+gboolean
+inf_sign_in_is_needed (InfSignIn *self)
+{
+  return self->is_joining || needs_setup (self->service);
+}
+
+/* Returns %FALSE if the node is known to be in a grid that it must leave first. */
+static gboolean
+can_join (InfService *service)
+{
+  if (inf_service_get_state (service) != INF_SERVICE_UP || needs_setup (service))
+    return TRUE;
+  g_autoptr (InfConnectionView) detail
+      = inf_client_read_connection (inf_service_get_node (service));
+  return g_strcmp0 (detail->reason, "alone") == 0;
 }
 
 static const char *
@@ -150,7 +165,7 @@ choose_page (InfSignIn *self)
     return "register";
   if (g_str_equal (state, "locked") || g_str_equal (state, "moved"))
     return "unlock";
-  return "grid";
+  return self->is_joining || has_node_state (self->service, "cloned") ? "grid" : "busy";
 }
 
 static GtkLabel *
@@ -217,12 +232,9 @@ can_unlock (InfSignIn *self)
 static void
 update_buttons (InfSignIn *self)
 {
-  g_autofree char *invite = inf_sign_in_find_invite (gtk_editable_get_text (self->invite));
-
   gtk_widget_set_sensitive (self->register_, can_register (self));
   gtk_widget_set_sensitive (GTK_WIDGET (self->unlock), can_unlock (self));
-  gtk_widget_set_sensitive (self->join, invite != NULL);
-  gtk_widget_set_sensitive (self->create, *gtk_editable_get_text (self->grid_name) != '\0');
+  gtk_widget_set_sensitive (self->join, *gtk_editable_get_text (self->invite) != '\0');
 }
 
 static void
@@ -285,7 +297,7 @@ show_unlock (InfSignIn *self)
 static void
 show_grid (InfSignIn *self)
 {
-  gboolean is_copy = is_cloned (self->service);
+  gboolean is_copy = has_node_state (self->service, "cloned");
 
   gtk_label_set_text (self->grid_title, is_copy ? _ ("This Node Is a Copy") : _ ("Join a Grid"));
   gtk_label_set_text (
@@ -296,7 +308,6 @@ show_grid (InfSignIn *self)
               : _ ("A grid is a group of nodes that run each other’s jobs."));
   gtk_button_set_label (GTK_BUTTON (self->join), is_copy ? _ ("_Join as New Node") : _ ("_Join"));
   gtk_widget_set_visible (self->keep_identity, is_copy);
-  gtk_widget_set_visible (self->create, !is_copy);
 }
 
 static gboolean
@@ -317,10 +328,7 @@ inf_sign_in_grab_focus (GtkWidget *widget)
                ? focus_entry (self->passphrase)
                : gtk_widget_grab_focus (GTK_WIDGET (self->unlock));
   if (g_str_equal (page, "grid"))
-    return focus_entry (!g_str_equal (gtk_editable_get_text (self->grid_name), DEFAULT_GRID_NAME)
-                                && !*gtk_editable_get_text (self->invite)
-                            ? self->grid_name
-                            : self->invite);
+    return focus_entry (self->invite);
   if (g_str_equal (page, "share"))
     return gtk_widget_grab_focus (self->decline);
   if (g_str_equal (page, "busy"))
@@ -332,13 +340,23 @@ inf_sign_in_grab_focus (GtkWidget *widget)
   return focus_entry (self->confirmation);
 }
 
+static void call_node (InfSignIn *self, gpointer proxy, const char *method, GVariant *arguments,
+                       const char *page, const char *text);
+
 static void
 update_sign_in (InfSignIn *self)
 {
   const char *page;
 
+  if (!self->cancellable && !can_join (self->service))
+    self->is_joining = FALSE;
+  g_signal_emit_by_name (self, "changed");
   if (inf_service_get_state (self->service) != INF_SERVICE_UP)
     return;
+  if (!self->is_joining && is_without_grid (self->service)
+      && has_node_state (self->service, "no-grid"))
+    call_node (self, inf_service_get_node (self->service), "EnsureGrid", g_variant_new ("()"),
+               "grid", _ ("Signing in…"));
   page = choose_page (self);
   show_unlock (self);
   show_grid (self);
@@ -346,15 +364,8 @@ update_sign_in (InfSignIn *self)
   if (g_str_equal (page, gtk_stack_get_visible_child_name (self->stack)))
     return;
   gtk_stack_set_visible_child_name (self->stack, page);
-  if (gtk_widget_get_mapped (GTK_WIDGET (self)) && inf_sign_in_is_needed (self->service))
+  if (gtk_widget_get_mapped (GTK_WIDGET (self)) && inf_sign_in_is_needed (self))
     gtk_widget_grab_focus (GTK_WIDGET (self));
-}
-
-static void
-stop_waiting (InfSignIn *self)
-{
-  g_clear_object (&self->cancellable);
-  update_sign_in (self);
 }
 
 static void
@@ -390,8 +401,16 @@ clear_passphrases (InfSignIn *self)
 }
 
 static const char *
-describe_error (const char *page, GError *error)
+describe_error (const char *page, const char *method, GError *error)
 {
+  gboolean resolves = g_str_equal (method, "ResolveInvite");
+
+  if (resolves && g_error_matches (error, INF_ERROR, INF_ERROR_INVALID))
+    return _ ("This is not a valid invite.");
+  if (resolves && g_error_matches (error, INF_ERROR, INF_ERROR_UNREACHABLE))
+    return _ (
+        "No node replied. The code may be mistyped, used or expired, or the inviting node may be "
+        "offline or behind a firewall. If it is on another network, enter CODE@ADDRESS.");
   /* When unlocking or importing, "denied" means a wrong passphrase. */
   if (g_strcmp0 (page, "grid") != 0 && g_strcmp0 (page, "share") != 0
       && g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
@@ -400,56 +419,35 @@ describe_error (const char *page, GError *error)
   return error->message;
 }
 
-static void call_node (InfSignIn *self, gpointer proxy, const char *method, GVariant *arguments,
-                       const char *page, const char *text);
-
+/* Shows the "share" page, which makes @call if the user agrees. Its strings must be static. */
 static void
-on_copy_clicked (GtkButton *button, GtkLabel *key)
+confirm (InfSignIn *self, JoinCall call, const char *title, const char *accept, const char *decline)
 {
-  gdk_clipboard_set_text (gtk_widget_get_clipboard (GTK_WIDGET (button)), gtk_label_get_text (key));
+  g_object_ref (call.proxy);
+  g_variant_ref_sink (call.arguments);
+  g_clear_pointer (&self->join_call, join_call_free);
+  self->join_call = g_memdup2 (&call, sizeof call);
+  gtk_label_set_text (self->share_title, title);
+  gtk_button_set_label (self->accept, accept);
+  gtk_button_set_label (GTK_BUTTON (self->decline), decline);
+  show_problem (self, "share", NULL);
+  update_sign_in (self);
 }
 
-/* Pressing Escape by habit must not lose the key. */
-static gboolean
-on_key_pressed (GtkEventControllerKey *controller, guint key)
-{
-  return key == GDK_KEY_Escape;
-}
-
+/* @reply is from Node1.ResolveInvite. */
 static void
-on_saved (GtkWidget *parent)
+confirm_invite (InfSignIn *self, GDBusProxy *node, GVariant *reply)
 {
-  gtk_widget_activate_action (parent, "win.invite", NULL);
-}
+  const char *token, *grid, *inviter;
 
-/* Shows the recovery key of a new grid, which the app does not store, and then the Invite dialog.
- */
-static void
-show_recovery_dialog (GtkWindow *parent, const char *recovery_key)
-{
-  AdwMessageDialog *dialog = inf_message_dialog_new (
-      parent, _ ("Save the Recovery Key"),
-      _ ("You need this key if an administrator’s node is lost or stolen. Keep it secret, and not "
-         "on this node. It will not be shown again."));
-  GtkWidget *box = gtk_box_new (GTK_ORIENTATION_VERTICAL, 12);
-  GtkWidget *key = g_object_new (GTK_TYPE_LABEL, "label", recovery_key, "selectable", TRUE, "wrap",
-                                 TRUE, "max-width-chars", 25, "justify", GTK_JUSTIFY_CENTER, NULL);
-  GtkWidget *copy = gtk_button_new_with_mnemonic (_ ("_Copy Key"));
-  GtkEventController *keys = gtk_event_controller_key_new ();
-
-  gtk_widget_add_css_class (key, "monospace");
-  gtk_widget_set_halign (copy, GTK_ALIGN_CENTER);
-  g_signal_connect (copy, "clicked", G_CALLBACK (on_copy_clicked), key);
-  gtk_box_append (GTK_BOX (box), key);
-  gtk_box_append (GTK_BOX (box), copy);
-  adw_message_dialog_set_extra_child (dialog, box);
-  adw_message_dialog_add_response (dialog, "close", _ ("I _Saved the Key"));
-  g_signal_connect_object (dialog, "response", G_CALLBACK (on_saved), parent, G_CONNECT_SWAPPED);
-  gtk_event_controller_set_propagation_phase (keys, GTK_PHASE_CAPTURE);
-  g_signal_connect (keys, "key-pressed", G_CALLBACK (on_key_pressed), NULL);
-  gtk_widget_add_controller (GTK_WIDGET (dialog), keys);
-  gtk_window_set_focus (GTK_WINDOW (dialog), copy);
-  gtk_window_present (GTK_WINDOW (dialog));
+  g_variant_get (reply, "(&s&s&s)", &token, &grid, &inviter);
+  /* Translators: the name of a grid, and the name of a node */
+  g_autofree char *title = *inviter
+                               ? g_strdup_printf (_ ("Join “%s”, Invited by %s?"), grid, inviter)
+                               : g_strdup_printf (_ ("Join “%s”?"), grid);
+  const JoinCall call = { node, "JoinGrid", g_variant_new ("(ssb)", token, "", FALSE), "grid",
+                          _ ("Joining the grid…") };
+  confirm (self, call, title, _ ("Join and _Share"), _ ("_Join Without Sharing"));
 }
 
 static void
@@ -458,39 +456,33 @@ on_done (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfSignIn) self = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
-  g_autofree char *page = g_steal_pointer (&self->pending_page);
+  const char *page = self->pending_page, *method = self->pending_method;
 
-  /* Only CreateGrid returns a string. */
-  if (reply && g_strcmp0 (page, "grid") == 0
-      && g_variant_is_of_type (reply, G_VARIANT_TYPE ("(s)")))
-    {
-      const char *recovery_key;
-
-      g_variant_get (reply, "(&s)", &recovery_key);
-      show_recovery_dialog (GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self))), recovery_key);
-    }
   if (!self->service)
     return;
+  g_clear_object (&self->cancellable);
   if (reply && self->join_call)
     {
       JoinCall *call = g_steal_pointer (&self->join_call);
 
-      g_clear_object (&self->cancellable);
       call_node (self, call->proxy, call->method, call->arguments, call->page, call->busy_text);
       join_call_free (call);
       return;
     }
+  if (reply && g_str_equal (method, "ResolveInvite"))
+    confirm_invite (self, G_DBUS_PROXY (source), reply);
+  else if (reply && g_str_equal (method, "JoinGrid"))
+    self->is_joining = FALSE;
+  else if (!reply && g_str_equal (method, "EnsureGrid"))
+    self->is_joining = TRUE; /* Show the error instead of retrying forever. */
   clear_passphrases (self);
-  stop_waiting (self);
   if (reply)
-    {
-      remember_secret (self);
-      show_problem (self, page, NULL);
-      return;
-    }
-  g_clear_pointer (&self->secret, g_free);
-  if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED) && !self->countdown_id)
-    show_problem (self, page, describe_error (page, error));
+    remember_secret (self);
+  else
+    g_clear_pointer (&self->secret, g_free);
+  update_sign_in (self);
+  if (error && !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED) && !self->countdown_id)
+    show_problem (self, page, describe_error (page, method, error));
 }
 
 static void
@@ -503,30 +495,12 @@ call_node (InfSignIn *self, gpointer proxy, const char *method, GVariant *argume
       return;
     }
   self->cancellable = g_cancellable_new ();
-  g_free (self->pending_page);
-  self->pending_page = g_strdup (page);
+  self->pending_page = page;
+  self->pending_method = method;
   gtk_label_set_text (self->busy_text, text);
   show_problem (self, page, NULL);
   g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, self->cancellable,
                      on_done, g_object_ref (self));
-  update_sign_in (self);
-}
-
-/* Like call_node(), but first asks whether to share the node. The strings must be static. */
-static void
-join_grid (InfSignIn *self, gpointer proxy, const char *method, GVariant *arguments,
-           const char *page, const char *text)
-{
-  if (!proxy || self->cancellable)
-    {
-      call_node (self, proxy, method, arguments, page, text);
-      return;
-    }
-  g_clear_pointer (&self->join_call, join_call_free);
-  self->join_call = g_new (JoinCall, 1);
-  *self->join_call
-      = (JoinCall){ g_object_ref (proxy), method, g_variant_ref_sink (arguments), page, text };
-  show_problem (self, "share", NULL);
   update_sign_in (self);
 }
 
@@ -547,6 +521,8 @@ on_sharing_chosen (InfSignIn *self, GtkWidget *button)
 static void
 on_back_clicked (InfSignIn *self)
 {
+  if (!self->join_call)
+    self->is_joining = FALSE;
   g_clear_pointer (&self->join_call, join_call_free);
   update_sign_in (self);
 }
@@ -597,19 +573,9 @@ on_join_clicked (InfSignIn *self)
 {
   g_autofree char *invite = inf_sign_in_find_invite (gtk_editable_get_text (self->invite));
 
-  if (invite)
-    join_grid (self, inf_service_get_node (self->service), "JoinGrid",
-               g_variant_new ("(ssb)", invite, "", FALSE), "grid", _ ("Joining the grid…"));
-}
-
-static void
-on_create_clicked (InfSignIn *self)
-{
-  const char *name = gtk_editable_get_text (self->grid_name);
-
-  if (*name)
-    join_grid (self, inf_service_get_node (self->service), "CreateGrid",
-               g_variant_new ("(ssa{sv})", name, "", NULL), "grid", _ ("Creating the grid…"));
+  if (*invite)
+    call_node (self, inf_service_get_node (self->service), "ResolveInvite",
+               g_variant_new ("(s)", invite), "grid", _ ("Looking for the grid…"));
 }
 
 static void
@@ -648,7 +614,7 @@ on_imported (gpointer owner, GBytes *bytes, const char *passphrase, const char *
   InfSignIn *self = owner;
   GVariant *data;
 
-  if (!self->service)
+  if (!self->service || self->cancellable || !inf_service_get_identity (self->service))
     return;
   if (problem)
     {
@@ -656,8 +622,10 @@ on_imported (gpointer owner, GBytes *bytes, const char *passphrase, const char *
       return;
     }
   data = g_variant_new_from_bytes (G_VARIANT_TYPE_BYTESTRING, bytes, TRUE);
-  join_grid (self, inf_service_get_identity (self->service), "Import",
-             g_variant_new ("(@ays)", data, passphrase), "register", _ ("Importing the identity…"));
+  const JoinCall call
+      = { G_DBUS_PROXY (inf_service_get_identity (self->service)), "Import",
+          g_variant_new ("(@ays)", data, passphrase), "register", _ ("Importing the identity…") };
+  confirm (self, call, _ ("Share This Node?"), _ ("_Share"), _ ("_Don’t Share"));
 }
 
 static void
@@ -671,7 +639,7 @@ static void
 on_node_changed (InfSignIn *self)
 {
   if (inf_service_get_state (self->service) != INF_SERVICE_UP
-      || (!self->cancellable && !inf_sign_in_is_needed (self->service)))
+      || (!self->cancellable && !(can_join (self->service) && inf_sign_in_is_needed (self))))
     g_clear_pointer (&self->join_call, join_call_free);
   update_sign_in (self);
   remember_secret (self);
@@ -712,7 +680,6 @@ inf_sign_in_dispose (GObject *object)
   g_clear_object (&self->cancellable);
   g_clear_object (&self->service);
   g_clear_pointer (&self->join_call, join_call_free);
-  g_clear_pointer (&self->pending_page, g_free);
   g_clear_pointer (&self->secret, g_free);
   G_OBJECT_CLASS (inf_sign_in_parent_class)->dispose (object);
 }
@@ -744,8 +711,8 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, keep_identity);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, invite);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, join);
-  gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_name);
-  gtk_widget_class_bind_template_child (widget_class, InfSignIn, create);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, share_title);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, accept);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_problem);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, login);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, decline);
@@ -772,10 +739,11 @@ inf_sign_in_class_init (InfSignInClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_paste_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_join_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_keep_identity_clicked);
-  gtk_widget_class_bind_template_callback (widget_class, on_create_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_cancel_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_sharing_chosen);
   gtk_widget_class_bind_template_callback (widget_class, on_back_clicked);
+  g_signal_new ("changed", INF_TYPE_SIGN_IN, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                0);
 }
 
 static void
@@ -791,7 +759,6 @@ inf_sign_in_init (InfSignIn *self)
   for (guint i = 0; i < G_N_ELEMENTS (passphrases); i++)
     inf_accessible_name_inner (passphrases[i], GTK_TYPE_BUTTON, _ ("Show Passphrase"));
   gtk_editable_set_text (self->name, g_get_host_name ());
-  gtk_editable_set_text (self->grid_name, DEFAULT_GRID_NAME);
   gtk_widget_set_visible (self->remember_row, inf_keyring_is_supported ());
   g_signal_connect (target, "drop", G_CALLBACK (on_dropped), self);
   gtk_widget_add_controller (self->grid_box, GTK_EVENT_CONTROLLER (target));
@@ -815,9 +782,9 @@ inf_sign_in_set_service (InfSignIn *self, InfService *service)
 /**
  * inf_sign_in_find_invite:
  *
- * Extracts an invite from pasted or dropped text, which may contain other words.
+ * Extracts an invite link from pasted or dropped text, which may contain other words.
  *
- * Returns: (transfer full) (nullable): the invite, or %NULL if there is none
+ * Returns: (transfer full): the link; without one, the trimmed text, which may be a code
  */
 char *
 inf_sign_in_find_invite (const char *text)
@@ -826,25 +793,30 @@ inf_sign_in_find_invite (const char *text)
   gsize length;
 
   if (!begin)
-    return NULL;
+    return g_strstrip (g_strdup (text));
   begin += strlen (INVITE_PREFIX);
   /* Some programs turn "infinity:" into "infinity://". */
   while (*begin == '/')
     begin++;
   length = strspn (begin, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.~=");
-  return length ? g_strdup_printf (INVITE_PREFIX "%.*s", (int)length, begin) : NULL;
+  return g_strdup_printf (INVITE_PREFIX "%.*s", (int)length, begin);
 }
 
 /**
  * inf_sign_in_set_invite:
  *
- * Fills in the invite found in @text. The user must still press Join.
+ * Opens the page for joining, with the invite found in @text. The user must still press Join.
+ *
+ * Returns: %FALSE if the node must leave its grid first
  */
-void
+gboolean
 inf_sign_in_set_invite (InfSignIn *self, const char *text)
 {
   g_autofree char *invite = inf_sign_in_find_invite (text);
 
-  gtk_editable_set_text (self->invite, invite ? invite : "");
-  show_problem (self, "grid", invite ? NULL : _ ("This is not a valid invite."));
+  gtk_editable_set_text (self->invite, invite);
+  show_problem (self, "grid", NULL);
+  self->is_joining = TRUE;
+  update_sign_in (self);
+  return self->is_joining;
 }

@@ -8,8 +8,8 @@
 
 G_DECLARE_FINAL_TYPE (InfSignIn, inf_sign_in, INF, SIGN_IN, AdwBin)
 
-gboolean inf_sign_in_is_needed (InfService *service);
+gboolean inf_sign_in_is_needed (InfSignIn *self);
 
 void inf_sign_in_set_service (InfSignIn *self, InfService *service);
-void inf_sign_in_set_invite (InfSignIn *self, const char *text);
+gboolean inf_sign_in_set_invite (InfSignIn *self, const char *text);
 char *inf_sign_in_find_invite (const char *text);

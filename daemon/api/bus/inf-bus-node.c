@@ -162,6 +162,7 @@ static const InfBusMethod methods[] = {
   { "DismissAdministrator", G_CALLBACK (inf_ops_dismiss), INF_BUS_OP },
   { "GrantCredits", G_CALLBACK (inf_ops_grant_credits) },
   { "ListMembers", G_CALLBACK (inf_ops_list_members) },
+  { "EnsureGrid", G_CALLBACK (inf_node_ensure_grid) },
   { "Connect", G_CALLBACK (inf_node_connect) },
   { "Disconnect", G_CALLBACK (handle_disconnect), INF_BUS_OP },
   { "CheckPort", G_CALLBACK (handle_check_port), INF_BUS_OP },

@@ -6,7 +6,7 @@ static const InfField sharing_fields[] = {
   { "reason", INF_STRING (InfSharingView, reason),
     .help = "a code that depends on state. hosting and ready: empty. off: sharing-off. unable: "
             "no-sandbox (see BlockedReason), or Node1.State if the node is not connected. paused: "
-            "snoozed (manually), outside-hours, on-battery, power-unknown, in-use, "
+            "snoozed (manually), outside-hours, on-battery, in-use, "
             "idle-unknown, busy, shared-by-other-node, traffic-limit" },
   { "until-unix", INF_INT64 (InfSharingView, until_unix_us), .unit = INF_UNIT_UNIX_MICROSECONDS,
     .zero_help = "unknown", .help = "when the pause is expected to end" },

@@ -37,6 +37,7 @@ test_no_file_gives_the_defaults (Fixture *fixture, gconstpointer data)
   g_assert_no_error (error);
   g_assert_cmpuint (settings.port, ==, 7848);
   g_assert_true (settings.hosting);
+  g_assert_true (settings.rules.mains_only && settings.inhibits_suspend);
   g_assert_cmpuint (settings.slots, ==, 0);
   g_assert_cmpuint (settings.price_ucredits, ==, 1000000);
   g_assert_cmpstr (settings.offers, ==, "");
@@ -61,6 +62,7 @@ test_save_and_load (Fixture *fixture, gconstpointer data)
   g_assert_no_error (error);
   g_assert_cmpuint (loaded.port, ==, saved.port);
   g_assert_cmpint (loaded.hosting, ==, saved.hosting);
+  g_assert_false (loaded.rules.mains_only || loaded.inhibits_suspend);
   g_assert_cmpuint (loaded.slots, ==, saved.slots);
   g_assert_cmpuint (loaded.memory_bytes, ==, saved.memory_bytes);
   g_assert_cmpuint (loaded.price_ucredits, ==, saved.price_ucredits);

@@ -133,7 +133,7 @@ test_pauses_on_battery (void)
   sensors.power = INF_POWER_BATTERY;
   assert_verdict (&rules, sensors, at (1, 0, 0), INF_OWNER_ON_BATTERY, 0);
   sensors.power = INF_POWER_UNKNOWN;
-  assert_verdict (&rules, sensors, at (1, 0, 0), INF_OWNER_POWER_UNKNOWN, 0);
+  assert_verdict (&rules, sensors, at (1, 0, 0), INF_OWNER_SHARING, 0);
 }
 
 static void

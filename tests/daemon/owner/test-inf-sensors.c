@@ -36,30 +36,38 @@ write_file (Fixture *fixture, const char *folder, const char *name, const char *
 static void
 test_a_machine_without_batteries_is_on_mains (Fixture *fixture, gconstpointer data)
 {
-  g_assert_cmpint (inf_power_read (fixture->dir), ==, INF_POWER_MAINS);
-  g_assert_cmpint (inf_power_read ("/nonexistent"), ==, INF_POWER_UNKNOWN);
+  gboolean has_battery;
+
+  g_assert_cmpint (inf_power_read (fixture->dir, &has_battery), ==, INF_POWER_MAINS);
+  g_assert_cmpint (inf_power_read ("/nonexistent", &has_battery), ==, INF_POWER_UNKNOWN);
 }
 
 static void
 test_laptop_power_source (Fixture *fixture, gconstpointer data)
 {
+  gboolean has_battery;
+
   write_file (fixture, "AC", "type", "Mains\n");
   write_file (fixture, "AC", "online", "1\n");
   write_file (fixture, "BAT0", "type", "Battery\n");
   write_file (fixture, "BAT0", "status", "Charging\n");
-  g_assert_cmpint (inf_power_read (fixture->dir), ==, INF_POWER_MAINS);
+  g_assert_cmpint (inf_power_read (fixture->dir, &has_battery), ==, INF_POWER_MAINS);
+  g_assert_true (has_battery);
   write_file (fixture, "AC", "online", "0\n");
   write_file (fixture, "BAT0", "status", "Discharging\n");
-  g_assert_cmpint (inf_power_read (fixture->dir), ==, INF_POWER_BATTERY);
+  g_assert_cmpint (inf_power_read (fixture->dir, &has_battery), ==, INF_POWER_BATTERY);
 }
 
 static void
 test_a_mouse_s_battery_does_not_count (Fixture *fixture, gconstpointer data)
 {
+  gboolean has_battery;
+
   write_file (fixture, "hidpp_battery_0", "type", "Battery\n");
   write_file (fixture, "hidpp_battery_0", "scope", "Device\n");
   write_file (fixture, "hidpp_battery_0", "status", "Discharging\n");
-  g_assert_cmpint (inf_power_read (fixture->dir), ==, INF_POWER_MAINS);
+  g_assert_cmpint (inf_power_read (fixture->dir, &has_battery), ==, INF_POWER_MAINS);
+  g_assert_false (has_battery);
 }
 
 static void

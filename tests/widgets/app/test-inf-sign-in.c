@@ -1,5 +1,6 @@
 #include "widgets/app/inf-sign-in.h"
 
+#include "common/inf-error.h"
 #include "tests/widgets/inf-desktop-node.h"
 #include "tests/widgets/inf-gui-test.h"
 #include "widgets/app/inf-gate.h"
@@ -20,6 +21,8 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->dir = inf_gui_test_make_dir ();
   fixture->node = inf_desktop_node_new (fixture->dir);
+  inf_desktop_node_answer (fixture->node, "Node1.ResolveInvite",
+                           g_variant_new ("(sss)", "infinity:abc234", "lab", "oak"));
   fixture->service = inf_service_new ();
 }
 
@@ -64,6 +67,13 @@ static gboolean
 is_possible (Fixture *fixture, const char *button)
 {
   return gtk_widget_is_sensitive (inf_gui_test_find (fixture->page, GTK_TYPE_BUTTON, button));
+}
+
+static void
+agree (Fixture *fixture)
+{
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "Join “lab”, Invited by oak?"));
+  inf_gui_test_click (fixture->page, "_Join Without Sharing");
 }
 
 static void
@@ -144,33 +154,22 @@ test_clone_joins_as_new_node (Fixture *fixture, gconstpointer data)
   inf_desktop_node_set (fixture->node, "Node1.State", "'cloned'");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "This Node Is a Copy"));
   shoot (fixture, "cloned");
-  g_assert_false (inf_gui_test_shows (fixture->page, "Create a New Grid"));
+  g_assert_false (inf_gui_test_shows (fixture->page, "Back"));
   g_assert_true (is_possible (fixture, "_Keep This Identity"));
   inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
   inf_gui_test_click (fixture->page, "_Join as New Node");
-  inf_gui_test_click (fixture->page, "_Don’t Share");
+  agree (fixture);
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234'"));
 }
 
-#define RECOVERY_KEY "k4xm-2f7q-qas7-ng23-gn2j-tq64-erbd-45kj-emyp-qpqi-apwu-pv56-mzxa"
-
 static void
-test_creates_grid (Fixture *fixture, gconstpointer data)
+test_gets_own_grid (Fixture *fixture, gconstpointer data)
 {
+  inf_desktop_node_set (fixture->node, "Node1.State", "'no-grid'");
+  inf_desktop_node_fail (fixture->node, "Node1.EnsureGrid", "the disk is full");
   open_page (fixture, "unlocked");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "the disk is full"));
   shoot (fixture, "join");
-  inf_desktop_node_answer (fixture->node, "Node1.CreateGrid", g_variant_new ("(s)", RECOVERY_KEY));
-  inf_gui_test_type (fixture->page, "Grid Name", "wood");
-  inf_gui_test_click (fixture->page, "Create _Grid");
-  inf_gui_test_click (fixture->page, "_Don’t Share");
-  INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.CreateGrid ('wood', '', "));
-
-  GListModel *windows = gtk_window_get_toplevels ();
-  INF_GUI_WAIT (g_list_model_get_n_items (windows) == 2);
-  g_autoptr (GtkWidget) dialog = g_list_model_get_item (windows, 1);
-  INF_GUI_WAIT (inf_gui_test_shows (dialog, RECOVERY_KEY));
-  inf_gui_test_screenshot (GTK_WINDOW (dialog), "recovery-key");
-  inf_gui_test_click (dialog, "I _Saved the Key");
 }
 
 static void
@@ -179,19 +178,19 @@ test_asks_about_sharing_before_joining (Fixture *fixture, gconstpointer data)
   open_page (fixture, "unlocked");
   inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
   inf_gui_test_click (fixture->page, "_Join");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "Share This Node?"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "Invited by oak"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "share");
 
   /* The node must not join until the choice is saved. */
   inf_desktop_node_fail (fixture->node, "Host1.SetPolicy", "the disk is full");
-  inf_gui_test_click (fixture->page, "_Don’t Share");
+  agree (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "the disk is full"));
   g_assert_nonnull (
       inf_desktop_node_find_call (fixture->node, "Host1.SetPolicy ({'hosting': <false>},)"));
   g_assert_null (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid"));
 
   inf_desktop_node_fail (fixture->node, "Host1.SetPolicy", NULL);
-  inf_gui_test_click (fixture->page, "_Don’t Share");
+  agree (fixture);
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234'"));
 }
 
@@ -222,6 +221,7 @@ test_joins_with_dropped_invite (Fixture *fixture, gconstpointer data)
   gboolean is_taken = FALSE;
 
   open_page (fixture, "unlocked");
+  inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "");
   target = find_drop_target (fixture->page);
   g_assert_nonnull (target);
   g_value_init (&text, G_TYPE_STRING);
@@ -229,7 +229,7 @@ test_joins_with_dropped_invite (Fixture *fixture, gconstpointer data)
   g_signal_emit_by_name (target, "drop", &text, 0.0, 0.0, &is_taken);
   g_assert_true (is_taken);
   inf_gui_test_click (fixture->page, "_Join");
-  inf_gui_test_click (fixture->page, "_Don’t Share");
+  agree (fixture);
   INF_GUI_WAIT (
       inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234', '', false)"));
 }
@@ -241,7 +241,7 @@ test_joining_can_be_cancelled (Fixture *fixture, gconstpointer data)
   open_page (fixture, "unlocked");
   inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
   inf_gui_test_click (fixture->page, "_Join");
-  inf_gui_test_click (fixture->page, "_Don’t Share");
+  agree (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "Joining the grid…"));
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "joining");
@@ -254,8 +254,13 @@ test_invalid_invite (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unlocked");
   inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "https://example.org/");
-  g_assert_true (inf_gui_test_shows (fixture->page, "This is not a valid invite"));
-  g_assert_false (is_possible (fixture, "_Join"));
+  inf_desktop_node_fail_with (fixture->node, "Node1.ResolveInvite", INF_ERROR_INVALID, "malformed");
+  inf_gui_test_click (fixture->page, "_Join");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "This is not a valid invite"));
+  inf_desktop_node_fail_with (fixture->node, "Node1.ResolveInvite", INF_ERROR_UNREACHABLE,
+                              "no reply");
+  inf_gui_test_click (fixture->page, "_Join");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "CODE@ADDRESS"));
 }
 
 static void
@@ -266,8 +271,7 @@ test_finds_invites (void)
     { "  infinity:abc234\nmore", "infinity:abc234" },
     { "<infinity:abc>", "infinity:abc" },
     { "infinity://abc", "infinity:abc" },
-    { "infinity:", NULL },
-    { "hello", NULL },
+    { " k4xm-2f7q-9hte@oak\n", "k4xm-2f7q-9hte@oak" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
@@ -320,7 +324,7 @@ main (int argc, char **argv)
   ADD ("lockout-after-repeated-failures", test_lockout_after_repeated_failures);
   ADD ("reclaims-moved-identity", test_reclaims_moved_identity);
   ADD ("clone-joins-as-new-node", test_clone_joins_as_new_node);
-  ADD ("creates-grid", test_creates_grid);
+  ADD ("gets-own-grid", test_gets_own_grid);
   ADD ("asks-about-sharing-before-joining", test_asks_about_sharing_before_joining);
   ADD ("joins-with-dropped-invite", test_joins_with_dropped_invite);
   ADD ("joining-can-be-cancelled", test_joining_can_be_cancelled);

@@ -320,9 +320,9 @@ static void
 test_invite_many (Fixture *fixture, gconstpointer data)
 {
   set_nodes (fixture, 1);
-  inf_desktop_node_answer (
-      fixture->node, "Node1.Invite",
-      g_variant_new ("(sxb)", "token", g_get_real_time () + G_TIME_SPAN_DAY, TRUE));
+  inf_desktop_node_answer (fixture->node, "Node1.Invite",
+                           g_variant_new ("(sxbs)", "token", g_get_real_time () + G_TIME_SPAN_DAY,
+                                          TRUE, "k4xm-2f7q-9hte"));
   open_page (fixture, "No Other Nodes Yet");
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "grid-alone");
 
@@ -333,6 +333,7 @@ test_invite_many (Fixture *fixture, gconstpointer data)
   inf_gui_test_click (dialog, "C_reate Invite");
   INF_GUI_WAIT (inf_gui_test_shows (dialog, "It lets 30 nodes join"));
   g_assert_true (inf_gui_test_shows (dialog, "only on this network"));
+  g_assert_true (inf_gui_test_shows (dialog, "k4xm-2f7q-9hte"));
   inf_gui_test_screenshots (GTK_WINDOW (dialog), "invite-local");
   g_assert_nonnull (inf_desktop_node_find_call (fixture->node, "Node1.Invite (604800, 30, false)"));
   gtk_window_destroy (GTK_WINDOW (dialog));

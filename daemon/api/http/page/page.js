@@ -12,7 +12,7 @@ const peerStates = {
 };
 
 const pauses = {
-  "outside-hours": "Outside Scheduled Hours", "on-battery": "On Battery Power", "power-unknown": "Power Source Unknown",
+  "outside-hours": "Outside Scheduled Hours", "on-battery": "On Battery Power",
   "in-use": "Node in Use", "idle-unknown": "Cannot Detect Idle Time", busy: "High Processor Load",
   "shared-by-other-node": "Shared by Another User", "traffic-limit": "Monthly Data Limit Reached",
 };
