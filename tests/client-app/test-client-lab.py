@@ -67,7 +67,7 @@ def form_grid(app, lab, infinity_host):
     app.wait_shows("elm has joined")
     app.close_invite()
     app.select("Pages", "New Job")
-    app.wait_shows("Runs on elm ·")
+    app.wait("a plan without oak", lambda: app.find("Runs on elm"))
 
 
 def add_a_million(app, folder):
@@ -79,7 +79,7 @@ def add_a_million(app, folder):
     app.press("Select")
     app.wait_shows("million.txt")
     app.wait_shows(" lines · 6.6")
-    app.wait_shows("Runs on elm ·")
+    app.wait("a plan without oak", lambda: app.find("Runs on elm"))
     app.press("Run")
 
 

@@ -356,7 +356,9 @@ if has_apps and host_lab_test
   # The client app on a real grid.
   test('grid-client-app', python_gi, args: client_lab_command,
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240, priority: 1,
-    depends: [system_depends, infinity_client, app_schemas])
+    depends: [system_depends, infinity_client, infinity_host, app_schemas])
+  test('laptop', python_gi, args: [files('test-laptop.py'), infinity_exe],
+    suite: ['lab', 'long'], protocol: 'tap', env: session_env, timeout: 240, depends: system_depends)
   # Both apps together, as in `./dev demo --apps`.
   test('demo-apps', python_gi, args: [demo_apps_test, meson.project_build_root()],
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 1200,

@@ -101,6 +101,8 @@ mount_sys (const char *host_dir)
     g_debug ("cannot mount /sys/fs/cgroup: %s", g_strerror (errno));
   if (saved)
     umount2 (stage, MNT_DETACH);
+  /* Otherwise, a lab's hosts would pause when the real machine runs on its battery. */
+  mount_tmpfs ("/sys/class/power_supply", "mode=0755", NULL);
 }
 
 /* Mounts the host's own /etc/hosts and /etc/hostname. Errors are ignored, because a machine may

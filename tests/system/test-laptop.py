@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""Checks a laptop's default settings, with a fake battery and a fake logind.
+
+usage: test-laptop.py INFINITY"""
+
+import json
+import os
+import select
+import subprocess
+import sys
+import threading
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "host-app"))
+from desktop import Steps, wait_for  # noqa: E402  (the path comes first)
+from gi.repository import Gio, GLib  # noqa: E402
+from machines import Lab, Machines  # noqa: E402
+
+SUPPLIES = "/sys/class/power_supply"
+MANAGER = """<node><interface name="org.freedesktop.login1.Manager"><method name="Inhibit">
+<arg type="s"/><arg type="s"/><arg type="s"/><arg type="s"/><arg type="h" direction="out"/>
+</method></interface></node>"""
+
+
+class Logind:
+    """Hands out inhibitor locks on the session bus, which stands in for the system bus."""
+
+    def __init__(self):
+        os.environ["DBUS_SYSTEM_BUS_ADDRESS"] = os.environ["DBUS_SESSION_BUS_ADDRESS"]
+        self.locks = []
+        self.bus = Gio.bus_get_sync(Gio.BusType.SESSION)
+        self.bus.register_object("/org/freedesktop/login1", Gio.DBusNodeInfo.new_for_xml(MANAGER).interfaces[0],
+                                 self.inhibit)
+        self.bus.call_sync("org.freedesktop.DBus", "/", "org.freedesktop.DBus", "RequestName",
+                           GLib.Variant("(su)", ("org.freedesktop.login1", 0)), None, 0, -1, None)
+        threading.Thread(target=GLib.MainLoop().run, daemon=True).start()
+
+    def inhibit(self, *call):
+        arguments, invocation = call[-2:]
+        ours, theirs = os.pipe()
+        if "idle" in arguments[0]:
+            self.locks.append(ours)
+        invocation.return_value_with_unix_fd_list(GLib.Variant("(h)", (0,)), Gio.UnixFDList.new_from_array([theirs]))
+
+    def is_inhibited(self):
+        return any(not select.select([lock], [], [], 0)[0] for lock in self.locks)
+
+
+def set_battery(status):
+    subprocess.run(f"mkdir -p BAT0 && echo Battery >BAT0/type && echo {status} >BAT0/status",
+                   shell=True, cwd=SUPPLIES, check=True)
+
+
+def drive(infinity):
+    def get_reason():
+        return json.loads(lab.infinity_on("oak", "status", "--json"))["sharing"].get("reason")
+
+    if not os.path.ismount(SUPPLIES):
+        print("1..0 # SKIP the kernel lists no power supplies")
+        return 0
+    steps, lab, logind = Steps(), Machines(infinity, "oak"), Logind()
+    set_battery("Discharging")
+    with steps.step("runs its own job on battery power while it is alone and not shared"):
+        lab.infinity_on("oak", "host", "stop")
+        lab.infinity_on("oak", "run", "true")
+        lab.infinity_on("oak", "host", "start")
+    with steps.step("pauses when another node joins"):
+        lab.infinity_on("elm", "grid", "join", lab.infinity_on("oak", "grid", "invite").split()[0])
+        wait_for("a pause", lambda: get_reason() == "on-battery")
+    with steps.step("stays awake for a job on mains power"):
+        set_battery("Charging")
+        wait_for("the end of the pause", lambda: not get_reason())
+        lab.infinity_on("oak", "submit", "--host", "oak", "sleep", "1000")
+        wait_for("a lock", logind.is_inhibited)
+    with steps.step("may suspend once it is unplugged"):
+        set_battery("Discharging")
+        wait_for("no lock", lambda: not logind.is_inhibited())
+    print(f"1..{steps.number}", flush=True)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(drive(sys.argv[2]) if sys.argv[1] == "--inside"
+             else Lab(sys.argv[1], "laptop", ["oak", "elm"]).drive(__file__, sys.argv[1:]))
