@@ -58,6 +58,7 @@ def planner(grid):
 
 def examples(grid):
     imitate(grid, elm=(100, 1, 3), ash=(500, 2, 1))
+    restart(grid, SUBMITTER, "DPKG_ADMINDIR=/nonexistent")
     output = ""
     for name in ("heat", "sweep", "slurm"):
         shutil.copytree(EXAMPLES / name, grid.folder / name)
@@ -108,4 +109,4 @@ def network_home(grid):
     expect(grid.type("mkdir got; for f in old new; do infinity files get $f --to got/ >&2; done; cat got/*"), "new\nold\n")
 
 
-run_cases({"all": [network_home, planner, examples, other_architecture]}, 3)
+run_cases({"all": [network_home, planner, examples, other_architecture]}, 3, bare=True)
