@@ -60,9 +60,7 @@ def join(infinity_host, code):
 
 def form_grid(app, lab, infinity_host):
     code = app.create_grid(is_shared=False)
-    # A node that isn't shared runs its own jobs until another node joins.
     assert not json.loads(lab.infinity_on("oak", "status", "--json"))["hosting"]
-    lab.infinity_on("oak", "run", "true")
     lab.on("elm", *SESSION, sys.executable, os.path.abspath(__file__), "--join", infinity_host, code)
     app.wait_shows("elm has joined")
     app.close_invite()

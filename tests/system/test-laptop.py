@@ -8,6 +8,7 @@ import os
 import select
 import subprocess
 import sys
+import tempfile
 import threading
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "host-app"))
@@ -57,6 +58,7 @@ def drive(infinity):
     if not os.path.ismount(SUPPLIES):
         print("1..0 # SKIP the kernel lists no power supplies")
         return 0
+    os.chdir(tempfile.mkdtemp())
     steps, lab, logind = Steps(), Machines(infinity, "oak"), Logind()
     set_battery("Discharging")
     with steps.step("runs its own job on battery power while it is alone and not shared"):
