@@ -121,7 +121,11 @@ inf_capacity_new (const InfMachine *machine, const InfSettings *settings, InfHos
                   InfGossip *gossip, InfCapacityChanged changed, gpointer user_data)
 {
   InfCapacity *self = g_new0 (InfCapacity, 1);
+  InfMembership *membership = inf_gossip_get_membership (gossip);
+  g_autoptr (GPtrArray) members = inf_membership_list (membership);
 
+  /* The first announcement must be right, because gossip delays the second. */
+  self->is_alone = inf_membership_is_founder (membership) && members->len <= 1;
   self->machine = machine;
   self->settings = settings;
   self->host = g_object_ref (host);
