@@ -59,7 +59,7 @@ def join(infinity_host, code):
 
 
 def form_grid(app, lab, infinity_host):
-    wait_for("the end of the lease", lambda: not json.loads(lab.infinity_on("oak", "status", "--json"))["leases"])
+    wait_for("the end of the lease", lambda: not json.loads(lab.infinity_on("oak", "host", "leases", "--json")))
     code = app.create_grid(is_shared=False)
     assert not json.loads(lab.infinity_on("oak", "status", "--json"))["hosting"]
     lab.on("elm", *SESSION, sys.executable, os.path.abspath(__file__), "--join", infinity_host, code)
