@@ -21,6 +21,7 @@ struct _InfCapacity
   GHashTable *allowed;       /* of InfPeerId: the allow list */
   const char *paused_reason; /* why sharing is paused; NULL if it is not */
   gint64 hours_end_unix_us;
+  gboolean admits_own_jobs; /* despite the pause */
   gboolean is_alone;
   gboolean is_draining;
   gboolean is_withdrawn;
@@ -55,7 +56,10 @@ publish (InfCapacity *self)
       = (guint32)MIN (inf_host_disk_get_limit (self->host->leases->disk) >> 20, G_MAXUINT32);
   /* Submitters plan and quote for the return of a host that restarts or shuts down. */
   info->slots_total = is_host ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;
-  info->slots_free = hosting && !is_paused ? info->slots_total - MIN (used, info->slots_total) : 0;
+  /* The free slots of a node that is not hosting are only for its own jobs. */
+  info->slots_free = hosting && (!is_paused || self->admits_own_jobs)
+                         ? info->slots_total - MIN (used, info->slots_total)
+                         : 0;
   info->load_milli = self->announced_load_milli = inf_machine_load_milli ();
   set_text (&info->arch, machine->arch);
   set_text (&info->os, machine->os);
@@ -175,6 +179,7 @@ apply_policy (InfCapacity *self)
   InfHostPolicy policy = {
     .hosting = self->settings->hosting || self->is_alone,
     .paused_reason = self->paused_reason,
+    .admits_own_jobs = self->admits_own_jobs,
     .slots = inf_settings_get_slots (self->settings, self->machine->cores),
     .memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes),
     .disk_bytes = self->settings->disk_bytes,
@@ -223,12 +228,14 @@ inf_capacity_apply (InfCapacity *capacity)
  * Existing leases are not affected.
  */
 void
-inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gint64 hours_end_unix_us)
+inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gboolean admits_own_jobs,
+                         gint64 hours_end_unix_us)
 {
   if (g_strcmp0 (capacity->paused_reason, reason) == 0
       && capacity->hours_end_unix_us == hours_end_unix_us)
     return;
   capacity->paused_reason = reason;
+  capacity->admits_own_jobs = admits_own_jobs;
   capacity->hours_end_unix_us = hours_end_unix_us;
   apply_policy (capacity);
   publish_soon (capacity);

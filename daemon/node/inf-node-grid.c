@@ -94,8 +94,8 @@ check_can_leave (InfNode *node, GError **error)
   if (session
       && inf_job_queue_count_active (session->jobs) + inf_session_count_leases (session) > 0)
     return inf_error_set (error, INF_ERROR_REFUSED,
-                          "cannot leave the grid while jobs or leases are active; cancel them or "
-                          "wait for them to finish");
+                          "cannot create, join or leave a grid while jobs or leases are active; "
+                          "cancel them or wait for them to finish");
   return TRUE;
 }
 

@@ -54,7 +54,7 @@ apply_verdict (InfSharing *self)
     return;
   inf_capacity_set_paused (session->capacity,
                            is_sharing ? NULL : inf_owner_reason_describe (verdict.reason),
-                           verdict.hours_end_unix_us);
+                           verdict.reason == INF_OWNER_ON_BATTERY, verdict.hours_end_unix_us);
   if (is_sharing || !pause_stops (self, verdict.reason))
     return;
   inf_host_service_end_all_async (session->host, inf_owner_reason_describe (verdict.reason), NULL,

@@ -51,7 +51,11 @@ use_local_disk (InfStorage *self, const char *link, GError **error)
   g_autoptr (InfStore) store = inf_store_new (objects, error);
   if (!store || !inf_store_set_backup (store, self->store, error))
     {
-      inf_tree_remove (dir, NULL);
+      /* Results for absent submitters have no other copy. */
+      g_autofree char *leases = g_build_filename (dir, "leases", NULL);
+
+      if (rmdir (leases) == 0 || errno == ENOENT)
+        inf_tree_remove (dir, NULL);
       return FALSE;
     }
   inf_tree_remove (old_cache, NULL);
@@ -91,7 +95,14 @@ inf_storage_open (const char *state_dir, GError **error)
   if (!(self->store = inf_store_new (objects, error)))
     return NULL;
   if (!inf_paths_should_use_local_disk (state_dir) || !use_local_disk (self, link, &reason))
-    unlink (link);
+    {
+      if (reason && g_file_test (link, G_FILE_TEST_IS_DIR))
+        {
+          g_propagate_error (error, g_steal_pointer (&reason));
+          return NULL;
+        }
+      unlink (link);
+    }
   if (reason)
     g_message ("the cache and job folders stay on the network file system: %s", reason->message);
   g_autofree char *software = g_build_filename (self->local_dir, "software", NULL);

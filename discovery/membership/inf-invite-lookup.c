@@ -117,11 +117,15 @@ inf_invite_lookup (const char *text, GCancellable *cancellable, GError **error)
     return NULL;
   request_invite (&lookup, socket, addresses, cancellable);
   if (!lookup.invite && host)
-    inf_error_set (error, INF_ERROR_UNREACHABLE,
-                   NO_REPLY "If a firewall blocks UDP to %s, use the token", host);
+    inf_error_set (
+        error, INF_ERROR_UNREACHABLE,
+        NO_REPLY
+        "Check that %s is that node, and that its firewall allows the port for UDP and TCP",
+        host);
   else if (!lookup.invite)
     inf_error_set (error, INF_ERROR_UNREACHABLE,
-                   NO_REPLY "Across networks or firewalls, add that node's address: %s@ADDRESS",
+                   NO_REPLY "Check the code, or ask for a new one. Across networks or firewalls, "
+                            "add that node's address: %s@ADDRESS",
                    lookup.code.text);
   else if (host && inf_host_port_is_valid (host))
     {

@@ -15,7 +15,7 @@ dir=$(realpath -e "${1:-$(dirname "$0")}")
 if [ $# -gt 0 ] || [ -e "$dir/../build.ninja" ]; then
   [ $# -gt 0 ] || dir=${dir%/*}
   pattern="$dir/**" programs="all programs in $dir"
-elif [ -e "$dir/infinity-sandbox" ]; then
+elif [ -x "$dir/infinity-sandbox" ]; then
   pattern=$dir/infinity-sandbox programs=$pattern
 else
   fail "usage: $0 SOURCE-TREE"
@@ -33,7 +33,7 @@ cat >&2 <<END
 On this machine, only programs with an AppArmor profile can create user
 namespaces, which Infinity needs to isolate jobs. The profile allows that for
   $programs
-and for the programs started from there. Users who can run or replace them can
+and for any program that they start. Users who can run or replace them can
 then create user namespaces too. Other programs stay restricted, and so do jobs.
 
 END

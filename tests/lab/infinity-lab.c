@@ -61,8 +61,11 @@ run_start (char **arguments, GError **error)
       g_autofree char *address = inf_lab_dup_host_address (lab, host);
       g_print ("%-10s %s\n", host, address);
     }
-  g_printerr ("Started lab '%s'. For a shell on a host, run 'infinity lab exec %s -- bash'.\n",
-              inf_lab_get_name (lab), inf_lab_get_host_name (lab, 1));
+  g_autofree char *option = g_str_equal (inf_lab_get_name (lab), "lab")
+                                ? g_strdup ("")
+                                : g_strdup_printf ("-n %s ", inf_lab_get_name (lab));
+  g_printerr ("Started lab '%s'. For a shell on a host, run 'infinity lab exec %s%s -- bash'.\n",
+              inf_lab_get_name (lab), option, inf_lab_get_host_name (lab, 1));
   return INF_EXIT_SUCCESS;
 }
 

@@ -68,6 +68,8 @@ def drive(infinity):
     with steps.step("pauses when another node joins"):
         lab.infinity_on("elm", "grid", "join", lab.infinity_on("oak", "grid", "invite").split()[0])
         wait_for("a pause", lambda: get_reason() == "on-battery")
+    with steps.step("still runs its own job"):
+        lab.infinity_on("oak", "run", "--host", "oak", "true")
     with steps.step("stays awake for a job on mains power"):
         set_battery("Charging")
         wait_for("the end of the pause", lambda: not get_reason())

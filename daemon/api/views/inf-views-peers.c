@@ -84,7 +84,7 @@ inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
     .level = level,
     .memory_bytes = info->memory_bytes,
     .slots_total = info->slots_total,
-    .slots_free = info->slots_free,
+    .slots_free = info->hosting || info->is_self ? info->slots_free : 0,
     .load_milli = info->load_milli,
     .price = info->price_ucredits,
     .is_hosting = info->hosting,

@@ -11,6 +11,7 @@
  * InfHostPolicy:
  * @hosting: whether the host accepts jobs
  * @paused_reason: (nullable): a phrase such as "paused manually", or %NULL if not paused
+ * @admits_own_jobs: whether the pause applies only to other nodes
  * @slots: the number of ranks for all leases together
  * @memory_bytes: the memory for all leases together
  * @disk_bytes: the disk space for all leases together; 0 means the default
@@ -29,6 +30,7 @@ typedef struct
 {
   gboolean hosting;
   const char *paused_reason;
+  gboolean admits_own_jobs;
   guint slots;
   guint64 memory_bytes;
   guint64 disk_bytes;

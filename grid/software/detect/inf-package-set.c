@@ -48,11 +48,11 @@ static const char *const unused_dirs[] = {
 /* Files and directories in /etc that often hold passwords or tokens although everyone can read
  * them, or that describe this machine. */
 static const char *const private_names[] = {
-  "CPAN",      "Renviron.site", "apt",      "curlrc", "environment", "environment.d",
-  "gitconfig", "group",         "hostname", "hosts",  "machine-id",  "jmxremote.password",
-  "mtab",      "npmrc",         "odbc.ini", "passwd", "pip.conf",    "private",
-  "profile.d", "resolv.conf",   "security", "ssh",    "wgetrc",      "settings.xml",
-  NULL,
+  "CPAN",      "Renviron.site", "apt",      "curlrc",      "environment", "environment.d",
+  "gitconfig", "group",         "hostname", "hosts",       "machine-id",  "jmxremote.password",
+  "mtab",      "npmrc",         "odbc.ini", "passwd",      "pip.conf",    "private",
+  "profile.d", "resolv.conf",   "security", "ssh",         "wgetrc",      "settings.xml",
+  "dnf",       "sysconfig",     "yum.conf", "yum.repos.d", "zypp",        NULL,
 };
 
 /* The generated files outside /usr that are sent. Other settings may hold passwords. */

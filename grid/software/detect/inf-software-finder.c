@@ -589,7 +589,7 @@ add_data_without_dpkg (Search *search)
     inf_closure_warn (
         search->closure,
         "software detection is limited, because this machine has no dpkg or RPM database; if the "
-        "job misses a file, add its folder with --with, or use a conda environment");
+        "job cannot find a file, add its folder with --with, or use a conda environment");
 }
 
 /* Adds all that the software found so far implies. */

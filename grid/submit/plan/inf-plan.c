@@ -905,8 +905,8 @@ choose_processor (const InfPlanRequest *request, const InfPlanCandidate *candida
   InfProcessor least = { .level = request->level };
   guint low = G_MAXUINT16, high = 0;
 
-  if (!fits_on_processors (request, candidates, n_candidates, least))
-    least.level = 0;
+  while (least.level > 0 && !fits_on_processors (request, candidates, n_candidates, least))
+    least.level--;
   least.physical_cores = !request->all_slots && !request->is_exclusive;
   if (!fits_on_processors (request, candidates, n_candidates, least))
     least.physical_cores = 0;
