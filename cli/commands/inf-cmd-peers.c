@@ -117,7 +117,7 @@ const InfCommand inf_commands_peers[] = {
   { .name = "peers",
     .arguments = "[NODE]",
     .summary = "List the nodes of the grid and their resources, or show one",
-    .details = "Columns (select the last three with --columns):\n"
+    .details = "Columns (select the last four with --columns):\n"
                "  ADDRESS    IP address and port, or 'via' and the node that relays the link\n"
                "  FREE       free slots out of all shared slots\n"
                "  PRICE      credits per second for the whole node\n"
@@ -125,6 +125,7 @@ const InfCommand inf_commands_peers[] = {
                "  LOSS       percentage of this node's probes that got no reply\n"
                "  LAST SEEN  time since the last contact\n"
                "  VERSION    release and commit of Infinity\n"
+               "  SPEED      benchmark score of one core; higher is faster\n"
                "\n"
                "States:\n"
                "  self       this node\n"
