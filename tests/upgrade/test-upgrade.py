@@ -31,6 +31,8 @@ REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "D
 REMOVED |= {"job record", "job run", "batch"}
 UNRELEASED = {"saved job", "saved run", "saved delivery"}
 REMOVED_FRAMES = "object", "object hole"
+# The recorded remote reply has no settings, so it shows the defaults.
+NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true"}
 
 
 def select_stable(messages):
@@ -41,6 +43,7 @@ def recorded_messages():
     known, current = set(UNRELEASED), set()
     for release in RELEASES:
         recorded = json.loads((release / "messages.json").read_bytes())
+        recorded["remote reply"].update(NEW_DEFAULTS)
         for frame in REMOVED_FRAMES:
             recorded["frames"].pop(frame, None)
         found = describe_messages({name: base64.b64decode(fields.pop("bytes"))
