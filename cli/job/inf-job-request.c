@@ -231,7 +231,7 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
       || (task && !inf_job_inputs_add_task_files (spec, task, error)))
     return NULL;
   if (!task && !spec->is_script)
-    inf_project_folder_apply (spec, FALSE);
+    inf_project_folder_apply (spec, spec->is_workflow);
   /* A relative path is a local file, even if its absolute form looks like the image's. */
   if (spec->image && !g_str_equal (spec->program, arguments[0]))
     {

@@ -29,7 +29,7 @@
 
 static const char *const launchers[] = { "mpirun", "mpiexec", "srun", NULL };
 /* These work in no job. */
-static const char *const foreign_launchers[] = { "sbatch", "salloc", "ibrun", "aprun", NULL };
+static const char *const foreign_launchers[] = { "salloc", "ibrun", "aprun", NULL };
 
 static const char *const shells[]
     = { "sh", "bash", "dash", "ksh", "zsh", "csh", "tcsh", "source", ".", NULL };
@@ -59,6 +59,7 @@ typedef struct
   Use foreign_directive;
   Use launcher;
   Use foreign_launcher;
+  Use sbatch;
 
   guint cpus_per_task;     /* of a launcher call that names none */
   guint64 step_slots;      /* that the largest call needs */
@@ -74,8 +75,8 @@ static const InfShellFuncs scan_funcs = { scan_command, scan_comment };
 static void
 scan_clear (Scan *scan)
 {
-  Use *uses[]
-      = { &scan->directive, &scan->foreign_directive, &scan->launcher, &scan->foreign_launcher };
+  Use *uses[] = { &scan->directive, &scan->foreign_directive, &scan->launcher,
+                  &scan->foreign_launcher, &scan->sbatch };
 
   for (guint i = 0; i < G_N_ELEMENTS (uses); i++)
     {
@@ -299,6 +300,8 @@ scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
     return;
   if (is_launcher (words[i].text, launchers))
     scan_launch (scan, &scan->launcher, words + i, n_words - i);
+  else if (g_str_equal (get_base_name (words[i].text), "sbatch"))
+    scan_launch (scan, &scan->sbatch, words + i, n_words - i);
   else if (is_launcher (words[i].text, foreign_launchers))
     scan_launch (scan, &scan->foreign_launcher, words + i, n_words - i);
   else if (g_strv_contains (shells, get_base_name (words[i].text)))
@@ -471,6 +474,11 @@ inf_batch_script_check_job (const InfJobSpec *spec, const char *local_dir, GErro
 
   for (guint i = 0; i <= spec->commands->len; i++)
     scan_program (&scan, inf_job_spec_get_program (spec, i), inf_job_spec_get_args (spec, i));
+  if (scan.sbatch.name && !spec->is_workflow)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "'%s' calls sbatch, which works only in a workflow; add --workflow, or "
+                          "chain jobs with 'infinity submit --after JOB'",
+                          scan.sbatch.file ?: get_base_name (spec->program));
   if (scan.foreign_launcher.name && scan.foreign_launcher.file)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "'%s' calls %s, which cannot run inside a job; start ranks with srun or "
@@ -481,7 +489,7 @@ inf_batch_script_check_job (const InfJobSpec *spec, const char *local_dir, GErro
                           "'%s' has %s lines, which Infinity does not read; replace them with "
                           "#SBATCH lines",
                           scan.foreign_directive.file, scan.foreign_directive.name);
-  if (spec->is_script)
+  if (spec->is_script || spec->is_workflow)
     return TRUE;
   if (scan.directive.name)
     return inf_error_set (error, INF_ERROR_INVALID,

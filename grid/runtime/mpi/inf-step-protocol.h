@@ -21,6 +21,12 @@
  * whose offset is the number of its run. */
 #define INF_STEP_RANKS_FILE INF_STEP_DIR "/ranks"
 
+/* Set on all hosts of a workflow, to the first step id of this attempt. */
+#define INF_STEP_WORKFLOW_VARIABLE "INFINITY_WORKFLOW"
+/* In a workflow's working directory: its steps, once the command has exited. If an attempt finds
+ * this file, it runs the unfinished steps instead of the command. */
+#define INF_STEP_QUEUE_FILE ".infinity-steps"
+
 /* The number of the launcher call that a process belongs to. */
 #define INF_STEP_RUN_VARIABLE "INFINITY_RUN"
 /* ADDRESS:PORT of the srun that collects a task's output. */

@@ -174,7 +174,9 @@ inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **e
     task = NULL;
   else if (!task)
     return refuse_task (spec->program, tasks, error);
-  if (!spec->has_separate_folders)
+  spec->is_script |= spec->is_workflow;
+  spec->requeue |= spec->is_workflow;
+  if (!spec->has_separate_folders && !spec->is_workflow)
     spec->separate_folders = has_separate_folders_by_default (spec->kind, spec->program);
   complete_nodes_and_slots (spec);
   inf_array_complete_args (spec);

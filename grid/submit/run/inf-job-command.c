@@ -72,6 +72,14 @@ add_slurm_env (char **env, InfRun *run)
   return g_environ_setenv (env, "SLURM_SUBMIT_DIR", inf_job_spec_get_working_dir (spec), TRUE);
 }
 
+/* Tools name files after the ids of their steps, so those differ between jobs and attempts. They
+ * are above the ids of jobs, and well below 2^31. */
+static guint64
+choose_first_step_id (const InfRun *run)
+{
+  return 100000000 + (g_str_hash (run->id_text) * 1009ull + run->attempt * 1000000ull) % 1900000000;
+}
+
 /* Adds the variables that all tasks of an array share; see inf-step-batch.c. */
 static char **
 add_array_env (char **env, const InfJob *array)
@@ -244,19 +252,23 @@ inf_job_command_open_setups (InfRun *run, const InfJobCommandOptions *options, G
     .grace_us = inf_job_grace_us ((gint64)run->batch.task_limit_us),
     .has_lines = spec->each_line != NULL,
   };
+  g_auto (GStrv) host_env = g_strdupv (software ? software->env : spec->software_env);
+  if (spec->is_workflow)
+    host_env = set_number (host_env, INF_STEP_WORKFLOW_VARIABLE, choose_first_step_id (run));
   const InfLaunch launch = {
     .hosts = hosts,
     .n_hosts = job_hosts->len,
     .commands = commands,
     .n_commands = spec->commands->len + 1,
     .working_dir = inf_job_spec_get_working_dir (spec),
-    .software_env = (const char *const *)(software ? software->env : spec->software_env),
+    .software_env = (const char *const *)host_env,
     .functions = software ? software->functions : NULL,
     .rank_env = (const char *const *)rank_env,
     .launcher = launcher,
     .mpi = mpi,
     .output_file = !spec->is_script         ? NULL
                    : spec->output_file      ? spec->output_file
+                   : spec->is_workflow      ? "/dev/null"
                    : inf_run_is_batch (run) ? "slurm-%A_%a.out"
                                             : "slurm-%j.out",
     .error_file = spec->error_file,
