@@ -2,6 +2,7 @@
 
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-output-filter.h"
 
 #include <string.h>
@@ -169,10 +170,9 @@ leave (InfExportNote note)
   return (InfExportDecision){ INF_EXPORT_ACTION_NONE, note };
 }
 
-/* Returns: what to do with an output, and what to tell the user. The first matching rule applies.
- */
-InfExportDecision
-inf_export_decide (const InfExportFacts *facts)
+/* The first matching rule applies. @is_record: see %INF_WORKFLOW_FILE_RECORD */
+static InfExportDecision
+apply_rules (const InfExportFacts *facts, gboolean is_record)
 {
   const InfResultManifest *manifest = facts->manifest;
   const char *path = facts->path;
@@ -191,11 +191,11 @@ inf_export_decide (const InfExportFacts *facts)
                         || is_interpreted (manifest, path);
   gboolean is_refused
       = facts->is_in_repository || has_refused_name (path) || (is_link && !facts->has_new_target);
-  gboolean is_withheld
-      = !is_trusted
-        && (is_hidden (facts) || is_in_unsent_folder (facts) || changes_folder_kind (path)
-            || (is_code && facts->local == INF_LOCAL_NOTHING)
-            || (is_link && facts->is_in_search_path));
+  gboolean is_withheld = !is_trusted
+                         && ((is_hidden (facts) && !is_record) || is_in_unsent_folder (facts)
+                             || changes_folder_kind (path)
+                             || (is_code && !is_record && facts->local == INF_LOCAL_NOTHING)
+                             || (is_link && facts->is_in_search_path));
   /* With --force, the table of a repeated job replaces that of its last run. */
   gboolean starts_over
       = facts->force && !input && !facts->was_appended && facts->delivered_bytes == 0;
@@ -213,7 +213,7 @@ inf_export_decide (const InfExportFacts *facts)
       = outcome == INF_MEETING_APPEND && !facts->was_appended
         && facts->size_bytes > (input ? input->object.size_bytes : 0) + facts->delivered_bytes;
   gboolean may_execute
-      = is_named || (facts->local == INF_LOCAL_NOTHING && !facts->is_in_search_path);
+      = is_named || (facts->local == INF_LOCAL_NOTHING && !facts->is_in_search_path && !is_record);
   InfExportDecision write = {
     INF_EXPORT_ACTION_WRITE,
     facts->is_executable && !may_execute ? INF_EXPORT_NOT_EXECUTABLE : INF_EXPORT_NO_NOTE,
@@ -259,4 +259,31 @@ inf_export_decide (const InfExportFacts *facts)
   if (outcome == INF_MEETING_REPLACE || facts->force)
     return write;
   return (InfExportDecision){ INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT };
+}
+
+/* Returns: what to do with an output, and what to tell the user */
+InfExportDecision
+inf_export_decide (const InfExportFacts *facts)
+{
+  if (!facts->manifest->is_workflow || facts->is_selected)
+    return apply_rules (facts, FALSE);
+  InfWorkflowFile kind
+      = inf_workflow_file_classify (facts->job_path, facts->kind == INF_ENTRY_LINK);
+  InfExportDecision decision = apply_rules (facts, kind == INF_WORKFLOW_FILE_RECORD);
+
+  switch (decision.note)
+    {
+    case INF_EXPORT_OUTSIDE:
+      /* Tools keep their settings in the home directory. */
+      return strstr (facts->job_path, "/.") ? leave (INF_EXPORT_NO_NOTE) : decision;
+    case INF_EXPORT_CONFLICT:
+      /* The hidden log of a run on this machine was not sent. */
+      return kind == INF_WORKFLOW_FILE_RECORD ? leave (INF_EXPORT_NO_NOTE) : decision;
+    case INF_EXPORT_NOT_EXECUTABLE:
+    case INF_EXPORT_WITHHELD:
+    case INF_EXPORT_REFUSED:
+      return kind == INF_WORKFLOW_FILE_OTHER ? decision : (InfExportDecision){ decision.action };
+    default:
+      return decision;
+    }
 }

@@ -206,6 +206,7 @@ static const InfField manifest_fields[] = {
   { "attempt", INF_UINT32 (Manifest, attempt), .flags = INF_FIELD_OPTIONAL },
   { "earlier-results", INF_UINT32 (Manifest, n_earlier_results), .flags = INF_FIELD_OPTIONAL },
   { "array", INF_BOOLEAN (Manifest, is_array), .flags = INF_FIELD_OPTIONAL },
+  { "workflow", INF_BOOLEAN (Manifest, is_workflow), .flags = INF_FIELD_OPTIONAL },
   { "state", INF_STRING (Manifest, state) },
   { "reason", INF_STRING (Manifest, reason), .flags = INF_FIELD_NULLABLE },
   { "summary", INF_STRING (Manifest, summary), .flags = INF_FIELD_NULLABLE },

@@ -170,6 +170,7 @@ typedef struct
   guint64 n_scratch;
   guint64 n_harmless;
   gboolean is_array;
+  gboolean is_workflow;
 
   /* These are not in manifest.json. */
   gboolean has_match;     /* an output pattern matches a file */

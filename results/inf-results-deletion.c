@@ -2,6 +2,7 @@
 
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 
@@ -84,6 +85,14 @@ remove_folders (const Deletion *self, const char *removed)
     }
 }
 
+/* Adds @path to a list for the user, unless it is a workflow tool's own file. */
+static void
+report_path (const Deletion *self, GPtrArray *list, const char *path)
+{
+  if (!self->manifest->is_workflow || !inf_workflow_file_classify (path, FALSE))
+    g_ptr_array_add (list, g_strdup (path));
+}
+
 /**
  * inf_results_apply_deletions:
  * @manifest: of a finished result
@@ -123,7 +132,7 @@ inf_results_apply_deletions (InfResults *results, const InfResultManifest *manif
           && back_up (&self, input, backups))
         g_ptr_array_add (stale, input);
       else
-        g_ptr_array_add (report->not_deleted, g_strdup (*path));
+        report_path (&self, report->not_deleted, *path);
     }
   is_success = is_success && inf_result_file_sync (result_fd, backups, NULL);
 
@@ -134,7 +143,7 @@ inf_results_apply_deletions (InfResults *results, const InfResultManifest *manif
       gboolean is_deleted
           = is_success && is_stale_output (&self, input) && unlink_local (&self, input->path, 0);
 
-      g_ptr_array_add (is_deleted ? report->deleted : report->not_deleted, g_strdup (input->path));
+      report_path (&self, is_deleted ? report->deleted : report->not_deleted, input->path);
     }
   for (char **path = manifest->removed; is_success && *path; path++)
     remove_folders (&self, *path);

@@ -240,8 +240,8 @@ check_inputs (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID, "%s", plan->reason);
   if (plan->large_result_bytes > 0)
     inf_terminal_message ("Warning: the result will need about %s of disk space.", result_size);
-  if (inf_job_options.is_dry_run || !spec->is_folder_implied || spec->is_script
-      || plan->is_large_by_outputs
+  if (inf_job_options.is_dry_run || !spec->is_folder_implied
+      || (spec->is_script && !spec->is_workflow) || plan->is_large_by_outputs
       || !inf_project_folder_is_large (plan->n_input_files, plan->input_bytes))
     return TRUE;
   g_autofree char *amount = inf_job_report_describe_inputs (plan);
@@ -611,6 +611,7 @@ static const char common_options[]
       "\nThe job:\n"
       "  --name NAME        Name the job (default: after its program)\n"
       "  --after JOB        Start when JOB has succeeded, with its output files\n"
+      "  --workflow         Run a tool that calls sbatch, such as Snakemake\n"
       "  --env NAME=VALUE   Set an environment variable; may be repeated\n"
       "  --internet         Request internet access\n"
       "  --dry-run          Show what would be sent and the maximum cost; run nothing\n"

@@ -55,6 +55,9 @@ format_progress (gconstpointer record)
 
   if (job->is_array)
     return g_strdup_printf ("%u/%u", job->array.n_done, job->array.n_tasks);
+  if (job->workflow.n_steps > 0)
+    return inf_step_counts_describe (
+        &(InfStepCounts){ job->workflow.n_ended, 0, job->workflow.n_steps }, 0);
   return job->progress > 0 ? inf_table_format_value (INF_CELL_PERCENT, fraction) : NULL;
 }
 
@@ -92,6 +95,8 @@ format_reason (gconstpointer record)
     return g_strdup (job->progress_text);
   if (job->delivery == INF_DELIVERY_COMPLETE && !*job->reason && job->array.n_failed > 0)
     return g_strdup_printf ("%u failed so far", job->array.n_failed);
+  if (job->delivery == INF_DELIVERY_COMPLETE && !*job->reason && job->workflow.n_failed > 0)
+    return g_strdup_printf ("%u failed", job->workflow.n_failed);
   if (job->delivery == INF_DELIVERY_COMPLETE)
     return g_strdup (job->reason);
   return g_strconcat (job->delivery == INF_DELIVERY_WITHHELD ? "outputs withheld"
@@ -118,8 +123,10 @@ static char *
 format_activity (gconstpointer record)
 {
   const InfJobView *job = record;
+  g_autofree char *steps = inf_step_counts_describe (&job->workflow, 0);
 
-  return (job->is_blocked && !*job->reason) || g_str_equal (job->progress_text, job->reason)
+  return (job->is_blocked && !*job->reason) || g_str_equal (job->progress_text, steps)
+                 || g_str_equal (job->progress_text, job->reason)
              ? NULL
              : g_strdup (job->progress_text);
 }
@@ -395,6 +402,7 @@ inf_job_report_end (const InfJobView *job, const char *printed)
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *reason = inf_text_make_safe (new_part);
   g_autofree char *summary = inf_text_make_safe (job->summary);
+  g_autofree char *steps = inf_job_view_describe_workflow (job);
 
   g_string_append_printf (text, "Job %s %s", name, choose_verb (job->state));
   if (elapsed)
@@ -408,6 +416,8 @@ inf_job_report_end (const InfJobView *job, const char *printed)
   if (*reason)
     g_string_append_printf (text, ": %s", reason);
   end_sentence (text);
+  if (*steps)
+    g_string_append_printf (text, " Workflow: %s.", steps);
   if (*summary)
     g_string_append_printf (text, " Summary: %s", summary);
   end_sentence (text);
@@ -425,7 +435,10 @@ void
 inf_job_report_quiet_end (const InfJobView *job)
 {
   g_autofree char *result = inf_text_make_safe (job->result);
+  g_autofree char *steps = inf_job_view_describe_workflow (job);
 
+  if (job->is_workflow && (job->workflow.n_failed > 0 || job->attempt > 1))
+    inf_terminal_message ("Workflow: %s.", steps);
   if (!*job->to && *result && has_outputs (job->result))
     inf_terminal_message ("Output files are in %s", result);
   if (*job->notice)
@@ -580,6 +593,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_headline (job);
   print_field ("Reason:", format_reason (job));
   print_field ("Tasks:", job->is_array ? inf_array_report_progress (job) : NULL);
+  print_field ("Workflow:", inf_job_view_describe_workflow (job));
   print_field ("Lost:", format_discarded (&job->array));
   print_field ("Command:", g_strdup (*job->command ? job->command : job->program));
   print_field ("Folder:", abbreviate_home (job->folder));

@@ -230,6 +230,14 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
       || !inf_job_request_override (options, spec, task != NULL, error)
       || (task && !inf_job_inputs_add_task_files (spec, task, error)))
     return NULL;
+  if (!task && spec->is_workflow && spec->inputs->len == 0
+      && !(spec->working_dir && inf_project_folder_is_usable (spec->working_dir)))
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "a workflow is sent with the current directory, which is a system directory "
+                     "or holds keys; submit it from a directory of its own");
+      return NULL;
+    }
   if (!task && !spec->is_script)
     inf_project_folder_apply (spec, spec->is_workflow);
   /* A relative path is a local file, even if its absolute form looks like the image's. */

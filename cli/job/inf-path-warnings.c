@@ -75,7 +75,7 @@ inf_path_warnings_print (const InfJobSpec *spec, GError **error)
   g_autofree char *domains = spec->internet ? inf_text_make_safe (spec->internet) : NULL;
   if (spec->is_script && domains && !inf_list_options.is_quiet)
     inf_terminal_message ("The job script requests internet access to %s.", domains);
-  if (spec->is_script)
+  if (spec->is_script || spec->is_workflow)
     print_unsent_variables (spec);
   if (!unsent[0])
     return TRUE;

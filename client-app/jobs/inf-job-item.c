@@ -91,6 +91,11 @@ inf_job_item_format_reason (InfJobItem *self)
   if (job->is_array && !is_queued
       && (job->state != INF_JOB_FAILED || inf_cause_is (job->cause, INF_CAUSE_TASKS_FAILED)))
     return format_counts (&job->array);
+  if (job->is_workflow
+      && (job->state == INF_JOB_DONE
+              ? !*job->summary
+              : job->state == INF_JOB_RUNNING && !has_cause && !job->is_blocked))
+    return inf_job_view_describe_workflow (job);
   if (job->state == INF_JOB_DONE)
     return g_strdup (job->summary);
   if (job->state == INF_JOB_FAILED && job->cause && *job->cause->error_line)

@@ -469,7 +469,11 @@ on_guessed (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (command && self->model && !*inf_job_draft_get (self->draft, "command")
       && g_str_equal (folder, inf_job_draft_get (self->draft, "folder")))
-    inf_job_draft_set (self->draft, "command", command);
+    {
+      if (g_str_has_prefix (command, "snakemake "))
+        inf_job_draft_set (self->draft, "run", "workflow");
+      inf_job_draft_set (self->draft, "command", command);
+    }
 }
 
 static void
@@ -611,6 +615,7 @@ inf_client_submit_init (InfClientSubmit *self)
   inf_form_row_add_choice (self->run_row, "mpi", _ ("In Parallel (MPI)"));
   inf_form_row_add_choice (self->run_row, "each", _ ("For Each File"));
   inf_form_row_add_choice (self->run_row, "array", _ ("For Each Number"));
+  inf_form_row_add_choice (self->run_row, "workflow", _ ("As a Workflow"));
   g_object_set (self->run_row, "draft", self->draft, NULL);
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   inf_accessible_name_inner (GTK_WIDGET (self->advanced), GTK_TYPE_SWITCH, _ ("Advanced"));

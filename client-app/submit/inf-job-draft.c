@@ -24,9 +24,9 @@ static guint script_chosen_signal;
 /* Every field of the job spec is a setting, whose text is converted by inf-job-field.c, except
  * these. */
 static const char *const not_settings[]
-    = { "program",     "kind",     "inputs",   "all-slots",    "replace",
-        "working-dir", "home-dir", "activate", "software-env", "tool-env",
-        "needs-stdin", "attached", NULL };
+    = { "program",  "kind",     "inputs",       "all-slots", "replace",     "working-dir",
+        "home-dir", "activate", "software-env", "tool-env",  "needs-stdin", "attached",
+        "workflow", NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[] = { "args", "nodes", "batch", "step-slots", NULL };
 /* The choices of "run" that make an array. See uses_array_field(). */
@@ -97,6 +97,12 @@ static gboolean
 runs_as (InfJobDraft *self, const char *choice)
 {
   return g_str_equal (inf_job_draft_get (self, "run"), choice);
+}
+
+static gboolean
+spans_nodes (InfJobDraft *self)
+{
+  return runs_as (self, "mpi") || runs_as (self, "workflow");
 }
 
 /* Besides the chosen field, a loaded job keeps the numbers that select among its files or lines. */
@@ -385,6 +391,7 @@ build_spec (InfJobDraft *self)
     if (!g_strv_contains (not_settings, inf_job_spec_type.fields[i].name)
         && !inf_job_draft_is_array_field (inf_job_spec_type.fields[i].name))
       write_field (self, inf_job_spec_type.fields[i].name, spec);
+  spec->is_workflow = runs_as (self, "workflow");
   if (is_array (self))
     write_array (self, spec);
   if (g_str_equal (self->id, "own"))
@@ -473,7 +480,7 @@ derive (gpointer item)
   self->has_arguments = !task || g_hash_table_contains (self->form->values, "args");
   self->can_repeat = !task || g_hash_table_contains (self->form->values, "run");
   /* A job file can give each task of an array several nodes. */
-  self->asks_nodes = runs_as (self, "mpi") || get_number (self, "nodes") > 1;
+  self->asks_nodes = spans_nodes (self) || get_number (self, "nodes") > 1;
   self->asks_ranks = !task && !runs_as (self, "once");
   self->nodes_title = g_strdup (is_array (self) ? _ ("Nodes per Task") : _ ("Number of Nodes"));
   self->takes_files = !task || task->input;
@@ -488,7 +495,10 @@ derive (gpointer item)
     self->use_generator = g_strdup_printf (_ ("Use %s"), task->generator->title);
   self->generates_input = task && task->generator && !self->use_generator;
   self->summary = summarize (self);
-  if (is_script (self))
+  if (runs_as (self, "workflow"))
+    self->script_status = g_strdup (_ ("The command runs once. The steps that it submits with "
+                                       "sbatch share the cores of all nodes."));
+  else if (is_script (self))
     self->script_status = g_strjoin (
         "\n",
         is_array (self)
@@ -706,7 +716,7 @@ inf_job_draft_get (InfJobDraft *self, const char *field)
   if (g_str_equal (field, "suggested-run"))
     return "once";
   /* One process needs only one core, and an array fills the grid with such tasks. */
-  if ((g_str_equal (field, "nodes") || g_str_equal (field, "slots")) && !runs_as (self, "mpi")
+  if ((g_str_equal (field, "nodes") || g_str_equal (field, "slots")) && !spans_nodes (self)
       && get_number (self, "ranks") == 0 && !strchr (inf_job_draft_get (self, "hosts"), ':'))
     return "1";
   if (g_str_equal (field, "retries") && !has_side_effects (self))
@@ -763,7 +773,7 @@ check_for_script (InfJobDraft *self)
 {
   g_autofree char *program = inf_job_draft_dup_program (self);
 
-  if (*program == '/' && inf_batch_script_is_script (program))
+  if (*program == '/' && !runs_as (self, "workflow") && inf_batch_script_is_script (program))
     g_signal_emit (self, script_chosen_signal, 0);
 }
 
@@ -1009,8 +1019,8 @@ shorten_program (const InfJobSpec *spec)
   g_autoptr (InfJobSpec) copy = inf_record_copy (&inf_job_spec_type, spec);
 
   inf_set_string (&copy->program, g_strdup (basename (spec->program)));
-  return spec->software_env[0] && !spec->is_script && inf_activation_is_used (spec)
-                 && inf_activation_resolve_programs (copy, NULL)
+  return spec->software_env[0] && (!spec->is_script || spec->is_workflow)
+                 && inf_activation_is_used (spec) && inf_activation_resolve_programs (copy, NULL)
                  && g_str_equal (copy->program, spec->program)
              ? basename (spec->program)
              : spec->program;
@@ -1082,6 +1092,13 @@ read_spec (InfJobDraft *self, const InfJobSpec *spec)
   if (!task && !is_array (self) && spec->commands->len == 0 && spec->nodes <= 1
       && (spec->ranks ?: get_number (self, "nodes") * get_number (self, "slots")) == 1)
     set_value (self, "run", "once");
+  if (spec->is_workflow)
+    {
+      set_value (self, "run", "workflow");
+      /* infinityd sets these for every workflow. */
+      g_hash_table_remove (self->form->values, "batch");
+      g_hash_table_remove (self->form->values, "requeue");
+    }
   if (task)
     {
       read_task_arguments (self, task, spec);
@@ -1137,6 +1154,7 @@ inf_job_draft_save_project (InfJobDraft *self)
   while (g_hash_table_iter_next (&iter, &field, &text))
     if (g_utf8_validate (text, -1, NULL)
         && (is_script (self) ? g_str_equal (field, "folder") || g_str_equal (field, "command")
+                                   || (g_str_equal (field, "run") && runs_as (self, "workflow"))
                              : !g_strv_contains (of_one_job, field)))
       g_variant_builder_add (&project, "{ss}", field, text);
   for (guint i = 0; i < count_inputs (self); i++)

@@ -30,8 +30,8 @@ typedef struct
  * is the name or path of the user's own program, and "activate" is its conda environment or venv.
  * "command" is "program" and "args" in one line; setting either side updates the other.
  * The value of a task's main input is the name of one of the inputs; other file
- * parameters hold a local path. "run" is "once", "mpi", or the field that makes the job an array.
- * Its default for a program is "suggested-run".
+ * parameters hold a local path. "run" is "once", "mpi", "workflow", or the field that makes the job
+ * an array. Its default for a program is "suggested-run".
  *
  * Emits "edited" after every change, "script-chosen" when "program" is set to a job script, and
  * "folder-chosen" when a project folder is set and there is no program yet.

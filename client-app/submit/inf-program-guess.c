@@ -4,6 +4,7 @@
 #include "client-app/submit/inf-job-field.h"
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-script-text.h"
 
 #include <sys/stat.h>
 
@@ -36,6 +37,23 @@ classify (const char *path, const char *name, mode_t mode)
                                                                             : GUESS_SCRIPT;
 }
 
+/* Returns %NULL unless @folder has a Snakefile. Version 8 has renamed the option for Slurm. */
+static char *
+guess_snakemake (const char *folder)
+{
+  g_autofree char *top = g_build_filename (folder, "Snakefile", NULL);
+  g_autofree char *nested = g_build_filename (folder, "workflow", "Snakefile", NULL);
+
+  if (!g_file_test (top, G_FILE_TEST_IS_REGULAR) && !g_file_test (nested, G_FILE_TEST_IS_REGULAR))
+    return NULL;
+  g_autofree char *program = g_find_program_in_path ("snakemake");
+  g_autofree char *text = program ? inf_script_text_read (program) : NULL;
+  gboolean is_old
+      = text && (strstr (text, "snakemake==7") || strstr (text, "from snakemake import"));
+  return g_strdup_printf ("snakemake %s -j 100 --rerun-incomplete",
+                          is_old ? "--slurm" : "--executor slurm");
+}
+
 /* Returns (transfer full) the command for the most likely program in @folder, or %NULL. Among
  * equals, that is the newest file. Blocks. */
 char *
@@ -43,11 +61,13 @@ inf_program_guess_command (const char *folder)
 {
   g_autoptr (GDir) dir
       = inf_project_folder_is_general (folder) ? NULL : g_dir_open (folder, 0, NULL);
-  g_autofree char *program = NULL;
+  g_autofree char *program = dir ? guess_snakemake (folder) : NULL;
   Guess best = GUESS_NONE;
   time_t newest = 0;
   const char *name;
 
+  if (program)
+    return g_steal_pointer (&program);
   for (guint i = 0; dir && i < MAX_ENTRIES && (name = g_dir_read_name (dir)); i++)
     {
       g_autofree char *path = g_build_filename (folder, name, NULL);

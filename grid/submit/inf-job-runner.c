@@ -57,7 +57,7 @@ report_not_added (InfJobRunner *self, const char *advice, gboolean is_result_wro
                                          .not_added.is_result_wrong = is_result_wrong });
 }
 
-/* Makes the next round use the repaired software, and none of this round's output files. */
+/* Makes the next round use the repaired software. */
 static gboolean
 retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
 {
@@ -67,16 +67,22 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
   g_autofree char *changes = g_strconcat (
       "system packages changed after the job was submitted; using the new versions: ",
       repair->changes, NULL);
+  /* A workflow knows which of its steps have failed, unless it has ignored the error. */
+  gboolean keeps_files = self->driver->job->spec->is_workflow
+                         && self->driver->run->outcome == INF_JOB_OUTCOME_FAILED;
 
   if (!inf_job_store_put_inputs (store, self->driver->run->id_text, repair->snapshot, error))
     return FALSE;
   inf_result_writer_hold_inputs (self->driver->result_writer, self->driver->run,
                                  g_steal_pointer (&repair->pins));
-  if (repair->added && !inf_job_store_remove_last_parts (store, self->driver->run, error))
+  if (repair->added && !keeps_files
+      && !inf_job_store_remove_last_parts (store, self->driver->run, error))
     return FALSE;
   if (repair->changes)
     inf_job_program_announce (self->program, changes);
-  if (log && repair->added)
+  if (repair->added && keeps_files)
+    inf_job_program_announce (self->program, message);
+  else if (log && repair->added)
     inf_job_log_announce_retry (log, message);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
   inf_job_driver_handle (self->driver,
@@ -131,7 +137,9 @@ check_retry (InfJobRunner *self)
                ? "their files keep changing or cannot be read; verify or reinstall them"
                : NULL;
   if (!inf_retry_policy_can_add_software (self->driver->run))
-    return "a job is retried only in its first minute, and at most three times";
+    return self->driver->job->spec->is_workflow
+               ? "a workflow is retried at most 20 times"
+               : "a job is retried only in its first minute, and at most three times";
   if (!inf_job_program_can_repeat_stdin (self->program))
     return "the job cannot be retried, because its standard input cannot be read again";
   return NULL;

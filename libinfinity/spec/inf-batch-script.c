@@ -416,7 +416,7 @@ inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env)
 {
   /* The job or its shell has its own values for these. */
   static const char own[] = "^(HOME|HOSTNAME|LOGNAME|(OLD)?PWD|SHELL|SHLVL|TMPDIR|USER|_|"
-                            "OMP_NUM_THREADS|\\w*PATH|(SLURM|INFINITY)\\w*)$|\\W";
+                            "OMP_NUM_THREADS|\\w+_CPU_COUNT|\\w*PATH|(SLURM|INFINITY)\\w*)$|\\W";
   g_autofree char *text = inf_script_text_read (spec->program);
   g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();
 

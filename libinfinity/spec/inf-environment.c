@@ -38,7 +38,7 @@ static const char local_pattern[]
       "\\w+"
       "|FI_PROVIDER\\w*|I_MPI_(?!ROOT)\\w+|OMP_(NUM_THREADS|PLACES|PROC_BIND)|(GOMP_CPU|KMP)_"
       "AFFINITY"
-      "|HDF5_USE_FILE_LOCKING"
+      "|HDF5_USE_FILE_LOCKING|(LOKY_MAX|PYTHON)_CPU_COUNT"
       /* The state of the tools that activate software */
       "|(LMOD|MODULES|MODULE_VERSION|MAMBA|PYENV)(_\\w+)?|MODULE(PATH|SHOME)\\w*|LOADEDMODULES"
       "|CONDA_(?!PREFIX=|DEFAULT_ENV=)\\w+|\\w+_BACKUP"

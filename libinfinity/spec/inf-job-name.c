@@ -1,5 +1,7 @@
 #include "libinfinity/spec/inf-job-name.h"
 
+#include "libinfinity/spec/inf-workflow-files.h"
+
 #include <string.h>
 
 #define FILE_NAME_MAX_BYTES 255
@@ -37,7 +39,8 @@ is_file_name (const char *name, gsize length)
   gboolean is_dots = length > 0 && length <= 2 && strncmp (name, "..", length) == 0;
 
   return length > 0 && length <= FILE_NAME_MAX_BYTES && !is_dots
-         && !g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX)
+         && (!g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX)
+             || (!name[length] && inf_workflow_file_is_queue (name)))
          && !g_strstr_len (name, (gssize)length, "..\\") && is_printable (name, length);
 }
 

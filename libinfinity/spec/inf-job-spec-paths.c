@@ -2,6 +2,7 @@
 
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +27,8 @@ find_script (const InfJobSpec *spec)
   const char *pattern = "(^|/)\\S+\\.(py|sh|bash|R|jl|pl)$";
   char **arg = spec->args;
 
-  if (spec->is_script || g_regex_match_simple (pattern, spec->program, 0, 0))
+  if ((spec->is_script && !spec->is_workflow)
+      || g_regex_match_simple (pattern, spec->program, 0, 0))
     return spec->program;
   if (g_regex_match_simple ("(^|/)(uv|pixi)$", spec->program, 0, 0) && *arg && arg[1])
     {
@@ -328,7 +330,8 @@ gboolean
 inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
 {
   return !spec->outputs[0] || inf_job_patterns_match (spec->outputs, path)
-         || inf_job_spec_is_checkpoint_file (spec, path) || inf_job_spec_is_script_log (spec, path);
+         || inf_job_spec_is_checkpoint_file (spec, path) || inf_job_spec_is_script_log (spec, path)
+         || (spec->is_workflow && inf_workflow_file_classify (path, FALSE));
 }
 
 /* Returns whether the job path @path is a job script's output or error file. */

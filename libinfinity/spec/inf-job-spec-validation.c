@@ -7,6 +7,7 @@
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
 
@@ -243,11 +244,28 @@ validate_memory (guint64 size_bytes, GError **error)
                         MIN_MEMORY_BYTES >> 20, size_bytes);
 }
 
+static const char *
+find_workflow_conflict (const InfJobSpec *spec)
+{
+  if (spec->kind == INF_PROGRAM_BUILTIN || spec->commands->len > 0)
+    return "a workflow must be the job's only program, and not a built-in task";
+  if (inf_job_spec_is_array (spec))
+    return "a workflow cannot be an array; call 'sbatch --array' in it instead";
+  if (spec->separate_folders)
+    return "the steps of a workflow need a shared folder; omit --separate-folders";
+  if (inf_program_is_from_slurm (spec->program))
+    return "a workflow has its own Slurm commands; call them from a script, or with sh -c";
+  return NULL;
+}
+
 static gboolean
 validate_batch (const InfJobSpec *spec, GError **error)
 {
   const char *files[] = { spec->output_file, spec->error_file };
+  const char *conflict = spec->is_workflow ? find_workflow_conflict (spec) : NULL;
 
+  if (conflict)
+    return inf_error_set (error, INF_ERROR_INVALID, "%s", conflict);
   if (spec->is_script && (spec->commands->len > 0 || spec->kind == INF_PROGRAM_BUILTIN))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "a job script must be the job's only program, and not a built-in task");

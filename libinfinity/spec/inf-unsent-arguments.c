@@ -202,8 +202,9 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_o
     check_arguments (&search, inf_job_spec_get_args (spec, i));
   for (guint i = 0; inf_job_spec_is_array (spec) && i <= spec->commands->len; i++)
     check_tasks (&search, spec, i);
-  g_auto (GStrv) words
-      = spec->is_script && is_inside_only ? inf_script_text_read_paths (spec->program) : NULL;
+  g_auto (GStrv) words = (spec->is_script || spec->is_workflow) && is_inside_only
+                             ? inf_script_text_read_paths (spec->program)
+                             : NULL;
   for (char **word = words; word && *word; word++)
     if (g_utf8_validate (*word, -1, NULL))
       check_value (&search, "", *word);

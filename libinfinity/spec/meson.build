@@ -26,6 +26,7 @@ spec_lib = static_library('inf-spec',
   'inf-time-limit.c',
   'inf-unsent-arguments.c',
   'inf-work-tree.c',
+  'inf-workflow-files.c',
   c_pch: gio_pch,
   dependencies: views_dep)
 

@@ -116,6 +116,8 @@ static const InfField job_fields[] = {
     .help = "Missing if the job uses the hosts' software" },
   { "array", INF_RECORD (InfJobView, array, inf_array_view_type),
     INF_PRESENCE (InfJobView, is_array), .help = "Missing unless the job is an array" },
+  { "workflow", INF_RECORD (InfJobView, workflow, inf_step_counts_type),
+    INF_PRESENCE (InfJobView, is_workflow), .help = "Missing unless the job is a workflow" },
   { "submitted-unix", INF_INT64 (InfJobView, submitted_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
     .help = "When it was submitted" },
   { "started-unix", INF_INT64 (InfJobView, started_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
@@ -228,4 +230,11 @@ inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named)
   for (i = 0; i < MIN (n_paths, max_named) && paths[i]; i++)
     g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", paths[i]);
   return g_string_free (g_string_append (text, i < n_paths ? ", …" : ""), n_paths == 0);
+}
+
+/* Returns: (transfer full): the steps and restarts of a workflow, or "" */
+char *
+inf_job_view_describe_workflow (const InfJobView *job)
+{
+  return inf_step_counts_describe (&job->workflow, job->is_workflow ? job->attempt - 1 : 0);
 }

@@ -4,6 +4,7 @@
 #include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-job-state.h"
 #include "libinfinity/views/inf-network-use.h"
+#include "libinfinity/views/inf-progress-line.h"
 #include "libinfinity/views/inf-software-view.h"
 
 /* A job's use of one host. */
@@ -85,6 +86,8 @@ typedef struct
   gboolean has_software;
   InfArrayView array;
   gboolean is_array;
+  InfStepCounts workflow;
+  gboolean is_workflow;
   gint64 submitted_unix;
   gint64 started_unix;
   gint64 finished_unix;
@@ -132,6 +135,7 @@ extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_ste
     inf_job_view_type, inf_job_file_view_type;
 
 char *inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named);
+char *inf_job_view_describe_workflow (const InfJobView *job);
 gint64 inf_job_view_get_run_us (const InfJobView *job);
 gint64 inf_job_view_get_absence_us (const InfJobView *job);
 

@@ -4,7 +4,9 @@
 #include "common/inf-sanitize.h"
 #include "libinfinity/views/inf-report-filter.h"
 
+#include <glib/gi18n.h>
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
 /* Splits a job's output into lines and recognizes report lines. The output is untrusted: it may
@@ -14,6 +16,32 @@
 #define PROGRESS_WORD "progress "
 #define SUMMARY_WORD "summary "
 #define ANSWER_WORD "answer "
+#define STEPS_WORD "steps "
+
+static const InfField count_fields[] = {
+  { "ended", INF_UINT32 (InfStepCounts, n_ended), .help = "The steps that have ended in any way" },
+  { "failed", INF_UINT32 (InfStepCounts, n_failed), .help = "How many of those have failed" },
+  { "steps", INF_UINT32 (InfStepCounts, n_steps), .help = "The steps that were submitted so far" },
+};
+const InfRecordType inf_step_counts_type
+    = { "workflow", INF_FIELDS (InfStepCounts, count_fields), INF_RECORD_DICTIONARY };
+
+/* Returns: (transfer full): "12 of 40 steps, 2 failed, 1 restart", without the parts that are 0 */
+char *
+inf_step_counts_describe (const InfStepCounts *counts, guint n_restarts)
+{
+  GString *text = g_string_new (NULL);
+
+  if (counts->n_steps > 0)
+    g_string_printf (text, ngettext ("%u of %u step", "%u of %u steps", counts->n_steps),
+                     counts->n_ended, counts->n_steps);
+  if (counts->n_failed > 0)
+    g_string_append_printf (g_string_append (text, ", "), _ ("%u failed"), counts->n_failed);
+  if (n_restarts > 0)
+    g_string_append_printf (g_string_append (text, text->len > 0 ? ", " : ""),
+                            ngettext ("%u restart", "%u restarts", n_restarts), n_restarts);
+  return g_string_free (text, FALSE);
+}
 
 struct _InfProgressParser
 {
@@ -88,6 +116,21 @@ report_special (InfProgressParser *parser, InfProgressKind kind, double fraction
 }
 
 static gboolean
+try_counts (InfProgressParser *parser, const char *numbers)
+{
+  InfStepCounts counts;
+
+  if (!g_regex_match_simple ("^\\d{1,9} \\d{1,9} \\d{1,9}$", numbers, G_REGEX_RAW, 0)
+      || sscanf (numbers, "%u %u %u", &counts.n_ended, &counts.n_failed, &counts.n_steps) != 3
+      || counts.n_failed > counts.n_ended || counts.n_ended > counts.n_steps)
+    return FALSE;
+  g_autofree char *text = inf_step_counts_describe (&counts, 0);
+  parser->func (&(InfProgressLine){ INF_PROGRESS_STEP, .text = text, .counts = &counts },
+                parser->user_data);
+  return TRUE;
+}
+
+static gboolean
 try_special (InfProgressParser *parser, const char *text)
 {
   double fraction;
@@ -99,6 +142,8 @@ try_special (InfProgressParser *parser, const char *text)
     return parser->is_raw = TRUE;
   if (!skip_word (&text, INF_REPORT_PREFIX))
     return FALSE;
+  if (skip_word (&text, STEPS_WORD))
+    return try_counts (parser, text);
   if (skip_word (&text, SUMMARY_WORD))
     {
       report_special (parser, INF_PROGRESS_SUMMARY, 0, text);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "common/record/inf-record.h"
 
 #define INF_PROGRESS_LINE_MAX_BYTES 4096
 #define INF_PROGRESS_TEXT_MAX_BYTES 256
@@ -9,7 +9,7 @@
 /**
  * InfProgressKind:
  * @INF_PROGRESS_PLAIN: any line of output
- * @INF_PROGRESS_STEP: `@infinity progress FRACTION TEXT…`
+ * @INF_PROGRESS_STEP: `@infinity progress FRACTION TEXT…` or `@infinity steps ENDED FAILED TOTAL`
  * @INF_PROGRESS_SUMMARY: `@infinity summary TEXT…`
  * @INF_PROGRESS_ANSWER: `@infinity answer VALUE LABEL…`
  */
@@ -20,6 +20,18 @@ typedef enum
   INF_PROGRESS_SUMMARY,
   INF_PROGRESS_ANSWER,
 } InfProgressKind;
+
+/* The steps of a workflow's attempt. */
+typedef struct
+{
+  guint n_ended;
+  guint n_failed;
+  guint n_steps;
+} InfStepCounts;
+
+extern const InfRecordType inf_step_counts_type;
+
+char *inf_step_counts_describe (const InfStepCounts *counts, guint n_restarts);
 
 /**
  * InfProgressLine:
@@ -35,6 +47,7 @@ typedef struct
   double fraction;
   const char *text;
   gboolean is_cut;
+  const InfStepCounts *counts; /* NULL unless the line reports them */
 } InfProgressLine;
 
 typedef void (*InfProgressLineFunc) (const InfProgressLine *line, gpointer user_data);

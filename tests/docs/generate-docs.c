@@ -51,6 +51,7 @@ static const InfRecordType *const records[] = {
   &inf_step_view_type,
   &inf_job_file_view_type,
   &inf_array_view_type,
+  &inf_step_counts_type,
   &inf_array_task_view_type,
   &inf_software_view_type,
   &inf_software_part_view_type,

@@ -121,8 +121,9 @@ count_inputs (const InfJobSpec *spec, InfProvenance *provenance, InfInputCheck *
 {
   g_autoptr (GError) local = NULL;
 
-  if (inf_input_scan_count (spec, provenance, inputs, &local) || spec->is_script
-      || !spec->working_dir || !inf_job_spec_has_input (spec, inf_job_spec_get_project_dir (spec)))
+  if (inf_input_scan_count (spec, provenance, inputs, &local)
+      || (spec->is_script && !spec->is_workflow) || !spec->working_dir
+      || !inf_job_spec_has_input (spec, inf_job_spec_get_project_dir (spec)))
     return TRUE;
   g_propagate_error (error, g_steal_pointer (&local));
   return FALSE;

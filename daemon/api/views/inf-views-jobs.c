@@ -295,6 +295,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .has_software = software != NULL,
     .array = job->tasks.counts,
     .is_array = inf_job_is_array (job),
+    .workflow = job->run.workflow,
+    .is_workflow = spec->is_workflow,
     .submitted_unix = job->submitted_unix_us,
     .started_unix = job->steps[INF_JOB_RUNNING].began_unix_us,
     .finished_unix = job->ended_unix_us,

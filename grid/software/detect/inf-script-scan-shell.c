@@ -3,6 +3,7 @@
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-shell-lexer.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
 
@@ -315,6 +316,7 @@ check_command (Shell *shell, const InfScanContext *context, char **argv)
       g_autofree char *local = g_canonicalize_filename (*word, context->dir);
       if (path || !inf_scan_matches ("^(/(opt|usr)/[\\w.+/-]+|\\w[\\w.+-]*)$", *word)
           || inf_scan_matches (PROVIDED_COMMANDS, *word)
+          || (scan->spec->is_workflow && inf_program_is_from_slurm (*word))
           || g_hash_table_contains (shell->functions, *word) || g_strv_contains (prefixes, *word)
           || g_strv_contains (builtins, *word)
           || (word > argv && g_file_test (local, G_FILE_TEST_EXISTS)))

@@ -4,6 +4,7 @@
 #include "grid/software/detect/inf-script-scan-private.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <glob.h>
 #include <stdlib.h>
@@ -687,6 +688,26 @@ scan_conda_program (InfScan *scan, const InfScanContext *outer, const char *cons
   return is_handled;
 }
 
+/* Scans the command of --wrap, or the script, which needs "#!" but no execute permission. */
+static void
+scan_sbatch (InfScan *scan, const InfScanContext *context, const char *const *args)
+{
+  for (gboolean is_found = FALSE; !is_found && *args && inf_scan_step (scan); args++)
+    {
+      const char *wrapped = g_str_has_prefix (*args, "--wrap=") ? strchr (*args, '=') + 1
+                            : g_str_equal (*args, "--wrap")     ? args[1]
+                                                                : NULL;
+      g_autofree char *path = g_canonicalize_filename (*args, context->dir);
+      g_autofree char *head = inf_source_read (path, INF_SOURCE_MAX_SHEBANG_BYTES);
+
+      is_found = wrapped || (head && g_str_has_prefix (head, "#!"));
+      if (wrapped)
+        inf_scan_command (scan, context, (const char *const[]){ "/bin/sh", "-c", wrapped, NULL });
+      else if (is_found)
+        scan_executable (scan, context, path, args);
+    }
+}
+
 void
 inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv)
 {
@@ -700,6 +721,14 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
     {
       scan->depth++;
       scan_launcher (scan, context, name, argv);
+      scan->depth--;
+      return;
+    }
+  if (scan->spec->is_workflow && inf_program_is_from_slurm (name))
+    {
+      scan->depth++;
+      if (g_str_equal (name, "sbatch"))
+        scan_sbatch (scan, context, argv + 1);
       scan->depth--;
       return;
     }
@@ -982,7 +1011,7 @@ inf_script_identify (const InfJobSpec *spec)
   const char *dir = inf_job_spec_get_working_dir (spec);
 
   if (!find_language (name) && !get_wrapper_options (name) && !matches_whole ("uv|pixi", name))
-    return g_strdup (spec->program);
+    return g_strjoin ("\n", spec->program, spec->is_workflow ? dir : NULL, NULL);
   for (char **arg = spec->args; *arg; arg++)
     {
       g_autofree char *path = g_canonicalize_filename (*arg, dir);

@@ -2,6 +2,7 @@
 
 #include "grid/lease/inf-lease.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
 
@@ -44,7 +45,9 @@ is_changed (const InfTreeEntry *file, const GPtrArray *lists, guint first)
 static gboolean
 shows_progress (const InfJobSpec *spec, const InfTreeEntry *file)
 {
+  /* A workflow tool writes a new log in every attempt. */
   return file->kind == INF_ENTRY_FILE
+         && !(spec->is_workflow && inf_workflow_file_classify (file->path, FALSE))
          && (spec->checkpoint_files[0] ? inf_job_spec_is_checkpoint_file (spec, file->path)
                                        : !inf_job_spec_is_script_log (spec, file->path));
 }

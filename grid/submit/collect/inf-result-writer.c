@@ -10,6 +10,7 @@
 #include "grid/submit/stage/inf-job-handover.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-array-result.h"
 #include "results/inf-output-filter.h"
 #include "results/inf-result-file.h"
@@ -186,6 +187,9 @@ classify_outputs (const InfJobSpec *spec, const InfFileList *outputs, GBytes *st
 {
   gboolean has_checkpoint = FALSE;
 
+  /* An older copy of some files would not match a workflow's record of its finished steps. */
+  if (spec->is_workflow)
+    return INF_JOB_PART_COMPLETE;
   for (guint i = 0; i < outputs->files->len; i++)
     has_checkpoint
         |= inf_job_spec_is_checkpoint_file (spec, ((InfTreeEntry *)outputs->files->pdata[i])->path);
@@ -278,6 +282,7 @@ describe_job (InfJob *job)
   manifest->attempt = job->attempt;
   manifest->n_merged_outputs = job->n_merged_outputs;
   manifest->is_array = inf_job_is_array (job);
+  manifest->is_workflow = spec->is_workflow;
   manifest->n_earlier_results = manifest->is_array ? 0 : job->n_earlier_results;
   manifest->nodes = job->run.hosts->len;
   manifest->slots = spec->slots;
@@ -391,12 +396,18 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
   for (guint i = 0; i < outputs->missing->len; i++)
     {
       const InfMissingFile *file = outputs->missing->pdata[i];
+      gboolean is_harmless = file->reason == INF_MISSING_TEMPORARY
+                             || file->reason == INF_MISSING_SPECIAL
+                             || file->reason == INF_MISSING_OUTSIDE;
+
+      if (manifest->is_workflow && is_harmless
+          && (file->reason == INF_MISSING_TEMPORARY
+              || inf_workflow_file_classify (file->path, TRUE)))
+        continue;
       inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
                                        inf_missing_reason_to_text (file->reason));
       manifest->n_scratch += writing->spec->is_script && file->reason == INF_MISSING_TEMPORARY;
-      manifest->n_harmless += file->reason == INF_MISSING_TEMPORARY
-                              || file->reason == INF_MISSING_SPECIAL
-                              || file->reason == INF_MISSING_OUTSIDE;
+      manifest->n_harmless += is_harmless;
     }
   manifest->n_missing += MIN (outputs->n_missing - outputs->missing->len, G_MAXUINT32);
   inf_file_list_note_removals (outputs, part->round, writing->rounds);
@@ -406,6 +417,8 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
       const InfTreeEntry *file = files->pdata[i];
       g_autoptr (GError) local = NULL;
 
+      if (inf_workflow_file_is_queue (file->path))
+        continue;
       if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->rounds, file->path)) > part->round)
         {
           InfTreeEntry *later = inf_tree_lookup (manifest->outputs, file->path);

@@ -5,6 +5,7 @@
 #include "grid/software/inf-executable.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
 
@@ -146,6 +147,20 @@ convert_paths (const InfJobSpec *spec, char **paths)
     inf_set_string (paths, inf_job_spec_to_job_path (spec, *paths));
 }
 
+/* Without its markers, Snakemake would trust the half-written files in a checkpoint. */
+static void
+add_checkpoint_markers (InfJobSpec *spec)
+{
+  g_autofree char *markers
+      = g_build_filename (inf_job_spec_get_start_folder (spec), INF_WORKFLOW_MARKERS, NULL);
+  g_autoptr (GStrvBuilder) patterns = g_strv_builder_new ();
+
+  g_strv_builder_addv (patterns, (const char **)spec->checkpoint_files);
+  if (!inf_job_spec_is_checkpoint_file (spec, markers))
+    g_strv_builder_add (patterns, markers);
+  inf_set_strv (&spec->checkpoint_files, g_strv_builder_end (patterns));
+}
+
 /**
  * inf_job_spec_complete:
  * @spec: a client's untrusted spec, within the limits of its table
@@ -196,6 +211,8 @@ inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **e
     return FALSE;
   convert_paths (spec, spec->outputs);
   convert_paths (spec, spec->checkpoint_files);
+  if (spec->is_workflow && spec->checkpoint_files[0])
+    add_checkpoint_markers (spec);
   /* A job path can be longer than the path that it was made from. */
   return inf_job_spec_validate (spec, error);
 }

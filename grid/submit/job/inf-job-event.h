@@ -4,6 +4,7 @@
 #include "common/inf-resource-use.h"
 #include "grid/submit/job/inf-job-host.h"
 #include "libinfinity/views/inf-cause.h"
+#include "libinfinity/views/inf-progress-line.h"
 
 #include <glib.h>
 
@@ -218,7 +219,8 @@ typedef struct
       const char *step;
       double fraction; /* from 0 to 1; set with the step */
       const char *summary;
-      const char *answer; /* a short result, then optionally a space and its label */
+      const char *answer;   /* a short result, then optionally a space and its label */
+      InfStepCounts counts; /* set with the step */
     } report;
     struct
     {

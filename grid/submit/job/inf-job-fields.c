@@ -95,6 +95,7 @@ static const InfField run_fields[] = {
   { "task-limit-us", INF_UINT64 (InfRun, batch.task_limit_us) },
   { "turn-us", INF_INT64 (InfRun, batch.turn_us) },
   { "allowed", INF_UINT32 (InfRun, batch.n_allowed) },
+  { "workflow", INF_RECORD (InfRun, workflow, inf_step_counts_type), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean
@@ -186,6 +187,7 @@ static const InfField fields[] = {
   { "task-reasons", INF_STRV (InfJob, tasks.reasons) },
   { "outcome", INF_UINT32 (InfJob, outcome), .max = INF_JOB_OUTCOME_QUEUE },
   { "delivery", INF_RECORD (InfJob, delivery, inf_job_delivery_type) },
+  { "reopened-round", INF_UINT32 (InfJob, reopened_round), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
 
@@ -701,6 +702,21 @@ inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
   return NULL;
 }
 
+/* Removes what would mislead the next attempt of a workflow. */
+static void
+drop_stale_records (const InfJobPart *part, InfFileList *list)
+{
+  /* The user's retry runs the command again, because that may be what the user has fixed. */
+  for (guint i = list->files->len; i-- > 0;)
+    if ((part->is_reopened && inf_workflow_file_is_queue (inf_tree_get (list->files, i)->path))
+        || strstr (inf_tree_get (list->files, i)->path, ".snakemake/locks/"))
+      g_ptr_array_remove_index_fast (list->files, i);
+  /* A copy may lack the finished version of a file that an earlier attempt left incomplete. */
+  for (guint i = list->removed->len; part->kind == INF_JOB_PART_COPY && i-- > 0;)
+    if (strstr (list->removed->pdata[i], INF_WORKFLOW_MARKERS))
+      g_ptr_array_remove_index_fast (list->removed, i);
+}
+
 /**
  * inf_job_part_decode:
  * @error: as for inf_file_list_decode()
@@ -712,6 +728,8 @@ inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **er
 {
   InfFileList *list = inf_file_list_decode (part->outputs, error);
 
+  if (list && spec->is_workflow)
+    drop_stale_records (part, list);
   if (!list || !part->is_superseded)
     return list;
   for (guint i = list->files->len; i-- > 0;)
@@ -793,6 +811,12 @@ inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint round, G
   g_ptr_array_sort_with_data (parts, compare_parts, run->job->past_hosts);
   while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round >= round)
     g_ptr_array_remove_index (parts, 0);
+  for (guint i = 0; i < parts->len; i++)
+    {
+      InfJobPart *part = parts->pdata[i];
+
+      part->is_reopened = part->round <= run->job->reopened_round;
+    }
   gboolean has_complete = FALSE;
   for (guint earlier = 0; earlier < round; earlier++)
     choose_checkpoint (parts, run, earlier, &has_complete);

@@ -56,6 +56,7 @@ typedef struct
   GBytes *statement;
   InfJobPartKind kind;
   gboolean is_superseded;
+  gboolean is_reopened; /* the user has retried the job since */
 } InfJobPart;
 
 const InfJobHost *inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts);

@@ -12,6 +12,8 @@
 /* How many times in a row a job may choose new hosts before launch without using a retry. */
 #define MAX_FREE_ROUNDS 8
 #define MAX_REFUSED_ROUNDS 3
+/* A workflow finds its programs one by one, and keeps its finished steps. */
+#define MAX_WORKFLOW_SOFTWARE_RETRIES 20
 
 static guint
 count_used_retries (const InfJob *job)
@@ -221,11 +223,14 @@ inf_retry_policy_judge_refusal (const InfRun *run)
 /**
  * inf_retry_policy_can_add_software:
  *
- * Returns: whether the job has a software retry left, and is a batch or ended within a minute
+ * Returns: whether the job has a software retry left, and is a batch or a workflow, or ended
+ *   within a minute
  */
 gboolean
 inf_retry_policy_can_add_software (const InfRun *run)
 {
+  if (run->job->spec->is_workflow)
+    return run->n_software_retries < MAX_WORKFLOW_SOFTWARE_RETRIES;
   return run->n_software_retries < INF_JOB_MAX_SOFTWARE_RETRIES && run->hosts->len > 0
          && (inf_run_is_batch (run)
              || ((InfJobHost *)run->hosts->pdata[0])->run_us <= INF_JOB_MAX_SOFTWARE_RUN_US);

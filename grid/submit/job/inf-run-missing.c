@@ -43,7 +43,7 @@ software_added (InfRun *run, const InfJobEvent *event)
     g_strv_builder_addv (added, (const char **)event->added.items);
   inf_set_strv (&run->added, g_strv_builder_end (added));
   run->n_software_retries++;
-  inf_run_set_newer_checkpoint (run, FALSE, 0); /* the attempt's files are discarded */
+  inf_run_set_newer_checkpoint (run, FALSE, 0); /* the time limit starts again */
   run->outcome = INF_JOB_OUTCOME_RETRY;
   inf_run_set_cause (run, INF_ERROR_JOB_FAILED,
                      &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->added.description,

@@ -423,6 +423,7 @@ record_status (InfRun *run, const InfJobEvent *event, gint64 now_us)
                     inf_sanitize_line (event->report.summary, -1, MAX_PROGRESS_BYTES));
   if (!event->report.step)
     return;
+  run->workflow = event->report.counts;
   if ((run->state == INF_JOB_LAUNCHING || run->state == INF_JOB_RUNNING)
       && event->report.fraction >= 0 && event->report.fraction <= 1)
     run->progress = event->report.fraction;

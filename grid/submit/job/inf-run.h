@@ -8,6 +8,7 @@
 #include "libinfinity/views/inf-array-view.h"
 #include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-job-state.h"
+#include "libinfinity/views/inf-progress-line.h"
 
 #include <glib.h>
 
@@ -149,6 +150,7 @@ typedef struct
   int exit_status;          /* the program's wait status, or -1 until it exits */
   double progress;          /* from 0 to 1, or -1 if the program has reported none */
   char *progress_text;
+  InfStepCounts workflow;
   char *summary;
   char *answer; /* the short result that the program reported, such as a number */
   char *answer_label;

@@ -107,6 +107,20 @@ add_array_env (char **env, const InfJob *array)
   return g_environ_unsetenv (env, "SLURM_ARRAY_TASK_ID");
 }
 
+/* Python and joblib would start a worker for each of the host's cores. */
+static char **
+add_cpu_counts (char **env, const InfRun *run)
+{
+  const InfJobSpec *spec = run->job->spec;
+  g_autofree char *n_cpus
+      = g_strdup_printf ("%u", spec->is_script || inf_job_spec_is_one_process (spec)
+                                   ? ((InfJobHost *)run->hosts->pdata[0])->slots
+                                   : MAX (spec->cpus_per_rank, 1));
+
+  env = g_environ_setenv (env, "LOKY_MAX_CPU_COUNT", n_cpus, FALSE);
+  return g_environ_setenv (env, "PYTHON_CPU_COUNT", n_cpus, FALSE);
+}
+
 static char **
 make_rank_env (InfRun *run, gboolean has_stdin)
 {
@@ -115,7 +129,7 @@ make_rank_env (InfRun *run, gboolean has_stdin)
   g_autofree char *dht_url = g_strdup_printf ("http://%s:%d/api/dht", submitter, INF_JOB_DHT_PORT);
   g_autofree char *input = g_strdup_printf ("%s:%d", submitter, INF_JOB_STDIN_PORT);
   g_autofree char *n_threads = g_strdup_printf ("%u", choose_thread_count (spec));
-  char **env = g_strdupv (spec->env);
+  char **env = add_cpu_counts (g_strdupv (spec->env), run);
 
   if (inf_run_is_batch (run))
     env = add_array_env (env, run->job);
@@ -133,6 +147,9 @@ make_rank_env (InfRun *run, gboolean has_stdin)
     env = g_environ_setenv (env, "OMP_STACKSIZE", "8M", FALSE);
   if (spec->is_script)
     env = add_slurm_env (env, run);
+  /* The next attempt of make would trust the target of a command that was missing. */
+  if (spec->is_workflow)
+    env = g_environ_setenv (env, "GNUMAKEFLAGS", "--eval=.DELETE_ON_ERROR:", FALSE);
   return has_stdin ? g_environ_setenv (env, "INFINITY_STDIN", input, TRUE) : env;
 }
 

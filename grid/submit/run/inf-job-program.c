@@ -36,6 +36,7 @@ struct _InfJobProgram
   char *summary;
   char *answer;
   double fraction;
+  InfStepCounts counts;
   guint lines_timer;
 
   /* The following fields are reset whenever the job chooses new hosts. */
@@ -107,9 +108,9 @@ flush_lines (InfJobProgram *self)
 
   g_clear_handle_id (&self->lines_timer, g_source_remove);
   if (step || summary || answer)
-    inf_job_driver_handle (self->driver,
-                           &(InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
-                                           .report = { step, self->fraction, summary, answer } });
+    inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
+                                                         .report = { step, self->fraction, summary,
+                                                                     answer, self->counts } });
 }
 
 static void
@@ -131,8 +132,11 @@ on_line (const InfProgressLine *line, gpointer user_data)
                                                     : &self->summary;
 
   inf_set_string (text, g_strdup (line->text ? line->text : ""));
+  /* Tools submit their steps as they go, so the counts give no fraction. */
   if (line->kind == INF_PROGRESS_STEP)
-    self->fraction = line->fraction;
+    self->fraction = line->counts ? -1 : line->fraction;
+  if (line->counts)
+    self->counts = *line->counts;
   if (self->lines_timer == 0)
     self->lines_timer = g_timeout_add_once (LINES_INTERVAL_MS, on_lines_timer, self);
 }
@@ -249,6 +253,7 @@ inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean ne
   g_autoptr (GError) error = NULL;
 
   self->round = self->run->round;
+  self->counts = self->run->workflow;
   self->launcher = inf_job_launcher_new (self->driver, software, needs_mpi);
   g_signal_connect_object (self->launcher, "output", G_CALLBACK (on_output), self, 0);
   g_signal_connect_object (self->launcher, "event", G_CALLBACK (on_event), self, 0);

@@ -8,6 +8,7 @@
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-software.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
 
@@ -106,7 +107,8 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
       g_autofree char *path = NULL;
       InfMissing missing;
 
-      if (!inf_missing_from_text (*item, &missing) || missing.kind == INF_MISSING_COPY)
+      if (!inf_missing_from_text (*item, &missing) || missing.kind == INF_MISSING_COPY
+          || (query->spec->is_workflow && inf_program_is_from_slurm (missing.name)))
         continue;
       if (missing.kind == INF_MISSING_PATH)
         {
