@@ -138,6 +138,7 @@ def run_cases(groups, n_hosts, routers=(), bare=False):
         for number, case in enumerate(cases, 1):
             began = time.monotonic()
             grid.use_folder(case.__name__)
-            case(grid)
-            print(f"ok {number} {case.__name__}\n# {time.monotonic() - began:.1f} s", flush=True)
+            reason = case(grid)
+            skip = f" # SKIP {reason}" if isinstance(reason, str) else ""
+            print(f"ok {number} {case.__name__}{skip}\n# {time.monotonic() - began:.1f} s", flush=True)
         grid.await_settled()

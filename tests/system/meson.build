@@ -250,6 +250,10 @@ foreach group, suite : {'hosts': ['lab', 'long'], 'outputs': 'slow'}
   test('grid-bad-' + group, find_program('test-bad-hosts.py'), args: [meson.project_build_root(), group],
     suite: suite, protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, grid_clock])
 endforeach
+foreach group, suite : {'basics': 'sanitized', 'software': 'long', 'faults': ['long', 'fuse']}
+  test('grid-workflow-' + group, find_program('test-workflows.py'), args: [meson.project_build_root(), group],
+    suite: ['lab', suite], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+endforeach
 test('grid-shared-outputs', find_program('test-shared-outputs.py'), args: meson.project_build_root(),
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-single-process', find_program('test-single-process.py'), args: meson.project_build_root(),

@@ -513,6 +513,20 @@ press_key (GtkWidget *widget, guint key)
 }
 
 static void
+test_workflow (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'progress': <-1.0>,"
+                          " 'workflow': <{'ended': <@u 12>, 'failed': <@u 1>, 'steps': <@u 40>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "12 of 40 steps, 1 failed"));
+  inf_client_fixture_shoot (fixture, "job-workflow");
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'state': <'failed'>, 'failure': <'JobFailed'>, 'attempt': <@u 3>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "12 of 40 steps, 1 failed, 2 restarts"));
+}
+
+static void
 test_array (InfClientFixture *fixture, gconstpointer data)
 {
   static const char *const failures[] = { "seed 6.", "seed 902.", "seed 5." };
@@ -577,6 +591,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/cancel-confirmation-and-back", test_cancel_confirmation_and_back);
   INF_CLIENT_TEST ("/job-page/shows-notice", test_shows_notice);
   INF_CLIENT_TEST ("/job-page/retry-save", test_retry_save);
+  INF_CLIENT_TEST ("/job-page/workflow", test_workflow);
   INF_CLIENT_TEST ("/job-page/retry", test_retry);
   INF_CLIENT_TEST ("/job-page/log-survives-restart", test_log_survives_restart);
   INF_CLIENT_TEST ("/job-page/view-and-save-files", test_view_and_save_files);

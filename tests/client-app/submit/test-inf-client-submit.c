@@ -409,6 +409,27 @@ test_large_project_needs_confirmation (InfClientFixture *fixture, gconstpointer 
 }
 
 static void
+test_snakefile_selects_workflow (InfClientFixture *fixture, gconstpointer data)
+{
+  g_free (make_file (fixture, "Snakefile", ""));
+  open_ready (fixture);
+  select_task (fixture, "own");
+  drop (fixture, fixture->dir);
+  InfJobDraft *draft = INF_JOB_DRAFT (gtk_widget_get_template_child (
+      GTK_WIDGET (get_page (fixture)), INF_TYPE_CLIENT_SUBMIT, "draft"));
+  INF_GUI_WAIT (g_str_has_prefix (inf_job_draft_get (draft, "command"), "snakemake --"));
+  inf_client_fixture_shoot (fixture, "submit-workflow");
+
+  /* Snakemake need not be installed. */
+  type (fixture, "Command", "echo steps");
+  INF_GUI_WAIT (has_planned (fixture, "'workflow': <true>") && has_planned (fixture, "['steps']"));
+  g_autoptr (InfJobSpec) spec = inf_record_ref (inf_job_draft_get_spec (draft));
+  g_assert_true (spec->all_slots);
+  inf_client_submit_load_spec (get_page (fixture), spec);
+  g_assert_cmpstr (inf_job_draft_get (draft, "run"), ==, "workflow");
+}
+
+static void
 test_recent_project (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *script = make_script (fixture, "--partition=short");
@@ -717,6 +738,7 @@ main (int argc, char **argv)
   ADD ("job-script-is-refused", test_job_script_is_refused);
   ADD ("custom-program", test_custom_program);
   ADD ("large-project-needs-confirmation", test_large_project_needs_confirmation);
+  ADD ("snakefile-selects-workflow", test_snakefile_selects_workflow);
   ADD ("recent-project", test_recent_project);
   ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);

@@ -52,6 +52,8 @@ test_distinguishes_line_kinds (void)
 {
   assert_parsed ("hello\n@infinity progress 0.5 half way\n@infinity summary sum has 7 digits\nbye",
                  "(hello)[0.5 half way]{sum has 7 digits}(bye)");
+  assert_parsed ("@infinity steps 12 1 40\n@infinity steps 2 0 1",
+                 "[0 12 of 40 steps, 1 failed](@infinity steps 2 0 1)");
   assert_parsed ("@infinity summary a\n@infinity raw\n@infinity summary b",
                  "{a}(@infinity summary b)");
   assert_parsed ("\nafter an empty line", "()(after an empty line)");
