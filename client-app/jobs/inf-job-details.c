@@ -356,11 +356,11 @@ format_advice (const InfJobView *job, const InfCause *cause, const char *advice)
                             detail);
   if (advice)
     g_string_append_printf (text, "%s%s", text->len ? "\n" : "", _ (advice));
-  g_autofree char *steps = inf_job_view_describe_workflow (job);
+  g_autofree char *counts = inf_job_view_describe_workflow (job);
   /* Otherwise, the page's message has the counts. */
-  if (*steps && job->state >= INF_JOB_DONE
+  if (*counts && job->state >= INF_JOB_DONE
       && (job->state != INF_JOB_DONE || *job->summary || *job->answer))
-    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", steps);
+    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", counts);
   g_autofree char *skipped = inf_job_view_join_skipped (job->skipped, job->n_skipped, 10);
   if (skipped && job->state == INF_JOB_FAILED && job->started_unix > 0)
     g_string_append_printf (
