@@ -1,4 +1,5 @@
 #include "common/inf-quantity.h"
+#include "common/inf-slurm-syntax.h"
 
 #include <string.h>
 
@@ -253,26 +254,13 @@ inf_quantity_parse_duration (const char *text, guint64 *ret_seconds, GError **er
 gboolean
 inf_quantity_parse_slurm_time (const char *text, guint64 *ret_seconds, GError **error)
 {
-  static const guint64 unit_seconds[] = { 86400, 3600, 60, 1 };
-
-  if (!g_regex_match_simple ("^(\\d{1,9}-)?\\d{1,9}(:\\d{1,9}){0,2}$", text,
-                             G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
-    {
-      if (inf_quantity_parse_duration (text, ret_seconds, NULL))
-        return TRUE;
-      g_set_error (
-          error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-          "invalid time '%s': write MINUTES, HH:MM:SS, DAYS-HH:MM:SS, or units as in 1h30m", text);
-      return FALSE;
-    }
-
-  g_auto (GStrv) fields = g_strsplit_set (text, "-:", -1);
-  guint unit = strchr (text, '-') ? 0 : g_strv_length (fields) == 3 ? 1 : 2;
-
-  *ret_seconds = 0;
-  for (char **field = fields; *field; field++)
-    *ret_seconds += g_ascii_strtoull (*field, NULL, 10) * unit_seconds[unit++];
-  return TRUE;
+  if (inf_slurm_parse_time (text, ret_seconds)
+      || inf_quantity_parse_duration (text, ret_seconds, NULL))
+    return TRUE;
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+               "invalid time '%s': write MINUTES, HH:MM:SS, DAYS-HH:MM:SS, or units as in 1h30m",
+               text);
+  return FALSE;
 }
 
 /**

@@ -1,29 +1,8 @@
 #include "libinfinity/spec/inf-array-range.h"
 
 #include "common/inf-error.h"
+#include "common/inf-slurm-syntax.h"
 #include "libinfinity/spec/inf-job-spec.h"
-
-static gboolean
-read_number (const char **text, guint *ret_number)
-{
-  if (!g_ascii_isdigit (**text))
-    return FALSE;
-  guint64 number = g_ascii_strtoull (*text, (char **)text, 10);
-  *ret_number = (guint)number;
-  return number <= G_MAXINT32;
-}
-
-static gboolean
-skip (const char **text, char expected)
-{
-  return **text == expected && (*text)++;
-}
-
-static int
-compare_indices (gconstpointer a, gconstpointer b)
-{
-  return *(const int *)a - *(const int *)b;
-}
 
 /**
  * inf_array_range_parse:
@@ -34,40 +13,19 @@ compare_indices (gconstpointer a, gconstpointer b)
 gboolean
 inf_array_range_parse (InfArrayRange *range, const char *text, GError **error)
 {
-  g_autoptr (GArray) indices = g_array_new (FALSE, FALSE, sizeof (guint32));
-  const char *rest = text;
-  gboolean has_brackets = skip (&rest, '['), is_valid;
-  guint max_running = 0, n_unique = 0;
+  g_autofree guint32 *indices = NULL;
+  guint max_running = 0;
+  guint n = inf_slurm_parse_range (text, INF_JOB_SPEC_MAX_TASKS, &indices, &max_running);
 
-  do
-    {
-      guint first = 0, step = 1;
-
-      is_valid = read_number (&rest, &first);
-      guint last = first;
-      if (is_valid && skip (&rest, '-'))
-        is_valid = read_number (&rest, &last) && last >= first
-                   && (!skip (&rest, ':') || (read_number (&rest, &step) && step > 0));
-      if (is_valid && (last - first) / step >= INF_JOB_SPEC_MAX_TASKS - indices->len)
-        return inf_error_set (error, INF_ERROR_INVALID, "an array can have at most %d tasks",
-                              INF_JOB_SPEC_MAX_TASKS);
-      for (guint index = first; is_valid && index <= last; index += step)
-        g_array_append_val (indices, index);
-    }
-  while (is_valid && skip (&rest, ','));
-  if (!is_valid || (has_brackets && !skip (&rest, ']'))
-      || (skip (&rest, '%') && !read_number (&rest, &max_running)) || *rest)
+  if (n > INF_JOB_SPEC_MAX_TASKS)
+    return inf_error_set (error, INF_ERROR_INVALID, "an array can have at most %d tasks",
+                          INF_JOB_SPEC_MAX_TASKS);
+  if (n == 0)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "invalid array '%s': expected numbers such as 1-100, 1,5,9 or 0-90:10%%4",
                           text);
-
-  g_array_sort (indices, compare_indices);
-  guint32 *all = (guint32 *)indices->data;
-  for (guint i = 0; i < indices->len; i++)
-    if (n_unique == 0 || all[i] != all[n_unique - 1])
-      all[n_unique++] = all[i];
-  g_array_set_size (indices, n_unique);
-  *range = (InfArrayRange){ g_steal_pointer (&indices), max_running };
+  *range = (InfArrayRange){ g_array_new (FALSE, FALSE, sizeof *indices), max_running };
+  g_array_append_vals (range->indices, indices, n);
   return TRUE;
 }
 

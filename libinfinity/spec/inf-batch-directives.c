@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
+#include "common/inf-slurm-syntax.h"
 #include "common/record/inf-record-options.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-array-tasks.h"
@@ -352,15 +353,9 @@ static const Option options[] = {
   { "no-requeue", "", FLAG, read_no_requeue },
 
   /* The letters of a row belong to its first names. */
-  { "partition account qos constraint clusters licenses distribution extra-node-info core-spec "
-    "mail-type mail-user comment reservation wckey priority prefer time-min tmp switches network "
-    "hint threads-per-core cores-per-socket sockets-per-node ntasks-per-core ntasks-per-socket "
-    "mincpus mem-bind cpu-freq profile acctg-freq kill-on-invalid-dep wait-all-nodes",
-    "pAqCMLmBS", VALUE },
-  { "no-kill nice get-user-env propagate", "k", OPTIONAL_VALUE },
-  { "oversubscribe overcommit quiet verbose contiguous spread-job use-min-nodes parsable "
-    "ignore-pbs",
-    "sOQv", FLAG },
+  { INF_SLURM_IGNORED_WITH_VALUE, "pAqCMLmBS", VALUE },
+  { INF_SLURM_IGNORED_WITH_OPTIONAL_VALUE, "k", OPTIONAL_VALUE },
+  { INF_SLURM_IGNORED_FLAGS, "sOQv", FLAG },
 
   { "gpus gres gres-flags gpus-per-node gpus-per-task gpus-per-socket gpu-bind gpu-freq "
     "cpus-per-gpu mem-per-gpu ntasks-per-gpu tres-per-task",
@@ -626,32 +621,23 @@ read_infinity_words (Reader *reader, char ***words, GError **error)
   return TRUE;
 }
 
-/* Splits a line as sbatch does. Unlike in a shell, nothing is expanded, and a "#" within a word
- * starts a comment. */
 static char **
 split_words (const char *line, GError **error)
 {
   g_autoptr (GStrvBuilder) words = g_strv_builder_new ();
+  g_autofree char *word = g_strdup (line);
 
-  for (const char *at = line; *at && (at == line || *at != '#'); at += strspn (at, " \t"))
+  for (const char *at = line; *at;)
     {
-      g_autoptr (GString) word = g_string_new (NULL);
-      char quote = '\0';
+      gboolean is_open = !inf_slurm_read_word (&at, word);
 
-      for (; *at && (quote || at == line || !strchr (" \t#", *at)); at++)
-        if (*at == '\\' && at[1])
-          g_string_append_c (word, *++at);
-        else if (quote ? *at == quote : *at == '"' || *at == '\'')
-          quote = quote ? '\0' : *at;
-        else
-          g_string_append_c (word, *at);
-      if (quote || !g_utf8_validate (word->str, -1, NULL) || strlen (line) > MAX_LINE_BYTES)
+      if (is_open || !g_utf8_validate (word, -1, NULL) || strlen (line) > MAX_LINE_BYTES)
         {
           inf_error_set (error, INF_ERROR_INVALID, "%s",
-                         quote ? "a quote is not closed" : "the line is too long or not UTF-8");
+                         is_open ? "a quote is not closed" : "the line is too long or not UTF-8");
           return NULL;
         }
-      g_strv_builder_add (words, word->str);
+      g_strv_builder_add (words, word);
     }
   return g_strv_builder_end (words);
 }

@@ -26,6 +26,9 @@
 /* In a workflow's working directory: its steps, once the command has exited. If an attempt finds
  * this file, it runs the unfinished steps instead of the command. */
 #define INF_STEP_QUEUE_FILE ".infinity-steps"
+/* In a workflow's step: the lines of its host file, separated by commas, and its private files. */
+#define INF_STEP_HOSTS_VARIABLE "INFINITY_STEP_HOSTS"
+#define INF_STEP_DIR_VARIABLE "INFINITY_STEP_DIR"
 
 /* The number of the launcher call that a process belongs to. */
 #define INF_STEP_RUN_VARIABLE "INFINITY_RUN"
@@ -65,6 +68,7 @@
 #define INF_STEP_FIRST_HOST_ADDRESS "10.77.0.2"
 
 #define INF_STEP_PORT 7851
+#define INF_STEP_QUEUE_PORT 7855
 #define INF_STEP_MAX_FRAME_BYTES (2 * 1024 * 1024)
 
 /**
@@ -77,6 +81,10 @@
  * @INF_STEP_STDIN: to the server; an empty frame is the end of the input
  * @INF_STEP_EXIT: the server's last frame: one byte, the command's exit status
  * @INF_STEP_TASK: to srun, before a task's output: the task's number as text
+ * @INF_STEP_SUBMIT: to a workflow's queue: a part of a submission. Queries are %INF_STEP_COMMAND
+ * @INF_STEP_WAIT: to the queue: the id of a submission, whose end the reply waits for
+ * @INF_STEP_START: from the queue to a step server; see inf-step-allocation.h
+ * @INF_STEP_SIGNAL: likewise
  */
 typedef enum
 {
@@ -88,6 +96,10 @@ typedef enum
   INF_STEP_EXIT,
   INF_STEP_ENV,
   INF_STEP_TASK,
+  INF_STEP_SUBMIT,
+  INF_STEP_WAIT,
+  INF_STEP_START,
+  INF_STEP_SIGNAL,
 } InfStepFrameType;
 
 /* Precedes each frame's data. Both fields are in network byte order. */

@@ -764,10 +764,9 @@ run_alone (char **words)
       return EXIT_NOT_RUN;
     }
   if (pid > 0 && is_only_process)
-    {
-      ignore_signals ();
-      signal (SIGURG, on_grace);
-    }
+    ignore_signals ();
+  if (pid > 0 && (is_only_process || (srun_fd >= 0 && getenv (INF_STEP_WORKFLOW_VARIABLE))))
+    signal (SIGURG, on_grace);
   sigprocmask (SIG_SETMASK, &original, NULL);
   if (pid == 0)
     {

@@ -11,7 +11,9 @@ grid_mpi_dep = declare_dependency(
   dependencies: grid_sandbox_dep)
 
 step_sources = files(
+  '../../../common/inf-slurm-syntax.c',
   'step/inf-step-agent.c',
+  'step/inf-step-allocation.c',
   'step/inf-step-batch.c',
   'step/inf-step-client.c',
   'step/inf-step-frame.c',
@@ -22,8 +24,11 @@ step_sources = files(
   'step/inf-step-output.c',
   'step/inf-step-placeholders.c',
   'step/inf-step-processes.c',
+  'step/inf-step-query.c',
+  'step/inf-step-queue.c',
   'step/inf-step-ranks.c',
   'step/inf-step-report.c',
+  'step/inf-step-sbatch.c',
   'step/inf-step-script.c',
   'step/inf-step-server.c',
   'step/inf-step-shell.c',
@@ -31,5 +36,6 @@ step_sources = files(
   'step/inf-step-srun-options.c',
   'step/inf-step-srun.c',
   'step/inf-step-task.c',
+  'step/inf-step-workflow.c',
   'step/inf-step-writes.c',
   'step/infinity-step.c')

@@ -48,37 +48,14 @@ connect_to_server (const struct sockaddr_in *address)
     }
 }
 
-static bool
-has_prefix (const char *text, const char *prefix)
-{
-  return strncmp (text, prefix, strlen (prefix)) == 0;
-}
-
-/* Open MPI forwards its own variables. Those of mpiexec itself would confuse its daemons. */
-static bool
-is_from_open_mpi (const char *entry)
-{
-  return has_prefix (entry, "OMPI_") || has_prefix (entry, "ORTE_") || has_prefix (entry, "PMIX_")
-         || has_prefix (entry, "PRTE_");
-}
-
-/* Ranks get a script's exported variables on every host, as they do under Slurm. */
+/* Ranks get a script's exported variables on every host, as they do under Slurm. Open MPI forwards
+ * its own variables. Those of mpiexec itself would confuse its daemons. */
 static bool
 send_environment (int fd, bool is_direct)
 {
-  char *entries = NULL;
-  size_t size_bytes = 0;
-  FILE *stream = open_memstream (&entries, &size_bytes);
-
-  if (!stream)
-    return false;
-  for (char **entry = environ; *entry; entry++)
-    if (!has_prefix (*entry, "INFINITY_HOST=") && (is_direct || !is_from_open_mpi (*entry)))
-      fwrite (*entry, 1, strlen (*entry) + 1, stream);
-  bool is_sent
-      = fclose (stream) == 0 && inf_step_frame_write (fd, INF_STEP_ENV, entries, size_bytes);
-  free (entries);
-  return is_sent;
+  inf_step_unset_variables (is_direct ? "INFINITY_HOST="
+                                      : "INFINITY_HOST= OMPI_ ORTE_ PMIX_ PRTE_");
+  return inf_step_frame_write_strings (fd, INF_STEP_ENV, environ);
 }
 
 /* Joins the words with spaces, as ssh does. */
@@ -172,21 +149,32 @@ int
 inf_step_client_run (const char *host, char **words, bool is_direct)
 {
   static InfStepHosts hosts;
-  struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (INF_STEP_PORT) };
 
   if (!is_direct)
     signal (SIGPIPE, SIG_IGN);
   inf_step_hosts_read (&hosts);
-  host = inf_step_hosts_resolve (&hosts, host);
-  errno = 0;
-  if (inet_pton (AF_INET, host, &address.sin_addr) != 1)
-    return inf_step_fail ("'%s' is not a host of this job", host);
-  int fd = connect_to_server (&address);
+  int fd = inf_step_client_connect (inf_step_hosts_resolve (&hosts, host), INF_STEP_PORT);
   if (fd < 0)
-    return inf_step_fail ("cannot connect to %s", host);
-  setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
+    return INF_STEP_EXIT_FAILED;
   int status
       = send_environment (fd, is_direct) && send_command (fd, words, is_direct) ? forward (fd) : -1;
   /* Print nothing if the host is lost. mpiexec notices that too, and the job reports the cause. */
   return status < 0 ? INF_STEP_EXIT_FAILED : status;
+}
+
+/* @host: an address. Returns a socket, or -1 after printing an error. */
+int
+inf_step_client_connect (const char *host, unsigned short port)
+{
+  struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (port) };
+  int fd = -1;
+
+  errno = 0;
+  if (inet_pton (AF_INET, host, &address.sin_addr) != 1)
+    inf_step_fail ("'%s' is not a host of this job", host);
+  else if ((fd = connect_to_server (&address)) < 0)
+    inf_step_fail ("cannot connect to %s", host);
+  else
+    setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
+  return fd;
 }

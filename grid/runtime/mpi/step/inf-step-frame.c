@@ -1,8 +1,10 @@
 #include "grid/runtime/mpi/step/inf-step-frame.h"
+#include "grid/runtime/mpi/step/inf-step-hosts.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -91,7 +93,8 @@ inf_step_listen (const char *variable)
   if (fd < 0 || bind (fd, (struct sockaddr *)&address, sizeof address) != 0
       || listen (fd, SOMAXCONN) != 0 || getsockname (fd, (struct sockaddr *)&address, &length) != 0)
     return -1;
-  snprintf (place, sizeof place, INF_STEP_FIRST_HOST_ADDRESS ":%u", ntohs (address.sin_port));
+  snprintf (place, sizeof place, "%s:%u", inf_step_hosts_get_first_address (),
+            ntohs (address.sin_port));
   setenv (variable, place, 1);
   return fd;
 }
@@ -168,4 +171,108 @@ inf_step_need (void *memory)
   if (!memory)
     _exit (inf_step_fail ("out of memory"));
   return memory;
+}
+
+bool
+inf_step_write_file (const char *path, const char *text, mode_t mode)
+{
+  int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+
+  return fd >= 0 && inf_step_write_all (fd, text, strlen (text)) && close (fd) == 0;
+}
+
+bool
+inf_step_has_prefix (const char *text, const char *prefix)
+{
+  return strncmp (text, prefix, strlen (prefix)) == 0;
+}
+
+/* Returns whether the comma-separated @list has the first @length bytes of @name as an item. */
+bool
+inf_step_is_listed (const char *list, const char *name, size_t length)
+{
+  for (; list; list = strchr (list, ',') ? strchr (list, ',') + 1 : NULL)
+    if (strcspn (list, ",=") == length && strncmp (list, name, length) == 0)
+      return true;
+  return false;
+}
+
+int
+inf_step_count_strings (char **strings)
+{
+  int n = 0;
+
+  while (strings[n])
+    n++;
+  return n;
+}
+
+/* Returns a NULL-terminated copy of the frame's strings, in one allocation. */
+char **
+inf_step_frame_split (const InfStepFrame *frame)
+{
+  size_t n = 1;
+
+  for (size_t at = 0; at < frame->size_bytes; at += strlen (frame->data + at) + 1)
+    n++;
+  char **strings = inf_step_need (calloc (1, n * sizeof *strings + frame->size_bytes + 1));
+  char *copy = memcpy (strings + n, frame->data, frame->size_bytes);
+  for (size_t i = 0; i + 1 < n; copy += strlen (copy) + 1)
+    strings[i++] = copy;
+  return strings;
+}
+
+bool
+inf_step_frame_write_strings (int fd, InfStepFrameType type, char **strings)
+{
+  char *data = NULL;
+  size_t size_bytes = 0;
+  FILE *stream = inf_step_need (open_memstream (&data, &size_bytes));
+
+  for (; *strings; strings++)
+    fwrite (*strings, 1, strlen (*strings) + 1, stream);
+  bool is_sent = fclose (stream) == 0 && inf_step_frame_write (fd, type, data, size_bytes);
+  free (data);
+  return is_sent;
+}
+
+/* Writes to a corked socket are sent together. */
+void
+inf_step_cork (int fd, bool is_corked)
+{
+  setsockopt (fd, IPPROTO_TCP, TCP_CORK, &(int){ is_corked }, sizeof (int));
+}
+
+/* Sends a Slurm command its exit status and its output or error, and closes @fd. */
+void
+inf_step_reply (int fd, int status, const char *text)
+{
+  dprintf (fd, "%c%s%c", status, text, '\0');
+  close (fd);
+}
+
+/* @prefixes: of NAME=VALUE entries, separated by spaces */
+void
+inf_step_unset_variables (const char *prefixes)
+{
+  for (size_t length; (length = strcspn (prefixes, " ")); prefixes += length + !!prefixes[length])
+    {
+      char **kept = environ;
+
+      for (char **entry = environ; *entry; entry++)
+        if (strncmp (*entry, prefixes, length) != 0)
+          *kept++ = *entry;
+      *kept = NULL;
+    }
+}
+
+/* Returns: (transfer none): the path of a private file of the job script or the workflow's step,
+ * valid until the next call */
+const char *
+inf_step_get_path (const char *name)
+{
+  static char path[128];
+
+  snprintf (path, sizeof path, "%s/%s", getenv (INF_STEP_DIR_VARIABLE) ?: INF_STEP_DIR, name);
+  return path;
 }

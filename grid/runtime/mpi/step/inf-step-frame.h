@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stdio.h>
+#include <sys/types.h>
 
 #define INF_STEP_CHUNK_BYTES 16384
 /* The exit status for a failure of the remote shell itself, as with ssh. */
@@ -28,3 +29,13 @@ bool inf_step_is_first_time (const char *marker_path);
 void inf_step_put_quoted (const char *word, FILE *stream);
 long long inf_step_now_us (void);
 void *inf_step_need (void *memory);
+bool inf_step_write_file (const char *path, const char *text, mode_t mode);
+bool inf_step_has_prefix (const char *text, const char *prefix);
+bool inf_step_is_listed (const char *list, const char *name, size_t length);
+int inf_step_count_strings (char **strings);
+char **inf_step_frame_split (const InfStepFrame *frame);
+bool inf_step_frame_write_strings (int fd, InfStepFrameType type, char **strings);
+void inf_step_cork (int fd, bool is_corked);
+void inf_step_reply (int fd, int status, const char *text);
+void inf_step_unset_variables (const char *prefixes);
+const char *inf_step_get_path (const char *name);

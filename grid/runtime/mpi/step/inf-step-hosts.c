@@ -25,23 +25,23 @@ read_names (InfStepHosts *hosts)
     fclose (file);
 }
 
-/* Reads INF_STEP_HOST_FILE. Returns false if it has no hosts. */
+/* Reads the hosts of the job, or of the workflow's step. Returns false if there are none. */
 bool
 inf_step_hosts_read (InfStepHosts *hosts)
 {
-  FILE *file = fopen (INF_STEP_HOST_FILE, "re");
-  char line[256];
+  char *list = getenv (INF_STEP_HOSTS_VARIABLE), line[256];
+  FILE *file = list ? fmemopen (list, strlen (list), "r") : fopen (INF_STEP_HOST_FILE, "re");
 
   hosts->n = 0;
   if (!file)
     return false;
-  while (hosts->n < INF_STEP_MAX_HOSTS && fgets (line, sizeof line, file))
+  while (hosts->n < INF_STEP_MAX_HOSTS && fscanf (file, " %255[^,\n],", line) == 1)
     {
       InfStepHost *host = &hosts->items[hosts->n];
 
-      host->n_cpus = 0;
-      if (sscanf (line + (*line == '#'), "%15[0-9.] slots=%u # cpus=%u", host->address,
-                  &host->n_tasks, &host->n_cpus)
+      host->n_cpus = host->memory_mib = 0;
+      if (sscanf (line + (*line == '#'), "%15[0-9.] slots=%u # cpus=%u mem=%u", host->address,
+                  &host->n_tasks, &host->n_cpus, &host->memory_mib)
           < 2)
         continue;
       memcpy (host->name, host->address, sizeof host->address);
@@ -57,7 +57,7 @@ const char *
 inf_step_hosts_resolve (const InfStepHosts *hosts, const char *name)
 {
   if (strcmp (name, INF_STEP_FIRST_HOST_ALIAS) == 0)
-    return INF_STEP_FIRST_HOST_ADDRESS;
+    return inf_step_hosts_get_first_address ();
   for (unsigned i = 0; i < hosts->n; i++)
     if (strcmp (hosts->items[i].name, name) == 0)
       return hosts->items[i].address;
@@ -152,4 +152,14 @@ inf_step_hosts_format_counts (const InfStepHosts *hosts, const unsigned *counts)
         end += sprintf (end, "(x%u)", n_equal);
     }
   return text;
+}
+
+/* Returns the address of the host that runs the job's command, or the script of this step. */
+const char *
+inf_step_hosts_get_first_address (void)
+{
+  static char address[16] = INF_STEP_FIRST_HOST_ADDRESS;
+
+  sscanf (getenv (INF_STEP_HOSTS_VARIABLE) ?: "", "%15s", address);
+  return address;
 }

@@ -11,6 +11,7 @@ typedef struct
   char name[65];
   unsigned n_tasks;
   unsigned n_cpus;
+  unsigned memory_mib; /* 0 if unknown */
 } InfStepHost;
 
 typedef struct
@@ -27,3 +28,4 @@ bool inf_step_hosts_select (const InfStepHosts *hosts, const unsigned *n_tasks, 
 char *inf_step_hosts_format_names (const InfStepHosts *hosts, const unsigned *counts);
 char *inf_step_hosts_format_counts (const InfStepHosts *hosts, const unsigned *counts);
 bool inf_step_uses_hydra (void);
+const char *inf_step_hosts_get_first_address (void);

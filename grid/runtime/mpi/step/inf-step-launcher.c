@@ -5,6 +5,7 @@
 #include "grid/runtime/mpi/step/inf-step-processes.h"
 #include "grid/runtime/mpi/step/inf-step-ranks.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -25,6 +26,7 @@
 /* Launchers that share a session directory race to create and remove it. Reusing directories after
  * this many runs bounds their memory. */
 #define N_RUN_DIRS 4096
+#define RUNS_PER_HOST (1 << 22)
 /* Shorter runs are not watched, so they cause no traffic. */
 #define WATCH_DELAY_S 2
 /* How long a launcher may be idle after its last rank. It takes 2 s to end a failed run. */
@@ -162,7 +164,7 @@ check_failure (unsigned number, int status, int failures_fd)
   /* Reading waits for a lost host until the job is stopped. A script needs that, because it would
    * take the loss for a failure of its program. */
   if (!(is_like_signal || has_failed_task || inf_step_uses_hydra ()
-        || access (INF_STEP_SCRIPT_FILE, F_OK) == 0)
+        || access (INF_STEP_SCRIPT_FILE, F_OK) == 0 || getenv (INF_STEP_WORKFLOW_VARIABLE))
       || !inf_step_ranks_read (number, INF_STEP_RANKS_COUNT, &ranks))
     return status;
   if (has_failed_task && ranks.highest_status > 0)
@@ -193,17 +195,34 @@ check_success (unsigned number)
   return 1;
 }
 
+static bool
+count_run (const char *path, unsigned *ret_n_earlier)
+{
+  int fd = open (path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+
+  if (fd < 0 || write (fd, "", 1) != 1)
+    return false;
+  *ret_n_earlier = (unsigned)lseek (fd, 0, SEEK_CUR) - 1;
+  return close (fd) == 0;
+}
+
 /* Numbers a new run, and sets the variables that tie launchers and ranks to it. */
 bool
 inf_step_run_begin (InfStepRun *run)
 {
-  int fd = open (RUN_COUNTER_FILE, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  /* In a workflow, any host can start runs, so each has its own range of numbers. */
+  unsigned first = (ntohl (inet_addr (inf_step_hosts_get_first_address ()))
+                    - ntohl (inet_addr (INF_STEP_FIRST_HOST_ADDRESS)))
+                   * RUNS_PER_HOST;
+  unsigned count;
 
-  if (fd < 0 || write (fd, "", 1) != 1)
+  if (!count_run (RUN_COUNTER_FILE, &count))
     return false;
-  run->number = (unsigned)lseek (fd, 0, SEEK_CUR) - 1;
-  close (fd);
-  snprintf (run->dir, sizeof run->dir, INF_STEP_SESSION_DIR "/%u", run->number % N_RUN_DIRS);
+  run->number = first + count;
+  run->step_id = count;
+  if (getenv (INF_STEP_DIR_VARIABLE) && !count_run (inf_step_get_path ("runs"), &run->step_id))
+    return false;
+  snprintf (run->dir, sizeof run->dir, INF_STEP_SESSION_DIR "/%u", first + count % N_RUN_DIRS);
   inf_step_set_number (INF_STEP_RUN_VARIABLE, run->number);
   if (getenv ("OMPI_MCA_orte_tmpdir_base"))
     setenv ("OMPI_MCA_orte_tmpdir_base", run->dir, 1);

@@ -5,7 +5,7 @@
 /* One call of an MPI launcher. @dir holds its host file and Open MPI's session files. */
 typedef struct
 {
-  unsigned number;
+  unsigned number, step_id;
   char dir[64];
 } InfStepRun;
 

@@ -122,7 +122,7 @@ inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args
       /* Hydra finds its proxy through argv[0]. */
       argv[n++] = (char *)launcher;
       argv[n++] = (char *)"-localhost";
-      argv[n++] = (char *)INF_STEP_FIRST_HOST_ADDRESS;
+      argv[n++] = (char *)inf_step_hosts_get_first_address ();
       add_hydra_args (argv + n, args);
       return inf_step_launcher_run (run, launcher, argv);
     }

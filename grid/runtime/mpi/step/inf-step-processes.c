@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -146,4 +148,72 @@ inf_step_is_terminating (void)
   while (n_terminated > 0 && kill (terminated[n_terminated - 1], 0) != 0)
     n_terminated--;
   return n_terminated > 0;
+}
+
+static bool
+is_in_this_step (pid_t pid)
+{
+  char path[32], own[128], *entry = NULL;
+  bool is_found = false;
+
+  snprintf (path, sizeof path, "/proc/%d/environ", pid);
+  snprintf (own, sizeof own, INF_STEP_DIR_VARIABLE "=%s", getenv (INF_STEP_DIR_VARIABLE) ?: "");
+  FILE *file = fopen (path, "re");
+  for (size_t size = 0; file && !is_found && getdelim (&entry, &size, '\0', file) > 0;)
+    is_found = strcmp (entry, own) == 0;
+  if (file)
+    fclose (file);
+  free (entry);
+  return is_found;
+}
+
+/* Signals the programs whose nearest wrapper is @wrapper, but no launchers. With 0, these are the
+ * tasks that the current step of a workflow has on this host. */
+void
+inf_step_signal_programs (int number, pid_t wrapper, pid_t spared)
+{
+  pid_t found[MAX_PROCESSES];
+  unsigned n = 0;
+  Process process;
+
+  for (DIR *proc = opendir ("/proc"); read_next (proc, &process);)
+    {
+      Process above = process;
+
+      while (above.parent > 0 && strcmp (above.name, INF_STEP_WRAPPER_NAME) != 0
+             && strcmp (above.name, INF_STEP_LAUNCHER_NAME) != 0)
+        above = read_process (above.parent);
+      if (n < MAX_PROCESSES && process.pid != spared && process.pid != above.pid
+          && strcmp (above.name, INF_STEP_WRAPPER_NAME) == 0
+          && (wrapper ? above.pid == wrapper : is_in_this_step (above.pid)))
+        found[n++] = process.pid;
+    }
+  for (unsigned i = 0; i < n; i++)
+    kill (found[i], number);
+}
+
+/* Makes this process a wrapper. Returns a descriptor for SIGCHLD and SIGURG, or -1. */
+int
+inf_step_watch_signals (void)
+{
+  sigset_t signals;
+
+  sigemptyset (&signals);
+  sigaddset (&signals, SIGCHLD);
+  sigaddset (&signals, SIGURG);
+  signal (SIGCHLD, SIG_DFL);
+  sigprocmask (SIG_BLOCK, &signals, NULL);
+  prctl (PR_SET_NAME, INF_STEP_WRAPPER_NAME);
+  return signalfd (-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
+}
+
+/* Empties that descriptor. Returns whether the grace period has begun since the last call. */
+bool
+inf_step_read_signals (int fd)
+{
+  bool has_begun = false;
+
+  for (struct signalfd_siginfo info; read (fd, &info, sizeof info) > 0;)
+    has_begun |= info.ssi_signo == SIGURG;
+  return has_begun;
 }

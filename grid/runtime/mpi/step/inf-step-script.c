@@ -1,10 +1,12 @@
 #include "grid/runtime/mpi/step/inf-step-script.h"
 
 #include "grid/runtime/folder/inf-write-mark.h"
+#include "grid/runtime/mpi/inf-step-exec.h"
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-hosts.h"
 #include "grid/runtime/mpi/step/inf-step-processes.h"
 #include "grid/runtime/mpi/step/inf-step-task.h"
+#include "grid/runtime/mpi/step/inf-step-workflow.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -112,19 +114,38 @@ add_commands (void)
         setenv (INF_STEP_LAUNCHER_VARIABLE, launcher = text, 1);
       dir += strcspn (dir, ":");
     }
-  return asprintf (&text, "PATH=" INF_STEP_COMMAND_DIR ":%s", path) > 0 && putenv (text) == 0;
+  return inf_step_has_prefix (path, INF_STEP_COMMAND_DIR ":")
+         || (asprintf (&text, "PATH=" INF_STEP_COMMAND_DIR ":%s", path) > 0 && putenv (text) == 0);
 }
 
 /* Calls the interpreter itself, because a job script needs no execute permission or "#!" line.
- * @argv must have four writable elements before it. */
-static int
-exec_script (char **argv)
+ * @may_be_program: whether @path may also be a binary, or a name in PATH */
+int
+inf_step_script_exec (char *path, char **args, bool may_be_program)
 {
+  size_t n_args = (size_t)inf_step_count_strings (args);
+  /* Up to four words are added in front. */
+  char **argv = (char **)inf_step_need (calloc (n_args + 6, sizeof *argv)) + 4;
+  sigset_t none;
   static char line[256];
-  FILE *file = fopen (argv[0], "re");
+  FILE *file = may_be_program && !strchr (path, '/') ? NULL : fopen (path, "re");
   char *interpreter = (char *)"/bin/bash", *option = NULL;
 
-  if (file && fgets (line, sizeof line, file) && strncmp (line, "#!", 2) == 0)
+  argv[0] = path;
+  memcpy (argv + 1, args, n_args * sizeof *args);
+  /* Scripts end their background steps with "kill 0". */
+  setpgid (0, 0);
+  sigemptyset (&none);
+  sigprocmask (SIG_SETMASK, &none, NULL);
+  signal (SIGPIPE, SIG_DFL);
+  bool has_line = file && fgets (line, sizeof line, file);
+  if (may_be_program && (!file || inf_step_has_prefix (line, "\177ELF")))
+    {
+      inf_step_exec (argv);
+      inf_step_fail ("cannot run '%s'", path);
+      return EXIT_NOT_FOUND;
+    }
+  if (has_line && strncmp (line, "#!", 2) == 0)
     {
       for (size_t n = strlen (line); strchr (" \t\n", line[n - 1]);)
         line[--n] = '\0';
@@ -172,6 +193,7 @@ inf_step_remove_warnings (char *data, size_t size_bytes)
 }
 
 static bool has_lost_output;
+static bool is_in_line; /* whether standard output has an incomplete line */
 
 static void
 copy_output (struct pollfd *from, int stream, int file)
@@ -189,6 +211,23 @@ copy_output (struct pollfd *from, int stream, int file)
   if (!inf_step_write_all (file, data, size_bytes) && !has_lost_output)
     has_lost_output = inf_step_fail ("cannot write the script's output file");
   inf_step_write_all (stream, data, size_bytes);
+  if (stream == STDOUT_FILENO)
+    is_in_line = data[n - 1] != '\n';
+}
+
+/* Prints the latest counts of a workflow's queue between two lines of its command. */
+static void
+report_steps (const struct pollfd *from, bool is_last)
+{
+  static InfQueueTotals totals;
+
+  while (from->revents && read (from->fd, &totals, sizeof totals) > 0)
+    ;
+  if (totals.n_steps == 0 || (is_in_line && !is_last))
+    return;
+  dprintf (STDOUT_FILENO, "%s@infinity steps %u %u %u\n", is_in_line ? "\n" : "", totals.n_ended,
+           totals.n_failed, totals.n_steps);
+  totals.n_steps = 0;
 }
 
 static volatile sig_atomic_t is_in_grace;
@@ -207,9 +246,10 @@ on_grace (int number)
   is_in_grace = 1;
 }
 
-/* Returns the script's exit status. @fds: its standard output and error, and a signalfd */
+/* Returns the script's exit status. @fds: its standard output and error, a signalfd, and a
+ * workflow's reports */
 static int
-forward (pid_t pid, struct pollfd fds[3], const int files[2])
+forward (pid_t pid, struct pollfd fds[4], const int files[2])
 {
   struct signalfd_siginfo info;
   long long deadline_us = 0;
@@ -221,11 +261,12 @@ forward (pid_t pid, struct pollfd fds[3], const int files[2])
 
       is_last
           = is_draining && (inf_step_now_us () >= deadline_us || (fds[0].fd < 0 && fds[1].fd < 0));
-      if (poll (fds, 3, is_last ? 0 : is_draining ? DRAIN_MS : -1) < 0)
+      if (poll (fds, 4, is_last ? 0 : is_draining ? DRAIN_MS : -1) < 0)
         continue;
       for (int i = 0; i < 2; i++)
         if (fds[i].revents)
           copy_output (&fds[i], STDOUT_FILENO + i, files[i]);
+      report_steps (&fds[3], is_last);
       if (fds[2].revents && read (fds[2].fd, &info, sizeof info) > 0
           && waitpid (pid, &wait_status, WNOHANG) == pid)
         {
@@ -240,7 +281,7 @@ forward (pid_t pid, struct pollfd fds[3], const int files[2])
  * inf_step_script_run:
  * @output: the pattern for the output file
  * @error: the pattern for the error file
- * @argv: the script and its arguments, as a part of this process's own, from the fifth on
+ * @argv: the script and its arguments
  *
  * Like `infinity-tee`, this does not return during the grace period, because ending the job would
  * kill the ranks that are writing a checkpoint.
@@ -250,14 +291,11 @@ forward (pid_t pid, struct pollfd fds[3], const int files[2])
 int
 inf_step_script_run (const char *output, const char *error, char **argv)
 {
-  int out[2], err[2], files[2];
+  int out[2], err[2], reports[2], files[2];
   sigset_t children;
 
-  if (!inf_step_hosts_read (&hosts) || !inf_step_hosts_select (&hosts, NULL, false, INF_STEP_DIR)
-      || !add_commands () || !inf_step_is_first_time (INF_STEP_SCRIPT_FILE))
+  if (!inf_step_script_prepare (argv[0], 0) || !inf_step_is_first_time (INF_STEP_SCRIPT_FILE))
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
-  set_variables ();
-  set_threads (argv[0]);
   int flags = inf_step_task_appends_by_default () ? 0 : O_TRUNC;
   if ((files[0] = inf_step_task_open_output (output, flags)) < 0
       || (files[1] = inf_step_task_open_output (error, flags)) < 0)
@@ -276,22 +314,23 @@ inf_step_script_run (const char *output, const char *error, char **argv)
   int children_fd = signalfd (-1, &children, SFD_CLOEXEC);
   pid_t pid = -1;
   if (children_fd < 0 || pipe2 (out, O_CLOEXEC) != 0 || pipe2 (err, O_CLOEXEC) != 0
-      || (pid = fork ()) < 0)
+      || pipe2 (reports, O_CLOEXEC | O_NONBLOCK) != 0 || (pid = fork ()) < 0)
     return inf_step_fail ("cannot start the script");
   if (pid == 0)
     {
-      /* Scripts end their background steps with "kill 0". */
-      setpgid (0, 0);
       inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
-      sigprocmask (SIG_UNBLOCK, &children, NULL);
       _exit (dup2 (out[1], STDOUT_FILENO) < 0 || dup2 (err[1], STDERR_FILENO) < 0
                  ? INF_STEP_EXIT_FAILED
-                 : exec_script (argv));
+             : getenv (INF_STEP_WORKFLOW_VARIABLE)
+                 ? inf_step_workflow_run (argv, reports[1])
+                 : inf_step_script_exec (argv[0], argv + 1, false));
     }
   close (out[1]);
   close (err[1]);
   return forward (
-      pid, (struct pollfd[]){ { out[0], POLLIN }, { err[0], POLLIN }, { children_fd, POLLIN } },
+      pid,
+      (struct pollfd[]){
+          { out[0], POLLIN }, { err[0], POLLIN }, { children_fd, POLLIN }, { reports[0], POLLIN } },
       files);
 }
 
@@ -321,6 +360,9 @@ inf_step_scontrol (char **args)
   errno = 0;
   if (strncmp (subject, "job", strlen ("job")) != 0)
     return !!inf_step_fail ("Infinity supports only 'show hostnames' and 'show job'");
+  if (getenv (INF_STEP_WORKFLOW_VARIABLE) && args[2] && atoi (args[2]) > 0
+      && strcmp (args[2], get_variable ("SLURM_JOB_ID")) != 0)
+    return !!inf_step_fail ("Infinity shows only the current step; use sacct for others");
   printf ("JobId=%s JobName=%s\n   NodeList=%s\n   NumNodes=%s NumTasks=%s\n   WorkDir=%s\n",
           get_variable ("SLURM_JOB_ID"), get_variable ("SLURM_JOB_NAME"),
           get_variable ("SLURM_JOB_NODELIST"), get_variable ("SLURM_JOB_NUM_NODES"),
@@ -334,4 +376,28 @@ inf_step_module (void)
   if (inf_step_is_first_time (INF_STEP_DIR "/module-called"))
     fprintf (stderr, INF_STEP_MODULE_NOTICE "\n");
   return 0;
+}
+
+/* Sets the variables of a script. @cpus_per_task: of a workflow's step; 0 for the job's script */
+bool
+inf_step_script_prepare (const char *path, unsigned cpus_per_task)
+{
+  const char *initial
+      = getenv (INF_STEP_SCRIPT_THREADS_VARIABLE) ?: getenv (INF_STEP_THREADS_VARIABLE);
+  const char *threads = getenv ("OMP_NUM_THREADS");
+
+  if (!inf_step_hosts_read (&hosts)
+      || !inf_step_hosts_select (&hosts, NULL, false, inf_step_get_path (".")) || !add_commands ())
+    return false;
+  set_variables ();
+  if (cpus_per_task > 0 && (!threads || (initial && strcmp (threads, initial) == 0)))
+    {
+      inf_step_set_number ("OMP_NUM_THREADS", cpus_per_task);
+      inf_step_set_number (INF_STEP_THREADS_VARIABLE, cpus_per_task);
+      inf_step_set_number (INF_STEP_SCRIPT_THREADS_VARIABLE, cpus_per_task);
+    }
+  else if (cpus_per_task > 0)
+    return unsetenv (INF_STEP_THREADS_VARIABLE) == 0;
+  set_threads (path);
+  return true;
 }

@@ -1,5 +1,6 @@
 #include "grid/runtime/mpi/step/inf-step-server.h"
 
+#include "grid/runtime/mpi/step/inf-step-allocation.h"
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-processes.h"
 #include "grid/runtime/mpi/step/inf-step-shell.h"
@@ -35,6 +36,8 @@ typedef struct
   int exit_status;    /* -1 while the command runs */
   InfStepFrame input; /* standard input that the command has not read yet */
 } Step;
+
+static InfStepHosts hosts;
 
 static void
 close_stream (Step *step, int stream)
@@ -158,23 +161,6 @@ forward (Step *step)
   return true;
 }
 
-static bool
-receive_environment (int fd)
-{
-  InfStepFrame frame;
-
-  if (!inf_step_frame_read (fd, &frame) || frame.type != INF_STEP_ENV)
-    return false;
-  for (char *entry = frame.data; entry < frame.data + frame.size_bytes; entry += strlen (entry) + 1)
-    {
-      char *copy = strdup (entry);
-
-      if (!copy || (strchr (copy, '=') && putenv (copy) != 0))
-        return false;
-    }
-  return true;
-}
-
 static int
 serve_connection (int fd)
 {
@@ -184,7 +170,14 @@ serve_connection (int fd)
   prctl (PR_SET_CHILD_SUBREAPER, 1);
   setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
   alarm (CLIENT_TIMEOUT_S);
-  if (!receive_environment (fd) || !inf_step_frame_read (fd, &frame)
+  if (!inf_step_frame_read (fd, &frame))
+    return INF_STEP_EXIT_FAILED;
+  if (frame.type == INF_STEP_START)
+    return inf_step_allocation_serve (fd, &frame);
+  for (char **entry = inf_step_frame_split (&frame); *entry; entry++)
+    if (strchr (*entry, '='))
+      putenv (*entry);
+  if (frame.type != INF_STEP_ENV || !inf_step_frame_read (fd, &frame)
       || frame.type != INF_STEP_COMMAND)
     return INF_STEP_EXIT_FAILED;
   alarm (0);
@@ -202,38 +195,19 @@ serve_connection (int fd)
   return 0;
 }
 
-/* The job network verifies source addresses, so the address identifies the host. */
-static bool
-is_host_of_job (const char *host_file, struct in_addr peer)
-{
-  char address[INET_ADDRSTRLEN];
-  size_t length = strlen (inet_ntop (AF_INET, &peer, address, sizeof address));
-
-  for (const char *line = host_file; line; line = strchr (line, '\n'))
-    {
-      line += strspn (line, "\n#");
-      if (strncmp (line, address, length) == 0 && line[length] == ' ')
-        return true;
-    }
-  return false;
-}
-
 /**
  * inf_step_server_run:
- * @host_file: one "ADDRESS slots=N" line per host; connections from other addresses are closed
  *
  * Serves until the sandbox ends.
  *
  * Returns: %INF_STEP_EXIT_FAILED, if the server cannot start
  */
 int
-inf_step_server_run (const char *host_file)
+inf_step_server_run (void)
 {
-  struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (INF_STEP_PORT) };
-  int listen_fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  int listen_fd = inf_step_server_listen (INF_STEP_PORT);
 
-  if (listen_fd < 0 || bind (listen_fd, (struct sockaddr *)&address, sizeof address) != 0
-      || listen (listen_fd, SOMAXCONN) != 0)
+  if (listen_fd < 0)
     return inf_step_fail ("cannot listen on port %d", INF_STEP_PORT);
   prctl (PR_SET_NAME, INF_STEP_LAUNCHER_NAME);
   /* After an array task, inf-step-agent.c kills the children of this process. */
@@ -242,19 +216,45 @@ inf_step_server_run (const char *host_file)
   signal (SIGPIPE, SIG_IGN);
   for (;;)
     {
-      socklen_t length = sizeof address;
-      int fd = accept4 (listen_fd, (struct sockaddr *)&address, &length, SOCK_CLOEXEC);
+      int fd = inf_step_server_accept (listen_fd);
 
-      if (fd < 0)
-        {
-          usleep (ACCEPT_RETRY_US);
-          continue;
-        }
-      if (is_host_of_job (host_file, address.sin_addr) && fork () == 0)
+      if (fd >= 0 && fork () == 0)
         {
           close (listen_fd);
           _exit (serve_connection (fd));
         }
       close (fd);
     }
+}
+
+/* Returns a socket, or -1. */
+int
+inf_step_server_listen (unsigned short port)
+{
+  struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (port) };
+  int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+  inf_step_hosts_read (&hosts);
+  return fd >= 0 && bind (fd, (struct sockaddr *)&address, sizeof address) == 0
+                 && listen (fd, SOMAXCONN) == 0
+             ? fd
+             : -1;
+}
+
+/* Returns a connection from one of the job's hosts, or -1. The job network verifies source
+ * addresses. */
+int
+inf_step_server_accept (int listen_fd)
+{
+  struct sockaddr_in peer;
+  int fd = accept4 (listen_fd, (struct sockaddr *)&peer, &(socklen_t){ sizeof peer }, SOCK_CLOEXEC);
+
+  for (unsigned i = 0; fd >= 0 && i < hosts.n; i++)
+    if (inet_addr (hosts.items[i].address) == peer.sin_addr.s_addr)
+      return fd;
+  if (fd < 0)
+    usleep (ACCEPT_RETRY_US);
+  else
+    close (fd);
+  return -1;
 }

@@ -1,6 +1,6 @@
 #include "grid/runtime/mpi/step/inf-step-slots.h"
 
-#include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/mpi/step/inf-step-frame.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -9,6 +9,8 @@
  * frees it however its step ends. Byte 0 serializes the steps that are choosing slots. */
 
 #define MAX_SLOTS_PER_HOST 1024
+
+static bool is_queue;
 
 static struct flock
 describe_slot (unsigned position, unsigned slot)
@@ -30,11 +32,13 @@ is_free (int fd, unsigned position, unsigned slot)
 int
 inf_step_slots_open (InfStepSlotPool pool)
 {
-  int fd = open (pool == INF_STEP_SLOTS_SRUN ? INF_STEP_DIR "/srun-slots"
-                                             : INF_STEP_DIR "/mpirun-slots",
+  int fd = open (inf_step_get_path (pool == INF_STEP_SLOTS_MPIRUN ? "mpirun-slots" : "srun-slots"),
                  O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
-  if (fd < 0 || fcntl (fd, F_SETLKW, &(struct flock){ .l_type = F_WRLCK, .l_len = 1 }) == 0)
+  is_queue = pool == INF_STEP_SLOTS_QUEUE;
+  if (fd < 0
+      || fcntl (fd, is_queue ? F_SETLK : F_SETLKW, &(struct flock){ .l_type = F_WRLCK, .l_len = 1 })
+             == 0)
     return fd;
   close (fd);
   return -1;
@@ -59,7 +63,7 @@ inf_step_slots_take (int fd, unsigned position, unsigned n_slots)
     {
       struct flock lock = describe_slot (position, slot);
 
-      n_slots -= fcntl (fd, F_SETLK, &lock) == 0;
+      n_slots -= fcntl (fd, is_queue ? F_OFD_SETLK : F_SETLK, &lock) == 0;
     }
 }
 

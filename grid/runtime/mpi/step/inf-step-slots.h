@@ -7,6 +7,7 @@ typedef enum
 {
   INF_STEP_SLOTS_SRUN,
   INF_STEP_SLOTS_MPIRUN,
+  INF_STEP_SLOTS_QUEUE, /* srun's, but opening never waits, and closing frees the slots */
 } InfStepSlotPool;
 
 int inf_step_slots_open (InfStepSlotPool pool);

@@ -1,12 +1,16 @@
 #include "grid/runtime/mpi/step/inf-step-srun-options.h"
 
+#include "common/inf-slurm-syntax.h"
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-task.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define MAX_COUNT 1000000
 
@@ -18,9 +22,16 @@ enum
   OVERLAP,
   OPEN_MODE,
   GRES,
+  EXCLUSIVE,
+  MEMORY,
+  MEMORY_PER_CPU,
+  PARSABLE,
+  SIGNAL,
+  WRAP,
 };
 
 #define SHORT_OPTIONS "+:n:N:c:w:x:i:o:e:D:m:K::lOsJ:p:A:W:uvQk"
+#define SBATCH_SHORT_OPTIONS "+:n:N:c:w:x:i:o:e:D:m:sJ:p:A:WvQka:d:t:q:C:M:L:B:S:"
 
 /* Options that are not listed could change the result, and are refused. */
 static const struct option long_options[] = {
@@ -48,12 +59,12 @@ static const struct option long_options[] = {
   { "cpu_bind", required_argument, NULL, IGNORED },
   { "cpu-freq", required_argument, NULL, IGNORED },
   { "exact", no_argument, NULL, IGNORED },
-  { "exclusive", optional_argument, NULL, IGNORED },
+  { "exclusive", optional_argument, NULL, EXCLUSIVE },
   { "hint", required_argument, NULL, IGNORED },
-  { "job-name", required_argument, NULL, IGNORED },
-  { "mem", required_argument, NULL, IGNORED },
+  { "job-name", required_argument, NULL, 'J' },
+  { "mem", required_argument, NULL, MEMORY },
   { "mem-bind", required_argument, NULL, IGNORED },
-  { "mem-per-cpu", required_argument, NULL, IGNORED },
+  { "mem-per-cpu", required_argument, NULL, MEMORY_PER_CPU },
   { "mpi", required_argument, NULL, IGNORED },
   { "no-kill", optional_argument, NULL, IGNORED },
   { "ntasks-per-core", required_argument, NULL, IGNORED },
@@ -61,7 +72,7 @@ static const struct option long_options[] = {
   { "oversubscribe", no_argument, NULL, IGNORED },
   { "partition", required_argument, NULL, IGNORED },
   { "propagate", optional_argument, NULL, IGNORED },
-  { "quiet", no_argument, NULL, IGNORED },
+  { "quiet", no_argument, NULL, 'Q' },
   { "resv-ports", optional_argument, NULL, IGNORED },
   { "threads-per-core", required_argument, NULL, IGNORED },
   { "unbuffered", no_argument, NULL, 'u' },
@@ -69,6 +80,14 @@ static const struct option long_options[] = {
   { "wait", required_argument, NULL, IGNORED },
   { "whole", no_argument, NULL, IGNORED },
   { 0 },
+};
+
+/* These come before the options of srun. */
+static const struct option sbatch_options[] = {
+  { "array", required_argument, NULL, 'a' },   { "dependency", required_argument, NULL, 'd' },
+  { "time", required_argument, NULL, 't' },    { "signal", required_argument, NULL, SIGNAL },
+  { "wrap", required_argument, NULL, WRAP },   { "workdir", required_argument, NULL, 'D' },
+  { "parsable", no_argument, NULL, PARSABLE }, { "wait", no_argument, NULL, 'W' },
 };
 
 static bool
@@ -84,11 +103,9 @@ parse_count (const char *text, unsigned *ret_count)
 static bool
 parse_nodes (InfSrunOptions *options, char *text)
 {
-  char *dash = strchr (text, '-');
+  const char *dash = strchr (text, '-');
 
-  if (dash)
-    *dash = '\0';
-  return parse_count (text, &options->min_nodes)
+  return parse_count (strndupa (text, strcspn (text, "-")), &options->min_nodes)
          && parse_count (dash ? dash + 1 : text, &options->max_nodes)
          && options->min_nodes <= options->max_nodes;
 }
@@ -151,16 +168,101 @@ apply (InfSrunOptions *options, int option, char *value)
     }
 }
 
-/* Prints an error on failure. @options points into @argv. */
-bool
-inf_srun_options_parse (InfSrunOptions *options, int argc, char **argv)
+static bool
+parse_memory (const char *text, unsigned *ret_size_mib)
 {
-  *options = (InfSrunOptions){ .appends = inf_step_task_appends_by_default () };
-  if (getenv ("SLURM_KILL_BAD_EXIT"))
-    apply (options, 'K', getenv ("SLURM_KILL_BAD_EXIT"));
-  for (int start = optind, option;
-       (option = getopt_long (argc, argv, SHORT_OPTIONS, long_options, NULL)) != -1; start = optind)
-    if (!apply (options, option, optarg))
+  static const char units[] = "KMGT";
+  char *end;
+  double size = strtod (text, &end);
+  const char *unit = strchr (units, *end ? toupper (*end++) : 'M');
+
+  if (!isdigit (*text) || !unit || (*end && strcasecmp (end, "B") != 0))
+    return false;
+  *ret_size_mib = (unsigned)MIN (size * (1 << 10 * (unit - units)) / 1024, INT32_MAX);
+  return true;
+}
+
+/* Like apply(), for sbatch. */
+static bool
+apply_for_script (InfSrunOptions *options, int option, char *value)
+{
+  switch (option)
+    {
+    case 'J':
+      return *(options->name = value);
+    case 'o':
+      return *(options->output = value);
+    case 'e':
+      return *(options->error = value);
+    case 'a':
+      return *(options->array = value);
+    case 'd':
+      return (options->dependency = value);
+    case WRAP:
+      return *(options->wrapped = value);
+    case 't':
+      options->limit_s = 0;
+      return !strcasecmp (value, "unlimited") || !strcasecmp (value, "infinite")
+             || !strcmp (value, "-1")
+             || (inf_slurm_parse_time (value, &options->limit_s) && options->limit_s <= UINT32_MAX);
+    case SIGNAL: /* [B:]NAME[@SECONDS] */
+      options->signals_script = inf_step_has_prefix (value, "B:");
+      value += options->signals_script ? 2 : 0;
+      options->signal = inf_step_parse_signal (strndupa (value, strcspn (value, "@")));
+      return options->signal
+             && parse_count ((strchr (value, '@') ?: "@60") + 1, &options->signal_lead_s);
+    case MEMORY:
+    case MEMORY_PER_CPU:
+      options->is_memory_per_cpu = option == MEMORY_PER_CPU;
+      return parse_memory (value, &options->memory_mib);
+    case EXCLUSIVE:
+      options->is_exclusive = !value;
+      return true;
+    case PARSABLE:
+      return options->is_parsable = true;
+    case 'Q':
+      return options->is_quiet = true;
+    case 'W':
+      return options->waits = true;
+    default:
+      return option != 'O' && option != OVERLAP && apply (options, option, value);
+    }
+}
+
+static struct option *
+add_ignored (struct option *end, const char *names, int has_value)
+{
+  for (char *rest = inf_step_need (strdup (names)); rest;)
+    *end++ = (struct option){ strsep (&rest, " "), has_value, NULL, IGNORED };
+  return end;
+}
+
+/* Of two options with the same name, getopt_long() takes the first. */
+static const struct option *
+get_sbatch_options (void)
+{
+  static struct option all[128];
+
+  if (all[0].name)
+    return all;
+  struct option *end = mempcpy (all, sbatch_options, sizeof sbatch_options);
+  end = mempcpy (end, long_options, sizeof long_options - sizeof *long_options);
+  end = add_ignored (end, INF_SLURM_IGNORED_WITH_VALUE, required_argument);
+  end = add_ignored (end, INF_SLURM_IGNORED_WITH_OPTIONAL_VALUE, optional_argument);
+  add_ignored (end, INF_SLURM_IGNORED_FLAGS " requeue no-requeue", no_argument);
+  return all;
+}
+
+static bool
+parse (InfSrunOptions *options, int argc, char **argv, bool is_sbatch)
+{
+  const char *letters = is_sbatch ? SBATCH_SHORT_OPTIONS : SHORT_OPTIONS;
+  const struct option *names = is_sbatch ? get_sbatch_options () : long_options;
+
+  optind = 0;
+  for (int start = 1, option; (option = getopt_long (argc, argv, letters, names, NULL)) != -1;
+       start = optind)
+    if (!(is_sbatch ? apply_for_script : apply) (options, option, optarg))
       {
         bool has_value = optind > start + 1;
 
@@ -171,7 +273,46 @@ inf_srun_options_parse (InfSrunOptions *options, int argc, char **argv)
       }
   options->command = argv + optind;
   errno = 0;
-  if (optind == argc)
-    inf_step_fail ("no program was given");
-  return optind < argc;
+  return true;
+}
+
+/* Prints an error on failure. @options points into @argv. */
+bool
+inf_srun_options_parse (InfSrunOptions *options, int argc, char **argv)
+{
+  *options = (InfSrunOptions){ .appends = inf_step_task_appends_by_default () };
+  if (getenv ("SLURM_KILL_BAD_EXIT"))
+    apply (options, 'K', getenv ("SLURM_KILL_BAD_EXIT"));
+  return parse (options, argc, argv, false)
+         && (options->command[0] || !inf_step_fail ("no program was given"));
+}
+
+/* Likewise for sbatch. The name and the numbers of tasks, CPUs and nodes get their defaults. */
+bool
+inf_sbatch_options_parse (InfSrunOptions *options, char **argv)
+{
+  *options = (InfSrunOptions){ .cpus_per_task = 1 };
+  if (!parse (options, inf_step_count_strings (argv), argv, true))
+    return false;
+  if (!options->name)
+    options->name = options->wrapped ? "wrap" : basename (options->command[0] ?: "sbatch");
+  if (options->min_nodes == 0)
+    for (const char *item = options->node_list; item; item = strchr (item + 1, ','))
+      options->min_nodes++;
+  options->min_nodes = options->min_nodes ?: 1;
+  options->n_tasks = options->n_tasks ?: options->min_nodes * (options->tasks_per_node ?: 1);
+  options->min_nodes = MIN (options->min_nodes, options->n_tasks);
+  options->max_nodes = MIN (options->max_nodes ?: MAX_COUNT, options->n_tasks);
+  return true;
+}
+
+/* Returns the number of a signal such as "USR1", "SIGUSR1" or "10"; or 0. */
+int
+inf_step_parse_signal (const char *text)
+{
+  text += strncasecmp (text, "SIG", 3) == 0 ? 3 : 0;
+  for (int number = 1; number <= SIGSYS; number++)
+    if (atoi (text) == number || strcasecmp (text, sigabbrev_np (number) ?: "?") == 0)
+      return number;
+  return 0;
 }

@@ -39,21 +39,12 @@ get_number (const char *variable, unsigned fallback)
   return text && atoi (text) > 0 ? (unsigned)atoi (text) : fallback;
 }
 
-/* Returns whether the comma-separated @list has the first @length bytes of @name as an item. */
-static bool
-is_listed (const char *list, const char *name, size_t length)
-{
-  for (; list; list = strchr (list, ',') ? strchr (list, ',') + 1 : NULL)
-    if (strcspn (list, ",=") == length && strncmp (list, name, length) == 0)
-      return true;
-  return false;
-}
-
 static bool
 is_allowed (const InfSrunOptions *options, const InfStepHost *host)
 {
-  return (!options->node_list || is_listed (options->node_list, host->name, strlen (host->name)))
-         && !is_listed (options->excluded, host->name, strlen (host->name));
+  return (!options->node_list
+          || inf_step_is_listed (options->node_list, host->name, strlen (host->name)))
+         && !inf_step_is_listed (options->excluded, host->name, strlen (host->name));
 }
 
 static void
@@ -84,23 +75,20 @@ apply_defaults (InfSrunOptions *options)
 
 /* Spreads the tasks evenly over the hosts with the most free slots. Returns whether they fit.
  *
- * @slots_fd: -1 to treat all slots as free */
+ * @n_free: the free slots of each host; NULL if all are */
 static bool
-place_tasks (const InfSrunOptions *options, int slots_fd, unsigned *counts)
+place_tasks (const InfSrunOptions *options, const unsigned *n_free, unsigned *counts)
 {
   unsigned room[INF_STEP_MAX_HOSTS] = { 0 }, n_nodes = 0, n_left = options->n_tasks;
 
   for (unsigned i = 0; i < hosts.n; i++)
     {
-      unsigned n_cpus = hosts.items[i].n_cpus;
+      unsigned n_cpus = n_free ? n_free[i] : hosts.items[i].n_cpus;
 
       counts[i] = 0;
-      if (slots_fd >= 0)
-        n_cpus = inf_step_slots_count_free (slots_fd, i, n_cpus);
       if (is_allowed (options, &hosts.items[i]))
-        room[i]
-            = min (options->overcommits && slots_fd < 0 ? n_left : n_cpus / options->cpus_per_task,
-                   options->tasks_per_node ? options->tasks_per_node : n_left + n_cpus);
+        room[i] = min (options->overcommits && !n_free ? n_left : n_cpus / options->cpus_per_task,
+                       options->tasks_per_node ? options->tasks_per_node : n_left + n_cpus);
     }
   for (; n_nodes < options->max_nodes; n_nodes++, n_left--)
     {
@@ -123,11 +111,21 @@ place_tasks (const InfSrunOptions *options, int slots_fd, unsigned *counts)
   return n_left == 0 && n_nodes > 0 && n_nodes >= options->min_nodes;
 }
 
+static const unsigned *
+count_free (int slots_fd)
+{
+  static unsigned n_free[INF_STEP_MAX_HOSTS];
+
+  for (unsigned i = 0; i < hosts.n; i++)
+    n_free[i] = inf_step_slots_count_free (slots_fd, i, hosts.items[i].n_cpus);
+  return n_free;
+}
+
 static bool
 reserve_slots (const InfSrunOptions *options, unsigned *counts)
 {
   errno = 0;
-  if (!place_tasks (options, -1, counts))
+  if (!place_tasks (options, NULL, counts))
     return !inf_step_fail (
         "cannot place %u tasks of %u CPUs as requested; the job has %s CPUs on %s",
         options->n_tasks, options->cpus_per_task, getenv ("SLURM_JOB_CPUS_PER_NODE"),
@@ -137,7 +135,8 @@ reserve_slots (const InfSrunOptions *options, unsigned *counts)
   int fd = inf_step_slots_open (INF_STEP_SLOTS_SRUN);
   if (fd < 0)
     return !inf_step_fail ("cannot reserve slots");
-  for (unsigned long waited_us = 0; !place_tasks (options, fd, counts); waited_us += RETRY_US)
+  for (unsigned long waited_us = 0; !place_tasks (options, count_free (fd), counts);
+       waited_us += RETRY_US)
     {
       if (waited_us == WAIT_NOTICE_US && inf_step_is_first_time (INF_STEP_DIR "/waited"))
         fprintf (stderr, "srun: waiting for slots that other steps use; --overlap shares them\n");
@@ -149,37 +148,6 @@ reserve_slots (const InfSrunOptions *options, unsigned *counts)
   return true;
 }
 
-/* Slurm's variables stay, and so do those that the launcher and the job's software need. */
-static bool
-is_always_exported (const char *entry)
-{
-  static const char *const prefixes[]
-      = { "SLURM", "INFINITY_", "OMPI_", "PMIX_", "PRTE_", "HWLOC_",           "HYDRA_",
-          "UCX_",  "FI_",       "PATH=", "HOME=", "PWD=",  "LD_LIBRARY_PATH=", "TMPDIR=" };
-
-  for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
-    if (strncmp (entry, prefixes[i], strlen (prefixes[i])) == 0)
-      return true;
-  return false;
-}
-
-static void
-apply_export (char *list)
-{
-  if (!is_listed (list, "ALL", 3) && !is_listed (list, "all", 3))
-    {
-      char **kept = environ;
-
-      for (char **entry = environ; *entry; entry++)
-        if (is_always_exported (*entry) || is_listed (list, *entry, strcspn (*entry, "=")))
-          *kept++ = *entry;
-      *kept = NULL;
-    }
-  for (char *item = strtok (list, ","); item; item = strtok (NULL, ","))
-    if (strchr (item, '='))
-      putenv (item);
-}
-
 static void
 set_variables (const InfSrunOptions *options, const InfStepRun *run, const unsigned *counts)
 {
@@ -187,8 +155,8 @@ set_variables (const InfSrunOptions *options, const InfStepRun *run, const unsig
 
   for (unsigned i = 0; i < hosts.n; i++)
     n_nodes += counts[i] > 0;
-  inf_step_set_number ("SLURM_STEP_ID", run->number);
-  inf_step_set_number ("SLURM_STEPID", run->number);
+  inf_step_set_number ("SLURM_STEP_ID", run->step_id);
+  inf_step_set_number ("SLURM_STEPID", run->step_id);
   inf_step_set_number ("SLURM_NTASKS", options->n_tasks);
   inf_step_set_number ("SLURM_NPROCS", options->n_tasks);
   inf_step_set_number ("SLURM_STEP_NUM_TASKS", options->n_tasks);
@@ -196,7 +164,7 @@ set_variables (const InfSrunOptions *options, const InfStepRun *run, const unsig
   inf_step_set_number ("SLURM_STEP_NUM_NODES", n_nodes);
   if (options->cpus_per_task > 1 || getenv ("SLURM_CPUS_PER_TASK"))
     inf_step_set_number ("SLURM_CPUS_PER_TASK", options->cpus_per_task);
-  setenv ("SLURM_LAUNCH_NODE_IPADDR", INF_STEP_FIRST_HOST_ADDRESS, 1);
+  setenv ("SLURM_LAUNCH_NODE_IPADDR", inf_step_hosts_get_first_address (), 1);
   setenv ("SLURM_STEP_NODELIST", inf_step_hosts_format_names (&hosts, counts), 1);
   setenv ("SLURM_STEP_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, counts), 1);
   setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, counts), 1);
@@ -311,11 +279,79 @@ inf_step_srun (int argc, char **argv)
   if (!reserve_slots (&options, counts))
     return 1;
   if (options.exported)
-    apply_export (options.exported);
+    inf_step_apply_export (options.exported);
   set_variables (&options, &run, counts);
   if (!inf_step_output_collect (&options, &hosts, counts))
     return 1;
   char **words = build_command (&options, dir, counts);
   return options.n_tasks == 1 ? run_one_task (words, counts)
                               : run_tasks (&options, &run, words, counts);
+}
+
+/* Slurm's variables stay, and so do those that the launcher and the job's software need. */
+bool
+inf_step_is_always_exported (const char *entry)
+{
+  static const char *const prefixes[]
+      = { "SLURM", "INFINITY_", "OMPI_", "PMIX_", "PRTE_", "HWLOC_",           "HYDRA_",
+          "UCX_",  "FI_",       "PATH=", "HOME=", "PWD=",  "LD_LIBRARY_PATH=", "TMPDIR=" };
+
+  for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+    if (strncmp (entry, prefixes[i], strlen (prefixes[i])) == 0)
+      return true;
+  return false;
+}
+
+void
+inf_step_apply_export (char *list)
+{
+  if (!inf_step_is_listed (list, "ALL", 3) && !inf_step_is_listed (list, "all", 3))
+    {
+      char **kept = environ;
+
+      for (char **entry = environ; *entry; entry++)
+        if (inf_step_is_always_exported (*entry)
+            || inf_step_is_listed (list, *entry, strcspn (*entry, "=")))
+          *kept++ = *entry;
+      *kept = NULL;
+    }
+  for (char *item = strtok (list, ","); item; item = strtok (NULL, ","))
+    if (strchr (item, '='))
+      putenv (item);
+}
+
+/* Places the tasks of sbatch on as few hosts as possible. Otherwise like place_tasks(). */
+bool
+inf_step_srun_place_script (const InfSrunOptions *options, const unsigned *n_free, unsigned *counts)
+{
+  unsigned n_usable[INF_STEP_MAX_HOSTS];
+  InfSrunOptions narrow = *options;
+
+  if (hosts.n == 0)
+    inf_step_hosts_read (&hosts);
+  for (unsigned i = 0; i < hosts.n; i++)
+    {
+      const InfStepHost *host = &hosts.items[i];
+      unsigned n_fitting = options->memory_mib && host->memory_mib
+                               ? host->memory_mib / options->memory_mib
+                               : host->n_cpus;
+
+      n_usable[i] = n_free ? n_free[i] : host->n_cpus;
+      if (n_fitting == 0 || (options->is_exclusive && n_usable[i] < host->n_cpus))
+        n_usable[i] = 0;
+      if (options->is_memory_per_cpu)
+        n_usable[i] = min (n_usable[i], n_fitting);
+    }
+  for (narrow.max_nodes = options->min_nodes; narrow.max_nodes <= min (options->max_nodes, hosts.n);
+       narrow.max_nodes++)
+    if (place_tasks (&narrow, n_usable, counts))
+      return true;
+  return false;
+}
+
+/* Returns the slots that a step of sbatch takes for @n_tasks on @host. */
+unsigned
+inf_step_srun_count_cpus (const InfSrunOptions *options, const InfStepHost *host, unsigned n_tasks)
+{
+  return options->is_exclusive && n_tasks > 0 ? host->n_cpus : n_tasks * options->cpus_per_task;
 }

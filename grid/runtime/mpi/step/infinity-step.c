@@ -8,7 +8,7 @@
  * infinity-step --script OUTPUT ERROR SCRIPT ARGUMENT…
  *   Runs a job script. OUTPUT and ERROR are the patterns for its output files.
  *
- * infinity-step --task|--ranks|--agent …
+ * infinity-step --task|--ranks|--agent|--signal …
  *   What srun, a launcher's supervisor and the task runner of a batch run on the other hosts.
  *
  * Called as mpirun, srun and so on, it is that command of a job script.
@@ -20,7 +20,9 @@
 #include "grid/runtime/mpi/step/inf-step-client.h"
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-mpirun.h"
+#include "grid/runtime/mpi/step/inf-step-processes.h"
 #include "grid/runtime/mpi/step/inf-step-ranks.h"
+#include "grid/runtime/mpi/step/inf-step-sbatch.h"
 #include "grid/runtime/mpi/step/inf-step-script.h"
 #include "grid/runtime/mpi/step/inf-step-server.h"
 #include "grid/runtime/mpi/step/inf-step-srun.h"
@@ -36,33 +38,16 @@
 
 #define EXIT_NOT_FOUND 127
 
-/* The same names as the launchers in libinfinity/spec/inf-batch-script.c, which needs GLib. */
+/* The same names as the launchers in libinfinity/spec/inf-batch-script.c, which needs GLib.
+ * A workflow's tasks may call the first. */
 static const char *const launchers[]
-    = { "mpirun", "mpiexec", "srun", "sbatch", "salloc", "ibrun", "aprun", NULL };
+    = { "sbatch", "mpirun", "mpiexec", "srun", "salloc", "ibrun", "aprun", NULL };
+/* Only a workflow has the first. */
 static const char *const commands[]
-    = { "mpirun",        "mpirun.openmpi", "mpirun.mpich", "mpiexec", "mpiexec.openmpi",
-        "mpiexec.mpich", "mpiexec.hydra",  "srun",         "sbatch",  "salloc",
-        "scontrol",      "sacct",          "sstat",        "seff",    "squeue",
-        "sinfo",         "module",         "ml",           NULL };
-
-/* Returns a NULL-terminated copy of the frame's strings, or NULL. */
-static char **
-split_strings (const InfStepFrame *frame)
-{
-  char *copy = malloc (frame->size_bytes + 1);
-  char **strings = calloc (frame->size_bytes + 1, sizeof *strings);
-
-  if (!copy || !strings)
-    {
-      free (copy);
-      free (strings);
-      return NULL;
-    }
-  memcpy (copy, frame->data, frame->size_bytes + 1);
-  for (size_t i = 0, offset = 0; offset < frame->size_bytes; offset += strlen (copy + offset) + 1)
-    strings[i++] = copy + offset;
-  return strings;
-}
+    = { "scancel",         "mpirun",        "mpirun.openmpi", "mpirun.mpich", "mpiexec",
+        "mpiexec.openmpi", "mpiexec.mpich", "mpiexec.hydra",  "srun",         "sbatch",
+        "salloc",          "scontrol",      "sacct",          "sstat",        "seff",
+        "squeue",          "sinfo",         "module",         "ml",           NULL };
 
 static bool
 make_dir (const char *path)
@@ -86,14 +71,6 @@ create_links (const char *dir, const char *const *names, const char *target)
   return true;
 }
 
-static bool
-write_file (const char *path, const char *text, mode_t mode)
-{
-  int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-
-  return fd >= 0 && inf_step_write_all (fd, text, strlen (text)) && close (fd) == 0;
-}
-
 #define LOAD ". " INF_STEP_FUNCTIONS_FILE "\n"
 #define WRAPPER_DIR INF_STEP_DIR "/wrappers"
 
@@ -109,7 +86,7 @@ create_wrapper (const char *functions, const char *name)
   snprintf (definition, sizeof definition, "\n%s () {", name);
   snprintf (file, sizeof file, WRAPPER_DIR "/%s", name);
   return !strstr (functions, definition)
-         || (make_dir (WRAPPER_DIR) && write_file (file, script, 0700)
+         || (make_dir (WRAPPER_DIR) && inf_step_write_file (file, script, 0700)
              && asprintf (&path, "PATH=" WRAPPER_DIR ":%s", getenv ("PATH") ?: "/usr/bin:/bin") > 0
              && putenv (path) == 0);
 }
@@ -124,14 +101,14 @@ create_functions (void)
 
   return !functions
          || (create_links (INF_STEP_ACTIVATION_DIR, programs, "conda")
-             && write_file (INF_STEP_FUNCTIONS_FILE, functions, 0600)
-             && write_file (INF_STEP_ACTIVATION_DIR "/conda",
-                            "#!/bin/sh\n" LOAD "_infinity_is_program=1\n_infinity_conda \"$@\"\n",
-                            0700)
-             && write_file (INF_STEP_ACTIVATION_DIR "/activate",
-                            LOAD "_infinity_conda activate \"$@\"\n", 0600)
-             && write_file (INF_STEP_ACTIVATION_DIR "/deactivate",
-                            LOAD "_infinity_conda deactivate\n", 0600)
+             && inf_step_write_file (INF_STEP_FUNCTIONS_FILE, functions, 0600)
+             && inf_step_write_file (
+                 INF_STEP_ACTIVATION_DIR "/conda",
+                 "#!/bin/sh\n" LOAD "_infinity_is_program=1\n_infinity_conda \"$@\"\n", 0700)
+             && inf_step_write_file (INF_STEP_ACTIVATION_DIR "/activate",
+                                     LOAD "_infinity_conda activate \"$@\"\n", 0600)
+             && inf_step_write_file (INF_STEP_ACTIVATION_DIR "/deactivate",
+                                     LOAD "_infinity_conda deactivate\n", 0600)
              && create_wrapper (functions, "uv") && create_wrapper (functions, "pixi")
              && unsetenv (INF_STEP_FUNCTIONS_VARIABLE) == 0
              && setenv ("BASH_ENV", INF_STEP_FUNCTIONS_FILE, 1) == 0
@@ -144,12 +121,14 @@ create_functions (void)
 static bool
 create_files (const char *host_file)
 {
+  bool is_workflow = getenv (INF_STEP_WORKFLOW_VARIABLE) != NULL;
+
   if (!make_dir (INF_STEP_DIR) || !make_dir (INF_STEP_SESSION_DIR)
-      || !create_links (INF_STEP_STUB_DIR, launchers, INF_TEE_PATH)
-      || !create_links (INF_STEP_COMMAND_DIR, commands, INF_STEP_PATH)
+      || !create_links (INF_STEP_STUB_DIR, launchers + is_workflow, INF_TEE_PATH)
+      || !create_links (INF_STEP_COMMAND_DIR, commands + !is_workflow, INF_STEP_PATH)
       || (!inf_step_is_first_time (INF_STEP_RANKS_FILE) && errno != EEXIST))
     return false;
-  return write_file (INF_STEP_HOST_FILE, host_file, 0600) && create_functions ();
+  return inf_step_write_file (INF_STEP_HOST_FILE, host_file, 0600) && create_functions ();
 }
 
 static int
@@ -157,7 +136,7 @@ start_job (void)
 {
   InfStepFrame frame;
   char **strings = inf_step_frame_read (STDIN_FILENO, &frame) && frame.type == INF_STEP_SETUP
-                       ? split_strings (&frame)
+                       ? inf_step_frame_split (&frame)
                        : NULL;
 
   errno = 0;
@@ -172,7 +151,7 @@ start_job (void)
   if (chdir (working_dir) != 0 || setenv ("PWD", working_dir, 1) != 0)
     return inf_step_fail ("cannot change to the working directory '%s'", working_dir);
   if (!strings[0] || !strings[1])
-    return inf_step_server_run (host_file);
+    return inf_step_server_run ();
   char **command = inf_step_batch_find_command (++strings);
   if (!command[0] || !command[1] || !command[2])
     return inf_step_fail ("did not receive the job's command");
@@ -183,7 +162,7 @@ start_job (void)
       /* Only the script may fetch the job's input, and not the tasks that it starts. */
       if (is_script)
         unsetenv ("INFINITY_STDIN");
-      _exit (inf_step_server_run (host_file));
+      _exit (inf_step_server_run ());
     }
   if (command != strings)
     return inf_step_batch_run (strings, server);
@@ -208,7 +187,17 @@ run_command (const char *name, int argc, char **argv)
   if (strcmp (name, "module") == 0 || strcmp (name, "ml") == 0)
     return inf_step_module ();
   errno = 0;
-  if (strcmp (name, "sbatch") == 0 || strcmp (name, "salloc") == 0)
+  if (getenv (INF_STEP_WORKFLOW_VARIABLE)
+      && inf_step_is_listed ("sbatch,squeue,sacct,sinfo,scancel", name, strlen (name)))
+    {
+      if (argc == 2 && inf_step_is_listed ("-V,--version", argv[1], strlen (argv[1])))
+        return puts ("slurm 24.05.0") == EOF;
+      return strcmp (name, "sbatch") == 0 ? inf_step_sbatch (argv) : inf_step_call_queue (argv);
+    }
+  if (strcmp (name, "sbatch") == 0)
+    return inf_step_fail ("a job cannot submit other jobs; submit it with --workflow to run them "
+                          "as its steps, or chain jobs with --after");
+  if (strcmp (name, "salloc") == 0)
     return inf_step_fail ("a job cannot submit other jobs");
   /* Scripts often end with a report such as sacct's, which must not make the job fail. */
   inf_step_fail ("ignored, because the job does not run under Slurm");
@@ -228,6 +217,11 @@ main (int argc, char **argv)
     return inf_step_task_run (argv + 2);
   if (argc == 2 && strcmp (argv[1], "--agent") == 0)
     return inf_step_agent_run ();
+  if (argc == 3 && strcmp (argv[1], "--signal") == 0)
+    {
+      inf_step_signal_programs (atoi (argv[2]), 0, 0);
+      return 0;
+    }
   if (argc == 4 && strcmp (argv[1], "--ranks") == 0)
     return inf_step_ranks_print ((unsigned)atoi (argv[2]), (InfStepRanksQuery)atoi (argv[3]));
   if (argc > 2)
