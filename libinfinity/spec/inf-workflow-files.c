@@ -54,7 +54,8 @@ inf_workflow_file_classify (const char *path, gboolean is_link)
 gboolean
 inf_workflow_file_is_queue (const char *path)
 {
-  return g_str_equal (basename (path), ".infinity-steps");
+  return g_str_equal (basename (path), ".infinity-steps")
+         || g_str_equal (basename (path), ".infinity-steps.new");
 }
 
 /* Returns whether @program, a name or path, is one that a workflow gets from Infinity. */

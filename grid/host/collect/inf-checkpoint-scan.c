@@ -1,6 +1,7 @@
 #include "grid/host/collect/inf-checkpoint-scan.h"
 
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -134,6 +135,9 @@ choose_versions (InfCheckpointScan *scan, const InfCheckpointScan *previous)
 
       if (!entry)
         continue;
+      /* A workflow's queue is always open, which is no reason for a warning. */
+      if (inf_workflow_file_is_queue (file->path))
+        g_hash_table_remove (scan->open_paths, file->path);
       if (copied
           && (is_open
               || (has_same_content (&entry->info, &copied->info)

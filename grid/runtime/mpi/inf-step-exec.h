@@ -43,3 +43,15 @@ inf_step_intercept_launchers (const char *marker_path)
   setenv ("PRTE_MCA_odls_base_exec_agent", INF_STEP_STUB_DIR "/mpirun", 1);
   setenv ("PRTE_MCA_plm_ssh_agent", INF_STEP_STUB_DIR "/mpirun", 1);
 }
+
+/* Gives a job script's step or rank its own count, unless the user has chosen another. */
+static inline void
+inf_step_set_cpu_count (const char *count)
+{
+  static const char *const names[]
+      = { "LOKY_MAX_CPU_COUNT", "PYTHON_CPU_COUNT", "INFINITY_CPU_COUNT" };
+  const char *inherited = getenv ("INFINITY_CPU_COUNT");
+
+  for (size_t i = 0; inherited && i < sizeof names / sizeof *names; i++)
+    setenv (names[i], count, strcmp (getenv (names[i]) ?: "", inherited) == 0);
+}

@@ -117,6 +117,9 @@ add_cpu_counts (char **env, const InfRun *run)
                                    ? ((InfJobHost *)run->hosts->pdata[0])->slots
                                    : MAX (spec->cpus_per_rank, 1));
 
+  /* See inf_step_set_cpu_count(). */
+  if (spec->is_script)
+    env = g_environ_setenv (env, "INFINITY_CPU_COUNT", n_cpus, TRUE);
   env = g_environ_setenv (env, "LOKY_MAX_CPU_COUNT", n_cpus, FALSE);
   return g_environ_setenv (env, "PYTHON_CPU_COUNT", n_cpus, FALSE);
 }

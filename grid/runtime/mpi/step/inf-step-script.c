@@ -45,6 +45,7 @@ set_variables (void)
   inf_step_set_number ("SLURM_NNODES", hosts.n);
   inf_step_set_number ("SLURM_JOB_NUM_NODES", hosts.n);
   inf_step_set_number ("SLURM_CPUS_ON_NODE", cpus[0]);
+  inf_step_set_cpu_count (getenv ("SLURM_CPUS_ON_NODE"));
   if (tasks[0] * hosts.n == n_tasks)
     inf_step_set_number ("SLURM_NTASKS_PER_NODE", tasks[0]);
   setenv ("SLURM_JOB_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
