@@ -136,8 +136,8 @@ add_exact_host_file (GString *setup, const InfLaunch *launch)
   for (guint i = 0; i < launch->n_hosts; i++)
     {
       g_autofree char *address = inf_sandbox_address_text (launch->hosts[i].index);
-      g_string_append_printf (setup, "%s slots=%u # cpus=%u\n", address, counts[i],
-                              launch->hosts[i].n_slots);
+      g_string_append_printf (setup, "%s slots=%u # cpus=%u mem=%u\n", address, counts[i],
+                              launch->hosts[i].n_slots, launch->hosts[i].memory_mib);
     }
   g_string_append_c (setup, '\0');
 }

@@ -8,12 +8,14 @@
  * @index: the host's number in the job network, from 2
  * @n_ranks: the most ranks that it runs
  * @n_slots: its slots; only for a job script
+ * @memory_mib: its memory limit; only for a workflow
  */
 typedef struct
 {
   guint index;
   guint n_ranks;
   guint n_slots;
+  guint memory_mib;
 } InfLaunchHost;
 
 /**

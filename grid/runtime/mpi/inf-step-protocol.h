@@ -84,7 +84,7 @@
  * @INF_STEP_SUBMIT: to a workflow's queue: a part of a submission. Queries are %INF_STEP_COMMAND
  * @INF_STEP_WAIT: to the queue: the id of a submission, whose end the reply waits for
  * @INF_STEP_START: from the queue to a step server; see inf-step-allocation.h
- * @INF_STEP_SIGNAL: likewise
+ * @INF_STEP_CANCEL: likewise, without data
  */
 typedef enum
 {
@@ -99,7 +99,7 @@ typedef enum
   INF_STEP_SUBMIT,
   INF_STEP_WAIT,
   INF_STEP_START,
-  INF_STEP_SIGNAL,
+  INF_STEP_CANCEL,
 } InfStepFrameType;
 
 /* Precedes each frame's data. Both fields are in network byte order. */

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/lease/inf-lease-times.h"
+#include "grid/lease/inf-lease.h"
 #include "grid/runtime/mpi/inf-launch.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/mpi/inf-thread-count.h"
@@ -234,8 +235,12 @@ inf_job_command_open_setups (InfRun *run, const InfJobCommandOptions *options, G
       const InfJobHost *host = job_hosts->pdata[i];
       guint task_slots = spec->is_exclusive && spec->slots > 0 ? spec->slots : host->slots;
       guint n_ranks = has_uncounted_tasks (spec) ? 1 : inf_job_spec_fit_ranks (spec, task_slots);
+      g_autoptr (InfLease) lease = spec->is_workflow && host->signed_lease
+                                       ? inf_lease_from_bytes (host->signed_lease, NULL)
+                                       : NULL;
+      guint64 memory_mib = lease ? inf_lease_get_terms (lease)->memory_bytes >> 20 : 0;
 
-      hosts[i] = (InfLaunchHost){ host->index, n_ranks, host->slots };
+      hosts[i] = (InfLaunchHost){ host->index, n_ranks, host->slots, MIN (memory_mib, G_MAXINT32) };
       capacity += hosts[i].n_ranks;
     }
   const InfJobCommand first = { spec->ranks ? spec->ranks : capacity, spec->program, spec->args };

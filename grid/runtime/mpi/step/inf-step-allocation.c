@@ -14,8 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/prctl.h>
-#include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -133,19 +132,6 @@ signal_tasks (int number)
              || inf_step_client_run (hosts.items[i].address, (char *[]){ command, NULL }, false));
 }
 
-static void
-send_signal (InfStepSignal request)
-{
-  int number = request.number ?: SIGTERM;
-
-  if (request.is_for_script && script > 0)
-    kill (script, number);
-  if (request.is_for_script && request.is_for_tasks)
-    inf_step_signal_programs (number, getpid (), script);
-  if (request.is_for_tasks)
-    signal_tasks (number);
-}
-
 /* Adds the next piece of error output to the result, and drops the oldest. */
 static bool
 read_errors (int fd)
@@ -176,7 +162,6 @@ supervise (int fd, int signals_fd, int errors_fd)
     {
       struct pollfd fds[] = { { fd, POLLIN }, { signals_fd, POLLIN }, { errors_fd, POLLIN } };
       long long next_us = kill_us != NEVER ? kill_us : MIN (warn_us, end_us);
-      InfStepSignal request = { 0 };
       InfStepFrame frame;
       int status;
 
@@ -197,22 +182,21 @@ supervise (int fd, int signals_fd, int errors_fd)
           pause ();
       if (fds[0].revents && !inf_step_frame_read (fd, &frame))
         return;
-      if (fds[0].revents)
-        memcpy (&request, frame.data, sizeof request);
-      if (now_us >= warn_us)
+      if (script > 0 && now_us >= warn_us)
         {
-          send_signal (
-              (InfStepSignal){ options.signal, options.signals_script, !options.signals_script });
+          if (options.signals_script)
+            kill (script, options.signal);
+          else
+            signal_tasks (options.signal);
           warn_us = NEVER;
         }
-      if (request.number > 0)
-        send_signal (request);
-      if (script > 0 && kill_us == NEVER
-          && (now_us >= end_us || (fds[0].revents && request.number == 0)))
+      if (script > 0 && kill_us == NEVER && (now_us >= end_us || fds[0].revents))
         {
           result.has_timed_out = now_us >= end_us;
           kill_us = now_us + KILL_DELAY_US;
-          send_signal ((InfStepSignal){ 0, true, true });
+          kill (script, SIGTERM);
+          inf_step_signal_programs (SIGTERM, getpid (), script);
+          signal_tasks (SIGTERM);
         }
     }
 }
@@ -275,7 +259,8 @@ inf_step_allocation_serve (int fd, const InfStepFrame *frame)
   nftw (dir, remove_file, 1, FTW_DEPTH | FTW_PHYS);
   inf_step_frame_write (fd, INF_STEP_EXIT, &result,
                         (size_t)(strchr (result.last_lines, '\0') - (char *)&result));
-  /* Closing with an unread signal would reset the connection and could discard the result. */
+  /* Closing with an unread frame would reset the connection and could discard the result. */
+  shutdown (fd, SHUT_WR);
   while (inf_step_frame_read (fd, &(InfStepFrame){ 0 }))
     ;
   return 0;

@@ -11,13 +11,6 @@ typedef struct
   unsigned tasks[INF_STEP_MAX_HOSTS];
 } InfStepStart;
 
-/* The data of %INF_STEP_SIGNAL. The @number 0 ends the step. */
-typedef struct
-{
-  int number;
-  bool is_for_script, is_for_tasks;
-} InfStepSignal;
-
 /* The data of a queued step's %INF_STEP_EXIT, which ends after the text. */
 typedef struct
 {

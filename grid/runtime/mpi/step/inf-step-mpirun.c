@@ -110,10 +110,7 @@ add_hydra_args (char **argv, char **args)
 int
 inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args)
 {
-  size_t n_args = 0, n = 0;
-
-  while (args[n_args])
-    n_args++;
+  size_t n_args = (size_t)inf_step_count_strings (args), n = 0;
   char **argv = calloc (2 * n_args + 4, sizeof *argv);
   if (!argv)
     return inf_step_fail ("cannot run '%s'", launcher);

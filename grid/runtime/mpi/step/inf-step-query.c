@@ -4,7 +4,6 @@
 
 #include <ctype.h>
 #include <getopt.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,10 +29,10 @@ static const struct
 } commands[] = {
   { "squeue", "+:ho:j:n:t:u:p:A:M:ra", "+:ho:j:n:t:_:_:_:_:__",
     "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R" },
-  { "sacct", "+:no:j:s:Ppbu:S:E:M:Xa", "+:ho:j:t:Ppb_:_:_:_:__",
-    "JobID%-18,JobName,Partition,Account,AllocCPUS,State,ExitCode" },
+  { "sacct", "+:no:j:s:Ppu:S:E:M:Xa", "+:ho:j:t:Pp_:_:_:_:__",
+    "JobID%-18,JobName,Partition,State,ExitCode" },
   { "sinfo", "+:ho:p:M:a", "+:ho:_:_:_", "%9P %.5a %.10l %.6D %N" },
-  { "scancel", ":n:t:s:bfu:M:Q", ":n:t:s:Bfu:_:_", "" },
+  { "scancel", ":n:t:u:M:Q", ":n:t:u:_:_", "" },
 };
 
 /* Long options are above 255. All steps have one user, partition, account and cluster. */
@@ -42,31 +41,13 @@ static const struct
     name, has_value, NULL, 256 + meaning                                                           \
   }
 static const struct option long_options[] = {
-  LONG ("noheader", 0, 'h'),
-  LONG ("format", 1, 'o'),
-  LONG ("jobs", 1, 'j'),
-  LONG ("name", 1, 'n'),
-  LONG ("jobname", 1, 'n'),
-  LONG ("job", 1, 'j'),
-  LONG ("states", 1, 't'),
-  LONG ("parsable", 0, 'p'),
-  LONG ("parsable2", 0, 'P'),
-  LONG ("brief", 0, 'b'),
-  LONG ("signal", 1, 's'),
-  LONG ("batch", 0, 'B'),
-  LONG ("full", 0, 'f'),
-  LONG ("user", 1, 'u'),
-  LONG ("me", 0, 'u'),
-  LONG ("partition", 1, '_'),
-  LONG ("account", 1, '_'),
-  LONG ("clusters", 1, '_'),
-  LONG ("starttime", 1, '_'),
-  LONG ("endtime", 1, '_'),
-  LONG ("allocations", 0, '_'),
-  LONG ("array", 0, '_'),
-  LONG ("all", 0, '_'),
-  LONG ("quiet", 0, '_'),
-  { 0 },
+  LONG ("noheader", 0, 'h'), LONG ("format", 1, 'o'),      LONG ("jobs", 1, 'j'),
+  LONG ("name", 1, 'n'),     LONG ("jobname", 1, 'n'),     LONG ("job", 1, 'j'),
+  LONG ("states", 1, 't'),   LONG ("parsable", 0, 'p'),    LONG ("parsable2", 0, 'P'),
+  LONG ("user", 1, 'u'),     LONG ("me", 0, 'u'),          LONG ("partition", 1, '_'),
+  LONG ("account", 1, '_'),  LONG ("clusters", 1, '_'),    LONG ("starttime", 1, '_'),
+  LONG ("endtime", 1, '_'),  LONG ("allocations", 0, '_'), LONG ("array", 0, '_'),
+  LONG ("all", 0, '_'),      LONG ("quiet", 0, '_'),       { 0 },
 };
 
 /* A field's letter and title in squeue, and its name in sacct. */
@@ -89,10 +70,7 @@ static const Field step_fields[] = {
   { 'R', "NODELIST(REASON)" },
   { 'r', "REASON", "Reason" },
   { 'D', "NODES", "NNodes" },
-  { 'C', "CPUS", "AllocCPUS" },
   { 'M', "TIME", "Elapsed" },
-  { 'S', "START_TIME", "Start" },
-  { 'e', "END_TIME", "End" },
   { '?', "EXIT_CODE", "ExitCode" },
   { 0 },
 };
@@ -121,7 +99,6 @@ typedef struct
   bool *is_selected; /* by position in the queue; NULL for all */
   bool omits_header, has_user;
   char parsable; /* the option's letter, or 0 */
-  InfStepSignal signal;
   Column columns[MAX_COLUMNS + 1];
 } Query;
 
@@ -134,7 +111,6 @@ inf_step_query_format (const InfQueuedStep *step, char letter)
   static const char *const codes[] = { "PD", "R", "CD", "CA", "F", "TO" };
   static char text[64];
   const InfSrunOptions *options = &step->submission->options;
-  time_t when_unix = letter == 'S' ? step->start_unix : step->end_unix;
   unsigned n = step->id;
 
   switch (letter)
@@ -157,20 +133,13 @@ inf_step_query_format (const InfQueuedStep *step, char letter)
       return step->nodes ?: "(None)";
     case 'r':
       return "None";
-    case 'S':
-    case 'e':
-      return when_unix && strftime (text, sizeof text, "%FT%T", localtime (&when_unix)) ? text
-                                                                                        : "Unknown";
     case 'M':
-      n = step->start_unix ? (unsigned)((when_unix ?: time (NULL)) - step->start_unix) : 0;
+      n = step->start_unix ? (unsigned)((step->end_unix ?: time (NULL)) - step->start_unix) : 0;
       sprintf (text, "%02u:%02u:%02u", n / 3600, n / 60 % 60, n % 60);
       return text;
     case '?':
       sprintf (text, "%d:0", step->status);
       return text;
-    case 'C':
-      n = options->n_tasks * options->cpus_per_task;
-      break;
     case 'D':
       n = step->nodes ? 0 : options->min_nodes;
       for (const char *node = step->nodes; node; node = strchr (node + 1, ','))
@@ -236,10 +205,8 @@ parse_options (Query *query, char **argv)
                             : commands[query->command].meanings[strchr (letters, option) - letters];
       query->omits_header |= option == 'h';
       query->has_user |= option == 'u';
-      query->signal.is_for_script |= option == 'B' || option == 'f';
-      query->signal.is_for_tasks &= option != 'B';
-      if (option == 'o' || option == 'b')
-        query->format = option == 'o' ? optarg : "JobID%-18,State,ExitCode";
+      if (option == 'o')
+        query->format = optarg;
       else if (option == 'n')
         query->names = optarg;
       else if (option == 't')
@@ -248,13 +215,9 @@ parse_options (Query *query, char **argv)
         query->parsable = (char)option;
       else if (option == 'j' && !select_ids (query, optarg))
         return false;
-      else if (option == 's' && !(query->signal.number = inf_step_parse_signal (optarg)))
-        return refuse (query, "", optarg);
       for (char *at = optarg; option == 't' && *at; at++)
         *at = (char)toupper (*at);
     }
-  if (query->signal.number == SIGKILL)
-    query->signal = (InfStepSignal){ SIGKILL, true, true };
   /* Snakemake passes "| tail -1" to sacct as arguments. */
   for (; optind < argc && strcmp (argv[optind], "|") != 0; optind++)
     if (!select_ids (query, argv[optind]))
@@ -298,7 +261,7 @@ parse_format (Query *query, char *format)
   return true;
 }
 
-/* Without a @step, prints the titles or the partition. Ids and times are never shortened. */
+/* Without a @step, prints the titles or the partition. Ids are never shortened. */
 static void
 print_row (const Query *query, const InfQueuedStep *step, bool is_header)
 {
@@ -312,7 +275,7 @@ print_row (const Query *query, const InfQueuedStep *step, bool is_header)
                                                    : field->title;
 
       fprintf (query->out, "%*.*s%s", column->width,
-               column->width && !strchr ("iASe", field->letter) ? abs (column->width) : -1, text,
+               column->width && !strchr ("iA", field->letter) ? abs (column->width) : -1, text,
                column->suffix);
     }
   fputc ('\n', query->out);
@@ -350,7 +313,7 @@ execute (const Query *query)
                || allows (query->states, inf_step_query_format (step, 'T'))))
         continue;
       if (query->command == SCANCEL)
-        inf_step_workflow_signal (step, query->signal);
+        inf_step_workflow_cancel (step);
       else
         print_row (query, step, false);
     }
@@ -360,7 +323,7 @@ execute (const Query *query)
 bool
 inf_step_query_run (const InfStepFrame *frame, FILE *out)
 {
-  Query query = { .out = out, .signal.is_for_tasks = true };
+  Query query = { .out = out };
 
   while (strcmp (commands[query.command].name, frame->data) != 0)
     if (++query.command == N_COMMANDS)

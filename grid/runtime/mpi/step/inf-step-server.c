@@ -82,11 +82,9 @@ start_command (Step *step, const char *line)
 static void
 reap_children (Step *step)
 {
-  struct signalfd_siginfo info;
   int status;
 
-  while (read (step->children_fd, &info, sizeof info) > 0)
-    ;
+  inf_step_read_signals (step->children_fd);
   for (pid_t pid; (pid = waitpid (-1, &status, WNOHANG)) > 0;)
     if (pid == step->pid && step->exit_status < 0)
       step->exit_status = inf_step_exit_status (status);

@@ -168,6 +168,17 @@ apply (InfSrunOptions *options, int option, char *value)
     }
 }
 
+/* Returns the number of a signal such as "USR1", "SIGUSR1" or "10"; or 0. */
+static int
+parse_signal (const char *text)
+{
+  text += strncasecmp (text, "SIG", 3) == 0 ? 3 : 0;
+  for (int number = 1; number <= SIGSYS; number++)
+    if (atoi (text) == number || strcasecmp (text, sigabbrev_np (number) ?: "?") == 0)
+      return number;
+  return 0;
+}
+
 static bool
 parse_memory (const char *text, unsigned *ret_size_mib)
 {
@@ -208,7 +219,7 @@ apply_for_script (InfSrunOptions *options, int option, char *value)
     case SIGNAL: /* [B:]NAME[@SECONDS] */
       options->signals_script = inf_step_has_prefix (value, "B:");
       value += options->signals_script ? 2 : 0;
-      options->signal = inf_step_parse_signal (strndupa (value, strcspn (value, "@")));
+      options->signal = parse_signal (strndupa (value, strcspn (value, "@")));
       return options->signal
              && parse_count ((strchr (value, '@') ?: "@60") + 1, &options->signal_lead_s);
     case MEMORY:
@@ -304,15 +315,4 @@ inf_sbatch_options_parse (InfSrunOptions *options, char **argv)
   options->min_nodes = MIN (options->min_nodes, options->n_tasks);
   options->max_nodes = MIN (options->max_nodes ?: MAX_COUNT, options->n_tasks);
   return true;
-}
-
-/* Returns the number of a signal such as "USR1", "SIGUSR1" or "10"; or 0. */
-int
-inf_step_parse_signal (const char *text)
-{
-  text += strncasecmp (text, "SIG", 3) == 0 ? 3 : 0;
-  for (int number = 1; number <= SIGSYS; number++)
-    if (atoi (text) == number || strcasecmp (text, sigabbrev_np (number) ?: "?") == 0)
-      return number;
-  return 0;
 }

@@ -26,4 +26,3 @@ typedef struct
 
 bool inf_srun_options_parse (InfSrunOptions *options, int argc, char **argv);
 bool inf_sbatch_options_parse (InfSrunOptions *options, char **argv);
-int inf_step_parse_signal (const char *text);

@@ -164,6 +164,8 @@ set_variables (const InfSrunOptions *options, const InfStepRun *run, const unsig
   inf_step_set_number ("SLURM_STEP_NUM_NODES", n_nodes);
   if (options->cpus_per_task > 1 || getenv ("SLURM_CPUS_PER_TASK"))
     inf_step_set_number ("SLURM_CPUS_PER_TASK", options->cpus_per_task);
+  if (getenv (INF_STEP_WORKFLOW_VARIABLE))
+    inf_step_task_set_cpu_counts (options->cpus_per_task);
   setenv ("SLURM_LAUNCH_NODE_IPADDR", inf_step_hosts_get_first_address (), 1);
   setenv ("SLURM_STEP_NODELIST", inf_step_hosts_format_names (&hosts, counts), 1);
   setenv ("SLURM_STEP_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, counts), 1);
@@ -185,10 +187,7 @@ static char **
 build_command (const InfSrunOptions *options, const char *dir, const unsigned *counts)
 {
   char list[INF_STEP_MAX_HOSTS * 12] = "";
-  size_t n_words = 0;
-
-  while (options->command[n_words])
-    n_words++;
+  size_t n_words = (size_t)inf_step_count_strings (options->command);
   char **words = calloc (N_WRAPPER_WORDS + INF_STEP_TASK_PROGRAM + n_words + 1, sizeof *words);
   if (!words)
     exit (inf_step_fail ("cannot build the command"));

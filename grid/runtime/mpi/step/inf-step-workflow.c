@@ -148,17 +148,16 @@ start_step (InfQueuedStep *step)
 
 /* A step that a tool cancels because the job is being stopped stays unfinished. */
 void
-inf_step_workflow_signal (InfQueuedStep *step, InfStepSignal request)
+inf_step_workflow_cancel (InfQueuedStep *step)
 {
   if (step->state > INF_QUEUED_RUNNING || is_in_grace)
     return;
-  step->is_cancelled |= request.number == 0 || request.number == SIGKILL;
+  step->is_cancelled = true;
   for (unsigned i = FIRST_CONNECTION; i < n_connections; i++)
     if (connections[i].step == step)
-      inf_step_frame_write (fds[i].fd, INF_STEP_SIGNAL, &request, sizeof request);
-  if (step->is_cancelled)
-    inf_step_queue_set_state (step, step->state == INF_QUEUED_PENDING ? INF_QUEUED_CANCELLED
-                                                                      : step->state);
+      inf_step_frame_write (fds[i].fd, INF_STEP_CANCEL, "", 0);
+  inf_step_queue_set_state (step,
+                            step->state == INF_QUEUED_PENDING ? INF_QUEUED_CANCELLED : step->state);
 }
 
 static bool
@@ -279,7 +278,7 @@ check_command (pid_t command)
   if (command_status == 0 && totals->n_ended < totals->n_steps)
     inf_step_queue_save ();
   for (unsigned i = 0; command_status > 0 && i < totals->n_steps; i++)
-    inf_step_workflow_signal (inf_step_queue_get (totals->first_id + i), (InfStepSignal){ 0 });
+    inf_step_workflow_cancel (inf_step_queue_get (totals->first_id + i));
 }
 
 /* Returns the milliseconds until the next report is due, or -1. */
