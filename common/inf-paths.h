@@ -4,6 +4,7 @@
 
 #define INF_PATHS_SYSTEM_STATE_DIR "/var/lib/infinity"
 #define INF_PATHS_LOCAL_DISK "/var/tmp"
+#define INF_PATHS_LOCAL_PREFIX INF_PATHS_LOCAL_DISK "/.infinity-"
 #define INF_PATHS_LOCAL_LINK "local"
 
 char *inf_paths_state_dir (void);

@@ -27,7 +27,7 @@ static gboolean
 use_local_disk (InfStorage *self, const char *link, GError **error)
 {
   g_autofree char *prefix
-      = g_strdup_printf (INF_PATHS_LOCAL_DISK "/.infinity-%08x-", g_str_hash (self->state_dir));
+      = g_strdup_printf (INF_PATHS_LOCAL_PREFIX "%08x-", g_str_hash (self->state_dir));
   g_autofree char *dir = inf_paths_local_dir (self->state_dir);
   g_autofree char *old_leases = g_build_filename (self->state_dir, "leases", NULL);
   g_autofree char *old_cache = g_build_filename (self->state_dir, "software", NULL);

@@ -1,4 +1,5 @@
 #include "libinfinity/spec/inf-private-files.h"
+#include "common/inf-paths.h"
 
 #include <sys/stat.h>
 
@@ -65,12 +66,13 @@ inf_file_mode_is_private (guint mode, guint64 size_bytes)
 
 /* Returns whether @path is the state directory of any Infinity node, which contains a private
  * key. It need not be this node's, because a home directory on a network file system has a state
- * directory for each machine. */
+ * directory for each machine. Their parts on the local disk count too. */
 gboolean
 inf_dir_is_node_state (const char *path)
 {
   g_autofree char *identity = g_build_filename (path, "identity", NULL);
   g_autofree char *jobs = g_build_filename (path, "jobs.db", NULL);
 
-  return g_file_test (identity, G_FILE_TEST_EXISTS) && g_file_test (jobs, G_FILE_TEST_EXISTS);
+  return g_str_has_prefix (path, INF_PATHS_LOCAL_PREFIX)
+         || (g_file_test (identity, G_FILE_TEST_EXISTS) && g_file_test (jobs, G_FILE_TEST_EXISTS));
 }

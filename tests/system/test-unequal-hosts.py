@@ -91,6 +91,7 @@ def network_home(grid):
     grid.finish("nfs-1")
     grid.await_settled()
     local = find_local()
+    assert "never sent" in grid.type(f"infinity run --with {local} true 2>&1", status=125)
     restart(grid, SUBMITTER, "GRID_NFS=1")
     expect(find_local(), local)
 
