@@ -231,6 +231,8 @@ test('grid-software-large', software_test,
     'r_user_library', 'r_with_rmpi', 'conda', 'images'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
 
+test('grid-workflow-tools', find_program('test-workflow-tools.py'), args: meson.project_build_root(),
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
 test('grid-project-tools', find_program('test-project-tools.py'), args: meson.project_build_root(),
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs, priority: 2)
 

@@ -41,6 +41,11 @@ def slurm(grid):
     expect(grid.read("primes.txt"), "78498\n")
 
 
+def workflow(grid):
+    follow_readme(grid)
+    expect(grid.read("primes.txt"), "78498\n")
+
+
 def waiting_job_names_another(grid):
     def find_next(job):
         return grid.query(f"job show {job}").get("cause", {}).get("then", {})
@@ -58,4 +63,4 @@ def waiting_job_names_another(grid):
     await_value(lambda: "melt-1" in [lease.get("job-name") for lease in grid.query("host history", "elm")], True)
 
 
-run_cases({"all": [heat, sweep, slurm, waiting_job_names_another]}, 3)
+run_cases({"all": [heat, sweep, slurm, workflow, waiting_job_names_another]}, 3)

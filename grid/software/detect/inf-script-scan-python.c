@@ -962,6 +962,44 @@ read_options (const char *const **args, const char **ret_value)
   return 0;
 }
 
+/* Each line of a notebook's cells is a JSON string. */
+static void
+parse_notebook (const char *text, GPtrArray *imports)
+{
+  g_autoptr (GRegex) regex
+      = g_regex_new ("(?:\"|\\\\n) *((?:import|from) [\\w., ]+)", G_REGEX_RAW, 0, NULL);
+  g_autoptr (GMatchInfo) match = NULL;
+
+  for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
+       g_match_info_next (match, NULL))
+    {
+      g_autofree char *line = g_match_info_fetch (match, 1);
+
+      inf_python_list_imports (line, imports);
+    }
+}
+
+/* Adds Jupyter's kernel, and the modules of the notebooks in @args or in the working directory. */
+static void
+import_notebooks (Python *python, const char *const *args)
+{
+  g_autoptr (GPtrArray) paths = g_ptr_array_new_with_free_func (g_free);
+  g_autofree char *pattern = g_build_filename (python->context->dir, "*.ipynb", NULL);
+
+  import (python, NULL, "ipykernel.kernelapp");
+  for (; *args; args++)
+    if (g_str_has_suffix (*args, ".ipynb"))
+      g_ptr_array_add (paths, g_canonicalize_filename (*args, python->context->dir));
+  if (paths->len == 0)
+    inf_scan_add_matches (paths, pattern);
+  for (guint i = 0; i < paths->len; i++)
+    {
+      g_auto (GStrv) imports = inf_scan_parse (python->scan, paths->pdata[i], parse_notebook);
+
+      import_all (python, NULL, imports, TRUE);
+    }
+}
+
 void
 inf_scan_python (InfScan *scan, const InfScanContext *context, const char *interpreter,
                  const char *const *args)
@@ -1009,8 +1047,18 @@ inf_scan_python (InfScan *scan, const InfScanContext *context, const char *inter
     }
   else if (script || context->stdin_path)
     enqueue (&python.modules, script ? script : context->stdin_path, NULL);
+  if (script && strstr (script, "/bin/jupyter-"))
+    import_notebooks (&python, args);
   python_finish (&python);
 
+  /* `jupyter lab` runs jupyter-lab. */
+  if (script && g_str_has_suffix (script, "/bin/jupyter") && args[1])
+    {
+      g_auto (GStrv) argv = g_strdupv ((char **)args + 1);
+
+      inf_set_string (&argv[0], g_strconcat (script, "-", args[1], NULL));
+      inf_scan_command (scan, context, (const char *const *)argv);
+    }
   if (mode == 'm' && value && g_strv_contains (runners, value))
     {
       while (*args && !g_str_has_suffix (*args, ".py") && !g_str_equal (*args, "-m")
