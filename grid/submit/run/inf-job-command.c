@@ -72,6 +72,14 @@ add_slurm_env (char **env, InfRun *run)
   return g_environ_setenv (env, "SLURM_SUBMIT_DIR", inf_job_spec_get_working_dir (spec), TRUE);
 }
 
+/* Tools name files after the ids of their steps, so those differ between jobs and attempts. They
+ * are above the ids of jobs, and well below 2^31. */
+static guint64
+choose_first_step_id (const InfRun *run)
+{
+  return 100000000 + (g_str_hash (run->id_text) * 1009ull + run->attempt * 1000000ull) % 1900000000;
+}
+
 /* Adds the variables that all tasks of an array share; see inf-step-batch.c. */
 static char **
 add_array_env (char **env, const InfJob *array)
@@ -99,6 +107,20 @@ add_array_env (char **env, const InfJob *array)
   return g_environ_unsetenv (env, "SLURM_ARRAY_TASK_ID");
 }
 
+/* Python and joblib would start a worker for each of the host's cores. */
+static char **
+add_cpu_counts (char **env, const InfRun *run)
+{
+  const InfJobSpec *spec = run->job->spec;
+  g_autofree char *n_cpus
+      = g_strdup_printf ("%u", spec->is_script || inf_job_spec_is_one_process (spec)
+                                   ? ((InfJobHost *)run->hosts->pdata[0])->slots
+                                   : MAX (spec->cpus_per_rank, 1));
+
+  env = g_environ_setenv (env, "LOKY_MAX_CPU_COUNT", n_cpus, FALSE);
+  return g_environ_setenv (env, "PYTHON_CPU_COUNT", n_cpus, FALSE);
+}
+
 static char **
 make_rank_env (InfRun *run, gboolean has_stdin)
 {
@@ -107,7 +129,7 @@ make_rank_env (InfRun *run, gboolean has_stdin)
   g_autofree char *dht_url = g_strdup_printf ("http://%s:%d/api/dht", submitter, INF_JOB_DHT_PORT);
   g_autofree char *input = g_strdup_printf ("%s:%d", submitter, INF_JOB_STDIN_PORT);
   g_autofree char *n_threads = g_strdup_printf ("%u", choose_thread_count (spec));
-  char **env = g_strdupv (spec->env);
+  char **env = add_cpu_counts (g_strdupv (spec->env), run);
 
   if (inf_run_is_batch (run))
     env = add_array_env (env, run->job);
@@ -125,6 +147,9 @@ make_rank_env (InfRun *run, gboolean has_stdin)
     env = g_environ_setenv (env, "OMP_STACKSIZE", "8M", FALSE);
   if (spec->is_script)
     env = add_slurm_env (env, run);
+  /* The next attempt of make would trust the target of a command that was missing. */
+  if (spec->is_workflow)
+    env = g_environ_setenv (env, "GNUMAKEFLAGS", "--eval=.DELETE_ON_ERROR:", FALSE);
   return has_stdin ? g_environ_setenv (env, "INFINITY_STDIN", input, TRUE) : env;
 }
 
@@ -244,19 +269,23 @@ inf_job_command_open_setups (InfRun *run, const InfJobCommandOptions *options, G
     .grace_us = inf_job_grace_us ((gint64)run->batch.task_limit_us),
     .has_lines = spec->each_line != NULL,
   };
+  g_auto (GStrv) host_env = g_strdupv (software ? software->env : spec->software_env);
+  if (spec->is_workflow)
+    host_env = set_number (host_env, INF_STEP_WORKFLOW_VARIABLE, choose_first_step_id (run));
   const InfLaunch launch = {
     .hosts = hosts,
     .n_hosts = job_hosts->len,
     .commands = commands,
     .n_commands = spec->commands->len + 1,
     .working_dir = inf_job_spec_get_working_dir (spec),
-    .software_env = (const char *const *)(software ? software->env : spec->software_env),
+    .software_env = (const char *const *)host_env,
     .functions = software ? software->functions : NULL,
     .rank_env = (const char *const *)rank_env,
     .launcher = launcher,
     .mpi = mpi,
     .output_file = !spec->is_script         ? NULL
                    : spec->output_file      ? spec->output_file
+                   : spec->is_workflow      ? "/dev/null"
                    : inf_run_is_batch (run) ? "slurm-%A_%a.out"
                                             : "slurm-%j.out",
     .error_file = spec->error_file,
