@@ -14,7 +14,7 @@ import time
 
 import references
 import rows
-from lab_grid import SUBMITTER, LabGrid, run
+from lab_grid import SUBMITTER, LabGrid, machine_seconds, run
 
 N_TRIVIAL = 5000
 N_FILES = 2000
@@ -23,12 +23,6 @@ N_SLEEPS = 400
 N_LARGE = 100_000
 CLEANUP_S = 1  # hosts remove a job's files after it has ended
 PARALLEL = "parallel --will-cite --jobs 4 --joblog log"
-
-
-def machine_seconds():
-    os.sync()
-    user, nice, system, _, _, irq, softirq = map(int, pathlib.Path("/proc/stat").read_text("ascii").split()[1:8])
-    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK")
 
 
 def shell(folder, line, lab=None):

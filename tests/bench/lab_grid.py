@@ -3,6 +3,7 @@
 import ctypes
 import json
 import os
+import pathlib
 import signal
 import subprocess
 import sys
@@ -45,6 +46,12 @@ def _exit_on_signal(number, _):
     for ignored in (signal.SIGTERM, signal.SIGINT):
         signal.signal(ignored, signal.SIG_IGN)
     sys.exit(128 + number)
+
+
+def machine_seconds():
+    os.sync()
+    user, nice, system, _, _, irq, softirq = map(int, pathlib.Path("/proc/stat").read_text("ascii").split()[1:8])
+    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK")
 
 
 class Lab:
