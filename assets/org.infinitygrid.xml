@@ -540,14 +540,13 @@
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
     </method>
-    <!-- Atomically creates or replaces FILE in a running job, on all of its hosts. DATA can have
-         up to 1 MiB. The file is an output only if the job changes it. -->
-    <method name="PutFile">
+    <!-- Returns a socket to the server in a running job that runs commands and forwards ports; see
+         common/inf-step-wire.h. It is closed when the caller disconnects. Fails with Busy before
+         the job starts, and with Refused while the server is not listening. -->
+    <method name="OpenChannel">
+      <annotation name="org.gtk.GDBus.C.UnixFD" value="true"/>
       <arg name="job" type="s" direction="in"/>
-      <arg name="file" type="s" direction="in"/>
-      <arg name="data" type="ay" direction="in">
-        <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
-      </arg>
+      <arg name="channel" type="h" direction="out"/>
     </method>
     <!-- Lists an array's tasks in order, as the view "array task". STATE is a task state, or "" for
          all. The other arguments are as for ListRange. -->

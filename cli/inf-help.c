@@ -68,6 +68,7 @@ static const char *const equivalents[][2] = {
   { "daemon status|identity show", "status" },
   { "revoke|grid revoke|grid revoke-invites", "grid invite --revoke" },
   { "away", "disconnect" },
+  { "job put", "job exec JOB tee PATH <FILE" },
   { "job save", "job retry" },
   { "dht where", "dht stats KEY" },
   { "files save", "files get --to" },

@@ -6,15 +6,15 @@
 #include "cli/inf-remote-call.h"
 #include "cli/inf-terminal.h"
 #include "cli/job/inf-array-report.h"
+#include "cli/job/inf-job-exec.h"
+#include "cli/job/inf-job-forward.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-watch.h"
-#include "cli/job/inf-local-path.h"
 #include "cli/job/inf-log-output.h"
 #include "cli/job/inf-log-reader.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
-#include "libinfinity/spec/inf-job-folder.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -609,62 +609,6 @@ run_get (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-/* Reads one byte more than a job can receive, so that infinityd refuses a larger file. */
-static GVariant *
-read_local_file (const char *path, GError **error)
-{
-  g_autofree char *data = g_malloc (INF_JOB_FOLDER_MAX_PUT_BYTES + 1);
-  FILE *file = fopen (path, "re");
-  gsize size_bytes = file ? fread (data, 1, INF_JOB_FOLDER_MAX_PUT_BYTES + 1, file) : 0;
-  gboolean is_read
-      = (file && !ferror (file))
-        || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read '%s'", path);
-
-  if (file)
-    fclose (file);
-  return is_read ? g_variant_ref_sink (
-             g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, data, size_bytes, 1))
-                 : NULL;
-}
-
-/* Returns: (transfer full): the path in the job for the local @file. A file in the job's working
- *   directory keeps its place there, unless the user has given a @destination */
-static char *
-choose_destination (GVariant *spec, const char *file, const char *destination)
-{
-  g_autofree char *dir = g_path_get_dirname (file), *name = g_path_get_basename (file);
-  g_autofree char *real_dir = realpath (dir, NULL);
-  const char *working_dir, *below = NULL;
-
-  if (destination)
-    return g_strconcat (destination, g_str_has_suffix (destination, "/") ? name : "", NULL);
-  if (real_dir
-      && (g_variant_lookup (spec, "project-dir", "&s", &working_dir)
-          || g_variant_lookup (spec, "working-dir", "&s", &working_dir)))
-    below = inf_path_get_below (real_dir, working_dir);
-  return g_build_filename (below ?: "", name, NULL);
-}
-
-static int
-run_put (char **arguments, GError **error)
-{
-  g_autoptr (GVariant) data = read_local_file (arguments[1], error);
-  InfDBusJobs1 *jobs
-      = data ? inf_client_get_jobs (inf_daemon_connection_open (error), error) : NULL;
-  g_autoptr (GVariant) spec = NULL;
-
-  if (!jobs || !inf_dbus_jobs1_call_get_spec_sync (jobs, arguments[0], &spec, NULL, error))
-    return INF_EXIT_FAILURE;
-  g_autofree char *path = choose_destination (spec, arguments[1], arguments[2]);
-  /* infinityd has its own timeout for the hosts. */
-  g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (jobs), G_MAXINT);
-  if (!inf_local_path_check_encoding (path, error)
-      || !inf_dbus_jobs1_call_put_file_sync (jobs, arguments[0], path, data, NULL, error))
-    return INF_EXIT_FAILURE;
-  inf_terminal_message ("Placed '%s' in job %s.", path, arguments[0]);
-  return INF_EXIT_SUCCESS;
-}
-
 static int
 remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
 {
@@ -836,18 +780,31 @@ const InfCommand inf_commands_jobs[] = {
     .max_arguments = 2,
     .words = INF_WORDS_JOBS,
     .run = run_get },
-  { .name = "job put",
-    .arguments = "JOB FILE [PATH]",
-    .summary = "Copy a file of up to 1 MiB into a running job",
-    .details = "FILE atomically replaces the job's file at PATH. By default, a file below the "
-               "job's working directory keeps its path, and any other file goes into that "
-               "directory. The file is copied back only if the job changes it.",
-    .examples = "infinity job put melt-1 system/controlDict\n"
-                "infinity job put melt-1 /dev/null STOP",
+  { .name = "job exec",
+    .arguments = "JOB COMMAND [ARG…]",
+    .summary = "Run a command in a running job",
+    .details = "COMMAND runs on the first host, with the job's software, variables and working "
+               "directory. It gets a terminal unless you redirect its input or output. "
+               "Files that it writes count as the job's outputs.",
+    .examples = "infinity job exec melt-1 bash\n"
+                "infinity job exec melt-1 touch STOP",
     .min_arguments = 2,
-    .max_arguments = 3,
+    .max_arguments = INF_ANY_NUMBER,
+    .is_strict = TRUE,
+    .gives_program_status = TRUE,
     .words = INF_WORDS_JOBS,
-    .run = run_put },
+    .run = inf_job_exec_run },
+  { .name = "job forward",
+    .arguments = "JOB [LOCAL:]PORT",
+    .summary = "Forward a local port to a server in a job",
+    .details = "Your own connections to port LOCAL of localhost (default: PORT) reach PORT on the "
+               "job's first host. The command waits for the job to start, and ends with it.",
+    .examples = "infinity job forward nb-1 8888\n"
+                "infinity job forward sweep-1 9000:8787",
+    .min_arguments = 2,
+    .max_arguments = 2,
+    .words = INF_WORDS_JOBS,
+    .run = inf_job_forward_run },
   { .name = "job rm",
     .arguments = "[JOB…]",
     .summary = "Remove finished jobs and their logs, but keep their results",

@@ -84,17 +84,6 @@ on_prepare (InfRpcCall *call, gpointer request, gpointer user_data)
   inf_lease_serve_prepare (lease, call, &limits, find_leader (self, lease, prepare));
 }
 
-static void
-on_put (InfRpcCall *call, gpointer request, gpointer user_data)
-{
-  InfHostService *self = user_data;
-  InfHostLease *lease
-      = inf_lease_table_find_for (self->leases, call, ((InfLeasePut *)request)->lease_id);
-
-  if (lease)
-    inf_lease_serve_put (lease, call, self->leases->disk);
-}
-
 /* A method that concerns only the lease that its request names. */
 typedef struct
 {
@@ -267,7 +256,6 @@ inf_host_service_new (InfJobContext *context)
     { &inf_method_host_ping, on_ping },
     { &inf_method_job_status, on_status },
     { &inf_method_lease_heartbeat, on_heartbeat },
-    { &inf_method_lease_put, on_put },
   };
   InfHostService *self = g_object_new (INF_TYPE_HOST_SERVICE, NULL);
   const LeaseMethod lease_methods[] = {

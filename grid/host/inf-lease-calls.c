@@ -414,54 +414,6 @@ inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call)
 }
 
 static void
-put_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
-{
-  const Pending *pending = task_data;
-  const InfLeasePut *put = inf_rpc_get_request (pending->call);
-  GError *error = NULL;
-
-  if (inf_lease_dir_put (get_dir (pending->lease), pending->folder_fd, put->path, put->data,
-                         &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
-}
-
-static void
-on_put (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (Pending) pending = user_data;
-  g_autoptr (GError) error = NULL;
-
-  g_task_propagate_boolean (G_TASK (result), &error);
-  reply_or_fail (pending->call, NULL, error);
-}
-
-void
-inf_lease_serve_put (InfHostLease *lease, InfRpcCall *call, InfHostDisk *disk)
-{
-  InfLeaseFiles *files = inf_host_lease_get_parts (lease)->files;
-  gsize size_bytes = g_bytes_get_size (((InfLeasePut *)inf_rpc_get_request (call))->data);
-  g_autoptr (GError) error = NULL;
-
-  if (inf_host_lease_get_state (lease) != INF_HOST_LEASE_RUNNING
-      || inf_host_lease_is_stopping (lease))
-    inf_error_set (&error, INF_ERROR_REFUSED, "the job is not running on this host");
-  if (error || !inf_host_disk_make_space (disk, lease, size_bytes, &error))
-    {
-      inf_rpc_return_error (call, error);
-      return;
-    }
-  /* Count the file until the next scan finds it. */
-  inf_lease_files_set_disk_bytes (files, inf_lease_files_get_disk_bytes (files) + size_bytes);
-  Pending *pending = pending_new (lease, call);
-  pending->folder_fd = inf_host_lease_open_folder (lease);
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_put, pending);
-  g_task_set_task_data (task, pending, NULL);
-  g_task_run_in_thread (task, put_in_thread);
-}
-
-static void
 on_checkpoint_inspected (GObject *source, GAsyncResult *result, gpointer call)
 {
   inf_rpc_return (call, NULL);

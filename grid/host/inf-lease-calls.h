@@ -1,7 +1,6 @@
 #pragma once
 
 #include "grid/host/inf-host-lease.h"
-#include "grid/host/stage/inf-host-disk.h"
 
 /* The handlers of a submitter's requests about one of its leases; see inf-lease-protocol.c. Each
  * takes ownership of @call or @incoming, and replies to it. */
@@ -13,7 +12,6 @@ void inf_lease_serve_check (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_follow (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call);
-void inf_lease_serve_put (InfHostLease *lease, InfRpcCall *call, InfHostDisk *disk);
 void inf_lease_serve_notice (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_stop (InfHostLease *lease, InfRpcCall *call);

@@ -171,12 +171,3 @@ static const InfField browse_fields[] = {
 };
 const InfRecordType inf_lease_browse_type
     = { "lease browse request", INF_FIELDS (InfLeaseBrowse, browse_fields) };
-
-static const InfField put_fields[] = {
-  { "lease-id", INF_FIXED_BYTES (InfLeasePut, lease_id) },
-  { "path", INF_STRING (InfLeasePut, path), .is_valid = inf_job_path_is_safe },
-  { "data", INF_BYTES (InfLeasePut, data), .max = INF_JOB_FOLDER_MAX_PUT_BYTES },
-};
-const InfRecordType inf_lease_put_type
-    = { "lease put request", INF_FIELDS (InfLeasePut, put_fields),
-        .max_size_bytes = 2 * INF_JOB_FOLDER_MAX_PUT_BYTES };

@@ -157,14 +157,6 @@ typedef struct
   guint64 offset;
 } InfLeaseBrowse;
 
-/* A request to write @data to the file with the job path @path, while the job is running. */
-typedef struct
-{
-  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
-  char *path;
-  GBytes *data;
-} InfLeasePut;
-
 /**
  * InfHostFault:
  * @host_index: the host's index in the job's network; 0 if no host has failed
@@ -238,7 +230,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseFollowed, inf_record_unref)
 extern const InfRecordType inf_lease_ref_type, inf_job_ref_type, inf_lease_data_type,
     inf_lease_checked_type, inf_lease_pay_type, inf_lease_stop_type, inf_lease_stopped_type,
     inf_lease_progress_type, inf_lease_status_type, inf_lease_usage_type, inf_lease_browse_type,
-    inf_lease_put_type, inf_lease_terminate_type;
+    inf_lease_terminate_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseData, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseChecked, inf_record_unref)

@@ -57,9 +57,6 @@ const InfRpcMethod inf_method_lease_extend
 const InfRpcMethod inf_method_lease_browse
     = { "lease.browse", &inf_lease_browse_type, &inf_lease_data_type, 60000 };
 
-/* Places a file in the folder of the running job. */
-const InfRpcMethod inf_method_lease_put = { "lease.put", &inf_lease_put_type, NULL, 60000 };
-
 /* Sends SIGTERM, and replies when the program has exited. The timeout exceeds any grace period. */
 const InfRpcMethod inf_method_lease_terminate
     = { "lease.terminate", &inf_lease_terminate_type, NULL, 60000, INF_RPC_DURABLE };

@@ -17,7 +17,7 @@ extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request, inf_m
     inf_method_lease_terminate, inf_method_lease_stop, inf_method_lease_outputs,
     inf_method_lease_checkpoint, inf_method_lease_close, inf_method_host_ping,
     inf_method_lease_notice;
-extern const InfRpcMethod inf_method_lease_extend, inf_method_lease_put;
+extern const InfRpcMethod inf_method_lease_extend;
 extern const InfRpcMethod inf_method_lease_follow, inf_method_lease_heartbeat;
 
 extern const InfRpcMethod inf_method_checkpoint_request, inf_method_checkpoint_confirm,

@@ -839,7 +839,7 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
   if (inf_job_is_array (job))
     {
       inf_error_set (error, INF_ERROR_INVALID,
-                     "cannot extend the array %s or change its files, because its tasks run "
+                     "cannot extend the array %s or connect to it, because its tasks run "
                      "separately on many hosts; see 'infinity job tasks %s'",
                      job->name, job->name);
       return NULL;

@@ -17,8 +17,6 @@
 #define INF_JOB_FOLDER_OUTSIDE "outside-workdir"
 #define INF_JOB_FOLDER_SCRATCH "/scratch"
 #define INF_JOB_FOLDER_MAX_SHARED_PATHS 128
-/* The size limit of a file that is placed in a running job's folder. */
-#define INF_JOB_FOLDER_MAX_PUT_BYTES (1024 * 1024)
 
 const char *inf_path_get_below (const char *path, const char *dir);
 gboolean inf_path_is_within (const char *path, const char *dir);

@@ -35,8 +35,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
     &inf_lease_stopped_type,    &inf_lease_usage_type,      &inf_net_header_type,
     &inf_slot_offer_type,       &inf_slot_reservation_type, &inf_pack_request_type,
     &inf_lease_follow_type,     &inf_lease_followed_type,   &inf_checkpoint_type,
-    &inf_checkpoint_offer_type, &inf_lease_put_type,        &inf_direct_request_type,
-    &inf_lease_terminate_type,
+    &inf_checkpoint_offer_type, &inf_direct_request_type,   &inf_lease_terminate_type,
   };
   g_autoptr (GBytes) bytes = g_bytes_new (data, size_bytes);
 

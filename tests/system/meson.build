@@ -176,7 +176,7 @@ endforeach
 # Hosts that inflate their terms, and submitters that avoid paying.
 grid_lease_cheat = executable('grid-lease-cheat', '../../daemon/infinityd.c', 'fixture/grid-lease-cheat.c',
   link_args: ['-Wl,--wrap=inf_lease_sign,--wrap=inf_voucher_sign,--wrap=inf_quotas_charge',
-    '-Wl,--wrap=inf_rpc_call_async,--wrap=inf_rpc_call_with_timeout_async'],
+    '-Wl,--wrap=inf_rpc_call_async,--wrap=inf_rpc_call_with_timeout_async,--wrap=inf_links_open_channel_async'],
   dependencies: daemon_dep)
 test('grid-lease-cheats',
   executable('test-grid-lease-cheats', 'test-grid-lease-cheats.c', dependencies: grid_fixture_dep),
@@ -254,6 +254,8 @@ test('grid-shared-outputs', find_program('test-shared-outputs.py'), args: meson.
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-single-process', find_program('test-single-process.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-job-access', find_program('test-job-access.py'), args: meson.project_build_root(),
+  suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-mounted-inputs', find_program('test-mounted-inputs.py'), args: meson.project_build_root(),
   suite: ['lab', 'root', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-projects', find_program('test-projects.py'), args: meson.project_build_root(),

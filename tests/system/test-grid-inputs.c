@@ -62,7 +62,6 @@ test_a_cancelled_job_keeps_the_copies_until_removal (void)
   grid_assert_prints (grid, "echo 1 >in; infinity submit -q --name stuck -N 9 --input in /bin/cat",
                       "*");
   g_assert_false (has_no_objects (NULL));
-  grid_assert_prints (grid, "infinity job put stuck-1 /dev/null STOP", "*has not started yet*");
   grid_must (grid, "oak", "job", "cancel", "stuck-1", NULL);
   g_assert_false (has_no_objects (NULL));
   grid_must (grid, "oak", "job", "rm", "stuck-1", NULL);
@@ -295,27 +294,6 @@ test_scratch_is_writable (void)
                       "outside-workdir/scratch/ada/7/elm.*");
 }
 
-/* @option: chooses between the shared folder and separate ones */
-static void
-test_a_put_file_reaches_all_hosts (gconstpointer option)
-{
-  g_autofree char *script = g_strdup_printf (
-      "mkdir sub; echo old >sub/in; n=put-$$\n"
-      "infinity run -q -N 2 %s --name $n -i sub --to . ./wait | {\n"
-      "  read a; read b; echo new >sub/in; infinity job put $n sub/in; echo newer >sub/in\n"
-      "  head -c 1048577 /dev/zero | infinity job put $n /dev/stdin large\n"
-      "  infinity job put $n /dev/null STOP 2>/dev/null; cat; }\n"
-      "cat sub/in; ls; infinity job put $n wait",
-      (const char *)option);
-
-  grid_write_script (
-      grid, "wait",
-      "cat sub/in; until [ -e STOP ]; do sleep 0.1; done; test -w STOP && cat sub/in");
-  grid_assert_prints (grid, script,
-                      "Placed 'sub/in' in job put-*too large*\nnew\nnew\nnewer\nsub\nwait\n"
-                      "*has finished*");
-}
-
 static void
 test_a_checkpoint_may_be_outside (void)
 {
@@ -359,9 +337,6 @@ add_tests (void)
   g_test_add_func ("/inputs/task", test_tasks_check_their_input);
   g_test_add_func ("/inputs/outside-outputs", test_outside_outputs_stay_in_the_result);
   g_test_add_func ("/inputs/scratch", test_scratch_is_writable);
-  g_test_add_data_func ("/inputs/put", "", test_a_put_file_reaches_all_hosts);
-  g_test_add_data_func ("/inputs/put-separate", "--separate-folders",
-                        test_a_put_file_reaches_all_hosts);
   g_test_add_func ("/inputs/outside-checkpoint", test_a_checkpoint_may_be_outside);
   g_test_add_func ("/inputs/retry", test_a_retry_has_the_same_inputs_and_checkpoint_times);
 }

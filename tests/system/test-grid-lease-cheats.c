@@ -102,7 +102,7 @@ test_foreign_lease_id_is_refused (void)
 }
 
 static void
-test_only_the_submitter_puts_files (void)
+test_only_the_submitter_runs_commands (void)
 {
   g_autoptr (Grid) grid = start_grid ();
 
@@ -110,13 +110,15 @@ test_only_the_submitter_puts_files (void)
   g_autofree char *honest
       = grid_submit (grid, "ash", "--no-software", "--host", "elm", "/bin/sleep", "600", NULL);
   grid_await_state (grid, "ash", honest, "running");
-  g_autofree char *victim = grid_lease_id (grid, "elm"), *job = submit (grid, "sleep 600");
+  g_autoptr (JsonNode) shown = grid_job (grid, "ash", honest);
+  const char *victim = json_object_get_string_member (json_node_get_object (shown), "id");
+  g_autofree char *job = submit (grid, "sleep 600");
   g_autofree char *aim
       = g_strdup_printf ("mkdir -p /tmp/cheat; echo %s >/tmp/cheat/victim", victim);
   grid_await_state (grid, "oak", job, "running");
-  grid_must (grid, "oak", "job", "put", job, "/dev/null", "STOP", NULL);
+  grid_must (grid, "oak", "job", "exec", job, "true", NULL);
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", aim, NULL), ==, 0);
-  grid_refused (grid, 1, "no such lease", "oak", "job", "put", job, "/dev/null", "STOP", NULL);
+  grid_refused (grid, 125, "not a participant", "oak", "job", "exec", job, "true", NULL);
 }
 
 static void
@@ -228,7 +230,7 @@ add_tests (void)
   g_test_add_data_func ("/lease-cheats/duration", "duration", test_inflated_term_is_refused);
   g_test_add_data_func ("/lease-cheats/price", "price", test_inflated_term_is_refused);
   g_test_add_func ("/lease-cheats/id", test_foreign_lease_id_is_refused);
-  g_test_add_func ("/lease-cheats/put", test_only_the_submitter_puts_files);
+  g_test_add_func ("/lease-cheats/exec", test_only_the_submitter_runs_commands);
   g_test_add_func ("/lease-cheats/stopped-meter", test_nothing_outlasts_the_meter);
   g_test_add_func ("/lease-cheats/unpaid-running", test_unpaid_running_is_remembered);
   g_test_add_func ("/lease-cheats/unused-slots", test_unused_slots_are_preempted);

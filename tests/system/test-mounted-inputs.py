@@ -82,7 +82,7 @@ def a_busy_tree_is_shared(grid):
     grid.script("wait", f"cat a; {HOLD}; cat a b old/y")
     grid.type(f"infinity submit {OPTIONS} ./wait")
     grid.await_held(1)
-    grid.type("rm -r old; echo new >b; echo put >a; infinity job put wait-1 a")
+    grid.type("rm -r old; echo new >b; echo put >a; infinity job exec wait-1 tee a <a")
     expect(grid.type("infinity job get wait-1 b"), "same\n")
     expect_same_folder(grid)
     grid.type("head -c 17M /dev/urandom >more")

@@ -59,7 +59,7 @@ def save_messages(grid, folder):
     grid.sh("oak", f"""{SUBMIT} --name saving --host elm,ash --checkpoint-files a /bin/sh -c \\
             'echo 1 >a; echo @infinity checkpoint; sleep 600'""")
     grid.await_success("oak", "infinity job get saving a")
-    grid.sh("oak", "infinity job ls saving; infinity job put saving input b; infinity job extend saving 1m")
+    grid.sh("oak", "infinity job ls saving; infinity job extend saving 1m")
     grid.await_success("oak", f"ls '{folder}' | grep -i checkpoint")
     grid.sh("oak", "infinity job cancel saving; infinity dht list")
     for host in grid.hosts:

@@ -6,6 +6,7 @@
 #include "libinfinity/spec/inf-host-slots.h"
 
 #include <gio/gunixfdlist.h>
+#include <sys/socket.h>
 
 #define MAX_LANGUAGE_BYTES 64
 
@@ -111,6 +112,49 @@ handle_open_log (InfOp *op, GUnixFDList *received, const char *text, GError **er
         op, g_variant_new_parsed (g_unix_fd_list_get_length (fds) ? "@ah [0, 1]" : "@ah []"), NULL);
 }
 
+static void
+on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfOp *op = user_data;
+  GError *error = NULL;
+  g_autoptr (InfLinkChannel) channel = inf_job_net_member_access_finish (result, &error);
+  int ends[2];
+
+  if (channel && socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+    {
+      inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot create a socket");
+      inf_link_channel_close (channel);
+    }
+  else if (channel)
+    {
+      inf_link_channel_attach (channel, &(InfSplice){ ends[0], ends[0] });
+      /* An end of file would wait behind input that the command does not read. */
+      g_signal_connect_object (g_dbus_method_invocation_get_connection (op->call), "closed",
+                               G_CALLBACK (inf_link_channel_close), channel, G_CONNECT_SWAPPED);
+      op->fds = inf_op_own (op, g_unix_fd_list_new_from_array (&ends[1], 1), g_object_unref);
+    }
+  inf_op_return (op, error ? NULL : g_variant_new_handle (0), error);
+}
+
+static void
+handle_open_channel (InfOp *op, GUnixFDList *received, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+  InfJobRunner *runner
+      = job ? inf_job_queue_find_runner (inf_node_get_jobs (op->node), job, error) : NULL;
+
+  if (!runner)
+    return;
+  InfJobNetMember *member = inf_job_program_get_net_member (runner->program);
+  if (job->state < INF_JOB_LAUNCHING)
+    inf_error_set (error, INF_ERROR_BUSY,
+                   "job %s has not started yet; try again when it is running", job->name);
+  else if (job->state > INF_JOB_RUNNING || !member)
+    inf_error_set (error, INF_ERROR_BUSY, "job %s is no longer running", job->name);
+  else
+    inf_job_net_member_access_async (member, on_channel_opened, op);
+}
+
 static const InfBusMethod methods[] = {
   { "Plan", G_CALLBACK (inf_ops_plan), INF_BUS_OP },
   { "Preview", G_CALLBACK (inf_ops_preview), INF_BUS_OP },
@@ -127,7 +171,7 @@ static const InfBusMethod methods[] = {
   { "OpenLog", G_CALLBACK (handle_open_log), INF_BUS_OP },
   { "ListFiles", G_CALLBACK (inf_ops_list_job_files), INF_BUS_OP },
   { "ReadFile", G_CALLBACK (inf_ops_read_job_file), INF_BUS_OP },
-  { "PutFile", G_CALLBACK (inf_ops_put_job_file), INF_BUS_OP },
+  { "OpenChannel", G_CALLBACK (handle_open_channel), INF_BUS_OP },
   { "ListArrayTasks", G_CALLBACK (inf_ops_list_array_tasks), INF_BUS_LARGE_OP },
   { "ReadTaskLog", G_CALLBACK (inf_ops_read_task_log) },
   { "CancelTasks", G_CALLBACK (inf_ops_cancel_tasks), INF_BUS_OP },

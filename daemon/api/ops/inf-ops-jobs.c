@@ -544,25 +544,6 @@ inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char
     inf_job_files_read_async (runner->hosts, *host ? &id : NULL, file, offset, on_file_read, op);
 }
 
-static void
-on_file_put (GObject *source, GAsyncResult *result, gpointer op)
-{
-  GError *error = NULL;
-
-  inf_job_files_put_finish (result, &error);
-  inf_op_return (op, NULL, error);
-}
-
-void
-inf_ops_put_job_file (InfOp *op, const char *text, const char *file, GVariant *data, GError **error)
-{
-  InfJobRunner *runner = find_runner (op->node, text, error);
-  g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (data);
-
-  if (runner)
-    inf_job_files_put_async (runner->hosts, file, bytes, on_file_put, op);
-}
-
 void
 inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint offset, guint limit,
                           GError **error)

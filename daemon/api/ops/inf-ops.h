@@ -82,8 +82,6 @@ char *inf_ops_find_job_log (InfNode *node, const char *text, GError **error);
 void inf_ops_list_job_files (InfOp *op, const char *text, GError **error);
 void inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char *file,
                             guint64 offset, GError **error);
-void inf_ops_put_job_file (InfOp *op, const char *text, const char *file, GVariant *data,
-                           GError **error);
 void inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint offset,
                                guint limit, GError **error);
 GVariant *inf_ops_read_task_log (InfNode *node, const char *text, guint index, guint64 offset,

@@ -33,7 +33,6 @@
  *   PATH/log           a FIFO for the job's output, see inf-lease-log.c
  *   PATH/controls      a FIFO for the task runner of a batch, see inf-batch-protocol.h
  *   PATH/inputs        the files that were staged, to tell them from outputs after a restart
- *   PATH/put/HASH      an empty marker for each file that inf_lease_dir_put() has placed
  *   PATH/started, …    the lease's state, see inf-saved-lease.c
  *
  * The files that a job leaves are untrusted. Collection checks their names, depth, number and
@@ -41,12 +40,8 @@
 
 /* The inputs and their parent directories. */
 #define MAX_ENTRIES (2 * INF_FILE_LIST_MAX_FILES)
-/* Limits the markers in PATH/put, which disk scans don't count. */
-#define MAX_PUTS 10000
 /* Changes within one tick of the kernel's clock get the same ctime. */
 #define TICK_US 10000
-/* The job cannot reach the top of its folder, where inf_lease_dir_put() writes a file first. */
-#define PUT_PREFIX ".infinity-put-"
 
 struct _InfLeaseDir
 {
@@ -65,7 +60,6 @@ struct _InfLeaseDir
   gint64 filled_unix_ns; /* the ctime of PATH/inputs */
   gboolean is_restored;  /* the list of inputs is only on disk */
   gboolean is_kept;
-  int n_puts; /* atomic */
 };
 
 /* The content of PATH/inputs. The lists are encoded. */
@@ -500,26 +494,6 @@ find_staged (const InfLeaseDir *dir, const char *path)
   return inf_tree_lookup (dir->files->files, path) ?: inf_tree_lookup (dir->program->files, path);
 }
 
-/* Returns: (transfer full): the path of the marker for this version of the file at @job_path */
-static char *
-locate_put_marker (const InfLeaseDir *dir, const char *job_path, const struct stat *info)
-{
-  g_autofree char *version
-      = g_strdup_printf ("%jd %jd.%ld %s", (intmax_t)info->st_size, (intmax_t)info->st_mtim.tv_sec,
-                         info->st_mtim.tv_nsec, job_path);
-  g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA256, version, -1);
-
-  return g_build_filename (dir->path, "put", hash, NULL);
-}
-
-static gboolean
-is_as_put (const InfLeaseDir *dir, const char *job_path, const struct stat *info)
-{
-  g_autofree char *marker = locate_put_marker (dir, job_path, info);
-
-  return access (marker, F_OK) == 0;
-}
-
 /* The state of a traversal of the job directory. */
 typedef struct
 {
@@ -735,8 +709,7 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
     reason = INF_MISSING_MANY;
   else if (!examine_entry (walk, dir_fd, name, path, &info))
     reason = INF_MISSING_UNREADABLE;
-  else if (!S_ISDIR (info.st_mode)
-           && (inf_is_placeholder (&info) || is_as_put (walk->dir, path, &info)))
+  else if (!S_ISDIR (info.st_mode) && inf_is_placeholder (&info))
     return TRUE;
   else if (S_ISREG (info.st_mode) && walk->patterns)
     {
@@ -817,8 +790,7 @@ note_cover (Walk *walk, char *place)
 static gboolean
 note_entry (Walk *walk, const char *place, const struct dirent *entry)
 {
-  if (g_str_equal (entry->d_name, ".") || g_str_equal (entry->d_name, "..")
-      || (!*place && g_str_has_prefix (entry->d_name, PUT_PREFIX)))
+  if (g_str_equal (entry->d_name, ".") || g_str_equal (entry->d_name, ".."))
     return FALSE;
   if (entry->d_type != DT_DIR)
     note_cover (walk, g_strconcat (place, "/", entry->d_name, NULL));
@@ -993,15 +965,6 @@ inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error)
   return g_steal_pointer (&files);
 }
 
-static int
-open_place (int top_fd, const char *place)
-{
-  const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK,
-                                .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS };
-
-  return (int)syscall (SYS_openat2, top_fd, place, &how, sizeof how);
-}
-
 /* Opens a file from inf_lease_dir_list() for reading, without following any link. Returns -1 and
  * sets errno on failure. */
 int
@@ -1009,76 +972,8 @@ inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path)
 {
   g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
   inf_autofd int top_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+  const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK,
+                                .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS };
 
-  return top_fd < 0 ? -1 : open_place (top_fd, place);
-}
-
-/* Fills the new file @fd, and marks it as no output. Sets errno on failure. */
-static gboolean
-write_put_file (InfLeaseDir *dir, int fd, const char *job_path, GBytes *data, mode_t mode)
-{
-  struct timespec times[2] = { { .tv_nsec = UTIME_OMIT } };
-  struct stat top, info;
-
-  /* The kernel's own timestamps are so coarse that a change by the job could get the same one. */
-  clock_gettime (CLOCK_REALTIME, &times[1]);
-  /* If this node runs as root, the job's files belong to another user. */
-  if (!inf_fd_write_all (fd, g_bytes_get_data (data, NULL), g_bytes_get_size (data))
-      || fchmod (fd, mode) != 0 || futimens (fd, times) != 0 || stat (dir->job_path, &top) != 0
-      || (top.st_uid != geteuid () && fchown (fd, top.st_uid, top.st_gid) != 0)
-      || fstat (fd, &info) != 0)
-    return FALSE;
-  g_autofree char *marker = locate_put_marker (dir, job_path, &info);
-  inf_autofd int marker_fd = open (marker, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  return marker_fd >= 0;
-}
-
-/**
- * inf_lease_dir_put:
- * @dir: the job may be running in it
- * @folder_fd: the job folder as the job sees it; an overlay must be written through its mount
- * @job_path: a safe path in a directory that exists
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED
- *
- * Atomically creates or replaces a file, without following any link. It becomes an output or a
- * checkpoint file only if the job changes or renames it. Blocks.
- */
-gboolean
-inf_lease_dir_put (InfLeaseDir *dir, int folder_fd, const char *job_path, GBytes *data,
-                   GError **error)
-{
-  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
-  g_autofree char *parent = g_path_get_dirname (place), *name = g_path_get_basename (place);
-  g_autofree char *canonical = inf_job_path_from_absolute (dir->working_dir, place);
-  g_autofree char *put_dir = g_build_filename (dir->path, "put", NULL);
-  g_autofree char *temporary = g_strdup_printf ("/proc/self/fd/%d/" PUT_PREFIX "XXXXXX", folder_fd);
-  struct stat parent_info, old;
-
-  if (!is_shared (dir, parent))
-    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not in the job's folder", parent);
-  inf_autofd int parent_fd = open_place (folder_fd, parent);
-  if (parent_fd < 0 && errno == ELOOP)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "'%s' leads through a symbolic link; use its real path", parent);
-  if (parent_fd < 0 || fstat (parent_fd, &parent_info) != 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open directory '%s'", parent);
-  gboolean exists = fstatat (parent_fd, name, &old, AT_SYMLINK_NOFOLLOW) == 0;
-  if (inf_is_placeholder (&parent_info) || (exists && inf_is_placeholder (&old)))
-    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is in the job's read-only software",
-                          place);
-  if (g_atomic_int_add (&dir->n_puts, 1) >= MAX_PUTS)
-    return inf_error_set (error, INF_ERROR_TOO_LARGE, "a job can receive at most %d files",
-                          MAX_PUTS);
-
-  g_mkdir (put_dir, 0700);
-  inf_autofd int fd = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0600);
-  mode_t mode = exists && S_ISREG (old.st_mode) ? old.st_mode & 0777 : 0644;
-  gboolean is_written = fd >= 0 && write_put_file (dir, fd, canonical, data, mode);
-  /* A script cannot be started while it is open for writing. */
-  if (is_written && close (g_steal_fd (&fd)) == 0
-      && renameat (AT_FDCWD, temporary, parent_fd, name) == 0)
-    return TRUE;
-  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", place);
-  unlink (temporary);
-  return FALSE;
+  return top_fd < 0 ? -1 : (int)syscall (SYS_openat2, top_fd, place, &how, sizeof how);
 }

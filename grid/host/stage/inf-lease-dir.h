@@ -32,7 +32,5 @@ gboolean inf_lease_dir_roll_back (InfLeaseDir *dir, const InfLeasePrepare *prepa
                                   GError **error);
 InfFileList *inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error);
 int inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path);
-gboolean inf_lease_dir_put (InfLeaseDir *dir, int folder_fd, const char *job_path, GBytes *data,
-                            GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseDir, inf_lease_dir_free)

@@ -2,6 +2,7 @@
 
 /* Shared by infinityd and the static helpers in the sandbox, so it must not use GLib. */
 
+#include "common/inf-step-wire.h"
 #include "grid/software/inf-launch-paths.h"
 
 #include <stdint.h>
@@ -66,36 +67,6 @@
 
 #define INF_STEP_PORT 7851
 #define INF_STEP_MAX_FRAME_BYTES (2 * 1024 * 1024)
-
-/**
- * InfStepFrameType:
- * @INF_STEP_SETUP: from the submitter, on infinity-step's standard input. A list of NUL-terminated
- *   strings: the host file, the working directory, NAME=VALUE entries, an empty string, the
- *   program and its argv. Without a program, infinity-step runs the step server
- * @INF_STEP_ENV: to a step server, before the command: NUL-terminated NAME=VALUE entries
- * @INF_STEP_COMMAND: to a step server: a shell command line
- * @INF_STEP_STDIN: to the server; an empty frame is the end of the input
- * @INF_STEP_EXIT: the server's last frame: one byte, the command's exit status
- * @INF_STEP_TASK: to srun, before a task's output: the task's number as text
- */
-typedef enum
-{
-  INF_STEP_SETUP = 1,
-  INF_STEP_COMMAND,
-  INF_STEP_STDIN,
-  INF_STEP_STDOUT,
-  INF_STEP_STDERR,
-  INF_STEP_EXIT,
-  INF_STEP_ENV,
-  INF_STEP_TASK,
-} InfStepFrameType;
-
-/* Precedes each frame's data. Both fields are in network byte order. */
-typedef struct
-{
-  uint32_t type;
-  uint32_t size_bytes;
-} InfStepFrameHeader;
 
 /* Added to the exit status, 128 + N, of a rank that signal N has killed. */
 #define INF_STEP_SIGNALED 256

@@ -11,6 +11,7 @@ grid_mpi_dep = declare_dependency(
   dependencies: grid_sandbox_dep)
 
 step_sources = files(
+  'step/inf-step-access.c',
   'step/inf-step-agent.c',
   'step/inf-step-batch.c',
   'step/inf-step-client.c',

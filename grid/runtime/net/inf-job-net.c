@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-step-wire.h"
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/runtime/net/inf-stream-limit.h"
 #include "grid/runtime/net/inf-unavailable.h"
@@ -18,6 +19,8 @@
  * number. A connection uses one descriptor. If both ends are on this node, it uses four and
  * counts in both directions. One job therefore uses at most half of the process's descriptors. */
 #define DESCRIPTOR_SHARE 8
+/* Each connection of the submitter uses one of the 1,024 processes that a sandbox allows. */
+#define MAX_ACCESS_STREAMS 256
 /* How long a rank waits for a connection to the DHT, before it gets status 503. */
 #define DHT_TIMEOUT_MS 5000
 
@@ -42,7 +45,8 @@ struct _InfJobNet
   gatomicrefcount ref_count;
   InfLinks *links;
   GHashTable *members; /* set of InfJobNetMember, keyed by job id and index */
-  InfStreamLimit *limit;
+  InfStreamLimit *limit, *access_limit;
+  guint16 access_port;    /* the last source port; TCP cannot reuse one at once */
   InfJobDhtFunc dht_func; /* connects ranks to the DHT; NULL if it is not offered */
   gpointer dht_data;
 };
@@ -469,6 +473,8 @@ inf_job_net_new (InfLinks *links)
   net->links = links;
   net->members = g_hash_table_new (member_hash, member_equal);
   net->limit = inf_stream_limit_new (choose_max_streams ());
+  net->access_limit = inf_stream_limit_new (MAX_ACCESS_STREAMS);
+  net->access_port = (guint16)g_random_int ();
   inf_links_add_service (links, INF_SERVICE_NET, on_incoming, net, NULL);
   inf_rpc_add_handler (links, &inf_method_net_direct, on_direct, net, NULL);
   return net;
@@ -526,6 +532,7 @@ inf_job_net_unref (InfJobNet *net)
     ((InfJobNetMember *)member)->net = NULL;
   g_hash_table_unref (net->members);
   inf_stream_limit_unref (net->limit);
+  inf_stream_limit_unref (net->access_limit);
   g_free (net);
 }
 
@@ -591,6 +598,64 @@ void
 inf_job_net_member_offer_stdin (InfJobNetMember *member, int fd)
 {
   member->stdin_fd = fd;
+}
+
+static void
+on_access_opened (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  const Delivery *access = g_task_get_task_data (task);
+  GError *error = NULL;
+  InfLinkChannel *channel = inf_links_open_channel_finish (INF_LINKS (source), result, &error);
+
+  if (!channel)
+    {
+      inf_stream_permit_free (access->permit);
+      g_task_return_error (task, error);
+      return;
+    }
+  hold_until_closed (access->permit, channel, access->member, g_task_get_cancellable (task));
+  g_task_return_pointer (task, channel, g_object_unref);
+}
+
+/* Connects the submitter, @member, to %INF_STEP_ACCESS_PORT on the first host. */
+void
+inf_job_net_member_access_async (InfJobNetMember *member, GAsyncReadyCallback callback,
+                                 gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, member->cancellable, callback, user_data);
+  InfJobNet *net = member->net;
+  InfNetHeader header = {
+    .source_index = member->own_index,
+    .source_port = ++net->access_port | 0x8000,
+    .destination_index = INF_SANDBOX_FIRST_HOST_INDEX,
+    .destination_port = INF_STEP_ACCESS_PORT,
+  };
+  InfPeerId *host
+      = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (header.destination_index));
+  const Delivery access
+      = { inf_stream_limit_take (net->access_limit, member->job_id, INF_STREAM_OUT, NULL),
+          .member = member };
+
+  if (!access.permit)
+    {
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_BUSY,
+                               "the job already has %d commands and forwarded connections",
+                               MAX_ACCESS_STREAMS);
+      return;
+    }
+  memcpy (header.job_id, member->job_id, sizeof header.job_id);
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_net_header_type, &header);
+  g_task_set_task_data (task, g_memdup2 (&access, sizeof access), g_free);
+  inf_links_open_channel_async (net->links, host, INF_SERVICE_NET, bytes, NULL, member->cancellable,
+                                on_access_opened, g_steal_pointer (&task));
+}
+
+/* Returns: (transfer full) (nullable): a channel without descriptors */
+InfLinkChannel *
+inf_job_net_member_access_finish (GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_pointer (G_TASK (result), error);
 }
 
 /* Passes the direct sockets that other hosts offer to @direct, which must outlast @member. */

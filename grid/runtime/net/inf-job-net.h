@@ -39,6 +39,9 @@ InfJobNetMember *inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_I
                                    guint own_index, GPtrArray *participants, InfSandbox *sandbox,
                                    GError **error);
 void inf_job_net_member_offer_stdin (InfJobNetMember *member, int fd);
+void inf_job_net_member_access_async (InfJobNetMember *member, GAsyncReadyCallback callback,
+                                      gpointer user_data);
+InfLinkChannel *inf_job_net_member_access_finish (GAsyncResult *result, GError **error);
 void inf_job_net_member_set_direct (InfJobNetMember *member, InfDirectSockets *direct);
 guint64 inf_job_net_member_count_forwarded_bytes (InfJobNetMember *member);
 void inf_job_net_member_leave (InfJobNetMember *member);

@@ -6,7 +6,7 @@
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/views/inf-job-view.h"
 
-/* Lists, reads and writes the job's files on the hosts while the program is running. */
+/* Lists and reads the job's files on the hosts while the program is running. */
 
 /* A request to the hosts, and its results so far. */
 typedef struct
@@ -302,83 +302,4 @@ GBytes *
 inf_job_files_read_finish (GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
-}
-
-static gboolean
-check_put (InfJobHosts *self, const char *job_path, GBytes *data, GError **error)
-{
-  const InfJob *job = self->driver->job;
-
-  if (job->state < INF_JOB_LAUNCHING)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "job %s has not started yet; try again when it is running", job->name);
-  if (job->state > INF_JOB_RUNNING)
-    return inf_error_set (error, INF_ERROR_INVALID, "job %s is no longer running", job->name);
-  if (!inf_job_path_is_safe (job_path))
-    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not a valid name for a job's file",
-                          job_path);
-  if (g_bytes_get_size (data) > INF_JOB_FOLDER_MAX_PUT_BYTES)
-    return inf_error_set (error, INF_ERROR_TOO_LARGE,
-                          "the file is too large for a running job (the limit is %d MiB)",
-                          INF_JOB_FOLDER_MAX_PUT_BYTES >> 20);
-  for (guint i = 0; i < (job->spec->separate_folders ? job->run.hosts->len : 1); i++)
-    if (!find_client (self, job->run.hosts->pdata[i]))
-      return inf_error_set (error, INF_ERROR_UNREACHABLE, "a host of job %s is unreachable",
-                            job->name);
-  return TRUE;
-}
-
-static void
-on_put (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  FileRequest *request = g_task_get_task_data (task);
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_lease_client_put_finish (INF_LEASE_CLIENT (source), result, &error))
-    note_error (request, INF_LEASE_CLIENT (source), error);
-  if (--request->n_pending > 0)
-    return;
-  if (request->error)
-    return_error (task);
-  else
-    g_task_return_boolean (task, TRUE);
-}
-
-/**
- * inf_job_files_put_async:
- * @path: as for inf_job_spec_to_job_path()
- *
- * Writes a file on every host that has its own folder. After an error, some of them may have it.
- */
-void
-inf_job_files_put_async (InfJobHosts *self, const char *path, GBytes *data,
-                         GAsyncReadyCallback callback, gpointer user_data)
-{
-  GPtrArray *hosts = self->driver->run->hosts;
-  g_autoptr (GTask) task = file_request_new (self, NULL, path, 0, callback, user_data);
-  FileRequest *request = g_task_get_task_data (task);
-
-  /* The job may end, and cancel the task, just because it has received the file. */
-  g_task_set_check_cancellable (task, FALSE);
-  if (!check_put (self, request->path, data, &request->error))
-    {
-      return_error (task);
-      return;
-    }
-  for (guint i = 0; i < hosts->len; i++)
-    {
-      InfLeaseClient *client = find_client (self, hosts->pdata[i]);
-
-      if (!client)
-        continue;
-      request->n_pending++;
-      inf_lease_client_put_async (client, request->path, data, NULL, on_put, g_object_ref (task));
-    }
-}
-
-gboolean
-inf_job_files_put_finish (GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
 }

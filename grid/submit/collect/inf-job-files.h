@@ -7,6 +7,3 @@ GVariant *inf_job_files_list_finish (GAsyncResult *result, GError **error);
 void inf_job_files_read_async (InfJobHosts *self, const InfPeerId *host, const char *path,
                                guint64 offset, GAsyncReadyCallback callback, gpointer user_data);
 GBytes *inf_job_files_read_finish (GAsyncResult *result, GError **error);
-void inf_job_files_put_async (InfJobHosts *self, const char *path, GBytes *data,
-                              GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_job_files_put_finish (GAsyncResult *result, GError **error);

@@ -589,22 +589,3 @@ inf_lease_client_get_fault (InfLeaseClient *client)
 {
   return &client->fault;
 }
-
-/* Writes @data to the file with the job path @path, while the program is running. */
-void
-inf_lease_client_put_async (InfLeaseClient *client, const char *path, GBytes *data,
-                            GCancellable *cancellable, GAsyncReadyCallback callback,
-                            gpointer user_data)
-{
-  InfLeasePut request = { .path = (char *)path, .data = data };
-
-  memcpy (request.lease_id, inf_lease_client_get_lease_id (client), sizeof request.lease_id);
-  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
-                         &inf_method_lease_put, &request, on_reply);
-}
-
-gboolean
-inf_lease_client_put_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
-}

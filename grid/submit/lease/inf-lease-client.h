@@ -104,10 +104,6 @@ void inf_lease_client_read_async (InfLeaseClient *client, const char *path, guin
                                   GCancellable *cancellable, GAsyncReadyCallback callback,
                                   gpointer user_data);
 GBytes *inf_lease_client_read_finish (InfLeaseClient *client, GAsyncResult *result, GError **error);
-void inf_lease_client_put_async (InfLeaseClient *client, const char *path, GBytes *data,
-                                 GCancellable *cancellable, GAsyncReadyCallback callback,
-                                 gpointer user_data);
-gboolean inf_lease_client_put_finish (InfLeaseClient *client, GAsyncResult *result, GError **error);
 
 GBytes *inf_lease_client_get_statement (InfLeaseClient *client);
 

@@ -84,6 +84,13 @@ inf_job_program_get_log (InfJobProgram *self)
   return self->log;
 }
 
+/* Returns: (transfer none) (nullable): this node in the network of the current attempt */
+InfJobNetMember *
+inf_job_program_get_net_member (InfJobProgram *self)
+{
+  return self->net_member;
+}
+
 /* Returns: whether another attempt would get the same standard input */
 gboolean
 inf_job_program_can_repeat_stdin (InfJobProgram *self)

@@ -17,6 +17,7 @@ InfJobProgram *inf_job_program_new (InfJobHosts *hosts, const char *log_path, In
 
 void inf_job_program_announce (InfJobProgram *self, const char *message);
 InfJobLog *inf_job_program_get_log (InfJobProgram *self);
+InfJobNetMember *inf_job_program_get_net_member (InfJobProgram *self);
 gboolean inf_job_program_can_repeat_stdin (InfJobProgram *self);
 guint64 inf_job_program_get_log_size_bytes (InfJobProgram *self);
 void inf_job_program_close_stdin (InfJobProgram *self);

@@ -52,7 +52,7 @@ class Jobs:
         name = f"browsed-{number}"
         self._run(f"{RUN} --host {self.host} --name {name} /bin/sh -c 'echo up | tee a; sleep 20' | {{\n"
                   f"read line && infinity job ls {name}; infinity job get {name} a\n"
-                  f"infinity job put {name} /dev/null b; sleep 1\n"
+                  f"timeout 5 infinity job exec {name} touch b </dev/null; sleep 1\n"
                   f"infinity job cancel {name}; cat; }}")
 
     def checkpointed(self, number):
@@ -73,7 +73,7 @@ class Jobs:
     def sweep(self, channels):
         self.grid.sweep(self.short, channels + calls(self.direction, LEASE_METHODS),
                         JOB_SITES + "(?!.* (job.status|lease.progress))")
-        self.grid.sweep(self.browsed, calls(self.direction, "job.status lease.browse lease.put lease.terminate"),
+        self.grid.sweep(self.browsed, calls(self.direction, "job.status lease.browse lease.terminate"),
                         is_costly=True)
         self.grid.sweep(self.slow_to_stage, calls(self.direction, "lease.progress"), is_costly=True)
         self.grid.sweep(self.audited, ["request account.sign", "value payment record"] if self.host == LIAR

@@ -5,7 +5,6 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#define INF_STEP_CHUNK_BYTES 16384
 /* The exit status for a failure of the remote shell itself, as with ssh. */
 #define INF_STEP_EXIT_FAILED 255
 

@@ -328,6 +328,14 @@ inf_step_scontrol (char **args)
   return 0;
 }
 
+/* Gives a process beside the script the variables and commands that the script starts with. */
+void
+inf_step_script_set_environment (void)
+{
+  if (inf_step_hosts_read (&hosts) && add_commands ())
+    set_variables ();
+}
+
 int
 inf_step_module (void)
 {

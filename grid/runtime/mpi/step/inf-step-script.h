@@ -6,3 +6,4 @@ size_t inf_step_remove_warnings (char *data, size_t size_bytes);
 int inf_step_script_run (const char *output, const char *error, char **argv);
 int inf_step_scontrol (char **args);
 int inf_step_module (void);
+void inf_step_script_set_environment (void);

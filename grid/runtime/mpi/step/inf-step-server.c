@@ -1,5 +1,6 @@
 #include "grid/runtime/mpi/step/inf-step-server.h"
 
+#include "grid/runtime/mpi/step/inf-step-access.h"
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-processes.h"
 #include "grid/runtime/mpi/step/inf-step-shell.h"
@@ -9,6 +10,7 @@
 #include <fcntl.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <pty.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,8 +20,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Runs commands for the job's other hosts. Each connection gets its own process, which starts one
- * command, forwards its streams, and kills everything that it started when the connection ends. */
+/* Runs commands for the job's hosts or submitter. Each connection gets its own process, which
+ * starts one command, forwards its streams, and kills everything that it started when the
+ * connection ends. */
 
 /* How long a client may take to send its command, or to disconnect after the exit status. This is
  * longer than the network outages that a job survives. */
@@ -30,23 +33,36 @@ typedef struct
 {
   int socket_fd;
   int children_fd;
-  int fds[3]; /* the command's standard streams; -1 once closed */
-  pid_t pid;
-  int exit_status;    /* -1 while the command runs */
-  InfStepFrame input; /* standard input that the command has not read yet */
+  int fds[3];            /* the command's standard streams; -1 once closed */
+  pid_t pid;             /* 0 if the streams are a forwarded connection */
+  int exit_status;       /* -1 while the command runs */
+  InfStepFrame input;    /* standard input that the command has not read yet */
+  struct winsize window; /* of the command's terminal; no rows without one */
+  bool is_for_submitter;
 } Step;
 
 static void
 close_stream (Step *step, int stream)
 {
+  if (step->pid == 0 && stream == STDIN_FILENO)
+    shutdown (step->fds[stream], SHUT_WR);
   close (step->fds[stream]);
   step->fds[stream] = -1;
+}
+
+/* Makes a terminal or socket both the standard input and output. */
+static bool
+share_stream (Step *step, int fd)
+{
+  step->fds[STDIN_FILENO] = fd;
+  step->fds[STDOUT_FILENO] = dup (fd);
+  return fcntl (fd, F_SETFL, O_NONBLOCK) == 0;
 }
 
 static bool
 start_command (Step *step, const char *line)
 {
-  int pipes[3][2];
+  int pipes[3][2], n_pipes = step->window.ws_row ? 0 : 3, terminal_fd = -1;
   sigset_t children;
 
   sigemptyset (&children);
@@ -54,26 +70,28 @@ start_command (Step *step, const char *line)
   signal (SIGCHLD, SIG_DFL);
   sigprocmask (SIG_BLOCK, &children, NULL);
   step->children_fd = signalfd (-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
-  for (int i = 0; i < 3; i++)
+  for (int i = 0; i < n_pipes; i++)
     if (pipe2 (pipes[i], O_CLOEXEC) != 0)
       return false;
-  if (step->children_fd < 0 || (step->pid = fork ()) < 0)
+  if (step->children_fd < 0
+      || (step->pid = n_pipes ? fork () : forkpty (&terminal_fd, NULL, NULL, &step->window)) < 0)
     return false;
   if (step->pid == 0)
     {
       setpgid (0, 0);
       signal (SIGPIPE, SIG_DFL);
       sigprocmask (SIG_UNBLOCK, &children, NULL);
-      for (int i = 0; i < 3; i++)
+      for (int i = 0; i < n_pipes; i++)
         dup2 (pipes[i][i != STDIN_FILENO], i);
       _exit (inf_step_shell_exec (line));
     }
-  for (int i = 0; i < 3; i++)
+  for (int i = 0; i < n_pipes; i++)
     {
       close (pipes[i][i != STDIN_FILENO]);
       step->fds[i] = pipes[i][i == STDIN_FILENO];
     }
-  return fcntl (step->fds[STDIN_FILENO], F_SETFL, O_NONBLOCK) == 0;
+  return n_pipes ? fcntl (step->fds[STDIN_FILENO], F_SETFL, O_NONBLOCK) == 0
+                 : share_stream (step, terminal_fd);
 }
 
 static void
@@ -87,14 +105,31 @@ reap_children (Step *step)
   for (pid_t pid; (pid = waitpid (-1, &status, WNOHANG)) > 0;)
     if (pid == step->pid && step->exit_status < 0)
       step->exit_status = inf_step_exit_status (status);
+  /* Background processes would keep the streams open, and the user waiting. */
+  if (step->is_for_submitter && step->exit_status >= 0)
+    inf_step_kill_descendants ();
+}
+
+static bool
+parse_window (Step *step, const InfStepFrame *frame)
+{
+  return frame->type == INF_STEP_WINDOW
+         && sscanf (frame->data, "%hu %hu", &step->window.ws_row, &step->window.ws_col) == 2;
 }
 
 static bool
 receive_input (Step *step)
 {
-  if (!inf_step_frame_read (step->socket_fd, &step->input) || step->input.type != INF_STEP_STDIN)
+  if (!inf_step_frame_read (step->socket_fd, &step->input))
     return false;
-  if (step->fds[STDIN_FILENO] < 0)
+  if (parse_window (step, &step->input))
+    {
+      ioctl (step->fds[STDIN_FILENO], TIOCSWINSZ, &step->window);
+      step->input.size_bytes = 0;
+    }
+  else if (step->input.type != INF_STEP_STDIN)
+    return false;
+  else if (step->fds[STDIN_FILENO] < 0)
     step->input.size_bytes = 0;
   else if (step->input.size_bytes == 0)
     close_stream (step, STDIN_FILENO);
@@ -124,8 +159,13 @@ send_output (Step *step, int stream, InfStepFrameType type)
   char data[INF_STEP_CHUNK_BYTES];
   ssize_t n = read (step->fds[stream], data, sizeof data);
 
+  if (n < 0 && errno == EAGAIN)
+    return true;
   if (n <= 0)
     close_stream (step, stream);
+  /* A forwarded connection can be reset, or end in only one direction. */
+  if (n <= 0 && step->pid == 0)
+    return n == 0 && inf_step_frame_write (step->socket_fd, type, "", 0);
   return n <= 0 || inf_step_frame_write (step->socket_fd, type, data, (size_t)n);
 }
 
@@ -133,7 +173,8 @@ send_output (Step *step, int stream, InfStepFrameType type)
 static bool
 forward (Step *step)
 {
-  while (step->exit_status < 0 || step->fds[STDOUT_FILENO] >= 0 || step->fds[STDERR_FILENO] >= 0)
+  while (step->exit_status < 0 || step->fds[STDOUT_FILENO] >= 0 || step->fds[STDERR_FILENO] >= 0
+         || (step->pid == 0 && step->fds[STDIN_FILENO] >= 0))
     {
       bool has_input = step->input.size_bytes > 0;
       struct pollfd wait[] = {
@@ -176,19 +217,22 @@ receive_environment (int fd)
 }
 
 static int
-serve_connection (int fd)
+serve_connection (int fd, bool is_for_submitter)
 {
-  Step step = { .socket_fd = fd, .exit_status = -1 };
+  Step step = { fd, -1, { -1, -1, -1 }, .exit_status = -1, .is_for_submitter = is_for_submitter };
   InfStepFrame frame;
 
   prctl (PR_SET_CHILD_SUBREAPER, 1);
   setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
   alarm (CLIENT_TIMEOUT_S);
   if (!receive_environment (fd) || !inf_step_frame_read (fd, &frame)
-      || frame.type != INF_STEP_COMMAND)
+      || (parse_window (&step, &frame) && !inf_step_frame_read (fd, &frame))
+      || (frame.type != INF_STEP_COMMAND && frame.type != INF_STEP_CONNECT))
     return INF_STEP_EXIT_FAILED;
   alarm (0);
-  if (!start_command (&step, frame.data))
+  if (frame.type == INF_STEP_CONNECT)
+    step.exit_status = !share_stream (&step, inf_step_access_connect (atoi (frame.data)));
+  else if (!start_command (&step, frame.data))
     return inf_step_fail ("cannot start a command");
   bool is_complete = forward (&step);
   inf_step_kill_descendants ();
@@ -227,14 +271,14 @@ is_host_of_job (const char *host_file, struct in_addr peer)
  * Returns: %INF_STEP_EXIT_FAILED, if the server cannot start
  */
 int
-inf_step_server_run (const char *host_file)
+inf_step_server_run (const char *host_file, int port)
 {
-  struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (INF_STEP_PORT) };
+  struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (port) };
   int listen_fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
   if (listen_fd < 0 || bind (listen_fd, (struct sockaddr *)&address, sizeof address) != 0
       || listen (listen_fd, SOMAXCONN) != 0)
-    return inf_step_fail ("cannot listen on port %d", INF_STEP_PORT);
+    return inf_step_fail ("cannot listen on port %d", port);
   prctl (PR_SET_NAME, INF_STEP_LAUNCHER_NAME);
   /* After an array task, inf-step-agent.c kills the children of this process. */
   prctl (PR_SET_CHILD_SUBREAPER, 1);
@@ -253,7 +297,7 @@ inf_step_server_run (const char *host_file)
       if (is_host_of_job (host_file, address.sin_addr) && fork () == 0)
         {
           close (listen_fd);
-          _exit (serve_connection (fd));
+          _exit (serve_connection (fd, port == INF_STEP_ACCESS_PORT));
         }
       close (fd);
     }

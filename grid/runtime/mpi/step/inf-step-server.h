@@ -1,3 +1,3 @@
 #pragma once
 
-int inf_step_server_run (const char *host_file);
+int inf_step_server_run (const char *host_file, int port);

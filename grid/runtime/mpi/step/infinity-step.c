@@ -15,6 +15,7 @@
  *
  * It is linked statically, because the sandbox may contain any C library, or none. */
 
+#include "grid/runtime/mpi/step/inf-step-access.h"
 #include "grid/runtime/mpi/step/inf-step-agent.h"
 #include "grid/runtime/mpi/step/inf-step-batch.h"
 #include "grid/runtime/mpi/step/inf-step-client.h"
@@ -172,7 +173,7 @@ start_job (void)
   if (chdir (working_dir) != 0 || setenv ("PWD", working_dir, 1) != 0)
     return inf_step_fail ("cannot change to the working directory '%s'", working_dir);
   if (!strings[0] || !strings[1])
-    return inf_step_server_run (host_file);
+    return inf_step_server_run (host_file, INF_STEP_PORT);
   char **command = inf_step_batch_find_command (++strings);
   if (!command[0] || !command[1] || !command[2])
     return inf_step_fail ("did not receive the job's command");
@@ -183,10 +184,11 @@ start_job (void)
       /* Only the script may fetch the job's input, and not the tasks that it starts. */
       if (is_script)
         unsetenv ("INFINITY_STDIN");
-      _exit (inf_step_server_run (host_file));
+      _exit (inf_step_server_run (host_file, INF_STEP_PORT));
     }
   if (command != strings)
     return inf_step_batch_run (strings, server);
+  inf_step_access_start (command, is_script);
   if (strcmp (command[0], INF_TEE_PATH) != 0)
     return inf_step_mpirun_job (command[0], command + 2);
   execvp (command[0], command + 1);

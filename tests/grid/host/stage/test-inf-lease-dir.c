@@ -457,43 +457,6 @@ test_large_data_moves_and_programs_are_copied (Fixture *fixture, gconstpointer d
   g_assert_false (is_stored (fixture, &mesh->object));
 }
 
-static gboolean
-put (Fixture *fixture, const char *path)
-{
-  g_autoptr (GBytes) data = g_bytes_new_static ("put", 3);
-  inf_autofd int fd = open (inf_lease_dir_get_job_path (fixture->dir), O_PATH);
-
-  return inf_lease_dir_put (fixture->dir, fd, path, data, NULL);
-}
-
-static void
-test_put_files_are_outputs_only_when_changed (Fixture *fixture, gconstpointer data)
-{
-  g_autofree char *changed = in_job (fixture, "changed");
-
-  write_in_job (fixture, "STOP", "old");
-  g_assert_true (put (fixture, "STOP") && put (fixture, "changed"));
-  int fd = open (changed, O_WRONLY);
-  g_assert_cmpint (write (fd, "job", 3), ==, 3);
-  close (fd);
-  g_assert_true (collect (fixture, NULL));
-  assert_only_output (fixture, "changed");
-}
-
-static void
-test_put_follows_no_link (Fixture *fixture, gconstpointer data)
-{
-  g_autofree char *victim = g_build_filename (fixture->top, "victim", NULL);
-  g_autofree char *to_file = in_job (fixture, "file"), *to_dir = in_job (fixture, "dir");
-
-  g_assert_true (symlink (victim, to_file) == 0 && symlink (fixture->top, to_dir) == 0);
-  g_assert_true (put (fixture, "file"));
-  g_assert_false (put (fixture, "dir/victim"));
-  g_assert_false (put (fixture, "outside-workdir/invisible"));
-  g_assert_false (g_file_test (victim, G_FILE_TEST_EXISTS));
-  g_assert_false (g_file_test (to_file, G_FILE_TEST_IS_SYMLINK));
-}
-
 int
 main (int argc, char **argv)
 {
@@ -505,8 +468,6 @@ main (int argc, char **argv)
     { "files-are-collected-by-their-paths", test_files_are_collected_by_their_paths },
     { "all-kinds-of-files-are-collected", test_all_kinds_of_files_are_collected },
     { "links-are-not-followed", test_links_are_not_followed },
-    { "put-files-are-outputs-only-when-changed", test_put_files_are_outputs_only_when_changed },
-    { "put-follows-no-link", test_put_follows_no_link },
     { "a-fifo-does-not-hang", test_a_fifo_does_not_hang },
     { "non-utf8-names-are-skipped", test_non_utf8_names_are_skipped },
     { "a-deep-tree-is-cut-and-removed", test_a_deep_tree_is_cut_and_removed },
