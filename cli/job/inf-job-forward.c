@@ -141,6 +141,8 @@ wait_for_end (guint local_port, GError **error)
     {
       g_autoptr (InfJobView) now = inf_client_fetch_job (jobs, job->id, error);
 
+      if (g_error_matches (*error, G_IO_ERROR, G_IO_ERROR_CLOSED))
+        g_prefix_error (error, "infinityd has stopped: ");
       if (!now)
         return INF_EXIT_FAILURE;
       if (now->state >= INF_JOB_DONE)

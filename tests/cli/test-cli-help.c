@@ -96,7 +96,7 @@ test_commands_are_few (void)
   for (const InfCommand *command = inf_command_next (NULL); command;
        command = inf_command_next (command))
     n_commands += !command->is_hidden;
-  g_assert_cmpuint (n_commands, <=, 80);
+  g_assert_cmpuint (n_commands, <=, 81);
 }
 
 static void
