@@ -12,6 +12,7 @@ grid_mpi_dep = declare_dependency(
 
 step_sources = files(
   '../../../common/inf-slurm-syntax.c',
+  'step/inf-step-access.c',
   'step/inf-step-agent.c',
   'step/inf-step-allocation.c',
   'step/inf-step-batch.c',

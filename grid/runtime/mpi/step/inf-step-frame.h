@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#define INF_STEP_CHUNK_BYTES 16384
 /* The exit status for a failure of the remote shell itself, as with ssh. */
 #define INF_STEP_EXIT_FAILED 255
 

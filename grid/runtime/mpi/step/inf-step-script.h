@@ -9,3 +9,4 @@ int inf_step_scontrol (char **args);
 int inf_step_module (void);
 int inf_step_script_exec (char *path, char **args, bool may_be_program);
 bool inf_step_script_prepare (const char *path, unsigned cpus_per_task);
+void inf_step_script_set_environment (void);
