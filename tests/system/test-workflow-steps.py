@@ -19,7 +19,6 @@ await_file() { until [ -e $1 ]; do sleep .05; done; }
 export -f is
 here=$SLURMD_NODENAME there=${SLURM_JOB_NODELIST#*,}
 """
-OPTIONS = "--host elm,ash -n 4 --workflow ./flow"
 
 
 def write(grid, text):
@@ -29,7 +28,8 @@ def write(grid, text):
 
 def run(grid, text, status=0):
     write(grid, text)
-    return grid.type(f"infinity run --wait {OPTIONS} 2>&1", status=status)
+    folders = "" if grid.shares_folders() else "--separate-folders"
+    return grid.type(f"infinity run --wait --host elm,ash -n 4 {folders} --workflow ./flow 2>&1", status=status)
 
 
 def calls_of_tools(grid):
@@ -123,11 +123,11 @@ def owner_returns(grid):
     """The interrupted step exits with status 0, and still runs again."""
     grid.set_hosting(SUBMITTER, False)
     write(grid, r"""echo command >>order
-a=$(add -N2 --wrap 'until [ -e .infinity-steps ]; do sleep .05; done; echo first >>order')
-b=$(add -N2 -d afterok:$a --wrap 'trap "exit 0" TERM
+a=$(add --wrap 'until [ -e .infinity-steps ]; do sleep .05; done; echo first >>order')
+b=$(add -d afterok:$a --wrap 'trap "exit 0" TERM
   [ "$SLURM_RESTART_COUNT" ] || { sleep 1h 1 & wait; }; echo second >>order')
-WORD=third sbatch -N2 -d afterok:$b --wrap 'echo $WORD >>order'""")
-    grid.type("infinity submit --name owner -N 2 --workflow ./flow")
+WORD=third sbatch -d afterok:$b --wrap 'echo $WORD >>order'""")
+    grid.type("infinity submit --name owner --workflow ./flow")
     host = grid.await_held(1)[0].host
     grid.type("infinity host pause --stop; infinity host resume", host)
     grid.type("infinity job wait owner-1")
