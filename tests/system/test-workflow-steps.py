@@ -7,7 +7,6 @@ import re
 
 from array_grid import SUBMITTER, expect, run_cases
 
-# The scripts use no files across hosts, so they also work without a shared folder.
 PRELUDE = r"""#!/bin/bash
 set -eu
 is() { [ "$1" = "$2" ] || { echo "line $BASH_LINENO: found '$1', expected '$2'" >&2; exit 9; }; }
@@ -28,11 +27,13 @@ def write(grid, text):
 
 def run(grid, text, status=0):
     write(grid, text)
-    folders = "" if grid.shares_folders() else "--separate-folders"
-    return grid.type(f"infinity run --wait --host elm,ash -n 4 {folders} --workflow ./flow 2>&1", status=status)
+    hosts = "elm,ash -n 4" if grid.shares_folders() else "elm -n 2"
+    return grid.type(f"infinity run --wait --host {hosts} --workflow ./flow 2>&1", status=status)
 
 
 def calls_of_tools(grid):
+    if not grid.shares_folders():
+        return "the hosts cannot share a folder"
     run(grid, r"""
 is "${SLURM_JOB_ID-}" ""
 is "$(sinfo -o %P | xargs)" 'PARTITION infinity*'
@@ -68,6 +69,8 @@ refused 'no step' scancel""")
 
 
 def allocations(grid):
+    if not grid.shares_folders():
+        return "the hosts cannot share a folder"
     run(grid, r"""
 export here there KEPT=1
 sbatch -W -w $there <<'END'
