@@ -78,14 +78,17 @@ def cpu_counts(grid):
 
 
 def submitted_scripts_are_scanned(grid):
-    grid.write("job.sh", "#!/bin/sh\nninja --version\n")
-    grid.script("all", "sbatch -J a job.sh; sbatch --wrap 'make --version'")
-    output = grid.type("infinity run --host elm --workflow ./all 2>&1")
+    grid.write("job.sh", "#!/bin/sh\nmsgfmt --version\n")
+    grid.script("all", "sbatch -J a job.sh; sbatch --wrap 'pgrep --version'")
+    grid.script("../slurm/sbatch", "exit 1")
+    command = f"PATH={grid.folder.parent}/slurm:$PATH infinity run --host elm --workflow"
+    assert "slurm/sbatch" not in grid.type(f"{command} --dry-run ./all")
+    output = grid.type(f"{command} ./all 2>&1")
     assert "Workflow: 2 of 2 steps." in output and "Warning" not in output, output
 
 
 def programs_are_added_in_turn(grid):
-    programs = ["make", "ninja", "pkgconf", "msgfmt"]
+    programs = ["xz", "pgrep", "dbus-daemon", "msgfmt"]
     write_project(grid, "a touch a", *(f"{name}.txt {name} --version >{name}.txt" for name in programs))
     expect_in(grid.type("infinity run --host elm --workflow ./tool 2>&1"), "4 restarts")
     expect(grid.read("runs").split().count("a"), 1)
@@ -94,14 +97,14 @@ def programs_are_added_in_turn(grid):
 
 
 def make_repeats_a_failed_target(grid):
-    grid.write("program", "ninja")
+    grid.write("program", "msgfmt")
     grid.write("Makefile", "out:\n\t`cat program` --version >out\n")
     expect_in(grid.type("infinity run --host elm --workflow make SHELL=srun '.SHELLFLAGS=-n1 sh -c' 2>&1"), "1 restart")
     assert grid.read("out")
 
 
 def queue_is_only_for_restarts(grid):
-    grid.write("program", "ninja")
+    grid.write("program", "msgfmt")
     grid.script("all", f"echo all >>runs; sbatch --wrap 'echo a >>runs; {HOLD}'; "
                 "sbatch --wrap '$(cat program) --version && test -e fixed'")
     grid.type("infinity submit --host elm --name queue --workflow ./all")

@@ -571,8 +571,7 @@ restore_rank_threads (void)
 
   if (own && threads && initial && strcmp (threads, initial) == 0)
     setenv ("OMP_NUM_THREADS", own, 1);
-  if (getenv ("SLURM_PROCID"))
-    inf_step_set_cpu_count (getenv ("SLURM_CPUS_PER_TASK") ?: "1");
+  inf_step_set_cpu_count (getenv ("SLURM_CPUS_PER_TASK") ?: "1");
 }
 
 static void
