@@ -78,8 +78,8 @@ def cpu_counts(grid):
 
 
 def submitted_scripts_are_scanned(grid):
-    grid.write("job.sh", "#!/bin/sh\nmsgfmt --version\n")
-    grid.script("all", "sbatch -J a job.sh; sbatch --wrap 'pgrep --version'")
+    grid.write("job.sh", "#!/bin/sh\ndbus-daemon --version\n")
+    grid.script("all", "sbatch -J a job.sh; sbatch --wrap 'pkgconf --version'")
     grid.script("../slurm/sbatch", "exit 1")
     command = f"PATH={grid.folder.parent}/slurm:$PATH infinity run --host elm --workflow"
     assert "slurm/sbatch" not in grid.type(f"{command} --dry-run ./all")
@@ -88,8 +88,8 @@ def submitted_scripts_are_scanned(grid):
 
 
 def programs_are_added_in_turn(grid):
-    programs = ["xz", "pgrep", "dbus-daemon", "msgfmt"]
-    write_project(grid, "a touch a", *(f"{name}.txt {name} --version >{name}.txt" for name in programs))
+    programs = {"xz": "-V", "pkgconf": "--version", "dbus-daemon": "--version", "desktop-file-validate": "-h"}
+    write_project(grid, "a touch a", *(f"{name}.txt {name} {option} >{name}.txt" for name, option in programs.items()))
     expect_in(grid.type("infinity run --host elm --workflow ./tool 2>&1"), "4 restarts")
     expect(grid.read("runs").split().count("a"), 1)
     assert all(grid.read(f"{name}.txt") for name in programs)
@@ -97,14 +97,14 @@ def programs_are_added_in_turn(grid):
 
 
 def make_repeats_a_failed_target(grid):
-    grid.write("program", "msgfmt")
+    grid.write("program", "dbus-daemon")
     grid.write("Makefile", "out:\n\t`cat program` --version >out\n")
     expect_in(grid.type("infinity run --host elm --workflow make SHELL=srun '.SHELLFLAGS=-n1 sh -c' 2>&1"), "1 restart")
     assert grid.read("out")
 
 
 def queue_is_only_for_restarts(grid):
-    grid.write("program", "msgfmt")
+    grid.write("program", "dbus-daemon")
     grid.script("all", f"echo all >>runs; sbatch --wrap 'echo a >>runs; {HOLD}'; "
                 "sbatch --wrap '$(cat program) --version && test -e fixed'")
     grid.type("infinity submit --host elm --name queue --workflow ./all")
