@@ -298,6 +298,9 @@ run_log (char **arguments, GError **error)
     return print_task_log (jobs, array->id, index, (int)n_lines, output, error);
   if (opt_follow)
     return follow_log (name, (int)n_lines, error);
+  g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, name, NULL);
+  if (job && job->is_workflow)
+    inf_log_output_drop_reports (output);
   g_autoptr (InfLogReader) reader = inf_log_reader_new (jobs, name);
   inf_log_reader_set_tail (reader, (int)n_lines);
   for (;;)

@@ -177,6 +177,8 @@ take_job (InfJobWatch *watch, InfJobView *job)
   gboolean was_warned = watch->job && watch->job->is_near_time_limit;
   inf_record_unref (watch->job);
   watch->job = inf_record_ref (job);
+  if (job->is_workflow && watch->output)
+    inf_log_output_drop_reports (watch->output);
   report_start (watch, job);
   /* The log has the same warning. */
   if (job->is_near_time_limit && !was_warned && watch->status && !watch->output)

@@ -65,6 +65,13 @@ inf_log_output_new_for_data (int fd)
   return output;
 }
 
+/* Has the same effect, for a workflow, whose reports are not the program's. */
+void
+inf_log_output_drop_reports (InfLogOutput *output)
+{
+  output->drops_reports |= !output->has_written;
+}
+
 static gboolean
 write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **error)
 {

@@ -6,6 +6,7 @@ typedef struct _InfLogOutput InfLogOutput;
 
 InfLogOutput *inf_log_output_new (int fd);
 InfLogOutput *inf_log_output_new_for_data (int fd);
+void inf_log_output_drop_reports (InfLogOutput *output);
 void inf_log_output_free (InfLogOutput *output);
 
 gboolean inf_log_output_write (InfLogOutput *output, GBytes *bytes, GError **error);

@@ -48,7 +48,7 @@ def second_run_repeats_nothing(grid):
     expect_in(grid.type(f"{command} ./tool 2>&1"), "Workflow: 2 of 2 steps.")
     expect([name for name in records + scripts if (grid.folder / name).exists()], records)
     expect(grid.read_all("slurm-*"), {})
-    expect_in(grid.type("infinity jobs --all"), "2 of 2 steps")
+    expect_in(grid.type("infinity jobs --all; infinity job log; infinity job log -f"), "2 of 2 steps")
 
     grid.write("records", " ".join(records))
     grid.type(f"{command} sh -c './tool && rm $(cat records)'")
