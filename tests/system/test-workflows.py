@@ -87,6 +87,12 @@ def submitted_scripts_are_scanned(grid):
     assert "Workflow: 2 of 2 steps." in output and "Warning" not in output, output
 
 
+def works_without_mpi(grid):
+    """A bare host submits the job."""
+    expect_in(grid.type("mkdir ~/bare; cd ~/bare; infinity run -n 2 --host ash --workflow "
+                        "sh -c 'sbatch -a 1-4 --wrap \"srun true\"' 2>&1", "ash"), "Workflow: 4 of 4 steps.")
+
+
 def programs_are_added_in_turn(grid):
     programs = {"xz": "-V", "pkgconf": "--version", "dbus-daemon": "--version", "desktop-file-validate": "-h"}
     write_project(grid, "a touch a", *(f"{name}.txt {name} {option} >{name}.txt" for name, option in programs.items()))
@@ -193,6 +199,6 @@ def other_host_is_lost(grid):
 run_cases({
     "basics": [second_run_repeats_nothing, refusals],
     "software": [cpu_counts, submitted_scripts_are_scanned, programs_are_added_in_turn, make_repeats_a_failed_target,
-                 queue_is_only_for_restarts],
+                 queue_is_only_for_restarts, works_without_mpi],
     "faults": [first_host_is_lost, owner_returns, owner_returns_after_the_command, other_host_is_lost],
 }, 3, bare=True)
