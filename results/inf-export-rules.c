@@ -275,7 +275,10 @@ inf_export_decide (const InfExportFacts *facts)
     {
     case INF_EXPORT_OUTSIDE:
       /* Tools keep their settings in the home directory. */
-      return strstr (facts->job_path, "/.") ? leave (INF_EXPORT_NO_NOTE) : decision;
+      return g_regex_match_simple ("/\\.(cache|config|local|ipython|jupyter|nextflow)/",
+                                   facts->job_path, G_REGEX_RAW, 0)
+                 ? leave (INF_EXPORT_NO_NOTE)
+                 : decision;
     case INF_EXPORT_CONFLICT:
       /* The hidden log of a run on this machine was not sent. */
       return kind == INF_WORKFLOW_FILE_RECORD ? leave (INF_EXPORT_NO_NOTE) : decision;

@@ -103,7 +103,7 @@ inf_job_exec_run (char **arguments, GError **error)
   InfJobChannel channel = { STDIN_FILENO, on_output, on_poll };
 
   arguments += g_str_equal (arguments[0], "--");
-  char **command = arguments + 1 + g_str_equal (arguments[1], "--");
+  char **command = arguments + 1 + (g_strcmp0 (arguments[1], "--") == 0);
   if (!*command)
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "missing command after '--'");

@@ -138,7 +138,8 @@ check_retry (InfJobRunner *self)
                : NULL;
   if (!inf_retry_policy_can_add_software (self->driver->run))
     return self->driver->job->spec->is_workflow
-               ? "a workflow is retried at most 20 times"
+               ? "a workflow is retried at most 20 times, and after its first minute only if it "
+                 "fails"
                : "a job is retried only in its first minute, and at most three times";
   if (!inf_job_program_can_repeat_stdin (self->program))
     return "the job cannot be retried, because its standard input cannot be read again";

@@ -240,7 +240,7 @@ static const InfField fields[] = {
     .help = "Run the program once, as a job script that starts the ranks itself" },
   { "workflow", INF_BOOLEAN (InfJobSpec, is_workflow), .flags = INF_FIELD_OPTIONAL,
     .key = "Workflow", .option = "workflow",
-    .help = "Run the program once, and what it submits with sbatch in the job's slots" },
+    .help = "Run the program once; its sbatch calls use the job's slots" },
   { "output-file", INF_STRING (InfJobSpec, output_file), .flags = UNSET, .key = "OutputFile",
     .help = "The file for a job script's standard output", .default_help = "`slurm-%j.out`" },
   { "error-file", INF_STRING (InfJobSpec, error_file), .flags = UNSET, .key = "ErrorFile",

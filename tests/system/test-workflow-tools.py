@@ -43,7 +43,7 @@ def activate(case, *packages):
     prefix = os.environ.get("WORKFLOW_VENV")
     if not prefix:
         create_venv(prefix := case.folder.with_suffix(".venv"), *packages)
-    return f". {prefix}/bin/activate; "
+    return f". '{prefix}/bin/activate'; "
 
 
 def expect(case, command, *patterns):
@@ -58,7 +58,7 @@ def check_snakemake(case, command):
     expect(case, command, "Nothing to be done")
     # Only the Snakefile names this program.
     case.type("sed -i 's/\"awk/\"xmllint --version; awk/' Snakefile")
-    expect(case, f"{command} && cat total.txt", "^30$", "1 of 1 steps", "restart")
+    expect(case, f"{command} && cat total.txt", "^30$", "Workflow: 1 of 1 step, 1 restart")
 
 
 def snakemake(case):

@@ -223,13 +223,13 @@ inf_retry_policy_judge_refusal (const InfRun *run)
 /**
  * inf_retry_policy_can_add_software:
  *
- * Returns: whether the job has a software retry left, and is a batch or a workflow, or ended
+ * Returns: whether the job has a software retry left, and is a batch or a failed workflow, or ended
  *   within a minute
  */
 gboolean
 inf_retry_policy_can_add_software (const InfRun *run)
 {
-  if (run->job->spec->is_workflow)
+  if (run->job->spec->is_workflow && run->outcome == INF_JOB_OUTCOME_FAILED)
     return run->n_software_retries < MAX_WORKFLOW_SOFTWARE_RETRIES;
   return run->n_software_retries < INF_JOB_MAX_SOFTWARE_RETRIES && run->hosts->len > 0
          && (inf_run_is_batch (run)

@@ -252,10 +252,12 @@ inf_step_allocation_serve (int fd, const InfStepFrame *frame)
   result.status = script > 0 ? 128 + SIGKILL : 1;
   supervise (fd, signals_fd, errors[0]);
   inf_step_kill_descendants ();
+  /* A full pipe would block the next message. */
+  while (read_errors (errors[0]))
+    ;
   if (result.has_timed_out)
     dprintf (has_file ? files[1] : errors[1], "infinity: this step reached its time limit\n");
-  if (result.status != 0 || result.has_timed_out)
-    collect_last_lines (errors[0], has_file ? files[1] : -1);
+  collect_last_lines (errors[0], has_file ? files[1] : -1);
   nftw (dir, remove_file, 1, FTW_DEPTH | FTW_PHYS);
   inf_step_frame_write (fd, INF_STEP_EXIT, &result,
                         (size_t)(strchr (result.last_lines, '\0') - (char *)&result));

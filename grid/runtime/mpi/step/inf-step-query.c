@@ -44,8 +44,8 @@ static const struct option long_options[] = {
   LONG ("noheader", 0, 'h'), LONG ("format", 1, 'o'),      LONG ("jobs", 1, 'j'),
   LONG ("name", 1, 'n'),     LONG ("jobname", 1, 'n'),     LONG ("job", 1, 'j'),
   LONG ("states", 1, 't'),   LONG ("parsable", 0, 'p'),    LONG ("parsable2", 0, 'P'),
-  LONG ("user", 1, 'u'),     LONG ("me", 0, 'u'),          LONG ("partition", 1, '_'),
-  LONG ("account", 1, '_'),  LONG ("clusters", 1, '_'),    LONG ("starttime", 1, '_'),
+  LONG ("user", 1, 'u'),     LONG ("me", 0, 'u'),          LONG ("partition", 1, 'A'),
+  LONG ("account", 1, 'A'),  LONG ("clusters", 1, '_'),    LONG ("starttime", 1, '_'),
   LONG ("endtime", 1, '_'),  LONG ("allocations", 0, '_'), LONG ("array", 0, '_'),
   LONG ("all", 0, '_'),      LONG ("quiet", 0, '_'),       { 0 },
 };
@@ -189,6 +189,23 @@ select_ids (Query *query, char *list)
   return true;
 }
 
+/* A misspelled state would match nothing, and end a loop that waits for steps. */
+static bool
+parse_states (Query *query, char *list)
+{
+  static const char known[] = "ALL,PD,R,CD,CA,F,TO,S,CG,CF,NF,OOM,PR,RS,SI,SO,ST,RD,RF,RH,RQ,SE,"
+                              "PENDING,RUNNING,COMPLETED,CANCELLED,FAILED,TIMEOUT,SUSPENDED,"
+                              "COMPLETING,CONFIGURING,NODE_FAIL,OUT_OF_MEMORY,PREEMPTED,REQUEUED";
+
+  query->states = list;
+  for (char *at = list; *at; at++)
+    *at = (char)toupper (*at);
+  for (; *list; list += strcspn (list, ","), list += *list == ',')
+    if (!inf_step_is_listed (known, list, strcspn (list, ",")))
+      return refuse (query, "", query->states);
+  return true;
+}
+
 static bool
 parse_options (Query *query, char **argv)
 {
@@ -209,14 +226,14 @@ parse_options (Query *query, char **argv)
         query->format = optarg;
       else if (option == 'n')
         query->names = optarg;
-      else if (option == 't')
-        query->states = optarg;
+      else if (option == 't' && !parse_states (query, optarg))
+        return false;
+      else if (option == 'A' && query->command == SCANCEL)
+        return refuse (query, "", argv[optind - 1]);
       else if (option == 'p' || option == 'P')
         query->parsable = (char)option;
       else if (option == 'j' && !select_ids (query, optarg))
         return false;
-      for (char *at = optarg; option == 't' && *at; at++)
-        *at = (char)toupper (*at);
     }
   /* Snakemake passes "| tail -1" to sacct as arguments. */
   for (; optind < argc && strcmp (argv[optind], "|") != 0; optind++)

@@ -66,6 +66,10 @@ end_step (InfQueuedStep *step, const InfStepResult *result)
              inf_step_query_format (step, 'i'), step->submission->options.name, step->status,
              step->nodes ?: hosts.items[0].name, lines,
              *lines && lines[strlen (lines) - 1] != '\n' ? "\n" : "");
+  /* A shell continues after a missing command. The submitter looks for its message in the log. */
+  else if (strstr (lines, ": command not found") || strstr (lines, ": not found"))
+    fprintf (stderr, "Step %s (%s) did not find a command:\n%s\n",
+             inf_step_query_format (step, 'i'), step->submission->options.name, lines);
   inf_step_queue_set_state (step, state);
 }
 

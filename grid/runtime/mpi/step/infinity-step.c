@@ -40,10 +40,10 @@
 #define EXIT_NOT_FOUND 127
 
 /* The same names as the launchers in libinfinity/spec/inf-batch-script.c, which needs GLib.
- * A workflow's tasks may call the first. */
+ * A workflow's tasks may call sbatch, so it comes first. */
 static const char *const launchers[]
     = { "sbatch", "mpirun", "mpiexec", "srun", "salloc", "ibrun", "aprun", NULL };
-/* Only a workflow has the first. */
+/* Only a workflow has scancel, so it comes first. */
 static const char *const commands[]
     = { "scancel",         "mpirun",        "mpirun.openmpi", "mpirun.mpich", "mpiexec",
         "mpiexec.openmpi", "mpiexec.mpich", "mpiexec.hydra",  "srun",         "sbatch",
