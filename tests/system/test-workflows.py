@@ -109,6 +109,13 @@ def make_repeats_a_failed_target(grid):
     assert grid.read("out")
 
 
+def missing_command_in_a_pipe(grid):
+    grid.write("program", "dbus-daemon")
+    grid.script("all", "sbatch --wrap '$(cat program) --version | sort >out'")
+    expect_in(grid.type("infinity run --host elm --workflow ./all 2>&1"), "1 restart")
+    assert grid.read("out")
+
+
 def queue_is_only_for_restarts(grid):
     grid.write("program", "dbus-daemon")
     grid.script("all", f"echo all >>runs; sbatch --wrap 'echo a >>runs; {HOLD}'; "
@@ -199,6 +206,6 @@ def other_host_is_lost(grid):
 run_cases({
     "basics": [second_run_repeats_nothing, refusals],
     "software": [cpu_counts, submitted_scripts_are_scanned, programs_are_added_in_turn, make_repeats_a_failed_target,
-                 queue_is_only_for_restarts, works_without_mpi],
+                 missing_command_in_a_pipe, queue_is_only_for_restarts, works_without_mpi],
     "faults": [first_host_is_lost, owner_returns, owner_returns_after_the_command, other_host_is_lost],
 }, 3, bare=True)

@@ -398,8 +398,6 @@ inf_step_script_prepare (const char *path, unsigned cpus_per_task)
   if (!inf_step_hosts_read (&hosts)
       || !inf_step_hosts_select (&hosts, NULL, false, inf_step_get_path (".")) || !add_commands ())
     return false;
-  if (cpus_per_task > 0)
-    inf_step_task_set_cpu_counts (hosts.items[0].n_cpus);
   set_variables ();
   if (cpus_per_task > 0 && (!threads || (initial && strcmp (threads, initial) == 0)))
     {

@@ -164,8 +164,6 @@ set_variables (const InfSrunOptions *options, const InfStepRun *run, const unsig
   inf_step_set_number ("SLURM_STEP_NUM_NODES", n_nodes);
   if (options->cpus_per_task > 1 || getenv ("SLURM_CPUS_PER_TASK"))
     inf_step_set_number ("SLURM_CPUS_PER_TASK", options->cpus_per_task);
-  if (getenv (INF_STEP_WORKFLOW_VARIABLE))
-    inf_step_task_set_cpu_counts (options->cpus_per_task);
   setenv ("SLURM_LAUNCH_NODE_IPADDR", inf_step_hosts_get_first_address (), 1);
   setenv ("SLURM_STEP_NODELIST", inf_step_hosts_format_names (&hosts, counts), 1);
   setenv ("SLURM_STEP_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, counts), 1);

@@ -143,16 +143,3 @@ inf_step_task_run (char **args)
   inf_step_fail ("cannot run '%s'", args[INF_STEP_TASK_PROGRAM]);
   return EXIT_NOT_FOUND;
 }
-
-/* Sets the CPU counts of Python and joblib, unless they differ from the last default. */
-void
-inf_step_task_set_cpu_counts (unsigned n_cpus)
-{
-  static const char *const names[]
-      = { "LOKY_MAX_CPU_COUNT", "PYTHON_CPU_COUNT", "INFINITY_CPU_COUNT" };
-  const char *initial = getenv ("INFINITY_CPU_COUNT") ?: getenv ("SLURM_CPUS_ON_NODE") ?: "";
-
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-    if (strcmp (getenv (names[i]) ?: initial, initial) == 0)
-      inf_step_set_number (names[i], n_cpus);
-}

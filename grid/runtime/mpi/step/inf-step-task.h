@@ -14,4 +14,3 @@ int inf_step_task_run (char **args);
 bool inf_step_task_appends_by_default (void);
 int inf_step_task_open_output (const char *pattern, int flags);
 void inf_step_task_set_place (unsigned task, unsigned node, unsigned local_task, const char *host);
-void inf_step_task_set_cpu_counts (unsigned n_cpus);
