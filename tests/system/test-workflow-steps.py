@@ -63,6 +63,7 @@ is "$(cat ${c}_1_0)" 'x y'
 for option in -c3 -n5 -N3 --mem=99T -wnone; do refused 'never start' sbatch $option --wrap true; done
 for option in --gres=gpu:1 --begin=now -tx -dafterok:1; do refused supported sbatch $option --wrap true; done
 refused 'invalid array' sbatch -a 2-1 --wrap true
+refused RUNING squeue -t RUNING
 refused MaxRSS sacct -o MaxRSS
 refused --json squeue --json
 refused 'no step' scancel""")
@@ -118,6 +119,8 @@ status=0; sbatch -W -t 10 --signal B:USR2@599 --wrap 'sleep 1h' || status=$?; is
 def outcomes(grid):
     run(grid, "sbatch -a 1-5000 --wrap 'sleep 1h'; is $(squeue -h | wc -l) 5000; exit 3", status=3)
     run(grid, "sbatch -w $here --wrap 'until [ -e .infinity-steps ]; do sleep .05; done; exit 5'", status=5)
+    assert "is cancelled" in run(grid, """a=$(add --wrap 'exit 6'); sbatch -d afterok:$a --wrap true
+        sbatch -w $here -d afterany:$a --wrap 'touch ended'; await_file ended""", status=6)
     grid.script("plain.sh", "#SBATCH -n 1\n$(echo sbat)ch --wrap true 2>&1 || true")
     assert "--workflow" in grid.type("infinity run --wait plain.sh")
 

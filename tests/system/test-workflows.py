@@ -179,8 +179,10 @@ def owner_returns_after_the_command(grid):
     grid.await_held(1)
     await_command_exit(grid, "late-1")
     reclaim(grid, "late-1")
+    grid.await_held(1)
+    grid.type("infinity job cancel late-1; ! infinity job wait late-1; infinity job retry late-1")
     grid.finish("late-1")
-    expect(grid.read("runs"), "all\na\nb\nb\n")
+    expect(grid.read("runs"), "all\na\nb\nb\nb\n")
 
 
 def first_host_is_lost(grid):

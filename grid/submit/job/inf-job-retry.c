@@ -60,7 +60,8 @@ reopen (InfJobTransition *transition)
   /* A new snapshot lacks the outputs of the jobs that this one depends on. */
   job->is_held |= job->spec->is_refreshed && job->spec->after[0];
   job->n_earlier_results += job->steps[INF_JOB_SAVING].began_unix_us != 0;
-  job->reopened_round = job->run.round;
+  if (job->spec->n_changed > 0)
+    job->reopened_round = job->run.round;
   job->ended_unix_us = 0;
   memset (job->steps, 0, sizeof job->steps);
   inf_record_clear (&inf_job_delivery_type, &job->delivery);

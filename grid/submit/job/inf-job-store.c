@@ -706,7 +706,7 @@ inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
 static void
 drop_stale_records (const InfJobPart *part, InfFileList *list)
 {
-  /* The user's retry runs the command again, because that may be what the user has fixed. */
+  /* A retry with changed files runs the command again, because the queue has the old scripts. */
   for (guint i = list->files->len; i-- > 0;)
     if ((part->is_reopened && inf_workflow_file_is_queue (inf_tree_get (list->files, i)->path))
         || strstr (inf_tree_get (list->files, i)->path, ".snakemake/locks/"))

@@ -83,7 +83,7 @@ struct _InfJob
   guint attempt;
   InfJobRetries retries;
   guint n_software_retries;
-  guint reopened_round;      /* the last round before the user's latest retry, or 0 */
+  guint reopened_round;      /* the last round before a retry with changed files, or 0 */
   char **added;              /* the software that those have added */
   gint64 checkpoint_unix_us; /* when the latest downloaded checkpoint was copied, or 0 */
   gint64 kept_us;            /* the running time in the checkpoint that this attempt starts from */

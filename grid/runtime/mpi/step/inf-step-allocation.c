@@ -176,7 +176,10 @@ supervise (int fd, int signals_fd, int errors_fd)
             script = 0;
             is_in_grace |= inf_step_read_signals (signals_fd);
           }
-      /* The job is being stopped. However the step ends now, it has neither finished nor failed. */
+      /* The job is being stopped, and the step will run again. It must not write its results twice.
+       */
+      if (is_in_grace && !inf_step_may_be_saving ())
+        inf_step_kill_descendants ();
       while (is_in_grace)
         if (wait (NULL) < 0)
           pause ();

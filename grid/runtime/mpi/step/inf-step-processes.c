@@ -123,6 +123,20 @@ handles_sigterm (const Process *process)
   return is_waiting || ((process->blocked | process->caught) >> (SIGTERM - 1) & 1);
 }
 
+/* Returns whether a descendant handles SIGTERM, or has started tasks that may. */
+bool
+inf_step_may_be_saving (void)
+{
+  bool is_found = false;
+  Process process;
+
+  for (DIR *proc = opendir ("/proc"); read_next (proc, &process);)
+    is_found |= (handles_sigterm (&process) || strcmp (process.name, "srun") == 0
+                 || strcmp (process.name, INF_STEP_LAUNCHER_NAME) == 0)
+                && is_below (process, getpid (), false);
+  return is_found;
+}
+
 /* Starts the grace period of one array task, as the sandbox does for a whole job: only the programs
  * that handle SIGTERM get it. */
 void

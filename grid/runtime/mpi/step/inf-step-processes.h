@@ -9,6 +9,7 @@
 pid_t inf_step_get_parent (pid_t pid);
 bool inf_step_kill_children (pid_t parent, pid_t spared);
 void inf_step_kill_descendants (void);
+bool inf_step_may_be_saving (void);
 void inf_step_terminate_descendants (pid_t root);
 bool inf_step_is_terminating (void);
 void inf_step_signal_programs (int number, pid_t wrapper, pid_t spared);

@@ -68,6 +68,7 @@ typedef struct
 {
   InfQueuedStep public;
   Entries dependents;
+  bool is_needed; /* another step depends on its success */
 } Step;
 
 typedef struct
@@ -173,6 +174,12 @@ save_submission (const InfSubmission *submission)
   save_frame (SAVED_SUBMISSION, numbers, sizeof numbers);
 }
 
+static bool
+needs_success (Kind kind)
+{
+  return kind == AFTER_OK || kind == AFTER_CORRESPONDING;
+}
+
 /* @text: such as "afterok:1:2,afterany:3" */
 static bool
 parse_conditions (Entry *entry, char *text)
@@ -191,6 +198,8 @@ parse_conditions (Entry *entry, char *text)
           if (item
               && !(condition.n_steps = inf_step_queue_find (strsep (&item, ":"), &condition.id)))
             return false;
+          for (unsigned i = 0; needs_success (condition.kind) && i < condition.n_steps; i++)
+            ((Step *)inf_step_queue_get (condition.id + i))->is_needed = true;
           condition.next = entry->conditions;
           entry->conditions = inf_step_need (malloc (sizeof condition));
           *entry->conditions = condition;
@@ -228,7 +237,7 @@ inf_step_queue_add (const InfStepFrame *const *parts, FILE *errors)
     self->n_steps = n_steps;
   for (unsigned i = 0; i < self->n_steps; i++)
     {
-      Step *step = steps[totals.n_steps++] = inf_step_need (malloc (sizeof *step));
+      Step *step = steps[totals.n_steps++] = inf_step_need (calloc (1, sizeof *step));
 
       step->public = (InfQueuedStep){ self->id + i, indices ? indices[i] : 0, .submission = self };
       TAILQ_INIT (&step->dependents);
@@ -305,8 +314,7 @@ check_condition (Condition *condition, InfQueuedStep *step)
         return other;
       condition->has_failure |= other->state != INF_QUEUED_COMPLETED;
     }
-  bool needs_success = kind == AFTER_OK || kind == AFTER_CORRESPONDING;
-  return (condition->has_failure ? needs_success : kind == AFTER_NOT_OK) ? step : NULL;
+  return (condition->has_failure ? needs_success (kind) : kind == AFTER_NOT_OK) ? step : NULL;
 }
 
 /* Returns false if the entry's next step lacks only slots. */
@@ -321,6 +329,9 @@ offer_entry (Entry *entry, bool (*start) (InfQueuedStep *step))
         continue;
       for (Condition *each = entry->conditions; each && !awaited; each = each->next)
         awaited = check_condition (each, step);
+      if (awaited == step && step->id == entry->public.id)
+        fprintf (stderr, "Step %u (%s) is cancelled, because its dependency can never be met.\n",
+                 step->id, entry->public.options.name);
       if (awaited == step)
         inf_step_queue_set_state (step, INF_QUEUED_CANCELLED);
       else if (awaited)
@@ -354,6 +365,18 @@ inf_step_queue_offer (bool (*start) (InfQueuedStep *step))
     }
   TAILQ_CONCAT (&passed, &ready, link);
   TAILQ_CONCAT (&ready, &passed, link);
+}
+
+/* Makes the job fail if a step has already failed whose success another step depends on. */
+void
+inf_step_queue_count_broken_chains (void)
+{
+  for (unsigned i = 0; i < totals.n_steps; i++)
+    if (steps[i]->is_needed && steps[i]->public.state >= INF_QUEUED_FAILED)
+      {
+        steps[i]->public.is_unattended = true;
+        totals.status = totals.status ?: steps[i]->public.status;
+      }
 }
 
 /* Writes INF_STEP_QUEUE_FILE, and appends every change from now on. Call this only once. */
@@ -445,6 +468,10 @@ inf_step_queue_open (unsigned first_id)
     {
       InfQueuedStep *step = &steps[i]->public;
 
+      if (step->state == INF_QUEUED_RUNNING && !step->is_cancelled)
+        fprintf (stderr,
+                 "Step %u (%s) was interrupted. It runs again, and may append to files twice.\n",
+                 step->id, step->submission->options.name);
       if (step->is_cancelled)
         step->state = INF_QUEUED_CANCELLED;
       else if (step->state == INF_QUEUED_RUNNING

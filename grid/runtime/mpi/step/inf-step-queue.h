@@ -61,5 +61,6 @@ InfQueuedStep *inf_step_queue_get (unsigned id);
 unsigned inf_step_queue_find (const char *text, unsigned *ret_id);
 void inf_step_queue_offer (bool (*start) (InfQueuedStep *step));
 void inf_step_queue_set_state (InfQueuedStep *step, InfQueuedState state);
+void inf_step_queue_count_broken_chains (void);
 void inf_step_queue_save (void);
 void inf_step_queue_close (void);

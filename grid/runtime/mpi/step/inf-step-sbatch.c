@@ -103,7 +103,7 @@ check_fit (const InfSrunOptions *options)
   inf_step_fail ("this step can never start; request less, or submit a larger job. The job has:");
   inf_step_hosts_read (&hosts);
   for (const InfStepHost *host = hosts.items; host < hosts.items + hosts.n; host++)
-    fprintf (stderr, host->memory_mib ? "  %s: %u CPUs, %u MiB\n" : "  %s: %u CPUs\n", host->name,
+    fprintf (stderr, host->memory_mib ? "  %s: cpus=%u mem=%uM\n" : "  %s: cpus=%u\n", host->name,
              host->n_cpus, host->memory_mib);
   return false;
 }
@@ -121,6 +121,8 @@ inf_step_sbatch (char **argv)
   if (!(words[0] = get_current_dir_name ()))
     return !!inf_step_fail ("cannot find the current directory");
   errno = 0;
+  if (getenv ("SBATCH_ARRAY_INX") || getenv ("SBATCH_WAIT") || getenv ("SBATCH_OUTPUT"))
+    return !!inf_step_fail ("SBATCH_* variables are not supported by Infinity; use options");
   if (!add_directives (words + 1, script) || !inf_sbatch_options_parse (&options, words))
     return 1;
   if (options.command[0])

@@ -145,7 +145,7 @@ apply (InfSrunOptions *options, int option, char *value)
     case 'D':
       return *(options->dir = value);
     case EXPORT:
-      return *(options->exported = value);
+      return *(options->exported = value) && !strstr (value, "=\"") && !strstr (value, "='");
     case OPEN_MODE:
       return (options->appends = strcmp (value, "append") == 0) || strcmp (value, "truncate") == 0;
     case 'l':

@@ -49,6 +49,7 @@ static Connection connections[MAX_CONNECTIONS];
 static unsigned n_connections = FIRST_CONNECTION, n_lost;
 static unsigned n_idle_slots; /* that no step uses */
 static bool waits_for_srun, is_in_grace;
+static bool is_watched; /* whether any step was queried, cancelled or waited for */
 static int command_status = -1;
 
 static void
@@ -62,9 +63,9 @@ end_step (InfQueuedStep *step, const InfStepResult *result)
 
   step->status = result->status ?: result->has_timed_out;
   if (state >= INF_QUEUED_FAILED)
-    fprintf (stderr, "Step %s (%s) failed with status %d on %s:\n%s%s",
+    fprintf (stderr, "Step %s (%s) failed with status %d on %s%s\n%s%s",
              inf_step_query_format (step, 'i'), step->submission->options.name, step->status,
-             step->nodes ?: hosts.items[0].name, lines,
+             step->nodes ?: hosts.items[0].name, *lines ? ":" : ".", lines,
              *lines && lines[strlen (lines) - 1] != '\n' ? "\n" : "");
   /* A shell continues after a missing command. The submitter looks for its message in the log. */
   else if (strstr (lines, ": command not found") || strstr (lines, ": not found"))
@@ -222,6 +223,7 @@ serve_request (int fd)
   size_t size_bytes;
 
   inf_step_frame_read (fd, &frame);
+  is_watched |= frame.type != INF_STEP_SUBMIT;
   InfQueuedStep *step
       = frame.type == INF_STEP_WAIT ? inf_step_queue_get ((unsigned)atoi (frame.data)) : NULL;
   if (step && step->submission->n_ended < step->submission->n_steps)
@@ -256,9 +258,12 @@ serve_connection (unsigned i)
     }
   else
     {
-      /* From the start of the grace period, the step's files may not be saved. */
-      if (!is_in_grace)
-        end_step (connection->step, connection->lost_us ? &lost : (InfStepResult *)frame.data);
+      const InfStepResult *result = connection->lost_us ? &lost : (InfStepResult *)frame.data;
+
+      /* A host reports nothing in its own grace period, but another host's may have ended a task.
+       */
+      if (!is_in_grace || (result->status == 0 && !strchr (connection->step->nodes, ',')))
+        end_step (connection->step, result);
       n_lost -= connection->lost_us != 0;
       n_idle_slots += connection->n_slots;
       close (connection->slots_fd);
@@ -279,7 +284,10 @@ check_command (pid_t command)
       || (is_in_grace |= inf_step_read_signals (fds[SIGNALS].fd)))
     return;
   command_status = inf_step_exit_status (status);
-  if (command_status == 0 && totals->n_ended < totals->n_steps)
+  /* A script that only submits must fail with a broken chain, even if that broke very early. */
+  if (command_status == 0 && !is_watched)
+    inf_step_queue_count_broken_chains ();
+  if (command_status == 0 && (totals->n_ended < totals->n_steps || totals->status != 0))
     inf_step_queue_save ();
   for (unsigned i = 0; command_status > 0 && i < totals->n_steps; i++)
     inf_step_workflow_cancel (inf_step_queue_get (totals->first_id + i));
@@ -346,7 +354,7 @@ inf_step_workflow_run (char **argv, int report_fd)
       waits_for_srun = false;
       if (!is_in_grace)
         inf_step_queue_offer (start_step);
-      if (command_status >= 0 && totals->n_ended == totals->n_steps)
+      if (!is_in_grace && command_status >= 0 && totals->n_ended == totals->n_steps)
         break;
       int timeout_ms = report (report_fd, is_in_grace);
       fds[LISTENER].events = n_connections < MAX_CONNECTIONS ? POLLIN : 0;
