@@ -487,7 +487,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
-  package_db = inf_package_db_read ("/var/lib/dpkg", g_get_user_cache_dir ());
+  package_db = inf_package_db_read ("/var/lib/dpkg", "/dev/null");
   isolated_dirs_add_test ("/script-scan/shebangs-and-wrappers", test_shebangs_and_wrappers);
   isolated_dirs_add_test ("/script-scan/shell", test_shell);
   isolated_dirs_add_test ("/script-scan/job-script", test_job_script);
