@@ -1,4 +1,5 @@
 #include "grid/runtime/sandbox/inf-delegated-cgroup.h"
+#include "grid/runtime/sandbox/inf-process-usage.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -16,21 +17,6 @@
  * See https://systemd.io/CGROUP_DELEGATION. DelegateSubgroup= would need systemd 254. */
 
 #define DAEMON_GROUP "/infinityd"
-
-/* Writes to the control file @name of a group. Sets errno on failure. */
-gboolean
-inf_cgroup_write (const char *dir, const char *name, const char *value)
-{
-  g_autofree char *path = g_build_filename (dir, name, NULL);
-  int fd = open (path, O_WRONLY | O_CLOEXEC);
-  gssize written;
-
-  if (fd < 0)
-    return FALSE;
-  written = write (fd, value, strlen (value));
-  close (fd);
-  return written >= 0;
-}
 
 /**
  * inf_cgroup_find_own_dir:
@@ -70,14 +56,14 @@ inf_delegated_cgroup_claim (void)
     return;
   g_autofree char *child = g_strconcat (dir, DAEMON_GROUP, NULL);
   mkdir (child, 0755);
-  if (inf_cgroup_write (child, "cgroup.procs", "0")
-      && inf_cgroup_write (dir, "cgroup.subtree_control", "+memory"))
+  if (inf_proc_write (child, "cgroup.procs", "0")
+      && inf_proc_write (dir, "cgroup.subtree_control", "+memory"))
     {
-      inf_cgroup_write (dir, "cgroup.subtree_control", "+pids");
-      inf_cgroup_write (dir, "cgroup.subtree_control", "+cpu");
+      inf_proc_write (dir, "cgroup.subtree_control", "+pids");
+      inf_proc_write (dir, "cgroup.subtree_control", "+cpu");
       return;
     }
-  inf_cgroup_write (dir, "cgroup.procs", "0");
+  inf_proc_write (dir, "cgroup.procs", "0");
   rmdir (child);
 }
 

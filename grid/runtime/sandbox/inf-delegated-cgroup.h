@@ -4,7 +4,6 @@
 
 #define INF_CGROUP_ROOT "/sys/fs/cgroup"
 
-gboolean inf_cgroup_write (const char *dir, const char *name, const char *value);
 char *inf_cgroup_find_own_dir (const char *controller);
 
 void inf_delegated_cgroup_claim (void);

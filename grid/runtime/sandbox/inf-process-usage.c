@@ -24,6 +24,16 @@ inf_proc_read (const char *dir, const char *name)
   return g_string_free (text, size < 0);
 }
 
+/* Writes a setting in /proc or /sys. Sets errno on failure. */
+gboolean
+inf_proc_write (const char *dir, const char *name, const char *value)
+{
+  g_autofree char *path = g_strconcat (dir, "/", name, NULL);
+  inf_autofd int fd = open (path, O_WRONLY | O_CLOEXEC);
+
+  return fd >= 0 && write (fd, value, strlen (value)) >= 0;
+}
+
 /* Returns the number that follows @name in @text, or 0 if there is none or @text is %NULL. */
 guint64
 inf_proc_field (const char *text, const char *name)

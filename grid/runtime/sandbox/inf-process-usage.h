@@ -15,6 +15,7 @@ typedef struct
 } InfProcessUsage;
 
 char *inf_proc_read (const char *dir, const char *name);
+gboolean inf_proc_write (const char *dir, const char *name, const char *value);
 guint64 inf_proc_field (const char *text, const char *name);
 char *inf_process_read_status (const char *dir, char **ret_thread_dir);
 

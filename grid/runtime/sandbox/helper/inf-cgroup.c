@@ -38,7 +38,7 @@ write_number (const char *dir, const char *name, guint64 value)
 {
   g_autofree char *text = g_strdup_printf ("%" G_GUINT64_FORMAT, value);
 
-  return inf_cgroup_write (dir, name, text);
+  return inf_proc_write (dir, name, text);
 }
 
 /* Returns the job's process limit, plus a margin for the sandbox's own processes. */
@@ -178,7 +178,7 @@ gboolean
 inf_cgroup_enter (InfCgroup *cgroup, GError **error)
 {
   for (guint i = 0; i < CPU_DIR; i++)
-    if (cgroup->dirs[i] && !inf_cgroup_write (cgroup->dirs[i], "cgroup.procs", "0"))
+    if (cgroup->dirs[i] && !inf_proc_write (cgroup->dirs[i], "cgroup.procs", "0"))
       return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot enter control group '%s'",
                                   cgroup->dirs[i]);
   return TRUE;

@@ -4,6 +4,7 @@
 #include "common/inf-fd.h"
 #include "grid/runtime/sandbox/helper/inf-namespaces.h"
 #include "grid/runtime/sandbox/helper/inf-netlink.h"
+#include "grid/runtime/sandbox/inf-process-usage.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 
 #include <arpa/inet.h>
@@ -138,12 +139,7 @@ start_making_sockets (InfJobNetwork *network, GError **error)
 static void
 use_reno (void)
 {
-  int fd = open ("/proc/sys/net/ipv4/tcp_congestion_control", O_WRONLY | O_CLOEXEC);
-
-  if (fd < 0)
-    return;
-  (void)!write (fd, "reno", strlen ("reno"));
-  close (fd);
+  inf_proc_write ("/proc/sys/net", "ipv4/tcp_congestion_control", "reno");
 }
 
 static gboolean

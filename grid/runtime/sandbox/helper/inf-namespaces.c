@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "grid/runtime/sandbox/inf-process-usage.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,13 +21,10 @@
 #define JOB_UID 1000
 
 static gboolean
-write_map (const char *path, guint inside, guint outside, GError **error)
+write_own (const char *name, const char *value, GError **error)
 {
-  g_autofree char *text = g_strdup_printf ("%u %u 1", inside, outside);
-  inf_autofd int fd = open (path, O_WRONLY | O_CLOEXEC);
-
-  return (fd >= 0 && write (fd, text, strlen (text)) > 0)
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+  return inf_proc_write ("/proc/self", name, value)
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "/proc/self/%s", name);
 }
 
 /**
@@ -40,19 +38,13 @@ write_map (const char *path, guint inside, guint outside, GError **error)
 gboolean
 inf_namespaces_enter (GError **error)
 {
-  uid_t uid = geteuid ();
-  gid_t gid = getegid ();
-  gboolean ok;
-  inf_autofd int fd = -1;
+  g_autofree char *users = g_strdup_printf ("%u %u 1", JOB_UID, geteuid ());
+  g_autofree char *groups = g_strdup_printf ("%u %u 1", JOB_UID, getegid ());
 
   if (unshare (CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create namespaces");
-  fd = open ("/proc/self/setgroups", O_WRONLY | O_CLOEXEC);
-  ok = fd >= 0 && write (fd, "deny", 4) == 4;
-  if (!ok)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "/proc/self/setgroups");
-  return ok && write_map ("/proc/self/uid_map", JOB_UID, uid, error)
-         && write_map ("/proc/self/gid_map", JOB_UID, gid, error);
+  return write_own ("setgroups", "deny", error) && write_own ("uid_map", users, error)
+         && write_own ("gid_map", groups, error);
 }
 
 /**

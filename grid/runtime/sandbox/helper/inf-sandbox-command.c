@@ -7,6 +7,7 @@
 #include "grid/runtime/sandbox/helper/inf-namespaces.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
 #include "grid/runtime/sandbox/inf-bubblewrap.h"
+#include "grid/runtime/sandbox/inf-process-usage.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 
 #include <errno.h>
@@ -56,21 +57,6 @@ apply_limits (const InfSandboxLimits *limits)
   limit (RLIMIT_STACK, RLIM_INFINITY);
   if (limits->file_bytes > 0)
     limit (RLIMIT_FSIZE, limits->file_bytes);
-}
-
-/* Makes the OOM killer choose the job before any of the owner's processes. */
-static void
-raise_oom_score (void)
-{
-  int fd = open ("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-
-  if (fd < 0)
-    return;
-  if (write (fd, "1000", 4) < 0)
-    {
-      /* Ignore the error; the job can run with the default score. */
-    }
-  close (fd);
 }
 
 /* Starts a process that sets the command's first process id, and exits before the command starts.
@@ -126,7 +112,8 @@ run_child (InfSandboxConfig *config, InfSandboxRoot *root, InfSocketGuard *guard
       _exit (EXIT_SETUP_FAILED);
     }
   install_fds (fds, seccomp_fd, randomizer_fd);
-  raise_oom_score ();
+  /* Make the OOM killer choose the job before any of the owner's processes. */
+  inf_proc_write ("/proc/self", "oom_score_adj", "1000");
   apply_limits (&config->limits);
   execvpe (argv[0], argv, env);
   dprintf (STDERR_FILENO, "infinity-sandbox: cannot run '%s': %s\n", argv[0], strerror (errno));

@@ -79,10 +79,7 @@ read_setting (const char *name)
 void
 inf_socket_memory_limit_tcp (void)
 {
-  static const char sizes[] = "4096 131072 2097152";
-  inf_autofd int fd = open ("/proc/sys/net/ipv4/tcp_rmem", O_WRONLY | O_CLOEXEC);
-
-  (void)!write (fd, sizes, strlen (sizes));
+  inf_proc_write ("/proc/sys/net", "ipv4/tcp_rmem", "4096 131072 2097152");
 }
 
 /* Call this before the job starts. */
