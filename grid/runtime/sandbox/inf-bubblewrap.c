@@ -3,17 +3,6 @@
 #include "grid/runtime/sandbox/helper/inf-staging.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 
-static void
-add_args (GPtrArray *argv, const char *first, ...)
-{
-  va_list args;
-
-  va_start (args, first);
-  for (const char *word = first; word; word = va_arg (args, const char *))
-    g_ptr_array_add (argv, g_strdup (word));
-  va_end (args);
-}
-
 static gboolean
 is_portable (void)
 {
@@ -22,7 +11,7 @@ is_portable (void)
 
 /* With a merged /usr, /lib is a link to usr/lib. On older systems it is a directory. */
 static void
-add_system_dir (GPtrArray *argv, const char *path)
+add_system_dir (GStrvBuilder *argv, const char *path)
 {
   g_autofree char *target = NULL;
 
@@ -30,34 +19,34 @@ add_system_dir (GPtrArray *argv, const char *path)
     return;
   target = g_file_read_link (path, NULL);
   if (target)
-    add_args (argv, "--symlink", target, path, NULL);
+    g_strv_builder_add_many (argv, "--symlink", target, path, NULL);
   else
-    add_args (argv, "--ro-bind", path, path, NULL);
+    g_strv_builder_add_many (argv, "--ro-bind", path, path, NULL);
 }
 
 static void
-add_programs (GPtrArray *argv)
+add_programs (GStrvBuilder *argv)
 {
   const char *dirs[] = { "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32" };
 
-  add_args (argv, "--ro-bind", "/usr", "/usr", NULL);
+  g_strv_builder_add_many (argv, "--ro-bind", "/usr", "/usr", NULL);
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     add_system_dir (argv, dirs[i]);
 }
 
 static void
-add_variable (GPtrArray *argv, const char *name, const char *value)
+add_variable (GStrvBuilder *argv, const char *name, const char *value)
 {
-  add_args (argv, "--setenv", name, value, NULL);
+  g_strv_builder_add_many (argv, "--setenv", name, value, NULL);
 }
 
 static void
-add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
+add_env (GStrvBuilder *argv, InfSandboxConfig *config, const char *const *extra)
 {
   const char *scratch_dir = inf_sandbox_config_get_scratch_dir (config);
   g_autofree char *cache_dir = g_build_filename (scratch_dir, ".cache", NULL);
 
-  add_args (argv, "--clearenv", NULL);
+  g_strv_builder_add_many (argv, "--clearenv", NULL);
   add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin");
   add_variable (argv, "HOME", config->home);
   add_variable (argv, "XDG_CACHE_HOME", cache_dir);
@@ -81,17 +70,17 @@ add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
 }
 
 static void
-add_isolation (GPtrArray *argv, InfSandboxConfig *config)
+add_isolation (GStrvBuilder *argv, InfSandboxConfig *config)
 {
   const InfSandboxHost *own = config->hosts->pdata[0];
 
-  add_args (argv, is_portable () ? INF_STAGING_PORTABLE "/bwrap" : "bwrap", NULL);
-  add_args (argv, "--unshare-user", "--uid", "1000", "--gid", "1000", "--unshare-pid",
-            "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try", "--hostname", own->name,
-            "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp",
-            G_STRINGIFY (INF_BUBBLEWRAP_SECCOMP_FD), "--info-fd",
-            G_STRINGIFY (INF_BUBBLEWRAP_INFO_FD), "--block-fd",
-            G_STRINGIFY (INF_BUBBLEWRAP_BLOCK_FD), NULL);
+  g_strv_builder_add_many (argv, is_portable () ? INF_STAGING_PORTABLE "/bwrap" : "bwrap", NULL);
+  g_strv_builder_add_many (
+      argv, "--unshare-user", "--uid", "1000", "--gid", "1000", "--unshare-pid", "--unshare-ipc",
+      "--unshare-uts", "--unshare-cgroup-try", "--hostname", own->name, "--die-with-parent",
+      "--new-session", "--cap-drop", "ALL", "--seccomp", G_STRINGIFY (INF_BUBBLEWRAP_SECCOMP_FD),
+      "--info-fd", G_STRINGIFY (INF_BUBBLEWRAP_INFO_FD), "--block-fd",
+      G_STRINGIFY (INF_BUBBLEWRAP_BLOCK_FD), NULL);
 }
 
 /**
@@ -110,24 +99,23 @@ char **
 inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *const *env,
                      const char *const *command)
 {
-  g_autoptr (GPtrArray) argv = g_ptr_array_new ();
+  g_autoptr (GStrvBuilder) argv = g_strv_builder_new ();
 
   add_isolation (argv, config);
   /* Bubblewrap follows links when it creates a mount point, so it may only use these paths, which
    * neither the job nor its software controls. */
-  add_args (argv, "--bind", INF_STAGING_ROOT, "/", "--proc", "/proc", "--dev", "/dev", "--bind",
-            INF_STAGING_ROOT "/dev/shm", "/dev/shm", NULL);
+  g_strv_builder_add_many (argv, "--bind", INF_STAGING_ROOT, "/", "--proc", "/proc", "--dev",
+                           "/dev", "--bind", INF_STAGING_ROOT "/dev/shm", "/dev/shm", NULL);
   /* A shared mapping of /dev/zero is anonymous memory; see infinity-mmap.c. */
   if (config->polls_memory)
-    add_args (argv, "--dev-bind", "/dev/full", "/dev/zero", NULL);
+    g_strv_builder_add_many (argv, "--dev-bind", "/dev/full", "/dev/zero", NULL);
   add_env (argv, config, env);
   /* Make these read-only. A job could otherwise fill memory by writing to /dev, and raise
    * its priority through /proc. */
-  add_args (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--chdir", cwd, "--", NULL);
-  for (; *command; command++)
-    add_args (argv, *command, NULL);
-  g_ptr_array_add (argv, NULL);
-  return (char **)g_ptr_array_free (g_steal_pointer (&argv), FALSE);
+  g_strv_builder_add_many (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--chdir", cwd,
+                           "--", NULL);
+  g_strv_builder_addv (argv, (const char **)command);
+  return g_strv_builder_end (argv);
 }
 
 /**
@@ -143,29 +131,30 @@ inf_bubblewrap_folder_argv (InfSandboxConfig *config)
 {
   g_autofree char *server = inf_sandbox_address_text (INF_SANDBOX_FIRST_HOST_INDEX);
   gboolean is_client = inf_sandbox_config_mounts_folder (config);
-  GPtrArray *argv = g_ptr_array_new ();
+  g_autoptr (GStrvBuilder) argv = g_strv_builder_new ();
 
   add_isolation (argv, config);
   if (is_portable ())
-    add_args (argv, "--ro-bind", INF_STAGING_PORTABLE "/runtime", "/runtime", NULL);
+    g_strv_builder_add_many (argv, "--ro-bind", INF_STAGING_PORTABLE "/runtime", "/runtime", NULL);
   else
     add_programs (argv);
-  add_args (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB, INF_SANDBOX_JOB_DIR, NULL);
-  add_args (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", NULL);
+  g_strv_builder_add_many (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB,
+                           INF_SANDBOX_JOB_DIR, NULL);
+  g_strv_builder_add_many (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", NULL);
   /* The shared folder's client needs /proc to detect killed ranks. This is safe: it is the
    * sandbox's /proc, not the machine's, and the client cannot follow the links in it from its
    * separate user namespace. */
   if (is_client)
-    add_args (argv, "--ro-bind", "/proc", "/proc", NULL);
+    g_strv_builder_add_many (argv, "--ro-bind", "/proc", "/proc", NULL);
   else
-    add_args (argv, "--proc", "/proc", "--remount-ro", "/proc", NULL);
+    g_strv_builder_add_many (argv, "--proc", "/proc", "--remount-ro", "/proc", NULL);
   add_env (argv, config, (const char *[]){ NULL });
-  add_args (argv, "--remount-ro", "/", "--chdir", INF_SANDBOX_JOB_DIR, "--", "/infinity-folder",
-            NULL);
+  g_strv_builder_add_many (argv, "--remount-ro", "/", "--chdir", INF_SANDBOX_JOB_DIR, "--",
+                           "/infinity-folder", NULL);
   if (is_client)
-    add_args (argv, "client", server, config->has_one_slot ? "--one-rank" : NULL, NULL);
+    g_strv_builder_add_many (argv, "client", server, config->has_one_slot ? "--one-rank" : NULL,
+                             NULL);
   else
-    add_args (argv, "server", NULL);
-  g_ptr_array_add (argv, NULL);
-  return (char **)g_ptr_array_free (argv, FALSE);
+    g_strv_builder_add_many (argv, "server", NULL);
+  return g_strv_builder_end (argv);
 }
