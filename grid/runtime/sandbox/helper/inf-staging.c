@@ -46,54 +46,41 @@ static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_
 
 typedef struct
 {
-  InfSandboxConfig *config;
-  GArray *fds; /* job dir, infinity-folder, software, binds; -1 if unused */
-} Sources;
+  int fd;
+  char target[32];
+} Source;
 
-static int
-open_source (const char *path, GError **error)
-{
-  int fd = open (path, O_PATH | O_CLOEXEC);
-
-  if (fd < 0)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open '%s'", path);
-  return fd;
-}
-
+/* An empty @path is skipped. */
 static gboolean
-add_source (Sources *staging, const char *path, GError **error)
+add_source (GArray *sources, const char *path, const char *target, GError **error)
 {
-  int fd = *path ? open_source (path, error) : -1;
-
-  if (*path && fd < 0)
-    return FALSE;
-  g_array_append_val (staging->fds, fd);
+  if (!*path)
+    return TRUE;
+  Source source = { open (path, O_PATH | O_CLOEXEC) };
+  if (source.fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open '%s'", path);
+  g_strlcpy (source.target, target, sizeof source.target);
+  g_array_append_val (sources, source);
   return TRUE;
 }
 
-static void
-close_source (gpointer fd)
-{
-  if (*(int *)fd >= 0)
-    close (*(int *)fd);
-}
-
 static gboolean
-open_sources (Sources *staging, GError **error)
+open_sources (GArray *sources, InfSandboxConfig *config, GError **error)
 {
-  InfSandboxConfig *config = staging->config;
+  g_autofree char *portable = inf_portable_find (".");
 
-  if (!add_source (staging, config->job_dir, error)
-      || !add_source (staging, config->folder_program, error)
-      || !add_source (staging, config->software_tree, error))
+  if (!add_source (sources, config->job_dir, INF_STAGING_JOB, error)
+      || !add_source (sources, config->folder_program, INF_STAGING_FOLDER_PROGRAM, error)
+      || !add_source (sources, config->software_tree, INF_STAGING_SYSTEM, error))
     return FALSE;
   for (guint i = 0; i < config->binds->len; i++)
     {
       InfSandboxBind *bind = g_ptr_array_index (config->binds, i);
-      if (!add_source (staging, bind->host_path, error))
+      g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i);
+      if (!add_source (sources, bind->host_path, target, error))
         return FALSE;
     }
-  return TRUE;
+  return add_source (sources, portable ?: "", INF_STAGING_PORTABLE, error);
 }
 
 static gboolean
@@ -104,18 +91,8 @@ mount_one (int fd, const char *target, GError **error)
 
   if (fstat (fd, &info) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stat '%s'", target);
-  if (S_ISDIR (info.st_mode))
-    {
-      if (mkdir (target, 0755) < 0)
-        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", target);
-    }
-  else
-    {
-      int made = open (target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-      if (made < 0)
-        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", target);
-      close (made);
-    }
+  if ((S_ISDIR (info.st_mode) ? mkdir (target, 0755) : mknod (target, S_IFREG | 0644, 0)) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", target);
   if (mount (source, target, NULL, MS_BIND | MS_REC, NULL) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot bind '%s'", target);
   return TRUE;
@@ -124,11 +101,7 @@ mount_one (int fd, const char *target, GError **error)
 static gboolean
 write_text (const char *path, const char *text, GError **error)
 {
-  if (!g_file_set_contents_full (path, text, -1, G_FILE_SET_CONTENTS_NONE, 0644, error))
-    return FALSE;
-  if (g_str_has_prefix (text, "#!") && chmod (path, 0755) < 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot set the mode of '%s'", path);
-  return TRUE;
+  return g_file_set_contents_full (path, text, -1, G_FILE_SET_CONTENTS_NONE, 0644, error);
 }
 
 static char *
@@ -175,18 +148,15 @@ get_user_name (const InfSandboxConfig *config)
 }
 
 static gboolean
-write_files (Sources *staging, GError **error)
+write_files (InfSandboxConfig *config, GError **error)
 {
-  g_autofree char *hosts = hosts_text (staging->config);
-  g_autofree char *preloaded = list_preloaded (staging->config);
+  g_autofree char *hosts = hosts_text (config);
+  g_autofree char *preloaded = list_preloaded (config);
   /* The file's format cannot represent these characters. */
-  const char *home = strpbrk (staging->config->home, ":\n") ? "/" : staging->config->home;
-  g_autofree char *passwd = g_strdup_printf ("%s:x:1000:1000:job:%s:/bin/bash\n",
-                                             get_user_name (staging->config), home);
+  const char *home = strpbrk (config->home, ":\n") ? "/" : config->home;
+  g_autofree char *passwd
+      = g_strdup_printf ("%s:x:1000:1000:job:%s:/bin/bash\n", get_user_name (config), home);
 
-  if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'",
-                                INF_STAGING_DIR "/etc");
   /* UCX, which MPICH uses, takes the names of network interfaces from the links in /sys. */
   if (mkdir (INF_STAGING_INTERFACES, 0755) < 0
       || symlink ("../../devices/virtual/net/" INF_JOB_NETWORK_INTERFACE,
@@ -211,32 +181,6 @@ write_filter (gboolean polls_memory, GError **error)
   if (fd < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", INF_STAGING_SECCOMP);
   return inf_seccomp_write (fd, polls_memory, error);
-}
-
-static gboolean
-bind_sources (Sources *staging, GError **error)
-{
-  const char *dirs[]
-      = { INF_STAGING_SHARED, INF_STAGING_SYSTEM, INF_STAGING_USR, INF_STAGING_ROOT };
-
-  if (!mount_one (g_array_index (staging->fds, int, 0), INF_STAGING_JOB, error))
-    return FALSE;
-  if (*staging->config->folder_program
-      && !mount_one (g_array_index (staging->fds, int, 1), INF_STAGING_FOLDER_PROGRAM, error))
-    return FALSE;
-  if (*staging->config->software_tree
-      && !mount_one (g_array_index (staging->fds, int, 2), INF_STAGING_SYSTEM, error))
-    return FALSE;
-  for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
-    if (mkdir (dirs[i], 0755) < 0 && errno != EEXIST)
-      return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dirs[i]);
-  for (guint i = 3; i < staging->fds->len; i++)
-    {
-      g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 3);
-      if (!mount_one (g_array_index (staging->fds, int, i), target, error))
-        return FALSE;
-    }
-  return TRUE;
 }
 
 /* Mounts the job's /tmp and /dev/shm. They are mounted here instead of by bubblewrap, so that
@@ -283,24 +227,29 @@ inf_staging_count_scratch_bytes (void)
 gboolean
 inf_staging_mount (InfSandboxConfig *config, GError **error)
 {
-  g_autoptr (GArray) fds = g_array_new (FALSE, FALSE, sizeof (int));
-  Sources staging = { config, fds };
-  g_autofree char *portable = inf_portable_find (".");
-  inf_autofd int portable_fd = -1;
+  static const char *const dirs[] = { INF_STAGING_SHARED, INF_STAGING_SYSTEM, INF_STAGING_USR,
+                                      INF_STAGING_ROOT, INF_STAGING_DIR "/etc" };
+  g_autoptr (GArray) sources = g_array_new (FALSE, FALSE, sizeof (Source));
 
-  g_array_set_clear_func (fds, close_source);
+  g_array_set_clear_func (sources, (GDestroyNotify)inf_fd_clear);
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stop mount propagation for '/'");
   if (config->input_layers[0]
       && !inf_input_overlay_mount (config->job_dir, config->input_layers, error))
     return FALSE;
-  if (!open_sources (&staging, error)
-      || (portable && (portable_fd = open_source (portable, error)) < 0))
+  if (!open_sources (sources, config, error))
     return FALSE;
   if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", INF_STAGING_DIR);
-  if (portable && !mount_one (portable_fd, INF_STAGING_PORTABLE, error))
-    return FALSE;
-  return bind_sources (&staging, error) && write_files (&staging, error)
-         && mount_scratch (&config->limits, error) && write_filter (config->polls_memory, error);
+  for (guint i = 0; i < sources->len; i++)
+    {
+      const Source *source = &g_array_index (sources, Source, i);
+      if (!mount_one (source->fd, source->target, error))
+        return FALSE;
+    }
+  for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
+    if (mkdir (dirs[i], 0755) < 0 && errno != EEXIST)
+      return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dirs[i]);
+  return write_files (config, error) && mount_scratch (&config->limits, error)
+         && write_filter (config->polls_memory, error);
 }
