@@ -88,8 +88,8 @@ run_program (InfChatRank *rank)
   inf_autofd int null_fd = open ("/dev/null", O_WRONLY | O_CLOEXEC);
 
   rank->source = g_unix_fd_add (rank->wire_fds[OUTSIDE], G_IO_IN, on_connected, rank);
-  inf_sandbox_exec_async (rank->sandbox, argv, NULL, NULL, (int[]){ wire_fd, launcher_fd, null_fd },
-                          NULL, on_exited, g_rc_box_acquire (rank));
+  inf_sandbox_exec_async (rank->sandbox, argv, NULL, (int[]){ wire_fd, launcher_fd, null_fd }, NULL,
+                          on_exited, g_rc_box_acquire (rank));
 }
 
 static void
@@ -132,7 +132,7 @@ make_sandbox (InfChatRank *rank, const char *state_dir, const InfOpenMpi *mpi, G
   /* This makes /job read-only, so the rank cannot write to any disk. */
   inf_sandbox_config_add_bind (config, job_dir, INF_SANDBOX_JOB_DIR);
   inf_sandbox_config_add_bind (config, program, PROGRAM);
-  inf_sandbox_config_set_limits (config, &limits);
+  config->limits = limits;
   env = g_environ_setenv (env, "OMPI_MCA_btl", "self,tcp", TRUE);
   for (char **entry = env; *entry; entry++)
     {
@@ -250,7 +250,7 @@ inf_chat_rank_free (InfChatRank *rank)
     }
   g_clear_pointer (&rank->net_member, inf_job_net_member_leave);
   if (sandbox)
-    inf_sandbox_stop_async (sandbox, NULL, on_stopped, g_steal_pointer (&rank->dir));
+    inf_sandbox_stop_async (sandbox, on_stopped, g_steal_pointer (&rank->dir));
   else if (rank->dir)
     inf_tree_remove (rank->dir, NULL);
   g_free (rank->dir);

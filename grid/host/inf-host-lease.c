@@ -1002,7 +1002,7 @@ carry_out (InfHostLease *self, InfLeaseActions actions)
       inf_lease_sandbox_disconnect (parts->sandbox);
     }
   if ((actions & INF_LEASE_DO_STOP_SANDBOX) && get_sandbox (self))
-    inf_sandbox_stop_async (get_sandbox (self), NULL, on_sandbox_stopped, g_object_ref (self));
+    inf_sandbox_stop_async (get_sandbox (self), on_sandbox_stopped, g_object_ref (self));
   else if (actions & INF_LEASE_DO_STOP_SANDBOX)
     inf_host_lease_handle (self, INF_LEASE_ON_SPOOL_FINISHED);
   if (actions & INF_LEASE_DO_FINISH_SPOOL)

@@ -424,7 +424,6 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Pending) pending = user_data;
 
-  inf_sandbox_terminate_finish (INF_SANDBOX (source), result, NULL);
   inf_lease_checkpoints_inspect_async (inf_host_lease_get_parts (pending->lease)->checkpoints,
                                        on_checkpoint_inspected, pending->call);
 }

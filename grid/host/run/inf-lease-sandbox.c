@@ -170,7 +170,7 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
   for (char **path = prepare->shared_paths; *path; path++)
     inf_sandbox_config_add_shared_path (config, *path);
   inf_set_strv (&config->input_layers, inf_lease_files_dup_layers (self->files));
-  inf_sandbox_config_set_home (config, prepare->home_dir);
+  inf_set_string (&config->home, g_strdup (prepare->home_dir));
   inf_sandbox_config_set_env (config, "USER", prepare->user);
   inf_sandbox_config_set_env (config, "LOGNAME", prepare->user);
   if (prepare->program_kind == INF_PROGRAM_BUILTIN)
@@ -205,7 +205,7 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
   inf_sandbox_config_add_bind (config, controls_path, INF_BATCH_CONTROLS_PATH);
   if (software)
     add_software (config, software, manifest);
-  inf_sandbox_config_set_limits (config, &limits);
+  config->limits = limits;
   config->guards_sockets = guards_sockets;
   InfSandbox *sandbox = inf_sandbox_new (config);
   if (self->internet)
@@ -376,7 +376,7 @@ on_step_ended (GObject *source, GAsyncResult *result, gpointer task)
   if (get_resumable (self)
       && ((has_status && wait_status == 0) || inf_sandbox_is_over_limit (self->sandbox)))
     {
-      inf_sandbox_stop_async (self->sandbox, NULL, on_stopped_to_resume, task);
+      inf_sandbox_stop_async (self->sandbox, on_stopped_to_resume, task);
       return;
     }
   if (has_status)
@@ -389,7 +389,7 @@ run_step (GTask *task, int in_fd)
 {
   InfLeaseSandbox *self = g_task_get_source_object (task);
 
-  inf_sandbox_exec_async (self->sandbox, (const char *[]){ INF_STEP_PATH, NULL }, NULL, "/",
+  inf_sandbox_exec_async (self->sandbox, (const char *[]){ INF_STEP_PATH, NULL }, "/",
                           (int[]){ in_fd, self->out_fd, self->error_fd }, NULL, on_step_ended,
                           task);
 }

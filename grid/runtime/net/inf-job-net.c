@@ -581,7 +581,7 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
     }
   g_hash_table_add (net->members, member);
   if (sandbox)
-    inf_sandbox_set_connect_func (sandbox, on_connect_request, member, NULL);
+    inf_sandbox_set_connect_func (sandbox, on_connect_request, member);
   return member;
 }
 
@@ -688,7 +688,7 @@ inf_job_net_member_leave (InfJobNetMember *member)
   if (!member)
     return;
   if (member->sandbox)
-    inf_sandbox_set_connect_func (member->sandbox, NULL, NULL, NULL);
+    inf_sandbox_set_connect_func (member->sandbox, NULL, NULL);
   g_cancellable_cancel (member->cancellable);
   g_hash_table_foreach (member->channels, abort_channel, member);
   g_hash_table_unref (member->channels);

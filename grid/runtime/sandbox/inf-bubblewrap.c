@@ -41,7 +41,7 @@ add_variable (GStrvBuilder *argv, const char *name, const char *value)
 }
 
 static void
-add_env (GStrvBuilder *argv, InfSandboxConfig *config, const char *const *extra)
+add_env (GStrvBuilder *argv, InfSandboxConfig *config)
 {
   const char *scratch_dir = inf_sandbox_config_get_scratch_dir (config);
   g_autofree char *cache_dir = g_build_filename (scratch_dir, ".cache", NULL);
@@ -60,12 +60,6 @@ add_env (GStrvBuilder *argv, InfSandboxConfig *config, const char *const *extra)
     {
       InfSandboxVariable *variable = g_ptr_array_index (config->env, i);
       add_variable (argv, variable->name, variable->value);
-    }
-  for (; *extra; extra++)
-    {
-      g_auto (GStrv) parts = g_strsplit (*extra, "=", 2);
-      if (parts[0] && *parts[0] && parts[1])
-        add_variable (argv, parts[0], parts[1]);
     }
 }
 
@@ -86,7 +80,6 @@ add_isolation (GStrvBuilder *argv, InfSandboxConfig *config)
 /**
  * inf_bubblewrap_argv:
  * @cwd: the working directory inside the sandbox
- * @env: (array zero-terminated=1): NAME=VALUE pairs that override the sandbox's environment
  * @command: (array zero-terminated=1): the program and its arguments
  *
  * Builds a bubblewrap command line that creates user, PID, mount, IPC and UTS namespaces and
@@ -96,8 +89,7 @@ add_isolation (GStrvBuilder *argv, InfSandboxConfig *config)
  * Returns: (transfer full): the command line
  */
 char **
-inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *const *env,
-                     const char *const *command)
+inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *const *command)
 {
   g_autoptr (GStrvBuilder) argv = g_strv_builder_new ();
 
@@ -109,7 +101,7 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *cons
   /* A shared mapping of /dev/zero is anonymous memory; see infinity-mmap.c. */
   if (config->polls_memory)
     g_strv_builder_add_many (argv, "--dev-bind", "/dev/full", "/dev/zero", NULL);
-  add_env (argv, config, env);
+  add_env (argv, config);
   /* Make these read-only. A job could otherwise fill memory by writing to /dev, and raise
    * its priority through /proc. */
   g_strv_builder_add_many (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--chdir", cwd,
@@ -148,7 +140,7 @@ inf_bubblewrap_folder_argv (InfSandboxConfig *config)
     g_strv_builder_add_many (argv, "--ro-bind", "/proc", "/proc", NULL);
   else
     g_strv_builder_add_many (argv, "--proc", "/proc", "--remount-ro", "/proc", NULL);
-  add_env (argv, config, (const char *[]){ NULL });
+  add_env (argv, config);
   g_strv_builder_add_many (argv, "--remount-ro", "/", "--chdir", INF_SANDBOX_JOB_DIR, "--",
                            "/infinity-folder", NULL);
   if (is_client)

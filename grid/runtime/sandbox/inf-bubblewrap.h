@@ -8,6 +8,5 @@
 #define INF_BUBBLEWRAP_INFO_FD 4
 #define INF_BUBBLEWRAP_BLOCK_FD 5
 
-char **inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *const *env,
-                            const char *const *command);
+char **inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *const *command);
 char **inf_bubblewrap_folder_argv (InfSandboxConfig *config);

@@ -62,7 +62,6 @@ static const InfField config_fields[] = {
   { "scratch-bytes", INF_UINT64 (InfSandboxConfig, limits.scratch_bytes) },
   { "processes", INF_UINT32 (InfSandboxConfig, limits.n_processes) },
   { "cpus", INF_UINT32 (InfSandboxConfig, limits.n_cpus) },
-  { "file-bytes", INF_UINT64 (InfSandboxConfig, limits.file_bytes) },
   { "lowest-priority", INF_BOOLEAN (InfSandboxConfig, limits.lowest_priority), .initial = TRUE },
   { "folder-program", INF_FILENAME (InfSandboxConfig, folder_program) },
   { "guards-sockets", INF_BOOLEAN (InfSandboxConfig, guards_sockets) },
@@ -250,12 +249,6 @@ inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const ch
   g_ptr_array_add (config->env, variable);
 }
 
-void
-inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits *limits)
-{
-  config->limits = *limits;
-}
-
 /**
  * inf_sandbox_config_share_folder:
  * @has_one_slot: whether at most one rank runs on this host
@@ -321,13 +314,6 @@ void
 inf_sandbox_config_add_shared_path (InfSandboxConfig *config, const char *path)
 {
   append_string (&config->shared_paths, path);
-}
-
-/* Sets $HOME and the home directory in /etc/passwd. The default is /job. */
-void
-inf_sandbox_config_set_home (InfSandboxConfig *config, const char *path)
-{
-  set_string (&config->home, path);
 }
 
 /* Returns the job's $TMPDIR, which is never shared with other hosts. */

@@ -24,7 +24,6 @@
  *   sets no separate limit
  * @n_processes: the limit for processes and threads; 0 means 1024
  * @n_cpus: the limit for CPU time, in cores, if a cgroup can enforce it; 0 is unlimited
- * @file_bytes: the maximum file size; 0 is unlimited
  * @lowest_priority: whether the job gets only idle CPU time
  */
 typedef struct
@@ -33,7 +32,6 @@ typedef struct
   guint64 scratch_bytes;
   guint n_processes;
   guint n_cpus;
-  guint64 file_bytes;
   gboolean lowest_priority;
 } InfSandboxLimits;
 
@@ -55,7 +53,7 @@ typedef struct
   char *value;
 } InfSandboxVariable;
 
-/* A record. Change it with the functions below, which describe the fields. */
+/* A record. The functions below describe its fields. */
 typedef struct _InfSandboxConfig
 {
   char *job_dir;
@@ -72,7 +70,7 @@ typedef struct _InfSandboxConfig
   gboolean overlays_usr;
   char **software_mounts;
   char **shared_paths;
-  char *home;
+  char *home;              /* $HOME and the directory in /etc/passwd; /job by default */
   gboolean guards_sockets; /* whether the job may get direct sockets */
   gboolean polls_memory;   /* not sent: the supervisor sets it if no cgroup limits memory */
   int cpu_group_fd;        /* not sent: from inf_cgroup_open_cpu_group() */
@@ -92,14 +90,12 @@ void inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const c
 void inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
                                   const char *sandbox_path);
 void inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const char *value);
-void inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits *limits);
 void inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot);
 
 void inf_sandbox_config_set_software (InfSandboxConfig *config, const char *tree, gboolean is_layer,
                                       gboolean overlays_usr);
 void inf_sandbox_config_add_software_mount (InfSandboxConfig *config, const char *path);
 void inf_sandbox_config_add_shared_path (InfSandboxConfig *config, const char *path);
-void inf_sandbox_config_set_home (InfSandboxConfig *config, const char *path);
 
 const char *inf_sandbox_config_get_scratch_dir (InfSandboxConfig *config);
 gboolean inf_sandbox_config_mounts_folder (InfSandboxConfig *config);

@@ -34,7 +34,6 @@ const InfRecordType inf_sandbox_sockets_type
 static const InfField exec_fields[] = {
   { "id", INF_UINT32 (InfSandboxExec, id) },
   { "argv", INF_FILENAMES (InfSandboxExec, argv) },
-  { "environment", INF_FILENAMES (InfSandboxExec, env) },
   { "directory", INF_FILENAME (InfSandboxExec, cwd) },
 };
 const InfRecordType inf_sandbox_exec_type

@@ -42,7 +42,6 @@ typedef struct
 {
   guint id;
   const char *const *argv;
-  const char *const *env;
   const char *cwd;
 } InfSandboxExec;
 

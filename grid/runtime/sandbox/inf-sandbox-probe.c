@@ -235,7 +235,7 @@ on_trial_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 stop_trial (InfSandbox *sandbox, Trial *trial)
 {
-  inf_sandbox_stop_async (sandbox, NULL, on_trial_stopped, trial);
+  inf_sandbox_stop_async (sandbox, on_trial_stopped, trial);
 }
 
 static void
@@ -255,8 +255,7 @@ on_trial_started (GObject *source, GAsyncResult *result, gpointer user_data)
   Trial *trial = user_data;
 
   if (inf_sandbox_start_finish (INF_SANDBOX (source), result, &trial->error))
-    inf_sandbox_exec_async (INF_SANDBOX (source), argv, NULL, NULL, no_fds, NULL, on_trial_ran,
-                            trial);
+    inf_sandbox_exec_async (INF_SANDBOX (source), argv, NULL, no_fds, NULL, on_trial_ran, trial);
   else
     stop_trial (INF_SANDBOX (source), trial);
 }

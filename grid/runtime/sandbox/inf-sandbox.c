@@ -57,7 +57,6 @@ struct _InfSandbox
 
   InfSandboxConnectFunc connect_func;
   gpointer connect_data;
-  GDestroyNotify connect_destroy;
 
   InfSandboxProxyFunc proxy_func;
   gpointer proxy_data;
@@ -102,9 +101,6 @@ inf_sandbox_dispose (GObject *object)
   /* Closing the control socket ends the infinity-sandbox process and all its descendants. */
   inf_fd_clear (&self->control_fd);
   inf_fd_clear (&self->overlay_fd);
-  if (self->connect_destroy)
-    g_clear_pointer (&self->connect_data, self->connect_destroy);
-  self->connect_destroy = NULL;
   G_OBJECT_CLASS (inf_sandbox_parent_class)->dispose (object);
 }
 
@@ -223,20 +219,15 @@ inf_sandbox_get_resource_use (InfSandbox *self)
 
 /**
  * inf_sandbox_set_connect_func:
- * @destroy: (nullable): frees @user_data
  *
  * Sets the function that handles connections to other participants. Call this before starting the
  * sandbox.
  */
 void
-inf_sandbox_set_connect_func (InfSandbox *self, InfSandboxConnectFunc func, gpointer user_data,
-                              GDestroyNotify destroy)
+inf_sandbox_set_connect_func (InfSandbox *self, InfSandboxConnectFunc func, gpointer user_data)
 {
-  if (self->connect_destroy)
-    self->connect_destroy (self->connect_data);
   self->connect_func = func;
   self->connect_data = user_data;
-  self->connect_destroy = destroy;
 }
 
 /**
@@ -534,7 +525,6 @@ inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncRead
   g_autoptr (GTask) task = g_task_new (self, cancellable, callback, user_data);
   g_autoptr (GError) error = NULL;
 
-  g_task_set_source_tag (task, inf_sandbox_start_async);
   if (self->state != STATE_NEW)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
@@ -618,7 +608,6 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
   g_autoptr (InfSocketMessage) message
       = inf_socket_message_new (&inf_sandbox_connect_type, &request);
 
-  g_task_set_source_tag (task, inf_sandbox_connect_async);
   if (direct_fd >= 0)
     inf_socket_message_add_fd (message, direct_fd);
   if (!require_running (self, task))
@@ -662,24 +651,21 @@ on_exec_cancelled (GCancellable *cancellable, gpointer user_data)
  * inf_sandbox_exec_async:
  * @argv: (array zero-terminated=1): a program name without a slash is looked up in the sandbox's
  *   $PATH
- * @env: (nullable) (array zero-terminated=1): additional NAME=VALUE pairs
  * @cwd: (nullable): the working directory in the sandbox; defaults to /job
  * @fds: (array fixed-size=3): stdin, stdout and stderr, borrowed; -1 means /dev/null
  * @cancellable: (nullable): kills the command; cancel it only from the sandbox's main context
  * @callback: called after the command and all its descendants have exited
  */
 void
-inf_sandbox_exec_async (InfSandbox *self, const char *const *argv, const char *const *env,
-                        const char *cwd, const int fds[3], GCancellable *cancellable,
-                        GAsyncReadyCallback callback, gpointer user_data)
+inf_sandbox_exec_async (InfSandbox *self, const char *const *argv, const char *cwd,
+                        const int fds[3], GCancellable *cancellable, GAsyncReadyCallback callback,
+                        gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (self, cancellable, callback, user_data);
-  const InfSandboxExec request
-      = { ++self->last_request_id, argv, env, cwd ? cwd : INF_SANDBOX_JOB_DIR };
+  const InfSandboxExec request = { ++self->last_request_id, argv, cwd ? cwd : INF_SANDBOX_JOB_DIR };
   g_autoptr (InfSocketMessage) message = inf_socket_message_new (&inf_sandbox_exec_type, &request);
   g_autoptr (GError) error = NULL;
 
-  g_task_set_source_tag (task, inf_sandbox_exec_async);
   if (!require_running (self, task) || g_task_return_error_if_cancelled (task))
     return;
   if (g_bytes_get_size (message->bytes) > INF_SANDBOX_MAX_MESSAGE_BYTES / 2)
@@ -734,7 +720,6 @@ inf_sandbox_terminate_async (InfSandbox *self, GAsyncReadyCallback callback, gpo
 {
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
 
-  g_task_set_source_tag (task, inf_sandbox_terminate_async);
   if (self->state != STATE_RUNNING)
     {
       g_task_return_boolean (task, TRUE);
@@ -742,12 +727,6 @@ inf_sandbox_terminate_async (InfSandbox *self, GAsyncReadyCallback callback, gpo
     }
   g_ptr_array_add (self->terminating, g_steal_pointer (&task));
   send_record (self, &inf_sandbox_terminate_type, NULL);
-}
-
-gboolean
-inf_sandbox_terminate_finish (InfSandbox *self, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
 }
 
 static void
@@ -759,18 +738,15 @@ complete_stop (GTask *task)
 
 /**
  * inf_sandbox_stop_async:
- * @cancellable: (nullable): cancels only the wait
  * @callback: called within 10 s, normally after all processes have ended
  *
  * Stops a sandbox in any state, even while it is starting.
  */
 void
-inf_sandbox_stop_async (InfSandbox *self, GCancellable *cancellable, GAsyncReadyCallback callback,
-                        gpointer user_data)
+inf_sandbox_stop_async (InfSandbox *self, GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (self, cancellable, callback, user_data);
+  g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
 
-  g_task_set_source_tag (task, inf_sandbox_stop_async);
   if (self->state == STATE_NEW || self->state == STATE_ENDED)
     {
       self->state = STATE_ENDED;

@@ -52,7 +52,7 @@ gint64 inf_sandbox_get_pid (InfSandbox *sandbox);
 const char *const *inf_sandbox_get_discarded (InfSandbox *sandbox);
 InfResourceUse inf_sandbox_get_resource_use (InfSandbox *sandbox);
 void inf_sandbox_set_connect_func (InfSandbox *sandbox, InfSandboxConnectFunc func,
-                                   gpointer user_data, GDestroyNotify destroy);
+                                   gpointer user_data);
 
 void inf_sandbox_set_proxy_func (InfSandbox *sandbox, InfSandboxProxyFunc func, gpointer user_data);
 
@@ -67,16 +67,14 @@ void inf_sandbox_connect_async (InfSandbox *sandbox, guint src_index, guint src_
 int inf_sandbox_connect_finish (InfSandbox *sandbox, GAsyncResult *result, GError **error);
 void inf_sandbox_report_sockets (InfSandbox *sandbox, guint64 buffer_bytes, GBytes *closed);
 
-void inf_sandbox_exec_async (InfSandbox *sandbox, const char *const *argv, const char *const *env,
-                             const char *cwd, const int fds[3], GCancellable *cancellable,
+void inf_sandbox_exec_async (InfSandbox *sandbox, const char *const *argv, const char *cwd,
+                             const int fds[3], GCancellable *cancellable,
                              GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_sandbox_exec_finish (InfSandbox *sandbox, GAsyncResult *result, int *ret_wait_status,
                                   GError **error);
 
 void inf_sandbox_terminate_async (InfSandbox *sandbox, GAsyncReadyCallback callback,
                                   gpointer user_data);
-gboolean inf_sandbox_terminate_finish (InfSandbox *sandbox, GAsyncResult *result, GError **error);
 
-void inf_sandbox_stop_async (InfSandbox *sandbox, GCancellable *cancellable,
-                             GAsyncReadyCallback callback, gpointer user_data);
+void inf_sandbox_stop_async (InfSandbox *sandbox, GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_sandbox_stop_finish (InfSandbox *sandbox, GAsyncResult *result, GError **error);

@@ -55,8 +55,6 @@ apply_limits (const InfSandboxLimits *limits)
   /* Allow any stack size, because Fortran puts automatic arrays on the stack. The used part of
    * the stack counts toward the memory limit. */
   limit (RLIMIT_STACK, RLIM_INFINITY);
-  if (limits->file_bytes > 0)
-    limit (RLIMIT_FSIZE, limits->file_bytes);
 }
 
 /* Starts a process that sets the command's first process id, and exits before the command starts.
@@ -163,7 +161,7 @@ inf_sandbox_command_start (InfSandboxConfig *config, InfSandboxRoot *root, InfSo
 {
   if (!check_request (request->argv, request->cwd, error))
     return -1;
-  g_auto (GStrv) argv = inf_bubblewrap_argv (config, request->cwd, request->env, request->argv);
+  g_auto (GStrv) argv = inf_bubblewrap_argv (config, request->cwd, request->argv);
   return start_bubblewrap (config, root, guard, argv, fds, error);
 }
 

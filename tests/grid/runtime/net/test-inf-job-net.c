@@ -55,8 +55,7 @@ inf_sandbox_init (InfSandbox *self)
 }
 
 void
-inf_sandbox_set_connect_func (InfSandbox *self, InfSandboxConnectFunc func, gpointer user_data,
-                              GDestroyNotify destroy)
+inf_sandbox_set_connect_func (InfSandbox *self, InfSandboxConnectFunc func, gpointer user_data)
 {
   self->func = func;
   self->data = user_data;

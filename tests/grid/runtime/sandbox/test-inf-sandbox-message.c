@@ -141,7 +141,7 @@ test_configuration_round_trip (void)
   inf_sandbox_config_add_bind (config, "/srv/program", "/run/program");
   inf_sandbox_config_add_shared_path (config, "/home/not-utf-8-\xff");
   inf_sandbox_config_set_env (config, "SEED", "7");
-  inf_sandbox_config_set_limits (config, &limits);
+  config->limits = limits;
   g_autoptr (GVariant) variant
       = g_variant_ref_sink (inf_record_to_variant (&inf_sandbox_config_type, config));
   g_autoptr (InfSandboxConfig) copy

@@ -194,7 +194,7 @@ on_wanted (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_data)
 void
 test_forward_connections (InfSandbox *sandbox, GPtrArray *sandboxes)
 {
-  inf_sandbox_set_connect_func (sandbox, on_wanted, sandboxes, NULL);
+  inf_sandbox_set_connect_func (sandbox, on_wanted, sandboxes);
 }
 
 /* Starting and ending */
@@ -253,7 +253,7 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
   inf_sandbox_config_add_bind (config, escape, ESCAPE);
   inf_launch_configure_sandbox (config, is_host ? log : NULL);
   chosen.memory_bytes = chosen.memory_bytes ?: G_GUINT64_CONSTANT (4) << 30;
-  inf_sandbox_config_set_limits (config, &chosen);
+  config->limits = chosen;
   InfSandbox *sandbox = inf_sandbox_new (config);
   test_forward_connections (sandbox, job->sandboxes);
   return sandbox;
@@ -331,7 +331,7 @@ test_job_free (TestJob *job)
   Count count = { &n_left, 0 };
 
   for (guint i = 0; i < job->sandboxes->len; i++)
-    inf_sandbox_stop_async (g_ptr_array_index (job->sandboxes, i), NULL, on_stopped, &n_left);
+    inf_sandbox_stop_async (g_ptr_array_index (job->sandboxes, i), on_stopped, &n_left);
   test_wait_until (count_is_reached, &count, "the sandboxes to stop");
   g_ptr_array_unref (job->sandboxes);
   g_ptr_array_unref (job->dirs);
@@ -375,8 +375,8 @@ begin_with_input (TestJob *job, guint index, const char *const *argv, int in_fd)
   run->cancellable = g_cancellable_new ();
   fcntl (run->output_fd, F_SETFL, O_APPEND);
   int fds[3] = { in_fd, run->output_fd, run->output_fd };
-  inf_sandbox_exec_async (test_job_get_sandbox (job, index), argv, NULL, NULL, fds,
-                          run->cancellable, on_run_over, run);
+  inf_sandbox_exec_async (test_job_get_sandbox (job, index), argv, NULL, fds, run->cancellable,
+                          on_run_over, run);
   return run;
 }
 
@@ -423,8 +423,7 @@ test_job_start_step_servers (TestJob *job)
                      STDERR_FILENO };
 
       inf_sandbox_exec_async (test_job_get_sandbox (job, INF_SANDBOX_FIRST_HOST_INDEX + i),
-                              (const char *[]){ INF_STEP_PATH, NULL }, NULL, NULL, fds, NULL, NULL,
-                              NULL);
+                              (const char *[]){ INF_STEP_PATH, NULL }, NULL, fds, NULL, NULL, NULL);
       close (fds[0]);
     }
   job->has_step_servers = TRUE;

@@ -245,7 +245,7 @@ test_other_host_is_lost (Fixture *f, gconstpointer data)
 {
   begin (f, WORDS ("/run/program/mpi-hello", "{}"), WORDS ("spin", "ring"));
   test_run_wait_for_output (f->run, "spinning");
-  inf_sandbox_stop_async (test_job_get_sandbox (f->job, 3), NULL, NULL, NULL);
+  inf_sandbox_stop_async (test_job_get_sandbox (f->job, 3), NULL, NULL);
   assert_report (f, "[start 0]spinning*[undone]");
 }
 

@@ -86,7 +86,7 @@ test_stop_leaves_no_process (void)
   TestRun *run = begin_lingering (job, &name);
   gboolean done = FALSE;
 
-  inf_sandbox_stop_async (test_job_get_sandbox (job, 1), NULL, on_stopped, &done);
+  inf_sandbox_stop_async (test_job_get_sandbox (job, 1), on_stopped, &done);
   test_wait_until (is_done, &done, "the stop");
   g_assert_cmpuint (count_in_namespace (name), ==, 0);
   g_assert_cmpint (test_run_end (run, NULL), ==, -1);
@@ -241,7 +241,7 @@ test_a_failed_start_names_the_cause (void)
 
   assert_start_fails (config, "/nowhere/at/all");
   config = inf_sandbox_config_new ("/nowhere", 1);
-  inf_sandbox_config_set_limits (config, &(InfSandboxLimits){ .memory_bytes = 0 });
+  config->limits = (InfSandboxLimits){ .memory_bytes = 0 };
   assert_start_fails (config, "'memory-bytes' must be");
   assert_start_fails (inf_sandbox_config_new ("/nowhere", 70000), "'index' must be between");
 }
@@ -317,7 +317,7 @@ test_outputs_belong_to_the_owner_afterwards (void)
   GStatBuf info;
 
   g_assert_cmpint (test_job_run (job, 1, argv, NULL), ==, 0);
-  inf_sandbox_stop_async (test_job_get_sandbox (job, 1), NULL, on_stopped, &done);
+  inf_sandbox_stop_async (test_job_get_sandbox (job, 1), on_stopped, &done);
   test_wait_until (is_done, &done, "the stop");
   g_assert_cmpint (g_stat (path, &info), ==, 0);
   g_assert_cmpuint (info.st_uid, ==, geteuid ());

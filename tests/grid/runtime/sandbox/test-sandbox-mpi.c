@@ -70,7 +70,7 @@ test_a_host_that_stops_ends_the_job (void)
   gboolean stopped = FALSE;
 
   test_run_wait_for_output (run, "spinning");
-  inf_sandbox_stop_async (test_job_get_sandbox (job, 3), NULL, on_stopped, &stopped);
+  inf_sandbox_stop_async (test_job_get_sandbox (job, 3), on_stopped, &stopped);
   test_run_end (run, NULL); /* The status is 0 with Open MPI 5.0. */
   test_wait_until (is_true, &stopped, "the host's sandbox has stopped");
 }

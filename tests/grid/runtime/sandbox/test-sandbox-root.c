@@ -44,7 +44,7 @@ new_config (Fixture *fixture, const char *job_name, guint index)
   InfSandboxConfig *config = inf_sandbox_config_new (job_dir, index);
 
   /* Use normal priority, because other tests could starve a low-priority job. */
-  inf_sandbox_config_set_limits (config, &(InfSandboxLimits){ .memory_bytes = 1 << 30 });
+  config->limits = (InfSandboxLimits){ .memory_bytes = 1 << 30 };
   inf_sandbox_config_set_env (config, "OUTSIDE", fixture->dir);
   return config;
 }
@@ -74,7 +74,7 @@ stop (InfSandbox *sandbox)
 {
   g_autoptr (GAsyncResult) result = NULL;
 
-  inf_sandbox_stop_async (sandbox, NULL, store_result, &result);
+  inf_sandbox_stop_async (sandbox, store_result, &result);
   test_wait_until (has_result, &result, "the sandbox to stop");
   g_object_unref (sandbox);
 }
@@ -134,8 +134,7 @@ try_inside (InfSandbox *sandbox, const char *script, char **ret_output)
   g_autofree char *path = g_strdup_printf ("/proc/self/fd/%d", fd);
   int status = -1;
 
-  inf_sandbox_exec_async (sandbox, argv, NULL, "/", (int[]){ -1, fd, fd }, NULL, store_result,
-                          &result);
+  inf_sandbox_exec_async (sandbox, argv, "/", (int[]){ -1, fd, fd }, NULL, store_result, &result);
   test_wait_until (has_result, &result, "a command to end");
   inf_sandbox_exec_finish (sandbox, result, &status, &error);
   g_assert_no_error (error);
@@ -383,7 +382,7 @@ test_shared_paths (Fixture *fixture, gconstpointer data)
   add_paths (fixture->config,
              "/usr/share/new/melt /data/mesh /home/u/a /home/u /tmp/work /dev/shm/work /usr/local",
              "");
-  inf_sandbox_config_set_home (fixture->config, "/home/u");
+  inf_set_string (&fixture->config->home, g_strdup ("/home/u"));
   start (fixture);
   run_inside (fixture->sandbox,
               "has /data/mesh in; echo changed >/data/mesh; test ! -e /data/other\n"
@@ -437,7 +436,7 @@ test_software_is_mounted_on_placeholders (Fixture *fixture, gconstpointer data)
   run_inside (fixture->sandbox, ": >/home/u/opt/out");
   g_assert_false (is_placeholder (fixture, "home/u/opt"));
   g_assert_false (is_placeholder (fixture, "home/u/opt/out"));
-  inf_sandbox_stop_async (fixture->sandbox, NULL, store_result, &result);
+  inf_sandbox_stop_async (fixture->sandbox, store_result, &result);
   test_wait_until (has_result, &result, "the sandbox to stop");
   g_assert_null (inf_sandbox_get_discarded (fixture->sandbox));
 }
