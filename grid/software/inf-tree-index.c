@@ -1,9 +1,9 @@
 #include "grid/software/inf-tree-index.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -24,8 +24,6 @@ typedef struct
   InfTreeIndex *index, *known;
   InfCopy *copy;
 } Scan;
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (DIR, closedir)
 
 static void
 indexed_clear (gpointer data)
@@ -105,17 +103,14 @@ index_entry (Scan *scan, int dir_fd, const char *name, const char *path, const s
 static gboolean
 scan_directory (Scan *scan, int parent_fd, const char *name, const char *prefix)
 {
-  int fd = openat (parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-  g_autoptr (DIR) stream = fd >= 0 ? fdopendir (fd) : NULL;
+  g_autoptr (DIR) stream = inf_dir_open (parent_fd, name);
   const struct dirent *item;
   struct stat info;
 
   if (!stream)
     return FALSE;
-  while (errno = 0, (item = readdir (stream)))
+  for (int fd = dirfd (stream); (item = inf_dir_read (stream));)
     {
-      if (g_str_equal (item->d_name, ".") || g_str_equal (item->d_name, ".."))
-        continue;
       g_autofree char *path = g_strconcat (prefix, "/", item->d_name, NULL);
       if (fstatat (fd, item->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0
           || (S_ISDIR (info.st_mode) && !scan_directory (scan, fd, item->d_name, path)))

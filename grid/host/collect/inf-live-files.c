@@ -1,5 +1,6 @@
 #include "grid/host/collect/inf-live-files.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "grid/lease/inf-lease-control.h"
@@ -7,7 +8,6 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
@@ -44,38 +44,26 @@ open_top (const char *folder, GError **error)
   return fd;
 }
 
-/* Takes ownership of @fd, the directory at @prefix in the sandbox. */
+/* Lists the directory @name, which is at @prefix in the sandbox. */
 static void
-list_directory (InfFileList *files, const char *working_dir, int fd, const char *prefix,
-                gsize *space_bytes)
+list_directory (InfFileList *files, const char *working_dir, int parent_fd, const char *name,
+                const char *prefix, gsize *space_bytes)
 {
-  DIR *stream = fdopendir (fd);
-  struct dirent *entry;
+  g_autoptr (DIR) stream = inf_dir_open (parent_fd, name);
 
-  if (!stream)
-    {
-      close (fd);
-      return;
-    }
-  while ((entry = readdir (stream)))
+  for (const struct dirent *entry; (entry = inf_dir_read (stream));)
     {
       g_autofree char *place = g_strconcat (prefix, "/", entry->d_name, NULL);
       g_autofree char *path = inf_job_path_from_absolute (working_dir, place);
       gsize size = strlen (path) + 64;
       struct stat info;
 
-      if (g_str_equal (entry->d_name, ".") || g_str_equal (entry->d_name, "..")
-          || fstatat (dirfd (stream), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0)
+      if (fstatat (dirfd (stream), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0)
         continue;
       if ((*path ? !inf_job_path_is_safe (path) : !S_ISDIR (info.st_mode)) || size > *space_bytes)
         inf_file_list_add_missing (files, path, INF_MISSING_MANY);
       else if (S_ISDIR (info.st_mode))
-        {
-          int below = openat (dirfd (stream), entry->d_name,
-                              O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-          if (below >= 0)
-            list_directory (files, working_dir, below, place, space_bytes);
-        }
+        list_directory (files, working_dir, dirfd (stream), entry->d_name, place, space_bytes);
       else if (S_ISREG (info.st_mode) && !inf_is_placeholder (&info))
         {
           InfTreeEntry *file = inf_file_list_add (files, path, INF_ENTRY_FILE);
@@ -85,7 +73,6 @@ list_directory (InfFileList *files, const char *working_dir, int fd, const char 
           *space_bytes -= size;
         }
     }
-  closedir (stream);
 }
 
 /**
@@ -100,11 +87,11 @@ inf_live_files_list (const char *folder, const char *working_dir, GError **error
 {
   g_autoptr (InfFileList) files = inf_file_list_new ();
   gsize space_bytes = MAX_LIST_BYTES;
-  int fd = open_top (folder, error);
+  inf_autofd int fd = open_top (folder, error);
 
   if (fd < 0)
     return NULL;
-  list_directory (files, working_dir, fd, "", &space_bytes);
+  list_directory (files, working_dir, fd, ".", "", &space_bytes);
   return inf_file_list_encode (files);
 }
 

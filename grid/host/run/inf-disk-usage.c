@@ -1,9 +1,9 @@
 #include "grid/host/run/inf-disk-usage.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-fd.h"
 #include "grid/runtime/sandbox/inf-process-tree.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/kcmp.h>
@@ -21,7 +21,6 @@
 #define SECTOR_BYTES 512
 #define ENTRY_BYTES 4096
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (DIR, closedir)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (FILE, fclose)
 
 typedef struct
@@ -55,12 +54,10 @@ count (Scan *scan, const struct statx *info)
 static const char *
 read_name (Scan *scan, DIR *dir)
 {
-  const struct dirent *entry;
+  const struct dirent *entry
+      = g_cancellable_is_cancelled (scan->cancellable) ? NULL : inf_dir_read (dir);
 
-  while (dir && !g_cancellable_is_cancelled (scan->cancellable) && (entry = readdir (dir)))
-    if (!g_str_equal (entry->d_name, ".") && !g_str_equal (entry->d_name, ".."))
-      return entry->d_name;
-  return NULL;
+  return entry ? entry->d_name : NULL;
 }
 
 /* A directory on the path from the job directory to the one being read. */

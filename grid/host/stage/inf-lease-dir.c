@@ -1,5 +1,6 @@
 #include "grid/host/stage/inf-lease-dir.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"
@@ -11,7 +12,6 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glib/gstdio.h>
@@ -790,8 +790,6 @@ note_cover (Walk *walk, char *place)
 static gboolean
 note_entry (Walk *walk, const char *place, const struct dirent *entry)
 {
-  if (g_str_equal (entry->d_name, ".") || g_str_equal (entry->d_name, ".."))
-    return FALSE;
   if (entry->d_type != DT_DIR)
     note_cover (walk, g_strconcat (place, "/", entry->d_name, NULL));
   return entry->d_type != DT_CHR;
@@ -819,7 +817,7 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GEr
     }
   if (*place && is_opaque (fd))
     note_cover (walk, g_strdup (place));
-  while (collected && (entry = readdir (stream)))
+  while (collected && (entry = inf_dir_read (stream)))
     if (note_entry (walk, place, entry))
       {
         is_empty = FALSE;

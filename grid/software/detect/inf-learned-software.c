@@ -129,14 +129,8 @@ void
 inf_learned_software_clear (const char *cache_dir)
 {
   g_autofree char *dir_path = g_build_filename (cache_dir, DIR_NAME, NULL);
-  g_autoptr (GDir) dir = g_dir_open (dir_path, 0, NULL);
 
-  for (const char *name; dir && (name = g_dir_read_name (dir));)
-    {
-      g_autofree char *path = g_build_filename (dir_path, name, NULL);
-
-      g_unlink (path);
-    }
+  inf_tree_remove (dir_path, NULL);
 }
 
 typedef struct

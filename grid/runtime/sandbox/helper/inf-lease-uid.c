@@ -1,8 +1,8 @@
 #include "grid/runtime/sandbox/helper/inf-lease-uid.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -101,38 +101,26 @@ inf_lease_uid_drop (const InfLeaseUid *lease, GError **error)
   return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot switch to user %u", uid);
 }
 
-/* Changes the ownership of everything below @dir_fd, and closes @dir_fd. This uses descriptors
- * and never follows symbolic links, because a job created these files. */
+/* Changes the ownership of everything below the directory @name. This uses descriptors and never
+ * follows symbolic links, because a job created these files. */
 static gboolean
-chown_below (int dir_fd, uid_t uid, gid_t gid, guint depth)
+chown_below (int parent_fd, const char *name, uid_t uid, gid_t gid, guint depth)
 {
-  DIR *dir = fdopendir (dir_fd);
+  g_autoptr (DIR) dir = inf_dir_open (parent_fd, name);
   gboolean ok = TRUE;
 
-  if (!dir)
-    {
-      close (dir_fd);
-      return FALSE;
-    }
-  for (struct dirent *each = readdir (dir); each; each = readdir (dir))
+  if (!dir || (depth == 0 && fchown (dirfd (dir), uid, gid) < 0))
+    return FALSE;
+  for (const struct dirent *each; (each = inf_dir_read (dir));)
     {
       struct stat info;
 
-      if (g_str_equal (each->d_name, ".") || g_str_equal (each->d_name, ".."))
-        continue;
       if (fstatat (dirfd (dir), each->d_name, &info, AT_SYMLINK_NOFOLLOW) < 0
           || fchownat (dirfd (dir), each->d_name, uid, gid, AT_SYMLINK_NOFOLLOW) < 0)
         ok = FALSE;
       else if (S_ISDIR (info.st_mode))
-        {
-          int fd
-              = openat (dirfd (dir), each->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-          ok &= fd >= 0 && depth < MAX_DEPTH && chown_below (fd, uid, gid, depth + 1);
-          if (fd >= 0 && depth >= MAX_DEPTH)
-            close (fd);
-        }
+        ok &= depth < MAX_DEPTH && chown_below (dirfd (dir), each->d_name, uid, gid, depth + 1);
     }
-  closedir (dir);
   return ok;
 }
 
@@ -145,22 +133,7 @@ chown_below (int dir_fd, uid_t uid, gid_t gid, guint depth)
 gboolean
 inf_lease_uid_chown_tree (const char *dir, uid_t uid, gid_t gid, GError **error)
 {
-  int fd = open (dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-  int code;
-
-  if (fd >= 0 && fchown (fd, uid, gid) == 0)
-    {
-      if (chown_below (fd, uid, gid, 0))
-        return TRUE;
-      code = errno;
-    }
-  else
-    {
-      code = errno;
-      if (fd >= 0)
-        close (fd);
-    }
-  return inf_error_set (error, INF_ERROR_FAILED,
-                        "cannot change the ownership of '%s' to user %u: %s", dir, uid,
-                        g_strerror (code));
+  return chown_below (AT_FDCWD, dir, uid, gid, 0)
+         || inf_error_set_errno (error, INF_ERROR_FAILED,
+                                 "cannot change the ownership of '%s' to user %u", dir, uid);
 }

@@ -1,8 +1,8 @@
 #include "grid/runtime/sandbox/helper/inf-path-fd.h"
 
+#include "common/inf-dir.h"
 #include "grid/runtime/folder/inf-placeholder.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
@@ -100,20 +100,14 @@ char **
 inf_path_fd_list (InfPathFd fd, guint max_names)
 {
   g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
-  g_auto (InfPathFd) readable_fd = openat (fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  DIR *stream = readable_fd >= 0 ? fdopendir (readable_fd) : NULL;
+  DIR *stream = inf_dir_open (fd, ".");
   const struct dirent *entry;
   guint n_names = 0;
 
   if (!stream)
     return NULL;
-  readable_fd = -1;
-  while (errno = 0, n_names <= max_names && (entry = readdir (stream)))
-    if (!g_str_equal (entry->d_name, ".") && !g_str_equal (entry->d_name, ".."))
-      {
-        g_strv_builder_add (names, entry->d_name);
-        n_names++;
-      }
+  for (; n_names <= max_names && (entry = inf_dir_read (stream)); n_names++)
+    g_strv_builder_add (names, entry->d_name);
   int code = n_names > max_names ? E2BIG : errno;
   closedir (stream);
   errno = code;

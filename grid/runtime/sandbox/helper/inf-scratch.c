@@ -1,8 +1,8 @@
 #include "grid/runtime/sandbox/helper/inf-scratch.h"
 
+#include "common/inf-dir.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <string.h>
@@ -52,15 +52,12 @@ add_path (Scan *scan, const char *path)
 static void
 scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
 {
-  int fd = openat (parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-  DIR *stream = fd >= 0 && strlen (path) < MAX_PATH_BYTES ? fdopendir (fd) : NULL;
+  g_autoptr (DIR) stream = strlen (path) < MAX_PATH_BYTES ? inf_dir_open (parent_fd, name) : NULL;
   struct dirent *entry;
   struct stat info;
 
   if (!stream)
     {
-      if (fd >= 0)
-        close (fd);
       add_path (scan, path);
       return;
     }
@@ -73,12 +70,12 @@ scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
         continue;
       /* tmpfs always sets d_type. */
       if (entry->d_type == DT_DIR)
-        scan_directory (scan, fd, entry->d_name, child);
+        scan_directory (scan, dirfd (stream), entry->d_name, child);
       else if (entry->d_type == DT_REG
-               && (fstatat (fd, entry->d_name, &info, AT_SYMLINK_NOFOLLOW) < 0 || info.st_size > 0))
+               && (fstatat (dirfd (stream), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) < 0
+                   || info.st_size > 0))
         add_path (scan, child);
     }
-  closedir (stream);
 }
 
 /**

@@ -1,0 +1,9 @@
+#pragma once
+
+#include <dirent.h>
+#include <glib.h>
+
+DIR *inf_dir_open (int parent_fd, const char *name);
+struct dirent *inf_dir_read (DIR *dir);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (DIR, closedir)
