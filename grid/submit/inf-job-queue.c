@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-queue.h"
 
 #include "common/inf-base32.h"
+#include "common/inf-blocking.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
@@ -569,24 +570,18 @@ take_snapshot (Submission *submission, GError **error)
 }
 
 static void
-take_snapshot_in_thread (GTask *task, gpointer source, gpointer task_data,
-                         GCancellable *cancellable)
+take_snapshot_in_thread (gpointer data, GError **error)
 {
-  Submission *submission = task_data;
+  Submission *submission = data;
   gint64 deadline_us = g_get_monotonic_time () + SOFTWARE_BUSY_TIMEOUT_US;
-  GError *error = NULL;
 
   /* A package installation rewrites files such as /etc/ld.so.cache several times. */
-  while (!take_snapshot (submission, &error) && g_error_matches (error, INF_ERROR, INF_ERROR_BUSY)
+  while (!take_snapshot (submission, error) && g_error_matches (*error, INF_ERROR, INF_ERROR_BUSY)
          && g_get_monotonic_time () < deadline_us)
     {
-      g_clear_error (&error);
+      g_clear_error (error);
       g_usleep (SOFTWARE_BUSY_DELAY_US);
     }
-  if (!error)
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
 }
 
 static gboolean
@@ -690,10 +685,8 @@ add_submission (GTask *task, InfCopy *copy)
 static void
 start_snapshot (GTask *task)
 {
-  g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_snapshot_taken, g_object_ref (task));
-
-  g_task_set_task_data (thread, g_task_get_task_data (task), NULL);
-  g_task_run_in_thread (thread, take_snapshot_in_thread);
+  inf_blocking_run (take_snapshot_in_thread, g_task_get_task_data (task), NULL, on_snapshot_taken,
+                    g_object_ref (task));
 }
 
 /**

@@ -1,5 +1,6 @@
 #include "grid/host/collect/inf-checkpoint-sender.h"
 
+#include "common/inf-blocking.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/host/collect/inf-checkpoint-dir.h"
 #include "grid/host/collect/inf-checkpoint-scan.h"
@@ -62,6 +63,7 @@ struct _InfCheckpointSender
   InfCheckpointFiles *next;
   gint64 scanned_us;
   guint64 reserved_bytes;
+  void (*then) (InfCheckpointSender *self); /* follows the step that runs in a thread */
   guint n_confirming;
   GError *unconfirmed;
 
@@ -229,32 +231,10 @@ on_peer_gone (InfGossip *gossip, const InfPeerId *peer_id, InfCheckpointSender *
 
 /* Copying */
 
-typedef gboolean (*WorkFunc) (InfCheckpointSender *self, GError **error);
-
-typedef struct
-{
-  InfCheckpointSender *sender;
-  WorkFunc work;
-  void (*then) (InfCheckpointSender *self);
-} Step;
-
-static void
-work_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
-{
-  const Step *step = task_data;
-  GError *error = NULL;
-
-  if (step->work (step->sender, &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
-}
-
 static void
 on_worked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree Step *step = user_data;
-  g_autoptr (InfCheckpointSender) self = step->sender;
+  g_autoptr (InfCheckpointSender) self = user_data;
   g_autoptr (GError) error = NULL;
 
   if (!g_task_propagate_boolean (G_TASK (result), &error))
@@ -262,17 +242,14 @@ on_worked (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (self->is_stopped)
     become_idle (self);
   else
-    step->then (self);
+    self->then (self);
 }
 
 static void
-run_step (InfCheckpointSender *self, WorkFunc work, void (*then) (InfCheckpointSender *))
+run_step (InfCheckpointSender *self, InfBlockingFunc work, void (*then) (InfCheckpointSender *))
 {
-  Step *step = g_memdup2 (&(Step){ g_object_ref (self), work, then }, sizeof (Step));
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_worked, step);
-
-  g_task_set_task_data (task, step, NULL);
-  g_task_run_in_thread (task, work_in_thread);
+  self->then = then;
+  inf_blocking_run (work, self, NULL, on_worked, g_object_ref (self));
 }
 
 static char *
@@ -307,12 +284,14 @@ plan_next_generation (InfCheckpointSender *self, const InfCheckpointScan *scan)
   set_warning (self, describe_open_files (scan));
 }
 
-static gboolean
-save (InfCheckpointSender *self, GError **error)
+static void
+save (gpointer data, GError **error)
 {
-  return inf_store_pins_sync (self->next->pins, error)
-         && inf_checkpoint_dir_save (inf_lease_files_get_dir (self->files), self->context->store,
-                                     self->next, error);
+  InfCheckpointSender *self = data;
+
+  if (inf_store_pins_sync (self->next->pins, error))
+    inf_checkpoint_dir_save (inf_lease_files_get_dir (self->files), self->context->store,
+                             self->next, error);
 }
 
 static void
@@ -376,9 +355,10 @@ confirm (InfCheckpointSender *self)
   end_confirmation (self);
 }
 
-static gboolean
-copy_files (InfCheckpointSender *self, GError **error)
+static void
+copy_files (gpointer data, GError **error)
 {
+  InfCheckpointSender *self = data;
   InfStore *store = self->context->store;
   InfCheckpointFiles *next = self->next = g_new0 (InfCheckpointFiles, 1);
   InfCheckpoint *checkpoint = next->checkpoint = inf_record_new (&inf_checkpoint_type);
@@ -388,22 +368,22 @@ copy_files (InfCheckpointSender *self, GError **error)
   if (!inf_checkpoint_scan_copy (self->scan, inf_lease_files_get_dir (self->files), store,
                                  next->pins, self->copy, error)
       || !inf_stored_list_put (store, next->pins, next->list, &checkpoint->list, error))
-    return FALSE;
+    return;
   memcpy (checkpoint->lease_id, self->prepare->lease_id, sizeof checkpoint->lease_id);
   checkpoint->host = *inf_keypair_get_public_key (self->context->keypair);
   checkpoint->generation = self->latest ? self->latest->checkpoint->generation + 1 : 1;
   checkpoint->run_us = (guint64)(self->scanned_us - self->began_us);
   checkpoint->disk_bytes = inf_checkpoint_count_bytes (next->list);
   next->statement = inf_signed_encode (&inf_checkpoint_type, checkpoint, self->context->keypair);
-  return TRUE;
 }
 
-static gboolean
-scan_files (InfCheckpointSender *self, GError **error)
+static void
+scan_files (gpointer data, GError **error)
 {
+  InfCheckpointSender *self = data;
+
   self->scan = inf_checkpoint_scan_new (inf_lease_files_get_dir (self->files),
                                         self->prepare->checkpoint_files, self->latest_scan, error);
-  return self->scan != NULL;
 }
 
 /* Files that belong together must come from the same moment, so this waits until all are closed.

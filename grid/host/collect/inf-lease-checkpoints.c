@@ -1,5 +1,6 @@
 #include "grid/host/collect/inf-lease-checkpoints.h"
 
+#include "common/inf-blocking.h"
 #include "grid/host/collect/inf-checkpoint-dir.h"
 #include "grid/host/collect/inf-checkpoint-scan.h"
 #include "grid/host/collect/inf-checkpoint-sender.h"
@@ -220,16 +221,12 @@ end_replication (InfLeaseCheckpoints *self, const GError *error)
 }
 
 static void
-save_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+save_in_thread (gpointer data, GError **error)
 {
-  const InfLeaseCheckpoints *self = task_data;
-  GError *error = NULL;
+  const InfLeaseCheckpoints *self = data;
 
-  if (inf_checkpoint_dir_save (inf_lease_files_get_dir (self->files), self->context->store,
-                               self->incoming, &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
+  inf_checkpoint_dir_save (inf_lease_files_get_dir (self->files), self->context->store,
+                           self->incoming, error);
 }
 
 static void
@@ -258,9 +255,7 @@ on_replica_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
       end_replication (self, error);
       return;
     }
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_replica_saved, g_object_ref (self));
-  g_task_set_task_data (task, self, NULL);
-  g_task_run_in_thread (task, save_in_thread);
+  inf_blocking_run (save_in_thread, self, NULL, on_replica_saved, g_object_ref (self));
 }
 
 void

@@ -1,5 +1,6 @@
 #include "grid/host/collect/inf-lease-collector.h"
 
+#include "common/inf-blocking.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/host/collect/inf-checkpoint-dir.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
@@ -51,9 +52,9 @@ inf_lease_collector_free (InfLeaseCollector *self)
 
 /* Lists the last checkpoint of a batch in place of its folder. */
 static void
-load_tasks_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+load_tasks_in_thread (gpointer data, GError **error)
 {
-  Run *run = task_data;
+  Run *run = data;
   InfLeaseCollector *self = run->collector;
   g_autoptr (GBytes) statement = inf_checkpoint_dir_load (
       inf_lease_files_get_dir (self->files), self->context->store, run->pins, run->copy);
@@ -66,17 +67,15 @@ load_tasks_in_thread (GTask *task, gpointer source, gpointer task_data, GCancell
       run->outputs->list = checkpoint->list;
       run->outputs->n_tasks = (guint)checkpoint->generation;
     }
-  g_task_return_boolean (task, TRUE);
 }
 
 static void
-collect_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+collect_in_thread (gpointer data, GError **error)
 {
-  Run *run = task_data;
+  Run *run = data;
   InfLeaseCollector *self = run->collector;
   const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
   InfLeaseDir *dir = inf_lease_files_get_dir (self->files);
-  GError *error = NULL;
   gboolean has_inputs_only
       = prepare->shares_folder && prepare->own_index != INF_SANDBOX_FIRST_HOST_INDEX;
 
@@ -88,12 +87,8 @@ collect_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellabl
         run->outputs->checkpoint
             = inf_checkpoint_dir_load (dir, self->context->store, run->pins, run->copy);
     }
-  if (has_inputs_only
-      || inf_lease_dir_collect (dir, self->context->store, run->pins, run->copy, run->outputs,
-                                &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
+  if (!has_inputs_only)
+    inf_lease_dir_collect (dir, self->context->store, run->pins, run->copy, run->outputs, error);
 }
 
 static void
@@ -136,7 +131,6 @@ inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *disca
                                GAsyncReadyCallback callback, gpointer user_data)
 {
   Run *run = g_new0 (Run, 1);
-  g_autoptr (GTask) worker = g_task_new (NULL, NULL, on_collected, run);
 
   self->n_runs++;
   run->collector = self;
@@ -149,9 +143,9 @@ inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *disca
   run->outputs->is_end_confirmed = is_end_confirmed;
   for (; discarded && *discarded; discarded++)
     inf_file_list_add_missing (run->outputs->files, *discarded, INF_MISSING_TEMPORARY);
-  g_task_set_task_data (worker, run, NULL);
+  inf_blocking_run (is_checkpoint ? load_tasks_in_thread : collect_in_thread, run, NULL,
+                    on_collected, run);
   self->needs_folder |= !is_checkpoint;
-  g_task_run_in_thread (worker, is_checkpoint ? load_tasks_in_thread : collect_in_thread);
 }
 
 /* Returns: (transfer full) (nullable): the signed #InfLeaseOutputs */
@@ -162,9 +156,9 @@ inf_lease_collector_run_finish (GAsyncResult *result, GError **error)
 }
 
 static void
-cache_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+cache_in_thread (gpointer data, GError **error)
 {
-  g_autofree InfLeaseCollector *self = task_data;
+  g_autofree InfLeaseCollector *self = data;
   InfStore *store = self->context->store;
   const GArray *ids = inf_store_pins_get_ids (self->pins);
   g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
@@ -182,7 +176,6 @@ cache_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
   for (guint i = 0; i < objects->len; i++)
     inf_store_note_unlinked (store, &g_array_index (objects, InfObject, i).id);
   inf_store_pins_free (self->pins);
-  g_task_return_boolean (task, TRUE);
 }
 
 static void
@@ -198,10 +191,9 @@ inf_lease_collector_cache_outputs (InfLeaseCollector *self)
   if (!self->pins || self->n_runs > 0)
     return;
   /* The thread outlives the collector, so it gets a copy. The files keep the context alive. */
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_cached, g_object_ref (self->files));
-  g_task_set_task_data (task, g_memdup2 (self, sizeof *self), NULL);
+  inf_blocking_run (cache_in_thread, g_memdup2 (self, sizeof *self), NULL, on_cached,
+                    g_object_ref (self->files));
   self->pins = NULL;
-  g_task_run_in_thread (task, cache_in_thread);
 }
 
 /* Overwrites the sizes in @progress while files are being hashed. */

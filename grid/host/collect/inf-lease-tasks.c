@@ -1,5 +1,6 @@
 #include "grid/host/collect/inf-lease-tasks.h"
 
+#include "common/inf-blocking.h"
 #include "common/inf-fd.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/host/collect/inf-checkpoint-dir.h"
@@ -100,18 +101,9 @@ make_checkpoint (InfLeaseTasks *self)
 }
 
 static void
-run_step (InfLeaseTasks *self, GTaskThreadFunc step, GAsyncReadyCallback callback)
+copy_in_thread (gpointer data, GError **error)
 {
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, g_object_ref (self));
-
-  g_task_set_task_data (task, self, NULL);
-  g_task_run_in_thread (task, step);
-}
-
-static void
-copy_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
-{
-  InfLeaseTasks *self = task_data;
+  InfLeaseTasks *self = data;
   InfCheckpointFiles *next = self->next;
   InfStore *store = self->context->store;
 
@@ -120,15 +112,14 @@ copy_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
     inf_stored_list_put (store, next->pins, next->list, &next->checkpoint->list, &self->error);
   next->checkpoint->disk_bytes
       = inf_checkpoint_count_bytes (next->list) + next->checkpoint->list.size_bytes;
-  g_task_return_boolean (task, TRUE);
 }
 
 static void
-sync_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+sync_in_thread (gpointer data, GError **error)
 {
   /* After a reboot, the checkpoint is useless without the report and the saved lease. */
   static const char *const needed[] = { "spool", "started", ".", ".." };
-  InfLeaseTasks *self = task_data;
+  InfLeaseTasks *self = data;
   InfCheckpointFiles *next = self->next;
   InfLeaseDir *dir = inf_lease_files_get_dir (self->files);
 
@@ -144,7 +135,6 @@ sync_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   if (!self->error && inf_store_pins_sync (next->pins, &self->error))
     inf_checkpoint_dir_save (dir, self->context->store, next, &self->error);
   inf_stored_tree_pin (next->pins, next->list->files);
-  g_task_return_boolean (task, TRUE);
 }
 
 static void
@@ -181,7 +171,7 @@ on_copied (GObject *source, GAsyncResult *result, gpointer user_data)
       && inf_lease_checkpoints_make_space (self->checkpoints, size_bytes - self->disk_bytes,
                                            &self->error))
     self->disk_bytes = size_bytes;
-  run_step (self, sync_in_thread, on_synced);
+  inf_blocking_run (sync_in_thread, self, NULL, on_synced, g_object_ref (self));
 }
 
 static void
@@ -193,7 +183,7 @@ on_pause_over (gpointer user_data)
   if (self->state->phase != INF_BATCH_PHASE_SAVING)
     return;
   self->next = make_checkpoint (self);
-  run_step (self, copy_in_thread, on_copied);
+  inf_blocking_run (copy_in_thread, self, NULL, on_copied, g_object_ref (self));
 }
 
 static void

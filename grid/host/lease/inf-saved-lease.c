@@ -1,5 +1,6 @@
 #include "grid/host/lease/inf-saved-lease.h"
 
+#include "common/inf-blocking.h"
 #include "common/inf-clock.h"
 #include "common/inf-fd.h"
 #include "discovery/identity/inf-signed.h"
@@ -158,31 +159,22 @@ inf_saved_lease_read (InfJobContext *context, const char *dir, GError **error)
 
 /* Syncs the whole file system, which is much faster than syncing many files one by one. */
 static void
-sync_in_thread (GTask *task, gpointer source, gpointer dir, GCancellable *cancellable)
+sync_in_thread (gpointer dir, GError **error)
 {
   inf_autofd int dir_fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   inf_autofd int fd = dir_fd >= 0 && syncfs (dir_fd) == 0
                           ? openat (dir_fd, SYNCED, O_WRONLY | O_CREAT | O_CLOEXEC, 0600)
                           : -1;
-  GError *error = NULL;
 
-  if (fd >= 0 && fsync (dir_fd) == 0)
-    {
-      g_task_return_boolean (task, TRUE);
-      return;
-    }
-  inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot sync '%s'", (char *)dir);
-  g_task_return_error (task, error);
+  if (fd < 0 || fsync (dir_fd) != 0)
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot sync '%s'", (char *)dir);
 }
 
 /* Makes the files of a stopped lease survive a power failure. */
 void
 inf_saved_lease_sync_async (const char *dir, GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
-
-  g_task_set_task_data (task, g_strdup (dir), g_free);
-  g_task_run_in_thread (task, sync_in_thread);
+  inf_blocking_run (sync_in_thread, g_strdup (dir), g_free, callback, user_data);
 }
 
 gboolean

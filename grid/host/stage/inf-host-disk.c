@@ -1,5 +1,6 @@
 #include "grid/host/stage/inf-host-disk.h"
 
+#include "common/inf-blocking.h"
 #include "libinfinity/views/host/inf-settings.h"
 
 #include <sys/statvfs.h>
@@ -192,12 +193,11 @@ inf_host_disk_get_software_space (GObject *disk)
 }
 
 static void
-trim_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+trim_in_thread (gpointer data, GError **error)
 {
-  const InfHostDisk *self = task_data;
+  const InfHostDisk *self = data;
 
   inf_file_cache_trim (self->context->file_cache, self->trim_bytes);
-  g_task_return_boolean (task, TRUE);
 }
 
 static void
@@ -222,10 +222,8 @@ inf_host_disk_trim_software (InfHostDisk *self, guint64 space_bytes)
       && g_get_monotonic_time () - self->trimmed_us < CACHE_REVIEW_S * G_TIME_SPAN_SECOND)
     return FALSE;
   self->untrimmed_bytes = used_bytes;
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_trimmed, g_object_ref (self));
   self->is_trimming = TRUE;
   self->trim_bytes = space_bytes;
-  g_task_set_task_data (task, self, NULL);
-  g_task_run_in_thread (task, trim_in_thread);
+  inf_blocking_run (trim_in_thread, self, NULL, on_trimmed, g_object_ref (self));
   return TRUE;
 }

@@ -1,5 +1,6 @@
 #include "grid/host/stage/inf-lease-files.h"
 
+#include "common/inf-blocking.h"
 #include "common/inf-error.h"
 #include "discovery/files/inf-chunk-list.h"
 #include "grid/lease/inf-stored-list.h"
@@ -68,9 +69,9 @@ struct _InfLeaseFiles
 G_DEFINE_FINAL_TYPE (InfLeaseFiles, inf_lease_files, G_TYPE_OBJECT)
 
 static void
-remove_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+remove_in_thread (gpointer data, GError **error)
 {
-  inf_lease_dir_free (task_data);
+  inf_lease_dir_free (data);
 }
 
 static void
@@ -81,12 +82,7 @@ inf_lease_files_finalize (GObject *object)
   inf_lease_files_release_software (self);
   /* The directory may be large, so remove it in a thread. */
   if (self->dir)
-    {
-      g_autoptr (GTask) task = g_task_new (NULL, NULL, NULL, NULL);
-
-      g_task_set_task_data (task, self->dir, NULL);
-      g_task_run_in_thread (task, remove_in_thread);
-    }
+    inf_blocking_run (remove_in_thread, self->dir, NULL, NULL, NULL);
   g_object_unref (self->cancellable);
   g_bytes_unref (self->request);
   inf_record_unref (self->prepare);

@@ -1,5 +1,6 @@
 #include "grid/submit/array/inf-array-log.h"
 
+#include "common/inf-blocking.h"
 #include "common/inf-fd.h"
 #include "grid/submit/array/inf-batch-report.h"
 
@@ -79,17 +80,14 @@ inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
 }
 
 static void
-keep_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+keep_in_thread (gpointer data, GError **error)
 {
-  const char *from = ((char **)task_data)[0], *to = ((char **)task_data)[1];
+  const char *from = ((char **)data)[0], *to = ((char **)data)[1];
   g_autofree char *dir = g_path_get_dirname (to), *parent = g_path_get_dirname (dir);
 
-  if (g_mkdir_with_parents (dir, 0700) == 0 && (link (from, to) == 0 || errno == EEXIST)
-      && inf_fd_sync_path (to) && inf_fd_sync_path (dir) && inf_fd_sync_path (parent))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "cannot save the tasks' output: %s",
-                             g_strerror (errno));
+  if (g_mkdir_with_parents (dir, 0700) != 0 || (link (from, to) != 0 && errno != EEXIST)
+      || !inf_fd_sync_path (to) || !inf_fd_sync_path (dir) || !inf_fd_sync_path (parent))
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot save the tasks' output");
 }
 
 /* Makes the log of @batch outlast the batch and a power failure. The #GTask returns a boolean. */
@@ -97,12 +95,10 @@ void
 inf_array_log_keep_async (const InfJob *array, const InfRun *batch, GAsyncReadyCallback callback,
                           gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
   g_autofree char *to = dup_kept_path (array, batch->batch.number);
 
-  g_task_set_task_data (task, g_strdupv ((char *[]){ batch->log.path, to, NULL }),
-                        (GDestroyNotify)g_strfreev);
-  g_task_run_in_thread (task, keep_in_thread);
+  inf_blocking_run (keep_in_thread, g_strdupv ((char *[]){ batch->log.path, to, NULL }),
+                    (GDestroyNotify)g_strfreev, callback, user_data);
 }
 
 typedef struct

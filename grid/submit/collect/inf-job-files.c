@@ -1,5 +1,6 @@
 #include "grid/submit/collect/inf-job-files.h"
 
+#include "common/inf-blocking.h"
 #include "common/inf-error.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -165,20 +166,16 @@ typedef struct
 } Download;
 
 static void
-record_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+record_in_thread (gpointer data, GError **error)
 {
-  g_autofree Download *download = task_data;
+  g_autofree Download *download = data;
   g_autoptr (InfProvenance) provenance = download->provenance;
   g_autofree char *job_id = download->job_id;
   g_autoptr (GBytes) bytes = download->snapshot;
   g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, NULL) : NULL;
   g_autoptr (InfTree) sent = inf_job_snapshot_list_contents (snapshot);
-  GError *error = NULL;
 
-  if (inf_provenance_add_output (provenance, job_id, &download->content, sent, &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
+  inf_provenance_add_output (provenance, job_id, &download->content, sent, error);
 }
 
 static void
@@ -211,15 +208,14 @@ return_chunk (GTask *task, GBytes *chunk)
     g_hash_table_steal_extended (self->downloads, key, &old_key, (gpointer *)&hash);
   if (hash && size_bytes == 0)
     {
-      g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_recorded, g_object_ref (task));
       Download download = { inf_provenance_ref (context->provenance),
                             g_strdup (job->id_text),
                             inf_job_store_get_inputs (self->driver->job_store, job->id_text, NULL),
                             { .size_bytes = request->offset } };
 
       inf_sha256_finish (hash, download.content.id.bytes);
-      g_task_set_task_data (thread, g_memdup2 (&download, sizeof download), NULL);
-      g_task_run_in_thread (thread, record_in_thread);
+      inf_blocking_run (record_in_thread, g_memdup2 (&download, sizeof download), NULL, on_recorded,
+                        g_object_ref (task));
       return;
     }
   if (hash)

@@ -1,5 +1,6 @@
 #include "grid/submit/collect/inf-result-writer.h"
 
+#include "common/inf-blocking.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "discovery/identity/inf-signed.h"
@@ -752,17 +753,14 @@ merge_outputs (Writing *writing, GError **error)
 }
 
 static void
-merge_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+merge_in_thread (gpointer data, GError **error)
 {
-  Writing *writing = task_data;
-  GError *error = NULL;
-  gboolean ok = (!writing->merged && !has_changes (writing)) || merge_outputs (writing, &error);
+  Writing *writing = data;
+
+  if (writing->merged || has_changes (writing))
+    merge_outputs (writing, error);
 
   inf_array_result_close (writing->array);
-  if (ok)
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
 }
 
 static gboolean
@@ -778,10 +776,9 @@ complete_array (Writing *writing, GError **error)
 }
 
 static void
-write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+write_in_thread (gpointer data, GError **error)
 {
-  Writing *writing = task_data;
-  GError *error = NULL;
+  Writing *writing = data;
 
   writing->manifest->has_match = has_match (writing);
   read_snapshot (writing);
@@ -789,7 +786,7 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
   list_removed (writing, writing->earlier);
   for (guint i = 0; writing->snapshot && writing->snapshot->warnings[i]; i++)
     inf_result_notice_add (writing->notice, "Warning: %s.", writing->snapshot->warnings[i]);
-  if (writing->array ? complete_array (writing, &error) : write_result (writing, &error))
+  if (writing->array ? complete_array (writing, error) : write_result (writing, error))
     {
       writing->has_lost_data = writing->manifest->n_missing > writing->manifest->n_harmless;
       inf_result_notice_add_missing (writing->notice, writing->manifest, writing->has_lost_data);
@@ -807,11 +804,7 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
           = inf_result_notice_add_merged (writing->notice, writing->manifest, folder);
     }
   else
-    g_prefix_error (&error, "cannot save the result of %s: ", writing->manifest->job_name);
-  if (error)
-    g_task_return_error (task, error);
-  else
-    g_task_return_boolean (task, TRUE);
+    g_prefix_error (error, "cannot save the result of %s: ", writing->manifest->job_name);
 }
 
 /* The main thread's state for a result that is being written. */
@@ -1026,10 +1019,8 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
   saving->writer = g_rc_box_acquire (self);
   saving->job = inf_record_ref (job);
   saving->task = task;
-  g_autoptr (GTask) thread
-      = g_task_new (NULL, NULL, source == &job->run ? on_written : on_merged, saving);
-  g_task_set_task_data (thread, writing, writing_free);
-  g_task_run_in_thread (thread, source == &job->run ? write_in_thread : merge_in_thread);
+  inf_blocking_run (source == &job->run ? write_in_thread : merge_in_thread, writing, writing_free,
+                    source == &job->run ? on_written : on_merged, saving);
 }
 
 /* Builds the result from the recorded outputs. @task (transfer full) returns %TRUE when the result

@@ -1,5 +1,6 @@
 #include "grid/submit/stage/inf-job-stager.h"
 
+#include "common/inf-blocking.h"
 #include "common/inf-portable.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/software/inf-cached-inputs.h"
@@ -168,14 +169,9 @@ hash_all (Hashing *hashing, GError **error)
 }
 
 static void
-hash_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+hash_in_thread (gpointer data, GError **error)
 {
-  GError *error = NULL;
-
-  if (hash_all (task_data, &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
+  hash_all (data, error);
 }
 
 /**
@@ -209,8 +205,7 @@ inf_job_stager_hash_async (const InfJobContext *context, InfJobSpec *spec, GByte
   hashing->copy = inf_copy_ref (copy);
   hashing->staged = g_new0 (InfStagedFiles, 1);
   hashing->staged->pins = inf_store_pins_new (context->store);
-  g_task_set_task_data (task, hashing, (GDestroyNotify)hashing_free);
-  g_task_run_in_thread (task, hash_in_thread);
+  inf_blocking_run_task (task, hash_in_thread, hashing, (GDestroyNotify)hashing_free);
 }
 
 /**
