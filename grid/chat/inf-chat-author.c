@@ -20,8 +20,6 @@ struct _InfChatAuthor
 
 G_DEFINE_FINAL_TYPE (InfChatAuthor, inf_chat_author, G_TYPE_OBJECT)
 
-static guint renamed_signal;
-
 /* A member signs its profile, so that the room's server cannot rename it. */
 typedef struct
 {
@@ -49,8 +47,8 @@ static void
 inf_chat_author_class_init (InfChatAuthorClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_chat_author_finalize;
-  renamed_signal = g_signal_new ("renamed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL,
-                                 NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("renamed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static void
@@ -170,7 +168,7 @@ inf_chat_author_set_display_name (InfChatAuthor *self, const char *text, InfGoss
     return inf_error_set (error, INF_ERROR_FAILED, "cannot save the display name: %s",
                           reason->message);
   inf_set_string (&self->display_name, g_steal_pointer (&name));
-  g_signal_emit (self, renamed_signal, 0);
+  g_signal_emit_by_name (self, "renamed");
   return TRUE;
 }
 

@@ -81,8 +81,6 @@ struct _InfChatSession
 
 G_DEFINE_FINAL_TYPE (InfChatSession, inf_chat_session, G_TYPE_OBJECT)
 
-static guint event_signal;
-
 static gboolean connect_by_link (gpointer session);
 static void start_pair_later (InfChatSession *self);
 
@@ -124,7 +122,7 @@ emit (InfChatSession *self, GVariant *event)
 {
   g_autoptr (GVariant) value = g_variant_ref_sink (event);
 
-  g_signal_emit (self, event_signal, 0, value);
+  g_signal_emit_by_name (self, "event", value);
 }
 
 static gboolean
@@ -192,8 +190,8 @@ inf_chat_session_class_init (InfChatSessionClass *klass)
 
   object_class->dispose = inf_chat_session_dispose;
   object_class->finalize = inf_chat_session_finalize;
-  event_signal = g_signal_new ("event", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                               NULL, G_TYPE_NONE, 1, G_TYPE_VARIANT);
+  g_signal_new ("event", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_VARIANT);
 }
 
 static void

@@ -38,14 +38,6 @@ struct _InfHostLease
 
 G_DEFINE_FINAL_TYPE (InfHostLease, inf_host_lease, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_CHANGED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void update_timer (InfHostLease *self);
 static void handle (InfHostLease *lease, InfLeaseEvent event);
 static void carry_out (InfHostLease *self, InfLeaseActions actions);
@@ -79,8 +71,8 @@ static void
 inf_host_lease_class_init (InfHostLeaseClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_host_lease_finalize;
-  signals[SIGNAL_CHANGED] = g_signal_new ("changed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
-                                          0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("changed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static void
@@ -547,7 +539,7 @@ inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
     return;
   inf_lease_files_set_disk_bytes (lease->parts.files, disk_bytes);
   if (lease->machine.phase == INF_LEASE_PHASE_STOPPED)
-    g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
+    g_signal_emit_by_name (lease, "changed");
 }
 
 /**
@@ -722,7 +714,7 @@ inf_host_lease_extend (InfHostLease *lease, gint64 time_limit_us)
 
   inf_lease_extend (lease->lease, extended, time_limit_us, NULL);
   update_timer (lease);
-  g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
+  g_signal_emit_by_name (lease, "changed");
 }
 
 /* Call this when the job ends. A full disk is the host's fault, not the program's, so the job may
@@ -1031,7 +1023,7 @@ carry_out (InfHostLease *self, InfLeaseActions actions)
     {
       inf_host_payments_accrue (parts->payments);
       inf_meter_host_note_progress (parts->meter, g_get_monotonic_time ());
-      g_signal_emit (self, signals[SIGNAL_CHANGED], 0);
+      g_signal_emit_by_name (self, "changed");
     }
   update_timer (self);
 }

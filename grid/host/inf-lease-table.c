@@ -16,15 +16,6 @@
 
 G_DEFINE_FINAL_TYPE (InfLeaseTable, inf_lease_table, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_LEASE_CHANGED,
-  SIGNAL_CAPACITY_CHANGED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_lease_table_finalize (GObject *object)
 {
@@ -46,10 +37,9 @@ inf_lease_table_class_init (InfLeaseTableClass *klass)
   GType type = G_TYPE_FROM_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->finalize = inf_lease_table_finalize;
-  signals[SIGNAL_LEASE_CHANGED] = g_signal_new ("lease-changed", type, G_SIGNAL_RUN_LAST, 0, NULL,
-                                                NULL, NULL, G_TYPE_NONE, 1, INF_TYPE_HOST_LEASE);
-  signals[SIGNAL_CAPACITY_CHANGED] = g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0,
-                                                   NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("lease-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                INF_TYPE_HOST_LEASE);
+  g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   g_signal_new ("removed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
@@ -85,7 +75,7 @@ charge_leases (InfLeaseTable *self)
   if (self->all->len > 0 && self->charge_timer == 0)
     self->charge_timer = g_timeout_add_seconds (CHARGE_INTERVAL_S, on_charge_timer, self);
   if (has_changed)
-    g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
+    g_signal_emit_by_name (self, "capacity-changed");
 }
 
 /* A prepaid job would otherwise run on, although nobody can cancel it or fetch its results. */
@@ -143,9 +133,9 @@ on_lease_changed (InfHostLease *lease, gpointer user_data)
 
   charge_leases (self);
   inf_disk_watch_note_lease (self->disk_watch, lease);
-  g_signal_emit (self, signals[SIGNAL_LEASE_CHANGED], 0, lease);
+  g_signal_emit_by_name (self, "lease-changed", lease);
   if (!inf_host_lease_holds_slots (lease))
-    g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
+    g_signal_emit_by_name (self, "capacity-changed");
   if (inf_host_lease_get_state (lease) != INF_HOST_LEASE_CLOSED)
     return;
   if (inf_host_lease_is_over_disk_limit (lease))
@@ -284,8 +274,8 @@ inf_lease_table_add (InfLeaseTable *self, InfHostLease *lease)
                            self, G_CONNECT_SWAPPED);
   g_ptr_array_add (self->all, lease);
   charge_leases (self);
-  g_signal_emit (self, signals[SIGNAL_LEASE_CHANGED], 0, lease);
-  g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
+  g_signal_emit_by_name (self, "lease-changed", lease);
+  g_signal_emit_by_name (self, "capacity-changed");
 }
 
 static void

@@ -17,19 +17,6 @@
 
 G_DEFINE_FINAL_TYPE (InfJobDriver, inf_job_driver, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_ACTION,
-  SIGNAL_HANDLED,
-  SIGNAL_CHANGED,
-  SIGNAL_LOG_GREW,
-  SIGNAL_SLOTS_CHANGED,
-  SIGNAL_FINISHED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_job_driver_finalize (GObject *object)
 {
@@ -51,18 +38,14 @@ inf_job_driver_class_init (InfJobDriverClass *klass)
 {
   GType type = G_TYPE_FROM_CLASS (klass);
 
-  signals[SIGNAL_ACTION] = g_signal_new ("action", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                                         G_TYPE_NONE, 1, G_TYPE_POINTER);
-  signals[SIGNAL_HANDLED] = g_signal_new ("handled", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                                          G_TYPE_NONE, 1, G_TYPE_POINTER);
-  signals[SIGNAL_CHANGED]
-      = g_signal_new ("changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
-  signals[SIGNAL_LOG_GREW]
-      = g_signal_new ("log-grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
-  signals[SIGNAL_SLOTS_CHANGED] = g_signal_new ("slots-changed", type, G_SIGNAL_RUN_LAST, 0, NULL,
-                                                NULL, NULL, G_TYPE_NONE, 0);
-  signals[SIGNAL_FINISHED]
-      = g_signal_new ("finished", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("action", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
+  g_signal_new ("handled", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
+  g_signal_new ("changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("log-grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("slots-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("finished", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   G_OBJECT_CLASS (klass)->finalize = inf_job_driver_finalize;
 }
 
@@ -176,9 +159,9 @@ announce_changes (InfJobDriver *self)
 
   self->changes = 0;
   if (changes & INF_JOB_CHANGE_PROPERTIES)
-    g_signal_emit (self, signals[SIGNAL_CHANGED], 0);
+    g_signal_emit_by_name (self, "changed");
   if (changes & INF_JOB_CHANGE_LOG)
-    g_signal_emit (self, signals[SIGNAL_LOG_GREW], 0);
+    g_signal_emit_by_name (self, "log-grew");
 }
 
 static gboolean
@@ -216,7 +199,7 @@ inf_job_driver_notify (InfJobDriver *self, InfJobChange kind)
 void
 inf_job_driver_notify_slots (InfJobDriver *self)
 {
-  g_signal_emit (self, signals[SIGNAL_SLOTS_CHANGED], 0);
+  g_signal_emit_by_name (self, "slots-changed");
 }
 
 static void
@@ -238,11 +221,11 @@ take_action (InfJobDriver *self, const InfJobAction *action)
   if (action->type == INF_JOB_ACTION_SETTLE || action->type == INF_JOB_ACTION_FINISHED
       || (action->type == INF_JOB_ACTION_RELEASE && action->round == self->run->round))
     g_cancellable_cancel (self->cancellable);
-  g_signal_emit (self, signals[SIGNAL_ACTION], 0, action);
+  g_signal_emit_by_name (self, "action", action);
   if (action->type == INF_JOB_ACTION_PLAN)
     inf_job_driver_notify_slots (self);
   if (action->type == INF_JOB_ACTION_FINISHED)
-    g_signal_emit (self, signals[SIGNAL_FINISHED], 0);
+    g_signal_emit_by_name (self, "finished");
 }
 
 static gboolean
@@ -417,7 +400,7 @@ inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event)
   InfJobState after = get_state (self);
   if (after != INF_JOB_QUEUED)
     inf_job_driver_watch_disk (self);
-  g_signal_emit (self, signals[SIGNAL_HANDLED], 0, event);
+  g_signal_emit_by_name (self, "handled", event);
   if (after != before
       && (before == INF_JOB_LEASING || before == INF_JOB_SETTLING || after >= INF_JOB_DONE))
     inf_job_driver_notify_slots (self);

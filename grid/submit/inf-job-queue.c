@@ -53,16 +53,6 @@ struct _InfJobQueue
 
 G_DEFINE_FINAL_TYPE (InfJobQueue, inf_job_queue, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_JOB_CHANGED,
-  SIGNAL_LOG_GREW,
-  SIGNAL_BATCH_ENDED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_job_queue_finalize (GObject *object)
 {
@@ -85,12 +75,11 @@ inf_job_queue_class_init (InfJobQueueClass *klass)
   GType type = G_TYPE_FROM_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->finalize = inf_job_queue_finalize;
-  signals[SIGNAL_JOB_CHANGED] = g_signal_new ("job-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                              NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
-  signals[SIGNAL_LOG_GREW] = g_signal_new ("log-grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                                           G_TYPE_NONE, 2, G_TYPE_POINTER, G_TYPE_UINT64);
-  signals[SIGNAL_BATCH_ENDED]
-      = g_signal_new ("batch-ended", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("job-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
+  g_signal_new ("log-grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 2,
+                G_TYPE_POINTER, G_TYPE_UINT64);
+  g_signal_new ("batch-ended", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -176,8 +165,8 @@ inf_job_queue_new (InfJobContext *context, InfJobStore *job_store, InfResultWrit
 static void
 on_log_grew (InfJobDriver *driver, InfJobQueue *self)
 {
-  g_signal_emit (self, signals[SIGNAL_LOG_GREW], 0, driver->job,
-                 inf_job_queue_get_log_size_bytes (self, driver->job));
+  g_signal_emit_by_name (self, "log-grew", driver->job,
+                         inf_job_queue_get_log_size_bytes (self, driver->job));
 }
 
 /* Returns whether the job that @waiter waits for is no longer active. The task data of @waiter
@@ -228,7 +217,7 @@ static void
 on_changed (InfJobDriver *driver, InfJobQueue *self)
 {
   if (driver->drives_job)
-    g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, inf_job_driver_sync_clock (driver));
+    g_signal_emit_by_name (self, "job-changed", inf_job_driver_sync_clock (driver));
   InfJobRunner *runner = g_hash_table_lookup (self->runners, driver->run->id_text);
   if (!self->is_closing || !runner || !is_at_rest (driver))
     return;
@@ -255,7 +244,7 @@ on_end_saved (gboolean is_saved, gpointer user_data)
     inf_result_writer_release_outputs (self->result_writer, &job->run);
   g_hash_table_remove (self->arrays, job->id_text);
   g_hash_table_remove (self->runners, job->id_text);
-  g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, job);
+  g_signal_emit_by_name (self, "job-changed", job);
   complete_waiters (self);
 }
 
@@ -285,7 +274,7 @@ static void
 on_batch_removed (InfArray *array, InfJobRunner *runner, InfJobQueue *self)
 {
   g_hash_table_remove (self->runners, runner->driver->run->id_text);
-  g_signal_emit (self, signals[SIGNAL_BATCH_ENDED], 0);
+  g_signal_emit_by_name (self, "batch-ended");
 }
 
 static void

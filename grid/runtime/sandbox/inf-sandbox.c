@@ -64,15 +64,6 @@ struct _InfSandbox
 
 G_DEFINE_FINAL_TYPE (InfSandbox, inf_sandbox, G_TYPE_OBJECT)
 
-enum
-{
-  ENDED_SIGNAL,
-  DIAL_SIGNAL,
-  N_SIGNALS,
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 clear_source (GSource **source)
 {
@@ -127,10 +118,10 @@ inf_sandbox_class_init (InfSandboxClass *klass)
 
   object_class->dispose = inf_sandbox_dispose;
   object_class->finalize = inf_sandbox_finalize;
-  signals[ENDED_SIGNAL] = g_signal_new ("ended", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                        NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
-  signals[DIAL_SIGNAL] = g_signal_new ("dial", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                       NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
+  g_signal_new ("ended", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_STRING);
+  g_signal_new ("dial", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
 }
 
 static void
@@ -347,7 +338,7 @@ handle_message (InfSandbox *self, InfSocketMessage *message)
   else if (message->type == &inf_resource_use_type)
     self->use = *(const InfResourceUse *)message->record;
   else if (message->type == &inf_sandbox_dial_type && message->n_fds == 1)
-    g_signal_emit (self, signals[DIAL_SIGNAL], 0, message);
+    g_signal_emit_by_name (self, "dial", message);
   else if (message->type == &inf_sandbox_syn_type && self->connect_func
            && inf_sandbox_is_running (self))
     self->connect_func (self, message->record, self->connect_data);
@@ -405,10 +396,10 @@ finish_ended (InfSandbox *self)
   complete_terminating (self);
   /* Report the reason for ending even after a requested stop, because the job may have exceeded
    * a limit first. */
-  g_signal_emit (self, signals[ENDED_SIGNAL], 0,
-                 self->reason ? self->reason
-                 : wanted     ? NULL
-                              : "the helper process exited unexpectedly");
+  g_signal_emit_by_name (self, "ended",
+                         self->reason ? self->reason
+                         : wanted     ? NULL
+                                      : "the helper process exited unexpectedly");
   if (stop)
     g_task_return_boolean (stop, TRUE);
 }

@@ -11,16 +11,6 @@
 
 G_DEFINE_FINAL_TYPE (InfLeaseClient, inf_lease_client, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_PROGRESS,
-  SIGNAL_USAGE,
-  SIGNAL_PAYMENT_FAILED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_lease_client_finalize (GObject *object)
 {
@@ -42,13 +32,12 @@ static void
 inf_lease_client_class_init (InfLeaseClientClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_client_finalize;
-  signals[SIGNAL_PROGRESS] = g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
-                                           0, NULL, NULL, NULL, G_TYPE_NONE, 0);
-  signals[SIGNAL_USAGE] = g_signal_new ("usage", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
-                                        NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
-  signals[SIGNAL_PAYMENT_FAILED]
-      = g_signal_new ("payment-failed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                      NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_signal_new ("usage", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_POINTER);
+  g_signal_new ("payment-failed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_STRING);
 }
 
 static void
@@ -147,7 +136,7 @@ void
 inf_lease_client_set_progress (InfLeaseClient *self, const InfLeaseProgress *progress)
 {
   self->progress = *progress;
-  g_signal_emit (self, signals[SIGNAL_PROGRESS], 0);
+  g_signal_emit_by_name (self, "progress");
 }
 
 /* Returns: (transfer none): the id, which also serves as an #InfLeaseRef */
@@ -479,7 +468,7 @@ on_status_sent (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_record_unref (next);
   if (!inf_rpc_call_finish (result, &usage, &error))
     g_debug ("cannot get a job's resource use from %s: %s", self->host_name, error->message);
-  g_signal_emit (self, signals[SIGNAL_USAGE], 0, usage ? usage : &unknown);
+  g_signal_emit_by_name (self, "usage", usage ? usage : &unknown);
 }
 
 /**

@@ -42,15 +42,6 @@ struct _InfJobLauncher
 
 G_DEFINE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_OUTPUT,
-  SIGNAL_EVENT,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_job_launcher_finalize (GObject *object)
 {
@@ -71,11 +62,10 @@ static void
 inf_job_launcher_class_init (InfJobLauncherClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_job_launcher_finalize;
-  signals[SIGNAL_OUTPUT]
-      = g_signal_new ("output", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_NONE, 2, G_TYPE_BYTES, G_TYPE_BOOLEAN);
-  signals[SIGNAL_EVENT] = g_signal_new ("event", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
-                                        NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
+  g_signal_new ("output", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 2, G_TYPE_BYTES, G_TYPE_BOOLEAN);
+  g_signal_new ("event", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_POINTER);
 }
 
 static void
@@ -145,7 +135,7 @@ static void
 emit_output (InfJobLauncher *self, GBytes *data, gboolean is_error)
 {
   if (data && g_bytes_get_size (data) > 0)
-    g_signal_emit (self, signals[SIGNAL_OUTPUT], 0, data, is_error);
+    g_signal_emit_by_name (self, "output", data, is_error);
   g_bytes_unref (data);
 }
 
@@ -217,12 +207,12 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
   if (follower != self->followers->pdata[0])
     {
       event.loss.has_survivors = self->is_stopping = TRUE;
-      g_signal_emit (self, signals[SIGNAL_EVENT], 0, &event);
+      g_signal_emit_by_name (self, "event", &event);
       return;
     }
   flush_errors (self);
   self->has_lost_host = TRUE;
-  g_signal_emit (self, signals[SIGNAL_EVENT], 0, &event);
+  g_signal_emit_by_name (self, "event", &event);
   end_run (self, LOST_HOST_WAIT_STATUS);
 }
 
@@ -231,8 +221,8 @@ end_followed_run (InfJobLauncher *self)
 {
   flush_errors (self);
   if (self->is_paid_time_over)
-    g_signal_emit (
-        self, signals[SIGNAL_EVENT], 0,
+    g_signal_emit_by_name (
+        self, "event",
         &(InfJobEvent){ .type = INF_JOB_EVENT_PAID_TIME_OVER, .limit_us = self->paid_time_us });
   end_run (self, self->exit_status == NO_EXIT_STATUS ? SIGKILL : W_EXITCODE (self->exit_status, 0));
 }
@@ -310,13 +300,13 @@ on_step_opened (GObject *source, GAsyncResult *result, gpointer user_data)
                                   .host = &step->host,
                                   .failure = { inf_job_event_code_for (error), error->message } };
 
-      g_signal_emit (self, signals[SIGNAL_EVENT], 0, &event);
+      g_signal_emit_by_name (self, "event", &event);
       end_run (self, LOST_HOST_WAIT_STATUS);
     }
   else if (--self->n_starting == 0)
     {
-      g_signal_emit (self, signals[SIGNAL_EVENT], 0,
-                     &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED, .round = self->round });
+      g_signal_emit_by_name (
+          self, "event", &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED, .round = self->round });
       follow (self, self->clients, FALSE);
     }
 }
