@@ -256,7 +256,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   Collector *self = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_lease_client_stop_finish (self->client, result, &error))
+  if (!inf_lease_client_call_finish (self->client, result, &error))
     {
       collect_failed (self, error);
       return;

@@ -181,7 +181,7 @@ on_restored (GObject *source, GAsyncResult *result, gpointer task)
   Extension *extension = g_task_get_task_data (task);
   g_autoptr (GError) error = NULL;
 
-  if (!inf_lease_client_set_duration_finish (INF_LEASE_CLIENT (source), result, &error))
+  if (!inf_lease_client_call_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("cannot restore the duration of a lease: %s", error->message);
   if (--extension->n_pending == 0)
     complete (task);
@@ -205,7 +205,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer task)
   Extension *extension = g_task_get_task_data (task);
   g_autoptr (GError) error = NULL;
 
-  if (!inf_lease_client_set_duration_finish (client, result, &error) && !extension->error)
+  if (!inf_lease_client_call_finish (client, result, &error) && !extension->error)
     {
       g_autofree char *reason = inf_sanitize_line (error->message, -1, MAX_REFUSAL_BYTES);
       gboolean is_silent = g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT)

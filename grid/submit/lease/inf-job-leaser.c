@@ -234,7 +234,7 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (Call) call = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_lease_client_request_finish (call->client, result, &error))
+  if (!inf_lease_client_call_finish (call->client, result, &error))
     call_fail (call, INF_JOB_EVENT_LEASE_REFUSED, error);
   else if (accept_grant (call) == G_SOURCE_CONTINUE)
     g_timeout_add_full (G_PRIORITY_DEFAULT, ESCROW_RETRY_MS, retry_grant, g_steal_pointer (&call),

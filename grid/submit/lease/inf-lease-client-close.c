@@ -67,14 +67,6 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_task_return_boolean (task, TRUE);
 }
 
-static void
-send_close (const InfJobContext *context, const InfPeerId *host_id, const guint8 *id,
-            GAsyncReadyCallback callback, gpointer user_data)
-{
-  inf_rpc_call_async (context->links, host_id, &inf_method_lease_close, id, NULL, callback,
-                      user_data);
-}
-
 static void settle (GTask *task);
 
 static void
@@ -103,8 +95,8 @@ settle (GTask *task)
         g_task_return_error (task, error);
       return;
     }
-  send_close (self->context, &self->host_id, inf_lease_client_get_lease_id (self), on_closed,
-              g_object_ref (task));
+  inf_lease_client_call (g_object_ref (task), &inf_method_lease_close,
+                         inf_lease_client_get_lease_id (self), on_closed);
 }
 
 static void
@@ -113,7 +105,7 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (inf_lease_client_stop_finish (INF_LEASE_CLIENT (source), result, &error))
+  if (inf_lease_client_call_finish (INF_LEASE_CLIENT (source), result, &error))
     settle (task);
   else
     g_task_return_error (task, g_steal_pointer (&error));
@@ -198,8 +190,8 @@ inf_lease_client_close_locally (InfLeaseClient *client, guint64 *ret_paid_ucredi
 void
 inf_lease_client_decline (InfLeaseClient *client)
 {
-  send_close (client->context, &client->host_id, inf_lease_client_get_lease_id (client), NULL,
-              NULL);
+  inf_lease_client_release (client->context, &client->host_id,
+                            inf_lease_client_get_lease_id (client));
 }
 
 /**
@@ -211,7 +203,7 @@ void
 inf_lease_client_release (const InfJobContext *context, const InfPeerId *host,
                           const guint8 id[INF_LEASE_ID_SIZE_BYTES])
 {
-  send_close (context, host, id, NULL, NULL);
+  inf_rpc_call_async (context->links, host, &inf_method_lease_close, id, NULL, NULL, NULL);
 }
 
 /**

@@ -304,8 +304,9 @@ inf_lease_client_request_async (InfLeaseClient *client, InfLeaseRequest *request
                          &inf_method_lease_request, request, on_requested);
 }
 
+/* Finishes any call that has no finish function of its own. */
 gboolean
-inf_lease_client_request_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+inf_lease_client_call_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_boolean (G_TASK (result), error);
 }
@@ -350,12 +351,6 @@ inf_lease_client_set_duration_async (InfLeaseClient *client, gint64 duration_us,
   inf_lease_client_call (task, &inf_method_lease_extend, extension, on_duration_set);
 }
 
-gboolean
-inf_lease_client_set_duration_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
-}
-
 static void
 on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -383,12 +378,6 @@ inf_lease_client_prepare_async (InfLeaseClient *client, const InfLeasePrepare *p
   inf_lease_client_start_polling (client);
   inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
                          &inf_method_lease_prepare, &sent, on_prepared);
-}
-
-gboolean
-inf_lease_client_prepare_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
 }
 
 /**
@@ -431,12 +420,6 @@ inf_lease_client_terminate_async (InfLeaseClient *client, gboolean has_lost_host
   memcpy (request.lease_id, inf_lease_client_get_lease_id (client), sizeof request.lease_id);
   inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
                          &inf_method_lease_terminate, &request, on_reply);
-}
-
-gboolean
-inf_lease_client_terminate_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
 }
 
 /* Returns what the host has reported to this client. */
@@ -546,12 +529,6 @@ inf_lease_client_stop_async (InfLeaseClient *client, const char *reason, gint64 
                                    &stop,
                                    inf_method_lease_stop.timeout_ms + extra_timeout_us / 1000, NULL,
                                    on_stopped, g_task_new (client, NULL, callback, user_data));
-}
-
-gboolean
-inf_lease_client_stop_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
 }
 
 gboolean

@@ -39,20 +39,16 @@ void inf_lease_client_reset_progress (InfLeaseClient *client);
 void inf_lease_client_request_async (InfLeaseClient *client, InfLeaseRequest *request,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
                                      gpointer user_data);
-gboolean inf_lease_client_request_finish (InfLeaseClient *client, GAsyncResult *result,
-                                          GError **error);
+gboolean inf_lease_client_call_finish (InfLeaseClient *client, GAsyncResult *result,
+                                       GError **error);
 
 void inf_lease_client_set_duration_async (InfLeaseClient *client, gint64 duration_us,
                                           GCancellable *cancellable, GAsyncReadyCallback callback,
                                           gpointer user_data);
-gboolean inf_lease_client_set_duration_finish (InfLeaseClient *client, GAsyncResult *result,
-                                               GError **error);
 
 void inf_lease_client_prepare_async (InfLeaseClient *client, const InfLeasePrepare *prepare,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
                                      gpointer user_data);
-gboolean inf_lease_client_prepare_finish (InfLeaseClient *client, GAsyncResult *result,
-                                          GError **error);
 
 void inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancellable,
                                    GAsyncReadyCallback callback, gpointer user_data);
@@ -62,8 +58,6 @@ const InfLeaseChecked *inf_lease_client_check_finish (InfLeaseClient *client, GA
 void inf_lease_client_terminate_async (InfLeaseClient *client, gboolean has_lost_host,
                                        GCancellable *cancellable, GAsyncReadyCallback callback,
                                        gpointer user_data);
-gboolean inf_lease_client_terminate_finish (InfLeaseClient *client, GAsyncResult *result,
-                                            GError **error);
 
 void inf_lease_client_start_paying (InfLeaseClient *client, gint64 funded_us, gint64 now_us);
 void inf_lease_client_extend_payment (InfLeaseClient *client, gint64 funded_us);
@@ -91,8 +85,6 @@ const InfHostFault *inf_lease_client_get_fault (InfLeaseClient *client);
 GBytes *inf_lease_client_get_checkpoint (GAsyncResult *result);
 gboolean inf_lease_client_has_caught_up (InfLeaseClient *client);
 gboolean inf_lease_client_is_contended (InfLeaseClient *client);
-gboolean inf_lease_client_stop_finish (InfLeaseClient *client, GAsyncResult *result,
-                                       GError **error);
 
 void inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec,
                                      GPtrArray *all_clients, GCancellable *cancellable,

@@ -271,7 +271,7 @@ on_abandoned_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   guint64 paid_ucredits;
 
-  if (inf_lease_client_stop_finish (client, result, &error)
+  if (inf_lease_client_call_finish (client, result, &error)
       && inf_lease_client_close_locally (client, &paid_ucredits, &error))
     {
       record_late_payment (self, terms, paid_ucredits, FALSE);

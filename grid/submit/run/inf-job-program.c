@@ -526,7 +526,7 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   /* If the request failed, there is nothing to wait for on that host. */
-  if (!inf_lease_client_terminate_finish (INF_LEASE_CLIENT (source), result, &error))
+  if (!inf_lease_client_call_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("%s", error->message);
   /* The requests of an earlier round are cancelled, and the reset has cleared their count. */
   if (self->n_terminating > 0 && --self->n_terminating == 0)
@@ -558,7 +558,7 @@ on_host_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (Stop) stop = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_lease_client_stop_finish (INF_LEASE_CLIENT (source), result, &error))
+  if (!inf_lease_client_call_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("%s", error->message);
   stop_reply_received (stop);
 }

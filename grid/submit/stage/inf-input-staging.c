@@ -107,7 +107,7 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfInputStaging) self = user_data;
   InfLeaseClient *client = INF_LEASE_CLIENT (source);
   g_autoptr (GError) error = NULL;
-  gboolean is_staged = inf_lease_client_prepare_finish (client, result, &error);
+  gboolean is_staged = inf_lease_client_call_finish (client, result, &error);
 
   /* Later jobs would reuse a damaged copy in this node's cache, and fail too. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT) && self->staged)

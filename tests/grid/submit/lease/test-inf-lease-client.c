@@ -77,12 +77,12 @@ assert_every_request_fails (Fixture *f)
 
   inf_lease_client_request_async (f->client, request, NULL, on_result, &waiter);
   g_autoptr (GAsyncResult) requested = await (&waiter);
-  g_assert_false (inf_lease_client_request_finish (f->client, requested, &error));
+  g_assert_false (inf_lease_client_call_finish (f->client, requested, &error));
   assert_invalid (&error);
 
   inf_lease_client_prepare_async (f->client, prepare, NULL, on_result, &waiter);
   g_autoptr (GAsyncResult) prepared = await (&waiter);
-  g_assert_false (inf_lease_client_prepare_finish (f->client, prepared, &error));
+  g_assert_false (inf_lease_client_call_finish (f->client, prepared, &error));
   assert_invalid (&error);
 
   inf_lease_client_check_async (f->client, NULL, on_result, &waiter);
@@ -92,7 +92,7 @@ assert_every_request_fails (Fixture *f)
 
   inf_lease_client_stop_async (f->client, "done", 0, on_result, &waiter);
   g_autoptr (GAsyncResult) stopped = await (&waiter);
-  g_assert_false (inf_lease_client_stop_finish (f->client, stopped, &error));
+  g_assert_false (inf_lease_client_call_finish (f->client, stopped, &error));
   assert_invalid (&error);
 }
 
