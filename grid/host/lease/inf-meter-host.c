@@ -189,13 +189,6 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
               meter->progress_us + INF_UNPAID_IDLE_US);
 }
 
-InfMeterHostAction
-inf_meter_host_poll (InfMeterHost *meter, gint64 now_us)
-{
-  return now_us >= inf_meter_host_get_deadline_us (meter) ? INF_METER_HOST_STOP_UNPAID
-                                                          : INF_METER_HOST_WAIT;
-}
-
 /**
  * inf_meter_host_stop_clock:
  *

@@ -8,18 +8,6 @@
 
 typedef struct _InfMeterHost InfMeterHost;
 
-/**
- * InfMeterHostAction:
- * @INF_METER_HOST_WAIT: nothing to do before inf_meter_host_get_deadline_us()
- * @INF_METER_HOST_STOP_UNPAID: stop the job, because the paid time and the grace period have ended
- *   or the program did not start in time
- */
-typedef enum
-{
-  INF_METER_HOST_WAIT,
-  INF_METER_HOST_STOP_UNPAID,
-} InfMeterHostAction;
-
 InfMeterHost *inf_meter_host_new (InfLease *lease);
 void inf_meter_host_free (InfMeterHost *meter);
 
@@ -29,7 +17,6 @@ void inf_meter_host_launched (InfMeterHost *meter, gint64 now_us);
 gboolean inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_us,
                              GError **error);
 void inf_meter_host_fund (InfMeterHost *meter, guint64 funded_ms);
-InfMeterHostAction inf_meter_host_poll (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_finish (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_restore (InfMeterHost *meter, guint64 served_ms, gint64 age_us, gint64 now_us);

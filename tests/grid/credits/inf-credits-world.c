@@ -232,8 +232,7 @@ end_service (World *world, Deal *deal)
 void
 world_poll (World *world, Deal *deal)
 {
-  if (deal->serving
-      && inf_meter_host_poll (deal->serving, world->now_us) == INF_METER_HOST_STOP_UNPAID)
+  if (deal->serving && world->now_us >= inf_meter_host_get_deadline_us (deal->serving))
     end_service (world, deal);
   if (!deal->paying)
     return;

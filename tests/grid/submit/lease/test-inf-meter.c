@@ -123,8 +123,8 @@ test_free_lease_is_kept_alive_by_vouchers (void)
   g_autoptr (InfMeterHost) host = inf_meter_host_new (lease);
 
   run (&schedule, host, T0 + 60 * SECOND);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + 62 * SECOND), ==, INF_METER_HOST_WAIT);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + 64 * SECOND), ==, INF_METER_HOST_STOP_UNPAID);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), >, T0 + 62 * SECOND);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), <=, T0 + 64 * SECOND);
   g_assert_cmpuint (inf_meter_host_get_earned_ucredits (host, T0 + 62 * SECOND), ==, 0);
 }
 
@@ -136,8 +136,6 @@ test_host_stops_when_pay_and_grace_are_over (void)
 
   g_assert_true (inf_meter_host_pay (host, &voucher, T0 + 5, NULL));
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 5 + 4 * SECOND);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + 4 + 4 * SECOND), ==, INF_METER_HOST_WAIT);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + 5 + 4 * SECOND), ==, INF_METER_HOST_STOP_UNPAID);
   inf_meter_host_finish (host, T0 + 5 + 4 * SECOND);
   InfBill bill;
   g_assert_true (inf_meter_host_get_bill (host, &bill));
@@ -152,9 +150,7 @@ test_host_stops_an_unpaid_launch (void)
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, G_MAXINT64);
   inf_meter_host_launched (host, T0);
   inf_meter_host_launched (host, T0 + SECOND);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + INF_PAY_FIRST_US - 1), ==, INF_METER_HOST_WAIT);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + INF_PAY_FIRST_US), ==,
-                   INF_METER_HOST_STOP_UNPAID);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + INF_PAY_FIRST_US);
 }
 
 static void
@@ -224,8 +220,7 @@ test_waiting_for_a_program_is_bounded (void)
   inf_meter_host_expect (host, T0, 0);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 60 * SECOND);
   inf_meter_host_note_progress (host, T0 + base_us - SECOND);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + base_us - 1), ==, INF_METER_HOST_WAIT);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + base_us), ==, INF_METER_HOST_STOP_UNPAID);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + base_us);
   inf_meter_host_expect (host, T0 + base_us + HOUR - SECOND, 16384 * 3600);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + base_us + HOUR);
   /* A lease that has waited for the download of another one lacks nothing itself. */
@@ -302,7 +297,7 @@ test_both_meters_pause_in_an_outage (void)
   run (&schedule, host, T0 + 9 * SECOND);
   g_assert_true (inf_voucher_schedule_renew (&schedule, T0 + 10 * SECOND));
   g_assert_false (inf_voucher_schedule_renew (&schedule, back_us));
-  g_assert_cmpint (inf_meter_host_poll (host, back_us), ==, INF_METER_HOST_WAIT);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), >, back_us);
   deliver (&schedule, host, back_us);
   g_assert_true (inf_voucher_schedule_renew (&schedule, back_us));
   deliver (&schedule, host, back_us);
