@@ -49,7 +49,8 @@ infinity_step = executable('infinity-step', step_sources, write_mark_source, inc
   c_args: static_c_args, link_args: static_link_args, pie: true,
   install: true, install_dir: libexec_dir)
 
-infinity_tee = executable('infinity-tee', 'runtime/mpi/infinity-tee.c', include_directories: root_inc,
+infinity_tee = executable('infinity-tee', 'runtime/mpi/infinity-tee.c',
+  'runtime/mpi/step/inf-step-frame.c', 'runtime/mpi/step/inf-step-hosts.c', include_directories: root_inc,
   c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: [infinity_opens, infinity_ucx],
   install: true, install_dir: libexec_dir)
 

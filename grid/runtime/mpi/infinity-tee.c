@@ -29,6 +29,7 @@
 
 #include "grid/runtime/mpi/inf-step-exec.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/mpi/step/inf-step-frame.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -146,26 +147,6 @@ wait_for (int fd, short events, int timeout_ms)
   poll (&wait, 1, timeout_ms);
 }
 
-static int
-write_all (int fd, const char *data, size_t size)
-{
-  while (size > 0)
-    {
-      ssize_t n = write (fd, data, size);
-
-      if (n > 0)
-        {
-          data += n;
-          size -= (size_t)n;
-        }
-      else if (errno == EAGAIN)
-        wait_for (fd, POLLOUT, -1);
-      else if (errno != EINTR)
-        return -1;
-    }
-  return 0;
-}
-
 /* Waits only briefly for a full log, so that a slow reader cannot stall the job. */
 static void
 write_log (int log, const char *data, size_t size, unsigned long *n_omitted)
@@ -222,7 +203,7 @@ send_to_srun (InfStepFrameType type, const char *data, size_t size)
 
   frame.header = (InfStepFrameHeader){ htonl (type), htonl ((uint32_t)size) };
   memcpy (frame.data, data, size);
-  return write_all (srun_fd, (const char *)&frame, sizeof frame.header + size) == 0;
+  return inf_step_write_all (srun_fd, (const char *)&frame, sizeof frame.header + size);
 }
 
 /* @child has exited, and stays waitable. */
@@ -291,7 +272,7 @@ copy (Stream streams[N_STREAMS], int log, pid_t process)
           if (srun_fd >= 0
               && !send_to_srun (i == 0 ? INF_STEP_STDOUT : INF_STEP_STDERR, data, (size_t)n))
             return 0;
-          if (srun_fd < 0 && stream->to >= 0 && write_all (stream->to, data, (size_t)n) != 0)
+          if (srun_fd < 0 && stream->to >= 0 && !inf_step_write_all (stream->to, data, (size_t)n))
             {
               close (stream->to);
               stream->to = -1;
@@ -446,7 +427,7 @@ fetch_input (const char *place, int to)
     return 0;
   do
     n = read (from, data, sizeof data);
-  while (n > 0 && write_all (to, data, (size_t)n) == 0);
+  while (n > 0 && inf_step_write_all (to, data, (size_t)n));
   return n >= 0;
 }
 
@@ -601,12 +582,7 @@ exec_real_launcher (const char *name, char **argv)
 static int
 run_launcher_stub (const char *name, char **argv)
 {
-  static const char *const queries[] = { "--version", "-version", "-V", "--help", "-h", NULL };
-  int is_query = 0;
-
-  for (const char *const *query = queries; argv[1] && *query; query++)
-    is_query |= strcmp (argv[1], *query) == 0;
-  if (is_query)
+  if (argv[1] && inf_step_is_listed ("--version,-version,-V,--help,-h", argv[1], strlen (argv[1])))
     exec_real_launcher (name, argv);
   else
     close (open (marker_path, O_WRONLY | O_CREAT, 0600));

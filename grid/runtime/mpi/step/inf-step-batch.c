@@ -489,10 +489,8 @@ inf_step_batch_map_state (int fd)
 char **
 inf_step_batch_find_command (char **words)
 {
-  size_t n_words = 0;
+  size_t n_words = (size_t)inf_step_count_strings (words);
 
-  while (words[n_words])
-    n_words++;
   if (n_words < INF_BATCH_WORD_LIST || strcmp (words[INF_BATCH_WORD_MARK], INF_BATCH_MARK) != 0)
     return words;
   return words
@@ -515,8 +513,7 @@ inf_step_batch_run (char **words, pid_t server)
 
   batch.words = words;
   batch.command = inf_step_batch_find_command (words);
-  while (batch.command[batch.command_length])
-    batch.command_length++;
+  batch.command_length = (size_t)inf_step_count_strings (batch.command);
   batch.kind = strcmp (batch.command[0], INF_TEE_PATH) != 0 ? KIND_LAUNCHER
                : strcmp (batch.command[2], "--script") == 0 ? KIND_SCRIPT
                                                             : KIND_LONE;

@@ -64,10 +64,8 @@ send_command (int fd, char **words, bool is_direct)
 {
   char *line = NULL;
   size_t size_bytes = 0;
-  FILE *stream = open_memstream (&line, &size_bytes);
+  FILE *stream = inf_step_need (open_memstream (&line, &size_bytes));
 
-  if (!stream)
-    return false;
   for (; *words; words++)
     if (is_direct)
       inf_step_put_quoted (*words, stream);

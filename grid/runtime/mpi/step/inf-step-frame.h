@@ -8,6 +8,7 @@
 
 /* The exit status for a failure of the remote shell itself, as with ssh. */
 #define INF_STEP_EXIT_FAILED 255
+#define INF_STEP_EXIT_NOT_FOUND 127
 
 /* @data: has a NUL after its @size_bytes; valid until the next frame is read */
 typedef struct

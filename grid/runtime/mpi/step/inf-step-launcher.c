@@ -34,7 +34,6 @@
 #define SAMPLE_MS 100
 /* A launcher that writes less than this during the timeout is not forwarding output. */
 #define IDLE_BYTES 256
-#define EXIT_NOT_FOUND 127
 
 static unsigned long long
 count_written_bytes (pid_t pid)
@@ -265,7 +264,7 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
       sigprocmask (SIG_SETMASK, &original, NULL);
       execvp (launcher, argv);
       inf_step_fail ("cannot run '%s'", launcher);
-      _exit (EXIT_NOT_FOUND);
+      _exit (INF_STEP_EXIT_NOT_FOUND);
     }
   while (status < 0)
     {

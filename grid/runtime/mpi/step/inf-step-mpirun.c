@@ -13,8 +13,6 @@
 
 /* The mpirun and mpiexec of a job script, which wrap the job's real launcher. */
 
-#define EXIT_NOT_FOUND 127
-
 /* Lists of option names, without dashes and with a space on both sides of each. */
 #define QUERIES " h help V version info "
 #define RANK_COUNTS " n np c "
@@ -111,9 +109,7 @@ int
 inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args)
 {
   size_t n_args = (size_t)inf_step_count_strings (args), n = 0;
-  char **argv = calloc (2 * n_args + 4, sizeof *argv);
-  if (!argv)
-    return inf_step_fail ("cannot run '%s'", launcher);
+  char **argv = inf_step_need (calloc (2 * n_args + 4, sizeof *argv));
   if (inf_step_uses_hydra ())
     {
       /* Hydra finds its proxy through argv[0]. */
@@ -201,7 +197,7 @@ inf_step_mpirun (char **args)
   if (!launcher)
     {
       inf_step_fail ("the job has no MPI; install openmpi-bin on the submitting node");
-      return EXIT_NOT_FOUND;
+      return INF_STEP_EXIT_NOT_FOUND;
     }
   remove_bindings (args);
   if (!args[0] || is_option (args[0], QUERIES))

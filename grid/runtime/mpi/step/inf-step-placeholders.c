@@ -27,12 +27,7 @@ find_form (const char *text, char previous)
 static bool
 is_shell (const char *word)
 {
-  static const char *const names[] = { "sh", "bash", "dash", "ash", "ksh", "zsh", NULL };
-
-  for (const char *const *name = names; *name; name++)
-    if (strcmp (basename (word), *name) == 0)
-      return true;
-  return false;
+  return inf_step_is_listed ("sh,bash,dash,ash,ksh,zsh", basename (word), strlen (basename (word)));
 }
 
 /* Returns the index of the command string of `sh -c`, or 0. The shell may follow a wrapper such as

@@ -27,6 +27,25 @@ typedef struct
 static pid_t terminated[MAX_PROCESSES];
 static unsigned n_terminated;
 
+/* Searches a file of a process for the first @size_bytes of @text, which span no @separator. */
+bool
+inf_step_proc_has (pid_t pid, const char *name, char separator, const char *text, size_t size_bytes)
+{
+  char path[300], *item = NULL;
+  size_t allocated_bytes = 0;
+  bool is_found = false;
+
+  snprintf (path, sizeof path, "/proc/%d/%s", pid, name);
+  FILE *file = fopen (path, "re");
+  for (ssize_t n;
+       file && !is_found && (n = getdelim (&item, &allocated_bytes, separator, file)) > 0;)
+    is_found = memmem (item, (size_t)n, text, size_bytes) != NULL;
+  if (file)
+    fclose (file);
+  free (item);
+  return is_found;
+}
+
 static Process
 read_process (pid_t pid)
 {
@@ -113,14 +132,8 @@ is_below (Process process, pid_t root, bool needs_wrapper)
 static bool
 handles_sigterm (const Process *process)
 {
-  char text[64];
-
-  snprintf (text, sizeof text, "/proc/%d/wchan", process->pid);
-  FILE *file = fopen (text, "re");
-  bool is_waiting = file && fgets (text, sizeof text, file) && strstr (text, "sigtimedwait");
-  if (file)
-    fclose (file);
-  return is_waiting || ((process->blocked | process->caught) >> (SIGTERM - 1) & 1);
+  return inf_step_proc_has (process->pid, "wchan", '\n', "sigtimedwait", strlen ("sigtimedwait"))
+         || ((process->blocked | process->caught) >> (SIGTERM - 1) & 1);
 }
 
 /* Returns whether a descendant handles SIGTERM, or has started tasks that may. */
@@ -167,18 +180,10 @@ inf_step_is_terminating (void)
 static bool
 is_in_this_step (pid_t pid)
 {
-  char path[32], own[128], *entry = NULL;
-  bool is_found = false;
+  char own[128];
 
-  snprintf (path, sizeof path, "/proc/%d/environ", pid);
   snprintf (own, sizeof own, INF_STEP_DIR_VARIABLE "=%s", getenv (INF_STEP_DIR_VARIABLE) ?: "");
-  FILE *file = fopen (path, "re");
-  for (size_t size = 0; file && !is_found && getdelim (&entry, &size, '\0', file) > 0;)
-    is_found = strcmp (entry, own) == 0;
-  if (file)
-    fclose (file);
-  free (entry);
-  return is_found;
+  return inf_step_proc_has (pid, "environ", '\0', own, strlen (own) + 1);
 }
 
 /* Signals the programs whose nearest wrapper is @wrapper, but no launchers. With 0, these are the

@@ -6,6 +6,8 @@
 /* The sandbox sends SIGURG to processes with this name, and then SIGTERM to those below them. */
 #define INF_STEP_WRAPPER_NAME "tee"
 
+bool inf_step_proc_has (pid_t pid, const char *name, char separator, const char *text,
+                        size_t size_bytes);
 pid_t inf_step_get_parent (pid_t pid);
 bool inf_step_kill_children (pid_t parent, pid_t spared);
 void inf_step_kill_descendants (void);

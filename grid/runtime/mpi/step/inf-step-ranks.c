@@ -3,6 +3,7 @@
 #include "grid/runtime/mpi/step/inf-step-client.h"
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-hosts.h"
+#include "grid/runtime/mpi/step/inf-step-processes.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>
@@ -33,26 +34,6 @@ add_ranks (InfStepRanks *sum, const InfStepRanks *more)
     sum->lowest_status = more->lowest_status & 0xff;
 }
 
-/* Searches a file below /proc for the first @size_bytes of @text, which span no @separator. */
-static bool
-proc_file_has (const char *dir, const char *name, char separator, const char *text,
-               size_t size_bytes)
-{
-  char path[300], *item = NULL;
-  size_t allocated_bytes = 0;
-  bool is_found = false;
-
-  snprintf (path, sizeof path, "/proc/%s/%s", dir, name);
-  FILE *file = fopen (path, "re");
-  for (ssize_t n;
-       file && !is_found && (n = getdelim (&item, &allocated_bytes, separator, file)) > 0;)
-    is_found = memmem (item, (size_t)n, text, size_bytes) != NULL;
-  if (file)
-    fclose (file);
-  free (item);
-  return is_found;
-}
-
 /* Open MPI's ranks are connected to their daemon from MPI_Init() to MPI_Finalize(). Hydra's are
  * always connected, so having loaded the library counts there. */
 static bool
@@ -63,12 +44,13 @@ is_mpi_in_use (unsigned run, unsigned pmix_port)
 
   snprintf (text, sizeof text, " %08X:%04X 01 ", htonl (INADDR_LOOPBACK), pmix_port);
   if (pmix_port > 0)
-    return proc_file_has ("net", "tcp", '\n', text, strlen (text));
+    return inf_step_proc_has (getpid (), "net/tcp", '\n', text, strlen (text));
   snprintf (text, sizeof text, INF_STEP_RUN_VARIABLE "=%u", run);
   DIR *proc = opendir ("/proc");
   for (struct dirent *entry; proc && !is_found && (entry = readdir (proc));)
-    is_found = proc_file_has (entry->d_name, "environ", '\0', text, strlen (text) + 1)
-               && proc_file_has (entry->d_name, "maps", '\n', "/libmpi", strlen ("/libmpi"));
+    is_found
+        = inf_step_proc_has (atoi (entry->d_name), "environ", '\0', text, strlen (text) + 1)
+          && inf_step_proc_has (atoi (entry->d_name), "maps", '\n', "/libmpi", strlen ("/libmpi"));
   if (proc)
     closedir (proc);
   return is_found;

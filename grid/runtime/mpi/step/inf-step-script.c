@@ -26,7 +26,6 @@
 #define DRAIN_MS 500
 /* A full pipe is one read. */
 #define READ_BYTES 65536
-#define EXIT_NOT_FOUND 127
 
 static InfStepHosts hosts;
 
@@ -144,7 +143,7 @@ inf_step_script_exec (char *path, char **args, bool may_be_program)
     {
       inf_step_exec (argv);
       inf_step_fail ("cannot run '%s'", path);
-      return EXIT_NOT_FOUND;
+      return INF_STEP_EXIT_NOT_FOUND;
     }
   if (has_line && strncmp (line, "#!", 2) == 0)
     {
@@ -171,7 +170,7 @@ inf_step_script_exec (char *path, char **args, bool may_be_program)
   *--argv = interpreter;
   execv (interpreter, argv);
   inf_step_fail ("cannot run '%s'", interpreter);
-  return EXIT_NOT_FOUND;
+  return INF_STEP_EXIT_NOT_FOUND;
 }
 
 /* Removes the harmless warning that inf-mpiexec-output.c describes. Returns the new size. */

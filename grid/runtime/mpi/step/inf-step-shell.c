@@ -17,7 +17,6 @@
  * exports, followed by one command. Any other line goes to /bin/sh. */
 
 #define MAX_WORDS 4096
-#define EXIT_NOT_FOUND 127
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 
 static size_t
@@ -61,10 +60,8 @@ read_word (const char **line)
   bool is_value = is_assignment (next);
   char *word = NULL, quote = 0;
   size_t size_bytes;
-  FILE *stream = open_memstream (&word, &size_bytes);
+  FILE *stream = inf_step_need (open_memstream (&word, &size_bytes));
 
-  if (!stream)
-    return NULL;
   while (next && *next && (quote || !strchr (" \t;", *next)))
     {
       char c = *next++;
@@ -126,12 +123,9 @@ parse_line (const char *line, char *argv[MAX_WORDS])
 static char **
 copy_environment (void)
 {
-  size_t n = 0;
+  size_t size_bytes = ((size_t)inf_step_count_strings (environ) + 1) * sizeof *environ;
 
-  while (environ && environ[n])
-    n++;
-  char **copy = calloc (n + 1, sizeof *copy);
-  return copy && n > 0 ? memcpy (copy, environ, n * sizeof *copy) : copy;
+  return memcpy (inf_step_need (malloc (size_bytes)), environ, size_bytes);
 }
 
 /* Replaces this process with the shell command @line. Returns an exit status if that fails. */
@@ -150,5 +144,5 @@ inf_step_shell_exec (const char *line)
   if (is_simple)
     errno = saved;
   inf_step_fail ("cannot run '%s'", is_simple ? argv[0] : "/bin/sh");
-  return EXIT_NOT_FOUND;
+  return INF_STEP_EXIT_NOT_FOUND;
 }

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 /* The srun of a job script. It places the tasks on free slots. A single task then starts through
@@ -24,12 +25,6 @@
 #define N_WRAPPER_WORDS 4
 
 static InfStepHosts hosts;
-
-static unsigned
-min (unsigned a, unsigned b)
-{
-  return a < b ? a : b;
-}
 
 static unsigned
 get_number (const char *variable, unsigned fallback)
@@ -69,8 +64,8 @@ apply_defaults (InfSrunOptions *options)
     options->n_tasks = options->tasks_per_node || n_nodes < hosts.n
                            ? n_tasks
                            : get_number ("SLURM_NTASKS", n_tasks);
-  options->max_nodes = min (options->max_nodes ? options->max_nodes : n_nodes, options->n_tasks);
-  options->min_nodes = min (options->min_nodes, options->n_tasks);
+  options->max_nodes = MIN (options->max_nodes ? options->max_nodes : n_nodes, options->n_tasks);
+  options->min_nodes = MIN (options->min_nodes, options->n_tasks);
 }
 
 /* Spreads the tasks evenly over the hosts with the most free slots. Returns whether they fit.
@@ -87,7 +82,7 @@ place_tasks (const InfSrunOptions *options, const unsigned *n_free, unsigned *co
 
       counts[i] = 0;
       if (is_allowed (options, &hosts.items[i]))
-        room[i] = min (options->overcommits && !n_free ? n_left : n_cpus / options->cpus_per_task,
+        room[i] = MIN (options->overcommits && !n_free ? n_left : n_cpus / options->cpus_per_task,
                        options->tasks_per_node ? options->tasks_per_node : n_left + n_cpus);
     }
   for (; n_nodes < options->max_nodes; n_nodes++, n_left--)
@@ -186,9 +181,8 @@ build_command (const InfSrunOptions *options, const char *dir, const unsigned *c
 {
   char list[INF_STEP_MAX_HOSTS * 12] = "";
   size_t n_words = (size_t)inf_step_count_strings (options->command);
-  char **words = calloc (N_WRAPPER_WORDS + INF_STEP_TASK_PROGRAM + n_words + 1, sizeof *words);
-  if (!words)
-    exit (inf_step_fail ("cannot build the command"));
+  char **words = inf_step_need (
+      calloc (N_WRAPPER_WORDS + INF_STEP_TASK_PROGRAM + n_words + 1, sizeof *words));
   for (unsigned i = 0; i < hosts.n; i++)
     if (counts[i] > 0)
       sprintf (list + strlen (list), "%u,", counts[i]);
@@ -337,9 +331,9 @@ inf_step_srun_place_script (const InfSrunOptions *options, const unsigned *n_fre
       if (n_fitting == 0 || (options->is_exclusive && n_usable[i] < host->n_cpus))
         n_usable[i] = 0;
       if (options->is_memory_per_cpu)
-        n_usable[i] = min (n_usable[i], n_fitting);
+        n_usable[i] = MIN (n_usable[i], n_fitting);
     }
-  for (narrow.max_nodes = options->min_nodes; narrow.max_nodes <= min (options->max_nodes, hosts.n);
+  for (narrow.max_nodes = options->min_nodes; narrow.max_nodes <= MIN (options->max_nodes, hosts.n);
        narrow.max_nodes++)
     if (place_tasks (&narrow, n_usable, counts))
       return true;

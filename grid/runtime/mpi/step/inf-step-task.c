@@ -15,7 +15,6 @@
 
 /* Starts one task of srun, on the task's host. */
 
-#define EXIT_NOT_FOUND 127
 #define MAX_FIELD_WIDTH 10
 
 /* Sets the variables that say where a task runs. */
@@ -141,5 +140,5 @@ inf_step_task_run (char **args)
     return inf_step_fail ("cannot change to '%s' on %s", args[INF_STEP_TASK_DIR], host);
   inf_step_exec (args + INF_STEP_TASK_PROGRAM);
   inf_step_fail ("cannot run '%s'", args[INF_STEP_TASK_PROGRAM]);
-  return EXIT_NOT_FOUND;
+  return INF_STEP_EXIT_NOT_FOUND;
 }

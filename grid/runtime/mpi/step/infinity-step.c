@@ -37,8 +37,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define EXIT_NOT_FOUND 127
-
 /* The same names as the launchers in libinfinity/spec/inf-batch-script.c, which needs GLib.
  * A workflow's tasks may call sbatch, so it comes first. */
 static const char *const launchers[]
@@ -172,7 +170,7 @@ start_job (void)
     return inf_step_mpirun_job (command[0], command + 2);
   execvp (command[0], command + 1);
   inf_step_fail ("cannot run '%s'", command[0]);
-  return EXIT_NOT_FOUND;
+  return INF_STEP_EXIT_NOT_FOUND;
 }
 
 static int
