@@ -246,13 +246,6 @@ static const InfField manifest_fields[] = {
 const InfRecordType inf_result_manifest_type
     = { "manifest", INF_FIELDS (Manifest, manifest_fields), .check = check_manifest };
 
-static void
-set_string (char **member, const char *text)
-{
-  g_free (*member);
-  *member = g_strdup (text);
-}
-
 /* Returns: (transfer full): a record without hosts or files, for the caller to complete */
 InfResultManifest *
 inf_result_manifest_new (const char *job_id, const char *job_name, const char *state,
@@ -260,10 +253,10 @@ inf_result_manifest_new (const char *job_id, const char *job_name, const char *s
 {
   InfResultManifest *manifest = inf_record_new (&inf_result_manifest_type);
 
-  set_string (&manifest->job_id, job_id);
-  set_string (&manifest->job_name, job_name);
-  set_string (&manifest->state, state);
-  set_string (&manifest->program, program);
+  inf_set_string (&manifest->job_id, g_strdup (job_id));
+  inf_set_string (&manifest->job_name, g_strdup (job_name));
+  inf_set_string (&manifest->state, g_strdup (state));
+  inf_set_string (&manifest->program, g_strdup (program));
   return manifest;
 }
 
@@ -279,7 +272,7 @@ inf_result_manifest_add_host (InfResultManifest *manifest, const InfPeerId *peer
   InfResultManifestHost *host = inf_record_new (&host_type);
 
   host->peer_id = *peer_id;
-  set_string (&host->name, name);
+  inf_set_string (&host->name, g_strdup (name));
   g_ptr_array_add (manifest->hosts, host);
   return host;
 }
@@ -291,7 +284,7 @@ insert (InfTree *tree, const InfRecordType *type, const InfTreeEntry *entry)
   guint index = inf_tree_search (tree, entry->path);
   InfTreeEntry *added = inf_record_new (type);
 
-  set_string ((char **)&added->path, entry->path);
+  inf_set_string ((char **)&added->path, g_strdup (entry->path));
   inf_tree_entry_assign (added, entry);
   if (inf_tree_lookup (tree, entry->path))
     inf_record_unref (tree->pdata[index]);
@@ -361,8 +354,8 @@ inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
   if (manifest->missing->len >= INF_RESULT_MANIFEST_MAX_MISSING)
     return;
   InfResultManifestMissing *missing = inf_record_new (&inf_result_missing_type);
-  set_string (&missing->path, path);
+  inf_set_string (&missing->path, g_strdup (path));
   missing->host = *host;
-  set_string (&missing->reason, reason);
+  inf_set_string (&missing->reason, g_strdup (reason));
   g_ptr_array_add (manifest->missing, missing);
 }

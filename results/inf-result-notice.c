@@ -367,11 +367,8 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
         add_outside (notice, report->name, paths);
       if (paths->len == 0 || note == INF_EXPORT_OUTSIDE)
         continue;
-      inf_result_notice_add (notice, "%s %s: ", headings[note], report->directory);
-      append_names (notice, paths);
-      if (paths->len > MAX_LISTED)
-        g_string_append_printf (notice, " and %u more", paths->len - MAX_LISTED);
-      g_string_append (notice, ". ");
+      g_autofree char *heading = g_strdup_printf ("%s %s", headings[note], report->directory);
+      add_list (notice, heading, paths, "");
       append_remedy (notice, report, note);
     }
   return g_string_free (notice, FALSE);

@@ -115,34 +115,41 @@ write_data (Archiving *archiving, const void *data, gsize size_bytes, GError **e
          || set_archive_error (archiving, error);
 }
 
-/* Hashes the file while writing it to the archive. Never writes more than the size in the
- * manifest. */
+/* Writes at most @size_bytes of @fd to the archive. @found must be zero, and receives their hash
+ * and size. */
 static gboolean
-write_content (Archiving *archiving, int fd, const InfTreeEntry *output, GError **error)
+copy_data (Archiving *archiving, int fd, const char *path, guint64 size_bytes, InfObject *found,
+           GError **error)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
-  guint64 total = 0;
-  gssize n;
 
-  while ((n = read (fd, buffer, BUFFER_SIZE_BYTES)) != 0)
+  for (gssize n; (n = TEMP_FAILURE_RETRY (
+                      read (fd, buffer, MIN (size_bytes - found->size_bytes, BUFFER_SIZE_BYTES))));)
     {
-      if (n < 0 && errno == EINTR)
-        continue;
       if (n < 0)
-        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read '%s'", output->path);
-      total += (guint64)n;
-      if (total > output->object.size_bytes)
-        break;
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read '%s'", path);
+      found->size_bytes += (guint64)n;
       inf_sha256_update (hash, buffer, (gsize)n);
       if (!write_data (archiving, buffer, (gsize)n, error)
           || !inf_copy_advance (archiving->copy, (guint64)n, error))
         return FALSE;
     }
-  inf_sha256_finish (hash, sha256);
-  if (total == output->object.size_bytes
-      && memcmp (sha256, output->object.id.bytes, sizeof sha256) == 0)
+  inf_sha256_finish (hash, found->id.bytes);
+  return TRUE;
+}
+
+static gboolean
+add_file (Archiving *archiving, const InfTreeEntry *output, GError **error)
+{
+  inf_autofd int fd = inf_result_file_open (archiving->from_fd, output->path, error);
+  InfObject found = { 0 };
+
+  if (fd < 0 || !begin_output (archiving, output, error)
+      || !copy_data (archiving, fd, output->path, output->object.size_bytes, &found, error))
+    return FALSE;
+  if (inf_object_equal (&found, &output->object)
+      && (guint64)lseek (fd, 0, SEEK_END) == found.size_bytes)
     return TRUE;
   return inf_error_set (error, INF_ERROR_CORRUPT,
                         "'%s' was changed after the job ended; the archive was not written",
@@ -184,16 +191,8 @@ add_outputs (Archiving *archiving, GError **error)
       if (!add_parents (archiving, output->path, previous, error))
         return FALSE;
       previous = output->path;
-      if (output->kind != INF_ENTRY_FILE)
-        {
-          ok = begin_output (archiving, output, error);
-          continue;
-        }
-      int fd = inf_result_file_open (archiving->from_fd, output->path, error);
-      if (fd < 0)
-        return FALSE;
-      ok = begin_output (archiving, output, error) && write_content (archiving, fd, output, error);
-      close (fd);
+      ok = output->kind == INF_ENTRY_FILE ? add_file (archiving, output, error)
+                                          : begin_output (archiving, output, error);
     }
   return ok;
 }
@@ -209,12 +208,10 @@ add_text (Archiving *archiving, const char *path, const void *data, gsize size_b
 static gboolean
 add_manifest (Archiving *archiving, GBytes *json, GError **error)
 {
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
   gsize size;
   const void *data = g_bytes_get_data (json, &size);
 
-  inf_sha256_of_data (data, size, sha256);
-  g_autofree char *hex = inf_sha256_to_hex (sha256);
+  g_autofree char *hex = g_compute_checksum_for_bytes (G_CHECKSUM_SHA256, json);
   g_autofree char *line = g_strdup_printf ("%s  %s\n", hex, INF_RESULTS_MANIFEST);
   return add_text (archiving, INF_RESULTS_MANIFEST, data, size, error)
          && add_text (archiving, INF_RESULTS_MANIFEST_HASH, line, strlen (line), error);
@@ -224,31 +221,16 @@ add_manifest (Archiving *archiving, GBytes *json, GError **error)
 static gboolean
 add_log (Archiving *archiving, GError **error)
 {
-  int fd = inf_result_file_open (archiving->from_fd, INF_RESULTS_LOG, NULL);
-  g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
+  inf_autofd int fd = inf_result_file_open (archiving->from_fd, INF_RESULTS_LOG, NULL);
+  InfObject found = { 0 };
   struct stat info;
-  gboolean ok;
 
-  if (fd < 0)
+  if (fd < 0 || fstat (fd, &info) != 0)
     return TRUE;
-  ok = fstat (fd, &info) == 0
-       && begin_entry (archiving, INF_RESULTS_LOG, (guint64)info.st_size, error);
-  for (off_t left = info.st_size; ok && left > 0;)
-    {
-      gssize n = read (fd, buffer, MIN (left, BUFFER_SIZE_BYTES));
-      if (n <= 0)
-        {
-          g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
-                               "cannot read '" INF_RESULTS_LOG "'");
-          ok = FALSE;
-        }
-      else
-        ok = write_data (archiving, buffer, (gsize)n, error)
-             && inf_copy_advance (archiving->copy, (guint64)n, error);
-      left -= n;
-    }
-  close (fd);
-  return ok;
+  return begin_entry (archiving, INF_RESULTS_LOG, (guint64)info.st_size, error)
+         && copy_data (archiving, fd, INF_RESULTS_LOG, (guint64)info.st_size, &found, error)
+         && (found.size_bytes == (guint64)info.st_size
+             || inf_error_set (error, INF_ERROR_FAILED, "cannot read '" INF_RESULTS_LOG "'"));
 }
 
 static gboolean

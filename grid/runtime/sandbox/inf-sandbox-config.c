@@ -127,12 +127,6 @@ inf_sandbox_index_from_address (guint32 address, guint *ret_index)
 }
 
 static void
-set_string (char **member, const char *text)
-{
-  inf_set_string (member, g_strdup (text));
-}
-
-static void
 append_string (char ***list, const char *text)
 {
   guint length = g_strv_length (*list);
@@ -149,7 +143,7 @@ add_host (InfSandboxConfig *config, guint index)
   g_autofree char *name = g_strdup_printf ("job-%u", index);
 
   host->index = index;
-  set_string (&host->name, name);
+  inf_set_string (&host->name, g_strdup (name));
   g_ptr_array_add (config->hosts, host);
 }
 
@@ -166,7 +160,7 @@ inf_sandbox_config_new (const char *job_dir, guint own_index)
 {
   InfSandboxConfig *config = inf_record_new (&inf_sandbox_config_type);
 
-  set_string (&config->job_dir, job_dir);
+  inf_set_string (&config->job_dir, g_strdup (job_dir));
   config->own_index = own_index;
   add_host (config, own_index);
   return config;
@@ -212,7 +206,7 @@ inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *
     }
   if (named && is_hostname (plain) && g_ascii_strcasecmp (plain, "localhost") != 0
       && g_ascii_strncasecmp (plain, "job-", strlen ("job-")) != 0)
-    set_string (&named->name, plain);
+    inf_set_string (&named->name, g_strdup (plain));
 }
 
 /**
@@ -228,8 +222,8 @@ inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
 {
   InfSandboxBind *bind = inf_record_new (&bind_type);
 
-  set_string (&bind->host_path, host_path);
-  set_string (&bind->sandbox_path, sandbox_path);
+  inf_set_string (&bind->host_path, g_strdup (host_path));
+  inf_set_string (&bind->sandbox_path, g_strdup (sandbox_path));
   g_ptr_array_add (config->binds, bind);
 }
 
@@ -244,8 +238,8 @@ inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const ch
 {
   InfSandboxVariable *variable = inf_record_new (&variable_type);
 
-  set_string (&variable->name, name);
-  set_string (&variable->value, value);
+  inf_set_string (&variable->name, g_strdup (name));
+  inf_set_string (&variable->value, g_strdup (value));
   g_ptr_array_add (config->env, variable);
 }
 
@@ -284,7 +278,7 @@ void
 inf_sandbox_config_set_software (InfSandboxConfig *config, const char *tree, gboolean is_layer,
                                  gboolean overlays_usr)
 {
-  set_string (&config->software_tree, tree);
+  inf_set_string (&config->software_tree, g_strdup (tree));
   config->is_layer = is_layer;
   config->overlays_usr = overlays_usr;
 }
