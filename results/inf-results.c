@@ -32,15 +32,6 @@ struct _InfResults
   GHashTable *sizes; /* "NAME/CTIME" of a manifest → guint64, as of the last total; or NULL */
 };
 
-void
-inf_result_file_free (InfResultFile *file)
-{
-  if (!file)
-    return;
-  g_free (file->path);
-  g_free (file);
-}
-
 /**
  * inf_results_new:
  * @dir: the parent of the result folders, created on first use
@@ -479,7 +470,7 @@ inf_results_load_superseded (InfResults *results, const InfResultManifest *manif
  *
  * Hashes every output and compares it with the manifest. Blocks.
  *
- * Returns: (transfer full) (element-type InfResultFile) (nullable): one entry per output, in
+ * Returns: (transfer full) (element-type InfOutputCheckView) (nullable): one entry per output, in
  *   manifest order
  */
 GPtrArray *
@@ -491,14 +482,14 @@ inf_results_verify (InfResults *results, const char *name, GError **error)
   GPtrArray *files = NULL;
 
   if (manifest)
-    files = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_result_file_free);
+    files = inf_record_list_new ();
   for (guint i = 0; manifest && i < manifest->outputs->len; i++)
     {
       const InfTreeEntry *output = manifest->outputs->pdata[i];
-      InfResultFile *file = g_new0 (InfResultFile, 1);
-      file->path = g_strdup (output->path);
-      file->size_bytes = output->object.size_bytes;
-      file->check = inf_result_file_check (dir_fd, output, NULL);
+      InfOutputCheckView *file = inf_record_new (&inf_output_check_view_type);
+
+      inf_set_string ((char **)&file->name, g_strdup (output->path));
+      file->state = inf_result_file_check (dir_fd, output, NULL);
       g_ptr_array_add (files, file);
     }
   return files;

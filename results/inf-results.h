@@ -16,18 +16,6 @@
 
 typedef struct _InfResults InfResults;
 
-/**
- * InfResultFile:
- * @path: relative to the result's folder
- * @size_bytes: the size in the manifest
- */
-typedef struct
-{
-  char *path;
-  guint64 size_bytes;
-  InfResultCheck check;
-} InfResultFile;
-
 InfResults *inf_results_new (const char *dir, InfProvenance *provenance);
 InfResults *inf_results_ref (InfResults *results);
 void inf_results_unref (InfResults *results);
@@ -65,7 +53,5 @@ InfExportReport *inf_results_export_new (InfResults *results, const InfResultMan
 gboolean inf_results_archive (InfResults *results, const char *name, const char *file,
                               InfCopy *copy, GError **error);
 gboolean inf_results_remove (InfResults *results, const char *name, GError **error);
-
-void inf_result_file_free (InfResultFile *file);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResults, inf_results_unref)

@@ -146,8 +146,8 @@ assert_checks (Fixture *f, const char *wanted)
   g_assert_no_error (error);
   for (guint i = 0; i < files->len; i++)
     {
-      const InfResultFile *file = files->pdata[i];
-      g_string_append_printf (text, "%s %s, ", file->path, inf_result_check_names[file->check]);
+      const InfOutputCheckView *file = files->pdata[i];
+      g_string_append_printf (text, "%s %s, ", file->name, inf_result_check_names[file->state]);
     }
   g_assert_cmpstr (text->str, ==, wanted);
 }

@@ -47,16 +47,9 @@ verify_in_thread (InfOp *op, GError **error)
 {
   g_autoptr (GPtrArray) files
       = inf_results_verify (inf_node_get_storage (op->node)->results, op->data, error);
-  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
 
-  for (guint i = 0; files && i < files->len; i++)
-    {
-      const InfResultFile *file = files->pdata[i];
-      g_variant_builder_add_value (
-          &builder, inf_record_to_variant (&inf_output_check_view_type,
-                                           &(InfOutputCheckView){ file->path, file->check }));
-    }
-  return files && inf_op_set_value (op, g_variant_builder_end (&builder));
+  return files
+         && inf_op_set_value (op, inf_record_list_to_variant (&inf_output_check_view_type, files));
 }
 
 void
