@@ -26,3 +26,11 @@ inf_dir_read (DIR *dir)
       return entry;
   return NULL;
 }
+
+gboolean
+inf_dir_has_entry (const char *dir, const char *name)
+{
+  g_autofree char *path = g_build_filename (dir, name, NULL);
+
+  return g_file_test (path, G_FILE_TEST_EXISTS);
+}

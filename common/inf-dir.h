@@ -5,5 +5,6 @@
 
 DIR *inf_dir_open (int parent_fd, const char *name);
 struct dirent *inf_dir_read (DIR *dir);
+gboolean inf_dir_has_entry (const char *dir, const char *name);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (DIR, closedir)

@@ -1,5 +1,6 @@
 #include "results/inf-append-journal.h"
 
+#include "common/inf-dir.h"
 #include "common/record/inf-field-filename.h"
 #include "common/record/inf-message.h"
 #include "libinfinity/spec/inf-job-name.h"
@@ -152,10 +153,9 @@ inf_append_journal_settle (InfAppendJournal *journal, GError **error)
           continue;
         }
       g_autofree char *staging = g_build_filename (entry->directory, journal->staging_name, NULL);
-      g_autofree char *staged = g_build_filename (staging, entry->path, NULL);
       entry->is_pending = FALSE;
       journal->has_changed = TRUE;
-      if (g_file_test (staged, G_FILE_TEST_EXISTS))
+      if (inf_dir_has_entry (staging, entry->path))
         g_ptr_array_remove_index (journal->entries, i);
       /* If the user has removed the staging folder, only the content can tell. */
       else if (!g_file_test (staging, G_FILE_TEST_EXISTS))

@@ -1,5 +1,6 @@
 #include "results/inf-results-private.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-tree.h"
@@ -145,8 +146,7 @@ inf_results_prepare (InfResults *results, const char *name, GError **error)
   if (!check_name (name, error))
     return NULL;
   g_autofree char *path = inf_results_get_path (results, name);
-  g_autofree char *manifest = g_build_filename (path, INF_RESULTS_MANIFEST, NULL);
-  if (g_file_test (manifest, G_FILE_TEST_EXISTS))
+  if (inf_dir_has_entry (path, INF_RESULTS_MANIFEST))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "a result named '%s' already exists", name);
       return NULL;

@@ -1,5 +1,6 @@
 #include "libinfinity/spec/inf-activation.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -200,14 +201,6 @@ read_conda_scripts (char **environment, const char *prefix)
   return environment;
 }
 
-static gboolean
-has_entry (const char *folder, const char *name)
-{
-  g_autofree char *path = g_build_filename (folder, name, NULL);
-
-  return g_file_test (path, G_FILE_TEST_EXISTS);
-}
-
 /**
  * inf_activation_switch_prefix:
  * @prefix: the absolute path of a conda environment or a venv, or "" for none
@@ -232,8 +225,8 @@ inf_activation_switch_prefix (const char *const *environment, const char *prefix
   if (!*prefix)
     return g_steal_pointer (&result);
 
-  gboolean is_venv = has_entry (prefix, "pyvenv.cfg");
-  if (!is_venv && !has_entry (prefix, "conda-meta"))
+  gboolean is_venv = inf_dir_has_entry (prefix, "pyvenv.cfg");
+  if (!is_venv && !inf_dir_has_entry (prefix, "conda-meta"))
     {
       g_autofree char *shown = g_filename_display_name (prefix);
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
@@ -278,7 +271,8 @@ read_r_libraries (char **environment, const char *working_dir)
   const char *chosen = g_environ_getenv (environment, "R_ENVIRON_USER");
   const char *home = g_environ_getenv (environment, "HOME") ?: g_get_home_dir ();
   g_autofree char *path = g_canonicalize_filename (
-      chosen ?: ".Renviron", chosen || has_entry (working_dir, ".Renviron") ? working_dir : home);
+      chosen ?: ".Renviron",
+      chosen || inf_dir_has_entry (working_dir, ".Renviron") ? working_dir : home);
   g_autofree char *text = read_script (path);
 
   if (!text)

@@ -1,5 +1,6 @@
 #include "libinfinity/spec/inf-project-folder.h"
 
+#include "common/inf-dir.h"
 #include "libinfinity/spec/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
@@ -60,14 +61,6 @@ inf_project_folder_is_general (const char *folder)
   return inf_path_is_within (home, real) || *(inf_path_get_below (real, home) ?: "") == '.';
 }
 
-static gboolean
-has_entry (const char *dir, const char *name)
-{
-  g_autofree char *path = g_build_filename (dir, name, NULL);
-
-  return g_file_test (path, G_FILE_TEST_EXISTS);
-}
-
 /* Returns: whether the working directory looks like a project, or has a program, the array's files,
  *   or any @names from the arguments */
 static gboolean
@@ -81,7 +74,7 @@ is_used (const InfJobSpec *spec, char **names)
       = list && *list != '~' ? g_canonicalize_filename (list, spec->working_dir) : NULL;
 
   for (guint i = 0; i < G_N_ELEMENTS (markers); i++)
-    if (has_entry (spec->working_dir, markers[i])
+    if (inf_dir_has_entry (spec->working_dir, markers[i])
         && !inf_project_folder_is_general (spec->working_dir))
       return TRUE;
   for (guint i = 0; i <= spec->commands->len; i++)
@@ -117,7 +110,7 @@ is_skipped (const char *folder, const char *path)
 
   return !inf_path_is_within (folder, path)
          && ((*name == '.' && !inf_file_name_is_metadata (name)) || inf_file_name_is_private (name)
-             || g_str_equal (name, "__pycache__") || has_entry (path, "pyvenv.cfg")
+             || g_str_equal (name, "__pycache__") || inf_dir_has_entry (path, "pyvenv.cfg")
              || is_ignored (path) || is_skipped (folder, parent));
 }
 

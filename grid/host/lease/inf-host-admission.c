@@ -1,5 +1,6 @@
 #include "grid/host/lease/inf-host-admission.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/host/plan/inf-host-reservations.h"
@@ -219,10 +220,7 @@ is_in_search_path (const char *name)
   *search = sizes;
   dlinfo (program, RTLD_DI_SERINFO, search);
   for (guint i = 0; !is_there && i < search->dls_cnt; i++)
-    {
-      g_autofree char *path = g_build_filename (search->dls_serpath[i].dls_name, name, NULL);
-      is_there = g_file_test (path, G_FILE_TEST_EXISTS);
-    }
+    is_there = inf_dir_has_entry (search->dls_serpath[i].dls_name, name);
   dlclose (program);
   return is_there;
 }

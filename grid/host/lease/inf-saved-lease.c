@@ -2,6 +2,7 @@
 
 #include "common/inf-blocking.h"
 #include "common/inf-clock.h"
+#include "common/inf-dir.h"
 #include "common/inf-fd.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-price.h"
@@ -144,7 +145,6 @@ inf_saved_lease_read (InfJobContext *context, const char *dir, GError **error)
       inf_error_set (error, INF_ERROR_NOT_FOUND, "'%s' belongs to another grid", dir);
       return NULL;
     }
-  g_autofree char *marker = g_build_filename (dir, SYNCED, NULL);
   g_autofree char *boot_id = inf_clock_read_boot_id ();
   InfSavedLease *stopped = read_state (context, dir, STOPPED, NULL);
   if (!stopped)
@@ -152,7 +152,7 @@ inf_saved_lease_read (InfJobContext *context, const char *dir, GError **error)
       started->is_interrupted = TRUE;
       return g_steal_pointer (&started);
     }
-  stopped->is_synced = g_file_test (marker, G_FILE_TEST_EXISTS);
+  stopped->is_synced = inf_dir_has_entry (dir, SYNCED);
   stopped->is_interrupted = !stopped->is_synced && g_strcmp0 (stopped->boot_id, boot_id) != 0;
   return stopped;
 }

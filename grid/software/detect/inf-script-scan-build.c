@@ -1,3 +1,4 @@
+#include "common/inf-dir.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -454,12 +455,11 @@ scan_build_file (InfScan *scan, const char *path)
 static void
 queue_tree (InfScan *scan, const char *path, const GRegex *wanted, guint *n_listed)
 {
-  g_autofree char *venv_config = g_build_filename (path, "pyvenv.cfg", NULL);
   g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
 
   if (!dir && g_regex_match (wanted, path, 0, NULL))
     queue_file (scan, path);
-  if (!dir || inf_scan_is_conda (path) || g_file_test (venv_config, G_FILE_TEST_EXISTS))
+  if (!dir || inf_scan_is_conda (path) || inf_dir_has_entry (path, "pyvenv.cfg"))
     return;
   for (const char *name; (name = g_dir_read_name (dir)) && ++*n_listed < MAX_LISTED_FILES;)
     {

@@ -1,3 +1,4 @@
+#include "common/inf-dir.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 
 #include <string.h>
@@ -72,14 +73,6 @@ get_option (const Call *call, const char *name, const char *alias)
   return g_hash_table_lookup (call->options, name) ?: g_hash_table_lookup (call->options, alias);
 }
 
-static gboolean
-has_entry (const char *dir, const char *name)
-{
-  g_autofree char *path = g_build_filename (dir, name, NULL);
-
-  return g_file_test (path, G_FILE_TEST_EXISTS);
-}
-
 /* Finds the nearest manifest. A member of a uv workspace uses the workspace's environment. */
 static void
 find_project (Call *call)
@@ -90,7 +83,7 @@ find_project (Call *call)
 
   for (; *dir; *strrchr (dir, '/') = '\0')
     {
-      gboolean has_own = call->tool == &pixi && has_entry (dir, "pixi.toml");
+      gboolean has_own = call->tool == &pixi && inf_dir_has_entry (dir, "pixi.toml");
       g_autofree char *path
           = g_build_filename (dir, has_own ? "pixi.toml" : "pyproject.toml", NULL);
       g_autofree char *text = inf_scan_read (call->scan, path);
@@ -103,8 +96,8 @@ find_project (Call *call)
       inf_set_string (&call->root, g_strdup (dir));
       inf_set_string (&call->manifest, g_steal_pointer (&text));
       g_ptr_array_add (call->scan->replay->project_files, g_steal_pointer (&path));
-      if (!call->manifest || call->tool == &pixi || has_entry (dir, uv.lock_file)
-          || has_entry (dir, ".venv"))
+      if (!call->manifest || call->tool == &pixi || inf_dir_has_entry (dir, uv.lock_file)
+          || inf_dir_has_entry (dir, ".venv"))
         return;
     }
 }
@@ -124,7 +117,7 @@ locate_environment (const Call *call)
     return g_canonicalize_filename (active, dir);
   if (call->root)
     return g_canonicalize_filename (chosen ?: ".venv", dir);
-  while (*dir && !has_entry (dir, ".venv"))
+  while (*dir && !inf_dir_has_entry (dir, ".venv"))
     *strrchr (dir, '/') = '\0';
   return g_build_filename (*dir ? dir : call->context.dir, ".venv", NULL);
 }
@@ -229,7 +222,7 @@ scan_call (Call *call)
                        *call->command, *call->command);
       return;
     }
-  if (!has_entry (prefix, "pyvenv.cfg") && !inf_scan_is_conda (prefix))
+  if (!inf_dir_has_entry (prefix, "pyvenv.cfg") && !inf_scan_is_conda (prefix))
     {
       inf_scan_refuse (scan, call->text, "the environment '%s' is not installed; run '%s %s' first",
                        prefix, tool->name,

@@ -1,5 +1,6 @@
 #include "grid/submit/stage/inf-input-scan.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sanitize.h"
@@ -146,8 +147,7 @@ is_environment (const InfJobSpec *spec, const char *dir)
   if (!inf_activation_is_used (spec)
       || (g_strcmp0 (active, dir) != 0 && !inf_path_is_within (spec->program, dir)))
     return FALSE;
-  g_autofree char *conda = g_build_filename (dir, "conda-meta", NULL);
-  return g_file_test (conda, G_FILE_TEST_EXISTS);
+  return inf_dir_has_entry (dir, "conda-meta");
 }
 
 static gboolean add_path (Walk *walk, const char *source, const char *place, const char *below,

@@ -1,5 +1,6 @@
 #include "grid/submit/stage/inf-software-repair.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "grid/software/detect/inf-learned-software.h"
 #include "grid/software/detect/inf-prefix.h"
@@ -129,9 +130,8 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
           g_array_append_val (list, found);
           continue;
         }
-      g_autofree char *lock
-          = g_build_filename (inf_job_spec_get_project_dir (query->spec), "poetry.lock", NULL);
-      gboolean is_poetrys = g_file_test (lock, G_FILE_TEST_EXISTS);
+      gboolean is_poetrys
+          = inf_dir_has_entry (inf_job_spec_get_project_dir (query->spec), "poetry.lock");
       /* The last message is the most likely cause of the failure. A script can change its search
        * paths in ways that no scan sees, so the advice must not claim that something is absent. */
       g_free (repair->advice);
