@@ -177,36 +177,19 @@ scan_words (InfScan *scan, const InfScanContext *context, const char *const *wor
     }
 }
 
-/* Appends what the first group of @pattern matches. */
-static void
-list_matches (const char *pattern, const char *text, const char *suffix, GPtrArray *items)
-{
-  g_autoptr (GRegex) regex = g_regex_new (pattern, G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
-  g_autoptr (GMatchInfo) match = NULL;
-
-  for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
-       g_match_info_next (match, NULL))
-    {
-      g_autofree char *item = g_match_info_fetch (match, 1);
-
-      if (item && *item)
-        g_ptr_array_add (items, g_strconcat (item, suffix, NULL));
-    }
-}
-
 static void
 list_words (const char *text, GPtrArray *items)
 {
-  list_matches ("#.*|([\\w.+/-]+)", text, NULL, items);
+  inf_source_list_matches ("#.*|([\\w.+/-]+)", text, NULL, items);
 }
 
 /* Lists the headers of C, C++ and Fortran, and the module files of Fortran. */
 static void
 list_includes (const char *text, GPtrArray *items)
 {
-  list_matches ("^\\h*#?\\h*(?i:include)\\h*[<\"']([\\w.+/-]+)", text, NULL, items);
+  inf_source_list_matches ("^\\h*#?\\h*(?i:include)\\h*[<\"']([\\w.+/-]+)", text, NULL, items);
   g_autofree char *lower = g_ascii_strdown (text, -1);
-  list_matches ("^\\h*use\\h+(\\w+)", lower, ".mod", items);
+  inf_source_list_matches ("^\\h*use\\h+(\\w+)", lower, ".mod", items);
 }
 
 static void
@@ -320,8 +303,8 @@ read_makefile (InfScan *scan, Makefile *makefile, const char *name, guint depth)
 static void
 list_targets (const char *text, GPtrArray *items)
 {
-  list_matches ("([\\w.+/-]+)", text, NULL, items);
-  list_matches ("(\\.\\w+)", text, NULL, items);
+  inf_source_list_matches ("([\\w.+/-]+)", text, NULL, items);
+  inf_source_list_matches ("(\\.\\w+)", text, NULL, items);
 }
 
 /* Scans the recipes that the default goal and the arguments lead to. Others, such as that of "doc",

@@ -34,17 +34,10 @@ static void
 parse_code (const char *text, GPtrArray *items)
 {
   /* The first three alternatives skip documentation, data and comments. */
-  g_autoptr (GRegex) regex
-      = g_regex_new ("^=[a-z](?s:.*?)(?:^=cut|\\z)|^__(?:END|DATA)__(?s:.*)|^[ \\t]*+#.*"
-                     "|(?:^|[;{])[ \\t]*+(?:use|require)[ \\t]++"
-                     "(?:(?:parent|base)[ \\t]++(?:qw)?[\"'(/ ]*+)?([A-Za-z][\\w:]*+)",
-                     G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
-  g_autoptr (GMatchInfo) match = NULL;
-
-  for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
-       g_match_info_next (match, NULL))
-    if (g_match_info_get_match_count (match) == 2)
-      g_ptr_array_add (items, g_match_info_fetch (match, 1));
+  inf_source_list_matches ("^=[a-z](?s:.*?)(?:^=cut|\\z)|^__(?:END|DATA)__(?s:.*)|^[ \\t]*+#.*"
+                           "|(?:^|[;{])[ \\t]*+(?:use|require)[ \\t]++"
+                           "(?:(?:parent|base)[ \\t]++(?:qw)?[\"'(/ ]*+)?([A-Za-z][\\w:]*+)",
+                           text, NULL, items);
 }
 
 /* Appends the directories of installed modules to the user's own in @perl. */

@@ -966,17 +966,11 @@ read_options (const char *const **args, const char **ret_value)
 static void
 parse_notebook (const char *text, GPtrArray *imports)
 {
-  g_autoptr (GRegex) regex
-      = g_regex_new ("(?:\"|\\\\n) *((?:import|from) [\\w., ]+)", G_REGEX_RAW, 0, NULL);
-  g_autoptr (GMatchInfo) match = NULL;
+  g_autoptr (GPtrArray) lines = g_ptr_array_new_with_free_func (g_free);
 
-  for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
-       g_match_info_next (match, NULL))
-    {
-      g_autofree char *line = g_match_info_fetch (match, 1);
-
-      inf_python_list_imports (line, imports);
-    }
+  inf_source_list_matches ("(?:\"|\\\\n) *((?:import|from) [\\w., ]+)", text, NULL, lines);
+  for (guint i = 0; i < lines->len; i++)
+    inf_python_list_imports (lines->pdata[i], imports);
 }
 
 /* Adds Jupyter's kernel, and the modules of the notebooks in @args or in the working directory. */

@@ -141,3 +141,21 @@ inf_source_parse (const char *path, InfSourceParser parser, guint64 *total_read_
   store (path, &info, parser, items);
   return items;
 }
+
+/* Appends what the first group of @pattern matches. */
+void
+inf_source_list_matches (const char *pattern, const char *text, const char *suffix,
+                         GPtrArray *items)
+{
+  g_autoptr (GRegex) regex = g_regex_new (pattern, G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
+  g_autoptr (GMatchInfo) match = NULL;
+
+  for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
+       g_match_info_next (match, NULL))
+    {
+      g_autofree char *item = g_match_info_fetch (match, 1);
+
+      if (item && *item)
+        g_ptr_array_add (items, g_strconcat (item, suffix, NULL));
+    }
+}

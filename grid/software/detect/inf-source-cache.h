@@ -15,3 +15,5 @@ typedef void (*InfSourceParser) (const char *text, GPtrArray *items);
 char *inf_source_read (const char *path, gsize max_bytes);
 char **inf_source_parse (const char *path, InfSourceParser parser, guint64 *total_read_bytes);
 char **inf_source_parse_text (const char *text, InfSourceParser parser);
+void inf_source_list_matches (const char *pattern, const char *text, const char *suffix,
+                              GPtrArray *items);
