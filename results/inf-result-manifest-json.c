@@ -137,8 +137,7 @@ read_directly (const InfField *field, gpointer member, JsonNode *node)
 
   if (field->is_valid && held == G_TYPE_STRING && field->is_valid (json_node_get_string (node)))
     {
-      g_free (*(char **)member);
-      *(char **)member = json_node_dup_string (node);
+      inf_set_string ((char **)member, json_node_dup_string (node));
       return TRUE;
     }
   if ((field->type != &inf_field_int64 && field->type != &inf_field_uint64)

@@ -1,5 +1,7 @@
 #include "grid/software/inf-executable.h"
 
+#include "common/inf-fd.h"
+
 #include <elf.h>
 #include <fcntl.h>
 #include <string.h>
@@ -164,13 +166,9 @@ inf_executable_read (int fd)
 InfExecutable *
 inf_executable_read_path (const char *path)
 {
-  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
-  if (fd < 0)
-    return NULL;
-  InfExecutable *self = inf_executable_read (fd);
-  close (fd);
-  return self;
+  return fd < 0 ? NULL : inf_executable_read (fd);
 }
 
 /* Like inf_executable_read(), but faster: it leaves @is_self_contained and @uses_mpi_io unset. */

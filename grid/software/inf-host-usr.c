@@ -126,14 +126,11 @@ has_same_hash (InfHostUsr *usr, const InfTreeEntry *entry, const struct stat *in
   g_mutex_unlock (&usr->lock);
   if (!known)
     {
-      int fd = inf_host_usr_open (usr, entry);
+      inf_autofd int fd = inf_host_usr_open (usr, entry);
 
-      if (fd < 0)
-        return FALSE;
-      gboolean is_hashed = inf_content_file_copy (inf_content_file_read_fd, GINT_TO_POINTER (fd),
-                                                  -1, entry->object.size_bytes, sha256, copy, NULL);
-      close (fd);
-      if (!is_hashed)
+      if (fd < 0
+          || !inf_content_file_copy (inf_content_file_read_fd, GINT_TO_POINTER (fd), -1,
+                                     entry->object.size_bytes, sha256, copy, NULL))
         return FALSE;
       g_mutex_lock (&usr->lock);
       if (g_hash_table_size (usr->hashes) >= MAX_REMEMBERED_HASHES)

@@ -4,6 +4,7 @@
 #include "grid/software/inf-image-layout.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-json.h"
 
 #include <elf.h>
@@ -50,14 +51,11 @@ get_uname (const char *oci_name)
 char *
 inf_image_dup_elf_arch (const char *path)
 {
-  int fd = open (path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  inf_autofd int fd = open (path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   Elf32_Ehdr header; /* The fields up to e_machine are the same in both classes. */
 
-  if (fd < 0)
-    return NULL;
-  gssize n_bytes = read (fd, &header, sizeof header);
-  close (fd);
-  if (n_bytes != sizeof header || memcmp (header.e_ident, ELFMAG, SELFMAG) != 0)
+  if (fd < 0 || read (fd, &header, sizeof header) != sizeof header
+      || memcmp (header.e_ident, ELFMAG, SELFMAG) != 0)
     return NULL;
   guint16 machine = header.e_ident[EI_DATA] == ELFDATA2MSB ? GUINT16_FROM_BE (header.e_machine)
                                                            : GUINT16_FROM_LE (header.e_machine);

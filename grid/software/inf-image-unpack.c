@@ -76,8 +76,7 @@ detect_arch (const InfImageUnpacker *unpacker, InfManifest *manifest, GError **e
     return inf_error_set (error, INF_ERROR_INVALID,
                           "it contains no programs; use an archive from 'docker save' or 'podman "
                           "save', or a root file system as a tar file");
-  g_free (manifest->arch);
-  manifest->arch = arch;
+  inf_set_string (&manifest->arch, arch);
   return TRUE;
 }
 

@@ -593,10 +593,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
 
   /* If the job store was recreated after corruption, a result with this name may still exist. */
   while (name && inf_result_writer_has_result (self->result_writer, name))
-    {
-      g_free (name);
-      name = inf_job_store_next_name (store, base, error);
-    }
+    inf_set_string (&name, inf_job_store_next_name (store, base, error));
   if (!name)
     return FALSE;
   InfJob *job = submission->job = inf_job_new (submission->id, name, spec, g_get_real_time ());

@@ -127,8 +127,7 @@ inf_lease_spool_new (void)
 void
 inf_lease_spool_prepare (InfLeaseSpool *self, const char *dir, gboolean is_streamed)
 {
-  g_free (self->path);
-  self->path = g_build_filename (dir, "spool", NULL);
+  inf_set_string (&self->path, g_build_filename (dir, "spool", NULL));
   self->is_streamed = is_streamed;
 }
 

@@ -694,8 +694,7 @@ inf_job_net_member_leave (InfJobNetMember *member)
   g_hash_table_unref (member->channels);
   if (member->net && g_hash_table_lookup (member->net->members, member) == member)
     g_hash_table_remove (member->net->members, member);
-  if (member->stdin_fd >= 0)
-    close (member->stdin_fd);
+  inf_fd_clear (&member->stdin_fd);
   g_hash_table_unref (member->participants);
   g_hash_table_unref (member->requests);
   g_object_unref (member->cancellable);

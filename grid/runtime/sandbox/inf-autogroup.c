@@ -1,5 +1,7 @@
 #include "grid/runtime/sandbox/inf-autogroup.h"
 
+#include "common/inf-fd.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -39,14 +41,9 @@ inf_autogroup_set_nice (const char *pid, int nice)
 {
   g_autofree char *path = g_strconcat ("/proc/", pid, "/autogroup", NULL);
   g_autofree char *text = g_strdup_printf ("%d", nice);
-  int fd = g_getenv ("INFINITY_NORMAL_PRIORITY") ? -1 : open (path, O_RDWR | O_CLOEXEC);
-  gboolean done;
+  inf_autofd int fd = g_getenv ("INFINITY_NORMAL_PRIORITY") ? -1 : open (path, O_RDWR | O_CLOEXEC);
 
-  if (fd < 0)
-    return TRUE;
-  done = has_nice (fd, nice) || write (fd, text, strlen (text)) >= 0 || errno != EAGAIN;
-  close (fd);
-  return done;
+  return fd < 0 || has_nice (fd, nice) || write (fd, text, strlen (text)) >= 0 || errno != EAGAIN;
 }
 
 /**

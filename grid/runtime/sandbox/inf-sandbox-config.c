@@ -253,8 +253,7 @@ inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const ch
 void
 inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot)
 {
-  g_free (config->folder_program);
-  config->folder_program = inf_paths_helper ("infinity-folder");
+  inf_set_string (&config->folder_program, inf_paths_helper ("infinity-folder"));
   config->has_one_slot = has_one_slot;
 }
 

@@ -87,8 +87,7 @@ evict_oldest (const char *dir_path)
       if (g_stat (path, &info) == 0 && info.st_mtime < oldest_unix_s)
         {
           oldest_unix_s = info.st_mtime;
-          g_free (oldest);
-          oldest = g_steal_pointer (&path);
+          inf_set_string (&oldest, g_steal_pointer (&path));
         }
     }
   if (oldest && n_programs >= INF_LEARNED_MAX_PROGRAMS)

@@ -1,5 +1,7 @@
 #include "grid/software/detect/inf-loader.h"
 
+#include "common/inf-fd.h"
+
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
@@ -129,12 +131,9 @@ inf_loader_read (InfLoader *self, InfFile *file)
 
   if (!file || !S_ISREG (file->mode) || g_hash_table_lookup_extended (self->elfs, file, NULL, &elf))
     return elf;
-  int fd = open (file->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  inf_autofd int fd = open (file->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (fd >= 0)
-    {
-      elf = inf_executable_read_links (fd);
-      close (fd);
-    }
+    elf = inf_executable_read_links (fd);
   g_hash_table_insert (self->elfs, file, elf);
   return elf;
 }

@@ -354,8 +354,7 @@ record_changes (InfScan *scan, InfScanContext *context, Command *command, GBytes
       if (g_strcmp0 (before, value) != 0)
         record_change (scan, command, name, before, value);
     }
-  g_strfreev (context->env);
-  context->env = g_steal_pointer (&after);
+  inf_set_strv (&context->env, g_steal_pointer (&after));
 }
 
 static void

@@ -235,10 +235,7 @@ change_directory (Shell *shell, const char *name)
   g_autofree char *dir = g_canonicalize_filename (name, shell->context.dir);
 
   if (g_file_test (dir, G_FILE_TEST_IS_DIR))
-    {
-      g_free (shell->context.dir);
-      shell->context.dir = g_steal_pointer (&dir);
-    }
+    inf_set_string (&shell->context.dir, g_steal_pointer (&dir));
 }
 
 /* Job scripts often read ~/.bashrc, whose commands have nothing to do with the job. */

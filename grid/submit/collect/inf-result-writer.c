@@ -270,13 +270,11 @@ describe_job (InfJob *job)
   manifest->summary = g_strdup (job->run.summary);
   if (inf_object_is_known (&spec->object))
     manifest->program_sha256 = inf_sha256_to_hex (spec->object.id.bytes);
-  g_strfreev (manifest->args);
-  manifest->args = g_strdupv (spec->args);
+  inf_set_strv (&manifest->args, g_strdupv (spec->args));
   manifest->start_folder
       = spec->project_dir ? g_strdup (inf_job_spec_get_start_folder (spec)) : NULL;
   manifest->git_head = g_strdup (spec->git_head);
-  g_strfreev (manifest->output_patterns);
-  manifest->output_patterns = g_strdupv (spec->outputs);
+  inf_set_strv (&manifest->output_patterns, g_strdupv (spec->outputs));
   inf_set_strv (&manifest->checkpoint_patterns, g_strdupv (spec->checkpoint_files));
   inf_set_strv (&manifest->log_patterns, inf_job_spec_list_log_patterns (spec));
   inf_set_strv (&manifest->search_path, list_search_path (spec));

@@ -99,8 +99,7 @@ inf_job_set_save_error (InfJob *job, const char *text)
 {
   char *copy = text ? inf_sanitize_line (text, -1, MAX_SAVE_ERROR_BYTES) : NULL;
 
-  g_free (job->save_error);
-  job->save_error = copy;
+  inf_set_string (&job->save_error, copy);
 }
 
 /**

@@ -501,8 +501,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (stopped->reason)
     {
-      g_free (self->end_reason);
-      self->end_reason = g_steal_pointer (&stopped->reason);
+      inf_set_string (&self->end_reason, g_steal_pointer (&stopped->reason));
       self->fault.is_over_limit = stopped->is_over_limit;
       self->fault.is_reclaimed = stopped->is_reclaimed;
     }

@@ -1,6 +1,7 @@
 #include "grid/submit/run/inf-job-command.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "grid/lease/inf-lease-times.h"
 #include "grid/lease/inf-lease.h"
 #include "grid/runtime/mpi/inf-launch.h"
@@ -172,19 +173,12 @@ find_launcher (const InfSoftware *software, const InfOpenMpi **ret_mpi)
   return g_strdup (file ? file->path : software->launcher);
 }
 
-static void
-close_setup (gpointer data)
-{
-  if (*(int *)data >= 0)
-    close (*(int *)data);
-}
-
 static GArray *
 open_setups (const InfLaunch *launch, GError **error)
 {
   g_autoptr (GArray) fds = g_array_new (FALSE, FALSE, sizeof (int));
 
-  g_array_set_clear_func (fds, close_setup);
+  g_array_set_clear_func (fds, (GDestroyNotify)inf_fd_clear);
   for (guint i = 0; i < launch->n_hosts; i++)
     {
       int fd = inf_launch_open_setup (launch, i, error);

@@ -99,7 +99,7 @@ InfJobLog *
 inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data, GError **error)
 {
   struct stat info;
-  int fd = open (path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   guint64 n_turns;
   int turns_fd;
 
@@ -107,12 +107,10 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
       || (turns_fd = open_turns (path, O_WRONLY | O_CREAT, &n_turns)) < 0)
     {
       inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-      if (fd >= 0)
-        close (fd);
       return NULL;
     }
   InfJobLog *log = g_new0 (InfJobLog, 1);
-  log->fd = fd;
+  log->fd = g_steal_fd (&fd);
   log->output = g_string_new (NULL);
   log->size_bytes = (guint64)info.st_size;
   log->func = func;
@@ -421,8 +419,7 @@ inf_job_log_open_files (const char *path, GError **error)
   if (fds[0] >= 0 && (fds[1] = open_turns (path, O_RDONLY | O_CREAT, &n_turns)) >= 0)
     return g_unix_fd_list_new_from_array (fds, 2);
   inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-  if (fds[0] >= 0)
-    close (fds[0]);
+  inf_fd_clear (&fds[0]);
   return NULL;
 }
 

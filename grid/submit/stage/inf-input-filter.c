@@ -207,8 +207,7 @@ link_leads_to_skipped (const InfInputFilter *filter, const char *link)
 
       if (!real_dir)
         break;
-      g_free (path);
-      path = g_canonicalize_filename (target, real_dir);
+      inf_set_string (&path, g_canonicalize_filename (target, real_dir));
       if (has_skipped_name (filter, path))
         return TRUE;
     }

@@ -428,10 +428,7 @@ add_program (Walk *walk, const char *program, GError **error)
   if (g_str_has_prefix (place, INF_STEP_ACTIVATION_DIR "/"))
     return g_strdup ("");
   if (!is_software_file (walk, place) && g_str_equal (started, program))
-    {
-      g_free (place);
-      place = mirror_links (walk, program);
-    }
+    inf_set_string (&place, mirror_links (walk, program));
   if (is_software_file (walk, place))
     return g_strdup ("");
 

@@ -134,14 +134,13 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
           = inf_dir_has_entry (inf_job_spec_get_project_dir (query->spec), "poetry.lock");
       /* The last message is the most likely cause of the failure. A script can change its search
        * paths in ways that no scan sees, so the advice must not claim that something is absent. */
-      g_free (repair->advice);
-      repair->advice
-          = path
-                ? g_strdup_printf ("the %s was sent; if it needs more, add that with --with", label)
-                : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it; if it is "
-                                   "installed, add it with --with%s",
-                                   label,
-                                   is_poetrys ? ", or use 'poetry run infinity run COMMAND'" : "");
+      inf_set_string (
+          &repair->advice,
+          path ? g_strdup_printf ("the %s was sent; if it needs more, add that with --with", label)
+               : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it; if it is "
+                                  "installed, add it with --with%s",
+                                  label,
+                                  is_poetrys ? ", or use 'poetry run infinity run COMMAND'" : ""));
     }
   return TRUE;
 }
@@ -156,10 +155,10 @@ advise (InfSoftwareRepair *repair, const Query *query, const Found *found, const
 
   if (g_str_has_suffix (path, "/__init__.py"))
     *strrchr (path, '/') = '\0';
-  g_free (repair->advice);
-  repair->advice = g_strdup_printf ("the %s was not sent, and %s; run the job again with '%s %s'",
-                                    found->label, reason, is_own ? "--input" : "--with",
-                                    found->package ? found->package : path);
+  inf_set_string (&repair->advice,
+                  g_strdup_printf ("the %s was not sent, and %s; run the job again with '%s %s'",
+                                   found->label, reason, is_own ? "--input" : "--with",
+                                   found->package ? found->package : path));
 }
 
 /* Returns: (nullable): the version of the package @name in @software */
