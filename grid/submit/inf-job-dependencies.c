@@ -1,5 +1,6 @@
 #include "grid/submit/inf-job-dependencies.h"
 
+#include "grid/submit/stage/inf-job-handover.h"
 #include "libinfinity/spec/inf-dependency.h"
 
 #include <string.h>
@@ -132,8 +133,8 @@ on_handed_over (GObject *source, GAsyncResult *result, gpointer user_data)
       report (runner, INF_CAUSE_DEPENDENCY_FAILED, handover->current->name, error->message);
       return;
     }
-  inf_result_writer_hold_inputs (runner->driver->result_writer, &job->run,
-                                 g_steal_pointer (&handover->pins));
+  inf_result_writer_set_inputs (runner->driver->result_writer, &job->run,
+                                g_steal_pointer (&handover->pins));
   for (guint i = 0; i < handover->warnings->len; i++)
     inf_job_program_announce (runner->program, handover->warnings->pdata[i]);
   inf_job_driver_handle (runner->driver, &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY });
@@ -160,7 +161,7 @@ hand_over (InfJobRunner *runner, GPtrArray *earlier)
   if (error)
     g_task_return_error (task, error);
   else
-    inf_result_writer_hand_over (runner->driver->result_writer, task);
+    inf_job_handover_start (context->results, context->store, task);
 }
 
 /* A job keeps its runner until its final state is on disk. */

@@ -239,7 +239,7 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (InfJob) job = ending->job;
 
   if (is_saved && !inf_job_needs_inputs (job))
-    inf_result_writer_release_inputs (self->result_writer, &job->run);
+    inf_result_writer_set_inputs (self->result_writer, &job->run, NULL);
   if (is_saved && !inf_job_needs_outputs (job))
     inf_result_writer_release_outputs (self->result_writer, &job->run);
   g_hash_table_remove (self->arrays, job->id_text);
@@ -606,8 +606,8 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
           && !inf_task_table_create (store, job, submission->task_values, error))
       || !inf_job_store_put (store, job, error))
     return FALSE;
-  inf_result_writer_hold_inputs (self->result_writer, &job->run,
-                                 g_steal_pointer (&submission->pins));
+  inf_result_writer_set_inputs (self->result_writer, &job->run,
+                                g_steal_pointer (&submission->pins));
   start_runner (self, job, g_steal_pointer (&submission->in), INF_JOB_EVENT_SUBMITTED);
   return TRUE;
 }
@@ -724,14 +724,6 @@ inf_job_queue_submit_finish (GAsyncResult *result, GError **error)
   return g_steal_pointer (&submission->job);
 }
 
-static InfJob *
-running_job (InfJobQueue *self, const InfJob *stored)
-{
-  InfJobRunner *runner = g_hash_table_lookup (self->runners, stored->id_text);
-
-  return runner ? inf_job_driver_sync_clock (runner->driver) : NULL;
-}
-
 /**
  * inf_job_queue_get:
  * @text: a job's name or id, or a prefix of either
@@ -769,9 +761,10 @@ InfJob *
 inf_job_queue_read (InfJobQueue *jobs, const InfJobRows *rows, guint index)
 {
   g_autoptr (InfJob) stored = inf_job_rows_read (rows, index);
-  InfJob *running = stored ? running_job (jobs, stored) : NULL;
+  InfJobRunner *runner = stored ? g_hash_table_lookup (jobs->runners, stored->id_text) : NULL;
 
-  return running ? inf_record_ref (running) : g_steal_pointer (&stored);
+  return runner ? inf_record_ref (inf_job_driver_sync_clock (runner->driver))
+                : g_steal_pointer (&stored);
 }
 
 guint64
@@ -842,7 +835,7 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
                           job->name);
   if (!inf_job_store_remove (jobs->job_store, job, error))
     return FALSE;
-  inf_result_writer_release_inputs (jobs->result_writer, &job->run);
+  inf_result_writer_set_inputs (jobs->result_writer, &job->run, NULL);
   inf_result_writer_release_outputs (jobs->result_writer, &job->run);
   inf_job_log_remove (log);
   return TRUE;
@@ -940,8 +933,7 @@ renew_job (InfJobQueue *self, Submission *retry, GError **error)
   retry->job = inf_record_ref (current);
   inf_record_unref (job);
   inf_job_set_spec (current, retry->spec);
-  inf_result_writer_hold_inputs (self->result_writer, &current->run,
-                                 g_steal_pointer (&retry->pins));
+  inf_result_writer_set_inputs (self->result_writer, &current->run, g_steal_pointer (&retry->pins));
   return retry_job (self, current, error);
 }
 

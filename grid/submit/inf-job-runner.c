@@ -73,8 +73,8 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
 
   if (!inf_job_store_put_inputs (store, self->driver->run->id_text, repair->snapshot, error))
     return FALSE;
-  inf_result_writer_hold_inputs (self->driver->result_writer, self->driver->run,
-                                 g_steal_pointer (&repair->pins));
+  inf_result_writer_set_inputs (self->driver->result_writer, self->driver->run,
+                                g_steal_pointer (&repair->pins));
   if (repair->added && !keeps_files
       && !inf_job_store_remove_last_parts (store, self->driver->run, error))
     return FALSE;

@@ -125,7 +125,7 @@ save_snapshot (InfArrayInputs *self, InfRun *run, const InfJobSnapshot *snapshot
     return FALSE;
   InfStorePins *pins = inf_store_pins_new (self->driver->context->store);
   inf_job_snapshot_pin (snapshot, pins);
-  inf_result_writer_hold_inputs (self->driver->result_writer, run, pins);
+  inf_result_writer_set_inputs (self->driver->result_writer, run, pins);
   return TRUE;
 }
 

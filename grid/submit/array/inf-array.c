@@ -231,7 +231,7 @@ on_removal_saved (gboolean is_saved, gpointer user_data)
 
   if (!is_saved)
     return;
-  inf_result_writer_release_inputs (runner->driver->result_writer, run);
+  inf_result_writer_set_inputs (runner->driver->result_writer, run, NULL);
   inf_result_writer_release_outputs (runner->driver->result_writer, run);
   if (run->log.path)
     inf_job_log_remove (run->log.path);

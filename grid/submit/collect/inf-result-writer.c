@@ -105,24 +105,11 @@ part_of (GPtrArray *parts, const InfPeerId *host)
 }
 
 /* Takes ownership of the pins that keep a new job's input files in the store. The pins outlast the
- * session and, while the job needs them, a restart. */
+ * session and, while the job needs them, a restart. %NULL releases the files. */
 void
-inf_result_writer_hold_inputs (InfResultWriter *self, InfRun *run, InfStorePins *pins)
+inf_result_writer_set_inputs (InfResultWriter *self, InfRun *run, InfStorePins *pins)
 {
   inf_job_pins_set_inputs (self->pins, run, pins);
-}
-
-/* Runs @task, whose data is an #InfJobHandover, and which returns a boolean. */
-void
-inf_result_writer_hand_over (InfResultWriter *self, GTask *task)
-{
-  inf_job_handover_start (self->results, self->store, task);
-}
-
-void
-inf_result_writer_release_inputs (InfResultWriter *self, InfRun *run)
-{
-  inf_job_pins_set_inputs (self->pins, run, NULL);
 }
 
 /* Deletes the recorded output files from the store. */

@@ -13,9 +13,7 @@ InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
                                         InfJobStore *job_store);
 void inf_result_writer_free (InfResultWriter *writer);
 
-void inf_result_writer_hold_inputs (InfResultWriter *writer, InfRun *run, InfStorePins *pins);
-void inf_result_writer_release_inputs (InfResultWriter *writer, InfRun *run);
-void inf_result_writer_hand_over (InfResultWriter *writer, GTask *task);
+void inf_result_writer_set_inputs (InfResultWriter *writer, InfRun *run, InfStorePins *pins);
 gboolean inf_result_writer_has_outputs (InfResultWriter *writer, InfRun *run,
                                         const InfJobHost *host);
 gboolean inf_result_writer_add_outputs (InfResultWriter *writer, InfRun *run,

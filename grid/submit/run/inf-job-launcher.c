@@ -17,7 +17,6 @@ struct _InfJobLauncher
 {
   GObject parent;
 
-  InfJobContext *context;
   InfJobDriver *driver;
   InfSoftware *software; /* NULL if the job uses the hosts' software */
   gboolean needs_mpi;
@@ -54,7 +53,6 @@ inf_job_launcher_finalize (GObject *object)
   inf_mpiexec_output_free (self->filter);
   g_clear_pointer (&self->software, inf_record_unref);
   g_object_unref (self->driver);
-  inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_job_launcher_parent_class)->finalize (object);
 }
 
@@ -92,7 +90,6 @@ inf_job_launcher_new (InfJobDriver *driver, InfSoftware *software, gboolean need
 {
   InfJobLauncher *self = g_object_new (INF_TYPE_JOB_LAUNCHER, NULL);
 
-  self->context = inf_job_context_ref (driver->context);
   self->driver = g_object_ref (driver);
   self->software = software ? inf_record_ref (software) : NULL;
   self->needs_mpi = needs_mpi;
@@ -266,7 +263,7 @@ follow (InfJobLauncher *self, GPtrArray *clients, gboolean was_away)
   for (guint i = 0; i < clients->len && !has_ended (self); i++)
     {
       InfLeaseFollower *follower
-          = inf_lease_follower_new (self->context, clients->pdata[i], was_away);
+          = inf_lease_follower_new (self->driver->context, clients->pdata[i], was_away);
 
       g_ptr_array_add (self->followers, follower);
       g_signal_connect_object (follower, "frame", G_CALLBACK (on_frame), self, 0);
@@ -321,7 +318,7 @@ start_step (InfJobLauncher *self, const InfJobHost *host, InfLeaseClient *client
 
   *step = (Step){ g_object_ref (self), host->peer_id };
   g_ptr_array_add (self->clients, g_object_ref (client));
-  inf_links_open_channel_async (self->context->links, inf_lease_client_get_host_id (client),
+  inf_links_open_channel_async (self->driver->context->links, inf_lease_client_get_host_id (client),
                                 INF_SERVICE_EXEC, header, &splice, self->cancellable,
                                 on_step_opened, step);
 }
@@ -337,7 +334,7 @@ void
 inf_job_launcher_run_async (InfJobLauncher *launcher, GPtrArray *clients, gboolean has_stdin,
                             GAsyncReadyCallback callback, gpointer user_data)
 {
-  InfJobContext *context = launcher->context;
+  InfJobContext *context = launcher->driver->context;
   g_autoptr (GTask) task = g_task_new (launcher, NULL, callback, user_data);
   g_autoptr (InfPeerInfo) own
       = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
