@@ -51,5 +51,3 @@ typedef struct
 InfJobContext *inf_job_context_new (const InfJobContext *parts);
 InfJobContext *inf_job_context_ref (InfJobContext *context);
 void inf_job_context_unref (InfJobContext *context);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobContext, inf_job_context_unref)

@@ -40,5 +40,4 @@ InfChatListing *inf_chat_listings_find (GPtrArray *listings, const char *name);
 void inf_chat_find_async (InfJobContext *context, GAsyncReadyCallback callback, gpointer user_data);
 GPtrArray *inf_chat_find_finish (GAsyncResult *result, gboolean *ret_is_complete);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatListing, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatRoomList, inf_record_unref)

@@ -32,5 +32,3 @@ InfChatPairs *inf_chat_get_pairs (InfChat *chat);
 void inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callback,
                           gpointer user_data);
 gboolean inf_chat_close (InfChat *chat, const char *name, GError **error);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChat, inf_chat_unref)

@@ -233,7 +233,6 @@ extern const InfRecordType inf_lease_ref_type, inf_job_ref_type, inf_lease_data_
     inf_lease_terminate_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseData, inf_record_unref)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseChecked, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseStopped, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseProgress, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseUsage, inf_record_unref)

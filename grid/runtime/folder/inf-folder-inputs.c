@@ -96,8 +96,6 @@ inf_folder_inputs_new (int survey_fd)
 void
 inf_folder_inputs_free (InfFolderInputs *inputs)
 {
-  if (!inputs)
-    return;
   g_hash_table_unref (inputs->paths);
   g_clear_pointer (&inputs->survey, g_mapped_file_unref);
   g_free (inputs);

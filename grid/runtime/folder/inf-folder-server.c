@@ -73,8 +73,6 @@ inf_folder_server_new (int root_fd, InfFolderInputs *inputs, int event_fd, InfFo
 void
 inf_folder_server_free (InfFolderServer *server)
 {
-  if (!server)
-    return;
   g_ptr_array_unref (server->parked);
   inf_folder_handles_free (server->blank.handles);
   inf_folder_nodes_free (server->blank.nodes);

@@ -45,8 +45,6 @@ inf_folder_stream_new (int fd)
 void
 inf_folder_stream_free (InfFolderStream *stream)
 {
-  if (!stream)
-    return;
   close (stream->fd);
   g_free (stream->received);
   g_byte_array_unref (stream->outgoing);

@@ -32,6 +32,3 @@ InfStreamPermit *inf_stream_limit_take (InfStreamLimit *limit,
                                         const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
                                         InfStreamDirection direction, GError **error);
 void inf_stream_permit_free (InfStreamPermit *permit);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStreamLimit, inf_stream_limit_unref)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStreamPermit, inf_stream_permit_free)

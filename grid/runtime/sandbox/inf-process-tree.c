@@ -23,15 +23,15 @@ struct _InfProcessTree
 };
 
 /**
- * inf_process_stat_parse:
+ * parse_stat:
  * @stat: the contents of /proc/PID/stat, see proc(5)
  * @ret_parent_pid: (out): the parent's pid
  * @ret_cpu_ticks: (out): the CPU time of the process and of its children that have exited
  *
  * Returns: whether @stat could be parsed
  */
-gboolean
-inf_process_stat_parse (const char *stat, gint64 *ret_parent_pid, guint64 *ret_cpu_ticks)
+static gboolean
+parse_stat (const char *stat, gint64 *ret_parent_pid, guint64 *ret_cpu_ticks)
 {
   /* The parenthesized name may contain any character, including parentheses. */
   const char *after_name = strrchr (stat, ')');
@@ -66,7 +66,7 @@ read_stat (InfProcessTree *tree, Process *process)
 {
   g_autofree char *stat = read_of (tree, process->pid, "stat");
 
-  return stat && inf_process_stat_parse (stat, &process->parent_pid, &process->cpu_ticks);
+  return stat && parse_stat (stat, &process->parent_pid, &process->cpu_ticks);
 }
 
 static gboolean

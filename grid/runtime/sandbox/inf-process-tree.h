@@ -31,6 +31,4 @@ GArray *inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, c
                                         const char *name, int number);
 void inf_process_tree_sum (InfProcessTree *tree, gint64 root_pid, InfProcessTotal *ret_total);
 
-gboolean inf_process_stat_parse (const char *stat, gint64 *ret_parent_pid, guint64 *ret_cpu_ticks);
-
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfProcessTree, inf_process_tree_free)

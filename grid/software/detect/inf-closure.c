@@ -63,8 +63,6 @@ inf_closure_new (const InfPackageDb *package_db, InfFileTree *tree, InfLoader *l
 void
 inf_closure_free (InfClosure *self)
 {
-  if (!self)
-    return;
   inf_package_set_free (self->packages);
   g_hash_table_unref (self->claimed);
   g_hash_table_unref (self->queued);

@@ -35,8 +35,6 @@ inf_file_tree_new (void)
 void
 inf_file_tree_free (InfFileTree *self)
 {
-  if (!self)
-    return;
   g_hash_table_unref (self->files);
   g_string_chunk_free (self->strings);
   g_string_free (self->scratch, TRUE);

@@ -44,8 +44,6 @@ inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec)
 void
 inf_job_places_free (InfJobPlaces *self)
 {
-  if (!self)
-    return;
   g_ptr_array_unref (self->user_dirs);
   g_hash_table_unref (self->inputs);
   g_free (self);

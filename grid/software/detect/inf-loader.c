@@ -104,8 +104,6 @@ inf_loader_new (InfFileTree *tree, InfTrust *trust, InfFile *working_dir, const 
 void
 inf_loader_free (InfLoader *self)
 {
-  if (!self)
-    return;
   g_free (self->library_path);
   g_strfreev (self->preload);
   g_free (self->cache_data);

@@ -20,5 +20,3 @@ void inf_package_set_add_generated_files (InfPackageSet *self);
 
 gboolean inf_system_file_is_shareable (const InfFile *file);
 gboolean inf_system_dir_can_be_owned (const InfFile *dir);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPackageSet, inf_package_set_free)

@@ -40,5 +40,3 @@ void inf_result_writer_merge (InfResultWriter *writer, InfJob *array, InfRun *ba
 gboolean inf_result_writer_has_result (InfResultWriter *writer, const char *name);
 
 GArray *inf_result_writer_list_retained (InfResultWriter *writer);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultWriter, inf_result_writer_free)

@@ -254,5 +254,3 @@ gboolean inf_job_event_is_reply (const InfJobEvent *event);
 gboolean inf_job_event_is_failure (const InfJobEvent *event);
 InfError inf_job_event_code_for (const GError *error);
 const char *inf_job_action_type_to_text (InfJobActionType type);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobAction, inf_job_action_free)

@@ -72,8 +72,6 @@ inf_task_catalog_load (const char *directory)
 void
 inf_task_catalog_free (InfTaskCatalog *catalog)
 {
-  if (!catalog)
-    return;
   g_hash_table_unref (catalog->forms);
   g_ptr_array_unref (catalog->tasks);
   g_free (catalog);

@@ -30,5 +30,3 @@ void inf_job_log_announce_retry (InfJobLog *log, const char *message);
 
 GUnixFDList *inf_job_log_open_files (const char *path, GError **error);
 void inf_job_log_remove (const char *path);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobLog, inf_job_log_close)

@@ -60,8 +60,6 @@ end_attempt (InfJobStdin *in)
 void
 inf_job_stdin_free (InfJobStdin *in)
 {
-  if (!in)
-    return;
   end_attempt (in);
   close (in->fd);
   g_free (in);

@@ -155,8 +155,6 @@ inf_input_filter_new (const char *root, const InfInputNames *names, GError **err
 void
 inf_input_filter_free (InfInputFilter *filter)
 {
-  if (!filter)
-    return;
   g_array_unref (filter->levels);
   g_free (filter->root);
   g_free (filter->real_root);

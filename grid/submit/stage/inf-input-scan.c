@@ -56,8 +56,6 @@ typedef struct
 void
 inf_input_scan_free (InfInputScan *scan)
 {
-  if (!scan)
-    return;
   g_hash_table_unref (scan->sources);
   g_hash_table_unref (scan->versions);
   g_ptr_array_unref (scan->program_paths);

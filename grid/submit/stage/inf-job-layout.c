@@ -41,8 +41,6 @@ inf_job_layout_new (const InfManifest *manifest)
 void
 inf_job_layout_free (InfJobLayout *layout)
 {
-  if (!layout)
-    return;
   g_hash_table_unref (layout->mount_points);
   g_hash_table_unref (layout->shared);
   g_hash_table_unref (layout->links);
