@@ -1,6 +1,5 @@
 #include "grid/lease/inf-stored-list.h"
 
-#include <string.h>
 #include <unistd.h>
 
 static gboolean

@@ -1,7 +1,6 @@
 #include "grid/submit/inf-job-runner.h"
 
 #include "grid/submit/collect/inf-job-collector.h"
-#include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-software-repair.h"
 
 #define SEARCH_RETRY_MS 2000

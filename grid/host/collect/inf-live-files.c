@@ -8,7 +8,6 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <string.h>

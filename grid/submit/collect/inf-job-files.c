@@ -3,7 +3,6 @@
 #include "common/inf-blocking.h"
 #include "common/inf-error.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/views/inf-job-view.h"
 

@@ -4,7 +4,6 @@
 #include "common/inf-base32.h"
 #include "common/inf-error.h"
 #include "grid/submit/lease/inf-lease-client.h"
-#include "grid/submit/plan/inf-job-planner.h"
 
 #include <string.h>
 

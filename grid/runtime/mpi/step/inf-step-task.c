@@ -4,7 +4,6 @@
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-hosts.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>

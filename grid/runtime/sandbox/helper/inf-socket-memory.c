@@ -1,6 +1,5 @@
 #include "grid/runtime/sandbox/helper/inf-socket-memory.h"
 
-#include "common/inf-fd.h"
 #include "grid/runtime/sandbox/inf-process-usage.h"
 
 #include <fcntl.h>
