@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pty.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
@@ -118,26 +119,6 @@ follow (Attachment *attachment, int *ret_status, GError **error)
 }
 
 static gboolean
-open_terminal (int *ret_master_fd, int *ret_slave_fd, GError **error)
-{
-  int master_fd = posix_openpt (O_RDWR | O_NOCTTY | O_CLOEXEC);
-  char name[64];
-
-  if (master_fd >= 0 && grantpt (master_fd) == 0 && unlockpt (master_fd) == 0
-      && ptsname_r (master_fd, name, sizeof name) == 0)
-    *ret_slave_fd = open (name, O_RDWR | O_NOCTTY | O_CLOEXEC);
-  else
-    *ret_slave_fd = -1;
-  *ret_master_fd = master_fd;
-  if (*ret_slave_fd >= 0)
-    return TRUE;
-  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open a pseudoterminal");
-  if (master_fd >= 0)
-    close (master_fd);
-  return FALSE;
-}
-
-static gboolean
 attach_terminal (InfLab *lab, const char *host, InfLabCommand *command, Attachment *attachment,
                  int *ret_status, GError **error)
 {
@@ -145,8 +126,8 @@ attach_terminal (InfLab *lab, const char *host, InfLabCommand *command, Attachme
   int slave_fd;
   gboolean ended;
 
-  if (!open_terminal (&attachment->master_fd, &slave_fd, error))
-    return FALSE;
+  if (openpty (&attachment->master_fd, &slave_fd, NULL, NULL, NULL) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open a pseudoterminal");
   tcgetattr (STDIN_FILENO, &saved);
   tcsetattr (slave_fd, TCSANOW, &saved);
   copy_window_size (STDIN_FILENO, slave_fd);

@@ -1,6 +1,7 @@
 #include "tests/lab/inf-lab-dirs.h"
 
 #include "common/inf-error.h"
+#include "common/inf-tree.h"
 #include "tests/lab/inf-lab-names.h"
 
 #include <dirent.h>
@@ -186,7 +187,7 @@ claim_locked (const char *lab_dir, GError **error)
     }
   if (fd < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", lab_dir) - 1;
-  if (!inf_lab_dirs_remove_tree (hosts, error))
+  if (!inf_tree_remove (hosts, error))
     {
       close (fd);
       return -1;
@@ -230,7 +231,7 @@ inf_lab_dirs_release (const char *lab_dir, int lock_fd, GError **error)
   g_autofree char *base = g_path_get_dirname (lab_dir);
   g_autofree char *lock = g_build_filename (lab_dir, LOCK_NAME, NULL);
   int base_fd = lock_dir (base);
-  gboolean removed = !is_same_file (lock_fd, lock) || inf_lab_dirs_remove_tree (lab_dir, error);
+  gboolean removed = !is_same_file (lock_fd, lock) || inf_tree_remove (lab_dir, error);
 
   rmdir (base);
   close (lock_fd);
@@ -345,80 +346,11 @@ inf_lab_dirs_sweep (void)
 
       if (fd < 0)
         continue;
-      if (!inf_lab_dirs_remove_tree (dir, &error))
+      if (!inf_tree_remove (dir, &error))
         g_warning ("cannot remove the files of stopped lab '%s': %s", (char *)names->pdata[i],
                    error->message);
       close (fd);
     }
   rmdir (base);
   close (base_fd);
-}
-
-static gboolean empty_dir (int dir_fd, GError **error);
-
-/* Removes a file or tree, including directories that a job has made read-only. */
-static gboolean
-remove_entry (int dir_fd, const char *name, GError **error)
-{
-  gboolean removed;
-  int fd;
-
-  if (unlinkat (dir_fd, name, 0) == 0 || errno == ENOENT)
-    return TRUE;
-  if (errno != EISDIR && errno != EPERM)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", name);
-  fd = openat (dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-  if (fd < 0 && errno == EACCES && fchmodat (dir_fd, name, 0700, 0) == 0)
-    fd = openat (dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-  if (fd < 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", name);
-  fchmod (fd, 0700);
-  removed = empty_dir (fd, error);
-  if (removed && unlinkat (dir_fd, name, AT_REMOVEDIR) < 0)
-    removed = inf_error_set_errno (error, INF_ERROR_FAILED, "%s", name);
-  return removed;
-}
-
-/* Removes the contents of a directory. Takes ownership of @dir_fd. */
-static gboolean
-empty_dir (int dir_fd, GError **error)
-{
-  DIR *dir = fdopendir (dir_fd);
-  struct dirent *entry;
-  gboolean removed = TRUE;
-
-  if (!dir)
-    {
-      close (dir_fd);
-      return inf_error_set_errno (error, INF_ERROR_FAILED, "fdopendir");
-    }
-  while (removed && (entry = readdir (dir)))
-    if (g_strcmp0 (entry->d_name, ".") != 0 && g_strcmp0 (entry->d_name, "..") != 0)
-      removed = remove_entry (dirfd (dir), entry->d_name, error);
-  closedir (dir);
-  return removed;
-}
-
-/**
- * inf_lab_dirs_remove_tree:
- *
- * Removes @path and its contents, without following symbolic links.
- */
-gboolean
-inf_lab_dirs_remove_tree (const char *path, GError **error)
-{
-  return remove_entry (AT_FDCWD, path, error);
-}
-
-/**
- * inf_lab_dirs_empty:
- *
- * Removes the contents of the directory @path, which must exist.
- */
-gboolean
-inf_lab_dirs_empty (const char *path, GError **error)
-{
-  int fd = open (path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-
-  return fd < 0 ? inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path) : empty_dir (fd, error);
 }

@@ -18,5 +18,3 @@ gboolean inf_lab_dirs_release (const char *lab_dir, int lock_fd, GError **error)
 gboolean inf_lab_dirs_is_alive (const char *lab_dir);
 char **inf_lab_dirs_list (GError **error);
 void inf_lab_dirs_sweep (void);
-gboolean inf_lab_dirs_remove_tree (const char *path, GError **error);
-gboolean inf_lab_dirs_empty (const char *path, GError **error);

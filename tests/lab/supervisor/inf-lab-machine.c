@@ -1,6 +1,7 @@
 #include "tests/lab/supervisor/inf-lab-machine.h"
 
 #include "common/inf-error.h"
+#include "common/inf-tree.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
 #include "tests/lab/inf-lab-names.h"
@@ -41,14 +42,10 @@ make_dir (const char *parent, const char *name, mode_t mode, gboolean empty, GEr
 {
   g_autofree char *path = g_build_filename (parent, name, NULL);
 
-  if (g_mkdir_with_parents (path, 0700) < 0 || (empty && !inf_lab_dirs_empty (path, error))
-      || chmod (path, mode) < 0)
-    {
-      if (error && !*error)
-        inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-      return FALSE;
-    }
-  return TRUE;
+  if (empty && !inf_tree_remove (path, error))
+    return FALSE;
+  return (g_mkdir_with_parents (path, 0700) == 0 && chmod (path, mode) == 0)
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
 }
 
 /* Creates the host's directories. The home directory survives a reboot; temporary files do not. */

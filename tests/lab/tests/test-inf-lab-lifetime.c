@@ -1,6 +1,7 @@
 #include "tests/lab/tests/lab-fixture.h"
 
 #include "common/inf-error.h"
+#include "common/inf-tree.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-programs.h"
 
@@ -264,7 +265,7 @@ test_directory_removed (void)
   traces_before (&traces);
   lab = lab_fixture_start (3);
   traces_follow (&traces, lab);
-  g_assert_true (inf_lab_dirs_remove_tree (traces.dir, &error));
+  g_assert_true (inf_tree_remove (traces.dir, &error));
   traces_assert_none (&traces);
 }
 
