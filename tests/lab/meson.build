@@ -34,7 +34,7 @@ lab_supervisor = executable('infinity-lab-supervisor',
 lab_host = executable('infinity-lab-host',
   'host/infinity-lab-host.c',
   'host/inf-lab-init.c',
-  'host/inf-lab-link.c',
+  'supervisor/inf-lab-lan.c',
   'host/inf-lab-mounts.c',
   'host/inf-lab-spawn.c',
   dependencies: lab_dep)

@@ -1,12 +1,12 @@
 #include "tests/lab/host/inf-lab-init.h"
 
 #include "common/inf-error.h"
-#include "tests/lab/host/inf-lab-link.h"
 #include "tests/lab/host/inf-lab-mounts.h"
 #include "tests/lab/host/inf-lab-spawn.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
 #include "tests/lab/inf-lab-names.h"
+#include "tests/lab/supervisor/inf-lab-lan.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -47,30 +47,9 @@ typedef struct
   GArray *commands; /* (element-type Command): still running */
 } Init;
 
-/* Connects a host to the simulated internet by setting its default route. The gateway host
- * instead takes all the simulated internet addresses itself. */
-static gboolean
-connect_outside (guint index, guint router, const char *const *outside, GError **error)
-{
-  g_autofree char *gateway = inf_lab_names_address (router);
-
-  if (index != router)
-    return inf_lab_link_add_gateway ("eth0", gateway, error);
-  for (guint i = 0; outside[i]; i++)
-    {
-      const char *address = strchr (outside[i], '=') + 1;
-
-      if (inf_lab_names_is_routed (address)
-          && !inf_lab_link_add_address ("eth0", i + 1, address, error))
-        return FALSE;
-    }
-  return TRUE;
-}
-
 static gboolean
 set_up_host (Init *init, const InfLabHostConfig *config, GError **error)
 {
-  g_autofree char *address = inf_lab_names_address (config->index);
   g_autofree char *crashes = g_build_filename (config->dir, INF_LAB_CRASHES_FILE, NULL);
 
   init->name = g_strdup (config->name);
@@ -80,11 +59,9 @@ set_up_host (Init *init, const InfLabHostConfig *config, GError **error)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", crashes);
   if (sethostname (init->name, strlen (init->name)) < 0)
     g_warning ("sethostname: %s", g_strerror (errno));
-  return inf_lab_mounts_set_up (config->dir, config->etc_hosts, config->bare_dir, config->share,
-                                error)
-         && inf_lab_link_up ("lo", error) && inf_lab_link_configure ("eth0", address, error)
-         && (config->router == 0
-             || connect_outside (config->index, config->router, config->outside, error));
+  return inf_lab_lan_configure_host (config, error)
+         && inf_lab_mounts_set_up (config->dir, config->etc_hosts, config->bare_dir, config->share,
+                                   error);
 }
 
 /* Waits for the configuration, which the supervisor sends once eth0 exists. Then sets up the

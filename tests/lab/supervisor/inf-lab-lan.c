@@ -6,6 +6,7 @@
 #include "tests/lab/inf-lab-text-fd.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -260,4 +261,46 @@ inf_lab_lan_move_to_site (guint index, gboolean has_delay, guint site, GError **
       = g_strdup_printf ("link set %c%u master site%u\n", has_delay ? 'l' : 'p', index, site);
 
   return ip_batch (commands, error);
+}
+
+/* Disables IPv6 duplicate address detection, which makes an address unusable for a second or
+ * two. Lab addresses are unique. The file is missing on kernels without IPv6. */
+static void
+skip_duplicate_detection (const char *interface)
+{
+  g_autofree char *path = g_strdup_printf ("/proc/sys/net/ipv6/conf/%s/accept_dad", interface);
+  int fd = open (path, O_WRONLY | O_CLOEXEC);
+
+  if (fd < 0 || write (fd, "0", 1) < 0)
+    g_debug ("%s: %s", path, g_strerror (errno));
+  if (fd >= 0)
+    close (fd);
+}
+
+/* Configures the network of the host in which it is called. With a simulated internet, the gateway
+ * host takes all of its addresses, and the other hosts get a default route. */
+gboolean
+inf_lab_lan_configure_host (const InfLabHostConfig *config, GError **error)
+{
+  g_autofree char *address = inf_lab_names_address (config->index);
+  g_autofree char *gateway = inf_lab_names_address (config->router);
+  g_autoptr (GString) commands = g_string_new (NULL);
+
+  /* Multicast needs an explicit route, because most labs have no default route. */
+  g_string_printf (commands,
+                   "link set lo up\n"
+                   "address add %s/16 broadcast + dev eth0\n"
+                   "link set eth0 up\n"
+                   "route add 224.0.0.0/4 dev eth0\n",
+                   address);
+  if (config->router != 0 && config->router != config->index)
+    g_string_append_printf (commands, "route add default via %s dev eth0\n", gateway);
+  for (guint i = 0; config->router == config->index && config->outside[i]; i++)
+    {
+      const char *outside = strchr (config->outside[i], '=') + 1;
+      if (inf_lab_names_is_routed (outside))
+        g_string_append_printf (commands, "address replace %s/32 dev eth0\n", outside);
+    }
+  skip_duplicate_detection ("eth0");
+  return ip_batch (commands->str, error);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "tests/lab/inf-lab-message.h"
 
 gboolean inf_lab_lan_create (GError **error);
 gboolean inf_lab_lan_plug (const guint *indices, const GPid *pids, guint n, GError **error);
@@ -14,3 +14,4 @@ void inf_lab_lan_rate_argv (const char *device, double mbit, GPtrArray *argv);
 gboolean inf_lab_lan_configure_router (const char *kind, guint site, int router_fd, guint index,
                                        const char *address, GPid pid, GError **error);
 gboolean inf_lab_lan_move_to_site (guint index, gboolean has_delay, guint site, GError **error);
+gboolean inf_lab_lan_configure_host (const InfLabHostConfig *config, GError **error);
