@@ -251,24 +251,6 @@ is_alive_locked (const char *lab_dir)
   return FALSE;
 }
 
-/**
- * inf_lab_dirs_is_alive:
- *
- * Returns: %TRUE if the lab is running, that is, its supervisor process holds the directory's lock
- */
-gboolean
-inf_lab_dirs_is_alive (const char *lab_dir)
-{
-  int base_fd = lock_base (FALSE, NULL);
-  gboolean alive;
-
-  if (base_fd < 0)
-    return FALSE;
-  alive = is_alive_locked (lab_dir);
-  close (base_fd);
-  return alive;
-}
-
 /* Lists the entries of the base directory that are valid lab names. */
 static GPtrArray *
 lab_names (void)

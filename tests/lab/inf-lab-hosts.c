@@ -202,22 +202,6 @@ inf_lab_run (InfLab *lab, const char *host, const char *const *argv, guint timeo
          && inf_lab_process_run (dir, argv, NULL, timeout_ms, ret_out, ret_err, ret_status, error);
 }
 
-/* Returns an #InfLabProcessInfo for each process except init, and none if the host is down. */
-static GPtrArray *
-list_processes (InfLab *lab, const char *host, GError **error)
-{
-  guint index = find_host (lab, host, error);
-  g_autofree char *dir = index ? inf_lab_dirs_host (lab->dir, lab->hosts[index - 1]) : NULL;
-  g_autoptr (GError) local = NULL;
-  GPtrArray *list = dir ? inf_lab_process_list (dir, &local) : NULL;
-
-  if (!list && inf_error_is_unreachable (local) && inf_lab_dirs_is_alive (lab->dir))
-    return inf_record_list_new ();
-  if (local)
-    g_propagate_error (error, g_steal_pointer (&local));
-  return list;
-}
-
 /**
  * inf_lab_count_processes:
  *
@@ -229,13 +213,13 @@ list_processes (InfLab *lab, const char *host, GError **error)
 int
 inf_lab_count_processes (InfLab *lab, const char *host, GError **error)
 {
-  g_autoptr (GPtrArray) list = list_processes (lab, host, error);
+  g_autofree char *text = inf_lab_describe_processes (lab, host, error);
   int n = 0;
 
-  if (!list)
+  if (!text)
     return -1;
-  for (guint i = 0; i < list->len; i++)
-    n += !((InfLabProcessInfo *)list->pdata[i])->is_zombie;
+  for (const char *line = text; *line; line = strchr (line, '\n') + 1)
+    n += strchr (line, ' ')[1] != 'Z';
   return n;
 }
 
@@ -248,12 +232,31 @@ inf_lab_count_processes (InfLab *lab, const char *host, GError **error)
 char *
 inf_lab_describe_processes (InfLab *lab, const char *host, GError **error)
 {
-  g_autoptr (GPtrArray) list = list_processes (lab, host, error);
+  guint index = find_host (lab, host, error);
+  g_autoptr (GPtrArray) hosts = index ? inf_lab_get_status (lab, error) : NULL;
 
-  if (!list)
+  if (!hosts)
     return NULL;
-  GString *text = g_string_new (NULL);
-  for (guint i = 0; i < list->len; i++)
-    g_string_append_printf (text, "%s\n", ((InfLabProcessInfo *)list->pdata[i])->description);
-  return g_string_free (text, FALSE);
+  const InfLabHostStatus *status = hosts->pdata[index - 1];
+  if (!status->up)
+    return g_strdup ("");
+  g_autofree char *proc = g_strdup_printf ("/proc/%d/root/proc", status->pid);
+  g_autoptr (GDir) dir = g_dir_open (proc, 0, error);
+  if (!dir)
+    return NULL;
+
+  GString *lines = g_string_new (NULL);
+  for (const char *entry; (entry = g_dir_read_name (dir));)
+    {
+      g_autofree char *path = g_build_filename (proc, entry, "stat", NULL);
+      g_autofree char *text = NULL;
+      char *start, *end;
+
+      /* The format is "PID (NAME) STATE …", and NAME may contain parentheses. */
+      if (atoi (entry) > 1 && g_file_get_contents (path, &text, NULL, NULL)
+          && (start = strchr (text, '(')) && (end = strrchr (start, ')')) && strlen (end) >= 3)
+        g_string_append_printf (lines, "%s %c %.*s\n", entry, end[2], (int)(end - start - 1),
+                                g_strdelimit (start + 1, "\n", ' '));
+    }
+  return g_string_free (lines, FALSE);
 }

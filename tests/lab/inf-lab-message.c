@@ -54,8 +54,6 @@ static const InfField signal_fields[] = {
 const InfRecordType inf_lab_signal_type
     = { "lab signal", INF_FIELDS (InfLabSignal, signal_fields) };
 
-const InfRecordType inf_lab_list_processes_type = { "lab process list request" };
-
 /* The names are the keys in `infinity lab status --json`. */
 static const InfField status_fields[] = {
   { "name", INF_STRING (InfLabHostStatus, name), .flags = INF_FIELD_NULLABLE },
@@ -71,19 +69,10 @@ static const InfField status_fields[] = {
 const InfRecordType inf_lab_host_status_type
     = { "lab host status", INF_FIELDS (InfLabHostStatus, status_fields) };
 
-static const InfField process_fields[] = {
-  { "zombie", INF_BOOLEAN (InfLabProcessInfo, is_zombie) },
-  { "description", INF_STRING (InfLabProcessInfo, description),
-    .flags = INF_FIELD_NULLABLE | INF_FIELD_SANITIZED },
-};
-const InfRecordType inf_lab_process_info_type
-    = { "lab process", INF_FIELDS (InfLabProcessInfo, process_fields) };
-
 static const InfField reply_fields[] = {
   { "problem", INF_FILENAME (InfLabReply, problem), .flags = INF_FIELD_NULLABLE },
   { "value", INF_INT32 (InfLabReply, value) },
   { "hosts", INF_LIST (InfLabReply, hosts, inf_lab_host_status_type) },
-  { "processes", INF_LIST (InfLabReply, processes, inf_lab_process_info_type) },
 };
 const InfRecordType inf_lab_reply_type = { "lab reply", INF_FIELDS (InfLabReply, reply_fields),
                                            .max_size_bytes = INF_SOCKET_MESSAGE_MAX_SIZE_BYTES };

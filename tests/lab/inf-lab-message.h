@@ -44,25 +44,16 @@ typedef struct
   gboolean is_for_group;
 } InfLabSignal;
 
-typedef struct
-{
-  gboolean is_zombie;
-  char *description; /* the ID, state and name */
-} InfLabProcessInfo;
-
 /* The reply to any request, and the startup report of the supervisor and of an init process. */
 typedef struct
 {
-  const char *problem;  /* NULL on success */
-  int value;            /* the error code, a started command's ID, or later its wait status */
-  GPtrArray *hosts;     /* of InfLabHostStatus, for "status" */
-  GPtrArray *processes; /* of InfLabProcessInfo */
+  const char *problem; /* NULL on success */
+  int value;           /* the error code, a started command's ID, or later its wait status */
+  GPtrArray *hosts;    /* of InfLabHostStatus, for "status" */
 } InfLabReply;
 
 extern const InfRecordType inf_lab_request_type, inf_lab_host_config_type, inf_lab_exec_type,
-    inf_lab_signal_type, inf_lab_host_status_type, inf_lab_process_info_type, inf_lab_reply_type;
-/* Asks an init process for the host's processes. It has no fields. */
-extern const InfRecordType inf_lab_list_processes_type;
+    inf_lab_signal_type, inf_lab_host_status_type, inf_lab_reply_type;
 
 gboolean inf_lab_message_send (int fd, const InfRecordType *type, gconstpointer record,
                                const int *streams, GError **error);

@@ -7,4 +7,3 @@ InfLabProcess *inf_lab_process_start (const char *host_dir, const InfLabCommand 
 gboolean inf_lab_process_run (const char *host_dir, const char *const *argv, const char *input,
                               guint timeout_ms, char **ret_out, char **ret_err, int *ret_status,
                               GError **error);
-GPtrArray *inf_lab_process_list (const char *host_dir, GError **error);

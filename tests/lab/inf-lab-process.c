@@ -208,23 +208,3 @@ inf_lab_process_run (const char *host_dir, const char *const *argv, const char *
     *ret_err = g_steal_pointer (&err);
   return TRUE;
 }
-
-/**
- * inf_lab_process_list:
- *
- * Returns: (transfer full) (nullable) (element-type InfLabProcessInfo): all processes except init
- *   in the host's PID namespace and nested ones
- */
-GPtrArray *
-inf_lab_process_list (const char *host_dir, GError **error)
-{
-  g_autoptr (InfLabReply) reply = NULL;
-  int fd = connect_host (host_dir, error);
-
-  if (fd < 0)
-    return NULL;
-  if (inf_lab_message_send (fd, &inf_lab_list_processes_type, NULL, NULL, error))
-    reply = inf_lab_message_receive (fd, &inf_lab_reply_type, REPLY_TIMEOUT_MS, error);
-  close (fd);
-  return reply ? g_ptr_array_ref (reply->processes) : NULL;
-}

@@ -104,38 +104,9 @@ start_command (Init *init, int fd, const InfLabExec *request, const int fds[3])
 }
 
 static void
-list_processes (int fd)
-{
-  g_autoptr (GDir) dir = g_dir_open ("/proc", 0, NULL);
-  g_autoptr (GPtrArray) processes = inf_record_list_new ();
-  const char *entry;
-
-  while (dir && (entry = g_dir_read_name (dir)))
-    {
-      g_autofree char *path = g_build_filename ("/proc", entry, "stat", NULL);
-      g_autofree char *text = NULL;
-      char *start, *end;
-      int pid = atoi (entry);
-
-      /* The format is "PID (NAME) STATE …", and NAME may contain parentheses. */
-      if (pid <= 1 || !g_file_get_contents (path, &text, NULL, NULL)
-          || !(start = strchr (text, '(')) || !(end = strrchr (start, ')')) || strlen (end) < 3)
-        continue;
-      InfLabProcessInfo *process = inf_record_new (&inf_lab_process_info_type);
-      process->is_zombie = end[2] == 'Z';
-      process->description
-          = g_strdup_printf ("%d %c %.*s", pid, end[2], (int)(end - start - 1), start + 1);
-      g_ptr_array_add (processes, process);
-    }
-  send_reply (fd, &(InfLabReply){ .processes = processes });
-  close (fd);
-}
-
-static void
 accept_command (Init *init)
 {
-  static const InfRecordType *const types[]
-      = { &inf_lab_exec_type, &inf_lab_list_processes_type, NULL };
+  static const InfRecordType *const types[] = { &inf_lab_exec_type, NULL };
   g_autoptr (GError) error = NULL;
   int fd = accept4 (init->listen_fd, NULL, NULL, SOCK_CLOEXEC);
 
@@ -143,9 +114,7 @@ accept_command (Init *init)
     return;
   g_autoptr (InfSocketMessage) request
       = inf_lab_message_receive_any (fd, types, REQUEST_TIMEOUT_MS, &error);
-  if (request && request->type == &inf_lab_list_processes_type)
-    list_processes (fd);
-  else if (request && request->n_fds == 3)
+  if (request && request->n_fds == 3)
     start_command (init, fd, request->record, request->fds);
   else
     {
