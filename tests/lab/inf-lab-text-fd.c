@@ -9,17 +9,6 @@
  * so it need not be read while the program runs. */
 
 /**
- * inf_lab_text_fd_null:
- *
- * Opens /dev/null for reading and writing.
- */
-int
-inf_lab_text_fd_null (void)
-{
-  return open ("/dev/null", O_RDWR | O_CLOEXEC);
-}
-
-/**
  * inf_lab_text_fd_new:
  *
  * Returns: a descriptor of an in-memory file that contains @text, at offset 0

@@ -102,16 +102,13 @@ static gboolean
 spawn (char **argv, int socket_fd, gboolean keep, GPid *ret_pid, GError **error)
 {
   g_auto (GStrv) env = inf_lab_programs_add_admin_path (g_get_environ ());
-  int null_fd = inf_lab_text_fd_null ();
   const int target_fd = 3;
-  gboolean spawned = g_spawn_async_with_pipes_and_fds (
-      "/", (const char *const *)argv, (const char *const *)env,
-      keep ? G_SPAWN_DEFAULT : G_SPAWN_DO_NOT_REAP_CHILD, NULL, NULL, null_fd, null_fd,
-      keep ? null_fd : -1, &socket_fd, &target_fd, 1, keep ? NULL : ret_pid, NULL, NULL, NULL,
-      error);
 
-  close (null_fd);
-  return spawned;
+  return g_spawn_async_with_pipes_and_fds (
+      "/", (const char *const *)argv, (const char *const *)env,
+      G_SPAWN_STDOUT_TO_DEV_NULL | (keep ? G_SPAWN_STDERR_TO_DEV_NULL : G_SPAWN_DO_NOT_REAP_CHILD),
+      NULL, NULL, -1, -1, -1, &socket_fd, &target_fd, 1, keep ? NULL : ret_pid, NULL, NULL, NULL,
+      error);
 }
 
 /**
@@ -327,17 +324,6 @@ inf_lab_free (InfLab *lab)
   g_free (lab->dir);
   g_strfreev (lab->hosts);
   g_free (lab);
-}
-
-/**
- * inf_lab_list:
- *
- * Returns: (transfer full) (nullable): the sorted names of this user's running labs
- */
-char **
-inf_lab_list (GError **error)
-{
-  return inf_lab_dirs_list (error);
 }
 
 const char *

@@ -37,7 +37,6 @@ InfLab *inf_lab_start (const InfLabConfig *config, GError **error);
 InfLab *inf_lab_open (const char *name, GError **error);
 gboolean inf_lab_stop (InfLab *lab, GError **error);
 void inf_lab_free (InfLab *lab);
-char **inf_lab_list (GError **error);
 
 const char *inf_lab_get_name (InfLab *lab);
 guint inf_lab_get_n_hosts (InfLab *lab);

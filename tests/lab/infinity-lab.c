@@ -3,7 +3,9 @@
 #include "common/inf-error.h"
 #include "common/record/inf-record-json.h"
 #include "tests/lab/inf-lab-attach.h"
+#include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
+#include "tests/lab/inf-lab-private.h"
 #include "tests/lab/inf-lab.h"
 
 #include <sys/wait.h>
@@ -11,6 +13,7 @@
 /* `infinity lab` manages a virtual LAN of hosts on this machine. See docs/internals/lab.md.
  * This program is `infinity` with the lab's commands added, and takes the same arguments. */
 
+static const char *verb; /* the word after "lab", which also names the supervisor's request */
 static char *opt_name;
 static int opt_hosts = 5;
 static gboolean opt_bare;
@@ -94,7 +97,7 @@ static const InfRecordType summary_type = { "lab", INF_FIELDS (Summary, summary_
 static int
 run_list (char **arguments, GError **error)
 {
-  g_auto (GStrv) names = inf_lab_list (error);
+  g_auto (GStrv) names = inf_lab_dirs_list (error);
   g_autoptr (GPtrArray) labs = inf_record_list_new ();
 
   if (!names)
@@ -176,26 +179,17 @@ run_exec (char **arguments, GError **error)
 }
 
 static int
-apply_to_host (gboolean (*apply) (InfLab *, const char *, GError **), char **arguments,
-               GError **error)
+run_with_hosts (char **arguments, GError **error)
 {
   g_autoptr (InfLab) lab = inf_lab_open (get_lab_name (), error);
 
-  return lab && apply (lab, arguments[0], error) ? INF_EXIT_SUCCESS : fail (error);
+  return lab && inf_lab_request_host (lab, verb, arguments[0], arguments[1], 0, error)
+             ? INF_EXIT_SUCCESS
+             : fail (error);
 }
 
 static int
-apply_to_pair (gboolean (*apply) (InfLab *, const char *, const char *, GError **),
-               char **arguments, GError **error)
-{
-  g_autoptr (InfLab) lab = inf_lab_open (get_lab_name (), error);
-
-  return lab && apply (lab, arguments[0], arguments[1], error) ? INF_EXIT_SUCCESS : fail (error);
-}
-
-static int
-apply_number (gboolean (*apply) (InfLab *, const char *, double, GError **), char **arguments,
-              GError **error)
+run_with_number (char **arguments, GError **error)
 {
   g_autoptr (InfLab) lab = NULL;
   char *end;
@@ -208,49 +202,9 @@ apply_number (gboolean (*apply) (InfLab *, const char *, double, GError **), cha
       return INF_EXIT_USAGE;
     }
   lab = inf_lab_open (get_lab_name (), error);
-  return lab && apply (lab, arguments[0], value, error) ? INF_EXIT_SUCCESS : fail (error);
-}
-
-static int
-run_cut (char **arguments, GError **error)
-{
-  return apply_to_host (inf_lab_cut, arguments, error);
-}
-
-static int
-run_heal (char **arguments, GError **error)
-{
-  return apply_to_host (inf_lab_heal, arguments, error);
-}
-
-static int
-run_block (char **arguments, GError **error)
-{
-  return apply_to_pair (inf_lab_block, arguments, error);
-}
-
-static int
-run_unblock (char **arguments, GError **error)
-{
-  return apply_to_pair (inf_lab_unblock, arguments, error);
-}
-
-static int
-run_loss (char **arguments, GError **error)
-{
-  return apply_number (inf_lab_loss, arguments, error);
-}
-
-static int
-run_rate (char **arguments, GError **error)
-{
-  return apply_number (inf_lab_rate, arguments, error);
-}
-
-static int
-run_delay (char **arguments, GError **error)
-{
-  return apply_number (inf_lab_delay, arguments, error);
+  return lab && inf_lab_request_host (lab, verb, arguments[0], NULL, value, error)
+             ? INF_EXIT_SUCCESS
+             : fail (error);
 }
 
 static int
@@ -261,18 +215,6 @@ run_router (char **arguments, GError **error)
   if (!lab || !inf_lab_set_router (lab, arguments[0], (const char *const *)arguments + 1, error))
     return fail (error);
   return INF_EXIT_SUCCESS;
-}
-
-static int
-run_kill (char **arguments, GError **error)
-{
-  return apply_to_host (inf_lab_kill, arguments, error);
-}
-
-static int
-run_boot (char **arguments, GError **error)
-{
-  return apply_to_host (inf_lab_boot, arguments, error);
 }
 
 static int
@@ -347,7 +289,7 @@ static const InfCommand commands[] = {
     .options = name_options,
     .min_arguments = 1,
     .max_arguments = 1,
-    .run = run_cut },
+    .run = run_with_hosts },
   { .name = "lab heal",
     .arguments = "HOST",
     .summary = "Reconnect a host to the network",
@@ -356,7 +298,7 @@ static const InfCommand commands[] = {
     .options = name_options,
     .min_arguments = 1,
     .max_arguments = 1,
-    .run = run_heal },
+    .run = run_with_hosts },
   { .name = "lab block",
     .arguments = "FROM TO",
     .summary = "Drop packets from one host to another",
@@ -365,7 +307,7 @@ static const InfCommand commands[] = {
     .options = name_options,
     .min_arguments = 2,
     .max_arguments = 2,
-    .run = run_block },
+    .run = run_with_hosts },
   { .name = "lab unblock",
     .arguments = "FROM TO",
     .summary = "Remove a block",
@@ -373,7 +315,7 @@ static const InfCommand commands[] = {
     .options = name_options,
     .min_arguments = 2,
     .max_arguments = 2,
-    .run = run_unblock },
+    .run = run_with_hosts },
   { .name = "lab loss",
     .arguments = "HOST PERCENT",
     .summary = "Set a host's packet loss",
@@ -382,7 +324,7 @@ static const InfCommand commands[] = {
     .options = name_options,
     .min_arguments = 2,
     .max_arguments = 2,
-    .run = run_loss },
+    .run = run_with_number },
   { .name = "lab rate",
     .arguments = "HOST MBIT",
     .summary = "Limit a host's bandwidth",
@@ -392,7 +334,7 @@ static const InfCommand commands[] = {
     .options = name_options,
     .min_arguments = 2,
     .max_arguments = 2,
-    .run = run_rate },
+    .run = run_with_number },
   { .name = "lab delay",
     .arguments = "HOST MS",
     .summary = "Add latency to a host's link",
@@ -401,7 +343,7 @@ static const InfCommand commands[] = {
     .options = name_options,
     .min_arguments = 2,
     .max_arguments = 2,
-    .run = run_delay },
+    .run = run_with_number },
   { .name = "lab router",
     .arguments = "KIND HOST…",
     .summary = "Put hosts behind a router",
@@ -425,7 +367,7 @@ static const InfCommand commands[] = {
     .options = name_options,
     .min_arguments = 1,
     .max_arguments = 1,
-    .run = run_kill },
+    .run = run_with_hosts },
   { .name = "lab boot",
     .arguments = "HOST",
     .summary = "Start a host that is down",
@@ -434,7 +376,7 @@ static const InfCommand commands[] = {
     .options = name_options,
     .min_arguments = 1,
     .max_arguments = 1,
-    .run = run_boot },
+    .run = run_with_hosts },
   { .name = "lab stop",
     .summary = "Stop a lab and delete its files",
     .details = "The exit status is 1 if a node crashed while the lab ran.",
@@ -447,6 +389,7 @@ static const InfCommand commands[] = {
 int
 main (int argc, char **argv)
 {
+  verb = argc > 2 ? argv[2] : "";
   inf_command_register (commands);
   return inf_cli_main (argc, argv);
 }

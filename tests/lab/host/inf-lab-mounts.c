@@ -1,6 +1,7 @@
 #include "tests/lab/host/inf-lab-mounts.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -206,23 +207,17 @@ mount_shares (const char *const *share, const int *fds, GError **error)
 static gboolean
 mount_all (const char *host_dir, const char *etc_hosts, GError **error)
 {
-  int dir_fd = open (host_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  inf_autofd int dir_fd = open (host_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
   g_autofree char *tmp = g_strdup_printf ("/proc/self/fd/%d/tmp", dir_fd);
   g_autofree char *var_tmp = g_strdup_printf ("/proc/self/fd/%d/var-tmp", dir_fd);
-  gboolean mounted;
 
   if (mount ("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
-    {
-      close (dir_fd);
-      return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount /proc");
-    }
+    return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount /proc");
   mount_sys (host_dir);
   mount_fuse (host_dir);
   mount_etc (host_dir, etc_hosts);
-  mounted = mount_home (host_dir, error) && mount_tmpfs ("/dev/shm", "mode=1777", error)
-            && bind (var_tmp, "/var/tmp", error) && mount_run (error) && bind (tmp, "/tmp", error);
-  close (dir_fd);
-  return mounted;
+  return mount_home (host_dir, error) && mount_tmpfs ("/dev/shm", "mode=1777", error)
+         && bind (var_tmp, "/var/tmp", error) && mount_run (error) && bind (tmp, "/tmp", error);
 }
 
 /**

@@ -8,11 +8,6 @@
 int
 main (int argc, char **argv)
 {
-  if (argc == 2 && strcmp (argv[1], "--version") == 0)
-    {
-      puts ("infinity-lab-host");
-      return 0;
-    }
   if (getpid () != 1)
     {
       fputs ("infinity-lab-host is an internal program; see 'infinity lab --help'\n", stderr);

@@ -12,11 +12,6 @@ main (int argc, char **argv)
   guint64 n_hosts;
   int end = 5;
 
-  if (argc == 2 && strcmp (argv[1], "--version") == 0)
-    {
-      puts ("infinity-lab-supervisor");
-      return 0;
-    }
   while (end < argc && strcmp (argv[end], "--") != 0)
     end++;
   if (end >= argc || !g_ascii_string_to_unsigned (argv[2], 10, 1, 1000, &n_hosts, NULL))

@@ -288,7 +288,7 @@ test_kept_lab_outlives_its_handle (void)
   traces_follow (&traces, opened);
   g_assert_cmpuint (inf_lab_get_n_hosts (opened), ==, 2);
   g_assert_cmpint (lab_fixture_sh (opened, "elm", "true", NULL), ==, 0);
-  names = inf_lab_list (NULL);
+  names = inf_lab_dirs_list (NULL);
   g_assert_true (g_strv_contains ((const char *const *)names, "kept"));
 
   g_assert_null (inf_lab_start (&config, &error));
