@@ -41,7 +41,7 @@ G_DEFINE_FINAL_TYPE (InfHostModel, inf_host_model, INF_TYPE_ITEM)
 static void
 read_policy (InfHostModel *self, InfDBusHost1 *host)
 {
-  InfDBusResources1 *resources = inf_service_get_resources (self->service);
+  InfDBusResources1 *resources = inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES);
   InfSettings *policy = &self->policy;
 
   self->cores = inf_dbus_resources1_get_cores (resources);
@@ -57,7 +57,7 @@ read_policy (InfHostModel *self, InfDBusHost1 *host)
 static void
 read_state (InfHostModel *self, InfDBusHost1 *host)
 {
-  InfDBusNode1 *node = inf_service_get_node (self->service);
+  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
   g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
   g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
   InfHostStatus status = { NULL };
@@ -92,7 +92,7 @@ static void
 derive (gpointer item)
 {
   InfHostModel *self = item;
-  InfDBusHost1 *host = inf_service_get_host (self->service);
+  InfDBusHost1 *host = inf_service_get_proxy (self->service, INF_CONTRACT_HOST);
 
   self->n_leases = 0;
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self->leases)); i++)
@@ -228,17 +228,17 @@ static void
 request_past_leases (InfHostModel *self, guint offset)
 {
   self->past_offset = offset;
-  inf_dbus_host1_call_list_past_leases (inf_service_get_host (self->service), offset,
-                                        PAST_PAGE_SIZE, self->cancellable, on_past_leases,
+  inf_dbus_host1_call_list_past_leases (inf_service_get_proxy (self->service, INF_CONTRACT_HOST),
+                                        offset, PAST_PAGE_SIZE, self->cancellable, on_past_leases,
                                         g_object_ref (self));
 }
 
 static void
 on_service_up (InfHostModel *self)
 {
-  InfDBusHost1 *host = inf_service_get_host (self->service);
-  gpointer proxies[]
-      = { host, inf_service_get_node (self->service), inf_service_get_resources (self->service) };
+  InfDBusHost1 *host = inf_service_get_proxy (self->service, INF_CONTRACT_HOST);
+  gpointer proxies[] = { host, inf_service_get_proxy (self->service, INF_CONTRACT_NODE),
+                         inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES) };
 
   self->cancellable = g_cancellable_new ();
   for (guint i = 0; i < G_N_ELEMENTS (proxies); i++)
@@ -369,14 +369,15 @@ inf_host_model_load_past_leases (InfHostModel *self)
 void
 inf_host_model_connect (InfHostModel *self)
 {
-  call (self, inf_service_get_node (self->service), "Connect", NULL);
+  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_NODE), "Connect", NULL);
 }
 
 /* @mode is "finish" or "stop" to decide what happens to running jobs, or "" if there are none. */
 void
 inf_host_model_disconnect (InfHostModel *self, const char *mode)
 {
-  call (self, inf_service_get_node (self->service), "Disconnect", g_variant_new ("(s)", mode));
+  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_NODE), "Disconnect",
+        g_variant_new ("(s)", mode));
 }
 
 /* Pauses sharing. @until is "time" to pause for @seconds, "tomorrow", or "resumed" to pause
@@ -384,27 +385,28 @@ inf_host_model_disconnect (InfHostModel *self, const char *mode)
 void
 inf_host_model_pause (InfHostModel *self, const char *until, guint seconds)
 {
-  call (self, inf_service_get_host (self->service), "Pause",
+  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_HOST), "Pause",
         g_variant_new ("(sus)", until, seconds, ""));
 }
 
 void
 inf_host_model_resume (InfHostModel *self)
 {
-  call (self, inf_service_get_host (self->service), "Resume", NULL);
+  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_HOST), "Resume", NULL);
 }
 
 void
 inf_host_model_start_sharing (InfHostModel *self)
 {
-  call (self, inf_service_get_host (self->service), "SetPolicy",
+  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_HOST), "SetPolicy",
         g_variant_new_parsed ("({'hosting': <true>},)"));
 }
 
 void
 inf_host_model_stop_lease (InfHostModel *self, const char *id)
 {
-  call (self, inf_service_get_host (self->service), "StopLease", g_variant_new ("(s)", id));
+  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_HOST), "StopLease",
+        g_variant_new ("(s)", id));
 }
 
 /* Disconnects and locks the identity. @mode is "finish" or "stop" to decide what happens to
@@ -412,5 +414,6 @@ inf_host_model_stop_lease (InfHostModel *self, const char *id)
 void
 inf_host_model_sign_out (InfHostModel *self, const char *mode)
 {
-  call (self, inf_service_get_identity (self->service), "Lock", g_variant_new ("(s)", mode));
+  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY), "Lock",
+        g_variant_new ("(s)", mode));
 }

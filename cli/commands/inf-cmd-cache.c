@@ -23,7 +23,7 @@ static const InfColumn columns[] = {
 static InfDBusHost1 *
 get_host (GError **error)
 {
-  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
+  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
 
   if (host)
     g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (host), TIMEOUT_MS);

@@ -48,7 +48,7 @@ run_chat (char **arguments, GError **error)
     }
   if (lists && !inf_list_begin (columns, &status, error))
     return status;
-  chat = inf_client_get_chat (inf_daemon_connection_open (error), error);
+  chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error);
   if (!chat)
     return INF_EXIT_FAILURE;
   if (lists)
@@ -60,7 +60,7 @@ static int
 run_serve (char **arguments, GError **error)
 {
   const char *room = arguments[0] ? arguments[0] : DEFAULT_ROOM;
-  InfDBusChat1 *chat = inf_client_get_chat (inf_daemon_connection_open (error), error);
+  InfDBusChat1 *chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error);
 
   if (!chat || !inf_dbus_chat1_call_open_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
@@ -76,7 +76,7 @@ static int
 run_close (char **arguments, GError **error)
 {
   const char *room = arguments[0] ? arguments[0] : DEFAULT_ROOM;
-  InfDBusChat1 *chat = inf_client_get_chat (inf_daemon_connection_open (error), error);
+  InfDBusChat1 *chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error);
 
   if (!chat || !inf_dbus_chat1_call_close_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
@@ -87,7 +87,7 @@ run_close (char **arguments, GError **error)
 static int
 run_name (char **arguments, GError **error)
 {
-  InfDBusChat1 *chat = inf_client_get_chat (inf_daemon_connection_open (error), error);
+  InfDBusChat1 *chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error);
   g_autofree char *name = NULL;
 
   if (!chat)

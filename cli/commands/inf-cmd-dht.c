@@ -47,7 +47,7 @@ static const InfColumn stats_columns[] = {
 static InfDBusDht1 *
 open_dht (GError **error)
 {
-  return inf_client_get_dht (inf_daemon_connection_open (error), error);
+  return inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
 }
 
 static gboolean

@@ -29,7 +29,7 @@ typedef gboolean (*GridChange) (InfDBusNode1 *node, char **arguments, GError **e
 static gboolean
 change_grid (GridChange change, char **arguments, GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
+  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
   g_autoptr (GError) reason = NULL;
 
   if (!node)
@@ -85,7 +85,7 @@ run_create (char **arguments, GError **error)
 static int
 revoke_invites (GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
+  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
   guint n_uses;
 
   if (!node || !inf_dbus_node1_call_withdraw_invites_sync (node, &n_uses, NULL, error))
@@ -124,7 +124,7 @@ run_invite (char **arguments, GError **error)
                            "--uses must be at least 1");
       return INF_EXIT_USAGE;
     }
-  node = inf_client_get_node (inf_daemon_connection_open (error), error);
+  node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
   if (!node
       || !inf_dbus_node1_call_invite_sync (node, (guint32)lifetime_s, (guint32)opt_uses,
                                            opt_uses == 1 || opt_gives_grant, &token,
@@ -228,8 +228,7 @@ run_join (char **arguments, GError **error)
 
   if (!text || g_str_equal (text, "-"))
     text = typed = inf_passphrase_read_stdin ("Invite code or token", error);
-  InfDBusNode1 *node
-      = text ? inf_client_get_node (inf_daemon_connection_open (error), error) : NULL;
+  InfDBusNode1 *node = text ? inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error) : NULL;
   if (!node
       || !inf_dbus_node1_call_resolve_invite_sync (node, text, &token, &grid_name, &inviter, NULL,
                                                    error)

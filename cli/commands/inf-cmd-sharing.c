@@ -49,7 +49,7 @@ run_pause (char **arguments, GError **error)
     return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_PAUSE, .until = until,
                                                  .seconds = seconds, .running = running },
                             NULL, error);
-  host = inf_client_get_host (inf_daemon_connection_open (error), error);
+  host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
   if (!host || !inf_dbus_host1_call_pause_sync (host, until, seconds, running, NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Hosting is paused. Run 'infinity host resume' to resume it.");
@@ -62,7 +62,7 @@ run_resume (char **arguments, GError **error)
   if (inf_remote_target)
     return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_RESUME }, NULL, error);
 
-  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
+  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
 
   if (!host || !inf_dbus_host1_call_resume_sync (host, NULL, error))
     return INF_EXIT_FAILURE;
@@ -88,7 +88,7 @@ static int
 print_leases (GError **error)
 {
   g_autoptr (GVariant) leases = NULL;
-  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
+  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
 
   if (!host
       || !inf_dbus_host1_call_list_past_leases_sync (host, 0, (guint)MAX (opt_limit, 0), &leases,
@@ -109,7 +109,7 @@ static int
 print_changes (GError **error)
 {
   g_autoptr (GVariant) changes = NULL;
-  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
+  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
 
   if (!host || !inf_dbus_host1_call_list_changes_sync (host, &changes, NULL, error))
     return INF_EXIT_FAILURE;
@@ -149,8 +149,7 @@ static int
 print_earnings (GError **error)
 {
   g_autoptr (GVariant) days = NULL, rows = NULL;
-  InfDBusResources1 *resources
-      = inf_client_get_resources (inf_daemon_connection_open (error), error);
+  InfDBusResources1 *resources = inf_daemon_connection_get_proxy (INF_CONTRACT_RESOURCES, error);
 
   if (!resources
       || !inf_dbus_resources1_call_get_earnings_sync (resources, (guint)MAX (opt_days, 0), &days,
