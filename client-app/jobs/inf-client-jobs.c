@@ -117,7 +117,7 @@ update_view (InfClientJobs *self)
   if (!self->model)
     return;
 
-  InfJobList *jobs = inf_client_model_get_jobs (self->model);
+  InfJobList *jobs = self->model->jobs;
   InfJobItem *job = self->open_id ? inf_job_list_find (jobs, self->open_id) : NULL;
   const char *problem = inf_job_list_get_error (jobs);
   g_autofree char *markup = problem ? g_markup_escape_text (problem, -1) : NULL;
@@ -214,15 +214,14 @@ activate_back (GtkWidget *widget, const char *action, GVariant *parameter)
 static void
 reload (InfClientJobs *self)
 {
-  inf_job_list_reload (inf_client_model_get_jobs (self->model));
+  inf_job_list_reload (self->model->jobs);
   update_view (self);
 }
 
 static void
 on_model_changed (InfClientJobs *self)
 {
-  InfDBusNode1 *node
-      = inf_service_get_proxy (inf_client_model_get_service (self->model), INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_proxy (self->model->service, INF_CONTRACT_NODE);
 
   gtk_widget_set_visible (self->offline,
                           node && g_strcmp0 (inf_dbus_node1_get_state (node), "offline") == 0);
@@ -319,7 +318,7 @@ inf_client_jobs_init (InfClientJobs *self)
 void
 inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model)
 {
-  InfJobList *jobs = inf_client_model_get_jobs (model);
+  InfJobList *jobs = model->jobs;
 
   self->model = g_object_ref (model);
   self->actions = inf_job_actions_new (GTK_WIDGET (self), model);
@@ -341,7 +340,7 @@ inf_client_jobs_show_job (InfClientJobs *self, const char *id)
 {
   g_free (self->open_id);
   self->open_id = g_strdup (id);
-  set_open_job (self, inf_job_list_find (inf_client_model_get_jobs (self->model), id));
+  set_open_job (self, inf_job_list_find (self->model->jobs, id));
   update_view (self);
   if (self->page)
     gtk_widget_child_focus (GTK_WIDGET (self->page), GTK_DIR_TAB_FORWARD);

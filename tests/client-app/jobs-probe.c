@@ -25,8 +25,7 @@ typedef struct
 static guint
 count (Probe *probe)
 {
-  return g_list_model_get_n_items (
-      G_LIST_MODEL (inf_client_model_get_jobs (probe->fixture->model)));
+  return g_list_model_get_n_items (G_LIST_MODEL (probe->fixture->model->jobs));
 }
 
 static void

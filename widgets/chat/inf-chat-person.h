@@ -6,7 +6,17 @@
 
 G_DECLARE_FINAL_TYPE (InfChatPerson, inf_chat_person, INF, CHAT_PERSON, GObject)
 
-InfChatPerson *inf_chat_person_new (const char *id, const char *name);
+/**
+ * InfChatPerson:
+ *
+ * Another member of a room.
+ */
+struct _InfChatPerson
+{
+  GObject parent_instance;
 
-const char *inf_chat_person_get_id (InfChatPerson *self);
-const char *inf_chat_person_get_name (InfChatPerson *self);
+  char *id;
+  char *name;
+};
+
+InfChatPerson *inf_chat_person_new (const char *id, const char *name);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/api/http/inf-guests.h"
+#include "daemon/api/http/inf-http-private.h"
 #include "daemon/api/http/inf-http-server.h"
 #include "daemon/api/http/inf-web-downloads.h"
 #include "daemon/api/http/inf-web.h"
