@@ -101,9 +101,7 @@ inf_copy_call (gpointer proxy, const char *method, GVariant *arguments, gboolean
 
   if (!call.copies)
     return NULL;
-  call.verb = g_str_equal (method, "Check") ? "checking" : "copying";
-  if (INF_DBUS_IS_JOBS1 (proxy))
-    call.verb = "Preparing files";
+  call.verb = INF_DBUS_IS_JOBS1 (proxy) ? "Preparing files" : "copying";
   call.loop = g_main_loop_new (NULL, FALSE);
   if (shows_progress)
     call.progress = INF_DBUS_IS_JOBS1 (proxy) ? inf_progress_new_delayed () : inf_progress_new ();

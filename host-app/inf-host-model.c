@@ -145,10 +145,13 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_host_model_report_error (self, error);
 }
 
-/* Calls a method without return values. @proxy is %NULL if infinityd is not running. */
-static void
-call (InfHostModel *self, gpointer proxy, const char *method, GVariant *arguments)
+/* Calls a method without return values, unless infinityd is not running. */
+void
+inf_host_model_call (InfHostModel *self, InfContractPart part, const char *method,
+                     GVariant *arguments)
 {
+  gpointer proxy = inf_service_get_proxy (self->service, part);
+
   if (proxy)
     g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, self->cancellable,
                        on_reply, g_object_ref (self));
@@ -337,56 +340,4 @@ inf_host_model_load_past_leases (InfHostModel *self)
       request_past_leases (self, 0);
     }
   self->wants_past = TRUE;
-}
-
-void
-inf_host_model_connect (InfHostModel *self)
-{
-  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_NODE), "Connect", NULL);
-}
-
-/* @mode is "finish" or "stop" to decide what happens to running jobs, or "" if there are none. */
-void
-inf_host_model_disconnect (InfHostModel *self, const char *mode)
-{
-  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_NODE), "Disconnect",
-        g_variant_new ("(s)", mode));
-}
-
-/* Pauses sharing. @until is "time" to pause for @seconds, "tomorrow", or "resumed" to pause
- * until the owner resumes. */
-void
-inf_host_model_pause (InfHostModel *self, const char *until, guint seconds)
-{
-  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_HOST), "Pause",
-        g_variant_new ("(sus)", until, seconds, ""));
-}
-
-void
-inf_host_model_resume (InfHostModel *self)
-{
-  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_HOST), "Resume", NULL);
-}
-
-void
-inf_host_model_start_sharing (InfHostModel *self)
-{
-  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_HOST), "SetPolicy",
-        g_variant_new_parsed ("({'hosting': <true>},)"));
-}
-
-void
-inf_host_model_stop_lease (InfHostModel *self, const char *id)
-{
-  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_HOST), "StopLease",
-        g_variant_new ("(s)", id));
-}
-
-/* Disconnects and locks the identity. @mode is "finish" or "stop" to decide what happens to
- * running jobs, or "" if there are none. */
-void
-inf_host_model_sign_out (InfHostModel *self, const char *mode)
-{
-  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY), "Lock",
-        g_variant_new ("(s)", mode));
 }

@@ -58,10 +58,5 @@ InfHostModel *inf_host_model_new (InfService *service);
 void inf_host_model_load_past_leases (InfHostModel *self);
 void inf_host_model_report_error (InfHostModel *self, GError *error);
 
-void inf_host_model_connect (InfHostModel *self);
-void inf_host_model_disconnect (InfHostModel *self, const char *mode);
-void inf_host_model_pause (InfHostModel *self, const char *until, guint seconds);
-void inf_host_model_resume (InfHostModel *self);
-void inf_host_model_start_sharing (InfHostModel *self);
-void inf_host_model_stop_lease (InfHostModel *self, const char *id);
-void inf_host_model_sign_out (InfHostModel *self, const char *mode);
+void inf_host_model_call (InfHostModel *self, InfContractPart part, const char *method,
+                          GVariant *arguments);

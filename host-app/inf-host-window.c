@@ -44,7 +44,8 @@ on_narrow (InfHostWindow *self)
 static void
 disconnect (gpointer window, const char *mode)
 {
-  inf_host_model_disconnect (INF_HOST_WINDOW (window)->model, mode);
+  inf_host_model_call (INF_HOST_WINDOW (window)->model, INF_CONTRACT_NODE, "Disconnect",
+                       g_variant_new ("(s)", mode));
 }
 
 /* Calls @leave. If jobs are running, first lets the owner choose to finish or stop them. */
@@ -69,7 +70,7 @@ confirm_if_jobs_running (InfHostWindow *self, const char *heading, InfLeaveFunc 
 static void
 do_connect (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  inf_host_model_connect (INF_HOST_WINDOW (user_data)->model);
+  inf_host_model_call (INF_HOST_WINDOW (user_data)->model, INF_CONTRACT_NODE, "Connect", NULL);
 }
 
 static void
@@ -84,20 +85,21 @@ do_pause (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   const char *until = g_variant_get_string (parameter, NULL);
   gboolean is_hour = g_str_equal (until, "hour");
 
-  inf_host_model_pause (INF_HOST_WINDOW (user_data)->model, is_hour ? "time" : until,
-                        is_hour ? HOUR_S : 0);
+  inf_host_model_call (INF_HOST_WINDOW (user_data)->model, INF_CONTRACT_HOST, "Pause",
+                       g_variant_new ("(sus)", is_hour ? "time" : until, is_hour ? HOUR_S : 0, ""));
 }
 
 static void
 do_resume (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  inf_host_model_resume (INF_HOST_WINDOW (user_data)->model);
+  inf_host_model_call (INF_HOST_WINDOW (user_data)->model, INF_CONTRACT_HOST, "Resume", NULL);
 }
 
 static void
 on_stop_confirmed (GObject *dialog, const char *response, InfHostWindow *self)
 {
-  inf_host_model_stop_lease (self->model, g_object_get_data (dialog, "lease"));
+  inf_host_model_call (self->model, INF_CONTRACT_HOST, "StopLease",
+                       g_variant_new ("(s)", g_object_get_data (dialog, "lease")));
 }
 
 static void
@@ -132,7 +134,8 @@ do_stop_lease (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 static void
 sign_out (gpointer window, const char *mode)
 {
-  inf_host_model_sign_out (INF_HOST_WINDOW (window)->model, mode);
+  inf_host_model_call (INF_HOST_WINDOW (window)->model, INF_CONTRACT_IDENTITY, "Lock",
+                       g_variant_new ("(s)", mode));
 }
 
 static void

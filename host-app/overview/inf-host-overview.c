@@ -59,7 +59,8 @@ format_credits (InfHostOverview *self, guint64 ucredits)
 static void
 on_start_sharing (InfHostOverview *self)
 {
-  inf_host_model_start_sharing (self->model);
+  inf_host_model_call (self->model, INF_CONTRACT_HOST, "SetPolicy",
+                       g_variant_new_parsed ("({'hosting': <true>},)"));
   inf_login_start_offer (GTK_WIDGET (self));
 }
 

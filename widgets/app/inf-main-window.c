@@ -11,6 +11,7 @@
 #include "widgets/files/inf-files-page.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
+#include "widgets/inf-closures.h"
 #include "widgets/inf-credits-button.h"
 #include "widgets/inf-toast.h"
 #include "widgets/log/inf-log-window.h"
@@ -284,12 +285,6 @@ inf_main_window_realize (GtkWidget *widget)
                              G_CALLBACK (on_frame), widget, G_CONNECT_SWAPPED);
 }
 
-static gboolean
-both (GObject *self, gboolean first, gboolean second)
-{
-  return first && second;
-}
-
 static void
 do_show_page (GSimpleAction *action, GVariant *parameter, gpointer self)
 {
@@ -515,7 +510,7 @@ inf_main_window_class_init (InfMainWindowClass *klass)
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, banner);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, node_controls);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, sharing_switch);
-  gtk_widget_class_bind_template_callback (widget_class, both);
+  inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, dismiss_banner);
   gtk_widget_class_bind_template_callback (widget_class, on_connect_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_serious_warning);

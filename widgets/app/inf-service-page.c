@@ -17,7 +17,6 @@ struct _InfServicePage
   InfService *service;
   GtkStack *stack;
   AdwStatusPage *down;
-  GtkWidget *start;
   GtkWidget *details;
   GtkLabel *problem;
 };
@@ -74,7 +73,6 @@ inf_service_page_class_init (InfServicePageClass *klass)
                                                "/org/infinitygrid/widgets/inf-service-page.ui");
   gtk_widget_class_bind_template_child (widget_class, InfServicePage, stack);
   gtk_widget_class_bind_template_child (widget_class, InfServicePage, down);
-  gtk_widget_class_bind_template_child (widget_class, InfServicePage, start);
   gtk_widget_class_bind_template_child (widget_class, InfServicePage, details);
   gtk_widget_class_bind_template_child (widget_class, InfServicePage, problem);
   gtk_widget_class_bind_template_callback (widget_class, on_start_clicked);
@@ -85,15 +83,6 @@ inf_service_page_init (InfServicePage *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
-}
-
-GtkWidget *
-inf_service_page_new (InfService *service)
-{
-  InfServicePage *self = g_object_new (INF_TYPE_SERVICE_PAGE, NULL);
-
-  inf_service_page_set_service (self, service);
-  return GTK_WIDGET (self);
 }
 
 /**

@@ -8,6 +8,4 @@
 
 G_DECLARE_FINAL_TYPE (InfServicePage, inf_service_page, INF, SERVICE_PAGE, AdwBin)
 
-GtkWidget *inf_service_page_new (InfService *service);
-
 void inf_service_page_set_service (InfServicePage *self, InfService *service);

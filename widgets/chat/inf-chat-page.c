@@ -3,6 +3,7 @@
 #include "widgets/chat/inf-conversation-view.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-message-dialog.h"
+#include "widgets/inf-property.h"
 #include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
@@ -26,16 +27,8 @@ struct _InfChatPage
   GtkListBox *rooms;
   InfConversationView *view;
   gboolean shows_room;
+  guint n_unread;
 };
-
-enum
-{
-  PROP_0,
-  PROP_N_UNREAD,
-  N_PROPS
-};
-
-static GParamSpec *props[N_PROPS];
 
 G_DEFINE_FINAL_TYPE (InfChatPage, inf_chat_page, ADW_TYPE_BIN)
 
@@ -65,7 +58,8 @@ update_chat_page (InfChatPage *self)
   gtk_stack_set_visible_child_name (self->pages, choose_page (self));
   inf_conversation_list_set_watched (self->list, !self->shows_room
                                                      && gtk_widget_get_mapped (GTK_WIDGET (self)));
-  g_object_notify_by_pspec (G_OBJECT (self), props[PROP_N_UNREAD]);
+  self->n_unread = inf_conversation_list_count_unread (self->list);
+  g_object_notify (G_OBJECT (self), "n-unread");
 }
 
 static void
@@ -267,17 +261,6 @@ inf_chat_page_unmap (GtkWidget *widget)
 }
 
 static void
-inf_chat_page_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  InfChatPage *self = INF_CHAT_PAGE (object);
-
-  if (id == PROP_N_UNREAD)
-    g_value_set_uint (value, self->list ? inf_conversation_list_count_unread (self->list) : 0);
-  else
-    G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
-}
-
-static void
 inf_chat_page_dispose (GObject *object)
 {
   InfChatPage *self = INF_CHAT_PAGE (object);
@@ -298,12 +281,11 @@ inf_chat_page_class_init (InfChatPageClass *klass)
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
   object_class->dispose = inf_chat_page_dispose;
-  object_class->get_property = inf_chat_page_get_property;
   widget_class->map = inf_chat_page_map;
   widget_class->unmap = inf_chat_page_unmap;
-  props[PROP_N_UNREAD] = g_param_spec_uint ("n-unread", NULL, NULL, 0, G_MAXUINT, 0,
-                                            G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);
-  g_object_class_install_properties (object_class, N_PROPS, props);
+  inf_property_install (
+      klass, g_param_spec_uint ("n-unread", NULL, NULL, 0, G_MAXUINT, 0, G_PARAM_READABLE),
+      offsetof (InfChatPage, n_unread), NULL);
   g_type_ensure (INF_TYPE_CONVERSATION_VIEW);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-chat-page.ui");

@@ -279,12 +279,13 @@ inf_conversation_list_open (InfConversationList *self, const char *room)
 }
 
 static void
-on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfConversationList) self = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_dbus_chat1_call_close_finish (INF_DBUS_CHAT1 (source), result, &error))
+  g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
+  if (!reply)
     report_error (self, error);
 }
 
@@ -295,7 +296,7 @@ inf_conversation_list_close (InfConversationList *self, InfConversation *convers
   InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
 
   if (chat)
-    inf_dbus_chat1_call_close (chat, conversation->room, self->cancellable, on_closed,
+    inf_dbus_chat1_call_close (chat, conversation->room, self->cancellable, on_reply,
                                g_object_ref (self));
 }
 
@@ -374,23 +375,13 @@ inf_conversation_list_get_display_name_finish (GAsyncResult *result)
   return g_task_propagate_pointer (G_TASK (result), NULL);
 }
 
-static void
-on_name_set (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfConversationList) self = user_data;
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_dbus_chat1_call_set_display_name_finish (INF_DBUS_CHAT1 (source), result, &error))
-    report_error (self, error);
-}
-
 void
 inf_conversation_list_set_display_name (InfConversationList *self, const char *name)
 {
   InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
 
   if (chat)
-    inf_dbus_chat1_call_set_display_name (chat, name, self->cancellable, on_name_set,
+    inf_dbus_chat1_call_set_display_name (chat, name, self->cancellable, on_reply,
                                           g_object_ref (self));
 }
 
@@ -572,18 +563,12 @@ inf_conversation_list_class_init (InfConversationListClass *klass)
 }
 
 static void
-on_items_changed (InfConversationList *self, guint position, guint n_removed, guint n_added)
-{
-  g_list_model_items_changed (G_LIST_MODEL (self), position, n_removed, n_added);
-}
-
-static void
 inf_conversation_list_init (InfConversationList *self)
 {
   self->rooms = g_list_store_new (INF_TYPE_CONVERSATION);
   self->sessions = g_hash_table_new_full (NULL, NULL, NULL, g_object_unref);
-  g_signal_connect_object (self->rooms, "items-changed", G_CALLBACK (on_items_changed), self,
-                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->rooms, "items-changed", G_CALLBACK (g_list_model_items_changed),
+                           self, G_CONNECT_SWAPPED);
 }
 
 /* Creates a list that stays up to date across restarts of infinityd. */

@@ -1,6 +1,7 @@
 #include "widgets/peers/inf-add-peer-window.h"
 
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-closures.h"
 
 #include <glib/gi18n.h>
 
@@ -105,12 +106,6 @@ on_added (GObject *source, GAsyncResult *result, gpointer user_data)
     poll_peer (user_data);
 }
 
-static gboolean
-has_text (InfAddPeerWindow *self, const char *text)
-{
-  return text && *text;
-}
-
 static void
 on_add (InfAddPeerWindow *self)
 {
@@ -150,7 +145,7 @@ inf_add_peer_window_class_init (InfAddPeerWindowClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfAddPeerWindow, error);
   gtk_widget_class_bind_template_child (widget_class, InfAddPeerWindow, found);
   gtk_widget_class_bind_template_child (widget_class, InfAddPeerWindow, done);
-  gtk_widget_class_bind_template_callback (widget_class, has_text);
+  inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, on_add);
 }
 

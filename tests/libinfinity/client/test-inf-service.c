@@ -158,7 +158,8 @@ show (GtkWidget *content)
 static void
 test_page_starts_it (Fixture *fixture, gconstpointer data)
 {
-  GtkWidget *page = inf_service_page_new (fixture->service);
+  GtkWidget *page = g_object_new (INF_TYPE_SERVICE_PAGE, NULL);
+  inf_service_page_set_service (INF_SERVICE_PAGE (page), fixture->service);
   GtkWidget *window = show (page);
   g_autofree char *seen = g_build_filename (fixture->dir, "seen", NULL);
 
