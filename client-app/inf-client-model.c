@@ -1,20 +1,11 @@
 #include "client-app/inf-client-model.h"
 
-enum
-{
-  CHANGED,
-  TOAST,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfClientModel, inf_client_model, G_TYPE_OBJECT)
 
 static void
 emit_changed (InfClientModel *self)
 {
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static void
@@ -60,10 +51,10 @@ static void
 inf_client_model_class_init (InfClientModelClass *klass)
 {
   G_OBJECT_CLASS (klass)->dispose = inf_client_model_dispose;
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL,
-                                   NULL, NULL, G_TYPE_NONE, 0);
-  signals[TOAST] = g_signal_new ("toast", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                 NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  g_signal_new ("changed", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_signal_new ("toast", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                1, G_TYPE_STRING);
 }
 
 static void
@@ -104,7 +95,7 @@ inf_client_model_can_submit (InfClientModel *self)
 void
 inf_client_model_show_toast (InfClientModel *self, const char *message)
 {
-  g_signal_emit (self, signals[TOAST], 0, message);
+  g_signal_emit_by_name (self, "toast", message);
 }
 
 /**

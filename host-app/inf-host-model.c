@@ -26,15 +26,6 @@ static const InfField fields[] = {
   { "past-error", INF_STRING (InfHostModel, past_error) },
 };
 
-enum
-{
-  FAILED,
-  LEASE_ENDED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfHostModel, inf_host_model, INF_TYPE_ITEM)
 
 /* Replaces each 0 that stands for a default by the amount that is really shared. */
@@ -131,7 +122,7 @@ inf_host_model_report_error (InfHostModel *self, GError *error)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   g_dbus_error_strip_remote_error (error);
-  g_signal_emit (self, signals[FAILED], 0, error->message);
+  g_signal_emit_by_name (self, "failed", error->message);
 }
 
 static void
@@ -183,7 +174,7 @@ update_lease (InfHostModel *self, GVariant *lease)
   if (!item)
     return;
   inf_item_update (item, lease);
-  g_signal_emit (self, signals[LEASE_ENDED], 0, item);
+  g_signal_emit_by_name (self, "lease-ended", item);
   inf_keyed_list_remove (self->leases, view->id);
 }
 
@@ -302,8 +293,8 @@ inf_host_model_class_init (InfHostModelClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_host_model_finalize;
   inf_item_class_set_derived (klass, fields, G_N_ELEMENTS (fields), derive);
-  signals[FAILED] = add_signal ("failed", G_TYPE_STRING);
-  signals[LEASE_ENDED] = add_signal ("lease-ended", INF_TYPE_LEASE_ITEM);
+  add_signal ("failed", G_TYPE_STRING);
+  add_signal ("lease-ended", INF_TYPE_LEASE_ITEM);
 }
 
 static void

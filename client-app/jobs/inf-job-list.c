@@ -33,16 +33,6 @@ struct _InfJobList
   char *error;
 };
 
-enum
-{
-  LOADED,
-  JOB_CHANGED,
-  JOB_ENDED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfJobList, inf_job_list, INF_TYPE_KEYED_LIST)
 
 static void
@@ -79,9 +69,9 @@ track_job (InfJobList *self, InfJobItem *item, gboolean is_signal)
   if (!is_over)
     g_hash_table_add (self->active, item);
   if (is_signal || was_known || has_ended)
-    g_signal_emit (self, signals[JOB_CHANGED], 0, item);
+    g_signal_emit_by_name (self, "job-changed", item);
   if (has_ended)
-    g_signal_emit (self, signals[JOB_ENDED], 0, item);
+    g_signal_emit_by_name (self, "job-ended", item);
 }
 
 static void
@@ -195,7 +185,7 @@ finish_loading (InfJobList *self)
   while (g_hash_table_iter_next (&iter, &item, NULL))
     remove_item (self, item);
   self->is_loaded = TRUE;
-  g_signal_emit (self, signals[LOADED], 0);
+  g_signal_emit_by_name (self, "loaded");
 }
 
 static void
@@ -207,7 +197,7 @@ fail_loading (InfJobList *self, GError *error)
   g_free (self->error);
   self->error = g_strdup (error->message);
   g_clear_pointer (&self->unseen, g_hash_table_unref);
-  g_signal_emit (self, signals[LOADED], 0);
+  g_signal_emit_by_name (self, "loaded");
 }
 
 static void
@@ -386,12 +376,12 @@ inf_job_list_class_init (InfJobListClass *klass)
 {
   G_OBJECT_CLASS (klass)->dispose = inf_job_list_dispose;
 
-  signals[LOADED] = g_signal_new ("loaded", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                  NULL, G_TYPE_NONE, 0);
-  signals[JOB_CHANGED] = g_signal_new ("job-changed", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
-                                       NULL, NULL, G_TYPE_NONE, 1, INF_TYPE_JOB_ITEM);
-  signals[JOB_ENDED] = g_signal_new ("job-ended", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
-                                     NULL, NULL, G_TYPE_NONE, 1, INF_TYPE_JOB_ITEM);
+  g_signal_new ("loaded", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                0);
+  g_signal_new ("job-changed", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, INF_TYPE_JOB_ITEM);
+  g_signal_new ("job-ended", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                1, INF_TYPE_JOB_ITEM);
 }
 
 static void

@@ -23,14 +23,6 @@ struct _InfCopyTracker
 
 G_DEFINE_FINAL_TYPE (InfCopyTracker, inf_copy_tracker, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_PROGRESS,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 entry_free (gpointer data)
 {
@@ -56,9 +48,8 @@ static void
 inf_copy_tracker_class_init (InfCopyTrackerClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_copy_tracker_finalize;
-  signals[SIGNAL_PROGRESS]
-      = g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_NONE, 4, G_TYPE_POINTER, G_TYPE_STRING, G_TYPE_UINT64, G_TYPE_UINT64);
+  g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 4, G_TYPE_POINTER, G_TYPE_STRING, G_TYPE_UINT64, G_TYPE_UINT64);
 }
 
 static void
@@ -100,8 +91,7 @@ report_progress (gpointer user_data)
       if (!*entry->id || done_bytes == entry->reported_bytes)
         continue;
       entry->reported_bytes = done_bytes;
-      g_signal_emit (self, signals[SIGNAL_PROGRESS], 0, entry->client, entry->id, done_bytes,
-                     total_bytes);
+      g_signal_emit_by_name (self, "progress", entry->client, entry->id, done_bytes, total_bytes);
     }
   return G_SOURCE_CONTINUE;
 }

@@ -26,15 +26,6 @@
 
 G_DEFINE_FINAL_TYPE (InfIdentity, inf_identity, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_CHANGED,
-  SIGNAL_OPENED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_identity_finalize (GObject *object)
 {
@@ -53,10 +44,8 @@ inf_identity_class_init (InfIdentityClass *klass)
   GType type = G_TYPE_FROM_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->finalize = inf_identity_finalize;
-  signals[SIGNAL_CHANGED]
-      = g_signal_new ("changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
-  signals[SIGNAL_OPENED]
-      = g_signal_new ("opened", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("opened", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -67,13 +56,13 @@ inf_identity_init (InfIdentity *self)
 void
 inf_identity_emit_changed (InfIdentity *self)
 {
-  g_signal_emit (self, signals[SIGNAL_CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 void
 inf_identity_emit_opened (InfIdentity *self)
 {
-  g_signal_emit (self, signals[SIGNAL_OPENED], 0);
+  g_signal_emit_by_name (self, "opened");
 }
 
 static char *

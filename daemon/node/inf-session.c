@@ -8,14 +8,6 @@
 
 G_DEFINE_FINAL_TYPE (InfSession, inf_session, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_CAPACITY_CHANGED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static const InfDhtNamespace dht_namespaces[] = {
   { INF_PAIR_KEY_PREFIX, inf_pair_record_rank },
   { NULL },
@@ -36,8 +28,7 @@ inf_session_class_init (InfSessionClass *klass)
   GType type = G_TYPE_FROM_CLASS (klass);
 
   object_class->dispose = inf_session_dispose;
-  signals[SIGNAL_CAPACITY_CHANGED] = g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0,
-                                                   NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -99,7 +90,7 @@ create_context (InfSession *self)
 static void
 on_capacity_changed (gpointer user_data)
 {
-  g_signal_emit (user_data, signals[SIGNAL_CAPACITY_CHANGED], 0);
+  g_signal_emit_by_name (user_data, "capacity-changed");
 }
 
 /* Starts the services that run and monitor the leases on this node. */

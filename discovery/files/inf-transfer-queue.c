@@ -81,15 +81,6 @@ struct _InfTransferQueue
 
 G_DEFINE_FINAL_TYPE (InfTransferQueue, inf_transfer_queue, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_CHANGED,
-  SIGNAL_ARRIVED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void continue_search (Work *work);
 static void query_all (Work *work);
 
@@ -161,10 +152,10 @@ inf_transfer_queue_class_init (InfTransferQueueClass *klass)
   GType type = G_TYPE_FROM_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->finalize = inf_transfer_queue_finalize;
-  signals[SIGNAL_CHANGED] = g_signal_new ("changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                                          G_TYPE_NONE, 1, G_TYPE_POINTER);
-  signals[SIGNAL_ARRIVED] = g_signal_new ("arrived", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                                          G_TYPE_NONE, 1, G_TYPE_POINTER);
+  g_signal_new ("changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
+  g_signal_new ("arrived", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
 }
 
 static void
@@ -193,7 +184,7 @@ static void
 emit_changed (Work *work)
 {
   if (!work->is_for_client)
-    g_signal_emit (work->transfers, signals[SIGNAL_CHANGED], 0, &work->info);
+    g_signal_emit_by_name (work->transfers, "changed", &work->info);
 }
 
 static gboolean
@@ -331,7 +322,7 @@ on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_task_propagate_boolean (G_TASK (result), &error)
       && inf_owner_files_put (self->owner_files, &work->info.object, work->info.name,
                               g_get_real_time (), &error))
-    g_signal_emit (self, signals[SIGNAL_ARRIVED], 0, &work->info.object);
+    g_signal_emit_by_name (self, "arrived", &work->info.object);
   if (error || !work->info.to)
     finish_transfer (work, error);
   else

@@ -11,14 +11,6 @@ struct _InfLinkChannel
 
 G_DEFINE_FINAL_TYPE (InfLinkChannel, inf_link_channel, G_TYPE_OBJECT)
 
-enum
-{
-  CLOSED,
-  N_SIGNALS,
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_link_channel_finalize (GObject *object)
 {
@@ -33,8 +25,8 @@ inf_link_channel_class_init (InfLinkChannelClass *class)
 {
   G_OBJECT_CLASS (class)->finalize = inf_link_channel_finalize;
 
-  signals[CLOSED] = g_signal_new ("closed", G_TYPE_FROM_CLASS (class), G_SIGNAL_RUN_LAST, 0, NULL,
-                                  NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("closed", G_TYPE_FROM_CLASS (class), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static void
@@ -66,7 +58,7 @@ inf_link_channel_emit_closed (InfLinkChannel *channel)
   if (channel->is_closed)
     return;
   channel->is_closed = TRUE;
-  g_signal_emit (channel, signals[CLOSED], 0);
+  g_signal_emit_by_name (channel, "closed");
   g_object_unref (channel);
 }
 

@@ -6,15 +6,6 @@
 
 G_DEFINE_FINAL_TYPE (InfPeerNetwork, inf_peer_network, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_PEER_CHANGED,
-  SIGNAL_PEER_GONE,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_peer_network_dispose (GObject *object)
 {
@@ -28,10 +19,10 @@ inf_peer_network_class_init (InfPeerNetworkClass *klass)
   GType type = G_TYPE_FROM_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->dispose = inf_peer_network_dispose;
-  signals[SIGNAL_PEER_CHANGED] = g_signal_new ("peer-changed", type, G_SIGNAL_RUN_LAST, 0, NULL,
-                                               NULL, NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
-  signals[SIGNAL_PEER_GONE] = g_signal_new ("peer-gone", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                            NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
+  g_signal_new ("peer-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
+  g_signal_new ("peer-gone", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
   g_signal_new ("removed-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
@@ -129,7 +120,7 @@ on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
   InfPeerNetwork *self = user_data;
 
   inf_links_disconnect (self->links, id);
-  g_signal_emit (self, signals[SIGNAL_PEER_GONE], 0, id);
+  g_signal_emit_by_name (self, "peer-gone", id);
 }
 
 typedef struct
@@ -206,7 +197,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
       self->is_removed = FALSE;
       g_signal_emit_by_name (self, "removed-changed");
     }
-  g_signal_emit (user_data, signals[SIGNAL_PEER_CHANGED], 0, id);
+  g_signal_emit_by_name (user_data, "peer-changed", id);
 }
 
 /* Gossip declares a peer dead after a few seconds. Running jobs tolerate longer outages, so a
@@ -217,7 +208,7 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
   InfPeerNetwork *self = user_data;
 
   if (inf_links_is_held (self->links, id))
-    g_signal_emit (user_data, signals[SIGNAL_PEER_GONE], 0, id);
+    g_signal_emit_by_name (user_data, "peer-gone", id);
   else
     on_peer_gone (gossip, id, user_data);
   check_whether_removed (user_data, gossip, id);
@@ -230,7 +221,7 @@ on_route_changed (InfPeerNetwork *self, const InfPeerId *id)
   g_autoptr (InfPeerInfo) info = self->gossip ? inf_gossip_lookup (self->gossip, id) : NULL;
 
   if (info && !info->is_self && info->state == INF_PEER_ALIVE)
-    g_signal_emit (self, signals[SIGNAL_PEER_CHANGED], 0, id);
+    g_signal_emit_by_name (self, "peer-changed", id);
 }
 
 static void

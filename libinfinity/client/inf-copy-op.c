@@ -2,14 +2,6 @@
 
 #include "common/inf-error.h"
 
-enum
-{
-  CHANGED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfCopyOp, inf_copy_op, G_TYPE_OBJECT)
 
 static void
@@ -20,7 +12,7 @@ on_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, guint64
     return;
   self->done_bytes = done_bytes;
   self->total_bytes = total_bytes;
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static void
@@ -38,8 +30,8 @@ inf_copy_op_class_init (InfCopyOpClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_copy_op_finalize;
 
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_COPY_OP, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                   NULL, G_TYPE_NONE, 0);
+  g_signal_new ("changed", INF_TYPE_COPY_OP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                0);
 }
 
 static void

@@ -34,16 +34,6 @@ struct _InfConversationList
   guint refresh_id;
 };
 
-enum
-{
-  CHANGED,
-  UNREAD_MESSAGE,
-  FAILED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 static void inf_conversation_list_model_init (GListModelInterface *interface);
 
 G_DEFINE_FINAL_TYPE_WITH_CODE (InfConversationList, inf_conversation_list, G_TYPE_OBJECT,
@@ -79,7 +69,7 @@ inf_conversation_list_model_init (GListModelInterface *interface)
 static void
 emit_changed (InfConversationList *self)
 {
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Returns the room at index @i (transfer none). */
@@ -104,7 +94,7 @@ inf_conversation_list_find (InfConversationList *self, const char *room)
 static void
 on_unread_message (InfConversation *conversation, InfChatLine *line, gpointer user_data)
 {
-  g_signal_emit (user_data, signals[UNREAD_MESSAGE], 0, conversation, line);
+  g_signal_emit_by_name (user_data, "unread-message", conversation, line);
 }
 
 static int
@@ -171,7 +161,7 @@ static void
 report_error (InfConversationList *self, GError *error)
 {
   if (should_report (error))
-    g_signal_emit (self, signals[FAILED], 0, error->message);
+    g_signal_emit_by_name (self, "failed", error->message);
 }
 
 static gboolean
@@ -553,13 +543,12 @@ inf_conversation_list_class_init (InfConversationListClass *klass)
   G_OBJECT_CLASS (klass)->dispose = inf_conversation_list_dispose;
   G_OBJECT_CLASS (klass)->finalize = inf_conversation_list_finalize;
 
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0,
-                                   NULL, NULL, NULL, G_TYPE_NONE, 0);
-  signals[UNREAD_MESSAGE]
-      = g_signal_new ("unread-message", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
-                      NULL, NULL, G_TYPE_NONE, 2, INF_TYPE_CONVERSATION, INF_TYPE_CHAT_LINE);
-  signals[FAILED] = g_signal_new ("failed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
-                                  NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  g_signal_new ("changed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_signal_new ("unread-message", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                NULL, G_TYPE_NONE, 2, INF_TYPE_CONVERSATION, INF_TYPE_CHAT_LINE);
+  g_signal_new ("failed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_STRING);
 }
 
 static void

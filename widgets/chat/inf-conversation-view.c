@@ -39,14 +39,6 @@ struct _InfConversationView
   GtkEditable *entry;
 };
 
-enum
-{
-  CLOSED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfConversationView, inf_conversation_view, ADW_TYPE_BIN)
 
 static const char *
@@ -234,7 +226,7 @@ do_send_to_room (GtkWidget *widget, const char *action, GVariant *parameter)
 static void
 do_back (GtkWidget *widget, const char *action, GVariant *parameter)
 {
-  g_signal_emit (widget, signals[CLOSED], 0);
+  g_signal_emit_by_name (widget, "closed");
 }
 
 static void
@@ -251,7 +243,7 @@ do_leave (GtkWidget *widget, const char *action, GVariant *parameter)
   InfConversationView *self = INF_CONVERSATION_VIEW (widget);
 
   inf_conversation_list_leave (self->list, self->conversation);
-  g_signal_emit (self, signals[CLOSED], 0);
+  g_signal_emit_by_name (self, "closed");
 }
 
 static void
@@ -303,8 +295,8 @@ inf_conversation_view_class_init (InfConversationViewClass *klass)
   G_OBJECT_CLASS (klass)->dispose = inf_conversation_view_dispose;
   widget_class->map = inf_conversation_view_map;
   widget_class->unmap = inf_conversation_view_unmap;
-  signals[CLOSED] = g_signal_new ("closed", INF_TYPE_CONVERSATION_VIEW, G_SIGNAL_RUN_LAST, 0, NULL,
-                                  NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("closed", INF_TYPE_CONVERSATION_VIEW, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
   g_type_ensure (INF_TYPE_CHAT_TRANSCRIPT);
   gtk_widget_class_set_template_from_resource (
       widget_class, "/org/infinitygrid/widgets/inf-conversation-view.ui");

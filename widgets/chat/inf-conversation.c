@@ -10,22 +10,12 @@
 #define MAX_LINES 500
 #define TYPING_SHOWN_MS 4000
 
-enum
-{
-  CHANGED,
-  UNREAD_MESSAGE,
-  REFUSED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfConversation, inf_conversation, G_TYPE_OBJECT)
 
 static void
 emit_changed (InfConversation *self)
 {
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static void
@@ -48,13 +38,12 @@ inf_conversation_class_init (InfConversationClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_conversation_finalize;
 
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL,
-                                   NULL, NULL, G_TYPE_NONE, 0);
-  signals[UNREAD_MESSAGE]
-      = g_signal_new ("unread-message", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                      NULL, G_TYPE_NONE, 1, INF_TYPE_CHAT_LINE);
-  signals[REFUSED] = g_signal_new ("refused", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL,
-                                   NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  g_signal_new ("changed", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_signal_new ("unread-message", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, INF_TYPE_CHAT_LINE);
+  g_signal_new ("refused", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_STRING);
 }
 
 static void
@@ -228,7 +217,7 @@ inf_conversation_fail (InfConversation *self, const char *text, const char *reas
 
   stop_waiting_for (self, text);
   add_status (self, status);
-  g_signal_emit (self, signals[REFUSED], 0, text);
+  g_signal_emit_by_name (self, "refused", text);
 }
 
 static void
@@ -258,7 +247,7 @@ handle_message (InfConversation *self, const InfChatEventView *event)
   if (!info->is_own && !event->is_history && !self->is_read)
     {
       self->n_unread++;
-      g_signal_emit (self, signals[UNREAD_MESSAGE], 0, line);
+      g_signal_emit_by_name (self, "unread-message", line);
     }
   emit_changed (self);
 }

@@ -25,14 +25,6 @@ struct _InfSeries
   gint64 max_interval_us;
 };
 
-enum
-{
-  CHANGED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfSeries, inf_series, G_TYPE_OBJECT)
 
 static const Sample *
@@ -53,8 +45,7 @@ inf_series_class_init (InfSeriesClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_series_finalize;
 
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_SERIES, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                   NULL, G_TYPE_NONE, 0);
+  g_signal_new ("changed", INF_TYPE_SERIES, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -171,7 +162,7 @@ inf_series_push (InfSeries *self, gint64 time_us, double value)
   self->samples[self->next] = (Sample){ time_us, value };
   self->next = (self->next + 1) % self->capacity;
   self->length = MIN (self->length + 1, self->capacity);
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Removes the samples that are older than @time_us. */
@@ -180,12 +171,12 @@ inf_series_drop_before (InfSeries *self, gint64 time_us)
 {
   while (self->length && get_sample (self, 0)->time_us < time_us)
     self->length--;
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 void
 inf_series_clear (InfSeries *self)
 {
   self->length = 0;
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
