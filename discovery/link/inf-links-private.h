@@ -108,10 +108,8 @@ struct _InfLinks
 
   InfLinksAuthorizeFunc authorize;
   gpointer authorize_data;
-  GDestroyNotify authorize_destroy;
   InfLinksEnrollFunc enroll;
   gpointer enroll_data;
-  GDestroyNotify enroll_destroy;
   InfLinksNameFunc find_name;
   gpointer find_name_data;
   InfLinksLocateFunc locate;

@@ -122,8 +122,8 @@ inf_links_stop (InfLinks *links)
   g_ptr_array_set_size (links->tickets, 0);
   inf_links_peers_stop (links);
   inf_links_set_relay_policy (links, NULL);
-  inf_links_set_authorize (links, NULL, NULL, NULL);
-  inf_links_set_enroll (links, NULL, NULL, NULL);
+  inf_links_set_authorize (links, NULL, NULL);
+  inf_links_set_enroll (links, NULL, NULL);
   inf_links_set_locate_func (links, NULL, NULL);
   inf_links_set_relays_func (links, NULL, NULL);
   g_hash_table_remove_all (links->methods);
@@ -149,14 +149,10 @@ inf_links_set_certificate (InfLinks *links, GBytes *certificate)
  * @destroy: (nullable): frees @user_data
  */
 void
-inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer user_data,
-                         GDestroyNotify destroy)
+inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer user_data)
 {
-  if (links->authorize_destroy)
-    links->authorize_destroy (links->authorize_data);
   links->authorize = func;
   links->authorize_data = user_data;
-  links->authorize_destroy = destroy;
 }
 
 /**
@@ -166,14 +162,10 @@ inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer u
  * @destroy: (nullable): frees @user_data
  */
 void
-inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_data,
-                      GDestroyNotify destroy)
+inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_data)
 {
-  if (links->enroll_destroy)
-    links->enroll_destroy (links->enroll_data);
   links->enroll = func;
   links->enroll_data = user_data;
-  links->enroll_destroy = destroy;
 }
 
 void

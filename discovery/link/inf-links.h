@@ -107,10 +107,8 @@ guint16 inf_links_get_port (InfLinks *links);
 void inf_links_stop (InfLinks *links);
 
 void inf_links_set_certificate (InfLinks *links, GBytes *certificate);
-void inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer user_data,
-                              GDestroyNotify destroy);
-void inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_data,
-                           GDestroyNotify destroy);
+void inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer user_data);
+void inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_data);
 void inf_links_set_members_func (InfLinks *links, InfLinksMembersFunc func, gpointer user_data);
 void inf_links_set_name_func (InfLinks *links, InfLinksNameFunc func, gpointer user_data);
 void inf_links_set_locate_func (InfLinks *links, InfLinksLocateFunc func, gpointer user_data);

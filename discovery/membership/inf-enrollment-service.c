@@ -157,7 +157,7 @@ inf_enrollment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *m
   service->membership = inf_membership_ref (membership);
   service->invites = g_steal_pointer (&invites);
   service->state_dir = g_strdup (state_dir);
-  inf_links_set_enroll (links, may_enroll, service, NULL);
+  inf_links_set_enroll (links, may_enroll, service);
   inf_rpc_add_handler (links, &enroll_method, on_enroll, service, NULL);
   g_signal_connect (gossip, "code-requested", G_CALLBACK (on_code_requested), service);
   return service;

@@ -107,7 +107,7 @@ start_links (InfPeerNetwork *self, guint16 port, GError **error)
 
   self->links = inf_links_new (inf_membership_get_keypair (self->membership));
   inf_links_set_certificate (self->links, certificate->bytes);
-  inf_links_set_authorize (self->links, authorize, self, NULL);
+  inf_links_set_authorize (self->links, authorize, self);
   inf_links_set_name_func (self->links, find_peer_name, self);
   inf_links_set_locate_func (self->links, locate_peer, self);
   inf_links_set_members_func (self->links, list_members, self);

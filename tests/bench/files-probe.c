@@ -150,7 +150,7 @@ main (int argc, char **argv)
   g_autoptr (InfStore) store = inf_store_new (argv[is_server ? 3 : 5], &error);
   check (store != NULL, &error);
   g_autoptr (InfFiles) files = inf_files_new (links, store, NULL);
-  inf_links_set_authorize (links, authorize, NULL, NULL);
+  inf_links_set_authorize (links, authorize, NULL);
   if (is_server)
     {
       add_folder (store, argv[2], argv[4]);

@@ -134,7 +134,7 @@ main (int argc, char **argv)
   g_autoptr (GMainLoop) loop = g_main_loop_new (NULL, FALSE);
   g_autoptr (GIOChannel) input = g_io_channel_unix_new (STDIN_FILENO);
 
-  inf_links_set_authorize (links, authorize, NULL, NULL);
+  inf_links_set_authorize (links, authorize, NULL);
   if (argc == 3 && strcmp (argv[1], "serve") == 0)
     serve (links, keypair, atoi (argv[2]));
   else if (argc == 4 && strcmp (argv[1], "dial") == 0)

@@ -53,7 +53,7 @@ create_links (InfKeypair *keypair)
   InfLinks *links = inf_links_new (keypair);
 
   inf_links_set_certificate (links, g_bytes_new_static ("member", 6));
-  inf_links_set_authorize (links, allow_peer, NULL, NULL);
+  inf_links_set_authorize (links, allow_peer, NULL);
   inf_rpc_add_handler (links, &get_method, on_get,
                        g_bytes_new_take (g_malloc0 (VALUE_BYTES), VALUE_BYTES), NULL);
   return links;

@@ -59,7 +59,7 @@ node_new (void)
   node->links = inf_links_new (node->keypair);
   node->certificate = g_bytes_new_static ("member", strlen ("member"));
   inf_links_set_certificate (node->links, node->certificate);
-  inf_links_set_authorize (node->links, authorize, node, NULL);
+  inf_links_set_authorize (node->links, authorize, node);
   g_signal_connect (node->links, "link-up", G_CALLBACK (count), &node->n_up);
   g_signal_connect (node->links, "link-down", G_CALLBACK (count), &node->n_down);
   inf_links_listen (node->links, 0, &error);

@@ -128,7 +128,7 @@ test_key_and_certificate_arrive (void)
     data[i] = i * 7;
   g_autoptr (GBytes) certificate = g_bytes_new (data, sizeof data);
   inf_links_set_certificate (client->links, certificate);
-  inf_links_set_authorize (server->links, record_and_allow, &seen, NULL);
+  inf_links_set_authorize (server->links, record_and_allow, &seen);
   g_autoptr (GBytes) reply = call (client, server, "echo", "", TIMEOUT_MS, &error);
   g_assert_no_error (error);
   g_assert_true (g_bytes_equal (certificate, seen.certificate));
@@ -164,7 +164,7 @@ test_enrollment_is_confined (void)
   g_autoptr (GBytes) secret = g_bytes_new_static ("sixteen bytes ok", 16);
   g_autoptr (GError) error = NULL;
 
-  inf_links_set_enroll (server->links, allow_secret, secret, NULL);
+  inf_links_set_enroll (server->links, allow_secret, secret);
   inf_links_add_method (server->links, "join", INF_LINK_METHOD_ENROLLMENT, serve_echo, NULL, NULL);
 
   g_autoptr (GBytes) reply = enroll (client, server, "sixteen bytes ok", "join", &error);
@@ -189,7 +189,7 @@ test_many_enroll_in_turn (void)
   g_autoptr (Node) server = new_server ();
   g_autoptr (GBytes) secret = g_bytes_new_static ("sixteen bytes ok", 16);
 
-  inf_links_set_enroll (server->links, allow_secret, secret, NULL);
+  inf_links_set_enroll (server->links, allow_secret, secret);
   inf_links_add_method (server->links, "join", INF_LINK_METHOD_ENROLLMENT, serve_echo, NULL, NULL);
   for (guint i = 0; i < 30; i++)
     {
@@ -292,7 +292,7 @@ test_reconnects_after_link_loss (void)
   wait_until (client->n_down == 1);
 
   g_autoptr (InfLinks) restarted = inf_links_new (server->keypair);
-  inf_links_set_authorize (restarted, record_and_allow, &seen, NULL);
+  inf_links_set_authorize (restarted, record_and_allow, &seen);
   inf_links_add_method (restarted, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
   inf_links_listen (restarted, port, &error);
   g_assert_no_error (error);
