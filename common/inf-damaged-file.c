@@ -1,6 +1,7 @@
 #include "common/inf-damaged-file.h"
 
 #include "common/inf-error.h"
+#include "common/record/inf-field.h"
 
 #include <errno.h>
 #include <glib/gi18n.h>
@@ -82,12 +83,6 @@ inf_damaged_file_quarantine (const char *path, const char *reason, GError **erro
   return TRUE;
 }
 
-static int
-compare_names (gconstpointer a, gconstpointer b)
-{
-  return strcmp (*(const char *const *)a, *(const char *const *)b);
-}
-
 static GPtrArray *
 list_names (const char *state_dir)
 {
@@ -98,7 +93,7 @@ list_names (const char *state_dir)
   while (dir && (name = g_dir_read_name (dir)))
     if (strstr (name, INFIX) && !g_str_has_suffix (name, WAL_SUFFIX))
       g_ptr_array_add (names, g_strdup (name));
-  g_ptr_array_sort (names, compare_names);
+  g_ptr_array_sort (names, inf_compare_strings);
   return names;
 }
 

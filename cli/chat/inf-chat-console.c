@@ -111,8 +111,7 @@ static void
 show_typing (Console *console, const char *name)
 {
   g_clear_handle_id (&console->typing_timer, g_source_remove);
-  g_free (console->typing);
-  console->typing = g_strdup (name);
+  inf_set_string (&console->typing, g_strdup (name));
   console->typing_timer = g_timeout_add (TYPING_SHOWN_MS, on_typing_over, console);
 }
 

@@ -51,12 +51,6 @@ append_list (GString *text, const char *title, char **lines)
     }
 }
 
-static int
-compare_names (gconstpointer a, gconstpointer b)
-{
-  return strcmp (*(char *const *)a, *(char *const *)b);
-}
-
 /* infinityd never sees these variables. */
 static char **
 list_withheld (char **passed)
@@ -64,7 +58,7 @@ list_withheld (char **passed)
   g_auto (GStrv) names = g_listenv ();
   g_autoptr (GStrvBuilder) withheld = g_strv_builder_new ();
 
-  qsort (names, g_strv_length (names), sizeof *names, compare_names);
+  qsort (names, g_strv_length (names), sizeof *names, inf_compare_strings);
   for (char **name = names; *name; name++)
     if (g_utf8_validate (*name, -1, NULL) && !g_environ_getenv (passed, *name))
       g_strv_builder_add (withheld, *name);

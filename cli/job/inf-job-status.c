@@ -88,8 +88,7 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
       && (g_str_equal (reason, status->wait_reason)
           || now_us - status->wait_reported_us < WAIT_INTERVAL_US))
     return NULL;
-  g_free (status->wait_reason);
-  status->wait_reason = g_strdup (reason);
+  inf_set_string (&status->wait_reason, g_strdup (reason));
   status->wait_reported_us = now_us;
   if (g_str_has_prefix (reason, "waiting "))
     return g_strdup_printf ("W%s.", reason + 1);

@@ -625,8 +625,7 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
 
   if (!info)
     return FALSE;
-  g_free (watch->id);
-  watch->id = g_strdup (info->id);
+  inf_set_string (&watch->id, g_strdup (info->id));
   if (watch->signal)
     send_cancel (watch);
   prepare_message (watch);

@@ -338,8 +338,7 @@ inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model)
 void
 inf_client_jobs_show_job (InfClientJobs *self, const char *id)
 {
-  g_free (self->open_id);
-  self->open_id = g_strdup (id);
+  inf_set_string (&self->open_id, g_strdup (id));
   set_open_job (self, inf_job_list_find (self->model->jobs, id));
   update_view (self);
   if (self->page)

@@ -42,8 +42,7 @@ set_task_title (InfJobList *self, InfJobItem *item)
 
   if (!title || g_strcmp0 (title, item->task_title) == 0)
     return;
-  g_free (item->task_title);
-  item->task_title = g_strdup (title);
+  inf_set_string (&item->task_title, g_strdup (title));
   inf_item_update (item, NULL);
 }
 
@@ -194,8 +193,7 @@ fail_loading (InfJobList *self, GError *error)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   g_dbus_error_strip_remote_error (error);
-  g_free (self->error);
-  self->error = g_strdup (error->message);
+  inf_set_string (&self->error, g_strdup (error->message));
   g_clear_pointer (&self->unseen, g_hash_table_unref);
   g_signal_emit_by_name (self, "loaded");
 }

@@ -96,8 +96,7 @@ finish_call (InfJobResult *self, GObject *proxy, GAsyncResult *result, GVariant 
     return FALSE;
   if (error)
     g_dbus_error_strip_remote_error (error);
-  g_free (self->error);
-  self->error = error ? g_strdup (error->message) : NULL;
+  inf_set_string (&self->error, error ? g_strdup (error->message) : NULL);
   inf_item_update (self, NULL);
   *ret_value = reply ? g_variant_get_child_value (reply, 0) : NULL;
   return TRUE;

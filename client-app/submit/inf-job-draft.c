@@ -236,8 +236,7 @@ write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GStrvBuil
       g_autofree char *name = g_path_get_basename (text);
 
       inf_job_spec_add_input (spec, name, text);
-      g_free (argument);
-      argument = g_strconcat (parameter->file_prefix, name, NULL);
+      inf_set_string (&argument, g_strconcat (parameter->file_prefix, name, NULL));
     }
   if (*parameter->option)
     g_strv_builder_add (args, parameter->option);

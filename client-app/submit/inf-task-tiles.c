@@ -186,12 +186,6 @@ inf_task_tiles_set_tasks (InfTaskTiles *self, GPtrArray *tasks)
   show_selection (self);
 }
 
-static int
-compare_names (gconstpointer a, gconstpointer b)
-{
-  return strcmp (*(char *const *)a, *(char *const *)b);
-}
-
 /* Lists the programs that @hosts, an array of #InfPeerView, offer. */
 void
 inf_task_tiles_set_hosts (InfTaskTiles *self, const GPtrArray *hosts)
@@ -206,7 +200,7 @@ inf_task_tiles_set_hosts (InfTaskTiles *self, const GPtrArray *hosts)
         if (!g_ptr_array_find_with_equal_func (names, *name, g_str_equal, NULL))
           g_ptr_array_add (names, g_strdup (*name));
     }
-  g_ptr_array_sort (names, compare_names);
+  g_ptr_array_sort (names, inf_compare_strings);
   g_autofree char *previous = self->offers;
   self->offers = g_strjoinv ("/", (char **)names->pdata);
   /* Rebuilding an open menu would lose the focus. */

@@ -372,3 +372,10 @@ init_list (const InfField *field, gpointer member)
 
 const InfFieldType inf_field_list
     = { NULL, pack_list, unpack_list, clear_list, init_list, .is_record_list = TRUE };
+
+/* Orders the elements of an array of strings, for qsort() and g_ptr_array_sort(). */
+int
+inf_compare_strings (gconstpointer a, gconstpointer b)
+{
+  return strcmp (*(char *const *)a, *(char *const *)b);
+}

@@ -168,6 +168,7 @@ gboolean inf_field_check_length (const InfField *field, gsize length, const char
 gboolean inf_field_check_string (const InfField *field, const char *text, GError **error);
 gboolean inf_field_reject (GError **error, const char *format, ...) G_GNUC_PRINTF (2, 3);
 
+int inf_compare_strings (gconstpointer a, gconstpointer b);
 void inf_set_string (char **member, char *text);
 void inf_set_strv (char ***member, char **items);
 

@@ -34,8 +34,7 @@ struct _InfCapacity
 static void
 set_text (char **dest, const char *text)
 {
-  g_free (*dest);
-  *dest = g_strdup (text);
+  inf_set_string (dest, g_strdup (text));
 }
 
 static void

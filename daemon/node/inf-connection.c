@@ -81,8 +81,7 @@ inf_connection_started (InfConnection *connection, gint64 now_us)
 void
 inf_connection_failed (InfConnection *connection, const char *error)
 {
-  g_free (connection->error);
-  connection->error = g_strdup (error);
+  inf_set_string (&connection->error, g_strdup (error));
 }
 
 /**

@@ -134,10 +134,7 @@ back_up (const char *state_dir, const char *name, GError **error)
   g_autofree char *backup = NULL;
 
   for (guint n = 1; !backup || g_file_test (backup, G_FILE_TEST_EXISTS); n++)
-    {
-      g_free (backup);
-      backup = g_strdup_printf ("%s.before-import-%u", path, n);
-    }
+    inf_set_string (&backup, g_strdup_printf ("%s.before-import-%u", path, n));
   g_autofree char *backup_wal = g_strconcat (backup, "-wal", NULL);
   if ((g_rename (path, backup) == 0 || errno == ENOENT)
       && (g_rename (wal, backup_wal) == 0 || errno == ENOENT))

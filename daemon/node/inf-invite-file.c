@@ -92,8 +92,7 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (g_strcmp0 (file->problem, error->message) != 0)
     {
       g_message ("cannot join with the invite in '%s': %s", file->path, error->message);
-      g_free (file->problem);
-      file->problem = g_strdup (error->message);
+      inf_set_string (&file->problem, g_strdup (error->message));
     }
   if (is_member || !may_work_later (error))
     {

@@ -1,4 +1,5 @@
 #include "daemon/node/inf-sleep-watch.h"
+#include "common/inf-fd.h"
 
 #include <gio/gunixfdlist.h>
 #include <unistd.h>
@@ -23,9 +24,7 @@ struct _InfSleepWatch
 static void
 release_lock (InfSleepWatch *watch)
 {
-  if (watch->lock_fd >= 0)
-    close (watch->lock_fd);
-  watch->lock_fd = -1;
+  inf_fd_clear (&watch->lock_fd);
 }
 
 static void

@@ -1,4 +1,5 @@
 #include "daemon/node/inf-suspend-inhibitor.h"
+#include "common/inf-fd.h"
 
 #include <gio/gio.h>
 #include <gio/gunixfdlist.h>
@@ -28,9 +29,7 @@ release_lock (InfSuspendInhibitor *self)
   if (self->cancellable)
     g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
-  if (self->fd >= 0)
-    close (self->fd);
-  self->fd = -1;
+  inf_fd_clear (&self->fd);
 }
 
 void

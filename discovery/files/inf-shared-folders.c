@@ -108,12 +108,6 @@ watch_folders (InfSharedFolders *self)
     }
 }
 
-static int
-compare_names (gconstpointer a, gconstpointer b)
-{
-  return strcmp (*(char *const *)a, *(char *const *)b);
-}
-
 /* Returns the part of @path that other nodes see, which starts with the name of the shared folder.
  * Leading folders are left out if they make it too long or unsafe. */
 static const char *
@@ -155,7 +149,7 @@ update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
   g_hash_table_iter_init (&iter, contents);
   while (g_hash_table_iter_next (&iter, (gpointer *)&file, (gpointer *)&names))
     {
-      g_ptr_array_sort (names, compare_names);
+      g_ptr_array_sort (names, inf_compare_strings);
       inf_owner_files_show (self->owner_files, &file->id, (const char *const *)names->pdata,
                             file->changed_ns / 1000);
     }

@@ -193,12 +193,6 @@ add_local_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
                            spec->each);
 }
 
-static int
-compare_values (gconstpointer a, gconstpointer b)
-{
-  return strcmp (*(char *const *)a, *(char *const *)b);
-}
-
 static gboolean
 add_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
 {
@@ -213,7 +207,7 @@ add_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
     }
   if (!inf_array_matches_inputs (spec) && !add_local_matches (all, spec, error))
     return FALSE;
-  g_ptr_array_sort (all, compare_values);
+  g_ptr_array_sort (all, inf_compare_strings);
   for (guint i = 0; i < all->len; i++)
     if (i == 0 || !g_str_equal (all->pdata[i], all->pdata[i - 1]))
       g_ptr_array_add (values, g_strdup (all->pdata[i]));

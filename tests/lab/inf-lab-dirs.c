@@ -266,12 +266,6 @@ lab_names (void)
   return names;
 }
 
-static int
-compare_names (const void *a, const void *b)
-{
-  return g_strcmp0 (*(char *const *)a, *(char *const *)b);
-}
-
 /**
  * inf_lab_dirs_list:
  *
@@ -300,7 +294,7 @@ inf_lab_dirs_list (GError **error)
     }
   if (base_fd >= 0)
     close (base_fd);
-  g_ptr_array_sort (alive, compare_names);
+  g_ptr_array_sort (alive, inf_compare_strings);
   g_ptr_array_add (alive, NULL);
   return (char **)g_ptr_array_free (alive, FALSE);
 }

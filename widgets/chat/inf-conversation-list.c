@@ -451,8 +451,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (!should_report (error))
     return;
   self->is_loaded = TRUE;
-  g_free (self->problem);
-  self->problem = error ? g_strdup (error->message) : NULL;
+  inf_set_string (&self->problem, error ? g_strdup (error->message) : NULL);
   emit_changed (self);
 }
 

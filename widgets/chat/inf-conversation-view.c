@@ -115,8 +115,7 @@ set_target (InfConversationView *self, const char *id, const char *name)
   /* Translators: shown above the chat entry; %s is the recipient's name */
   g_autofree char *text = name ? g_strdup_printf (_ ("Sending only to %s"), name) : NULL;
 
-  g_free (self->target);
-  self->target = g_strdup (id);
+  inf_set_string (&self->target, g_strdup (id));
   gtk_label_set_text (self->target_label, text ? text : "");
   gtk_widget_set_visible (self->target_bar, id != NULL);
 }

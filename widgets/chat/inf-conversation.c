@@ -98,8 +98,7 @@ inf_conversation_set_known (InfConversation *self, const char *server, guint n_p
 {
   if (g_strcmp0 (server, self->server) == 0 && n_people == self->n_known)
     return;
-  g_free (self->server);
-  self->server = g_strdup (server);
+  inf_set_string (&self->server, g_strdup (server));
   self->n_known = n_people;
   emit_changed (self);
 }

@@ -312,10 +312,8 @@ choose_download_path (InfTransferList *self, const char *name)
   int stem_length = (int)strcspn (base, ".");
   char *path = g_build_filename (folder, base, NULL);
   for (guint i = 2; is_path_taken (self, path); i++)
-    {
-      g_free (path);
-      path = g_strdup_printf ("%s/%.*s (%u)%s", folder, stem_length, base, i, base + stem_length);
-    }
+    inf_set_string (&path, g_strdup_printf ("%s/%.*s (%u)%s", folder, stem_length, base, i,
+                                            base + stem_length));
   return path;
 }
 

@@ -95,8 +95,7 @@ inf_graph_button_update (InfGraphButton *self, gboolean is_searched, gboolean is
   self->node.priority = priority;
   if (g_strcmp0 (summary, self->summary) == 0)
     return has_changed;
-  g_free (self->summary);
-  self->summary = g_strdup (summary);
+  inf_set_string (&self->summary, g_strdup (summary));
   gtk_widget_set_tooltip_text (GTK_WIDGET (self), summary);
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_LABEL, summary,
                                   -1);

@@ -1,6 +1,7 @@
 #include "tests/lab/supervisor/inf-lab-machine.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
@@ -204,9 +205,7 @@ inf_lab_machine_mark_down (InfLabMachine *machine)
 
   unlink (path);
   machine->pid = 0;
-  if (machine->init_fd >= 0)
-    close (machine->init_fd);
-  machine->init_fd = -1;
+  inf_fd_clear (&machine->init_fd);
 }
 
 /**
