@@ -25,9 +25,9 @@ struct _InfCopyOp
   GObject parent_instance;
 
   InfService *service;
-  char *id;
+  char *id; /* the last argument of the D-Bus method that performs the copy */
   guint64 done_bytes;
-  guint64 total_bytes;
+  guint64 total_bytes; /* 0 while it is unknown */
   InfCopyOpDone done;
   gpointer user_data;
 };

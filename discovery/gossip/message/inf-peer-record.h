@@ -79,7 +79,7 @@ typedef struct
 typedef struct
 {
   gatomicrefcount ref_count;
-  GBytes *bytes;
+  GBytes *bytes; /* the signed wire form */
   InfPublicKey subject;
   InfPeerId peer_id;
   guint32 incarnation;
