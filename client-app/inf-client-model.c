@@ -60,7 +60,7 @@ inf_client_model_class_init (InfClientModelClass *klass)
 static void
 inf_client_model_init (InfClientModel *self)
 {
-  self->jobs = inf_job_list_new ();
+  self->jobs = g_object_new (INF_TYPE_JOB_LIST, NULL);
 }
 
 InfClientModel *

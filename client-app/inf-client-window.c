@@ -30,7 +30,7 @@ on_narrow (InfClientWindow *self)
   gboolean is_narrow = inf_main_window_is_narrow (INF_MAIN_WINDOW (self));
 
   inf_client_jobs_set_narrow (self->jobs, is_narrow);
-  inf_peers_page_set_narrow (self->peers, is_narrow);
+  g_object_set (self->peers, "is-narrow", is_narrow, NULL);
 }
 
 static void
@@ -176,7 +176,7 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
   inf_client_jobs_set_model (self->jobs, model);
   inf_client_credits_set_service (self->credits, model->service);
   inf_files_page_set_service (self->files, model->service);
-  self->peer_list = inf_peer_list_new ();
+  self->peer_list = g_object_new (INF_TYPE_PEER_LIST, NULL);
   inf_peer_list_follow (self->peer_list, model->service);
   inf_peers_page_set_list (self->peers, self->peer_list);
   inf_chat_page_set_list (self->chat, model->rooms);

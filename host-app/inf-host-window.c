@@ -34,14 +34,6 @@ struct _InfHostWindow
 G_DEFINE_FINAL_TYPE (InfHostWindow, inf_host_window, INF_TYPE_MAIN_WINDOW)
 
 static void
-on_narrow (InfHostWindow *self)
-{
-  gboolean is_narrow = inf_main_window_is_narrow (INF_MAIN_WINDOW (self));
-
-  inf_peers_page_set_narrow (self->peers, is_narrow);
-}
-
-static void
 disconnect (gpointer window, const char *mode)
 {
   inf_host_model_call (INF_HOST_WINDOW (window)->model, INF_CONTRACT_NODE, "Disconnect",
@@ -226,7 +218,7 @@ inf_host_window_init (InfHostWindow *self)
                                     G_N_ELEMENTS (page_actions));
   g_action_map_add_action_entries (G_ACTION_MAP (self), conditional_actions,
                                    G_N_ELEMENTS (conditional_actions), self);
-  g_signal_connect (self, "notify::narrow", G_CALLBACK (on_narrow), NULL);
+  g_object_bind_property (self, "narrow", self->peers, "is-narrow", G_BINDING_DEFAULT);
 }
 
 /**
@@ -241,9 +233,9 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
 
   self->model = g_object_ref (model);
   inf_host_jobs_set_model (self->jobs, model);
-  inf_host_earnings_set_model (self->earnings, model);
+  g_object_set (self->earnings, "model", model, NULL);
   inf_host_sharing_set_model (self->sharing, model);
-  self->peer_list = inf_peer_list_new ();
+  self->peer_list = g_object_new (INF_TYPE_PEER_LIST, NULL);
   inf_peer_list_follow (self->peer_list, model->service);
   inf_host_overview_set_model (self->overview, model, self->peer_list);
   inf_peers_page_set_list (self->peers, self->peer_list);

@@ -11,7 +11,7 @@
 static size_t
 multiply (const InfTaskContext *task, InfProduct *product, mpz_t value)
 {
-  int is_zero = inf_product_is_zero (product);
+  int is_zero = product->is_zero;
   uint64_t n_bits;
   MPI_Request request;
 

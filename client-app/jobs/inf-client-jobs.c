@@ -118,7 +118,8 @@ update_view (InfClientJobs *self)
     return;
 
   InfJobList *jobs = self->model->jobs;
-  InfJobItem *job = self->open_id ? inf_job_list_find (jobs, self->open_id) : NULL;
+  InfJobItem *job
+      = self->open_id ? inf_keyed_list_find (INF_KEYED_LIST (jobs), self->open_id) : NULL;
   const char *problem = inf_job_list_get_error (jobs);
   g_autofree char *markup = problem ? g_markup_escape_text (problem, -1) : NULL;
   const char *view;
@@ -339,7 +340,7 @@ void
 inf_client_jobs_show_job (InfClientJobs *self, const char *id)
 {
   inf_set_string (&self->open_id, g_strdup (id));
-  set_open_job (self, inf_job_list_find (self->model->jobs, id));
+  set_open_job (self, inf_keyed_list_find (INF_KEYED_LIST (self->model->jobs), id));
   update_view (self);
   if (self->page)
     gtk_widget_child_focus (GTK_WIDGET (self->page), GTK_DIR_TAB_FORWARD);

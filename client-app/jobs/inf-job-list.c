@@ -95,7 +95,7 @@ static void
 on_job_removed (InfDBusJobs1 *jobs, const char *id, gpointer user_data)
 {
   InfJobList *self = user_data;
-  InfJobItem *item = inf_job_list_find (self, id);
+  InfJobItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), id);
 
   if (item && *item->view.result)
     set_removed (item, TRUE, FALSE);
@@ -107,7 +107,7 @@ on_job_removed (InfDBusJobs1 *jobs, const char *id, gpointer user_data)
 static void
 add_result (InfJobList *self, const InfResultView *result)
 {
-  InfJobItem *item = inf_job_list_find (self, result->job);
+  InfJobItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), result->job);
   const InfJobView job = {
     .id = result->job,
     .name = result->name,
@@ -389,19 +389,6 @@ inf_job_list_init (InfJobList *self)
                          (InfItemNewFunc)inf_job_item_new, (InfItemUpdateFunc)inf_job_item_update);
   self->active = g_hash_table_new (NULL, NULL);
   self->task_titles = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-}
-
-InfJobList *
-inf_job_list_new (void)
-{
-  return g_object_new (INF_TYPE_JOB_LIST, NULL);
-}
-
-/* Returns: (transfer none) (nullable): the job with that full ID */
-InfJobItem *
-inf_job_list_find (InfJobList *self, const char *id)
-{
-  return inf_keyed_list_find (INF_KEYED_LIST (self), id);
 }
 
 /* Returns: whether the list has been loaded at least once */

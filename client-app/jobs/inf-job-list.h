@@ -10,9 +10,6 @@
 
 G_DECLARE_FINAL_TYPE (InfJobList, inf_job_list, INF, JOB_LIST, InfKeyedList)
 
-InfJobList *inf_job_list_new (void);
-
-InfJobItem *inf_job_list_find (InfJobList *self, const char *id);
 gboolean inf_job_list_is_loaded (InfJobList *self);
 const char *inf_job_list_get_error (InfJobList *self);
 guint inf_job_list_get_n_active (InfJobList *self);

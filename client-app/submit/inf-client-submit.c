@@ -275,7 +275,7 @@ create_rows (InfClientSubmit *self)
                           gtk_list_box_get_row_at_index (self->parameter_list, 0) != NULL);
   gtk_widget_set_visible (self->options,
                           gtk_list_box_get_row_at_index (self->option_list, 0) != NULL);
-  gtk_list_box_bind_model (self->input_list, inf_job_draft_get_inputs (self->draft),
+  gtk_list_box_bind_model (self->input_list, G_LIST_MODEL (self->draft->form->inputs),
                            create_input_row, self, NULL);
 }
 

@@ -861,13 +861,6 @@ inf_job_draft_is_excluded (InfJobDraft *self, const char *field)
   return other && *text && !g_str_equal (text, other->initial);
 }
 
-/* Returns (transfer none) a list of #InfInputItem. */
-GListModel *
-inf_job_draft_get_inputs (InfJobDraft *self)
-{
-  return G_LIST_MODEL (self->form->inputs);
-}
-
 /* @path is absolute, and in UTF-8. A built-in task reads one file, so @path replaces it. Without
  * a project folder, the job starts in the folder that contains the first input. */
 void

@@ -83,7 +83,6 @@ const char *inf_job_draft_get_error (InfJobDraft *self, const char *field);
 gboolean inf_job_draft_is_array_field (const char *field);
 gboolean inf_job_draft_is_excluded (InfJobDraft *self, const char *field);
 
-GListModel *inf_job_draft_get_inputs (InfJobDraft *self);
 void inf_job_draft_add_input (InfJobDraft *self, const char *path);
 void inf_job_draft_remove_input (InfJobDraft *self, InfInputItem *input);
 void inf_job_draft_clear_inputs (InfJobDraft *self);

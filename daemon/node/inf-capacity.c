@@ -32,12 +32,6 @@ struct _InfCapacity
 };
 
 static void
-set_text (char **dest, const char *text)
-{
-  inf_set_string (dest, g_strdup (text));
-}
-
-static void
 publish (InfCapacity *self)
 {
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
@@ -60,10 +54,11 @@ publish (InfCapacity *self)
                          ? info->slots_total - MIN (used, info->slots_total)
                          : 0;
   info->load_milli = self->announced_load_milli = inf_machine_load_milli ();
-  set_text (&info->arch, machine->arch);
-  set_text (&info->os, machine->os);
-  set_text (&info->open_mpi_version,
-            machine->report->open_mpi_version ? machine->report->open_mpi_version : "");
+  inf_set_string (&info->arch, g_strdup (machine->arch));
+  inf_set_string (&info->os, g_strdup (machine->os));
+  inf_set_string (
+      &info->open_mpi_version,
+      g_strdup (machine->report->open_mpi_version ? machine->report->open_mpi_version : ""));
   info->price_ucredits = self->settings->price_ucredits;
   info->hosting = hosting && !is_paused;
   info->is_reclaimed = is_paused;

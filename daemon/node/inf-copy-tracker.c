@@ -59,12 +59,6 @@ inf_copy_tracker_init (InfCopyTracker *self)
   self->stop_tasks = g_ptr_array_new_with_free_func (g_object_unref);
 }
 
-InfCopyTracker *
-inf_copy_tracker_new (void)
-{
-  return g_object_new (INF_TYPE_COPY_TRACKER, NULL);
-}
-
 /* Finds the copy that @client started with @id. An empty @id never matches. */
 static Entry *
 find (InfCopyTracker *self, gpointer client, const char *id)

@@ -17,8 +17,6 @@ G_DECLARE_FINAL_TYPE (InfCopyTracker, inf_copy_tracker, INF, COPY_TRACKER, GObje
  * `progress` (gpointer client, const char *id, guint64 done_bytes, guint64 total_bytes)
  */
 
-InfCopyTracker *inf_copy_tracker_new (void);
-
 InfCopy *inf_copy_tracker_begin (InfCopyTracker *copies, gpointer client, const char *id,
                                  GError **error);
 void inf_copy_tracker_end (InfCopyTracker *copies, InfCopy *copy);

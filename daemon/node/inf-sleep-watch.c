@@ -22,12 +22,6 @@ struct _InfSleepWatch
 };
 
 static void
-release_lock (InfSleepWatch *watch)
-{
-  inf_fd_clear (&watch->lock_fd);
-}
-
-static void
 on_inhibited (GObject *source, GAsyncResult *result, gpointer data)
 {
   InfSleepWatch *watch = data;
@@ -46,7 +40,7 @@ on_inhibited (GObject *source, GAsyncResult *result, gpointer data)
       return;
     }
   g_variant_get (reply, "(h)", &index);
-  release_lock (watch);
+  inf_fd_clear (&watch->lock_fd);
   watch->lock_fd = g_unix_fd_list_get (fds, index, NULL);
 }
 
@@ -73,7 +67,7 @@ on_prepare_for_sleep (GDBusConnection *connection, const char *sender, const cha
   g_variant_get (parameters, "(b)", &sleeps);
   watch->func (sleeps, watch->data);
   if (sleeps)
-    release_lock (watch);
+    inf_fd_clear (&watch->lock_fd);
   else
     inhibit (watch);
 }
@@ -134,7 +128,7 @@ inf_sleep_watch_free (InfSleepWatch *watch)
   g_cancellable_cancel (watch->cancellable);
   if (watch->subscription)
     g_dbus_connection_signal_unsubscribe (watch->connection, watch->subscription);
-  release_lock (watch);
+  inf_fd_clear (&watch->lock_fd);
   g_clear_object (&watch->connection);
   g_object_unref (watch->cancellable);
   g_free (watch);

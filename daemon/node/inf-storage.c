@@ -125,7 +125,7 @@ inf_storage_open (const char *state_dir, GError **error)
   inf_file_cache_start (self->file_cache);
   inf_shared_folders_start (self->folders, self->owner_files);
   self->transfers = inf_transfer_queue_new (self->store, self->owner_files);
-  self->copies = inf_copy_tracker_new ();
+  self->copies = g_object_new (INF_TYPE_COPY_TRACKER, NULL);
   return g_steal_pointer (&self);
 }
 

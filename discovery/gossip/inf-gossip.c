@@ -450,12 +450,6 @@ add_invited (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 }
 
 static void
-resolve_invited_address (InfGossip *self, const char *text)
-{
-  resolve (self, text, INF_GOSSIP_DEFAULT_PORT, 0, add_invited);
-}
-
-static void
 greet (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 {
   inf_swim_greet (self->core->swim, lookup->hint, ip, g_get_monotonic_time ());
@@ -847,7 +841,7 @@ inf_gossip_add_invited_address (InfGossip *self, const char *address, GError **e
 
   if (inf_address_from_text (address, 0, &ip) || !inf_host_port_is_valid (address))
     return add_seed (self, address, FALSE, error);
-  resolve_invited_address (self, address);
+  resolve (self, address, INF_GOSSIP_DEFAULT_PORT, 0, add_invited);
   return TRUE;
 }
 

@@ -111,12 +111,6 @@ inf_identity_file_parse (GBytes *bytes, GError **error)
   return NULL;
 }
 
-static void
-free_secret (gpointer data)
-{
-  sodium_free (data);
-}
-
 /**
  * inf_identity_file_encode:
  *
@@ -143,7 +137,7 @@ inf_identity_file_encode (const InfIdentityFile *file)
   memcpy (data + LINE_SIZE_BYTES, inf_keypair_get_seed (file->keypair), INF_SEED_SIZE_BYTES);
   memcpy (data + LINE_SIZE_BYTES + INF_SEED_SIZE_BYTES, &file->public_key, sizeof file->public_key);
   memcpy (data + LINE_SIZE_BYTES + KEYS_SIZE_BYTES, file->name, name_size);
-  return g_bytes_new_with_free_func (data, size, free_secret, data);
+  return g_bytes_new_with_free_func (data, size, sodium_free, data);
 }
 
 /**

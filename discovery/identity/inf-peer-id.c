@@ -126,12 +126,6 @@ inf_public_key_from_variant (GVariant *value, InfPublicKey *ret_key)
   return bytes_from_variant (value, ret_key->bytes, sizeof ret_key->bytes);
 }
 
-GVariant *
-inf_public_key_to_variant (const InfPublicKey *key)
-{
-  return inf_wire_variant_from_data (key->bytes, sizeof key->bytes);
-}
-
 gboolean
 inf_public_key_equal (gconstpointer a, gconstpointer b)
 {

@@ -39,4 +39,3 @@ gboolean inf_peer_id_from_variant (GVariant *value, InfPeerId *ret_id);
 
 gboolean inf_public_key_equal (gconstpointer a, gconstpointer b);
 gboolean inf_public_key_from_variant (GVariant *value, InfPublicKey *ret_key);
-GVariant *inf_public_key_to_variant (const InfPublicKey *key);

@@ -49,7 +49,7 @@ link_end_get_sent_bytes (gpointer data)
 {
   LinkEnd *end = data;
 
-  return inf_link_port_get_sent_bytes (end->port);
+  return __atomic_load_n (&end->port->sent_bytes, __ATOMIC_RELAXED);
 }
 
 static guint64
@@ -57,7 +57,7 @@ link_end_get_received_bytes (gpointer data)
 {
   LinkEnd *end = data;
 
-  return inf_link_port_get_received_bytes (end->port);
+  return __atomic_load_n (&end->port->received_bytes, __ATOMIC_RELAXED);
 }
 
 static void

@@ -115,10 +115,3 @@ inf_host_earnings_init (InfHostEarnings *self)
   inf_plot_set_series (self->cpu, inf_usage_get_series (self->usage, "cpu"), INF_PLOT_PERCENT);
   inf_plot_set_series (self->memory, inf_usage_get_series (self->usage, "memory"), INF_PLOT_BYTES);
 }
-
-/* Call this once, before the page is mapped. */
-void
-inf_host_earnings_set_model (InfHostEarnings *self, InfHostModel *model)
-{
-  g_object_set (self, "model", model, NULL);
-}

@@ -7,5 +7,3 @@
 #define INF_TYPE_HOST_EARNINGS (inf_host_earnings_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfHostEarnings, inf_host_earnings, INF, HOST_EARNINGS, AdwBin)
-
-void inf_host_earnings_set_model (InfHostEarnings *self, InfHostModel *model);

@@ -148,7 +148,7 @@ inf_host_log_class_init (InfHostLogClass *klass)
 static void
 inf_host_log_init (InfHostLog *self)
 {
-  GtkWidget *view = inf_log_view_new ();
+  GtkWidget *view = g_object_new (INF_TYPE_LOG_VIEW, NULL);
 
   self->view = INF_LOG_VIEW (view);
   inf_log_view_set_empty (self->view, _ ("No Output Yet"), NULL);

@@ -23,12 +23,6 @@ inf_product_clear (InfProduct *product)
   free (product->leaves);
 }
 
-bool
-inf_product_is_zero (const InfProduct *product)
-{
-  return product->is_zero;
-}
-
 /* Returns a partial product that is still small enough to take another factor, starting a new
  * one if needed. */
 static mpz_ptr

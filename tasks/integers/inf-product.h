@@ -15,6 +15,5 @@ typedef struct
 
 void inf_product_init (InfProduct *product);
 void inf_product_clear (InfProduct *product);
-bool inf_product_is_zero (const InfProduct *product);
 void inf_product_get (InfProduct *product, InfTaskPhase *phase, mpz_t ret_value);
 InfIntegerSink inf_product_sink (InfProduct *product);

@@ -102,7 +102,7 @@ main (int argc, char **argv)
     return EXIT_FAILURE;
   argc = 1;
   inf_gui_test_init (&argc, &argv);
-  log.view = INF_LOG_VIEW (inf_log_view_new ());
+  log.view = INF_LOG_VIEW (g_object_new (INF_TYPE_LOG_VIEW, NULL));
   log.window = g_object_new (ADW_TYPE_WINDOW, "default-width", 1000, "default-height", 800,
                              "content", log.view, NULL);
   gtk_window_present (GTK_WINDOW (log.window));

@@ -13,12 +13,6 @@
 G_DEFINE_FINAL_TYPE (InfConversation, inf_conversation, G_TYPE_OBJECT)
 
 static void
-emit_changed (InfConversation *self)
-{
-  g_signal_emit_by_name (self, "changed");
-}
-
-static void
 inf_conversation_finalize (GObject *object)
 {
   InfConversation *self = INF_CONVERSATION (object);
@@ -100,7 +94,7 @@ inf_conversation_set_known (InfConversation *self, const char *server, guint n_p
     return;
   inf_set_string (&self->server, g_strdup (server));
   self->n_known = n_people;
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Sets whether the user is viewing the room. Viewing it clears the unread count. */
@@ -111,7 +105,7 @@ inf_conversation_set_read (InfConversation *self, gboolean is_read)
   if (!is_read || !self->n_unread)
     return;
   self->n_unread = 0;
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static void
@@ -120,7 +114,7 @@ set_state (InfConversation *self, InfConversationState state, const char *proble
   self->state = state;
   g_free (self->problem);
   self->problem = problem ? inf_chat_format_clean (problem) : NULL;
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Resets the state before entering the room. The messages are cleared because the room sends its
@@ -180,7 +174,7 @@ inf_conversation_add_pending (InfConversation *self, const char *text)
   g_autoptr (InfChatLine) line = inf_chat_line_new_pending (text);
 
   g_list_store_append (self->lines, line);
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Removes the unconfirmed message @text from the transcript. It is not there if another client
@@ -203,7 +197,7 @@ static void
 add_status (InfConversation *self, const char *text)
 {
   add_line (self, inf_chat_line_new_status (text));
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Reports that the message @text was refused, and emits "refused" so that the view can restore
@@ -229,7 +223,7 @@ handle_presence (InfConversation *self, const char *id, const char *name, gboole
     g_list_store_remove (self->people, i);
   if (is_here)
     g_list_store_append (self->people, person);
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static void
@@ -248,7 +242,7 @@ handle_message (InfConversation *self, const InfChatEventView *event)
       self->n_unread++;
       g_signal_emit_by_name (self, "unread-message", line);
     }
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static gboolean
@@ -258,7 +252,7 @@ on_typing_over (gpointer user_data)
 
   self->typing_id = 0;
   g_clear_pointer (&self->typing, g_free);
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
   return G_SOURCE_REMOVE;
 }
 
@@ -269,7 +263,7 @@ show_typing (InfConversation *self, const char *name)
   g_free (self->typing);
   self->typing = inf_chat_format_clean (name);
   self->typing_id = g_timeout_add (TYPING_SHOWN_MS, on_typing_over, self);
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Applies a Chat1 event from this room's session. */

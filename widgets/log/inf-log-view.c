@@ -373,12 +373,6 @@ inf_log_view_init (InfLogView *self)
   update_matches (self, 0);
 }
 
-GtkWidget *
-inf_log_view_new (void)
-{
-  return g_object_new (INF_TYPE_LOG_VIEW, NULL);
-}
-
 /**
  * inf_log_view_append:
  *

@@ -6,8 +6,6 @@
 
 G_DECLARE_FINAL_TYPE (InfLogView, inf_log_view, INF, LOG_VIEW, AdwBin)
 
-GtkWidget *inf_log_view_new (void);
-
 void inf_log_view_append (InfLogView *self, const guint8 *data, gsize size_bytes);
 void inf_log_view_clear (InfLogView *self);
 void inf_log_view_set_empty (InfLogView *self, const char *title, const char *description);

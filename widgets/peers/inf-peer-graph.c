@@ -99,7 +99,7 @@ update_edges (InfPeerGraph *self)
         continue;
       for (char **id = peer->neighbor_ids; *id; id++)
         add_edge (self, edges, button == pointed ? INF_GRAPH_EDGE_POINTED : INF_GRAPH_EDGE_NEIGHBOR,
-                  peer, inf_peer_list_find (self->list, *id));
+                  peer, inf_keyed_list_find (INF_KEYED_LIST (self->list), *id));
     }
   for (guint i = 0; i < links->len; i++)
     {

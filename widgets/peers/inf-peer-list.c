@@ -105,8 +105,8 @@ update_links (InfPeerList *self)
   g_variant_iter_init (&iter, links);
   while (g_variant_iter_next (&iter, "(u&s&s)", &kind, &from, &to))
     {
-      InfPeerLink link = { kind, *from ? inf_peer_list_find (self, from) : own,
-                           *to ? inf_peer_list_find (self, to) : own };
+      InfPeerLink link = { kind, *from ? inf_keyed_list_find (INF_KEYED_LIST (self), from) : own,
+                           *to ? inf_keyed_list_find (INF_KEYED_LIST (self), to) : own };
 
       if (!link.from || !link.to || (kind == INF_ACTIVITY_TRANSFER && link.from == link.to))
         continue;
@@ -215,7 +215,7 @@ load (InfPeerList *self)
 static void
 on_peer_changed (InfPeerList *self, const char *id, GVariant *changes)
 {
-  InfPeerItem *item = inf_peer_list_find (self, id);
+  InfPeerItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), id);
 
   /* A partial update for an unknown peer has no "id" key and is dropped. The full list, which is
    * still loading, will include that peer. */
@@ -359,24 +359,10 @@ inf_peer_list_init (InfPeerList *self)
   g_signal_connect (self, "items-changed", G_CALLBACK (on_items_changed), NULL);
 }
 
-/* Creates an empty list. Use inf_peer_list_follow() to fill it. */
-InfPeerList *
-inf_peer_list_new (void)
-{
-  return g_object_new (INF_TYPE_PEER_LIST, NULL);
-}
-
 InfService *
 inf_peer_list_get_service (InfPeerList *self)
 {
   return self->service;
-}
-
-/* Returns (transfer none) the peer with this full id, or %NULL. */
-InfPeerItem *
-inf_peer_list_find (InfPeerList *self, const char *id)
-{
-  return inf_keyed_list_find (INF_KEYED_LIST (self), id);
 }
 
 /* Returns: (transfer none) (element-type InfPeerLink): the links as of the last "changed" signal */

@@ -16,10 +16,7 @@ typedef struct
 
 G_DECLARE_FINAL_TYPE (InfPeerList, inf_peer_list, INF, PEER_LIST, InfKeyedList)
 
-InfPeerList *inf_peer_list_new (void);
-
 InfService *inf_peer_list_get_service (InfPeerList *self);
-InfPeerItem *inf_peer_list_find (InfPeerList *self, const char *id);
 GArray *inf_peer_list_get_links (InfPeerList *self);
 
 void inf_peer_list_follow (InfPeerList *self, InfService *service);

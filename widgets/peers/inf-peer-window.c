@@ -52,7 +52,7 @@ format_neighbors (GBinding *binding, const GValue *from, GValue *result, gpointe
 
   for (char **id = g_value_get_boxed (from); id && *id; id++)
     {
-      InfPeerItem *neighbor = inf_peer_list_find (list, *id);
+      InfPeerItem *neighbor = inf_keyed_list_find (INF_KEYED_LIST (list), *id);
 
       if (neighbor)
         g_string_append_printf (names, "%s%s", names->len ? ", " : "", neighbor->view.name);

@@ -196,10 +196,3 @@ inf_peers_page_search (InfPeersPage *self)
 {
   gtk_widget_grab_focus (self->search);
 }
-
-/* Hides the less important columns in a narrow window. */
-void
-inf_peers_page_set_narrow (InfPeersPage *self, gboolean is_narrow)
-{
-  g_object_set (self, "is-narrow", is_narrow, NULL);
-}

@@ -187,8 +187,10 @@ inf_peer_record_new (const InfKeypair *keypair, const InfGrid *grid,
       (guint32)(draft->signed_unix_us / G_USEC_PER_SEC), lifetime_s, capacity->cores,
       capacity->load_milli, MIN (capacity->slots_total, G_MAXUINT16),
       MIN (capacity->slots_free, G_MAXUINT16), draft->port, flags_of (draft),
-      inf_public_key_to_variant (inf_keypair_get_public_key (keypair)), arch, os, open_mpi,
-      offers_to_variant (capacity->offers), neighbors_to_variant (draft->neighbors),
+      inf_wire_variant_from_data (inf_keypair_get_public_key (keypair)->bytes,
+                                  sizeof inf_keypair_get_public_key (keypair)->bytes),
+      arch, os, open_mpi, offers_to_variant (capacity->offers),
+      neighbors_to_variant (draft->neighbors),
       addresses_to_variant (draft->addresses, draft->n_addresses), extensions_to_variant (draft));
   g_autoptr (GBytes) bytes
       = inf_signed_new (INF_KIND_RECORD, INF_PEER_RECORD_CONTEXT, keypair, body);

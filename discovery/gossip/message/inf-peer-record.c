@@ -186,12 +186,6 @@ inf_peer_record_has_left (const InfPeerRecord *record)
 }
 
 gint64
-inf_peer_record_get_signed_unix_us (const InfPeerRecord *record)
-{
-  return (gint64)record->signed_s * G_USEC_PER_SEC;
-}
-
-gint64
 inf_peer_record_get_expires_unix_us (const InfPeerRecord *record)
 {
   return ((gint64)record->signed_s + record->lifetime_s) * G_USEC_PER_SEC;
@@ -209,7 +203,7 @@ inf_peer_record_has_expired (const InfPeerRecord *record, gint64 now_unix_us)
   const gint64 max_us = (gint64)INF_PEER_RECORD_MAX_LIFETIME_S * G_USEC_PER_SEC;
 
   return now_unix_us >= inf_peer_record_get_expires_unix_us (record)
-         || inf_peer_record_get_signed_unix_us (record) > now_unix_us + max_us;
+         || (gint64)record->signed_s * G_USEC_PER_SEC > now_unix_us + max_us;
 }
 
 /**
@@ -433,7 +427,7 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->public_key = record->subject;
   info->incarnation = record->incarnation;
   info->session = record->session;
-  info->signed_unix_us = inf_peer_record_get_signed_unix_us (record);
+  info->signed_unix_us = (gint64)record->signed_s * G_USEC_PER_SEC;
   info->expires_unix_us = inf_peer_record_get_expires_unix_us (record);
   info->away_until_unix_us = inf_peer_record_get_away_until_unix_us (record);
   info->hosting = (record->flags & INF_PEER_RECORD_FLAG_HOSTING) != 0;

@@ -99,7 +99,6 @@ InfPeerRecord *inf_peer_record_ref (InfPeerRecord *record);
 void inf_peer_record_unref (InfPeerRecord *record);
 gboolean inf_peer_record_is_unshared (const InfPeerRecord *record);
 
-gint64 inf_peer_record_get_signed_unix_us (const InfPeerRecord *record);
 gint64 inf_peer_record_get_expires_unix_us (const InfPeerRecord *record);
 gint64 inf_peer_record_get_away_until_unix_us (const InfPeerRecord *record);
 gboolean inf_peer_record_is_relay (const InfPeerRecord *record);

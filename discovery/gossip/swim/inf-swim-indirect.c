@@ -34,12 +34,6 @@ inf_swim_init_indirect (InfSwim *swim)
 }
 
 void
-inf_swim_clear_indirect (InfSwim *swim)
-{
-  g_array_unref (swim->indirect_probes);
-}
-
-void
 inf_swim_drop_all_indirect (InfSwim *swim)
 {
   g_array_set_size (swim->indirect_probes, 0);

@@ -195,7 +195,6 @@ void inf_swim_postpone_probes (InfSwim *swim, gint64 by_us);
 
 /* Probes on behalf of other nodes; see inf-swim-indirect.c. */
 void inf_swim_init_indirect (InfSwim *swim);
-void inf_swim_clear_indirect (InfSwim *swim);
 void inf_swim_drop_all_indirect (InfSwim *swim);
 void inf_swim_postpone_indirect (InfSwim *swim, gint64 by_us);
 void inf_swim_start_indirect (InfSwim *swim, const InfPeer *requester, const InfProbe *request,

@@ -138,7 +138,7 @@ inf_swim_free (InfSwim *swim)
   inf_peer_info_unref (swim->self.published);
   g_clear_pointer (&swim->neighbors, g_array_unref);
   inf_swim_clear_probes (swim);
-  inf_swim_clear_indirect (swim);
+  g_array_unref (swim->indirect_probes);
   inf_swim_clear_suspects (swim);
   inf_swim_clear_seeds (swim);
   inf_swim_clear_bootstrap (swim);

@@ -89,12 +89,6 @@ requeue (InfWantList *wants, Want *want)
   g_queue_push_tail_link (&wants->waiting, &want->link);
 }
 
-static gint64
-min_wait_us (const Want *want)
-{
-  return inf_backoff_get_delay_us (&min_wait, want->n_tries - 1);
-}
-
 /**
  * inf_want_list_add:
  *
@@ -110,7 +104,8 @@ inf_want_list_add (InfWantList *wants, guint64 item, guint64 source, gint64 now_
     {
       gboolean is_other = want->source != source;
       want->source = source;
-      if (is_other && want->is_requested && now_us - want->requested_us >= min_wait_us (want))
+      if (is_other && want->is_requested
+          && now_us - want->requested_us >= inf_backoff_get_delay_us (&min_wait, want->n_tries - 1))
         requeue (wants, want);
       return;
     }

@@ -48,15 +48,3 @@ inf_link_port_unref (InfLinkPort *port)
   g_clear_pointer (&port->header, g_bytes_unref);
   g_free (port);
 }
-
-guint64
-inf_link_port_get_sent_bytes (InfLinkPort *port)
-{
-  return __atomic_load_n (&port->sent_bytes, __ATOMIC_RELAXED);
-}
-
-guint64
-inf_link_port_get_received_bytes (InfLinkPort *port)
-{
-  return __atomic_load_n (&port->received_bytes, __ATOMIC_RELAXED);
-}

@@ -62,7 +62,4 @@ void inf_link_port_set_funcs (InfLinkPort *port, const InfLinkPortFuncs *funcs, 
 InfLinkPort *inf_link_port_ref (InfLinkPort *port);
 void inf_link_port_unref (InfLinkPort *port);
 
-guint64 inf_link_port_get_sent_bytes (InfLinkPort *port);
-guint64 inf_link_port_get_received_bytes (InfLinkPort *port);
-
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkPort, inf_link_port_unref)

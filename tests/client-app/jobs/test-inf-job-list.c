@@ -64,7 +64,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->n_jobs = 1005;
   start_node (fixture);
   fixture->service = inf_service_new ();
-  fixture->list = inf_job_list_new ();
+  fixture->list = g_object_new (INF_TYPE_JOB_LIST, NULL);
   g_signal_connect (fixture->list, "job-ended", G_CALLBACK (on_ended), fixture);
   inf_job_list_follow (fixture->list, fixture->service);
   inf_service_open (fixture->service);
@@ -119,10 +119,10 @@ test_applies_updates (Fixture *fixture, gconstpointer data)
   InfJobItem *item;
 
   INF_GUI_WAIT (inf_job_list_is_loaded (fixture->list));
-  item = inf_job_list_find (fixture->list, "job01004");
+  item = inf_keyed_list_find (INF_KEYED_LIST (fixture->list), "job01004");
   tell (fixture, 1004, "done");
   INF_GUI_WAIT (fixture->n_ended == 1);
-  g_assert_true (inf_job_list_find (fixture->list, "job01004") == item);
+  g_assert_true (inf_keyed_list_find (INF_KEYED_LIST (fixture->list), "job01004") == item);
   g_assert_cmpuint (inf_job_list_get_n_active (fixture->list), ==, 1);
   tell (fixture, 1005, "queued");
   INF_GUI_WAIT (count (fixture) == 1006);
@@ -148,7 +148,7 @@ test_survives_a_restart (Fixture *fixture, gconstpointer data)
   InfJobItem *item;
 
   INF_GUI_WAIT (inf_job_list_is_loaded (fixture->list));
-  item = inf_job_list_find (fixture->list, "job00007");
+  item = inf_keyed_list_find (INF_KEYED_LIST (fixture->list), "job00007");
   inf_desktop_node_free (fixture->node);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) != INF_SERVICE_UP);
   g_assert_cmpuint (count (fixture), ==, 1005);
@@ -157,7 +157,7 @@ test_survives_a_restart (Fixture *fixture, gconstpointer data)
   start_node (fixture);
   INF_GUI_WAIT (fixture->n_ended == 2);
   INF_GUI_WAIT (count (fixture) == 1008);
-  g_assert_true (inf_job_list_find (fixture->list, "job00007") == item);
+  g_assert_true (inf_keyed_list_find (INF_KEYED_LIST (fixture->list), "job00007") == item);
   g_assert_cmpuint (inf_job_list_get_n_active (fixture->list), ==, 2);
 }
 
@@ -168,7 +168,7 @@ test_removed_jobs_disappear (Fixture *fixture, gconstpointer data)
   fixture->n_jobs = 5;
   inf_desktop_node_set (fixture->node, "Node1.GridId", "'another'");
   INF_GUI_WAIT (count (fixture) == 5);
-  g_assert_null (inf_job_list_find (fixture->list, "job00900"));
+  g_assert_null (inf_keyed_list_find (INF_KEYED_LIST (fixture->list), "job00900"));
 }
 
 static void

@@ -44,7 +44,7 @@ static void
 tear_down (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
-  GListModel *list = inf_job_draft_get_inputs (fixture->draft);
+  GListModel *list = G_LIST_MODEL (fixture->draft->form->inputs);
 
   /* The worker threads hold the inputs until their results arrive. */
   g_ptr_array_set_size (inputs, g_list_model_get_n_items (list));

@@ -88,9 +88,9 @@ static void
 test_zero_wins (Fixture *fixture, gconstpointer data)
 {
   add_word (fixture, -5);
-  g_assert_false (inf_product_is_zero (&fixture->product));
+  g_assert_false (fixture->product.is_zero);
   add_word (fixture, 0);
-  g_assert_true (inf_product_is_zero (&fixture->product));
+  g_assert_true (fixture->product.is_zero);
   add_word (fixture, 7);
   add_big (fixture, "10000000000000000000000000000000000000000");
   assert_product (fixture);

@@ -36,7 +36,7 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   GtkWidget *box = gtk_box_new (GTK_ORIENTATION_VERTICAL, 0);
 
-  fixture->view = INF_LOG_VIEW (inf_log_view_new ());
+  fixture->view = INF_LOG_VIEW (g_object_new (INF_TYPE_LOG_VIEW, NULL));
   gtk_widget_set_vexpand (GTK_WIDGET (fixture->view), TRUE);
   gtk_box_append (GTK_BOX (box), adw_header_bar_new ());
   gtk_box_append (GTK_BOX (box), GTK_WIDGET (fixture->view));

@@ -24,7 +24,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->dir = inf_gui_test_make_dir ();
   fixture->node = inf_desktop_node_new (fixture->dir);
   fixture->service = inf_service_new ();
-  fixture->list = inf_peer_list_new ();
+  fixture->list = g_object_new (INF_TYPE_PEER_LIST, NULL);
   inf_peer_list_follow (fixture->list, fixture->service);
   inf_desktop_node_set (fixture->node, "Node1.State", "'connected'");
   inf_desktop_node_set (fixture->node, "Node1.PeerId", "'id0'");
@@ -71,7 +71,7 @@ set_nodes (Fixture *fixture, guint n_nodes)
 static void
 on_narrow (InfAdaptive *adaptive, GParamSpec *pspec, InfPeersPage *page)
 {
-  inf_peers_page_set_narrow (page, inf_adaptive_is_narrow (adaptive));
+  g_object_set (page, "is-narrow", inf_adaptive_is_narrow (adaptive), NULL);
 }
 
 static void
@@ -128,8 +128,9 @@ has_link (Fixture *fixture, InfActivityKind kind, const char *from, const char *
     {
       InfPeerLink *link = &g_array_index (links, InfPeerLink, i);
 
-      if (link->kind == kind && link->from == inf_peer_list_find (fixture->list, from)
-          && link->to == inf_peer_list_find (fixture->list, to))
+      if (link->kind == kind
+          && link->from == inf_keyed_list_find (INF_KEYED_LIST (fixture->list), from)
+          && link->to == inf_keyed_list_find (INF_KEYED_LIST (fixture->list), to))
         return TRUE;
     }
   return FALSE;

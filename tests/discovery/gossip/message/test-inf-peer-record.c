@@ -216,8 +216,9 @@ sign_with_lifetime_and_extensions (Fixture *fixture, guint32 lifetime_s, GVarian
   GVariant *body = g_variant_new (
       "(ttttuuuuuuqqqy@aysss^as@ay@aay@a(yay))", inf_peer_record_grid_hint (fixture->grid),
       (guint64)1, (guint64)2, (guint64)3, 4u, 5u, 6u, lifetime_s, 8u, 9u, 10, 11, 12, 0,
-      inf_public_key_to_variant (inf_keypair_get_public_key (fixture->keypair)), "", "", "",
-      no_texts, inf_wire_variant_from_data (NULL, 0),
+      inf_wire_variant_from_data (inf_keypair_get_public_key (fixture->keypair)->bytes,
+                                  sizeof inf_keypair_get_public_key (fixture->keypair)->bytes),
+      "", "", "", no_texts, inf_wire_variant_from_data (NULL, 0),
       g_variant_new_array (G_VARIANT_TYPE_BYTESTRING, NULL, 0), extensions);
 
   return inf_signed_new (INF_KIND_RECORD, INF_PEER_RECORD_CONTEXT, fixture->keypair, body);
