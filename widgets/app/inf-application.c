@@ -116,7 +116,7 @@ static void
 on_looked_up (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfDBusIdentity1) identity = user_data;
-  g_autofree char *passphrase = inf_keyring_lookup_finish (result, NULL);
+  g_autofree char *passphrase = secret_password_lookup_finish (result, NULL);
 
   /* If the passphrase is missing or outdated, the sign-in page prompts for it. */
   if (passphrase)
@@ -135,11 +135,10 @@ unlock_remembered (InfService *service)
 {
   InfDBusIdentity1 *identity = inf_service_get_proxy (service, INF_CONTRACT_IDENTITY);
 
-  if (identity && inf_keyring_is_supported ()
-      && g_strcmp0 (inf_dbus_identity1_get_state (identity), "locked") == 0
+  if (identity && g_strcmp0 (inf_dbus_identity1_get_state (identity), "locked") == 0
       && inf_dbus_identity1_get_failures (identity) == 0)
-    inf_keyring_lookup_async (inf_dbus_identity1_get_peer_id (identity), NULL, on_looked_up,
-                              g_object_ref (identity));
+    secret_password_lookup (&inf_keyring_schema, NULL, on_looked_up, g_object_ref (identity),
+                            "peer-id", inf_dbus_identity1_get_peer_id (identity), NULL);
 }
 
 static void

@@ -159,7 +159,7 @@ on_forgotten (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfSettingsWindow) self = user_data;
   g_autoptr (GError) error = NULL;
-  gboolean was_stored = inf_keyring_forget_finish (result, &error);
+  gboolean was_stored = secret_password_clear_finish (result, &error);
 
   if (!self->service)
     return;
@@ -173,8 +173,8 @@ on_forgotten (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 on_forget_activated (InfSettingsWindow *self)
 {
-  inf_keyring_forget_async (inf_dbus_identity1_get_peer_id (get_identity (self)), NULL,
-                            on_forgotten, g_object_ref (self));
+  secret_password_clear (&inf_keyring_schema, NULL, on_forgotten, g_object_ref (self), "peer-id",
+                         inf_dbus_identity1_get_peer_id (get_identity (self)), NULL);
 }
 
 static void
@@ -338,8 +338,7 @@ show_settings (InfSettingsWindow *self)
 
   for (guint i = 0; i < G_N_ELEMENTS (identity_rows); i++)
     gtk_widget_set_sensitive (identity_rows[i], identity != NULL);
-  gtk_widget_set_visible (self->forget, identity && inf_keyring_is_supported ()
-                                            && inf_dbus_identity1_get_sealed (identity));
+  gtk_widget_set_visible (self->forget, identity && inf_dbus_identity1_get_sealed (identity));
   /* The grid is unknown while the identity is locked. */
   gtk_widget_set_visible (GTK_WIDGET (self->grid_group), is_member);
   adw_action_row_set_subtitle (self->grid, is_member ? grid : "");

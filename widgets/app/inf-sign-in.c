@@ -245,7 +245,7 @@ on_edited (InfSignIn *self)
                             || *gtk_editable_get_text (self->confirmation);
 
   gtk_widget_set_visible (GTK_WIDGET (self->confirmation), has_passphrase);
-  gtk_widget_set_visible (self->remember_new_row, has_passphrase && inf_keyring_is_supported ());
+  gtk_widget_set_visible (self->remember_new_row, has_passphrase);
   show_problem (self, "register", validate_passphrase (self));
   if (g_strcmp0 (page, "grid") == 0)
     show_problem (self, page, NULL);
@@ -374,7 +374,7 @@ on_remembered (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   /* Sign-in has succeeded, so a keyring error is only logged. */
-  if (!inf_keyring_store_finish (result, &error))
+  if (!secret_password_store_finish (result, &error))
     g_message ("cannot save the passphrase in the keyring: %s", error->message);
 }
 
@@ -388,7 +388,8 @@ remember_secret (InfSignIn *self)
 
   if (!self->secret || self->cancellable || !peer_id || !*peer_id)
     return;
-  inf_keyring_store_async (peer_id, self->secret, NULL, on_remembered, NULL);
+  secret_password_store (&inf_keyring_schema, SECRET_COLLECTION_DEFAULT, _ ("Infinity passphrase"),
+                         self->secret, NULL, on_remembered, NULL, "peer-id", peer_id, NULL);
   g_clear_pointer (&self->secret, g_free);
 }
 
@@ -760,7 +761,6 @@ inf_sign_in_init (InfSignIn *self)
   for (guint i = 0; i < G_N_ELEMENTS (passphrases); i++)
     inf_accessible_name_inner (passphrases[i], GTK_TYPE_BUTTON, _ ("Show Passphrase"));
   gtk_editable_set_text (self->name, g_get_host_name ());
-  gtk_widget_set_visible (self->remember_row, inf_keyring_is_supported ());
   g_signal_connect (target, "drop", G_CALLBACK (on_dropped), self);
   gtk_widget_add_controller (self->grid_box, GTK_EVENT_CONTROLLER (target));
 }
