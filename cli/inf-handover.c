@@ -37,12 +37,6 @@ wait_clear (Wait *wait)
   inf_progress_free (wait->progress);
 }
 
-static void
-store_result (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  *(GAsyncResult **)user_data = g_object_ref (result);
-}
-
 /**
  * inf_handover_call:
  * @proxy: a #GDBusProxy
@@ -57,7 +51,7 @@ inf_handover_call (gpointer proxy, const char *method, GVariant *arguments, GErr
 
   wait_init (&wait);
   g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, TIMEOUT_S * 1000, NULL,
-                     store_result, &result);
+                     inf_client_store_result, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   wait_clear (&wait);

@@ -126,15 +126,9 @@ spawn (Start *start, GError **error)
   g_auto (GStrv) env = make_environment (start->state_dir);
   const char *const argv[] = { program, NULL };
   g_autoptr (GError) reason = NULL;
-  int null_fd = open ("/dev/null", O_RDONLY | O_CLOEXEC);
-  gboolean is_spawned;
-
-  if (null_fd < 0)
-    return inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot open '/dev/null'");
-  is_spawned = g_spawn_async_with_pipes_and_fds (
-      "/", argv, (const char *const *)env, G_SPAWN_DO_NOT_REAP_CHILD, enter_own_session, NULL,
-      null_fd, start->log_fd, start->log_fd, NULL, NULL, 0, &start->pid, NULL, NULL, NULL, &reason);
-  close (null_fd);
+  gboolean is_spawned = g_spawn_async_with_pipes_and_fds (
+      "/", argv, (const char *const *)env, G_SPAWN_DO_NOT_REAP_CHILD, enter_own_session, NULL, -1,
+      start->log_fd, start->log_fd, NULL, NULL, 0, &start->pid, NULL, NULL, NULL, &reason);
   if (!is_spawned)
     g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot start infinityd: %s",
                  reason->message);

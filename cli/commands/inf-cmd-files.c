@@ -237,7 +237,6 @@ list_shared (InfDBusFiles1 *files, const char *node, GError **error)
 static int
 run_list (char **arguments, GError **error)
 {
-  g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   int status;
 
   if (!inf_list_begin (arguments[0] ? shared_columns : file_columns, &status, error))
@@ -248,10 +247,8 @@ run_list (char **arguments, GError **error)
   g_autoptr (GPtrArray) shared = files ? list_shared (files, arguments[0], error) : NULL;
   if (!shared)
     return INF_EXIT_FAILURE;
-  for (guint i = 0; i < shared->len; i++)
-    g_variant_builder_add_value (&builder,
-                                 inf_record_to_variant (&inf_finding_view_type, shared->pdata[i]));
-  g_autoptr (GVariant) rows = g_variant_ref_sink (g_variant_builder_end (&builder));
+  g_autoptr (GVariant) rows
+      = g_variant_ref_sink (inf_record_list_to_variant (&inf_finding_view_type, shared));
   g_autofree char *if_empty = g_strdup_printf ("%s shares no files.", arguments[0]);
   return inf_list_print (shared_columns, "sha256", rows, if_empty, error);
 }

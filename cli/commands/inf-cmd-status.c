@@ -210,12 +210,6 @@ print_warning (const InfWarning *warning)
 }
 
 static void
-store_result (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  *(GAsyncResult **)user_data = g_object_ref (result);
-}
-
-static void
 explain_wait (gpointer timer)
 {
   *(guint *)timer = 0;
@@ -232,7 +226,7 @@ print_warnings (InfDBusNode1 *node)
   for (guint i = 0; i < warnings->len; i++)
     print_warning (warnings->pdata[i]);
 
-  inf_dbus_node1_call_check_disk (node, NULL, store_result, &result);
+  inf_dbus_node1_call_check_disk (node, NULL, inf_client_store_result, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_autoptr (InfWarning) disk_warning = inf_warning_check_disk_finish (node, result);
@@ -241,7 +235,7 @@ print_warnings (InfDBusNode1 *node)
   g_clear_object (&result);
 
   timer = g_timeout_add_once (WAIT_MESSAGE_DELAY_MS, explain_wait, &timer);
-  inf_dbus_node1_call_check_port (node, NULL, store_result, &result);
+  inf_dbus_node1_call_check_port (node, NULL, inf_client_store_result, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_clear_handle_id (&timer, g_source_remove);

@@ -1,6 +1,7 @@
 #include "common/record/inf-record.h"
 
 #include "common/inf-sanitize.h"
+#include "common/record/inf-field-filename.h"
 
 #include <string.h>
 
@@ -379,3 +380,55 @@ inf_compare_strings (gconstpointer a, gconstpointer b)
 {
   return strcmp (*(char *const *)a, *(char *const *)b);
 }
+
+static gboolean
+check_filename (const InfField *field, const char *name, GError **error)
+{
+  if (!field->is_valid || field->is_valid (name))
+    return TRUE;
+  g_autofree char *shown = inf_sanitize_line (name, -1, 200);
+  return inf_field_reject (error, "cannot be '%s'", shown);
+}
+
+static GVariant *
+pack_filename (const InfField *field, gconstpointer member)
+{
+  const char *name = *(char *const *)member;
+
+  return g_variant_new_bytestring (name ? name : "");
+}
+
+static gboolean
+unpack_filename (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  const char *name = g_variant_get_bytestring (value);
+
+  if (!*name && field->flags & INF_FIELD_NULLABLE)
+    return TRUE;
+  *(char **)member = g_strdup (name);
+  return check_filename (field, name, error);
+}
+
+const InfFieldType inf_field_filename
+    = { "ay", pack_filename, unpack_filename, clear_string, init_string };
+
+static GVariant *
+pack_filenames (const InfField *field, gconstpointer member)
+{
+  const char *const *names = *(const char *const *const *)member;
+
+  return g_variant_new_bytestring_array (names, names ? -1 : 0);
+}
+
+static gboolean
+unpack_filenames (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  *(char ***)member = g_variant_dup_bytestring_array (value, NULL);
+  for (char **name = *(char ***)member; *name; name++)
+    if (!check_filename (field, *name, error))
+      return FALSE;
+  return TRUE;
+}
+
+const InfFieldType inf_field_filenames
+    = { "aay", pack_filenames, unpack_filenames, clear_strv, init_strv };

@@ -18,20 +18,11 @@ struct _InfClient
   gpointer proxies[INF_CONTRACT_N_PARTS];
 };
 
-typedef struct
+/* A callback that stores a reference to its result in a variable, for which the caller waits. */
+void
+inf_client_store_result (GObject *source, GAsyncResult *result, gpointer variable)
 {
-  GDBusConnection *connection;
-  GError *error;
-  gboolean is_done;
-} Attempt;
-
-static void
-on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  Attempt *attempt = user_data;
-
-  attempt->connection = g_dbus_connection_new_for_address_finish (result, &attempt->error);
-  attempt->is_done = TRUE;
+  *(GAsyncResult **)variable = g_object_ref (result);
 }
 
 static gboolean
@@ -48,26 +39,26 @@ open_connection (const char *address, guint timeout_ms, GError **error)
 {
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
   guint timeout = g_timeout_add (timeout_ms, on_timeout, cancellable);
-  Attempt attempt = { 0 };
+  GDBusConnection *connection;
 
   while (TRUE)
     {
+      g_autoptr (GAsyncResult) result = NULL;
+
       g_dbus_connection_new_for_address (address, G_DBUS_CONNECTION_FLAGS_AUTHENTICATION_CLIENT,
-                                         NULL, cancellable, on_connected, &attempt);
-      while (!attempt.is_done)
+                                         NULL, cancellable, inf_client_store_result, &result);
+      while (!result)
         g_main_context_iteration (NULL, TRUE);
-      if (!g_error_matches (attempt.error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK))
+      connection = g_dbus_connection_new_for_address_finish (result, error);
+      if (!g_error_matches (*error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK))
         break;
       /* The socket's listen backlog is full, so retry. */
-      g_clear_error (&attempt.error);
-      attempt.is_done = FALSE;
+      g_clear_error (error);
       g_usleep (BACKLOG_RETRY_US);
     }
   if (!g_cancellable_is_cancelled (cancellable))
     g_source_remove (timeout);
-  if (attempt.error)
-    g_propagate_error (error, attempt.error);
-  return attempt.connection;
+  return connection;
 }
 
 static InfClient *

@@ -20,6 +20,7 @@ void inf_client_free (InfClient *client);
 gpointer inf_client_get_proxy (InfClient *client, InfContractPart part, GError **error);
 
 GDBusConnection *inf_client_get_connection (InfClient *client);
+void inf_client_store_result (GObject *source, GAsyncResult *result, gpointer variable);
 gboolean inf_client_wait_closed (InfClient *client, guint timeout_ms);
 
 InfCreditsView inf_client_read_credits (InfDBusCredits1 *credits);

@@ -1,4 +1,5 @@
 #include "discovery/gossip/socket/inf-interface-watch.h"
+#include "common/inf-fd.h"
 
 #include <errno.h>
 #include <linux/rtnetlink.h>
@@ -45,19 +46,15 @@ inf_interface_watch_new (GMainContext *context, GSourceFunc changed, gpointer da
     .nl_family = AF_NETLINK,
     .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR,
   };
-  int fd = socket (AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+  inf_autofd int fd = socket (AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
 
   if (fd < 0 || bind (fd, (struct sockaddr *)&name, sizeof name) != 0)
-    {
-      if (fd >= 0)
-        close (fd);
-      return NULL;
-    }
+    return NULL;
   InfInterfaceWatch *watch = g_new0 (InfInterfaceWatch, 1);
-  watch->fd = fd;
+  watch->fd = g_steal_fd (&fd);
   watch->changed = changed;
   watch->data = data;
-  watch->source = g_unix_fd_source_new (fd, G_IO_IN);
+  watch->source = g_unix_fd_source_new (watch->fd, G_IO_IN);
   g_source_set_callback (watch->source, G_SOURCE_FUNC (on_readable), watch, NULL);
   g_source_attach (watch->source, context);
   return watch;

@@ -230,15 +230,6 @@ mix (guint64 value)
   return value ^ value >> 31;
 }
 
-static gboolean
-is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
-{
-  for (guint i = 0; i < n_peers; i++)
-    if (peers[i] == peer)
-      return TRUE;
-  return FALSE;
-}
-
 /* Appends up to @n_wanted peers to @peers and returns the new length. The peers are at fixed
  * offsets from this node in ID order. The offsets depend on the current time and are the same on
  * all nodes, which spreads gossip evenly. */
@@ -253,7 +244,7 @@ choose_by_rotation (InfSwim *swim, guint n_wanted, InfPeer **peers, guint n_peer
     {
       guint distance = 1 + (guint)(mix (period * N_ROTATION + i) % (n_live - 1));
       InfPeer *peer = inf_roster_get_live (swim->roster, (own + distance) % n_live);
-      if (!peer->is_self && !is_among (peers, n_peers, peer))
+      if (!peer->is_self && !inf_peer_is_among (peers, n_peers, peer))
         peers[n_peers++] = peer;
     }
   return n_peers;

@@ -319,8 +319,8 @@ choose_among_few (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **ret_p
   return MIN (n_seen, n_wanted);
 }
 
-static gboolean
-is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
+gboolean
+inf_peer_is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
 {
   for (guint i = 0; i < n_peers; i++)
     if (peers[i] == peer)
@@ -344,7 +344,7 @@ inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **r
     {
       guint index = (guint)(inf_swim_random (swim) % n_alive);
       InfPeer *peer = inf_roster_get_in_state (swim->roster, INF_PEER_ALIVE, index);
-      if (!peer->is_self && peer->hint != except && !is_among (ret_peers, n_chosen, peer))
+      if (!peer->is_self && peer->hint != except && !inf_peer_is_among (ret_peers, n_chosen, peer))
         ret_peers[n_chosen++] = peer;
     }
   return n_chosen;
