@@ -24,7 +24,6 @@ lab_dep = declare_dependency(
 lab_supervisor = executable('infinity-lab-supervisor',
   'supervisor/infinity-lab-supervisor.c',
   'supervisor/inf-lab-delay.c',
-  'supervisor/inf-lab-supervisor.c',
   'supervisor/inf-lab-lan.c',
   'supervisor/inf-lab-machine.c',
   'supervisor/inf-lab-cluster.c',
@@ -33,10 +32,8 @@ lab_supervisor = executable('infinity-lab-supervisor',
 
 lab_host = executable('infinity-lab-host',
   'host/infinity-lab-host.c',
-  'host/inf-lab-init.c',
   'supervisor/inf-lab-lan.c',
   'host/inf-lab-mounts.c',
-  'host/inf-lab-spawn.c',
   dependencies: lab_dep)
 
 lab_bare = import('fs').copyfile('infinity-lab-bare')
