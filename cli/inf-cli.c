@@ -4,7 +4,6 @@
 #include "cli/inf-help.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
-#include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "common/inf-portable.h"
 #include "common/inf-version.h"

@@ -1,7 +1,6 @@
 #include "cli/inf-table.h"
 
 #include "cli/inf-text.h"
-#include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-reply.h"
 

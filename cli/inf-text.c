@@ -1,7 +1,5 @@
 #include "cli/inf-text.h"
 
-#include <string.h>
-
 /* Names and messages come from other nodes and are untrusted. Characters that could move
  * the cursor, set the terminal's title or reorder text are shown as escapes. */
 

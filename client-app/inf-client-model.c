@@ -38,8 +38,7 @@ inf_client_model_dispose (GObject *object)
 
   if (self->service)
     g_signal_handlers_disconnect_by_data (self->service, self);
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   g_clear_object (&self->jobs);
   g_clear_object (&self->rooms);

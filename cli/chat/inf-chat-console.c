@@ -5,8 +5,6 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-exit.h"
 #include "cli/inf-terminal.h"
-#include "cli/inf-text.h"
-#include "common/inf-error.h"
 #include "common/inf-log-sanitizer.h"
 #include "common/inf-signal.h"
 #include "common/record/inf-record-json.h"

@@ -21,5 +21,3 @@ void inf_chat_screen_free (InfChatScreen *screen);
 
 void inf_chat_screen_print (InfChatScreen *screen, const char *text);
 void inf_chat_screen_set_status (InfChatScreen *screen, const char *status);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatScreen, inf_chat_screen_free)

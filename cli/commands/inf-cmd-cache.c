@@ -3,7 +3,6 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/client/inf-client.h"
 
 /* The daemon may have to read or remove a million files. */
 #define TIMEOUT_MS (10 * 60 * 1000)

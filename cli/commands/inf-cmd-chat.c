@@ -3,8 +3,6 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
-#include "common/inf-error.h"
-#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-chat-view.h"
 
 #include <string.h>

@@ -6,7 +6,6 @@
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-json.h"
-#include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-dht-view.h"
 

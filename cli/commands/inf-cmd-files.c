@@ -8,7 +8,6 @@
 #include "cli/inf-transfer-watch.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/client/inf-client.h"
 
 #include <errno.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-identity-view.h"
 #include "libinfinity/views/inf-member-view.h"
 

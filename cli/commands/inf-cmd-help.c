@@ -2,7 +2,6 @@
 #include "cli/inf-completion.h"
 #include "cli/inf-help.h"
 #include "cli/inf-terminal.h"
-#include "common/inf-error.h"
 
 static int
 run_help (char **arguments, GError **error)

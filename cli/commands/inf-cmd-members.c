@@ -6,7 +6,6 @@
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-member-view.h"
 
 static gboolean opt_recovery;

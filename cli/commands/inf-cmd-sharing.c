@@ -3,9 +3,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-remote-call.h"
 #include "cli/inf-terminal.h"
-#include "common/inf-credits.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/host/inf-host-views.h"
 #include "libinfinity/views/inf-lease-view.h"
 

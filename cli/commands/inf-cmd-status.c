@@ -13,8 +13,6 @@
 #include "libinfinity/views/inf-dht-view.h"
 #include "libinfinity/views/inf-file-view.h"
 
-#include <string.h>
-
 #define WAIT_MESSAGE_DELAY_MS 1000
 #define MAX_REMOTE_WARNINGS 10
 

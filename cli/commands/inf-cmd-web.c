@@ -3,9 +3,6 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
-#include "libinfinity/client/inf-client.h"
-
-#include <string.h>
 
 static char *opt_node;
 static gboolean opt_plain;

@@ -9,7 +9,6 @@
 #include "common/record/inf-record-json.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* --dry-run: lists everything that a job would send to its hosts. */
 

@@ -2,7 +2,6 @@
 
 #include "common/inf-error.h"
 
-#include <errno.h>
 #include <gio/gunixfdlist.h>
 #include <string.h>
 #include <unistd.h>

@@ -292,8 +292,7 @@ load_page (InfJobList *self)
 static void
 stop_listing (InfJobList *self)
 {
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   if (self->jobs)
     g_signal_handlers_disconnect_by_data (self->jobs, self);
@@ -309,8 +308,7 @@ inf_job_list_reload (InfJobList *self)
 
   if (!self->jobs)
     return;
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   self->cancellable = g_cancellable_new ();
   g_clear_pointer (&self->error, g_free);

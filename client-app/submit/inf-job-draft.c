@@ -7,7 +7,6 @@
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "widgets/inf-ui-format.h"
 

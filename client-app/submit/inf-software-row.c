@@ -6,7 +6,6 @@
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
-#include <string.h>
 
 /* Finding software reads many files, so wait until the user has stopped typing. */
 #define EDIT_DELAY_MS 400

@@ -1,7 +1,5 @@
 #include "daemon/node/inf-session.h"
 
-#include "common/inf-error.h"
-
 #include <string.h>
 
 #define MONTHLY_LIMIT_POLL_MS 10000

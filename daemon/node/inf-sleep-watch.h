@@ -19,5 +19,3 @@ typedef void (*InfSleepWatchFunc) (gboolean sleeps, gpointer data);
 InfSleepWatch *inf_sleep_watch_new (GDBusConnection *connection, InfSleepWatchFunc func,
                                     gpointer data);
 void inf_sleep_watch_free (InfSleepWatch *watch);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSleepWatch, inf_sleep_watch_free)

@@ -26,8 +26,7 @@ inf_suspend_inhibitor_new (void)
 static void
 release_lock (InfSuspendInhibitor *self)
 {
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   inf_fd_clear (&self->fd);
 }

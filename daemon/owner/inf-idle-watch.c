@@ -4,7 +4,6 @@
 
 #include <gio/gio.h>
 #include <glib/gstdio.h>
-#include <string.h>
 
 /* Idle time comes from infinity-idle, which queries the desktops, and from the access times of
  * terminals. */

@@ -175,4 +175,3 @@ GBytes *inf_dht_numbers_encode (const guint64 *numbers, guint n_numbers);
 GArray *inf_dht_numbers_decode (GBytes *bytes);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtRequest, inf_record_unref)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtExchangeReply, inf_record_unref)

@@ -57,5 +57,3 @@ GPtrArray *inf_owner_files_list (InfOwnerFiles *owner_files);
 const InfOwnerFile *inf_owner_files_lookup (InfOwnerFiles *owner_files, const InfObjectId *id);
 gboolean inf_owner_files_find (InfOwnerFiles *owner_files, const char *text, InfObjectId *ret_id,
                                GError **error);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfOwnerFiles, inf_owner_files_free)

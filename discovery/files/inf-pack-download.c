@@ -5,7 +5,6 @@
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-pack-codec.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 

@@ -4,7 +4,6 @@
 #include "common/inf-fd.h"
 #include "discovery/files/inf-store-private.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 

@@ -4,7 +4,6 @@
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-finder.h"
 
-#include <errno.h>
 #include <unistd.h>
 
 /* State transitions:

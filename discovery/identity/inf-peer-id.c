@@ -2,7 +2,6 @@
 
 #include "common/inf-base32.h"
 #include "common/inf-sha256.h"
-#include "common/inf-wire.h"
 
 #include <string.h>
 

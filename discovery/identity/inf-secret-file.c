@@ -3,7 +3,6 @@
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 
-#include <errno.h>
 #include <glib/gstdio.h>
 
 /**

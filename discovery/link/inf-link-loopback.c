@@ -5,7 +5,6 @@
 #include "discovery/link/session/inf-link-pump.h"
 
 #include <errno.h>
-#include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>

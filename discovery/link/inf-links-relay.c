@@ -2,7 +2,6 @@
 
 #include "common/inf-error.h"
 
-#include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>
 

@@ -13,5 +13,3 @@ typedef struct _InfGossipCarrier InfGossipCarrier;
 InfGossipCarrier *inf_gossip_carrier_new (InfGossip *gossip, InfLinks *links);
 void inf_gossip_carrier_free (InfGossipCarrier *carrier);
 void inf_gossip_carrier_reset_backoff (InfGossipCarrier *carrier);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGossipCarrier, inf_gossip_carrier_free)

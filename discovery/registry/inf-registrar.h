@@ -27,5 +27,3 @@ void inf_registrar_expire (InfRegistrar *registrar, gint64 before_us);
 
 GPtrArray *inf_registrar_find (InfRegistrar *registrar, const InfPeerId *from,
                                const char *const *terms, gint64 now_us, gboolean *ret_has_more);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistrar, inf_registrar_free)

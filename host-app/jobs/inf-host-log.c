@@ -101,8 +101,7 @@ static void
 stop_following (InfHostLog *self)
 {
   g_clear_handle_id (&self->timeout_id, g_source_remove);
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
 }
 

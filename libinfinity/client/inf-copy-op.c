@@ -1,7 +1,5 @@
 #include "libinfinity/client/inf-copy-op.h"
 
-#include "common/inf-error.h"
-
 G_DEFINE_FINAL_TYPE (InfCopyOp, inf_copy_op, G_TYPE_OBJECT)
 
 static void

@@ -78,8 +78,7 @@ static void
 drop_connection (InfService *self)
 {
   g_clear_handle_id (&self->timeout_id, g_source_remove);
-  if (self->attempt)
-    g_cancellable_cancel (self->attempt);
+  g_cancellable_cancel (self->attempt);
   g_clear_object (&self->attempt);
   for (guint i = 0; i < INF_CONTRACT_N_PARTS; i++)
     g_clear_object (&self->proxies[i]);

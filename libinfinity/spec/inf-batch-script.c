@@ -2,14 +2,12 @@
 
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-batch-directives.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
 #include "libinfinity/spec/inf-shell-lexer.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 /* Recognizes job scripts: files with #SBATCH or #INFINITY lines, and shell scripts that call an MPI
@@ -68,7 +66,6 @@ typedef struct
 
 static void scan_command (const InfShellWord *words, guint n_words, gpointer user_data);
 static void scan_comment (const char *line, gpointer user_data);
-static void scan_input (Scan *scan, const char *name);
 
 static const InfShellFuncs scan_funcs = { scan_command, scan_comment };
 

@@ -1,6 +1,5 @@
 #include "libinfinity/spec/inf-file-list.h"
 
-#include "common/inf-error.h"
 #include "common/inf-sanitize.h"
 #include "common/inf-tree-writer.h"
 #include "common/inf-wire.h"

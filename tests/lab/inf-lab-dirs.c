@@ -4,7 +4,6 @@
 #include "common/inf-tree.h"
 #include "tests/lab/inf-lab-names.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>

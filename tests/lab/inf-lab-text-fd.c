@@ -1,6 +1,5 @@
 #include "tests/lab/inf-lab-text-fd.h"
 
-#include <fcntl.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>

@@ -6,7 +6,6 @@
 #include "tests/lab/inf-lab-message.h"
 #include "tests/lab/inf-lab-names.h"
 #include "tests/lab/inf-lab-programs.h"
-#include "tests/lab/inf-lab-text-fd.h"
 #include "tests/lab/inf-lab.h"
 
 #include <errno.h>

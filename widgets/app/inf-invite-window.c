@@ -257,8 +257,7 @@ inf_invite_window_dispose (GObject *object)
 {
   InfInviteWindow *self = INF_INVITE_WINDOW (object);
 
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   g_clear_object (&self->node);
   g_clear_pointer (&self->known_ids, g_hash_table_unref);

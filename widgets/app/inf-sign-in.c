@@ -677,8 +677,7 @@ inf_sign_in_dispose (GObject *object)
   if (self->service)
     g_signal_handlers_disconnect_by_data (self->service, self);
   g_clear_handle_id (&self->countdown_id, g_source_remove);
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   g_clear_object (&self->service);
   g_clear_pointer (&self->join_call, join_call_free);

@@ -3,9 +3,6 @@
 #include "common/inf-error.h"
 
 #include "libinfinity/client/inf-reply.h"
-#include "widgets/chat/inf-chat-format.h"
-
-#include <glib/gi18n.h>
 
 /* Each refresh queries every node in the grid, so refresh only while the list is visible. */
 #define REFRESH_S 10

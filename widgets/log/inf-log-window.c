@@ -105,8 +105,7 @@ inf_log_window_dispose (GObject *object)
 {
   InfLogWindow *self = INF_LOG_WINDOW (object);
 
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   if (self->monitor)
     g_signal_handlers_disconnect_by_data (self->monitor, self);

@@ -1,7 +1,5 @@
 #include "widgets/peers/inf-graph-button.h"
 
-#include <string.h>
-
 #define MAX_NAME_CHARS 24
 #define DETAILS_ALPHA 0.65
 #define UNMATCHED_OPACITY 0.25f

@@ -11,5 +11,3 @@ void inf_untrusted_file_free (InfUntrustedFile *file);
 guint64 inf_untrusted_file_get_size (const InfUntrustedFile *file);
 gsize inf_untrusted_file_read (const InfUntrustedFile *file, guint64 offset, gpointer buffer,
                                gsize n_bytes);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfUntrustedFile, inf_untrusted_file_free)

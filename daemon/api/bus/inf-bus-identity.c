@@ -1,6 +1,5 @@
 #include "daemon/api/bus/inf-bus-views.h"
 
-#include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "daemon/node/inf-node-export.h"
 #include "libinfinity/views/inf-identity-view.h"

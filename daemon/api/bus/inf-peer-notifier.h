@@ -43,5 +43,3 @@ void inf_peer_notifier_changed (InfPeerNotifier *notifier, const InfPeerId *id, 
 void inf_peer_notifier_gone (InfPeerNotifier *notifier, const InfPeerId *id, gint64 now_us);
 void inf_peer_notifier_tick (InfPeerNotifier *notifier, gint64 now_us);
 void inf_peer_notifier_forget_all (InfPeerNotifier *notifier);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPeerNotifier, inf_peer_notifier_free)

@@ -79,8 +79,7 @@ drop (Guest *guest)
   g_hash_table_steal (guest->guests->by_name, guest->name);
   guest->guests = NULL;
   g_clear_handle_id (&guest->timer, g_source_remove);
-  if (guest->cancellable)
-    g_cancellable_cancel (guest->cancellable);
+  g_cancellable_cancel (guest->cancellable);
   if (registry && registry == guest->registry)
     inf_registry_set_guest (registry, guest->name, guest->address, nothing, NULL);
   settle_checks (guest);

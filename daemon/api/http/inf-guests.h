@@ -30,5 +30,3 @@ void inf_guests_add_to_list (InfGuests *guests, GVariantBuilder *list);
 void inf_guests_check_async (InfGuests *guests, const char *name, GAsyncReadyCallback callback,
                              gpointer user_data);
 gboolean inf_guests_check_finish (GAsyncResult *result, GError **error);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGuests, inf_guests_free)

@@ -96,5 +96,3 @@ void inf_http_call_respond_attachment (InfHttpCall *call, const char *name, int 
                                        guint64 size_bytes);
 void inf_http_call_respond_error (InfHttpCall *call, GError *error);
 InfOp *inf_http_call_begin_op (InfHttpCall *call, InfNode *node, InfOpValueFunc send);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHttpServer, inf_http_server_free)

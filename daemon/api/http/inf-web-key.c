@@ -16,7 +16,6 @@
  * is NAME.MAC, and a cookie is EXPIRY.MAC. Replacing the secret revokes them all. */
 
 #define SECRET_BYTES 32
-#define SECRET_CHARS 52 /* the length of the secret in base32 */
 #define MAC_BYTES 20
 #define MAX_COOKIE_CHARS 128
 #define FILE_NAME "web-token"

@@ -4,7 +4,6 @@
 
 #include "common/inf-error.h"
 #include "daemon/node/inf-node-grid.h"
-#include "grid/submit/job/inf-job-defaults.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-job-file.h"
 

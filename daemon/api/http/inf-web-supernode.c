@@ -3,7 +3,6 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-name.h"
-#include "discovery/registry/inf-registry-messages.h"
 
 /* The routes under /api/supernode/, which let guests (programs that do not run Infinity) share
  * and search for files. Every member serves these routes. A node without a search index forwards

@@ -6,7 +6,6 @@
 #include "discovery/files/inf-store-pins.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-node-name.h"
-#include "discovery/registry/inf-registry-messages.h"
 
 /* Returns whether a member may still serve its files. */
 gboolean

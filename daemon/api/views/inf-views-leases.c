@@ -1,7 +1,5 @@
 #include "daemon/api/views/inf-views.h"
 
-#include "common/inf-clock.h"
-
 static char **
 list_hosts (InfHostLease *lease)
 {

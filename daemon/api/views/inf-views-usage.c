@@ -1,7 +1,6 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-error.h"
-#include "daemon/node/usage/inf-earnings.h"
 
 #define MAX_DAYS 366
 

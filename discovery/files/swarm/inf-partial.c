@@ -3,7 +3,6 @@
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <glib/gstdio.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 #include "common/inf-error.h"
 #include "common/inf-host-port.h"
 #include "common/inf-little-endian.h"
-#include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-peer-record-private.h"
 #include "discovery/identity/inf-signed.h"

@@ -12,5 +12,3 @@ typedef struct _InfInterfaceWatch InfInterfaceWatch;
 InfInterfaceWatch *inf_interface_watch_new (GMainContext *context, GSourceFunc changed,
                                             gpointer data);
 void inf_interface_watch_free (InfInterfaceWatch *watch);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInterfaceWatch, inf_interface_watch_free)

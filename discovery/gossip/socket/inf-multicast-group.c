@@ -1,11 +1,9 @@
 #include "discovery/gossip/socket/inf-multicast-group.h"
 
 #include "common/inf-error.h"
-#include "discovery/gossip/message/inf-address.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>

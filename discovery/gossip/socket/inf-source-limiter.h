@@ -19,5 +19,3 @@ gboolean inf_source_limiter_admit (InfSourceLimiter *limiter, const InfAddress *
                                    gint64 now_us);
 void inf_source_limiter_trust (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us);
 void inf_source_limiter_penalize (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSourceLimiter, inf_source_limiter_free)

@@ -69,5 +69,3 @@ void inf_rumor_queue_drop_subject (InfRumorQueue *rumors, guint64 subject);
 
 guint inf_rumor_queue_take (InfRumorQueue *rumors, guint64 recipient, guint n_live,
                             gsize space_bytes, GPtrArray *lists[INF_RUMOR_N_CLASSES]);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRumorQueue, inf_rumor_queue_free)

@@ -30,5 +30,3 @@ gboolean inf_verify_cache_check_heartbeat (InfVerifyCache *cache, const InfHeart
                                            const InfPublicKey *subject);
 gboolean inf_verify_cache_check_accusation (InfVerifyCache *cache, const InfAccusation *accusation,
                                             const InfPublicKey *accuser);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfVerifyCache, inf_verify_cache_unref)

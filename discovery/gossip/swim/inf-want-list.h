@@ -21,5 +21,3 @@ void inf_want_list_add (InfWantList *wants, guint64 item, guint64 source, gint64
 void inf_want_list_remove (InfWantList *wants, guint64 item);
 gboolean inf_want_list_take (InfWantList *wants, gint64 now_us, guint max_items,
                              guint64 *ret_source, GArray *items);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWantList, inf_want_list_free)

@@ -62,5 +62,3 @@ gboolean inf_link_frame_parser_feed (InfLinkFrameParser *parser, const guint8 *d
 
 void inf_link_frame_write_header (const InfLinkFrameHeader *header,
                                   guint8 ret_bytes[INF_LINK_FRAME_HEADER_BYTES]);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkFrameParser, inf_link_frame_parser_free)

@@ -4,8 +4,6 @@
 #include "common/inf-little-endian.h"
 #include "common/inf-protocols.h"
 
-#include <string.h>
-
 /* Multiplexes many streams over one link. This module does no I/O: the driver feeds it the
  * received bytes, and sends the contents of inf_link_mux_get_output() through the #InfLinkReplay.
  *

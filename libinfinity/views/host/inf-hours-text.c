@@ -1,7 +1,6 @@
 #include "libinfinity/views/host/inf-hours-text.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* Parses and formats a hosting schedule such as "mon-fri 18:00-8:00, sat sun 0:00-24:00". Each
  * part has days and an optional time range. A range that ends before it starts continues past

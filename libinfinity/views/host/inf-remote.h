@@ -56,4 +56,3 @@ typedef struct
 extern const InfRecordType inf_remote_request_type, inf_remote_reply_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRemoteRequest, inf_record_unref)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRemoteReply, inf_record_unref)

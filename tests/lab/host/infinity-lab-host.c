@@ -2,7 +2,6 @@
 #include "tests/lab/host/inf-lab-mounts.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
-#include "tests/lab/inf-lab-names.h"
 #include "tests/lab/inf-lab-programs.h"
 #include "tests/lab/supervisor/inf-lab-lan.h"
 
