@@ -66,7 +66,6 @@ struct _InfSignIn
   GtkLabel *unlock_text;
   GtkWidget *unlock_group;
   GtkEditable *passphrase;
-  GtkWidget *remember_row;
   GtkSwitch *remember;
   GtkLabel *unlock_problem;
   GtkButton *unlock;
@@ -702,7 +701,6 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, unlock_text);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, unlock_group);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, passphrase);
-  gtk_widget_class_bind_template_child (widget_class, InfSignIn, remember_row);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, remember);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, unlock_problem);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, unlock);
