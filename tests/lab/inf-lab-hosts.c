@@ -5,7 +5,7 @@
 #include "tests/lab/inf-lab-names.h"
 #include "tests/lab/inf-lab-process-private.h"
 
-/* Controls a lab's hosts and runs commands in them. Network faults are in inf-lab-wires.c. */
+/* Controls a lab's hosts and runs commands in them. */
 
 static guint
 find_host (InfLab *lab, const char *host, GError **error)
@@ -98,6 +98,14 @@ inf_lab_get_status (InfLab *lab, GError **error)
   return reply ? g_ptr_array_ref (reply->hosts) : NULL;
 }
 
+/**
+ * inf_lab_request_host:
+ * @verb: a fault's command from docs/internals/lab.md, such as "cut" or "kill"
+ * @other: (nullable): the receiver, for "block" and "unblock"
+ * @value: percent for "loss", Mbit/s for "rate", and milliseconds for "delay"; 0 ends the fault
+ *
+ * Injects or undoes a fault. A network fault lasts even if the host is killed and booted.
+ */
 gboolean
 inf_lab_request_host (InfLab *lab, const char *verb, const char *host, const char *other,
                       double value, GError **error)
@@ -136,30 +144,6 @@ inf_lab_set_router (InfLab *lab, const char *kind, const char *const *hosts, GEr
         return FALSE;
     }
   return TRUE;
-}
-
-/**
- * inf_lab_kill:
- *
- * Simulates a power failure: kills all of the host's processes at once and takes it off the
- * network. No process is left on return.
- */
-gboolean
-inf_lab_kill (InfLab *lab, const char *host, GError **error)
-{
-  return inf_lab_request_host (lab, "kill", host, NULL, 0, error);
-}
-
-/**
- * inf_lab_boot:
- *
- * Starts a host that is down. Its home directory and network faults are preserved, its /tmp is
- * empty, and no programs are running.
- */
-gboolean
-inf_lab_boot (InfLab *lab, const char *host, GError **error)
-{
-  return inf_lab_request_host (lab, "boot", host, NULL, 0, error);
 }
 
 /**

@@ -14,5 +14,3 @@ struct _InfLab
 };
 
 InfLabReply *inf_lab_request (InfLab *lab, const InfLabRequest *request, GError **error);
-gboolean inf_lab_request_host (InfLab *lab, const char *verb, const char *host, const char *other,
-                               double value, GError **error);

@@ -50,7 +50,7 @@ char *inf_lab_dup_tmp (InfLab *lab, const char *host);
 /**
  * InfLabHostStatus:
  * @address: the IPv4 address
- * @cut: whether the host is disconnected by inf_lab_cut()
+ * @cut: whether the host is disconnected by "cut"
  * @loss_percent: packet loss, 0 to 100
  * @rate_mbit: bandwidth limit in each direction, or 0 for none
  * @delay_ms: added one-way latency
@@ -72,17 +72,10 @@ typedef struct
 
 GPtrArray *inf_lab_get_status (InfLab *lab, GError **error);
 
-gboolean inf_lab_cut (InfLab *lab, const char *host, GError **error);
-gboolean inf_lab_heal (InfLab *lab, const char *host, GError **error);
-gboolean inf_lab_block (InfLab *lab, const char *from, const char *to, GError **error);
-gboolean inf_lab_unblock (InfLab *lab, const char *from, const char *to, GError **error);
-gboolean inf_lab_loss (InfLab *lab, const char *host, double percent, GError **error);
-gboolean inf_lab_rate (InfLab *lab, const char *host, double mbit, GError **error);
-gboolean inf_lab_delay (InfLab *lab, const char *host, double ms, GError **error);
+gboolean inf_lab_request_host (InfLab *lab, const char *verb, const char *host, const char *other,
+                               double value, GError **error);
 gboolean inf_lab_set_router (InfLab *lab, const char *kind, const char *const *hosts,
                              GError **error);
-gboolean inf_lab_kill (InfLab *lab, const char *host, GError **error);
-gboolean inf_lab_boot (InfLab *lab, const char *host, GError **error);
 
 InfLabProcess *inf_lab_exec (InfLab *lab, const char *host, const InfLabCommand *command,
                              GError **error);

@@ -5,7 +5,6 @@
 #include "tests/lab/inf-lab-attach.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
-#include "tests/lab/inf-lab-private.h"
 #include "tests/lab/inf-lab.h"
 
 #include <sys/wait.h>

@@ -10,7 +10,6 @@ lab_lib = static_library('inf-lab',
   'inf-lab-programs.c',
   'inf-lab-rules.c',
   'inf-lab-text-fd.c',
-  'inf-lab-wires.c',
   include_directories: root_inc,
   c_pch: gio_pch,
   dependencies: common_dep)

@@ -21,12 +21,12 @@ move (const char *host)
       "ip -4 addr flush dev eth0 && ip addr add 10.99.0.%u/16 dev eth0", 100 + n_moves++);
 
   if (has_gap)
-    g_assert_true (inf_lab_cut (grid->lab, host, NULL));
+    g_assert_true (inf_lab_request_host (grid->lab, "cut", host, NULL, 0, NULL));
   g_assert_cmpint (lab_fixture_sh (grid->lab, host, script, NULL), ==, 0);
   if (!has_gap)
     return;
   grid_await_peer_state (grid, "ash", host, "dead");
-  g_assert_true (inf_lab_heal (grid->lab, host, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", host, NULL, 0, NULL));
 }
 
 static gboolean
@@ -132,7 +132,7 @@ test_transfers (gconstpointer mover)
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak",
                                    "rm -rf /tmp/to && head -c 4M /dev/urandom >/tmp/large", NULL),
                    ==, 0);
-  g_assert_true (inf_lab_rate (grid->lab, "elm", 8, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "elm", NULL, 8, NULL));
   g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "--input", "/tmp/large", "--to",
                                       "/tmp/to", "sh", "-c", "(echo; cat /tmp/large) >copy", NULL);
   await_transfer (job, "files to elm");

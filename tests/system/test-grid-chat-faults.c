@@ -38,13 +38,13 @@ test_partition (void)
   g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
   g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
   grid_chatter_await (oak, "present", "name", "ash");
-  g_assert_true (inf_lab_cut (grid->lab, "oak", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "oak", NULL, 0, &error));
   grid_chatter_send (elm, "without oak");
   grid_chatter_await (oak, "left", "name", "ash");
   grid_chatter_send (oak, "alone");
   grid_chatter_await (oak, "message", "text", "alone");
 
-  g_assert_true (inf_lab_heal (grid->lab, "oak", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "oak", NULL, 0, &error));
   grid_chatter_await (ash, "message", "text", "alone");
   grid_chatter_await (oak, "message", "text", "without oak");
   grid_chatter_send (oak, "together");
@@ -117,7 +117,7 @@ test_slow_server (void)
       grid_chatter_send (chatter, grid_host (grid, i));
       grid_chatter_await (chatter, "message", "text", grid_host (grid, i));
     }
-  g_assert_true (inf_lab_rate (grid->lab, "oak", 1, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "oak", NULL, 1, NULL));
   for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
     chatters[i] = grid_chatter_start (grid, hosts[i]);
   for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)

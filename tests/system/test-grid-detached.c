@@ -142,9 +142,9 @@ test_result_on_unreachable_host (void)
 
   kill_node ("oak");
   gint64 max_run_us = finish_program ();
-  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "elm", NULL, 0, NULL));
   grid_poll (has_waited_for_elm, job, GRID_TIMEOUT_MS, "the job waits for elm");
-  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "elm", NULL, 0, NULL));
   expect_complete (job, max_run_us);
 }
 
@@ -219,7 +219,7 @@ test_cancel_warns_of_a_lost_result (void)
 
   kill_node ("oak");
   finish_program ();
-  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "elm", NULL, 0, NULL));
   grid_poll (has_waited_for_elm, job, GRID_TIMEOUT_MS, "the job waits for elm");
   g_autofree char *decline
       = g_strdup_printf ("echo n | script -qec 'infinity job cancel %s' /dev/null", job);
@@ -227,7 +227,7 @@ test_cancel_warns_of_a_lost_result (void)
   g_autoptr (GridResult) cancel = grid_call (grid, "oak", "job", "cancel", job, NULL);
   g_assert_nonnull (strstr (cancel->err, "is blocked: waiting for elm"));
   g_assert_nonnull (strstr (cancel->err, "the output files on elm were not downloaded"));
-  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "elm", NULL, 0, NULL));
   grid_await_peer_state (grid, "oak", "elm", "alive");
   grid_await_clean (grid);
 }

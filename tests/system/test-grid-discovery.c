@@ -75,7 +75,7 @@ test_a_killed_host_is_dead (void)
   g_autoptr (GError) error = NULL;
   Expected expected = { grid, "fir", "dead" };
 
-  g_assert_true (inf_lab_kill (grid->lab, "fir", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "fir", NULL, 0, &error));
   grid_poll (all_agree, &expected, DEAD_WITHIN_MS, "all nodes see only fir as dead");
 }
 
@@ -87,9 +87,9 @@ test_disconnected_host_rejoins (void)
   Expected expected = { grid, "yew", "dead" };
   Expected all_alive = { .grid = grid };
 
-  g_assert_true (inf_lab_cut (grid->lab, "yew", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "yew", NULL, 0, &error));
   grid_poll (all_agree, &expected, DEAD_WITHIN_MS, "all nodes see only yew as dead");
-  g_assert_true (inf_lab_heal (grid->lab, "yew", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "yew", NULL, 0, &error));
   grid_poll (all_agree, &all_alive, GRID_TIMEOUT_MS, "yew has rejoined");
 }
 
@@ -128,8 +128,8 @@ test_a_node_that_is_away_is_not_dead (void)
   grid_assert_prints_on (grid, "yew", announce_suspend, "*suspending\n");
   grid_await_peer_state (grid, "oak", "yew", "away");
   grid_await_peer_state (grid, "elm", "yew", "away");
-  g_assert_true (inf_lab_kill (grid->lab, "yew", &error));
-  g_assert_true (inf_lab_kill (grid->lab, "fir", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "yew", NULL, 0, &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "fir", NULL, 0, &error));
   grid_await_peer_state (grid, "oak", "fir", "dead");
   grid_await_peer_state (grid, "elm", "fir", "dead");
   g_autofree char *at_oak = grid_peer_state (grid, "oak", "yew");

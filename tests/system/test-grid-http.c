@@ -193,12 +193,12 @@ test_curl_client (void)
   g_autofree char *by_guest = g_strconcat ("/api/supernode/search?node_name=", guest, NULL);
   Query of_guest = { grid, "fir", by_guest, "name", "weather" };
   g_assert_true (is_listed (&of_guest));
-  inf_lab_kill (grid->lab, "ash", &error);
+  inf_lab_request_host (grid->lab, "kill", "ash", NULL, 0, &error);
   g_assert_no_error (error);
   g_test_timer_start ();
   grid_poll (is_gone, &members, MEMBER_GONE_WITHIN_MS, "ash is gone");
   g_test_message ("a member is gone after %.1f s", g_test_timer_elapsed ());
-  inf_lab_kill (grid->lab, guest, &error);
+  inf_lab_request_host (grid->lab, "kill", guest, NULL, 0, &error);
   g_assert_no_error (error);
   g_test_timer_start ();
   grid_poll (is_gone, &guests, GUEST_GONE_WITHIN_MS, "the guest is gone");

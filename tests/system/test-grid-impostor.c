@@ -154,9 +154,9 @@ test_replayed_by_an_outsider (void)
   end_replay (&replay);
 
   /* After a crash, oak no longer knows which datagrams it has seen. */
-  g_assert_true (inf_lab_kill (grid->lab, "elm", NULL));
-  g_assert_true (inf_lab_kill (grid->lab, "oak", NULL));
-  g_assert_true (inf_lab_boot (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "elm", NULL, 0, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "oak", NULL, 0, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "boot", "oak", NULL, 0, NULL));
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "rm $INFINITY_HOME/gossip", NULL), ==, 0);
   grid_must (grid, "oak", "daemon", "start", NULL);
   replay = start_replay (grid, "ash");
@@ -175,7 +175,7 @@ test_replay_does_not_revive_dead_node (void)
   grid_create (grid, NULL);
   record_elm (grid);
   Replay replay = start_replay (grid, "elm");
-  g_assert_true (inf_lab_kill (grid->lab, "elm", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "elm", NULL, 0, &error));
   grid_await_views (grid, "oak", "elm", "dead", DETECTED_WITHIN_MS);
   grid_watch_views (grid, "oak", "elm", "alive", WATCH_MS / 3);
   grid_must (grid, "oak", "daemon", "stop", NULL);
@@ -230,10 +230,10 @@ test_a_removed_member_lies (void)
   g_autoptr (GError) error = NULL;
   g_autoptr (InfLabProcess) liar = NULL;
 
-  g_assert_true (inf_lab_cut (grid->lab, "fir", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "fir", NULL, 0, &error));
   grid_must (grid, "oak", "grid", "remove", "yew", NULL);
   grid_await_views (grid, "oak elm ash", "yew", "unknown", GRID_TIMEOUT_MS);
-  g_assert_true (inf_lab_heal (grid->lab, "fir", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "fir", NULL, 0, &error));
   grid_await_views (grid, "fir", "yew", "unknown", GRID_TIMEOUT_MS);
   grid_await_views (grid, HONEST, HONEST, "alive", GRID_TIMEOUT_MS);
 

@@ -236,7 +236,8 @@ test_a_host_dies_in_mid_list (void)
   grid_set_hosting (grid, "oak", TRUE);
   g_autoptr (JsonNode) running = grid_job (grid, "oak", job);
   JsonArray *hosts = json_object_get_array_member (json_node_get_object (running), "hosts");
-  g_assert_true (inf_lab_kill (grid->lab, json_array_get_string_element (hosts, 0), NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", json_array_get_string_element (hosts, 0),
+                                       NULL, 0, NULL));
   grid_poll (is_done, job, 2 * GRID_TIMEOUT_MS, "the next attempt is done");
 
   g_assert_cmpuint (count_lines ("rest/fetch.jsonl"), ==, N_GATED);

@@ -16,7 +16,7 @@ set_rate (const char *host, double mbit)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_lab_rate (grid->lab, host, mbit, &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", host, NULL, mbit, &error));
   g_assert_no_error (error);
 }
 

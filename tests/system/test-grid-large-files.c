@@ -27,8 +27,8 @@ set_link (Grid *grid, const char *host, double mbit, double delay_ms)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_lab_rate (grid->lab, host, mbit, &error));
-  g_assert_true (inf_lab_delay (grid->lab, host, delay_ms, &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", host, NULL, mbit, &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "delay", host, NULL, delay_ms, &error));
 }
 
 static void

@@ -85,7 +85,7 @@ reboot_host (const char *host)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_lab_boot (grid->lab, host, &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "boot", host, NULL, 0, &error));
   grid_must (grid, host, "daemon", "start", NULL);
   grid_await_peer_state (grid, "oak", host, "alive");
 }
@@ -97,7 +97,7 @@ test_a_host_is_killed (void)
   g_autoptr (GError) error = NULL;
   gint64 start_us = g_get_monotonic_time ();
 
-  g_assert_true (inf_lab_kill (grid->lab, "ash", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "ash", NULL, 0, &error));
   await_failure (job, start_us);
   expect_failure (job, "host-died link-lost", "ash");
   await_nothing_runs_on ("oak", "elm");
@@ -112,13 +112,13 @@ test_a_host_is_cut_off (void)
   g_autoptr (GError) error = NULL;
   gint64 start_us = g_get_monotonic_time ();
 
-  g_assert_true (inf_lab_cut (grid->lab, "ash", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "ash", NULL, 0, &error));
   await_failure (job, start_us);
   expect_failure (job, "host-died link-lost", "ash");
   await_nothing_runs_on ("oak", "elm");
   await_nothing_runs_on ("ash", "ash");
   g_assert_cmpint (g_get_monotonic_time () - start_us, <, DETECTED_WITHIN_US);
-  g_assert_true (inf_lab_heal (grid->lab, "ash", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "ash", NULL, 0, &error));
   grid_await_peer_state (grid, "oak", "ash", "alive");
   grid_await_clean (grid);
 }
@@ -134,7 +134,7 @@ test_retry_on_spare_host (void)
   job = grid_submit (grid, "oak", "--nodes", "2", "--retries", "1", payload, "sleep", "2", NULL);
   grid_await_waiting (grid, job, 2);
   grid_set_hosting (grid, "fir", TRUE);
-  g_assert_true (inf_lab_kill (grid->lab, "ash", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "ash", NULL, 0, &error));
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   shown = grid_job (grid, "oak", job);
   g_assert_cmpstr (grid_text (shown, "state"), ==, "done");
@@ -216,12 +216,12 @@ test_run_ends_without_a_network (void)
 {
   g_autoptr (InfLabProcess) run = run_on_elm_and_ash ("offline");
 
-  g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "oak", NULL, 0, NULL));
   g_assert_cmpint (grid_await_exit (run), ==, JOB_FAILED);
   expect_failure ("offline-1", "host-died link-lost", NULL);
   g_assert_cmpint (grid_credits (grid, "oak", "escrowed"), ==, 0);
   await_nothing_runs_on ("elm", "ash");
-  g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "oak", NULL, 0, NULL));
   grid_await_clean (grid);
 }
 

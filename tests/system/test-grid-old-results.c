@@ -49,13 +49,13 @@ static void
 test_offline_for_nine_days (void)
 {
   start_job ("offline", "oak", "4M");
-  g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "oak", NULL, 0, NULL));
   finish_jobs ();
   grid_assert_prints (
       grid, "await 'infinity job show --json offline-1 | grep -q \"blocked. *: *true\"'", "");
   grid_shift_clocks (grid, NULL, GRID_CLOCK_MONOTONIC, 9 * DAY_S);
   grid_await_state (grid, "oak", "offline-1", "running");
-  g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "oak", NULL, 0, NULL));
   g_assert_cmpint (grid_wait (grid, "oak", "offline-1"), ==, 0);
   grid_await_clean (grid);
 }

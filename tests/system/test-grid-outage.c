@@ -16,7 +16,7 @@ start_and_cut (const char *program, const char *verb)
   char *job = grid_submit (grid, "oak", "--no-requeue", "--host", "elm,ash", program, verb, NULL);
 
   grid_await_waiting (grid, job, 2);
-  g_assert_true (inf_lab_cut (grid->lab, "ash", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "ash", NULL, 0, NULL));
   cut_at_us = g_get_monotonic_time ();
   grid_await_peer_state (grid, "oak", "ash", "dead");
   return job;
@@ -43,7 +43,7 @@ test_job_survives (void)
   /* This is longer than the gossip and ping timeouts. */
   cut_s = g_test_slow () ? 30 : 10;
   grid_poll (has_been_silent, job, GRID_TIMEOUT_MS, "the job names the unresponsive host");
-  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "ash", NULL, 0, NULL));
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   grid_await_clean (grid);
   gint64 unpaid = grid_credits (grid, "elm", "balance") - grid_credits (grid, "ash", "balance");
@@ -61,7 +61,8 @@ set_ash_muted (gboolean is_muted)
                          is_muted ? "-A" : "-D");
 
   g_assert_cmpint (lab_fixture_sh (grid->lab, "ash", script, NULL), ==, 0);
-  g_assert_true ((is_muted ? inf_lab_block : inf_lab_unblock) (grid->lab, "ash", "elm", NULL));
+  g_assert_true (
+      inf_lab_request_host (grid->lab, is_muted ? "block" : "unblock", "ash", "elm", 0, NULL));
 }
 
 static gboolean
@@ -82,7 +83,7 @@ test_closed_link_is_dialed_again (void)
   cut_s = 15;
   grid_poll (has_been_silent, job, GRID_TIMEOUT_MS, "the job names the unresponsive host");
   set_ash_muted (TRUE);
-  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "ash", NULL, 0, NULL));
   grid_poll (has_stopped_waiting, job, GRID_TIMEOUT_MS, "oak stops waiting for ash");
   set_ash_muted (FALSE);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
@@ -99,10 +100,10 @@ test_download_waits_for_the_link (void)
 
   cut_s = 9;
   grid_poll (has_been_silent, job, GRID_TIMEOUT_MS, "the job names the unresponsive host");
-  g_assert_true (inf_lab_block (grid->lab, "ash", "oak", NULL));
-  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "block", "ash", "oak", 0, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "ash", NULL, 0, NULL));
   grid_await_state (grid, "oak", job, "collecting");
-  g_assert_true (inf_lab_unblock (grid->lab, "ash", "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "unblock", "ash", "oak", 0, NULL));
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   grid_await_clean (grid);
 }
@@ -114,7 +115,7 @@ test_a_cancel_does_not_wait (void)
   g_autofree char *job = start_and_cut (payload, "wait");
 
   grid_must (grid, "oak", "job", "cancel", job, NULL);
-  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "ash", NULL, 0, NULL));
   grid_await_clean (grid);
 }
 
@@ -123,9 +124,9 @@ test_a_restarted_host_is_not_waited_for (void)
 {
   g_autofree char *job = start_and_cut (payload, "wait");
 
-  g_assert_true (inf_lab_kill (grid->lab, "ash", NULL));
-  g_assert_true (inf_lab_boot (grid->lab, "ash", NULL));
-  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "ash", NULL, 0, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "boot", "ash", NULL, 0, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "ash", NULL, 0, NULL));
   grid_must (grid, "ash", "daemon", "start", NULL);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
   grid_assert_cause (grid, job, "host-stopped host-died link-lost", "ash");
@@ -138,7 +139,7 @@ test_host_waits_for_slow_staging (void)
 {
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "head -c 9M /dev/urandom >/tmp/large", NULL),
                    ==, 0);
-  g_assert_true (inf_lab_rate (grid->lab, "ash", 1, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "ash", NULL, 1, NULL));
   g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", "--input", "/tmp/large", payload,
                                       "sleep", "0", NULL);
   grid_await_jobs_finished (grid, "oak", 4 * GRID_TIMEOUT_MS);

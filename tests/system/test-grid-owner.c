@@ -182,14 +182,14 @@ test_disconnecting_stops_jobs (void)
 static void
 test_disconnecting_waits_for_outputs (void)
 {
-  g_assert_true (inf_lab_rate (grid->lab, "elm", 3, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "elm", NULL, 3, NULL));
   g_autofree char *job = grid_submit (grid, "oak", payload, "output", "8", NULL);
 
   grid_await_state (grid, "oak", job, "collecting");
   grid_must (grid, "elm", "disconnect", "--finish", NULL);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   await_connection ("offline");
-  g_assert_true (inf_lab_rate (grid->lab, "elm", 0, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "elm", NULL, 0, NULL));
   grid_must (grid, "elm", "connect", NULL);
   grid_await_peer_state (grid, "oak", "elm", "alive");
 }

@@ -24,15 +24,14 @@ set_split (Grid *grid, gboolean is_split)
   g_auto (GStrv) left = g_strsplit (LEFT, " ", -1);
   g_auto (GStrv) right = g_strsplit (RIGHT, " ", -1);
   g_autoptr (GError) error = NULL;
-  gboolean (*set) (InfLab *, const char *, const char *, GError **)
-      = is_split ? inf_lab_block : inf_lab_unblock;
+  const char *verb = is_split ? "block" : "unblock";
 
   for (guint i = 0; left[i]; i++)
     for (guint j = 0; right[j]; j++)
       {
-        set (grid->lab, left[i], right[j], &error);
+        inf_lab_request_host (grid->lab, verb, left[i], right[j], 0, &error);
         g_assert_no_error (error);
-        set (grid->lab, right[j], left[i], &error);
+        inf_lab_request_host (grid->lab, verb, right[j], left[i], 0, &error);
         g_assert_no_error (error);
       }
 }
@@ -79,7 +78,7 @@ test_one_way_link (void)
   g_autoptr (Grid) grid = grid_start (4);
   g_autoptr (GError) error = NULL;
 
-  inf_lab_block (grid->lab, "elm", "oak", &error);
+  inf_lab_request_host (grid->lab, "block", "elm", "oak", 0, &error);
   g_assert_no_error (error);
   grid_watch_views (grid, "oak elm ash fir", "oak elm ash fir", "dead left unknown", WATCH_MS);
 }

@@ -102,10 +102,10 @@ test_job_waits_for_other_hosts (void)
 
   /* oak restarts without a network, and so knows no other node. */
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "oak", NULL, 0, NULL));
   grid_must (grid, "oak", "daemon", "start", NULL);
   grid_await_cause (grid, job, "too-few-hosts", "found", 0);
-  g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "oak", NULL, 0, NULL));
 
   grid_must (grid, "ash", "host", "resume", NULL);
   grid_await_waiting (grid, job, 1);

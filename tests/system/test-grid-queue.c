@@ -221,8 +221,8 @@ test_mutually_unreachable_hosts (void)
 {
   grid_must (grid, "oak", "run", "--nodes", "2", "--host", "ash,fir", payload, "sleep", "0", NULL);
   grid_await_clean (grid);
-  g_assert_true (inf_lab_block (grid->lab, "ash", "fir", NULL));
-  g_assert_true (inf_lab_block (grid->lab, "fir", "ash", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "block", "ash", "fir", 0, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "block", "fir", "ash", 0, NULL));
   grid_must (grid, "oak", "run", "--nodes", "2", "--host", "ash,fir,yew", payload, "sleep", "0",
              NULL);
   guint n_before = count_leases ();

@@ -58,13 +58,13 @@ inject (Fault fault)
       grid_await_node_gone (grid, fault.host);
       break;
     case POWER_CUT:
-      g_assert_true (inf_lab_kill (grid->lab, fault.host, NULL));
+      g_assert_true (inf_lab_request_host (grid->lab, "kill", fault.host, NULL, 0, NULL));
       break;
     case CUT:
-      g_assert_true (inf_lab_cut (grid->lab, fault.host, NULL));
+      g_assert_true (inf_lab_request_host (grid->lab, "cut", fault.host, NULL, 0, NULL));
       break;
     case LOSS:
-      g_assert_true (inf_lab_loss (grid->lab, fault.host, 20, NULL));
+      g_assert_true (inf_lab_request_host (grid->lab, "loss", fault.host, NULL, 20, NULL));
       break;
     case STOP:
       grid_must (grid, fault.host, "daemon", "stop", NULL);
@@ -86,11 +86,11 @@ static void
 repair (Fault fault)
 {
   if (fault.kind == POWER_CUT)
-    g_assert_true (inf_lab_boot (grid->lab, fault.host, NULL));
+    g_assert_true (inf_lab_request_host (grid->lab, "boot", fault.host, NULL, 0, NULL));
   else if (fault.kind == CUT)
-    g_assert_true (inf_lab_heal (grid->lab, fault.host, NULL));
+    g_assert_true (inf_lab_request_host (grid->lab, "heal", fault.host, NULL, 0, NULL));
   else if (fault.kind == LOSS)
-    g_assert_true (inf_lab_loss (grid->lab, fault.host, 0, NULL));
+    g_assert_true (inf_lab_request_host (grid->lab, "loss", fault.host, NULL, 0, NULL));
   else if (fault.kind == FULL_DISK)
     grid_set_disk_full (grid, fault.host, FALSE);
   else if (fault.kind == RECLAIM)

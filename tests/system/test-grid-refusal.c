@@ -85,10 +85,10 @@ test_stops_fitting (void)
   g_autofree char *job = start_waiting ("--slots=2");
 
   grid_assert_prints (grid, "infinity submit --no-wait /bin/true || echo failed", "*failed\n");
-  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "elm", NULL, 0, NULL));
   grid_assert_prints (grid, "await 'infinity jobs --json | grep -q offline'; infinity jobs",
                       "*queued*");
-  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "elm", NULL, 0, NULL));
   grid_set (grid, "elm", "--price", "10", "price", 10000000);
   grid_refused (grid, JOB_REFUSED, "could use up all your credits", "oak", "run", "--slots=all",
                 "-t", "5d", "/bin/true", NULL);

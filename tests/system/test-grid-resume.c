@@ -28,7 +28,7 @@ strand (const char *name, const char *options)
   write_counter ("[ $n = 2 ] || { echo @infinity checkpoint; sleep 3000; }");
   grid_assert_prints (grid, submit, "");
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "elm", NULL, 0, NULL));
   grid_restart_with_clocks (grid, "oak");
   grid_assert_prints (grid, "await 'infinity jobs | grep \"not seen\"'",
                       "*waiting for elm, not seen since *:??\n");
@@ -53,7 +53,7 @@ assert_finishes_once (const char *job)
 {
   grid_await_state (grid, "oak", job, "done");
   g_assert_cmpint (grid_count_job_processes (grid, "elm"), >, 0);
-  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "elm", NULL, 0, NULL));
   grid_await_clean (grid);
   grid_assert_prints (grid, "ls; cat state notes", "count\nnotes\nstate\n2\nmine\n2\n");
 }
@@ -95,13 +95,13 @@ test_silent_host_without_free_hosts (void)
   assert_waits_after ("third-1", 16);
 
   /* A submitter that reaches nobody must assume that it is offline itself. */
-  g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "oak", NULL, 0, NULL));
   grid_restart_with_clocks (grid, "oak");
   grid_set_hosting (grid, "oak", TRUE);
   grid_assert_prints (grid, "await 'infinity jobs 2>&1 | grep -q \"not seen\"'", "");
   assert_waits_after ("third-1", 16);
   grid_set_hosting (grid, "oak", FALSE);
-  g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "oak", NULL, 0, NULL));
   grid_await_peer_state (grid, "oak", "ash", "alive");
   assert_waits_after ("third-1", 0);
   assert_waits_after ("third-1", 16);
@@ -117,7 +117,7 @@ test_one_of_two_hosts_is_silent (void)
                      "echo up; [ $n = 1 ] || srun sleep 3000");
   grid_assert_prints (grid, "rm -f count; infinity submit -q ./wide >/dev/null", "");
   grid_poll_log (grid, "oak", "wide-1", "up\n");
-  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "elm", NULL, 0, NULL));
   grid_assert_prints (grid,
                       "await 'infinity jobs 2>&1 | grep -q \"waiting for elm\"'\n"
                       "infinity job retry wide-1",
@@ -127,7 +127,7 @@ test_one_of_two_hosts_is_silent (void)
   grid_await_state (grid, "oak", "wide-1", "queued");
   grid_set_hosting (grid, "oak", TRUE);
   grid_assert_prints (grid, "infinity job wait wide-1; cat count", "*\n1\n");
-  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "elm", NULL, 0, NULL));
   grid_await_clean (grid);
 }
 
@@ -139,17 +139,17 @@ test_silent_host_during_download (void)
   grid_write_script (grid, "big",
                      "#SBATCH -n 1\nn=${SLURM_RESTART_COUNT:-0}; echo $n >out$n\n"
                      "[ $n = 1 ] || head -c 30M /dev/urandom >out");
-  g_assert_true (inf_lab_rate (grid->lab, "elm", 4, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "elm", NULL, 4, NULL));
   grid_assert_prints (grid, "infinity submit -q --no-software ./big >/dev/null", "");
   grid_await_state (grid, "oak", "big-1", "collecting");
-  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "elm", NULL, 0, NULL));
   grid_restart_with_clocks (grid, "oak");
   grid_set_hosting (grid, "ash", TRUE);
   grid_assert_prints (grid,
                       "await 'infinity jobs 2>&1 | grep -q \"waiting for elm\"'\n"
                       "infinity job retry big-1; infinity job wait big-1; echo out*",
                       "*Retrying*\nout1\n");
-  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "elm", NULL, 0, NULL));
   grid_await_clean (grid);
 }
 

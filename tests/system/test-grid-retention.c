@@ -122,7 +122,7 @@ test_results_survive_a_crash (void)
   gint64 before_ucredits = grid_credits (grid, "oak", "balance");
 
   grid_assert_prints (grid, "mkdir /tmp/in && cd /tmp/in && echo 1 >same && echo 2 >gone", "");
-  g_assert_true (inf_lab_rate (grid->lab, "elm", SLOW_MBIT, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "elm", NULL, SLOW_MBIT, NULL));
   g_autofree char *job
       = grid_submit (grid, "oak", "--host", "elm", "--input", "/tmp/in", "--to", "/tmp/out", "sh",
                      "-c", "head -c 8M /dev/urandom >large; echo 3 >tool; chmod 755 tool", NULL);
@@ -130,7 +130,7 @@ test_results_survive_a_crash (void)
   kill_node ("oak");
   g_autoptr (JsonNode) before = await_stopped ("elm");
   kill_node ("elm");
-  g_assert_true (inf_lab_rate (grid->lab, "elm", 0, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "elm", NULL, 0, NULL));
   start_node ("elm");
 
   g_autoptr (JsonNode) after = await_stopped ("elm");
@@ -153,12 +153,12 @@ test_results_survive_a_crash (void)
 static void
 test_download_survives_a_crash (void)
 {
-  g_assert_true (inf_lab_rate (grid->lab, "elm", SLOW_MBIT, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "elm", NULL, SLOW_MBIT, NULL));
   g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "--to", "/tmp/again", "sh",
                                       "-c", "head -c 8M /dev/urandom >large", NULL);
   await_on_elm ("test -e */synced");
   kill_node ("elm");
-  g_assert_true (inf_lab_rate (grid->lab, "elm", 0, NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "rate", "elm", NULL, 0, NULL));
   start_node ("elm");
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   grid_assert_prints (grid, "stat -c %s /tmp/again/large", "8388608\n");
@@ -335,12 +335,12 @@ test_hosts_are_partitioned (void)
   grid_must (grid, "ash", "host", "set", "--submitter-timeout", "5s", NULL);
   g_autofree char *job = submit_and_leave ();
 
-  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "cut", "elm", NULL, 0, NULL));
   g_autoptr (JsonNode) other = await_stopped ("ash");
   g_autoptr (JsonNode) first = await_stopped ("elm");
   g_assert_cmpstr (grid_text (other, "end-reason"), ==, "the job's first host elm was lost");
   g_assert_cmpstr (grid_text (first, "end-reason"), ==, "the job's host ash was lost");
-  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (grid->lab, "heal", "elm", NULL, 0, NULL));
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
   grid_await_clean (grid);
 }

@@ -65,13 +65,12 @@ share (Grid *grid, const char *host, const char *name)
 static void
 set_cut (Grid *grid, const char *one, const char *other, gboolean is_cut)
 {
-  gboolean (*set) (InfLab *, const char *, const char *, GError **)
-      = is_cut ? inf_lab_block : inf_lab_unblock;
+  const char *verb = is_cut ? "block" : "unblock";
   g_autoptr (GError) error = NULL;
 
-  set (grid->lab, one, other, &error);
+  inf_lab_request_host (grid->lab, verb, one, other, 0, &error);
   g_assert_no_error (error);
-  set (grid->lab, other, one, &error);
+  inf_lab_request_host (grid->lab, verb, other, one, 0, &error);
   g_assert_no_error (error);
 }
 
@@ -117,7 +116,7 @@ test_a_supernode_dies (void)
   g_autofree char *sha256 = share (grid, "ash", "numbers.txt");
   await_found (grid, "fir", sha256, "ash");
   set_cut (grid, "oak", "ash", FALSE);
-  inf_lab_kill (grid->lab, "elm", &error);
+  inf_lab_request_host (grid->lab, "kill", "elm", NULL, 0, &error);
   g_assert_no_error (error);
   grid_await_peer_state (grid, "fir", "elm", "dead");
   await_found (grid, "fir", sha256, "ash");
@@ -132,7 +131,7 @@ test_a_member_dies (void)
 
   await_found (grid, "oak", sha256, "ash");
   await_found (grid, "elm", sha256, "ash");
-  inf_lab_kill (grid->lab, "ash", &error);
+  inf_lab_request_host (grid->lab, "kill", "ash", NULL, 0, &error);
   g_assert_no_error (error);
   grid_await_peer_state (grid, "oak", "ash", "dead");
   await_gone (grid, "oak", sha256, "ash");

@@ -74,7 +74,7 @@ test_a_grid_without_any_udp_works (void)
   g_autoptr (GError) error = NULL;
 
   grid_await_agreement (grid);
-  g_assert_true (inf_lab_kill (grid->lab, "fir", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "fir", NULL, 0, &error));
   await_all (grid, "fir", "dead", DEAD_WITHIN_MS);
 }
 
@@ -85,7 +85,7 @@ test_a_filtered_hosts_death_is_noticed (void)
   g_autoptr (Grid) grid = start_filtered (2);
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_lab_kill (grid->lab, "yew", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "yew", NULL, 0, &error));
   await_all (grid, "yew", "dead", DEAD_WITHIN_MS);
 }
 
@@ -98,7 +98,7 @@ test_late_filter_causes_no_false_positives (void)
   for (guint i = 1; i <= N_HOSTS; i++)
     filter_udp (grid, grid_host (grid, i));
   /* Once all nodes have declared ash dead, any false positives would have appeared too. */
-  g_assert_true (inf_lab_kill (grid->lab, "ash", &error));
+  g_assert_true (inf_lab_request_host (grid->lab, "kill", "ash", NULL, 0, &error));
   await_all (grid, "ash", "dead", DEAD_WITHIN_MS);
   grid_await_peer_state (grid, "oak", "elm", "alive");
   grid_await_peer_state (grid, "elm", "yew", "alive");

@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "tests/lab/host/inf-lab-mounts.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
@@ -96,14 +97,10 @@ static const char *const dropped[]
 static gboolean
 is_fuse_open_to_all (void)
 {
-  int fd = open ("/dev/fuse", O_RDWR | O_CLOEXEC);
+  inf_autofd int fd = open ("/dev/fuse", O_RDWR | O_CLOEXEC);
   struct stat info;
 
-  if (fd < 0)
-    return FALSE;
-  gboolean is_open = fstat (fd, &info) == 0 && (info.st_mode & S_IWOTH);
-  close (fd);
-  return is_open;
+  return fd >= 0 && fstat (fd, &info) == 0 && (info.st_mode & S_IWOTH);
 }
 
 static char **

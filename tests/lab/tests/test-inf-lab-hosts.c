@@ -191,7 +191,7 @@ test_unknown_host (void)
   g_autoptr (InfLab) lab = lab_fixture_start (2);
   g_autoptr (GError) error = NULL;
 
-  g_assert_false (inf_lab_cut (lab, "ash", &error));
+  g_assert_false (inf_lab_request_host (lab, "cut", "ash", NULL, 0, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
 }
 

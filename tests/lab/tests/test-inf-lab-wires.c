@@ -21,7 +21,8 @@ test_cut_and_heal (gconstpointer delay_ms)
   g_autoptr (LabReceiver) elm = lab_fixture_receiver (lab, "elm", NULL);
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_lab_delay (lab, "oak", GPOINTER_TO_UINT (delay_ms), &error));
+  g_assert_true (
+      inf_lab_request_host (lab, "delay", "oak", NULL, GPOINTER_TO_UINT (delay_ms), &error));
   /* Resolve ARP first. Otherwise the kernel would queue packets during the cut and send them
    * later. */
   lab_fixture_send (lab, "elm", oak->address, "before", 10);
@@ -29,13 +30,13 @@ test_cut_and_heal (gconstpointer delay_ms)
   lab_fixture_send (lab, "oak", elm->address, "before", 10);
   lab_fixture_await (elm, "before");
 
-  g_assert_true (inf_lab_cut (lab, "oak", &error));
+  g_assert_true (inf_lab_request_host (lab, "cut", "oak", NULL, 0, &error));
   lab_fixture_send (lab, "elm", oak->address, "cut", 10);
   lab_fixture_send (lab, "oak", elm->address, "cut", 10);
   lab_fixture_send (lab, "ash", elm->address, "others", 10);
   lab_fixture_await (elm, "others");
 
-  g_assert_true (inf_lab_heal (lab, "oak", &error));
+  g_assert_true (inf_lab_request_host (lab, "heal", "oak", NULL, 0, &error));
   lab_fixture_send (lab, "elm", oak->address, "after", 1);
   lab_fixture_send (lab, "oak", elm->address, "after", 1);
   lab_fixture_await (oak, "after");
@@ -81,9 +82,9 @@ test_cut_is_silent (void)
   client = lab_fixture_net (lab, "elm", talk, in[0], out[1]);
   send_and_expect_echo (in[1], out[0], "one\n");
 
-  g_assert_true (inf_lab_cut (lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (lab, "cut", "elm", NULL, 0, NULL));
   send_and_expect_echo (in[1], -1, "two\n");
-  g_assert_true (inf_lab_heal (lab, "elm", NULL));
+  g_assert_true (inf_lab_request_host (lab, "heal", "elm", NULL, 0, NULL));
   g_assert_cmpint (read (out[0], text, sizeof text), ==, 4);
   g_assert_cmpint (memcmp (text, "two\n", 4), ==, 0);
   for (guint i = 0; i < 2; i++)
@@ -102,11 +103,11 @@ test_cut_holds_while_others_boot (void)
 
   lab_fixture_send (lab, "oak", elm->address, "before", 1);
   lab_fixture_await (elm, "before");
-  g_assert_true (inf_lab_cut (lab, "oak", NULL));
-  g_assert_true (inf_lab_kill (lab, "ash", NULL));
-  g_assert_true (inf_lab_boot (lab, "ash", NULL));
+  g_assert_true (inf_lab_request_host (lab, "cut", "oak", NULL, 0, NULL));
+  g_assert_true (inf_lab_request_host (lab, "kill", "ash", NULL, 0, NULL));
+  g_assert_true (inf_lab_request_host (lab, "boot", "ash", NULL, 0, NULL));
   lab_fixture_send (lab, "oak", elm->address, "cut", 10);
-  g_assert_true (inf_lab_heal (lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (lab, "heal", "oak", NULL, 0, NULL));
   lab_fixture_send (lab, "oak", elm->address, "after", 1);
   lab_fixture_await (elm, "after");
   g_assert_cmpuint (lab_fixture_count (elm, "cut"), ==, 0);
@@ -120,14 +121,14 @@ test_block_is_one_way (void)
   g_autoptr (LabReceiver) elm = lab_fixture_receiver (lab, "elm", NULL);
   g_autoptr (GError) error = NULL;
 
-  inf_lab_block (lab, "oak", "elm", &error);
+  inf_lab_request_host (lab, "block", "oak", "elm", 0, &error);
   g_assert_no_error (error);
   lab_fixture_send (lab, "oak", elm->address, "blocked", 10);
   lab_fixture_send (lab, "elm", oak->address, "other way", 1);
   lab_fixture_await (oak, "other way");
   lab_fixture_send (lab, "ash", elm->address, "from ash", 1);
   lab_fixture_await (elm, "from ash");
-  inf_lab_unblock (lab, "oak", "elm", &error);
+  inf_lab_request_host (lab, "unblock", "oak", "elm", 0, &error);
   g_assert_no_error (error);
   lab_fixture_send (lab, "oak", elm->address, "after", 1);
   lab_fixture_await (elm, "after");
@@ -142,11 +143,11 @@ test_loss_of_everything (void)
   g_autoptr (LabReceiver) elm = lab_fixture_receiver (lab, "elm", NULL);
   g_autoptr (GError) error = NULL;
 
-  inf_lab_loss (lab, "oak", 100, &error);
+  inf_lab_request_host (lab, "loss", "oak", NULL, 100, &error);
   g_assert_no_error (error);
   lab_fixture_send (lab, "elm", oak->address, "lost", 10);
   lab_fixture_send (lab, "oak", elm->address, "lost", 10);
-  inf_lab_loss (lab, "oak", 0, &error);
+  inf_lab_request_host (lab, "loss", "oak", NULL, 0, &error);
   g_assert_no_error (error);
   lab_fixture_send (lab, "elm", oak->address, "after", 1);
   lab_fixture_send (lab, "oak", elm->address, "after", 1);
@@ -169,10 +170,10 @@ test_loss_of_half (void)
     {
       g_autofree char *marker = g_strdup_printf ("round %u", round);
 
-      g_assert_true (inf_lab_loss (lab, "oak", 50, NULL));
+      g_assert_true (inf_lab_request_host (lab, "loss", "oak", NULL, 50, NULL));
       lab_fixture_send (lab, "elm", oak->address, "half", BURST);
       lab_fixture_send (lab, "oak", elm->address, "half", BURST);
-      g_assert_true (inf_lab_loss (lab, "oak", 0, NULL));
+      g_assert_true (inf_lab_request_host (lab, "loss", "oak", NULL, 0, NULL));
       lab_fixture_send (lab, "elm", oak->address, marker, 1);
       lab_fixture_send (lab, "oak", elm->address, marker, 1);
       lab_fixture_await (oak, marker);
@@ -197,11 +198,11 @@ test_rate_limits_bursts (void)
   lab_fixture_send (lab, "elm", oak->address, "before", 1);
   lab_fixture_await (oak, "before");
   g_assert_cmpuint (lab_fixture_count (oak, "free"), ==, BURST);
-  inf_lab_rate (lab, "oak", 0.1, &error);
+  inf_lab_request_host (lab, "rate", "oak", NULL, 0.1, &error);
   g_assert_no_error (error);
   lab_fixture_send (lab, "elm", oak->address, "limited", BURST);
   lab_fixture_send (lab, "oak", elm->address, "limited", BURST);
-  inf_lab_rate (lab, "oak", 0, &error);
+  inf_lab_request_host (lab, "rate", "oak", NULL, 0, &error);
   g_assert_no_error (error);
   lab_fixture_send (lab, "elm", oak->address, "after", 1);
   lab_fixture_send (lab, "oak", elm->address, "after", 1);
@@ -232,14 +233,14 @@ test_delay_counts_each_way (void)
   g_assert_true (g_unix_open_pipe (out, FD_CLOEXEC, NULL));
   g_autoptr (InfLabProcess) server = lab_fixture_net (lab, "oak", echo, -1, ready[1]);
   g_assert_cmpint (read (ready[0], text, sizeof text), ==, 6);
-  g_assert_true (inf_lab_delay (lab, "oak", 100, NULL));
+  g_assert_true (inf_lab_request_host (lab, "delay", "oak", NULL, 100, NULL));
   g_autoptr (InfLabProcess) client = lab_fixture_net (lab, "elm", talk, in[0], out[1]);
   send_and_expect_echo (in[1], out[0], "connected\n");
   gint64 start_us = g_get_monotonic_time ();
   send_and_expect_echo (in[1], out[0], "there and back\n");
   g_assert_cmpint (g_get_monotonic_time () - start_us, >=, 200000);
 
-  g_assert_true (inf_lab_delay (lab, "oak", 1, NULL));
+  g_assert_true (inf_lab_request_host (lab, "delay", "oak", NULL, 1, NULL));
   for (gsize sent = 0; sent < 1 << 20; sent += 65536)
     {
       g_assert_cmpint (write (in[1], payload + sent, 65536), ==, 65536);
@@ -255,7 +256,7 @@ test_delay_counts_each_way (void)
   /* These frames become due while the delay process is computing its timeout. */
   for (double delay_ms = 0.0005; delay_ms < 0.003; delay_ms *= 2)
     {
-      g_assert_true (inf_lab_delay (lab, "oak", delay_ms, NULL));
+      g_assert_true (inf_lab_request_host (lab, "delay", "oak", NULL, delay_ms, NULL));
       for (guint i = 0; i < 200; i++)
         send_and_expect_echo (in[1], out[0], "again\n");
     }
@@ -273,13 +274,13 @@ test_numbers_out_of_range (void)
   g_autoptr (InfLab) lab = lab_fixture_start (1);
   g_autoptr (GError) error = NULL;
 
-  g_assert_false (inf_lab_loss (lab, "oak", 101, &error));
+  g_assert_false (inf_lab_request_host (lab, "loss", "oak", NULL, 101, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_clear_error (&error);
-  g_assert_false (inf_lab_rate (lab, "oak", -1, &error));
+  g_assert_false (inf_lab_request_host (lab, "rate", "oak", NULL, -1, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_clear_error (&error);
-  g_assert_false (inf_lab_delay (lab, "oak", -1, &error));
+  g_assert_false (inf_lab_request_host (lab, "delay", "oak", NULL, -1, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
@@ -293,7 +294,7 @@ test_kill_and_boot (void)
   const char *argv[] = { "true", NULL };
 
   lab_fixture_sh (lab, "oak", "touch /tmp/temporary $HOME/kept", NULL);
-  g_assert_true (inf_lab_kill (lab, "oak", &error));
+  g_assert_true (inf_lab_request_host (lab, "kill", "oak", NULL, 0, &error));
   g_assert_cmpint (inf_lab_count_processes (lab, "oak", &error), ==, 0);
   g_assert_no_error (error);
   g_assert_false (inf_lab_process_wait (oak->process, LAB_FIXTURE_TIMEOUT_MS, NULL, &error));
@@ -303,7 +304,7 @@ test_kill_and_boot (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_UNREACHABLE);
   g_clear_error (&error);
 
-  g_assert_true (inf_lab_boot (lab, "oak", &error));
+  g_assert_true (inf_lab_request_host (lab, "boot", "oak", NULL, 0, &error));
   g_assert_cmpint (lab_fixture_sh (lab, "oak", "test ! -e /tmp/temporary -a -e $HOME/kept", NULL),
                    ==, 0);
   rebooted = lab_fixture_receiver (lab, "oak", NULL);
@@ -319,22 +320,22 @@ test_wire_survives_boot (void)
   g_autoptr (LabReceiver) oak = NULL;
   InfLabHostStatus *host;
 
-  g_assert_true (inf_lab_cut (lab, "oak", NULL));
-  g_assert_true (inf_lab_loss (lab, "oak", 12.5, NULL));
-  g_assert_true (inf_lab_rate (lab, "oak", 5, NULL));
-  g_assert_true (inf_lab_delay (lab, "oak", 20, NULL));
-  g_assert_true (inf_lab_kill (lab, "oak", NULL));
-  g_assert_true (inf_lab_boot (lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (lab, "cut", "oak", NULL, 0, NULL));
+  g_assert_true (inf_lab_request_host (lab, "loss", "oak", NULL, 12.5, NULL));
+  g_assert_true (inf_lab_request_host (lab, "rate", "oak", NULL, 5, NULL));
+  g_assert_true (inf_lab_request_host (lab, "delay", "oak", NULL, 20, NULL));
+  g_assert_true (inf_lab_request_host (lab, "kill", "oak", NULL, 0, NULL));
+  g_assert_true (inf_lab_request_host (lab, "boot", "oak", NULL, 0, NULL));
   status = inf_lab_get_status (lab, NULL);
   host = status->pdata[0];
   g_assert_true (host->up && host->cut);
   g_assert_cmpfloat (host->loss_percent, ==, 12.5);
   g_assert_cmpfloat (host->rate_mbit, ==, 5);
   g_assert_cmpfloat (host->delay_ms, ==, 20);
-  g_assert_true (inf_lab_loss (lab, "oak", 0, NULL));
-  g_assert_true (inf_lab_rate (lab, "oak", 0, NULL));
+  g_assert_true (inf_lab_request_host (lab, "loss", "oak", NULL, 0, NULL));
+  g_assert_true (inf_lab_request_host (lab, "rate", "oak", NULL, 0, NULL));
   oak = lab_fixture_receiver (lab, "oak", NULL);
-  g_assert_true (inf_lab_heal (lab, "oak", NULL));
+  g_assert_true (inf_lab_request_host (lab, "heal", "oak", NULL, 0, NULL));
   lab_fixture_send (lab, "elm", oak->address, "hello", 1);
   lab_fixture_await (oak, "hello");
 }
