@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 InfListOptions inf_list_options;
+const GOptionEntry inf_list_entries[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
+const GOptionEntry inf_json_entries[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 
 static void
 print_ids (const InfColumn *columns, const char *id_key, GVariant *rows)

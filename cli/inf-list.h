@@ -43,6 +43,9 @@ extern InfListOptions inf_list_options;
         "Print only the ids, one per line", NULL                                                   \
   }
 
+/* For commands that have no other options. */
+extern const GOptionEntry inf_list_entries[], inf_json_entries[];
+
 gboolean inf_list_begin (const InfColumn *columns, int *ret_status, GError **error);
 int inf_list_print (const InfColumn *columns, const char *id_key, GVariant *rows,
                     const char *empty_text, GError **error);

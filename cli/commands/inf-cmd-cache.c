@@ -58,11 +58,6 @@ run_clear (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-static const GOptionEntry options[] = {
-  INF_LIST_ENTRIES,
-  G_OPTION_ENTRY_NULL,
-};
-
 const InfCommand inf_commands_cache[] = {
   { .name = "cache",
     .summary = "List the software and inputs that this node has cached",
@@ -77,7 +72,7 @@ const InfCommand inf_commands_cache[] = {
                "  image    an image that you used with --image, unpacked",
     .examples = "infinity cache\n"
                 "infinity cache --json",
-    .options = options,
+    .options = inf_list_entries,
     .columns = columns,
     .run = run_cache },
   { .name = "cache clear",

@@ -187,8 +187,6 @@ run_audit (char **arguments, GError **error)
   return INF_EXIT_FAILURE;
 }
 
-static const GOptionEntry audit_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
-static const GOptionEntry credits_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry history_options[] = {
   INF_LIST_ENTRIES,
   { "limit", 0, 0, G_OPTION_ARG_INT, &opt_limit,
@@ -200,7 +198,7 @@ const InfCommand inf_commands_credits[] = {
   { .name = "credits",
     .summary = "Show this node's credit balance",
     .examples = "infinity credits",
-    .options = credits_options,
+    .options = inf_json_entries,
     .run = run_credits },
   { .name = "credits audit",
     .summary = "Compute every member's balance from signed payments",
@@ -208,7 +206,7 @@ const InfCommand inf_commands_credits[] = {
     = "Hosts publish payments in the background, and grants take time to reach every node. "
       "A job that has just ended or a new grant may be missing for a few seconds.",
     .examples = "infinity credits audit",
-    .options = audit_options,
+    .options = inf_list_entries,
     .run = run_audit },
   { .name = "credits history",
     .summary = "List what each job cost or earned, newest first",

@@ -368,8 +368,6 @@ static const GOptionEntry get_options[] = {
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry del_options[] = { IF_VERSION_ENTRY, INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
-static const GOptionEntry json_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
-static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_dht[] = {
   { .name = "put",
@@ -410,7 +408,7 @@ const InfCommand inf_commands_dht[] = {
     .arguments = "KEY",
     .summary = "Print the value of a key in the DHT whenever it changes",
     .examples = "infinity dht watch color",
-    .options = json_options,
+    .options = inf_json_entries,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_watch },
@@ -418,7 +416,7 @@ const InfCommand inf_commands_dht[] = {
     .arguments = "[PREFIX]",
     .summary = "List the keys in the DHT, optionally only those with PREFIX",
     .examples = "infinity dht list results/",
-    .options = list_options,
+    .options = inf_list_entries,
     .max_arguments = 1,
     .columns = key_columns,
     .run = run_list },
@@ -427,7 +425,7 @@ const InfCommand inf_commands_dht[] = {
     .summary = "Show how the DHT is replicated, or which nodes store KEY",
     .examples = "infinity dht stats\n"
                 "infinity dht stats color",
-    .options = json_options,
+    .options = inf_json_entries,
     .max_arguments = 1,
     .run = run_stats },
   { .name = "dht export",

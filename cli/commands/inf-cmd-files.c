@@ -497,7 +497,6 @@ run_remove (char **arguments, GError **error)
   return files ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
-static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry get_options[] = {
   { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
     "Save to PATH, without overwriting (default: current directory)", "PATH" },
@@ -533,7 +532,7 @@ const InfCommand inf_commands_files[] = {
     .details = "Give any part of a file or folder name, or at least the first four digits of a "
                "hash.",
     .examples = "infinity files search mesh",
-    .options = list_options,
+    .options = inf_list_entries,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_search },
@@ -542,7 +541,7 @@ const InfCommand inf_commands_files[] = {
     .summary = "List this node's files, or those that NODE shares",
     .examples = "infinity files list\n"
                 "infinity files list elm",
-    .options = list_options,
+    .options = inf_list_entries,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
     .run = run_list },
@@ -560,7 +559,7 @@ const InfCommand inf_commands_files[] = {
   { .name = "files transfers",
     .summary = "List current and past file offers and transfers",
     .examples = "infinity files transfers",
-    .options = list_options,
+    .options = inf_list_entries,
     .columns = transfer_columns,
     .run = run_transfers },
   { .name = "files cancel",

@@ -328,9 +328,6 @@ run_log (char **arguments, GError **error)
   return inf_log_output_finish (output, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
-static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
-static const GOptionEntry leases_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
-
 const InfCommand inf_commands_host[] = {
   { .name = "host start",
     .summary = "Start accepting jobs from other nodes",
@@ -351,13 +348,13 @@ const InfCommand inf_commands_host[] = {
   { .name = "host show",
     .summary = "Show the state and settings of this host",
     .examples = "infinity host show",
-    .options = show_options,
+    .options = inf_json_entries,
     .shared_options = inf_remote_options,
     .run = run_show },
   { .name = "host leases",
     .summary = "List the active leases on this host",
     .examples = "infinity host leases",
-    .options = leases_options,
+    .options = inf_list_entries,
     .shared_options = inf_remote_options,
     .run = run_leases },
   { .name = "host log",

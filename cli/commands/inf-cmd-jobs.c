@@ -669,7 +669,6 @@ static const GOptionEntry list_options[] = {
   INF_LIST_ENTRIES,
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry task_options[] = {
   { "failed", 0, 0, G_OPTION_ARG_NONE, &opt_failed, "List only the tasks that failed", NULL },
   INF_LIST_ENTRIES,
@@ -686,7 +685,6 @@ static const GOptionEntry cancel_options[] = {
   { "all", 0, 0, G_OPTION_ARG_NONE, &opt_all, "Cancel all active jobs of this node", NULL },
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry ls_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry get_options[] = {
   { "host", 0, 0, G_OPTION_ARG_STRING, &opt_host,
     "Read the file from host NAME (default: the first host that has it)", "NAME" },
@@ -713,7 +711,7 @@ const InfCommand inf_commands_jobs[] = {
   { .name = "job show",
     .summary = "Show what a job ran and used (default: the newest)",
     .examples = "infinity job show melt-1",
-    .options = show_options,
+    .options = inf_json_entries,
     OPTIONAL_JOB_ARGUMENT,
     .run = run_show },
   { .name = "job tasks",
@@ -770,7 +768,7 @@ const InfCommand inf_commands_jobs[] = {
     .arguments = "JOB",
     .summary = "List the files of a running job",
     .examples = "infinity job ls melt-1",
-    .options = ls_options,
+    .options = inf_list_entries,
     JOB_ARGUMENT,
     .columns = file_columns,
     .run = run_ls },

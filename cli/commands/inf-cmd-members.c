@@ -243,7 +243,6 @@ run_grant (char **arguments, GError **error)
         "Continue even if earlier members may have to join again", NULL                            \
   }
 
-static const GOptionEntry members_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry remove_options[]
     = { RECOVERY_ENTRY, SINCE_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry dismiss_options[] = { SINCE_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
@@ -258,7 +257,7 @@ const InfCommand inf_commands_members[] = {
   { .name = "grid members",
     .summary = "List the members of the grid and their roles",
     .examples = "infinity grid members",
-    .options = members_options,
+    .options = inf_list_entries,
     .columns = member_columns,
     .run = run_members },
   { .name = "grid remove",

@@ -109,10 +109,6 @@ run_add (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-static const GOptionEntry list_options[] = { INF_LIST_ENTRIES,
-
-                                             G_OPTION_ENTRY_NULL };
-
 const InfCommand inf_commands_peers[] = {
   { .name = "peers",
     .arguments = "[NODE]",
@@ -138,7 +134,7 @@ const InfCommand inf_commands_peers[] = {
     .examples = "infinity peers\n"
                 "infinity peers elm\n"
                 "infinity peers --columns 'name,free,last seen'",
-    .options = list_options,
+    .options = inf_list_entries,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
     .run = run_peers },

@@ -324,8 +324,6 @@ run_status (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-static const GOptionEntry options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
-
 const InfCommand inf_commands_status[] = {
   { .name = "status",
     .summary = "Show the status of this node, its grid, jobs and credits",
@@ -333,7 +331,7 @@ const InfCommand inf_commands_status[] = {
     .examples = "infinity status\n"
                 "infinity status --on all\n"
                 "infinity status --json",
-    .options = options,
+    .options = inf_json_entries,
     .shared_options = inf_remote_options,
     .run = run_status },
   { NULL },

@@ -242,7 +242,6 @@ static const GOptionEntry start_options[] = {
     "NAME=ADDRESS" },
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry list_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry status_options[] = { NAME_ENTRY, INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry name_options[] = { NAME_ENTRY, G_OPTION_ENTRY_NULL };
 
@@ -258,7 +257,7 @@ static const InfCommand commands[] = {
   { .name = "lab list",
     .summary = "List the running labs",
     .examples = "infinity lab list",
-    .options = list_options,
+    .options = inf_json_entries,
     .run = run_list },
   { .name = "lab status",
     .summary = "Show a lab's hosts",
