@@ -274,7 +274,9 @@ run_thread (gpointer unused)
 static int
 on_commit (void *unused)
 {
-  return inf_db_sync_has_failed ();
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&shared.lock);
+
+  return shared.has_failed;
 }
 
 static int
@@ -383,14 +385,6 @@ inf_db_sync_set_full (InfDbSync *sync)
   sync->is_full = TRUE;
   g_cond_broadcast (&shared.changed);
   g_mutex_unlock (&shared.lock);
-}
-
-gboolean
-inf_db_sync_has_failed (void)
-{
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&shared.lock);
-
-  return shared.has_failed;
 }
 
 /**

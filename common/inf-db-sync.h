@@ -13,4 +13,3 @@ typedef struct _InfDbSync InfDbSync;
 int inf_db_sync_new (sqlite3 *writer, InfDbSync **ret_sync);
 void inf_db_sync_free (InfDbSync *sync);
 void inf_db_sync_set_full (InfDbSync *sync);
-gboolean inf_db_sync_has_failed (void);

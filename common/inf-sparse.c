@@ -10,7 +10,7 @@
 #define BUFFER_SIZE_BYTES (1 << 20)
 
 /**
- * inf_sparse_next:
+ * sparse_next:
  * @fd: a regular file; its position is changed
  * @ret_end: (out): the end of the extent that starts at @offset
  * @ret_is_hole: (out): whether the extent is a hole
@@ -19,8 +19,8 @@
  *
  * Returns: %FALSE at the end of the file
  */
-gboolean
-inf_sparse_next (int fd, guint64 offset, guint64 *ret_end, gboolean *ret_is_hole)
+static gboolean
+sparse_next (int fd, guint64 offset, guint64 *ret_end, gboolean *ret_is_hole)
 {
   off_t end = lseek (fd, 0, SEEK_END);
   off_t data, hole;
@@ -43,13 +43,13 @@ inf_sparse_count_data (int fd)
   guint64 offset = 0, end, data_bytes = 0;
   gboolean is_hole;
 
-  for (; inf_sparse_next (fd, offset, &end, &is_hole); offset = end)
+  for (; sparse_next (fd, offset, &end, &is_hole); offset = end)
     data_bytes += is_hole ? 0 : end - offset;
   return data_bytes;
 }
 
-void
-inf_sparse_hash_zeros (InfSha256 *hash, guint64 n_bytes)
+static void
+sparse_hash_zeros (InfSha256 *hash, guint64 n_bytes)
 {
   static const guint8 zeros[64 * 1024];
 
@@ -160,12 +160,12 @@ inf_sparse_copy_hashing (int from_fd, int to_fd, guint64 max_bytes, InfCopy *cop
   guint64 offset = 0, written_end = 0, end;
   gboolean is_hole;
 
-  while (offset <= max_bytes && inf_sparse_next (from_fd, offset, &end, &is_hole))
+  while (offset <= max_bytes && sparse_next (from_fd, offset, &end, &is_hole))
     while (offset < end && offset <= max_bytes)
       {
         gssize n = (gssize)MIN (end - offset, BUFFER_SIZE_BYTES);
         if (is_hole && hash)
-          inf_sparse_hash_zeros (hash, (guint64)n);
+          sparse_hash_zeros (hash, (guint64)n);
         else if (!is_hole)
           n = copy_data (from_fd, to_fd, offset, end, buffer, hash, error);
         if (n < 0 || !inf_copy_advance (copy, (guint64)n, error))

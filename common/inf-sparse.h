@@ -5,11 +5,9 @@
 
 /* Helpers for sparse files, which preserve holes so that copies use no extra disk space. */
 
-gboolean inf_sparse_next (int fd, guint64 offset, guint64 *ret_end, gboolean *ret_is_hole);
 guint64 inf_sparse_count_data (int fd);
 gboolean inf_sparse_write (int fd, const guint8 *data, gsize n_bytes, guint64 offset,
                            GError **error);
-void inf_sparse_hash_zeros (InfSha256 *hash, guint64 n_bytes);
 gboolean inf_sparse_copy (int from_fd, int to_fd, guint64 max_bytes, InfCopy *copy,
                           guint8 ret_sha256[INF_SHA256_SIZE_BYTES], guint64 *ret_size_bytes,
                           GError **error);

@@ -277,8 +277,6 @@ inf_chat_screen_new (InfChatScreenFunc func, gpointer user_data)
 void
 inf_chat_screen_free (InfChatScreen *screen)
 {
-  if (!screen)
-    return;
   g_clear_handle_id (&screen->input_source, g_source_remove);
   g_clear_handle_id (&screen->resize_source, g_source_remove);
   clear_line (screen);

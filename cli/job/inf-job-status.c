@@ -36,8 +36,6 @@ inf_job_status_new (void)
 void
 inf_job_status_free (InfJobStatus *status)
 {
-  if (!status)
-    return;
   g_free (status->end_reason);
   g_free (status->wait_reason);
   g_free (status);

@@ -474,8 +474,6 @@ inf_job_watch_new (InfJobWatchFlags flags, GError **error)
 void
 inf_job_watch_free (InfJobWatch *watch)
 {
-  if (!watch)
-    return;
   g_signal_handler_disconnect (watch->jobs, watch->handlers[0]);
   g_signal_handler_disconnect (watch->jobs, watch->handlers[1]);
   g_signal_handler_disconnect (inf_client_get_connection (inf_daemon_connection_open (NULL)),

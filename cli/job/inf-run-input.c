@@ -121,8 +121,6 @@ inf_run_input_new (void)
 void
 inf_run_input_free (InfRunInput *input)
 {
-  if (!input)
-    return;
   g_clear_handle_id (&input->source, g_source_remove);
   if (input->to >= 0)
     close (input->to);

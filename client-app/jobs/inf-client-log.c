@@ -160,8 +160,6 @@ inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, In
 void
 inf_client_log_free (InfClientLog *self)
 {
-  if (!self)
-    return;
   g_cancellable_cancel (self->cancellable);
   g_signal_handlers_disconnect_by_data (self->jobs, self);
   g_object_unref (self->cancellable);

@@ -140,8 +140,6 @@ inf_capacity_new (const InfMachine *machine, const InfSettings *settings, InfHos
 void
 inf_capacity_free (InfCapacity *capacity)
 {
-  if (!capacity)
-    return;
   g_clear_handle_id (&capacity->load_timer, g_source_remove);
   g_clear_handle_id (&capacity->publish_source, g_source_remove);
   g_signal_handlers_disconnect_by_data (capacity->host->leases, capacity);

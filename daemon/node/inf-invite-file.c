@@ -157,8 +157,6 @@ inf_invite_file_new (InfNode *node)
 void
 inf_invite_file_free (InfInviteFile *file)
 {
-  if (!file)
-    return;
   g_clear_handle_id (&file->timer, g_source_remove);
   g_signal_handlers_disconnect_by_data (file->node, file);
   file->node = NULL;

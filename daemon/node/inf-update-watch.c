@@ -65,8 +65,6 @@ inf_update_watch_new (const char *path, InfUpdateWatchFunc updated, gpointer use
 void
 inf_update_watch_free (InfUpdateWatch *watch)
 {
-  if (!watch)
-    return;
   g_clear_handle_id (&watch->timer, g_source_remove);
   g_free (watch->path);
   g_free (watch);

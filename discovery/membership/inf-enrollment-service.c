@@ -166,8 +166,6 @@ inf_enrollment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *m
 void
 inf_enrollment_service_free (InfEnrollmentService *service)
 {
-  if (!service)
-    return;
   g_signal_handlers_disconnect_by_data (service->gossip, service);
   inf_membership_unref (service->membership);
   inf_record_unref (service->invites);

@@ -182,8 +182,6 @@ inf_client_connect_running (guint timeout_ms, GError **error)
 void
 inf_client_free (InfClient *client)
 {
-  if (!client)
-    return;
   for (guint i = 0; i < INF_CONTRACT_N_PARTS; i++)
     g_clear_object (&client->proxies[i]);
   g_clear_object (&client->connection);

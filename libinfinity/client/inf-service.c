@@ -313,14 +313,8 @@ inf_service_dispose (GObject *object)
   g_clear_handle_id (&self->retry_id, g_source_remove);
   g_clear_object (&self->socket_monitor);
   drop_connection (self);
+  g_clear_pointer (&self->error_message, g_free);
   G_OBJECT_CLASS (inf_service_parent_class)->dispose (object);
-}
-
-static void
-inf_service_finalize (GObject *object)
-{
-  g_free (INF_SERVICE (object)->error_message);
-  G_OBJECT_CLASS (inf_service_parent_class)->finalize (object);
 }
 
 static void
@@ -335,7 +329,6 @@ inf_service_class_init (InfServiceClass *klass)
   GObjectClass *object_class = G_OBJECT_CLASS (klass);
 
   object_class->dispose = inf_service_dispose;
-  object_class->finalize = inf_service_finalize;
   object_class->get_property = inf_service_get_property;
 
   /* An #InfServiceState. It is also notified when the error message changes. */

@@ -28,15 +28,15 @@
 #define BASE_LOCK_TIMEOUT_US (60 * G_USEC_PER_SEC)
 
 /**
- * inf_lab_dirs_base:
+ * lab_dirs_base:
  *
  * Returns the directory for this user's labs. It is not below $XDG_RUNTIME_DIR, which is too small
  * for the hosts' home directories.
  *
  * Returns: (transfer full): `$INFINITY_LAB_DIR` if set, otherwise `$TMPDIR/infinity-lab-UID`
  */
-char *
-inf_lab_dirs_base (void)
+static char *
+lab_dirs_base (void)
 {
   const char *dir = g_getenv ("INFINITY_LAB_DIR");
 
@@ -101,7 +101,7 @@ lock_dir (const char *path)
 static int
 lock_base (gboolean create, GError **error)
 {
-  g_autofree char *base = inf_lab_dirs_base ();
+  g_autofree char *base = lab_dirs_base ();
   int fd;
 
   do
@@ -137,7 +137,7 @@ lock_base (gboolean create, GError **error)
 char *
 inf_lab_dirs_lab (const char *name)
 {
-  g_autofree char *base = inf_lab_dirs_base ();
+  g_autofree char *base = lab_dirs_base ();
 
   return g_build_filename (base, name, NULL);
 }
@@ -254,7 +254,7 @@ is_alive_locked (const char *lab_dir)
 static GPtrArray *
 lab_names (void)
 {
-  g_autofree char *base = inf_lab_dirs_base ();
+  g_autofree char *base = lab_dirs_base ();
   g_autoptr (GDir) dir = g_dir_open (base, 0, NULL);
   GPtrArray *names = g_ptr_array_new_with_free_func (g_free);
   const char *name;
@@ -306,7 +306,7 @@ inf_lab_dirs_list (GError **error)
 void
 inf_lab_dirs_sweep (void)
 {
-  g_autofree char *base = inf_lab_dirs_base ();
+  g_autofree char *base = lab_dirs_base ();
   g_autoptr (GPtrArray) names = NULL;
   int base_fd = lock_base (FALSE, NULL);
 

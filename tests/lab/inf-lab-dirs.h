@@ -10,7 +10,6 @@
 /* The `$INFINITY_HOME` of a host, relative to the host's directory. */
 #define INF_LAB_STATE_DIR "home/infinity"
 
-char *inf_lab_dirs_base (void);
 char *inf_lab_dirs_lab (const char *name);
 char *inf_lab_dirs_host (const char *lab_dir, const char *host);
 int inf_lab_dirs_claim (const char *lab_dir, GError **error);

@@ -106,8 +106,6 @@ inf_web_new (InfNode *node, GError **error)
 void
 inf_web_free (InfWeb *web)
 {
-  if (!web)
-    return;
   inf_web_stop_serving_ranks (web);
   inf_guests_free (web->guests);
   inf_http_server_free (web->server);

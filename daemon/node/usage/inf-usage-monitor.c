@@ -351,8 +351,6 @@ inf_usage_monitor_new (const char *state_dir, GError **error)
 void
 inf_usage_monitor_free (InfUsageMonitor *resources)
 {
-  if (!resources)
-    return;
   inf_usage_monitor_set_host (resources, NULL);
   g_clear_handle_id (&resources->minute_timer, g_source_remove);
   g_clear_handle_id (&resources->second_timer, g_source_remove);

@@ -218,13 +218,13 @@ inf_peer_record_get_away_until_unix_us (const InfPeerRecord *record)
 }
 
 /**
- * inf_peer_record_get_coordinate:
+ * peer_record_get_coordinate:
  *
  * Gets the node's Vivaldi network coordinate. Returns %FALSE, leaving @ret_coordinate unchanged, if
  * the record has none.
  */
-gboolean
-inf_peer_record_get_coordinate (const InfPeerRecord *record, InfCoordinate *ret_coordinate)
+static gboolean
+peer_record_get_coordinate (const InfPeerRecord *record, InfCoordinate *ret_coordinate)
 {
   g_autoptr (GVariant) body = read_body (record);
   g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_COORDINATE);
@@ -439,7 +439,7 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->internet = record->flags & INF_PEER_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL
                    : record->flags & INF_PEER_RECORD_FLAG_SOME_INTERNET ? INF_PEER_INTERNET_SOME
                                                                         : INF_PEER_INTERNET_NONE;
-  if (!inf_peer_record_get_coordinate (record, &info->coordinate))
+  if (!peer_record_get_coordinate (record, &info->coordinate))
     info->coordinate = (InfCoordinate){ 0 };
   g_free (info->observed_address);
   info->observed_address = inf_peer_record_get_observed_address (record, &observed)

@@ -104,8 +104,6 @@ gint64 inf_peer_record_get_away_until_unix_us (const InfPeerRecord *record);
 gboolean inf_peer_record_is_relay (const InfPeerRecord *record);
 gboolean inf_peer_record_has_left (const InfPeerRecord *record);
 gboolean inf_peer_record_has_expired (const InfPeerRecord *record, gint64 now_unix_us);
-gboolean inf_peer_record_get_coordinate (const InfPeerRecord *record,
-                                         InfCoordinate *ret_coordinate);
 gboolean inf_peer_record_get_observed_address (const InfPeerRecord *record,
                                                InfAddress *ret_address);
 guint inf_peer_record_get_addresses (const InfPeerRecord *record,

@@ -107,8 +107,6 @@ inf_gossip_socket_new (guint16 port, gboolean uses_multicast, GError **error)
 void
 inf_gossip_socket_free (InfGossipSocket *self)
 {
-  if (!self)
-    return;
   for (guint i = 0; i < self->sources->len; i++)
     g_source_destroy (g_ptr_array_index (self->sources, i));
   g_ptr_array_unref (self->sources);

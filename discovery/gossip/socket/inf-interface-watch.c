@@ -63,8 +63,6 @@ inf_interface_watch_new (GMainContext *context, GSourceFunc changed, gpointer da
 void
 inf_interface_watch_free (InfInterfaceWatch *watch)
 {
-  if (!watch)
-    return;
   g_source_destroy (watch->source);
   g_source_unref (watch->source);
   close (watch->fd);

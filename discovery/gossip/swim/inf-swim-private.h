@@ -211,7 +211,6 @@ void inf_swim_init_suspects (InfSwim *swim);
 void inf_swim_clear_suspects (InfSwim *swim);
 gint64 inf_swim_get_suspects_deadline_us (const InfSwim *swim);
 void inf_swim_drop_heartbeat (InfSwim *swim, guint64 hint);
-guint32 inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer);
 void inf_swim_add_evidence (InfSwim *swim, guint64 hint, GPtrArray *list);
 void inf_swim_refresh_evidence (InfSwim *swim, GPtrArray *list);
 void inf_swim_send_evidence (InfSwim *swim, InfPeer *recipient, const InfPeer *peer);

@@ -68,13 +68,13 @@ inf_swim_drop_heartbeat (InfSwim *swim, guint64 hint)
 }
 
 /**
- * inf_swim_get_incarnation_of:
+ * swim_get_incarnation_of:
  *
  * Returns the highest incarnation number that @peer has announced. A peer raises this number to
  * override reports that it has failed.
  */
-guint32
-inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer)
+static guint32
+swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer)
 {
   const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion->heartbeats, &peer->hint);
   guint32 incarnation = peer->record->incarnation;
@@ -93,7 +93,7 @@ find_suspect (const InfSwim *swim, guint64 hint)
 static InfSuspect *
 ensure_suspect (InfSwim *swim, const InfPeer *peer)
 {
-  guint32 incarnation = inf_swim_get_incarnation_of (swim, peer);
+  guint32 incarnation = swim_get_incarnation_of (swim, peer);
   InfSuspect *suspect = find_suspect (swim, peer->hint);
 
   if (suspect && suspect->incarnation == incarnation)
@@ -265,7 +265,7 @@ inf_swim_add_own_accusation (InfSwim *swim, InfPeer *peer, gint64 now_us)
     return;
   inf_accusation_make (inf_membership_get_keypair (swim->membership),
                        inf_membership_get_grid (swim->membership), peer->hint,
-                       inf_swim_get_incarnation_of (swim, peer), &accusation);
+                       swim_get_incarnation_of (swim, peer), &accusation);
   store_accusation (swim, peer, &accusation, now_us, now_us);
 }
 
@@ -332,7 +332,7 @@ is_relevant (InfSwim *swim, const InfPeer *peer, const InfAccusation *accusation
                       && inf_suspect_is_accused_by (suspect, accusation->accuser);
 
   return inf_peer_is_live (peer) && !is_known
-         && accusation->incarnation == inf_swim_get_incarnation_of (swim, peer)
+         && accusation->incarnation == swim_get_incarnation_of (swim, peer)
          && accusation->accuser != swim->self.hint
          && created_us > inf_peer_get_contact (peer)->last_seen_us;
 }
@@ -360,7 +360,7 @@ receive_accusation (InfSwim *swim, InfPeer *sender, const InfAccusation *accusat
     }
   /* The peer has since proved that it is alive by raising its incarnation number. The sender of
    * this failure report has missed that proof, so forward it. */
-  else if (accusation->incarnation < inf_swim_get_incarnation_of (swim, peer)
+  else if (accusation->incarnation < swim_get_incarnation_of (swim, peer)
            && accusation->accuser == sender->hint)
     inf_swim_send_evidence (swim, sender, peer);
   else if (is_relevant (swim, peer, accusation, created_us) && is_signed (swim, accusation))
@@ -374,7 +374,7 @@ receive_heartbeat (InfSwim *swim, const InfHeartbeat *heartbeat, gint64 now_us)
 
   if (!peer)
     return;
-  guint32 known = peer->is_self ? swim->self.incarnation : inf_swim_get_incarnation_of (swim, peer);
+  guint32 known = peer->is_self ? swim->self.incarnation : swim_get_incarnation_of (swim, peer);
   if (heartbeat->incarnation <= known || peer->state == INF_PEER_LEFT
       || !inf_verify_cache_check_heartbeat (swim->verify_cache, heartbeat,
                                             &peer->certificate->terms.subject))
