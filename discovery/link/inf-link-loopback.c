@@ -33,7 +33,6 @@ typedef struct
   gboolean is_input_ended;
   gboolean is_output_ended;
   gint64 *sent_bytes;
-  gint64 *received_bytes;
 } Direction;
 
 typedef struct
@@ -42,11 +41,9 @@ typedef struct
   GMainContext *context;
   InfSplice splices[2];
   gint64 sent_bytes[2];
-  gint64 received_bytes[2];
   int wake_fd;
 
-  GMutex lock;
-  gboolean is_closing;
+  gboolean is_closing; /* atomic */
 
   /* Used only in the main context */
   InfLinkChannel *channels[2];
@@ -72,17 +69,7 @@ loopback_unref (Loopback *loopback)
     return;
   close (loopback->wake_fd);
   g_main_context_unref (loopback->context);
-  g_mutex_clear (&loopback->lock);
   g_free (loopback);
-}
-
-static void
-wake (Loopback *loopback)
-{
-  guint64 one = 1;
-
-  while (write (loopback->wake_fd, &one, sizeof one) < 0 && errno == EINTR)
-    ;
 }
 
 static void loopback_thread (gpointer data);
@@ -119,10 +106,8 @@ end_close (gpointer data)
 {
   LoopbackEnd *end = data;
 
-  g_mutex_lock (&end->loopback->lock);
-  end->loopback->is_closing = TRUE;
-  g_mutex_unlock (&end->loopback->lock);
-  wake (end->loopback);
+  g_atomic_int_set (&end->loopback->is_closing, TRUE);
+  eventfd_write (end->loopback->wake_fd, 1);
   start_loopback (end->loopback);
 }
 
@@ -139,7 +124,7 @@ end_get_received_bytes (gpointer data)
 {
   LoopbackEnd *end = data;
 
-  return __atomic_load_n (&end->loopback->received_bytes[end->side], __ATOMIC_RELAXED);
+  return __atomic_load_n (&end->loopback->sent_bytes[1 - end->side], __ATOMIC_RELAXED);
 }
 
 static void
@@ -169,12 +154,6 @@ notify_closed (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-static gboolean
-is_pending (const Direction *direction)
-{
-  return inf_byte_queue_get_size (&direction->to->pending) > 0;
-}
-
 static void
 end_input (Direction *direction)
 {
@@ -187,7 +166,8 @@ can_read (const Direction *direction)
 {
   const InfLinkDescriptor *from = &direction->from->in;
 
-  return !direction->is_input_ended && from->fd >= 0 && from->is_ready && !is_pending (direction);
+  return !direction->is_input_ended && from->fd >= 0 && from->is_ready
+         && !inf_link_pump_has_pending (direction->to);
 }
 
 /* Copies one buffer. Returns FALSE if the channel has failed. */
@@ -200,7 +180,6 @@ copy_some (Loopback *loopback, Direction *direction)
     {
     case INF_LINK_READ_BYTES:
       __atomic_fetch_add (direction->sent_bytes, n, __ATOMIC_RELAXED);
-      __atomic_fetch_add (direction->received_bytes, n, __ATOMIC_RELAXED);
       return inf_link_pump_write (direction->to, loopback->buffer, n, &consumed);
     case INF_LINK_READ_AGAIN:
       return TRUE;
@@ -223,7 +202,8 @@ move_data (Loopback *loopback, Direction *direction)
   for (guint i = 0; i < MAX_COPIES && can_read (direction); i++)
     if (!copy_some (loopback, direction))
       return FALSE;
-  if (direction->is_input_ended && !is_pending (direction) && !direction->is_output_ended)
+  if (direction->is_input_ended && !inf_link_pump_has_pending (direction->to)
+      && !direction->is_output_ended)
     {
       direction->is_output_ended = TRUE;
       inf_link_pump_end_output (direction->to);
@@ -259,8 +239,7 @@ handle_event (Loopback *loopback, const struct epoll_event *event)
 
   if (!descriptor)
     {
-      while (read (loopback->wake_fd, &count, sizeof count) < 0 && errno == EINTR)
-        ;
+      eventfd_read (loopback->wake_fd, &count);
       return;
     }
   InfLinkPump *pump = descriptor->pump;
@@ -278,10 +257,7 @@ run_loopback (Loopback *loopback)
 
   while (TRUE)
     {
-      g_mutex_lock (&loopback->lock);
-      gboolean is_closing = loopback->is_closing;
-      g_mutex_unlock (&loopback->lock);
-      if (is_closing)
+      if (g_atomic_int_get (&loopback->is_closing))
         return FALSE;
       for (guint i = 0; i < G_N_ELEMENTS (loopback->directions); i++)
         if (!move_data (loopback, &loopback->directions[i]))
@@ -301,7 +277,6 @@ set_direction (Loopback *loopback, Direction *direction, int from)
   direction->from = &loopback->pumps[from];
   direction->to = &loopback->pumps[1 - from];
   direction->sent_bytes = &loopback->sent_bytes[from];
-  direction->received_bytes = &loopback->received_bytes[1 - from];
   direction->is_input_ended = direction->from->in.fd < 0;
 }
 
@@ -361,7 +336,6 @@ inf_link_loopback_start (const InfSplice *opening, const InfSplice *serving,
   Loopback *loopback = g_new0 (Loopback, 1);
 
   g_atomic_ref_count_init (&loopback->ref_count);
-  g_mutex_init (&loopback->lock);
   loopback->context = g_main_context_ref_thread_default ();
   loopback->splices[OPENING] = opening ? *opening : (InfSplice){ -1, -1 };
   loopback->splices[SERVING] = *serving;
