@@ -1,6 +1,7 @@
 #include "tests/lab/inf-lab-dirs.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "tests/lab/inf-lab-names.h"
 
@@ -74,7 +75,7 @@ static int
 lock_dir (const char *path)
 {
   gint64 deadline_us = g_get_monotonic_time () + BASE_LOCK_TIMEOUT_US;
-  int fd = open (path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+  inf_autofd int fd = open (path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
   if (fd < 0)
     return -1;
@@ -82,15 +83,13 @@ lock_dir (const char *path)
     {
       if (g_get_monotonic_time () > deadline_us)
         {
-          close (fd);
           errno = ETIMEDOUT;
           return -1;
         }
       g_usleep (1000);
     }
   if (is_same_file (fd, path))
-    return fd;
-  close (fd);
+    return g_steal_fd (&fd);
   errno = EAGAIN;
   return -1;
 }
@@ -121,8 +120,7 @@ lock_base (gboolean create, GError **error)
    * the directory while it is unlocked. */
   if (!check_base (base, error))
     {
-      if (fd >= 0)
-        close (fd);
+      inf_fd_clear (&fd);
       return -1;
     }
   errno = code;
@@ -206,14 +204,9 @@ claim_locked (const char *lab_dir, GError **error)
 int
 inf_lab_dirs_claim (const char *lab_dir, GError **error)
 {
-  int base_fd = lock_base (TRUE, error);
-  int fd;
+  inf_autofd int base_fd = lock_base (TRUE, error);
 
-  if (base_fd < 0)
-    return -1;
-  fd = claim_locked (lab_dir, error);
-  close (base_fd);
-  return fd;
+  return base_fd < 0 ? -1 : claim_locked (lab_dir, error);
 }
 
 /**
@@ -229,13 +222,11 @@ inf_lab_dirs_release (const char *lab_dir, int lock_fd, GError **error)
 {
   g_autofree char *base = g_path_get_dirname (lab_dir);
   g_autofree char *lock = g_build_filename (lab_dir, LOCK_NAME, NULL);
-  int base_fd = lock_dir (base);
+  inf_autofd int base_fd = lock_dir (base);
   gboolean removed = !is_same_file (lock_fd, lock) || inf_tree_remove (lab_dir, error);
 
   rmdir (base);
   close (lock_fd);
-  if (base_fd >= 0)
-    close (base_fd);
   return removed;
 }
 
@@ -276,7 +267,7 @@ inf_lab_dirs_list (GError **error)
   g_autoptr (GError) local = NULL;
   g_autoptr (GPtrArray) names = NULL;
   GPtrArray *alive;
-  int base_fd = lock_base (FALSE, &local);
+  inf_autofd int base_fd = lock_base (FALSE, &local);
 
   if (base_fd < 0 && !inf_error_is_not_found (local))
     {
@@ -291,8 +282,6 @@ inf_lab_dirs_list (GError **error)
       if (is_alive_locked (dir))
         g_ptr_array_add (alive, g_strdup (names->pdata[i]));
     }
-  if (base_fd >= 0)
-    close (base_fd);
   g_ptr_array_sort (alive, inf_compare_strings);
   g_ptr_array_add (alive, NULL);
   return (char **)g_ptr_array_free (alive, FALSE);
@@ -308,7 +297,7 @@ inf_lab_dirs_sweep (void)
 {
   g_autofree char *base = lab_dirs_base ();
   g_autoptr (GPtrArray) names = NULL;
-  int base_fd = lock_base (FALSE, NULL);
+  inf_autofd int base_fd = lock_base (FALSE, NULL);
 
   if (base_fd < 0)
     return;
@@ -327,5 +316,4 @@ inf_lab_dirs_sweep (void)
       close (fd);
     }
   rmdir (base);
-  close (base_fd);
 }

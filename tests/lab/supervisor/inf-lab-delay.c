@@ -1,6 +1,7 @@
 #include "tests/lab/supervisor/inf-lab-delay.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -69,7 +70,7 @@ enlarge_buffer (int fd, int force_option, int option)
 static int
 open_interface (const char *name, GError **error)
 {
-  int fd = socket (AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  inf_autofd int fd = socket (AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   struct sockaddr_ll address = {
     .sll_family = AF_PACKET,
     .sll_protocol = g_htons (ETH_P_ALL),
@@ -83,11 +84,9 @@ open_interface (const char *name, GError **error)
     {
       enlarge_buffer (fd, SO_RCVBUFFORCE, SO_RCVBUF);
       enlarge_buffer (fd, SO_SNDBUFFORCE, SO_SNDBUF);
-      return fd;
+      return g_steal_fd (&fd);
     }
   inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot add a delay on '%s'", name);
-  if (fd >= 0)
-    close (fd);
   return -1;
 }
 
@@ -171,8 +170,8 @@ forward_frames (int one_fd, int other_fd, gint64 delay_ns)
 GPid
 inf_lab_delay_start (const char *one, const char *other, double delay_ms, GError **error)
 {
-  int one_fd = open_interface (one, error);
-  int other_fd = one_fd >= 0 ? open_interface (other, error) : -1;
+  inf_autofd int one_fd = open_interface (one, error);
+  inf_autofd int other_fd = one_fd >= 0 ? open_interface (other, error) : -1;
   GPid parent = getpid ();
   GPid pid = other_fd >= 0 ? fork () : -1;
 
@@ -190,10 +189,6 @@ inf_lab_delay_start (const char *one, const char *other, double delay_ms, GError
     }
   if (pid < 0 && other_fd >= 0)
     inf_error_set_errno (error, INF_ERROR_FAILED, "fork");
-  if (one_fd >= 0)
-    close (one_fd);
-  if (other_fd >= 0)
-    close (other_fd);
   return MAX (pid, 0);
 }
 

@@ -1,6 +1,7 @@
 #include "tests/lab/supervisor/inf-lab-lan.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "tests/lab/inf-lab-names.h"
 #include "tests/lab/inf-lab-programs.h"
 #include "tests/lab/inf-lab-text-fd.h"
@@ -36,7 +37,7 @@ exec_tool (const char *const *argv, int in_fd, int err_fd)
 static int
 wait_tool (GPid pid)
 {
-  int pid_fd = (int)syscall (SYS_pidfd_open, pid, 0);
+  inf_autofd int pid_fd = (int)syscall (SYS_pidfd_open, pid, 0);
   struct pollfd poll_fd = { pid_fd, POLLIN, 0 };
   int status = -1;
 
@@ -44,8 +45,6 @@ wait_tool (GPid pid)
     kill (pid, pid_fd < 0 ? 0 : SIGKILL);
   while (waitpid (pid, &status, 0) < 0 && errno == EINTR)
     ;
-  if (pid_fd >= 0)
-    close (pid_fd);
   return status;
 }
 
@@ -269,12 +268,10 @@ static void
 skip_duplicate_detection (const char *interface)
 {
   g_autofree char *path = g_strdup_printf ("/proc/sys/net/ipv6/conf/%s/accept_dad", interface);
-  int fd = open (path, O_WRONLY | O_CLOEXEC);
+  inf_autofd int fd = open (path, O_WRONLY | O_CLOEXEC);
 
   if (fd < 0 || write (fd, "0", 1) < 0)
     g_debug ("%s: %s", path, g_strerror (errno));
-  if (fd >= 0)
-    close (fd);
 }
 
 /* Configures the network of the host in which it is called. With a simulated internet, the gateway

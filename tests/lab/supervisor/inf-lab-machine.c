@@ -165,7 +165,7 @@ inf_lab_machine_await (InfLabMachine *machine, GError **error)
 static void
 await_exit (InfLabMachine *machine)
 {
-  int pid_fd = (int)syscall (SYS_pidfd_open, machine->pid, 0);
+  inf_autofd int pid_fd = (int)syscall (SYS_pidfd_open, machine->pid, 0);
   struct pollfd poll_fd = { pid_fd, POLLIN, 0 };
 
   if (poll (&poll_fd, 1, KILL_TIMEOUT_MS) == 0)
@@ -173,8 +173,6 @@ await_exit (InfLabMachine *machine)
   else
     while (waitpid (machine->pid, NULL, 0) < 0 && errno == EINTR)
       ;
-  if (pid_fd >= 0)
-    close (pid_fd);
 }
 
 /**

@@ -16,13 +16,11 @@
 static gboolean
 write_proc (const char *path, const char *text, GError **error)
 {
-  int fd = open (path, O_WRONLY | O_CLOEXEC);
+  inf_autofd int fd = open (path, O_WRONLY | O_CLOEXEC);
   gboolean written = fd >= 0 && write (fd, text, strlen (text)) == (gssize)strlen (text);
 
   if (!written)
     inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "%s", path);
-  if (fd >= 0)
-    close (fd);
   return written;
 }
 
