@@ -281,11 +281,11 @@ inf_host_model_finalize (GObject *object)
   G_OBJECT_CLASS (inf_host_model_parent_class)->finalize (object);
 }
 
-static guint
+static void
 add_signal (const char *name, GType parameter)
 {
-  return g_signal_new (name, INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                       G_TYPE_NONE, 1, parameter);
+  g_signal_new (name, INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                parameter);
 }
 
 static void

@@ -28,22 +28,6 @@
 
 G_DEFINE_FINAL_TYPE (InfGossip, inf_gossip, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_PEER_JOINED,
-  SIGNAL_PEER_CHANGED,
-  SIGNAL_PEER_DEAD,
-  SIGNAL_PEER_LEFT,
-  SIGNAL_MEMBERSHIP_DIGEST,
-  SIGNAL_MEMBERSHIP_CHANGED,
-  SIGNAL_NETWORK_CHANGED,
-  SIGNAL_CLONED,
-  SIGNAL_CODE_REQUESTED,
-  N_SIGNALS,
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_gossip_finalize (GObject *object)
 {
@@ -56,11 +40,11 @@ inf_gossip_finalize (GObject *object)
   G_OBJECT_CLASS (inf_gossip_parent_class)->finalize (object);
 }
 
-static guint
+static void
 new_peer_signal (const char *name)
 {
-  return g_signal_new (name, INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
-                       1, G_TYPE_POINTER);
+  g_signal_new (name, INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
 }
 
 static void
@@ -68,24 +52,21 @@ inf_gossip_class_init (InfGossipClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_gossip_finalize;
   /* This node is a copy of the node at the given address, and has stopped talking to peers. */
-  signals[SIGNAL_CLONED] = g_signal_new ("cloned", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL,
-                                         NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  g_signal_new ("cloned", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_STRING);
   /* An outsider sent the tag of an invite code. The handler returns borrowed GBytes, or NULL. */
-  signals[SIGNAL_CODE_REQUESTED]
-      = g_signal_new ("code-requested", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_POINTER, 1, G_TYPE_POINTER);
-  signals[SIGNAL_PEER_JOINED] = new_peer_signal ("peer-joined");
-  signals[SIGNAL_PEER_CHANGED] = new_peer_signal ("peer-changed");
-  signals[SIGNAL_PEER_DEAD] = new_peer_signal ("peer-dead");
-  signals[SIGNAL_PEER_LEFT] = new_peer_signal ("peer-left");
-  signals[SIGNAL_MEMBERSHIP_DIGEST]
-      = g_signal_new ("membership-digest", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_NONE, 2, G_TYPE_POINTER, G_TYPE_UINT64);
-  signals[SIGNAL_MEMBERSHIP_CHANGED]
-      = g_signal_new ("membership-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_NONE, 0);
-  signals[SIGNAL_NETWORK_CHANGED] = g_signal_new (
-      "network-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("code-requested", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_POINTER, 1, G_TYPE_POINTER);
+  new_peer_signal ("peer-joined");
+  new_peer_signal ("peer-changed");
+  new_peer_signal ("peer-dead");
+  new_peer_signal ("peer-left");
+  g_signal_new ("membership-digest", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 2, G_TYPE_POINTER, G_TYPE_UINT64);
+  g_signal_new ("membership-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_signal_new ("network-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static void
@@ -143,10 +124,10 @@ save_soon (InfGossip *self, gint64 now_us)
 }
 
 static void
-emit_peer (InfGossip *self, guint signal, const InfSwimAction *action)
+emit_peer (InfGossip *self, const char *signal, const InfSwimAction *action)
 {
   save_soon (self, g_get_monotonic_time ());
-  g_signal_emit (self, signals[signal], 0, &action->peer);
+  g_signal_emit_by_name (self, signal, &action->peer);
 }
 
 /* Passes a received message to the listener callback. Any replies that the listener queues are
@@ -158,7 +139,7 @@ notify_listener (InfGossip *self, const InfSwimAction *action)
 
   if (inf_membership_digest_decode (action->payload, &digest))
     {
-      g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_DIGEST], 0, &action->peer, digest);
+      g_signal_emit_by_name (self, "membership-digest", &action->peer, digest);
       return;
     }
   if (!self->listener)
@@ -185,16 +166,16 @@ act (InfGossip *self, const InfSwimAction *action)
       inf_clone_watch_add_candidate (self->clone_watch, &action->address);
       break;
     case INF_SWIM_JOINED:
-      emit_peer (self, SIGNAL_PEER_JOINED, action);
+      emit_peer (self, "peer-joined", action);
       break;
     case INF_SWIM_CHANGED:
-      g_signal_emit (self, signals[SIGNAL_PEER_CHANGED], 0, &action->peer);
+      g_signal_emit_by_name (self, "peer-changed", &action->peer);
       break;
     case INF_SWIM_DEAD:
-      emit_peer (self, SIGNAL_PEER_DEAD, action);
+      emit_peer (self, "peer-dead", action);
       break;
     case INF_SWIM_LEFT:
-      emit_peer (self, SIGNAL_PEER_LEFT, action);
+      emit_peer (self, "peer-left", action);
       break;
     case INF_SWIM_INCARNATION:
       if (inf_gossip_storage_needs_save (self->storage, self->core))
@@ -229,7 +210,7 @@ report_clone (InfGossip *self)
     return;
   g_autofree char *address = inf_address_to_text (original);
   self->has_reported_clone = TRUE;
-  g_signal_emit (self, signals[SIGNAL_CLONED], 0, address);
+  g_signal_emit_by_name (self, "cloned", address);
 }
 
 /* Carries out the actions that the protocol has queued, such as sending datagrams and emitting
@@ -271,7 +252,7 @@ on_datagram (const guint8 *data, gsize size_bytes, const InfAddress *from, gpoin
   if (inf_clone_watch_is_muted (self->clone_watch))
     return;
   if (tag)
-    g_signal_emit (self, signals[SIGNAL_CODE_REQUESTED], 0, tag, &reply);
+    g_signal_emit_by_name (self, "code-requested", tag, &reply);
   else
     inf_gossip_core_receive (self->core, data, size_bytes, from, g_get_monotonic_time ());
   if (reply)
@@ -509,7 +490,7 @@ refresh (InfGossip *self, gint64 now_us)
   if (!update_own_addresses (self, addresses, n_addresses))
     {
       inf_swim_network_changed (self->core->swim, now_us);
-      g_signal_emit (self, signals[SIGNAL_NETWORK_CHANGED], 0);
+      g_signal_emit_by_name (self, "network-changed");
     }
   inf_swim_set_wall_clock (self->core->swim, g_get_real_time (), now_us);
   inf_swim_set_addresses (self->core->swim, addresses, n_addresses, now_us);
@@ -865,5 +846,5 @@ inf_gossip_membership_changed (InfGossip *self, GBytes *statement)
     return;
   inf_swim_membership_changed (self->core->swim, statement, g_get_monotonic_time ());
   run_actions (self);
-  g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_CHANGED], 0);
+  g_signal_emit_by_name (self, "membership-changed");
 }
