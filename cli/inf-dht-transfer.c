@@ -5,6 +5,7 @@
 #include "common/inf-error.h"
 #include "common/inf-json.h"
 #include "common/record/inf-record-json.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-dht-view.h"
 
 #include <errno.h>
@@ -48,21 +49,15 @@ call_free (Call *call)
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (Call, call_free)
 
-static void
-on_reply (GObject *source, GAsyncResult *result, gpointer call)
-{
-  ((Call *)call)->result = g_object_ref (result);
-}
-
-/* Returns: (transfer none): the user data for on_reply() */
-static Call *
+/* Returns: (transfer none): the user data for inf_client_store_result() */
+static GAsyncResult **
 add_call (Transfer *self, const char *key, guint line_number)
 {
   Call *call = g_memdup2 (&(Call){ g_strdup (key), line_number }, sizeof *call);
 
   g_queue_push_tail (&self->calls, call);
   g_hash_table_add (self->keys, call->key);
-  return call;
+  return &call->result;
 }
 
 /* Returns: (transfer full): the oldest call, once it has its reply */
@@ -215,7 +210,7 @@ inf_dht_transfer_export (InfDBusDht1 *dht, const char *prefix, GError **error)
         continue;
       if (self.calls.length == MAX_CALLS && !finish_get (&self, error))
         return FALSE;
-      inf_dbus_dht1_call_get (dht, key, NULL, on_reply, add_call (&self, key, 0));
+      inf_dbus_dht1_call_get (dht, key, NULL, inf_client_store_result, add_call (&self, key, 0));
       show_progress (&self, "Exporting", (double)i / keys->len);
     }
   while (self.calls.length > 0)
@@ -328,7 +323,7 @@ import_line (Transfer *self, const GString *line, guint line_number, GError **er
   const InfDhtWriteOptions options = { .expires_unix = exported->expires_unix };
   inf_dbus_dht1_call_put (self->dht, exported->key, inf_dht_json_value_get (&exported->value),
                           inf_record_to_variant (&inf_dht_put_options_type, &options), NULL,
-                          on_reply, add_call (self, exported->key, line_number));
+                          inf_client_store_result, add_call (self, exported->key, line_number));
   return TRUE;
 }
 

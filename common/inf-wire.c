@@ -237,3 +237,11 @@ inf_wire_variant_from_data (const void *data, gsize size_bytes)
 {
   return g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, size_bytes ? data : "", size_bytes, 1);
 }
+
+GBytes *
+inf_wire_child_bytes (GVariant *parent, gsize index)
+{
+  g_autoptr (GVariant) child = g_variant_get_child_value (parent, index);
+
+  return inf_wire_bytes_from_variant (child);
+}

@@ -12,5 +12,6 @@ GVariant *inf_wire_to_little_endian (GVariant *value);
 GVariant *inf_wire_read_variant (const GVariantType *type, const void *data, gsize size_bytes);
 
 GBytes *inf_wire_bytes_from_variant (GVariant *value);
+GBytes *inf_wire_child_bytes (GVariant *parent, gsize index);
 GVariant *inf_wire_variant_from_bytes (GBytes *bytes);
 GVariant *inf_wire_variant_from_data (const void *data, gsize size_bytes);

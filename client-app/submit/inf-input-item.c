@@ -161,10 +161,3 @@ inf_input_item_new (const char *name, const char *path)
   run_in_thread (self, check_file, on_checked);
   return self;
 }
-
-/* Stops reading the file. */
-void
-inf_input_item_cancel (InfInputItem *self)
-{
-  g_cancellable_cancel (self->cancellable);
-}

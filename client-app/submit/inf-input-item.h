@@ -29,4 +29,3 @@ struct _InfInputItem
 };
 
 InfInputItem *inf_input_item_new (const char *name, const char *path);
-void inf_input_item_cancel (InfInputItem *self);

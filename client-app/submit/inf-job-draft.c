@@ -559,7 +559,7 @@ remove_input (InfJobDraft *self, InfInputItem *input)
 {
   guint index;
 
-  inf_input_item_cancel (input);
+  g_cancellable_cancel (input->cancellable);
   if (g_list_store_find (self->form->inputs, input, &index))
     g_list_store_remove (self->form->inputs, index);
 }
@@ -571,7 +571,7 @@ remove_all_inputs (InfJobForm *form)
     {
       g_autoptr (InfInputItem) input = g_list_model_get_item (G_LIST_MODEL (form->inputs), i);
 
-      inf_input_item_cancel (input);
+      g_cancellable_cancel (input->cancellable);
     }
   g_list_store_remove_all (form->inputs);
 }

@@ -78,12 +78,6 @@ inf_connection_started (InfConnection *connection, gint64 now_us)
   g_clear_pointer (&connection->error, g_free);
 }
 
-void
-inf_connection_failed (InfConnection *connection, const char *error)
-{
-  inf_set_string (&connection->error, g_strdup (error));
-}
-
 /**
  * inf_connection_update:
  * @inputs: the current inputs; this function fills in `has_failed`, `up_for_us` and `was_found`

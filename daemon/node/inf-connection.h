@@ -71,7 +71,6 @@ typedef struct
 void inf_connection_init (InfConnection *connection);
 void inf_connection_clear (InfConnection *connection);
 void inf_connection_started (InfConnection *connection, gint64 now_us);
-void inf_connection_failed (InfConnection *connection, const char *error);
 void inf_connection_update (InfConnection *connection, InfConnectionInputs *inputs, gint64 now_us);
 
 void inf_connection_compute_state (const InfConnectionInputs *inputs, const char **ret_state,

@@ -1,6 +1,7 @@
 #include "daemon/node/inf-connector.h"
 
 #include "common/inf-error.h"
+#include "common/record/inf-field.h"
 #include "daemon/node/inf-connection.h"
 #include "daemon/node/inf-sleep-watch.h"
 #include "libinfinity/views/inf-node-view.h"
@@ -292,7 +293,7 @@ open_session (InfConnector *self, GError **error)
     }
   else
     {
-      inf_connection_failed (&self->connection, local_error->message);
+      inf_set_string (&self->connection.error, g_strdup (local_error->message));
       g_propagate_error (error, local_error);
     }
   update_state (self);
@@ -317,7 +318,7 @@ inf_connector_resume (InfConnector *self, gboolean connects, GError **error)
     return open_session (self, error);
   if (!is_loaded)
     {
-      inf_connection_failed (&self->connection, local_error->message);
+      inf_set_string (&self->connection.error, g_strdup (local_error->message));
       g_propagate_error (error, local_error);
     }
   g_signal_emit_by_name (self, "grid-changed");

@@ -146,7 +146,7 @@ adopt_and_open (InfIdentity *self, GTask *task, Work *work, InfIdentityFile *fil
   gboolean is_adopted = inf_identity_adopt (self, file, work->keypair, &error);
 
   if (is_adopted)
-    inf_identity_emit_opened (self);
+    g_signal_emit_by_name (self, "opened");
   return_outcome (task, is_adopted, error);
 }
 
@@ -205,7 +205,7 @@ open_with (InfIdentity *self, GTask *task, InfKeypair *keypair)
   if (is_ours)
     {
       inf_identity_open (self, keypair);
-      inf_identity_emit_opened (self);
+      g_signal_emit_by_name (self, "opened");
     }
   return_outcome (task, is_ours, error);
 }

@@ -23,4 +23,3 @@ gboolean inf_identity_adopt (InfIdentity *identity, InfIdentityFile *file, InfKe
 gboolean inf_identity_reclaim (InfIdentity *identity, GError **error);
 void inf_identity_open (InfIdentity *identity, InfKeypair *keypair);
 void inf_identity_emit_changed (InfIdentity *identity);
-void inf_identity_emit_opened (InfIdentity *identity);

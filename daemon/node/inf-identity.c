@@ -59,12 +59,6 @@ inf_identity_emit_changed (InfIdentity *self)
   g_signal_emit_by_name (self, "changed");
 }
 
-void
-inf_identity_emit_opened (InfIdentity *self)
-{
-  g_signal_emit_by_name (self, "opened");
-}
-
 static char *
 path_of (InfIdentity *self, const char *name)
 {

@@ -178,18 +178,6 @@ inf_invite_from_text (const char *text, GError **error)
 }
 
 /**
- * inf_invite_get_secret_text:
- *
- * Returns: (transfer full): the secret in base32, for use as a password; see
- *   inf_invite_store_check_text()
- */
-char *
-inf_invite_get_secret_text (const InfInvite *invite)
-{
-  return inf_base32_encode (invite->secret, sizeof invite->secret);
-}
-
-/**
  * inf_invite_check_expiry:
  * @error: #INF_ERROR_EXPIRED
  *

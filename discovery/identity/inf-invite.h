@@ -39,7 +39,6 @@ InfInvite *inf_invite_decode (GBytes *envelope);
 void inf_invite_prefer_address (InfInvite *invite, const char *address);
 GBytes *inf_invite_encode (const InfInvite *invite);
 char *inf_invite_to_text (const InfInvite *invite);
-char *inf_invite_get_secret_text (const InfInvite *invite);
 gboolean inf_invite_check_expiry (const InfInvite *invite, gint64 now_unix_us, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInvite, inf_record_unref)

@@ -1,5 +1,6 @@
 #include "discovery/membership/inf-enrollment-service.h"
 
+#include "common/inf-base32.h"
 #include "common/inf-error.h"
 #include "common/inf-host-port.h"
 #include "common/inf-network-advice.h"
@@ -254,7 +255,7 @@ inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *n
       g_task_return_error (task, error);
       return;
     }
-  g_autofree char *text = inf_invite_get_secret_text (join->invite);
+  g_autofree char *text = inf_base32_encode (join->invite->secret, sizeof join->invite->secret);
   g_autoptr (GBytes) secret = g_bytes_new (text, strlen (text));
   inf_peer_id_of_key (&join->invite->issuer, &issuer);
   g_autoptr (InfEndpoint) endpoint

@@ -5,14 +5,6 @@
 
 #define HELLO_TYPE G_VARIANT_TYPE ("(ttxuuyayay)")
 
-static GBytes *
-child_bytes (GVariant *parent, gsize index)
-{
-  g_autoptr (GVariant) child = g_variant_get_child_value (parent, index);
-
-  return inf_wire_bytes_from_variant (child);
-}
-
 GBytes *
 inf_hello_encode (const InfHello *hello)
 {
@@ -48,8 +40,8 @@ inf_hello_decode (GBytes *bytes, InfHello *ret_hello)
   g_variant_get_child (body, 3, "u", &ret_hello->recipient_tag);
   g_variant_get_child (body, 4, "u", &ret_hello->address_tag);
   ret_hello->type = type;
-  ret_hello->certificate = child_bytes (body, 6);
-  ret_hello->record = child_bytes (body, 7);
+  ret_hello->certificate = inf_wire_child_bytes (body, 6);
+  ret_hello->record = inf_wire_child_bytes (body, 7);
   return TRUE;
 }
 

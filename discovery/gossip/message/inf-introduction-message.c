@@ -16,14 +16,6 @@ decode (GBytes *bytes, guint8 kind, const GVariantType *type)
   return inf_wire_decode (bytes, kind, type, INF_PAYLOAD_MAX_SIZE_BYTES, NULL);
 }
 
-static GBytes *
-child_bytes (GVariant *parent, gsize index)
-{
-  g_autoptr (GVariant) child = g_variant_get_child_value (parent, index);
-
-  return inf_wire_bytes_from_variant (child);
-}
-
 void
 inf_want_init (InfWant *want)
 {
@@ -151,10 +143,10 @@ read_introduction (GVariant *child, InfIntroduction *introduction)
   gsize size;
   const guint8 *data = g_variant_get_fixed_array (address, &size, 1);
 
-  introduction->certificate = child_bytes (child, 0);
+  introduction->certificate = inf_wire_child_bytes (child, 0);
   if (g_bytes_get_size (introduction->certificate) == 0)
     g_clear_pointer (&introduction->certificate, g_bytes_unref);
-  introduction->record = child_bytes (child, 1);
+  introduction->record = inf_wire_child_bytes (child, 1);
   introduction->has_address = inf_address_from_bytes (data, size, &introduction->address);
 }
 

@@ -129,6 +129,7 @@ typedef struct
 
 /* Defined in inf-swim.c. */
 gboolean inf_peer_is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer);
+guint64 inf_swim_mix (guint64 value);
 guint64 inf_swim_random (InfSwim *swim);
 gint64 inf_swim_jitter (InfSwim *swim, gint64 interval_us);
 void inf_swim_emit (InfSwim *swim, InfSwimActionType type, const InfPeer *peer);

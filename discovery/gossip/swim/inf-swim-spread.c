@@ -221,15 +221,6 @@ inf_swim_send_updates (InfSwim *swim, InfPeer *recipient)
   inf_swim_send (swim, recipient, payload);
 }
 
-/* SplitMix64's finalizer, as in inf_swim_random(). */
-static guint64
-mix (guint64 value)
-{
-  value = (value ^ value >> 30) * G_GUINT64_CONSTANT (0xbf58476d1ce4e5b9);
-  value = (value ^ value >> 27) * G_GUINT64_CONSTANT (0x94d049bb133111eb);
-  return value ^ value >> 31;
-}
-
 /* Appends up to @n_wanted peers to @peers and returns the new length. The peers are at fixed
  * offsets from this node in ID order. The offsets depend on the current time and are the same on
  * all nodes, which spreads gossip evenly. */
@@ -242,7 +233,7 @@ choose_by_rotation (InfSwim *swim, guint n_wanted, InfPeer **peers, guint n_peer
 
   for (guint i = 0; n_live > 1 && i < n_wanted; i++)
     {
-      guint distance = 1 + (guint)(mix (period * N_ROTATION + i) % (n_live - 1));
+      guint distance = 1 + (guint)(inf_swim_mix (period * N_ROTATION + i) % (n_live - 1));
       InfPeer *peer = inf_roster_get_live (swim->roster, (own + distance) % n_live);
       if (!peer->is_self && !inf_peer_is_among (peers, n_peers, peer))
         peers[n_peers++] = peer;

@@ -59,16 +59,21 @@ inf_swim_action_free (InfSwimAction *action)
   g_free (action);
 }
 
+/* SplitMix64's finalizer. */
+guint64
+inf_swim_mix (guint64 value)
+{
+  value = (value ^ value >> 30) * G_GUINT64_CONSTANT (0xbf58476d1ce4e5b9);
+  value = (value ^ value >> 27) * G_GUINT64_CONSTANT (0x94d049bb133111eb);
+  return value ^ value >> 31;
+}
+
 /* Returns the next SplitMix64 value (Steele, Lea, Flood, 2014). The sequence is the same on
  * every platform. */
 guint64
 inf_swim_random (InfSwim *swim)
 {
-  guint64 value = swim->random_state += G_GUINT64_CONSTANT (0x9e3779b97f4a7c15);
-
-  value = (value ^ value >> 30) * G_GUINT64_CONSTANT (0xbf58476d1ce4e5b9);
-  value = (value ^ value >> 27) * G_GUINT64_CONSTANT (0x94d049bb133111eb);
-  return value ^ value >> 31;
+  return inf_swim_mix (swim->random_state += G_GUINT64_CONSTANT (0x9e3779b97f4a7c15));
 }
 
 /* Returns @interval_us ± 25%, so that nodes that start together don't stay synchronized. */

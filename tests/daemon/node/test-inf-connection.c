@@ -1,3 +1,4 @@
+#include "common/record/inf-field.h"
 #include "daemon/node/inf-connection.h"
 
 static const InfConnectionInputs up
@@ -87,7 +88,7 @@ test_remembers (void)
   InfConnection connection;
 
   inf_connection_init (&connection);
-  inf_connection_failed (&connection, "no port");
+  inf_set_string (&connection.error, g_strdup ("no port"));
   inputs.is_up = FALSE;
   inf_connection_update (&connection, &inputs, 0);
   g_assert_cmpstr (connection.reason, ==, "failed");
