@@ -218,7 +218,7 @@ inf_invite_store_check (InfInviteStore *store, const guint8 secret[INF_INVITE_SE
 
 /**
  * inf_invite_store_check_text:
- * @secret_text: an untrusted secret in the format of inf_invite_get_secret_text()
+ * @secret_text: an untrusted secret in base32
  * @error: see inf_invite_store_check()
  *
  * Checks the password that a joining node presents when it connects. On #INF_ERROR_DENIED, close

@@ -97,7 +97,7 @@ on_unread_message (InfConversation *conversation, InfChatLine *line, gpointer us
 static int
 compare_names (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  return g_utf8_collate ((gpointer)a->room, (gpointer)b->room);
+  return g_utf8_collate (((const InfConversation *)a)->room, ((const InfConversation *)b)->room);
 }
 
 /* Finds or adds the conversation for @name (transfer none). */

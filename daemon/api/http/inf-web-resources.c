@@ -160,7 +160,7 @@ send_fetched (InfOp *op, GVariant *name)
 {
   InfObjectId id;
 
-  inf_sha256_from_hex (op->call->name, id.bytes);
+  inf_sha256_from_hex (((InfHttpCall *)op->call)->name, id.bytes);
   send_content (op->call, op->node, &id, g_variant_get_string (name, NULL));
 }
 
@@ -179,7 +179,8 @@ send_sources (InfOp *op, GVariant *value)
       return;
     }
   const InfFindingView *first = found->pdata[0];
-  const InfResourceView view = { op->call->name, first->size_bytes, first->name, .found = found };
+  const InfResourceView view
+      = { ((InfHttpCall *)op->call)->name, first->size_bytes, first->name, .found = found };
   inf_http_call_respond (op->call, 200, inf_record_to_variant (&inf_resource_view_type, &view));
 }
 

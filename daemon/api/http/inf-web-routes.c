@@ -192,7 +192,7 @@ static gboolean
 read_upload (InfOp *op, GError **error)
 {
   InfWebUpload *upload = inf_web_upload_read (inf_http_call_get_header (op->call, "content-type"),
-                                              op->call->body, error);
+                                              ((InfHttpCall *)op->call)->body, error);
 
   op->data = inf_op_own (op, upload, (GDestroyNotify)inf_web_upload_free);
   return upload != NULL;

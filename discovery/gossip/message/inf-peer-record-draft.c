@@ -188,7 +188,7 @@ inf_peer_record_new (const InfKeypair *keypair, const InfGrid *grid,
       capacity->load_milli, MIN (capacity->slots_total, G_MAXUINT16),
       MIN (capacity->slots_free, G_MAXUINT16), draft->port, flags_of (draft),
       inf_wire_variant_from_data (inf_keypair_get_public_key (keypair)->bytes,
-                                  sizeof inf_keypair_get_public_key (keypair)->bytes),
+                                  sizeof (InfPublicKey)),
       arch, os, open_mpi, offers_to_variant (capacity->offers),
       neighbors_to_variant (draft->neighbors),
       addresses_to_variant (draft->addresses, draft->n_addresses), extensions_to_variant (draft));

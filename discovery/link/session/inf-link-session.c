@@ -73,7 +73,7 @@ inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, int fd,
   if (name)
     session->login.name = session->public_name = *name;
   session->credential = credential ? g_bytes_ref (credential) : NULL;
-  session->peer_id = *&endpoint->peer_id;
+  session->peer_id = endpoint->peer_id;
   return session;
 }
 

@@ -198,7 +198,7 @@ add_candidate (InfLinkDialer *self, const InfLinkTransport *transport, InfLinkTa
 {
   Candidate *candidate = g_new (Candidate, 1);
 
-  target.peer_id = *&self->endpoint->peer_id;
+  target.peer_id = self->endpoint->peer_id;
   *candidate = (Candidate){ .dialer = self, .transport = transport, .target = target };
   g_ptr_array_add (self->candidates, candidate);
 }

@@ -253,7 +253,7 @@ boot (InfLabCluster *machines, guint first, guint n, GError **error)
 /**
  * inf_lab_cluster_new:
  * @share: (array zero-terminated=1): paths that stay visible in the hosts
- * @outside: (array zero-terminated=1): see inf_lab_supervisor_run()
+ * @outside: (array zero-terminated=1): see #InfLabConfig
  *
  * Creates the bridge in the current network namespace and starts all hosts. The process must be
  * single-threaded.

@@ -217,7 +217,7 @@ sign_with_lifetime_and_extensions (Fixture *fixture, guint32 lifetime_s, GVarian
       "(ttttuuuuuuqqqy@aysss^as@ay@aay@a(yay))", inf_peer_record_grid_hint (fixture->grid),
       (guint64)1, (guint64)2, (guint64)3, 4u, 5u, 6u, lifetime_s, 8u, 9u, 10, 11, 12, 0,
       inf_wire_variant_from_data (inf_keypair_get_public_key (fixture->keypair)->bytes,
-                                  sizeof inf_keypair_get_public_key (fixture->keypair)->bytes),
+                                  sizeof (InfPublicKey)),
       "", "", "", no_texts, inf_wire_variant_from_data (NULL, 0),
       g_variant_new_array (G_VARIANT_TYPE_BYTESTRING, NULL, 0), extensions);
 

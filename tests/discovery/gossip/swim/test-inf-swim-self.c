@@ -121,15 +121,15 @@ sign_with_unknown_extension (InfMembership *membership, gint64 now_us)
   InfKeypair *keypair = inf_membership_get_keypair (membership);
   guint32 now_s = (guint32)((FAKE_NET_NOW_UNIX_US + now_us) / SECOND_US);
   const char *const no_texts[] = { NULL };
-  GVariant *body = g_variant_new (
-      "(ttttuuuuuuqqqy@aysss^as@ay@aay@a(yay))",
-      inf_peer_record_grid_hint (inf_membership_get_grid (membership)), (guint64)1, (guint64)2,
-      (guint64)3, 9u, 5u, now_s, 3600u, 8u, 9u, 10, 11, 12, 0,
-      inf_wire_variant_from_data (inf_keypair_get_public_key (keypair)->bytes,
-                                  sizeof inf_keypair_get_public_key (keypair)->bytes),
-      "", "", "", no_texts, inf_wire_variant_from_data (NULL, 0),
-      g_variant_new_array (G_VARIANT_TYPE_BYTESTRING, NULL, 0),
-      g_variant_new_parsed ("[(byte 77, b'of the future')]"));
+  GVariant *body
+      = g_variant_new ("(ttttuuuuuuqqqy@aysss^as@ay@aay@a(yay))",
+                       inf_peer_record_grid_hint (inf_membership_get_grid (membership)), (guint64)1,
+                       (guint64)2, (guint64)3, 9u, 5u, now_s, 3600u, 8u, 9u, 10, 11, 12, 0,
+                       inf_wire_variant_from_data (inf_keypair_get_public_key (keypair)->bytes,
+                                                   sizeof (InfPublicKey)),
+                       "", "", "", no_texts, inf_wire_variant_from_data (NULL, 0),
+                       g_variant_new_array (G_VARIANT_TYPE_BYTESTRING, NULL, 0),
+                       g_variant_new_parsed ("[(byte 77, b'of the future')]"));
 
   return inf_signed_new (INF_KIND_RECORD, INF_PEER_RECORD_CONTEXT, keypair, body);
 }
