@@ -97,13 +97,11 @@ inf_copy_call (gpointer proxy, const char *method, GVariant *arguments, gboolean
 {
   g_autoptr (GVariant) owned = g_variant_ref_sink (arguments);
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
-  Call call = { .copies = inf_client_get_copies (inf_daemon_connection_open (error), error) };
+  Call call = { .copies = inf_daemon_connection_get_proxy (INF_CONTRACT_COPIES, error) };
 
   if (!call.copies)
     return NULL;
-  call.verb = g_str_equal (method, "Check") ? "checking" : "copying";
-  if (INF_DBUS_IS_JOBS1 (proxy))
-    call.verb = "Preparing files";
+  call.verb = INF_DBUS_IS_JOBS1 (proxy) ? "Preparing files" : "copying";
   call.loop = g_main_loop_new (NULL, FALSE);
   if (shows_progress)
     call.progress = INF_DBUS_IS_JOBS1 (proxy) ? inf_progress_new_delayed () : inf_progress_new ();

@@ -1,47 +1,19 @@
 #include "client-app/inf-client-model.h"
 
-/**
- * InfClientModel:
- *
- * State shared by the pages of the client app: the node's jobs and chat rooms. The model survives
- * restarts of infinityd.
- *
- * Emits "changed" when the node, its identity or its available credits change, or when infinityd
- * starts or stops. Emits "toast" with a message for the window to show.
- */
-struct _InfClientModel
-{
-  GObject parent_instance;
-
-  InfService *service;
-  InfJobList *jobs;
-  InfConversationList *rooms;
-  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
-};
-
-enum
-{
-  CHANGED,
-  TOAST,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfClientModel, inf_client_model, G_TYPE_OBJECT)
 
 static void
 emit_changed (InfClientModel *self)
 {
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static void
 on_service_up (InfClientModel *self)
 {
   self->cancellable = g_cancellable_new ();
-  g_signal_connect_object (inf_service_get_credits (self->service), "notify::available",
-                           G_CALLBACK (emit_changed), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_CREDITS),
+                           "notify::available", G_CALLBACK (emit_changed), self, G_CONNECT_SWAPPED);
 }
 
 static void
@@ -66,8 +38,7 @@ inf_client_model_dispose (GObject *object)
 
   if (self->service)
     g_signal_handlers_disconnect_by_data (self->service, self);
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   g_clear_object (&self->jobs);
   g_clear_object (&self->rooms);
@@ -79,16 +50,16 @@ static void
 inf_client_model_class_init (InfClientModelClass *klass)
 {
   G_OBJECT_CLASS (klass)->dispose = inf_client_model_dispose;
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL,
-                                   NULL, NULL, G_TYPE_NONE, 0);
-  signals[TOAST] = g_signal_new ("toast", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                 NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  g_signal_new ("changed", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_signal_new ("toast", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                1, G_TYPE_STRING);
 }
 
 static void
 inf_client_model_init (InfClientModel *self)
 {
-  self->jobs = inf_job_list_new ();
+  self->jobs = g_object_new (INF_TYPE_JOB_LIST, NULL);
 }
 
 InfClientModel *
@@ -105,43 +76,17 @@ inf_client_model_new (InfService *service)
   return self;
 }
 
-InfService *
-inf_client_model_get_service (InfClientModel *self)
-{
-  return self->service;
-}
-
-InfJobList *
-inf_client_model_get_jobs (InfClientModel *self)
-{
-  return self->jobs;
-}
-
-InfConversationList *
-inf_client_model_get_rooms (InfClientModel *self)
-{
-  return self->rooms;
-}
-
 gboolean
 inf_client_model_is_up (InfClientModel *self)
 {
   return self->cancellable != NULL;
 }
 
-/* Returns (transfer none) a cancellable that is cancelled when infinityd stops, or %NULL if it
- * is not running. */
-GCancellable *
-inf_client_model_get_cancellable (InfClientModel *self)
-{
-  return self->cancellable;
-}
-
 /* Returns whether the node is connected to its grid, so that jobs can start. */
 gboolean
 inf_client_model_can_submit (InfClientModel *self)
 {
-  InfDBusNode1 *node = inf_service_get_node (self->service);
+  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
 
   return node && g_strcmp0 (inf_dbus_node1_get_state (node), "connected") == 0;
 }
@@ -149,7 +94,7 @@ inf_client_model_can_submit (InfClientModel *self)
 void
 inf_client_model_show_toast (InfClientModel *self, const char *message)
 {
-  g_signal_emit (self, signals[TOAST], 0, message);
+  g_signal_emit_by_name (self, "toast", message);
 }
 
 /**
@@ -182,6 +127,6 @@ void
 inf_client_model_connect (InfClientModel *self)
 {
   if (inf_client_model_is_up (self))
-    inf_dbus_node1_call_connect (inf_service_get_node (self->service), self->cancellable,
-                                 on_connected, g_object_ref (self));
+    inf_dbus_node1_call_connect (inf_service_get_proxy (self->service, INF_CONTRACT_NODE),
+                                 self->cancellable, on_connected, g_object_ref (self));
 }

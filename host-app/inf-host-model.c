@@ -26,22 +26,13 @@ static const InfField fields[] = {
   { "past-error", INF_STRING (InfHostModel, past_error) },
 };
 
-enum
-{
-  FAILED,
-  LEASE_ENDED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfHostModel, inf_host_model, INF_TYPE_ITEM)
 
 /* Replaces each 0 that stands for a default by the amount that is really shared. */
 static void
 read_policy (InfHostModel *self, InfDBusHost1 *host)
 {
-  InfDBusResources1 *resources = inf_service_get_resources (self->service);
+  InfDBusResources1 *resources = inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES);
   InfSettings *policy = &self->policy;
 
   self->cores = inf_dbus_resources1_get_cores (resources);
@@ -57,7 +48,7 @@ read_policy (InfHostModel *self, InfDBusHost1 *host)
 static void
 read_state (InfHostModel *self, InfDBusHost1 *host)
 {
-  InfDBusNode1 *node = inf_service_get_node (self->service);
+  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
   g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
   g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
   InfHostStatus status = { NULL };
@@ -92,7 +83,7 @@ static void
 derive (gpointer item)
 {
   InfHostModel *self = item;
-  InfDBusHost1 *host = inf_service_get_host (self->service);
+  InfDBusHost1 *host = inf_service_get_proxy (self->service, INF_CONTRACT_HOST);
 
   self->n_leases = 0;
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self->leases)); i++)
@@ -131,7 +122,7 @@ inf_host_model_report_error (InfHostModel *self, GError *error)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   g_dbus_error_strip_remote_error (error);
-  g_signal_emit (self, signals[FAILED], 0, error->message);
+  g_signal_emit_by_name (self, "failed", error->message);
 }
 
 static void
@@ -145,10 +136,13 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_host_model_report_error (self, error);
 }
 
-/* Calls a method without return values. @proxy is %NULL if infinityd is not running. */
-static void
-call (InfHostModel *self, gpointer proxy, const char *method, GVariant *arguments)
+/* Calls a method without return values, unless infinityd is not running. */
+void
+inf_host_model_call (InfHostModel *self, InfContractPart part, const char *method,
+                     GVariant *arguments)
 {
+  gpointer proxy = inf_service_get_proxy (self->service, part);
+
   if (proxy)
     g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, self->cancellable,
                        on_reply, g_object_ref (self));
@@ -180,7 +174,7 @@ update_lease (InfHostModel *self, GVariant *lease)
   if (!item)
     return;
   inf_item_update (item, lease);
-  g_signal_emit (self, signals[LEASE_ENDED], 0, item);
+  g_signal_emit_by_name (self, "lease-ended", item);
   inf_keyed_list_remove (self->leases, view->id);
 }
 
@@ -228,17 +222,17 @@ static void
 request_past_leases (InfHostModel *self, guint offset)
 {
   self->past_offset = offset;
-  inf_dbus_host1_call_list_past_leases (inf_service_get_host (self->service), offset,
-                                        PAST_PAGE_SIZE, self->cancellable, on_past_leases,
+  inf_dbus_host1_call_list_past_leases (inf_service_get_proxy (self->service, INF_CONTRACT_HOST),
+                                        offset, PAST_PAGE_SIZE, self->cancellable, on_past_leases,
                                         g_object_ref (self));
 }
 
 static void
 on_service_up (InfHostModel *self)
 {
-  InfDBusHost1 *host = inf_service_get_host (self->service);
-  gpointer proxies[]
-      = { host, inf_service_get_node (self->service), inf_service_get_resources (self->service) };
+  InfDBusHost1 *host = inf_service_get_proxy (self->service, INF_CONTRACT_HOST);
+  gpointer proxies[] = { host, inf_service_get_proxy (self->service, INF_CONTRACT_NODE),
+                         inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES) };
 
   self->cancellable = g_cancellable_new ();
   for (guint i = 0; i < G_N_ELEMENTS (proxies); i++)
@@ -287,11 +281,11 @@ inf_host_model_finalize (GObject *object)
   G_OBJECT_CLASS (inf_host_model_parent_class)->finalize (object);
 }
 
-static guint
+static void
 add_signal (const char *name, GType parameter)
 {
-  return g_signal_new (name, INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                       G_TYPE_NONE, 1, parameter);
+  g_signal_new (name, INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                parameter);
 }
 
 static void
@@ -299,8 +293,8 @@ inf_host_model_class_init (InfHostModelClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_host_model_finalize;
   inf_item_class_set_derived (klass, fields, G_N_ELEMENTS (fields), derive);
-  signals[FAILED] = add_signal ("failed", G_TYPE_STRING);
-  signals[LEASE_ENDED] = add_signal ("lease-ended", INF_TYPE_LEASE_ITEM);
+  add_signal ("failed", G_TYPE_STRING);
+  add_signal ("lease-ended", INF_TYPE_LEASE_ITEM);
 }
 
 static void
@@ -327,33 +321,6 @@ inf_host_model_new (InfService *service)
   return self;
 }
 
-InfService *
-inf_host_model_get_service (InfHostModel *self)
-{
-  return self->service;
-}
-
-InfConversationList *
-inf_host_model_get_rooms (InfHostModel *self)
-{
-  return self->rooms;
-}
-
-/* Returns (transfer none) the active leases as a list of #InfLeaseItem, newest first. */
-GListModel *
-inf_host_model_get_leases (InfHostModel *self)
-{
-  return G_LIST_MODEL (self->leases);
-}
-
-/* Returns (transfer none) the ended leases as a list of #InfLeaseItem, newest first. It is empty
- * until inf_host_model_load_past_leases() is called. */
-GListModel *
-inf_host_model_get_past_leases (InfHostModel *self)
-{
-  return G_LIST_MODEL (self->past_leases);
-}
-
 /* Loads the ended leases and keeps them up to date. Later calls only retry after an error. */
 void
 inf_host_model_load_past_leases (InfHostModel *self)
@@ -364,53 +331,4 @@ inf_host_model_load_past_leases (InfHostModel *self)
       request_past_leases (self, 0);
     }
   self->wants_past = TRUE;
-}
-
-void
-inf_host_model_connect (InfHostModel *self)
-{
-  call (self, inf_service_get_node (self->service), "Connect", NULL);
-}
-
-/* @mode is "finish" or "stop" to decide what happens to running jobs, or "" if there are none. */
-void
-inf_host_model_disconnect (InfHostModel *self, const char *mode)
-{
-  call (self, inf_service_get_node (self->service), "Disconnect", g_variant_new ("(s)", mode));
-}
-
-/* Pauses sharing. @until is "time" to pause for @seconds, "tomorrow", or "resumed" to pause
- * until the owner resumes. */
-void
-inf_host_model_pause (InfHostModel *self, const char *until, guint seconds)
-{
-  call (self, inf_service_get_host (self->service), "Pause",
-        g_variant_new ("(sus)", until, seconds, ""));
-}
-
-void
-inf_host_model_resume (InfHostModel *self)
-{
-  call (self, inf_service_get_host (self->service), "Resume", NULL);
-}
-
-void
-inf_host_model_start_sharing (InfHostModel *self)
-{
-  call (self, inf_service_get_host (self->service), "SetPolicy",
-        g_variant_new_parsed ("({'hosting': <true>},)"));
-}
-
-void
-inf_host_model_stop_lease (InfHostModel *self, const char *id)
-{
-  call (self, inf_service_get_host (self->service), "StopLease", g_variant_new ("(s)", id));
-}
-
-/* Disconnects and locks the identity. @mode is "finish" or "stop" to decide what happens to
- * running jobs, or "" if there are none. */
-void
-inf_host_model_sign_out (InfHostModel *self, const char *mode)
-{
-  call (self, inf_service_get_identity (self->service), "Lock", g_variant_new ("(s)", mode));
 }

@@ -42,12 +42,14 @@ struct _InfHostModel
   gboolean is_past_loaded;
   char *past_error; /* why the ended leases could not be loaded, or NULL */
 
-  /*< private >*/
+  /* These are not properties. */
   InfService *service;
-  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
   InfConversationList *rooms;
-  InfKeyedList *leases;
-  InfKeyedList *past_leases;
+  InfKeyedList *leases;      /* of the active InfLeaseItem, newest first */
+  InfKeyedList *past_leases; /* empty until inf_host_model_load_past_leases() */
+
+  /*< private >*/
+  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
   gboolean wants_past;
   guint past_offset;
   GError *past_failure;
@@ -55,18 +57,8 @@ struct _InfHostModel
 
 InfHostModel *inf_host_model_new (InfService *service);
 
-InfService *inf_host_model_get_service (InfHostModel *self);
-InfConversationList *inf_host_model_get_rooms (InfHostModel *self);
-GListModel *inf_host_model_get_leases (InfHostModel *self);
-GListModel *inf_host_model_get_past_leases (InfHostModel *self);
-
 void inf_host_model_load_past_leases (InfHostModel *self);
 void inf_host_model_report_error (InfHostModel *self, GError *error);
 
-void inf_host_model_connect (InfHostModel *self);
-void inf_host_model_disconnect (InfHostModel *self, const char *mode);
-void inf_host_model_pause (InfHostModel *self, const char *until, guint seconds);
-void inf_host_model_resume (InfHostModel *self);
-void inf_host_model_start_sharing (InfHostModel *self);
-void inf_host_model_stop_lease (InfHostModel *self, const char *id);
-void inf_host_model_sign_out (InfHostModel *self, const char *mode);
+void inf_host_model_call (InfHostModel *self, InfContractPart part, const char *method,
+                          GVariant *arguments);

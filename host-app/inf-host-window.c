@@ -34,17 +34,10 @@ struct _InfHostWindow
 G_DEFINE_FINAL_TYPE (InfHostWindow, inf_host_window, INF_TYPE_MAIN_WINDOW)
 
 static void
-on_narrow (InfHostWindow *self)
-{
-  gboolean is_narrow = inf_main_window_is_narrow (INF_MAIN_WINDOW (self));
-
-  inf_peers_page_set_narrow (self->peers, is_narrow);
-}
-
-static void
 disconnect (gpointer window, const char *mode)
 {
-  inf_host_model_disconnect (INF_HOST_WINDOW (window)->model, mode);
+  inf_host_model_call (INF_HOST_WINDOW (window)->model, INF_CONTRACT_NODE, "Disconnect",
+                       g_variant_new ("(s)", mode));
 }
 
 /* Calls @leave. If jobs are running, first lets the owner choose to finish or stop them. */
@@ -69,7 +62,7 @@ confirm_if_jobs_running (InfHostWindow *self, const char *heading, InfLeaveFunc 
 static void
 do_connect (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  inf_host_model_connect (INF_HOST_WINDOW (user_data)->model);
+  inf_host_model_call (INF_HOST_WINDOW (user_data)->model, INF_CONTRACT_NODE, "Connect", NULL);
 }
 
 static void
@@ -84,20 +77,21 @@ do_pause (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   const char *until = g_variant_get_string (parameter, NULL);
   gboolean is_hour = g_str_equal (until, "hour");
 
-  inf_host_model_pause (INF_HOST_WINDOW (user_data)->model, is_hour ? "time" : until,
-                        is_hour ? HOUR_S : 0);
+  inf_host_model_call (INF_HOST_WINDOW (user_data)->model, INF_CONTRACT_HOST, "Pause",
+                       g_variant_new ("(sus)", is_hour ? "time" : until, is_hour ? HOUR_S : 0, ""));
 }
 
 static void
 do_resume (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  inf_host_model_resume (INF_HOST_WINDOW (user_data)->model);
+  inf_host_model_call (INF_HOST_WINDOW (user_data)->model, INF_CONTRACT_HOST, "Resume", NULL);
 }
 
 static void
 on_stop_confirmed (GObject *dialog, const char *response, InfHostWindow *self)
 {
-  inf_host_model_stop_lease (self->model, g_object_get_data (dialog, "lease"));
+  inf_host_model_call (self->model, INF_CONTRACT_HOST, "StopLease",
+                       g_variant_new ("(s)", g_object_get_data (dialog, "lease")));
 }
 
 static void
@@ -132,7 +126,8 @@ do_stop_lease (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 static void
 sign_out (gpointer window, const char *mode)
 {
-  inf_host_model_sign_out (INF_HOST_WINDOW (window)->model, mode);
+  inf_host_model_call (INF_HOST_WINDOW (window)->model, INF_CONTRACT_IDENTITY, "Lock",
+                       g_variant_new ("(s)", mode));
 }
 
 static void
@@ -223,7 +218,7 @@ inf_host_window_init (InfHostWindow *self)
                                     G_N_ELEMENTS (page_actions));
   g_action_map_add_action_entries (G_ACTION_MAP (self), conditional_actions,
                                    G_N_ELEMENTS (conditional_actions), self);
-  g_signal_connect (self, "notify::narrow", G_CALLBACK (on_narrow), NULL);
+  g_object_bind_property (self, "narrow", self->peers, "is-narrow", G_BINDING_DEFAULT);
 }
 
 /**
@@ -238,18 +233,18 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
 
   self->model = g_object_ref (model);
   inf_host_jobs_set_model (self->jobs, model);
-  inf_host_earnings_set_model (self->earnings, model);
+  g_object_set (self->earnings, "model", model, NULL);
   inf_host_sharing_set_model (self->sharing, model);
-  self->peer_list = inf_peer_list_new ();
-  inf_peer_list_follow (self->peer_list, inf_host_model_get_service (model));
+  self->peer_list = g_object_new (INF_TYPE_PEER_LIST, NULL);
+  inf_peer_list_follow (self->peer_list, model->service);
   inf_host_overview_set_model (self->overview, model, self->peer_list);
   inf_peers_page_set_list (self->peers, self->peer_list);
-  inf_files_page_set_service (self->files, inf_host_model_get_service (model));
-  inf_chat_page_set_list (self->chat, inf_host_model_get_rooms (model));
+  inf_files_page_set_service (self->files, model->service);
+  inf_chat_page_set_list (self->chat, model->rooms);
   g_signal_connect_swapped (model, "changed", G_CALLBACK (update_actions), self);
   g_signal_connect_swapped (model, "failed", G_CALLBACK (inf_main_window_show_toast), self);
   g_signal_connect (self, "notify::ready", G_CALLBACK (update_actions), NULL);
-  inf_main_window_start (INF_MAIN_WINDOW (self), inf_host_model_get_service (model), settings);
+  inf_main_window_start (INF_MAIN_WINDOW (self), model->service, settings);
   update_actions (self);
   return self;
 }

@@ -5,8 +5,6 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-exit.h"
 #include "cli/inf-terminal.h"
-#include "cli/inf-text.h"
-#include "common/inf-error.h"
 #include "common/inf-log-sanitizer.h"
 #include "common/inf-signal.h"
 #include "common/record/inf-record-json.h"
@@ -111,8 +109,7 @@ static void
 show_typing (Console *console, const char *name)
 {
   g_clear_handle_id (&console->typing_timer, g_source_remove);
-  g_free (console->typing);
-  console->typing = g_strdup (name);
+  inf_set_string (&console->typing, g_strdup (name));
   console->typing_timer = g_timeout_add (TYPING_SHOWN_MS, on_typing_over, console);
 }
 
@@ -477,8 +474,8 @@ int
 inf_chat_console (const char *room, gboolean is_json, GError **error)
 {
   GDBusConnection *connection = inf_client_get_connection (inf_daemon_connection_open (NULL));
-  Console console = { .chat = inf_client_get_chat (inf_daemon_connection_open (error), error),
-                      .is_json = is_json };
+  Console console
+      = { .chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error), .is_json = is_json };
 
   if (!console.chat)
     return INF_EXIT_FAILURE;

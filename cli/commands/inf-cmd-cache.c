@@ -3,7 +3,6 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/client/inf-client.h"
 
 /* The daemon may have to read or remove a million files. */
 #define TIMEOUT_MS (10 * 60 * 1000)
@@ -23,7 +22,7 @@ static const InfColumn columns[] = {
 static InfDBusHost1 *
 get_host (GError **error)
 {
-  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
+  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
 
   if (host)
     g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (host), TIMEOUT_MS);
@@ -59,11 +58,6 @@ run_clear (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-static const GOptionEntry options[] = {
-  INF_LIST_ENTRIES,
-  G_OPTION_ENTRY_NULL,
-};
-
 const InfCommand inf_commands_cache[] = {
   { .name = "cache",
     .summary = "List the software and inputs that this node has cached",
@@ -78,7 +72,7 @@ const InfCommand inf_commands_cache[] = {
                "  image    an image that you used with --image, unpacked",
     .examples = "infinity cache\n"
                 "infinity cache --json",
-    .options = options,
+    .options = inf_list_entries,
     .columns = columns,
     .run = run_cache },
   { .name = "cache clear",

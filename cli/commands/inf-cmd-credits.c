@@ -37,9 +37,8 @@ static const InfColumn account_columns[] = {
 static int
 run_credits (char **arguments, GError **error)
 {
-  InfDBusCredits1 *credits = inf_client_get_credits (inf_daemon_connection_open (error), error);
-  InfDBusNode1 *node
-      = credits ? inf_client_get_node (inf_daemon_connection_open (error), error) : NULL;
+  InfDBusCredits1 *credits = inf_daemon_connection_get_proxy (INF_CONTRACT_CREDITS, error);
+  InfDBusNode1 *node = credits ? inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error) : NULL;
 
   if (!node)
     return INF_EXIT_FAILURE;
@@ -134,7 +133,7 @@ run_history (char **arguments, GError **error)
     }
   if (!inf_list_begin (history_columns, &status, error))
     return status;
-  credits = inf_client_get_credits (inf_daemon_connection_open (error), error);
+  credits = inf_daemon_connection_get_proxy (INF_CONTRACT_CREDITS, error);
   entries = credits ? read_history (credits, (guint)opt_limit, error) : NULL;
   if (!entries)
     return INF_EXIT_FAILURE;
@@ -173,7 +172,7 @@ run_audit (char **arguments, GError **error)
 
   if (!inf_list_begin (audit_columns, &status, error))
     return status;
-  InfDBusCredits1 *credits = inf_client_get_credits (inf_daemon_connection_open (error), error);
+  InfDBusCredits1 *credits = inf_daemon_connection_get_proxy (INF_CONTRACT_CREDITS, error);
   if (!credits)
     return INF_EXIT_FAILURE;
   /* The time grows with the grid, and each DHT request has its own timeout. */
@@ -188,8 +187,6 @@ run_audit (char **arguments, GError **error)
   return INF_EXIT_FAILURE;
 }
 
-static const GOptionEntry audit_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
-static const GOptionEntry credits_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry history_options[] = {
   INF_LIST_ENTRIES,
   { "limit", 0, 0, G_OPTION_ARG_INT, &opt_limit,
@@ -201,7 +198,7 @@ const InfCommand inf_commands_credits[] = {
   { .name = "credits",
     .summary = "Show this node's credit balance",
     .examples = "infinity credits",
-    .options = credits_options,
+    .options = inf_json_entries,
     .run = run_credits },
   { .name = "credits audit",
     .summary = "Compute every member's balance from signed payments",
@@ -209,7 +206,7 @@ const InfCommand inf_commands_credits[] = {
     = "Hosts publish payments in the background, and grants take time to reach every node. "
       "A job that has just ended or a new grant may be missing for a few seconds.",
     .examples = "infinity credits audit",
-    .options = audit_options,
+    .options = inf_list_entries,
     .run = run_audit },
   { .name = "credits history",
     .summary = "List what each job cost or earned, newest first",

@@ -6,7 +6,6 @@
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-json.h"
-#include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-dht-view.h"
 
@@ -43,12 +42,6 @@ static const InfColumn stats_columns[] = {
   { "quota", "Quota", INF_CELL_SIZE },
   { .row_type = &inf_dht_stats_view_type },
 };
-
-static InfDBusDht1 *
-open_dht (GError **error)
-{
-  return inf_client_get_dht (inf_daemon_connection_open (error), error);
-}
 
 static gboolean
 parse_options (InfDhtWriteOptions *options, GError **error)
@@ -160,7 +153,7 @@ run_put (char **arguments, GError **error)
   if (!value)
     return INF_EXIT_USAGE;
   g_variant_ref_sink (value);
-  InfDBusDht1 *dht = open_dht (error);
+  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
   if (!dht
       || !inf_dbus_dht1_call_put_sync (dht, arguments[0], value,
                                        inf_record_to_variant (&inf_dht_put_options_type, &options),
@@ -223,7 +216,7 @@ static int
 run_get (char **arguments, GError **error)
 {
   g_autoptr (GVariant) value = NULL, info = NULL;
-  InfDBusDht1 *dht = open_dht (error);
+  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
 
   if (!dht || !inf_dbus_dht1_call_get_sync (dht, arguments[0], &value, &info, NULL, error))
     return INF_EXIT_FAILURE;
@@ -245,7 +238,9 @@ static int
 run_del (char **arguments, GError **error)
 {
   InfDhtWriteOptions options = { 0 };
-  InfDBusDht1 *dht = parse_options (&options, error) ? open_dht (error) : NULL;
+  InfDBusDht1 *dht = parse_options (&options, error)
+                         ? inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error)
+                         : NULL;
 
   if (!dht
       || !inf_dbus_dht1_call_delete_sync (
@@ -259,7 +254,7 @@ run_del (char **arguments, GError **error)
 static int
 run_watch (char **arguments, GError **error)
 {
-  InfDBusDht1 *dht = open_dht (error);
+  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
   guint64 version = 0;
 
   if (!dht)
@@ -286,7 +281,7 @@ run_watch (char **arguments, GError **error)
 static int
 run_list (char **arguments, GError **error)
 {
-  InfDBusDht1 *dht = open_dht (error);
+  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
   gboolean is_incomplete;
   g_autoptr (GPtrArray) keys
       = dht ? inf_dht_transfer_list_keys (dht, arguments[0] ?: "", &is_incomplete, error) : NULL;
@@ -305,7 +300,7 @@ static int
 print_replicas (const char *key, GError **error)
 {
   g_autoptr (GVariant) replicas = NULL;
-  InfDBusDht1 *dht = open_dht (error);
+  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
 
   if (!dht || !inf_dbus_dht1_call_list_replicas_sync (dht, key, &replicas, NULL, error))
     return INF_EXIT_FAILURE;
@@ -319,7 +314,7 @@ run_stats (char **arguments, GError **error)
     return print_replicas (arguments[0], error);
 
   g_autoptr (GVariant) stats = NULL;
-  InfDBusDht1 *dht = open_dht (error);
+  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
 
   if (!dht || !inf_dbus_dht1_call_stats_sync (dht, &stats, NULL, error))
     return INF_EXIT_FAILURE;
@@ -329,7 +324,7 @@ run_stats (char **arguments, GError **error)
 static int
 run_export (char **arguments, GError **error)
 {
-  InfDBusDht1 *dht = open_dht (error);
+  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
 
   return dht && inf_dht_transfer_export (dht, arguments[0] ?: "", error) ? INF_EXIT_SUCCESS
                                                                          : INF_EXIT_FAILURE;
@@ -345,7 +340,7 @@ run_import (char **arguments, GError **error)
       return INF_EXIT_USAGE;
     }
   g_autoptr (Input) input = open_input (arguments[0] ?: "-", error);
-  InfDBusDht1 *dht = input ? open_dht (error) : NULL;
+  InfDBusDht1 *dht = input ? inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error) : NULL;
   return dht && inf_dht_transfer_import (dht, input, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
@@ -373,8 +368,6 @@ static const GOptionEntry get_options[] = {
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry del_options[] = { IF_VERSION_ENTRY, INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
-static const GOptionEntry json_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
-static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_dht[] = {
   { .name = "put",
@@ -415,7 +408,7 @@ const InfCommand inf_commands_dht[] = {
     .arguments = "KEY",
     .summary = "Print the value of a key in the DHT whenever it changes",
     .examples = "infinity dht watch color",
-    .options = json_options,
+    .options = inf_json_entries,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_watch },
@@ -423,7 +416,7 @@ const InfCommand inf_commands_dht[] = {
     .arguments = "[PREFIX]",
     .summary = "List the keys in the DHT, optionally only those with PREFIX",
     .examples = "infinity dht list results/",
-    .options = list_options,
+    .options = inf_list_entries,
     .max_arguments = 1,
     .columns = key_columns,
     .run = run_list },
@@ -432,7 +425,7 @@ const InfCommand inf_commands_dht[] = {
     .summary = "Show how the DHT is replicated, or which nodes store KEY",
     .examples = "infinity dht stats\n"
                 "infinity dht stats color",
-    .options = json_options,
+    .options = inf_json_entries,
     .max_arguments = 1,
     .run = run_stats },
   { .name = "dht export",

@@ -8,7 +8,6 @@
 #include "cli/inf-transfer-watch.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/client/inf-client.h"
 
 #include <errno.h>
 #include <string.h>
@@ -185,7 +184,7 @@ static int
 print_own_files (GError **error)
 {
   g_autoptr (GVariant) list = NULL;
-  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
+  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
 
   if (!files || !inf_dbus_files1_call_list_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
@@ -237,21 +236,18 @@ list_shared (InfDBusFiles1 *files, const char *node, GError **error)
 static int
 run_list (char **arguments, GError **error)
 {
-  g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   int status;
 
   if (!inf_list_begin (arguments[0] ? shared_columns : file_columns, &status, error))
     return status;
   if (!arguments[0])
     return print_own_files (error);
-  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
+  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
   g_autoptr (GPtrArray) shared = files ? list_shared (files, arguments[0], error) : NULL;
   if (!shared)
     return INF_EXIT_FAILURE;
-  for (guint i = 0; i < shared->len; i++)
-    g_variant_builder_add_value (&builder,
-                                 inf_record_to_variant (&inf_finding_view_type, shared->pdata[i]));
-  g_autoptr (GVariant) rows = g_variant_ref_sink (g_variant_builder_end (&builder));
+  g_autoptr (GVariant) rows
+      = g_variant_ref_sink (inf_record_list_to_variant (&inf_finding_view_type, shared));
   g_autofree char *if_empty = g_strdup_printf ("%s shares no files.", arguments[0]);
   return inf_list_print (shared_columns, "sha256", rows, if_empty, error);
 }
@@ -260,7 +256,7 @@ static int
 run_transfers (char **arguments, GError **error)
 {
   g_autoptr (GVariant) list = NULL;
-  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
+  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
 
   if (!files || !inf_dbus_files1_call_list_transfers_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
@@ -278,7 +274,7 @@ run_search (char **arguments, GError **error)
 
   if (!inf_list_begin (found_columns, &status, error))
     return status;
-  files = inf_client_get_files (inf_daemon_connection_open (error), error);
+  files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
   if (!files
       || !inf_dbus_files1_call_search_sync (files, (const char *const *)arguments, &found,
                                             &has_more, NULL, error))
@@ -323,7 +319,7 @@ add_file (InfDBusFiles1 *files, const char *path, const char *argument, GError *
 static int
 run_add (char **arguments, GError **error)
 {
-  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
+  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
 
   for (guint i = 0; files && arguments[i]; i++)
     {
@@ -399,8 +395,7 @@ run_get (char **arguments, GError **error)
   g_autofree char *to = make_target (error);
   g_autoptr (InfTransferView) transfer = NULL;
   g_autofree char *id = NULL;
-  InfDBusFiles1 *files
-      = to ? inf_client_get_files (inf_daemon_connection_open (error), error) : NULL;
+  InfDBusFiles1 *files = to ? inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error) : NULL;
   int number;
 
   if (!files)
@@ -421,8 +416,7 @@ static int
 run_accept (char **arguments, GError **error)
 {
   g_autofree char *to = make_target (error);
-  InfDBusFiles1 *files
-      = to ? inf_client_get_files (inf_daemon_connection_open (error), error) : NULL;
+  InfDBusFiles1 *files = to ? inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error) : NULL;
   int number;
 
   if (!files || !inf_dbus_files1_call_accept_sync (files, arguments[0], to, NULL, error))
@@ -436,8 +430,7 @@ static int
 run_send (char **arguments, GError **error)
 {
   g_autofree char *path = make_path (arguments[0], error);
-  InfDBusFiles1 *files
-      = path ? inf_client_get_files (inf_daemon_connection_open (error), error) : NULL;
+  InfDBusFiles1 *files = path ? inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error) : NULL;
 
   if (!files)
     return INF_EXIT_FAILURE;
@@ -466,7 +459,7 @@ run_send (char **arguments, GError **error)
 static int
 run_cancel (char **arguments, GError **error)
 {
-  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
+  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
 
   if (!files || !inf_dbus_files1_call_cancel_transfer_sync (files, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
@@ -493,7 +486,7 @@ stop_sharing (InfDBusFiles1 *files, const char *name, GError **error)
 static int
 run_remove (char **arguments, GError **error)
 {
-  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
+  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
 
   for (guint i = 0; files && arguments[i]; i++)
     {
@@ -504,7 +497,6 @@ run_remove (char **arguments, GError **error)
   return files ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
-static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry get_options[] = {
   { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
     "Save to PATH, without overwriting (default: current directory)", "PATH" },
@@ -540,7 +532,7 @@ const InfCommand inf_commands_files[] = {
     .details = "Give any part of a file or folder name, or at least the first four digits of a "
                "hash.",
     .examples = "infinity files search mesh",
-    .options = list_options,
+    .options = inf_list_entries,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_search },
@@ -549,7 +541,7 @@ const InfCommand inf_commands_files[] = {
     .summary = "List this node's files, or those that NODE shares",
     .examples = "infinity files list\n"
                 "infinity files list elm",
-    .options = list_options,
+    .options = inf_list_entries,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
     .run = run_list },
@@ -567,7 +559,7 @@ const InfCommand inf_commands_files[] = {
   { .name = "files transfers",
     .summary = "List current and past file offers and transfers",
     .examples = "infinity files transfers",
-    .options = list_options,
+    .options = inf_list_entries,
     .columns = transfer_columns,
     .run = run_transfers },
   { .name = "files cancel",

@@ -6,7 +6,6 @@
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-member-view.h"
 
 static gboolean opt_recovery;
@@ -37,7 +36,7 @@ static int
 run_members (char **arguments, GError **error)
 {
   g_autoptr (GVariant) members = NULL;
-  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
+  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
 
   if (!node || !inf_dbus_node1_call_list_members_sync (node, &members, NULL, error))
     return INF_EXIT_FAILURE;
@@ -50,7 +49,7 @@ run_members (char **arguments, GError **error)
 static InfDBusNode1 *
 open_node (gboolean needs_key, InfPassphrase **ret_key, GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
+  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
 
   if (!node || !needs_key)
     return node;
@@ -244,7 +243,6 @@ run_grant (char **arguments, GError **error)
         "Continue even if earlier members may have to join again", NULL                            \
   }
 
-static const GOptionEntry members_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry remove_options[]
     = { RECOVERY_ENTRY, SINCE_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry dismiss_options[] = { SINCE_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
@@ -259,7 +257,7 @@ const InfCommand inf_commands_members[] = {
   { .name = "grid members",
     .summary = "List the members of the grid and their roles",
     .examples = "infinity grid members",
-    .options = members_options,
+    .options = inf_list_entries,
     .columns = member_columns,
     .run = run_members },
   { .name = "grid remove",

@@ -46,7 +46,7 @@ show_peer (const char *name, GError **error)
 {
   g_autoptr (GVariant) peer = NULL, rows = NULL;
   g_autoptr (GPtrArray) peers = NULL;
-  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
+  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
   int status;
 
   if (!node || !inf_dbus_node1_call_get_peer_sync (node, name, &peer, NULL, error))
@@ -73,7 +73,7 @@ run_peers (char **arguments, GError **error)
     return show_peer (arguments[0], error);
   if (!inf_list_begin (inf_peer_list_columns, &status, error))
     return status;
-  node = inf_client_get_node (inf_daemon_connection_open (error), error);
+  node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error)
       || !(peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error)))
     return INF_EXIT_FAILURE;
@@ -101,17 +101,13 @@ run_peers (char **arguments, GError **error)
 static int
 run_add (char **arguments, GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
+  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
 
   if (!node || !inf_dbus_node1_call_add_peer_address_sync (node, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Saved the address %s and started connecting to it.", arguments[0]);
   return INF_EXIT_SUCCESS;
 }
-
-static const GOptionEntry list_options[] = { INF_LIST_ENTRIES,
-
-                                             G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_peers[] = {
   { .name = "peers",
@@ -138,7 +134,7 @@ const InfCommand inf_commands_peers[] = {
     .examples = "infinity peers\n"
                 "infinity peers elm\n"
                 "infinity peers --columns 'name,free,last seen'",
-    .options = list_options,
+    .options = inf_list_entries,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
     .run = run_peers },

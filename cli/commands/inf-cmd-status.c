@@ -13,8 +13,6 @@
 #include "libinfinity/views/inf-dht-view.h"
 #include "libinfinity/views/inf-file-view.h"
 
-#include <string.h>
-
 #define WAIT_MESSAGE_DELAY_MS 1000
 #define MAX_REMOTE_WARNINGS 10
 
@@ -135,7 +133,7 @@ static const InfColumn columns[] = {
 static guint
 count_under_replicated_keys (InfClient *client)
 {
-  InfDBusDht1 *dht = inf_client_get_dht (client, NULL);
+  InfDBusDht1 *dht = inf_client_get_proxy (client, INF_CONTRACT_DHT, NULL);
   g_autoptr (GVariant) reply = NULL;
 
   if (!dht || !inf_dbus_dht1_call_stats_sync (dht, &reply, NULL, NULL))
@@ -149,11 +147,12 @@ count_under_replicated_keys (InfClient *client)
 static GVariant *
 collect_status (InfClient *client, GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_node (client, error);
-  InfDBusHost1 *host = node ? inf_client_get_host (client, error) : NULL;
-  InfDBusJobs1 *jobs = host ? inf_client_get_jobs (client, error) : NULL;
-  InfDBusCredits1 *credits = jobs ? inf_client_get_credits (client, error) : NULL;
-  InfDBusChat1 *chat = credits ? inf_client_get_chat (client, error) : NULL;
+  InfDBusNode1 *node = inf_client_get_proxy (client, INF_CONTRACT_NODE, error);
+  InfDBusHost1 *host = node ? inf_client_get_proxy (client, INF_CONTRACT_HOST, error) : NULL;
+  InfDBusJobs1 *jobs = host ? inf_client_get_proxy (client, INF_CONTRACT_JOBS, error) : NULL;
+  InfDBusCredits1 *credits
+      = jobs ? inf_client_get_proxy (client, INF_CONTRACT_CREDITS, error) : NULL;
+  InfDBusChat1 *chat = credits ? inf_client_get_proxy (client, INF_CONTRACT_CHAT, error) : NULL;
   g_auto (GStrv) chat_ranks = NULL;
   g_autoptr (GVariant) none = NULL;
   guint n_active;
@@ -209,12 +208,6 @@ print_warning (const InfWarning *warning)
 }
 
 static void
-store_result (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  *(GAsyncResult **)user_data = g_object_ref (result);
-}
-
-static void
 explain_wait (gpointer timer)
 {
   *(guint *)timer = 0;
@@ -231,7 +224,7 @@ print_warnings (InfDBusNode1 *node)
   for (guint i = 0; i < warnings->len; i++)
     print_warning (warnings->pdata[i]);
 
-  inf_dbus_node1_call_check_disk (node, NULL, store_result, &result);
+  inf_dbus_node1_call_check_disk (node, NULL, inf_client_store_result, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_autoptr (InfWarning) disk_warning = inf_warning_check_disk_finish (node, result);
@@ -240,7 +233,7 @@ print_warnings (InfDBusNode1 *node)
   g_clear_object (&result);
 
   timer = g_timeout_add_once (WAIT_MESSAGE_DELAY_MS, explain_wait, &timer);
-  inf_dbus_node1_call_check_port (node, NULL, store_result, &result);
+  inf_dbus_node1_call_check_port (node, NULL, inf_client_store_result, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_clear_handle_id (&timer, g_source_remove);
@@ -253,7 +246,7 @@ print_warnings (InfDBusNode1 *node)
 static void
 print_offers (InfClient *client)
 {
-  InfDBusFiles1 *files = inf_client_get_files (client, NULL);
+  InfDBusFiles1 *files = inf_client_get_proxy (client, INF_CONTRACT_FILES, NULL);
   g_autoptr (GVariant) transfers = NULL;
 
   if (!files || !inf_dbus_files1_call_list_transfers_sync (files, &transfers, NULL, NULL))
@@ -322,16 +315,14 @@ run_status (char **arguments, GError **error)
   inf_list_print_record (columns, row);
   if (!inf_list_options.is_json)
     {
-      InfDBusHost1 *host = inf_client_get_host (client, NULL);
+      InfDBusHost1 *host = inf_client_get_proxy (client, INF_CONTRACT_HOST, NULL);
 
       print_offers (client);
       inf_idle_warning_print (host, inf_dbus_host1_get_policy (host));
-      print_warnings (inf_client_get_node (client, NULL));
+      print_warnings (inf_client_get_proxy (client, INF_CONTRACT_NODE, NULL));
     }
   return INF_EXIT_SUCCESS;
 }
-
-static const GOptionEntry options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_status[] = {
   { .name = "status",
@@ -340,7 +331,7 @@ const InfCommand inf_commands_status[] = {
     .examples = "infinity status\n"
                 "infinity status --on all\n"
                 "infinity status --json",
-    .options = options,
+    .options = inf_json_entries,
     .shared_options = inf_remote_options,
     .run = run_status },
   { NULL },

@@ -9,7 +9,6 @@
 #include "common/record/inf-record-json.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* --dry-run: lists everything that a job would send to its hosts. */
 
@@ -51,12 +50,6 @@ append_list (GString *text, const char *title, char **lines)
     }
 }
 
-static int
-compare_names (gconstpointer a, gconstpointer b)
-{
-  return strcmp (*(char *const *)a, *(char *const *)b);
-}
-
 /* infinityd never sees these variables. */
 static char **
 list_withheld (char **passed)
@@ -64,7 +57,7 @@ list_withheld (char **passed)
   g_auto (GStrv) names = g_listenv ();
   g_autoptr (GStrvBuilder) withheld = g_strv_builder_new ();
 
-  qsort (names, g_strv_length (names), sizeof *names, compare_names);
+  qsort (names, g_strv_length (names), sizeof *names, inf_compare_strings);
   for (char **name = names; *name; name++)
     if (g_utf8_validate (*name, -1, NULL) && !g_environ_getenv (passed, *name))
       g_strv_builder_add (withheld, *name);
@@ -75,7 +68,7 @@ list_withheld (char **passed)
 InfPreviewView *
 inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
   g_autoptr (GVariant) reply
       = jobs ? inf_copy_call (
             jobs, "Preview",

@@ -430,8 +430,10 @@ on_signal (int number, gpointer user_data)
 InfJobWatch *
 inf_job_watch_new (InfJobWatchFlags flags, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  InfDBusNode1 *node = jobs ? inf_client_get_node (inf_daemon_connection_open (NULL), error) : NULL;
+  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusNode1 *node
+      = jobs ? inf_client_get_proxy (inf_daemon_connection_open (NULL), INF_CONTRACT_NODE, error)
+             : NULL;
   InfJobWatch *watch;
 
   if (!node)
@@ -472,8 +474,6 @@ inf_job_watch_new (InfJobWatchFlags flags, GError **error)
 void
 inf_job_watch_free (InfJobWatch *watch)
 {
-  if (!watch)
-    return;
   g_signal_handler_disconnect (watch->jobs, watch->handlers[0]);
   g_signal_handler_disconnect (watch->jobs, watch->handlers[1]);
   g_signal_handler_disconnect (inf_client_get_connection (inf_daemon_connection_open (NULL)),
@@ -584,7 +584,7 @@ gboolean
 inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanView *plan,
                       InfRunInput *input, GError **error)
 {
-  InfDBusCopies1 *copies = inf_client_get_copies (inf_daemon_connection_open (error), error);
+  InfDBusCopies1 *copies = inf_daemon_connection_get_proxy (INF_CONTRACT_COPIES, error);
   gboolean is_copy_cancelled = FALSE;
 
   if (!copies || !send_submission (watch, spec, input, error))
@@ -623,8 +623,7 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
 
   if (!info)
     return FALSE;
-  g_free (watch->id);
-  watch->id = g_strdup (info->id);
+  inf_set_string (&watch->id, g_strdup (info->id));
   if (watch->signal)
     send_cancel (watch);
   prepare_message (watch);

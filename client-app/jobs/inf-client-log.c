@@ -139,7 +139,7 @@ inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, In
 {
   InfClientLog *self = g_new0 (InfClientLog, 1);
 
-  self->jobs = g_object_ref (inf_service_get_jobs (service));
+  self->jobs = g_object_ref (inf_service_get_proxy (service, INF_CONTRACT_JOBS));
   self->cancellable = g_cancellable_new ();
   self->job = g_strdup (job);
   self->text = g_byte_array_new ();
@@ -160,8 +160,6 @@ inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, In
 void
 inf_client_log_free (InfClientLog *self)
 {
-  if (!self)
-    return;
   g_cancellable_cancel (self->cancellable);
   g_signal_handlers_disconnect_by_data (self->jobs, self);
   g_object_unref (self->cancellable);

@@ -33,16 +33,6 @@ struct _InfJobList
   char *error;
 };
 
-enum
-{
-  LOADED,
-  JOB_CHANGED,
-  JOB_ENDED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfJobList, inf_job_list, INF_TYPE_KEYED_LIST)
 
 static void
@@ -52,8 +42,7 @@ set_task_title (InfJobList *self, InfJobItem *item)
 
   if (!title || g_strcmp0 (title, item->task_title) == 0)
     return;
-  g_free (item->task_title);
-  item->task_title = g_strdup (title);
+  inf_set_string (&item->task_title, g_strdup (title));
   inf_item_update (item, NULL);
 }
 
@@ -79,9 +68,9 @@ track_job (InfJobList *self, InfJobItem *item, gboolean is_signal)
   if (!is_over)
     g_hash_table_add (self->active, item);
   if (is_signal || was_known || has_ended)
-    g_signal_emit (self, signals[JOB_CHANGED], 0, item);
+    g_signal_emit_by_name (self, "job-changed", item);
   if (has_ended)
-    g_signal_emit (self, signals[JOB_ENDED], 0, item);
+    g_signal_emit_by_name (self, "job-ended", item);
 }
 
 static void
@@ -106,7 +95,7 @@ static void
 on_job_removed (InfDBusJobs1 *jobs, const char *id, gpointer user_data)
 {
   InfJobList *self = user_data;
-  InfJobItem *item = inf_job_list_find (self, id);
+  InfJobItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), id);
 
   if (item && *item->view.result)
     set_removed (item, TRUE, FALSE);
@@ -118,7 +107,7 @@ on_job_removed (InfDBusJobs1 *jobs, const char *id, gpointer user_data)
 static void
 add_result (InfJobList *self, const InfResultView *result)
 {
-  InfJobItem *item = inf_job_list_find (self, result->job);
+  InfJobItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), result->job);
   const InfJobView job = {
     .id = result->job,
     .name = result->name,
@@ -195,7 +184,7 @@ finish_loading (InfJobList *self)
   while (g_hash_table_iter_next (&iter, &item, NULL))
     remove_item (self, item);
   self->is_loaded = TRUE;
-  g_signal_emit (self, signals[LOADED], 0);
+  g_signal_emit_by_name (self, "loaded");
 }
 
 static void
@@ -204,10 +193,9 @@ fail_loading (InfJobList *self, GError *error)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   g_dbus_error_strip_remote_error (error);
-  g_free (self->error);
-  self->error = g_strdup (error->message);
+  inf_set_string (&self->error, g_strdup (error->message));
   g_clear_pointer (&self->unseen, g_hash_table_unref);
-  g_signal_emit (self, signals[LOADED], 0);
+  g_signal_emit_by_name (self, "loaded");
 }
 
 static void
@@ -290,8 +278,8 @@ on_page (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_variant_n_children (page) > 0 && self->n_loaded < total)
     load_page (self);
   else
-    inf_dbus_results1_call_list (inf_service_get_results (self->service), self->cancellable,
-                                 on_results_listed, g_object_ref (self));
+    inf_dbus_results1_call_list (inf_service_get_proxy (self->service, INF_CONTRACT_RESULTS),
+                                 self->cancellable, on_results_listed, g_object_ref (self));
 }
 
 static void
@@ -304,8 +292,7 @@ load_page (InfJobList *self)
 static void
 stop_listing (InfJobList *self)
 {
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   if (self->jobs)
     g_signal_handlers_disconnect_by_data (self->jobs, self);
@@ -321,8 +308,7 @@ inf_job_list_reload (InfJobList *self)
 
   if (!self->jobs)
     return;
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   self->cancellable = g_cancellable_new ();
   g_clear_pointer (&self->error, g_free);
@@ -349,7 +335,7 @@ static void
 on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
 {
   InfJobList *self = user_data;
-  InfDBusJobs1 *jobs = inf_service_get_jobs (service);
+  InfDBusJobs1 *jobs = inf_service_get_proxy (service, INF_CONTRACT_JOBS);
   gboolean is_up = inf_service_get_state (service) == INF_SERVICE_UP && jobs;
 
   if (self->jobs && !is_up)
@@ -359,9 +345,9 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   self->jobs = g_object_ref (jobs);
   g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self, 0);
   g_signal_connect_object (jobs, "job-removed", G_CALLBACK (on_job_removed), self, 0);
-  g_signal_connect_object (inf_service_get_results (service), "result-changed",
+  g_signal_connect_object (inf_service_get_proxy (service, INF_CONTRACT_RESULTS), "result-changed",
                            G_CALLBACK (on_result_changed), self, 0);
-  g_signal_connect_object (inf_service_get_node (service), "notify::grid-id",
+  g_signal_connect_object (inf_service_get_proxy (service, INF_CONTRACT_NODE), "notify::grid-id",
                            G_CALLBACK (on_grid_changed), self, 0);
   inf_job_list_reload (self);
 }
@@ -386,12 +372,12 @@ inf_job_list_class_init (InfJobListClass *klass)
 {
   G_OBJECT_CLASS (klass)->dispose = inf_job_list_dispose;
 
-  signals[LOADED] = g_signal_new ("loaded", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                  NULL, G_TYPE_NONE, 0);
-  signals[JOB_CHANGED] = g_signal_new ("job-changed", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
-                                       NULL, NULL, G_TYPE_NONE, 1, INF_TYPE_JOB_ITEM);
-  signals[JOB_ENDED] = g_signal_new ("job-ended", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
-                                     NULL, NULL, G_TYPE_NONE, 1, INF_TYPE_JOB_ITEM);
+  g_signal_new ("loaded", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                0);
+  g_signal_new ("job-changed", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, INF_TYPE_JOB_ITEM);
+  g_signal_new ("job-ended", INF_TYPE_JOB_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                1, INF_TYPE_JOB_ITEM);
 }
 
 static void
@@ -401,19 +387,6 @@ inf_job_list_init (InfJobList *self)
                          (InfItemNewFunc)inf_job_item_new, (InfItemUpdateFunc)inf_job_item_update);
   self->active = g_hash_table_new (NULL, NULL);
   self->task_titles = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-}
-
-InfJobList *
-inf_job_list_new (void)
-{
-  return g_object_new (INF_TYPE_JOB_LIST, NULL);
-}
-
-/* Returns: (transfer none) (nullable): the job with that full ID */
-InfJobItem *
-inf_job_list_find (InfJobList *self, const char *id)
-{
-  return inf_keyed_list_find (INF_KEYED_LIST (self), id);
 }
 
 /* Returns: whether the list has been loaded at least once */

@@ -76,7 +76,7 @@ renew_cancellable (InfJobResult *self)
 static void
 call (InfJobResult *self, const char *method, const char *name, GAsyncReadyCallback callback)
 {
-  InfDBusResults1 *results = inf_service_get_results (inf_client_model_get_service (self->model));
+  InfDBusResults1 *results = inf_service_get_proxy (self->model->service, INF_CONTRACT_RESULTS);
 
   renew_cancellable (self);
   if (results)
@@ -96,8 +96,7 @@ finish_call (InfJobResult *self, GObject *proxy, GAsyncResult *result, GVariant 
     return FALSE;
   if (error)
     g_dbus_error_strip_remote_error (error);
-  g_free (self->error);
-  self->error = error ? g_strdup (error->message) : NULL;
+  inf_set_string (&self->error, error ? g_strdup (error->message) : NULL);
   inf_item_update (self, NULL);
   *ret_value = reply ? g_variant_get_child_value (reply, 0) : NULL;
   return TRUE;
@@ -254,7 +253,7 @@ inf_job_result_poll (InfJobResult *self)
       || !inf_client_model_is_up (self->model) || g_get_monotonic_time () < self->next_poll_us)
     return;
   self->next_poll_us = G_MAXINT64;
-  inf_dbus_jobs1_call_list_files (inf_service_get_jobs (inf_client_model_get_service (self->model)),
+  inf_dbus_jobs1_call_list_files (inf_service_get_proxy (self->model->service, INF_CONTRACT_JOBS),
                                   self->job->view.id, renew_cancellable (self), on_polled, self);
 }
 

@@ -7,7 +7,6 @@
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "widgets/inf-ui-format.h"
 
@@ -236,8 +235,7 @@ write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GStrvBuil
       g_autofree char *name = g_path_get_basename (text);
 
       inf_job_spec_add_input (spec, name, text);
-      g_free (argument);
-      argument = g_strconcat (parameter->file_prefix, name, NULL);
+      inf_set_string (&argument, g_strconcat (parameter->file_prefix, name, NULL));
     }
   if (*parameter->option)
     g_strv_builder_add (args, parameter->option);
@@ -561,7 +559,7 @@ remove_input (InfJobDraft *self, InfInputItem *input)
 {
   guint index;
 
-  inf_input_item_cancel (input);
+  g_cancellable_cancel (input->cancellable);
   if (g_list_store_find (self->form->inputs, input, &index))
     g_list_store_remove (self->form->inputs, index);
 }
@@ -573,7 +571,7 @@ remove_all_inputs (InfJobForm *form)
     {
       g_autoptr (InfInputItem) input = g_list_model_get_item (G_LIST_MODEL (form->inputs), i);
 
-      inf_input_item_cancel (input);
+      g_cancellable_cancel (input->cancellable);
     }
   g_list_store_remove_all (form->inputs);
 }
@@ -860,13 +858,6 @@ inf_job_draft_is_excluded (InfJobDraft *self, const char *field)
   if (inf_job_draft_is_array_field (field))
     return !uses_array_field (self, field);
   return other && *text && !g_str_equal (text, other->initial);
-}
-
-/* Returns (transfer none) a list of #InfInputItem. */
-GListModel *
-inf_job_draft_get_inputs (InfJobDraft *self)
-{
-  return G_LIST_MODEL (self->form->inputs);
 }
 
 /* @path is absolute, and in UTF-8. A built-in task reads one file, so @path replaces it. Without
@@ -1199,11 +1190,4 @@ InfJobSpec *
 inf_job_draft_get_spec (InfJobDraft *self)
 {
   return self->spec;
-}
-
-/* Returns (transfer none) a sentence about the first invalid or missing value, or %NULL. */
-const char *
-inf_job_draft_get_problem (InfJobDraft *self)
-{
-  return self->problem;
 }

@@ -47,7 +47,7 @@ struct _InfJobDraft
 
   /* Set by update(). */
   GHashTable *errors; /* field to message */
-  char *problem;
+  char *problem;      /* a sentence about the first invalid or missing value, or NULL */
   InfJobSpec *spec;
 
   char *task;             /* a copy of the id */
@@ -83,7 +83,6 @@ const char *inf_job_draft_get_error (InfJobDraft *self, const char *field);
 gboolean inf_job_draft_is_array_field (const char *field);
 gboolean inf_job_draft_is_excluded (InfJobDraft *self, const char *field);
 
-GListModel *inf_job_draft_get_inputs (InfJobDraft *self);
 void inf_job_draft_add_input (InfJobDraft *self, const char *path);
 void inf_job_draft_remove_input (InfJobDraft *self, InfInputItem *input);
 void inf_job_draft_clear_inputs (InfJobDraft *self);
@@ -94,4 +93,3 @@ GVariant *inf_job_draft_save_project (InfJobDraft *self);
 void inf_job_draft_load_project (InfJobDraft *self, GVariant *project);
 void inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *problem);
 InfJobSpec *inf_job_draft_get_spec (InfJobDraft *self);
-const char *inf_job_draft_get_problem (InfJobDraft *self);

@@ -140,7 +140,7 @@ static void
 try_spec (InfPlanner *self, InfJobSpec *spec)
 {
   take_spec (&self->trial, spec);
-  inf_dbus_jobs1_call_plan (inf_service_get_jobs (inf_client_model_get_service (self->model)),
+  inf_dbus_jobs1_call_plan (inf_service_get_proxy (self->model->service, INF_CONTRACT_JOBS),
                             inf_job_spec_to_dictionary (spec), self->round, on_planned, self);
 }
 
@@ -260,9 +260,9 @@ on_peer_changed (InfPlanner *self, const char *id, GVariant *changes)
 static void
 follow_node (InfPlanner *self)
 {
-  InfService *service = inf_client_model_get_service (self->model);
+  InfService *service = self->model->service;
   InfDBusNode1 *node = self->is_active && inf_client_model_is_up (self->model)
-                           ? inf_service_get_node (service)
+                           ? inf_service_get_proxy (service, INF_CONTRACT_NODE)
                            : NULL;
 
   if (node == self->node)

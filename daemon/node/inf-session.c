@@ -1,20 +1,10 @@
 #include "daemon/node/inf-session.h"
 
-#include "common/inf-error.h"
-
 #include <string.h>
 
 #define MONTHLY_LIMIT_POLL_MS 10000
 
 G_DEFINE_FINAL_TYPE (InfSession, inf_session, G_TYPE_OBJECT)
-
-enum
-{
-  SIGNAL_CAPACITY_CHANGED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
 
 static const InfDhtNamespace dht_namespaces[] = {
   { INF_PAIR_KEY_PREFIX, inf_pair_record_rank },
@@ -36,8 +26,7 @@ inf_session_class_init (InfSessionClass *klass)
   GType type = G_TYPE_FROM_CLASS (klass);
 
   object_class->dispose = inf_session_dispose;
-  signals[SIGNAL_CAPACITY_CHANGED] = g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0,
-                                                   NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -99,7 +88,7 @@ create_context (InfSession *self)
 static void
 on_capacity_changed (gpointer user_data)
 {
-  g_signal_emit (user_data, signals[SIGNAL_CAPACITY_CHANGED], 0);
+  g_signal_emit_by_name (user_data, "capacity-changed");
 }
 
 /* Starts the services that run and monitor the leases on this node. */

@@ -1,4 +1,5 @@
 #include "daemon/node/inf-suspend-inhibitor.h"
+#include "common/inf-fd.h"
 
 #include <gio/gio.h>
 #include <gio/gunixfdlist.h>
@@ -25,12 +26,9 @@ inf_suspend_inhibitor_new (void)
 static void
 release_lock (InfSuspendInhibitor *self)
 {
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
-  if (self->fd >= 0)
-    close (self->fd);
-  self->fd = -1;
+  inf_fd_clear (&self->fd);
 }
 
 void

@@ -28,22 +28,6 @@
 
 G_DEFINE_FINAL_TYPE (InfGossip, inf_gossip, G_TYPE_OBJECT)
 
-enum
-{
-  SIGNAL_PEER_JOINED,
-  SIGNAL_PEER_CHANGED,
-  SIGNAL_PEER_DEAD,
-  SIGNAL_PEER_LEFT,
-  SIGNAL_MEMBERSHIP_DIGEST,
-  SIGNAL_MEMBERSHIP_CHANGED,
-  SIGNAL_NETWORK_CHANGED,
-  SIGNAL_CLONED,
-  SIGNAL_CODE_REQUESTED,
-  N_SIGNALS,
-};
-
-static guint signals[N_SIGNALS];
-
 static void
 inf_gossip_finalize (GObject *object)
 {
@@ -56,11 +40,11 @@ inf_gossip_finalize (GObject *object)
   G_OBJECT_CLASS (inf_gossip_parent_class)->finalize (object);
 }
 
-static guint
+static void
 new_peer_signal (const char *name)
 {
-  return g_signal_new (name, INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
-                       1, G_TYPE_POINTER);
+  g_signal_new (name, INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
 }
 
 static void
@@ -68,24 +52,21 @@ inf_gossip_class_init (InfGossipClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_gossip_finalize;
   /* This node is a copy of the node at the given address, and has stopped talking to peers. */
-  signals[SIGNAL_CLONED] = g_signal_new ("cloned", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL,
-                                         NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  g_signal_new ("cloned", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_STRING);
   /* An outsider sent the tag of an invite code. The handler returns borrowed GBytes, or NULL. */
-  signals[SIGNAL_CODE_REQUESTED]
-      = g_signal_new ("code-requested", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_POINTER, 1, G_TYPE_POINTER);
-  signals[SIGNAL_PEER_JOINED] = new_peer_signal ("peer-joined");
-  signals[SIGNAL_PEER_CHANGED] = new_peer_signal ("peer-changed");
-  signals[SIGNAL_PEER_DEAD] = new_peer_signal ("peer-dead");
-  signals[SIGNAL_PEER_LEFT] = new_peer_signal ("peer-left");
-  signals[SIGNAL_MEMBERSHIP_DIGEST]
-      = g_signal_new ("membership-digest", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_NONE, 2, G_TYPE_POINTER, G_TYPE_UINT64);
-  signals[SIGNAL_MEMBERSHIP_CHANGED]
-      = g_signal_new ("membership-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_NONE, 0);
-  signals[SIGNAL_NETWORK_CHANGED] = g_signal_new (
-      "network-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("code-requested", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_POINTER, 1, G_TYPE_POINTER);
+  new_peer_signal ("peer-joined");
+  new_peer_signal ("peer-changed");
+  new_peer_signal ("peer-dead");
+  new_peer_signal ("peer-left");
+  g_signal_new ("membership-digest", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 2, G_TYPE_POINTER, G_TYPE_UINT64);
+  g_signal_new ("membership-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_signal_new ("network-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static void
@@ -143,10 +124,10 @@ save_soon (InfGossip *self, gint64 now_us)
 }
 
 static void
-emit_peer (InfGossip *self, guint signal, const InfSwimAction *action)
+emit_peer (InfGossip *self, const char *signal, const InfSwimAction *action)
 {
   save_soon (self, g_get_monotonic_time ());
-  g_signal_emit (self, signals[signal], 0, &action->peer);
+  g_signal_emit_by_name (self, signal, &action->peer);
 }
 
 /* Passes a received message to the listener callback. Any replies that the listener queues are
@@ -158,7 +139,7 @@ notify_listener (InfGossip *self, const InfSwimAction *action)
 
   if (inf_membership_digest_decode (action->payload, &digest))
     {
-      g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_DIGEST], 0, &action->peer, digest);
+      g_signal_emit_by_name (self, "membership-digest", &action->peer, digest);
       return;
     }
   if (!self->listener)
@@ -185,16 +166,16 @@ act (InfGossip *self, const InfSwimAction *action)
       inf_clone_watch_add_candidate (self->clone_watch, &action->address);
       break;
     case INF_SWIM_JOINED:
-      emit_peer (self, SIGNAL_PEER_JOINED, action);
+      emit_peer (self, "peer-joined", action);
       break;
     case INF_SWIM_CHANGED:
-      g_signal_emit (self, signals[SIGNAL_PEER_CHANGED], 0, &action->peer);
+      g_signal_emit_by_name (self, "peer-changed", &action->peer);
       break;
     case INF_SWIM_DEAD:
-      emit_peer (self, SIGNAL_PEER_DEAD, action);
+      emit_peer (self, "peer-dead", action);
       break;
     case INF_SWIM_LEFT:
-      emit_peer (self, SIGNAL_PEER_LEFT, action);
+      emit_peer (self, "peer-left", action);
       break;
     case INF_SWIM_INCARNATION:
       if (inf_gossip_storage_needs_save (self->storage, self->core))
@@ -212,7 +193,7 @@ act (InfGossip *self, const InfSwimAction *action)
 static void
 schedule (InfGossip *self)
 {
-  gint64 deadline_us = inf_swim_get_deadline_us (inf_gossip_core_get_swim (self->core));
+  gint64 deadline_us = inf_swim_get_deadline_us (self->core->swim);
 
   deadline_us = MIN (deadline_us, MIN (self->refresh_us, self->save_us));
   deadline_us = MIN (deadline_us, inf_clone_watch_get_deadline_us (self->clone_watch));
@@ -229,7 +210,7 @@ report_clone (InfGossip *self)
     return;
   g_autofree char *address = inf_address_to_text (original);
   self->has_reported_clone = TRUE;
-  g_signal_emit (self, signals[SIGNAL_CLONED], 0, address);
+  g_signal_emit_by_name (self, "cloned", address);
 }
 
 /* Carries out the actions that the protocol has queued, such as sending datagrams and emitting
@@ -271,7 +252,7 @@ on_datagram (const guint8 *data, gsize size_bytes, const InfAddress *from, gpoin
   if (inf_clone_watch_is_muted (self->clone_watch))
     return;
   if (tag)
-    g_signal_emit (self, signals[SIGNAL_CODE_REQUESTED], 0, tag, &reply);
+    g_signal_emit_by_name (self, "code-requested", tag, &reply);
   else
     inf_gossip_core_receive (self->core, data, size_bytes, from, g_get_monotonic_time ());
   if (reply)
@@ -292,9 +273,8 @@ detect_resume (InfGossip *self)
     return;
   g_message ("resumed after being suspended or stopped for %.1f s",
              (double)(MAX (slept_us, 0) + MAX (late_us, 0)) / G_USEC_PER_SEC);
-  inf_swim_set_wall_clock (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
-  inf_swim_resumed (inf_gossip_core_get_swim (self->core), MAX (slept_us, 0) + MAX (late_us, 0),
-                    now_us);
+  inf_swim_set_wall_clock (self->core->swim, g_get_real_time (), now_us);
+  inf_swim_resumed (self->core->swim, MAX (slept_us, 0) + MAX (late_us, 0), now_us);
   self->deadline_us = now_us;
   self->refresh_us = now_us;
 }
@@ -404,7 +384,7 @@ static void
 publish_address (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 {
   if (!lookup || g_str_equal (lookup->text, self->public_address))
-    inf_swim_set_public_address (inf_gossip_core_get_swim (self->core), self->public_address, ip,
+    inf_swim_set_public_address (self->core->swim, self->public_address, ip,
                                  g_get_monotonic_time ());
 }
 
@@ -451,15 +431,9 @@ add_invited (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 }
 
 static void
-resolve_invited_address (InfGossip *self, const char *text)
-{
-  resolve (self, text, INF_GOSSIP_DEFAULT_PORT, 0, add_invited);
-}
-
-static void
 greet (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 {
-  inf_swim_greet (inf_gossip_core_get_swim (self->core), lookup->hint, ip, g_get_monotonic_time ());
+  inf_swim_greet (self->core->swim, lookup->hint, ip, g_get_monotonic_time ());
 }
 
 /**
@@ -473,7 +447,7 @@ greet (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 gboolean
 inf_gossip_seek_relay (InfGossip *self)
 {
-  InfSwim *swim = self->core ? inf_gossip_core_get_swim (self->core) : NULL;
+  InfSwim *swim = self->core ? self->core->swim : NULL;
   InfPeerRecord *record = swim ? inf_swim_choose_absent_relay (swim) : NULL;
   InfAddress targets[INF_PEER_RECORD_MAX_TARGETS];
 
@@ -498,7 +472,7 @@ inf_gossip_greet_dead (InfGossip *self, guint n_peers)
 {
   if (!self->core)
     return;
-  inf_swim_greet_dead (inf_gossip_core_get_swim (self->core), n_peers, g_get_monotonic_time ());
+  inf_swim_greet_dead (self->core->swim, n_peers, g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -515,11 +489,11 @@ refresh (InfGossip *self, gint64 now_us)
     inf_clone_watch_set_address (self->clone_watch, &addresses[0], now_us);
   if (!update_own_addresses (self, addresses, n_addresses))
     {
-      inf_swim_network_changed (inf_gossip_core_get_swim (self->core), now_us);
-      g_signal_emit (self, signals[SIGNAL_NETWORK_CHANGED], 0);
+      inf_swim_network_changed (self->core->swim, now_us);
+      g_signal_emit_by_name (self, "network-changed");
     }
-  inf_swim_set_wall_clock (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
-  inf_swim_set_addresses (inf_gossip_core_get_swim (self->core), addresses, n_addresses, now_us);
+  inf_swim_set_wall_clock (self->core->swim, g_get_real_time (), now_us);
+  inf_swim_set_addresses (self->core->swim, addresses, n_addresses, now_us);
   refresh_public_address (self);
 }
 
@@ -545,7 +519,7 @@ on_timer (gpointer data)
   if (now_us >= self->refresh_us)
     refresh (self, now_us);
   inf_clone_watch_tick (self->clone_watch, now_us);
-  inf_swim_tick (inf_gossip_core_get_swim (self->core), now_us);
+  inf_swim_tick (self->core->swim, now_us);
   if (now_us >= self->save_us)
     {
       self->save_us = G_MAXINT64;
@@ -595,17 +569,16 @@ inf_gossip_start (InfGossip *self, GError **error)
                                     inf_gossip_socket_get_port (sockets), now_us, now_unix_us);
   self->socket = g_steal_pointer (&sockets);
   if (self->carry)
-    inf_swim_use_links (inf_gossip_core_get_swim (self->core));
+    inf_swim_use_links (self->core->swim);
   /* Set the addresses first. Setting the capacity announces this node to its peers, and a node
    * must not offer slots without an address. */
   InfAddress addresses[MAX_OWN_ADDRESSES] = { 0 };
   guint n_addresses = inf_interfaces_list_addresses (inf_gossip_socket_get_port (self->socket),
                                                      addresses, G_N_ELEMENTS (addresses));
-  inf_swim_set_addresses (inf_gossip_core_get_swim (self->core), addresses, n_addresses, now_us);
+  inf_swim_set_addresses (self->core->swim, addresses, n_addresses, now_us);
   if (self->capacity)
-    inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), self->capacity, now_us);
-  inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, self->is_relay,
-                          now_us);
+    inf_swim_set_capacity (self->core->swim, self->capacity, now_us);
+  inf_swim_set_supernode (self->core->swim, self->supernode, self->is_relay, now_us);
   inf_gossip_storage_restore (self->storage, self->core, now_us);
   self->clone_watch
       = inf_clone_watch_new (self->membership, self->core, self->socket, self->storage);
@@ -695,7 +668,7 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
 {
   if (!self->core)
     return;
-  inf_swim_send_message (inf_gossip_core_get_swim (self->core), to, message);
+  inf_swim_send_message (self->core->swim, to, message);
   if (!self->is_listening)
     run_actions (self);
 }
@@ -729,8 +702,7 @@ inf_gossip_set_supernode (InfGossip *self, InfSupernode supernode, gboolean is_r
   self->supernode = supernode;
   if (!self->core)
     return;
-  inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), supernode, is_relay,
-                          g_get_monotonic_time ());
+  inf_swim_set_supernode (self->core->swim, supernode, is_relay, g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -745,7 +717,7 @@ inf_gossip_set_away (InfGossip *self, gint64 until_unix_us)
 {
   if (!self->core)
     return;
-  inf_swim_set_away (inf_gossip_core_get_swim (self->core), until_unix_us, g_get_monotonic_time ());
+  inf_swim_set_away (self->core->swim, until_unix_us, g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -759,7 +731,7 @@ inf_gossip_leave (InfGossip *self)
 {
   if (!self->core)
     return;
-  inf_swim_leave (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
+  inf_swim_leave (self->core->swim, g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -799,7 +771,7 @@ inf_gossip_set_self (InfGossip *self, const InfPeerInfo *capacity)
   self->capacity = inf_peer_info_copy (capacity);
   if (!self->core)
     return;
-  inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), capacity, g_get_monotonic_time ());
+  inf_swim_set_capacity (self->core->swim, capacity, g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -818,7 +790,7 @@ add_seed (InfGossip *self, const char *address, gboolean is_manual, GError **err
     return TRUE;
   if (!inf_gossip_storage_save (self->storage, self->core, error))
     return FALSE;
-  inf_swim_add_seed (inf_gossip_core_get_swim (self->core), &seed.address, g_get_monotonic_time ());
+  inf_swim_add_seed (self->core->swim, &seed.address, g_get_monotonic_time ());
   run_actions (self);
   return TRUE;
 }
@@ -850,7 +822,7 @@ inf_gossip_add_invited_address (InfGossip *self, const char *address, GError **e
 
   if (inf_address_from_text (address, 0, &ip) || !inf_host_port_is_valid (address))
     return add_seed (self, address, FALSE, error);
-  resolve_invited_address (self, address);
+  resolve (self, address, INF_GOSSIP_DEFAULT_PORT, 0, add_invited);
   return TRUE;
 }
 
@@ -862,7 +834,7 @@ inf_gossip_send_membership_digest (InfGossip *self, guint64 digest, guint n_peer
 
   if (!self->core)
     return;
-  inf_swim_send_to_random (inf_gossip_core_get_swim (self->core), n_peers, message);
+  inf_swim_send_to_random (self->core->swim, n_peers, message);
   run_actions (self);
 }
 
@@ -872,8 +844,7 @@ inf_gossip_membership_changed (InfGossip *self, GBytes *statement)
 {
   if (!self->core)
     return;
-  inf_swim_membership_changed (inf_gossip_core_get_swim (self->core), statement,
-                               g_get_monotonic_time ());
+  inf_swim_membership_changed (self->core->swim, statement, g_get_monotonic_time ());
   run_actions (self);
-  g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_CHANGED], 0);
+  g_signal_emit_by_name (self, "membership-changed");
 }

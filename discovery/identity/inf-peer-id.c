@@ -2,7 +2,6 @@
 
 #include "common/inf-base32.h"
 #include "common/inf-sha256.h"
-#include "common/inf-wire.h"
 
 #include <string.h>
 
@@ -124,12 +123,6 @@ gboolean
 inf_public_key_from_variant (GVariant *value, InfPublicKey *ret_key)
 {
   return bytes_from_variant (value, ret_key->bytes, sizeof ret_key->bytes);
-}
-
-GVariant *
-inf_public_key_to_variant (const InfPublicKey *key)
-{
-  return inf_wire_variant_from_data (key->bytes, sizeof key->bytes);
 }
 
 gboolean

@@ -1,5 +1,6 @@
 #include "discovery/membership/inf-enrollment-service.h"
 
+#include "common/inf-base32.h"
 #include "common/inf-error.h"
 #include "common/inf-host-port.h"
 #include "common/inf-network-advice.h"
@@ -157,7 +158,7 @@ inf_enrollment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *m
   service->membership = inf_membership_ref (membership);
   service->invites = g_steal_pointer (&invites);
   service->state_dir = g_strdup (state_dir);
-  inf_links_set_enroll (links, may_enroll, service, NULL);
+  inf_links_set_enroll (links, may_enroll, service);
   inf_rpc_add_handler (links, &enroll_method, on_enroll, service, NULL);
   g_signal_connect (gossip, "code-requested", G_CALLBACK (on_code_requested), service);
   return service;
@@ -166,8 +167,6 @@ inf_enrollment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *m
 void
 inf_enrollment_service_free (InfEnrollmentService *service)
 {
-  if (!service)
-    return;
   g_signal_handlers_disconnect_by_data (service->gossip, service);
   inf_membership_unref (service->membership);
   inf_record_unref (service->invites);
@@ -256,7 +255,7 @@ inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *n
       g_task_return_error (task, error);
       return;
     }
-  g_autofree char *text = inf_invite_get_secret_text (join->invite);
+  g_autofree char *text = inf_base32_encode (join->invite->secret, sizeof join->invite->secret);
   g_autoptr (GBytes) secret = g_bytes_new (text, strlen (text));
   inf_peer_id_of_key (&join->invite->issuer, &issuer);
   g_autoptr (InfEndpoint) endpoint

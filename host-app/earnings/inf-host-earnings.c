@@ -70,7 +70,7 @@ inf_host_earnings_map (GtkWidget *widget)
   InfHostEarnings *self = INF_HOST_EARNINGS (widget);
 
   GTK_WIDGET_CLASS (inf_host_earnings_parent_class)->map (widget);
-  inf_usage_start (self->usage, inf_host_model_get_service (self->model));
+  inf_usage_start (self->usage, self->model->service);
 }
 
 static void
@@ -114,11 +114,4 @@ inf_host_earnings_init (InfHostEarnings *self)
                        INF_PLOT_CREDITS);
   inf_plot_set_series (self->cpu, inf_usage_get_series (self->usage, "cpu"), INF_PLOT_PERCENT);
   inf_plot_set_series (self->memory, inf_usage_get_series (self->usage, "memory"), INF_PLOT_BYTES);
-}
-
-/* Call this once, before the page is mapped. */
-void
-inf_host_earnings_set_model (InfHostEarnings *self, InfHostModel *model)
-{
-  g_object_set (self, "model", model, NULL);
 }

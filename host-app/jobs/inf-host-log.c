@@ -90,7 +90,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 read_more (InfHostLog *self)
 {
-  InfDBusHost1 *host = inf_service_get_host (self->service);
+  InfDBusHost1 *host = inf_service_get_proxy (self->service, INF_CONTRACT_HOST);
 
   if (host && !self->is_done)
     inf_dbus_host1_call_read_lease_log (host, self->item->view.id, self->offset, self->cancellable,
@@ -101,8 +101,7 @@ static void
 stop_following (InfHostLog *self)
 {
   g_clear_handle_id (&self->timeout_id, g_source_remove);
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
 }
 
@@ -148,7 +147,7 @@ inf_host_log_class_init (InfHostLogClass *klass)
 static void
 inf_host_log_init (InfHostLog *self)
 {
-  GtkWidget *view = inf_log_view_new ();
+  GtkWidget *view = g_object_new (INF_TYPE_LOG_VIEW, NULL);
 
   self->view = INF_LOG_VIEW (view);
   inf_log_view_set_empty (self->view, _ ("No Output Yet"), NULL);

@@ -1,34 +1,5 @@
 #include "libinfinity/client/inf-copy-op.h"
 
-#include "common/inf-error.h"
-
-/**
- * InfCopyOp:
- *
- * A cancellable file copy that infinityd performs for this app. Emits "changed" on progress. The
- * call has no timeout, because large files take a long time, and infinityd finishes the copy even
- * if the app exits.
- */
-struct _InfCopyOp
-{
-  GObject parent_instance;
-
-  InfService *service;
-  char *id;
-  guint64 done_bytes;
-  guint64 total_bytes;
-  InfCopyOpDone done;
-  gpointer user_data;
-};
-
-enum
-{
-  CHANGED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfCopyOp, inf_copy_op, G_TYPE_OBJECT)
 
 static void
@@ -39,7 +10,7 @@ on_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, guint64
     return;
   self->done_bytes = done_bytes;
   self->total_bytes = total_bytes;
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static void
@@ -57,8 +28,8 @@ inf_copy_op_class_init (InfCopyOpClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_copy_op_finalize;
 
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_COPY_OP, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                   NULL, G_TYPE_NONE, 0);
+  g_signal_new ("changed", INF_TYPE_COPY_OP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                0);
 }
 
 static void
@@ -74,32 +45,12 @@ InfCopyOp *
 inf_copy_op_new (InfService *service)
 {
   InfCopyOp *self = g_object_new (INF_TYPE_COPY_OP, NULL);
-  InfDBusCopies1 *copies = inf_service_get_copies (service);
+  InfDBusCopies1 *copies = inf_service_get_proxy (service, INF_CONTRACT_COPIES);
 
   self->service = g_object_ref (service);
   if (copies)
     g_signal_connect_object (copies, "progress", G_CALLBACK (on_progress), self, 0);
   return self;
-}
-
-/* Returns the ID to pass as the last argument of the D-Bus method that performs the copy. */
-const char *
-inf_copy_op_get_id (InfCopyOp *self)
-{
-  return self->id;
-}
-
-guint64
-inf_copy_op_get_done_bytes (InfCopyOp *self)
-{
-  return self->done_bytes;
-}
-
-/* Returns the total size of the copy, or 0 while it is unknown. */
-guint64
-inf_copy_op_get_total_bytes (InfCopyOp *self)
-{
-  return self->total_bytes;
 }
 
 static void
@@ -137,7 +88,7 @@ inf_copy_op_begin (InfCopyOp *self, gpointer proxy, const char *method, GVariant
 void
 inf_copy_op_cancel (InfCopyOp *self)
 {
-  InfDBusCopies1 *copies = inf_service_get_copies (self->service);
+  InfDBusCopies1 *copies = inf_service_get_proxy (self->service, INF_CONTRACT_COPIES);
 
   if (copies)
     inf_dbus_copies1_call_cancel (copies, self->id, NULL, NULL, NULL);

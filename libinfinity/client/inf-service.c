@@ -3,7 +3,6 @@
 #include "common/inf-autostart.h"
 #include "common/inf-backoff.h"
 #include "common/inf-error.h"
-#include "libinfinity/client/inf-contract.h"
 
 #include <glib/gi18n.h>
 
@@ -79,8 +78,7 @@ static void
 drop_connection (InfService *self)
 {
   g_clear_handle_id (&self->timeout_id, g_source_remove);
-  if (self->attempt)
-    g_cancellable_cancel (self->attempt);
+  g_cancellable_cancel (self->attempt);
   g_clear_object (&self->attempt);
   for (guint i = 0; i < INF_CONTRACT_N_PARTS; i++)
     g_clear_object (&self->proxies[i]);
@@ -315,14 +313,8 @@ inf_service_dispose (GObject *object)
   g_clear_handle_id (&self->retry_id, g_source_remove);
   g_clear_object (&self->socket_monitor);
   drop_connection (self);
+  g_clear_pointer (&self->error_message, g_free);
   G_OBJECT_CLASS (inf_service_parent_class)->dispose (object);
-}
-
-static void
-inf_service_finalize (GObject *object)
-{
-  g_free (INF_SERVICE (object)->error_message);
-  G_OBJECT_CLASS (inf_service_parent_class)->finalize (object);
 }
 
 static void
@@ -337,7 +329,6 @@ inf_service_class_init (InfServiceClass *klass)
   GObjectClass *object_class = G_OBJECT_CLASS (klass);
 
   object_class->dispose = inf_service_dispose;
-  object_class->finalize = inf_service_finalize;
   object_class->get_property = inf_service_get_property;
 
   /* An #InfServiceState. It is also notified when the error message changes. */
@@ -382,67 +373,12 @@ inf_service_get_error_message (InfService *self)
   return self->error_message;
 }
 
-/* This getter and the following ones return a D-Bus proxy (transfer none), or %NULL unless the
- * state is %INF_SERVICE_UP. */
+/* Returns a D-Bus proxy (transfer none), or %NULL unless the state is %INF_SERVICE_UP. */
 
-InfDBusNode1 *
-inf_service_get_node (InfService *self)
+gpointer
+inf_service_get_proxy (InfService *self, InfContractPart part)
 {
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_NODE] : NULL;
-}
-
-InfDBusHost1 *
-inf_service_get_host (InfService *self)
-{
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_HOST] : NULL;
-}
-
-InfDBusCredits1 *
-inf_service_get_credits (InfService *self)
-{
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_CREDITS] : NULL;
-}
-
-InfDBusIdentity1 *
-inf_service_get_identity (InfService *self)
-{
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_IDENTITY] : NULL;
-}
-
-InfDBusResources1 *
-inf_service_get_resources (InfService *self)
-{
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_RESOURCES] : NULL;
-}
-
-InfDBusJobs1 *
-inf_service_get_jobs (InfService *self)
-{
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_JOBS] : NULL;
-}
-
-InfDBusResults1 *
-inf_service_get_results (InfService *self)
-{
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_RESULTS] : NULL;
-}
-
-InfDBusFiles1 *
-inf_service_get_files (InfService *self)
-{
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_FILES] : NULL;
-}
-
-InfDBusCopies1 *
-inf_service_get_copies (InfService *self)
-{
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_COPIES] : NULL;
-}
-
-InfDBusChat1 *
-inf_service_get_chat (InfService *self)
-{
-  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_CHAT] : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[part] : NULL;
 }
 
 /**

@@ -53,7 +53,7 @@ create_links (InfKeypair *keypair)
   InfLinks *links = inf_links_new (keypair);
 
   inf_links_set_certificate (links, g_bytes_new_static ("member", 6));
-  inf_links_set_authorize (links, allow_peer, NULL, NULL);
+  inf_links_set_authorize (links, allow_peer, NULL);
   inf_rpc_add_handler (links, &get_method, on_get,
                        g_bytes_new_take (g_malloc0 (VALUE_BYTES), VALUE_BYTES), NULL);
   return links;
@@ -108,8 +108,8 @@ static void
 start_call (InfLinks *links)
 {
   if (n_started++ < n_calls)
-    inf_rpc_call_async (links, inf_endpoint_get_peer_id (server), &get_method,
-                        &(Entry){ .key = "shared/key-12345" }, cancellable, on_reply, NULL);
+    inf_rpc_call_async (links, &server->peer_id, &get_method, &(Entry){ .key = "shared/key-12345" },
+                        cancellable, on_reply, NULL);
 }
 
 static void

@@ -1,9 +1,10 @@
 #include "tests/lab/inf-lab-dirs.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "common/inf-tree.h"
 #include "tests/lab/inf-lab-names.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -28,15 +29,15 @@
 #define BASE_LOCK_TIMEOUT_US (60 * G_USEC_PER_SEC)
 
 /**
- * inf_lab_dirs_base:
+ * lab_dirs_base:
  *
  * Returns the directory for this user's labs. It is not below $XDG_RUNTIME_DIR, which is too small
  * for the hosts' home directories.
  *
  * Returns: (transfer full): `$INFINITY_LAB_DIR` if set, otherwise `$TMPDIR/infinity-lab-UID`
  */
-char *
-inf_lab_dirs_base (void)
+static char *
+lab_dirs_base (void)
 {
   const char *dir = g_getenv ("INFINITY_LAB_DIR");
 
@@ -74,7 +75,7 @@ static int
 lock_dir (const char *path)
 {
   gint64 deadline_us = g_get_monotonic_time () + BASE_LOCK_TIMEOUT_US;
-  int fd = open (path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+  inf_autofd int fd = open (path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
   if (fd < 0)
     return -1;
@@ -82,15 +83,13 @@ lock_dir (const char *path)
     {
       if (g_get_monotonic_time () > deadline_us)
         {
-          close (fd);
           errno = ETIMEDOUT;
           return -1;
         }
       g_usleep (1000);
     }
   if (is_same_file (fd, path))
-    return fd;
-  close (fd);
+    return g_steal_fd (&fd);
   errno = EAGAIN;
   return -1;
 }
@@ -101,7 +100,7 @@ lock_dir (const char *path)
 static int
 lock_base (gboolean create, GError **error)
 {
-  g_autofree char *base = inf_lab_dirs_base ();
+  g_autofree char *base = lab_dirs_base ();
   int fd;
 
   do
@@ -121,8 +120,7 @@ lock_base (gboolean create, GError **error)
    * the directory while it is unlocked. */
   if (!check_base (base, error))
     {
-      if (fd >= 0)
-        close (fd);
+      inf_fd_clear (&fd);
       return -1;
     }
   errno = code;
@@ -137,7 +135,7 @@ lock_base (gboolean create, GError **error)
 char *
 inf_lab_dirs_lab (const char *name)
 {
-  g_autofree char *base = inf_lab_dirs_base ();
+  g_autofree char *base = lab_dirs_base ();
 
   return g_build_filename (base, name, NULL);
 }
@@ -186,7 +184,7 @@ claim_locked (const char *lab_dir, GError **error)
     }
   if (fd < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", lab_dir) - 1;
-  if (!inf_lab_dirs_remove_tree (hosts, error))
+  if (!inf_tree_remove (hosts, error))
     {
       close (fd);
       return -1;
@@ -206,14 +204,9 @@ claim_locked (const char *lab_dir, GError **error)
 int
 inf_lab_dirs_claim (const char *lab_dir, GError **error)
 {
-  int base_fd = lock_base (TRUE, error);
-  int fd;
+  inf_autofd int base_fd = lock_base (TRUE, error);
 
-  if (base_fd < 0)
-    return -1;
-  fd = claim_locked (lab_dir, error);
-  close (base_fd);
-  return fd;
+  return base_fd < 0 ? -1 : claim_locked (lab_dir, error);
 }
 
 /**
@@ -229,13 +222,11 @@ inf_lab_dirs_release (const char *lab_dir, int lock_fd, GError **error)
 {
   g_autofree char *base = g_path_get_dirname (lab_dir);
   g_autofree char *lock = g_build_filename (lab_dir, LOCK_NAME, NULL);
-  int base_fd = lock_dir (base);
-  gboolean removed = !is_same_file (lock_fd, lock) || inf_lab_dirs_remove_tree (lab_dir, error);
+  inf_autofd int base_fd = lock_dir (base);
+  gboolean removed = !is_same_file (lock_fd, lock) || inf_tree_remove (lab_dir, error);
 
   rmdir (base);
   close (lock_fd);
-  if (base_fd >= 0)
-    close (base_fd);
   return removed;
 }
 
@@ -250,29 +241,11 @@ is_alive_locked (const char *lab_dir)
   return FALSE;
 }
 
-/**
- * inf_lab_dirs_is_alive:
- *
- * Returns: %TRUE if the lab is running, that is, its supervisor process holds the directory's lock
- */
-gboolean
-inf_lab_dirs_is_alive (const char *lab_dir)
-{
-  int base_fd = lock_base (FALSE, NULL);
-  gboolean alive;
-
-  if (base_fd < 0)
-    return FALSE;
-  alive = is_alive_locked (lab_dir);
-  close (base_fd);
-  return alive;
-}
-
 /* Lists the entries of the base directory that are valid lab names. */
 static GPtrArray *
 lab_names (void)
 {
-  g_autofree char *base = inf_lab_dirs_base ();
+  g_autofree char *base = lab_dirs_base ();
   g_autoptr (GDir) dir = g_dir_open (base, 0, NULL);
   GPtrArray *names = g_ptr_array_new_with_free_func (g_free);
   const char *name;
@@ -281,12 +254,6 @@ lab_names (void)
     if (inf_lab_names_is_valid_lab (name))
       g_ptr_array_add (names, g_strdup (name));
   return names;
-}
-
-static int
-compare_names (const void *a, const void *b)
-{
-  return g_strcmp0 (*(char *const *)a, *(char *const *)b);
 }
 
 /**
@@ -300,7 +267,7 @@ inf_lab_dirs_list (GError **error)
   g_autoptr (GError) local = NULL;
   g_autoptr (GPtrArray) names = NULL;
   GPtrArray *alive;
-  int base_fd = lock_base (FALSE, &local);
+  inf_autofd int base_fd = lock_base (FALSE, &local);
 
   if (base_fd < 0 && !inf_error_is_not_found (local))
     {
@@ -315,9 +282,7 @@ inf_lab_dirs_list (GError **error)
       if (is_alive_locked (dir))
         g_ptr_array_add (alive, g_strdup (names->pdata[i]));
     }
-  if (base_fd >= 0)
-    close (base_fd);
-  g_ptr_array_sort (alive, compare_names);
+  g_ptr_array_sort (alive, inf_compare_strings);
   g_ptr_array_add (alive, NULL);
   return (char **)g_ptr_array_free (alive, FALSE);
 }
@@ -330,9 +295,9 @@ inf_lab_dirs_list (GError **error)
 void
 inf_lab_dirs_sweep (void)
 {
-  g_autofree char *base = inf_lab_dirs_base ();
+  g_autofree char *base = lab_dirs_base ();
   g_autoptr (GPtrArray) names = NULL;
-  int base_fd = lock_base (FALSE, NULL);
+  inf_autofd int base_fd = lock_base (FALSE, NULL);
 
   if (base_fd < 0)
     return;
@@ -345,80 +310,10 @@ inf_lab_dirs_sweep (void)
 
       if (fd < 0)
         continue;
-      if (!inf_lab_dirs_remove_tree (dir, &error))
+      if (!inf_tree_remove (dir, &error))
         g_warning ("cannot remove the files of stopped lab '%s': %s", (char *)names->pdata[i],
                    error->message);
       close (fd);
     }
   rmdir (base);
-  close (base_fd);
-}
-
-static gboolean empty_dir (int dir_fd, GError **error);
-
-/* Removes a file or tree, including directories that a job has made read-only. */
-static gboolean
-remove_entry (int dir_fd, const char *name, GError **error)
-{
-  gboolean removed;
-  int fd;
-
-  if (unlinkat (dir_fd, name, 0) == 0 || errno == ENOENT)
-    return TRUE;
-  if (errno != EISDIR && errno != EPERM)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", name);
-  fd = openat (dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-  if (fd < 0 && errno == EACCES && fchmodat (dir_fd, name, 0700, 0) == 0)
-    fd = openat (dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-  if (fd < 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", name);
-  fchmod (fd, 0700);
-  removed = empty_dir (fd, error);
-  if (removed && unlinkat (dir_fd, name, AT_REMOVEDIR) < 0)
-    removed = inf_error_set_errno (error, INF_ERROR_FAILED, "%s", name);
-  return removed;
-}
-
-/* Removes the contents of a directory. Takes ownership of @dir_fd. */
-static gboolean
-empty_dir (int dir_fd, GError **error)
-{
-  DIR *dir = fdopendir (dir_fd);
-  struct dirent *entry;
-  gboolean removed = TRUE;
-
-  if (!dir)
-    {
-      close (dir_fd);
-      return inf_error_set_errno (error, INF_ERROR_FAILED, "fdopendir");
-    }
-  while (removed && (entry = readdir (dir)))
-    if (g_strcmp0 (entry->d_name, ".") != 0 && g_strcmp0 (entry->d_name, "..") != 0)
-      removed = remove_entry (dirfd (dir), entry->d_name, error);
-  closedir (dir);
-  return removed;
-}
-
-/**
- * inf_lab_dirs_remove_tree:
- *
- * Removes @path and its contents, without following symbolic links.
- */
-gboolean
-inf_lab_dirs_remove_tree (const char *path, GError **error)
-{
-  return remove_entry (AT_FDCWD, path, error);
-}
-
-/**
- * inf_lab_dirs_empty:
- *
- * Removes the contents of the directory @path, which must exist.
- */
-gboolean
-inf_lab_dirs_empty (const char *path, GError **error)
-{
-  int fd = open (path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-
-  return fd < 0 ? inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path) : empty_dir (fd, error);
 }

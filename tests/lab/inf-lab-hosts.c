@@ -5,7 +5,7 @@
 #include "tests/lab/inf-lab-names.h"
 #include "tests/lab/inf-lab-process-private.h"
 
-/* Controls a lab's hosts and runs commands in them. Network faults are in inf-lab-wires.c. */
+/* Controls a lab's hosts and runs commands in them. */
 
 static guint
 find_host (InfLab *lab, const char *host, GError **error)
@@ -98,6 +98,14 @@ inf_lab_get_status (InfLab *lab, GError **error)
   return reply ? g_ptr_array_ref (reply->hosts) : NULL;
 }
 
+/**
+ * inf_lab_request_host:
+ * @verb: a fault's command from docs/internals/lab.md, such as "cut" or "kill"
+ * @other: (nullable): the receiver, for "block" and "unblock"
+ * @value: percent for "loss", Mbit/s for "rate", and milliseconds for "delay"; 0 ends the fault
+ *
+ * Injects or undoes a fault. A network fault lasts even if the host is killed and booted.
+ */
 gboolean
 inf_lab_request_host (InfLab *lab, const char *verb, const char *host, const char *other,
                       double value, GError **error)
@@ -136,30 +144,6 @@ inf_lab_set_router (InfLab *lab, const char *kind, const char *const *hosts, GEr
         return FALSE;
     }
   return TRUE;
-}
-
-/**
- * inf_lab_kill:
- *
- * Simulates a power failure: kills all of the host's processes at once and takes it off the
- * network. No process is left on return.
- */
-gboolean
-inf_lab_kill (InfLab *lab, const char *host, GError **error)
-{
-  return inf_lab_request_host (lab, "kill", host, NULL, 0, error);
-}
-
-/**
- * inf_lab_boot:
- *
- * Starts a host that is down. Its home directory and network faults are preserved, its /tmp is
- * empty, and no programs are running.
- */
-gboolean
-inf_lab_boot (InfLab *lab, const char *host, GError **error)
-{
-  return inf_lab_request_host (lab, "boot", host, NULL, 0, error);
 }
 
 /**
@@ -202,22 +186,6 @@ inf_lab_run (InfLab *lab, const char *host, const char *const *argv, guint timeo
          && inf_lab_process_run (dir, argv, NULL, timeout_ms, ret_out, ret_err, ret_status, error);
 }
 
-/* Returns an #InfLabProcessInfo for each process except init, and none if the host is down. */
-static GPtrArray *
-list_processes (InfLab *lab, const char *host, GError **error)
-{
-  guint index = find_host (lab, host, error);
-  g_autofree char *dir = index ? inf_lab_dirs_host (lab->dir, lab->hosts[index - 1]) : NULL;
-  g_autoptr (GError) local = NULL;
-  GPtrArray *list = dir ? inf_lab_process_list (dir, &local) : NULL;
-
-  if (!list && inf_error_is_unreachable (local) && inf_lab_dirs_is_alive (lab->dir))
-    return inf_record_list_new ();
-  if (local)
-    g_propagate_error (error, g_steal_pointer (&local));
-  return list;
-}
-
 /**
  * inf_lab_count_processes:
  *
@@ -229,13 +197,13 @@ list_processes (InfLab *lab, const char *host, GError **error)
 int
 inf_lab_count_processes (InfLab *lab, const char *host, GError **error)
 {
-  g_autoptr (GPtrArray) list = list_processes (lab, host, error);
+  g_autofree char *text = inf_lab_describe_processes (lab, host, error);
   int n = 0;
 
-  if (!list)
+  if (!text)
     return -1;
-  for (guint i = 0; i < list->len; i++)
-    n += !((InfLabProcessInfo *)list->pdata[i])->is_zombie;
+  for (const char *line = text; *line; line = strchr (line, '\n') + 1)
+    n += strchr (line, ' ')[1] != 'Z';
   return n;
 }
 
@@ -248,12 +216,31 @@ inf_lab_count_processes (InfLab *lab, const char *host, GError **error)
 char *
 inf_lab_describe_processes (InfLab *lab, const char *host, GError **error)
 {
-  g_autoptr (GPtrArray) list = list_processes (lab, host, error);
+  guint index = find_host (lab, host, error);
+  g_autoptr (GPtrArray) hosts = index ? inf_lab_get_status (lab, error) : NULL;
 
-  if (!list)
+  if (!hosts)
     return NULL;
-  GString *text = g_string_new (NULL);
-  for (guint i = 0; i < list->len; i++)
-    g_string_append_printf (text, "%s\n", ((InfLabProcessInfo *)list->pdata[i])->description);
-  return g_string_free (text, FALSE);
+  const InfLabHostStatus *status = hosts->pdata[index - 1];
+  if (!status->up)
+    return g_strdup ("");
+  g_autofree char *proc = g_strdup_printf ("/proc/%d/root/proc", status->pid);
+  g_autoptr (GDir) dir = g_dir_open (proc, 0, error);
+  if (!dir)
+    return NULL;
+
+  GString *lines = g_string_new (NULL);
+  for (const char *entry; (entry = g_dir_read_name (dir));)
+    {
+      g_autofree char *path = g_build_filename (proc, entry, "stat", NULL);
+      g_autofree char *text = NULL;
+      char *start, *end;
+
+      /* The format is "PID (NAME) STATE …", and NAME may contain parentheses. */
+      if (atoi (entry) > 1 && g_file_get_contents (path, &text, NULL, NULL)
+          && (start = strchr (text, '(')) && (end = strrchr (start, ')')) && strlen (end) >= 3)
+        g_string_append_printf (lines, "%s %c %.*s\n", entry, end[2], (int)(end - start - 1),
+                                g_strdelimit (start + 1, "\n", ' '));
+    }
+  return g_string_free (lines, FALSE);
 }

@@ -1,23 +1,11 @@
 #include "tests/lab/inf-lab-text-fd.h"
 
-#include <fcntl.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 /* In-memory files for a program's input and output. Unlike a pipe, such a file cannot fill up,
  * so it need not be read while the program runs. */
-
-/**
- * inf_lab_text_fd_null:
- *
- * Opens /dev/null for reading and writing.
- */
-int
-inf_lab_text_fd_null (void)
-{
-  return open ("/dev/null", O_RDWR | O_CLOEXEC);
-}
 
 /**
  * inf_lab_text_fd_new:

@@ -257,8 +257,7 @@ inf_invite_window_dispose (GObject *object)
 {
   InfInviteWindow *self = INF_INVITE_WINDOW (object);
 
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
+  g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   g_clear_object (&self->node);
   g_clear_pointer (&self->known_ids, g_hash_table_unref);
@@ -363,6 +362,6 @@ inf_invite_window_show (GtkWindow *parent, InfService *service)
 {
   g_object_set_data_full (G_OBJECT (parent), "invite-service", g_object_ref (service),
                           g_object_unref);
-  inf_dbus_node1_call_list_members (inf_service_get_node (service), NULL, on_members_listed,
-                                    g_object_ref (parent));
+  inf_dbus_node1_call_list_members (inf_service_get_proxy (service, INF_CONTRACT_NODE), NULL,
+                                    on_members_listed, g_object_ref (parent));
 }

@@ -11,6 +11,7 @@
 #include "widgets/files/inf-files-page.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
+#include "widgets/inf-closures.h"
 #include "widgets/inf-credits-button.h"
 #include "widgets/inf-toast.h"
 #include "widgets/log/inf-log-window.h"
@@ -105,7 +106,8 @@ update_title (InfMainWindow *self)
 static void
 update_sign_out (InfMainWindow *self)
 {
-  InfDBusIdentity1 *identity = inf_service_get_identity (get_private (self)->service);
+  InfDBusIdentity1 *identity
+      = inf_service_get_proxy (get_private (self)->service, INF_CONTRACT_IDENTITY);
 
   inf_main_window_enable_action (self, "sign-out",
                                  inf_main_window_is_ready (self) && identity
@@ -209,7 +211,7 @@ on_connected (GObject *node, GAsyncResult *result, gpointer user_data)
 static void
 on_connect_clicked (InfMainWindow *self)
 {
-  InfDBusNode1 *node = inf_service_get_node (get_private (self)->service);
+  InfDBusNode1 *node = inf_service_get_proxy (get_private (self)->service, INF_CONTRACT_NODE);
 
   if (node)
     inf_dbus_node1_call_connect (node, NULL, on_connected, g_object_ref (self));
@@ -281,12 +283,6 @@ inf_main_window_realize (GtkWidget *widget)
   if (g_str_equal (G_OBJECT_TYPE_NAME (gtk_widget_get_display (widget)), "GdkWaylandDisplay"))
     g_signal_connect_object (gtk_widget_get_frame_clock (widget), "before-paint",
                              G_CALLBACK (on_frame), widget, G_CONNECT_SWAPPED);
-}
-
-static gboolean
-both (GObject *self, gboolean first, gboolean second)
-{
-  return first && second;
 }
 
 static void
@@ -387,7 +383,8 @@ on_signed_out (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 sign_out (gpointer self, const char *mode)
 {
-  InfDBusIdentity1 *identity = inf_service_get_identity (get_private (self)->service);
+  InfDBusIdentity1 *identity
+      = inf_service_get_proxy (get_private (self)->service, INF_CONTRACT_IDENTITY);
 
   if (identity)
     inf_dbus_identity1_call_lock (identity, mode, NULL, on_signed_out, g_object_ref (self));
@@ -513,7 +510,7 @@ inf_main_window_class_init (InfMainWindowClass *klass)
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, banner);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, node_controls);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, sharing_switch);
-  gtk_widget_class_bind_template_callback (widget_class, both);
+  inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, dismiss_banner);
   gtk_widget_class_bind_template_callback (widget_class, on_connect_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_serious_warning);

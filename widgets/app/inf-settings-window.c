@@ -46,7 +46,7 @@ G_DEFINE_FINAL_TYPE (InfSettingsWindow, inf_settings_window, ADW_TYPE_WINDOW)
 static InfDBusIdentity1 *
 get_identity (InfSettingsWindow *self)
 {
-  return inf_service_get_identity (self->service);
+  return inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY);
 }
 
 static void
@@ -159,7 +159,7 @@ on_forgotten (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfSettingsWindow) self = user_data;
   g_autoptr (GError) error = NULL;
-  gboolean was_stored = inf_keyring_forget_finish (result, &error);
+  gboolean was_stored = secret_password_clear_finish (result, &error);
 
   if (!self->service)
     return;
@@ -173,8 +173,8 @@ on_forgotten (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 on_forget_activated (InfSettingsWindow *self)
 {
-  inf_keyring_forget_async (inf_dbus_identity1_get_peer_id (get_identity (self)), NULL,
-                            on_forgotten, g_object_ref (self));
+  secret_password_clear (&inf_keyring_schema, NULL, on_forgotten, g_object_ref (self), "peer-id",
+                         inf_dbus_identity1_get_peer_id (get_identity (self)), NULL);
 }
 
 static void
@@ -266,7 +266,8 @@ on_force_leave_response (AdwMessageDialog *dialog, const char *response, gpointe
 {
   InfSettingsWindow *self = user_data;
 
-  call (self, inf_service_get_node (self->service), "LeaveGrid", g_variant_new ("(b)", TRUE));
+  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_NODE), "LeaveGrid",
+        g_variant_new ("(b)", TRUE));
 }
 
 static void
@@ -298,7 +299,7 @@ static void
 on_leave_response (AdwMessageDialog *dialog, const char *response, gpointer user_data)
 {
   InfSettingsWindow *self = user_data;
-  InfDBusNode1 *node = inf_service_get_node (self->service);
+  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
 
   if (node)
     inf_dbus_node1_call_leave_grid (node, FALSE, NULL, on_left, g_object_ref (self));
@@ -330,15 +331,14 @@ static void
 show_settings (InfSettingsWindow *self)
 {
   InfDBusIdentity1 *identity = get_identity (self);
-  InfDBusNode1 *node = inf_service_get_node (self->service);
+  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
   GtkWidget *identity_rows[] = { self->passphrase, self->export, self->move };
   const char *grid = node ? inf_dbus_node1_get_grid_name (node) : NULL;
   gboolean is_member = grid && *grid;
 
   for (guint i = 0; i < G_N_ELEMENTS (identity_rows); i++)
     gtk_widget_set_sensitive (identity_rows[i], identity != NULL);
-  gtk_widget_set_visible (self->forget, identity && inf_keyring_is_supported ()
-                                            && inf_dbus_identity1_get_sealed (identity));
+  gtk_widget_set_visible (self->forget, identity && inf_dbus_identity1_get_sealed (identity));
   /* The grid is unknown while the identity is locked. */
   gtk_widget_set_visible (GTK_WIDGET (self->grid_group), is_member);
   adw_action_row_set_subtitle (self->grid, is_member ? grid : "");

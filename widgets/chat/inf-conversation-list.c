@@ -3,9 +3,6 @@
 #include "common/inf-error.h"
 
 #include "libinfinity/client/inf-reply.h"
-#include "widgets/chat/inf-chat-format.h"
-
-#include <glib/gi18n.h>
 
 /* Each refresh queries every node in the grid, so refresh only while the list is visible. */
 #define REFRESH_S 10
@@ -33,16 +30,6 @@ struct _InfConversationList
   gboolean is_watched;
   guint refresh_id;
 };
-
-enum
-{
-  CHANGED,
-  UNREAD_MESSAGE,
-  FAILED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
 
 static void inf_conversation_list_model_init (GListModelInterface *interface);
 
@@ -79,7 +66,7 @@ inf_conversation_list_model_init (GListModelInterface *interface)
 static void
 emit_changed (InfConversationList *self)
 {
-  g_signal_emit (self, signals[CHANGED], 0);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Returns the room at index @i (transfer none). */
@@ -96,7 +83,7 @@ InfConversation *
 inf_conversation_list_find (InfConversationList *self, const char *room)
 {
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
-    if (g_str_equal (inf_conversation_get_room (peek_room (self, i)), room))
+    if (g_str_equal (peek_room (self, i)->room, room))
       return peek_room (self, i);
   return NULL;
 }
@@ -104,14 +91,13 @@ inf_conversation_list_find (InfConversationList *self, const char *room)
 static void
 on_unread_message (InfConversation *conversation, InfChatLine *line, gpointer user_data)
 {
-  g_signal_emit (user_data, signals[UNREAD_MESSAGE], 0, conversation, line);
+  g_signal_emit_by_name (user_data, "unread-message", conversation, line);
 }
 
 static int
 compare_names (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  return g_utf8_collate (inf_conversation_get_room ((gpointer)a),
-                         inf_conversation_get_room ((gpointer)b));
+  return g_utf8_collate (((const InfConversation *)a)->room, ((const InfConversation *)b)->room);
 }
 
 /* Finds or adds the conversation for @name (transfer none). */
@@ -172,7 +158,7 @@ static void
 report_error (InfConversationList *self, GError *error)
 {
   if (should_report (error))
-    g_signal_emit (self, signals[FAILED], 0, error->message);
+    g_signal_emit_by_name (self, "failed", error->message);
 }
 
 static gboolean
@@ -217,19 +203,19 @@ on_entered (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_conversation_list_enter (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
 
   if (!chat)
     return;
   inf_conversation_begin (conversation);
-  inf_dbus_chat1_call_enter (chat, inf_conversation_get_room (conversation), self->cancellable,
-                             on_entered, call_new (self, conversation, NULL));
+  inf_dbus_chat1_call_enter (chat, conversation->room, self->cancellable, on_entered,
+                             call_new (self, conversation, NULL));
 }
 
 void
 inf_conversation_list_leave (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
   guint session;
 
   if (chat && find_session (self, conversation, &session))
@@ -265,7 +251,7 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 InfConversation *
 inf_conversation_list_open (InfConversationList *self, const char *room)
 {
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
   InfConversation *conversation;
 
   if (!chat)
@@ -280,12 +266,13 @@ inf_conversation_list_open (InfConversationList *self, const char *room)
 }
 
 static void
-on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfConversationList) self = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_dbus_chat1_call_close_finish (INF_DBUS_CHAT1 (source), result, &error))
+  g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
+  if (!reply)
     report_error (self, error);
 }
 
@@ -293,11 +280,11 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_conversation_list_close (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
 
   if (chat)
-    inf_dbus_chat1_call_close (chat, inf_conversation_get_room (conversation), self->cancellable,
-                               on_closed, g_object_ref (self));
+    inf_dbus_chat1_call_close (chat, conversation->room, self->cancellable, on_reply,
+                               g_object_ref (self));
 }
 
 static void
@@ -321,7 +308,7 @@ void
 inf_conversation_list_send (InfConversationList *self, InfConversation *conversation,
                             const char *target, const char *text)
 {
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
   guint session;
 
   if (!chat || !find_session (self, conversation, &session))
@@ -335,7 +322,7 @@ inf_conversation_list_send (InfConversationList *self, InfConversation *conversa
 void
 inf_conversation_list_notify_typing (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
   guint session;
 
   if (chat && find_session (self, conversation, &session))
@@ -358,7 +345,7 @@ void
 inf_conversation_list_get_display_name_async (InfConversationList *self,
                                               GAsyncReadyCallback callback, gpointer user_data)
 {
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
 
   if (chat)
@@ -375,23 +362,13 @@ inf_conversation_list_get_display_name_finish (GAsyncResult *result)
   return g_task_propagate_pointer (G_TASK (result), NULL);
 }
 
-static void
-on_name_set (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfConversationList) self = user_data;
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_dbus_chat1_call_set_display_name_finish (INF_DBUS_CHAT1 (source), result, &error))
-    report_error (self, error);
-}
-
 void
 inf_conversation_list_set_display_name (InfConversationList *self, const char *name)
 {
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
 
   if (chat)
-    inf_dbus_chat1_call_set_display_name (chat, name, self->cancellable, on_name_set,
+    inf_dbus_chat1_call_set_display_name (chat, name, self->cancellable, on_reply,
                                           g_object_ref (self));
 }
 
@@ -405,7 +382,7 @@ on_event (InfDBusChat1 *chat, guint session, GVariant *event, gpointer user_data
   if (!room)
     return;
   inf_conversation_handle_event (room, event);
-  if (inf_conversation_get_state (room) == INF_CONVERSATION_ENDED)
+  if (room->state == INF_CONVERSATION_ENDED)
     g_hash_table_remove (self->sessions, GUINT_TO_POINTER (session));
 }
 
@@ -450,8 +427,7 @@ update_rooms (InfConversationList *self, GVariant *rows)
   for (guint i = get_n_items (G_LIST_MODEL (self)); i > 0; i--)
     {
       InfConversation *room = peek_room (self, i - 1);
-      if (inf_conversation_get_state (room) == INF_CONVERSATION_AWAY
-          && !g_hash_table_contains (open, inf_conversation_get_room (room)))
+      if (room->state == INF_CONVERSATION_AWAY && !g_hash_table_contains (open, room->room))
         g_list_store_remove (self->rooms, i - 1);
     }
   g_hash_table_iter_init (&iter, open);
@@ -472,8 +448,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (!should_report (error))
     return;
   self->is_loaded = TRUE;
-  g_free (self->problem);
-  self->problem = error ? g_strdup (error->message) : NULL;
+  inf_set_string (&self->problem, error ? g_strdup (error->message) : NULL);
   emit_changed (self);
 }
 
@@ -481,7 +456,7 @@ static gboolean
 refresh (gpointer user_data)
 {
   InfConversationList *self = user_data;
-  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
 
   if (chat)
     inf_dbus_chat1_call_list (chat, self->cancellable, on_listed, g_object_ref (self));
@@ -506,8 +481,8 @@ static void
 go_up (InfConversationList *self)
 {
   self->cancellable = g_cancellable_new ();
-  g_signal_connect_object (inf_service_get_chat (self->service), "event", G_CALLBACK (on_event),
-                           self, 0);
+  g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_CHAT), "event",
+                           G_CALLBACK (on_event), self, 0);
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
     if (inf_conversation_is_active (peek_room (self, i)))
       inf_conversation_list_enter (self, peek_room (self, i));
@@ -564,19 +539,12 @@ inf_conversation_list_class_init (InfConversationListClass *klass)
   G_OBJECT_CLASS (klass)->dispose = inf_conversation_list_dispose;
   G_OBJECT_CLASS (klass)->finalize = inf_conversation_list_finalize;
 
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0,
-                                   NULL, NULL, NULL, G_TYPE_NONE, 0);
-  signals[UNREAD_MESSAGE]
-      = g_signal_new ("unread-message", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
-                      NULL, NULL, G_TYPE_NONE, 2, INF_TYPE_CONVERSATION, INF_TYPE_CHAT_LINE);
-  signals[FAILED] = g_signal_new ("failed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
-                                  NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
-}
-
-static void
-on_items_changed (InfConversationList *self, guint position, guint n_removed, guint n_added)
-{
-  g_list_model_items_changed (G_LIST_MODEL (self), position, n_removed, n_added);
+  g_signal_new ("changed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_signal_new ("unread-message", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                NULL, G_TYPE_NONE, 2, INF_TYPE_CONVERSATION, INF_TYPE_CHAT_LINE);
+  g_signal_new ("failed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_STRING);
 }
 
 static void
@@ -584,8 +552,8 @@ inf_conversation_list_init (InfConversationList *self)
 {
   self->rooms = g_list_store_new (INF_TYPE_CONVERSATION);
   self->sessions = g_hash_table_new_full (NULL, NULL, NULL, g_object_unref);
-  g_signal_connect_object (self->rooms, "items-changed", G_CALLBACK (on_items_changed), self,
-                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->rooms, "items-changed", G_CALLBACK (g_list_model_items_changed),
+                           self, G_CONNECT_SWAPPED);
 }
 
 /* Creates a list that stays up to date across restarts of infinityd. */
@@ -621,6 +589,6 @@ inf_conversation_list_count_unread (InfConversationList *self)
   guint n_unread = 0;
 
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
-    n_unread += inf_conversation_get_n_unread (peek_room (self, i));
+    n_unread += peek_room (self, i)->n_unread;
   return n_unread;
 }

@@ -10,51 +10,7 @@
 #define MAX_LINES 500
 #define TYPING_SHOWN_MS 4000
 
-/**
- * InfConversation:
- *
- * The model of one room: its messages, members and unread count. It is updated from Chat1 events
- * and makes no D-Bus calls.
- *
- * Signals: "changed" when anything other than the list models changes; "unread-message" with an
- * #InfChatLine when another member's message arrives while the room is not being read; "refused"
- * with the text of a refused message.
- */
-struct _InfConversation
-{
-  GObject parent_instance;
-
-  char *room;
-  InfConversationState state;
-  char *problem;
-  char *server;
-  guint n_known;      /* member count from the room list, until we enter */
-  GListStore *lines;  /* of InfChatLine; unconfirmed messages come last */
-  GListStore *people; /* of InfChatPerson: the other members that are in the room */
-  char *typing;       /* name of the member that is typing */
-  guint typing_id;
-  guint n_unread;
-  gboolean is_read; /* the user is viewing the room */
-  gboolean is_serving;
-};
-
-enum
-{
-  CHANGED,
-  UNREAD_MESSAGE,
-  REFUSED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
 G_DEFINE_FINAL_TYPE (InfConversation, inf_conversation, G_TYPE_OBJECT)
-
-static void
-emit_changed (InfConversation *self)
-{
-  g_signal_emit (self, signals[CHANGED], 0);
-}
 
 static void
 inf_conversation_finalize (GObject *object)
@@ -76,13 +32,12 @@ inf_conversation_class_init (InfConversationClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_conversation_finalize;
 
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL,
-                                   NULL, NULL, G_TYPE_NONE, 0);
-  signals[UNREAD_MESSAGE]
-      = g_signal_new ("unread-message", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                      NULL, G_TYPE_NONE, 1, INF_TYPE_CHAT_LINE);
-  signals[REFUSED] = g_signal_new ("refused", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL,
-                                   NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  g_signal_new ("changed", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_signal_new ("unread-message", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, INF_TYPE_CHAT_LINE);
+  g_signal_new ("refused", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_STRING);
 }
 
 static void
@@ -101,58 +56,11 @@ inf_conversation_new (const char *room)
   return self;
 }
 
-const char *
-inf_conversation_get_room (InfConversation *self)
-{
-  return self->room;
-}
-
-InfConversationState
-inf_conversation_get_state (InfConversation *self)
-{
-  return self->state;
-}
-
 /* Returns whether this app is in the room or is connecting to it. */
 gboolean
 inf_conversation_is_active (InfConversation *self)
 {
   return self->state != INF_CONVERSATION_AWAY && self->state != INF_CONVERSATION_ENDED;
-}
-
-/* Returns why the connection was lost or the session ended, or NULL. */
-const char *
-inf_conversation_get_problem (InfConversation *self)
-{
-  return self->problem;
-}
-
-/* Returns the name of the node that serves the room, or NULL. */
-const char *
-inf_conversation_get_server (InfConversation *self)
-{
-  return self->server;
-}
-
-/* Returns the name of the member that is typing, or NULL. */
-const char *
-inf_conversation_get_typing (InfConversation *self)
-{
-  return self->typing;
-}
-
-/* Returns a model of InfChatLine (transfer none). */
-GListModel *
-inf_conversation_get_lines (InfConversation *self)
-{
-  return G_LIST_MODEL (self->lines);
-}
-
-/* Returns the other members as a model of InfChatPerson (transfer none). */
-GListModel *
-inf_conversation_get_people (InfConversation *self)
-{
-  return G_LIST_MODEL (self->people);
 }
 
 static gboolean
@@ -161,7 +69,7 @@ find_person (GListStore *people, const char *id, guint *ret_index)
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (people)); i++)
     {
       g_autoptr (InfChatPerson) person = g_list_model_get_item (G_LIST_MODEL (people), i);
-      if (!g_str_equal (inf_chat_person_get_id (person), id))
+      if (!g_str_equal (person->id, id))
         continue;
       *ret_index = i;
       return TRUE;
@@ -178,29 +86,15 @@ inf_conversation_count_people (InfConversation *self)
   return g_list_model_get_n_items (G_LIST_MODEL (self->people)) + 1;
 }
 
-guint
-inf_conversation_get_n_unread (InfConversation *self)
-{
-  return self->n_unread;
-}
-
-/* Returns whether this node serves the room, and so can close it. */
-gboolean
-inf_conversation_is_serving (InfConversation *self)
-{
-  return self->is_serving;
-}
-
 /* Updates the server, which may be NULL, and the member count from the room list. */
 void
 inf_conversation_set_known (InfConversation *self, const char *server, guint n_people)
 {
   if (g_strcmp0 (server, self->server) == 0 && n_people == self->n_known)
     return;
-  g_free (self->server);
-  self->server = g_strdup (server);
+  inf_set_string (&self->server, g_strdup (server));
   self->n_known = n_people;
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Sets whether the user is viewing the room. Viewing it clears the unread count. */
@@ -211,7 +105,7 @@ inf_conversation_set_read (InfConversation *self, gboolean is_read)
   if (!is_read || !self->n_unread)
     return;
   self->n_unread = 0;
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static void
@@ -220,7 +114,7 @@ set_state (InfConversation *self, InfConversationState state, const char *proble
   self->state = state;
   g_free (self->problem);
   self->problem = problem ? inf_chat_format_clean (problem) : NULL;
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Resets the state before entering the room. The messages are cleared because the room sends its
@@ -280,7 +174,7 @@ inf_conversation_add_pending (InfConversation *self, const char *text)
   g_autoptr (InfChatLine) line = inf_chat_line_new_pending (text);
 
   g_list_store_append (self->lines, line);
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Removes the unconfirmed message @text from the transcript. It is not there if another client
@@ -303,7 +197,7 @@ static void
 add_status (InfConversation *self, const char *text)
 {
   add_line (self, inf_chat_line_new_status (text));
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Reports that the message @text was refused, and emits "refused" so that the view can restore
@@ -316,7 +210,7 @@ inf_conversation_fail (InfConversation *self, const char *text, const char *reas
 
   stop_waiting_for (self, text);
   add_status (self, status);
-  g_signal_emit (self, signals[REFUSED], 0, text);
+  g_signal_emit_by_name (self, "refused", text);
 }
 
 static void
@@ -329,7 +223,7 @@ handle_presence (InfConversation *self, const char *id, const char *name, gboole
     g_list_store_remove (self->people, i);
   if (is_here)
     g_list_store_append (self->people, person);
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static void
@@ -346,9 +240,9 @@ handle_message (InfConversation *self, const InfChatEventView *event)
   if (!info->is_own && !event->is_history && !self->is_read)
     {
       self->n_unread++;
-      g_signal_emit (self, signals[UNREAD_MESSAGE], 0, line);
+      g_signal_emit_by_name (self, "unread-message", line);
     }
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static gboolean
@@ -358,7 +252,7 @@ on_typing_over (gpointer user_data)
 
   self->typing_id = 0;
   g_clear_pointer (&self->typing, g_free);
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
   return G_SOURCE_REMOVE;
 }
 
@@ -369,7 +263,7 @@ show_typing (InfConversation *self, const char *name)
   g_free (self->typing);
   self->typing = inf_chat_format_clean (name);
   self->typing_id = g_timeout_add (TYPING_SHOWN_MS, on_typing_over, self);
-  emit_changed (self);
+  g_signal_emit_by_name (self, "changed");
 }
 
 /* Applies a Chat1 event from this room's session. */

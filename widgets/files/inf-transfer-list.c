@@ -102,7 +102,7 @@ on_send_progress (InfTransferList *self, const char *id, guint64 sent_bytes, gui
 static void
 on_service_state (InfTransferList *self)
 {
-  InfDBusFiles1 *files = inf_service_get_files (self->service);
+  InfDBusFiles1 *files = inf_service_get_proxy (self->service, INF_CONTRACT_FILES);
 
   /* A restarted infinityd reuses the ids of downloads. Operations end with their own error. */
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self)); i > 0; i--)
@@ -174,7 +174,8 @@ inf_transfer_list_get (InfService *service)
 static InfDBusFiles1 *
 require_files (InfTransferList *self)
 {
-  InfDBusFiles1 *files = self->service ? inf_service_get_files (self->service) : NULL;
+  InfDBusFiles1 *files
+      = self->service ? inf_service_get_proxy (self->service, INF_CONTRACT_FILES) : NULL;
 
   if (!files)
     g_signal_emit (self, error_signal, 0, _ ("The Infinity service is not running"));
@@ -184,17 +185,17 @@ require_files (InfTransferList *self)
 static void
 on_copy_progress (InfCopyOp *op, InfTransferList *self)
 {
-  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), inf_copy_op_get_id (op));
+  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), op->id);
 
   if (item && item->is_running && !item->is_sent)
-    set_progress (item, inf_copy_op_get_done_bytes (op), inf_copy_op_get_total_bytes (op));
+    set_progress (item, op->done_bytes, op->total_bytes);
 }
 
 static void
 on_operation_ended (InfCopyOp *op, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (InfTransferList) self = user_data;
-  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), inf_copy_op_get_id (op));
+  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), op->id);
 
   if (error)
     end (item, inf_error_is_cancelled (error) ? INF_TRANSFER_CANCELLED : INF_TRANSFER_FAILED,
@@ -202,7 +203,7 @@ on_operation_ended (InfCopyOp *op, GVariant *reply, GError *error, gpointer user
   else
     end (item, INF_TRANSFER_DONE, NULL);
   announce (self, item);
-  g_hash_table_remove (self->operations, inf_copy_op_get_id (op));
+  g_hash_table_remove (self->operations, op->id);
   if (g_application_get_default ())
     g_application_release (g_application_get_default ());
 }
@@ -226,7 +227,7 @@ begin_operation (InfTransferList *self, InfTransferKind kind, const char *first,
       return;
     }
   InfCopyOp *op = inf_copy_op_new (self->service);
-  const char *id = inf_copy_op_get_id (op);
+  const char *id = op->id;
   g_autofree char *name = g_path_get_basename (path);
   const InfTransferView view = { .id = id,
                                  .name = name,
@@ -311,10 +312,8 @@ choose_download_path (InfTransferList *self, const char *name)
   int stem_length = (int)strcspn (base, ".");
   char *path = g_build_filename (folder, base, NULL);
   for (guint i = 2; is_path_taken (self, path); i++)
-    {
-      g_free (path);
-      path = g_strdup_printf ("%s/%.*s (%u)%s", folder, stem_length, base, i, base + stem_length);
-    }
+    inf_set_string (&path, g_strdup_printf ("%s/%.*s (%u)%s", folder, stem_length, base, i,
+                                            base + stem_length));
   return path;
 }
 

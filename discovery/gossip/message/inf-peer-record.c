@@ -1,28 +1,11 @@
 #include "common/inf-error.h"
 #include "common/inf-host-port.h"
 #include "common/inf-little-endian.h"
-#include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-peer-record-private.h"
 #include "discovery/identity/inf-signed.h"
 
 #include <string.h>
-
-struct _InfPeerRecord
-{
-  gatomicrefcount ref_count;
-  GBytes *bytes;
-  InfPublicKey subject;
-  InfPeerId peer_id;
-  guint32 incarnation;
-  guint32 sequence;
-  guint32 signed_s;
-  guint32 lifetime_s;
-  guint32 away_until_s;
-  guint64 session;
-  guint8 flags;
-  InfPeerInfo *info; /* the decoded fields, cached by inf_peer_record_get_info() */
-};
 
 gboolean
 inf_peer_record_text_is_acceptable (const char *text)
@@ -189,41 +172,6 @@ inf_peer_record_is_unshared (const InfPeerRecord *record)
   return g_atomic_ref_count_compare ((gatomicrefcount *)&record->ref_count, 1);
 }
 
-/**
- * inf_peer_record_get_bytes:
- *
- * Returns: (transfer none): the signed wire form
- */
-GBytes *
-inf_peer_record_get_bytes (const InfPeerRecord *record)
-{
-  return record->bytes;
-}
-
-const InfPublicKey *
-inf_peer_record_get_subject (const InfPeerRecord *record)
-{
-  return &record->subject;
-}
-
-const InfPeerId *
-inf_peer_record_get_peer_id (const InfPeerRecord *record)
-{
-  return &record->peer_id;
-}
-
-guint32
-inf_peer_record_get_incarnation (const InfPeerRecord *record)
-{
-  return record->incarnation;
-}
-
-guint32
-inf_peer_record_get_sequence (const InfPeerRecord *record)
-{
-  return record->sequence;
-}
-
 gboolean
 inf_peer_record_is_relay (const InfPeerRecord *record)
 {
@@ -234,18 +182,6 @@ gboolean
 inf_peer_record_has_left (const InfPeerRecord *record)
 {
   return (record->flags & INF_PEER_RECORD_FLAG_LEFT) != 0;
-}
-
-guint64
-inf_peer_record_get_session (const InfPeerRecord *record)
-{
-  return record->session;
-}
-
-gint64
-inf_peer_record_get_signed_unix_us (const InfPeerRecord *record)
-{
-  return (gint64)record->signed_s * G_USEC_PER_SEC;
 }
 
 gint64
@@ -266,7 +202,7 @@ inf_peer_record_has_expired (const InfPeerRecord *record, gint64 now_unix_us)
   const gint64 max_us = (gint64)INF_PEER_RECORD_MAX_LIFETIME_S * G_USEC_PER_SEC;
 
   return now_unix_us >= inf_peer_record_get_expires_unix_us (record)
-         || inf_peer_record_get_signed_unix_us (record) > now_unix_us + max_us;
+         || (gint64)record->signed_s * G_USEC_PER_SEC > now_unix_us + max_us;
 }
 
 /**
@@ -282,13 +218,13 @@ inf_peer_record_get_away_until_unix_us (const InfPeerRecord *record)
 }
 
 /**
- * inf_peer_record_get_coordinate:
+ * peer_record_get_coordinate:
  *
  * Gets the node's Vivaldi network coordinate. Returns %FALSE, leaving @ret_coordinate unchanged, if
  * the record has none.
  */
-gboolean
-inf_peer_record_get_coordinate (const InfPeerRecord *record, InfCoordinate *ret_coordinate)
+static gboolean
+peer_record_get_coordinate (const InfPeerRecord *record, InfCoordinate *ret_coordinate)
 {
   g_autoptr (GVariant) body = read_body (record);
   g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_COORDINATE);
@@ -490,7 +426,7 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->public_key = record->subject;
   info->incarnation = record->incarnation;
   info->session = record->session;
-  info->signed_unix_us = inf_peer_record_get_signed_unix_us (record);
+  info->signed_unix_us = (gint64)record->signed_s * G_USEC_PER_SEC;
   info->expires_unix_us = inf_peer_record_get_expires_unix_us (record);
   info->away_until_unix_us = inf_peer_record_get_away_until_unix_us (record);
   info->hosting = (record->flags & INF_PEER_RECORD_FLAG_HOSTING) != 0;
@@ -503,7 +439,7 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->internet = record->flags & INF_PEER_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL
                    : record->flags & INF_PEER_RECORD_FLAG_SOME_INTERNET ? INF_PEER_INTERNET_SOME
                                                                         : INF_PEER_INTERNET_NONE;
-  if (!inf_peer_record_get_coordinate (record, &info->coordinate))
+  if (!peer_record_get_coordinate (record, &info->coordinate))
     info->coordinate = (InfCoordinate){ 0 };
   g_free (info->observed_address);
   info->observed_address = inf_peer_record_get_observed_address (record, &observed)

@@ -128,6 +128,8 @@ typedef struct
 } InfIntroducer;
 
 /* Defined in inf-swim.c. */
+gboolean inf_peer_is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer);
+guint64 inf_swim_mix (guint64 value);
 guint64 inf_swim_random (InfSwim *swim);
 gint64 inf_swim_jitter (InfSwim *swim, gint64 interval_us);
 void inf_swim_emit (InfSwim *swim, InfSwimActionType type, const InfPeer *peer);
@@ -195,7 +197,6 @@ void inf_swim_postpone_probes (InfSwim *swim, gint64 by_us);
 
 /* Probes on behalf of other nodes; see inf-swim-indirect.c. */
 void inf_swim_init_indirect (InfSwim *swim);
-void inf_swim_clear_indirect (InfSwim *swim);
 void inf_swim_drop_all_indirect (InfSwim *swim);
 void inf_swim_postpone_indirect (InfSwim *swim, gint64 by_us);
 void inf_swim_start_indirect (InfSwim *swim, const InfPeer *requester, const InfProbe *request,
@@ -211,7 +212,6 @@ void inf_swim_init_suspects (InfSwim *swim);
 void inf_swim_clear_suspects (InfSwim *swim);
 gint64 inf_swim_get_suspects_deadline_us (const InfSwim *swim);
 void inf_swim_drop_heartbeat (InfSwim *swim, guint64 hint);
-guint32 inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer);
 void inf_swim_add_evidence (InfSwim *swim, guint64 hint, GPtrArray *list);
 void inf_swim_refresh_evidence (InfSwim *swim, GPtrArray *list);
 void inf_swim_send_evidence (InfSwim *swim, InfPeer *recipient, const InfPeer *peer);

@@ -73,8 +73,8 @@ make_brief (const InfPeer *peer)
   guint8 data[BRIEF_SIZE_BYTES];
 
   inf_le_write (data, 8, peer->hint);
-  inf_le_write (data + 8, 4, inf_peer_record_get_incarnation (peer->record));
-  inf_le_write (data + 12, 4, inf_peer_record_get_sequence (peer->record));
+  inf_le_write (data + 8, 4, peer->record->incarnation);
+  inf_le_write (data + 12, 4, peer->record->sequence);
   return g_bytes_new (data, sizeof data);
 }
 
@@ -120,7 +120,7 @@ inf_swim_queue_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgenc
   const InfRumor rumor = {
     .class = INF_RUMOR_RECORDS,
     .subject = peer->hint,
-    .full = urgency == INF_SWIM_URGENT ? inf_peer_record_get_bytes (peer->record) : NULL,
+    .full = urgency == INF_SWIM_URGENT ? peer->record->bytes : NULL,
     .brief = brief,
     .is_urgent = urgency != INF_SWIM_PIGGYBACK,
   };
@@ -177,7 +177,7 @@ add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
         continue;
       g_autoptr (GBytes) brief = make_brief (peer);
       if (probe->records->len == 0)
-        g_ptr_array_add (probe->records, g_bytes_ref (inf_peer_record_get_bytes (peer->record)));
+        g_ptr_array_add (probe->records, g_bytes_ref (peer->record->bytes));
       else if (briefs->len == 0)
         g_byte_array_append (briefs, &(guint8){ INF_RUMOR_BRIEFS }, 1);
       if (briefs->len > 0)
@@ -221,24 +221,6 @@ inf_swim_send_updates (InfSwim *swim, InfPeer *recipient)
   inf_swim_send (swim, recipient, payload);
 }
 
-/* SplitMix64's finalizer, as in inf_swim_random(). */
-static guint64
-mix (guint64 value)
-{
-  value = (value ^ value >> 30) * G_GUINT64_CONSTANT (0xbf58476d1ce4e5b9);
-  value = (value ^ value >> 27) * G_GUINT64_CONSTANT (0x94d049bb133111eb);
-  return value ^ value >> 31;
-}
-
-static gboolean
-is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
-{
-  for (guint i = 0; i < n_peers; i++)
-    if (peers[i] == peer)
-      return TRUE;
-  return FALSE;
-}
-
 /* Appends up to @n_wanted peers to @peers and returns the new length. The peers are at fixed
  * offsets from this node in ID order. The offsets depend on the current time and are the same on
  * all nodes, which spreads gossip evenly. */
@@ -251,9 +233,9 @@ choose_by_rotation (InfSwim *swim, guint n_wanted, InfPeer **peers, guint n_peer
 
   for (guint i = 0; n_live > 1 && i < n_wanted; i++)
     {
-      guint distance = 1 + (guint)(mix (period * N_ROTATION + i) % (n_live - 1));
+      guint distance = 1 + (guint)(inf_swim_mix (period * N_ROTATION + i) % (n_live - 1));
       InfPeer *peer = inf_roster_get_live (swim->roster, (own + distance) % n_live);
-      if (!peer->is_self && !is_among (peers, n_peers, peer))
+      if (!peer->is_self && !inf_peer_is_among (peers, n_peers, peer))
         peers[n_peers++] = peer;
     }
   return n_peers;

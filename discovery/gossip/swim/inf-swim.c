@@ -59,16 +59,21 @@ inf_swim_action_free (InfSwimAction *action)
   g_free (action);
 }
 
+/* SplitMix64's finalizer. */
+guint64
+inf_swim_mix (guint64 value)
+{
+  value = (value ^ value >> 30) * G_GUINT64_CONSTANT (0xbf58476d1ce4e5b9);
+  value = (value ^ value >> 27) * G_GUINT64_CONSTANT (0x94d049bb133111eb);
+  return value ^ value >> 31;
+}
+
 /* Returns the next SplitMix64 value (Steele, Lea, Flood, 2014). The sequence is the same on
  * every platform. */
 guint64
 inf_swim_random (InfSwim *swim)
 {
-  guint64 value = swim->random_state += G_GUINT64_CONSTANT (0x9e3779b97f4a7c15);
-
-  value = (value ^ value >> 30) * G_GUINT64_CONSTANT (0xbf58476d1ce4e5b9);
-  value = (value ^ value >> 27) * G_GUINT64_CONSTANT (0x94d049bb133111eb);
-  return value ^ value >> 31;
+  return inf_swim_mix (swim->random_state += G_GUINT64_CONSTANT (0x9e3779b97f4a7c15));
 }
 
 /* Returns @interval_us ± 25%, so that nodes that start together don't stay synchronized. */
@@ -138,7 +143,7 @@ inf_swim_free (InfSwim *swim)
   inf_peer_info_unref (swim->self.published);
   g_clear_pointer (&swim->neighbors, g_array_unref);
   inf_swim_clear_probes (swim);
-  inf_swim_clear_indirect (swim);
+  g_array_unref (swim->indirect_probes);
   inf_swim_clear_suspects (swim);
   inf_swim_clear_seeds (swim);
   inf_swim_clear_bootstrap (swim);
@@ -221,7 +226,7 @@ inf_swim_emit (InfSwim *swim, InfSwimActionType type, const InfPeer *peer)
 
   action->type = type;
   if (peer)
-    action->peer = *inf_peer_record_get_peer_id (peer->record);
+    action->peer = peer->record->peer_id;
   if (type == INF_SWIM_DEAD)
     inf_swim_note_loss (swim);
   g_queue_push_tail (&swim->actions, action);
@@ -233,7 +238,7 @@ inf_swim_send_to (InfSwim *swim, const InfPeer *peer, const InfAddress *address,
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
 
   action->type = INF_SWIM_SEND;
-  action->peer = *inf_peer_record_get_peer_id (peer->record);
+  action->peer = peer->record->peer_id;
   action->recipient = peer->certificate->terms.subject;
   action->address = *address;
   action->over_link = g_bytes_get_size (payload) > INF_PAYLOAD_MAX_SIZE_BYTES;
@@ -319,8 +324,8 @@ choose_among_few (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **ret_p
   return MIN (n_seen, n_wanted);
 }
 
-static gboolean
-is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
+gboolean
+inf_peer_is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
 {
   for (guint i = 0; i < n_peers; i++)
     if (peers[i] == peer)
@@ -344,7 +349,7 @@ inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **r
     {
       guint index = (guint)(inf_swim_random (swim) % n_alive);
       InfPeer *peer = inf_roster_get_in_state (swim->roster, INF_PEER_ALIVE, index);
-      if (!peer->is_self && peer->hint != except && !is_among (ret_peers, n_chosen, peer))
+      if (!peer->is_self && peer->hint != except && !inf_peer_is_among (ret_peers, n_chosen, peer))
         ret_peers[n_chosen++] = peer;
     }
   return n_chosen;

@@ -12,7 +12,7 @@ locate_node (const InfPeerId *id, gpointer user_data)
 {
   Node *self = user_data;
 
-  if (self->override && inf_peer_id_equal (id, inf_endpoint_get_peer_id (self->override)))
+  if (self->override && inf_peer_id_equal (id, &self->override->peer_id))
     return inf_endpoint_ref (self->override);
   for (GSList *each = nodes; each; each = each->next)
     if (inf_peer_id_equal (id, ((Node *)each->data)->id))
@@ -59,7 +59,7 @@ node_new (void)
   node->links = inf_links_new (node->keypair);
   node->certificate = g_bytes_new_static ("member", strlen ("member"));
   inf_links_set_certificate (node->links, node->certificate);
-  inf_links_set_authorize (node->links, authorize, node, NULL);
+  inf_links_set_authorize (node->links, authorize, node);
   g_signal_connect (node->links, "link-up", G_CALLBACK (count), &node->n_up);
   g_signal_connect (node->links, "link-down", G_CALLBACK (count), &node->n_down);
   inf_links_listen (node->links, 0, &error);
@@ -127,8 +127,8 @@ call_endpoint (Node *from, InfEndpoint *to, const char *method, const char *requ
   g_autoptr (GAsyncResult) result = NULL;
 
   from->override = to;
-  inf_links_call_async (from->links, inf_endpoint_get_peer_id (to), method, bytes, timeout_ms, NULL,
-                        on_result, &result);
+  inf_links_call_async (from->links, &to->peer_id, method, bytes, timeout_ms, NULL, on_result,
+                        &result);
   wait_until (result);
   from->override = NULL;
   return inf_links_call_finish (from->links, result, error);

@@ -1,6 +1,8 @@
 #include "tests/lab/supervisor/inf-lab-machine.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "common/inf-tree.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-message.h"
 #include "tests/lab/inf-lab-names.h"
@@ -41,14 +43,10 @@ make_dir (const char *parent, const char *name, mode_t mode, gboolean empty, GEr
 {
   g_autofree char *path = g_build_filename (parent, name, NULL);
 
-  if (g_mkdir_with_parents (path, 0700) < 0 || (empty && !inf_lab_dirs_empty (path, error))
-      || chmod (path, mode) < 0)
-    {
-      if (error && !*error)
-        inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-      return FALSE;
-    }
-  return TRUE;
+  if (empty && !inf_tree_remove (path, error))
+    return FALSE;
+  return (g_mkdir_with_parents (path, 0700) == 0 && chmod (path, mode) == 0)
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
 }
 
 /* Creates the host's directories. The home directory survives a reboot; temporary files do not. */
@@ -167,7 +165,7 @@ inf_lab_machine_await (InfLabMachine *machine, GError **error)
 static void
 await_exit (InfLabMachine *machine)
 {
-  int pid_fd = (int)syscall (SYS_pidfd_open, machine->pid, 0);
+  inf_autofd int pid_fd = (int)syscall (SYS_pidfd_open, machine->pid, 0);
   struct pollfd poll_fd = { pid_fd, POLLIN, 0 };
 
   if (poll (&poll_fd, 1, KILL_TIMEOUT_MS) == 0)
@@ -175,8 +173,6 @@ await_exit (InfLabMachine *machine)
   else
     while (waitpid (machine->pid, NULL, 0) < 0 && errno == EINTR)
       ;
-  if (pid_fd >= 0)
-    close (pid_fd);
 }
 
 /**
@@ -207,9 +203,7 @@ inf_lab_machine_mark_down (InfLabMachine *machine)
 
   unlink (path);
   machine->pid = 0;
-  if (machine->init_fd >= 0)
-    close (machine->init_fd);
-  machine->init_fd = -1;
+  inf_fd_clear (&machine->init_fd);
 }
 
 /**

@@ -1,6 +1,7 @@
 #include "tests/lab/tests/lab-fixture.h"
 
 #include "common/inf-error.h"
+#include "common/inf-tree.h"
 #include "tests/lab/inf-lab-dirs.h"
 #include "tests/lab/inf-lab-programs.h"
 
@@ -264,7 +265,7 @@ test_directory_removed (void)
   traces_before (&traces);
   lab = lab_fixture_start (3);
   traces_follow (&traces, lab);
-  g_assert_true (inf_lab_dirs_remove_tree (traces.dir, &error));
+  g_assert_true (inf_tree_remove (traces.dir, &error));
   traces_assert_none (&traces);
 }
 
@@ -287,7 +288,7 @@ test_kept_lab_outlives_its_handle (void)
   traces_follow (&traces, opened);
   g_assert_cmpuint (inf_lab_get_n_hosts (opened), ==, 2);
   g_assert_cmpint (lab_fixture_sh (opened, "elm", "true", NULL), ==, 0);
-  names = inf_lab_list (NULL);
+  names = inf_lab_dirs_list (NULL);
   g_assert_true (g_strv_contains ((const char *const *)names, "kept"));
 
   g_assert_null (inf_lab_start (&config, &error));
