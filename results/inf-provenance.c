@@ -24,6 +24,7 @@ static const char tables[]
       "CREATE TABLE created (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
       "CREATE TABLE scratch (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
+      "CREATE TABLE complete (flag INTEGER);"
       "CREATE TABLE lists (id INTEGER PRIMARY KEY, places TEXT NOT NULL UNIQUE);"
       "CREATE TABLE software (job TEXT, list INTEGER, PRIMARY KEY (job, list)) WITHOUT ROWID;";
 
@@ -62,6 +63,25 @@ inf_provenance_unref (InfProvenance *self)
 {
   if (self)
     g_atomic_rc_box_release_full (self, clear);
+}
+
+/* Returns: whether inf_provenance_mark_complete() was ever called; %FALSE after an error */
+gboolean
+inf_provenance_is_complete (InfProvenance *self)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  g_auto (InfDbQuery) query = inf_db_query (self->db, NULL, "SELECT 1 FROM complete");
+
+  return inf_db_next (&query);
+}
+
+/* Records that the outputs of all results that are older than the database were added. */
+gboolean
+inf_provenance_mark_complete (InfProvenance *self, GError **error)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+
+  return inf_db_run (self->db, "INSERT INTO complete VALUES (1)", error);
 }
 
 /* Records the canonical paths @places as the unpackaged software of a job. Equal lists

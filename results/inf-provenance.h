@@ -17,6 +17,9 @@ InfProvenance *inf_provenance_open (const char *path, GError **error);
 InfProvenance *inf_provenance_ref (InfProvenance *self);
 void inf_provenance_unref (InfProvenance *self);
 
+gboolean inf_provenance_is_complete (InfProvenance *self);
+gboolean inf_provenance_mark_complete (InfProvenance *self, GError **error);
+
 gboolean inf_provenance_add_software (InfProvenance *self, const char *job_id,
                                       const char *const *places, GError **error);
 gboolean inf_provenance_add_outputs (InfProvenance *self, const char *job_id,

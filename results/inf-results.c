@@ -85,12 +85,14 @@ inf_results_get_provenance (InfResults *results)
   return results->provenance;
 }
 
-/* Adds the outputs of all readable results to a new #InfProvenance. Blocks. */
+/* Adds the outputs of all readable results to the #InfProvenance, unless an earlier call has
+ * finished doing so. The database is new after an upgrade from 0.9.0, or if it was damaged. Blocks. */
 gboolean
 inf_results_record_all (InfResults *results, GError **error)
 {
+  if (inf_provenance_is_complete (results->provenance))
+    return TRUE;
   g_auto (GStrv) names = inf_results_list (results, NULL);
-
   for (char **name = names; name && *name; name++)
     {
       g_autoptr (InfResultManifest) manifest = inf_results_load (results, *name, NULL);
@@ -104,7 +106,7 @@ inf_results_record_all (InfResults *results, GError **error)
                                        manifest->inputs, error))
         return FALSE;
     }
-  return TRUE;
+  return inf_provenance_mark_complete (results->provenance, error);
 }
 
 /**

@@ -87,7 +87,6 @@ inf_storage_open (const char *state_dir, GError **error)
   g_autofree char *results = g_build_filename (state_dir, "results", NULL);
   g_autofree char *traffic = g_build_filename (state_dir, "traffic", NULL);
   g_autofree char *files = g_build_filename (state_dir, "files", NULL);
-  gboolean has_provenance = g_file_test (provenance, G_FILE_TEST_EXISTS);
 
   self->state_dir = g_strdup (state_dir);
   self->local_dir = g_strdup (state_dir);
@@ -114,7 +113,7 @@ inf_storage_open (const char *state_dir, GError **error)
   self->software_finder
       = inf_software_finder_new (local_software, self->file_cache, self->provenance);
   self->results = inf_results_new (results, self->provenance);
-  if (!has_provenance && !inf_results_record_all (self->results, error))
+  if (!inf_results_record_all (self->results, error))
     return NULL;
   /* Create the result writer first, so that it protects the stored files that it still needs.
    * Loading the owner's files removes unused files from the store. */
