@@ -23,9 +23,11 @@ has_code_name (const char *path)
         &regex,
         g_regex_new ("(\\.(awk|bash|[cm]?js|class|cmake|csh|egg-link|jar|jl|ksh|lua|m|mex\\w*|mk|"
                      "nf|ninja|oct|php|pl|pm|pyc?|r|rb|sbatch|sh|slurm|smk|so(\\.\\d+)*|tcl|zsh|"
-                     "_pth|py\\.lock|infinity-job)|"
+                     "groovy|_pth|py\\.lock|infinity-job)|"
                      "(^|/)((gnumake|make|snake|rake|just)file(\\.[^/]*)?|make\\.inc|latexmkrc|"
                      "cmakelists\\.txt|meson\\.build|(uv|pixi)\\.(lock|toml)|\\.pixi/config\\.toml|"
+                     "(hatch|pdm|poetry|pytest)\\.(lock|toml)|pipfile(\\.lock)?|"
+                     "profiles/default/[^/]*\\.yaml|"
                      "pylock(\\.[^/]*)?\\.toml|\\.python-versions?|"
                      "sconstruct|nextflow\\.config|package\\.json|pyproject\\.toml|setup\\.cfg|"
                      "(pytest|tox)\\.ini|entry_points\\.txt|pkg_add|python\\d+\\.zip))$",
@@ -60,6 +62,15 @@ is_joblib_record (const InfExportFacts *facts)
                 == 0;
 }
 
+/* Snakemake evaluates the Python in profiles/default/config.yaml. A link could give that path to a
+ * file with another one. */
+static gboolean
+is_profile_link (const InfExportFacts *facts)
+{
+  return facts->kind == INF_ENTRY_LINK
+         && g_regex_match_simple ("(^|/)profiles(/default)?$", facts->path, G_REGEX_RAW, 0);
+}
+
 /* Sourced files and Tcl module files can have any name. */
 static gboolean
 is_code_file (const InfExportFacts *facts)
@@ -67,7 +78,7 @@ is_code_file (const InfExportFacts *facts)
   const char *slash = strrchr (facts->path, '/');
 
   return (has_code_name (facts->path) && !is_joblib_record (facts)) || is_path_file (facts)
-         || has_shebang (facts->magic, facts->is_executable)
+         || is_profile_link (facts) || has_shebang (facts->magic, facts->is_executable)
          || memcmp (facts->magic, "#%Module", sizeof facts->magic) == 0
          || g_strv_contains ((const char **)facts->manifest->shell_scripts,
                              slash ? slash + 1 : facts->path);
@@ -107,6 +118,19 @@ has_refused_name (const char *path)
   return FALSE;
 }
 
+/* Snakemake and Nextflow also keep environments, images, plugins and settings in their folders, and
+ * run those. @names: the rest of a path */
+static gboolean
+may_be_tool_software (char **names)
+{
+  static const char *const records[]
+      = { "auxiliary", "cache",    "history",     "incomplete", "locks",
+          "log",       "metadata", "metadata.db", "slurm_logs", NULL };
+
+  return (g_str_equal (names[0], ".snakemake") || g_str_equal (names[0], ".nextflow"))
+         && !g_strv_contains (records, names[1] ?: "");
+}
+
 /* Whether a hidden or option-like component of the path lacks the user's consent. */
 static gboolean
 is_hidden (const InfExportFacts *facts)
@@ -119,7 +143,8 @@ is_hidden (const InfExportFacts *facts)
 
       /* Tools put a .gitignore into their own folders. */
       if (inf_file_name_is_metadata (
-              name > components && g_str_equal (*name, ".gitignore") ? name[-1] : *name))
+              name > components && g_str_equal (*name, ".gitignore") ? name[-1] : *name)
+          && !may_be_tool_software (name))
         continue;
       if (!inf_output_filter_allows (facts->manifest->output_patterns, facts->job_path, *name)
           && !inf_output_filter_allows (facts->names, facts->job_path, *name)

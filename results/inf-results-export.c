@@ -849,6 +849,10 @@ list_search_path (Export *export)
   /* A login shell adds ~/bin to PATH as soon as it exists. */
   if (home_below)
     g_ptr_array_add (export->search_path, g_build_filename (home_below, "bin", NULL));
+  /* Nextflow puts a pipeline's bin folder into the PATH of its tasks. */
+  if (faccessat (export->to_fd, "main.nf", F_OK, 0) == 0
+      || faccessat (export->to_fd, "nextflow.config", F_OK, 0) == 0)
+    g_ptr_array_add (export->search_path, g_strdup ("bin"));
   for (char **entry = export->manifest->search_path; *entry; entry++)
     {
       g_autofree char *folder = g_canonicalize_filename (*entry, directory);

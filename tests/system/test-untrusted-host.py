@@ -61,6 +61,15 @@ def software_folders_are_closed(grid):
     expect(list_files(grid), ["HILLS", "tools/solver"])
 
 
+def workflow_tools_get_no_code(grid):
+    grid.write("main.nf", "")
+    grid.script("plant", "for f; do install -D /bin/true $(echo $f | tr _ .); done; ln -s b a/profiles")
+    grid.type(f"{RUN} --workflow ./plant _snakemake/conda/0/bin/sort _snakemake/iocache/latest_pkl _snakemake/log/1 "
+              "_nextflow/config profiles/default/config_yaml a/b/default/config_yaml lib/A_groovy bin/sort")
+    expect(list_files(grid), [".snakemake/log/1", "a/b/default/config.yaml", "bin/sort", "main.nf", "plant"])
+    grid.type("test ! -e a/profiles; test ! -x bin/sort")
+
+
 def outputs_name_no_hidden_folder(grid):
     grid.write("a.csv", "1\n")
     grid.script("job", "for d in one two; do mkdir .$d; echo 1 >.$d/x; done; d=one; echo .$d/ >>a.csv; d=two; echo 1 >\"b .$d .csv\"")
@@ -131,5 +140,6 @@ def overbilling_host_is_avoided(grid):
 if __name__ == "__main__":
     run_cases({"outputs": [other_projects_are_closed, sent_folders_are_open, outputs_as_inputs_open_nothing,
                            folders_keep_their_kind, software_folders_are_closed, outputs_name_no_hidden_folder,
+                           workflow_tools_get_no_code,
                            quiet_run_names_its_outputs, every_route_is_recorded],
                "bills": [overbilling_host_is_avoided, cost_comes_from_the_ledger]}, n_hosts=3)
