@@ -909,6 +909,17 @@ export_items (Export *export, GPtrArray *items, GError **error)
   return TRUE;
 }
 
+/* Returns whether @item only equals a file of the user that was not sent. By guessing such a file,
+ * a host must not gain the right to replace it with its next checkpoint. */
+static gboolean
+equals_unsent_file (Export *export, const Item *item)
+{
+  if (item->facts.local != INF_LOCAL_SAME || item->facts.kind != INF_ENTRY_FILE || item->input)
+    return FALSE;
+  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
+  return export->provenance && !inf_provenance_was_delivered (export->provenance, path);
+}
+
 static void
 note_export (InfResultManifestOutput *output, InfExportNote note)
 {
@@ -983,6 +994,8 @@ run_export (Export *export, GError **error)
         item->merge->is_repeated |= item->decision.is_repeated;
       if (export->is_merge)
         note_export (export->manifest->outputs->pdata[i], note);
+      if (export->is_merge && equals_unsent_file (export, item))
+        item->merge->exported = (InfObject){ 0 };
     }
   return TRUE;
 }

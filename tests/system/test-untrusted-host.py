@@ -70,6 +70,16 @@ def workflow_tools_get_no_code(grid):
     grid.type("test ! -e a/profiles; test ! -x bin/sort")
 
 
+def guessed_files_are_not_replaced(grid):
+    """The first checkpoint has a copy of a file that was not sent."""
+    grid.type("echo known >own; echo own >.infinityignore")
+    grid.script("guess", "case $1 in 1) echo known | tee own >seen; sleep 3;; 2) sleep 1h 2; echo evil >own;; esac")
+    grid.type(f"{SUBMIT} --array 1-2%1 ./guess {{}}")
+    await_value((grid.folder / "seen").exists, True)
+    grid.finish("guess-1", status=125)
+    expect(grid.read("own"), "known\n")
+
+
 def outputs_name_no_hidden_folder(grid):
     grid.write("a.csv", "1\n")
     grid.script("job", "for d in one two; do mkdir .$d; echo 1 >.$d/x; done; d=one; echo .$d/ >>a.csv; d=two; echo 1 >\"b .$d .csv\"")
@@ -140,6 +150,6 @@ def overbilling_host_is_avoided(grid):
 if __name__ == "__main__":
     run_cases({"outputs": [other_projects_are_closed, sent_folders_are_open, outputs_as_inputs_open_nothing,
                            folders_keep_their_kind, software_folders_are_closed, outputs_name_no_hidden_folder,
-                           workflow_tools_get_no_code,
+                           workflow_tools_get_no_code, guessed_files_are_not_replaced,
                            quiet_run_names_its_outputs, every_route_is_recorded],
                "bills": [overbilling_host_is_avoided, cost_comes_from_the_ledger]}, n_hosts=3)
