@@ -138,6 +138,14 @@ def a_failed_rename_gets_a_copy(grid):
     expect(grid.type(f"rm -r new; {RUN} ./rename 2>&1 | grep -c retrying || true"), "0\n")
 
 
+def reserved_blocks_are_not_cached(grid):
+    grid.script("reserve", "head -c 2000001 /dev/urandom >out; fallocate -n -l 30M out || true")
+    grid.type(f"{RUN} ./reserve")
+    await_value(lambda: grid.type(f"ls {STATE_DIR}/leases", "elm"), "")
+    used_kib = int(grid.type(f"find {STATE_DIR}/objects -size 2000001c -printf %k", "elm"))
+    assert used_kib < 10000, used_kib
+
+
 def unlinked_files_count(grid):
     make_project(grid)
     grid.type("infinity host set --disk 45M", "elm")
@@ -148,5 +156,6 @@ def unlinked_files_count(grid):
 if __name__ == "__main__":
     os.environ.pop("INFINITY_MOUNT_INPUTS", None)
     run_cases({"all": [a_tree_follows_its_project, changes_are_found, a_busy_tree_is_shared, outputs_are_not_sent_back,
+                       reserved_blocks_are_not_cached,
                        folders_can_be_renamed, a_failed_rename_gets_a_copy, damage_is_repaired,
                        removals_survive_a_restart_of_the_host, unlinked_files_count]}, 2)

@@ -563,6 +563,14 @@ is_unchanged_input (Walk *walk, int fd, const char *path, const struct stat *inf
                  && inf_object_id_equal (&id, &staged->object.id)));
 }
 
+/* fallocate() can reserve space beyond a file's end. The cache counts only sizes, so it must get a
+ * copy of such a file. The margin is for rounding, attributes and extent trees. */
+static gboolean
+has_hidden_blocks (const struct stat *info)
+{
+  return info->st_blocks * 512 - info->st_size > info->st_size / 16 + 2 * info->st_blksize;
+}
+
 /* Sets the object of @file, and adds that to the store unless it is an unchanged input. */
 static gboolean
 store_file (Walk *walk, int fd, InfTreeEntry *file, const struct stat *info, GError **error)
@@ -578,7 +586,7 @@ store_file (Walk *walk, int fd, InfTreeEntry *file, const struct stat *info, GEr
   /* Check the free space even if the file is not copied. This rejects a huge sparse file, which
    * would take too long to hash. */
   if (!inf_store_has_space (walk->store, (guint64)info->st_size, 0, error)
-      || !(walk->versions ? inf_store_add_fd : inf_store_add_linked) (
+      || !(walk->versions || has_hidden_blocks (info) ? inf_store_add_fd : inf_store_add_linked) (
           walk->store, fd, walk->copy, &object->id, &object->size_bytes, error))
     {
       g_prefix_error (error, "%s: ", file->path);
