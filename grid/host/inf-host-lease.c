@@ -1022,6 +1022,8 @@ carry_out (InfHostLease *self, InfLeaseActions actions)
       inf_saved_lease_sync_async (inf_lease_dir_get_path (get_dir (self)), on_synced,
                                   g_object_ref (self));
     }
+  if (self->machine.phase == INF_LEASE_PHASE_CLOSED)
+    inf_lease_collector_cancel (parts->collector);
   if (actions & INF_LEASE_DO_FORGET)
     {
       inf_saved_lease_forget (inf_lease_dir_get_path (get_dir (self)));

@@ -146,6 +146,18 @@ def reserved_blocks_are_not_cached(grid):
     assert used_kib < 10000, used_kib
 
 
+def hard_links_are_hashed_once(grid):
+    """Hashing each name would read 1.3 TB."""
+    grid.script("link", "truncate -s 64M 0; perl -e 'link 0, $_ for 1..20000'; echo 1 >a; ln a b")
+    grid.type(f"{RUN} --output a --output b ./link")
+    expect(grid.read_all("[ab]"), {"a": "1\n", "b": "1\n"})
+
+
+def holes_are_limited_in_total(grid):
+    grid.script("holes", "mkdir d; cd d; echo | tee a b; truncate -s $(($(stat -f -c %b*%S .))) $(ls -U | tail -1)")
+    assert "not enough disk space" in (printed := grid.type(f"! {RUN} --retries 0 ./holes 2>&1")), printed
+
+
 def unlinked_files_count(grid):
     make_project(grid)
     grid.type("infinity host set --disk 45M", "elm")
@@ -156,6 +168,6 @@ def unlinked_files_count(grid):
 if __name__ == "__main__":
     os.environ.pop("INFINITY_MOUNT_INPUTS", None)
     run_cases({"all": [a_tree_follows_its_project, changes_are_found, a_busy_tree_is_shared, outputs_are_not_sent_back,
-                       reserved_blocks_are_not_cached,
+                       reserved_blocks_are_not_cached, hard_links_are_hashed_once, holes_are_limited_in_total,
                        folders_can_be_renamed, a_failed_rename_gets_a_copy, damage_is_repaired,
                        removals_survive_a_restart_of_the_host, unlinked_files_count]}, 2)

@@ -123,6 +123,14 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
                          (GDestroyNotify)g_bytes_unref);
 }
 
+/* Makes a run that is still hashing files fail. Nobody pays for that work. */
+void
+inf_lease_collector_cancel (InfLeaseCollector *self)
+{
+  if (self->copy)
+    inf_copy_cancel (self->copy);
+}
+
 /**
  * inf_lease_collector_run_async:
  * @self: the collector of a lease whose files are staged
@@ -138,6 +146,7 @@ inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *disca
   Run *run = g_new0 (Run, 1);
   g_autoptr (GTask) worker = g_task_new (NULL, NULL, on_collected, run);
 
+  inf_lease_collector_cancel (self);
   self->n_runs++;
   run->collector = self;
   run->task = g_task_new (NULL, NULL, callback, user_data);

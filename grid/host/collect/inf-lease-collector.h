@@ -15,6 +15,7 @@ void inf_lease_collector_run_async (InfLeaseCollector *collector, const char *co
 GBytes *inf_lease_collector_run_finish (GAsyncResult *result, GError **error);
 
 void inf_lease_collector_get_progress (InfLeaseCollector *collector, InfLeaseProgress *progress);
+void inf_lease_collector_cancel (InfLeaseCollector *self);
 void inf_lease_collector_cache_outputs (InfLeaseCollector *collector);
 gboolean inf_lease_collector_needs_folder (InfLeaseCollector *collector);
 gboolean inf_lease_collector_is_running (InfLeaseCollector *collector);

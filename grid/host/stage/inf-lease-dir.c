@@ -507,6 +507,8 @@ typedef struct
   gboolean is_incomplete; /* some entries were not examined */
   char **patterns;        /* selects the entries of a running job; otherwise NULL */
   GHashTable *versions;   /* "INODE CTIME PATH" → InfObject; NULL unless files are copied */
+  GHashTable *linked; /* "DEVICE INODE" → InfObject, for the stored files with several names */
+  guint64 hashed_bytes;
 } Walk;
 
 static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *place,
@@ -583,9 +585,17 @@ store_file (Walk *walk, int fd, InfTreeEntry *file, const struct stat *info, GEr
       *object = find_staged (walk->dir, file->path)->object;
       return TRUE;
     }
-  /* Check the free space even if the file is not copied. This rejects a huge sparse file, which
-   * would take too long to hash. */
-  if (!inf_store_has_space (walk->store, (guint64)info->st_size, 0, error)
+  /* Hard links and holes cost the job no disk space, so they must not multiply the host's work. */
+  g_autofree char *inode
+      = g_strdup_printf ("%ju %ju", (uintmax_t)info->st_dev, (uintmax_t)info->st_ino);
+  const InfObject *twin = g_hash_table_lookup (walk->linked, inode);
+  if (twin)
+    {
+      *object = *twin;
+      return inf_copy_advance (walk->copy, (guint64)info->st_size, error);
+    }
+  walk->hashed_bytes += (guint64)info->st_size;
+  if (!inf_store_has_space (walk->store, walk->hashed_bytes, 0, error)
       || !(walk->versions || has_hidden_blocks (info) ? inf_store_add_fd : inf_store_add_linked) (
           walk->store, fd, walk->copy, &object->id, &object->size_bytes, error))
     {
@@ -593,6 +603,9 @@ store_file (Walk *walk, int fd, InfTreeEntry *file, const struct stat *info, GEr
       return FALSE;
     }
   inf_store_pins_take (walk->pins, &object->id);
+  if (info->st_nlink > 1)
+    g_hash_table_insert (walk->linked, g_steal_pointer (&inode),
+                         g_memdup2 (object, sizeof *object));
   return TRUE;
 }
 
@@ -870,7 +883,7 @@ list_removed (Walk *walk)
  * @copy: (nullable): receives progress updates
  * @outputs: initialized by the caller; receives the new and changed files, including those that
  *   cannot be retrieved, and the paths of removed inputs
- * @error: #INF_ERROR_TOO_LARGE if a file exceeds the free disk space, or an error from the store
+ * @error: #INF_ERROR_TOO_LARGE if the files are longer than the disk, or an error from the store
  *
  * Adds the output files to @store without copying them. Blocks while hashing.
  */
@@ -882,6 +895,8 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   g_autoptr (GHashTable) covers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (InfLeaseDir) loaded = dir->is_restored ? load_inputs (dir, error) : NULL;
   Walk walk = { dir->is_restored ? loaded : dir, store, pins, copy, outputs->files, found, covers };
+  g_autoptr (GHashTable) linked = walk.linked
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
 
   if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
     return FALSE;
@@ -911,6 +926,8 @@ inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCo
           pins,    copy,
           outputs, found,
           covers,  .versions = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free) };
+  g_autoptr (GHashTable) linked = walk.linked
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   gboolean is_copied = collect_dir (&walk, AT_FDCWD, dir->job_path, "", error);
 
   g_clear_pointer (&dir->versions, g_hash_table_unref);
