@@ -74,7 +74,7 @@ class Jobs:
         self.grid.sweep(self.short, channels + calls(self.direction, LEASE_METHODS),
                         JOB_SITES + "(?!.* (job.status|lease.progress))")
         self.grid.sweep(self.browsed, calls(self.direction, "job.status lease.browse lease.terminate"),
-                        is_costly=True)
+                        ".* infinity-net", is_costly=True)
         self.grid.sweep(self.slow_to_stage, calls(self.direction, "lease.progress"), is_costly=True)
         self.grid.sweep(self.audited, ["request account.sign", "value payment record"] if self.host == LIAR
                         else ["reply account.sign"], r"value|.* account\.")
