@@ -557,6 +557,16 @@ is_edited (InfArrayResult *self, const Output *old, const InfTreeEntry *input)
   return inf_result_file_check (to_fd, input, NULL) == INF_RESULT_VERIFIED;
 }
 
+/* Returns whether an entry of another type keeps @file from being written at @path. */
+static gboolean
+is_obstructed (InfArrayResult *self, const InfTreeEntry *file, const char *path)
+{
+  struct stat info;
+
+  return !inf_tree_stat (self->dir_fd, path, &info)
+         || (info.st_mode != 0 && S_ISDIR (info.st_mode) != (file->kind == INF_ENTRY_DIRECTORY));
+}
+
 /**
  * inf_array_result_add:
  * @host: its name must be unique to the batch
@@ -659,13 +669,16 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
       return TRUE;
     }
   /* A file of an interrupted merge may be in the way, which makes this one a conflict too. */
-  struct stat info;
-  if (local && inf_tree_stat (self->dir_fd, path, &info)
-      && (info.st_mode == 0 || S_ISDIR (info.st_mode) == (file->kind == INF_ENTRY_DIRECTORY)))
+  if (local && !is_obstructed (self, file, path))
     return inf_error_set (error, local->code, "%s", local->message);
   merge = own ? own->merge : (InfResultMergeState){ 0 };
   g_autofree char *aside
       = own ? g_strdup (own_path) : inf_result_path_choose_aside (manifest, host, file->path);
+  if (own && own->entry.kind != file->kind)
+    remove_own_copy (self, file->path);
+  /* Repeating the merge would not help, and would let one host block the whole array. */
+  if (is_obstructed (self, file, aside))
+    return inf_error_set (error, INF_ERROR_INVALID, "another output is in the way of '%s'", aside);
   added = inf_results_write (self->dir_fd, manifest, host, file, aside, fd, is_verified, error);
   if (!added)
     return FALSE;

@@ -73,11 +73,27 @@ def workflow_tools_get_no_code(grid):
 def guessed_files_are_not_replaced(grid):
     """The first checkpoint has a copy of a file that was not sent."""
     grid.type("echo known >own; echo own >.infinityignore")
-    grid.script("guess", "case $1 in 1) echo known | tee own >seen; sleep 3;; 2) sleep 1h 2; echo evil >own;; esac")
+    grid.script("guess", "case $1 in 1) echo known | tee own >seen;; 2) sleep 1h 2; echo evil >own;; esac")
     grid.type(f"{SUBMIT} --array 1-2%1 ./guess {{}}")
     await_value((grid.folder / "seen").exists, True)
     grid.finish("guess-1", status=125)
     expect(grid.read("own"), "known\n")
+
+
+def changing_types_block_no_merge(grid):
+    """The signal that releases a task says whether x becomes a file or a folder."""
+    def is_merged(number):
+        for task in grid.held():
+            grid.type(f"kill -{number} {task.pid} || true", task.host)
+        return (grid.folder / f"seen{number}").exists()
+
+    grid.script("flip", "sleep 1h 0; n=$(($? - 128)); rm -rf x; touch seen$n; sleep 0.5\n"
+                        "if [ $n = 14 ]; then mkdir x; else echo $n >x; fi")
+    grid.type(f"{SUBMIT} --array 1-500%1 ./flip")
+    for number in 13, 14, 15:
+        await_value(lambda: is_merged(number), True)
+    grid.type(f"infinity job cancel flip-1; grep -rx 15 --include x {STATE_DIR}/results/flip-1")
+    grid.await_held(0)
 
 
 def outputs_name_no_hidden_folder(grid):
@@ -150,6 +166,6 @@ def overbilling_host_is_avoided(grid):
 if __name__ == "__main__":
     run_cases({"outputs": [other_projects_are_closed, sent_folders_are_open, outputs_as_inputs_open_nothing,
                            folders_keep_their_kind, software_folders_are_closed, outputs_name_no_hidden_folder,
-                           workflow_tools_get_no_code, guessed_files_are_not_replaced,
+                           workflow_tools_get_no_code, guessed_files_are_not_replaced, changing_types_block_no_merge,
                            quiet_run_names_its_outputs, every_route_is_recorded],
                "bills": [overbilling_host_is_avoided, cost_comes_from_the_ledger]}, n_hosts=3)
