@@ -849,6 +849,10 @@ list_search_path (Export *export)
   /* A login shell adds ~/bin to PATH as soon as it exists. */
   if (home_below)
     g_ptr_array_add (export->search_path, g_build_filename (home_below, "bin", NULL));
+  /* Nextflow puts a pipeline's bin folder into the PATH of its tasks. */
+  if (faccessat (export->to_fd, "main.nf", F_OK, 0) == 0
+      || faccessat (export->to_fd, "nextflow.config", F_OK, 0) == 0)
+    g_ptr_array_add (export->search_path, g_strdup ("bin"));
   for (char **entry = export->manifest->search_path; *entry; entry++)
     {
       g_autofree char *folder = g_canonicalize_filename (*entry, directory);
@@ -903,6 +907,17 @@ export_items (Export *export, GPtrArray *items, GError **error)
   g_mutex_unlock (&inf_results_destination_lock);
   set_remaining_times (export, items, new_directories);
   return TRUE;
+}
+
+/* Returns whether @item only equals a file of the user that was not sent. By guessing such a file,
+ * a host must not gain the right to replace it with its next checkpoint. */
+static gboolean
+equals_unsent_file (Export *export, const Item *item)
+{
+  if (item->facts.local != INF_LOCAL_SAME || item->facts.kind != INF_ENTRY_FILE || item->input)
+    return FALSE;
+  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
+  return export->provenance && !inf_provenance_was_delivered (export->provenance, path);
 }
 
 static void
@@ -979,6 +994,8 @@ run_export (Export *export, GError **error)
         item->merge->is_repeated |= item->decision.is_repeated;
       if (export->is_merge)
         note_export (export->manifest->outputs->pdata[i], note);
+      if (export->is_merge && equals_unsent_file (export, item))
+        item->merge->exported = (InfObject){ 0 };
     }
   return TRUE;
 }
