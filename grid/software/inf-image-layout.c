@@ -1,5 +1,4 @@
-/* Reads manifest.json as in the Docker Image Specification 1.3, or else index.json as in the OCI
- * Image Format Specification 1.1. Newer versions of Docker write both. */
+/* Reads manifest.json as in the Docker Image Specification 1.3. */
 
 #include "grid/software/inf-image-layout.h"
 
@@ -10,13 +9,11 @@
 #include <elf.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #define MAX_JSON_BYTES (4 * 1024 * 1024)
 #define MAX_JSON_DEPTH 64
 #define MAX_LAYERS 512
-#define MAX_DESCRIPTORS 256
 #define DIGEST_PREFIX "sha256:"
 
 static const struct
@@ -35,7 +32,6 @@ typedef struct
 {
   const InfImageUnpacker *unpacker;
   const InfManifest *archive;
-  guint n_descriptors;
 } Source;
 
 static const char *
@@ -112,17 +108,6 @@ parse_digest (const char *digest, guint8 ret_sha256[INF_SHA256_SIZE_BYTES])
          && inf_sha256_from_hex (digest + strlen (DIGEST_PREFIX), ret_sha256);
 }
 
-/* Returns: (transfer full): the file name for an OCI descriptor or for a name in manifest.json */
-static char *
-dup_file_name (JsonNode *reference)
-{
-  const char *digest = get_string (get_member (reference, "digest"));
-
-  if (digest && g_str_has_prefix (digest, DIGEST_PREFIX))
-    return g_strconcat ("blobs/sha256/", digest + strlen (DIGEST_PREFIX), NULL);
-  return g_strdup (digest ? digest : get_string (reference) ? get_string (reference) : "");
-}
-
 /* Finds a file, and verifies it if it is named after its hash: HASH, HASH.json or sha256:HASH. */
 static const InfTreeEntry *
 find_file (Source *source, const char *name, GError **error)
@@ -161,70 +146,16 @@ read_json (Source *source, const char *name, GError **error)
   return json_node_copy (json_parser_get_root (parser));
 }
 
-/* Adds the image manifests that @index leads to, by name. An index may also list attestations, and
- * platforms that were not saved. */
-static gboolean
-collect_images (Source *source, JsonNode *index, GHashTable *native, GHashTable *foreign,
-                GError **error)
-{
-  JsonNode *descriptors = get_member (index, "manifests");
-  struct utsname system;
-
-  uname (&system);
-  for (guint i = 0; i < get_length (descriptors); i++)
-    {
-      JsonNode *descriptor = get_element (descriptors, i);
-      const char *arch = get_uname (
-          get_string (get_member (get_member (descriptor, "platform"), "architecture")));
-      g_autofree char *name = dup_file_name (descriptor);
-
-      if (++source->n_descriptors > MAX_DESCRIPTORS)
-        return refuse (error, INF_ERROR_INVALID, "index.json", "lists too many images") != NULL;
-      if (g_strcmp0 (arch, "unknown") == 0
-          || (arch && !inf_manifest_resolve (source->archive, name)))
-        continue;
-      g_autoptr (JsonNode) child = read_json (source, name, error);
-      if (!child || !collect_images (source, child, native, foreign, error))
-        return FALSE;
-      if (get_member (child, "layers"))
-        g_hash_table_add (!arch || g_str_equal (arch, system.machine) ? native : foreign,
-                          g_steal_pointer (&name));
-    }
-  return TRUE;
-}
-
-static gpointer
-refuse_count (GError **error, guint n_images)
-{
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "it contains %u images; save exactly one image into the archive", n_images);
-  return NULL;
-}
-
-static JsonNode *
-read_oci_manifest (Source *source, GError **error)
-{
-  g_autoptr (GHashTable) native = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GHashTable) foreign = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (JsonNode) index = read_json (source, "index.json", error);
-  guint n_images;
-
-  if (!index || !collect_images (source, index, native, foreign, error))
-    return NULL;
-  g_autofree gpointer *names
-      = g_hash_table_get_keys_as_array (g_hash_table_size (native) ? native : foreign, &n_images);
-  return n_images == 1 ? read_json (source, names[0], error) : refuse_count (error, n_images);
-}
-
 static JsonNode *
 read_docker_manifest (Source *source, GError **error)
 {
+  if (!inf_tree_lookup (source->archive->entries, "/manifest.json"))
+    return refuse (error, INF_ERROR_UNSUPPORTED, "manifest.json",
+                   "is missing; save the image with '--format docker-archive'");
   g_autoptr (JsonNode) images = read_json (source, "manifest.json", error);
-
-  if (!images)
-    return NULL;
-  return get_length (images) == 1 ? json_node_copy (get_element (images, 0))
-                                  : refuse_count (error, get_length (images));
+  if (images && get_length (images) != 1)
+    return refuse (error, INF_ERROR_INVALID, "manifest.json", "must list exactly one image");
+  return images ? json_node_copy (get_element (images, 0)) : NULL;
 }
 
 /* @archive: the files of the outermost archive. Returns: whether it is not a root file system */
@@ -253,21 +184,17 @@ dup_strings (JsonNode *array)
  * @archive: the files of the outermost archive; it must outlive the result
  * @error: #INF_ERROR_INVALID, #INF_ERROR_CORRUPT or #INF_ERROR_UNSUPPORTED
  *
- * Returns: (transfer full) (nullable): the layout of the archive's only image. If that has several
- *   platforms, this machine's is chosen
+ * Returns: (transfer full) (nullable): the layout of the archive's only image
  */
 InfImageLayout *
 inf_image_layout_read (const InfImageUnpacker *unpacker, const InfManifest *archive, GError **error)
 {
   Source source = { unpacker, archive };
-  gboolean is_docker = inf_tree_lookup (archive->entries, "/manifest.json") != NULL;
-  g_autoptr (JsonNode) manifest
-      = is_docker ? read_docker_manifest (&source, error) : read_oci_manifest (&source, error);
+  g_autoptr (JsonNode) manifest = read_docker_manifest (&source, error);
 
   if (!manifest)
     return NULL;
-  g_autofree char *config_name
-      = dup_file_name (get_member (manifest, is_docker ? "Config" : "config"));
+  const char *config_name = get_string (get_member (manifest, "Config")) ?: "";
   g_autoptr (JsonNode) config = read_json (&source, config_name, error);
   if (!config)
     return NULL;
@@ -275,7 +202,7 @@ inf_image_layout_read (const InfImageUnpacker *unpacker, const InfManifest *arch
   if (os && !g_str_equal (os, "linux"))
     return refuse (error, INF_ERROR_UNSUPPORTED, config_name, "is not for Linux");
 
-  JsonNode *layers = get_member (manifest, is_docker ? "Layers" : "layers");
+  JsonNode *layers = get_member (manifest, "Layers");
   JsonNode *digests = get_member (get_member (config, "rootfs"), "diff_ids");
   const char *arch = get_uname (get_string (get_member (config, "architecture")));
   g_autoptr (InfImageLayout) layout = g_new0 (InfImageLayout, 1);
@@ -286,7 +213,7 @@ inf_image_layout_read (const InfImageUnpacker *unpacker, const InfManifest *arch
     return refuse (error, INF_ERROR_INVALID, config_name, "has the wrong number of layers");
   for (guint i = 0; i < get_length (layers); i++)
     {
-      g_autofree char *name = dup_file_name (get_element (layers, i));
+      const char *name = get_string (get_element (layers, i)) ?: "";
       InfImageLayer layer = { .file = find_file (&source, name, error) };
 
       if (!layer.file)

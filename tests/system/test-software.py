@@ -501,14 +501,13 @@ def images(case):
               "--runroot", f"{images_dir}/run", "--storage-driver", "vfs"]
     try:
         run([*podman, "import", "--change", "ENV GREETING=hello", f"{images_dir}/root.tar", "base"])
-        for form in ("docker-archive", "oci-archive"):
-            run([*podman, "save", "--format", form, "-o", f"{images_dir}/{form}.tar", "base"])
+        run([*podman, "save", "-o", f"{images_dir}/docker-archive.tar", "base"])
         run([*podman, "rmi", "base"])
     finally:
         run([*podman, "system", "migrate"])  # ends the process that holds podman's user namespace
     case.write("solver.c", SOLVER + "int scale (int value) { return 7 * value; }\n")
     case.type("mpicc -o solver solver.c")
-    for name in ("root", "docker-archive", "oci-archive"):
+    for name in ("root", "docker-archive"):
         option = f"--image {images_dir}/{name}.tar"
         assert case.compare("-n 4 ./solver", r"sum (\d+)", options=option) == ["42"] * 4
         printed = case.type(f"infinity run {option} -n 1 sh -c 'command -v apt-get; echo $GREETING'")

@@ -211,29 +211,19 @@ blob_path (const char *hash)
   return keep_text (g_strconcat ("blobs/sha256/", hash, NULL));
 }
 
-/* An index that leads to another, which also lists an attestation and a platform that is absent. */
+/* As Docker 25 and later save an image. */
 static GBytes *
 make_oci (GBytes *layer, int filter, gboolean is_damaged)
 {
   GBytes *blob = compress (layer, filter);
   const char *config = make_config (LAYERS (layer));
-  const char *manifest = keep_text (g_strdup_printf (
-      "{\"config\": {\"digest\": \"sha256:%s\"}, \"layers\": [{\"digest\": \"sha256:%s\"}]}",
-      hash_of_text (config), hash_of (blob)));
-  const char *platforms = keep_text (g_strdup_printf (
-      "{\"manifests\": [{\"digest\": \"sha256:%s\", \"platform\": {\"architecture\": \"s390x\"}},"
-      "{\"digest\": \"sha256:%s\", \"platform\": {\"architecture\": \"unknown\"}},"
-      "{\"digest\": \"sha256:%s\", \"platform\": {\"architecture\": \"arm64\"}}]}",
-      hash_of_text ("absent"), hash_of_text ("{\"layers\": []}"), hash_of_text (manifest)));
+  const char *config_path = blob_path (hash_of_text (config)), *path = blob_path (hash_of (blob));
+  const char *manifest = keep_text (
+      g_strdup_printf ("[{\"Config\": \"%s\", \"Layers\": [\"%s\"]}]", config_path, path));
 
-  return TAR ({ '-', "oci-layout", "{}" }, { '-', blob_path (hash_of_text (config)), config },
-              { '-', blob_path (hash_of (blob)), .bytes = is_damaged ? layer : blob },
-              { '-', blob_path (hash_of_text (manifest)), manifest },
-              { '-', blob_path (hash_of_text ("{\"layers\": []}")), "{\"layers\": []}" },
-              { '-', blob_path (hash_of_text (platforms)), platforms },
-              { '-', "index.json",
-                keep_text (g_strdup_printf ("{\"manifests\": [{\"digest\": \"sha256:%s\"}]}",
-                                            hash_of_text (platforms))) });
+  return TAR ({ '-', "oci-layout", "{}" }, { '-', config_path, config },
+              { '-', path, .bytes = is_damaged ? layer : blob },
+              { '-', "manifest.json", manifest });
 }
 
 static void
@@ -422,6 +412,7 @@ test_malformed_archives (void)
                   "damaged");
   for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
     assert_refused (TAR ({ '-', "manifest.json", texts[i] }), INF_ERROR_INVALID, "image.tar");
+  assert_refused (TAR ({ '-', "oci-layout", "{}" }), INF_ERROR_UNSUPPORTED, "docker-archive");
   assert_refused (TAR ({ 'l', "manifest.json", "/etc/passwd" }), INF_ERROR_INVALID, "is missing");
 }
 
