@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/software/detect/inf-script-scan.h"
-#include "grid/software/detect/inf-source-cache.h"
+#include "grid/software/detect/inf-source-file.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

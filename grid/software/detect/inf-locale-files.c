@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-locale-files.h"
 
-#include "grid/software/detect/inf-source-cache.h"
+#include "grid/software/detect/inf-source-file.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/software/detect/inf-script-scan.h"
-#include "grid/software/detect/inf-source-cache.h"
+#include "grid/software/detect/inf-source-file.h"
 
 typedef struct _InfScanBuild InfScanBuild;
 

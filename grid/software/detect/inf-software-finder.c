@@ -9,7 +9,7 @@
 #include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/software/detect/inf-package-set.h"
 #include "grid/software/detect/inf-script-scan.h"
-#include "grid/software/detect/inf-source-cache.h"
+#include "grid/software/detect/inf-source-file.h"
 #include "grid/software/inf-image.h"
 
 #include <elf.h>

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/software/detect/inf-script-scan.h"
-#include "grid/software/detect/inf-source-cache.h"
+#include "grid/software/detect/inf-source-file.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"

@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-python-imports.h"
 #include "grid/software/detect/inf-script-scan.h"
-#include "grid/software/detect/inf-source-cache.h"
+#include "grid/software/detect/inf-source-file.h"
 
 #include "common/inf-error.h"
 
