@@ -36,7 +36,6 @@ static const InfField pack_request_fields[] = {
   { "indexes", INF_MEMBER (InfPackRequest, indexes, indexes_type, TRUE), .min = 1,
     .max = INF_PACK_MAX_FILES },
   { "kind", INF_UINT32 (InfPackRequest, kind), .max = INF_PACK_INPUTS },
-  { "nonce", INF_FIXED_BYTES (InfPackRequest, nonce) },
 };
 const InfRecordType inf_pack_request_type
     = { "pack request", INF_FIELDS (InfPackRequest, pack_request_fields),

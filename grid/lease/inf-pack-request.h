@@ -12,7 +12,6 @@
 typedef enum
 {
   INF_PACK_SOFTWARE, /* files of the job's manifest */
-  INF_PACK_PROOF,    /* inf_proof_compute() of such files, which the host already has */
   INF_PACK_INPUTS,   /* files of inf_pack_list_inputs() */
 } InfPackKind;
 
@@ -20,10 +19,9 @@ typedef enum
  * InfPackRequest:
  * @indexes: (element-type guint32): ascending positions of files in the tree of @kind; at least
  *   one, and at most %INF_PACK_MAX_FILES. The receiver must check them against the tree
- * @nonce: random bytes for a proof
  *
  * The body of `job.pack`, which a host sends to the submitter during `lease.prepare`. The reply is
- * an #InfObject: the pack, which the host may then download, or the proof with size 0. It is all
+ * an #InfObject: the pack, which the host may then download. It is all
  * zero if the submitter stores no pack for these inputs; the host then fetches their objects.
  */
 typedef struct
@@ -31,7 +29,6 @@ typedef struct
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   GArray *indexes;
   InfPackKind kind;
-  guint8 nonce[INF_PROOF_NONCE_BYTES];
 } InfPackRequest;
 
 extern const InfRecordType inf_pack_request_type;

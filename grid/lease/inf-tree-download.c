@@ -4,16 +4,14 @@
 #include "discovery/files/inf-chunk-list.h"
 #include "grid/lease/inf-pack-request.h"
 
-#include <sodium.h>
 #include <string.h>
 
-/* A batch is the files of one stored pack, those of one proof, or files fetched as objects.
+/* A batch is the files of one stored pack, or files fetched as objects.
  * Several are in progress at once, so that the source packs, the network transfers and this node
  * unpacks at the same time:
  *
  *                                      ┌─── without a pack ───▼
- *   NEW ─▶ REQUESTED ─▶ READY ─▶ FETCHING ─▶ VERIFYING ─▶ DONE
- *              └────────────── proof ───────────▲ */
+ *   NEW ─▶ REQUESTED ─▶ READY ─▶ FETCHING ─▶ VERIFYING ─▶ DONE */
 
 #define MAX_FETCHING 2
 #define MAX_OTHER_SOURCES 4
@@ -33,7 +31,7 @@ typedef struct
 {
   InfTreeDownload *download;
   BatchState state;
-  GArray *objects; /* of InfObject; NULL for a pack or a proof */
+  GArray *objects; /* of InfObject; NULL for a pack */
   InfPackFiles files;
   InfPackRequest request;
   InfObject reply;
@@ -66,7 +64,7 @@ struct _InfTreeDownload
   gulong cancel_handler;
   GCancellable *cancellable;
   InfTreeDownloadStep step;
-  InfCopy *verifying; /* counts the content that is unpacked or proven */
+  InfCopy *verifying; /* counts the content that is unpacked */
   InfCopy *stepping;  /* NULL until the step starts */
   guint first_batch;
   guint n_pending; /* calls, fetches and threads */
@@ -184,7 +182,7 @@ inf_tree_download_add_tree (InfTreeDownload *self, const InfTree *tree)
 /**
  * inf_tree_download_add_packs:
  * @files: has the source's tree for @kind. Its members are borrowed until the next run has ended
- * @indexes: (element-type guint32): the ascending positions of the files to download or prove. The
+ * @indexes: (element-type guint32): the ascending positions of the files to download. The
  *   caller must keep these files pinned, and reserve the space of inf_pack_get_largest_size()
  */
 void
@@ -202,8 +200,6 @@ inf_tree_download_add_packs (InfTreeDownload *self, InfPackKind kind, const InfP
       memcpy (batch->request.job_id, self->swarm.job_id, sizeof batch->request.job_id);
       batch->request.indexes = g_array_ref (lists->pdata[i]);
       batch->request.kind = kind;
-      if (kind == INF_PACK_PROOF)
-        randombytes_buf (batch->request.nonce, sizeof batch->request.nonce);
     }
 }
 
@@ -241,23 +237,6 @@ end_pending (InfTreeDownload *self, GError *error)
     g_task_return_boolean (task, TRUE);
 }
 
-static gboolean
-verify (InfTreeDownload *self, const Batch *batch, GError **error)
-{
-  const InfPackRequest *request = &batch->request;
-  guint8 proof[INF_SHA256_SIZE_BYTES];
-
-  if (request->kind != INF_PACK_PROOF)
-    return inf_pack_extract (&batch->files, request->indexes, &batch->reply.id, self->verifying,
-                             error);
-  return inf_proof_compute (&batch->files, request->indexes, request->nonce, self->verifying, proof,
-                            error)
-         && (sodium_memcmp (proof, batch->reply.id.bytes, sizeof proof) == 0
-             || inf_error_set (error, INF_ERROR_CORRUPT,
-                               "the submitter's copy of the job's software does not match the "
-                               "cached one; the host's owner can run 'infinity cache clear'"));
-}
-
 typedef struct
 {
   InfTreeDownload *download;
@@ -270,9 +249,12 @@ work_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 {
   Work *work = task_data;
   InfTreeDownload *self = work->download;
+  const Batch *batch = work->batch;
 
-  g_task_return_boolean (task, work->batch ? verify (self, work->batch, &work->error)
-                                           : self->step (self->data, self->stepping, &work->error));
+  g_task_return_boolean (task,
+                         batch ? inf_pack_extract (&batch->files, batch->request.indexes,
+                                                   &batch->reply.id, self->verifying, &work->error)
+                               : self->step (self->data, self->stepping, &work->error));
 }
 
 static void
@@ -378,8 +360,6 @@ on_replied (GObject *source, GAsyncResult *result, gpointer user_data)
   if (batch->reply.size_bytes > inf_pack_get_max_size (batch->content_bytes))
     inf_error_set (&error, INF_ERROR_INVALID,
                    "the job's files are larger than the submitter declared");
-  else if (!error && batch->request.kind == INF_PACK_PROOF)
-    start_thread (batch->download, batch);
   else if (batch->request.kind == INF_PACK_INPUTS && batch->reply.size_bytes == 0)
     {
       batch->objects = g_array_new (FALSE, FALSE, sizeof (InfObject));

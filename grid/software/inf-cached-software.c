@@ -16,19 +16,12 @@
 #define DIRENT_BYTES 16
 #define MAX_INLINE_LINK_BYTES 59 /* in an ext4 inode */
 
-typedef enum
-{
-  NEED_MISSING,
-  NEED_UNPROVEN,
-  NEED_MET,
-} NeedState;
-
 /* One distinct content of the tree. */
 typedef struct
 {
   InfContent *content;
-  guint index; /* the first entry of the tree with this content */
-  int state;   /* a NeedState; atomic */
+  guint index;     /* the first entry of the tree with this content */
+  gboolean is_met; /* atomic */
 } Need;
 
 struct _InfCachedSoftware
@@ -238,7 +231,7 @@ receive (InfCachedSoftware *software, Need *need, InfSoftwareReadFunc read, gpoi
   if (is_ok)
     {
       inf_content_add_owner (content, software->entry->owner);
-      g_atomic_int_set (&need->state, NEED_MET);
+      g_atomic_int_set (&need->is_met, TRUE);
     }
   g_mutex_unlock (&cache->lock);
   if (path)
@@ -256,15 +249,11 @@ find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **
 
   g_mutex_lock (&cache->lock);
   gboolean is_present = content->is_present;
-  /* Requesting a proof reveals that the file is here, so that is only for software. A restart loses
-   * the owners of unsynced software, but its mode differs from that of private objects. */
-  gboolean is_software = !content->is_input && (content->owners || content->mode & S_IROTH);
-  NeedState state = is_owned (software, content) ? NEED_MET
-                    : !is_software               ? NEED_MISSING
-                                                 : NEED_UNPROVEN;
+  /* Another submitter's file may be private, so knowing its hash is not enough. */
+  gboolean is_own = is_owned (software, content);
   g_mutex_unlock (&cache->lock);
   if (is_present && inf_file_cache_check_content (cache, &content->object, copy, &damage))
-    need->state = state;
+    need->is_met = is_own;
   if (!damage || inf_error_is_not_found (damage))
     return inf_copy_advance (copy, 0, error);
   g_propagate_error (error, g_steal_pointer (&damage));
@@ -285,7 +274,7 @@ find_locally (InfCachedSoftware *software, InfCopy *copy, GError **error)
       g_autoptr (GError) local_error = NULL;
       int fd;
 
-      if (!need || need->state == NEED_MET
+      if (!need || need->is_met
           || (fd = inf_host_usr_open (software->cache->usr, get_file (software, i))) < 0)
         continue;
       receive (software, need, inf_content_file_read_fd, GINT_TO_POINTER (fd), copy, &local_error);
@@ -308,8 +297,8 @@ find_locally (InfCachedSoftware *software, InfCopy *copy, GError **error)
  * @error: #INF_ERROR_TOO_LARGE, #INF_ERROR_CANCELLED or #INF_ERROR_FAILED
  *
  * Pins the entry for @manifest, complete or not, and reserves its space, evicting other entries as
- * needed. Copies the files that the entry needs from the host's /usr. Add the missing files, have
- * the submitter prove the unproven ones, and then call inf_cached_software_commit().
+ * needed. Copies the files that the entry needs from the host's /usr. Add the missing files, and
+ * then call inf_cached_software_commit().
  *
  * Returns: (transfer full) (nullable): the pin, which keeps @cache alive
  */
@@ -372,21 +361,6 @@ inf_cached_software_describe (InfCachedSoftware *software, const char *program_n
   inf_cache_entry_describe (software->entry, text->str);
 }
 
-static GArray *
-list_needs (InfCachedSoftware *software, NeedState state)
-{
-  GArray *indexes = g_array_new (FALSE, FALSE, sizeof (guint));
-
-  for (guint i = 0; i < software->needs->len; i++)
-    {
-      Need *need = software->needs->pdata[i];
-
-      if (g_atomic_int_get (&need->state) == (int)state)
-        g_array_append_val (indexes, need->index);
-    }
-  return indexes;
-}
-
 /**
  * inf_cached_software_list_missing:
  *
@@ -398,29 +372,16 @@ list_needs (InfCachedSoftware *software, NeedState state)
 GArray *
 inf_cached_software_list_missing (InfCachedSoftware *software)
 {
-  return list_needs (software, NEED_MISSING);
-}
+  GArray *indexes = g_array_new (FALSE, FALSE, sizeof (guint));
 
-/**
- * inf_cached_software_list_unproven:
- *
- * Lists the cached content that the submitter is not known to have. It may be another submitter's
- * private file, so don't commit or share it until the submitter has proven that it has it too.
- * Adding the content is one such proof. Doesn't block.
- *
- * Returns: (transfer full) (element-type guint): as for inf_cached_software_list_missing()
- */
-GArray *
-inf_cached_software_list_unproven (InfCachedSoftware *software)
-{
-  return list_needs (software, NEED_UNPROVEN);
-}
+  for (guint i = 0; i < software->needs->len; i++)
+    {
+      Need *need = software->needs->pdata[i];
 
-static void
-set_missing_error (GError **error, guint index)
-{
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "file %u of the software environment is not in the cache", index);
+      if (!g_atomic_int_get (&need->is_met))
+        g_array_append_val (indexes, need->index);
+    }
+  return indexes;
 }
 
 /**
@@ -443,41 +404,6 @@ inf_cached_software_add (InfCachedSoftware *software, guint index, InfSoftwareRe
   Need *need = find_need (software, get_file (software, index));
   return need ? receive (software, need, read, data, NULL, error)
               : read_verified (get_file (software, index), read, data, NULL, error);
-}
-
-/**
- * inf_cached_software_open_content:
- * @index: a manifest entry; untrusted
- * @error: #INF_ERROR_NOT_FOUND
- *
- * Opens a file that is not missing, even an unproven one. A file that a layer leaves out is opened
- * in the host's /usr.
- *
- * Returns: (transfer full): a read-only descriptor, or -1
- */
-int
-inf_cached_software_open_content (InfCachedSoftware *software, guint index, GError **error)
-{
-  int fd = -1;
-
-  if (index < software->manifest->entries->len && has_content (get_file (software, index)))
-    {
-      const InfTreeEntry *file = get_file (software, index);
-      Need *need = find_need (software, file);
-      g_autofree char *path = NULL;
-
-      if (!software->plan.is_included[index])
-        fd = inf_host_usr_open (software->cache->usr, file);
-      else if (!need) /* The tree is complete, and no entry of a manifest is below a link. */
-        path = g_strconcat (software->tree, file->path, NULL);
-      else if (g_atomic_int_get (&need->state) != NEED_MISSING)
-        path = inf_store_get_path (software->cache->store, &file->object.id);
-      if (path)
-        fd = open (path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    }
-  if (fd < 0)
-    set_missing_error (error, index);
-  return fd;
 }
 
 static gboolean
@@ -558,7 +484,7 @@ build_tree (InfCachedSoftware *software, InfCopy *copy, GError **error)
  * @error: #INF_ERROR_NOT_FOUND if a file is missing; #INF_ERROR_TOO_LARGE for a full disk;
  *   #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
  *
- * Builds the tree atomically, unless it exists. The unproven content now counts as the submitter's.
+ * Builds the tree atomically, unless it exists.
  */
 gboolean
 inf_cached_software_commit (InfCachedSoftware *software, InfCopy *copy, GError **error)
@@ -575,12 +501,10 @@ inf_cached_software_commit (InfCachedSoftware *software, InfCopy *copy, GError *
     {
       Need *need = software->needs->pdata[i];
 
-      /* Content that another submitter has added in the meantime was never challenged. */
-      if (g_atomic_int_get (&need->state) == NEED_MISSING && !is_owned (software, need->content))
-        {
-          set_missing_error (error, need->index);
-          return FALSE;
-        }
+      if (!g_atomic_int_get (&need->is_met) && !is_owned (software, need->content))
+        return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                              "file %u of the software environment is not in the cache",
+                              need->index);
     }
   if (software->was_complete)
     return inf_error_set (error, INF_ERROR_NOT_FOUND,

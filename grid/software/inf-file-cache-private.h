@@ -8,7 +8,6 @@
  * @object: the key. It includes the size because a manifest can lie about it
  * @owners: the interned ids of the submitters that are known to have this content
  * @is_present: whether the store has it as a cached object
- * @is_input: whether other submitters must not learn that it is here
  * @is_software: whether software or an image refers to it
  * @mode: with @mtime_unix_ns, the attributes of the file and of its hard links; 0 until it is known
  *
@@ -19,7 +18,6 @@ typedef struct
   InfObject object;
   GSList *owners;
   gboolean is_present;
-  gboolean is_input;
   gboolean is_software;
   guint mode;
   gint64 mtime_unix_ns;

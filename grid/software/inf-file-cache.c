@@ -179,7 +179,6 @@ inf_file_cache_add_content (InfFileCache *cache, InfCacheEntry *entry, const Inf
       content->mode = file->mode;
       content->mtime_unix_ns = file->mtime_unix_ns;
     }
-  content->is_input |= entry->kind == INF_CACHE_INPUTS;
   content->is_software |= entry->kind != INF_CACHE_INPUTS;
   content->n_entries++;
   g_ptr_array_add (entry->contents, content);

@@ -88,10 +88,8 @@ void inf_file_cache_sync (InfFileCache *cache);
 
 void inf_cached_software_describe (InfCachedSoftware *software, const char *program_name);
 GArray *inf_cached_software_list_missing (InfCachedSoftware *software);
-GArray *inf_cached_software_list_unproven (InfCachedSoftware *software);
 gboolean inf_cached_software_add (InfCachedSoftware *software, guint index,
                                   InfSoftwareReadFunc read, gpointer data, GError **error);
-int inf_cached_software_open_content (InfCachedSoftware *software, guint index, GError **error);
 gboolean inf_cached_software_commit (InfCachedSoftware *software, InfCopy *copy, GError **error);
 
 /* These don't block. */

@@ -159,8 +159,8 @@ refuse_source (const InfPackFiles *files, guint index, int error_number, GError 
 }
 
 static gboolean
-read_source (int fd, const InfPackFiles *files, guint index, guint8 *buffer, InfPackSink consume,
-             gpointer consumer, InfCopy *copy, GError **error)
+read_source (int fd, const InfPackFiles *files, guint index, guint8 *buffer, InfPackWriter *writer,
+             InfCopy *copy, GError **error)
 {
   const InfTreeEntry *entry = inf_tree_get (files->tree, index);
   gboolean can_change = files->software != NULL;
@@ -180,7 +180,7 @@ read_source (int fd, const InfPackFiles *files, guint index, guint8 *buffer, Inf
         return refuse_source (files, index, n < 0 ? errno : 0, error);
       if (can_change)
         inf_sha256_update (hash, buffer, (gsize)n);
-      if (!consume (consumer, buffer, (gsize)n, error)
+      if (!inf_pack_writer_write (writer, buffer, (gsize)n, error)
           || !inf_copy_advance (copy, (guint64)n, error))
         return FALSE;
       left_bytes -= (guint64)n;
@@ -196,8 +196,6 @@ open_source (const InfPackFiles *files, guint index, GError **error)
   const InfTreeEntry *entry = inf_tree_get (files->tree, index);
   guint64 size_bytes;
 
-  if (files->cached)
-    return inf_cached_software_open_content (files->cached, index, error);
   if (!files->software)
     return inf_store_open_object (files->store, &entry->object.id, &size_bytes, error);
   g_autofree char *source = inf_software_dup_source (files->software, entry);
@@ -209,30 +207,6 @@ open_source (const InfPackFiles *files, guint index, GError **error)
   if (fd < 0)
     refuse_source (files, index, errno, error);
   return fd;
-}
-
-/* Passes the contents of the files to @consume, whose result is valid only on success. */
-static gboolean
-read_sources (const InfPackFiles *files, const GArray *indexes, InfPackSink consume,
-              gpointer consumer, InfCopy *copy, GError **error)
-{
-  g_autofree guint8 *buffer = g_malloc (BUFFER_BYTES);
-
-  for (guint i = 0; i < indexes->len; i++)
-    {
-      guint index = g_array_index (indexes, guint32, i);
-      inf_autofd int fd = open_source (files, index, error);
-
-      if (fd < 0 || !read_source (fd, files, index, buffer, consume, consumer, copy, error))
-        return FALSE;
-    }
-  return TRUE;
-}
-
-static gboolean
-compress (gpointer writer, const void *data, gsize size_bytes, GError **error)
-{
-  return inf_pack_writer_write (writer, data, size_bytes, error);
 }
 
 static gboolean
@@ -258,37 +232,17 @@ inf_pack_write (const InfPackFiles *files, const GArray *indexes, int fd, InfCop
                 GError **error)
 {
   g_autoptr (InfPackWriter) writer = inf_pack_writer_new (write_file, GINT_TO_POINTER (fd));
+  g_autofree guint8 *buffer = g_malloc (BUFFER_BYTES);
 
-  return read_sources (files, indexes, compress, writer, copy, error)
-         && inf_pack_writer_write (writer, NULL, 0, error);
-}
+  for (guint i = 0; i < indexes->len; i++)
+    {
+      guint index = g_array_index (indexes, guint32, i);
+      inf_autofd int fd = open_source (files, index, error);
 
-static gboolean
-update_hash (gpointer hash, const void *data, gsize size_bytes, GError **error)
-{
-  inf_sha256_update (hash, data, size_bytes);
-  return TRUE;
-}
-
-/**
- * inf_proof_compute:
- * @ret_proof: (out): the SHA-256 of @nonce, followed by the contents of the files
- * @error: as for inf_pack_write()
- *
- * Proves to a host that this node has the files, and not just their hashes. Blocks.
- */
-gboolean
-inf_proof_compute (const InfPackFiles *files, const GArray *indexes,
-                   const guint8 nonce[INF_PROOF_NONCE_BYTES], InfCopy *copy,
-                   guint8 ret_proof[INF_SHA256_SIZE_BYTES], GError **error)
-{
-  g_autoptr (InfSha256) hash = inf_sha256_new ();
-
-  inf_sha256_update (hash, nonce, INF_PROOF_NONCE_BYTES);
-  if (!read_sources (files, indexes, update_hash, hash, copy, error))
-    return FALSE;
-  inf_sha256_finish (hash, ret_proof);
-  return TRUE;
+      if (fd < 0 || !read_source (fd, files, index, buffer, writer, copy, error))
+        return FALSE;
+    }
+  return inf_pack_writer_write (writer, NULL, 0, error);
 }
 
 static gboolean

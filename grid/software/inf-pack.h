@@ -16,7 +16,6 @@
 #define INF_PACK_MIN_CONTENT_BYTES (24 * 1024 * 1024)
 /* Fewer inputs are worth neither the request for a pack nor caching. */
 #define INF_PACK_MIN_INPUT_BYTES (256 * 1024)
-#define INF_PROOF_NONCE_BYTES 32
 
 /**
  * InfPackFiles:
@@ -46,7 +45,3 @@ gboolean inf_pack_write (const InfPackFiles *files, const GArray *indexes, int f
                          GError **error);
 gboolean inf_pack_extract (const InfPackFiles *files, const GArray *indexes,
                            const InfObjectId *pack, InfCopy *copy, GError **error);
-
-gboolean inf_proof_compute (const InfPackFiles *files, const GArray *indexes,
-                            const guint8 nonce[INF_PROOF_NONCE_BYTES], InfCopy *copy,
-                            guint8 ret_proof[INF_SHA256_SIZE_BYTES], GError **error);

@@ -57,16 +57,16 @@ def wait_until(what, condition):
 
 
 def content_is_downloaded_once(lab):
-    """Concurrent jobs, repeated jobs and other submitters all use the first download."""
+    """Concurrent and repeated jobs use the first download. Another submitter sends its own."""
     directory, job = make_software(lab, "once", 40 * MB)
     before = count_received(lab, "ash")
     printed = type_on(lab, SUBMITTER, f"infinity run -q -N 2 {job} & infinity run -q -N 2 {job}; wait $!")
     assert printed.count(checksum(directory)) == 4, printed
     first = count_received(lab, "ash")
     assert 40 * MB < first - before < 70 * MB, first - before
-    for submitter in (SUBMITTER, "elm"):
-        assert checksum(directory) in type_on(lab, submitter, f"infinity run --host ash {job}")
+    assert checksum(directory) in type_on(lab, SUBMITTER, f"infinity run --host ash {job}")
     assert count_received(lab, "ash") - first < 5 * MB
+    assert checksum(directory) in type_on(lab, "elm", f"infinity run --host ash {job}")
     # Cached software has a second link, in its tree.
     wait_until("the packs are removed", lambda: not any(
         type_on(lab, host, "find $INFINITY_HOME/objects -type f -links 1 -size +1M") for host in lab.hosts))

@@ -12,7 +12,7 @@
  * download of what it needs and the cache lacks:
  *
  *   open_software ─▶ commit_software ─▶ plan_inputs ─▶ fill
- *   (the manifest)   (packs and proofs)  (a stored list)  (packs and large files) */
+ *   (the manifest)   (packs)             (a stored list)  (packs and large files) */
 
 /* A decoded manifest and its cache entry need about this multiple of its encoded size. */
 #define MANIFEST_MEMORY_FACTOR 4
@@ -295,7 +295,7 @@ on_filled (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /* Returns whether the cache has @object, and pins it in the store if so. Only the submitter's own
- * inputs count: even a request for a proof would reveal those of others. */
+ * inputs count: those of others are private. */
 static gboolean
 find_input (InfLeaseFiles *self, const InfObject *object, InfCopy *copy)
 {
@@ -549,10 +549,8 @@ on_software_opened (GObject *source, GAsyncResult *result, gpointer user_data)
       const InfPackFiles files
           = { self->manifest->entries, self->context->store, .cached = self->software };
       g_autoptr (GArray) missing = inf_cached_software_list_missing (self->software);
-      g_autoptr (GArray) unproven = inf_cached_software_list_unproven (self->software);
 
       inf_tree_download_add_packs (self->download, INF_PACK_SOFTWARE, &files, missing);
-      inf_tree_download_add_packs (self->download, INF_PACK_PROOF, &files, unproven);
     }
   self->reserved_bytes = self->plan.largest_pack_bytes;
   run (self, commit_software, on_software_committed);

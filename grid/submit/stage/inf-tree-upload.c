@@ -15,7 +15,7 @@
 /* Packs that no host is downloading are kept up to this size, for hosts that start later. */
 #define MAX_STORED_BYTES ((guint64)1 << 30)
 
-/* One pack or proof. */
+/* One pack. */
 typedef struct
 {
   InfPackRequest request;
@@ -118,7 +118,6 @@ inf_tree_upload_new (const InfPackFiles *files, InfCopy *copy)
   self->files.tree = g_ptr_array_ref (files->tree);
   self->files.store = inf_store_ref (files->store);
   self->files.software = files->software ? inf_record_ref (files->software) : NULL;
-  /* The list of packs and the list of proofs can each end with a small request. */
   self->max_requests = inf_tree_count_bytes (files->tree) / INF_PACK_MIN_CONTENT_BYTES
                        + files->tree->len / INF_PACK_MAX_FILES + 2;
   self->copy = inf_copy_ref (copy);
@@ -172,10 +171,7 @@ build_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
   Item *item = task_data;
   GError *error = NULL;
 
-  if (item->request.kind == INF_PACK_PROOF
-          ? inf_proof_compute (&self->files, item->request.indexes, item->request.nonce, self->copy,
-                               item->reply.id.bytes, &error)
-          : store_pack (self, item, &error))
+  if (store_pack (self, item, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -302,12 +298,12 @@ ensure_item (InfTreeUpload *self, const InfPackRequest *request)
 {
   const GArray *indexes = request->indexes;
 
-  for (guint i = 0; request->kind != INF_PACK_PROOF && i < self->items->len; i++)
+  for (guint i = 0; i < self->items->len; i++)
     {
       Item *item = self->items->pdata[i];
       const GArray *other = item->request.indexes;
 
-      if (item->request.kind != INF_PACK_PROOF && other->len == indexes->len
+      if (other->len == indexes->len
           && memcmp (other->data, indexes->data, indexes->len * sizeof (guint32)) == 0)
         return item;
     }
@@ -327,7 +323,7 @@ ensure_item (InfTreeUpload *self, const InfPackRequest *request)
  * @host: the sender of @request, as authenticated by the link
  * @request: already validated by its field table
  *
- * Builds a pack and lets @host download it, or computes a proof.
+ * Builds a pack and lets @host download it.
  */
 void
 inf_tree_upload_serve_async (InfTreeUpload *upload, const InfPeerId *host,

@@ -12,7 +12,7 @@ G_DECLARE_FINAL_TYPE (InfTreeUpload, inf_tree_upload, INF, TREE_UPLOAD, GObject)
 /**
  * InfTreeUpload:
  *
- * Builds the packs and proofs that a job's hosts request while the job is staging. Packs are
+ * Builds the packs that a job's hosts request while the job is staging. Packs are
  * objects in the store, and are removed when the upload is finalized.
  *
  * Signals:

@@ -16,7 +16,6 @@
 typedef enum
 {
   REPLY_HONEST,
-  REPLY_WRONG_HASH,
   REPLY_TOO_LARGE,
   REPLY_NO_SPACE,
   REPLY_NEVER,
@@ -29,7 +28,7 @@ typedef struct
   InfTreeUpload *upload;
   Reply reply;
   InfRpcCall *call; /* the request that has no reply yet */
-  guint n_packs, n_proofs;
+  guint n_packs;
 } Submitter;
 
 typedef struct
@@ -54,8 +53,6 @@ on_served (GObject *source, GAsyncResult *result, gpointer user_data)
   InfObject object;
 
   g_assert_true (inf_tree_upload_serve_finish (result, &object, NULL));
-  if (submitter->reply == REPLY_WRONG_HASH)
-    object.id.bytes[0] ^= 1;
   if (submitter->reply == REPLY_TOO_LARGE)
     object.size_bytes = inf_pack_get_max_size (strlen (CONTENT)) + 1;
   if (submitter->reply == REPLY_NO_SPACE)
@@ -69,8 +66,7 @@ on_request (InfRpcCall *call, gpointer data, gpointer user_data)
   Submitter *submitter = user_data;
   const InfPackRequest *request = data;
 
-  submitter->n_packs += request->kind != INF_PACK_PROOF;
-  submitter->n_proofs += request->kind == INF_PACK_PROOF;
+  submitter->n_packs++;
   submitter->call = call;
   if (submitter->reply != REPLY_NEVER)
     inf_tree_upload_serve_async (submitter->upload, inf_rpc_get_peer_id (call), request, on_served,
@@ -213,15 +209,11 @@ run (Fixture *f, Submitter *submitter, Reply reply)
 }
 
 static void
-test_wrong_proof_is_refused (Fixture *f, gconstpointer data)
+test_each_submitter_sends_its_software (Fixture *f, gconstpointer data)
 {
   g_assert_cmpint (run (f, &f->elm, REPLY_HONEST), ==, -1);
-  /* The second attempt shows that the first one did not give ash the file. */
-  g_assert_cmpint (run (f, &f->ash, REPLY_WRONG_HASH), ==, INF_ERROR_CORRUPT);
-  g_assert_cmpint (run (f, &f->ash, REPLY_WRONG_HASH), ==, INF_ERROR_CORRUPT);
   g_assert_cmpint (run (f, &f->ash, REPLY_HONEST), ==, -1);
-  g_assert_cmpuint (f->ash.n_proofs, ==, 3);
-  g_assert_cmpuint (f->ash.n_packs, ==, 0);
+  g_assert_cmpuint (f->ash.n_packs, ==, 1);
 }
 
 static void
@@ -296,7 +288,6 @@ test_hash_does_not_give_access_to_an_input (Fixture *f, gconstpointer data)
   add_input (f, guess, "a guess");
   g_assert_cmpint (run (f, &f->ash, REPLY_HONEST), ==, INF_ERROR_CORRUPT);
   g_assert_cmpint (run (f, &f->ash, REPLY_HONEST), ==, INF_ERROR_CORRUPT);
-  g_assert_cmpuint (f->ash.n_proofs, ==, 0);
 }
 
 #define ADD(path, func) g_test_add ("/lease-files/" path, Fixture, NULL, set_up, func, tear_down)
@@ -305,7 +296,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("wrong-proof", test_wrong_proof_is_refused);
+  ADD ("private-software", test_each_submitter_sends_its_software);
   ADD ("oversized-pack", test_oversized_pack_is_refused);
   ADD ("other-leases-take-the-space", test_other_leases_take_the_space);
   ADD ("leader-is-cancelled", test_download_continues_after_its_leader_is_cancelled);

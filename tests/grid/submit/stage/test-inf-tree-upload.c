@@ -96,16 +96,12 @@ on_served (GObject *source, GAsyncResult *result, gpointer user_data)
   *(GAsyncResult **)user_data = g_object_ref (result);
 }
 
-/* Requests @n_files consecutive entries, counted from the first file. Asks for a proof unless
- * @nonce is 0. */
+/* Requests @n_files consecutive entries, counted from the first file. */
 static InfObject
-serve (Fixture *fixture, const InfPeerId *host, int start, guint n_files, guint8 nonce,
-       GError **error)
+serve (Fixture *fixture, const InfPeerId *host, int start, guint n_files, GError **error)
 {
   g_autoptr (GArray) indexes = g_array_new (FALSE, FALSE, sizeof (guint32));
-  InfPackRequest request = { .indexes = indexes,
-                             .kind = nonce ? INF_PACK_PROOF : INF_PACK_SOFTWARE,
-                             .nonce = { nonce } };
+  InfPackRequest request = { .indexes = indexes, .kind = INF_PACK_SOFTWARE };
   g_autoptr (GAsyncResult) result = NULL;
   InfObject reply = { 0 };
 
@@ -123,7 +119,7 @@ assert_denied (Fixture *fixture, const InfPeerId *host, int start, guint n_files
 {
   g_autoptr (GError) error = NULL;
 
-  serve (fixture, host, start, n_files, 0, &error);
+  serve (fixture, host, start, n_files, &error);
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
   g_assert_null (fixture->failure);
 }
@@ -132,7 +128,7 @@ static void
 test_hosts_share_a_pack (Fixture *fixture, gconstpointer data)
 {
   static const char expected[] = "second filethird file";
-  InfObject pack = serve (fixture, &elm, 1, 2, 0, NULL);
+  InfObject pack = serve (fixture, &elm, 1, 2, NULL);
   const InfObjectId *id = &pack.id;
   guint64 size_bytes, read_bytes, read_again_bytes;
   char content[sizeof expected] = "";
@@ -140,7 +136,7 @@ test_hosts_share_a_pack (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_store_is_granted (fixture->store, id, &elm));
   g_assert_false (inf_store_is_granted (fixture->store, id, &ash));
   inf_copy_get_progress (fixture->copy, &read_bytes, &size_bytes);
-  InfObject same = serve (fixture, &ash, 1, 2, 0, NULL);
+  InfObject same = serve (fixture, &ash, 1, 2, NULL);
   inf_copy_get_progress (fixture->copy, &read_again_bytes, &size_bytes);
   g_assert_cmpmem (&same, sizeof same, &pack, sizeof pack);
   g_assert_cmpuint (read_again_bytes, ==, read_bytes);
@@ -151,18 +147,6 @@ test_hosts_share_a_pack (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_pack_reader_read (reader, content, strlen (expected), NULL));
   g_assert_cmpstr (content, ==, expected);
   g_assert_false (inf_pack_reader_read (reader, content, 1, NULL));
-}
-
-static void
-test_proof_covers_nonce_and_content (Fixture *fixture, gconstpointer data)
-{
-  guint8 text[INF_PROOF_NONCE_BYTES + 10] = { 7 }, expected[INF_SHA256_SIZE_BYTES];
-  InfObject proof = serve (fixture, &elm, 0, 1, 7, NULL);
-
-  memcpy (text + INF_PROOF_NONCE_BYTES, contents[0], 10);
-  inf_sha256_of_data (text, sizeof text, expected);
-  g_assert_cmpmem (proof.id.bytes, sizeof proof.id.bytes, expected, sizeof expected);
-  g_assert_cmpuint (count_objects (fixture), ==, 0);
 }
 
 static void
@@ -177,10 +161,10 @@ test_invalid_requests_are_denied (Fixture *fixture, gconstpointer data)
 static void
 test_host_has_a_quota (Fixture *fixture, gconstpointer data)
 {
-  g_assert_cmpuint (serve (fixture, &elm, 0, 2, 0, NULL).size_bytes, >, 0);
+  g_assert_cmpuint (serve (fixture, &elm, 0, 2, NULL).size_bytes, >, 0);
   assert_denied (fixture, &elm, 1, 2);
-  g_assert_cmpuint (serve (fixture, &ash, 0, 1, 0, NULL).size_bytes, >, 0);
-  g_assert_cmpuint (serve (fixture, &ash, 1, 1, 0, NULL).size_bytes, >, 0);
+  g_assert_cmpuint (serve (fixture, &ash, 0, 1, NULL).size_bytes, >, 0);
+  g_assert_cmpuint (serve (fixture, &ash, 1, 1, NULL).size_bytes, >, 0);
   assert_denied (fixture, &ash, 2, 1);
 }
 
@@ -192,12 +176,12 @@ test_changed_file_is_not_sent (Fixture *fixture, gconstpointer data)
   g_autoptr (GError) error = NULL;
 
   g_assert_true (data ? g_file_set_contents (path, data, -1, NULL) : g_unlink (path) == 0);
-  serve (fixture, &elm, 0, 3, 0, &error);
+  serve (fixture, &elm, 0, 3, &error);
   g_assert_error (error, INF_ERROR, INF_ERROR_FAILED);
   g_assert_nonnull (strstr (fixture->failure, path));
   g_assert_nonnull (strstr (fixture->failure, data ? "was modified" : "was removed"));
   g_assert_cmpuint (count_objects (fixture), ==, 0);
-  g_assert_cmpuint (serve (fixture, &ash, 0, 1, 0, NULL).size_bytes, ==, 0);
+  g_assert_cmpuint (serve (fixture, &ash, 0, 1, NULL).size_bytes, ==, 0);
 }
 
 int
@@ -207,7 +191,6 @@ main (int argc, char **argv)
 #define ADD(name, data, func)                                                                      \
   g_test_add ("/tree-upload/" name, Fixture, data, set_up, func, tear_down)
   ADD ("hosts-share-a-pack", NULL, test_hosts_share_a_pack);
-  ADD ("proof-covers-nonce-and-content", NULL, test_proof_covers_nonce_and_content);
   ADD ("invalid-requests-are-denied", NULL, test_invalid_requests_are_denied);
   ADD ("host-has-a-quota", NULL, test_host_has_a_quota);
   ADD ("changed-file/same-size", "secret file", test_changed_file_is_not_sent);
