@@ -1,12 +1,10 @@
 #include "grid/lease/inf-lease-request.h"
 
 #include "common/inf-name-list.h"
-#include "grid/software/inf-executable.h"
 
 #include <string.h>
 
 #define MAX_WORD_BYTES 128
-#define MAX_LIBRARIES_BYTES 900
 
 /* Checks that @text is safe to show in a message: printable and without spaces. */
 static gboolean
@@ -34,7 +32,6 @@ static const InfField request_fields[] = {
     .is_valid = is_plain_word, .flags = INF_FIELD_NULLABLE },
   { "internet", INF_STRING (InfLeaseRequest, internet), .is_valid = inf_name_list_is_valid,
     .flags = INF_FIELD_NULLABLE },
-  { "libraries", INF_STRV (InfLeaseRequest, libraries), .is_valid = inf_library_name_is_plain },
   { "array-id", INF_STRING (InfLeaseRequest, array_id), .max = 2 * INF_JOB_ID_SIZE_BYTES,
     .is_valid = is_plain_word, .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
   { "min-duration-us", INF_INT64 (InfLeaseRequest, min_duration_us),
@@ -54,21 +51,6 @@ static const InfField extension_fields[] = {
 };
 const InfRecordType inf_lease_extension_type
     = { "lease extension", INF_FIELDS (InfLeaseExtension, extension_fields) };
-
-/* Sets the required libraries to a copy of @names, without those that don't fit in the message. */
-void
-inf_lease_request_set_libraries (InfLeaseRequest *request, char *const *names)
-{
-  g_autoptr (GStrvBuilder) libraries = g_strv_builder_new ();
-
-  for (gsize size_bytes = 0; *names; names++)
-    if (size_bytes + strlen (*names) < MAX_LIBRARIES_BYTES)
-      {
-        g_strv_builder_add (libraries, *names);
-        size_bytes += strlen (*names) + 1;
-      }
-  inf_set_strv (&request->libraries, g_strv_builder_end (libraries));
-}
 
 /**
  * inf_open_mpi_is_of_series:

@@ -18,7 +18,6 @@
  * @arch: (nullable): the required architecture, such as "x86_64"
  * @open_mpi_series: (nullable): the required Open MPI series, such as "4.1"
  * @internet: (nullable): the internet hosts that the job needs, see common/inf-name-list.c
- * @libraries: (array zero-terminated=1): required shared libraries
  * @array_id: (nullable): the id of the array, if the job is one of its batches
  * @min_duration_us: for a batch, the shortest duration that the host may grant instead
  * @turn_us: for a batch, how long it expects to keep its slots while other jobs wait
@@ -38,7 +37,6 @@ typedef struct
   char *arch;
   char *open_mpi_series;
   char *internet;
-  char **libraries;
   char *array_id;
   gint64 min_duration_us;
   gint64 turn_us;
@@ -59,7 +57,6 @@ typedef struct
 
 extern const InfRecordType inf_lease_request_type, inf_lease_extension_type;
 
-void inf_lease_request_set_libraries (InfLeaseRequest *request, char *const *names);
 gboolean inf_open_mpi_is_of_series (const char *version, const char *series);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseRequest, inf_record_unref)

@@ -111,9 +111,7 @@ read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *seg
         g_ptr_array_add (self->needed, g_strdup (text));
       else if (!*search_path)
         *search_path = g_strdup (text);
-      if (is_path)
-        self->has_own_path = TRUE;
-      else if (inf_library_name_is_plain (text))
+      if (!is_path && inf_library_name_is_plain (text))
         g_ptr_array_add (self->libraries, g_strdup (text));
     }
   if (reads_imports)

@@ -11,7 +11,6 @@
  * @interpreter: (nullable): the path of its dynamic loader
  * @rpath: (nullable): its RPATH
  * @runpath: (nullable): its RUNPATH
- * @has_own_path: whether it has an RPATH or RUNPATH, which may lead to the job's inputs
  * @is_self_contained: whether it cannot use MPI: it links only the C and C++ runtime libraries, and
  *   imports nothing that loads code or starts processes
  * @uses_mpi_io: whether it calls MPI_File_open() directly, from C or Fortran
@@ -26,7 +25,6 @@ typedef struct
   char *interpreter;
   char *rpath;
   char *runpath;
-  gboolean has_own_path;
   gboolean is_self_contained;
   gboolean uses_mpi_io;
 } InfExecutable;

@@ -598,7 +598,7 @@ write_job_messages (void)
   g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
   g_autoptr (GArray) indexes = g_array_new (FALSE, FALSE, sizeof (guint32));
   g_autoptr (GBytes) data = g_bytes_new_static ("data", 4);
-  char *text = (char *)"x86_64", *libraries[] = { (char *)"libm.so.6", NULL };
+  char *text = (char *)"x86_64";
 
   for (guint32 i = 1; i <= 2; i++)
     {
@@ -622,8 +622,7 @@ write_job_messages (void)
                                                                   .program = text,
                                                                   text,
                                                                   text,
-                                                                  (char *)"example.org",
-                                                                  libraries });
+                                                                  (char *)"example.org" });
   write_job_message (&inf_lease_outputs_type, &(InfLeaseOutputs){ .files = prepare->files });
   write_job_message (&inf_lease_browse_type, &(InfLeaseBrowse){ { 1 }, text, 2 });
   write_job_message (&inf_lease_checked_type, &(InfLeaseChecked){ TRUE, { { 1 } }, text });

@@ -156,9 +156,6 @@ test_libraries (void)
                       "*linked with MPICH*125\n");
   grid_assert_prints (grid, "infinity run ./plain; echo $?",
                       "*needs libfoo.so.3, which cannot be found on this machine*125\n");
-  grid_assert_prints (
-      grid, "infinity run --no-software --host ash ./plain",
-      "*before it started*ash: the program needs libfoo.so.3, which this host lacks*");
   grid_assert_prints (grid, "infinity run --no-software --host ash -i origin ./origin; echo $?",
                       "*libfoo.so.3: cannot open shared object*127\n");
   grid_assert_prints (grid, "infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");

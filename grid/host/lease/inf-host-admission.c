@@ -5,7 +5,6 @@
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/host/plan/inf-host-reservations.h"
 
-#include <dlfcn.h>
 #include <string.h>
 
 #define STOPPED_JOB_DELAY_US (10 * G_TIME_SPAN_MINUTE)
@@ -207,47 +206,6 @@ add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *reque
   inf_lease_table_add (self->leases, held);
 }
 
-/* Searches the directories that the dynamic loader uses for libraries that are not in its cache. */
-static gboolean
-is_in_search_path (const char *name)
-{
-  void *program = dlopen (NULL, RTLD_LAZY);
-  gboolean is_there = FALSE;
-  Dl_serinfo sizes = { .dls_size = sizeof sizes };
-
-  dlinfo (program, RTLD_DI_SERINFOSIZE, &sizes);
-  g_autofree Dl_serinfo *search = g_malloc0 (MAX (sizes.dls_size, sizeof sizes));
-  *search = sizes;
-  dlinfo (program, RTLD_DI_SERINFO, search);
-  for (guint i = 0; !is_there && i < search->dls_cnt; i++)
-    is_there = inf_dir_has_entry (search->dls_serpath[i].dls_name, name);
-  dlclose (program);
-  return is_there;
-}
-
-/**
- * find_missing_library:
- * @names: (array zero-terminated=1): shared library names without directories
- *
- * Looks for libraries without loading them. This is fast, because every program start reads the
- * same files and they are in the page cache.
- *
- * Returns: (transfer none) (nullable): the first library that is definitely missing
- */
-static const char *
-find_missing_library (char **names)
-{
-  g_autofree char *cache = NULL;
-  gsize size_bytes;
-
-  if (!*names || !g_file_get_contents ("/etc/ld.so.cache", &cache, &size_bytes, NULL))
-    return NULL;
-  for (; *names; names++)
-    if (!memmem (cache, size_bytes, *names, strlen (*names) + 1) && !is_in_search_path (*names))
-      return *names;
-  return NULL;
-}
-
 static void
 serve_request (InfHostAdmission *self, InfRpcCall *call)
 {
@@ -264,15 +222,6 @@ serve_request (InfHostAdmission *self, InfRpcCall *call)
                                   &error))
     {
       inf_rpc_return_error (call, error);
-      return;
-    }
-  const char *missing = find_missing_library (request.libraries);
-  if (missing)
-    {
-      inf_rpc_return_new_error (call, INF_ERROR_REFUSED,
-                                "the program needs %s, which this host lacks; run it without "
-                                "--no-software",
-                                missing);
       return;
     }
   if (!inf_lease_table_make_room (self->leases, inf_rpc_get_peer_id (call), self->policy.slots))

@@ -242,7 +242,7 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-lease_one (InfJobLeaser *self, guint round, const InfJobHost *host, char **libraries)
+lease_one (InfJobLeaser *self, guint round, const InfJobHost *host)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->driver->context->gossip, &host->peer_id);
   g_autoptr (InfLeaseRequest) request = inf_record_new (&inf_lease_request_type);
@@ -258,7 +258,6 @@ lease_one (InfJobLeaser *self, guint round, const InfJobHost *host, char **libra
       = inf_lease_client_new (self->driver->context, &info->public_key, host->name);
   inf_job_hosts_add (self->hosts, client);
   inf_job_planner_fill_request (self->driver->context, self->driver->run, host, request);
-  inf_lease_request_set_libraries (request, libraries);
   inf_lease_client_request_async (client, request, self->driver->cancellable, on_leased,
                                   call_new (self, round, client));
 }
@@ -275,14 +274,14 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   g_clear_pointer (&self->software, inf_record_unref);
   gboolean uses_mpi = FALSE;
-  g_auto (GStrv) libraries
-      = inf_job_needs_find_finish (result, &self->needs_mpi, &uses_mpi, &self->software, &error);
-  if (libraries)
-    inf_job_set_uses_mpi (self->driver->job, uses_mpi);
-  for (guint i = 0; libraries && i < hosts->len; i++)
-    lease_one (self, call->round, hosts->pdata[i], libraries);
-  if (!libraries)
-    call_fail (call, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, error);
+  if (!inf_job_needs_find_finish (result, &self->needs_mpi, &uses_mpi, &self->software, &error))
+    {
+      call_fail (call, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, error);
+      return;
+    }
+  inf_job_set_uses_mpi (self->driver->job, uses_mpi);
+  for (guint i = 0; i < hosts->len; i++)
+    lease_one (self, call->round, hosts->pdata[i]);
 }
 
 static void

@@ -15,7 +15,6 @@
 
 typedef struct
 {
-  GStrvBuilder *libraries;
   gboolean needs_mpi;
   gboolean uses_mpi;
   InfSoftware *software;
@@ -24,7 +23,6 @@ typedef struct
 static void
 needs_free (Needs *needs)
 {
-  g_strv_builder_unref (needs->libraries);
   inf_record_unref (needs->software);
   g_free (needs);
 }
@@ -110,8 +108,6 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
             "'%s' is linked with MPICH, but this job uses Open MPI; rebuild it with "
             "mpicc.openmpi",
             path);
-      if (!program->has_own_path && !needs->software)
-        g_strv_builder_add (needs->libraries, program->libraries->pdata[i]);
     }
   return program || check_script (path, stored, needs->software != NULL, error);
 }
@@ -146,7 +142,6 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 
   if (is_compatible)
     needs->software = g_steal_pointer (&snapshot->software);
-  needs->libraries = g_strv_builder_new ();
   for (guint i = 0; is_compatible && i <= spec->commands->len && i < snapshot->programs->len; i++)
     {
       const InfObject *object = snapshot->programs->pdata[i];
@@ -172,8 +167,7 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 gboolean
 inf_job_needs_check (const InfJobSpec *spec, InfSoftware *software, GError **error)
 {
-  g_autoptr (GStrvBuilder) libraries = g_strv_builder_new ();
-  Needs needs = { .libraries = libraries, .software = software };
+  Needs needs = { .software = software };
 
   if (spec->kind == INF_PROGRAM_OWN
       && !add_needs (spec, spec->program, spec->program, &needs, error))
@@ -194,8 +188,7 @@ inf_job_needs_check (const InfJobSpec *spec, InfSoftware *software, GError **err
  * @store: the object store that contains the job's programs
  * @snapshot: the job's encoded #InfJobSnapshot
  *
- * Finds the shared libraries that the programs of @spec need, and whether they use MPI. Runs in a
- * thread.
+ * Checks the programs of @spec, and finds whether they use MPI. Runs in a thread.
  */
 void
 inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
@@ -214,20 +207,17 @@ inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
  * @ret_uses_mpi: (out): whether one is known to
  * @ret_software: (out) (transfer full) (nullable): the job's software environment
  * @error: #INF_ERROR_UNSUPPORTED for a program that no host can run
- *
- * Returns: (transfer full) (nullable): the shared libraries that hosts must have; none if the job
- * has a software environment
  */
-char **
+gboolean
 inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi, gboolean *ret_uses_mpi,
                            InfSoftware **ret_software, GError **error)
 {
   g_autoptr (Needs) needs = g_task_propagate_pointer (G_TASK (result), error);
 
   if (!needs)
-    return NULL;
+    return FALSE;
   *ret_needs_mpi = needs->needs_mpi;
   *ret_uses_mpi = needs->uses_mpi;
   *ret_software = g_steal_pointer (&needs->software);
-  return g_strv_builder_end (needs->libraries);
+  return TRUE;
 }

@@ -9,6 +9,6 @@
 gboolean inf_job_needs_check (const InfJobSpec *spec, InfSoftware *software, GError **error);
 void inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
                                GAsyncReadyCallback callback, gpointer user_data);
-char **inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi,
-                                  gboolean *ret_uses_mpi, InfSoftware **ret_software,
-                                  GError **error);
+gboolean inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi,
+                                    gboolean *ret_uses_mpi, InfSoftware **ret_software,
+                                    GError **error);

@@ -59,7 +59,6 @@ test_request_out_of_range_is_invalid (void)
     { .slots = 1, .duration_us = 1, .program = (char *)"two words" },
     { .slots = 1, .duration_us = 1, .arch = (char *)"\n" },
     { .slots = 1, .duration_us = 1, .internet = (char *)"http://example.org" },
-    { .slots = 1, .duration_us = 1, .libraries = (char *[]){ (char *)"../libm.so", NULL } },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
