@@ -127,26 +127,6 @@ read_list (const InfField *field, GPtrArray *list, JsonNode *node, GError **erro
   return TRUE;
 }
 
-/* Stores a valid path, size or time. They make up most of a large manifest, and a GVariant for each
- * would make reading a third slower. Returns %FALSE for any other value. */
-static gboolean
-read_directly (const InfField *field, gpointer member, JsonNode *node)
-{
-  GType held = json_node_get_value_type (node);
-  gint64 number = held == G_TYPE_INT64 ? json_node_get_int (node) : -1;
-
-  if (field->is_valid && held == G_TYPE_STRING && field->is_valid (json_node_get_string (node)))
-    {
-      inf_set_string ((char **)member, json_node_dup_string (node));
-      return TRUE;
-    }
-  if ((field->type != &inf_field_int64 && field->type != &inf_field_uint64)
-      || number < MAX (field->min, 0) || (field->max && number > field->max))
-    return FALSE;
-  *(gint64 *)member = number;
-  return TRUE;
-}
-
 /* The file may be damaged or come from another user, so only optional fields have defaults. */
 static gboolean
 read_field (const InfField *field, gpointer record, JsonNode *node, GError **error)
@@ -155,8 +135,6 @@ read_field (const InfField *field, gpointer record, JsonNode *node, GError **err
     return field->flags & INF_FIELD_OPTIONAL
            || inf_field_reject (error, "'%s' is missing", field->name);
   if (field->flags & INF_FIELD_NULLABLE && JSON_NODE_HOLDS_NULL (node))
-    return TRUE;
-  if (read_directly (field, G_STRUCT_MEMBER_P (record, field->offset), node))
     return TRUE;
   if (field->type == &inf_field_list)
     return read_list (field, G_STRUCT_MEMBER (GPtrArray *, record, field->offset), node, error);
