@@ -237,9 +237,9 @@ inf_pack_write (const InfPackFiles *files, const GArray *indexes, int fd, InfCop
   for (guint i = 0; i < indexes->len; i++)
     {
       guint index = g_array_index (indexes, guint32, i);
-      inf_autofd int fd = open_source (files, index, error);
+      inf_autofd int source_fd = open_source (files, index, error);
 
-      if (fd < 0 || !read_source (fd, files, index, buffer, writer, copy, error))
+      if (source_fd < 0 || !read_source (source_fd, files, index, buffer, writer, copy, error))
         return FALSE;
     }
   return inf_pack_writer_write (writer, NULL, 0, error);
