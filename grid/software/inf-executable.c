@@ -14,7 +14,6 @@
 #define MAX_ENTRIES 512
 #define MAX_STRING_BYTES 4096
 #define MAX_TABLE_BYTES (1 << 20)
-#define MAX_NAME_BYTES 100
 
 /* Returns the number of complete items that were read. */
 static gsize
@@ -23,20 +22,6 @@ read_items (int fd, guint64 offset, void *items, gsize item_bytes, gsize n_items
   gssize n = offset <= G_MAXINT64 ? pread (fd, items, item_bytes * n_items, (off_t)offset) : 0;
 
   return n > 0 ? (gsize)n / item_bytes : 0;
-}
-
-/**
- * inf_library_name_is_plain:
- * @name: the untrusted name to check
- *
- * Returns: whether @name is a plain file name like "libstdc++.so.6", and so is safe to print
- */
-gboolean
-inf_library_name_is_plain (const char *name)
-{
-  gsize length = strspn (name, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-._");
-
-  return length > 0 && length <= MAX_NAME_BYTES && !name[length];
 }
 
 static gboolean
@@ -57,10 +42,10 @@ is_self_contained (const InfExecutable *self, const char *strings, gsize size_by
       = { "/",      "MPI",   "dlopen",  "dlmopen", "exec",  "spawn",
           "system", "popen", "wordexp", "fork",    "clone", "syscall" };
 
-  if (self->libraries->len == 0)
+  if (self->needed->len == 0)
     return FALSE;
-  for (guint i = 0; i < self->libraries->len; i++)
-    if (!g_strv_contains (plain, self->libraries->pdata[i]))
+  for (guint i = 0; i < self->needed->len; i++)
+    if (!g_strv_contains (plain, self->needed->pdata[i]))
       return FALSE;
   for (guint i = 0; i < G_N_ELEMENTS (escape_symbols); i++)
     if (contains (strings, size_bytes, escape_symbols[i]))
@@ -111,8 +96,6 @@ read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *seg
         g_ptr_array_add (self->needed, g_strdup (text));
       else if (!*search_path)
         *search_path = g_strdup (text);
-      if (!is_path && inf_library_name_is_plain (text))
-        g_ptr_array_add (self->libraries, g_strdup (text));
     }
   if (reads_imports)
     read_imports (self, fd, strings, strings_bytes);
@@ -134,7 +117,6 @@ read_file (int fd, gboolean reads_imports)
                                  MIN (header.e_phnum, MAX_SEGMENTS));
   self->machine = header.e_machine;
   self->needed = g_ptr_array_new_with_free_func (g_free);
-  self->libraries = g_ptr_array_new_with_free_func (g_free);
   for (gsize i = 0; i < n_segments; i++)
     if (segments[i].p_type == PT_DYNAMIC)
       read_dynamic (self, fd, segments[i].p_offset, segments, n_segments, reads_imports);
@@ -181,7 +163,6 @@ inf_executable_free (InfExecutable *self)
 {
   if (!self)
     return;
-  g_ptr_array_unref (self->libraries);
   g_ptr_array_unref (self->needed);
   g_free (self->interpreter);
   g_free (self->rpath);

@@ -5,8 +5,6 @@
 /**
  * InfExecutable:
  * @machine: the ELF machine type (e_machine)
- * @libraries: (element-type utf8): the required shared libraries whose names pass
- *   inf_library_name_is_plain()
  * @needed: (element-type filename): all required shared libraries, unchecked
  * @interpreter: (nullable): the path of its dynamic loader
  * @rpath: (nullable): its RPATH
@@ -20,7 +18,6 @@
 typedef struct
 {
   guint machine;
-  GPtrArray *libraries;
   GPtrArray *needed;
   char *interpreter;
   char *rpath;
@@ -33,7 +30,5 @@ InfExecutable *inf_executable_read (int fd);
 InfExecutable *inf_executable_read_path (const char *path);
 InfExecutable *inf_executable_read_links (int fd);
 void inf_executable_free (InfExecutable *self);
-
-gboolean inf_library_name_is_plain (const char *name);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExecutable, inf_executable_free)

@@ -12,8 +12,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 
   g_assert_true (write (fd, data, size_bytes) == (gssize)size_bytes);
   g_autoptr (InfExecutable) executable = inf_executable_read (fd);
-  for (guint i = 0; executable && i < executable->libraries->len; i++)
-    g_assert_true (g_str_is_ascii (executable->libraries->pdata[i]));
+  for (guint i = 0; executable && i < executable->needed->len; i++)
+    g_assert_nonnull (executable->needed->pdata[i]);
   close (fd);
   return 0;
 }

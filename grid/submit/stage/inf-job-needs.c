@@ -90,17 +90,17 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
   needs->needs_mpi |= !program || !program->is_self_contained || overrides_loader;
   needs->uses_mpi
       |= spec->kind == INF_PROGRAM_BUILTIN || (needs->software && needs->software->uses_mpi);
-  for (guint i = 0; program && i < program->libraries->len; i++)
-    needs->uses_mpi |= inf_library_is_open_mpi (program->libraries->pdata[i]);
+  for (guint i = 0; program && i < program->needed->len; i++)
+    needs->uses_mpi |= inf_library_is_open_mpi (program->needed->pdata[i]);
   if (native && !spec->image && native->machine != program->machine)
     return inf_error_set (
         error, INF_ERROR_UNSUPPORTED,
         "'%s' was built for a different processor architecture; rebuild it on this machine", path);
-  for (guint i = 0;
-       program && (needs->software || !overrides_loader) && i < program->libraries->len; i++)
+  for (guint i = 0; program && (needs->software || !overrides_loader) && i < program->needed->len;
+       i++)
     {
       /* Under Open MPI's mpiexec, each process would run as a separate rank 0. */
-      if (inf_library_is_mpich (program->libraries->pdata[i])
+      if (inf_library_is_mpich (program->needed->pdata[i])
           && !(needs->software
                && (inf_job_spec_is_one_process (spec) || inf_software_has_hydra (needs->software))))
         return inf_error_set (
