@@ -11,7 +11,6 @@
  * an unset field is null in this file, and the keys of an output depend on its kind. */
 
 #define MAX_DEPTH 16
-#define PLAIN_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "/._- "
 
 static void
 append_line_break (GString *json, guint depth)
@@ -22,23 +21,7 @@ append_line_break (GString *json, guint depth)
 static void
 write_value (GString *json, GVariant *value, guint depth)
 {
-  const char *text = g_variant_classify (value) == G_VARIANT_CLASS_STRING
-                         ? g_variant_get_string (value, NULL)
-                         : NULL;
-
-  if (text && !text[strspn (text, PLAIN_CHARACTERS)])
-    {
-      g_string_append_c (json, '"');
-      g_string_append (json, text);
-      g_string_append_c (json, '"');
-      return;
-    }
   g_autoptr (JsonNode) node = json_gvariant_serialize (value);
-  if (json_node_get_value_type (node) == G_TYPE_INT64)
-    {
-      g_string_append_printf (json, "%" G_GINT64_FORMAT, json_node_get_int (node));
-      return;
-    }
   g_autofree char *lines = json_to_string (node, TRUE);
   for (const char *c = lines; *c; c++)
     if (*c == '\n')
