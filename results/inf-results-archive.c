@@ -156,41 +156,15 @@ add_file (Archiving *archiving, const InfTreeEntry *output, GError **error)
                         output->path);
 }
 
-/* Adds entries for the parents of @path that are not parents of @previous, to preserve their
- * modification times. */
-static gboolean
-add_parents (Archiving *archiving, const char *path, const char *previous, GError **error)
-{
-  for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
-    {
-      g_autofree char *parent = g_strndup (path, (gsize)(slash - path));
-      InfTreeEntry directory = { .path = parent, .kind = INF_ENTRY_DIRECTORY };
-      struct stat info;
-
-      if (strncmp (path, previous, strlen (parent) + 1) == 0
-          || inf_result_manifest_find_output (archiving->manifest, parent)
-          || fstatat (archiving->from_fd, parent, &info, AT_SYMLINK_NOFOLLOW) != 0)
-        continue;
-      directory.mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
-      if (!begin_output (archiving, &directory, error))
-        return FALSE;
-    }
-  return TRUE;
-}
-
 static gboolean
 add_outputs (Archiving *archiving, GError **error)
 {
   GPtrArray *outputs = archiving->manifest->outputs;
-  const char *previous = "";
   gboolean ok = TRUE;
 
   for (guint i = 0; ok && i < outputs->len; i++)
     {
       const InfTreeEntry *output = outputs->pdata[i];
-      if (!add_parents (archiving, output->path, previous, error))
-        return FALSE;
-      previous = output->path;
       ok = output->kind == INF_ENTRY_FILE ? add_file (archiving, output, error)
                                           : begin_output (archiving, output, error);
     }

@@ -114,11 +114,12 @@ test_outputs_keep_their_times (void)
   for (guint i = 0; i < G_N_ELEMENTS (copies); i++)
     {
       g_autofree char *script
-          = g_strdup_printf ("cd '%s' && stat -c %%.9Y d d/a d/b d/link d/empty stamp", copies[i]);
+          = g_strdup_printf ("cd '%s' && stat -c %%.9Y d/a d/b d/link d/empty stamp", copies[i]);
       grid_assert_prints (grid, script,
-                          "2.000000000\n3.000000001\n3.250000000\n4.000000000\n5.000000000\n"
+                          "3.000000001\n3.250000000\n4.000000000\n5.000000000\n"
                           "6.000000000\n");
     }
+  grid_assert_prints (grid, "stat -c %Y out/d", "2\n");
   grid_assert_prints (
       grid, "infinity run -q -i stamp --to . ./make >/dev/null 2>&1; stat -c %Y stamp", "6\n");
 }
