@@ -1,5 +1,12 @@
 #include "discovery/link/inf-endpoint.h"
 
+struct _InfEndpoint
+{
+  gatomicrefcount ref_count;
+  InfPeerId peer_id;
+  char **addresses;
+};
+
 /**
  * inf_endpoint_new:
  * @peer_id: the expected peer; a connection to any other key is rejected
@@ -15,7 +22,7 @@ inf_endpoint_new (const InfPeerId *peer_id, const char *const *addresses)
 
   g_atomic_ref_count_init (&endpoint->ref_count);
   endpoint->peer_id = *peer_id;
-  endpoint->addresses = (gpointer)(addresses ? g_strdupv ((char **)addresses) : g_new0 (char *, 1));
+  endpoint->addresses = addresses ? g_strdupv ((char **)addresses) : g_new0 (char *, 1);
   return endpoint;
 }
 
@@ -31,6 +38,23 @@ inf_endpoint_unref (InfEndpoint *endpoint)
 {
   if (!endpoint || !g_atomic_ref_count_dec (&endpoint->ref_count))
     return;
-  g_strfreev ((char **)endpoint->addresses);
+  g_strfreev (endpoint->addresses);
   g_free (endpoint);
+}
+
+const InfPeerId *
+inf_endpoint_get_peer_id (const InfEndpoint *endpoint)
+{
+  return &endpoint->peer_id;
+}
+
+/**
+ * inf_endpoint_get_addresses:
+ *
+ * Returns: (transfer none) (array zero-terminated=1): the addresses
+ */
+const char *const *
+inf_endpoint_get_addresses (const InfEndpoint *endpoint)
+{
+  return (const char *const *)endpoint->addresses;
 }

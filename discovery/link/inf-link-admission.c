@@ -75,11 +75,12 @@ refresh_members (InfLinkAdmission *self)
     {
       const InfEndpoint *member = endpoints->pdata[i];
       GArray *hosts = g_array_new (FALSE, FALSE, sizeof (struct in6_addr));
-      gconstpointer last = g_hash_table_lookup (self->last_hosts, &member->peer_id);
+      gconstpointer last
+          = g_hash_table_lookup (self->last_hosts, inf_endpoint_get_peer_id (member));
 
       if (last)
         g_array_append_vals (hosts, last, 1);
-      for (const char *const *text = member->addresses; *text; text++)
+      for (const char *const *text = inf_endpoint_get_addresses (member); *text; text++)
         add_host (hosts, *text);
       g_ptr_array_add (self->members, hosts);
     }

@@ -32,9 +32,9 @@ inf_links_locate (InfLinks *links, const InfPeerId *peer_id)
 InfEndpoint *
 inf_links_update_endpoint (InfLinks *links, InfEndpoint *known)
 {
-  g_autoptr (InfEndpoint) located = inf_links_locate (links, &known->peer_id);
-  const char *const *current = located->addresses;
-  const char *const *earlier = known->addresses;
+  g_autoptr (InfEndpoint) located = inf_links_locate (links, inf_endpoint_get_peer_id (known));
+  const char *const *current = inf_endpoint_get_addresses (located);
+  const char *const *earlier = inf_endpoint_get_addresses (known);
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
   gboolean is_outdated = FALSE;
 
@@ -47,7 +47,7 @@ inf_links_update_endpoint (InfLinks *links, InfEndpoint *known)
     if (!g_strv_contains (current, earlier[i]))
       g_strv_builder_add (builder, earlier[i]);
   g_auto (GStrv) addresses = g_strv_builder_end (builder);
-  return inf_endpoint_new (&known->peer_id, (const char *const *)addresses);
+  return inf_endpoint_new (inf_endpoint_get_peer_id (known), (const char *const *)addresses);
 }
 
 /* @session: (transfer full): a session that has not been started */
@@ -71,7 +71,7 @@ InfLinkSession *
 inf_links_shake_hands (InfLinks *links, int fd, const InfLinkRoute *route, InfEndpoint *endpoint,
                        const InfLinkName *name, GBytes *credential)
 {
-  g_autofree char *peer_name = inf_links_dup_peer_name (links, &endpoint->peer_id);
+  g_autofree char *peer_name = inf_links_dup_peer_name (links, inf_endpoint_get_peer_id (endpoint));
   InfLinkSession *session
       = inf_link_session_new_dialed (links->source, links->keypair, fd, route, endpoint, peer_name,
                                      name, credential, &links->session_funcs, links);
@@ -134,7 +134,7 @@ void
 inf_links_dial_add_relays (InfLinksDial *dial)
 {
   InfLinks *links = dial->links;
-  const InfPeerId *peer_id = &dial->endpoint->peer_id;
+  const InfPeerId *peer_id = inf_endpoint_get_peer_id (dial->endpoint);
   InfLinkRoute route = dial->link ? inf_link_session_get_route (dial->link) : (InfLinkRoute){ 0 };
   g_autoptr (GArray) relays
       = links->list_relays ? links->list_relays (peer_id, links->list_relays_data) : NULL;

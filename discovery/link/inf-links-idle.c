@@ -118,7 +118,8 @@ dial_back (InfLinks *links, const InfPeerId *peer_id)
     {
       InfLinksDial *pending = links->dials->pdata[i];
 
-      if (!pending->link && inf_peer_id_equal (&pending->endpoint->peer_id, peer_id))
+      if (!pending->link
+          && inf_peer_id_equal (inf_endpoint_get_peer_id (pending->endpoint), peer_id))
         return;
     }
   inf_links_dial_add_relays (inf_links_dial (links, endpoint));

@@ -12,7 +12,8 @@ static gboolean
 on_timer (gpointer data)
 {
   InfLinksOp *op = data;
-  g_autofree char *peer = inf_links_dup_peer_name (op->links, &op->endpoint->peer_id);
+  g_autofree char *peer
+      = inf_links_dup_peer_name (op->links, inf_endpoint_get_peer_id (op->endpoint));
   g_autoptr (GError) error = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
                                           "'%s' timed out: no reply from %s within %u ms", op->name,
                                           peer, op->timeout_ms);

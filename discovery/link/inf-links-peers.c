@@ -380,7 +380,7 @@ inf_links_peers_init (InfLinks *links, const InfLinkSessionFuncs *request_funcs)
 static void
 on_peer_unreachable (InfLinksDial *failed, const GError *error)
 {
-  const InfPeerId *id = &failed->endpoint->peer_id;
+  const InfPeerId *id = inf_endpoint_get_peer_id (failed->endpoint);
   Peer *peer = g_hash_table_lookup (failed->links->peers, id);
 
   if (!peer || peer->dialing != failed)
@@ -454,7 +454,7 @@ fail_stopped (InfLinksOp *op)
 void
 inf_links_submit (InfLinks *links, InfLinksOp *op)
 {
-  const InfPeerId *id = &op->endpoint->peer_id;
+  const InfPeerId *id = inf_endpoint_get_peer_id (op->endpoint);
 
   if (links->is_stopped)
     {
@@ -520,7 +520,9 @@ inf_links_peer_changed (InfLinks *links, const InfPeerId *peer_id)
   g_autoptr (InfEndpoint) earlier = peer->located;
   peer->located = inf_links_locate (links, peer_id);
   /* If no addresses were known, the peer has not moved but is new. */
-  if (!earlier->addresses[0] || g_strv_equal (earlier->addresses, peer->located->addresses))
+  if (!inf_endpoint_get_addresses (earlier)[0]
+      || g_strv_equal (inf_endpoint_get_addresses (earlier),
+                       inf_endpoint_get_addresses (peer->located)))
     return;
   for (guint i = 0; i < peer->sessions->len; i++)
     inf_links_check_remote_address (links, peer->sessions->pdata[i], peer->located);

@@ -45,7 +45,7 @@ inf_links_find_resumed (InfLinks *links, InfLinkSession *attempt, const InfPeerI
 static InfEndpoint *
 filter_connected (InfEndpoint *endpoint, InfLinkSession *link, gboolean keeps_names)
 {
-  const char *const *all = endpoint->addresses;
+  const char *const *all = inf_endpoint_get_addresses (endpoint);
   g_autoptr (GSocketAddress) remote = inf_link_session_dup_address (link, TRUE);
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
@@ -59,7 +59,7 @@ filter_connected (InfEndpoint *endpoint, InfLinkSession *link, gboolean keeps_na
         g_strv_builder_add (builder, all[i]);
     }
   g_auto (GStrv) addresses = g_strv_builder_end (builder);
-  return inf_endpoint_new (&endpoint->peer_id, (const char *const *)addresses);
+  return inf_endpoint_new (inf_endpoint_get_peer_id (endpoint), (const char *const *)addresses);
 }
 
 /* Returns: (transfer none) (nullable): a dial of the peer's addresses, if @link may have another */
@@ -138,7 +138,7 @@ inf_links_check_remote_address (InfLinks *links, InfLinkSession *link, InfEndpoi
 {
   g_autoptr (InfEndpoint) connected = filter_connected (current, link, FALSE);
 
-  if (!inf_link_session_get_route (link).is_relayed && !connected->addresses[0])
+  if (!inf_link_session_get_route (link).is_relayed && !inf_endpoint_get_addresses (connected)[0])
     inf_links_try_direct (links, link);
 }
 

@@ -158,7 +158,7 @@ inf_rpc_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret,
                       GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (links, NULL, callback, user_data);
-  Outgoing *outgoing = attach_outgoing (task, &endpoint->peer_id, method, request);
+  Outgoing *outgoing = attach_outgoing (task, inf_endpoint_get_peer_id (endpoint), method, request);
 
   inf_links_enroll_async (links, endpoint, secret, method->name, outgoing->request,
                           method->timeout_ms, NULL, on_reply, task);

@@ -89,8 +89,8 @@ on_connection (GSocket *socket, GIOCondition condition, gpointer user_data)
 
   set_no_delay (fd);
   inf_links_connect_async (dialer->links, dialer->endpoint, NULL, NULL, NULL);
-  inf_links_open_channel_async (dialer->links, &dialer->endpoint->peer_id, SERVICE, NULL, &splice,
-                                NULL, on_opened, NULL);
+  inf_links_open_channel_async (dialer->links, inf_endpoint_get_peer_id (dialer->endpoint), SERVICE,
+                                NULL, &splice, NULL, on_opened, NULL);
   return G_SOURCE_CONTINUE;
 }
 

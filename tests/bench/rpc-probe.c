@@ -108,8 +108,8 @@ static void
 start_call (InfLinks *links)
 {
   if (n_started++ < n_calls)
-    inf_rpc_call_async (links, &server->peer_id, &get_method, &(Entry){ .key = "shared/key-12345" },
-                        cancellable, on_reply, NULL);
+    inf_rpc_call_async (links, inf_endpoint_get_peer_id (server), &get_method,
+                        &(Entry){ .key = "shared/key-12345" }, cancellable, on_reply, NULL);
 }
 
 static void

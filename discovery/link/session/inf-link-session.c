@@ -73,7 +73,7 @@ inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, int fd,
   if (name)
     session->login.name = session->public_name = *name;
   session->credential = credential ? g_bytes_ref (credential) : NULL;
-  session->peer_id = endpoint->peer_id;
+  session->peer_id = *inf_endpoint_get_peer_id (endpoint);
   return session;
 }
 
@@ -502,7 +502,7 @@ establish (InfLinkSession *session)
   const InfLinkHandshakeOptions options = {
     .keypair = session->keypair,
     .rekey_bytes = session->rekey_bytes,
-    .peer_id = session->is_dialed ? &session->endpoint->peer_id : NULL,
+    .peer_id = session->is_dialed ? inf_endpoint_get_peer_id (session->endpoint) : NULL,
     .peer_name = session->peer_name,
     .credential = session->credential,
     .authorize = inf_link_session_authorize,

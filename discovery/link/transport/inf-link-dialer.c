@@ -122,7 +122,7 @@ find_in_state (InfLinkDialer *self, State state)
 static char *
 dup_peer_name (InfLinkDialer *self)
 {
-  return inf_links_dup_peer_name (self->links, &self->endpoint->peer_id);
+  return inf_links_dup_peer_name (self->links, inf_endpoint_get_peer_id (self->endpoint));
 }
 
 static void
@@ -198,7 +198,7 @@ add_candidate (InfLinkDialer *self, const InfLinkTransport *transport, InfLinkTa
 {
   Candidate *candidate = g_new (Candidate, 1);
 
-  target.peer_id = self->endpoint->peer_id;
+  target.peer_id = *inf_endpoint_get_peer_id (self->endpoint);
   *candidate = (Candidate){ .dialer = self, .transport = transport, .target = target };
   g_ptr_array_add (self->candidates, candidate);
 }
@@ -237,7 +237,7 @@ inf_link_dialer_free (InfLinkDialer *self)
 void
 inf_link_dialer_add_addresses (InfLinkDialer *self, InfEndpoint *endpoint)
 {
-  for (const char *const *each = endpoint->addresses; *each; each++)
+  for (const char *const *each = inf_endpoint_get_addresses (endpoint); *each; each++)
     if (!g_hash_table_contains (self->addresses, *each))
       {
         char *address = g_strdup (*each);

@@ -12,7 +12,7 @@ locate_node (const InfPeerId *id, gpointer user_data)
 {
   Node *self = user_data;
 
-  if (self->override && inf_peer_id_equal (id, &self->override->peer_id))
+  if (self->override && inf_peer_id_equal (id, inf_endpoint_get_peer_id (self->override)))
     return inf_endpoint_ref (self->override);
   for (GSList *each = nodes; each; each = each->next)
     if (inf_peer_id_equal (id, ((Node *)each->data)->id))
@@ -127,8 +127,8 @@ call_endpoint (Node *from, InfEndpoint *to, const char *method, const char *requ
   g_autoptr (GAsyncResult) result = NULL;
 
   from->override = to;
-  inf_links_call_async (from->links, &to->peer_id, method, bytes, timeout_ms, NULL, on_result,
-                        &result);
+  inf_links_call_async (from->links, inf_endpoint_get_peer_id (to), method, bytes, timeout_ms, NULL,
+                        on_result, &result);
   wait_until (result);
   from->override = NULL;
   return inf_links_call_finish (from->links, result, error);

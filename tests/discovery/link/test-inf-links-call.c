@@ -167,8 +167,8 @@ test_errors_name_the_peer (void)
   inf_link_call_return (pending, NULL);
 
   inf_links_set_name_func (client->links, dup_name, (gpointer) "elm\x1b[2J");
-  g_autofree char *name = inf_links_dup_peer_name (client->links, &wrong->peer_id);
-  g_autofree char *id = inf_peer_id_to_short (&wrong->peer_id);
+  g_autofree char *name = inf_links_dup_peer_name (client->links, inf_endpoint_get_peer_id (wrong));
+  g_autofree char *id = inf_peer_id_to_short (inf_endpoint_get_peer_id (wrong));
   g_assert_cmpstr (name, ==, id);
 }
 
