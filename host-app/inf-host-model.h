@@ -42,14 +42,12 @@ struct _InfHostModel
   gboolean is_past_loaded;
   char *past_error; /* why the ended leases could not be loaded, or NULL */
 
-  /* These are not properties. */
-  InfService *service;
-  InfConversationList *rooms;
-  InfKeyedList *leases;      /* of the active InfLeaseItem, newest first */
-  InfKeyedList *past_leases; /* empty until inf_host_model_load_past_leases() */
-
   /*< private >*/
+  InfService *service;
   GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
+  InfConversationList *rooms;
+  InfKeyedList *leases;
+  InfKeyedList *past_leases;
   gboolean wants_past;
   guint past_offset;
   GError *past_failure;

@@ -47,7 +47,7 @@ struct _InfJobDraft
 
   /* Set by update(). */
   GHashTable *errors; /* field to message */
-  char *problem;      /* a sentence about the first invalid or missing value, or NULL */
+  char *problem;
   InfJobSpec *spec;
 
   char *task;             /* a copy of the id */

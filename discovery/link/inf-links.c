@@ -146,6 +146,7 @@ inf_links_set_certificate (InfLinks *links, GBytes *certificate)
 /**
  * inf_links_set_authorize:
  * @func: (nullable): decides which peers may connect; %NULL rejects all
+ * @destroy: (nullable): frees @user_data
  */
 void
 inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer user_data)
@@ -158,6 +159,7 @@ inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer u
  * inf_links_set_enroll:
  * @func: (nullable): checks the invite secret of a node that connects to join the grid; %NULL
  *   rejects all such nodes
+ * @destroy: (nullable): frees @user_data
  */
 void
 inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_data)

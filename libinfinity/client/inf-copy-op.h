@@ -25,9 +25,9 @@ struct _InfCopyOp
   GObject parent_instance;
 
   InfService *service;
-  char *id; /* the last argument of the D-Bus method that performs the copy */
+  char *id;
   guint64 done_bytes;
-  guint64 total_bytes; /* 0 while it is unknown */
+  guint64 total_bytes;
   InfCopyOpDone done;
   gpointer user_data;
 };

@@ -41,16 +41,16 @@ struct _InfConversation
 
   char *room;
   InfConversationState state;
-  char *problem;      /* why the connection was lost or the session ended, or NULL */
-  char *server;       /* the name of the node that serves the room, or NULL */
+  char *problem;
+  char *server;
   guint n_known;      /* member count from the room list, until we enter */
   GListStore *lines;  /* of InfChatLine; unconfirmed messages come last */
   GListStore *people; /* of InfChatPerson: the other members that are in the room */
   char *typing;       /* name of the member that is typing */
   guint typing_id;
   guint n_unread;
-  gboolean is_read;    /* the user is viewing the room */
-  gboolean is_serving; /* this node serves the room, and so can close it */
+  gboolean is_read; /* the user is viewing the room */
+  gboolean is_serving;
 };
 
 InfConversation *inf_conversation_new (const char *room);

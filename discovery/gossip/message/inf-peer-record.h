@@ -79,7 +79,7 @@ typedef struct
 typedef struct
 {
   gatomicrefcount ref_count;
-  GBytes *bytes; /* the signed wire form */
+  GBytes *bytes;
   InfPublicKey subject;
   InfPeerId peer_id;
   guint32 incarnation;
