@@ -61,7 +61,7 @@ inf_client_application_start (InfApplication *application)
   self->notifications = inf_client_notifications_new (G_APPLICATION (self), self->model,
                                                       inf_application_get_settings (application));
   inf_transfer_notifications_start (application);
-  inf_chat_notifications_start (application, self->model->rooms);
+  inf_chat_notifications_start (application, inf_client_model_get_rooms (self->model));
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
   inf_application_set_keys (INF_APPLICATION (self), keys, G_N_ELEMENTS (keys));
 }

@@ -1,5 +1,24 @@
 #include "client-app/inf-client-model.h"
 
+/**
+ * InfClientModel:
+ *
+ * State shared by the pages of the client app: the node's jobs and chat rooms. The model survives
+ * restarts of infinityd.
+ *
+ * Emits "changed" when the node, its identity or its available credits change, or when infinityd
+ * starts or stops. Emits "toast" with a message for the window to show.
+ */
+struct _InfClientModel
+{
+  GObject parent_instance;
+
+  InfService *service;
+  InfJobList *jobs;
+  InfConversationList *rooms;
+  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
+};
+
 G_DEFINE_FINAL_TYPE (InfClientModel, inf_client_model, G_TYPE_OBJECT)
 
 static void
@@ -76,10 +95,36 @@ inf_client_model_new (InfService *service)
   return self;
 }
 
+InfService *
+inf_client_model_get_service (InfClientModel *self)
+{
+  return self->service;
+}
+
+InfJobList *
+inf_client_model_get_jobs (InfClientModel *self)
+{
+  return self->jobs;
+}
+
+InfConversationList *
+inf_client_model_get_rooms (InfClientModel *self)
+{
+  return self->rooms;
+}
+
 gboolean
 inf_client_model_is_up (InfClientModel *self)
 {
   return self->cancellable != NULL;
+}
+
+/* Returns (transfer none) a cancellable that is cancelled when infinityd stops, or %NULL if it
+ * is not running. */
+GCancellable *
+inf_client_model_get_cancellable (InfClientModel *self)
+{
+  return self->cancellable;
 }
 
 /* Returns whether the node is connected to its grid, so that jobs can start. */

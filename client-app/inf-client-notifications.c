@@ -28,7 +28,7 @@ G_DEFINE_FINAL_TYPE (InfClientNotifications, inf_client_notifications, G_TYPE_OB
 static void
 update_hold (InfClientNotifications *self)
 {
-  gboolean wants = inf_job_list_get_n_active (self->model->jobs) > 0
+  gboolean wants = inf_job_list_get_n_active (inf_client_model_get_jobs (self->model)) > 0
                    && g_settings_get_boolean (self->settings, "notify-jobs");
 
   if (wants == self->is_holding)
@@ -101,7 +101,7 @@ inf_client_notifications_dispose (GObject *object)
   InfClientNotifications *self = INF_CLIENT_NOTIFICATIONS (object);
 
   if (self->model)
-    g_signal_handlers_disconnect_by_data (self->model->jobs, self);
+    g_signal_handlers_disconnect_by_data (inf_client_model_get_jobs (self->model), self);
   if (self->settings)
     g_signal_handlers_disconnect_by_data (self->settings, self);
   if (self->is_holding)
@@ -135,7 +135,7 @@ InfClientNotifications *
 inf_client_notifications_new (GApplication *application, InfClientModel *model, GSettings *settings)
 {
   InfClientNotifications *self = g_object_new (INF_TYPE_CLIENT_NOTIFICATIONS, NULL);
-  InfJobList *jobs = model->jobs;
+  InfJobList *jobs = inf_client_model_get_jobs (model);
 
   self->application = application;
   self->model = g_object_ref (model);

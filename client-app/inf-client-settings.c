@@ -13,13 +13,15 @@ inf_client_settings_show (GtkWindow *parent, InfClientModel *model, GSettings *s
 {
   g_autoptr (GtkBuilder) builder
       = gtk_builder_new_from_resource ("/org/infinitygrid/Client/inf-client-settings.ui");
-  InfSettingsWindow *window = inf_settings_window_new (parent, model->service);
+  InfSettingsWindow *window
+      = inf_settings_window_new (parent, inf_client_model_get_service (model));
 
   g_settings_bind (settings, "notify-jobs", gtk_builder_get_object (builder, "jobs"), "active",
                    G_SETTINGS_BIND_DEFAULT);
   g_settings_bind (settings, "notify-chat", gtk_builder_get_object (builder, "chat"), "active",
                    G_SETTINGS_BIND_DEFAULT);
-  inf_sharing_switch_bind (GTK_SWITCH (gtk_builder_get_object (builder, "share")), model->service);
+  inf_sharing_switch_bind (GTK_SWITCH (gtk_builder_get_object (builder, "share")),
+                           inf_client_model_get_service (model));
   inf_settings_window_add (window,
                            ADW_PREFERENCES_GROUP (gtk_builder_get_object (builder, "sharing")));
   inf_settings_window_add (

@@ -174,18 +174,18 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
   self->model = g_object_ref (model);
   inf_client_submit_set_model (self->submit, model, settings);
   inf_client_jobs_set_model (self->jobs, model);
-  inf_client_credits_set_service (self->credits, model->service);
-  inf_files_page_set_service (self->files, model->service);
+  inf_client_credits_set_service (self->credits, inf_client_model_get_service (model));
+  inf_files_page_set_service (self->files, inf_client_model_get_service (model));
   self->peer_list = g_object_new (INF_TYPE_PEER_LIST, NULL);
-  inf_peer_list_follow (self->peer_list, model->service);
+  inf_peer_list_follow (self->peer_list, inf_client_model_get_service (model));
   inf_peers_page_set_list (self->peers, self->peer_list);
-  inf_chat_page_set_list (self->chat, model->rooms);
+  inf_chat_page_set_list (self->chat, inf_client_model_get_rooms (model));
   g_signal_connect_object (self->submit, "changed", G_CALLBACK (update_actions), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_swapped (model, "changed", G_CALLBACK (update_actions), self);
   g_signal_connect_swapped (model, "toast", G_CALLBACK (inf_main_window_show_toast), self);
   g_signal_connect (self, "notify::ready", G_CALLBACK (update_actions), NULL);
-  inf_main_window_start (INF_MAIN_WINDOW (self), model->service, settings);
+  inf_main_window_start (INF_MAIN_WINDOW (self), inf_client_model_get_service (model), settings);
   inf_main_window_add_node_controls (INF_MAIN_WINDOW (self));
   update_actions (self);
   return self;

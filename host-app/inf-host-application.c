@@ -108,7 +108,7 @@ inf_host_application_start (InfApplication *application)
   self->model = inf_host_model_new (service);
   start_notifications (application, self->model);
   inf_transfer_notifications_start (application);
-  inf_chat_notifications_start (application, self->model->rooms);
+  inf_chat_notifications_start (application, inf_host_model_get_rooms (self->model));
   if (can_run_in_background (self))
     g_application_hold (G_APPLICATION (self));
 }

@@ -321,6 +321,33 @@ inf_host_model_new (InfService *service)
   return self;
 }
 
+InfService *
+inf_host_model_get_service (InfHostModel *self)
+{
+  return self->service;
+}
+
+InfConversationList *
+inf_host_model_get_rooms (InfHostModel *self)
+{
+  return self->rooms;
+}
+
+/* Returns (transfer none) the active leases as a list of #InfLeaseItem, newest first. */
+GListModel *
+inf_host_model_get_leases (InfHostModel *self)
+{
+  return G_LIST_MODEL (self->leases);
+}
+
+/* Returns (transfer none) the ended leases as a list of #InfLeaseItem, newest first. It is empty
+ * until inf_host_model_load_past_leases() is called. */
+GListModel *
+inf_host_model_get_past_leases (InfHostModel *self)
+{
+  return G_LIST_MODEL (self->past_leases);
+}
+
 /* Loads the ended leases and keeps them up to date. Later calls only retry after an error. */
 void
 inf_host_model_load_past_leases (InfHostModel *self)

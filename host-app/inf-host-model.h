@@ -55,6 +55,11 @@ struct _InfHostModel
 
 InfHostModel *inf_host_model_new (InfService *service);
 
+InfService *inf_host_model_get_service (InfHostModel *self);
+InfConversationList *inf_host_model_get_rooms (InfHostModel *self);
+GListModel *inf_host_model_get_leases (InfHostModel *self);
+GListModel *inf_host_model_get_past_leases (InfHostModel *self);
+
 void inf_host_model_load_past_leases (InfHostModel *self);
 void inf_host_model_report_error (InfHostModel *self, GError *error);
 

@@ -14,7 +14,7 @@ inf_host_settings_show (GtkWindow *parent, InfHostModel *model, GSettings *setti
 {
   g_autoptr (GtkBuilder) builder
       = gtk_builder_new_from_resource ("/org/infinitygrid/Host/inf-host-settings.ui");
-  InfSettingsWindow *window = inf_settings_window_new (parent, model->service);
+  InfSettingsWindow *window = inf_settings_window_new (parent, inf_host_model_get_service (model));
 
   g_settings_bind (settings, "notify-jobs", gtk_builder_get_object (builder, "jobs"), "active",
                    G_SETTINGS_BIND_DEFAULT);

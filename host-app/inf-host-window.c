@@ -236,15 +236,15 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
   g_object_set (self->earnings, "model", model, NULL);
   inf_host_sharing_set_model (self->sharing, model);
   self->peer_list = g_object_new (INF_TYPE_PEER_LIST, NULL);
-  inf_peer_list_follow (self->peer_list, model->service);
+  inf_peer_list_follow (self->peer_list, inf_host_model_get_service (model));
   inf_host_overview_set_model (self->overview, model, self->peer_list);
   inf_peers_page_set_list (self->peers, self->peer_list);
-  inf_files_page_set_service (self->files, model->service);
-  inf_chat_page_set_list (self->chat, model->rooms);
+  inf_files_page_set_service (self->files, inf_host_model_get_service (model));
+  inf_chat_page_set_list (self->chat, inf_host_model_get_rooms (model));
   g_signal_connect_swapped (model, "changed", G_CALLBACK (update_actions), self);
   g_signal_connect_swapped (model, "failed", G_CALLBACK (inf_main_window_show_toast), self);
   g_signal_connect (self, "notify::ready", G_CALLBACK (update_actions), NULL);
-  inf_main_window_start (INF_MAIN_WINDOW (self), model->service, settings);
+  inf_main_window_start (INF_MAIN_WINDOW (self), inf_host_model_get_service (model), settings);
   update_actions (self);
   return self;
 }

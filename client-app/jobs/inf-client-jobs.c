@@ -117,7 +117,7 @@ update_view (InfClientJobs *self)
   if (!self->model)
     return;
 
-  InfJobList *jobs = self->model->jobs;
+  InfJobList *jobs = inf_client_model_get_jobs (self->model);
   InfJobItem *job
       = self->open_id ? inf_keyed_list_find (INF_KEYED_LIST (jobs), self->open_id) : NULL;
   const char *problem = inf_job_list_get_error (jobs);
@@ -215,14 +215,15 @@ activate_back (GtkWidget *widget, const char *action, GVariant *parameter)
 static void
 reload (InfClientJobs *self)
 {
-  inf_job_list_reload (self->model->jobs);
+  inf_job_list_reload (inf_client_model_get_jobs (self->model));
   update_view (self);
 }
 
 static void
 on_model_changed (InfClientJobs *self)
 {
-  InfDBusNode1 *node = inf_service_get_proxy (self->model->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node
+      = inf_service_get_proxy (inf_client_model_get_service (self->model), INF_CONTRACT_NODE);
 
   gtk_widget_set_visible (self->offline,
                           node && g_strcmp0 (inf_dbus_node1_get_state (node), "offline") == 0);
@@ -319,7 +320,7 @@ inf_client_jobs_init (InfClientJobs *self)
 void
 inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model)
 {
-  InfJobList *jobs = model->jobs;
+  InfJobList *jobs = inf_client_model_get_jobs (model);
 
   self->model = g_object_ref (model);
   self->actions = inf_job_actions_new (GTK_WIDGET (self), model);
@@ -340,7 +341,8 @@ void
 inf_client_jobs_show_job (InfClientJobs *self, const char *id)
 {
   inf_set_string (&self->open_id, g_strdup (id));
-  set_open_job (self, inf_keyed_list_find (INF_KEYED_LIST (self->model->jobs), id));
+  set_open_job (self,
+                inf_keyed_list_find (INF_KEYED_LIST (inf_client_model_get_jobs (self->model)), id));
   update_view (self);
   if (self->page)
     gtk_widget_child_focus (GTK_WIDGET (self->page), GTK_DIR_TAB_FORWARD);

@@ -99,7 +99,8 @@ on_extended (GObject *proxy, GAsyncResult *result, gpointer user_data)
 static void
 on_confirmed (Form *form)
 {
-  InfDBusJobs1 *jobs = inf_service_get_proxy (form->model->service, INF_CONTRACT_JOBS);
+  InfDBusJobs1 *jobs
+      = inf_service_get_proxy (inf_client_model_get_service (form->model), INF_CONTRACT_JOBS);
 
   if (!jobs)
     return;
@@ -109,7 +110,8 @@ on_confirmed (Form *form)
   gtk_spin_button_update (form->minutes);
   g_dbus_proxy_call (G_DBUS_PROXY (jobs), "Extend",
                      g_variant_new ("(st)", form->job->view.id, get_extra_us (form)),
-                     G_DBUS_CALL_FLAGS_NONE, G_MAXINT, form->model->cancellable, on_extended, call);
+                     G_DBUS_CALL_FLAGS_NONE, G_MAXINT,
+                     inf_client_model_get_cancellable (form->model), on_extended, call);
 }
 
 /* Asks how much time to add to the limit of @job, and reports the outcome in a toast. */

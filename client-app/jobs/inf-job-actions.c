@@ -27,7 +27,7 @@ G_DEFINE_FINAL_TYPE (InfJobActions, inf_job_actions, G_TYPE_SIMPLE_ACTION_GROUP)
 static InfService *
 get_service (InfJobActions *self)
 {
-  return self->model->service;
+  return inf_client_model_get_service (self->model);
 }
 
 /* Calls a method that takes one string. @callback gets a reference to @self. */
@@ -37,7 +37,8 @@ call (InfJobActions *self, gpointer proxy, const char *method, const char *argum
 {
   if (proxy)
     g_dbus_proxy_call (proxy, method, g_variant_new ("(s)", argument), G_DBUS_CALL_FLAGS_NONE,
-                       G_MAXINT, self->model->cancellable, callback, g_object_ref (self));
+                       G_MAXINT, inf_client_model_get_cancellable (self->model), callback,
+                       g_object_ref (self));
 }
 
 /* Returns (transfer full) the reply, or shows the error and returns %NULL. */
@@ -115,9 +116,9 @@ retry (InfJobActions *self, InfJobItem *job)
   gpointer jobs = inf_service_get_proxy (get_service (self), INF_CONTRACT_JOBS);
 
   if (jobs)
-    g_dbus_proxy_call (jobs, "Retry", g_variant_new ("(sa{sv}s)", job->view.id, NULL, ""),
-                       G_DBUS_CALL_FLAGS_NONE, G_MAXINT, self->model->cancellable, on_retried,
-                       g_object_ref (self));
+    g_dbus_proxy_call (
+        jobs, "Retry", g_variant_new ("(sa{sv}s)", job->view.id, NULL, ""), G_DBUS_CALL_FLAGS_NONE,
+        G_MAXINT, inf_client_model_get_cancellable (self->model), on_retried, g_object_ref (self));
 }
 
 static void
@@ -139,8 +140,8 @@ on_response (InfJobActions *self, const char *response, GObject *dialog)
       Removal removal = { g_object_ref (self), g_object_ref (job) };
 
       call (self, results, "Remove", job->view.name, on_called);
-      inf_dbus_results1_call_list (results, self->model->cancellable, remove_earlier_results,
-                                   g_memdup2 (&removal, sizeof removal));
+      inf_dbus_results1_call_list (results, inf_client_model_get_cancellable (self->model),
+                                   remove_earlier_results, g_memdup2 (&removal, sizeof removal));
     }
 }
 

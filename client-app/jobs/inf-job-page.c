@@ -76,7 +76,8 @@ update_details (gpointer user_data)
 
   gtk_widget_set_visible (GTK_WIDGET (self->tasks), has_tasks);
   if (has_tasks && !adw_bin_get_child (self->tasks))
-    adw_bin_set_child (self->tasks, inf_array_panel_new (self->model->service, self->job));
+    adw_bin_set_child (self->tasks,
+                       inf_array_panel_new (inf_client_model_get_service (self->model), self->job));
   inf_job_details_update (self->details, self->job, g_get_real_time ());
   /* A narrow header bar has no space for the name. */
   gtk_label_set_text (self->name, gtk_widget_has_css_class (GTK_WIDGET (self), "narrow")
@@ -100,7 +101,7 @@ load_result (InfJobPage *self)
 static void
 on_service_state (InfJobPage *self)
 {
-  InfService *service = self->model->service;
+  InfService *service = inf_client_model_get_service (self->model);
 
   g_clear_pointer (&self->log_reader, inf_client_log_free);
   if (inf_service_get_state (service) != INF_SERVICE_UP)
@@ -303,8 +304,8 @@ inf_job_page_new (InfClientModel *model, InfJobItem *job)
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (job, "notify::result", G_CALLBACK (load_result), self,
                            G_CONNECT_SWAPPED);
-  g_signal_connect_object (model->service, "notify::state", G_CALLBACK (on_service_state), self,
-                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (inf_client_model_get_service (model), "notify::state",
+                           G_CALLBACK (on_service_state), self, G_CONNECT_SWAPPED);
   on_nodes_changed (self);
   update_details (self);
   on_service_state (self);

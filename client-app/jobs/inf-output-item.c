@@ -88,7 +88,8 @@ on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_output_item_save (InfOutputItem *self, InfClientModel *model, GFile *target)
 {
-  g_autoptr (GTask) task = g_task_new (self, model->cancellable, on_saved, g_object_ref (model));
+  g_autoptr (GTask) task
+      = g_task_new (self, inf_client_model_get_cancellable (model), on_saved, g_object_ref (model));
 
   g_task_set_task_data (task, g_object_ref (target), g_object_unref);
   g_task_run_in_thread (task, save_in_thread);

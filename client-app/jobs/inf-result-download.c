@@ -38,8 +38,8 @@ static void
 derive (gpointer item)
 {
   InfResultDownload *self = item;
-  guint64 done_bytes = self->copy ? self->copy->done_bytes : 0;
-  guint64 total_bytes = self->copy ? self->copy->total_bytes : 0;
+  guint64 done_bytes = self->copy ? inf_copy_op_get_done_bytes (self->copy) : 0;
+  guint64 total_bytes = self->copy ? inf_copy_op_get_total_bytes (self->copy) : 0;
   g_autofree char *done = inf_ui_format_size (done_bytes),
                   *total = inf_ui_format_size (total_bytes);
 
@@ -176,7 +176,7 @@ on_saved (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
 static InfDBusResults1 *
 create_copy (InfResultDownload *self)
 {
-  InfService *service = self->model->service;
+  InfService *service = inf_client_model_get_service (self->model);
 
   if (!inf_service_get_proxy (service, INF_CONTRACT_RESULTS))
     return NULL;
@@ -195,7 +195,7 @@ export_files (InfResultDownload *self, gboolean replaces)
   if (results)
     inf_copy_op_begin (self->copy, results, "Export",
                        g_variant_new ("(s^assbs)", self->result, files, self->destination, replaces,
-                                      self->copy->id),
+                                      inf_copy_op_get_id (self->copy)),
                        on_saved, g_object_ref (self));
 }
 
@@ -205,9 +205,10 @@ write_archive (InfResultDownload *self)
   InfDBusResults1 *results = create_copy (self);
 
   if (results)
-    inf_copy_op_begin (self->copy, results, "Archive",
-                       g_variant_new ("(sss)", self->result, self->destination, self->copy->id),
-                       on_saved, g_object_ref (self));
+    inf_copy_op_begin (
+        self->copy, results, "Archive",
+        g_variant_new ("(sss)", self->result, self->destination, inf_copy_op_get_id (self->copy)),
+        on_saved, g_object_ref (self));
 }
 
 /* Returns (transfer full) the result's name as a file name that is not hidden. */

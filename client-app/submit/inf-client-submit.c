@@ -79,7 +79,7 @@ update_software (InfClientSubmit *self)
                       && inf_client_model_is_up (self->model) && self->draft->is_program;
 
   if (self->model)
-    inf_software_row_set_request (self->software_row, self->model->service,
+    inf_software_row_set_request (self->software_row, inf_client_model_get_service (self->model),
                                   is_shown ? inf_job_draft_get_spec (self->draft) : NULL);
 }
 
@@ -192,7 +192,7 @@ find_invalid_row (GtkWidget *widget)
 static void
 on_draft_edited (InfClientSubmit *self)
 {
-  const char *problem = self->draft->problem;
+  const char *problem = inf_job_draft_get_problem (self->draft);
 
   if (!self->planner)
     return;
@@ -340,8 +340,8 @@ on_model_changed (InfClientSubmit *self)
         gtk_stack_set_visible_child_name (self->stack, "loading");
       self->loading = g_cancellable_new ();
       inf_dbus_jobs1_call_list_tasks (
-          inf_service_get_proxy (self->model->service, INF_CONTRACT_JOBS), get_language (),
-          self->loading, on_tasks_listed, g_object_ref (self));
+          inf_service_get_proxy (inf_client_model_get_service (self->model), INF_CONTRACT_JOBS),
+          get_language (), self->loading, on_tasks_listed, g_object_ref (self));
     }
 }
 
@@ -680,8 +680,8 @@ on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
 static void
 on_copy_progress (InfCopyOp *copy, InfClientSubmit *self)
 {
-  g_autofree char *done = inf_ui_format_size (copy->done_bytes);
-  g_autofree char *total = inf_ui_format_size (copy->total_bytes);
+  g_autofree char *done = inf_ui_format_size (inf_copy_op_get_done_bytes (copy));
+  g_autofree char *total = inf_ui_format_size (inf_copy_op_get_total_bytes (copy));
   g_autofree char *amount = g_strdup_printf (_ ("%s of %s"), done, total);
 
   if (self->model)

@@ -1191,3 +1191,10 @@ inf_job_draft_get_spec (InfJobDraft *self)
 {
   return self->spec;
 }
+
+/* Returns (transfer none) a sentence about the first invalid or missing value, or %NULL. */
+const char *
+inf_job_draft_get_problem (InfJobDraft *self)
+{
+  return self->problem;
+}

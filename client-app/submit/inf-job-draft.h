@@ -93,3 +93,4 @@ GVariant *inf_job_draft_save_project (InfJobDraft *self);
 void inf_job_draft_load_project (InfJobDraft *self, GVariant *project);
 void inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *problem);
 InfJobSpec *inf_job_draft_get_spec (InfJobDraft *self);
+const char *inf_job_draft_get_problem (InfJobDraft *self);

@@ -123,12 +123,12 @@ show_preview (InfSoftwareRow *self, const InfPreviewView *preview)
 static void
 on_progress (InfCopyOp *preview, InfSoftwareRow *self)
 {
-  g_autofree char *done = inf_ui_format_size (preview->done_bytes);
-  g_autofree char *total = inf_ui_format_size (preview->total_bytes);
+  g_autofree char *done = inf_ui_format_size (inf_copy_op_get_done_bytes (preview));
+  g_autofree char *total = inf_ui_format_size (inf_copy_op_get_total_bytes (preview));
   /* Translators: both are sizes */
   g_autofree char *text = g_strdup_printf (_ ("Reading %s of %s…"), done, total);
 
-  if (preview == self->preview && preview->total_bytes > 0)
+  if (preview == self->preview && inf_copy_op_get_total_bytes (preview) > 0)
     show_status (self, text, FALSE);
 }
 
@@ -159,7 +159,8 @@ start_preview (gpointer user_data)
   self->preview = inf_copy_op_new (self->service);
   g_signal_connect_object (self->preview, "changed", G_CALLBACK (on_progress), self, 0);
   inf_copy_op_begin (self->preview, inf_service_get_proxy (self->service, INF_CONTRACT_JOBS),
-                     "Preview", g_variant_new ("(@a{sv}s)", self->request, self->preview->id),
+                     "Preview",
+                     g_variant_new ("(@a{sv}s)", self->request, inf_copy_op_get_id (self->preview)),
                      on_previewed, g_object_ref (self));
   return G_SOURCE_REMOVE;
 }

@@ -20,12 +20,13 @@ InfCopyOp *
 inf_submit_call_begin (InfClientModel *model, const InfJobSpec *spec, InfCopyOpDone done,
                        gpointer user_data)
 {
-  InfService *service = model->service;
+  InfService *service = inf_client_model_get_service (model);
   InfCopyOp *copy = inf_copy_op_new (service);
 
-  inf_copy_op_begin (copy, inf_service_get_proxy (service, INF_CONTRACT_JOBS), "Submit",
-                     g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), copy->id), done,
-                     user_data);
+  inf_copy_op_begin (
+      copy, inf_service_get_proxy (service, INF_CONTRACT_JOBS), "Submit",
+      g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), inf_copy_op_get_id (copy)),
+      done, user_data);
   return copy;
 }
 

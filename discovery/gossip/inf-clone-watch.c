@@ -132,7 +132,7 @@ inf_clone_watch_receive (InfCloneWatch *self, const guint8 *data, gsize size_byt
 void
 inf_clone_watch_note_sent (InfCloneWatch *self)
 {
-  const InfSwim *swim = self->core->swim;
+  const InfSwim *swim = inf_gossip_core_get_swim (self->core);
 
   inf_clone_check_set_counters (self->check, (InfCloneCounters){ inf_swim_get_session (swim),
                                                                  inf_swim_get_incarnation (swim) });
@@ -144,7 +144,7 @@ inf_clone_watch_tick (InfCloneWatch *self, gint64 now_us)
   if (now_us < self->unmute_us)
     return;
   self->unmute_us = G_MAXINT64;
-  inf_swim_network_changed (self->core->swim, now_us);
+  inf_swim_network_changed (inf_gossip_core_get_swim (self->core), now_us);
 }
 
 gint64

@@ -3,6 +3,13 @@
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-source-limiter.h"
 
+struct _InfGossipCore
+{
+  InfSwim *swim;
+  InfSealer *sealer;
+  InfSourceLimiter *limiter;
+};
+
 /**
  * inf_gossip_core_new:
  * @session: a number that identifies this run; must be greater than in every earlier run of this
@@ -36,6 +43,18 @@ inf_gossip_core_free (InfGossipCore *core)
   inf_sealer_free (core->sealer);
   inf_source_limiter_free (core->limiter);
   g_free (core);
+}
+
+InfSwim *
+inf_gossip_core_get_swim (InfGossipCore *core)
+{
+  return core->swim;
+}
+
+InfSealer *
+inf_gossip_core_get_sealer (InfGossipCore *core)
+{
+  return core->sealer;
 }
 
 /**
@@ -149,7 +168,7 @@ learn_session (InfGossipCore *core, const InfPeerId *id)
   const InfPeer *peer = inf_roster_find (inf_swim_get_roster (core->swim), hint);
 
   if (peer)
-    inf_sealer_learn_session (core->sealer, hint, peer->record->session);
+    inf_sealer_learn_session (core->sealer, hint, inf_peer_record_get_session (peer->record));
 }
 
 /**

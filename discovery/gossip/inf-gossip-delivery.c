@@ -51,7 +51,7 @@ inf_gossip_deliver (InfGossip *self, const InfSwimAction *action)
 static gboolean
 is_published_address (InfGossip *self, const InfPeerId *id, const InfAddress *address)
 {
-  const InfRoster *roster = inf_swim_get_roster (self->core->swim);
+  const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (id));
 
   return peer && inf_peer_record_has_address (peer->record, address);
@@ -66,7 +66,8 @@ inf_gossip_tcp_probed (InfGossip *self, const InfPeerId *peer, const InfAddress 
 {
   if (tcp_probe == INF_SWIM_TCP_PROBE_REFUSED && !is_published_address (self, peer, address))
     tcp_probe = INF_SWIM_TCP_PROBE_NO_RESPONSE;
-  inf_swim_tcp_probed (self->core->swim, peer, tcp_probe, g_get_monotonic_time ());
+  inf_swim_tcp_probed (inf_gossip_core_get_swim (self->core), peer, tcp_probe,
+                       g_get_monotonic_time ());
 }
 
 /* Starts a TCP probe of the peer in @action. If the action's address is only a placeholder for a
@@ -75,7 +76,7 @@ void
 inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action)
 {
   InfAddress addresses[INF_PEER_RECORD_MAX_ADDRESSES];
-  const InfRoster *roster = inf_swim_get_roster (self->core->swim);
+  const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (&action->peer));
 
   if (!inf_address_is_link (&action->address))

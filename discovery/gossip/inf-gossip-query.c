@@ -71,7 +71,7 @@ inf_gossip_count_others (InfGossip *self)
 {
   if (!self->core)
     return 0;
-  return inf_roster_count_live (inf_swim_get_roster (self->core->swim)) - 1;
+  return inf_roster_count_live (inf_swim_get_roster (inf_gossip_core_get_swim (self->core))) - 1;
 }
 
 /* Returns whether at least one peer is alive and not suspected. */
@@ -79,7 +79,9 @@ gboolean
 inf_gossip_has_alive_peers (InfGossip *self)
 {
   return self->core
-         && inf_roster_count_in_state (inf_swim_get_roster (self->core->swim), INF_PEER_ALIVE) > 1;
+         && inf_roster_count_in_state (inf_swim_get_roster (inf_gossip_core_get_swim (self->core)),
+                                       INF_PEER_ALIVE)
+                > 1;
 }
 
 /* Returns: (transfer none): the membership that was passed to inf_gossip_new() */
@@ -92,7 +94,8 @@ inf_gossip_get_membership (InfGossip *self)
 static InfPeerInfo *
 describe (InfGossip *self, const InfPeer *peer)
 {
-  InfPeerInfo *info = inf_peer_to_info (peer, inf_swim_get_roster (self->core->swim));
+  InfPeerInfo *info
+      = inf_peer_to_info (peer, inf_swim_get_roster (inf_gossip_core_get_swim (self->core)));
 
   inf_set_string (&info->name, g_strdup (inf_node_name_get (self->membership, peer->certificate)));
   return info;
@@ -113,7 +116,7 @@ inf_gossip_list (InfGossip *self)
 
   if (!self->core)
     return list;
-  const InfRoster *roster = inf_swim_get_roster (self->core->swim);
+  const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   inf_roster_iter_init (&iter, roster, 0);
   while ((peer = inf_roster_iter_next (&iter)))
     g_ptr_array_add (list, describe (self, peer));
@@ -133,7 +136,7 @@ inf_gossip_lookup_address (InfGossip *self, const char *address)
 
   if (!self->core || !inf_address_from_text (address, INF_GOSSIP_DEFAULT_PORT, &parsed))
     return NULL;
-  const InfSwim *swim = self->core->swim;
+  const InfSwim *swim = inf_gossip_core_get_swim (self->core);
   const InfPeer *peer = inf_swim_find_seed_peer (swim, &parsed);
   return peer ? describe (self, peer) : NULL;
 }
@@ -148,9 +151,9 @@ inf_gossip_lookup (InfGossip *self, const InfPeerId *id)
 {
   if (!self->core)
     return NULL;
-  const InfRoster *roster = inf_swim_get_roster (self->core->swim);
+  const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (id));
-  if (!peer || !inf_peer_id_equal (&peer->record->peer_id, id))
+  if (!peer || !inf_peer_id_equal (inf_peer_record_get_peer_id (peer->record), id))
     return NULL;
   return describe (self, peer);
 }

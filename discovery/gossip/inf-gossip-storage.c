@@ -168,10 +168,10 @@ restore_seeds (InfGossipStorage *storage, const GPtrArray *former, InfSwim *swim
 void
 inf_gossip_storage_restore (InfGossipStorage *storage, InfGossipCore *core, gint64 now_us)
 {
-  InfSwim *swim = core->swim;
+  InfSwim *swim = inf_gossip_core_get_swim (core);
   g_autoptr (InfGossipState) loaded = g_steal_pointer (&storage->loaded);
 
-  inf_sealer_restore_windows (core->sealer, loaded->windows);
+  inf_sealer_restore_windows (inf_gossip_core_get_sealer (core), loaded->windows);
   for (guint i = 0; i < storage->peers->len; i++)
     {
       const InfGossipStatePeer *peer = storage->peers->pdata[i];
@@ -190,7 +190,7 @@ inf_gossip_storage_restore (InfGossipStorage *storage, InfGossipCore *core, gint
 gboolean
 inf_gossip_storage_needs_save (const InfGossipStorage *storage, InfGossipCore *core)
 {
-  const InfSwim *swim = core->swim;
+  const InfSwim *swim = inf_gossip_core_get_swim (core);
 
   return inf_swim_get_session (swim) > storage->session
          || (guint64)inf_swim_get_incarnation (swim) + INCARNATION_RESERVE / 2
@@ -205,7 +205,7 @@ append_peer (GPtrArray *peers, const InfPeer *peer)
     .has_address = contact->is_confirmed && !inf_address_is_link (&contact->address),
     .address = contact->address,
     .certificate = peer->certificate->bytes,
-    .record = peer->record->bytes,
+    .record = inf_peer_record_get_bytes (peer->record),
   };
 
   g_ptr_array_add (peers, inf_record_copy (&inf_gossip_state_peer_type, &saved));
@@ -243,7 +243,7 @@ choose_peers (InfGossipStorage *storage, const InfSwim *swim)
     {
       InfGossipStatePeer *saved = storage->peers->pdata[i];
       for (guint k = 0; k < unseen->len; k++)
-        if (g_bytes_equal (saved->record, ((InfPeerRecord *)unseen->pdata[k])->bytes))
+        if (g_bytes_equal (saved->record, inf_peer_record_get_bytes (unseen->pdata[k])))
           g_ptr_array_add (peers, inf_record_ref (saved));
     }
   set_peers (storage, peers);
@@ -253,14 +253,14 @@ choose_peers (InfGossipStorage *storage, const InfSwim *swim)
 static InfGossipState *
 gather_state (InfGossipStorage *storage, InfGossipCore *core)
 {
-  InfSwim *swim = core->swim;
+  InfSwim *swim = inf_gossip_core_get_swim (core);
   guint32 incarnation = inf_swim_get_incarnation (swim);
   InfGossipState *state = inf_record_new (&inf_gossip_state_type);
 
   state->incarnation = incarnation + MIN (INCARNATION_RESERVE, G_MAXUINT32 - incarnation);
   state->session = storage->session = MAX (storage->session, inf_swim_get_session (swim));
   state->place = storage->place;
-  inf_sealer_save_windows (core->sealer, state->windows);
+  inf_sealer_save_windows (inf_gossip_core_get_sealer (core), state->windows);
   choose_peers (storage, swim);
   for (guint i = 0; i < storage->peers->len; i++)
     g_ptr_array_add (state->peers, inf_record_ref (storage->peers->pdata[i]));

@@ -193,7 +193,7 @@ act (InfGossip *self, const InfSwimAction *action)
 static void
 schedule (InfGossip *self)
 {
-  gint64 deadline_us = inf_swim_get_deadline_us (self->core->swim);
+  gint64 deadline_us = inf_swim_get_deadline_us (inf_gossip_core_get_swim (self->core));
 
   deadline_us = MIN (deadline_us, MIN (self->refresh_us, self->save_us));
   deadline_us = MIN (deadline_us, inf_clone_watch_get_deadline_us (self->clone_watch));
@@ -273,8 +273,9 @@ detect_resume (InfGossip *self)
     return;
   g_message ("resumed after being suspended or stopped for %.1f s",
              (double)(MAX (slept_us, 0) + MAX (late_us, 0)) / G_USEC_PER_SEC);
-  inf_swim_set_wall_clock (self->core->swim, g_get_real_time (), now_us);
-  inf_swim_resumed (self->core->swim, MAX (slept_us, 0) + MAX (late_us, 0), now_us);
+  inf_swim_set_wall_clock (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
+  inf_swim_resumed (inf_gossip_core_get_swim (self->core), MAX (slept_us, 0) + MAX (late_us, 0),
+                    now_us);
   self->deadline_us = now_us;
   self->refresh_us = now_us;
 }
@@ -384,7 +385,7 @@ static void
 publish_address (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 {
   if (!lookup || g_str_equal (lookup->text, self->public_address))
-    inf_swim_set_public_address (self->core->swim, self->public_address, ip,
+    inf_swim_set_public_address (inf_gossip_core_get_swim (self->core), self->public_address, ip,
                                  g_get_monotonic_time ());
 }
 
@@ -433,7 +434,7 @@ add_invited (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 static void
 greet (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 {
-  inf_swim_greet (self->core->swim, lookup->hint, ip, g_get_monotonic_time ());
+  inf_swim_greet (inf_gossip_core_get_swim (self->core), lookup->hint, ip, g_get_monotonic_time ());
 }
 
 /**
@@ -447,7 +448,7 @@ greet (InfGossip *self, const Lookup *lookup, const InfAddress *ip)
 gboolean
 inf_gossip_seek_relay (InfGossip *self)
 {
-  InfSwim *swim = self->core ? self->core->swim : NULL;
+  InfSwim *swim = self->core ? inf_gossip_core_get_swim (self->core) : NULL;
   InfPeerRecord *record = swim ? inf_swim_choose_absent_relay (swim) : NULL;
   InfAddress targets[INF_PEER_RECORD_MAX_TARGETS];
 
@@ -472,7 +473,7 @@ inf_gossip_greet_dead (InfGossip *self, guint n_peers)
 {
   if (!self->core)
     return;
-  inf_swim_greet_dead (self->core->swim, n_peers, g_get_monotonic_time ());
+  inf_swim_greet_dead (inf_gossip_core_get_swim (self->core), n_peers, g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -489,11 +490,11 @@ refresh (InfGossip *self, gint64 now_us)
     inf_clone_watch_set_address (self->clone_watch, &addresses[0], now_us);
   if (!update_own_addresses (self, addresses, n_addresses))
     {
-      inf_swim_network_changed (self->core->swim, now_us);
+      inf_swim_network_changed (inf_gossip_core_get_swim (self->core), now_us);
       g_signal_emit_by_name (self, "network-changed");
     }
-  inf_swim_set_wall_clock (self->core->swim, g_get_real_time (), now_us);
-  inf_swim_set_addresses (self->core->swim, addresses, n_addresses, now_us);
+  inf_swim_set_wall_clock (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
+  inf_swim_set_addresses (inf_gossip_core_get_swim (self->core), addresses, n_addresses, now_us);
   refresh_public_address (self);
 }
 
@@ -519,7 +520,7 @@ on_timer (gpointer data)
   if (now_us >= self->refresh_us)
     refresh (self, now_us);
   inf_clone_watch_tick (self->clone_watch, now_us);
-  inf_swim_tick (self->core->swim, now_us);
+  inf_swim_tick (inf_gossip_core_get_swim (self->core), now_us);
   if (now_us >= self->save_us)
     {
       self->save_us = G_MAXINT64;
@@ -569,16 +570,17 @@ inf_gossip_start (InfGossip *self, GError **error)
                                     inf_gossip_socket_get_port (sockets), now_us, now_unix_us);
   self->socket = g_steal_pointer (&sockets);
   if (self->carry)
-    inf_swim_use_links (self->core->swim);
+    inf_swim_use_links (inf_gossip_core_get_swim (self->core));
   /* Set the addresses first. Setting the capacity announces this node to its peers, and a node
    * must not offer slots without an address. */
   InfAddress addresses[MAX_OWN_ADDRESSES] = { 0 };
   guint n_addresses = inf_interfaces_list_addresses (inf_gossip_socket_get_port (self->socket),
                                                      addresses, G_N_ELEMENTS (addresses));
-  inf_swim_set_addresses (self->core->swim, addresses, n_addresses, now_us);
+  inf_swim_set_addresses (inf_gossip_core_get_swim (self->core), addresses, n_addresses, now_us);
   if (self->capacity)
-    inf_swim_set_capacity (self->core->swim, self->capacity, now_us);
-  inf_swim_set_supernode (self->core->swim, self->supernode, self->is_relay, now_us);
+    inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), self->capacity, now_us);
+  inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, self->is_relay,
+                          now_us);
   inf_gossip_storage_restore (self->storage, self->core, now_us);
   self->clone_watch
       = inf_clone_watch_new (self->membership, self->core, self->socket, self->storage);
@@ -668,7 +670,7 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
 {
   if (!self->core)
     return;
-  inf_swim_send_message (self->core->swim, to, message);
+  inf_swim_send_message (inf_gossip_core_get_swim (self->core), to, message);
   if (!self->is_listening)
     run_actions (self);
 }
@@ -702,7 +704,8 @@ inf_gossip_set_supernode (InfGossip *self, InfSupernode supernode, gboolean is_r
   self->supernode = supernode;
   if (!self->core)
     return;
-  inf_swim_set_supernode (self->core->swim, supernode, is_relay, g_get_monotonic_time ());
+  inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), supernode, is_relay,
+                          g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -717,7 +720,7 @@ inf_gossip_set_away (InfGossip *self, gint64 until_unix_us)
 {
   if (!self->core)
     return;
-  inf_swim_set_away (self->core->swim, until_unix_us, g_get_monotonic_time ());
+  inf_swim_set_away (inf_gossip_core_get_swim (self->core), until_unix_us, g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -731,7 +734,7 @@ inf_gossip_leave (InfGossip *self)
 {
   if (!self->core)
     return;
-  inf_swim_leave (self->core->swim, g_get_monotonic_time ());
+  inf_swim_leave (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -771,7 +774,7 @@ inf_gossip_set_self (InfGossip *self, const InfPeerInfo *capacity)
   self->capacity = inf_peer_info_copy (capacity);
   if (!self->core)
     return;
-  inf_swim_set_capacity (self->core->swim, capacity, g_get_monotonic_time ());
+  inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), capacity, g_get_monotonic_time ());
   run_actions (self);
 }
 
@@ -790,7 +793,7 @@ add_seed (InfGossip *self, const char *address, gboolean is_manual, GError **err
     return TRUE;
   if (!inf_gossip_storage_save (self->storage, self->core, error))
     return FALSE;
-  inf_swim_add_seed (self->core->swim, &seed.address, g_get_monotonic_time ());
+  inf_swim_add_seed (inf_gossip_core_get_swim (self->core), &seed.address, g_get_monotonic_time ());
   run_actions (self);
   return TRUE;
 }
@@ -834,7 +837,7 @@ inf_gossip_send_membership_digest (InfGossip *self, guint64 digest, guint n_peer
 
   if (!self->core)
     return;
-  inf_swim_send_to_random (self->core->swim, n_peers, message);
+  inf_swim_send_to_random (inf_gossip_core_get_swim (self->core), n_peers, message);
   run_actions (self);
 }
 
@@ -844,7 +847,8 @@ inf_gossip_membership_changed (InfGossip *self, GBytes *statement)
 {
   if (!self->core)
     return;
-  inf_swim_membership_changed (self->core->swim, statement, g_get_monotonic_time ());
+  inf_swim_membership_changed (inf_gossip_core_get_swim (self->core), statement,
+                               g_get_monotonic_time ());
   run_actions (self);
   g_signal_emit_by_name (self, "membership-changed");
 }

@@ -70,7 +70,7 @@ inf_host_earnings_map (GtkWidget *widget)
   InfHostEarnings *self = INF_HOST_EARNINGS (widget);
 
   GTK_WIDGET_CLASS (inf_host_earnings_parent_class)->map (widget);
-  inf_usage_start (self->usage, self->model->service);
+  inf_usage_start (self->usage, inf_host_model_get_service (self->model));
 }
 
 static void

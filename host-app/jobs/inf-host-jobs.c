@@ -110,7 +110,7 @@ choose_past_page (InfHostJobs *self)
     page = "list";
   else if (!self->model->is_past_loaded)
     page = "loading";
-  else if (g_list_model_get_n_items (G_LIST_MODEL (self->model->past_leases)))
+  else if (g_list_model_get_n_items (inf_host_model_get_past_leases (self->model)))
     page = "no-match";
   gtk_stack_set_visible_child_name (self->stack, page);
 }
@@ -136,14 +136,14 @@ inf_host_jobs_map (GtkWidget *widget)
 
   GTK_WIDGET_CLASS (inf_host_jobs_parent_class)->map (widget);
   /* infinityd reports the usage and earnings of running jobs only along with samples. */
-  inf_service_hold_samples (self->model->service);
+  inf_service_hold_samples (inf_host_model_get_service (self->model));
   load_past_leases (self);
 }
 
 static void
 inf_host_jobs_unmap (GtkWidget *widget)
 {
-  inf_service_release_samples (INF_HOST_JOBS (widget)->model->service);
+  inf_service_release_samples (inf_host_model_get_service (INF_HOST_JOBS (widget)->model));
   GTK_WIDGET_CLASS (inf_host_jobs_parent_class)->unmap (widget);
 }
 
@@ -190,8 +190,8 @@ void
 inf_host_jobs_set_model (InfHostJobs *self, InfHostModel *model)
 {
   g_object_set (self, "model", model, NULL);
-  gtk_filter_list_model_set_model (self->shown_leases, G_LIST_MODEL (model->leases));
-  gtk_filter_list_model_set_model (self->shown_past, G_LIST_MODEL (model->past_leases));
+  gtk_filter_list_model_set_model (self->shown_leases, inf_host_model_get_leases (model));
+  gtk_filter_list_model_set_model (self->shown_past, inf_host_model_get_past_leases (model));
   inf_active_jobs_set_model (self->active, model, G_LIST_MODEL (self->shown_leases));
   g_signal_connect_object (model, "changed", G_CALLBACK (choose_past_page), self,
                            G_CONNECT_SWAPPED);

@@ -81,7 +81,8 @@ inf_lease_window_show (GtkWidget *parent, InfHostModel *model, InfLeaseItem *ite
 
   /* The log is deleted when the lease closes. */
   if (item->is_active)
-    adw_preferences_group_add (self->log, inf_host_log_new (model->service, item));
+    adw_preferences_group_add (self->log,
+                               inf_host_log_new (inf_host_model_get_service (model), item));
   else
     gtk_widget_set_visible (GTK_WIDGET (self->log), FALSE);
   gtk_window_present (GTK_WINDOW (self));

@@ -67,7 +67,7 @@ on_start_sharing (InfHostOverview *self)
 static void
 start_usage (InfHostOverview *self)
 {
-  inf_usage_start (self->usage, self->model->service);
+  inf_usage_start (self->usage, inf_host_model_get_service (self->model));
 }
 
 static void
@@ -119,6 +119,6 @@ inf_host_overview_set_model (InfHostOverview *self, InfHostModel *model, InfPeer
   g_signal_connect_object (pages, "unmap", G_CALLBACK (inf_usage_stop), self->usage,
                            G_CONNECT_SWAPPED);
   g_object_set (self, "model", model, NULL);
-  inf_active_jobs_set_model (self->jobs, model, G_LIST_MODEL (model->leases));
+  inf_active_jobs_set_model (self->jobs, model, inf_host_model_get_leases (model));
   inf_peer_graph_set_list (self->graph, peers);
 }

@@ -350,8 +350,10 @@ static void
 inf_host_sharing_map (GtkWidget *widget)
 {
   InfHostSharing *self = INF_HOST_SHARING (widget);
-  InfDBusNode1 *node = inf_service_get_proxy (self->model->service, INF_CONTRACT_NODE);
-  InfDBusHost1 *host = inf_service_get_proxy (self->model->service, INF_CONTRACT_HOST);
+  InfDBusNode1 *node
+      = inf_service_get_proxy (inf_host_model_get_service (self->model), INF_CONTRACT_NODE);
+  InfDBusHost1 *host
+      = inf_service_get_proxy (inf_host_model_get_service (self->model), INF_CONTRACT_HOST);
 
   GTK_WIDGET_CLASS (inf_host_sharing_parent_class)->map (widget);
   if (host)
@@ -521,7 +523,7 @@ inf_host_sharing_set_model (InfHostSharing *self, InfHostModel *model)
 {
   g_object_set (self, "model", model, NULL);
   inf_policy_editor_set_model (self->editor, model);
-  inf_sharing_switch_bind (self->hosting, model->service);
+  inf_sharing_switch_bind (self->hosting, inf_host_model_get_service (model));
   g_signal_connect_object (model, "changed", G_CALLBACK (fit_sliders), self, G_CONNECT_SWAPPED);
   fit_sliders (self);
 }

@@ -1,5 +1,26 @@
 #include "libinfinity/client/inf-copy-op.h"
 
+#include "common/inf-error.h"
+
+/**
+ * InfCopyOp:
+ *
+ * A cancellable file copy that infinityd performs for this app. Emits "changed" on progress. The
+ * call has no timeout, because large files take a long time, and infinityd finishes the copy even
+ * if the app exits.
+ */
+struct _InfCopyOp
+{
+  GObject parent_instance;
+
+  InfService *service;
+  char *id;
+  guint64 done_bytes;
+  guint64 total_bytes;
+  InfCopyOpDone done;
+  gpointer user_data;
+};
+
 G_DEFINE_FINAL_TYPE (InfCopyOp, inf_copy_op, G_TYPE_OBJECT)
 
 static void
@@ -51,6 +72,26 @@ inf_copy_op_new (InfService *service)
   if (copies)
     g_signal_connect_object (copies, "progress", G_CALLBACK (on_progress), self, 0);
   return self;
+}
+
+/* Returns the ID to pass as the last argument of the D-Bus method that performs the copy. */
+const char *
+inf_copy_op_get_id (InfCopyOp *self)
+{
+  return self->id;
+}
+
+guint64
+inf_copy_op_get_done_bytes (InfCopyOp *self)
+{
+  return self->done_bytes;
+}
+
+/* Returns the total size of the copy, or 0 while it is unknown. */
+guint64
+inf_copy_op_get_total_bytes (InfCopyOp *self)
+{
+  return self->total_bytes;
 }
 
 static void

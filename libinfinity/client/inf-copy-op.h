@@ -13,26 +13,11 @@ G_DECLARE_FINAL_TYPE (InfCopyOp, inf_copy_op, INF, COPY_OP, GObject)
  */
 typedef void (*InfCopyOpDone) (InfCopyOp *op, GVariant *reply, GError *error, gpointer user_data);
 
-/**
- * InfCopyOp:
- *
- * A cancellable file copy that infinityd performs for this app. Emits "changed" on progress. The
- * call has no timeout, because large files take a long time, and infinityd finishes the copy even
- * if the app exits.
- */
-struct _InfCopyOp
-{
-  GObject parent_instance;
-
-  InfService *service;
-  char *id;
-  guint64 done_bytes;
-  guint64 total_bytes;
-  InfCopyOpDone done;
-  gpointer user_data;
-};
-
 InfCopyOp *inf_copy_op_new (InfService *service);
+
+const char *inf_copy_op_get_id (InfCopyOp *self);
+guint64 inf_copy_op_get_done_bytes (InfCopyOp *self);
+guint64 inf_copy_op_get_total_bytes (InfCopyOp *self);
 
 void inf_copy_op_begin (InfCopyOp *self, gpointer proxy, const char *method, GVariant *arguments,
                         InfCopyOpDone done, gpointer user_data);

@@ -25,7 +25,8 @@ typedef struct
 static guint
 count (Probe *probe)
 {
-  return g_list_model_get_n_items (G_LIST_MODEL (probe->fixture->model->jobs));
+  return g_list_model_get_n_items (
+      G_LIST_MODEL (inf_client_model_get_jobs (probe->fixture->model)));
 }
 
 static void

@@ -25,7 +25,7 @@ hello_of (guint8 number)
   const InfHello hello = {
     .type = INF_HELLO_REQUEST,
     .certificate = certificate->bytes,
-    .record = record->bytes,
+    .record = inf_peer_record_get_bytes (record),
   };
 
   return inf_hello_encode (&hello);

@@ -58,8 +58,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   inf_gossip_core_receive_carried (core, g_bytes_get_data (carried, NULL),
                                    g_bytes_get_size (carried), id, 2);
   check_replies (core, &link);
-  inf_swim_add_saved_peer (core->swim, payload, payload, &from, 3);
-  inf_swim_tick (core->swim, G_USEC_PER_SEC);
+  inf_swim_add_saved_peer (inf_gossip_core_get_swim (core), payload, payload, &from, 3);
+  inf_swim_tick (inf_gossip_core_get_swim (core), G_USEC_PER_SEC);
   while (TRUE)
     {
       g_autoptr (InfSwimAction) action = inf_gossip_core_next_action (core);

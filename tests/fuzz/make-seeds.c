@@ -97,7 +97,7 @@ make_record (guint8 number)
     .capacity = capacity,
   };
   g_autoptr (InfPeerRecord) record = inf_peer_record_new (keypair, grid, &draft);
-  return g_bytes_ref (record->bytes);
+  return g_bytes_ref (inf_peer_record_get_bytes (record));
 }
 
 static guint64

@@ -51,7 +51,8 @@ test_ended_job_moves_to_history (InfHostFixture *fixture, gconstpointer data)
                          g_variant_new_parsed ("({'id': <'lease2'>, 'state': <'closed'>,"
                                                " 'ended-unix': <@x 1700000000000000>},)"));
   INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "taskmult for elm"));
-  g_assert_cmpuint (g_list_model_get_n_items (G_LIST_MODEL (fixture->model->past_leases)), ==, 1);
+  g_assert_cmpuint (g_list_model_get_n_items (inf_host_model_get_past_leases (fixture->model)), ==,
+                    1);
   inf_desktop_node_emit (fixture->node, "Host1.LeaseChanged",
                          g_variant_new_parsed ("({'id': <'lease1'>, 'state': <'stopped'>},)"));
   INF_GUI_WAIT (
@@ -143,7 +144,7 @@ test_jobs_are_listed (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_add_past (fixture->node, 2000);
   inf_host_fixture_open_page (fixture, "jobs");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
-  INF_GUI_WAIT (g_list_model_get_n_items (G_LIST_MODEL (fixture->model->past_leases)) == 2000);
+  INF_GUI_WAIT (g_list_model_get_n_items (inf_host_model_get_past_leases (fixture->model)) == 2000);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Job ended"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The owner stopped it"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "47 minutes ago"));

@@ -39,7 +39,7 @@ meet (InfSwim *swim, const InfScenarioOptions *options, guint number, guint run)
   const InfHello hello = {
     .type = INF_HELLO_REPLY,
     .certificate = self->certificate->bytes,
-    .record = self->record->bytes,
+    .record = inf_peer_record_get_bytes (self->record),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);
   InfAddress from;

@@ -21,10 +21,11 @@ typedef struct
 static gboolean
 is_new_enough (const InfPeer *peer, const Watch *watched)
 {
-  guint32 incarnation = peer->record->incarnation;
+  guint32 incarnation = inf_peer_record_get_incarnation (peer->record);
 
   return incarnation > watched->incarnation
-         || (incarnation == watched->incarnation && peer->record->sequence >= watched->sequence);
+         || (incarnation == watched->incarnation
+             && inf_peer_record_get_sequence (peer->record) >= watched->sequence);
 }
 
 static void
@@ -59,8 +60,8 @@ change_one (InfSim *sim, Watch *watched, guint price, InfSimRow *row)
 
   watched->source = inf_scenario_draw_running (sim);
   const InfPeer *self = inf_sim_find_peer (sim, watched->source, watched->source);
-  watched->incarnation = self->record->incarnation;
-  watched->sequence = self->record->sequence + 1;
+  watched->incarnation = inf_peer_record_get_incarnation (self->record);
+  watched->sequence = inf_peer_record_get_sequence (self->record) + 1;
   watched->n_having = 0;
   memset (watched->has_it, 0, n_nodes);
   capacity->price_ucredits = price;

@@ -19,7 +19,7 @@ on_unread_message (InfConversationList *list, InfConversation *conversation, Inf
                    gpointer application)
 {
   const InfChatLineInfo *info = inf_chat_line_get_info (line);
-  const char *room = conversation->room;
+  const char *room = inf_conversation_get_room (conversation);
   GSettings *settings = inf_application_get_settings (application);
   /* Translators: title of a chat notification; the author's name, then the room's name */
   g_autofree char *title = g_strdup_printf (_ ("%s in %s"), info->author, room);
@@ -47,7 +47,7 @@ withdraw_read (InfConversationList *list, gpointer application)
     {
       InfConversation *conversation = inf_conversation_list_find (list, room);
       g_autofree char *id = make_notification_id (room);
-      if (conversation && conversation->n_unread)
+      if (conversation && inf_conversation_get_n_unread (conversation))
         continue;
       inf_notification_withdraw (application, id);
       g_hash_table_iter_remove (&iter);

@@ -67,10 +67,10 @@ show_room_row (InfConversation *conversation, gpointer user_data)
 {
   AdwActionRow *row = user_data;
   GtkLabel *unread = g_object_get_data (G_OBJECT (row), "unread");
-  guint n_unread = conversation->n_unread;
+  guint n_unread = inf_conversation_get_n_unread (conversation);
   guint n_people = inf_conversation_count_people (conversation);
-  const char *server = conversation->server;
-  const char *problem = conversation->problem;
+  const char *server = inf_conversation_get_server (conversation);
+  const char *problem = inf_conversation_get_problem (conversation);
   g_autofree char *count = g_strdup_printf ("%u", n_unread);
   g_autofree char *people
       = n_people ? g_strdup_printf (ngettext ("%u member", "%u members", n_people), n_people)
@@ -97,7 +97,7 @@ make_row (gpointer item, gpointer user_data)
 
   /* The room's name comes from another node and must not be parsed as markup. */
   adw_preferences_row_set_use_markup (ADW_PREFERENCES_ROW (row), FALSE);
-  adw_preferences_row_set_title (ADW_PREFERENCES_ROW (row), ((InfConversation *)item)->room);
+  adw_preferences_row_set_title (ADW_PREFERENCES_ROW (row), inf_conversation_get_room (item));
   gtk_list_box_row_set_activatable (GTK_LIST_BOX_ROW (row), TRUE);
   gtk_widget_add_css_class (unread, "unread");
   gtk_widget_set_valign (unread, GTK_ALIGN_CENTER);

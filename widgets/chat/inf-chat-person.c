@@ -2,6 +2,19 @@
 
 #include "widgets/chat/inf-chat-format.h"
 
+/**
+ * InfChatPerson:
+ *
+ * Another member of a room.
+ */
+struct _InfChatPerson
+{
+  GObject parent_instance;
+
+  char *id;
+  char *name;
+};
+
 G_DEFINE_FINAL_TYPE (InfChatPerson, inf_chat_person, G_TYPE_OBJECT)
 
 static void
@@ -32,4 +45,16 @@ inf_chat_person_new (const char *id, const char *name)
   self->id = g_strdup (id);
   self->name = inf_chat_format_clean (name);
   return self;
+}
+
+const char *
+inf_chat_person_get_id (InfChatPerson *self)
+{
+  return self->id;
+}
+
+const char *
+inf_chat_person_get_name (InfChatPerson *self)
+{
+  return self->name;
 }

@@ -6,17 +6,7 @@
 
 G_DECLARE_FINAL_TYPE (InfChatPerson, inf_chat_person, INF, CHAT_PERSON, GObject)
 
-/**
- * InfChatPerson:
- *
- * Another member of a room.
- */
-struct _InfChatPerson
-{
-  GObject parent_instance;
-
-  char *id;
-  char *name;
-};
-
 InfChatPerson *inf_chat_person_new (const char *id, const char *name);
+
+const char *inf_chat_person_get_id (InfChatPerson *self);
+const char *inf_chat_person_get_name (InfChatPerson *self);

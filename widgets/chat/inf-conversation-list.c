@@ -83,7 +83,7 @@ InfConversation *
 inf_conversation_list_find (InfConversationList *self, const char *room)
 {
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
-    if (g_str_equal (peek_room (self, i)->room, room))
+    if (g_str_equal (inf_conversation_get_room (peek_room (self, i)), room))
       return peek_room (self, i);
   return NULL;
 }
@@ -97,7 +97,8 @@ on_unread_message (InfConversation *conversation, InfChatLine *line, gpointer us
 static int
 compare_names (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  return g_utf8_collate (((const InfConversation *)a)->room, ((const InfConversation *)b)->room);
+  return g_utf8_collate (inf_conversation_get_room ((gpointer)a),
+                         inf_conversation_get_room ((gpointer)b));
 }
 
 /* Finds or adds the conversation for @name (transfer none). */
@@ -208,8 +209,8 @@ inf_conversation_list_enter (InfConversationList *self, InfConversation *convers
   if (!chat)
     return;
   inf_conversation_begin (conversation);
-  inf_dbus_chat1_call_enter (chat, conversation->room, self->cancellable, on_entered,
-                             call_new (self, conversation, NULL));
+  inf_dbus_chat1_call_enter (chat, inf_conversation_get_room (conversation), self->cancellable,
+                             on_entered, call_new (self, conversation, NULL));
 }
 
 void
@@ -283,8 +284,8 @@ inf_conversation_list_close (InfConversationList *self, InfConversation *convers
   InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
 
   if (chat)
-    inf_dbus_chat1_call_close (chat, conversation->room, self->cancellable, on_reply,
-                               g_object_ref (self));
+    inf_dbus_chat1_call_close (chat, inf_conversation_get_room (conversation), self->cancellable,
+                               on_reply, g_object_ref (self));
 }
 
 static void
@@ -382,7 +383,7 @@ on_event (InfDBusChat1 *chat, guint session, GVariant *event, gpointer user_data
   if (!room)
     return;
   inf_conversation_handle_event (room, event);
-  if (room->state == INF_CONVERSATION_ENDED)
+  if (inf_conversation_get_state (room) == INF_CONVERSATION_ENDED)
     g_hash_table_remove (self->sessions, GUINT_TO_POINTER (session));
 }
 
@@ -427,7 +428,8 @@ update_rooms (InfConversationList *self, GVariant *rows)
   for (guint i = get_n_items (G_LIST_MODEL (self)); i > 0; i--)
     {
       InfConversation *room = peek_room (self, i - 1);
-      if (room->state == INF_CONVERSATION_AWAY && !g_hash_table_contains (open, room->room))
+      if (inf_conversation_get_state (room) == INF_CONVERSATION_AWAY
+          && !g_hash_table_contains (open, inf_conversation_get_room (room)))
         g_list_store_remove (self->rooms, i - 1);
     }
   g_hash_table_iter_init (&iter, open);
@@ -589,6 +591,6 @@ inf_conversation_list_count_unread (InfConversationList *self)
   guint n_unread = 0;
 
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
-    n_unread += peek_room (self, i)->n_unread;
+    n_unread += inf_conversation_get_n_unread (peek_room (self, i));
   return n_unread;
 }

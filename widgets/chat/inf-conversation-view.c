@@ -44,11 +44,11 @@ G_DEFINE_FINAL_TYPE (InfConversationView, inf_conversation_view, ADW_TYPE_BIN)
 static const char *
 choose_page (InfConversationView *self)
 {
-  GListModel *lines = G_LIST_MODEL (self->conversation->lines);
+  GListModel *lines = inf_conversation_get_lines (self->conversation);
 
   if (g_list_model_get_n_items (lines))
     return "lines";
-  if (self->conversation->state == INF_CONVERSATION_ENTERING)
+  if (inf_conversation_get_state (self->conversation) == INF_CONVERSATION_ENTERING)
     return "entering";
   return "empty";
 }
@@ -57,19 +57,19 @@ choose_page (InfConversationView *self)
 static char *
 describe_people (InfConversation *conversation)
 {
-  GListModel *people = G_LIST_MODEL (conversation->people);
-  const char *typing = conversation->typing;
+  GListModel *people = inf_conversation_get_people (conversation);
+  const char *typing = inf_conversation_get_typing (conversation);
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
   if (typing)
     /* Translators: %s is the name of a member of a chat room */
     return g_strdup_printf (_ ("%s is typing…"), typing);
-  if (conversation->state != INF_CONVERSATION_IN)
+  if (inf_conversation_get_state (conversation) != INF_CONVERSATION_IN)
     return g_strdup ("");
   for (guint i = 0; i < g_list_model_get_n_items (people); i++)
     {
       g_autoptr (InfChatPerson) person = g_list_model_get_item (people, i);
-      g_strv_builder_add (builder, person->name);
+      g_strv_builder_add (builder, inf_chat_person_get_name (person));
     }
   g_auto (GStrv) names = g_strv_builder_end (builder);
   return inf_chat_format_people ((const char *const *)names);
@@ -78,12 +78,12 @@ describe_people (InfConversation *conversation)
 static void
 show_conversation (InfConversationView *self)
 {
-  InfConversationState state = self->conversation->state;
+  InfConversationState state = inf_conversation_get_state (self->conversation);
   g_autofree char *status = describe_people (self->conversation);
-  const char *problem = self->conversation->problem;
+  const char *problem = inf_conversation_get_problem (self->conversation);
   gboolean is_over = state == INF_CONVERSATION_ENDED || state == INF_CONVERSATION_AWAY;
 
-  gtk_label_set_text (self->room, self->conversation->room);
+  gtk_label_set_text (self->room, inf_conversation_get_room (self->conversation));
   gtk_label_set_text (self->status, status);
   gtk_widget_set_visible (GTK_WIDGET (self->status), *status != '\0');
   gtk_widget_set_visible (self->notice, is_over || problem);
@@ -93,7 +93,7 @@ show_conversation (InfConversationView *self)
   gtk_stack_set_visible_child_name (self->stack, choose_page (self));
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.leave", !is_over);
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.close",
-                                 !is_over && self->conversation->is_serving);
+                                 !is_over && inf_conversation_is_serving (self->conversation));
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.send",
                                  state == INF_CONVERSATION_IN || state == INF_CONVERSATION_LOST);
 }
@@ -138,7 +138,7 @@ add_button (GtkWidget *row, const char *icon, char *text, const char *action, GV
 static GtkWidget *
 make_person (gpointer item, gpointer user_data)
 {
-  const char *id = ((InfChatPerson *)item)->id, *name = ((InfChatPerson *)item)->name;
+  const char *id = inf_chat_person_get_id (item), *name = inf_chat_person_get_name (item);
   GtkWidget *box = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);
   GtkWidget *label = gtk_label_new (name);
   GtkWidget *row = gtk_list_box_row_new ();
@@ -355,9 +355,9 @@ inf_conversation_view_set_conversation (InfConversationView *self, InfConversati
   g_signal_connect_object (conversation, "refused", G_CALLBACK (on_refused), self, 0);
   gtk_editable_set_text (self->entry, "");
   set_target (self, NULL, NULL);
-  gtk_list_box_bind_model (self->people, G_LIST_MODEL (conversation->people), make_person, NULL,
-                           NULL);
-  inf_chat_transcript_set_model (self->lines, G_LIST_MODEL (conversation->lines));
+  gtk_list_box_bind_model (self->people, inf_conversation_get_people (conversation), make_person,
+                           NULL, NULL);
+  inf_chat_transcript_set_model (self->lines, inf_conversation_get_lines (conversation));
   show_conversation (self);
   update_read (self);
 }

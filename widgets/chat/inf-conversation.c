@@ -10,6 +10,34 @@
 #define MAX_LINES 500
 #define TYPING_SHOWN_MS 4000
 
+/**
+ * InfConversation:
+ *
+ * The model of one room: its messages, members and unread count. It is updated from Chat1 events
+ * and makes no D-Bus calls.
+ *
+ * Signals: "changed" when anything other than the list models changes; "unread-message" with an
+ * #InfChatLine when another member's message arrives while the room is not being read; "refused"
+ * with the text of a refused message.
+ */
+struct _InfConversation
+{
+  GObject parent_instance;
+
+  char *room;
+  InfConversationState state;
+  char *problem;
+  char *server;
+  guint n_known;      /* member count from the room list, until we enter */
+  GListStore *lines;  /* of InfChatLine; unconfirmed messages come last */
+  GListStore *people; /* of InfChatPerson: the other members that are in the room */
+  char *typing;       /* name of the member that is typing */
+  guint typing_id;
+  guint n_unread;
+  gboolean is_read; /* the user is viewing the room */
+  gboolean is_serving;
+};
+
 G_DEFINE_FINAL_TYPE (InfConversation, inf_conversation, G_TYPE_OBJECT)
 
 static void
@@ -56,11 +84,58 @@ inf_conversation_new (const char *room)
   return self;
 }
 
+const char *
+inf_conversation_get_room (InfConversation *self)
+{
+  return self->room;
+}
+
+InfConversationState
+inf_conversation_get_state (InfConversation *self)
+{
+  return self->state;
+}
+
 /* Returns whether this app is in the room or is connecting to it. */
 gboolean
 inf_conversation_is_active (InfConversation *self)
 {
   return self->state != INF_CONVERSATION_AWAY && self->state != INF_CONVERSATION_ENDED;
+}
+
+/* Returns why the connection was lost or the session ended, or NULL. */
+const char *
+inf_conversation_get_problem (InfConversation *self)
+{
+  return self->problem;
+}
+
+/* Returns the name of the node that serves the room, or NULL. */
+const char *
+inf_conversation_get_server (InfConversation *self)
+{
+  return self->server;
+}
+
+/* Returns the name of the member that is typing, or NULL. */
+const char *
+inf_conversation_get_typing (InfConversation *self)
+{
+  return self->typing;
+}
+
+/* Returns a model of InfChatLine (transfer none). */
+GListModel *
+inf_conversation_get_lines (InfConversation *self)
+{
+  return G_LIST_MODEL (self->lines);
+}
+
+/* Returns the other members as a model of InfChatPerson (transfer none). */
+GListModel *
+inf_conversation_get_people (InfConversation *self)
+{
+  return G_LIST_MODEL (self->people);
 }
 
 static gboolean
@@ -69,7 +144,7 @@ find_person (GListStore *people, const char *id, guint *ret_index)
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (people)); i++)
     {
       g_autoptr (InfChatPerson) person = g_list_model_get_item (G_LIST_MODEL (people), i);
-      if (!g_str_equal (person->id, id))
+      if (!g_str_equal (inf_chat_person_get_id (person), id))
         continue;
       *ret_index = i;
       return TRUE;
@@ -84,6 +159,19 @@ inf_conversation_count_people (InfConversation *self)
   if (!inf_conversation_is_active (self))
     return self->n_known;
   return g_list_model_get_n_items (G_LIST_MODEL (self->people)) + 1;
+}
+
+guint
+inf_conversation_get_n_unread (InfConversation *self)
+{
+  return self->n_unread;
+}
+
+/* Returns whether this node serves the room, and so can close it. */
+gboolean
+inf_conversation_is_serving (InfConversation *self)
+{
+  return self->is_serving;
 }
 
 /* Updates the server, which may be NULL, and the member count from the room list. */

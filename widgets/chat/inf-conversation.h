@@ -25,38 +25,19 @@ typedef enum
 
 G_DECLARE_FINAL_TYPE (InfConversation, inf_conversation, INF, CONVERSATION, GObject)
 
-/**
- * InfConversation:
- *
- * The model of one room: its messages, members and unread count. It is updated from Chat1 events
- * and makes no D-Bus calls.
- *
- * Signals: "changed" when anything other than the list models changes; "unread-message" with an
- * #InfChatLine when another member's message arrives while the room is not being read; "refused"
- * with the text of a refused message.
- */
-struct _InfConversation
-{
-  GObject parent_instance;
-
-  char *room;
-  InfConversationState state;
-  char *problem;
-  char *server;
-  guint n_known;      /* member count from the room list, until we enter */
-  GListStore *lines;  /* of InfChatLine; unconfirmed messages come last */
-  GListStore *people; /* of InfChatPerson: the other members that are in the room */
-  char *typing;       /* name of the member that is typing */
-  guint typing_id;
-  guint n_unread;
-  gboolean is_read; /* the user is viewing the room */
-  gboolean is_serving;
-};
-
 InfConversation *inf_conversation_new (const char *room);
 
+const char *inf_conversation_get_room (InfConversation *self);
+InfConversationState inf_conversation_get_state (InfConversation *self);
 gboolean inf_conversation_is_active (InfConversation *self);
+const char *inf_conversation_get_problem (InfConversation *self);
+const char *inf_conversation_get_server (InfConversation *self);
+const char *inf_conversation_get_typing (InfConversation *self);
+GListModel *inf_conversation_get_lines (InfConversation *self);
+GListModel *inf_conversation_get_people (InfConversation *self);
 guint inf_conversation_count_people (InfConversation *self);
+guint inf_conversation_get_n_unread (InfConversation *self);
+gboolean inf_conversation_is_serving (InfConversation *self);
 
 void inf_conversation_set_known (InfConversation *self, const char *server, guint n_people);
 void inf_conversation_set_read (InfConversation *self, gboolean is_read);

@@ -185,17 +185,17 @@ require_files (InfTransferList *self)
 static void
 on_copy_progress (InfCopyOp *op, InfTransferList *self)
 {
-  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), op->id);
+  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), inf_copy_op_get_id (op));
 
   if (item && item->is_running && !item->is_sent)
-    set_progress (item, op->done_bytes, op->total_bytes);
+    set_progress (item, inf_copy_op_get_done_bytes (op), inf_copy_op_get_total_bytes (op));
 }
 
 static void
 on_operation_ended (InfCopyOp *op, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (InfTransferList) self = user_data;
-  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), op->id);
+  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), inf_copy_op_get_id (op));
 
   if (error)
     end (item, inf_error_is_cancelled (error) ? INF_TRANSFER_CANCELLED : INF_TRANSFER_FAILED,
@@ -203,7 +203,7 @@ on_operation_ended (InfCopyOp *op, GVariant *reply, GError *error, gpointer user
   else
     end (item, INF_TRANSFER_DONE, NULL);
   announce (self, item);
-  g_hash_table_remove (self->operations, op->id);
+  g_hash_table_remove (self->operations, inf_copy_op_get_id (op));
   if (g_application_get_default ())
     g_application_release (g_application_get_default ());
 }
@@ -227,7 +227,7 @@ begin_operation (InfTransferList *self, InfTransferKind kind, const char *first,
       return;
     }
   InfCopyOp *op = inf_copy_op_new (self->service);
-  const char *id = op->id;
+  const char *id = inf_copy_op_get_id (op);
   g_autofree char *name = g_path_get_basename (path);
   const InfTransferView view = { .id = id,
                                  .name = name,

@@ -42,6 +42,17 @@ inf_http_call_free (InfHttpCall *call)
 }
 
 /**
+ * inf_http_call_get_name:
+ *
+ * Returns: (nullable): the path parameter that matches the route's `{…}`, as valid UTF-8
+ */
+const char *
+inf_http_call_get_name (InfHttpCall *call)
+{
+  return call->name;
+}
+
+/**
  * inf_http_call_get_header:
  * @name: in lowercase
  *
@@ -141,6 +152,20 @@ inf_http_call_read_query (InfHttpCall *call, const InfRecordType *type, GError *
   return inf_record_from_variant (type, g_variant_dict_end (&dict), error);
 }
 
+GBytes *
+inf_http_call_get_body (InfHttpCall *call)
+{
+  return call->body;
+}
+
+/* Returns the JSON body of a POST request, or %NULL if the body is not JSON (see
+ * InfHttpRoute.body_type). */
+JsonObject *
+inf_http_call_get_object (InfHttpCall *call)
+{
+  return call->object;
+}
+
 /**
  * inf_http_call_accepts:
  *
@@ -152,6 +177,27 @@ inf_http_call_accepts (InfHttpCall *call, const char *type)
   const char *accept = inf_http_call_get_header (call, "accept");
 
   return accept && strstr (accept, type);
+}
+
+InfWebCaller
+inf_http_call_get_caller (InfHttpCall *call)
+{
+  return call->caller;
+}
+
+/* Returns the name of the guest node that the caller's token was issued to, or %NULL if the
+ * caller is the owner. */
+const char *
+inf_http_call_get_node (InfHttpCall *call)
+{
+  return call->node;
+}
+
+/* Returns the client's IP address. */
+const char *
+inf_http_call_get_remote_address (InfHttpCall *call)
+{
+  return call->remote_address;
 }
 
 void

@@ -13,13 +13,13 @@ struct _InfHttpCall
   void (*on_response) (InfHttpCall *call); /* passes the call back to the server thread */
 
   const InfHttpRoute *route;
-  char *name;           /* the part of the path that matches the route's {…} */
-  GHashTable *query;    /* decoded name → NULL-terminated GPtrArray of its values */
-  GHashTable *headers;  /* by lowercase name; repeated headers are joined with commas */
-  char *remote_address; /* the client's IP address */
+  char *name;          /* the part of the path that matches the route's {…} */
+  GHashTable *query;   /* decoded name → NULL-terminated GPtrArray of its values */
+  GHashTable *headers; /* by lowercase name; repeated headers are joined with commas */
+  char *remote_address;
   InfWebCaller caller;
-  char *node;         /* the guest that the caller's token was issued to; NULL for the owner */
-  JsonObject *object; /* the body of a POST request; NULL if it is not JSON */
+  char *node;
+  JsonObject *object;
   GBytes *body;
   InfOp *op; /* nullable; used in the main context only */
 

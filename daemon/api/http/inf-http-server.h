@@ -75,6 +75,7 @@ void inf_http_server_free (InfHttpServer *server);
 guint16 inf_http_server_get_port (InfHttpServer *server);
 int inf_http_server_connect (InfHttpServer *server, GError **error);
 
+const char *inf_http_call_get_name (InfHttpCall *call);
 const char *inf_http_call_get_header (InfHttpCall *call, const char *name);
 const char *inf_http_call_get_query (InfHttpCall *call, const char *key);
 gpointer inf_http_call_read_query (InfHttpCall *call, const InfRecordType *type, GError **error);
@@ -83,7 +84,12 @@ gboolean inf_http_call_get_number (InfHttpCall *call, const char *key, guint *va
                                    GError **error);
 gboolean inf_http_call_get_number64 (InfHttpCall *call, const char *key, guint64 *value,
                                      GError **error);
+GBytes *inf_http_call_get_body (InfHttpCall *call);
+JsonObject *inf_http_call_get_object (InfHttpCall *call);
 gboolean inf_http_call_accepts (InfHttpCall *call, const char *type);
+InfWebCaller inf_http_call_get_caller (InfHttpCall *call);
+const char *inf_http_call_get_node (InfHttpCall *call);
+const char *inf_http_call_get_remote_address (InfHttpCall *call);
 gboolean inf_http_call_is_abandoned (InfHttpCall *call);
 
 void inf_http_call_set_header (InfHttpCall *call, const char *name, const char *value);

@@ -31,7 +31,8 @@ send_entry (InfOp *op, GVariant *result)
     inf_http_call_set_header (call, "Infinity-Stale", "true");
   if (entry->version == 0)
     inf_http_call_respond_error (
-        call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "key '%s' not found%s", call->name,
+        call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "key '%s' not found%s",
+                           inf_http_call_get_name (call),
                            entry->is_stale ? "; this node may have missed writes" : ""));
   else if (g_strcmp0 (inf_http_call_get_header (call, "if-none-match"), tag) == 0)
     inf_http_call_respond_text (call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
@@ -68,7 +69,7 @@ void
 inf_web_handle_entry (InfHttpCall *call, InfWeb *web, GError **error)
 {
   InfOp *op = inf_http_call_begin_op (call, web->node, send_entry);
-  const char *key = call->name;
+  const char *key = inf_http_call_get_name (call);
   guint64 version = 0;
 
   if (!inf_http_call_get_query (call, "after"))
@@ -127,7 +128,7 @@ read_condition (InfHttpCall *call, InfDhtWriteOptions *options, GError **error)
 static InfDhtWriteOptions *
 read_write_options (InfHttpCall *call, InfWeb *web, const InfRecordType *type, GError **error)
 {
-  if (web->key_prefix && !g_str_has_prefix (call->name, web->key_prefix))
+  if (web->key_prefix && !g_str_has_prefix (inf_http_call_get_name (call), web->key_prefix))
     {
       inf_error_set (error, INF_ERROR_DENIED, "this job can only write keys that start with %s",
                      web->key_prefix);
@@ -157,7 +158,8 @@ inf_web_handle_put (InfHttpCall *call, InfWeb *web, GError **error)
 
   op->on_error = send_write_error;
   if (options)
-    inf_ops_put_key (op, call->name, call->body, options, error);
+    inf_ops_put_key (op, inf_http_call_get_name (call), inf_http_call_get_body (call), options,
+                     error);
 }
 
 /* DELETE /api/dht/{+key} */
@@ -170,7 +172,7 @@ inf_web_handle_delete (InfHttpCall *call, InfWeb *web, GError **error)
 
   op->on_error = send_write_error;
   if (options)
-    inf_ops_delete_key (op, call->name, options, error);
+    inf_ops_delete_key (op, inf_http_call_get_name (call), options, error);
 }
 
 static void

@@ -1,7 +1,6 @@
 #include "daemon/api/http/inf-web-downloads.h"
 
 #include "common/inf-error.h"
-#include "daemon/api/http/inf-http-private.h"
 #include "daemon/api/ops/inf-ops.h"
 #include "discovery/files/inf-store-pins.h"
 
@@ -144,8 +143,8 @@ check_limits (InfWebDownloads *self, InfHttpCall *call, GError **error)
   guint n_own = 0;
 
   for (guint i = 0; i < self->running->len; i++)
-    n_own += g_strcmp0 (((InfHttpCall *)((Download *)self->running->pdata[i])->call)->node,
-                        call->node)
+    n_own += g_strcmp0 (inf_http_call_get_node (((Download *)self->running->pdata[i])->call),
+                        inf_http_call_get_node (call))
              == 0;
   if (n_own >= MAX_RUNNING_PER_CLIENT)
     return inf_error_set (error, INF_ERROR_REFUSED,

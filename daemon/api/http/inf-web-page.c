@@ -102,7 +102,7 @@ inf_web_handle_page (InfHttpCall *call, InfWeb *web, GError **error)
 
   if (login && take_login (web, login))
     sign_in (call, web);
-  else if (call->caller == INF_WEB_CALLER_OWNER)
+  else if (inf_http_call_get_caller (call) == INF_WEB_CALLER_OWNER)
     send_html (call, 200, load ("page/index.html"));
   else
     send_html (call, 401, load ("page/login.html"));
@@ -112,7 +112,7 @@ inf_web_handle_page (InfHttpCall *call, InfWeb *web, GError **error)
 void
 inf_web_handle_asset (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  const char *name = call->name;
+  const char *name = inf_http_call_get_name (call);
 
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
     if (g_str_equal (parts[i].name, name))

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "daemon/api/http/inf-guests.h"
-#include "daemon/api/http/inf-http-private.h"
 #include "daemon/api/http/inf-http-server.h"
 #include "daemon/api/http/inf-web-downloads.h"
 #include "daemon/api/http/inf-web.h"

@@ -160,7 +160,7 @@ send_fetched (InfOp *op, GVariant *name)
 {
   InfObjectId id;
 
-  inf_sha256_from_hex (((InfHttpCall *)op->call)->name, id.bytes);
+  inf_sha256_from_hex (inf_http_call_get_name (op->call), id.bytes);
   send_content (op->call, op->node, &id, g_variant_get_string (name, NULL));
 }
 
@@ -180,7 +180,7 @@ send_sources (InfOp *op, GVariant *value)
     }
   const InfFindingView *first = found->pdata[0];
   const InfResourceView view
-      = { ((InfHttpCall *)op->call)->name, first->size_bytes, first->name, .found = found };
+      = { inf_http_call_get_name (op->call), first->size_bytes, first->name, .found = found };
   inf_http_call_respond (op->call, 200, inf_record_to_variant (&inf_resource_view_type, &view));
 }
 
@@ -188,7 +188,7 @@ send_sources (InfOp *op, GVariant *value)
 void
 inf_web_handle_resource (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  const char *terms[] = { call->name, NULL };
+  const char *terms[] = { inf_http_call_get_name (call), NULL };
   InfNode *node = web->node;
   gboolean wants_bytes = inf_http_call_accepts (call, INF_WEB_BYTES_TYPE);
   InfObjectId id;

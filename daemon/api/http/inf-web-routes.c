@@ -58,7 +58,8 @@ handle_peers (InfHttpCall *call, InfWeb *web, GError **error)
 static void
 handle_peer (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  respond (call, &inf_peer_view_type, inf_ops_get_peer (web->node, call->name, error));
+  respond (call, &inf_peer_view_type,
+           inf_ops_get_peer (web->node, inf_http_call_get_name (call), error));
 }
 
 static void
@@ -106,7 +107,8 @@ handle_jobs (InfHttpCall *call, InfWeb *web, GError **error)
 static void
 handle_job (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  respond (call, &inf_job_view_type, inf_ops_get_job (web->node, call->name, error));
+  respond (call, &inf_job_view_type,
+           inf_ops_get_job (web->node, inf_http_call_get_name (call), error));
 }
 
 static void
@@ -159,9 +161,9 @@ submit (InfOp *op, InfJobSpec *spec, GError **error)
 static void
 handle_submit (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  JsonObject *object = call->object;
+  JsonObject *object = inf_http_call_get_object (call);
   gsize size_bytes;
-  const char *text = g_bytes_get_data (call->body, &size_bytes);
+  const char *text = g_bytes_get_data (inf_http_call_get_body (call), &size_bytes);
   g_autoptr (InfJobSpec) spec = object
                                     ? inf_http_body_read_job (object, error)
                                     : inf_job_file_parse (text ? text : "", size_bytes, "/", error);
@@ -179,7 +181,7 @@ send_plan (InfOp *op, GVariant *plan)
 static void
 handle_plan (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  g_autoptr (InfJobSpec) spec = inf_http_body_read_job (call->object, error);
+  g_autoptr (InfJobSpec) spec = inf_http_body_read_job (inf_http_call_get_object (call), error);
 
   /* Unlike a submission, a query must not create a grid. */
   if (!spec || !inf_view_require_grid (web->node, error) || !find_programs (web->node, spec, error))
@@ -192,7 +194,7 @@ static gboolean
 read_upload (InfOp *op, GError **error)
 {
   InfWebUpload *upload = inf_web_upload_read (inf_http_call_get_header (op->call, "content-type"),
-                                              ((InfHttpCall *)op->call)->body, error);
+                                              inf_http_call_get_body (op->call), error);
 
   op->data = inf_op_own (op, upload, (GDestroyNotify)inf_web_upload_free);
   return upload != NULL;
@@ -215,7 +217,8 @@ handle_upload (InfHttpCall *call, InfWeb *web, GError **error)
 static void
 handle_cancel (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  inf_ops_cancel_job (inf_http_call_begin_op (call, web->node, NULL), call->name, error);
+  inf_ops_cancel_job (inf_http_call_begin_op (call, web->node, NULL), inf_http_call_get_name (call),
+                      error);
 }
 
 static void
@@ -228,31 +231,31 @@ static void
 handle_extend (InfHttpCall *call, InfWeb *web, GError **error)
 {
   g_autoptr (InfJobExtension) request
-      = inf_record_json_read (&inf_job_extension_type, call->object, error);
+      = inf_record_json_read (&inf_job_extension_type, inf_http_call_get_object (call), error);
 
   if (request)
-    inf_ops_extend_job (inf_http_call_begin_op (call, web->node, send_job), call->name,
-                        request->extra_us, error);
+    inf_ops_extend_job (inf_http_call_begin_op (call, web->node, send_job),
+                        inf_http_call_get_name (call), request->extra_us, error);
 }
 
 static void
 handle_retry (InfHttpCall *call, InfWeb *web, GError **error)
 {
   g_autoptr (InfJobLimits) request
-      = inf_record_json_read (&inf_job_limits_type, call->object, error);
+      = inf_record_json_read (&inf_job_limits_type, inf_http_call_get_object (call), error);
 
   if (!request)
     return;
   g_autoptr (GVariant) limits
       = g_variant_ref_sink (inf_record_to_variant (&inf_job_limits_type, request));
-  inf_ops_retry_job (inf_http_call_begin_op (call, web->node, send_job), call->name, limits, "",
-                     error);
+  inf_ops_retry_job (inf_http_call_begin_op (call, web->node, send_job),
+                     inf_http_call_get_name (call), limits, "", error);
 }
 
 static void
 handle_log (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  g_autofree char *path = inf_ops_find_job_log (web->node, call->name, error);
+  g_autofree char *path = inf_ops_find_job_log (web->node, inf_http_call_get_name (call), error);
   struct stat status;
 
   if (!path)
@@ -277,8 +280,8 @@ handle_array_tasks (InfHttpCall *call, InfWeb *web, GError **error)
 
   if (read_paging (call, &offset, &limit, error))
     inf_ops_list_array_tasks (inf_http_call_begin_op (call, web->node, send_array_tasks),
-                              call->name, inf_http_call_get_query (call, "state") ?: "", offset,
-                              limit, error);
+                              inf_http_call_get_name (call),
+                              inf_http_call_get_query (call, "state") ?: "", offset, limit, error);
 }
 
 static gboolean
@@ -292,8 +295,9 @@ static void
 handle_cancel_tasks (InfHttpCall *call, InfWeb *web, GError **error)
 {
   if (require_query (call, "indices", error))
-    inf_ops_cancel_tasks (inf_http_call_begin_op (call, web->node, NULL), call->name,
-                          inf_http_call_get_query (call, "indices"), error);
+    inf_ops_cancel_tasks (inf_http_call_begin_op (call, web->node, NULL),
+                          inf_http_call_get_name (call), inf_http_call_get_query (call, "indices"),
+                          error);
 }
 
 static void
@@ -306,7 +310,8 @@ handle_task_log (InfHttpCall *call, InfWeb *web, GError **error)
       || !inf_http_call_get_number (call, "index", &index, error)
       || !inf_http_call_get_number64 (call, "offset", &offset, error))
     return;
-  g_autoptr (GVariant) data = inf_ops_read_task_log (web->node, call->name, index, offset, error);
+  g_autoptr (GVariant) data
+      = inf_ops_read_task_log (web->node, inf_http_call_get_name (call), index, offset, error);
   if (data)
     inf_http_call_respond_text (call, 200, "text/plain; charset=utf-8",
                                 g_variant_get_data_as_bytes (data));
@@ -330,7 +335,8 @@ handle_results (InfHttpCall *call, InfWeb *web, GError **error)
 static void
 handle_result (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  inf_ops_get_result (inf_http_call_begin_op (call, web->node, send_results), call->name, error);
+  inf_ops_get_result (inf_http_call_begin_op (call, web->node, send_results),
+                      inf_http_call_get_name (call), error);
 }
 
 typedef struct
@@ -364,7 +370,8 @@ handle_output (InfHttpCall *call, InfWeb *web, GError **error)
   const char *path = inf_http_call_get_query (call, "name");
   InfOp *op = inf_http_call_begin_op (call, web->node, send_output);
 
-  inf_op_set_data (op, &(Output){ call->name, path ? path : "" }, sizeof (Output));
+  inf_op_set_data (op, &(Output){ inf_http_call_get_name (call), path ? path : "" },
+                   sizeof (Output));
   inf_op_run_in_thread (op, open_output, NULL);
 }
 

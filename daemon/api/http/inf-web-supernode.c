@@ -13,7 +13,7 @@
 static const char *
 read_name (InfHttpCall *call, const InfRegistration *request, GError **error)
 {
-  const char *own = call->node;
+  const char *own = inf_http_call_get_node (call);
   const char *name = own && !request->has_name ? own : request->name;
 
   if (own && !g_str_equal (name, own))
@@ -50,7 +50,7 @@ list_resources (const InfRegistration *request)
 void
 inf_web_handle_register (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  JsonObject *object = call->object;
+  JsonObject *object = inf_http_call_get_object (call);
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autoptr (InfRegistration) request = NULL;
   const char *name;
@@ -60,7 +60,8 @@ inf_web_handle_register (InfHttpCall *call, InfWeb *web, GError **error)
   if (!inf_view_require_grid (web->node, error)
       || !(request = inf_record_json_read (&inf_registration_type, object, error))
       || !(name = read_name (call, request, error))
-      || !(address = inf_guests_make_address (request->location, call->remote_address, error))
+      || !(address = inf_guests_make_address (request->location,
+                                              inf_http_call_get_remote_address (call), error))
       || !(resources = list_resources (request))
       || !inf_guests_register (web->guests, name, address, resources, error))
     return;
@@ -89,8 +90,8 @@ inf_web_handle_search (InfHttpCall *call, InfWeb *web, GError **error)
   g_auto (GStrv) parameters = inf_web_dup_hash_ids (call);
   g_autoptr (GStrvBuilder) hashes = g_strv_builder_new ();
 
-  if (call->name)
-    g_strv_builder_add (hashes, call->name);
+  if (inf_http_call_get_name (call))
+    g_strv_builder_add (hashes, inf_http_call_get_name (call));
   g_strv_builder_addv (hashes, (const char **)parameters);
   const InfFileFilter filter = {
     .hashes = inf_op_own (op, g_strv_builder_end (hashes), (GDestroyNotify)g_strfreev),
@@ -149,7 +150,7 @@ inf_web_handle_check_alive (InfHttpCall *call, InfWeb *web, GError **error)
 {
   InfOp *op = inf_http_call_begin_op (call, web->node, NULL);
   g_autoptr (InfHealthCheck) request
-      = inf_record_json_read (&inf_health_check_type, call->object, error);
+      = inf_record_json_read (&inf_health_check_type, inf_http_call_get_object (call), error);
 
   op->data = web;
   if (request)

@@ -7,6 +7,22 @@
 
 #include <string.h>
 
+struct _InfPeerRecord
+{
+  gatomicrefcount ref_count;
+  GBytes *bytes;
+  InfPublicKey subject;
+  InfPeerId peer_id;
+  guint32 incarnation;
+  guint32 sequence;
+  guint32 signed_s;
+  guint32 lifetime_s;
+  guint32 away_until_s;
+  guint64 session;
+  guint8 flags;
+  InfPeerInfo *info; /* the decoded fields, cached by inf_peer_record_get_info() */
+};
+
 gboolean
 inf_peer_record_text_is_acceptable (const char *text)
 {
@@ -172,6 +188,41 @@ inf_peer_record_is_unshared (const InfPeerRecord *record)
   return g_atomic_ref_count_compare ((gatomicrefcount *)&record->ref_count, 1);
 }
 
+/**
+ * inf_peer_record_get_bytes:
+ *
+ * Returns: (transfer none): the signed wire form
+ */
+GBytes *
+inf_peer_record_get_bytes (const InfPeerRecord *record)
+{
+  return record->bytes;
+}
+
+const InfPublicKey *
+inf_peer_record_get_subject (const InfPeerRecord *record)
+{
+  return &record->subject;
+}
+
+const InfPeerId *
+inf_peer_record_get_peer_id (const InfPeerRecord *record)
+{
+  return &record->peer_id;
+}
+
+guint32
+inf_peer_record_get_incarnation (const InfPeerRecord *record)
+{
+  return record->incarnation;
+}
+
+guint32
+inf_peer_record_get_sequence (const InfPeerRecord *record)
+{
+  return record->sequence;
+}
+
 gboolean
 inf_peer_record_is_relay (const InfPeerRecord *record)
 {
@@ -182,6 +233,12 @@ gboolean
 inf_peer_record_has_left (const InfPeerRecord *record)
 {
   return (record->flags & INF_PEER_RECORD_FLAG_LEFT) != 0;
+}
+
+guint64
+inf_peer_record_get_session (const InfPeerRecord *record)
+{
+  return record->session;
 }
 
 gint64

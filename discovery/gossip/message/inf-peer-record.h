@@ -76,21 +76,7 @@ typedef struct
  * A node's signed description of itself. The node is called the record's subject. Records are
  * immutable and reference counted, and retain the signed bytes for forwarding.
  */
-typedef struct
-{
-  gatomicrefcount ref_count;
-  GBytes *bytes;
-  InfPublicKey subject;
-  InfPeerId peer_id;
-  guint32 incarnation;
-  guint32 sequence;
-  guint32 signed_s;
-  guint32 lifetime_s;
-  guint32 away_until_s;
-  guint64 session;
-  guint8 flags;
-  InfPeerInfo *info; /* the decoded fields, cached by inf_peer_record_get_info() */
-} InfPeerRecord;
+typedef struct _InfPeerRecord InfPeerRecord;
 
 InfPeerRecord *inf_peer_record_new (const InfKeypair *keypair, const InfGrid *grid,
                                     const InfPeerRecordDraft *draft);
@@ -99,6 +85,13 @@ InfPeerRecord *inf_peer_record_ref (InfPeerRecord *record);
 void inf_peer_record_unref (InfPeerRecord *record);
 gboolean inf_peer_record_is_unshared (const InfPeerRecord *record);
 
+GBytes *inf_peer_record_get_bytes (const InfPeerRecord *record);
+const InfPublicKey *inf_peer_record_get_subject (const InfPeerRecord *record);
+const InfPeerId *inf_peer_record_get_peer_id (const InfPeerRecord *record);
+guint32 inf_peer_record_get_incarnation (const InfPeerRecord *record);
+guint32 inf_peer_record_get_sequence (const InfPeerRecord *record);
+guint64 inf_peer_record_get_session (const InfPeerRecord *record);
+gint64 inf_peer_record_get_signed_unix_us (const InfPeerRecord *record);
 gint64 inf_peer_record_get_expires_unix_us (const InfPeerRecord *record);
 gint64 inf_peer_record_get_away_until_unix_us (const InfPeerRecord *record);
 gboolean inf_peer_record_is_relay (const InfPeerRecord *record);

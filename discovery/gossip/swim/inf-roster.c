@@ -233,7 +233,8 @@ mix (guint64 value)
 static guint64
 hash_peer (const InfPeer *peer)
 {
-  guint64 version = (guint64)peer->record->incarnation << 32 | peer->record->sequence;
+  guint64 version = (guint64)inf_peer_record_get_incarnation (peer->record) << 32
+                    | inf_peer_record_get_sequence (peer->record);
 
   if (peer->state == INF_PEER_DEAD || peer->state == INF_PEER_LEFT)
     return 0;
@@ -332,7 +333,7 @@ inf_roster_add (InfRoster *roster, InfCertificate *certificate, InfPeerRecord *r
 {
   InfPeer *peer = g_slice_new0 (InfPeer);
 
-  peer->hint = inf_peer_hint (&record->peer_id);
+  peer->hint = inf_peer_hint (inf_peer_record_get_peer_id (record));
   peer->certificate = inf_record_ref (certificate);
   peer->record = inf_peer_record_ref (record);
   peer->state = state;
@@ -506,7 +507,7 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
       const InfPeer *neighbor = inf_roster_find (roster, neighbors[i].hint);
       if (!neighbor)
         continue;
-      InfNeighbor entry = { .id = neighbor->record->peer_id,
+      InfNeighbor entry = { .id = *inf_peer_record_get_peer_id (neighbor->record),
                             .rtt_us = neighbors[i].rtt_us,
                             .loss_permille = neighbors[i].loss_permille };
       g_array_append_val (info->neighbors, entry);

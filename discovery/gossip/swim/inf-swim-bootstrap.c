@@ -117,12 +117,13 @@ push_hello (InfSwim *swim, InfHelloType type, const InfPeerRecord *recipient,
   const InfHello hello = {
     .type = type,
     .summary = inf_swim_get_summary (swim),
-    .recipient_session = recipient ? recipient->session : 0,
+    .recipient_session = recipient ? inf_peer_record_get_session (recipient) : 0,
     .sent_unix_us = swim->now_us + swim->unix_offset_us,
-    .recipient_tag = recipient ? (guint32)inf_peer_hint (&recipient->peer_id) : 0,
+    .recipient_tag
+    = recipient ? (guint32)inf_peer_hint (inf_peer_record_get_peer_id (recipient)) : 0,
     .address_tag = address ? hash_address (address) : 0,
     .certificate = self->certificate->bytes,
-    .record = self->record->bytes,
+    .record = inf_peer_record_get_bytes (self->record),
   };
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
 
@@ -137,7 +138,8 @@ push_hello (InfSwim *swim, InfHelloType type, const InfPeerRecord *recipient,
 static void
 send_to_peer (InfSwim *swim, InfHelloType type, const InfPeer *peer, const InfAddress *address)
 {
-  push_hello (swim, type, peer->record, address)->peer = peer->record->peer_id;
+  push_hello (swim, type, peer->record, address)->peer
+      = *inf_peer_record_get_peer_id (peer->record);
 }
 
 /* Sends a hello message, which carries this node's certificate, to all addresses of @peer. The
@@ -165,8 +167,8 @@ find_id (const InfSwim *swim, guint64 hint)
   const InfSwimSavedPeer *saved = inf_swim_get_saved_peer (swim, hint);
 
   if (peer)
-    return &peer->record->peer_id;
-  return saved ? &saved->record->peer_id : NULL;
+    return inf_peer_record_get_peer_id (peer->record);
+  return saved ? inf_peer_record_get_peer_id (saved->record) : NULL;
 }
 
 /* Sends a hello message to @address. @hint is the short ID of the peer expected there, or 0 if
@@ -230,8 +232,8 @@ static gboolean
 is_retry (InfSwim *swim, const InfHello *hello, const InfPeerRecord *sender, const InfAddress *from,
           gint64 now_us)
 {
-  guint32 route
-      = (guint32)inf_peer_hint (&sender->peer_id) ^ hash_address (from) ^ hello->address_tag;
+  guint32 route = (guint32)inf_peer_hint (inf_peer_record_get_peer_id (sender))
+                  ^ hash_address (from) ^ hello->address_tag;
   IgnoredHello *ignored = &swim->bootstrap->ignored[route % N_IGNORED];
 
   if (ignored->route == route && hello->sent_unix_us > ignored->sent_unix_us)
@@ -352,11 +354,14 @@ find_other_run (InfSwim *swim, const InfHello *hello)
   g_autoptr (InfPeerRecord) record
       = inf_verify_cache_read_record (swim->verify_cache, hello->record);
   const InfPeer *peer
-      = record ? inf_roster_find (swim->roster, inf_peer_hint (&record->peer_id)) : NULL;
+      = record
+            ? inf_roster_find (swim->roster, inf_peer_hint (inf_peer_record_get_peer_id (record)))
+            : NULL;
 
-  if (!peer || peer->state == INF_PEER_LEFT || peer->record->session == record->session)
+  if (!peer || peer->state == INF_PEER_LEFT
+      || inf_peer_record_get_session (peer->record) == inf_peer_record_get_session (record))
     return NULL;
-  return g_bytes_ref (peer->record->bytes);
+  return g_bytes_ref (inf_peer_record_get_bytes (peer->record));
 }
 
 /* Sends @peer the @record of its other run, so that it can check whether it has a clone. */

@@ -23,7 +23,7 @@ inf_introducer_add (InfIntroducer *introducer, const InfPeer *peer, gboolean wit
   const InfContact *contact = inf_peer_get_contact (peer);
   const InfIntroduction introduction = {
     .certificate = with_certificate ? peer->certificate->bytes : NULL,
-    .record = peer->record->bytes,
+    .record = inf_peer_record_get_bytes (peer->record),
     .has_address = contact->has_address && contact->is_confirmed,
     .address = contact->address,
   };

@@ -51,7 +51,7 @@ inf_swim_emit_message (InfSwim *swim, const InfPeer *sender, GBytes *payload)
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
 
   action->type = INF_SWIM_MESSAGE;
-  action->peer = sender->record->peer_id;
+  action->peer = *inf_peer_record_get_peer_id (sender->record);
   action->payload = g_bytes_ref (payload);
   g_queue_push_tail (&swim->actions, action);
 }

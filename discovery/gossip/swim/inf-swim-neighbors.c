@@ -71,11 +71,12 @@ find_neighbor (GArray *list, const InfPeerId *id)
 static void
 add_neighbor (Choice *choice, const InfPeer *peer)
 {
-  if (!is_neighbor (choice, peer) || find_neighbor (choice->list, &peer->record->peer_id))
+  if (!is_neighbor (choice, peer)
+      || find_neighbor (choice->list, inf_peer_record_get_peer_id (peer->record)))
     return;
   const InfContact *contact = inf_peer_get_contact (peer);
   const InfNeighbor neighbor = {
-    .id = peer->record->peer_id,
+    .id = *inf_peer_record_get_peer_id (peer->record),
     .rtt_us = inf_rtt_get_min_us (&contact->rtt),
     .loss_permille = contact->n_pings >= MIN_PINGS ? contact->loss_permille : INF_LOSS_UNKNOWN,
   };

@@ -77,14 +77,14 @@ receive_own_record (InfSwim *swim, InfPeerRecord *record, gint64 now_us)
 {
   const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
   gboolean is_newer = inf_peer_record_is_newer (record, self->record);
-  gboolean is_other_run = record->session != swim->self.session;
+  gboolean is_other_run = inf_peer_record_get_session (record) != swim->self.session;
 
   if (!(is_newer || is_other_run) || !inf_peer_record_verify (record))
     return;
   if (is_other_run)
     report_other_run (swim, record);
   if (is_newer)
-    inf_swim_supersede_incarnation (swim, record->incarnation, now_us);
+    inf_swim_supersede_incarnation (swim, inf_peer_record_get_incarnation (record), now_us);
 }
 
 /* Returns the state that a peer claims in its record. */
@@ -104,7 +104,8 @@ static void
 replace_record (InfSwim *swim, InfPeer *peer, InfPeerRecord *record, InfSwimUrgency urgency,
                 gint64 now_us)
 {
-  gboolean has_new_incarnation = record->incarnation > peer->record->incarnation;
+  gboolean has_new_incarnation
+      = inf_peer_record_get_incarnation (record) > inf_peer_record_get_incarnation (peer->record);
 
   inf_roster_set_record (swim->roster, peer, record);
   inf_swim_drop_superseded_evidence (swim, peer);
@@ -149,7 +150,7 @@ void
 inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfPeerRecord *record,
                     const InfAddress *address, gint64 now_us)
 {
-  if (inf_roster_find (swim->roster, inf_peer_hint (&record->peer_id)))
+  if (inf_roster_find (swim->roster, inf_peer_hint (inf_peer_record_get_peer_id (record))))
     return;
 
   InfPeerState state = claimed_state (swim, record, now_us);
@@ -179,7 +180,8 @@ check_certificate (InfSwim *swim, GBytes *bytes, const InfPeerRecord *record)
 {
   g_autoptr (InfCertificate) certificate = inf_swim_check_member (swim, bytes);
 
-  if (!certificate || !inf_peer_id_equal (&certificate->peer_id, &record->peer_id))
+  if (!certificate
+      || !inf_peer_id_equal (&certificate->peer_id, inf_peer_record_get_peer_id (record)))
     return NULL;
   return g_steal_pointer (&certificate);
 }
@@ -195,7 +197,8 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
   if (!record)
     return NULL;
 
-  InfPeer *peer = inf_roster_find (swim->roster, inf_peer_hint (&record->peer_id));
+  InfPeer *peer
+      = inf_roster_find (swim->roster, inf_peer_hint (inf_peer_record_get_peer_id (record)));
   *ret_is_new = FALSE;
   if (peer && peer->is_self)
     {
@@ -241,13 +244,14 @@ inf_swim_admit_record (InfSwim *swim, const InfPeer *sender, GBytes *record_byte
   if (!record)
     return;
 
-  guint64 hint = inf_peer_hint (&record->peer_id);
+  guint64 hint = inf_peer_hint (inf_peer_record_get_peer_id (record));
   InfPeer *peer = inf_roster_find (swim->roster, hint);
   if (!peer)
     inf_swim_add_want (swim, hint, sender->hint, now_us);
   else if (peer->is_self)
     receive_own_record (swim, record, now_us);
-  else if (inf_peer_id_equal (&record->peer_id, &peer->record->peer_id)
+  else if (inf_peer_id_equal (inf_peer_record_get_peer_id (record),
+                              inf_peer_record_get_peer_id (peer->record))
            && inf_peer_record_is_newer (record, peer->record))
     {
       g_autoptr (InfPeerRecord) verified

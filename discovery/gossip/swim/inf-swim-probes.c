@@ -306,7 +306,7 @@ inf_swim_tcp_probe (InfSwim *swim, const InfPeer *peer)
     return;
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
   action->type = INF_SWIM_TCP_PROBE;
-  action->peer = peer->record->peer_id;
+  action->peer = *inf_peer_record_get_peer_id (peer->record);
   action->address = contact->has_address ? contact->address : addresses[0];
   g_queue_push_tail (&swim->actions, action);
 }

@@ -142,11 +142,11 @@ check_saved_peer (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes
       = inf_membership_check (swim->membership, certificate_bytes, NULL);
 
   if (!record || !certificate || !inf_peer_record_verify (record)
-      || !inf_peer_id_equal (&record->peer_id, &certificate->peer_id)
-      || inf_peer_hint (&record->peer_id) == swim->self.hint)
+      || !inf_peer_id_equal (inf_peer_record_get_peer_id (record), &certificate->peer_id)
+      || inf_peer_hint (inf_peer_record_get_peer_id (record)) == swim->self.hint)
     return NULL;
   InfSwimSavedPeer *saved = g_new0 (InfSwimSavedPeer, 1);
-  saved->hint = inf_peer_hint (&record->peer_id);
+  saved->hint = inf_peer_hint (inf_peer_record_get_peer_id (record));
   saved->certificate = g_steal_pointer (&certificate);
   saved->record = g_steal_pointer (&record);
   return saved;
@@ -235,7 +235,7 @@ inf_swim_restore_peer (InfSwim *swim, guint64 hint, gint64 now_us)
   if (!saved)
     return NULL;
   g_autoptr (GBytes) certificate = g_bytes_ref (saved->certificate->bytes);
-  g_autoptr (GBytes) record = g_bytes_ref (saved->record->bytes);
+  g_autoptr (GBytes) record = g_bytes_ref (inf_peer_record_get_bytes (saved->record));
   g_hash_table_remove (swim->seeds->saved, &hint);
   return inf_swim_admit (swim, certificate, record, now_us, &is_new);
 }

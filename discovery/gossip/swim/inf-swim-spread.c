@@ -73,8 +73,8 @@ make_brief (const InfPeer *peer)
   guint8 data[BRIEF_SIZE_BYTES];
 
   inf_le_write (data, 8, peer->hint);
-  inf_le_write (data + 8, 4, peer->record->incarnation);
-  inf_le_write (data + 12, 4, peer->record->sequence);
+  inf_le_write (data + 8, 4, inf_peer_record_get_incarnation (peer->record));
+  inf_le_write (data + 12, 4, inf_peer_record_get_sequence (peer->record));
   return g_bytes_new (data, sizeof data);
 }
 
@@ -120,7 +120,7 @@ inf_swim_queue_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgenc
   const InfRumor rumor = {
     .class = INF_RUMOR_RECORDS,
     .subject = peer->hint,
-    .full = urgency == INF_SWIM_URGENT ? peer->record->bytes : NULL,
+    .full = urgency == INF_SWIM_URGENT ? inf_peer_record_get_bytes (peer->record) : NULL,
     .brief = brief,
     .is_urgent = urgency != INF_SWIM_PIGGYBACK,
   };
@@ -177,7 +177,7 @@ add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
         continue;
       g_autoptr (GBytes) brief = make_brief (peer);
       if (probe->records->len == 0)
-        g_ptr_array_add (probe->records, g_bytes_ref (peer->record->bytes));
+        g_ptr_array_add (probe->records, g_bytes_ref (inf_peer_record_get_bytes (peer->record)));
       else if (briefs->len == 0)
         g_byte_array_append (briefs, &(guint8){ INF_RUMOR_BRIEFS }, 1);
       if (briefs->len > 0)

@@ -77,7 +77,7 @@ static guint32
 swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer)
 {
   const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion->heartbeats, &peer->hint);
-  guint32 incarnation = peer->record->incarnation;
+  guint32 incarnation = inf_peer_record_get_incarnation (peer->record);
 
   return heartbeat ? MAX (heartbeat->incarnation, incarnation) : incarnation;
 }
@@ -416,7 +416,7 @@ inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gint64 
 void
 inf_swim_drop_superseded_evidence (InfSwim *swim, const InfPeer *peer)
 {
-  guint32 incarnation = peer->record->incarnation;
+  guint32 incarnation = inf_peer_record_get_incarnation (peer->record);
   const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion->heartbeats, &peer->hint);
   const InfSuspect *suspect = find_suspect (swim, peer->hint);
 

@@ -170,8 +170,8 @@ append_peer (GArray *entries, const InfPeer *peer)
 {
   const InfDigestEntry entry = {
     .hint = peer->hint,
-    .incarnation = peer->record->incarnation,
-    .sequence = peer->record->sequence,
+    .incarnation = inf_peer_record_get_incarnation (peer->record),
+    .sequence = inf_peer_record_get_sequence (peer->record),
     .state = peer->state,
   };
 
@@ -245,8 +245,8 @@ inf_swim_receive_buckets (InfSwim *swim, const InfPeer *sender, const InfBuckets
 static int
 compare_versions (const InfDigestEntry *entry, const InfPeer *peer)
 {
-  guint32 incarnation = peer->record->incarnation;
-  guint32 sequence = peer->record->sequence;
+  guint32 incarnation = inf_peer_record_get_incarnation (peer->record);
+  guint32 sequence = inf_peer_record_get_sequence (peer->record);
 
   if (entry->incarnation != incarnation)
     return entry->incarnation < incarnation ? -1 : 1;

@@ -226,7 +226,7 @@ inf_swim_emit (InfSwim *swim, InfSwimActionType type, const InfPeer *peer)
 
   action->type = type;
   if (peer)
-    action->peer = peer->record->peer_id;
+    action->peer = *inf_peer_record_get_peer_id (peer->record);
   if (type == INF_SWIM_DEAD)
     inf_swim_note_loss (swim);
   g_queue_push_tail (&swim->actions, action);
@@ -238,7 +238,7 @@ inf_swim_send_to (InfSwim *swim, const InfPeer *peer, const InfAddress *address,
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
 
   action->type = INF_SWIM_SEND;
-  action->peer = peer->record->peer_id;
+  action->peer = *inf_peer_record_get_peer_id (peer->record);
   action->recipient = peer->certificate->terms.subject;
   action->address = *address;
   action->over_link = g_bytes_get_size (payload) > INF_PAYLOAD_MAX_SIZE_BYTES;

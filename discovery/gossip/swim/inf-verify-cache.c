@@ -144,7 +144,7 @@ inf_verify_cache_read_record (InfVerifyCache *cache, GBytes *bytes)
 InfPeerRecord *
 inf_verify_cache_check_record (InfVerifyCache *cache, InfPeerRecord *record)
 {
-  GBytes *bytes = record->bytes;
+  GBytes *bytes = inf_peer_record_get_bytes (record);
   InfPeerRecord *known = g_hash_table_lookup (cache->records.by_bytes, bytes);
 
   if (known)

@@ -93,7 +93,7 @@ test_loading_and_error (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_answer (fixture->node, "Jobs1.ListRange",
                            g_variant_new_parsed ("(@u 0, @aa{sv} [])"));
   inf_desktop_node_fail (fixture->node, "Jobs1.ListRange", "the job store can't be read");
-  inf_job_list_reload (fixture->model->jobs);
+  inf_job_list_reload (inf_client_model_get_jobs (fixture->model));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the job store can't be read"));
   inf_client_fixture_shoot (fixture, "jobs-problem");
   inf_jobs_scenario_some (fixture->node);
@@ -179,7 +179,7 @@ test_jobs_load_in_pages (InfClientFixture *fixture, gconstpointer data)
   inf_jobs_scenario_many (fixture->node, 1000);
   inf_client_fixture_open (fixture, "jobs");
   INF_GUI_WAIT (count_rows (fixture) == 1000);
-  g_assert_cmpuint (inf_job_list_get_n_active (fixture->model->jobs), ==, 20);
+  g_assert_cmpuint (inf_job_list_get_n_active (inf_client_model_get_jobs (fixture->model)), ==, 20);
 }
 
 static void

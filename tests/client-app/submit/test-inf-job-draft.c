@@ -74,7 +74,7 @@ make_file (Fixture *fixture, const char *name, const char *content, gssize lengt
 static InfJobSpec *
 wait_for_spec (Fixture *fixture)
 {
-  while (!inf_job_draft_get_spec (fixture->draft) && !fixture->draft->problem)
+  while (!inf_job_draft_get_spec (fixture->draft) && !inf_job_draft_get_problem (fixture->draft))
     g_main_context_iteration (NULL, TRUE);
   return inf_job_draft_get_spec (fixture->draft);
 }
@@ -223,7 +223,7 @@ test_unusable_inputs_are_refused (Fixture *fixture, gconstpointer data)
     {
       inf_job_draft_add_input (fixture->draft, cases[i][0]);
       g_assert_null (wait_for_spec (fixture));
-      g_assert_nonnull (strstr (fixture->draft->problem, cases[i][1]));
+      g_assert_nonnull (strstr (inf_job_draft_get_problem (fixture->draft), cases[i][1]));
     }
 }
 
@@ -254,7 +254,7 @@ static void
 test_missing_value_is_not_marked (Fixture *fixture, gconstpointer data)
 {
   inf_job_draft_select (fixture->draft, "builtin:greet");
-  g_assert_cmpstr (fixture->draft->problem, ==, "“Word” is required.");
+  g_assert_cmpstr (inf_job_draft_get_problem (fixture->draft), ==, "“Word” is required.");
   g_assert_null (inf_job_draft_get_error (fixture->draft, "parameter:word"));
   inf_job_draft_set (fixture->draft, "parameter:word", "hello");
   assert_key (fixture, "args", "['hello']");

@@ -340,7 +340,7 @@ fake_net_run_until (FakeNet *net, FakeNetPredicate predicate, gpointer data, gin
 InfSwim *
 fake_net_swim (FakeNet *net, guint number)
 {
-  return net->nodes[number].core->swim;
+  return inf_gossip_core_get_swim (net->nodes[number].core);
 }
 
 InfPeer *

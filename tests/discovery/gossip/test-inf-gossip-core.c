@@ -63,7 +63,7 @@ hello_from (InfKeypair *keypair, InfGrid *grid, GBytes *certificate)
     .type = INF_HELLO_REQUEST,
     .sent_unix_us = FAKE_NET_NOW_UNIX_US,
     .certificate = certificate,
-    .record = record->bytes,
+    .record = inf_peer_record_get_bytes (record),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);
   g_autoptr (InfSealer) sealer = inf_sealer_new (keypair, grid, 1);
@@ -199,8 +199,8 @@ test_forged_record_is_refused (Fixture *fixture, gconstpointer data)
   InfKeypair *forger = inf_membership_get_keypair (net->nodes[2].membership);
   InfKeypair *victim = inf_membership_get_keypair (net->nodes[1].membership);
   g_autoptr (InfPeerRecord) own = inf_peer_record_new (forger, grid_of (net), &draft);
-  gsize size = g_bytes_get_size (own->bytes);
-  guint8 *forged = g_memdup2 (g_bytes_get_data (own->bytes, NULL), size);
+  gsize size = g_bytes_get_size (inf_peer_record_get_bytes (own));
+  guint8 *forged = g_memdup2 (g_bytes_get_data (inf_peer_record_get_bytes (own), NULL), size);
   gboolean is_changed = FALSE;
 
   for (gsize i = 0; i + INF_PUBLIC_KEY_SIZE_BYTES <= size && !is_changed; i++)
@@ -220,7 +220,7 @@ test_forged_record_is_refused (Fixture *fixture, gconstpointer data)
   inf_swim_receive (fake_net_swim (net, 0), inf_peer_hint (inf_keypair_get_peer_id (forger)),
                     payload, &net->nodes[2].address, net->now_us);
   g_assert_true (fake_net_sees (net, 0, 1, INF_PEER_ALIVE));
-  g_assert_cmpuint (fake_net_peer (net, 0, 1)->record->incarnation, ==, 1);
+  g_assert_cmpuint (inf_peer_record_get_incarnation (fake_net_peer (net, 0, 1)->record), ==, 1);
 }
 
 /* Sends random data, half from spoofed addresses and half from a member's address. */

@@ -65,7 +65,7 @@ test_incarnation_survives_crash (Fixture *fixture, gconstpointer data)
       for (guint i = 1; i < 20; i++)
         {
           g_autoptr (InfGossipCore) later = new_core (fixture, storage, i);
-          reached = inf_swim_get_incarnation (later->swim);
+          reached = inf_swim_get_incarnation (inf_gossip_core_get_swim (later));
           if (inf_gossip_storage_needs_save (storage, later))
             break;
         }
@@ -116,7 +116,7 @@ test_saved_peers_precede_seeds (Fixture *fixture, gconstpointer data)
 
   g_autoptr (InfGossipStorage) next = begin (fixture, 2000);
   g_autoptr (InfGossipCore) core = new_core (fixture, next, 0);
-  InfSwim *swim = core->swim;
+  InfSwim *swim = inf_gossip_core_get_swim (core);
   Greetings greetings = { 0 };
   inf_gossip_storage_restore (next, core, net->now_us);
   inf_swim_tick (swim, net->now_us);

@@ -27,7 +27,7 @@ enter (void)
 static const InfChatLineInfo *
 get_line (InfConversation *room, guint i)
 {
-  g_autoptr (InfChatLine) line = g_list_model_get_item (G_LIST_MODEL (room->lines), i);
+  g_autoptr (InfChatLine) line = g_list_model_get_item (inf_conversation_get_lines (room), i);
 
   g_assert_nonnull (line);
   return inf_chat_line_get_info (line);
@@ -38,12 +38,12 @@ test_presence (void)
 {
   g_autoptr (InfConversation) room = enter ();
 
-  g_assert_cmpint (room->state, ==, INF_CONVERSATION_IN);
+  g_assert_cmpint (inf_conversation_get_state (room), ==, INF_CONVERSATION_IN);
   g_assert_cmpuint (inf_conversation_count_people (room), ==, 2);
   take (room, "{'event': <'typing'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>}");
-  g_assert_cmpstr (room->typing, ==, "ash");
+  g_assert_cmpstr (inf_conversation_get_typing (room), ==, "ash");
   take (room, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'text': <'x'>}");
-  g_assert_null (room->typing);
+  g_assert_null (inf_conversation_get_typing (room));
   take (room, "{'event': <'left'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>}");
   g_assert_cmpuint (inf_conversation_count_people (room), ==, 1);
 }
@@ -53,13 +53,13 @@ test_unread_count (void)
 {
   g_autoptr (InfConversation) room = enter ();
 
-  g_assert_cmpuint (room->n_unread, ==, 0);
+  g_assert_cmpuint (inf_conversation_get_n_unread (room), ==, 0);
   take (room, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'text': <'one'>}");
   take (room, "{'event': <'message'>, 'own': <true>, 'text': <'two'>}");
-  g_assert_cmpuint (room->n_unread, ==, 1);
+  g_assert_cmpuint (inf_conversation_get_n_unread (room), ==, 1);
   inf_conversation_set_read (room, TRUE);
   take (room, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'text': <'three'>}");
-  g_assert_cmpuint (room->n_unread, ==, 0);
+  g_assert_cmpuint (inf_conversation_get_n_unread (room), ==, 0);
 }
 
 /* A pending message stays below incoming ones, which matches its final position in the room. */
@@ -74,7 +74,7 @@ test_pending_message (void)
               " 'number': <@t 2>}");
   g_assert_cmpstr (get_line (room, 1)->text, ==, "first");
   take (room, "{'event': <'message'>, 'own': <true>, 'text': <'hello'>, 'number': <@t 3>}");
-  g_assert_cmpuint (g_list_model_get_n_items (G_LIST_MODEL (room->lines)), ==, 3);
+  g_assert_cmpuint (g_list_model_get_n_items (inf_conversation_get_lines (room)), ==, 3);
   g_assert_false (get_line (room, 2)->is_pending);
 }
 
@@ -95,7 +95,7 @@ test_refused_message (void)
   take (room, "{'event': <'refused'>, 'text': <'too fast'>, 'reason': <'slow down'>}");
   g_assert_cmpstr (refused->str, ==, "too fast");
   g_assert_cmpstr (get_line (room, 1)->text, ==, "Not sent: slow down");
-  g_assert_cmpuint (g_list_model_get_n_items (G_LIST_MODEL (room->lines)), ==, 2);
+  g_assert_cmpuint (g_list_model_get_n_items (inf_conversation_get_lines (room)), ==, 2);
 }
 
 static void
@@ -105,7 +105,7 @@ test_long_conversation_is_truncated (void)
 
   for (guint i = 0; i < 2000; i++)
     take (room, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'text': <'x'>}");
-  g_assert_cmpuint (g_list_model_get_n_items (G_LIST_MODEL (room->lines)), <=, 500);
+  g_assert_cmpuint (g_list_model_get_n_items (inf_conversation_get_lines (room)), <=, 500);
 }
 
 static void
@@ -117,7 +117,7 @@ test_end_has_reason (void)
   g_assert_true (inf_conversation_is_active (room));
   take (room, "{'event': <'closed'>, 'text': <'the room was closed'>}");
   g_assert_false (inf_conversation_is_active (room));
-  g_assert_cmpstr (room->problem, ==, "the room was closed");
+  g_assert_cmpstr (inf_conversation_get_problem (room), ==, "the room was closed");
 }
 
 int

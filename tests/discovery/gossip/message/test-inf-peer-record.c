@@ -56,7 +56,7 @@ test_round_trip (Fixture *fixture, gconstpointer data)
   fixture->capacity->slots_total = 100000;
   g_autoptr (InfPeerRecord) record = record_with (fixture, 4, 2);
   g_autoptr (InfPeerRecord) read
-      = inf_peer_record_from_bytes (record->bytes, fixture->grid, &error);
+      = inf_peer_record_from_bytes (inf_peer_record_get_bytes (record), fixture->grid, &error);
   g_assert_no_error (error);
   g_assert_true (inf_peer_record_verify (read));
   inf_peer_record_fill_info (read, info);
@@ -118,8 +118,10 @@ test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
     .capacity = fixture->capacity,
   };
   g_autoptr (InfPeerRecord) record = inf_peer_record_new (fixture->keypair, fixture->grid, &draft);
-  g_test_message ("the longest record: %zu bytes", g_bytes_get_size (record->bytes));
-  g_assert_cmpuint (g_bytes_get_size (record->bytes), <=, INF_PEER_RECORD_MAX_SIZE_BYTES);
+  g_test_message ("the longest record: %zu bytes",
+                  g_bytes_get_size (inf_peer_record_get_bytes (record)));
+  g_assert_cmpuint (g_bytes_get_size (inf_peer_record_get_bytes (record)), <=,
+                    INF_PEER_RECORD_MAX_SIZE_BYTES);
   inf_peer_record_fill_info (record, info);
   g_assert_true (g_utf8_validate (info->os, -1, NULL));
   g_assert_cmpuint (strlen (info->os), ==, 39);
@@ -238,7 +240,7 @@ test_unknown_extensions_are_preserved (Fixture *fixture, gconstpointer data)
 
   g_assert_no_error (error);
   g_assert_true (inf_peer_record_verify (record));
-  g_assert_true (g_bytes_equal (bytes, record->bytes));
+  g_assert_true (g_bytes_equal (bytes, inf_peer_record_get_bytes (record)));
   inf_peer_record_fill_info (record, info);
   g_assert_cmpuint (info->cores, ==, 8);
   g_assert_cmpint (info->away_until_unix_us, ==, 0);
@@ -267,7 +269,7 @@ test_record_of_another_grid_is_refused (Fixture *fixture, gconstpointer data)
       = inf_grid_create (inf_keypair_get_public_key (fixture->keypair), NULL, "lab", NULL, 0, NULL);
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (inf_peer_record_from_bytes (record->bytes, other, &error));
+  g_assert_null (inf_peer_record_from_bytes (inf_peer_record_get_bytes (record), other, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 }
 

@@ -21,7 +21,8 @@ roster_of (FakePeers *peers, gboolean is_reversed)
 static InfPeer *
 find_number (const InfRoster *roster, const FakePeers *peers, guint number)
 {
-  return inf_roster_find (roster, inf_peer_hint (&peers->records[number]->peer_id));
+  return inf_roster_find (roster,
+                          inf_peer_hint (inf_peer_record_get_peer_id (peers->records[number])));
 }
 
 static void

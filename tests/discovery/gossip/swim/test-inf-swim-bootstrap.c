@@ -34,8 +34,8 @@ settle (FakeNet *net)
 static void
 remember (FakeNet *net, guint at, const InfPeer *peer, const InfAddress *address)
 {
-  inf_swim_add_saved_peer (fake_net_swim (net, at), peer->certificate->bytes, peer->record->bytes,
-                           address, net->now_us);
+  inf_swim_add_saved_peer (fake_net_swim (net, at), peer->certificate->bytes,
+                           inf_peer_record_get_bytes (peer->record), address, net->now_us);
 }
 
 static void
@@ -72,7 +72,8 @@ test_saved_non_member_is_rejected (void)
   settle (net);
 
   inf_swim_add_saved_peer (fake_net_swim (other, 0), fake_net_peer (net, 0, 1)->certificate->bytes,
-                           fake_net_peer (net, 0, 1)->record->bytes, NULL, other->now_us);
+                           inf_peer_record_get_bytes (fake_net_peer (net, 0, 1)->record), NULL,
+                           other->now_us);
   const InfPublicKey *key
       = inf_keypair_get_public_key (inf_membership_get_keypair (net->nodes[1].membership));
   InfPeerId id;
@@ -263,9 +264,9 @@ receive_from (FakeNet *net, const InfAddress *from, gboolean is_answer)
   const InfPeer *self = fake_net_peer (net, 1, 1);
   const InfHello hello = {
     .type = is_answer ? INF_HELLO_REPLY : INF_HELLO_REQUEST,
-    .recipient_session = fake_net_peer (net, 0, 0)->record->session,
+    .recipient_session = inf_peer_record_get_session (fake_net_peer (net, 0, 0)->record),
     .certificate = self->certificate->bytes,
-    .record = self->record->bytes,
+    .record = inf_peer_record_get_bytes (self->record),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);
 

@@ -40,7 +40,7 @@ typedef struct
 static guint64
 hint_of (Scene *scene, guint number)
 {
-  return inf_peer_hint (&scene->peers->records[number]->peer_id);
+  return inf_peer_hint (inf_peer_record_get_peer_id (scene->peers->records[number]));
 }
 
 static guint
@@ -209,8 +209,8 @@ run_until_pinged (Scene *scene, guint number)
 static void
 tcp_probe (Scene *scene, guint number, InfSwimTcpProbe outcome)
 {
-  inf_swim_tcp_probed (scene->swim, &scene->peers->records[number]->peer_id, outcome,
-                       scene->now_us);
+  inf_swim_tcp_probed (scene->swim, inf_peer_record_get_peer_id (scene->peers->records[number]),
+                       outcome, scene->now_us);
   collect (scene);
 }
 

@@ -69,7 +69,7 @@ test_record_is_renewed_long_before_it_expires (void)
       inf_swim_tick (swim, now_us);
       drop_actions (swim);
     }
-  g_assert_cmpuint (own_record (swim)->sequence, <, 15);
+  g_assert_cmpuint (inf_peer_record_get_sequence (own_record (swim)), <, 15);
 }
 
 static void
@@ -95,12 +95,13 @@ greet (InfSwim *swim, FakePeers *peers, guint peer, gint64 now_us)
   const InfHello hello = {
     .type = INF_HELLO_REPLY,
     .certificate = peers->certificates[peer]->bytes,
-    .record = peers->records[peer]->bytes,
+    .record = inf_peer_record_get_bytes (peers->records[peer]),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);
 
   inf_swim_receive_hello (swim, payload, &from, now_us);
-  return inf_roster_find (swim->roster, inf_peer_hint (&peers->records[peer]->peer_id));
+  return inf_roster_find (swim->roster,
+                          inf_peer_hint (inf_peer_record_get_peer_id (peers->records[peer])));
 }
 
 static void
@@ -152,7 +153,8 @@ test_unknown_extension_is_forwarded (void)
   fake_net_collect (net, 0);
   fake_net_run (net, 2 * SECOND_US);
   for (guint i = 0; i < 4; i++)
-    g_assert_true (g_bytes_equal (fake_net_peer (net, i, 4)->record->bytes, bytes));
+    g_assert_true (
+        g_bytes_equal (inf_peer_record_get_bytes (fake_net_peer (net, i, 4)->record), bytes));
   fake_net_free (net);
 }
 
@@ -179,7 +181,7 @@ test_peer_whose_record_expires_is_unknown (void)
 static guint32
 own_sequence (FakeNet *net)
 {
-  return fake_net_peer (net, 0, 0)->record->sequence;
+  return inf_peer_record_get_sequence (fake_net_peer (net, 0, 0)->record);
 }
 
 /* Changes the load every second for @duration_s, and returns the number of records published. */
@@ -243,10 +245,11 @@ test_noise_is_not_published (void)
   for (guint i = 0; i < 30; i++)
     {
       for (guint j = 0; j < G_N_ELEMENTS (sequences); j++)
-        sequences[j] = fake_net_peer (net, j, j)->record->sequence;
+        sequences[j] = inf_peer_record_get_sequence (fake_net_peer (net, j, j)->record);
       fake_net_run (net, 10 * SECOND_US);
       for (guint j = 0; j < G_N_ELEMENTS (sequences); j++)
-        n_published += fake_net_peer (net, j, j)->record->sequence != sequences[j];
+        n_published
+            += inf_peer_record_get_sequence (fake_net_peer (net, j, j)->record) != sequences[j];
     }
   g_test_message ("15 nodes that lose 10 %%: %u records in 300 s", n_published);
   g_assert_cmpuint (n_published, <, 45);
@@ -264,7 +267,7 @@ mark_reachable (FakeNet *net, guint node, gboolean *reached)
     for (guint j = 0; j < net->n_nodes; j++)
       if (!reached[j]
           && inf_peer_id_equal (&g_array_index (info->neighbors, InfNeighbor, i).id,
-                                &fake_net_peer (net, 0, j)->record->peer_id))
+                                inf_peer_record_get_peer_id (fake_net_peer (net, 0, j)->record)))
         n += mark_reachable (net, j, reached);
   return n;
 }
@@ -292,7 +295,7 @@ count_records (FakeNet *net)
   guint n = 0;
 
   for (guint i = 0; i < net->n_nodes; i++)
-    n += fake_net_peer (net, i, i)->record->sequence;
+    n += inf_peer_record_get_sequence (fake_net_peer (net, i, i)->record);
   return n;
 }
 

@@ -52,7 +52,7 @@ deliver_accusation (FakeNet *net, guint at, guint sender, guint accuser, guint s
   InfMembership *membership = net->nodes[accuser].membership;
   const InfPeer *peer = fake_net_peer (net, at, subject);
   guint32 incarnation = subject == at ? inf_swim_get_incarnation (fake_net_swim (net, at))
-                                      : peer->record->incarnation;
+                                      : inf_peer_record_get_incarnation (peer->record);
   InfAccusation accusation;
   g_auto (InfProbe) probe = {
     .type = INF_PROBE_GOSSIP,
@@ -121,7 +121,7 @@ test_forged_accusation_is_ignored (void)
     {
       InfAccusation accusation = {
         .subject = victim->hint,
-        .incarnation = victim->record->incarnation,
+        .incarnation = inf_peer_record_get_incarnation (victim->record),
         .accuser = fake_net_peer (net, 1, i)->hint,
       };
       g_ptr_array_add (probe.liveness, inf_accusation_encode (&accusation, 0));
@@ -211,7 +211,7 @@ static void
 test_resume_neither_accuses_nor_restarts (void)
 {
   FakeNet *net = settled_net (7, 0, 8);
-  guint64 session = fake_net_peer (net, 0, 3)->record->session;
+  guint64 session = inf_peer_record_get_session (fake_net_peer (net, 0, 3)->record);
 
   net->nodes[3].is_unplugged = TRUE;
   fake_net_stall (net, 3, 60 * SECOND_US);
@@ -227,7 +227,7 @@ test_resume_neither_accuses_nor_restarts (void)
   g_assert_true (fake_net_all_know_all (net, NULL));
   g_assert_cmpuint (net->nodes[3].n_dead, ==, 0);
   g_assert_cmpuint (count_deaths (net), ==, 7);
-  g_assert_cmpuint (fake_net_peer (net, 0, 3)->record->session, ==, session);
+  g_assert_cmpuint (inf_peer_record_get_session (fake_net_peer (net, 0, 3)->record), ==, session);
   fake_net_free (net);
 }
 

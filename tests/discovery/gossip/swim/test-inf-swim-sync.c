@@ -65,7 +65,7 @@ pair_new (guint n_peers)
     start_side (pair, i);
   for (guint i = 0; i < 2; i++)
     {
-      const InfPeerId *id = &pair->peers->records[i]->peer_id;
+      const InfPeerId *id = inf_peer_record_get_peer_id (pair->peers->records[i]);
       const InfPeer *self
           = inf_roster_find (inf_swim_get_roster (pair->sides[i].swim), inf_peer_hint (id));
       inf_swim_add_known (pair->sides[1 - i].swim, self->certificate, self->record,
@@ -90,7 +90,7 @@ pair_free (Pair *pair)
 static guint64
 hint_of (Pair *pair, guint number)
 {
-  return inf_peer_hint (&pair->peers->records[number]->peer_id);
+  return inf_peer_hint (inf_peer_record_get_peer_id (pair->peers->records[number]));
 }
 
 /* Delivers the datagrams from side @number to the other side, and drops those for other peers. */

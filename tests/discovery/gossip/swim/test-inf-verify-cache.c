@@ -44,7 +44,7 @@ prove (Fixture *fixture, GBytes *bytes)
 static void
 test_items_are_verified_once (Fixture *fixture, gconstpointer data)
 {
-  GBytes *record_bytes = fixture->peers->records[0]->bytes;
+  GBytes *record_bytes = inf_peer_record_get_bytes (fixture->peers->records[0]);
   GBytes *certificate_bytes = fixture->peers->certificates[0]->bytes;
   g_autoptr (GBytes) record_copy = copy_of (record_bytes, 0);
   g_autoptr (GBytes) certificate_copy = copy_of (certificate_bytes, 0);
@@ -65,7 +65,7 @@ test_items_are_verified_once (Fixture *fixture, gconstpointer data)
 static void
 test_forgeries_are_never_cached (Fixture *fixture, gconstpointer data)
 {
-  GBytes *record_bytes = fixture->peers->records[0]->bytes;
+  GBytes *record_bytes = inf_peer_record_get_bytes (fixture->peers->records[0]);
   GBytes *certificate_bytes = fixture->peers->certificates[0]->bytes;
 
   /* Try the forgeries first with an empty cache, then with the genuine items cached. */
@@ -98,16 +98,16 @@ test_unused_items_are_evicted (Fixture *fixture, gconstpointer data)
   for (guint32 sequence = 2; sequence < 2000; sequence++)
     {
       g_autoptr (InfPeerRecord) record = fake_peers_sign (fixture->peers, 0, 1, sequence);
-      g_autoptr (InfPeerRecord) proven = prove (fixture, record->bytes);
+      g_autoptr (InfPeerRecord) proven = prove (fixture, inf_peer_record_get_bytes (record));
       if (sequence == 2)
         used = inf_peer_record_ref (proven);
     }
   n_before = inf_verify_cache_count_verified (fixture->verify_cache);
-  g_autoptr (InfPeerRecord) again = prove (fixture, used->bytes);
+  g_autoptr (InfPeerRecord) again = prove (fixture, inf_peer_record_get_bytes (used));
   g_assert_true (again == used);
   g_assert_cmpuint (inf_verify_cache_count_verified (fixture->verify_cache), ==, n_before);
   g_autoptr (InfPeerRecord) unused = fake_peers_sign (fixture->peers, 0, 1, 3);
-  g_autoptr (InfPeerRecord) proven = prove (fixture, unused->bytes);
+  g_autoptr (InfPeerRecord) proven = prove (fixture, inf_peer_record_get_bytes (unused));
   g_assert_nonnull (proven);
   g_assert_cmpuint (inf_verify_cache_count_verified (fixture->verify_cache), ==, n_before + 1);
 }
