@@ -114,21 +114,19 @@ query_node (InfWords words)
 
   if (!client)
     return NULL;
-  if (words == INF_WORDS_PEERS && (node = inf_client_get_proxy (client, INF_CONTRACT_NODE, NULL)))
+  if (words == INF_WORDS_PEERS && (node = inf_client_get_node (client, NULL)))
     inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, NULL);
-  if (words == INF_WORDS_LEASES && (host = inf_client_get_proxy (client, INF_CONTRACT_HOST, NULL)))
+  if (words == INF_WORDS_LEASES && (host = inf_client_get_host (client, NULL)))
     inf_dbus_host1_call_list_leases_sync (host, &rows, NULL, NULL);
-  if (words == INF_WORDS_JOBS && (jobs = inf_client_get_proxy (client, INF_CONTRACT_JOBS, NULL)))
+  if (words == INF_WORDS_JOBS && (jobs = inf_client_get_jobs (client, NULL)))
     inf_dbus_jobs1_call_list_sync (jobs, "", &rows, NULL, NULL);
-  if (words == INF_WORDS_PROGRAMS
-      && (jobs = inf_client_get_proxy (client, INF_CONTRACT_JOBS, NULL)))
+  if (words == INF_WORDS_PROGRAMS && (jobs = inf_client_get_jobs (client, NULL)))
     inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &rows, NULL, NULL);
-  if (words == INF_WORDS_RESULTS
-      && (results = inf_client_get_proxy (client, INF_CONTRACT_RESULTS, NULL)))
+  if (words == INF_WORDS_RESULTS && (results = inf_client_get_results (client, NULL)))
     inf_dbus_results1_call_list_sync (results, &rows, NULL, NULL);
-  if (words == INF_WORDS_FILES && (files = inf_client_get_proxy (client, INF_CONTRACT_FILES, NULL)))
+  if (words == INF_WORDS_FILES && (files = inf_client_get_files (client, NULL)))
     inf_dbus_files1_call_list_sync (files, &rows, NULL, NULL);
-  if (words == INF_WORDS_ROOMS && (chat = inf_client_get_proxy (client, INF_CONTRACT_CHAT, NULL)))
+  if (words == INF_WORDS_ROOMS && (chat = inf_client_get_chat (client, NULL)))
     inf_dbus_chat1_call_list_sync (chat, &rows, NULL, NULL);
   return rows;
 }

@@ -97,7 +97,7 @@ inf_copy_call (gpointer proxy, const char *method, GVariant *arguments, gboolean
 {
   g_autoptr (GVariant) owned = g_variant_ref_sink (arguments);
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
-  Call call = { .copies = inf_daemon_connection_get_proxy (INF_CONTRACT_COPIES, error) };
+  Call call = { .copies = inf_client_get_copies (inf_daemon_connection_open (error), error) };
 
   if (!call.copies)
     return NULL;

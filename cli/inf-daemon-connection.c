@@ -13,12 +13,6 @@ inf_daemon_connection_open (GError **error)
   return client;
 }
 
-gpointer
-inf_daemon_connection_get_proxy (InfContractPart part, GError **error)
-{
-  return inf_client_get_proxy (inf_daemon_connection_open (error), part, error);
-}
-
 void
 inf_daemon_connection_close (void)
 {

@@ -3,5 +3,4 @@
 #include "libinfinity/client/inf-client.h"
 
 InfClient *inf_daemon_connection_open (GError **error);
-gpointer inf_daemon_connection_get_proxy (InfContractPart part, GError **error);
 void inf_daemon_connection_close (void);

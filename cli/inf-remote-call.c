@@ -17,7 +17,7 @@ const GOptionEntry inf_remote_options[] = {
 static GPtrArray *
 call_nodes (const InfRemoteRequest *request, GError **error)
 {
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) replies = NULL;
 
   if (!host

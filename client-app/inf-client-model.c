@@ -31,8 +31,8 @@ static void
 on_service_up (InfClientModel *self)
 {
   self->cancellable = g_cancellable_new ();
-  g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_CREDITS),
-                           "notify::available", G_CALLBACK (emit_changed), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (inf_service_get_credits (self->service), "notify::available",
+                           G_CALLBACK (emit_changed), self, G_CONNECT_SWAPPED);
 }
 
 static void
@@ -131,7 +131,7 @@ inf_client_model_get_cancellable (InfClientModel *self)
 gboolean
 inf_client_model_can_submit (InfClientModel *self)
 {
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
 
   return node && g_strcmp0 (inf_dbus_node1_get_state (node), "connected") == 0;
 }
@@ -172,6 +172,6 @@ void
 inf_client_model_connect (InfClientModel *self)
 {
   if (inf_client_model_is_up (self))
-    inf_dbus_node1_call_connect (inf_service_get_proxy (self->service, INF_CONTRACT_NODE),
-                                 self->cancellable, on_connected, g_object_ref (self));
+    inf_dbus_node1_call_connect (inf_service_get_node (self->service), self->cancellable,
+                                 on_connected, g_object_ref (self));
 }

@@ -32,7 +32,7 @@ G_DEFINE_FINAL_TYPE (InfHostModel, inf_host_model, INF_TYPE_ITEM)
 static void
 read_policy (InfHostModel *self, InfDBusHost1 *host)
 {
-  InfDBusResources1 *resources = inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES);
+  InfDBusResources1 *resources = inf_service_get_resources (self->service);
   InfSettings *policy = &self->policy;
 
   self->cores = inf_dbus_resources1_get_cores (resources);
@@ -48,7 +48,7 @@ read_policy (InfHostModel *self, InfDBusHost1 *host)
 static void
 read_state (InfHostModel *self, InfDBusHost1 *host)
 {
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
   g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
   g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
   InfHostStatus status = { NULL };
@@ -83,7 +83,7 @@ static void
 derive (gpointer item)
 {
   InfHostModel *self = item;
-  InfDBusHost1 *host = inf_service_get_proxy (self->service, INF_CONTRACT_HOST);
+  InfDBusHost1 *host = inf_service_get_host (self->service);
 
   self->n_leases = 0;
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self->leases)); i++)
@@ -136,13 +136,10 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_host_model_report_error (self, error);
 }
 
-/* Calls a method without return values, unless infinityd is not running. */
+/* Calls a method without return values, unless @proxy is NULL because infinityd is not running. */
 void
-inf_host_model_call (InfHostModel *self, InfContractPart part, const char *method,
-                     GVariant *arguments)
+inf_host_model_call (InfHostModel *self, gpointer proxy, const char *method, GVariant *arguments)
 {
-  gpointer proxy = inf_service_get_proxy (self->service, part);
-
   if (proxy)
     g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, self->cancellable,
                        on_reply, g_object_ref (self));
@@ -222,17 +219,17 @@ static void
 request_past_leases (InfHostModel *self, guint offset)
 {
   self->past_offset = offset;
-  inf_dbus_host1_call_list_past_leases (inf_service_get_proxy (self->service, INF_CONTRACT_HOST),
-                                        offset, PAST_PAGE_SIZE, self->cancellable, on_past_leases,
+  inf_dbus_host1_call_list_past_leases (inf_service_get_host (self->service), offset,
+                                        PAST_PAGE_SIZE, self->cancellable, on_past_leases,
                                         g_object_ref (self));
 }
 
 static void
 on_service_up (InfHostModel *self)
 {
-  InfDBusHost1 *host = inf_service_get_proxy (self->service, INF_CONTRACT_HOST);
-  gpointer proxies[] = { host, inf_service_get_proxy (self->service, INF_CONTRACT_NODE),
-                         inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES) };
+  InfDBusHost1 *host = inf_service_get_host (self->service);
+  gpointer proxies[]
+      = { host, inf_service_get_node (self->service), inf_service_get_resources (self->service) };
 
   self->cancellable = g_cancellable_new ();
   for (guint i = 0; i < G_N_ELEMENTS (proxies); i++)

@@ -63,5 +63,5 @@ GListModel *inf_host_model_get_past_leases (InfHostModel *self);
 void inf_host_model_load_past_leases (InfHostModel *self);
 void inf_host_model_report_error (InfHostModel *self, GError *error);
 
-void inf_host_model_call (InfHostModel *self, InfContractPart part, const char *method,
+void inf_host_model_call (InfHostModel *self, gpointer proxy, const char *method,
                           GVariant *arguments);

@@ -36,8 +36,10 @@ G_DEFINE_FINAL_TYPE (InfHostWindow, inf_host_window, INF_TYPE_MAIN_WINDOW)
 static void
 disconnect (gpointer window, const char *mode)
 {
-  inf_host_model_call (INF_HOST_WINDOW (window)->model, INF_CONTRACT_NODE, "Disconnect",
-                       g_variant_new ("(s)", mode));
+  InfHostModel *model = INF_HOST_WINDOW (window)->model;
+
+  inf_host_model_call (model, inf_service_get_node (inf_host_model_get_service (model)),
+                       "Disconnect", g_variant_new ("(s)", mode));
 }
 
 /* Calls @leave. If jobs are running, first lets the owner choose to finish or stop them. */
@@ -62,7 +64,10 @@ confirm_if_jobs_running (InfHostWindow *self, const char *heading, InfLeaveFunc 
 static void
 do_connect (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  inf_host_model_call (INF_HOST_WINDOW (user_data)->model, INF_CONTRACT_NODE, "Connect", NULL);
+  InfHostModel *model = INF_HOST_WINDOW (user_data)->model;
+
+  inf_host_model_call (model, inf_service_get_node (inf_host_model_get_service (model)), "Connect",
+                       NULL);
 }
 
 static void
@@ -77,21 +82,26 @@ do_pause (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   const char *until = g_variant_get_string (parameter, NULL);
   gboolean is_hour = g_str_equal (until, "hour");
 
-  inf_host_model_call (INF_HOST_WINDOW (user_data)->model, INF_CONTRACT_HOST, "Pause",
-                       g_variant_new ("(sus)", is_hour ? "time" : until, is_hour ? HOUR_S : 0, ""));
+  inf_host_model_call (
+      INF_HOST_WINDOW (user_data)->model,
+      inf_service_get_host (inf_host_model_get_service (INF_HOST_WINDOW (user_data)->model)),
+      "Pause", g_variant_new ("(sus)", is_hour ? "time" : until, is_hour ? HOUR_S : 0, ""));
 }
 
 static void
 do_resume (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  inf_host_model_call (INF_HOST_WINDOW (user_data)->model, INF_CONTRACT_HOST, "Resume", NULL);
+  InfHostModel *model = INF_HOST_WINDOW (user_data)->model;
+
+  inf_host_model_call (model, inf_service_get_host (inf_host_model_get_service (model)), "Resume",
+                       NULL);
 }
 
 static void
 on_stop_confirmed (GObject *dialog, const char *response, InfHostWindow *self)
 {
-  inf_host_model_call (self->model, INF_CONTRACT_HOST, "StopLease",
-                       g_variant_new ("(s)", g_object_get_data (dialog, "lease")));
+  inf_host_model_call (self->model, inf_service_get_host (inf_host_model_get_service (self->model)),
+                       "StopLease", g_variant_new ("(s)", g_object_get_data (dialog, "lease")));
 }
 
 static void
@@ -126,7 +136,9 @@ do_stop_lease (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 static void
 sign_out (gpointer window, const char *mode)
 {
-  inf_host_model_call (INF_HOST_WINDOW (window)->model, INF_CONTRACT_IDENTITY, "Lock",
+  InfHostModel *model = INF_HOST_WINDOW (window)->model;
+
+  inf_host_model_call (model, inf_service_get_identity (inf_host_model_get_service (model)), "Lock",
                        g_variant_new ("(s)", mode));
 }
 

@@ -126,8 +126,7 @@ cancel_requests (InfUsage *self)
 static void
 load (InfUsage *self)
 {
-  InfDBusResources1 *resources
-      = self->service ? inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES) : NULL;
+  InfDBusResources1 *resources = self->service ? inf_service_get_resources (self->service) : NULL;
   GHashTableIter iter;
   gpointer kind, series;
 
@@ -184,7 +183,7 @@ on_service_state (InfUsage *self)
 {
   if (inf_service_get_state (self->service) != INF_SERVICE_UP)
     return;
-  g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES), "sample",
+  g_signal_connect_object (inf_service_get_resources (self->service), "sample",
                            G_CALLBACK (on_sample), self, G_CONNECT_SWAPPED);
   load (self);
 }
@@ -253,9 +252,8 @@ inf_usage_stop (InfUsage *self)
   if (!self->service)
     return;
   cancel_requests (self);
-  if (inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES))
-    g_signal_handlers_disconnect_by_data (
-        inf_service_get_proxy (self->service, INF_CONTRACT_RESOURCES), self);
+  if (inf_service_get_resources (self->service))
+    g_signal_handlers_disconnect_by_data (inf_service_get_resources (self->service), self);
   g_signal_handlers_disconnect_by_data (self->service, self);
   inf_service_release_samples (self->service);
   g_clear_object (&self->service);

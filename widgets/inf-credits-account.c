@@ -79,8 +79,8 @@ update (InfCreditsAccount *self)
 {
   static const char *const open_states[]
       = { "offline", "connecting", "connected", "disconnecting", NULL };
-  InfDBusCredits1 *credits = inf_service_get_proxy (self->service, INF_CONTRACT_CREDITS);
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusCredits1 *credits = inf_service_get_credits (self->service);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
   const char *state = node ? inf_dbus_node1_get_state (node) : NULL;
 
   self->is_open = credits && state && g_strv_contains (open_states, state);
@@ -93,11 +93,10 @@ on_service_state (InfCreditsAccount *self)
 {
   if (inf_service_get_state (self->service) == INF_SERVICE_UP)
     {
-      g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_CREDITS),
-                               "g-properties-changed", G_CALLBACK (update), self,
-                               G_CONNECT_SWAPPED);
-      g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_NODE),
-                               "notify::state", G_CALLBACK (update), self, G_CONNECT_SWAPPED);
+      g_signal_connect_object (inf_service_get_credits (self->service), "g-properties-changed",
+                               G_CALLBACK (update), self, G_CONNECT_SWAPPED);
+      g_signal_connect_object (inf_service_get_node (self->service), "notify::state",
+                               G_CALLBACK (update), self, G_CONNECT_SWAPPED);
     }
   update (self);
 }

@@ -474,8 +474,8 @@ int
 inf_chat_console (const char *room, gboolean is_json, GError **error)
 {
   GDBusConnection *connection = inf_client_get_connection (inf_daemon_connection_open (NULL));
-  Console console
-      = { .chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error), .is_json = is_json };
+  Console console = { .chat = inf_client_get_chat (inf_daemon_connection_open (error), error),
+                      .is_json = is_json };
 
   if (!console.chat)
     return INF_EXIT_FAILURE;

@@ -3,6 +3,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
 
 /* The daemon may have to read or remove a million files. */
 #define TIMEOUT_MS (10 * 60 * 1000)
@@ -22,7 +23,7 @@ static const InfColumn columns[] = {
 static InfDBusHost1 *
 get_host (GError **error)
 {
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (host)
     g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (host), TIMEOUT_MS);

@@ -3,6 +3,7 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-chat-view.h"
 
 #include <string.h>
@@ -46,7 +47,7 @@ run_chat (char **arguments, GError **error)
     }
   if (lists && !inf_list_begin (columns, &status, error))
     return status;
-  chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error);
+  chat = inf_client_get_chat (inf_daemon_connection_open (error), error);
   if (!chat)
     return INF_EXIT_FAILURE;
   if (lists)
@@ -58,7 +59,7 @@ static int
 run_serve (char **arguments, GError **error)
 {
   const char *room = arguments[0] ? arguments[0] : DEFAULT_ROOM;
-  InfDBusChat1 *chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error);
+  InfDBusChat1 *chat = inf_client_get_chat (inf_daemon_connection_open (error), error);
 
   if (!chat || !inf_dbus_chat1_call_open_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
@@ -74,7 +75,7 @@ static int
 run_close (char **arguments, GError **error)
 {
   const char *room = arguments[0] ? arguments[0] : DEFAULT_ROOM;
-  InfDBusChat1 *chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error);
+  InfDBusChat1 *chat = inf_client_get_chat (inf_daemon_connection_open (error), error);
 
   if (!chat || !inf_dbus_chat1_call_close_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
@@ -85,7 +86,7 @@ run_close (char **arguments, GError **error)
 static int
 run_name (char **arguments, GError **error)
 {
-  InfDBusChat1 *chat = inf_daemon_connection_get_proxy (INF_CONTRACT_CHAT, error);
+  InfDBusChat1 *chat = inf_client_get_chat (inf_daemon_connection_open (error), error);
   g_autofree char *name = NULL;
 
   if (!chat)

@@ -37,8 +37,9 @@ static const InfColumn account_columns[] = {
 static int
 run_credits (char **arguments, GError **error)
 {
-  InfDBusCredits1 *credits = inf_daemon_connection_get_proxy (INF_CONTRACT_CREDITS, error);
-  InfDBusNode1 *node = credits ? inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error) : NULL;
+  InfDBusCredits1 *credits = inf_client_get_credits (inf_daemon_connection_open (error), error);
+  InfDBusNode1 *node
+      = credits ? inf_client_get_node (inf_daemon_connection_open (error), error) : NULL;
 
   if (!node)
     return INF_EXIT_FAILURE;
@@ -133,7 +134,7 @@ run_history (char **arguments, GError **error)
     }
   if (!inf_list_begin (history_columns, &status, error))
     return status;
-  credits = inf_daemon_connection_get_proxy (INF_CONTRACT_CREDITS, error);
+  credits = inf_client_get_credits (inf_daemon_connection_open (error), error);
   entries = credits ? read_history (credits, (guint)opt_limit, error) : NULL;
   if (!entries)
     return INF_EXIT_FAILURE;
@@ -172,7 +173,7 @@ run_audit (char **arguments, GError **error)
 
   if (!inf_list_begin (audit_columns, &status, error))
     return status;
-  InfDBusCredits1 *credits = inf_daemon_connection_get_proxy (INF_CONTRACT_CREDITS, error);
+  InfDBusCredits1 *credits = inf_client_get_credits (inf_daemon_connection_open (error), error);
   if (!credits)
     return INF_EXIT_FAILURE;
   /* The time grows with the grid, and each DHT request has its own timeout. */

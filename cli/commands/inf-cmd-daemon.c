@@ -29,7 +29,7 @@ run_start (char **arguments, GError **error)
 static void
 print_active_jobs (InfClient *client)
 {
-  InfDBusJobs1 *jobs = inf_client_get_proxy (client, INF_CONTRACT_JOBS, NULL);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (client, NULL);
   g_autoptr (GVariant) list = NULL;
   g_autoptr (GString) stopped = g_string_new (NULL), prepaid = g_string_new (NULL);
   guint n_waiting = 0;
@@ -62,7 +62,7 @@ run_stop (char **arguments, GError **error)
 {
   g_autoptr (GError) reason = NULL;
   g_autoptr (InfClient) client = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, error);
-  InfDBusNode1 *node = client ? inf_client_get_proxy (client, INF_CONTRACT_NODE, error) : NULL;
+  InfDBusNode1 *node = client ? inf_client_get_node (client, error) : NULL;
 
   if (!node)
     return INF_EXIT_UNREACHABLE;

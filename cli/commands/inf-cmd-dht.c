@@ -6,6 +6,7 @@
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-json.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-dht-view.h"
 
@@ -42,6 +43,12 @@ static const InfColumn stats_columns[] = {
   { "quota", "Quota", INF_CELL_SIZE },
   { .row_type = &inf_dht_stats_view_type },
 };
+
+static InfDBusDht1 *
+open_dht (GError **error)
+{
+  return inf_client_get_dht (inf_daemon_connection_open (error), error);
+}
 
 static gboolean
 parse_options (InfDhtWriteOptions *options, GError **error)
@@ -153,7 +160,7 @@ run_put (char **arguments, GError **error)
   if (!value)
     return INF_EXIT_USAGE;
   g_variant_ref_sink (value);
-  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
+  InfDBusDht1 *dht = open_dht (error);
   if (!dht
       || !inf_dbus_dht1_call_put_sync (dht, arguments[0], value,
                                        inf_record_to_variant (&inf_dht_put_options_type, &options),
@@ -216,7 +223,7 @@ static int
 run_get (char **arguments, GError **error)
 {
   g_autoptr (GVariant) value = NULL, info = NULL;
-  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
+  InfDBusDht1 *dht = open_dht (error);
 
   if (!dht || !inf_dbus_dht1_call_get_sync (dht, arguments[0], &value, &info, NULL, error))
     return INF_EXIT_FAILURE;
@@ -238,9 +245,7 @@ static int
 run_del (char **arguments, GError **error)
 {
   InfDhtWriteOptions options = { 0 };
-  InfDBusDht1 *dht = parse_options (&options, error)
-                         ? inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error)
-                         : NULL;
+  InfDBusDht1 *dht = parse_options (&options, error) ? open_dht (error) : NULL;
 
   if (!dht
       || !inf_dbus_dht1_call_delete_sync (
@@ -254,7 +259,7 @@ run_del (char **arguments, GError **error)
 static int
 run_watch (char **arguments, GError **error)
 {
-  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
+  InfDBusDht1 *dht = open_dht (error);
   guint64 version = 0;
 
   if (!dht)
@@ -281,7 +286,7 @@ run_watch (char **arguments, GError **error)
 static int
 run_list (char **arguments, GError **error)
 {
-  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
+  InfDBusDht1 *dht = open_dht (error);
   gboolean is_incomplete;
   g_autoptr (GPtrArray) keys
       = dht ? inf_dht_transfer_list_keys (dht, arguments[0] ?: "", &is_incomplete, error) : NULL;
@@ -300,7 +305,7 @@ static int
 print_replicas (const char *key, GError **error)
 {
   g_autoptr (GVariant) replicas = NULL;
-  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
+  InfDBusDht1 *dht = open_dht (error);
 
   if (!dht || !inf_dbus_dht1_call_list_replicas_sync (dht, key, &replicas, NULL, error))
     return INF_EXIT_FAILURE;
@@ -314,7 +319,7 @@ run_stats (char **arguments, GError **error)
     return print_replicas (arguments[0], error);
 
   g_autoptr (GVariant) stats = NULL;
-  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
+  InfDBusDht1 *dht = open_dht (error);
 
   if (!dht || !inf_dbus_dht1_call_stats_sync (dht, &stats, NULL, error))
     return INF_EXIT_FAILURE;
@@ -324,7 +329,7 @@ run_stats (char **arguments, GError **error)
 static int
 run_export (char **arguments, GError **error)
 {
-  InfDBusDht1 *dht = inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error);
+  InfDBusDht1 *dht = open_dht (error);
 
   return dht && inf_dht_transfer_export (dht, arguments[0] ?: "", error) ? INF_EXIT_SUCCESS
                                                                          : INF_EXIT_FAILURE;
@@ -340,7 +345,7 @@ run_import (char **arguments, GError **error)
       return INF_EXIT_USAGE;
     }
   g_autoptr (Input) input = open_input (arguments[0] ?: "-", error);
-  InfDBusDht1 *dht = input ? inf_daemon_connection_get_proxy (INF_CONTRACT_DHT, error) : NULL;
+  InfDBusDht1 *dht = input ? open_dht (error) : NULL;
   return dht && inf_dht_transfer_import (dht, input, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 

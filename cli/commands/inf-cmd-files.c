@@ -8,6 +8,7 @@
 #include "cli/inf-transfer-watch.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
 
 #include <errno.h>
 #include <string.h>
@@ -184,7 +185,7 @@ static int
 print_own_files (GError **error)
 {
   g_autoptr (GVariant) list = NULL;
-  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   if (!files || !inf_dbus_files1_call_list_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
@@ -242,7 +243,7 @@ run_list (char **arguments, GError **error)
     return status;
   if (!arguments[0])
     return print_own_files (error);
-  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
   g_autoptr (GPtrArray) shared = files ? list_shared (files, arguments[0], error) : NULL;
   if (!shared)
     return INF_EXIT_FAILURE;
@@ -256,7 +257,7 @@ static int
 run_transfers (char **arguments, GError **error)
 {
   g_autoptr (GVariant) list = NULL;
-  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   if (!files || !inf_dbus_files1_call_list_transfers_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
@@ -274,7 +275,7 @@ run_search (char **arguments, GError **error)
 
   if (!inf_list_begin (found_columns, &status, error))
     return status;
-  files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
+  files = inf_client_get_files (inf_daemon_connection_open (error), error);
   if (!files
       || !inf_dbus_files1_call_search_sync (files, (const char *const *)arguments, &found,
                                             &has_more, NULL, error))
@@ -319,7 +320,7 @@ add_file (InfDBusFiles1 *files, const char *path, const char *argument, GError *
 static int
 run_add (char **arguments, GError **error)
 {
-  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   for (guint i = 0; files && arguments[i]; i++)
     {
@@ -395,7 +396,8 @@ run_get (char **arguments, GError **error)
   g_autofree char *to = make_target (error);
   g_autoptr (InfTransferView) transfer = NULL;
   g_autofree char *id = NULL;
-  InfDBusFiles1 *files = to ? inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error) : NULL;
+  InfDBusFiles1 *files
+      = to ? inf_client_get_files (inf_daemon_connection_open (error), error) : NULL;
   int number;
 
   if (!files)
@@ -416,7 +418,8 @@ static int
 run_accept (char **arguments, GError **error)
 {
   g_autofree char *to = make_target (error);
-  InfDBusFiles1 *files = to ? inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error) : NULL;
+  InfDBusFiles1 *files
+      = to ? inf_client_get_files (inf_daemon_connection_open (error), error) : NULL;
   int number;
 
   if (!files || !inf_dbus_files1_call_accept_sync (files, arguments[0], to, NULL, error))
@@ -430,7 +433,8 @@ static int
 run_send (char **arguments, GError **error)
 {
   g_autofree char *path = make_path (arguments[0], error);
-  InfDBusFiles1 *files = path ? inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error) : NULL;
+  InfDBusFiles1 *files
+      = path ? inf_client_get_files (inf_daemon_connection_open (error), error) : NULL;
 
   if (!files)
     return INF_EXIT_FAILURE;
@@ -459,7 +463,7 @@ run_send (char **arguments, GError **error)
 static int
 run_cancel (char **arguments, GError **error)
 {
-  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   if (!files || !inf_dbus_files1_call_cancel_transfer_sync (files, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
@@ -486,7 +490,7 @@ stop_sharing (InfDBusFiles1 *files, const char *name, GError **error)
 static int
 run_remove (char **arguments, GError **error)
 {
-  InfDBusFiles1 *files = inf_daemon_connection_get_proxy (INF_CONTRACT_FILES, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_daemon_connection_open (error), error);
 
   for (guint i = 0; files && arguments[i]; i++)
     {

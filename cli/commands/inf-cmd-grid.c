@@ -6,6 +6,7 @@
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-identity-view.h"
 #include "libinfinity/views/inf-member-view.h"
 
@@ -28,7 +29,7 @@ typedef gboolean (*GridChange) (InfDBusNode1 *node, char **arguments, GError **e
 static gboolean
 change_grid (GridChange change, char **arguments, GError **error)
 {
-  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
   g_autoptr (GError) reason = NULL;
 
   if (!node)
@@ -84,7 +85,7 @@ run_create (char **arguments, GError **error)
 static int
 revoke_invites (GError **error)
 {
-  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
   guint n_uses;
 
   if (!node || !inf_dbus_node1_call_withdraw_invites_sync (node, &n_uses, NULL, error))
@@ -123,7 +124,7 @@ run_invite (char **arguments, GError **error)
                            "--uses must be at least 1");
       return INF_EXIT_USAGE;
     }
-  node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  node = inf_client_get_node (inf_daemon_connection_open (error), error);
   if (!node
       || !inf_dbus_node1_call_invite_sync (node, (guint32)lifetime_s, (guint32)opt_uses,
                                            opt_uses == 1 || opt_gives_grant, &token,
@@ -227,7 +228,8 @@ run_join (char **arguments, GError **error)
 
   if (!text || g_str_equal (text, "-"))
     text = typed = inf_passphrase_read_stdin ("Invite code or token", error);
-  InfDBusNode1 *node = text ? inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error) : NULL;
+  InfDBusNode1 *node
+      = text ? inf_client_get_node (inf_daemon_connection_open (error), error) : NULL;
   if (!node
       || !inf_dbus_node1_call_resolve_invite_sync (node, text, &token, &grid_name, &inviter, NULL,
                                                    error)

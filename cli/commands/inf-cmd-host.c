@@ -22,7 +22,7 @@ static gboolean
 set_hosting (gboolean hosting, GError **error)
 {
   g_auto (GVariantDict) policy = G_VARIANT_DICT_INIT (NULL);
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (!host)
     return FALSE;
@@ -50,7 +50,7 @@ run_start (char **arguments, GError **error)
   /* Open a new D-Bus connection, so that the proxy's cached State property shows that hosting
    * has started. */
   g_autoptr (InfClient) reopened = set_hosting (TRUE, error) ? inf_client_connect (error) : NULL;
-  InfDBusHost1 *host = inf_client_get_proxy (reopened, INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (reopened, error);
 
   if (!host)
     return INF_EXIT_FAILURE;
@@ -92,7 +92,7 @@ run_set (char **arguments, GError **error)
     }
   if (inf_remote_target)
     return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_SET, policy }, NULL, error);
-  host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  host = inf_client_get_host (inf_daemon_connection_open (error), error);
   if (!host || !inf_dbus_host1_call_set_policy_sync (host, policy, NULL, error))
     return INF_EXIT_FAILURE;
   inf_idle_warning_print (host, policy);
@@ -219,7 +219,7 @@ run_show (char **arguments, GError **error)
 
   g_autoptr (GArray) columns = g_array_new (TRUE, TRUE, sizeof (InfColumn));
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (!host)
     return INF_EXIT_FAILURE;
@@ -277,7 +277,7 @@ run_leases (char **arguments, GError **error)
     return status;
 
   g_autoptr (GVariant) leases = NULL;
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (!host || !inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, error))
     return INF_EXIT_FAILURE;
@@ -291,7 +291,7 @@ run_stop_lease (char **arguments, GError **error)
     return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_STOP_LEASE, .lease = arguments[0] },
                             NULL, error);
 
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (!host || !inf_dbus_host1_call_stop_lease_sync (host, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
@@ -305,7 +305,7 @@ static int
 run_log (char **arguments, GError **error)
 {
   g_autoptr (InfLogOutput) output = inf_log_output_new (STDOUT_FILENO);
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
   guint64 offset = 0, start;
   gsize size_bytes = 0;
 

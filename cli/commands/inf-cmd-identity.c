@@ -34,7 +34,7 @@ read_stop_mode (GError **error)
 static int
 run_create (char **arguments, GError **error)
 {
-  InfDBusIdentity1 *identity = inf_daemon_connection_get_proxy (INF_CONTRACT_IDENTITY, error);
+  InfDBusIdentity1 *identity = inf_client_get_identity (inf_daemon_connection_open (error), error);
   g_autoptr (InfPassphrase) passphrase = NULL;
 
   if (!identity)
@@ -52,7 +52,7 @@ run_create (char **arguments, GError **error)
 static int
 run_unlock (char **arguments, GError **error)
 {
-  InfDBusIdentity1 *identity = inf_daemon_connection_get_proxy (INF_CONTRACT_IDENTITY, error);
+  InfDBusIdentity1 *identity = inf_client_get_identity (inf_daemon_connection_open (error), error);
   const InfUnlockOptions options = { opt_reclaim };
   g_autoptr (InfPassphrase) passphrase = NULL;
 
@@ -74,7 +74,7 @@ run_lock (char **arguments, GError **error)
 {
   const char *stop_mode = read_stop_mode (error);
   InfDBusIdentity1 *identity
-      = stop_mode ? inf_daemon_connection_get_proxy (INF_CONTRACT_IDENTITY, error) : NULL;
+      = stop_mode ? inf_client_get_identity (inf_daemon_connection_open (error), error) : NULL;
 
   if (!identity || !inf_handover_call (identity, "Lock", g_variant_new ("(s)", stop_mode), error))
     return INF_EXIT_FAILURE;
@@ -86,7 +86,7 @@ run_lock (char **arguments, GError **error)
 static int
 run_passphrase (char **arguments, GError **error)
 {
-  InfDBusIdentity1 *identity = inf_daemon_connection_get_proxy (INF_CONTRACT_IDENTITY, error);
+  InfDBusIdentity1 *identity = inf_client_get_identity (inf_daemon_connection_open (error), error);
   gboolean is_sealed = identity && inf_dbus_identity1_get_sealed (identity);
   g_autoptr (InfPassphrase) old_passphrase = NULL, new_passphrase = NULL;
 
@@ -134,7 +134,7 @@ write_export (const char *path, GVariant *data, GError **error)
 static int
 run_export (char **arguments, GError **error)
 {
-  InfDBusIdentity1 *identity = inf_daemon_connection_get_proxy (INF_CONTRACT_IDENTITY, error);
+  InfDBusIdentity1 *identity = inf_client_get_identity (inf_daemon_connection_open (error), error);
   const InfExportOptions options = { opt_move };
   g_autoptr (GVariant) data = NULL;
   g_autoptr (InfPassphrase) passphrase = NULL;
@@ -176,7 +176,7 @@ run_import (char **arguments, GError **error)
   gsize size;
 
   if (!g_file_get_contents (arguments[0], &content, &size, error)
-      || !(identity = inf_daemon_connection_get_proxy (INF_CONTRACT_IDENTITY, error)))
+      || !(identity = inf_client_get_identity (inf_daemon_connection_open (error), error)))
     return INF_EXIT_FAILURE;
   if (!(passphrase = inf_passphrase_read (opt_passphrase_fd, "Passphrase", error)))
     return INF_EXIT_USAGE;
@@ -192,7 +192,7 @@ run_import (char **arguments, GError **error)
 static int
 run_connect (char **arguments, GError **error)
 {
-  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
 
   if (!node || !inf_dbus_node1_call_connect_sync (node, NULL, error))
     return INF_EXIT_FAILURE;
@@ -205,7 +205,7 @@ run_disconnect (char **arguments, GError **error)
 {
   const char *stop_mode = read_stop_mode (error);
   InfClient *client = stop_mode ? inf_daemon_connection_open (error) : NULL;
-  InfDBusNode1 *node = inf_client_get_proxy (client, INF_CONTRACT_NODE, error);
+  InfDBusNode1 *node = inf_client_get_node (client, error);
 
   if (!node || !inf_handover_call (node, "Disconnect", g_variant_new ("(s)", stop_mode), error))
     return INF_EXIT_FAILURE;

@@ -130,7 +130,7 @@ run_rows (char **arguments, GError **error)
     return inf_remote_call_list (INF_REMOTE_JOBS, error);
   if (!inf_list_begin (inf_job_columns, &status, error))
     return status;
-  jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   list = jobs ? list_rows (jobs, NULL, filter, error) : NULL;
   if (!list)
     return INF_EXIT_FAILURE;
@@ -149,7 +149,7 @@ run_rows (char **arguments, GError **error)
 static char *
 choose_job (const char *name, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) rows = NULL;
   g_autoptr (GPtrArray) newest = NULL;
 
@@ -168,7 +168,7 @@ choose_job (const char *name, GError **error)
 static InfResultView *
 fetch_result (const InfJobView *job)
 {
-  InfDBusResults1 *results = inf_daemon_connection_get_proxy (INF_CONTRACT_RESULTS, NULL);
+  InfDBusResults1 *results = inf_client_get_results (inf_daemon_connection_open (NULL), NULL);
   g_autoptr (GVariant) reply = NULL;
 
   if (!results || !*job->result || !g_file_test (job->result, G_FILE_TEST_IS_DIR)
@@ -181,7 +181,7 @@ static int
 run_show (char **arguments, GError **error)
 {
   g_autoptr (GVariant) reply = NULL;
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
 
   if (!name || !inf_dbus_jobs1_call_get_sync (jobs, name, &reply, NULL, error))
@@ -199,7 +199,7 @@ run_show (char **arguments, GError **error)
 static int
 run_tasks (char **arguments, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) rows
       = jobs ? list_rows (jobs, arguments[0], opt_failed ? "failed" : "", error) : NULL;
 
@@ -280,7 +280,7 @@ run_log (char **arguments, GError **error)
 {
   g_autoptr (InfLogOutput) output = inf_log_output_new (STDOUT_FILENO);
   gboolean is_error;
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   const char *index;
   gint64 n_lines = -1;
 
@@ -429,7 +429,7 @@ run_cancel (char **arguments, GError **error)
                            "give either the names of jobs or --all");
       return INF_EXIT_USAGE;
     }
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (jobs && !opt_all)
     return cancel_jobs (jobs, arguments, error);
 
@@ -458,7 +458,7 @@ run_extend (char **arguments, GError **error)
   if (!(strpbrk (duration, ":-") ? inf_quantity_parse_slurm_time (duration, &extra_s, error)
                                  : inf_quantity_parse_duration (duration, &extra_s, error)))
     return INF_EXIT_USAGE;
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs)
     return INF_EXIT_FAILURE;
   g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (jobs), G_MAXINT);
@@ -525,7 +525,7 @@ run_retry (char **arguments, GError **error)
 
   if (!limits)
     return INF_EXIT_USAGE;
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs)
     return INF_EXIT_FAILURE;
   const char *indices;
@@ -569,7 +569,7 @@ static int
 run_ls (char **arguments, GError **error)
 {
   g_autoptr (GVariant) files = NULL;
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
 
   if (!jobs || !inf_dbus_jobs1_call_list_files_sync (jobs, arguments[0], &files, NULL, error))
     return INF_EXIT_FAILURE;
@@ -590,7 +590,7 @@ write_all (const char *data, gsize size, GError **error)
 static int
 run_get (char **arguments, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   const char *path = arguments[1];
   guint64 offset = 0;
   gsize size = 1;
@@ -643,7 +643,7 @@ run_rm (char **arguments, GError **error)
 
   if (!inf_older_than_parse (arguments, &before_unix_us, error))
     return INF_EXIT_USAGE;
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (jobs && !arguments[0])
     return remove_old (jobs, before_unix_us, error);
   for (guint i = 0; jobs && arguments[i]; i++)

@@ -6,6 +6,7 @@
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-member-view.h"
 
 static gboolean opt_recovery;
@@ -36,7 +37,7 @@ static int
 run_members (char **arguments, GError **error)
 {
   g_autoptr (GVariant) members = NULL;
-  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
 
   if (!node || !inf_dbus_node1_call_list_members_sync (node, &members, NULL, error))
     return INF_EXIT_FAILURE;
@@ -49,7 +50,7 @@ run_members (char **arguments, GError **error)
 static InfDBusNode1 *
 open_node (gboolean needs_key, InfPassphrase **ret_key, GError **error)
 {
-  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
 
   if (!node || !needs_key)
     return node;

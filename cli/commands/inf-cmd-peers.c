@@ -46,7 +46,7 @@ show_peer (const char *name, GError **error)
 {
   g_autoptr (GVariant) peer = NULL, rows = NULL;
   g_autoptr (GPtrArray) peers = NULL;
-  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
   int status;
 
   if (!node || !inf_dbus_node1_call_get_peer_sync (node, name, &peer, NULL, error))
@@ -73,7 +73,7 @@ run_peers (char **arguments, GError **error)
     return show_peer (arguments[0], error);
   if (!inf_list_begin (inf_peer_list_columns, &status, error))
     return status;
-  node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  node = inf_client_get_node (inf_daemon_connection_open (error), error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error)
       || !(peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error)))
     return INF_EXIT_FAILURE;
@@ -101,7 +101,7 @@ run_peers (char **arguments, GError **error)
 static int
 run_add (char **arguments, GError **error)
 {
-  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
 
   if (!node || !inf_dbus_node1_call_add_peer_address_sync (node, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;

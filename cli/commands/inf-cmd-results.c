@@ -188,7 +188,7 @@ has_result (InfDBusResults1 *results, const char *name)
 static char *
 resolve_name (InfDBusResults1 *results, const char *text, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GError) local = NULL;
 
   if (!jobs)
@@ -233,7 +233,7 @@ run_results (char **arguments, GError **error)
     return INF_EXIT_USAGE;
   if (!inf_list_begin (columns, &status, error))
     return status;
-  results = inf_daemon_connection_get_proxy (INF_CONTRACT_RESULTS, error);
+  results = inf_client_get_results (inf_daemon_connection_open (error), error);
   if (!results || (arguments[0] && !(name = resolve_name (results, arguments[0], error))))
     return INF_EXIT_FAILURE;
   if (opt_verify)
@@ -283,7 +283,7 @@ run_rm (char **arguments, GError **error)
 
   if (!inf_older_than_parse (arguments, &before_unix_us, error))
     return INF_EXIT_USAGE;
-  InfDBusResults1 *results = inf_daemon_connection_get_proxy (INF_CONTRACT_RESULTS, error);
+  InfDBusResults1 *results = inf_client_get_results (inf_daemon_connection_open (error), error);
   if (results && !arguments[0])
     return remove_old (results, before_unix_us, error);
   for (guint i = 0; results && arguments[i]; i++)

@@ -39,7 +39,7 @@
 static gboolean
 find_task (const char *program, InfTask **ret_task, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) reply = NULL;
   g_autoptr (GPtrArray) tasks = NULL;
 
@@ -283,7 +283,7 @@ warn_of_unknown_excluded (const InfJobSpec *spec, GError **error)
 
   if (!names[0])
     return TRUE;
-  InfDBusNode1 *node = inf_daemon_connection_get_proxy (INF_CONTRACT_NODE, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error)
       || !(peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error)))
     return FALSE;
@@ -317,7 +317,7 @@ find_paid_rate (InfDBusJobs1 *jobs, const InfJobSpec *spec, InfPlanView *plan)
 static InfPlanView *
 fetch_plan (const InfJobSpec *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (InfPreviewView) preview = NULL;
   g_autoptr (GVariant) plan = NULL;
 
@@ -595,7 +595,7 @@ run_submit (char **arguments, GError **error)
     return fail_submission (spec, error);
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
-  jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs || !check_submit_input (task, spec, error) || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
   g_autoptr (GVariant) reply = inf_copy_call (

@@ -4,6 +4,7 @@
 #include "cli/inf-remote-call.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-quantity.h"
+#include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/host/inf-host-views.h"
 #include "libinfinity/views/inf-lease-view.h"
 
@@ -47,7 +48,7 @@ run_pause (char **arguments, GError **error)
     return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_PAUSE, .until = until,
                                                  .seconds = seconds, .running = running },
                             NULL, error);
-  host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  host = inf_client_get_host (inf_daemon_connection_open (error), error);
   if (!host || !inf_dbus_host1_call_pause_sync (host, until, seconds, running, NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Hosting is paused. Run 'infinity host resume' to resume it.");
@@ -60,7 +61,7 @@ run_resume (char **arguments, GError **error)
   if (inf_remote_target)
     return inf_remote_call (&(InfRemoteRequest){ INF_REMOTE_RESUME }, NULL, error);
 
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (!host || !inf_dbus_host1_call_resume_sync (host, NULL, error))
     return INF_EXIT_FAILURE;
@@ -86,7 +87,7 @@ static int
 print_leases (GError **error)
 {
   g_autoptr (GVariant) leases = NULL;
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (!host
       || !inf_dbus_host1_call_list_past_leases_sync (host, 0, (guint)MAX (opt_limit, 0), &leases,
@@ -107,7 +108,7 @@ static int
 print_changes (GError **error)
 {
   g_autoptr (GVariant) changes = NULL;
-  InfDBusHost1 *host = inf_daemon_connection_get_proxy (INF_CONTRACT_HOST, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (!host || !inf_dbus_host1_call_list_changes_sync (host, &changes, NULL, error))
     return INF_EXIT_FAILURE;
@@ -147,7 +148,8 @@ static int
 print_earnings (GError **error)
 {
   g_autoptr (GVariant) days = NULL, rows = NULL;
-  InfDBusResources1 *resources = inf_daemon_connection_get_proxy (INF_CONTRACT_RESOURCES, error);
+  InfDBusResources1 *resources
+      = inf_client_get_resources (inf_daemon_connection_open (error), error);
 
   if (!resources
       || !inf_dbus_resources1_call_get_earnings_sync (resources, (guint)MAX (opt_days, 0), &days,

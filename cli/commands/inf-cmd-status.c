@@ -133,7 +133,7 @@ static const InfColumn columns[] = {
 static guint
 count_under_replicated_keys (InfClient *client)
 {
-  InfDBusDht1 *dht = inf_client_get_proxy (client, INF_CONTRACT_DHT, NULL);
+  InfDBusDht1 *dht = inf_client_get_dht (client, NULL);
   g_autoptr (GVariant) reply = NULL;
 
   if (!dht || !inf_dbus_dht1_call_stats_sync (dht, &reply, NULL, NULL))
@@ -147,12 +147,11 @@ count_under_replicated_keys (InfClient *client)
 static GVariant *
 collect_status (InfClient *client, GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_proxy (client, INF_CONTRACT_NODE, error);
-  InfDBusHost1 *host = node ? inf_client_get_proxy (client, INF_CONTRACT_HOST, error) : NULL;
-  InfDBusJobs1 *jobs = host ? inf_client_get_proxy (client, INF_CONTRACT_JOBS, error) : NULL;
-  InfDBusCredits1 *credits
-      = jobs ? inf_client_get_proxy (client, INF_CONTRACT_CREDITS, error) : NULL;
-  InfDBusChat1 *chat = credits ? inf_client_get_proxy (client, INF_CONTRACT_CHAT, error) : NULL;
+  InfDBusNode1 *node = inf_client_get_node (client, error);
+  InfDBusHost1 *host = node ? inf_client_get_host (client, error) : NULL;
+  InfDBusJobs1 *jobs = host ? inf_client_get_jobs (client, error) : NULL;
+  InfDBusCredits1 *credits = jobs ? inf_client_get_credits (client, error) : NULL;
+  InfDBusChat1 *chat = credits ? inf_client_get_chat (client, error) : NULL;
   g_auto (GStrv) chat_ranks = NULL;
   g_autoptr (GVariant) none = NULL;
   guint n_active;
@@ -246,7 +245,7 @@ print_warnings (InfDBusNode1 *node)
 static void
 print_offers (InfClient *client)
 {
-  InfDBusFiles1 *files = inf_client_get_proxy (client, INF_CONTRACT_FILES, NULL);
+  InfDBusFiles1 *files = inf_client_get_files (client, NULL);
   g_autoptr (GVariant) transfers = NULL;
 
   if (!files || !inf_dbus_files1_call_list_transfers_sync (files, &transfers, NULL, NULL))
@@ -315,11 +314,11 @@ run_status (char **arguments, GError **error)
   inf_list_print_record (columns, row);
   if (!inf_list_options.is_json)
     {
-      InfDBusHost1 *host = inf_client_get_proxy (client, INF_CONTRACT_HOST, NULL);
+      InfDBusHost1 *host = inf_client_get_host (client, NULL);
 
       print_offers (client);
       inf_idle_warning_print (host, inf_dbus_host1_get_policy (host));
-      print_warnings (inf_client_get_proxy (client, INF_CONTRACT_NODE, NULL));
+      print_warnings (inf_client_get_node (client, NULL));
     }
   return INF_EXIT_SUCCESS;
 }

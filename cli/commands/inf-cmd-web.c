@@ -3,6 +3,7 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "libinfinity/client/inf-client.h"
 
 static char *opt_node;
 static gboolean opt_plain;
@@ -58,7 +59,7 @@ static int
 run_web (char **arguments, GError **error)
 {
   g_autofree char *address = NULL, *line = NULL;
-  InfDBusWeb1 *web = inf_daemon_connection_get_proxy (INF_CONTRACT_WEB, error);
+  InfDBusWeb1 *web = inf_client_get_web (inf_daemon_connection_open (error), error);
 
   if (!web || !inf_dbus_web1_call_create_login_sync (web, &address, NULL, error)
       || !require_address (address, error))
@@ -77,7 +78,7 @@ run_web (char **arguments, GError **error)
 static int
 print_address (GError **error)
 {
-  InfDBusWeb1 *web = inf_daemon_connection_get_proxy (INF_CONTRACT_WEB, error);
+  InfDBusWeb1 *web = inf_client_get_web (inf_daemon_connection_open (error), error);
 
   if (!web || !require_address (inf_dbus_web1_get_address (web), error))
     return INF_EXIT_FAILURE;
@@ -98,7 +99,7 @@ run_token (char **arguments, GError **error)
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "--node needs a name");
       return INF_EXIT_USAGE;
     }
-  InfDBusWeb1 *web = inf_daemon_connection_get_proxy (INF_CONTRACT_WEB, error);
+  InfDBusWeb1 *web = inf_client_get_web (inf_daemon_connection_open (error), error);
   if (!web
       || !inf_dbus_web1_call_create_token_sync (web, opt_node ? opt_node : "", &token, NULL, error))
     return INF_EXIT_FAILURE;
@@ -129,7 +130,7 @@ run_address (char **arguments, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (words); i++)
     if (g_str_equal (address, words[i].word))
       address = words[i].address;
-  web = inf_daemon_connection_get_proxy (INF_CONTRACT_WEB, error);
+  web = inf_client_get_web (inf_daemon_connection_open (error), error);
   if (!web
       || !inf_dbus_web1_call_listen_sync (web, address, opt_plain, &now, &fingerprint, NULL, error))
     return INF_EXIT_FAILURE;

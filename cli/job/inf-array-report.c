@@ -51,7 +51,7 @@ inf_array_report_failures (const InfJobView *job)
 {
   if (job->array.n_failed + job->array.n_cancelled == 0)
     return;
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, NULL);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (NULL), NULL);
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autoptr (GVariant) rows = NULL;
   g_autoptr (GPtrArray) tasks = NULL;

@@ -109,7 +109,7 @@ inf_job_exec_run (char **arguments, GError **error)
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "missing command after '--'");
       return INF_EXIT_USAGE;
     }
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs || !inf_job_channel_open (&channel, jobs, arguments[0], error))
     return INF_EXIT_FAILURE;
   has_terminal = isatty (STDOUT_FILENO) && isatty (STDERR_FILENO)

@@ -174,7 +174,7 @@ inf_job_forward_run (char **arguments, GError **error)
       return INF_EXIT_USAGE;
     }
   port = g_strdup (ports[1] ?: ports[0]);
-  g_set_object (&jobs, inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error));
+  g_set_object (&jobs, inf_client_get_jobs (inf_daemon_connection_open (error), error));
   if (!jobs || !(job = inf_client_fetch_job (jobs, arguments[0], error)))
     return INF_EXIT_FAILURE;
   if (job->state >= INF_JOB_DONE || job->is_array)

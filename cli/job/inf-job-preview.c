@@ -68,7 +68,7 @@ list_withheld (char **passed)
 InfPreviewView *
 inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) reply
       = jobs ? inf_copy_call (
             jobs, "Preview",

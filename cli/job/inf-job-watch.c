@@ -430,10 +430,8 @@ on_signal (int number, gpointer user_data)
 InfJobWatch *
 inf_job_watch_new (InfJobWatchFlags flags, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_daemon_connection_get_proxy (INF_CONTRACT_JOBS, error);
-  InfDBusNode1 *node
-      = jobs ? inf_client_get_proxy (inf_daemon_connection_open (NULL), INF_CONTRACT_NODE, error)
-             : NULL;
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  InfDBusNode1 *node = jobs ? inf_client_get_node (inf_daemon_connection_open (NULL), error) : NULL;
   InfJobWatch *watch;
 
   if (!node)
@@ -584,7 +582,7 @@ gboolean
 inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanView *plan,
                       InfRunInput *input, GError **error)
 {
-  InfDBusCopies1 *copies = inf_daemon_connection_get_proxy (INF_CONTRACT_COPIES, error);
+  InfDBusCopies1 *copies = inf_client_get_copies (inf_daemon_connection_open (error), error);
   gboolean is_copy_cancelled = FALSE;
 
   if (!copies || !send_submission (watch, spec, input, error))

@@ -136,9 +136,8 @@ load (InfClientCredits *self)
       self->loading_offset
           = self->is_stale ? 0 : g_list_model_get_n_items (G_LIST_MODEL (self->transactions));
       self->is_stale = FALSE;
-      inf_dbus_credits1_call_history (inf_service_get_proxy (self->service, INF_CONTRACT_CREDITS),
-                                      self->loading_offset, PAGE_ROWS + 1, self->loading,
-                                      on_history, self);
+      inf_dbus_credits1_call_history (inf_service_get_credits (self->service), self->loading_offset,
+                                      PAGE_ROWS + 1, self->loading, on_history, self);
     }
   gtk_stack_set_visible_child_name (self->stack, choose_state (self));
   gtk_widget_set_visible (self->older, has_hidden_matches (self));

@@ -189,7 +189,7 @@ on_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
 static void
 choose (InfArrayPanel *self, int position, int n_candidates)
 {
-  InfDBusJobs1 *jobs = inf_service_get_proxy (self->service, INF_CONTRACT_JOBS);
+  InfDBusJobs1 *jobs = inf_service_get_jobs (self->service);
 
   g_cancellable_cancel (self->loading);
   g_clear_object (&self->loading);

@@ -222,8 +222,7 @@ reload (InfClientJobs *self)
 static void
 on_model_changed (InfClientJobs *self)
 {
-  InfDBusNode1 *node
-      = inf_service_get_proxy (inf_client_model_get_service (self->model), INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (inf_client_model_get_service (self->model));
 
   gtk_widget_set_visible (self->offline,
                           node && g_strcmp0 (inf_dbus_node1_get_state (node), "offline") == 0);

@@ -139,7 +139,7 @@ inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, In
 {
   InfClientLog *self = g_new0 (InfClientLog, 1);
 
-  self->jobs = g_object_ref (inf_service_get_proxy (service, INF_CONTRACT_JOBS));
+  self->jobs = g_object_ref (inf_service_get_jobs (service));
   self->cancellable = g_cancellable_new ();
   self->job = g_strdup (job);
   self->text = g_byte_array_new ();

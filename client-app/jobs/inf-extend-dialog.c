@@ -99,8 +99,7 @@ on_extended (GObject *proxy, GAsyncResult *result, gpointer user_data)
 static void
 on_confirmed (Form *form)
 {
-  InfDBusJobs1 *jobs
-      = inf_service_get_proxy (inf_client_model_get_service (form->model), INF_CONTRACT_JOBS);
+  InfDBusJobs1 *jobs = inf_service_get_jobs (inf_client_model_get_service (form->model));
 
   if (!jobs)
     return;

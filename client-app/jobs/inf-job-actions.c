@@ -113,7 +113,7 @@ on_retried (GObject *proxy, GAsyncResult *result, gpointer user_data)
 static void
 retry (InfJobActions *self, InfJobItem *job)
 {
-  gpointer jobs = inf_service_get_proxy (get_service (self), INF_CONTRACT_JOBS);
+  gpointer jobs = inf_service_get_jobs (get_service (self));
 
   if (jobs)
     g_dbus_proxy_call (
@@ -125,8 +125,8 @@ static void
 on_response (InfJobActions *self, const char *response, GObject *dialog)
 {
   InfJobItem *job = g_object_get_data (dialog, "job");
-  InfDBusJobs1 *jobs = inf_service_get_proxy (get_service (self), INF_CONTRACT_JOBS);
-  InfDBusResults1 *results = inf_service_get_proxy (get_service (self), INF_CONTRACT_RESULTS);
+  InfDBusJobs1 *jobs = inf_service_get_jobs (get_service (self));
+  InfDBusResults1 *results = inf_service_get_results (get_service (self));
   gboolean removes_all = g_str_equal (response, "remove-all");
 
   if (g_str_equal (response, "cancel-job"))
@@ -279,8 +279,8 @@ activate_run_again (GSimpleAction *action, GVariant *parameter, gpointer user_da
 {
   InfJobActions *self = user_data;
 
-  call (self, inf_service_get_proxy (get_service (self), INF_CONTRACT_JOBS), "GetSpec",
-        self->job->view.id, on_spec_to_submit);
+  call (self, inf_service_get_jobs (get_service (self)), "GetSpec", self->job->view.id,
+        on_spec_to_submit);
 }
 
 static void
@@ -288,8 +288,8 @@ activate_edit (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   InfJobActions *self = user_data;
 
-  call (self, inf_service_get_proxy (get_service (self), INF_CONTRACT_JOBS), "GetSpec",
-        self->job->view.id, on_spec_to_edit);
+  call (self, inf_service_get_jobs (get_service (self)), "GetSpec", self->job->view.id,
+        on_spec_to_edit);
 }
 
 static void

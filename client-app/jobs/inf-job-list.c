@@ -278,8 +278,8 @@ on_page (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_variant_n_children (page) > 0 && self->n_loaded < total)
     load_page (self);
   else
-    inf_dbus_results1_call_list (inf_service_get_proxy (self->service, INF_CONTRACT_RESULTS),
-                                 self->cancellable, on_results_listed, g_object_ref (self));
+    inf_dbus_results1_call_list (inf_service_get_results (self->service), self->cancellable,
+                                 on_results_listed, g_object_ref (self));
 }
 
 static void
@@ -335,7 +335,7 @@ static void
 on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
 {
   InfJobList *self = user_data;
-  InfDBusJobs1 *jobs = inf_service_get_proxy (service, INF_CONTRACT_JOBS);
+  InfDBusJobs1 *jobs = inf_service_get_jobs (service);
   gboolean is_up = inf_service_get_state (service) == INF_SERVICE_UP && jobs;
 
   if (self->jobs && !is_up)
@@ -345,9 +345,9 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   self->jobs = g_object_ref (jobs);
   g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self, 0);
   g_signal_connect_object (jobs, "job-removed", G_CALLBACK (on_job_removed), self, 0);
-  g_signal_connect_object (inf_service_get_proxy (service, INF_CONTRACT_RESULTS), "result-changed",
+  g_signal_connect_object (inf_service_get_results (service), "result-changed",
                            G_CALLBACK (on_result_changed), self, 0);
-  g_signal_connect_object (inf_service_get_proxy (service, INF_CONTRACT_NODE), "notify::grid-id",
+  g_signal_connect_object (inf_service_get_node (service), "notify::grid-id",
                            G_CALLBACK (on_grid_changed), self, 0);
   inf_job_list_reload (self);
 }

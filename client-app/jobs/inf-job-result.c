@@ -76,8 +76,7 @@ renew_cancellable (InfJobResult *self)
 static void
 call (InfJobResult *self, const char *method, const char *name, GAsyncReadyCallback callback)
 {
-  InfDBusResults1 *results
-      = inf_service_get_proxy (inf_client_model_get_service (self->model), INF_CONTRACT_RESULTS);
+  InfDBusResults1 *results = inf_service_get_results (inf_client_model_get_service (self->model));
 
   renew_cancellable (self);
   if (results)
@@ -254,9 +253,8 @@ inf_job_result_poll (InfJobResult *self)
       || !inf_client_model_is_up (self->model) || g_get_monotonic_time () < self->next_poll_us)
     return;
   self->next_poll_us = G_MAXINT64;
-  inf_dbus_jobs1_call_list_files (
-      inf_service_get_proxy (inf_client_model_get_service (self->model), INF_CONTRACT_JOBS),
-      self->job->view.id, renew_cancellable (self), on_polled, self);
+  inf_dbus_jobs1_call_list_files (inf_service_get_jobs (inf_client_model_get_service (self->model)),
+                                  self->job->view.id, renew_cancellable (self), on_polled, self);
 }
 
 static void

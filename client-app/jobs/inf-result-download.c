@@ -178,12 +178,12 @@ create_copy (InfResultDownload *self)
 {
   InfService *service = inf_client_model_get_service (self->model);
 
-  if (!inf_service_get_proxy (service, INF_CONTRACT_RESULTS))
+  if (!inf_service_get_results (service))
     return NULL;
   self->copy = inf_copy_op_new (service);
   g_signal_connect_swapped (self->copy, "changed", G_CALLBACK (on_progress), self);
   on_progress (self);
-  return inf_service_get_proxy (service, INF_CONTRACT_RESULTS);
+  return inf_service_get_results (service);
 }
 
 static void

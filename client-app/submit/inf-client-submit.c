@@ -340,8 +340,8 @@ on_model_changed (InfClientSubmit *self)
         gtk_stack_set_visible_child_name (self->stack, "loading");
       self->loading = g_cancellable_new ();
       inf_dbus_jobs1_call_list_tasks (
-          inf_service_get_proxy (inf_client_model_get_service (self->model), INF_CONTRACT_JOBS),
-          get_language (), self->loading, on_tasks_listed, g_object_ref (self));
+          inf_service_get_jobs (inf_client_model_get_service (self->model)), get_language (),
+          self->loading, on_tasks_listed, g_object_ref (self));
     }
 }
 

@@ -140,9 +140,8 @@ static void
 try_spec (InfPlanner *self, InfJobSpec *spec)
 {
   take_spec (&self->trial, spec);
-  inf_dbus_jobs1_call_plan (
-      inf_service_get_proxy (inf_client_model_get_service (self->model), INF_CONTRACT_JOBS),
-      inf_job_spec_to_dictionary (spec), self->round, on_planned, self);
+  inf_dbus_jobs1_call_plan (inf_service_get_jobs (inf_client_model_get_service (self->model)),
+                            inf_job_spec_to_dictionary (spec), self->round, on_planned, self);
 }
 
 static void
@@ -263,7 +262,7 @@ follow_node (InfPlanner *self)
 {
   InfService *service = inf_client_model_get_service (self->model);
   InfDBusNode1 *node = self->is_active && inf_client_model_is_up (self->model)
-                           ? inf_service_get_proxy (service, INF_CONTRACT_NODE)
+                           ? inf_service_get_node (service)
                            : NULL;
 
   if (node == self->node)

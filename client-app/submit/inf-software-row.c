@@ -154,12 +154,11 @@ start_preview (gpointer user_data)
   InfSoftwareRow *self = user_data;
 
   self->timeout_id = 0;
-  if (!inf_service_get_proxy (self->service, INF_CONTRACT_JOBS))
+  if (!inf_service_get_jobs (self->service))
     return G_SOURCE_REMOVE;
   self->preview = inf_copy_op_new (self->service);
   g_signal_connect_object (self->preview, "changed", G_CALLBACK (on_progress), self, 0);
-  inf_copy_op_begin (self->preview, inf_service_get_proxy (self->service, INF_CONTRACT_JOBS),
-                     "Preview",
+  inf_copy_op_begin (self->preview, inf_service_get_jobs (self->service), "Preview",
                      g_variant_new ("(@a{sv}s)", self->request, inf_copy_op_get_id (self->preview)),
                      on_previewed, g_object_ref (self));
   return G_SOURCE_REMOVE;

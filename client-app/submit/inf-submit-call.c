@@ -24,7 +24,7 @@ inf_submit_call_begin (InfClientModel *model, const InfJobSpec *spec, InfCopyOpD
   InfCopyOp *copy = inf_copy_op_new (service);
 
   inf_copy_op_begin (
-      copy, inf_service_get_proxy (service, INF_CONTRACT_JOBS), "Submit",
+      copy, inf_service_get_jobs (service), "Submit",
       g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), inf_copy_op_get_id (copy)),
       done, user_data);
   return copy;

@@ -90,7 +90,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 read_more (InfHostLog *self)
 {
-  InfDBusHost1 *host = inf_service_get_proxy (self->service, INF_CONTRACT_HOST);
+  InfDBusHost1 *host = inf_service_get_host (self->service);
 
   if (host && !self->is_done)
     inf_dbus_host1_call_read_lease_log (host, self->item->view.id, self->offset, self->cancellable,

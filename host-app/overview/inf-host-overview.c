@@ -59,8 +59,8 @@ format_credits (InfHostOverview *self, guint64 ucredits)
 static void
 on_start_sharing (InfHostOverview *self)
 {
-  inf_host_model_call (self->model, INF_CONTRACT_HOST, "SetPolicy",
-                       g_variant_new_parsed ("({'hosting': <true>},)"));
+  inf_host_model_call (self->model, inf_service_get_host (inf_host_model_get_service (self->model)),
+                       "SetPolicy", g_variant_new_parsed ("({'hosting': <true>},)"));
   inf_login_start_offer (GTK_WIDGET (self));
 }
 

@@ -350,10 +350,8 @@ static void
 inf_host_sharing_map (GtkWidget *widget)
 {
   InfHostSharing *self = INF_HOST_SHARING (widget);
-  InfDBusNode1 *node
-      = inf_service_get_proxy (inf_host_model_get_service (self->model), INF_CONTRACT_NODE);
-  InfDBusHost1 *host
-      = inf_service_get_proxy (inf_host_model_get_service (self->model), INF_CONTRACT_HOST);
+  InfDBusNode1 *node = inf_service_get_node (inf_host_model_get_service (self->model));
+  InfDBusHost1 *host = inf_service_get_host (inf_host_model_get_service (self->model));
 
   GTK_WIDGET_CLASS (inf_host_sharing_parent_class)->map (widget);
   if (host)

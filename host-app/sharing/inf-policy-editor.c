@@ -124,7 +124,7 @@ static void
 load (InfPolicyEditor *self)
 {
   if (self->edits || self->n_calls
-      || !inf_service_get_proxy (inf_host_model_get_service (self->model), INF_CONTRACT_HOST))
+      || !inf_service_get_host (inf_host_model_get_service (self->model)))
     return;
   for (guint i = 0; i < inf_settings_type.n_fields; i++)
     {
@@ -154,8 +154,7 @@ save (gpointer user_data)
 {
   g_autoptr (InfPolicyEditor) self = user_data;
   g_autoptr (GVariantDict) edits = g_steal_pointer (&self->edits);
-  InfDBusHost1 *host
-      = inf_service_get_proxy (inf_host_model_get_service (self->model), INF_CONTRACT_HOST);
+  InfDBusHost1 *host = inf_service_get_host (inf_host_model_get_service (self->model));
 
   self->save_id = 0;
   if (!host)

@@ -3,6 +3,7 @@
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "libinfinity/client/inf-contract.h"
 #include "libinfinity/client/inf-reply.h"
 
 #include <sys/un.h>
@@ -188,16 +189,13 @@ inf_client_free (InfClient *client)
   g_free (client);
 }
 
-/* Creates a proxy on first use, because loading its properties costs a round trip. Returns it
- * as (transfer none), or NULL if @client is NULL, so that one check covers connecting too. */
-gpointer
-inf_client_get_proxy (InfClient *client, InfContractPart part, GError **error)
-{
-  gboolean needs_properties = part == INF_CONTRACT_NODE || part == INF_CONTRACT_IDENTITY
-                              || part == INF_CONTRACT_HOST || part == INF_CONTRACT_CREDITS
-                              || part == INF_CONTRACT_WEB;
-  GDBusProxyFlags flags = needs_properties ? 0 : G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES;
+/* Creates a proxy on first use, because loading its properties costs a round trip. This function
+ * and the getters below return their proxies as (transfer none). They return NULL if @client is
+ * NULL, so that one check covers connecting too. */
 
+static gpointer
+ensure_proxy (InfClient *client, InfContractPart part, GDBusProxyFlags flags, GError **error)
+{
   if (!client)
     return NULL;
   if (client->proxies[part])
@@ -209,6 +207,82 @@ inf_client_get_proxy (InfClient *client, InfContractPart part, GError **error)
     g_dbus_proxy_set_default_timeout (proxy, LONG_TIMEOUT_MS);
   client->proxies[part] = g_steal_pointer (&proxy);
   return client->proxies[part];
+}
+
+InfDBusNode1 *
+inf_client_get_node (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_NODE, G_DBUS_PROXY_FLAGS_NONE, error);
+}
+
+InfDBusIdentity1 *
+inf_client_get_identity (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_IDENTITY, G_DBUS_PROXY_FLAGS_NONE, error);
+}
+
+InfDBusResources1 *
+inf_client_get_resources (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_RESOURCES, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
+                       error);
+}
+
+InfDBusHost1 *
+inf_client_get_host (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_HOST, G_DBUS_PROXY_FLAGS_NONE, error);
+}
+
+InfDBusJobs1 *
+inf_client_get_jobs (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_JOBS, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, error);
+}
+
+InfDBusResults1 *
+inf_client_get_results (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_RESULTS, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
+                       error);
+}
+
+InfDBusFiles1 *
+inf_client_get_files (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_FILES, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
+                       error);
+}
+
+InfDBusCopies1 *
+inf_client_get_copies (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_COPIES, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
+                       error);
+}
+
+InfDBusCredits1 *
+inf_client_get_credits (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_CREDITS, G_DBUS_PROXY_FLAGS_NONE, error);
+}
+
+InfDBusDht1 *
+inf_client_get_dht (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_DHT, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, error);
+}
+
+InfDBusWeb1 *
+inf_client_get_web (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_WEB, G_DBUS_PROXY_FLAGS_NONE, error);
+}
+
+InfDBusChat1 *
+inf_client_get_chat (InfClient *client, GError **error)
+{
+  return ensure_proxy (client, INF_CONTRACT_CHAT, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, error);
 }
 
 GDBusConnection *

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/client/inf-contract.h"
+#include "inf-dbus.h"
 #include "libinfinity/views/inf-credits-view.h"
 #include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/views/inf-node-view.h"
@@ -17,7 +17,18 @@ InfClient *inf_client_connect (GError **error);
 InfClient *inf_client_connect_running (guint timeout_ms, GError **error);
 void inf_client_free (InfClient *client);
 
-gpointer inf_client_get_proxy (InfClient *client, InfContractPart part, GError **error);
+InfDBusNode1 *inf_client_get_node (InfClient *client, GError **error);
+InfDBusIdentity1 *inf_client_get_identity (InfClient *client, GError **error);
+InfDBusResources1 *inf_client_get_resources (InfClient *client, GError **error);
+InfDBusHost1 *inf_client_get_host (InfClient *client, GError **error);
+InfDBusJobs1 *inf_client_get_jobs (InfClient *client, GError **error);
+InfDBusResults1 *inf_client_get_results (InfClient *client, GError **error);
+InfDBusFiles1 *inf_client_get_files (InfClient *client, GError **error);
+InfDBusCopies1 *inf_client_get_copies (InfClient *client, GError **error);
+InfDBusCredits1 *inf_client_get_credits (InfClient *client, GError **error);
+InfDBusDht1 *inf_client_get_dht (InfClient *client, GError **error);
+InfDBusWeb1 *inf_client_get_web (InfClient *client, GError **error);
+InfDBusChat1 *inf_client_get_chat (InfClient *client, GError **error);
 
 GDBusConnection *inf_client_get_connection (InfClient *client);
 void inf_client_store_result (GObject *source, GAsyncResult *result, gpointer variable);

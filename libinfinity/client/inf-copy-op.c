@@ -1,7 +1,5 @@
 #include "libinfinity/client/inf-copy-op.h"
 
-#include "common/inf-error.h"
-
 /**
  * InfCopyOp:
  *
@@ -66,7 +64,7 @@ InfCopyOp *
 inf_copy_op_new (InfService *service)
 {
   InfCopyOp *self = g_object_new (INF_TYPE_COPY_OP, NULL);
-  InfDBusCopies1 *copies = inf_service_get_proxy (service, INF_CONTRACT_COPIES);
+  InfDBusCopies1 *copies = inf_service_get_copies (service);
 
   self->service = g_object_ref (service);
   if (copies)
@@ -129,7 +127,7 @@ inf_copy_op_begin (InfCopyOp *self, gpointer proxy, const char *method, GVariant
 void
 inf_copy_op_cancel (InfCopyOp *self)
 {
-  InfDBusCopies1 *copies = inf_service_get_proxy (self->service, INF_CONTRACT_COPIES);
+  InfDBusCopies1 *copies = inf_service_get_copies (self->service);
 
   if (copies)
     inf_dbus_copies1_call_cancel (copies, self->id, NULL, NULL, NULL);

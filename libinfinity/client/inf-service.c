@@ -3,6 +3,7 @@
 #include "common/inf-autostart.h"
 #include "common/inf-backoff.h"
 #include "common/inf-error.h"
+#include "libinfinity/client/inf-contract.h"
 
 #include <glib/gi18n.h>
 
@@ -373,12 +374,67 @@ inf_service_get_error_message (InfService *self)
   return self->error_message;
 }
 
-/* Returns a D-Bus proxy (transfer none), or %NULL unless the state is %INF_SERVICE_UP. */
+/* This getter and the following ones return a D-Bus proxy (transfer none), or %NULL unless the
+ * state is %INF_SERVICE_UP. */
 
-gpointer
-inf_service_get_proxy (InfService *self, InfContractPart part)
+InfDBusNode1 *
+inf_service_get_node (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->proxies[part] : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_NODE] : NULL;
+}
+
+InfDBusHost1 *
+inf_service_get_host (InfService *self)
+{
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_HOST] : NULL;
+}
+
+InfDBusCredits1 *
+inf_service_get_credits (InfService *self)
+{
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_CREDITS] : NULL;
+}
+
+InfDBusIdentity1 *
+inf_service_get_identity (InfService *self)
+{
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_IDENTITY] : NULL;
+}
+
+InfDBusResources1 *
+inf_service_get_resources (InfService *self)
+{
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_RESOURCES] : NULL;
+}
+
+InfDBusJobs1 *
+inf_service_get_jobs (InfService *self)
+{
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_JOBS] : NULL;
+}
+
+InfDBusResults1 *
+inf_service_get_results (InfService *self)
+{
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_RESULTS] : NULL;
+}
+
+InfDBusFiles1 *
+inf_service_get_files (InfService *self)
+{
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_FILES] : NULL;
+}
+
+InfDBusCopies1 *
+inf_service_get_copies (InfService *self)
+{
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_COPIES] : NULL;
+}
+
+InfDBusChat1 *
+inf_service_get_chat (InfService *self)
+{
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_CHAT] : NULL;
 }
 
 /**

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/client/inf-contract.h"
+#include "inf-dbus.h"
 
 #include <gio/gio.h>
 
@@ -27,7 +27,16 @@ InfService *inf_service_new (void);
 
 InfServiceState inf_service_get_state (InfService *self);
 const char *inf_service_get_error_message (InfService *self);
-gpointer inf_service_get_proxy (InfService *self, InfContractPart part);
+InfDBusNode1 *inf_service_get_node (InfService *self);
+InfDBusHost1 *inf_service_get_host (InfService *self);
+InfDBusCredits1 *inf_service_get_credits (InfService *self);
+InfDBusIdentity1 *inf_service_get_identity (InfService *self);
+InfDBusResources1 *inf_service_get_resources (InfService *self);
+InfDBusJobs1 *inf_service_get_jobs (InfService *self);
+InfDBusResults1 *inf_service_get_results (InfService *self);
+InfDBusFiles1 *inf_service_get_files (InfService *self);
+InfDBusCopies1 *inf_service_get_copies (InfService *self);
+InfDBusChat1 *inf_service_get_chat (InfService *self);
 
 void inf_service_hold_samples (InfService *self);
 void inf_service_release_samples (InfService *self);

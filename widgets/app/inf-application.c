@@ -133,7 +133,7 @@ on_looked_up (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 unlock_remembered (InfService *service)
 {
-  InfDBusIdentity1 *identity = inf_service_get_proxy (service, INF_CONTRACT_IDENTITY);
+  InfDBusIdentity1 *identity = inf_service_get_identity (service);
 
   if (identity && g_strcmp0 (inf_dbus_identity1_get_state (identity), "locked") == 0
       && inf_dbus_identity1_get_failures (identity) == 0)

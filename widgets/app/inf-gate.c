@@ -63,8 +63,7 @@ update_gate (InfGate *self)
 static void
 warn_of_damaged_files (InfGate *self)
 {
-  const char *state_dir = inf_dbus_node1_get_state_directory (
-      inf_service_get_proxy (self->service, INF_CONTRACT_NODE));
+  const char *state_dir = inf_dbus_node1_get_state_directory (inf_service_get_node (self->service));
   g_auto (GStrv) warnings = state_dir ? inf_damaged_file_list_warnings (state_dir) : NULL;
 
   if (!warnings || !warnings[0] || self->has_warned)

@@ -362,6 +362,6 @@ inf_invite_window_show (GtkWindow *parent, InfService *service)
 {
   g_object_set_data_full (G_OBJECT (parent), "invite-service", g_object_ref (service),
                           g_object_unref);
-  inf_dbus_node1_call_list_members (inf_service_get_proxy (service, INF_CONTRACT_NODE), NULL,
-                                    on_members_listed, g_object_ref (parent));
+  inf_dbus_node1_call_list_members (inf_service_get_node (service), NULL, on_members_listed,
+                                    g_object_ref (parent));
 }

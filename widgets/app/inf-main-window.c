@@ -106,8 +106,7 @@ update_title (InfMainWindow *self)
 static void
 update_sign_out (InfMainWindow *self)
 {
-  InfDBusIdentity1 *identity
-      = inf_service_get_proxy (get_private (self)->service, INF_CONTRACT_IDENTITY);
+  InfDBusIdentity1 *identity = inf_service_get_identity (get_private (self)->service);
 
   inf_main_window_enable_action (self, "sign-out",
                                  inf_main_window_is_ready (self) && identity
@@ -211,7 +210,7 @@ on_connected (GObject *node, GAsyncResult *result, gpointer user_data)
 static void
 on_connect_clicked (InfMainWindow *self)
 {
-  InfDBusNode1 *node = inf_service_get_proxy (get_private (self)->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (get_private (self)->service);
 
   if (node)
     inf_dbus_node1_call_connect (node, NULL, on_connected, g_object_ref (self));
@@ -383,8 +382,7 @@ on_signed_out (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 sign_out (gpointer self, const char *mode)
 {
-  InfDBusIdentity1 *identity
-      = inf_service_get_proxy (get_private (self)->service, INF_CONTRACT_IDENTITY);
+  InfDBusIdentity1 *identity = inf_service_get_identity (get_private (self)->service);
 
   if (identity)
     inf_dbus_identity1_call_lock (identity, mode, NULL, on_signed_out, g_object_ref (self));

@@ -71,7 +71,7 @@ derive (gpointer item)
     { NULL, N_ ("Disconnected"), "connection-dot warning" },
   };
   InfNodeStatus *self = item;
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
   g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
   const char *state = detail->is_removed ? "removed" : inf_dbus_node1_get_state (node);
   const char *grid = inf_dbus_node1_get_grid_name (node);
@@ -149,7 +149,7 @@ check_if_due (InfNodeStatus *self, InfDBusNode1 *node)
 static void
 update (InfNodeStatus *self)
 {
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
 
   if (node && g_strcmp0 (inf_dbus_node1_get_state (node), "connected") == 0)
     check_if_due (self, node);

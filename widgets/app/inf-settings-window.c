@@ -46,7 +46,7 @@ G_DEFINE_FINAL_TYPE (InfSettingsWindow, inf_settings_window, ADW_TYPE_WINDOW)
 static InfDBusIdentity1 *
 get_identity (InfSettingsWindow *self)
 {
-  return inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY);
+  return inf_service_get_identity (self->service);
 }
 
 static void
@@ -266,8 +266,7 @@ on_force_leave_response (AdwMessageDialog *dialog, const char *response, gpointe
 {
   InfSettingsWindow *self = user_data;
 
-  call (self, inf_service_get_proxy (self->service, INF_CONTRACT_NODE), "LeaveGrid",
-        g_variant_new ("(b)", TRUE));
+  call (self, inf_service_get_node (self->service), "LeaveGrid", g_variant_new ("(b)", TRUE));
 }
 
 static void
@@ -299,7 +298,7 @@ static void
 on_leave_response (AdwMessageDialog *dialog, const char *response, gpointer user_data)
 {
   InfSettingsWindow *self = user_data;
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
 
   if (node)
     inf_dbus_node1_call_leave_grid (node, FALSE, NULL, on_left, g_object_ref (self));
@@ -331,7 +330,7 @@ static void
 show_settings (InfSettingsWindow *self)
 {
   InfDBusIdentity1 *identity = get_identity (self);
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
   GtkWidget *identity_rows[] = { self->passphrase, self->export, self->move };
   const char *grid = node ? inf_dbus_node1_get_grid_name (node) : NULL;
   gboolean is_member = grid && *grid;

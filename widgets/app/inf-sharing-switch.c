@@ -10,8 +10,7 @@
 static InfDBusHost1 *
 get_host (GtkSwitch *toggle)
 {
-  return inf_service_get_proxy (g_object_get_data (G_OBJECT (toggle), "service"),
-                                INF_CONTRACT_HOST);
+  return inf_service_get_host (g_object_get_data (G_OBJECT (toggle), "service"));
 }
 
 static gboolean on_state_set (GtkSwitch *toggle, gboolean is_on, gpointer user_data);

@@ -97,7 +97,7 @@ join_call_free (JoinCall *call)
 static const char *
 get_identity_state (InfService *service)
 {
-  InfDBusIdentity1 *identity = inf_service_get_proxy (service, INF_CONTRACT_IDENTITY);
+  InfDBusIdentity1 *identity = inf_service_get_identity (service);
   const char *state = identity ? inf_dbus_identity1_get_state (identity) : NULL;
 
   return state ? state : "";
@@ -106,7 +106,7 @@ get_identity_state (InfService *service)
 static gboolean
 is_without_grid (InfService *service)
 {
-  InfDBusNode1 *node = inf_service_get_proxy (service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (service);
   const char *name = node ? inf_dbus_node1_get_grid_name (node) : NULL;
 
   return name && !*name;
@@ -115,7 +115,7 @@ is_without_grid (InfService *service)
 static gboolean
 has_node_state (InfService *service, const char *state)
 {
-  InfDBusNode1 *node = inf_service_get_proxy (service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (service);
 
   return node && g_strcmp0 (inf_dbus_node1_get_state (node), state) == 0;
 }
@@ -147,7 +147,7 @@ can_join (InfService *service)
   if (inf_service_get_state (service) != INF_SERVICE_UP || needs_setup (service))
     return TRUE;
   g_autoptr (InfConnectionView) detail
-      = inf_client_read_connection (inf_service_get_proxy (service, INF_CONTRACT_NODE));
+      = inf_client_read_connection (inf_service_get_node (service));
   return g_strcmp0 (detail->reason, "alone") == 0;
 }
 
@@ -215,7 +215,7 @@ can_register (InfSignIn *self)
 static gint64
 get_wait_s (InfSignIn *self)
 {
-  InfDBusIdentity1 *identity = inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY);
+  InfDBusIdentity1 *identity = inf_service_get_identity (self->service);
   gint64 left_us = identity ? inf_dbus_identity1_get_retry_unix (identity) - g_get_real_time () : 0;
 
   return left_us > 0 ? (left_us + G_USEC_PER_SEC - 1) / G_USEC_PER_SEC : 0;
@@ -272,7 +272,7 @@ count_down (gpointer user_data)
 static void
 show_unlock (InfSignIn *self)
 {
-  InfDBusIdentity1 *identity = inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY);
+  InfDBusIdentity1 *identity = inf_service_get_identity (self->service);
   gboolean is_moved = g_str_equal (get_identity_state (self->service), "moved");
   const char *name = identity ? inf_dbus_identity1_get_name (identity) : NULL;
 
@@ -354,8 +354,8 @@ update_sign_in (InfSignIn *self)
     return;
   if (!self->is_joining && is_without_grid (self->service)
       && has_node_state (self->service, "no-grid"))
-    call_node (self, inf_service_get_proxy (self->service, INF_CONTRACT_NODE), "EnsureGrid",
-               g_variant_new ("()"), "grid", _ ("Signing in…"));
+    call_node (self, inf_service_get_node (self->service), "EnsureGrid", g_variant_new ("()"),
+               "grid", _ ("Signing in…"));
   page = choose_page (self);
   show_unlock (self);
   show_grid (self);
@@ -382,7 +382,7 @@ on_remembered (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 remember_secret (InfSignIn *self)
 {
-  InfDBusIdentity1 *identity = inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY);
+  InfDBusIdentity1 *identity = inf_service_get_identity (self->service);
   const char *peer_id = identity ? inf_dbus_identity1_get_peer_id (identity) : NULL;
 
   if (!self->secret || self->cancellable || !peer_id || !*peer_id)
@@ -513,7 +513,7 @@ on_sharing_chosen (InfSignIn *self, GtkWidget *button)
   if (is_shared && !inf_login_start_set (gtk_switch_get_active (self->login), &error))
     show_problem (self, "share", error->message);
   else if (self->join_call)
-    call_node (self, inf_service_get_proxy (self->service, INF_CONTRACT_HOST), "SetPolicy",
+    call_node (self, inf_service_get_host (self->service), "SetPolicy",
                g_variant_new_parsed ("({'hosting': <%b>},)", is_shared), "share",
                self->join_call->busy_text);
 }
@@ -539,7 +539,7 @@ on_register_clicked (InfSignIn *self)
     }
   if (*passphrase && gtk_switch_get_active (self->remember_new))
     self->secret = g_strdup (passphrase);
-  call_node (self, inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY), "Register",
+  call_node (self, inf_service_get_identity (self->service), "Register",
              g_variant_new ("(ss)", gtk_editable_get_text (self->name), passphrase), "register",
              _ ("Registering…"));
 }
@@ -555,7 +555,7 @@ on_unlock_clicked (InfSignIn *self)
     return;
   if (gtk_switch_get_active (self->remember))
     self->secret = g_strdup (passphrase);
-  call_node (self, inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY), "Unlock",
+  call_node (self, inf_service_get_identity (self->service), "Unlock",
              g_variant_new ("(s@a{sv})", passphrase,
                             inf_record_to_variant (&inf_unlock_options_type, &options)),
              "unlock", _ ("Signing in…"));
@@ -564,8 +564,8 @@ on_unlock_clicked (InfSignIn *self)
 static void
 on_keep_identity_clicked (InfSignIn *self)
 {
-  call_node (self, inf_service_get_proxy (self->service, INF_CONTRACT_NODE), "Connect",
-             g_variant_new ("()"), "grid", _ ("Connecting…"));
+  call_node (self, inf_service_get_node (self->service), "Connect", g_variant_new ("()"), "grid",
+             _ ("Connecting…"));
 }
 
 static void
@@ -574,7 +574,7 @@ on_join_clicked (InfSignIn *self)
   g_autofree char *invite = inf_sign_in_find_invite (gtk_editable_get_text (self->invite));
 
   if (*invite)
-    call_node (self, inf_service_get_proxy (self->service, INF_CONTRACT_NODE), "ResolveInvite",
+    call_node (self, inf_service_get_node (self->service), "ResolveInvite",
                g_variant_new ("(s)", invite), "grid", _ ("Looking for the grid…"));
 }
 
@@ -614,8 +614,7 @@ on_imported (gpointer owner, GBytes *bytes, const char *passphrase, const char *
   InfSignIn *self = owner;
   GVariant *data;
 
-  if (!self->service || self->cancellable
-      || !inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY))
+  if (!self->service || self->cancellable || !inf_service_get_identity (self->service))
     return;
   if (problem)
     {
@@ -624,7 +623,7 @@ on_imported (gpointer owner, GBytes *bytes, const char *passphrase, const char *
     }
   data = g_variant_new_from_bytes (G_VARIANT_TYPE_BYTESTRING, bytes, TRUE);
   const JoinCall call
-      = { G_DBUS_PROXY (inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY)), "Import",
+      = { G_DBUS_PROXY (inf_service_get_identity (self->service)), "Import",
           g_variant_new ("(@ays)", data, passphrase), "register", _ ("Importing the identity…") };
   confirm (self, call, _ ("Share This Node?"), _ ("_Share"), _ ("_Don’t Share"));
 }

@@ -204,7 +204,7 @@ on_entered (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_conversation_list_enter (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
 
   if (!chat)
     return;
@@ -216,7 +216,7 @@ inf_conversation_list_enter (InfConversationList *self, InfConversation *convers
 void
 inf_conversation_list_leave (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   guint session;
 
   if (chat && find_session (self, conversation, &session))
@@ -252,7 +252,7 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 InfConversation *
 inf_conversation_list_open (InfConversationList *self, const char *room)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   InfConversation *conversation;
 
   if (!chat)
@@ -281,7 +281,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_conversation_list_close (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
 
   if (chat)
     inf_dbus_chat1_call_close (chat, inf_conversation_get_room (conversation), self->cancellable,
@@ -309,7 +309,7 @@ void
 inf_conversation_list_send (InfConversationList *self, InfConversation *conversation,
                             const char *target, const char *text)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   guint session;
 
   if (!chat || !find_session (self, conversation, &session))
@@ -323,7 +323,7 @@ inf_conversation_list_send (InfConversationList *self, InfConversation *conversa
 void
 inf_conversation_list_notify_typing (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   guint session;
 
   if (chat && find_session (self, conversation, &session))
@@ -346,7 +346,7 @@ void
 inf_conversation_list_get_display_name_async (InfConversationList *self,
                                               GAsyncReadyCallback callback, gpointer user_data)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
 
   if (chat)
@@ -366,7 +366,7 @@ inf_conversation_list_get_display_name_finish (GAsyncResult *result)
 void
 inf_conversation_list_set_display_name (InfConversationList *self, const char *name)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
 
   if (chat)
     inf_dbus_chat1_call_set_display_name (chat, name, self->cancellable, on_reply,
@@ -458,7 +458,7 @@ static gboolean
 refresh (gpointer user_data)
 {
   InfConversationList *self = user_data;
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
 
   if (chat)
     inf_dbus_chat1_call_list (chat, self->cancellable, on_listed, g_object_ref (self));
@@ -483,8 +483,8 @@ static void
 go_up (InfConversationList *self)
 {
   self->cancellable = g_cancellable_new ();
-  g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_CHAT), "event",
-                           G_CALLBACK (on_event), self, 0);
+  g_signal_connect_object (inf_service_get_chat (self->service), "event", G_CALLBACK (on_event),
+                           self, 0);
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
     if (inf_conversation_is_active (peek_room (self, i)))
       inf_conversation_list_enter (self, peek_room (self, i));

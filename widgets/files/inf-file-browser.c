@@ -280,8 +280,7 @@ renew (GCancellable **cancellable)
 static void
 search (InfFileBrowser *self)
 {
-  InfDBusFiles1 *files
-      = self->is_active ? inf_service_get_proxy (self->service, INF_CONTRACT_FILES) : NULL;
+  InfDBusFiles1 *files = self->is_active ? inf_service_get_files (self->service) : NULL;
   const char *text = self->text;
   const char *node = self->node;
 
@@ -291,8 +290,7 @@ search (InfFileBrowser *self)
   if (!self->is_searching)
     return;
   if (shows_node (self, INF_FILE_BROWSER_THIS_NODE))
-    node = inf_dbus_identity1_get_peer_id (
-        inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY));
+    node = inf_dbus_identity1_get_peer_id (inf_service_get_identity (self->service));
 
   /* List the node's files too, because matches on other nodes can fill the response. */
   g_autofree char *listing = *node ? g_strconcat ("/member/", node, NULL) : g_strdup ("/all");
@@ -435,23 +433,21 @@ on_folders_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
 static void
 load_folders (InfFileBrowser *self)
 {
-  inf_dbus_files1_call_get_sharing (inf_service_get_proxy (self->service, INF_CONTRACT_FILES),
-                                    self->cancellable, on_folders_loaded, self);
+  inf_dbus_files1_call_get_sharing (inf_service_get_files (self->service), self->cancellable,
+                                    on_folders_loaded, self);
 }
 
 /* Reloads everything that infinityd does not report with a signal. */
 void
 inf_file_browser_refresh (InfFileBrowser *self)
 {
-  InfDBusFiles1 *files
-      = self->is_active ? inf_service_get_proxy (self->service, INF_CONTRACT_FILES) : NULL;
+  InfDBusFiles1 *files = self->is_active ? inf_service_get_files (self->service) : NULL;
 
   renew (&self->cancellable);
   g_clear_handle_id (&self->poll_id, g_source_remove);
   if (files)
     {
-      const char *state
-          = inf_dbus_node1_get_state (inf_service_get_proxy (self->service, INF_CONTRACT_NODE));
+      const char *state = inf_dbus_node1_get_state (inf_service_get_node (self->service));
 
       self->is_connected = g_strcmp0 (state, "connected") == 0;
       if (!self->is_connected)
@@ -466,7 +462,7 @@ inf_file_browser_refresh (InfFileBrowser *self)
 static void
 on_service_state (InfFileBrowser *self)
 {
-  InfDBusFiles1 *files = inf_service_get_proxy (self->service, INF_CONTRACT_FILES);
+  InfDBusFiles1 *files = inf_service_get_files (self->service);
 
   self->is_loaded = FALSE;
   g_clear_pointer (&self->list_error, g_free);
@@ -478,9 +474,8 @@ on_service_state (InfFileBrowser *self)
                                G_CONNECT_SWAPPED);
       g_signal_connect_object (files, "file-removed", G_CALLBACK (on_file_removed), self,
                                G_CONNECT_SWAPPED);
-      g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_NODE),
-                               "notify::state", G_CALLBACK (inf_file_browser_refresh), self,
-                               G_CONNECT_SWAPPED);
+      g_signal_connect_object (inf_service_get_node (self->service), "notify::state",
+                               G_CALLBACK (inf_file_browser_refresh), self, G_CONNECT_SWAPPED);
     }
   inf_file_browser_refresh (self);
 }

@@ -176,8 +176,7 @@ on_peers_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
 static void
 load_nodes (InfFilesPage *self)
 {
-  InfDBusNode1 *node
-      = self->service ? inf_service_get_proxy (self->service, INF_CONTRACT_NODE) : NULL;
+  InfDBusNode1 *node = self->service ? inf_service_get_node (self->service) : NULL;
 
   if (node && gtk_widget_get_mapped (GTK_WIDGET (self))
       && !inf_file_browser_is_searching (self->browser))
@@ -215,7 +214,7 @@ on_sharing_set (GObject *proxy, GAsyncResult *result, gpointer user_data)
 static void
 set_folder_shared (InfFilesPage *self, const char *path, gboolean is_shared)
 {
-  InfDBusFiles1 *files = inf_service_get_proxy (self->service, INF_CONTRACT_FILES);
+  InfDBusFiles1 *files = inf_service_get_files (self->service);
 
   if (files)
     inf_dbus_files1_call_set_shared (files, path, is_shared, NULL, on_sharing_set,
@@ -341,8 +340,7 @@ on_removed (GObject *proxy, GAsyncResult *result, gpointer user_data)
 static void
 on_undo_expired (GObject *toast, InfFilesPage *self)
 {
-  InfDBusFiles1 *files
-      = self->service ? inf_service_get_proxy (self->service, INF_CONTRACT_FILES) : NULL;
+  InfDBusFiles1 *files = self->service ? inf_service_get_files (self->service) : NULL;
 
   if (files)
     inf_dbus_files1_call_remove (files, g_object_get_data (toast, "sha256"), NULL, on_removed,
@@ -556,7 +554,7 @@ inf_files_page_set_service (InfFilesPage *self, InfService *service)
 void
 inf_files_page_browse (InfFilesPage *self, const char *peer_id, const char *peer_name)
 {
-  InfDBusIdentity1 *identity = inf_service_get_proxy (self->service, INF_CONTRACT_IDENTITY);
+  InfDBusIdentity1 *identity = inf_service_get_identity (self->service);
 
   if (identity && g_strcmp0 (inf_dbus_identity1_get_peer_id (identity), peer_id) == 0)
     peer_id = INF_FILE_BROWSER_THIS_NODE;

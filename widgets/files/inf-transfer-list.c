@@ -102,7 +102,7 @@ on_send_progress (InfTransferList *self, const char *id, guint64 sent_bytes, gui
 static void
 on_service_state (InfTransferList *self)
 {
-  InfDBusFiles1 *files = inf_service_get_proxy (self->service, INF_CONTRACT_FILES);
+  InfDBusFiles1 *files = inf_service_get_files (self->service);
 
   /* A restarted infinityd reuses the ids of downloads. Operations end with their own error. */
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self)); i > 0; i--)
@@ -174,8 +174,7 @@ inf_transfer_list_get (InfService *service)
 static InfDBusFiles1 *
 require_files (InfTransferList *self)
 {
-  InfDBusFiles1 *files
-      = self->service ? inf_service_get_proxy (self->service, INF_CONTRACT_FILES) : NULL;
+  InfDBusFiles1 *files = self->service ? inf_service_get_files (self->service) : NULL;
 
   if (!files)
     g_signal_emit (self, error_signal, 0, _ ("The Infinity service is not running"));

@@ -163,7 +163,7 @@ inf_add_peer_window_show (GtkWindow *parent, InfService *service)
 {
   InfAddPeerWindow *self = g_object_new (INF_TYPE_ADD_PEER_WINDOW, "transient-for", parent, NULL);
 
-  self->node = g_object_ref (inf_service_get_proxy (service, INF_CONTRACT_NODE));
+  self->node = g_object_ref (inf_service_get_node (service));
   gtk_window_present (GTK_WINDOW (self));
   gtk_widget_grab_focus (self->entry);
 }

@@ -195,10 +195,10 @@ InfGridActivity *
 inf_grid_activity_new (InfService *service)
 {
   InfGridActivity *self = g_object_new (INF_TYPE_GRID_ACTIVITY, NULL);
-  InfDBusJobs1 *jobs = inf_service_get_proxy (service, INF_CONTRACT_JOBS);
-  InfDBusHost1 *host = inf_service_get_proxy (service, INF_CONTRACT_HOST);
+  InfDBusJobs1 *jobs = inf_service_get_jobs (service);
+  InfDBusHost1 *host = inf_service_get_host (service);
 
-  self->files = g_object_ref (inf_service_get_proxy (service, INF_CONTRACT_FILES));
+  self->files = g_object_ref (inf_service_get_files (service));
   g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (host, "lease-changed", G_CALLBACK (update_lease), self,

@@ -208,8 +208,8 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 load (InfPeerList *self)
 {
-  inf_dbus_node1_call_list_peers (inf_service_get_proxy (self->service, INF_CONTRACT_NODE),
-                                  self->cancellable, on_listed, self);
+  inf_dbus_node1_call_list_peers (inf_service_get_node (self->service), self->cancellable,
+                                  on_listed, self);
 }
 
 static void
@@ -230,7 +230,7 @@ start_following (InfPeerList *self)
 {
   /* Peers that have gone stay in the list with their new state. */
   static const char *const signals[] = { "peer-joined", "peer-changed", "peer-gone" };
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
 
   self->cancellable = g_cancellable_new ();
   /* Subscribe before loading the list, so that no update is missed. */
@@ -248,7 +248,7 @@ start_following (InfPeerList *self)
 static void
 stop_following (InfPeerList *self)
 {
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
 
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);

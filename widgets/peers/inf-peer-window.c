@@ -35,7 +35,7 @@ G_DEFINE_FINAL_TYPE (InfPeerWindow, inf_peer_window, ADW_TYPE_WINDOW)
 static InfDBusNode1 *
 get_node (InfPeerWindow *self)
 {
-  return inf_service_get_proxy (inf_peer_list_get_service (self->list), INF_CONTRACT_NODE);
+  return inf_service_get_node (inf_peer_list_get_service (self->list));
 }
 
 static gboolean
@@ -324,7 +324,7 @@ void
 inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
 {
   InfService *service = inf_peer_list_get_service (list);
-  InfDBusNode1 *node = inf_service_get_proxy (service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (service);
 
   if (!node)
     return;
@@ -346,7 +346,7 @@ inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
   g_signal_connect_object (service, "notify::state", G_CALLBACK (gtk_window_close), self,
                            G_CONNECT_SWAPPED);
   inf_dbus_host1_call_call_nodes (
-      inf_service_get_proxy (service, INF_CONTRACT_HOST), peer->view.id,
+      inf_service_get_host (service), peer->view.id,
       inf_record_to_variant (&inf_remote_request_type, &(InfRemoteRequest){ INF_REMOTE_JOBS }),
       self->cancellable, on_jobs_listed, g_object_ref (self));
   if (peer->is_remote)

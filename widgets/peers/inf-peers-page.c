@@ -112,7 +112,7 @@ activate_node_action (GtkWidget *widget, const char *action, GVariant *parameter
   InfService *service = inf_peer_list_get_service (INF_PEERS_PAGE (widget)->list);
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (widget));
 
-  if (!inf_service_get_proxy (service, INF_CONTRACT_NODE))
+  if (!inf_service_get_node (service))
     return;
   if (g_str_equal (action, "grid.invite"))
     inf_invite_window_show (window, service);

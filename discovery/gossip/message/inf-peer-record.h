@@ -91,7 +91,6 @@ const InfPeerId *inf_peer_record_get_peer_id (const InfPeerRecord *record);
 guint32 inf_peer_record_get_incarnation (const InfPeerRecord *record);
 guint32 inf_peer_record_get_sequence (const InfPeerRecord *record);
 guint64 inf_peer_record_get_session (const InfPeerRecord *record);
-gint64 inf_peer_record_get_signed_unix_us (const InfPeerRecord *record);
 gint64 inf_peer_record_get_expires_unix_us (const InfPeerRecord *record);
 gint64 inf_peer_record_get_away_until_unix_us (const InfPeerRecord *record);
 gboolean inf_peer_record_is_relay (const InfPeerRecord *record);

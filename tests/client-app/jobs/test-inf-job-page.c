@@ -408,7 +408,7 @@ test_view_and_save_files (InfClientFixture *fixture, gconstpointer data)
 
   g_autoptr (InfOutputItem) file
       = inf_output_item_new (&(InfJobFileView){ "log.<foam>", 4, "ash" },
-                             inf_service_get_proxy (fixture->service, INF_CONTRACT_JOBS), RUNNING);
+                             inf_service_get_jobs (fixture->service), RUNNING);
   inf_desktop_node_set_hook (fixture->node, serve_two_parts, NULL);
   inf_output_item_save (file, fixture->model, target);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saved a snapshot"));

@@ -38,7 +38,7 @@ test_down_without_daemon (Fixture *fixture, gconstpointer data)
   inf_service_open (fixture->service);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_DOWN);
   g_assert_null (inf_service_get_error_message (fixture->service));
-  g_assert_null (inf_service_get_proxy (fixture->service, INF_CONTRACT_NODE));
+  g_assert_null (inf_service_get_node (fixture->service));
 }
 
 static void
@@ -49,10 +49,9 @@ test_properties_are_there_when_it_is_up (Fixture *fixture, gconstpointer data)
   inf_desktop_node_set (node, "Node1.GridName", "'wood'");
   inf_service_open (fixture->service);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_UP);
-  g_assert_cmpstr (
-      inf_dbus_node1_get_grid_name (inf_service_get_proxy (fixture->service, INF_CONTRACT_NODE)),
-      ==, "wood");
-  g_assert_nonnull (inf_service_get_proxy (fixture->service, INF_CONTRACT_RESOURCES));
+  g_assert_cmpstr (inf_dbus_node1_get_grid_name (inf_service_get_node (fixture->service)), ==,
+                   "wood");
+  g_assert_nonnull (inf_service_get_resources (fixture->service));
 }
 
 static void
