@@ -2,7 +2,6 @@
 # taskfetch also needs libcurl, and libcurl's own dependency OpenSSL.
 tasks_pure_lib = static_library('inf-tasks-pure',
   'integers/inf-block-reader.c',
-  'integers/inf-decimal.c',
   'integers/inf-integer-options.c',
   'integers/inf-integer-parser.c',
   'inf-input-file.c',

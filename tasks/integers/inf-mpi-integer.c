@@ -46,15 +46,6 @@ wait_to_receive (void *data, int n, MPI_Datatype type, int from, int tag, MPI_Co
   inf_mpi_wait (&request);
 }
 
-static void
-wait_to_broadcast (void *data, int n, MPI_Datatype type, int root, MPI_Comm comm)
-{
-  MPI_Request request;
-
-  MPI_Ibcast (data, n, type, root, comm, &request);
-  inf_mpi_wait (&request);
-}
-
 void
 inf_mpi_send_integer (const mpz_t value, int to, MPI_Comm comm)
 {
@@ -88,27 +79,6 @@ inf_mpi_receive_integer (mpz_t ret_value, int from, MPI_Comm comm)
       wait_to_receive (limbs, (int)n, MPI_UINT64_T, from, INF_MPI_TAG_LIMBS, comm);
     }
   mpz_limbs_finish (ret_value, (mp_size_t)size);
-}
-
-/* Copies @root's @value to all ranks. Collective. */
-void
-inf_mpi_broadcast_integer (mpz_t value, int root, MPI_Comm comm)
-{
-  int64_t size = signed_size (value);
-  mp_limb_t *limbs;
-  int rank;
-
-  MPI_Comm_rank (comm, &rank);
-  wait_to_broadcast (&size, 1, MPI_INT64_T, root, comm);
-  limbs = rank == root
-              ? mpz_limbs_modify (value, (mp_size_t)magnitude (size))
-              : mpz_limbs_write (value, magnitude (size) > 0 ? (mp_size_t)magnitude (size) : 1);
-  for (int64_t n_left = magnitude (size), n; n_left > 0; n_left -= n, limbs += n)
-    {
-      n = next_count (n_left);
-      wait_to_broadcast (limbs, (int)n, MPI_UINT64_T, root, comm);
-    }
-  mpz_limbs_finish (value, (mp_size_t)size);
 }
 
 /* Combines @value of all ranks into rank 0's @value, using a binary tree. Collective. */

@@ -14,6 +14,5 @@ enum
 
 void inf_mpi_send_integer (const mpz_t value, int to, MPI_Comm comm);
 void inf_mpi_receive_integer (mpz_t ret_value, int from, MPI_Comm comm);
-void inf_mpi_broadcast_integer (mpz_t value, int root, MPI_Comm comm);
 void inf_mpi_reduce_integer (mpz_t value, void (*combine) (mpz_ptr, mpz_srcptr, mpz_srcptr),
                              MPI_Comm comm);

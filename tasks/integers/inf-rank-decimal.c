@@ -2,7 +2,6 @@
 
 #include "tasks/inf-mpi-wait.h"
 #include "tasks/inf-task-memory.h"
-#include "tasks/integers/inf-decimal.h"
 #include "tasks/integers/inf-mpi-integer.h"
 
 #include <stdint.h>
@@ -16,96 +15,75 @@
  *   quotient:  stays on rank first, for ranks first to middle - 1
  *   remainder: goes to rank middle, for ranks middle to last - 1
  *
- * This repeats until each rank has its own part, which inf-decimal.c converts. One rank, the
- * planner, computes the shared powers of five while rank 0 is still multiplying, and their
- * reciprocal while rank 0 divides. */
+ * This repeats until each rank has its own part, which GMP converts. */
 
 /* For integers of up to this many bits, rank 0 does the whole conversion. Sending parts to other
  * ranks would take longer than it saves. */
 #define SHORT_BITS ((size_t)1 << 18)
 /* The size limit of one message of text. */
 #define TEXT_PIECE_BYTES ((size_t)1 << 24)
+/* GMP reports no progress, so each rank converts its part in this many pieces. */
+#define N_PIECES 8
 
-static int
-planner (const InfTaskContext *task)
+/* Moves the last @n_digits digits of @value to @ret_low. */
+static void
+split (mpz_t value, size_t n_digits, mpz_t ret_low)
 {
-  return task->n_ranks > 1 ? 1 : 0;
+  mpz_ui_pow_ui (ret_low, 10, n_digits);
+  mpz_tdiv_qr (value, ret_low, value, ret_low);
 }
 
+/* Splits rank 0's @value so that each rank's @value holds its own @n_digits digits. */
 static void
-share_powers (const InfTaskContext *task, InfDecimal *decimal)
-{
-  if (task->rank == planner (task))
-    inf_decimal_compute_powers (decimal);
-  for (unsigned i = 0; i <= decimal->n_levels; i++)
-    inf_mpi_broadcast_integer (decimal->powers[i], planner (task), task->comm);
-  inf_decimal_prepare (decimal);
-}
-
-static void
-share_reciprocal (const InfTaskContext *task, InfDecimal *decimal)
-{
-  inf_mpi_broadcast_integer (decimal->reciprocal, planner (task), task->comm);
-}
-
-/* Splits @value, which holds the digits for the ranks from this one to @last - 1, and sends the
- * lower digits to rank @middle. That rank computes the divisor while this rank is still busy. */
-static void
-divide (const InfTaskContext *task, const InfDecimal *decimal, mpz_t value, int middle, int last)
-{
-  mp_bitcnt_t n_digits = inf_decimal_get_n_digits (decimal) * (mp_bitcnt_t)(last - middle);
-  mpz_t divisor, quotient, remainder, low_bits;
-
-  mpz_inits (divisor, quotient, remainder, low_bits, NULL);
-  if (last - middle == 1)
-    mpz_set (divisor, inf_decimal_get_power (decimal));
-  else
-    inf_mpi_receive_integer (divisor, middle, task->comm);
-  /* 10^n = 5^n * 2^n, and dividing by the second factor is only a shift. */
-  mpz_tdiv_q_2exp (quotient, value, n_digits);
-  mpz_tdiv_r_2exp (low_bits, value, n_digits);
-  mpz_tdiv_qr (value, remainder, quotient, divisor);
-  mpz_mul_2exp (remainder, remainder, n_digits);
-  mpz_add (remainder, remainder, low_bits);
-  inf_mpi_send_integer (remainder, middle, task->comm);
-  mpz_clears (divisor, quotient, remainder, low_bits, NULL);
-}
-
-static void
-receive_remainder (const InfTaskContext *task, const InfDecimal *decimal, mpz_t value, int first,
-                   int last)
-{
-  mpz_t divisor;
-
-  if (last - task->rank > 1)
-    {
-      mpz_init (divisor);
-      mpz_pow_ui (divisor, inf_decimal_get_power (decimal), (unsigned)(last - task->rank));
-      inf_mpi_send_integer (divisor, first, task->comm);
-      mpz_clear (divisor);
-    }
-  inf_mpi_receive_integer (value, first, task->comm);
-}
-
-/* Splits rank 0's @value so that each rank's @value holds its own digits. */
-static void
-spread (const InfTaskContext *task, const InfDecimal *decimal, mpz_t value)
+spread (const InfTaskContext *task, mpz_t value, size_t n_digits)
 {
   int first = 0, last = task->n_ranks;
+  mpz_t low;
 
+  mpz_init (low);
   while (last - first > 1)
     {
       int middle = first + (last - first + 1) / 2;
 
       if (task->rank == first)
-        divide (task, decimal, value, middle, last);
+        {
+          split (value, n_digits * (size_t)(last - middle), low);
+          inf_mpi_send_integer (low, middle, task->comm);
+        }
       else if (task->rank == middle)
-        receive_remainder (task, decimal, value, first, last);
+        inf_mpi_receive_integer (value, first, task->comm);
       if (task->rank < middle)
         last = middle;
       else
         first = middle;
     }
+  mpz_clear (low);
+}
+
+/* Writes @value as exactly @n_digits digits, with leading zeros and no NUL. These are the pieces
+ * @first to @last - 1 of this rank's part. Overwrites @value. */
+static void
+convert (mpz_t value, size_t n_digits, int first, int last, InfTaskPhase *phase, char *ret_text)
+{
+  size_t n_high = n_digits - n_digits / 2;
+  mpz_t low;
+
+  if (last - first == 1)
+    {
+      char *text = mpz_get_str (NULL, 10, value);
+      size_t length = mpz_sgn (value) != 0 ? strlen (text) : 0;
+
+      memset (ret_text, '0', n_digits - length);
+      memcpy (ret_text + n_digits - length, text, length);
+      free (text);
+      inf_task_phase_advance (phase, (double)last / N_PIECES);
+      return;
+    }
+  mpz_init (low);
+  split (value, n_digits / 2, low);
+  convert (value, n_high, first, (first + last) / 2, phase, ret_text);
+  convert (low, n_digits / 2, (first + last) / 2, last, phase, ret_text + n_high);
+  mpz_clear (low);
 }
 
 typedef struct
@@ -155,22 +133,13 @@ gather_text (const InfTaskContext *task, Writer *writer, char *text, size_t n_di
 static void
 convert_together (const InfTaskContext *task, mpz_t value, size_t max_digits, Writer *writer)
 {
-  InfDecimal decimal;
-  size_t n_digits;
-  char *text;
+  size_t n_digits = max_digits / (size_t)task->n_ranks + 1;
+  char *text = inf_task_alloc (n_digits, 1);
 
-  inf_decimal_init (&decimal, max_digits / (size_t)task->n_ranks + 1);
-  n_digits = inf_decimal_get_n_digits (&decimal);
-  share_powers (task, &decimal);
   inf_task_context_progress (task, 0.42, "splitting the result among the ranks");
-  if (task->rank == planner (task))
-    inf_decimal_compute_reciprocal (&decimal);
-  spread (task, &decimal, value);
-  share_reciprocal (task, &decimal);
+  spread (task, value, n_digits);
   InfTaskPhase phase = inf_task_context_begin_phase (task, 0.65, 0.98, "converting to decimal");
-  text = inf_task_alloc (n_digits, 1);
-  inf_decimal_convert (&decimal, value, &phase, text);
-  inf_decimal_clear (&decimal);
+  convert (value, n_digits, 0, N_PIECES, &phase, text);
   inf_task_context_progress (task, 0.98, "writing");
   gather_text (task, writer, text, n_digits);
   free (text);
