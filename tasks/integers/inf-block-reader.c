@@ -17,16 +17,13 @@
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define BYTE_ORDER_MARK_BYTES (sizeof BYTE_ORDER_MARK - 1)
 
-/* Grows @block to @capacity_bytes, plus the padding that the parser reads past the end of the
- * text. */
+/* Grows @block to @capacity_bytes. Its data is never NULL afterwards. */
 void
 inf_block_reserve (InfBlock *block, size_t capacity_bytes)
 {
   if (block->capacity_bytes >= capacity_bytes && block->data)
     return;
-  block->data = inf_task_realloc (block->data, capacity_bytes + INF_INTEGER_PARSER_SLACK, 1);
-  /* The parser reads the padding after the text, so the padding must be initialized. */
-  memset (block->data + capacity_bytes, 0, INF_INTEGER_PARSER_SLACK);
+  block->data = inf_task_realloc (block->data, capacity_bytes + 1, 1);
   block->capacity_bytes = capacity_bytes;
 }
 

@@ -7,19 +7,12 @@
 
 /* Longer integers are rejected, because one rank would have to hold them whole. */
 #define INF_INTEGER_MAX_DIGITS ((size_t)1 << 25)
-/* The parser reads a sign and 24 digits at once, so it may read this far past the end of its
- * text. */
-#define INF_INTEGER_PARSER_SLACK 32
-
-typedef __int128 InfWide;
-typedef unsigned __int128 InfUnsignedWide;
 
 /* Callbacks that receive parsed integers, in no particular order. Each integer goes to a
  * callback whose type can hold it. */
 typedef struct
 {
   void (*add_words) (void *data, const int64_t *values, size_t n);
-  void (*add_wide) (void *data, InfWide value);
   void (*add_big) (void *data, const mpz_t value);
   void *data;
 } InfIntegerSink;
@@ -33,6 +26,6 @@ typedef struct
   char problem[160];   /* the error message, or empty */
 } InfIntegerParse;
 
-bool inf_integers_parse (char *text, size_t size_bytes, const InfIntegerSink *sink,
+bool inf_integers_parse (const char *text, size_t size_bytes, const InfIntegerSink *sink,
                          InfIntegerParse *parse);
 bool inf_integer_is_space (char c);

@@ -75,21 +75,6 @@ add_big (void *data, const mpz_t value)
   mpz_abs (leaf, leaf);
 }
 
-static void
-add_wide (void *data, InfWide value)
-{
-  InfUnsignedWide magnitude = value < 0 ? -(InfUnsignedWide)value : (InfUnsignedWide)value;
-  uint64_t words[2] = { (uint64_t)magnitude, (uint64_t)(magnitude >> 64) };
-  mpz_t integer;
-
-  mpz_init (integer);
-  mpz_import (integer, 2, -1, sizeof words[0], 0, 0, words);
-  if (value < 0)
-    mpz_neg (integer, integer);
-  add_big (data, integer);
-  mpz_clear (integer);
-}
-
 /* Multiplies @n partial products into leaves[0] and clears the others. The array is split by
  * size and not by count, so that the operands of each multiplication are about equally long.
  * This work is the part of @phase between @from and @to. */
@@ -148,7 +133,5 @@ inf_product_get (InfProduct *product, InfTaskPhase *phase, mpz_t ret_value)
 InfIntegerSink
 inf_product_sink (InfProduct *product)
 {
-  return (InfIntegerSink){
-    .add_words = add_words, .add_wide = add_wide, .add_big = add_big, .data = product
-  };
+  return (InfIntegerSink){ .add_words = add_words, .add_big = add_big, .data = product };
 }

@@ -1,9 +1,9 @@
 #include "tasks/integers/inf-sum.h"
 
 static void
-add_wide_to_big (mpz_t big, InfWide value)
+add_wide_to_big (mpz_t big, __int128 value)
 {
-  InfUnsignedWide magnitude = value < 0 ? -(InfUnsignedWide)value : (InfUnsignedWide)value;
+  unsigned __int128 magnitude = value < 0 ? -(unsigned __int128)value : (unsigned __int128)value;
   uint64_t words[2] = { (uint64_t)magnitude, (uint64_t)(magnitude >> 64) };
   mpz_t integer;
 
@@ -17,28 +17,12 @@ add_wide_to_big (mpz_t big, InfWide value)
 }
 
 static void
-add_wide (void *data, InfWide value)
-{
-  InfSum *sum = data;
-  InfWide total;
-
-  if (__builtin_add_overflow (sum->wide, value, &total))
-    {
-      add_wide_to_big (sum->big, sum->wide);
-      total = value;
-    }
-  sum->wide = total;
-}
-
-static void
 add_words (void *data, const int64_t *values, size_t n)
 {
-  /* No array of 64-bit values is long enough to overflow 128 bits. */
-  InfWide total = 0;
+  InfSum *sum = data;
 
   for (size_t i = 0; i < n; i++)
-    total += values[i];
-  add_wide (data, total);
+    sum->wide += values[i];
 }
 
 static void
@@ -77,7 +61,5 @@ inf_sum_get (const InfSum *sum, mpz_t ret_value)
 InfIntegerSink
 inf_sum_sink (InfSum *sum)
 {
-  return (InfIntegerSink){
-    .add_words = add_words, .add_wide = add_wide, .add_big = add_big, .data = sum
-  };
+  return (InfIntegerSink){ .add_words = add_words, .add_big = add_big, .data = sum };
 }

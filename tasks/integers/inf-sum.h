@@ -2,10 +2,10 @@
 
 #include "tasks/integers/inf-integer-parser.h"
 
-/* An exact sum. It accumulates in 128 bits and moves the value to @big on overflow. */
+/* An exact sum. Values of 64 bits go to @wide, which 2^64 of them cannot overflow. */
 typedef struct
 {
-  InfWide wide;
+  __int128 wide;
   mpz_t big;
 } InfSum;
 

@@ -1,7 +1,5 @@
 #include "tasks/integers/inf-integer-parser.h"
 
-#include "tasks/integers/inf-sum.h"
-
 #include <glib.h>
 #include <string.h>
 
@@ -22,34 +20,18 @@ note_big (void *data, const mpz_t value)
   free (text);
 }
 
-static void
-note_wide (void *data, InfWide value)
-{
-  InfSum sum;
-  mpz_t big;
-
-  inf_sum_init (&sum);
-  mpz_init (big);
-  sum.wide = value;
-  inf_sum_get (&sum, big);
-  note_big (data, big);
-  mpz_clear (big);
-  inf_sum_clear (&sum);
-}
-
 /* Returns the integers in @text in the order that the sink received them, up to the first
  * invalid token. */
 static char *
 parse (const char *text, gsize size, InfIntegerParse *ret_parse)
 {
-  g_autofree char *copy = g_malloc (size + INF_INTEGER_PARSER_SLACK);
+  g_autofree char *copy = g_malloc (size + 1);
   GString *noted = g_string_new (NULL);
-  InfIntegerSink sink
-      = { .add_words = note_words, .add_wide = note_wide, .add_big = note_big, .data = noted };
+  InfIntegerSink sink = { .add_words = note_words, .add_big = note_big, .data = noted };
 
   memcpy (copy, text, size);
-  /* Fill the slack with digits to detect reading past the end. */
-  memset (copy + size, '7', INF_INTEGER_PARSER_SLACK);
+  /* Append a digit to detect reading past the end. */
+  copy[size] = '7';
   inf_integers_parse (copy, size, &sink, ret_parse);
   return g_string_free (noted, FALSE);
 }
@@ -78,7 +60,7 @@ test_white_space (void)
   assert_parses (" \n ", "");
 }
 
-/* Lengths from 1 to 60 digits cover the 64-bit, 128-bit and GMP paths. */
+/* Lengths from 1 to 60 digits cover the 64-bit and GMP paths. */
 static void
 test_every_length (void)
 {
@@ -128,7 +110,6 @@ test_counts (void)
   InfIntegerParse result;
   GString *text = g_string_new (NULL);
 
-  /* Use more than one batch. */
   for (guint i = 0; i < 5000; i++)
     g_string_append_printf (text, "%u\n\n", i);
   g_autofree char *noted = parse (text->str, text->len, &result);
@@ -188,7 +169,6 @@ test_refuses_unprintable_bytes (void)
                   5, 0, 0, "expected an integer, found '\\xef\\xbb\\xbf1'");
   assert_refused ("1\n\0", 3, 2, 1, "expected an integer, found '\\x00'");
   assert_refused ("1\x1b[31m", 6, 0, 0, "expected an integer, found '1\\x1b[31m'");
-  /* A carry between bytes could hide a bad byte that has digits on both sides. */
   assert_refused ("1234567\xff"
                   "12345678",
                   16, 0, 0, "expected an integer, found '1234567\\xff12345678'");

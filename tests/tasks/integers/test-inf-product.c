@@ -75,9 +75,7 @@ test_unequal_sizes (Fixture *fixture, gconstpointer data)
 
   add_word (fixture, -3);
   add_big (fixture, nines);
-  fixture->sink.add_wide (fixture->sink.data, -((InfWide)1 << 100));
-  mpz_mul_2exp (fixture->expected, fixture->expected, 100);
-  mpz_neg (fixture->expected, fixture->expected);
+  add_big (fixture, "-1267650600228229401496703205376");
   for (guint i = 0; i < 100; i++)
     add_word (fixture, -7);
   add_big (fixture, "-123456789012345678901234567890123456789012345678901234567890");

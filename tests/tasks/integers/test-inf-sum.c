@@ -44,24 +44,6 @@ test_words_pass_64_bits (void)
 }
 
 static void
-test_wides_pass_128_bits (void)
-{
-  const InfWide most = (InfWide)(~(InfUnsignedWide)0 >> 1);
-  InfSum sum;
-  InfIntegerSink sink;
-
-  inf_sum_init (&sum);
-  sink = inf_sum_sink (&sum);
-  for (guint i = 0; i < 4; i++)
-    sink.add_wide (sink.data, most);
-  assert_sum (&sum, "680564733841876926926749214863536422908");
-  for (guint i = 0; i < 9; i++)
-    sink.add_wide (sink.data, -most - 1);
-  assert_sum (&sum, "-850705917302346158658436518579420528644");
-  inf_sum_clear (&sum);
-}
-
-static void
 test_bigs_join_the_rest (void)
 {
   const int64_t one = 1;
@@ -74,7 +56,7 @@ test_bigs_join_the_rest (void)
   mpz_init_set_str (big, "-1000000000000000000000000000000000000000000000000", 10);
   sink.add_big (sink.data, big);
   sink.add_words (sink.data, &one, 1);
-  sink.add_wide (sink.data, -2);
+  sink.add_words (sink.data, &(int64_t){ -2 }, 1);
   assert_sum (&sum, "-1000000000000000000000000000000000000000000000001");
   mpz_clear (big);
   inf_sum_clear (&sum);
@@ -86,7 +68,6 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/sum/empty", test_empty);
   g_test_add_func ("/sum/words-pass-64-bits", test_words_pass_64_bits);
-  g_test_add_func ("/sum/wides-pass-128-bits", test_wides_pass_128_bits);
   g_test_add_func ("/sum/bigs-join-the-rest", test_bigs_join_the_rest);
   return g_test_run ();
 }
