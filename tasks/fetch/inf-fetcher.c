@@ -2,7 +2,6 @@
 
 #include "config.h"
 #include "tasks/fetch/inf-body-spool.h"
-#include "tasks/fetch/inf-curl-events.h"
 #include "tasks/fetch/inf-fetch-line.h"
 #include "tasks/fetch/inf-fetch-url.h"
 #include "tasks/fetch/inf-http-head.h"
@@ -89,7 +88,6 @@ struct InfFetcher
   const char *host;
   FILE *lines;
   CURLM *multi;
-  InfCurlEvents *events;
   EVP_MD *sha256;
   const InfFetchRequest *request;
   InfBodyStore *store;
@@ -595,7 +593,7 @@ bool
 inf_fetcher_step (InfFetcher *self, InfTaskError *error)
 {
   CURLMsg *message;
-  int n_messages;
+  int n_running, n_messages;
 
   queue_due_retries (self);
   while (self->free_transfers && self->ready.first)
@@ -605,7 +603,7 @@ inf_fetcher_step (InfFetcher *self, InfTaskError *error)
       if (consult_robots (self, fetch))
         begin_transfer (self, fetch);
     }
-  inf_curl_events_dispatch (self->events);
+  curl_multi_perform (self->multi, &n_running);
   while ((message = curl_multi_info_read (self->multi, &n_messages)))
     if (message->msg == CURLMSG_DONE)
       {
@@ -634,7 +632,7 @@ inf_fetcher_wait (InfFetcher *self, int max_ms)
 
       max_ms = left_ms < 0 ? 0 : left_ms < max_ms ? (int)left_ms : max_ms;
     }
-  inf_curl_events_wait (self->events, max_ms);
+  curl_multi_poll (self->multi, NULL, 0, max_ms, NULL);
 }
 
 /* Queues a valid URL until a transfer slot is free. @text has the URL and then its file name. */
@@ -755,7 +753,6 @@ inf_fetcher_new (const InfFetchOptions *options, const InfFetchRequest *request,
   /* Before 8.0, libcurl multiplexes HTTP/2 requests into proxy tunnels that are not open yet. */
   if (curl_version_info (CURLVERSION_NOW)->version_num < CURL_VERSION_BITS (8, 0, 0))
     curl_multi_setopt (self->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
-  self->events = inf_curl_events_new (self->multi);
   self->to_save_end = &self->to_save;
   self->transfers = inf_task_alloc ((size_t)options->concurrency, sizeof *self->transfers);
   for (uint64_t i = 0; i < options->concurrency; i++)
@@ -793,7 +790,6 @@ inf_fetcher_free (InfFetcher *self)
   inf_robots_cache_clear (&self->robots);
   EVP_MD_free (self->sha256);
   curl_multi_cleanup (self->multi);
-  inf_curl_events_free (self->events);
   curl_global_cleanup ();
   free (self->transfers);
   free (self->finished);
