@@ -19,6 +19,31 @@ write_field (FILE *file, const char *key, const char *text)
   inf_json_write_string (file, text, strlen (text));
 }
 
+/* Writes the headers in order as [["content-type", "text/html"], ...]. A name can occur several
+ * times. */
+static void
+write_headers (FILE *file, CURL *easy)
+{
+  struct curl_header *header = NULL;
+
+  putc_unlocked ('[', file);
+  for (int n = 0; (header = curl_easy_nextheader (easy, CURLH_HEADER, -1, header)); n++)
+    {
+      char name[128];
+      size_t length = strnlen (header->name, sizeof name);
+
+      for (size_t i = 0; i < length; i++)
+        name[i] = (char)tolower ((unsigned char)header->name[i]);
+      fputs_unlocked (n == 0 ? "[" : ", [", file);
+      inf_json_write_string (file, name, length);
+      fputs_unlocked (", ", file);
+      /* libcurl returns the line ending for an empty value. */
+      inf_json_write_string (file, header->value, strcspn (header->value, "\r\n"));
+      putc_unlocked (']', file);
+    }
+  putc_unlocked (']', file);
+}
+
 /* Writes one line of fetch.jsonl. */
 void
 inf_fetch_line_write (const InfFetchLine *line, FILE *file)
@@ -47,7 +72,7 @@ inf_fetch_line_write (const InfFetchLine *line, FILE *file)
   if (!line->error)
     {
       fputs_unlocked (", \"headers\": ", file);
-      inf_http_head_write_json (line->head, file);
+      write_headers (file, line->easy);
     }
   fputs_unlocked ("}\n", file);
 }

@@ -1,8 +1,9 @@
 #pragma once
 
-#include "tasks/fetch/inf-http-head.h"
-
+#include <curl/curl.h>
+#include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <time.h>
 
 /* The result of one URL. Strings that are NULL are left out. */
@@ -24,7 +25,7 @@ typedef struct
   const char *sha256;
   const char *path; /* the file that has the body */
   double connect_s, first_byte_s, total_s;
-  const InfHttpHead *head;
+  CURL *easy; /* has the headers */
 } InfFetchLine;
 
 void inf_fetch_line_write (const InfFetchLine *line, FILE *file);

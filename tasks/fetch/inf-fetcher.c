@@ -4,7 +4,6 @@
 #include "tasks/fetch/inf-body-spool.h"
 #include "tasks/fetch/inf-fetch-line.h"
 #include "tasks/fetch/inf-fetch-url.h"
-#include "tasks/fetch/inf-http-head.h"
 #include "tasks/fetch/inf-robots-cache.h"
 #include "tasks/inf-task-memory.h"
 
@@ -27,6 +26,9 @@
 
 #define USER_AGENT "taskfetch/" INF_VERSION
 #define MAX_REDIRECTS 10
+#define MAX_HEADER_BYTES ((size_t)256 << 10)
+/* libcurl takes quadratic time to list the headers. */
+#define MAX_HEADER_LINES 1000
 #define MIN_SPEED_BYTES_S 1024L
 /* A URL is not retried if the server's Retry-After is longer than this. */
 #define MAX_RETRY_AFTER_S 60
@@ -63,7 +65,8 @@ struct Transfer
   char curl_error[CURL_ERROR_SIZE];
   char problem[448]; /* why a callback aborted the transfer, or empty */
   struct timespec started;
-  InfHttpHead head;
+  size_t header_bytes;
+  unsigned n_header_lines;
   EVP_MD_CTX *payload;
   uint64_t body_bytes;
 
@@ -238,7 +241,7 @@ finish_fetch (InfFetcher *self, Fetch *fetch, const Transfer *transfer, const ch
       line.connect_s = get_seconds (transfer, CURLINFO_CONNECT_TIME_T);
       line.first_byte_s = get_seconds (transfer, CURLINFO_STARTTRANSFER_TIME_T);
       line.total_s = get_seconds (transfer, CURLINFO_TOTAL_TIME_T);
-      line.head = &transfer->head;
+      line.easy = transfer->easy;
     }
   write_line (self, &line);
   if (self->n_finished == self->finished_capacity)
@@ -351,7 +354,7 @@ begin_transfer (InfFetcher *self, Fetch *fetch)
   transfer->problem[0] = transfer->curl_error[0] = '\0';
   transfer->body_bytes = 0;
   transfer->is_saving = transfer->is_stored = false;
-  inf_http_head_reset (&transfer->head);
+  transfer->header_bytes = transfer->n_header_lines = 0;
   inf_body_spool_reset (&transfer->body);
   EVP_DigestInit_ex (transfer->payload, self->sha256, NULL);
   clock_gettime (CLOCK_REALTIME, &transfer->started);
@@ -376,10 +379,12 @@ on_header (char *line, size_t size, size_t n, void *data)
 {
   Transfer *transfer = data;
 
-  if (inf_http_head_add_line (&transfer->head, line, size * n))
+  transfer->header_bytes += size * n;
+  if (transfer->header_bytes <= MAX_HEADER_BYTES && ++transfer->n_header_lines <= MAX_HEADER_LINES)
     return size * n;
   snprintf (transfer->problem, sizeof transfer->problem,
-            "the response headers are larger than %zu bytes", INF_HTTP_HEAD_MAX_BYTES);
+            "the response headers are larger than %zu bytes or %d lines", MAX_HEADER_BYTES,
+            MAX_HEADER_LINES);
   return 0;
 }
 
@@ -474,6 +479,26 @@ schedule_retry (InfFetcher *self, Transfer *transfer, CURLcode code, bool is_ref
   return true;
 }
 
+/* Returns whether the response is an error from Infinity's internet proxy, and if so, stores its
+ * reason as the transfer's problem. Only the proxy receives @nonce and can repeat it. */
+static bool
+find_refusal (Transfer *transfer, const char *nonce)
+{
+  static const char prefix[] = "infinity; details=\"";
+  const unsigned origin = CURLH_HEADER | CURLH_CONNECT;
+  struct curl_header *header;
+
+  if (curl_easy_header (transfer->easy, "Proxy-Nonce", 0, origin, -1, &header) != CURLHE_OK
+      || strcmp (header->value, nonce) != 0
+      || curl_easy_header (transfer->easy, "Proxy-Status", 0, origin, -1, &header) != CURLHE_OK
+      || strncmp (header->value, prefix, strlen (prefix)) != 0)
+    return false;
+  const char *reason = header->value + strlen (prefix);
+  snprintf (transfer->problem, sizeof transfer->problem, "proxy error: %.*s",
+            (int)strlen (reason) - 1, reason);
+  return true;
+}
+
 /* Handles a transfer that libcurl has completed. */
 static void
 end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
@@ -481,9 +506,7 @@ end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
   Fetch *fetch = transfer->fetch;
   const char *problem = NULL;
   bool is_aborted = transfer->problem[0] != '\0';
-  bool is_refused = !is_aborted
-                    && inf_http_head_find_refusal (&transfer->head, self->request->nonce,
-                                                   transfer->problem, sizeof transfer->problem);
+  bool is_refused = !is_aborted && find_refusal (transfer, self->request->nonce);
 
   curl_multi_remove_handle (self->multi, transfer->easy);
   if (self->error.status != INF_TASK_OK
@@ -778,7 +801,6 @@ inf_fetcher_free (InfFetcher *self)
       curl_multi_remove_handle (self->multi, transfer->easy);
       curl_easy_cleanup (transfer->easy);
       EVP_MD_CTX_free (transfer->payload);
-      inf_http_head_clear (&transfer->head);
       inf_body_spool_clear (&transfer->body);
       if (transfer->fetch)
         fetch_free (transfer->fetch);

@@ -26,7 +26,6 @@ fuzz_targets = {
   'gossip-state': gossip_dep,
   'hello': fuzz_grid_dep,
   'http-framing': grid_internet_dep,
-  'http-head': tasks_fetch_dep,
   'http-request': daemon_dep,
   'identity-file': fuzz_grid_dep,
   'invite': fuzz_grid_dep,

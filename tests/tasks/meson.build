@@ -3,7 +3,6 @@ unit_tests = {
   'inf-output-file': tasks_pure_dep,
   'fetch/inf-fetch-list': tasks_fetch_dep,
   'fetch/inf-fetch-options': tasks_fetch_dep,
-  'fetch/inf-http-head': tasks_fetch_dep,
   'fetch/inf-robots': tasks_fetch_dep,
   'integers/inf-block-reader': tasks_pure_dep,
   'integers/inf-integer-options': tasks_pure_dep,
