@@ -1,5 +1,24 @@
 #include "client-app/inf-client-model.h"
 
+/**
+ * InfClientModel:
+ *
+ * State shared by the pages of the client app: the node's jobs and chat rooms. The model survives
+ * restarts of infinityd.
+ *
+ * Emits "changed" when the node, its identity or its available credits change, or when infinityd
+ * starts or stops. Emits "toast" with a message for the window to show.
+ */
+struct _InfClientModel
+{
+  GObject parent_instance;
+
+  InfService *service;
+  InfJobList *jobs;
+  InfConversationList *rooms;
+  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
+};
+
 G_DEFINE_FINAL_TYPE (InfClientModel, inf_client_model, G_TYPE_OBJECT)
 
 static void
@@ -12,8 +31,8 @@ static void
 on_service_up (InfClientModel *self)
 {
   self->cancellable = g_cancellable_new ();
-  g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_CREDITS),
-                           "notify::available", G_CALLBACK (emit_changed), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (inf_service_get_credits (self->service), "notify::available",
+                           G_CALLBACK (emit_changed), self, G_CONNECT_SWAPPED);
 }
 
 static void
@@ -76,17 +95,43 @@ inf_client_model_new (InfService *service)
   return self;
 }
 
+InfService *
+inf_client_model_get_service (InfClientModel *self)
+{
+  return self->service;
+}
+
+InfJobList *
+inf_client_model_get_jobs (InfClientModel *self)
+{
+  return self->jobs;
+}
+
+InfConversationList *
+inf_client_model_get_rooms (InfClientModel *self)
+{
+  return self->rooms;
+}
+
 gboolean
 inf_client_model_is_up (InfClientModel *self)
 {
   return self->cancellable != NULL;
 }
 
+/* Returns (transfer none) a cancellable that is cancelled when infinityd stops, or %NULL if it
+ * is not running. */
+GCancellable *
+inf_client_model_get_cancellable (InfClientModel *self)
+{
+  return self->cancellable;
+}
+
 /* Returns whether the node is connected to its grid, so that jobs can start. */
 gboolean
 inf_client_model_can_submit (InfClientModel *self)
 {
-  InfDBusNode1 *node = inf_service_get_proxy (self->service, INF_CONTRACT_NODE);
+  InfDBusNode1 *node = inf_service_get_node (self->service);
 
   return node && g_strcmp0 (inf_dbus_node1_get_state (node), "connected") == 0;
 }
@@ -127,6 +172,6 @@ void
 inf_client_model_connect (InfClientModel *self)
 {
   if (inf_client_model_is_up (self))
-    inf_dbus_node1_call_connect (inf_service_get_proxy (self->service, INF_CONTRACT_NODE),
-                                 self->cancellable, on_connected, g_object_ref (self));
+    inf_dbus_node1_call_connect (inf_service_get_node (self->service), self->cancellable,
+                                 on_connected, g_object_ref (self));
 }

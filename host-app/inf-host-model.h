@@ -42,14 +42,12 @@ struct _InfHostModel
   gboolean is_past_loaded;
   char *past_error; /* why the ended leases could not be loaded, or NULL */
 
-  /* These are not properties. */
-  InfService *service;
-  InfConversationList *rooms;
-  InfKeyedList *leases;      /* of the active InfLeaseItem, newest first */
-  InfKeyedList *past_leases; /* empty until inf_host_model_load_past_leases() */
-
   /*< private >*/
+  InfService *service;
   GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
+  InfConversationList *rooms;
+  InfKeyedList *leases;
+  InfKeyedList *past_leases;
   gboolean wants_past;
   guint past_offset;
   GError *past_failure;
@@ -57,8 +55,13 @@ struct _InfHostModel
 
 InfHostModel *inf_host_model_new (InfService *service);
 
+InfService *inf_host_model_get_service (InfHostModel *self);
+InfConversationList *inf_host_model_get_rooms (InfHostModel *self);
+GListModel *inf_host_model_get_leases (InfHostModel *self);
+GListModel *inf_host_model_get_past_leases (InfHostModel *self);
+
 void inf_host_model_load_past_leases (InfHostModel *self);
 void inf_host_model_report_error (InfHostModel *self, GError *error);
 
-void inf_host_model_call (InfHostModel *self, InfContractPart part, const char *method,
+void inf_host_model_call (InfHostModel *self, gpointer proxy, const char *method,
                           GVariant *arguments);

@@ -47,7 +47,7 @@ struct _InfJobDraft
 
   /* Set by update(). */
   GHashTable *errors; /* field to message */
-  char *problem;      /* a sentence about the first invalid or missing value, or NULL */
+  char *problem;
   InfJobSpec *spec;
 
   char *task;             /* a copy of the id */
@@ -93,3 +93,4 @@ GVariant *inf_job_draft_save_project (InfJobDraft *self);
 void inf_job_draft_load_project (InfJobDraft *self, GVariant *project);
 void inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *problem);
 InfJobSpec *inf_job_draft_get_spec (InfJobDraft *self);
+const char *inf_job_draft_get_problem (InfJobDraft *self);

@@ -59,15 +59,15 @@ format_credits (InfHostOverview *self, guint64 ucredits)
 static void
 on_start_sharing (InfHostOverview *self)
 {
-  inf_host_model_call (self->model, INF_CONTRACT_HOST, "SetPolicy",
-                       g_variant_new_parsed ("({'hosting': <true>},)"));
+  inf_host_model_call (self->model, inf_service_get_host (inf_host_model_get_service (self->model)),
+                       "SetPolicy", g_variant_new_parsed ("({'hosting': <true>},)"));
   inf_login_start_offer (GTK_WIDGET (self));
 }
 
 static void
 start_usage (InfHostOverview *self)
 {
-  inf_usage_start (self->usage, self->model->service);
+  inf_usage_start (self->usage, inf_host_model_get_service (self->model));
 }
 
 static void
@@ -119,6 +119,6 @@ inf_host_overview_set_model (InfHostOverview *self, InfHostModel *model, InfPeer
   g_signal_connect_object (pages, "unmap", G_CALLBACK (inf_usage_stop), self->usage,
                            G_CONNECT_SWAPPED);
   g_object_set (self, "model", model, NULL);
-  inf_active_jobs_set_model (self->jobs, model, G_LIST_MODEL (model->leases));
+  inf_active_jobs_set_model (self->jobs, model, inf_host_model_get_leases (model));
   inf_peer_graph_set_list (self->graph, peers);
 }

@@ -83,7 +83,7 @@ InfConversation *
 inf_conversation_list_find (InfConversationList *self, const char *room)
 {
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
-    if (g_str_equal (peek_room (self, i)->room, room))
+    if (g_str_equal (inf_conversation_get_room (peek_room (self, i)), room))
       return peek_room (self, i);
   return NULL;
 }
@@ -97,7 +97,8 @@ on_unread_message (InfConversation *conversation, InfChatLine *line, gpointer us
 static int
 compare_names (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  return g_utf8_collate (((const InfConversation *)a)->room, ((const InfConversation *)b)->room);
+  return g_utf8_collate (inf_conversation_get_room ((gpointer)a),
+                         inf_conversation_get_room ((gpointer)b));
 }
 
 /* Finds or adds the conversation for @name (transfer none). */
@@ -203,19 +204,19 @@ on_entered (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_conversation_list_enter (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
 
   if (!chat)
     return;
   inf_conversation_begin (conversation);
-  inf_dbus_chat1_call_enter (chat, conversation->room, self->cancellable, on_entered,
-                             call_new (self, conversation, NULL));
+  inf_dbus_chat1_call_enter (chat, inf_conversation_get_room (conversation), self->cancellable,
+                             on_entered, call_new (self, conversation, NULL));
 }
 
 void
 inf_conversation_list_leave (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   guint session;
 
   if (chat && find_session (self, conversation, &session))
@@ -251,7 +252,7 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 InfConversation *
 inf_conversation_list_open (InfConversationList *self, const char *room)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   InfConversation *conversation;
 
   if (!chat)
@@ -280,11 +281,11 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_conversation_list_close (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
 
   if (chat)
-    inf_dbus_chat1_call_close (chat, conversation->room, self->cancellable, on_reply,
-                               g_object_ref (self));
+    inf_dbus_chat1_call_close (chat, inf_conversation_get_room (conversation), self->cancellable,
+                               on_reply, g_object_ref (self));
 }
 
 static void
@@ -308,7 +309,7 @@ void
 inf_conversation_list_send (InfConversationList *self, InfConversation *conversation,
                             const char *target, const char *text)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   guint session;
 
   if (!chat || !find_session (self, conversation, &session))
@@ -322,7 +323,7 @@ inf_conversation_list_send (InfConversationList *self, InfConversation *conversa
 void
 inf_conversation_list_notify_typing (InfConversationList *self, InfConversation *conversation)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   guint session;
 
   if (chat && find_session (self, conversation, &session))
@@ -345,7 +346,7 @@ void
 inf_conversation_list_get_display_name_async (InfConversationList *self,
                                               GAsyncReadyCallback callback, gpointer user_data)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
 
   if (chat)
@@ -365,7 +366,7 @@ inf_conversation_list_get_display_name_finish (GAsyncResult *result)
 void
 inf_conversation_list_set_display_name (InfConversationList *self, const char *name)
 {
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
 
   if (chat)
     inf_dbus_chat1_call_set_display_name (chat, name, self->cancellable, on_reply,
@@ -382,7 +383,7 @@ on_event (InfDBusChat1 *chat, guint session, GVariant *event, gpointer user_data
   if (!room)
     return;
   inf_conversation_handle_event (room, event);
-  if (room->state == INF_CONVERSATION_ENDED)
+  if (inf_conversation_get_state (room) == INF_CONVERSATION_ENDED)
     g_hash_table_remove (self->sessions, GUINT_TO_POINTER (session));
 }
 
@@ -427,7 +428,8 @@ update_rooms (InfConversationList *self, GVariant *rows)
   for (guint i = get_n_items (G_LIST_MODEL (self)); i > 0; i--)
     {
       InfConversation *room = peek_room (self, i - 1);
-      if (room->state == INF_CONVERSATION_AWAY && !g_hash_table_contains (open, room->room))
+      if (inf_conversation_get_state (room) == INF_CONVERSATION_AWAY
+          && !g_hash_table_contains (open, inf_conversation_get_room (room)))
         g_list_store_remove (self->rooms, i - 1);
     }
   g_hash_table_iter_init (&iter, open);
@@ -456,7 +458,7 @@ static gboolean
 refresh (gpointer user_data)
 {
   InfConversationList *self = user_data;
-  InfDBusChat1 *chat = inf_service_get_proxy (self->service, INF_CONTRACT_CHAT);
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
 
   if (chat)
     inf_dbus_chat1_call_list (chat, self->cancellable, on_listed, g_object_ref (self));
@@ -481,8 +483,8 @@ static void
 go_up (InfConversationList *self)
 {
   self->cancellable = g_cancellable_new ();
-  g_signal_connect_object (inf_service_get_proxy (self->service, INF_CONTRACT_CHAT), "event",
-                           G_CALLBACK (on_event), self, 0);
+  g_signal_connect_object (inf_service_get_chat (self->service), "event", G_CALLBACK (on_event),
+                           self, 0);
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
     if (inf_conversation_is_active (peek_room (self, i)))
       inf_conversation_list_enter (self, peek_room (self, i));
@@ -589,6 +591,6 @@ inf_conversation_list_count_unread (InfConversationList *self)
   guint n_unread = 0;
 
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
-    n_unread += peek_room (self, i)->n_unread;
+    n_unread += inf_conversation_get_n_unread (peek_room (self, i));
   return n_unread;
 }
