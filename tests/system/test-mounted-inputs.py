@@ -139,11 +139,12 @@ def a_failed_rename_gets_a_copy(grid):
 
 
 def reserved_blocks_are_not_cached(grid):
-    grid.script("reserve", "head -c 2000001 /dev/urandom >out; fallocate -n -l 30M out || true")
+    grid.script("reserve", "head -c 2000001 /dev/urandom >out; fallocate -n -l 30M out; date >s; chmod u+s s")
     grid.type(f"{RUN} ./reserve")
     await_value(lambda: grid.type(f"ls {STATE_DIR}/leases", "elm"), "")
     used_kib = int(grid.type(f"find {STATE_DIR}/objects -size 2000001c -printf %k", "elm"))
     assert used_kib < 10000, used_kib
+    expect(grid.type(f"find {STATE_DIR}/objects -type f -perm /6000", "elm"), "")
 
 
 def hard_links_are_hashed_once(grid):

@@ -565,12 +565,13 @@ is_unchanged_input (Walk *walk, int fd, const char *path, const struct stat *inf
                  && inf_object_id_equal (&id, &staged->object.id)));
 }
 
-/* fallocate() can reserve space beyond a file's end. The cache counts only sizes, so it must get a
- * copy of such a file. The margin is for rounding, attributes and extent trees. */
+/* A hard link would bring a set-user-ID bit into the cache, or the blocks that fallocate() reserves
+ * beyond a file's end, which the cache does not count. The margin is for rounding and metadata. */
 static gboolean
-has_hidden_blocks (const struct stat *info)
+needs_copy (const struct stat *info)
 {
-  return info->st_blocks * 512 - info->st_size > info->st_size / 16 + 2 * info->st_blksize;
+  return (info->st_mode & (S_ISUID | S_ISGID))
+         || info->st_blocks * 512 - info->st_size > info->st_size / 16 + 2 * info->st_blksize;
 }
 
 /* Sets the object of @file, and adds that to the store unless it is an unchanged input. */
@@ -596,7 +597,7 @@ store_file (Walk *walk, int fd, InfTreeEntry *file, const struct stat *info, GEr
     }
   walk->hashed_bytes += (guint64)info->st_size;
   if (!inf_store_has_space (walk->store, walk->hashed_bytes, 0, error)
-      || !(walk->versions || has_hidden_blocks (info) ? inf_store_add_fd : inf_store_add_linked) (
+      || !(walk->versions || needs_copy (info) ? inf_store_add_fd : inf_store_add_linked) (
           walk->store, fd, walk->copy, &object->id, &object->size_bytes, error))
     {
       g_prefix_error (error, "%s: ", file->path);
