@@ -285,7 +285,10 @@ test('grid-array-faults', find_program('test-array-faults.py'), args: meson.proj
 test('grid-array-software', software_test, args: [meson.project_build_root(), 'array_retries', 'array_sweep'],
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 
-test('grid-untrusted-host', find_program('test-untrusted-host.py'), args: meson.project_build_root(),
+test('grid-untrusted-merges', find_program('test-untrusted-host.py'), args: [meson.project_build_root(), 'merges'],
+  suite: ['lab', 'slow'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-untrusted-host', find_program('test-untrusted-host.py'),
+  args: [meson.project_build_root(), 'outputs', 'bills'],
   suite: ['lab', 'long', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400,
   depends: [grid_programs, grid_faulty_host], priority: 1)
 foreach group : ['basics', 'lost-host']

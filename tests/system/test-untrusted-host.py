@@ -166,6 +166,7 @@ def overbilling_host_is_avoided(grid):
 if __name__ == "__main__":
     run_cases({"outputs": [other_projects_are_closed, sent_folders_are_open, outputs_as_inputs_open_nothing,
                            folders_keep_their_kind, software_folders_are_closed, outputs_name_no_hidden_folder,
-                           workflow_tools_get_no_code, guessed_files_are_not_replaced, changing_types_block_no_merge,
+                           workflow_tools_get_no_code, guessed_files_are_not_replaced,
                            quiet_run_names_its_outputs, every_route_is_recorded],
+               "merges": [changing_types_block_no_merge],
                "bills": [overbilling_host_is_avoided, cost_comes_from_the_ledger]}, n_hosts=3)
