@@ -1,6 +1,7 @@
 #include "grid/runtime/folder/inf-folder-client.h"
 
 #include "grid/runtime/folder/inf-folder-fd.h"
+#include "grid/runtime/folder/inf-folder-readahead.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -60,7 +61,8 @@ struct _InfFolderClient
   gint64 next_deadline_us; /* no pending request times out before this time */
   GHashTable *leased;      /* keyed by FUSE file handle */
   GHashTable *lockers;     /* keyed by FUSE file handle */
-  void *buffer;            /* for reading this host's copies of input files */
+  InfFolderReadahead *readahead;
+  void *buffer; /* for reading this host's copies of input files */
   InfFolderClientFuncs funcs;
   gpointer user_data;
 };
@@ -81,8 +83,9 @@ reply_to_kernel (InfFolderClient *self, guint64 unique, int result, const void *
 }
 
 static void
-finish_pending (guint64 unique, int result, const void *body, InfFolderClient *self)
+finish_pending (guint64 unique, int result, const void *body, gpointer user_data)
 {
+  InfFolderClient *self = user_data;
   const Pending *pending = g_hash_table_lookup (self->pending, &unique);
 
   if (pending && !pending->is_abandoned)
@@ -92,8 +95,9 @@ finish_pending (guint64 unique, int result, const void *body, InfFolderClient *s
 
 static void
 greet_and_send (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
-                InfFolderClient *self)
+                gpointer user_data)
 {
+  InfFolderClient *self = user_data;
   struct fuse_in_header header = { sizeof header + sizeof self->hello, FUSE_INIT };
 
   if (!self->has_greeted)
@@ -124,6 +128,7 @@ inf_folder_client_new (int inputs_fd, gboolean has_one_rank, const InfFolderClie
   self->next_deadline_us = G_MAXINT64;
   self->leased = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, leased_free);
   self->lockers = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
+  self->readahead = inf_folder_readahead_new (greet_and_send, finish_pending, self);
   self->buffer = g_malloc (INF_FOLDER_MAX_DATA_BYTES);
   self->funcs = *funcs;
   self->user_data = user_data;
@@ -138,6 +143,7 @@ inf_folder_client_free (InfFolderClient *client)
   g_hash_table_unref (client->pending);
   g_hash_table_unref (client->leased);
   g_hash_table_unref (client->lockers);
+  inf_folder_readahead_free (client->readahead);
   g_free (client->buffer);
   g_free (client);
 }
@@ -191,18 +197,30 @@ agree_on_features (InfFolderClient *self, guint64 unique, const guint8 *body, gs
 }
 
 /* Handles a read from a file that a file lease (F_SETLEASE) protects from changes, using the
- * local copy. Returns FALSE if the file has no such lease or copy. */
+ * local copy or read-ahead. Returns FALSE if the file has no such lease. */
 static gboolean
-read_leased (InfFolderClient *self, const InfFolderRequest *request)
+read_leased (InfFolderClient *self, const InfFolderRequest *request, gint64 now_us)
 {
   const struct fuse_read_in *in = &request->in.read;
   const Leased *leased = g_hash_table_lookup (self->leased, &in->fh);
 
-  if (!leased || leased->copy_fd < 0)
+  if (!leased)
     return FALSE;
-  gssize n = pread (leased->copy_fd, self->buffer, in->size, (off_t)in->offset);
-  finish_pending (request->header.unique, inf_folder_result (n), self->buffer, self);
+  if (leased->copy_fd >= 0)
+    {
+      gssize n = pread (leased->copy_fd, self->buffer, in->size, (off_t)in->offset);
+      finish_pending (request->header.unique, inf_folder_result (n), self->buffer, self);
+    }
+  else
+    inf_folder_readahead_read (self->readahead, request, now_us);
   return TRUE;
+}
+
+static void
+forget_lease (InfFolderClient *self, guint64 handle_id)
+{
+  g_hash_table_remove (self->leased, &handle_id);
+  inf_folder_readahead_forget (self->readahead, handle_id);
 }
 
 static void
@@ -266,7 +284,7 @@ inf_folder_client_handle_request (InfFolderClient *client, const guint8 *data, g
   switch (header->opcode)
     {
     case FUSE_READ:
-      if (read_leased (client, &request))
+      if (read_leased (client, &request, now_us))
         return;
       break;
     case FUSE_INTERRUPT:
@@ -283,7 +301,7 @@ inf_folder_client_handle_request (InfFolderClient *client, const guint8 *data, g
       break;
     case FUSE_RELEASE:
     case FUSE_RELEASEDIR:
-      g_hash_table_remove (client->leased, &request.in.release.fh);
+      forget_lease (client, request.in.release.fh);
       g_hash_table_remove (client->lockers, &request.in.release.fh);
       reply_to_kernel (client, header->unique, 0, NULL);
       break;
@@ -346,7 +364,7 @@ handle_recall (InfFolderClient *self, const guint8 *body, gsize body_bytes)
   if (body_bytes != sizeof recall)
     return FALSE;
   memcpy (&recall, body, sizeof recall);
-  g_hash_table_remove (self->leased, &recall.handle_id);
+  forget_lease (self, recall.handle_id);
   invalidate_attributes (self, recall.node_id);
   notify_server (self, FUSE_NOTIFY_REPLY, 0, &recall, sizeof recall);
   return TRUE;
@@ -377,7 +395,7 @@ inf_folder_client_handle_reply (InfFolderClient *client, const guint8 *data, gsi
   int result = header.error ? header.error : (int)body_bytes;
   const Pending *pending = g_hash_table_lookup (client->pending, &header.unique);
   if (!pending)
-    return FALSE;
+    return inf_folder_readahead_handle_reply (client->readahead, header.unique, result, body);
   if (!header.error
       && (pending->opcode == FUSE_OPEN || pending->opcode == FUSE_CREATE
           || pending->opcode == FUSE_OPENDIR))
