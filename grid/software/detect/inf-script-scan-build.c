@@ -215,27 +215,65 @@ typedef struct
   const char *dir;
   const char *const *args;
   GString *variables;
-  GString *recipes;
+  GString *goals;    /* the words from which the search for rules starts */
+  GHashTable *rules; /* target or variable -> GString: its recipes, and comments with its words */
+  gboolean has_default_goal;
 } Makefile;
+
+static void
+free_string (gpointer string)
+{
+  g_string_free (string, TRUE);
+}
+
+/* Returns: (transfer none): the rule for @name, which now leads to the rules for @words */
+static GString *
+extend_rule (Makefile *makefile, const char *name, const char *words)
+{
+  GString *rule = g_hash_table_lookup (makefile->rules, name);
+
+  if (!rule)
+    g_hash_table_insert (makefile->rules, g_strdup (name), rule = g_string_new (NULL));
+  g_string_append_printf (rule, "# %s\n", words);
+  return rule;
+}
+
+/* Returns: (transfer none): the rule that the following recipes belong to */
+static GString *
+add_rule (Makefile *makefile, const char *targets, const char *prerequisites)
+{
+  g_auto (GStrv) names = inf_source_parse_text (targets, list_words);
+  gboolean can_be_default = *targets != '.' && !strchr (targets, '%');
+  /* Computed targets may have any name. */
+  gboolean is_goal = strchr (targets, '$') || (can_be_default && !makefile->has_default_goal);
+  const char *first = *names && !is_goal ? *names : ".DEFAULT_GOAL";
+
+  makefile->has_default_goal |= can_be_default;
+  for (char **name = names; *name; name++)
+    extend_rule (makefile, *name, first);
+  return extend_rule (makefile, first, prerequisites);
+}
 
 static void
 read_makefile (InfScan *scan, Makefile *makefile, const char *name, guint depth)
 {
   g_autofree char *path = g_canonicalize_filename (name, makefile->dir);
-  g_autofree char *raw = depth < MAX_MAKEFILE_DEPTH && inf_scan_visit (scan, "makefile", path)
-                             ? inf_scan_read (scan, path)
-                             : NULL;
+  g_autofree char *raw
+      = depth < MAX_MAKEFILE_DEPTH && inf_scan_visit (scan, makefile->goals->str, path)
+            ? inf_scan_read (scan, path)
+            : NULL;
 
   if (!raw)
     return;
   g_autoptr (GRegex) reference = g_regex_new ("\\$\\((\\w+)\\)", G_REGEX_RAW, 0, NULL);
   g_autoptr (GRegex) statement
       = g_regex_new ("^(?:\\t[\\h@+-]*(.+)|-?include\\h+(\\S+)"
-                     "|(?:export\\h+)?(\\w+)\\h*([:?+]*)=\\h*([^#\"\\n]*))",
+                     "|(?:export\\h+)?(\\w+)\\h*([:?+]*)=\\h*([^#\"\\n]*)|([^#:\\n]+):(.*))",
                      G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
   g_autofree char *replaced = g_regex_replace (reference, raw, -1, 0, "${\\1}", 0, NULL);
   g_autoptr (GString) text = g_string_new (replaced);
   g_autoptr (GMatchInfo) match = NULL;
+  GString *rule = extend_rule (makefile, ".DEFAULT_GOAL", "");
 
   g_string_replace (text, "\\\n", " ", 0);
   g_string_replace (text, "$(shell ", "$(", 0);
@@ -246,23 +284,40 @@ read_makefile (InfScan *scan, Makefile *makefile, const char *name, guint depth)
       g_auto (GStrv) groups = g_match_info_fetch_all (match);
 
       if (*groups[1])
-        g_string_append_printf (makefile->recipes, "cd \"$CURDIR\"; %s\n", groups[1]);
+        g_string_append_printf (rule, "cd \"$CURDIR\"; %s\n", groups[1]);
       else if (*groups[2])
         read_makefile (scan, makefile, groups[2], depth + 1);
+      else if (!*groups[3])
+        rule = add_rule (makefile, groups[6], groups[7]);
       else if (!is_overridden (groups[3], makefile->args))
-        g_string_append_printf (makefile->variables,
-                                *groups[4] == '+' ? "%1$s=\"${%1$s} %2$s\"\n" : "%1$s=\"%2$s\"\n",
-                                groups[3], g_strchomp (groups[5]));
+        {
+          extend_rule (makefile, groups[3], groups[5]);
+          g_string_append_printf (makefile->variables,
+                                  *groups[4] == '+' ? "%1$s=\"${%1$s} %2$s\"\n" : "%1$s=\"%2$s\"\n",
+                                  groups[3], g_strchomp (groups[5]));
+        }
     }
 }
 
-/* Scans the recipes of all targets. */
+/* A file's extension selects pattern rules such as "%.pdf: %.tex". */
+static void
+list_targets (const char *text, GPtrArray *items)
+{
+  inf_source_list_matches ("([\\w.+/-]+)", text, NULL, items);
+  inf_source_list_matches ("(\\.\\w+)", text, NULL, items);
+}
+
+/* Scans the recipes that the default goal and the arguments lead to. Others, such as that of "doc",
+ * can need large programs. */
 static void
 scan_make (InfScan *scan, const InfScanContext *outer, const char *const *args)
 {
   const char *names[] = { "GNUmakefile", "makefile", "Makefile", NULL };
   g_autoptr (GString) script = g_string_new ("CURDIR=$PWD MAKE=make CC=${CC:-cc}\n");
-  g_autoptr (GString) recipes = g_string_new (NULL);
+  g_autoptr (GString) goals = g_string_new (".DEFAULT_GOAL");
+  g_autoptr (GHashTable) rules
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, free_string);
+  g_autoptr (GPtrArray) targets = g_ptr_array_new_with_free_func (g_free);
   g_auto (InfScanContext) context = { 0 };
 
   inf_scan_context_copy (&context, outer);
@@ -273,12 +328,24 @@ scan_make (InfScan *scan, const InfScanContext *outer, const char *const *args)
       names[0] = *++arg, names[1] = NULL;
     else if (inf_environment_is_variable (*arg))
       inf_scan_context_assign (&context, *arg);
+    else
+      g_string_append_printf (goals, " %s", *arg);
 
-  Makefile makefile = { context.dir, args, script, recipes };
-  for (const char **name = names; *name && recipes->len == 0; name++)
+  Makefile makefile = { context.dir, args, script, goals, rules };
+  for (const char **name = names; *name && g_hash_table_size (rules) == 0; name++)
     read_makefile (scan, &makefile, *name, 0);
   g_string_append (script, "$CC $CPPFLAGS $CFLAGS $LDFLAGS $LDLIBS\n");
-  g_string_append (script, recipes->str);
+  list_targets (goals->str, targets);
+  for (guint i = 0; i < targets->len; i++)
+    {
+      const GString *rule = g_hash_table_lookup (rules, targets->pdata[i]);
+
+      if (!rule)
+        continue;
+      g_string_append (script, rule->str);
+      list_targets (rule->str, targets);
+      g_hash_table_remove (rules, targets->pdata[i]);
+    }
   inf_scan_shell (scan, &context, "/bin/sh", (const char *const[]){ "-c", script->str, NULL });
 }
 

@@ -719,14 +719,17 @@ test_compilers_get_headers_and_libraries (Fixture *f, gconstpointer data)
 }
 
 static void
-test_make_gets_its_commands (Fixture *f, gconstpointer data)
+test_make_gets_only_the_commands_of_its_goals (Fixture *f, gconstpointer data)
 {
   shell (f, "mkdir p; for c in make a b c d; do cp /bin/sh p/$c; done;"
             "printf '%b\\n' '.PHONY: doc' 'OUT = x.dat' 'all: $(OUT)' '\\ta' '%.dat: %.in' '\\tb' "
             "'docs doc: x.pdf' '\\tc' 'x.pdf:' '\\td' >home/work/Makefile");
   set_variable (f, "PATH", "@/p");
   find (f, "@/p/make");
-  assert_sent (f, "@/p/a @/p/b @/p/c @/p/d");
+  assert_sent (f, "@/p/a @/p/b !@/p/c !@/p/d");
+  inf_set_strv (&f->spec->args, g_strsplit ("-c;make\nmake doc", ";", -1));
+  find (f, "/bin/sh");
+  assert_sent (f, "@/p/c @/p/d");
 }
 
 static void
@@ -847,7 +850,8 @@ main (int argc, char **argv)
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
     { "/software-finder/follows-dependencies", test_follows_dependencies },
     { "/software-finder/adds-generated-files", test_adds_generated_files },
-    { "/software-finder/make-gets-its-commands", test_make_gets_its_commands },
+    { "/software-finder/make-gets-only-the-commands-of-its-goals",
+      test_make_gets_only_the_commands_of_its_goals },
     { "/software-finder/asks-python", test_asks_python },
     { "/software-finder/sends-optional-modules", test_sends_optional_modules },
     { "/software-finder/retries-add-only-unmodified-packages",
