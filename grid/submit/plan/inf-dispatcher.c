@@ -2,6 +2,7 @@
 
 #include "common/inf-backoff.h"
 #include "common/inf-clock.h"
+#include "grid/submit/plan/inf-host-metrics.h"
 #include "grid/submit/plan/inf-host-offers.h"
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/plan/inf-schedule.h"
@@ -58,6 +59,7 @@ struct _InfDispatcher
 {
   InfJobContext *context;
   InfHostOffers *offers;
+  InfHostMetrics *metrics;
   GPtrArray *entries;        /* one Entry per job, oldest first */
   GHashTable *durations;     /* program → gint64: its last running time in microseconds */
   GArray *unreachable_pairs; /* of Pair: hosts that could not reach each other */
@@ -153,6 +155,7 @@ inf_dispatcher_new (InfJobContext *context, InfJobStore *job_store)
 
   self->context = inf_job_context_ref (context);
   self->offers = inf_host_offers_new (context, on_offer_changed, self);
+  self->metrics = inf_host_metrics_new ();
   self->entries = g_ptr_array_new_with_free_func (entry_free);
   self->durations = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->unreachable_pairs = g_array_new (FALSE, FALSE, sizeof (Pair));
@@ -175,6 +178,7 @@ inf_dispatcher_free (InfDispatcher *dispatcher)
   g_ptr_array_unref (dispatcher->entries);
   g_hash_table_unref (dispatcher->durations);
   g_array_unref (dispatcher->unreachable_pairs);
+  inf_host_metrics_free (dispatcher->metrics);
   inf_host_offers_free (dispatcher->offers);
   inf_job_context_unref (dispatcher->context);
   g_free (dispatcher);
@@ -194,6 +198,7 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
   gint64 now_us = g_get_monotonic_time ();
   guint share;
 
+  inf_host_metrics_apply (self->metrics, planner->candidates, planner->n_candidates, now_us);
   InfSchedule *schedule = inf_schedule_new (planner->candidates, planner->n_candidates);
   for (guint i = 0; i < planner->n_candidates; i++)
     if (inf_host_offers_get_share (self->offers, &planner->candidates[i].id, &share))
@@ -615,7 +620,7 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec)
  * inf_dispatcher_plan:
  *
  * Chooses hosts for @spec without reserving them. A job that is added next gets the same hosts,
- * unless hosts come or go, or their prices, free slots, load or latency change.
+ * unless hosts come or go, or their prices or free slots change.
  *
  * Returns: (transfer full): the plan. If other jobs are in the way, it is an estimate that
  *   ignores them. It is then possible, but has a cause that says why the job would wait
@@ -623,6 +628,7 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec)
 InfPlan *
 inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec)
 {
+  inf_host_metrics_freeze (dispatcher->metrics, g_get_monotonic_time ());
   g_autoptr (InfPlan) strict = plan_next_job (dispatcher, spec);
   if (strict->code != INF_ERROR_BUSY)
     return g_steal_pointer (&strict);

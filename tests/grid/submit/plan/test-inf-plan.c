@@ -1,3 +1,4 @@
+#include "grid/submit/plan/inf-host-metrics.h"
 #include "grid/submit/plan/inf-plan.h"
 
 #include <string.h>
@@ -249,6 +250,32 @@ test_one_host_cannot_raise_the_usual_price (void)
   peers[2].price_ucredits = 3000000;
   g_assert_cmpuint (inf_plan_get_default_max_price (peers, 2), ==, 10000000);
   g_assert_cmpuint (inf_plan_get_default_max_price (peers, 3), ==, 30000000);
+}
+
+/* Returns the host that a job gets at @now_us while @loaded has the higher load. */
+static char
+choose_host (InfHostMetrics *metrics, char loaded, gint64 now_us)
+{
+  InfPlanCandidate peers[] = { candidate ("a", 1), candidate ("b", 2) };
+  InfPlanRequest request = request_for (1);
+
+  peers[loaded - 'a'].load_milli = 100;
+  inf_host_metrics_apply (metrics, peers, 2, now_us);
+  g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
+  return ((InfPlanHost *)plan->hosts->pdata[0])->name[0];
+}
+
+static void
+test_job_gets_the_hosts_of_its_plan (void)
+{
+  g_autoptr (InfHostMetrics) metrics = inf_host_metrics_new ();
+
+  inf_host_metrics_freeze (metrics, 0);
+  g_assert_cmpint (choose_host (metrics, 'a', 0), ==, 'b');
+  g_assert_cmpint (choose_host (metrics, 'b', 5 * G_TIME_SPAN_MINUTE), ==, 'b');
+  inf_host_metrics_freeze (metrics, 5 * G_TIME_SPAN_MINUTE);
+  g_assert_cmpint (choose_host (metrics, 'b', 5 * G_TIME_SPAN_MINUTE), ==, 'a');
+  g_assert_cmpint (choose_host (metrics, 'a', G_TIME_SPAN_HOUR), ==, 'b');
 }
 
 static void
@@ -784,6 +811,7 @@ main (int argc, char **argv)
   ADD ("ranks-go-to-few-and-cheap-hosts", test_ranks_go_to_few_and_cheap_hosts);
   ADD ("all-slots-takes-the-free-slots", test_all_slots_takes_the_free_slots);
   ADD ("exclusive-takes-idle-hosts", test_exclusive_takes_idle_hosts);
+  ADD ("job-gets-the-hosts-of-its-plan", test_job_gets_the_hosts_of_its_plan);
   ADD ("hosts-are-chosen-by-name", test_hosts_are_chosen_by_name);
   ADD ("own-machine-is-free-and-first", test_own_machine_is_free_and_first);
   ADD ("every-rejected-peer-has-its-reason", test_every_rejected_peer_has_its_reason);
