@@ -222,6 +222,11 @@ inf_lab_dirs_release (const char *lab_dir, int lock_fd, GError **error)
 {
   g_autofree char *base = g_path_get_dirname (lab_dir);
   g_autofree char *lock = g_build_filename (lab_dir, LOCK_NAME, NULL);
+  g_autofree char *hosts = g_build_filename (lab_dir, "hosts", NULL);
+
+  /* This can take minutes, so it must not hold the lock that other labs need to start. */
+  if (is_same_file (lock_fd, lock))
+    inf_tree_remove (hosts, NULL);
   inf_autofd int base_fd = lock_dir (base);
   gboolean removed = !is_same_file (lock_fd, lock) || inf_tree_remove (lab_dir, error);
 
