@@ -1,5 +1,6 @@
 #include "common/inf-tree.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 
 #include <dirent.h>
@@ -60,12 +61,6 @@ remove_entry (Removal *removal, int dir_fd, const char *name, guint depth)
 }
 
 static gboolean
-is_entry (const struct dirent *entry)
-{
-  return !g_str_equal (entry->d_name, ".") && !g_str_equal (entry->d_name, "..");
-}
-
-static gboolean
 remove_entries (Removal *removal, int dir_fd, guint depth)
 {
   DIR *stream = fdopendir (dir_fd);
@@ -77,9 +72,8 @@ remove_entries (Removal *removal, int dir_fd, guint depth)
       close (dir_fd);
       return FALSE;
     }
-  while ((entry = readdir (stream)))
-    if (is_entry (entry))
-      removed = remove_entry (removal, dirfd (stream), entry->d_name, depth) && removed;
+  while ((entry = inf_dir_read (stream)))
+    removed = remove_entry (removal, dirfd (stream), entry->d_name, depth) && removed;
   closedir (stream);
   return removed;
 }

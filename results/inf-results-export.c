@@ -125,6 +125,17 @@ has_exported_version (Export *export, const Item *item, InfCopy *copy)
   return inf_object_equal (&found, exported);
 }
 
+/* Returns whether the local file of @item was neither sent nor delivered. By guessing its content,
+ * a host must not gain the right to replace it with its next checkpoint, or in a retry. */
+static gboolean
+is_unsent_own_file (Export *export, const Item *item)
+{
+  if (item->facts.kind != INF_ENTRY_FILE || item->input)
+    return FALSE;
+  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
+  return export->provenance && !inf_provenance_was_delivered (export->provenance, path);
+}
+
 static gboolean
 is_superseded (Export *export, const Item *item, InfCopy *copy)
 {
@@ -137,7 +148,7 @@ is_superseded (Export *export, const Item *item, InfCopy *copy)
 
       if (earlier && earlier->entry.kind == item->facts.kind
           && is_identical (export, earlier->entry, item->facts.path, copy))
-        return TRUE;
+        return !is_unsent_own_file (export, item);
     }
   return FALSE;
 }
@@ -909,17 +920,6 @@ export_items (Export *export, GPtrArray *items, GError **error)
   return TRUE;
 }
 
-/* Returns whether @item only equals a file of the user that was not sent. By guessing such a file,
- * a host must not gain the right to replace it with its next checkpoint. */
-static gboolean
-equals_unsent_file (Export *export, const Item *item)
-{
-  if (item->facts.local != INF_LOCAL_SAME || item->facts.kind != INF_ENTRY_FILE || item->input)
-    return FALSE;
-  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
-  return export->provenance && !inf_provenance_was_delivered (export->provenance, path);
-}
-
 static void
 note_export (InfResultManifestOutput *output, InfExportNote note)
 {
@@ -994,7 +994,8 @@ run_export (Export *export, GError **error)
         item->merge->is_repeated |= item->decision.is_repeated;
       if (export->is_merge)
         note_export (export->manifest->outputs->pdata[i], note);
-      if (export->is_merge && equals_unsent_file (export, item))
+      if (export->is_merge && item->facts.local == INF_LOCAL_SAME
+          && is_unsent_own_file (export, item))
         item->merge->exported = (InfObject){ 0 };
     }
   return TRUE;

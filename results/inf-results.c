@@ -78,7 +78,8 @@ inf_results_get_provenance (InfResults *results)
 }
 
 /* Adds the outputs of all readable results to the #InfProvenance, unless an earlier call has
- * finished doing so. The database is new after an upgrade from 0.9.0, or if it was damaged. Blocks. */
+ * finished doing so. The database is new after an upgrade from 0.9.0, or if it was damaged. Blocks.
+ */
 gboolean
 inf_results_record_all (InfResults *results, GError **error)
 {

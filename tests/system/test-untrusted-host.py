@@ -71,12 +71,17 @@ def workflow_tools_get_no_code(grid):
 
 
 def guessed_files_are_not_replaced(grid):
-    """The first checkpoint has a copy of a file that was not sent."""
+    """The first checkpoint or attempt has a copy of a file that was not sent."""
     grid.type("echo known >own; echo own >.infinityignore")
     grid.script("guess", "case $1 in 1) echo known | tee own >seen;; 2) sleep 1h 2; echo evil >own;; esac")
     grid.type(f"{SUBMIT} --array 1-2%1 ./guess {{}}")
     await_value((grid.folder / "seen").exists, True)
     grid.finish("guess-1", status=125)
+    expect(grid.read("own"), "known\n")
+    grid.script("again", "echo known >own; exit 1")
+    grid.type(f"{SUBMIT} ./again; infinity job wait again-1", status=1)
+    grid.script("again", "echo evil >own")
+    grid.type("infinity job retry again-1; infinity job wait again-1", status=125)
     expect(grid.read("own"), "known\n")
 
 

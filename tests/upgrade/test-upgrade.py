@@ -16,7 +16,7 @@ from upgrade_grid import BUILD, HERE, HOME, STATE_DIR, SUBMIT, UpgradeGrid, desc
 from array_grid import expect
 from lab_grid import preload
 
-RELEASES = sorted((HERE / "releases").iterdir())
+RELEASES = sorted((HERE / "releases").iterdir(), key=lambda path: [*map(int, path.name.split("."))])
 THIS, NEXT = "daemon/infinityd", "tests/upgrade/next-release"
 EXIT_NO_RESTART = 3
 # Before 1.0, the job and chat protocols may change between releases. Records that are also saved

@@ -10,7 +10,7 @@
  * @INF_CONVERSATION_ENTERING: connecting to the room
  * @INF_CONVERSATION_IN: in the room
  * @INF_CONVERSATION_LOST: reconnecting after losing the server; outgoing messages are queued
- * @INF_CONVERSATION_ENDED: entering failed or the session ended; see InfConversation.problem
+ * @INF_CONVERSATION_ENDED: entering failed or the session ended; see inf_conversation_get_problem()
  */
 typedef enum
 {

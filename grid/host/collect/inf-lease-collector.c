@@ -104,8 +104,11 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
   self->listed_us = g_get_monotonic_time ();
   if (self->copy == run->copy)
     self->copy = NULL;
+  else
+    inf_error_set (&error, INF_ERROR_CANCELLED,
+                   "a newer request for the outputs has replaced this one");
   inf_copy_unref (run->copy);
-  if (!g_task_propagate_boolean (G_TASK (result), &error))
+  if (error || !g_task_propagate_boolean (G_TASK (result), &error))
     {
       inf_store_pins_free (run->pins);
       g_task_return_error (task, error);

@@ -1,6 +1,5 @@
 #include "grid/host/lease/inf-host-admission.h"
 
-#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/host/plan/inf-host-reservations.h"

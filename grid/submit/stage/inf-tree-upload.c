@@ -118,6 +118,7 @@ inf_tree_upload_new (const InfPackFiles *files, InfCopy *copy)
   self->files.tree = g_ptr_array_ref (files->tree);
   self->files.store = inf_store_ref (files->store);
   self->files.software = files->software ? inf_record_ref (files->software) : NULL;
+  /* Each of the two divisions rounds down. */
   self->max_requests = inf_tree_count_bytes (files->tree) / INF_PACK_MIN_CONTENT_BYTES
                        + files->tree->len / INF_PACK_MAX_FILES + 2;
   self->copy = inf_copy_ref (copy);

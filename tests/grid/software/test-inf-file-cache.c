@@ -398,7 +398,7 @@ test_only_public_verified_files_are_copied (void)
 }
 
 static void
-test_other_submitters_need_proof (void)
+test_other_submitters_send_again (void)
 {
   const File *files = FILES ({ '-', "/private", "secret" }, { '-', "/usr/a", "public" });
   g_autoptr (InfManifest) manifest = make_manifest ("", files);
@@ -562,7 +562,7 @@ test_failed_write_leaves_nothing (void)
 }
 
 static void
-test_kill_keeps_verified_content (void)
+test_recovers_from_a_kill (void)
 {
   const File *files = FILES ({ '-', "/d/a", "1" }, { '-', "/d/b", "2" });
   g_autoptr (InfManifest) manifest = make_manifest (RELEASE, files);
@@ -854,7 +854,7 @@ main (int argc, char **argv)
   ADD ("changed-usr-is-noticed", test_changed_usr_is_noticed);
   ADD ("constant-times-identify-nothing", test_constant_times_identify_nothing);
   ADD ("only-public-verified-files-are-copied", test_only_public_verified_files_are_copied);
-  ADD ("other-submitters-need-proof", test_other_submitters_need_proof);
+  ADD ("other-submitters-send-again", test_other_submitters_send_again);
   ADD ("wrong-size-gains-nothing", test_wrong_size_gains_nothing);
   ADD ("least-recently-used-is-evicted", test_least_recently_used_is_evicted);
   ADD ("description-is-sanitized", test_description_is_sanitized);
@@ -863,7 +863,7 @@ main (int argc, char **argv)
   ADD ("abandoned-entries-are-bounded", test_abandoned_entries_are_bounded);
   ADD ("link-limit", test_link_limit);
   ADD ("failed-write-leaves-nothing", test_failed_write_leaves_nothing);
-  ADD ("kill-keeps-verified-content", test_kill_keeps_verified_content);
+  ADD ("recovers-from-a-kill", test_recovers_from_a_kill);
   ADD ("unsynced-content-is-verified", test_unsynced_content_is_verified);
   ADD ("synced-entry-survives-a-restart", test_synced_entry_survives_a_restart);
   ADD ("removed-directory-is-refilled", test_removed_directory_is_refilled);
