@@ -544,7 +544,7 @@ test_old_release_refuses (Fixture *fixture, gconstpointer data)
 
   begin (fixture, &id, 6, NULL, &result);
   g_assert_false (end (fixture, &result, &error));
-  g_assert_nonnull (strstr (error->message, "does not support"));
+  g_assert_nonnull (strstr (error->message, "another release"));
 }
 
 static void
