@@ -418,13 +418,15 @@ inf_job_report_end (const InfJobView *job, const char *printed)
   end_sentence (text);
   if (*steps)
     g_string_append_printf (text, " Workflow: %s.", steps);
+  if (job->is_workflow && job->attempt > 1)
+    g_string_append (text, " Steps that ran again may have appended to files twice.");
   if (*summary)
     g_string_append_printf (text, " Summary: %s", summary);
   end_sentence (text);
   append_result (text, job);
   g_autofree char *skipped = inf_job_view_join_skipped (job->skipped, job->n_skipped, MAX_SKIPPED);
   if (skipped && job->state == INF_JOB_FAILED && job->started_unix > 0)
-    g_string_append_printf (text, "\nThe job ran without %s. If it needs one of them, use --input.",
+    g_string_append_printf (text, "\nThe job ran without %s. If it needs such a file, use --input.",
                             skipped);
   return g_string_free (text, FALSE);
 }

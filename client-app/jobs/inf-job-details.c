@@ -322,8 +322,9 @@ format_computing (const InfJobView *job)
   if (job->state != INF_JOB_DONE || job->cpu_us < G_TIME_SPAN_SECOND || n_nodes == 0)
     return g_strdup ("");
   g_autofree char *cpu = format_rounded (MIN (job->cpu_us, G_MAXINT64 / 2));
-  g_autofree char *took
-      = format_rounded (job->finished_unix - began_unix - inf_job_view_get_absence_us (job));
+  gint64 took_us = job->finished_unix - began_unix - inf_job_view_get_absence_us (job);
+  /* The subtitle rounds seconds down too. */
+  g_autofree char *took = format_rounded (took_us - took_us % G_TIME_SPAN_SECOND);
   /* Translators: the CPU time, the elapsed time, and a number */
   return g_strdup_printf (
       ngettext ("%s of computing in %s, on %u node", "%s of computing in %s, on %u nodes", n_nodes),

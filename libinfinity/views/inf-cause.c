@@ -364,7 +364,7 @@ describe_phase (const InfCause *cause)
   static const char *const phases[][2] = {
     /* Translators: this and the next texts replace {phase} */
     { "leasing", N_ ("during leasing") },
-    { "staging", N_ ("while receiving the input files") },
+    { "staging", N_ ("while transferring the input files") },
     { "checking", N_ ("during the pre-launch check") },
     { "launching", N_ ("while the program was starting") },
     { "running", N_ ("while the program was running") },

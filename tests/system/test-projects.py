@@ -30,7 +30,7 @@ def advice_works(grid):
     printed = grid.type(f"cd p; {RUN} ./sim ../data 2>&1", status=1)
     unsent = re.search(r"'(.*)' is not sent.*--input", printed)[1]
     skipped = re.search(r"Skipped (.*) \(.*--input", printed)[1]
-    assert f"ran without {skipped}. If it needs one of them, use --input" in printed, printed
+    assert f"ran without {skipped}. If it needs such a file, use --input" in printed, printed
     options = " ".join(f"--input {name}" for name in [unsent, *skipped.split(", ")])
     expect(grid.type(f"cd p; {RUN} {options} ./sim ../data; cat out; rm out"), "2\n1\n")
 

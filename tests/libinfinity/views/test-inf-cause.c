@@ -60,7 +60,7 @@ test_losses (void)
   check ("{'code': <'link-lost'>, 'host': <'elm'>, 'phase': <'settling'>}",
          "Lost the connection to host elm before its output files were downloaded.");
   check ("{'code': <'host-stopped'>, 'host': <'elm'>, 'phase': <'staging'>, 'detail': <'paused'>}",
-         "Host elm stopped the job while receiving the input files (paused).");
+         "Host elm stopped the job while transferring the input files (paused).");
   check ("{'code': <'host-stopped'>, 'host': <'elm'>, 'phase': <'collecting'>}",
          "Host elm stopped the job.");
   check ("{'code': <'host-refused'>, 'host': <'{detail}'>, 'detail': <'too\\nbusy'>}",

@@ -205,7 +205,7 @@ static void
 test_dead_host_ends_the_attempt_by_name (void)
 {
   static const char *const reasons[] = {
-    [INF_JOB_STAGING] = "host oak died while receiving the input files (silent for 4 s)",
+    [INF_JOB_STAGING] = "host oak died while transferring the input files (silent for 4 s)",
     [INF_JOB_CHECKING] = "host oak died during the pre-launch check (silent for 4 s)",
     [INF_JOB_LAUNCHING] = "host oak died while the program was starting (silent for 4 s)",
     [INF_JOB_RUNNING] = "host oak died while the program was running (silent for 4 s)",
