@@ -27,9 +27,8 @@ UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
     | transfer\ progress""", re.VERBOSE)
 # The messages of removed features. A node refuses the methods and channels that carried them.
 REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "DHT benchmark result"}
-# inf-job-fields.c converts these, which saved_state() checks. No release has their successors yet.
+# inf-job-fields.c converts these, which saved_state() checks.
 REMOVED |= {"job record", "job run", "batch"}
-UNRELEASED = {"saved job", "saved run", "saved delivery"}
 REMOVED_FRAMES = "object", "object hole"
 # The recorded remote reply has no settings, so it shows the defaults.
 NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true"}
@@ -40,7 +39,7 @@ def select_stable(messages):
 
 
 def recorded_messages():
-    known, current = set(UNRELEASED), set()
+    known, current = set(), set()
     for release in RELEASES:
         recorded = json.loads((release / "messages.json").read_bytes())
         recorded["remote reply"].update(NEW_DEFAULTS)
