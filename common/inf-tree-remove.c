@@ -1,6 +1,5 @@
 #include "common/inf-tree.h"
 
-#include "common/inf-dir.h"
 #include "common/inf-error.h"
 
 #include <dirent.h>
@@ -61,6 +60,12 @@ remove_entry (Removal *removal, int dir_fd, const char *name, guint depth)
 }
 
 static gboolean
+is_entry (const struct dirent *entry)
+{
+  return !g_str_equal (entry->d_name, ".") && !g_str_equal (entry->d_name, "..");
+}
+
+static gboolean
 remove_entries (Removal *removal, int dir_fd, guint depth)
 {
   DIR *stream = fdopendir (dir_fd);
@@ -72,8 +77,9 @@ remove_entries (Removal *removal, int dir_fd, guint depth)
       close (dir_fd);
       return FALSE;
     }
-  while ((entry = inf_dir_read (stream)))
-    removed = remove_entry (removal, dirfd (stream), entry->d_name, depth) && removed;
+  while ((entry = readdir (stream)))
+    if (is_entry (entry))
+      removed = remove_entry (removal, dirfd (stream), entry->d_name, depth) && removed;
   closedir (stream);
   return removed;
 }

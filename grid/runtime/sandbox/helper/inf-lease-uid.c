@@ -107,7 +107,7 @@ static gboolean
 chown_below (int parent_fd, const char *name, uid_t uid, gid_t gid, guint depth)
 {
   g_autoptr (DIR) dir = inf_dir_open (parent_fd, name);
-  gboolean ok = TRUE;
+  int code = 0;
 
   if (!dir || (depth == 0 && fchown (dirfd (dir), uid, gid) < 0))
     return FALSE;
@@ -117,11 +117,15 @@ chown_below (int parent_fd, const char *name, uid_t uid, gid_t gid, guint depth)
 
       if (fstatat (dirfd (dir), each->d_name, &info, AT_SYMLINK_NOFOLLOW) < 0
           || fchownat (dirfd (dir), each->d_name, uid, gid, AT_SYMLINK_NOFOLLOW) < 0)
-        ok = FALSE;
-      else if (S_ISDIR (info.st_mode))
-        ok &= depth < MAX_DEPTH && chown_below (dirfd (dir), each->d_name, uid, gid, depth + 1);
+        code = errno;
+      else if (S_ISDIR (info.st_mode) && depth >= MAX_DEPTH)
+        code = ENAMETOOLONG;
+      else if (S_ISDIR (info.st_mode)
+               && !chown_below (dirfd (dir), each->d_name, uid, gid, depth + 1))
+        code = errno;
     }
-  return ok;
+  errno = code;
+  return code == 0;
 }
 
 /**
