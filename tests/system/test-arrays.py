@@ -627,10 +627,12 @@ def own_job_gets_a_turn(grid):
 
 
 def other_user_gets_a_turn(grid):
-    """The first outputs arrive while the array runs. That ends no turn."""
+    """The first outputs arrive while the array runs. That ends no turn. The job arrives after the
+    shortest turn, so that the array must yield at once."""
     build_ranks(grid)
     start_endless_array(grid, "other")
     await_value(lambda: len(grid.read_all("[1-4].out")), 4)
+    await_value(lambda: grid.count("other-1", "done") >= 40, True)
     await_value(lambda: grid.count("other-1", "running"), 4)
     started = run_on_all_slots(grid, "elm")
     cancel_endless_array(grid, "other")

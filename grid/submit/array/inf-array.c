@@ -68,6 +68,8 @@ static void
 inf_array_class_init (InfArrayClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_array_finalize;
+  g_signal_new ("turn-ended", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                0);
   g_signal_new ("batch-added", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
                 1, INF_TYPE_JOB_RUNNER);
   g_signal_new ("batch-removed", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
@@ -484,8 +486,12 @@ control_batches (InfArray *self)
         inf_batch_stop (batch, is_stopping (self->job));
       else
         {
+          gboolean had_ended = batch->run->batch.ends_turn;
+
           inf_batch_control (batch, self->table,
                              pauses ? MAX (batch->report.next_place, 1) : n_allowed);
+          if (batch->run->batch.ends_turn && !had_ended)
+            g_signal_emit_by_name (self, "turn-ended");
           inf_batch_download (batch);
         }
     }

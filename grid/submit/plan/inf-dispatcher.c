@@ -117,6 +117,8 @@ entry_free (gpointer data)
   g_signal_handlers_disconnect_by_data (entry->runner->driver, entry);
   g_clear_pointer (&entry->scheduled.refusers, g_hash_table_unref);
   g_object_unref (entry->runner);
+  if (entry->array)
+    g_signal_handlers_disconnect_by_data (entry->array, entry);
   g_clear_object (&entry->array);
 }
 
@@ -572,6 +574,14 @@ track_silence (Entry *entry)
     schedule_pass (self, self->last_pass_us + MAX_PAUSE_US);
 }
 
+/* The job for which an array ends a turn may have arrived after the array drew its ticket. */
+static void
+on_turn_ended (Entry *entry)
+{
+  entry->ticket = 0;
+  pass_soon (entry->dispatcher);
+}
+
 /**
  * inf_dispatcher_add:
  * @runner: the job's runner, which must not have been started
@@ -595,6 +605,8 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *a
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
   g_signal_connect (runner->driver, "handled", G_CALLBACK (on_handled), dispatcher);
   g_signal_connect_swapped (runner->driver, "handled", G_CALLBACK (track_silence), entry);
+  if (array)
+    g_signal_connect_swapped (array, "turn-ended", G_CALLBACK (on_turn_ended), entry);
 }
 
 /* Places @spec at the end of the queue, without starting any job. */
