@@ -2,6 +2,7 @@
 
 #include "tasks/inf-task-memory.h"
 
+#include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,10 +21,21 @@ inf_integer_is_space (char c)
   return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
+/* Returns false unless @text starts with eight digits. Combines them in pairs, three times, within
+ * one word (Lemire, "Number Parsing at a Gigabyte per Second", 2021). */
 static bool
-is_digit (char c)
+append_eight_digits (const char *text, uint64_t *value)
 {
-  return c >= '0' && c <= '9';
+  uint64_t word;
+
+  memcpy (&word, text, sizeof word);
+  word = le64toh (word) ^ 0x3030303030303030;
+  if ((word | (word + 0x0606060606060606)) & 0xf0f0f0f0f0f0f0f0)
+    return false;
+  word = (word * 10 + (word >> 8)) & 0x00ff00ff00ff00ff;
+  word = (word * 100 + (word >> 16)) & 0x0000ffff0000ffff;
+  *value = *value * 100000000 + (uint32_t)(word * 10000 + (word >> 32));
+  return true;
 }
 
 static void
@@ -80,7 +92,9 @@ parse_token (const InfIntegerSink *sink, const char *token, const char *end, Inf
   const char *p = digits;
   uint64_t value = 0; /* wraps around if the integer is long */
 
-  for (; p < end && is_digit (*p); p++)
+  while (end - p >= 8 && append_eight_digits (p, &value))
+    p += 8;
+  for (; p < end && *p >= '0' && *p <= '9'; p++)
     value = value * 10 + (unsigned)(*p - '0');
   if (p == digits || (p < end && !inf_integer_is_space (*p)))
     {

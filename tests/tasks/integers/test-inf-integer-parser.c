@@ -146,6 +146,8 @@ test_refuses_invalid_tokens (void)
                         "1,2",
                         "0x1",
                         "1_0",
+                        "1234567:",
+                        "123/5678",
                         "12345678901234567890123z" };
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
