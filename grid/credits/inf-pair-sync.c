@@ -11,14 +11,12 @@
 /* Merges the leases of consecutive jobs into one update. */
 #define PUBLISH_DELAY_MS 500
 
-/* A node that has just started may not reach all replicas yet. */
-/* After the first few refreshes, members take turns. All at once would open a link to most peers.
- */
+/* A node that has just started may not reach all replicas yet, so it reads all records a few times.
+ * Then members take turns, because the records of each one need links to several replicas. */
 #define N_FULL_REFRESHES 4
-#define MEMBERS_PER_REFRESH 6
 
 static const InfBackoff refresh_backoff
-    = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 4, .max_us = 5 * G_TIME_SPAN_MINUTE };
+    = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 4, .max_us = G_TIME_SPAN_MINUTE };
 static const InfBackoff retry_backoff
     = { .first_us = G_TIME_SPAN_SECOND, .factor = 2, .max_us = 5 * G_TIME_SPAN_MINUTE };
 
@@ -37,7 +35,7 @@ struct _InfPairSync
   GHashTable *peers; /* InfPeerId → Peer */
   guint refresh_timer;
   guint n_refreshes;
-  guint next_member; /* for refresh_some() */
+  guint next_member; /* for refresh_next() */
 };
 
 /* Each running operation holds a reference to @sync. */
@@ -364,11 +362,11 @@ inf_pair_sync_refresh (InfPairSync *self)
 }
 
 static void
-refresh_some (InfPairSync *self)
+refresh_next (InfPairSync *self)
 {
   g_autoptr (GPtrArray) members = inf_membership_list (self->membership);
 
-  for (guint i = 0; self->dht && i < MIN (members->len, MEMBERS_PER_REFRESH); i++)
+  if (members->len > 0)
     refresh_peer (self,
                   &((const InfMember *)members->pdata[self->next_member++ % members->len])->id);
 }
@@ -381,7 +379,7 @@ on_refresh_timer (gpointer user_data)
   if (self->n_refreshes < N_FULL_REFRESHES || inf_ledger_is_rebuilding (self->ledger))
     inf_pair_sync_refresh (self);
   else
-    refresh_some (self);
+    refresh_next (self);
   self->refresh_timer
       = inf_backoff_add_timeout (&refresh_backoff, &self->n_refreshes, on_refresh_timer, self);
   return G_SOURCE_REMOVE;
