@@ -173,7 +173,7 @@ can_count (const InfBatch *self, const InfTaskTable *table)
     is_useful = inf_task_table_is_pending (
         table, g_array_index (self->positions, guint32, report->next_place + i));
   return is_useful && !report->is_invalid
-         && (inf_batch_is_over (self) ? count_final (self) > self->n_committed
+         && (inf_batch_is_over (self) ? self->n_final > self->n_committed
                                       : inf_batch_is_working (self) || report->is_done
                                             || report->n_saved > self->n_committed);
 }
@@ -239,6 +239,9 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
       if (table->rows[row->position].state == INF_ARRAY_TASK_CANCELLED)
         row->log_end_bytes = 0;
     }
+  /* Count only once: it reads the lists of outputs, which can have megabytes. */
+  if (self->verdict == INF_BATCH_OPEN && self->n_final == 0 && inf_batch_is_over (self))
+    self->n_final = count_final (self);
   if (self->verdict == INF_BATCH_OPEN && !can_count (self, table))
     self->verdict = INF_BATCH_DISCARDED;
 }
@@ -320,7 +323,7 @@ inf_batch_count_acceptable (const InfBatch *self)
   if (self->verdict != INF_BATCH_OPEN)
     return 0;
   if (inf_batch_is_over (self))
-    n_tasks = count_final (self);
+    n_tasks = self->n_final;
   else if (self->downloaded && self->run->state == INF_JOB_RUNNING && !may_lack_software (self))
     n_tasks = count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE);
   return n_tasks > self->n_committed ? n_tasks : 0;

@@ -37,6 +37,7 @@ typedef struct
   gboolean is_current;
   guint n_committed;
   guint n_merged;
+  guint n_final; /* the ended tasks that the final outputs cover; 0 until it is over */
 
   /*< private >*/
   InfJobState state;
