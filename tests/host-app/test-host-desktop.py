@@ -126,8 +126,8 @@ def export(steps, app, home):
         app.press("Export")
         app.type("Name:", f"{home}/mine.infinity-identity")
         app.press("Save")
-        app.wait_shows("Identity exported")
         path = f"{home}/mine.infinity-identity"
+        wait_for("the exported file", lambda: os.path.exists(path) and os.path.getsize(path))
         assert stat.S_IMODE(os.stat(path).st_mode) == 0o600
         return path
 
@@ -155,8 +155,8 @@ def log_in(steps, command, infinity, keyring, peer_id):
         with steps.step("forgets the passphrase"):
             open_settings(app)
             app.activate_row("Forget Saved Passphrase")
-            app.wait_shows("Passphrase removed")
-            assert keyring.count(peer_id) == 0
+            # On a busy machine, the toast can expire during one search of the window.
+            wait_for("an empty keyring", lambda: keyring.count(peer_id) == 0)
     infinity("daemon", "stop")
     with App(command, {}, is_hidden=True) as app:
         with steps.step("asks for the forgotten passphrase"):

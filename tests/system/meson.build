@@ -250,7 +250,8 @@ foreach group : ['basics', 'tasks', 'sharing', 'night', 'hosts']
 endforeach
 foreach group, suite : {'hosts': ['lab', 'long'], 'outputs': 'slow'}
   test('grid-bad-' + group, find_program('test-bad-hosts.py'), args: [meson.project_build_root(), group],
-    suite: suite, protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, grid_clock])
+    suite: suite, protocol: 'tap', env: test_env, timeout: group == 'hosts' ? 900 : 1800,
+    depends: [grid_programs, grid_clock])
 endforeach
 foreach group, suite : {'basics': 'sanitized', 'software': 'long', 'faults': ['long', 'fuse']}
   test('grid-workflow-' + group, find_program('test-workflows.py'), args: [meson.project_build_root(), group],

@@ -121,8 +121,8 @@ static void
 check_job (guint number, guint *n_retried)
 {
   g_autoptr (JsonNode) job = grid_job (grid, "oak", jobs[number]);
-  g_autofree char *compare
-      = g_strdup_printf ("seq %u 9999 | cmp - /tmp/out-%u/numbers", number, number);
+  g_autofree char *to = g_strdup_printf ("/tmp/out-%u", number);
+  g_autofree char *compare = g_strdup_printf ("seq %u 9999 | cmp - %s/numbers", number, to);
 
   *n_retried += grid_number (job, "attempt") > 1;
   if (is_cancelled[number] && g_str_equal (grid_text (job, "state"), "cancelled"))
@@ -132,7 +132,11 @@ check_job (guint number, guint *n_retried)
     return;
   if (*grid_text (job, "save-error"))
     grid_must (grid, "oak", "job", "retry", jobs[number], NULL);
-  if (grid_wait (grid, "oak", jobs[number]) != 0)
+  /* Outputs are not copied until the node has recorded that a job wrote them. */
+  if (g_str_equal (grid_text (job, "state"), "done")
+      && strstr (grid_text (job, "notice"), "disk is full"))
+    grid_must (grid, "oak", "results", grid_text (job, "name"), "--to", to, NULL);
+  else if (grid_wait (grid, "oak", jobs[number]) != 0)
     {
       g_autoptr (GridResult) log = grid_call (grid, "oak", "job", "log", jobs[number], NULL);
       g_autofree char *shown = json_to_string (job, FALSE);

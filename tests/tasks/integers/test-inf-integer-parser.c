@@ -134,21 +134,9 @@ assert_refused (const char *text, gsize size, gsize offset, guint64 n_newlines, 
 static void
 test_refuses_invalid_tokens (void)
 {
-  const char *bad[] = { "x",
-                        "12a",
-                        "1.5",
-                        "1e9",
-                        "-",
-                        "+",
-                        "--1",
-                        "+-1",
-                        "1-",
-                        "1,2",
-                        "0x1",
-                        "1_0",
-                        "1234567:",
-                        "123/5678",
-                        "12345678901234567890123z" };
+  const char *bad[] = { "x",   "12a", "1.5",      "1e9",      "-",
+                        "+",   "--1", "+-1",      "1-",       "1,2",
+                        "0x1", "1_0", "1234567:", "123/5678", "12345678901234567890123z" };
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
