@@ -58,7 +58,7 @@ def select_tests(parser, options):
 def list_targets(options, tests):
     """Returns the Ninja targets that the tests need."""
     if any("slow" in test["suite"] for test in tests):
-        return ["all"]  # one of them installs everything
+        return ["all", "meson-test-prereq"]  # one of them installs everything
     needed = {target for test in tests for target in test["depends"]}
     return ["demo"] + [os.path.relpath(path, os.path.realpath(options.build_dir))
                        for target in introspect(options, "targets") if target["id"] in needed

@@ -199,7 +199,7 @@ def test_invalid_uploads(node):
     for body in ("", "--b", form(file), form(spec, spec), form(spec, ('name="input"', "1")), form(spec, file, file),
                  form(spec, ('name="input"; filename=".."', "1")), form(('name="spec"', "[")), form(('name="spec"', "")),
                  form(('name="spec"', '{"program": "taskadd", "inputs": []}'), file),
-                 form(('name="input"; filename="a"', ""), spec).replace("\r\n" * 3, "\r\n" * 2),
+                 form(('name="spec"', ""), file).replace("\r\n" * 3, "\r\n" * 2),
                  form(spec, *[file] * 2_000)):
         node.must_fail(400, "POST", "/api/uploads", body, Content_Type="multipart/form-data; boundary=b")
     node.must_fail(400, "POST", "/api/uploads", form(spec, file), Content_Type="multipart/form-data")

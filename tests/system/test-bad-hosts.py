@@ -120,7 +120,7 @@ def the_last_host_leaves(grid):
 
 def too_many_outputs(grid):
     job = submit(grid, "mkdir d$1; cd d$1; seq 5000 | xargs touch; sleep 2", "--array 1-400")
-    deadline = time.monotonic() + 1500  # it takes five minutes if no other test runs
+    deadline = time.monotonic() + 1500  # it takes four minutes if no other test runs
     while show(grid, job)["state"] != "failed":
         assert time.monotonic() < deadline and grid.count(job, "done") < 200, show(grid, job)
         time.sleep(1)
