@@ -59,7 +59,9 @@ test_several_programs (void)
 static void
 test_free_slots_are_for_spawning (void)
 {
-  grid_assert_prints (grid, "yes | infinity run -q -n 1 -N 2 --slots 2 \"$mpi\" spawn 2>errors",
+  grid_assert_prints (grid,
+                      "yes | infinity run -q -n 1 -N 2 --slots 2 \"$mpi\" spawn 2>errors "
+                      "|| cat errors",
                       "3 replied\n");
 }
 

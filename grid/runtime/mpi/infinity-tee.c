@@ -793,6 +793,9 @@ main (int argc, char **argv)
 
   snprintf (marker_path, sizeof marker_path, INF_STEP_MARKER_FILE "%.10s",
             getenv (INF_STEP_RUN_VARIABLE) ? getenv (INF_STEP_RUN_VARIABLE) : "");
+  /* protect_daemon() in inf-step-client.c meant this only for Open MPI's daemon. */
+  if (strcmp (getenv ("MALLOC_MMAP_THRESHOLD_") ?: "", "0") == 0)
+    unsetenv ("MALLOC_MMAP_THRESHOLD_");
   if (!strstr (name, "tee"))
     return run_launcher_stub (name, argv);
   if (argc < 2)
