@@ -23,7 +23,7 @@ N_SUPERNODES = 8
 FOUND_TIMEOUT_S = 60
 PAUSE_S = 0.002  # before each search and echo, to stay within the limit of 500 queries per second
 ECHO_PORT = 7
-KIND_OF_FILES_LIST = 73  # the record kind of the shared file list in discovery/files
+LIST_HEADER = b"list of added files\0(a(aysx))\0"  # see discovery/files/inf-owner-files.c
 
 
 def content(host, number):
@@ -46,7 +46,7 @@ def fill(host, n_files):
         entries.append((digest.digest(), f"{host}-{number}.txt", number))
     body = GLib.Variant("(a(aysx))", (entries,)).get_data_as_bytes().get_data()
     with open(os.path.join(home, "files"), "wb") as file:
-        file.write(bytes([ord("I"), 1, KIND_OF_FILES_LIST]) + body)
+        file.write(LIST_HEADER + body)
 
 
 def probe(n_searches, n_files, hosts):
