@@ -16,7 +16,7 @@ endforeach
 
 batch_test = executable('test-sandbox-batch', 'test-sandbox-batch.c',
   link_with: test_job_lib, dependencies: grid_mpi_dep)
-test('sandbox-batch', batch_test, args: ['-s', '/batch/long'], depends: sandbox_test_programs,
+test('sandbox-batch', batch_test, args: ['--skip-prefix', '/batch/long'], depends: sandbox_test_programs,
   suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
 test('sandbox-batch-long', batch_test, args: ['-p', '/batch/long'], depends: sandbox_test_programs,
   suite: ['mpi', 'root', 'long'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
@@ -26,7 +26,8 @@ hold_memory = executable('hold-memory', 'hold-memory.c', dependencies: threads_d
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
 memory_test = executable('test-sandbox-memory', 'test-sandbox-memory.c',
   link_with: test_job_lib, dependencies: grid_mpi_dep)
-test('sandbox-memory', memory_test, args: ['-s', '/memory/busy'], depends: [sandbox_test_programs, hold_memory],
+test('sandbox-memory', memory_test, args: ['--skip-prefix', '/memory/busy'],
+  depends: [sandbox_test_programs, hold_memory],
   suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180, priority: 1)
 # These cases occupy four cores for ten seconds.
 test('sandbox-memory-busy', memory_test, args: ['-p', '/memory/busy'], depends: sandbox_test_programs,

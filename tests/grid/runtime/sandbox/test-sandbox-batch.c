@@ -81,7 +81,8 @@ assert_report (Fixture *f, const char *pattern)
         continue;
       if (g_str_equal (name, "out") || g_str_equal (name, "err"))
         {
-          g_string_append_len (found, end + 1, number);
+          /* The messages of Open MPI 5 end with a NUL. */
+          g_string_append_printf (found, "%.*s", number, end + 1);
           end += number + 1;
         }
       else if (!g_str_equal (name, "wrote"))
