@@ -80,23 +80,14 @@ static const InfLinkMuxFuncs funcs
     = { on_opened, on_accepted, on_data, on_ended, on_credited, on_closed };
 
 static void
-count_stream (gpointer stream, gpointer user_data)
-{
-  guint *n = user_data;
-
-  (*n)++;
-}
-
-static void
 check (InfLinkMux *mux)
 {
-  guint n = 0, counted = 0;
+  guint counted = 0;
 
-  inf_link_mux_foreach (mux, count_stream, &n);
   for (guint kind = 0; kind < 2; kind++)
     for (guint is_own = 0; is_own < 2; is_own++)
       counted += inf_link_mux_count (mux, kind, is_own);
-  g_assert_cmpuint (n, ==, counted);
+  g_assert_cmpuint (inf_link_mux_count_all (mux), ==, counted);
   g_assert_cmpuint (inf_link_mux_count (mux, INF_LINK_STREAM_CALL, FALSE), <=, INF_LINK_MAX_CALLS);
   g_assert_cmpuint (inf_link_mux_count (mux, INF_LINK_STREAM_CHANNEL, FALSE), <=,
                     INF_LINK_MAX_CHANNELS);

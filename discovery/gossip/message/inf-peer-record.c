@@ -199,12 +199,6 @@ inf_peer_record_get_bytes (const InfPeerRecord *record)
   return record->bytes;
 }
 
-const InfPublicKey *
-inf_peer_record_get_subject (const InfPeerRecord *record)
-{
-  return &record->subject;
-}
-
 const InfPeerId *
 inf_peer_record_get_peer_id (const InfPeerRecord *record)
 {

@@ -86,7 +86,6 @@ void inf_peer_record_unref (InfPeerRecord *record);
 gboolean inf_peer_record_is_unshared (const InfPeerRecord *record);
 
 GBytes *inf_peer_record_get_bytes (const InfPeerRecord *record);
-const InfPublicKey *inf_peer_record_get_subject (const InfPeerRecord *record);
 const InfPeerId *inf_peer_record_get_peer_id (const InfPeerRecord *record);
 guint32 inf_peer_record_get_incarnation (const InfPeerRecord *record);
 guint32 inf_peer_record_get_sequence (const InfPeerRecord *record);

@@ -72,19 +72,10 @@ inf_link_mux_count (InfLinkMux *mux, InfLinkStreamKind kind, gboolean is_own)
   return mux->counts[kind][is_own ? 1 : 0];
 }
 
-/**
- * inf_link_mux_foreach:
- * @func: called for each #InfLinkStream; must not open or close streams
- */
-void
-inf_link_mux_foreach (InfLinkMux *mux, GFunc func, gpointer user_data)
+guint
+inf_link_mux_count_all (InfLinkMux *mux)
 {
-  GHashTableIter iter;
-  gpointer stream;
-
-  g_hash_table_iter_init (&iter, mux->streams);
-  while (g_hash_table_iter_next (&iter, NULL, &stream))
-    func (stream, user_data);
+  return g_hash_table_size (mux->streams);
 }
 
 static void

@@ -71,7 +71,7 @@ gboolean inf_link_mux_feed (InfLinkMux *mux, const guint8 *data, gsize size_byte
 GByteArray *inf_link_mux_get_output (InfLinkMux *mux);
 InfLinkReplay *inf_link_mux_get_replay (InfLinkMux *mux);
 guint inf_link_mux_count (InfLinkMux *mux, InfLinkStreamKind kind, gboolean is_own);
-void inf_link_mux_foreach (InfLinkMux *mux, GFunc func, gpointer user_data);
+guint inf_link_mux_count_all (InfLinkMux *mux);
 
 InfLinkStream *inf_link_mux_open (InfLinkMux *mux, const InfLinkOpen *open);
 void inf_link_mux_accept (InfLinkMux *mux, InfLinkStream *stream);

@@ -148,12 +148,6 @@ inf_sandbox_new (InfSandboxConfig *config)
   return self;
 }
 
-guint
-inf_sandbox_get_index (InfSandbox *self)
-{
-  return self->config->own_index;
-}
-
 gboolean
 inf_sandbox_is_running (InfSandbox *self)
 {

@@ -44,7 +44,6 @@ typedef void (*InfSandboxProxyFunc) (InfSandbox *sandbox, int fd, gpointer user_
 
 InfSandbox *inf_sandbox_new (InfSandboxConfig *config);
 
-guint inf_sandbox_get_index (InfSandbox *sandbox);
 gboolean inf_sandbox_is_running (InfSandbox *sandbox);
 gboolean inf_sandbox_is_over_limit (InfSandbox *sandbox);
 int inf_sandbox_get_overlay_fd (InfSandbox *self);

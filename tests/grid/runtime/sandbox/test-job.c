@@ -14,7 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define DEADLINE_S 30
+/* A launcher's supervisor may try for a minute to reach a lost host. */
+#define DEADLINE_S 90
 #define PROGRAM "/run/program/mpi-hello"
 #define ESCAPE "/run/program/escape"
 
@@ -177,7 +178,9 @@ static void
 on_wanted (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_data)
 {
   GPtrArray *sandboxes = user_data;
+  guint position;
 
+  g_assert_true (g_ptr_array_find (sandboxes, sandbox, &position));
   if (syn->peer_index > sandboxes->len)
     {
       inf_sandbox_refuse (sandbox, syn);
@@ -185,9 +188,8 @@ on_wanted (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_data)
     }
   Wanted *wanted = g_new (Wanted, 1);
   *wanted = (Wanted){ sandbox, *syn, -1 };
-  inf_sandbox_connect_async (g_ptr_array_index (sandboxes, syn->peer_index - 1),
-                             inf_sandbox_get_index (sandbox), syn->own_port, syn->peer_port, -1,
-                             on_far_connected, wanted);
+  inf_sandbox_connect_async (g_ptr_array_index (sandboxes, syn->peer_index - 1), position + 1,
+                             syn->own_port, syn->peer_port, -1, on_far_connected, wanted);
 }
 
 /* Forwards the connections that start in @sandbox to @sandboxes, which are ordered by index. */
