@@ -132,7 +132,7 @@ check_job (guint number, guint *n_retried)
     return;
   if (*grid_text (job, "save-error"))
     grid_must (grid, "oak", "job", "retry", jobs[number], NULL);
-  /* Outputs are not copied until the node has recorded that a job wrote them. */
+  /* A full disk can prevent the automatic copy of the outputs, so copy them here. */
   if (g_str_equal (grid_text (job, "state"), "done")
       && strstr (grid_text (job, "notice"), "disk is full"))
     grid_must (grid, "oak", "results", grid_text (job, "name"), "--to", to, NULL);

@@ -61,7 +61,7 @@ test_free_slots_are_for_spawning (void)
 {
   grid_assert_prints (grid,
                       "yes | infinity run -q -n 1 -N 2 --slots 2 \"$mpi\" spawn 2>errors "
-                      "|| cat errors",
+                      "|| { echo failed; cat errors; }",
                       "3 replied\n");
 }
 

@@ -49,7 +49,8 @@ connect_to_server (const struct sockaddr_in *address)
 }
 
 /* When ranks spawn, the daemon of Open MPI 5.0.7 frees the item after the end of an array. That is
- * harmless if each allocation has fresh pages, which is too slow for ranks that cannot spawn. */
+ * harmless if each allocation has fresh pages. Those are slow, so only jobs that can spawn get
+ * them. */
 static void
 protect_daemon (void)
 {
