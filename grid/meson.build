@@ -35,9 +35,10 @@ infinity_sandbox = executable('infinity-sandbox', 'runtime/sandbox/helper/infini
   dependencies: grid_sandbox_helper_dep, link_depends: infinity_mmap,
   install: true, install_dir: libexec_dir)
 
-# Preloaded into the ranks of MPICH.
-infinity_ucx = shared_module('infinity-ucx', 'runtime/mpi/infinity-ucx.c', name_prefix: '',
-  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all',
+# Preloaded into jobs too. An inlined atoi() would call a function that is new in glibc 2.38.
+infinity_mpi = shared_module('infinity-mpi', 'runtime/mpi/infinity-mpi.c', name_prefix: '',
+  c_args: ['-fno-sanitize=all', '-fno-stack-protector', '-fno-inline'],
+  link_args: ['-nostdlib', '-fno-sanitize=all'],
   install: true, install_dir: libexec_dir)
 
 # These two run in every job's sandbox, whose C library may be any version or missing. The
@@ -51,7 +52,7 @@ infinity_step = executable('infinity-step', step_sources, write_mark_source, inc
 
 infinity_tee = executable('infinity-tee', 'runtime/mpi/infinity-tee.c',
   'runtime/mpi/step/inf-step-frame.c', 'runtime/mpi/step/inf-step-hosts.c', include_directories: root_inc,
-  c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: [infinity_opens, infinity_ucx],
+  c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: [infinity_opens, infinity_mpi],
   install: true, install_dir: libexec_dir)
 
 # The server and the client of a job's shared folder.

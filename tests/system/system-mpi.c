@@ -118,8 +118,8 @@ run_spawn (char **argv)
   MPI_Comm others;
   int one = 1, sum = 0, *n_slots, is_known;
 
-  /* Only Open MPI's daemons may have this setting, which would slow a program down. */
-  if (getenv ("MALLOC_MMAP_THRESHOLD_"))
+  /* Only Open MPI's runtime needs infinity-mpi.so. */
+  if (strstr (getenv ("LD_PRELOAD") ?: "", "/mpi.so"))
     MPI_Abort (MPI_COMM_WORLD, 1);
   MPI_Comm_get_parent (&others);
   if (others != MPI_COMM_NULL)

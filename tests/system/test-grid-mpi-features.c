@@ -67,12 +67,11 @@ test_one_sided_with_threads (void)
     test_family ("one-sided-threads");
 }
 
-/* Each host runs one child. With parents on both hosts, the daemons of Open MPI 5.0.7 corrupt their
- * heap, under plain mpirun too, so that version gets a single parent. */
+/* Each host runs one parent and one child. */
 static void
 test_spawn (void)
 {
-  assert_family_passes ("spawn", "oak,elm", has_open_mpi_4 () ? 2 : 1);
+  assert_family_passes ("spawn", "oak,elm", 2);
 }
 
 static void

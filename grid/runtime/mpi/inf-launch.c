@@ -24,12 +24,12 @@ inf_launch_configure_sandbox (InfSandboxConfig *config, const char *log)
 {
   g_autofree char *step = inf_paths_helper ("infinity-step");
   g_autofree char *tee = inf_paths_helper ("infinity-tee");
-  g_autofree char *ucx = inf_paths_helper ("infinity-ucx.so");
+  g_autofree char *mpi = inf_paths_helper ("infinity-mpi.so");
   g_autofree char *opens = inf_paths_helper ("infinity-opens.so");
 
   inf_sandbox_config_add_bind (config, step, INF_STEP_PATH);
   inf_sandbox_config_add_bind (config, tee, INF_TEE_PATH);
-  inf_sandbox_config_add_bind (config, ucx, INF_UCX_LIBRARY_PATH);
+  inf_sandbox_config_add_bind (config, mpi, INF_MPI_LIBRARY_PATH);
   inf_sandbox_config_add_bind (config, opens, INF_OPENS_LIBRARY_PATH);
   if (log)
     inf_sandbox_config_add_bind (config, log, INF_TEE_LOG_PATH);

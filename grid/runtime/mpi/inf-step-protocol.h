@@ -9,7 +9,7 @@
 
 #define INF_STEP_PATH "/infinity/step"
 #define INF_TEE_PATH "/infinity/tee"
-#define INF_UCX_LIBRARY_PATH "/infinity/ucx.so"
+#define INF_MPI_LIBRARY_PATH "/infinity/mpi.so"
 #define INF_TEE_LOG_PATH "/infinity/log"
 
 #define INF_STEP_HOST_FILE INF_STEP_DIR "/hosts"

@@ -555,19 +555,6 @@ restore_rank_threads (void)
   inf_step_set_cpu_count (getenv ("SLURM_CPUS_PER_TASK") ?: "1");
 }
 
-static void
-preload_ucx_fix (void)
-{
-  const char *others = getenv ("LD_PRELOAD");
-  char *entry;
-
-  /* The user's libraries stay first, as sanitizers require. */
-  if (asprintf (&entry, "LD_PRELOAD=%s%s" INF_UCX_LIBRARY_PATH, others ? others : "",
-                others ? ":" : "")
-      > 0)
-    putenv (entry);
-}
-
 /* Runs the launcher that the stub hides, which follows it in PATH. Returns if there is none. */
 static void
 exec_real_launcher (const char *name, char **argv)
@@ -793,9 +780,12 @@ main (int argc, char **argv)
 
   snprintf (marker_path, sizeof marker_path, INF_STEP_MARKER_FILE "%.10s",
             getenv (INF_STEP_RUN_VARIABLE) ? getenv (INF_STEP_RUN_VARIABLE) : "");
-  /* protect_daemon() in inf-step-client.c meant this only for Open MPI's daemon. */
-  if (strcmp (getenv ("MALLOC_MMAP_THRESHOLD_") ?: "", "0") == 0)
-    unsetenv ("MALLOC_MMAP_THRESHOLD_");
+  /* Ranks of Open MPI 5 inherit the library that only its launcher and daemons need. */
+  char *preload = getenv ("LD_PRELOAD"), *fixes = strstr (preload ?: "", INF_MPI_LIBRARY_PATH);
+  if (fixes == preload)
+    unsetenv ("LD_PRELOAD");
+  else if (fixes)
+    fixes[-1] = '\0';
   if (!strstr (name, "tee"))
     return run_launcher_stub (name, argv);
   if (argc < 2)
@@ -816,7 +806,7 @@ main (int argc, char **argv)
   disable_other_mpi ();
   enable_single_copy ();
   if (getenv ("PMI_FD"))
-    preload_ucx_fix ();
+    inf_step_preload_mpi_fixes ();
   int ranks_fd = record_start ();
   if (getenv (INF_STEP_INDEPENDENT_VARIABLE))
     launcher_error_fd = fcntl (STDERR_FILENO, F_DUPFD_CLOEXEC, 0);

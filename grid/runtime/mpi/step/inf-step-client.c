@@ -48,26 +48,11 @@ connect_to_server (const struct sockaddr_in *address)
     }
 }
 
-/* When ranks spawn, the daemon of Open MPI 5.0.7 frees the item after the end of an array. That is
- * harmless if each allocation has fresh pages. Those are slow, so only jobs that can spawn get
- * them. */
-static void
-protect_daemon (void)
-{
-  FILE *file = fopen (getenv ("PRTE_MCA_prte_default_hostfile") ?: "", "re");
-
-  if (file && fscanf (file, INF_STEP_FIRST_HOST_ALIAS " slots=%d", &(int){ 0 }) == 1)
-    setenv ("MALLOC_MMAP_THRESHOLD_", "0", 0);
-  if (file)
-    fclose (file);
-}
-
 /* Ranks get a script's exported variables on every host, as they do under Slurm. Open MPI forwards
  * its own variables. Those of mpiexec itself would confuse its daemons. */
 static bool
 send_environment (int fd, bool is_direct)
 {
-  protect_daemon ();
   inf_step_unset_variables (is_direct ? "INFINITY_HOST="
                                       : "INFINITY_HOST= OMPI_ ORTE_ PMIX_ PRTE_");
   return inf_step_frame_write_strings (fd, INF_STEP_ENV, environ);

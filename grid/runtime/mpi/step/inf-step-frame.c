@@ -276,3 +276,17 @@ inf_step_get_path (const char *name)
   snprintf (path, sizeof path, "%s/%s", getenv (INF_STEP_DIR_VARIABLE) ?: INF_STEP_DIR, name);
   return path;
 }
+
+/* Appends infinity-mpi.so to LD_PRELOAD. */
+void
+inf_step_preload_mpi_fixes (void)
+{
+  const char *others = getenv ("LD_PRELOAD");
+  char *entry;
+
+  /* The user's libraries stay first, as sanitizers require. */
+  if (asprintf (&entry, "LD_PRELOAD=%s%s" INF_MPI_LIBRARY_PATH, others ? others : "",
+                others ? ":" : "")
+      > 0)
+    putenv (entry);
+}

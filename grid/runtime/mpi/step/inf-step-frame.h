@@ -38,4 +38,5 @@ bool inf_step_frame_write_strings (int fd, InfStepFrameType type, char **strings
 void inf_step_cork (int fd, bool is_corked);
 void inf_step_reply (int fd, int status, const char *text);
 void inf_step_unset_variables (const char *prefixes);
+void inf_step_preload_mpi_fixes (void);
 const char *inf_step_get_path (const char *name);

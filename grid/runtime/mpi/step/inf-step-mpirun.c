@@ -119,6 +119,8 @@ inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args
       add_hydra_args (argv + n, args);
       return inf_step_launcher_run (run, launcher, argv);
     }
+  if (getenv ("PRTE_MCA_prte_default_hostfile"))
+    inf_step_preload_mpi_fixes ();
   if (getenv (INF_STEP_SCHIZO_VARIABLE))
     setenv ("OMPI_MCA_schizo", getenv (INF_STEP_SCHIZO_VARIABLE), 0);
   /* With a path in argv[0], Open MPI 4 would put its own directory first in each rank's PATH, ahead
