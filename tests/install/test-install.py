@@ -52,6 +52,10 @@ def read(path):
 def check_files(root, prefix):
     for name in [f"bin/{name}" for name in PROGRAMS] + [f"libexec/infinity/{name}" for name in HELPERS]:
         assert os.access(os.path.join(root, name), os.X_OK), f"{name} was not installed"
+    # Jobs bring their own C library, which may be older than the host's.
+    for name in (name for name in HELPERS if name.endswith(".so")):
+        symbols = run(["nm", "--dynamic", "--undefined-only", os.path.join(root, "libexec/infinity", name)])
+        assert not re.search("@GLIBC|__isoc23", symbols), f"{name} needs a particular C library:\n{symbols}"
     for name in DATA:
         assert os.path.getsize(os.path.join(root, name)) > 0, f"{name} was not installed"
     assert not [name for _, _, names in os.walk(root) for name in names if "infinity-lab" in name]
