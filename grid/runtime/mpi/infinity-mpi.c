@@ -10,7 +10,12 @@
 #include <dlfcn.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/uio.h>
 #include <unistd.h>
+
+/* Before glibc 2.34, these are in libdl, which UCX and PMIx load but a shell does not. */
+#pragma weak dlopen
+#pragma weak dlsym
 
 #define POLL_MS 1
 #define UCX "libucp.so.0"
@@ -81,8 +86,6 @@ ucp_worker_destroy (void *worker)
 ssize_t
 read (int fd, void *data, size_t size_bytes)
 {
-  static ssize_t (*real) (int, void *, size_t);
-
   if (fd >= 0 && fd == hydra_fd)
     {
       unsigned (*progress) (void *) = find_symbol (UCX, "ucp_worker_progress");
@@ -90,7 +93,5 @@ read (int fd, void *data, size_t size_bytes)
       while (poll (&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, POLL_MS) == 0)
         progress (first_worker);
     }
-  if (!real)
-    real = dlsym (RTLD_NEXT, "read");
-  return real (fd, data, size_bytes);
+  return readv (fd, &(struct iovec){ data, size_bytes }, 1);
 }

@@ -780,12 +780,6 @@ main (int argc, char **argv)
 
   snprintf (marker_path, sizeof marker_path, INF_STEP_MARKER_FILE "%.10s",
             getenv (INF_STEP_RUN_VARIABLE) ? getenv (INF_STEP_RUN_VARIABLE) : "");
-  /* Ranks of Open MPI 5 inherit the library that only its launcher and daemons need. */
-  char *preload = getenv ("LD_PRELOAD"), *fixes = strstr (preload ?: "", INF_MPI_LIBRARY_PATH);
-  if (fixes == preload)
-    unsetenv ("LD_PRELOAD");
-  else if (fixes)
-    fixes[-1] = '\0';
   if (!strstr (name, "tee"))
     return run_launcher_stub (name, argv);
   if (argc < 2)
@@ -803,6 +797,12 @@ main (int argc, char **argv)
     return EXIT_NOT_RUN;
   if (argc > 2 && strcmp (argv[1], "--alone") == 0)
     return run_alone (argv + 2);
+  /* Ranks of Open MPI 5 inherit the library that only its launcher and daemons need. */
+  char *preload = getenv ("LD_PRELOAD"), *fixes = strstr (preload ?: "", INF_MPI_LIBRARY_PATH);
+  if (fixes == preload)
+    unsetenv ("LD_PRELOAD");
+  else if (fixes)
+    fixes[-1] = '\0';
   disable_other_mpi ();
   enable_single_copy ();
   if (getenv ("PMI_FD"))
