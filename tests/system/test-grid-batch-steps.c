@@ -258,7 +258,8 @@ test_mpich (void)
     return;
   grid_assert_prints (grid, "infinity run -q -n 4 ./ranks; echo $?", "together: 4\n0\n");
   /* With a ":" argument, infinity-tee runs twice, and must not drop the library. */
-  grid_assert_prints (grid, "infinity run -q -n 2 sh -c './ranks >/dev/null; echo $LD_PRELOAD' :",
+  grid_assert_prints (grid,
+                      "infinity run -q -n 2 -- sh -c './ranks >/dev/null; echo $LD_PRELOAD' :",
                       "/infinity/mpi.so\n/infinity/mpi.so\n");
   assert_script ("mpirun -genv A b -np 4 ./ranks; srun -n 2 ranks\n"
                  "export A=a; echo in | srun sh -c 'echo $SLURM_PROCID $INFINITY_HOST $A $(cat)' | "
