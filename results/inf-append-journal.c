@@ -6,7 +6,6 @@
 #include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-result-file.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
 /* An export builds the extended file in its staging folder, saves a pending entry, and renames the

@@ -17,13 +17,14 @@
 #define MAX_CHANGED 10
 #define MAX_SKIPPED 30
 
-/* Returns "1,448 credits". */
+/* Returns "1,448 credits". A total is marked, because times cover only the last attempt. */
 static char *
-format_credits (guint64 ucredits)
+format_credits (guint64 ucredits, guint n_attempts)
 {
   g_autofree char *amount = inf_credits_format ((gint64)MIN (ucredits, (guint64)G_MAXINT64));
 
-  return g_strconcat (amount, " ", inf_credits_get_unit (amount), NULL);
+  return g_strconcat (amount, " ", inf_credits_get_unit (amount),
+                      n_attempts > 1 ? " over all attempts" : "", NULL);
 }
 
 /* Formats the job's running time. Returns NULL if it has not started. */
@@ -396,7 +397,7 @@ inf_job_report_end (const InfJobView *job, const char *printed)
 {
   GString *text = g_string_new (NULL);
   g_autofree char *elapsed = format_elapsed (job);
-  g_autofree char *spent = format_credits (job->spent);
+  g_autofree char *spent = format_credits (job->spent, job->attempt);
   g_autofree char *new_part = remove_quote (job->reason, printed);
   /* Escape newlines too, so that untrusted text cannot imitate Infinity's own lines. */
   g_autofree char *name = inf_text_make_safe (job->name);
@@ -409,17 +410,12 @@ inf_job_report_end (const InfJobView *job, const char *printed)
     g_string_append_printf (text, " after %s", elapsed);
   else
     g_string_append (text, " before it started");
-  if (job->spent > 0)
-    g_string_append_printf (text, " and cost %s", spent);
-  else
-    g_string_append (text, " and cost nothing");
+  g_string_append_printf (text, " and cost %s", job->spent > 0 ? spent : "nothing");
   if (*reason)
     g_string_append_printf (text, ": %s", reason);
   end_sentence (text);
   if (*steps)
     g_string_append_printf (text, " Workflow: %s.", steps);
-  if (job->is_workflow && job->attempt > 1)
-    g_string_append (text, " Steps that ran again may have appended to files twice.");
   if (*summary)
     g_string_append_printf (text, " Summary: %s", summary);
   end_sentence (text);
@@ -489,7 +485,8 @@ static void
 print_headline (const InfJobView *job)
 {
   g_autoptr (GString) text = g_string_new (NULL);
-  g_autofree char *elapsed = format_elapsed (job), *spent = format_credits (job->spent);
+  g_autofree char *elapsed = format_elapsed (job);
+  g_autofree char *spent = format_credits (job->spent, job->attempt);
   g_autofree char *hosts = inf_cause_format_names (job->hosts);
   const char *preposition = job->state == INF_JOB_DONE      ? "in"
                             : job->state == INF_JOB_RUNNING ? "for"
@@ -712,7 +709,7 @@ inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software
 {
   g_autofree char *text
       = plan->is_possible ? format_plan (plan, TRUE) : inf_job_report_explain_plan (plan);
-  g_autofree char *most = format_credits (plan->worst_case);
+  g_autofree char *most = format_credits (plan->worst_case, 1);
   g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
   g_autofree char *inputs = inf_job_report_describe_inputs (plan);
   g_autofree char *description = software ? describe_software (software) : NULL;

@@ -1,5 +1,7 @@
 #include "libinfinity/views/inf-job-view.h"
 
+#include <glib/gi18n.h>
+
 static const InfField usage_fields[] = {
   { "id", INF_STRING (InfUsageView, id), .help = "The host's peer id" },
   { "name", INF_STRING (InfUsageView, name), .help = "Its name" },
@@ -232,9 +234,15 @@ inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named)
   return g_string_free (g_string_append (text, i < n_paths ? ", …" : ""), n_paths == 0);
 }
 
-/* Returns: (transfer full): the steps and restarts of a workflow, or "" */
+/* Returns: (transfer full): the steps and restarts of a workflow, or "". The outcome warns that a
+ *   restart does not undo appended rows */
 char *
 inf_job_view_describe_workflow (const InfJobView *job)
 {
-  return inf_step_counts_describe (&job->workflow, job->is_workflow ? job->attempt - 1 : 0);
+  guint n_restarts = job->is_workflow ? job->attempt - 1 : 0;
+  g_autofree char *counts = inf_step_counts_describe (&job->workflow, n_restarts);
+
+  if (n_restarts == 0 || job->state < INF_JOB_DONE)
+    return g_steal_pointer (&counts);
+  return g_strdup_printf (_ ("%s (steps may have appended to files twice)"), counts);
 }

@@ -8,7 +8,7 @@ static const InfField output_file_fields[] = {
     .help = "0 for a symbolic link" },
   { "sha256", INF_STRING (InfOutputFileView, sha256),
     .help = "Hexadecimal; empty for a symbolic link" },
-  { "host", INF_STRING (InfOutputFileView, host) },
+  { "host", INF_STRING (InfOutputFileView, host), .help = "Empty if array tasks appended to it" },
 };
 const InfRecordType inf_output_file_view_type
     = { "output file", INF_FIELDS (InfOutputFileView, output_file_fields) };

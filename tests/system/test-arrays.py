@@ -45,6 +45,8 @@ def slurm_script(grid):
     header, *rows = grid.read("table.csv").split()
     expect((header, sorted(rows)), ("n,square", sorted(f"{i},{i * i}" for i in numbers(1, 20))))
     expect(set(grid.tasks(number, "host")), {"elm", "ash"})
+    name = grid.query(f"job show {number}")["name"]
+    expect([file["name"] for file in grid.query(f"results {name}")["outputs"] if not file["host"]], ["table.csv"])
 
 
 def indices_and_variables(grid):

@@ -112,7 +112,8 @@ def make_repeats_a_failed_target(grid):
 def missing_command_in_a_pipe(grid):
     grid.write("program", "dbus-daemon")
     grid.script("all", "sbatch --wrap '$(cat program) --version | sort >out'")
-    expect_in(grid.type("infinity run --host elm --workflow ./all 2>&1"), "1 restart")
+    printed = grid.type("infinity run --quiet --host elm --workflow ./all 2>&1")
+    expect_in(printed, "1 restart (steps may have appended")
     assert grid.read("out")
 
 
@@ -123,7 +124,8 @@ def queue_is_only_for_restarts(grid):
     grid.type("infinity submit --host elm --name queue --workflow ./all")
     await_command_exit(grid, "queue-1")
     grid.finish("queue-1", status=1)
-    expect_in(grid.type("infinity job wait queue-1 2>&1", status=1), "appended to files twice")
+    for printed in grid.type("infinity job wait queue-1 2>&1", status=1), grid.type("infinity job show queue-1"):
+        expect_in(printed, "appended to files twice", " over all attempts")
     expect_in(grid.type("infinity job show queue-1"), "Workflow: 2 of 2 steps, 1 failed, 1 restart")
     expect((grid.read("runs"), grid.read_all(".inf*"), grid.query("job show queue-1")["notice"]), ("all\na\n", {}, ""))
     grid.type("touch fixed; infinity job retry queue-1")

@@ -5,7 +5,6 @@
 #include "grid/software/detect/inf-source-file.h"
 
 #include <glib/gstdio.h>
-#include <string.h>
 
 /* Remembers the software that retries have added for a program, so that its next job needs no
  * retry. Each program has one file, with one item such as "python scipy" per line. Items are names

@@ -5,8 +5,6 @@
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
 
-#include <string.h>
-
 /* The array delivers the checkpoints of a running batch, and its final outputs, in these steps:
  *
  *   keep the log ──▶ commit the new tasks ──▶ merge the changed outputs

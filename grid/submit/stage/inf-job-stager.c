@@ -8,8 +8,6 @@
 #include "grid/submit/job/inf-job-store.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 
-#include <string.h>
-
 /* Puts the files of one attempt into the submitter's store, from which hosts download them. They
  * are the job's inputs as of submission (its snapshot), plus the checkpoint files of earlier
  * attempts. */

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
