@@ -592,6 +592,7 @@ def checkpoints_arrive_early(grid):
     await_value(lambda: len(grid.read_all("*.out")), 4)
     grid.control("kill", "oak")
     grid.control("boot", "oak")
+    expect(grid.count("early-1", "done"), 4)
     assert set(held) <= set(grid.held())
     grid.finish("early-1")
     check_outputs(grid, "early-1", numbers(1, 12))

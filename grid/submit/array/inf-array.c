@@ -380,6 +380,8 @@ on_log_kept (GObject *source, GAsyncResult *result, gpointer user_data)
       if (inf_batch_count_acceptable (batch) == self->n_delivering
           && check_output_limit (self, batch))
         inf_batch_accept (batch, self->table, self->n_delivering, &error);
+      /* After a restart, the stored counts are shown until the node has connected. */
+      inf_job_driver_save (self->driver, NULL);
     }
   if (inf_batch_must_merge (batch))
     inf_db_when_saved (on_committed, self);
