@@ -3,6 +3,7 @@
 #include "client-app/inf-client-notifications.h"
 #include "client-app/inf-client-settings.h"
 #include "client-app/inf-client-window.h"
+#include "common/inf-embedded.h"
 #include "inf-client-resources.h"
 #include "widgets/chat/inf-chat-notifications.h"
 #include "widgets/files/inf-transfer-notifications.h"
@@ -125,7 +126,7 @@ inf_client_application_class_init (InfClientApplicationClass *klass)
 static void
 inf_client_application_init (InfClientApplication *self)
 {
-  g_resources_register (inf_client_get_resource ());
+  g_resources_register (inf_embedded_get (inf_client_get_resource));
   g_application_set_option_context_summary (
       G_APPLICATION (self), _ ("Run programs on the nodes of a grid and monitor their progress."));
 }

@@ -1,5 +1,6 @@
 #include "host-app/inf-host-application.h"
 
+#include "common/inf-embedded.h"
 #include "host-app/inf-host-model.h"
 #include "host-app/inf-host-settings.h"
 #include "host-app/inf-host-window.h"
@@ -190,7 +191,7 @@ inf_host_application_class_init (InfHostApplicationClass *klass)
 static void
 inf_host_application_init (InfHostApplication *self)
 {
-  g_resources_register (inf_host_get_resource ());
+  g_resources_register (inf_embedded_get (inf_host_get_resource));
   g_application_add_main_option_entries (G_APPLICATION (self), options);
   g_application_set_option_context_summary (
       G_APPLICATION (self), _ ("Share this node with a grid and monitor the jobs that run on it."));

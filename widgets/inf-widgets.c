@@ -1,5 +1,6 @@
 #include "widgets/inf-widgets.h"
 
+#include "common/inf-embedded.h"
 #include "widgets/app/inf-gate.h"
 #include "widgets/app/inf-service-page.h"
 #include "widgets/app/inf-sidebar.h"
@@ -61,7 +62,7 @@ inf_widgets_init (void)
   g_autoptr (GtkCssProvider) provider = gtk_css_provider_new ();
 
   /* Without this reference, the linker would drop the resource from the static library. */
-  g_resources_register (inf_widgets_get_resource ());
+  g_resources_register (inf_embedded_get (inf_widgets_get_resource));
   gtk_icon_theme_add_resource_path (gtk_icon_theme_get_for_display (display),
                                     "/org/infinitygrid/widgets/icons");
   gtk_css_provider_load_from_resource (provider, "/org/infinitygrid/widgets/style.css");

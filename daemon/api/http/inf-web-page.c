@@ -1,3 +1,4 @@
+#include "common/inf-embedded.h"
 #include "daemon/api/http/inf-web-private.h"
 #include "libinfinity/views/inf-credits-view.h"
 #include "libinfinity/views/inf-file-view.h"
@@ -39,9 +40,9 @@ static GBytes *
 load (const char *name)
 {
   g_autofree char *path = g_strconcat ("/org/infinitygrid/http/", name, NULL);
+  GResource *resource = inf_embedded_get (inf_http_get_resource);
 
-  return g_resource_lookup_data (inf_http_get_resource (), path, G_RESOURCE_LOOKUP_FLAGS_NONE,
-                                 NULL);
+  return g_resource_lookup_data (resource, path, G_RESOURCE_LOOKUP_FLAGS_NONE, NULL);
 }
 
 static void

@@ -1,5 +1,6 @@
 #include "grid/software/detect/inf-replay.h"
 
+#include "common/inf-embedded.h"
 #include "grid/software/inf-detect-resources.h"
 #include "grid/software/inf-launch-paths.h"
 
@@ -60,7 +61,8 @@ char *
 inf_replay_dup_script (const char *name)
 {
   g_autofree char *path = g_strconcat ("/org/infinitygrid/detect/", name, NULL);
-  g_autoptr (GBytes) bytes = g_resource_lookup_data (inf_detect_get_resource (), path, 0, NULL);
+  GResource *resource = inf_embedded_get (inf_detect_get_resource);
+  g_autoptr (GBytes) bytes = g_resource_lookup_data (resource, path, 0, NULL);
 
   return g_strdup (g_bytes_get_data (bytes, NULL));
 }

@@ -1,7 +1,7 @@
 software_test_env = test_env
 software_test_env.set('INFINITY_LIBEXEC_DIR', meson.project_build_root() / 'grid')
 
-foreach name : ['inf-confined', 'inf-image', 'inf-learned-software', 'inf-manifest', 'inf-missing', 'inf-pack', 'inf-script-scan', 'inf-file-cache']
+foreach name : ['inf-confined', 'inf-image', 'inf-learned-software', 'inf-manifest', 'inf-missing', 'inf-pack', 'inf-replay', 'inf-script-scan', 'inf-file-cache']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_software_dep),
     suite: 'unit', protocol: 'tap', env: software_test_env, depends: infinity_sandbox)
