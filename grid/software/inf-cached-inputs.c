@@ -32,7 +32,7 @@ typedef struct
 {
   InfCacheEntry *entry;
   char *path;
-  InfTreeIndex *index; /* NULL if the tree has not been scanned since the node started */
+  InfTreeIndex *index; /* NULL after a restart, or if the cache has dropped it */
   gboolean is_claimed; /* this lease may change it */
 } Layer;
 
@@ -390,6 +390,7 @@ inf_cached_inputs_free (InfCachedInputs *self)
   g_ptr_array_unref (self->layers);
   g_hash_table_unref (self->wanted);
   g_free (self->project_name);
+  inf_file_cache_limit_idle_indexes (self->cache);
   inf_file_cache_unref (self->cache);
   g_free (self);
 }
@@ -574,10 +575,12 @@ fill_tree (InfCachedInputs *self, const char *spare_path, InfCopy *copy, GError 
       || !write_missing (self, fd, spare_path, copy, error))
     return FALSE;
   set_directory_times (self, fd);
+  gsize index_bytes = inf_tree_index_measure (self->own->index);
 
   g_autoptr (GMutexLocker) locker = inf_file_cache_lock (self->cache);
   g_clear_pointer (&entry->index, g_hash_table_unref);
   entry->index = g_hash_table_ref (self->own->index);
+  entry->index_bytes = index_bytes;
   self->own->is_claimed = FALSE;
   g_atomic_int_set (&entry->is_claimed, FALSE);
   return TRUE;

@@ -44,6 +44,7 @@ typedef enum
  * @tree_bytes: the disk space of the finished tree, without the content that it links to
  * @n_pins: atomic; it only grows while the cache is locked
  * @index: (nullable): the last #InfTreeIndex of a tree of inputs; it is replaced, but never changed
+ * @index_bytes: the memory that @index holds
  * @is_claimed: atomic; whether a lease is changing that tree
  */
 typedef struct
@@ -65,6 +66,7 @@ typedef struct
   gint64 used_unix_us;
   int n_pins;
   GHashTable *index;
+  gsize index_bytes;
   int is_claimed;
 } InfCacheEntry;
 
@@ -100,6 +102,7 @@ gboolean inf_file_cache_check_content (InfFileCache *cache, const InfObject *obj
                                        GError **error);
 void inf_file_cache_release_input (InfFileCache *cache, const InfObject *object,
                                    const InfPeerId *submitter);
+void inf_file_cache_limit_idle_indexes (InfFileCache *cache);
 gboolean inf_cache_entry_write (InfCacheEntry *entry, const char *name, GBytes *bytes,
                                 GError **error);
 

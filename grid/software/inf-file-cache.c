@@ -16,6 +16,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-thread-pool.h"
 #include "common/inf-tree.h"
 #include "grid/software/inf-content-file.h"
 #include "grid/software/inf-pack.h"
@@ -23,6 +24,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glib/gstdio.h>
+#include <malloc.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -31,6 +33,8 @@
 /* These bound the memory and the time that the index takes. */
 #define MAX_ENTRIES 256
 #define MAX_CONTENTS 500000
+/* Enough for about 200,000 files with ordinary paths. */
+#define MAX_IDLE_INDEX_BYTES (64 * 1024 * 1024)
 #define REVIEW_INTERVAL_US (5 * G_TIME_SPAN_MINUTE)
 #define CANCEL_CHECK_US (100 * G_TIME_SPAN_MILLISECOND)
 #define INPUTS_MAX_AGE_US G_TIME_SPAN_DAY
@@ -581,6 +585,58 @@ inf_file_cache_remove_entry (InfFileCache *cache, InfCacheEntry *entry)
   freed_bytes += inf_file_cache_drop_contents (cache, entry, entry->contents->len);
   g_hash_table_remove (cache->entries, entry->name);
   return freed_bytes;
+}
+
+/* Returns: whether an index was dropped */
+static gboolean
+drop_idle_indexes (InfFileCache *cache)
+{
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
+  g_autoptr (GPtrArray) idle = g_ptr_array_new ();
+  gsize kept_bytes = 0;
+  gboolean has_dropped = FALSE;
+  GHashTableIter iter;
+  InfCacheEntry *entry;
+
+  g_hash_table_iter_init (&iter, cache->entries);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&entry))
+    if (entry->index && !is_pinned (cache, entry))
+      g_ptr_array_add (idle, entry);
+  g_ptr_array_sort (idle, compare_last_use);
+  for (guint i = idle->len; i > 0; i--)
+    {
+      entry = idle->pdata[i - 1];
+      if (kept_bytes + entry->index_bytes <= MAX_IDLE_INDEX_BYTES)
+        kept_bytes += entry->index_bytes;
+      else
+        {
+          g_clear_pointer (&entry->index, g_hash_table_unref);
+          has_dropped = TRUE;
+        }
+    }
+  return has_dropped;
+}
+
+static void
+limit_indexes_in_thread (gpointer data)
+{
+  InfFileCache *cache = data;
+  gboolean has_dropped = drop_idle_indexes (cache);
+
+  inf_file_cache_unref (cache);
+  /* An index consists of many small blocks, which glibc would keep. */
+  if (has_dropped)
+    malloc_trim (0);
+}
+
+/* Bounds the memory of the trees that no lease uses. Those that were used last keep their indexes.
+ * The others stay on the disk, and their next lease hashes them again. Doesn't block. */
+void
+inf_file_cache_limit_idle_indexes (InfFileCache *cache)
+{
+  static InfThreadPool pool = { .name = "limit indexes", .max_threads = 1 };
+
+  inf_thread_pool_push (&pool, limit_indexes_in_thread, inf_file_cache_ref (cache));
 }
 
 static gboolean

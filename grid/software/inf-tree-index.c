@@ -11,6 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* For each entry: the headers of its allocations, and its share of the hash table. */
+#define OVERHEAD_BYTES 112
+
 /* Immutable, and shared between the indexes of one tree. */
 typedef struct
 {
@@ -63,6 +66,24 @@ inf_tree_index_add (InfTreeIndex *index, int top_fd, const InfTreeEntry *entry)
 
   if (fstatat (top_fd, entry->path + 1, &info, AT_SYMLINK_NOFOLLOW) == 0)
     insert (index, entry, &info);
+}
+
+/* Returns: about how many bytes of memory @index holds */
+gsize
+inf_tree_index_measure (InfTreeIndex *index)
+{
+  gsize size_bytes = 0;
+  const InfTreeEntry *entry;
+  GHashTableIter iter;
+
+  g_hash_table_iter_init (&iter, index);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&entry))
+    {
+      size_bytes += sizeof (Indexed) + OVERHEAD_BYTES + strlen (entry->path);
+      if (entry->target)
+        size_bytes += strlen (entry->target);
+    }
+  return size_bytes;
 }
 
 static void

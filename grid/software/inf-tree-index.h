@@ -10,4 +10,5 @@ typedef GHashTable InfTreeIndex;
 
 InfTreeIndex *inf_tree_index_new (void);
 InfTreeIndex *inf_tree_index_scan (const char *dir, InfTreeIndex *known, InfCopy *copy);
+gsize inf_tree_index_measure (InfTreeIndex *index);
 void inf_tree_index_add (InfTreeIndex *index, int top_fd, const InfTreeEntry *entry);

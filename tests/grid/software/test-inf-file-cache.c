@@ -1,6 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
-#include "grid/software/inf-file-cache.h"
+#include "grid/software/inf-cached-inputs.h"
+#include "grid/software/inf-file-cache-private.h"
 #include "grid/software/inf-module-dirs.h"
 
 #include <fcntl.h>
@@ -773,6 +774,77 @@ test_inputs_share_the_limit (void)
   g_assert_cmpuint (count_names ("entries"), ==, 1 + 16);
 }
 
+/* Mounts a project that consists of one long link. */
+static InfCachedInputs *
+open_project (const char *project)
+{
+  g_autoptr (GHashTable) wanted = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  char *path = g_strdup_printf ("/%s-%0240d", project, 0);
+  static char target[4001];
+  const InfTreeEntry link = { path, .kind = INF_ENTRY_LINK, .target = target };
+
+  memset (target, 'x', sizeof target - 1);
+  g_hash_table_insert (wanted, path, g_memdup2 (&link, sizeof link));
+  InfCachedInputs *inputs = inf_file_cache_open_inputs (cache, wanted, &alice, project, TRUE, NULL);
+  g_assert_true (inf_cached_inputs_write (inputs, dir, NULL, NULL));
+  return inputs;
+}
+
+/* Needs the lock. */
+static InfCacheEntry *
+find_tree (const char *project)
+{
+  GHashTableIter iter;
+  InfCacheEntry *entry;
+
+  g_hash_table_iter_init (&iter, cache->entries);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&entry))
+    if (g_str_equal (entry->description, project))
+      return entry;
+  g_assert_not_reached ();
+}
+
+static gboolean
+has_index (const char *project)
+{
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
+
+  return find_tree (project)->index != NULL;
+}
+
+/* The index counts as 10,000 such links, or over 40 MB. Creating them would take seconds. */
+static InfCachedInputs *
+open_large_project (const char *project)
+{
+  InfCachedInputs *inputs = open_project (project);
+  g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
+  InfCacheEntry *entry = find_tree (project);
+
+  g_assert_cmpuint (entry->index_bytes, >, 4240 + sizeof (InfTreeEntry));
+  entry->index_bytes *= 10000;
+  return inputs;
+}
+
+static void
+test_idle_indexes_are_bounded (void)
+{
+  g_autoptr (InfCachedInputs) busy = open_large_project ("busy");
+
+  inf_cached_inputs_free (open_large_project ("old"));
+  inf_cached_inputs_free (open_large_project ("new"));
+  gint64 deadline_us = g_get_monotonic_time () + 20 * G_TIME_SPAN_SECOND;
+  while (has_index ("old"))
+    {
+      g_assert_cmpint (g_get_monotonic_time (), <, deadline_us);
+      g_usleep (G_TIME_SPAN_MILLISECOND);
+    }
+  g_assert_true (has_index ("new"));
+  g_assert_true (has_index ("busy"));
+
+  g_autoptr (InfCachedInputs) again = open_project ("old");
+  g_assert_cmpuint (inf_cached_inputs_get_missing (again)->len, ==, 0);
+}
+
 static void
 test_eviction_keeps_pinned_objects (void)
 {
@@ -844,6 +916,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   umask (077);
+  g_setenv ("INFINITY_MOUNT_INPUTS", "1", TRUE);
   for (guint i = 0; i < G_N_ELEMENTS (large); i++)
     memset (large[i], 'a' + (int)i, sizeof large[i] - 1);
 #define ADD(path, func) g_test_add_data_func ("/file-cache/" path, func, run_test)
@@ -872,6 +945,7 @@ main (int argc, char **argv)
   ADD ("inputs-expire-across-restarts", test_inputs_expire_across_restarts);
   ADD ("damaged-inputs-are-replaced", test_damaged_inputs_are_replaced);
   ADD ("inputs-share-the-limit", test_inputs_share_the_limit);
+  ADD ("idle-indexes-are-bounded", test_idle_indexes_are_bounded);
   ADD ("eviction-keeps-pinned-objects", test_eviction_keeps_pinned_objects);
   ADD ("concurrent-use", test_concurrent_use);
   ADD ("module-dirs", test_module_dirs);
