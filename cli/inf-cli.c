@@ -4,6 +4,7 @@
 #include "cli/inf-help.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-command-line.h"
 #include "common/inf-paths.h"
 #include "common/inf-portable.h"
 #include "common/inf-version.h"
@@ -290,6 +291,7 @@ exec_lab (char **argv)
 int
 inf_cli_main (int argc, char **argv)
 {
+  g_auto (GStrv) original = NULL;
   const InfCommand *command;
   const char *implied;
   guint n_words;
@@ -309,6 +311,11 @@ inf_cli_main (int argc, char **argv)
     return exec_lab (argv);
   move_target_option (argc, argv);
   command = inf_command_find (argv + 1, &n_words);
+  if (command && command->takes_secret)
+    {
+      original = inf_command_line_hide (argv, 1 + n_words);
+      argv = original;
+    }
   if (!check_text (argc, argv))
     return command && command->gives_program_status
                ? (int)inf_exit_avoid_program_range (INF_EXIT_USAGE)

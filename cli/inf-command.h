@@ -46,6 +46,7 @@ typedef enum
  * @is_strict: whether the first positional argument ends the options. A "--" that ends the options
  *   is passed to @run before the arguments
  * @takes_value: whether the second argument is a value, which may start with one dash
+ * @takes_secret: whether the arguments are hidden from other users' `ps`
  * @gives_program_status: whether the command exits with the status of the user's program
  * @is_hidden: whether the overview and shell completion omit the command
  * @words: the kind of arguments, for shell completion
@@ -71,6 +72,7 @@ typedef struct
   guint max_arguments;
   gboolean is_strict;
   gboolean takes_value;
+  gboolean takes_secret;
   gboolean gives_program_status;
   gboolean is_hidden;
   InfWords words;

@@ -1,3 +1,4 @@
+#include "common/inf-command-line.h"
 #include "host-app/inf-host-application.h"
 #include "widgets/app/inf-app-start.h"
 
@@ -6,10 +7,12 @@
 int
 main (int argc, char **argv)
 {
+  /* An argument can be an invite. */
+  g_auto (GStrv) arguments = inf_command_line_hide (argv, 1);
   g_autoptr (InfHostApplication) application = NULL;
 
   inf_app_start ();
   g_set_application_name (_ ("Infinity Host"));
   application = inf_host_application_new ();
-  return g_application_run (G_APPLICATION (application), argc, argv);
+  return g_application_run (G_APPLICATION (application), argc, arguments);
 }

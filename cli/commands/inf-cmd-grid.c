@@ -311,13 +311,14 @@ const InfCommand inf_commands_grid[] = {
     .summary = "Join a grid with an invite code or token",
     .details = "INVITE is a code, CODE@HOST[:PORT] from another network, or a token. Without it, "
                "the command prompts for it or reads it from standard input. Prefer that on a "
-               "shared machine, where other users can see command lines. A node that is a copy of "
-               "another node joins with a new identity, which has no passphrase.",
+               "shared machine, where other users can see INVITE while the command starts. A node "
+               "that is a copy of another node joins with a new identity, which has no passphrase.",
     .examples = "infinity grid join k4xm-2f7q-9hte\n"
                 "infinity grid join k4xm-2f7q-9hte@oak.example.org\n"
                 "infinity grid join < token.txt",
     .options = join_options,
     .max_arguments = 1,
+    .takes_secret = TRUE,
     .run = run_join },
   { .name = "grid leave",
     .summary = "Leave the grid (fails while jobs or leases are active)",

@@ -305,6 +305,26 @@ test_join_prompts (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_join_hides_the_invite (Fixture *fixture, gconstpointer data)
+{
+  const char *const arguments[] = { "grid", "join", "--node-name", "elm", "infinity:abc", NULL };
+  g_autoptr (InfCliRun) run = inf_cli_run_start_on_terminal (fixture->dir, 80, NULL, arguments);
+  g_autofree char *path
+      = g_strdup_printf ("/proc/%s/cmdline", g_subprocess_get_identifier (run->process));
+  g_autofree char *words = NULL;
+  gsize size_bytes;
+
+  inf_cli_run_wait_for (run, has_asked_to_join, run);
+  g_assert_true (g_file_get_contents (path, &words, &size_bytes, NULL));
+  g_assert_nonnull (memmem (words, size_bytes, "join", strlen ("join")));
+  g_assert_null (memmem (words, size_bytes, ":abc", strlen (":abc")));
+  g_assert_cmpint (write (run->terminal, "\n", 1), ==, 1);
+  inf_cli_run_wait (run);
+  g_assert_true (
+      inf_fake_node_was_called (fixture->fake, "JoinGrid ('infinity:abc', 'elm', false)"));
+}
+
+static void
 test_invite_prints_the_token_alone (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "grid", "invite", NULL);
@@ -519,6 +539,7 @@ main (int argc, char **argv)
   ADD ("invite-prints-the-token-alone", test_invite_prints_the_token_alone);
   ADD ("join-reads-standard-input", test_join_reads_standard_input);
   ADD ("join-prompts", test_join_prompts);
+  ADD ("join-hides-the-invite", test_join_hides_the_invite);
   ADD ("host-show", test_host_show);
   ADD ("host-set-errors", test_host_set_errors);
   ADD ("job-cancel", test_job_cancel);

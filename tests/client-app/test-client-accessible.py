@@ -62,6 +62,8 @@ def main():
             pass
         with App([infinity_client, "infinity:abc"], environment) as app:
             app.wait_shows("Infinity Is Not Running")
+            with open(f"/proc/{app.process.pid}/cmdline", "rb") as words:
+                assert b"infinity:abc" not in words.read(), "other users can see the invite"
             report.check(app, "service down")
             with serve_contract(client_node, home, "--sign-in") as node:
                 app.wait_shows("Welcome to Infinity")
