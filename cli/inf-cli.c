@@ -5,6 +5,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-command-line.h"
+#include "common/inf-interrupt.h"
 #include "common/inf-paths.h"
 #include "common/inf-portable.h"
 #include "common/inf-version.h"
@@ -284,7 +285,7 @@ exec_lab (char **argv)
 /**
  * inf_cli_main:
  *
- * Runs `infinity`.
+ * Runs `infinity`. If the command was interrupted, the process dies of that signal.
  *
  * Returns: the exit status
  */
@@ -342,5 +343,7 @@ inf_cli_main (int argc, char **argv)
     }
   if (!command)
     return run_incomplete (argv + 1);
-  return inf_cli_run_command (command, argc - (int)n_words, argv + n_words);
+  int status = inf_cli_run_command (command, argc - (int)n_words, argv + n_words);
+  inf_interrupt_finish ();
+  return status;
 }

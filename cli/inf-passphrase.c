@@ -1,6 +1,7 @@
 #include "cli/inf-passphrase.h"
 
 #include "common/inf-error.h"
+#include "common/inf-interrupt.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -42,8 +43,13 @@ read_line (int fd, int interrupt, const char *noun, GError **error)
     {
       if (n_read < 0 && errno == EINTR)
         continue;
-      if (n_read < 0 || length == MAX_BYTES || (guchar)line[length] == interrupt)
+      if (n_read < 0 || length == MAX_BYTES)
         break;
+      if ((guchar)line[length] == interrupt)
+        {
+          inf_interrupt_note_key (fd);
+          break;
+        }
       if (line[length] == '\n')
         {
           line[length] = '\0';

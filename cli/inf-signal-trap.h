@@ -6,7 +6,8 @@
  * InfSignalTrap:
  *
  * While a trap exists, SIGINT and SIGTERM call a function from the main loop. This lets a command
- * cancel its request to infinityd before it exits.
+ * cancel its request to infinityd first. The process dies of the signal when the command has
+ * returned.
  */
 typedef struct _InfSignalTrap InfSignalTrap;
 

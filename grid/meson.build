@@ -46,7 +46,8 @@ infinity_mpi = shared_module('infinity-mpi', 'runtime/mpi/infinity-mpi.c', name_
 static_c_args = ['-fno-sanitize=all']
 static_link_args = ['-static-pie', '-fno-sanitize=all']
 
-infinity_step = executable('infinity-step', step_sources, write_mark_source, include_directories: root_inc,
+infinity_step = executable('infinity-step', step_sources, write_mark_source, '../common/inf-interrupt.c',
+  include_directories: root_inc,
   c_args: static_c_args, link_args: static_link_args, pie: true,
   install: true, install_dir: libexec_dir)
 

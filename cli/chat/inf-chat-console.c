@@ -4,15 +4,14 @@
 #include "cli/chat/inf-chat-text.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-exit.h"
+#include "cli/inf-signal-trap.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-log-sanitizer.h"
-#include "common/inf-signal.h"
 #include "common/record/inf-record-json.h"
 #include "libinfinity/client/inf-reply.h"
 
 #include <errno.h>
 #include <glib-unix.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -436,11 +435,10 @@ read_next (Console *console)
     }
 }
 
-static gboolean
-on_signal (gpointer user_data)
+static void
+on_signal (int number, gpointer user_data)
 {
   g_main_loop_quit (user_data);
-  return G_SOURCE_CONTINUE;
 }
 
 static void
@@ -489,15 +487,10 @@ inf_chat_console (const char *room, gboolean is_json, GError **error)
   console.loop = g_main_loop_new (NULL, FALSE);
   console.people = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   console.input = g_string_new (NULL);
+  g_autoptr (InfSignalTrap) trap = inf_signal_trap_new (TRUE, on_signal, console.loop);
   if (!is_json && isatty (STDIN_FILENO) && inf_terminal_is_stdout ())
     console.screen = inf_chat_screen_new (on_screen, &console);
-  guint signals[]
-      = { inf_signal_add_unless_ignored (SIGTERM, on_signal, console.loop),
-          inf_signal_add_unless_ignored (SIGHUP, on_signal, console.loop),
-          console.screen ? inf_signal_add_unless_ignored (SIGINT, on_signal, console.loop) : 0 };
   g_main_loop_run (console.loop);
-  for (guint i = 0; i < G_N_ELEMENTS (signals); i++)
-    g_clear_handle_id (&signals[i], g_source_remove);
   g_signal_handler_disconnect (connection, closed);
   int status = console.screen && !console.is_over ? INF_EXIT_SUCCESS : console.status;
   console_clear (&console);

@@ -2,6 +2,7 @@
 
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "common/inf-interrupt.h"
 
 #include <glib-unix.h>
 #include <histedit.h>
@@ -160,7 +161,12 @@ handle_key (InfChatScreen *screen, const char *key)
     }
   else if (is_newline)
     enter_line (screen);
-  else if (*key == 'C' - '@' || (*key == 'D' - '@' && count_characters (screen) == 0))
+  else if (*key == 'C' - '@')
+    {
+      inf_interrupt_note_key (STDIN_FILENO);
+      screen->func (NULL, screen->user_data);
+    }
+  else if (*key == 'D' - '@' && count_characters (screen) == 0)
     screen->func (NULL, screen->user_data);
   else if (*key != '\033' || g_regex_match_simple (KNOWN_SEQUENCES, key, 0, 0))
     send_key (screen, *key == '\t' ? " " : key);

@@ -57,6 +57,8 @@ read_input (InfJobChannel *self)
   inf_job_channel_queue (self, INF_STEP_STDIN, data, MAX (n, 0));
   if (n <= 0)
     self->in_fd = -1;
+  else
+    self->last_input = (guint8)data[n - 1];
   return TRUE;
 }
 

@@ -9,6 +9,7 @@
  * @on_output: gets the host's untrusted data, which is empty when a port's server has sent all. It
  *   sets errno on failure
  * @on_poll: (nullable): called before any input is read, and several times a second
+ * @last_input: the last byte that was read from @in_fd, or 0
  *
  * A connection to the step server of a running job. Its functions block.
  */
@@ -20,6 +21,7 @@ struct _InfJobChannel
                          gsize size_bytes);
   void (*on_poll) (InfJobChannel *channel);
   gpointer user_data;
+  guint8 last_input;
 
   /*< private >*/
   int fd;

@@ -4,6 +4,7 @@
 #include "cli/inf-exit.h"
 #include "cli/job/inf-job-channel.h"
 #include "common/inf-fd.h"
+#include "common/inf-interrupt.h"
 #include "common/inf-log-sanitizer.h"
 
 #include <signal.h>
@@ -32,8 +33,8 @@ static void
 on_fatal_signal (int number)
 {
   restore_terminal (TRUE);
-  signal (number, SIG_DFL);
-  raise (number);
+  inf_interrupt_note (number);
+  inf_interrupt_finish ();
 }
 
 static void
@@ -121,5 +122,8 @@ inf_job_exec_run (char **arguments, GError **error)
   int status = inf_job_channel_run (&channel, error);
   if (has_terminal)
     restore_terminal (status < 0 || status > 128);
+  /* In raw mode, Ctrl+C goes to the job's terminal. The command may have handled it there. */
+  if (has_terminal && status == 128 + SIGINT && channel.last_input == saved_mode.c_cc[VINTR])
+    inf_interrupt_note_key (STDIN_FILENO);
   return status;
 }

@@ -64,7 +64,7 @@ on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   g_assert_true (g_subprocess_wait_finish (run->process, result, NULL));
   run->status = g_subprocess_get_if_exited (run->process)
                     ? g_subprocess_get_exit_status (run->process)
-                    : -1;
+                    : -g_subprocess_get_term_sig (run->process);
   run->n_open--;
 }
 
@@ -81,13 +81,13 @@ make_launcher (const char *state_dir)
 }
 
 static InfCliRun *
-launch (GSubprocessLauncher *launcher, const char *const *arguments)
+launch (GSubprocessLauncher *launcher, const char *program, const char *const *arguments)
 {
   InfCliRun *run = g_new0 (InfCliRun, 1);
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();
   g_autoptr (GError) error = NULL;
 
-  g_ptr_array_add (argv, (gpointer)g_getenv ("INFINITY_PROGRAM"));
+  g_ptr_array_add (argv, (gpointer)program);
   for (; *arguments; arguments++)
     g_ptr_array_add (argv, (gpointer)*arguments);
   g_ptr_array_add (argv, NULL);
@@ -127,7 +127,7 @@ start_with_pipes (const char *state_dir, const char *input, gboolean is_read,
   g_assert_true (g_unix_open_pipe (err, FD_CLOEXEC, NULL));
   g_subprocess_launcher_take_stdout_fd (launcher, out[1]);
   g_subprocess_launcher_take_stderr_fd (launcher, err[1]);
-  run = launch (launcher, arguments);
+  run = launch (launcher, g_getenv ("INFINITY_PROGRAM"), arguments);
   g_subprocess_launcher_close (launcher);
   if (is_read)
     watch (run, out[0], run->out);
@@ -163,15 +163,9 @@ inf_cli_run_start_with_input (const char *state_dir, const char *input,
   return start_with_pipes (state_dir, input, TRUE, arguments);
 }
 
-/**
- * inf_cli_run_start_on_terminal:
- * @no_color: (nullable): the value of NO_COLOR
- *
- * Starts `infinity` on a pseudo-terminal that is @width columns wide. All its output goes to @out.
- */
-InfCliRun *
-inf_cli_run_start_on_terminal (const char *state_dir, guint width, const char *no_color,
-                               const char *const *arguments)
+static InfCliRun *
+start_on_terminal (const char *state_dir, guint width, const char *no_color, const char *program,
+                   const char *const *arguments)
 {
   g_autoptr (GSubprocessLauncher) launcher = make_launcher (state_dir);
   struct winsize size = { .ws_row = 24, .ws_col = (unsigned short)width };
@@ -191,11 +185,34 @@ inf_cli_run_start_on_terminal (const char *state_dir, guint width, const char *n
   g_subprocess_launcher_take_stdin_fd (launcher, fcntl (slave, F_DUPFD_CLOEXEC, 3));
   g_subprocess_launcher_take_stdout_fd (launcher, slave);
   g_subprocess_launcher_take_stderr_fd (launcher, fcntl (slave, F_DUPFD_CLOEXEC, 3));
-  run = launch (launcher, arguments);
+  run = launch (launcher, program, arguments);
   g_subprocess_launcher_close (launcher);
   run->terminal = master;
   watch (run, master, run->out);
   return run;
+}
+
+/**
+ * inf_cli_run_start_on_terminal:
+ * @no_color: (nullable): the value of NO_COLOR
+ *
+ * Starts `infinity` on a pseudo-terminal that is @width columns wide. All its output goes to @out.
+ */
+InfCliRun *
+inf_cli_run_start_on_terminal (const char *state_dir, guint width, const char *no_color,
+                               const char *const *arguments)
+{
+  return start_on_terminal (state_dir, width, no_color, g_getenv ("INFINITY_PROGRAM"), arguments);
+}
+
+/* Starts Bash as the foreground process group of a pseudo-terminal, so that typing Ctrl+C works. */
+InfCliRun *
+inf_cli_run_start_script (const char *state_dir, const char *script)
+{
+  const char *const arguments[]
+      = { "--default-signal=INT", "setsid", "--ctty", "bash", "-c", script, NULL };
+
+  return start_on_terminal (state_dir, 80, NULL, "env", arguments);
 }
 
 void

@@ -7,7 +7,7 @@
  * @out: the standard output so far
  * @err: the standard error so far
  * @is_over: whether the process has exited and all its output has been read
- * @status: the exit status, or -1 if a signal killed the process
+ * @status: the exit status, or the negative number of the signal that killed the process
  * @terminal: the pseudo-terminal master, if any; writing to it simulates typing
  *
  * One run of `infinity`.
@@ -29,6 +29,7 @@ InfCliRun *inf_cli_run_start_with_input (const char *state_dir, const char *inpu
                                          const char *const *arguments);
 InfCliRun *inf_cli_run_start_on_terminal (const char *state_dir, guint width, const char *no_color,
                                           const char *const *arguments);
+InfCliRun *inf_cli_run_start_script (const char *state_dir, const char *script);
 void inf_cli_run_free (InfCliRun *run);
 
 void inf_cli_run_wait (InfCliRun *run);

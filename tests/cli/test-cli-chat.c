@@ -111,7 +111,7 @@ test_messages_appear_above_input (Fixture *fixture, gconstpointer data)
   press (run, "\r", "oak: draft\r\n");
   press (run, "\003", "\033[?2004l");
   inf_cli_run_wait (run);
-  g_assert_cmpint (run->status, ==, 0);
+  g_assert_cmpint (run->status, ==, -SIGINT);
 }
 
 static InfCliRun *
@@ -184,6 +184,7 @@ test_signals_restore_the_terminal (Fixture *fixture, gconstpointer data)
       g_assert_cmpuint (mode.c_lflag & (ICANON | ECHO | ISIG), ==, 0);
       g_subprocess_send_signal (run->process, signals[i]);
       inf_cli_run_wait (run);
+      g_assert_cmpint (run->status, ==, -signals[i]);
       g_assert_cmpint (tcgetattr (terminal, &mode), ==, 0);
       g_assert_cmpuint (mode.c_lflag & (ICANON | ECHO | ISIG), ==, ICANON | ECHO | ISIG);
       inf_cli_assert_contains (run->out->str, "\033[?2004l");

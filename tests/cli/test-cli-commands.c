@@ -304,6 +304,19 @@ test_join_prompts (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_fake_node_was_called (fixture->fake, "JoinGrid ('infinity:abc', '', false)"));
 }
 
+/* The prompt reads Ctrl+C as a key, so the terminal sends no signal to the shell. */
+static void
+test_prompt_ends_a_shell_loop (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) shell = inf_cli_run_start_script (
+      fixture->dir, "for i in 1 2; do \"$INFINITY_PROGRAM\" grid join; exit; done");
+
+  inf_cli_run_wait_for (shell, has_prompted, shell);
+  g_assert_cmpint (write (shell->terminal, "\003", 1), ==, 1);
+  inf_cli_run_wait (shell);
+  g_assert_cmpint (shell->status, ==, -SIGINT);
+}
+
 static void
 test_join_hides_the_invite (Fixture *fixture, gconstpointer data)
 {
@@ -539,6 +552,7 @@ main (int argc, char **argv)
   ADD ("invite-prints-the-token-alone", test_invite_prints_the_token_alone);
   ADD ("join-reads-standard-input", test_join_reads_standard_input);
   ADD ("join-prompts", test_join_prompts);
+  ADD ("prompt-ends-a-shell-loop", test_prompt_ends_a_shell_loop);
   ADD ("join-hides-the-invite", test_join_hides_the_invite);
   ADD ("host-show", test_host_show);
   ADD ("host-set-errors", test_host_set_errors);

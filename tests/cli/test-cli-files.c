@@ -169,7 +169,7 @@ test_a_signal_cancels (Fixture *fixture, gconstpointer data)
   inf_cli_run_wait_for (run, is_looking, run);
   g_subprocess_send_signal (run->process, SIGINT);
   inf_cli_run_wait (run);
-  g_assert_cmpint (run->status, ==, 128 + SIGINT);
+  g_assert_cmpint (run->status, ==, -SIGINT);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "CancelTransfer 7"));
 }
 
@@ -187,7 +187,7 @@ interrupt (Fixture *fixture, const char *const *words)
   inf_cli_run_wait_for (run, is_copying, run);
   g_subprocess_send_signal (run->process, SIGINT);
   inf_cli_run_wait (run);
-  g_assert_cmpint (run->status, ==, 128 + SIGINT);
+  g_assert_cmpint (run->status, ==, -SIGINT);
   g_assert_cmpstr (run->out->str, ==, "");
   inf_cli_assert_contains (run->err->str, "ancelled");
   g_assert_true (inf_fake_node_was_called (fixture->fake, "CancelCopy copy"));

@@ -284,6 +284,10 @@ static const End ends[] = {
     1 },
   { "killed", "failed", "'cause': <{'code': <'killed'>, 'signal': <11>}>, 'reason': <'it crashed'>",
     139 },
+  { "exited-with-130", "failed",
+    "'cause': <{'code': <'exited'>, 'status': <130>}>, 'reason': <'x'>", 130 },
+  { "killed-by-sigint", "failed", "'cause': <{'code': <'killed'>, 'signal': <2>}>, 'reason': <'x'>",
+    130 },
   { "hosts", "failed", "'failure': <'NoHosts'>, 'reason': <'none match'>", 125 },
   { "credits", "failed", "'failure': <'NoCredits'>, 'reason': <'spent'>", 125 },
   { "host-lost", "failed", "'failure': <'JobFailed'>, 'exit-status': <1>, 'reason': <'x'>", 125 },
@@ -531,7 +535,7 @@ test_signals_cancel (Fixture *fixture, gconstpointer data)
   g_subprocess_send_signal (run->process, number);
   inf_cli_run_wait (run);
   g_assert_true (is_cancelling (fixture->fake));
-  g_assert_cmpint (run->status, ==, 128 + number);
+  g_assert_cmpint (run->status, ==, -number);
   inf_cli_assert_contains (run->err->str, "Cancelling the job");
   inf_cli_assert_contains (run->err->str, "Job sum-1 was cancelled");
 }
@@ -548,7 +552,22 @@ test_second_signal_exits (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (run->n_open, >, 0);
   g_subprocess_send_signal (run->process, SIGINT);
   inf_cli_run_wait (run);
-  g_assert_cmpint (run->status, ==, 130);
+  g_assert_cmpint (run->status, ==, -SIGINT);
+}
+
+/* Ctrl+C signals the whole process group. Bash continues if its command then exits normally. */
+static void
+test_interrupt_ends_a_shell_loop (Fixture *fixture, gconstpointer data)
+{
+  fixture->fake->on_submitted = start_running;
+  g_autoptr (InfCliRun) shell = inf_cli_run_start_script (
+      fixture->dir, "for i in 1 2; do \"$INFINITY_PROGRAM\" run true; exit; done");
+
+  inf_cli_run_wait_for (shell, has_output, shell);
+  g_assert_cmpint (write (shell->terminal, "\003", 1), ==, 1);
+  inf_cli_run_wait (shell);
+  g_assert_true (is_cancelling (fixture->fake));
+  g_assert_cmpint (shell->status, ==, -SIGINT);
 }
 
 /* In `infinity run … | head`, closing the pipe cancels the job. */
@@ -658,7 +677,7 @@ test_interrupted_follower_leaves_the_job (Fixture *fixture, gconstpointer data)
   inf_cli_run_wait_for (run, has_output, run);
   g_subprocess_send_signal (run->process, SIGINT);
   inf_cli_run_wait (run);
-  g_assert_cmpint (run->status, ==, 130);
+  g_assert_cmpint (run->status, ==, -SIGINT);
   g_assert_false (is_cancelling (fixture->fake));
 }
 
@@ -890,6 +909,7 @@ main (int argc, char **argv)
   ADD ("job-file/in-home", test_job_file_in_home);
   ADD ("job-file/approved", test_job_file_is_approved);
   ADD_WITH ("interrupt-cancels", GINT_TO_POINTER (SIGINT), test_signals_cancel);
+  ADD ("interrupt-ends-a-shell-loop", test_interrupt_ends_a_shell_loop);
   ADD_WITH ("terminate-cancels", GINT_TO_POINTER (SIGTERM), test_signals_cancel);
   ADD_WITH ("hang-up-cancels", GINT_TO_POINTER (SIGHUP), test_signals_cancel);
   ADD ("second-signal-exits", test_second_signal_exits);

@@ -236,6 +236,21 @@ def run_apps(lab, build, out):
         raise DemoError(f"{' and '.join(failed)} failed")
 
 
+class Terminated(BaseException):
+    """Like KeyboardInterrupt, for SIGTERM."""
+
+
+def terminate(*_):
+    raise Terminated
+
+
+def die_of(number):
+    """An exit status would not end a shell loop."""
+    sys.stdout.flush()
+    signal.signal(number, signal.SIG_DFL)
+    signal.raise_signal(number)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--build-dir", required=True)
@@ -244,7 +259,7 @@ def main():
     args = parser.parse_args()
     build, out = os.path.realpath(args.build_dir), os.path.realpath(args.out)
     os.makedirs(out, exist_ok=True)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    signal.signal(signal.SIGTERM, terminate)
     started = time.monotonic()
     lab = Lab(os.path.join(build, "cli", "infinity"), f"demo-{os.getpid()}", out)
     try:
@@ -263,4 +278,6 @@ if __name__ == "__main__":
     except DemoError as error:
         sys.exit(f"demo: {error}")
     except KeyboardInterrupt:
-        sys.exit("demo: interrupted")
+        die_of(signal.SIGINT)
+    except Terminated:
+        die_of(signal.SIGTERM)

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-interrupt.h"
 #include "common/inf-signal.h"
 #include "tests/lab/inf-lab-display.h"
 
@@ -13,6 +14,7 @@
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/signalfd.h>
+#include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -26,6 +28,8 @@ typedef struct
   int signal_fd;
   int master_fd; /* the pseudoterminal's master side, or -1 if there is none */
   gboolean input_open;
+  guint8 last_input;
+  sigset_t forwarded;
 } Attachment;
 
 static int
@@ -60,16 +64,22 @@ forward_signals (Attachment *attachment)
     if (info.ssi_signo == SIGWINCH && attachment->master_fd >= 0)
       copy_window_size (STDIN_FILENO, attachment->master_fd);
     else if (info.ssi_signo != SIGWINCH)
-      inf_lab_process_signal_group (attachment->process, (int)info.ssi_signo, NULL);
+      {
+        sigaddset (&attachment->forwarded, (int)info.ssi_signo);
+        inf_lab_process_signal_group (attachment->process, (int)info.ssi_signo, NULL);
+      }
 }
 
-/* Copies one buffer of data. Returns %FALSE at end of file or on error. */
+/* Copies one buffer of data. Returns %FALSE at end of file or on error.
+ * @ret_last: (out) (optional): the last byte, if there was one */
 static gboolean
-copy_some (int from_fd, int to_fd)
+copy_some (int from_fd, int to_fd, guint8 *ret_last)
 {
   char buffer[4096];
   gssize n = read (from_fd, buffer, sizeof buffer);
 
+  if (n > 0 && ret_last)
+    *ret_last = (guint8)buffer[n - 1];
   return n > 0 ? inf_fd_write_all (to_fd, buffer, (gsize)n) : n < 0 && errno == EINTR;
 }
 
@@ -80,7 +90,7 @@ drain (Attachment *attachment)
   struct pollfd poll_fd = { attachment->master_fd, POLLIN, 0 };
 
   while (attachment->master_fd >= 0 && poll (&poll_fd, 1, 0) > 0
-         && copy_some (attachment->master_fd, STDOUT_FILENO))
+         && copy_some (attachment->master_fd, STDOUT_FILENO, NULL))
     ;
 }
 
@@ -101,9 +111,10 @@ follow (Attachment *attachment, int *ret_status, GError **error)
       if (fds[1].revents)
         forward_signals (attachment);
       if (fds[2].revents & POLLIN)
-        copy_some (attachment->master_fd, STDOUT_FILENO);
+        copy_some (attachment->master_fd, STDOUT_FILENO, NULL);
       if (fds[3].revents)
-        attachment->input_open = copy_some (STDIN_FILENO, attachment->master_fd);
+        attachment->input_open
+            = copy_some (STDIN_FILENO, attachment->master_fd, &attachment->last_input);
       if (fds[0].revents)
         {
           drain (attachment);
@@ -149,6 +160,21 @@ attach_terminal (InfLab *lab, const char *host, InfLabCommand *command, Attachme
   return ended;
 }
 
+/* The command decides whether an interrupt ends it, as it would in a shell. */
+static void
+note_interrupt (const Attachment *attachment, int status)
+{
+  if (!WIFSIGNALED (status))
+    return;
+  int number = WTERMSIG (status);
+  gboolean is_interrupt = number == SIGINT || number == SIGTERM || number == SIGHUP;
+
+  if (is_interrupt && sigismember (&attachment->forwarded, number))
+    inf_interrupt_note (number);
+  else if (number == SIGINT && attachment->last_input == 'C' - '@')
+    inf_interrupt_note_key (STDIN_FILENO);
+}
+
 /**
  * inf_lab_attach:
  * @argv: (array zero-terminated=1): the program and its arguments
@@ -176,6 +202,7 @@ inf_lab_attach (InfLab *lab, const char *host, const char *const *argv, int *ret
   sigset_t old;
   gboolean ended;
 
+  sigemptyset (&attachment.forwarded);
   attachment.signal_fd = catch_signals (&old);
   if (isatty (STDIN_FILENO) && isatty (STDOUT_FILENO))
     {
@@ -186,6 +213,8 @@ inf_lab_attach (InfLab *lab, const char *host, const char *const *argv, int *ret
       attachment.process = inf_lab_exec (lab, host, &command, error);
       ended = attachment.process && follow (&attachment, ret_status, error);
     }
+  if (ended)
+    note_interrupt (&attachment, *ret_status);
   inf_lab_process_free (attachment.process);
   close (attachment.signal_fd);
   sigprocmask (SIG_SETMASK, &old, NULL);

@@ -162,6 +162,19 @@ test_lost_ranks (void)
                  "0\n1\n1\n1\n0\nstatus 1\n3\n0\n");
 }
 
+/* The status of xargs is 125 if its command has died of a signal, and 123 if it has failed. */
+static void
+test_interrupted_launcher (void)
+{
+  grid_write_script (grid, "launcher",
+                     "trap 'exit 1' INT TERM; kill -$SIGNAL $PPID; sleep 1000 & wait");
+  assert_script ("for command in mpirun srun; do\n"
+                 "  echo true | SIGNAL=INT INFINITY_LAUNCHER=./launcher xargs $command; echo $?\n"
+                 "  echo true | SIGNAL=TERM INFINITY_LAUNCHER=./launcher xargs $command; echo $?\n"
+                 "done",
+                 "", "125\n123\n125\n123\nstatus 0\n");
+}
+
 static void
 test_whole_lines (void)
 {
@@ -315,6 +328,7 @@ add_tests (void)
   g_test_add_func ("/batch-steps/input", test_only_the_script_fetches_input);
   g_test_add_func ("/batch-steps/exclusive", test_exclusive);
   g_test_add_func ("/batch-steps/lost-ranks", test_lost_ranks);
+  g_test_add_func ("/batch-steps/interrupted-launcher", test_interrupted_launcher);
   g_test_add_func ("/batch-steps/whole-lines", test_whole_lines);
   g_test_add_func ("/batch-steps/left-behind", test_step_ends_with_its_tasks);
   g_test_add_func ("/batch-steps/append", test_append);

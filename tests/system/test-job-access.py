@@ -88,6 +88,11 @@ enter(b"sleep 1h & exit 7\n", b"")
 assert (shell.wait(), termios.tcgetattr(slave)) == (7, mode)
 assert start("printf", r"\033]0;title\007done\n", stdin=subprocess.DEVNULL).wait() == 0
 assert b"\033]" not in enter(b"", b"done")
+shell = start("sh", "-c", "echo ready; exec sleep 1h")
+enter(b"", b"ready")
+enter(b"\3", b"")
+assert (shell.wait(), termios.tcgetattr(slave)) == (-2, mode)
+assert start("sh", "-c", "exit 130").wait() == 130
 shell = start_shell()
 shell.terminate()
 assert (shell.wait(), termios.tcgetattr(slave)) == (-15, mode)

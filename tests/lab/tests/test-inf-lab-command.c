@@ -112,18 +112,13 @@ test_exec_status (InfLab **fixture, gconstpointer data)
   g_assert_cmpint (run (NULL, NULL, NULL, "exec oak true"), ==, 0);
 }
 
-static void
-test_exec_forwards_signals (InfLab **fixture, gconstpointer data)
+/* Sends SIGTERM to `lab exec` when @script has printed "ready". Returns the wait status. */
+static int
+terminate_exec (const char *script)
 {
   g_autofree char *program = g_test_build_filename (G_TEST_BUILT, "..", "cli", "infinity", NULL);
-  char *argv[] = { program,
-                   (char *)"lab",
-                   (char *)"exec",
-                   (char *)"oak",
-                   (char *)"sh",
-                   (char *)"-c",
-                   (char *)"trap 'exit 42' TERM; echo ready; while :; do sleep 0.01; done",
-                   NULL };
+  char *argv[] = { program,      (char *)"lab", (char *)"exec", (char *)"oak",
+                   (char *)"sh", (char *)"-c",  (char *)script, NULL };
   g_autoptr (GError) error = NULL;
   char text[6];
   int out_fd, status = 0;
@@ -135,8 +130,19 @@ test_exec_forwards_signals (InfLab **fixture, gconstpointer data)
   g_assert_cmpint (read (out_fd, text, sizeof text), ==, 6);
   kill (pid, SIGTERM);
   g_assert_cmpint (waitpid (pid, &status, 0), ==, pid);
-  g_assert_cmpint (WEXITSTATUS (status), ==, 42);
   close (out_fd);
+  return status;
+}
+
+static void
+test_exec_forwards_signals (InfLab **fixture, gconstpointer data)
+{
+  int handled = terminate_exec ("trap 'exit 42' TERM; echo ready; while :; do sleep 0.01; done");
+  int unhandled = terminate_exec ("echo ready; exec sleep 1000");
+
+  g_assert_cmpint (WEXITSTATUS (handled), ==, 42);
+  g_assert_true (WIFSIGNALED (unhandled));
+  g_assert_cmpint (WTERMSIG (unhandled), ==, SIGTERM);
 }
 
 static void

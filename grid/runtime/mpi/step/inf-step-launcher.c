@@ -1,5 +1,6 @@
 #include "grid/runtime/mpi/step/inf-step-launcher.h"
 
+#include "common/inf-interrupt.h"
 #include "grid/runtime/mpi/step/inf-step-frame.h"
 #include "grid/runtime/mpi/step/inf-step-hosts.h"
 #include "grid/runtime/mpi/step/inf-step-processes.h"
@@ -244,6 +245,7 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
   sigset_t signals, original;
   pid_t watcher = 0, failure_watcher = 0;
   int status = -1, failures_fd = -1;
+  bool is_interrupted = false;
 
   /* Hydra can leave ranks waiting forever for one that has failed. */
   if ((inf_step_uses_hydra () || are_independent ())
@@ -277,6 +279,8 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
         watcher = start_watcher (run->number, pid, -1);
       if (number > 0 && number != SIGCHLD)
         kill (pid, number);
+      if (number == SIGINT)
+        is_interrupted = true;
       for (pid_t child; status < 0 && (child = waitpid (-1, &wait_status, WNOHANG)) > 0;)
         if (child == pid)
           status
@@ -291,5 +295,9 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
           }
     }
   inf_step_kill_descendants ();
+  /* Open MPI exits with an ordinary failure after Ctrl+C. Other signals may be a stop notice, after
+   * which a script needs the program's own status. */
+  if (is_interrupted && status != 0)
+    inf_interrupt_note (SIGINT);
   return status;
 }

@@ -15,6 +15,7 @@
  *
  * It is linked statically, because the sandbox may contain any C library, or none. */
 
+#include "common/inf-interrupt.h"
 #include "grid/runtime/mpi/step/inf-step-access.h"
 #include "grid/runtime/mpi/step/inf-step-agent.h"
 #include "grid/runtime/mpi/step/inf-step-batch.h"
@@ -208,7 +209,12 @@ int
 main (int argc, char **argv)
 {
   if (argc > 0 && !strstr (program_invocation_short_name, "step"))
-    return run_command (program_invocation_short_name, argc, argv);
+    {
+      int status = run_command (program_invocation_short_name, argc, argv);
+
+      inf_interrupt_finish ();
+      return status;
+    }
   if (argc == 1)
     return start_job ();
   if (argc > 4 && strcmp (argv[1], "--script") == 0)
