@@ -227,13 +227,16 @@ def unread_data_counts_as_memory(grid):
 
 
 def outage(grid):
+    """A direct connection survives. The job's last connection may be forwarded, because the ranks can
+    resume before the link between their hosts does."""
     job = submit(grid, f"{RANKS} hold")
     held = grid.await_held(1)
+    assert not all(list_sockets(grid).values()), "the held connection is not direct"
     grid.control("cut", "ash")
     grid.release(held)
     await_value(lambda: [peer["state"] for peer in grid.query("peers", "elm") if peer["name"] == "ash"], ["dead"])
     grid.control("heal", "ash")
-    finish(grid, job)
+    grid.type(f"infinity job wait {job}")
 
 
 def address_change(grid):
