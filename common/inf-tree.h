@@ -22,7 +22,8 @@ typedef enum
  * @INF_WRITE_APPENDED: the job only appended to the file
  * @INF_WRITE_UPDATED: the job changed the file in another way, or in several
  *
- * How a job wrote an output file. This is a hint from an untrusted host.
+ * How a job wrote an output file. This is a hint from an untrusted host. For the mode of an input,
+ * see inf_output_rule_is_submitted().
  */
 typedef enum
 {

@@ -3,6 +3,15 @@
 /* Decides what happens when two versions of a file meet: in an array's result, in the inputs of a
  * dependent job, or in the user's folder. Nothing here performs I/O. */
 
+/* Returns whether a submission has read the user's file at the path of @input (nullable). Other
+ * inputs have a write mode. A host chose their name and content, so they prove nothing about a
+ * local file that has the same name. */
+gboolean
+inf_output_rule_is_submitted (const InfTreeEntry *input)
+{
+  return input && input->write_mode == INF_WRITE_UNKNOWN;
+}
+
 /* An input that only grew counts as appended to. Every file starts with an empty input, so the
  * host's report takes precedence there. */
 gboolean

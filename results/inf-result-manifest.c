@@ -127,6 +127,8 @@ static const InfField input_fields[] = {
   { "link", INF_STRING (Input, target), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
   { "modified-unix-ns", INF_INT64 (Input, mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS,
     .flags = INF_FIELD_OPTIONAL },
+  { "write-mode", INF_UINT32 (Input, write_mode), .max = INF_WRITE_UPDATED,
+    .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType input_type
     = { "input file", INF_FIELDS (Input, input_fields), .check = set_kind };

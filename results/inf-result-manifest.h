@@ -119,7 +119,7 @@ typedef struct
  * @spent_ucredits: the total of all attempts
  * @hosts: (element-type InfResultManifestHost): the host of rank 0 comes first
  * @inputs: the submitted versions of the files and links that the job changed, removed or copied,
- * without the program; sorted by path
+ * without the program; sorted by path. See also inf_output_rule_is_submitted()
  * @removed: (array zero-terminated=1): the inputs that the job deleted or renamed
  * @outputs: (element-type InfResultManifestOutput): sorted by path
  * @missing: (element-type InfResultManifestMissing): files that could not be retrieved, up to

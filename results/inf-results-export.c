@@ -130,10 +130,26 @@ has_exported_version (Export *export, const Item *item, InfCopy *copy)
 static gboolean
 is_unsent_own_file (Export *export, const Item *item)
 {
-  if (item->facts.kind != INF_ENTRY_FILE || item->input)
+  if (item->facts.kind != INF_ENTRY_FILE || inf_output_rule_is_submitted (item->input))
     return FALSE;
   g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
   return export->provenance && !inf_provenance_was_delivered (export->provenance, path);
+}
+
+/* Returns whether the input of @item came from a host, while the local file is the user's. Such an
+ * input is only a guess, and gives no right to replace the file or to append to it. */
+static gboolean
+has_guessed_input (Export *export, const Item *item)
+{
+  if (!item->input || inf_output_rule_is_submitted (item->input))
+    return FALSE;
+  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
+  /* Links are not recorded, but an export only creates those that lead to its own files. */
+  if (item->input->kind == INF_ENTRY_LINK)
+    return !inf_provenance_was_delivered (export->provenance, path);
+  if (inf_provenance_is_created (export->provenance, path, NULL))
+    return FALSE;
+  return inf_provenance_get_write_mode (export->provenance, path) != INF_WRITE_APPENDED;
 }
 
 static gboolean
@@ -214,6 +230,7 @@ decide (Export *export, Item *item, InfCopy *copy)
   gboolean is_reachable = inf_tree_stat (export->to_fd, facts->path, &item->existing);
   mode_t mode = item->existing.st_mode;
   inf_autofd int fd = S_ISREG (mode) ? inf_result_file_open (export->to_fd, facts->path, NULL) : -1;
+  gboolean is_guess = has_guessed_input (export, item);
 
   if (mode == 0)
     facts->local = is_reachable ? INF_LOCAL_NOTHING : INF_LOCAL_BLOCKED;
@@ -221,7 +238,8 @@ decide (Export *export, Item *item, InfCopy *copy)
     facts->local = INF_LOCAL_SAME;
   else if (facts->kind == INF_ENTRY_DIRECTORY || !(S_ISREG (mode) || S_ISLNK (mode)))
     facts->local = INF_LOCAL_BLOCKED;
-  else if (input && input->kind == facts->kind && is_identical (export, *input, input->path, copy))
+  else if (input && !is_guess && input->kind == facts->kind
+           && is_identical (export, *input, input->path, copy))
     facts->local = INF_LOCAL_SENT;
   else
     facts->local = INF_LOCAL_DIFFERENT;
@@ -231,7 +249,7 @@ decide (Export *export, Item *item, InfCopy *copy)
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
   facts->local_version = (InfOutputVersion){ 0 };
   facts->was_appended = FALSE;
-  if (fd >= 0 && inf_output_rule_is_appended (facts->version, input))
+  if (fd >= 0 && !is_guess && inf_output_rule_is_appended (facts->version, input))
     {
       g_autofree char *path = g_build_filename (export->real_directory, facts->path, NULL);
 

@@ -114,6 +114,26 @@ def a_later_job_starts_with_delivered_rows(grid):
     expect_lines(grid, "seen", [1, 1, 1, 2])
 
 
+def a_chain_changes_its_own_files(grid):
+    with together(grid) as held:
+        first = submit(grid, "echo head >table; echo 1 | tee best >v1; ln -s v1 latest", held)
+        rows = [submit(grid, f"echo {i} >>table", f"--after {first}") for i in (1, 2, 3)]
+        last = submit(grid, "echo sum >>table; echo 2 | tee best >v2; ln -sf v2 latest", "--after " + ",".join(rows))
+    wait(grid, last)
+    expect_lines(grid, "table", ["head", 1, 2, 3, "sum"])
+    expect_lines(grid, "best latest", [2])
+
+
+def a_later_job_appends_to_an_earlier_input(grid):
+    grid.write("table", "head\n")
+    with together(grid) as held:
+        rows = [submit(grid, f"echo {i} >>table", held) for i in (1, 2)]
+        grid.write(".infinityignore", "table\n")
+        last = submit(grid, "echo sum >>table", "--after " + ",".join(rows))
+    wait(grid, last)
+    expect_lines(grid, "table", ["head", 1, 2, "sum"])
+
+
 def force_replaces_the_last_table(grid):
     for row in 1, 2:
         wait(grid, submit(grid, f"echo {row} >>table", "--force", "out"))
@@ -186,6 +206,7 @@ def only_withheld_data_stays_a_warning(grid):
 if __name__ == "__main__":
     run_cases({"all": [tasks_append, tasks_conflict, interrupted_tasks_append_once, jobs_append,
                        jobs_meet_only_in_a_later_job, a_later_job_starts_with_delivered_rows,
+                       a_chain_changes_its_own_files, a_later_job_appends_to_an_earlier_input,
                        force_replaces_the_last_table, jobs_conflict, jobs_delete_only_earlier_outputs,
                        a_write_beats_a_deletion, tasks_take_the_first_free_folder,
                        only_withheld_data_stays_a_warning]}, n_hosts=3)

@@ -13,6 +13,7 @@
 
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -58,6 +59,8 @@ typedef struct
   gboolean is_delivered;
   gboolean is_appended;
   gboolean has_local_rows; /* it starts with the user's file, and so has all delivered rows */
+  gboolean is_submitted;   /* a submission has read the user's file at its path */
+  gboolean is_in_place;    /* all its versions were copied to that path, from the first one on */
 } Origin;
 
 static gboolean
@@ -191,6 +194,23 @@ needs_success (Handover *self, const InfJob *job)
   return FALSE;
 }
 
+/* Returns whether hosts may get the user's file at the path of @output. A host can choose that
+ * path, and the file is read past all filters. */
+static gboolean
+may_send_local_file (Handover *self, const Output *output, const Origin *origin)
+{
+  InfProvenance *provenance = inf_results_get_provenance (self->results);
+
+  if (origin->is_submitted)
+    return TRUE;
+  if (!origin->is_in_place)
+    return FALSE;
+  if (inf_provenance_get_write_mode (provenance, output->local) == INF_WRITE_APPENDED)
+    return TRUE;
+  g_autofree char *real = realpath (output->local, NULL);
+  return real && inf_provenance_is_created (provenance, real, NULL);
+}
+
 /* Returns: the user's file, if it still is the table that @output was appended to; otherwise -1 */
 static int
 open_local_table (Handover *self, const Output *output, InfMeeting meeting)
@@ -238,17 +258,32 @@ merge_file (Handover *self, Output *output, GError **error)
                     || inf_job_spec_is_checkpoint_file (output->job->spec, output->path),
   };
   gboolean appends = !meeting.is_protected && inf_output_rule_is_appended (meeting.output, base);
-  /* The job's own rows can be copied back only if it starts with the user's order of rows. */
-  inf_autofd int local
-      = appends && is_delivered (output)
-                && (base || !is_listed (output->job->delivery.withheld, output->path))
-                && (!found || before.is_delivered || before.has_local_rows)
-            ? open_local_table (self, output, meeting)
-            : -1;
+  gboolean is_withheld = is_listed (output->job->delivery.withheld, output->path);
+  const InfTreeEntry *own = inf_tree_lookup (self->submitted, path);
   Origin *origin = g_new (Origin, 1);
 
-  *origin = (Origin){ output->job, is_delivered (output), appends, local >= 0 };
+  *origin = (Origin){ output->job, is_delivered (output), appends };
+  if (found)
+    {
+      origin->is_submitted = before.is_submitted;
+      origin->is_in_place = before.is_in_place;
+    }
+  else
+    {
+      origin->is_submitted = inf_output_rule_is_submitted (base) && !output->is_moved;
+      origin->is_in_place = inf_output_rule_is_submitted (base) || !base;
+    }
+  origin->is_submitted |= inf_output_rule_is_submitted (own);
+  origin->is_in_place &= is_delivered (output) && !is_withheld;
   g_hash_table_insert (self->origins, g_strdup (path), origin);
+  /* The job's own rows can be copied back only if it starts with the user's order of rows. */
+  gboolean needs_local_rows = appends && is_delivered (output) && (base || !is_withheld)
+                              && (!found || before.is_delivered || before.has_local_rows);
+  /* A file whose rows the snapshot has already is only compared, and is not sent again. */
+  gboolean uses_local_file
+      = needs_local_rows && (before.has_local_rows || may_send_local_file (self, output, origin));
+  inf_autofd int local = uses_local_file ? open_local_table (self, output, meeting) : -1;
+  origin->has_local_rows = local >= 0;
   if (local >= 0 && !before.has_local_rows)
     {
       output->source = NULL;
@@ -274,7 +309,6 @@ merge_file (Handover *self, Output *output, GError **error)
                                      : inf_result_file_examine (other, other_mode, base);
   meeting.is_equal = inf_object_equal (object, &current->object);
   /* The snapshot may have the rows that an array had delivered by then. */
-  const InfTreeEntry *own = inf_tree_lookup (self->submitted, path);
   gboolean continues_own = own && appends && is_delivered (output)
                            && (!found || output->manifest->is_array)
                            && inf_result_file_starts_with (fd, &own->object);
@@ -528,6 +562,22 @@ compare_ends (gconstpointer a, gconstpointer b)
   return (one->ended_unix_us > other->ended_unix_us) - (one->ended_unix_us < other->ended_unix_us);
 }
 
+/* The job may change a file that only the submission of an earlier job has read. */
+static void
+mark_submitted_files (Handover *self)
+{
+  const InfTree *files = self->snapshot->files->files;
+
+  for (guint i = 0; i < files->len; i++)
+    {
+      InfTreeEntry *file = files->pdata[i];
+      const Origin *origin = g_hash_table_lookup (self->origins, file->path);
+
+      if (file->kind == INF_ENTRY_FILE && origin && origin->is_submitted)
+        file->write_mode = INF_WRITE_UNKNOWN;
+    }
+}
+
 static gboolean
 add_results (Handover *self, GError **error)
 {
@@ -550,6 +600,7 @@ add_results (Handover *self, GError **error)
           && !add_result (self, request->current, error))
         return FALSE;
     }
+  mark_submitted_files (self);
   if (!snapshot->has_earlier_outputs)
     {
       inf_set_strv (&snapshot->warnings, g_new0 (char *, request->warnings->len + 1));

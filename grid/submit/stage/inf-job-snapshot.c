@@ -14,6 +14,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-work-tree.h"
 #include "results/inf-output-filter.h"
+#include "results/inf-output-rule.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -532,6 +533,8 @@ claim_path (GHashTable *is_dir, const InfTreeEntry *entry)
  * Replaces the snapshot's list of files with a sorted one that has @outputs, and lacks the inputs
  * that they remove or that are in their way. The first program is never replaced. The caller must
  * check the new list against %INF_FILE_LIST_MAX_FILES.
+ *
+ * An output passes inf_output_rule_is_submitted() only if it replaces an input that does.
  */
 void
 inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outputs)
@@ -544,8 +547,15 @@ inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outpu
   if (*snapshot->program_path)
     claim_path (is_dir, &(InfTreeEntry){ .path = snapshot->program_path });
   for (guint i = 0; i < outputs->files->len; i++)
-    if (claim_path (is_dir, outputs->files->pdata[i]))
-      inf_tree_add (list->files, outputs->files->pdata[i])->write_mode = INF_WRITE_UNKNOWN;
+    {
+      InfTreeEntry output = *inf_tree_get (outputs->files, i);
+      const InfTreeEntry *input = inf_tree_lookup (inputs->files, output.path);
+      gboolean is_submitted = inf_output_rule_is_submitted (input) && input->kind == output.kind;
+
+      output.write_mode = is_submitted ? INF_WRITE_UNKNOWN : INF_WRITE_UPDATED;
+      if (claim_path (is_dir, &output))
+        inf_tree_add (list->files, &output);
+    }
   for (guint i = 0; i < outputs->removed->len; i++)
     g_hash_table_add (dropped, outputs->removed->pdata[i]);
   for (guint i = 0; i < inputs->files->len; i++)
