@@ -275,6 +275,10 @@ if find_program('rpmbuild', required: false).found()
 endif
 test('grid-secrets', find_program('test-secrets.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+foreach group, suite : {'ways': 'sanitized', 'attacks': 'long'}
+  test('grid-markers-' + group, find_program('test-markers.py'), args: [meson.project_build_root(), group],
+    suite: ['lab', suite], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+endforeach
 test('grid-input-cost', find_program('test-input-cost.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-workflow-steps', find_program('test-workflow-steps.py'), args: meson.project_build_root(),

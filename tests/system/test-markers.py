@@ -1,0 +1,219 @@
+#!/usr/bin/env python3
+"""Checks that a host can neither read nor change the files that a submitter did not send.
+
+usage: test-markers.py BUILD-DIR [GROUP|CASE…]"""
+
+import json
+import os
+import sys
+
+sys.dont_write_bytecode = True
+from array_grid import run_cases
+from dht_grid import HOME, poll
+from markers import FIRST_LINE, Markers, new_marker
+
+# It names only its inputs, and waits until the test releases it.
+SCRIPT = b"""#!/bin/sh
+#SBATCH -n 1 -o /dev/null
+cat input.txt input.zst >/dev/null
+sleep 1h 0 || true
+test ! -e fail
+"""
+WORKFLOW = b"#!/bin/sh\nsbatch --wait job.sh\n"
+HOST = "elm"
+UNSENT = ".env .envrc id_rsa ignored.txt ignored/data.txt sub/.env sub/server.key sub/ignored.txt"
+GUESS = f"echo '{FIRST_LINE.strip()}'"
+
+
+class Submitter:
+    """Submits job.sh from `folder`, which is relative to a new project."""
+
+    def __init__(self, grid, folder="."):
+        self.grid = grid
+        self.markers = Markers(grid, f"{HOME}/{grid.folder.name}/project")
+        self.folder = os.path.normpath(os.path.join(self.markers.project, folder))
+        self.controls = {}
+        self.markers.write(f"{self.folder}/job.sh", SCRIPT, 0o755)
+
+    def type(self, line):
+        return self.grid.type(f"cd {self.folder}; {self.markers.variables}; {line}").strip()
+
+    def submit(self, options="", program="job.sh"):
+        """Each job gets its own controls, so that those of an earlier job cannot stand in for them."""
+        variable = new_marker()
+        controls = self.markers.write_controls(self.folder)
+        job = self.type(f"GREETING={variable} infinity submit --parsable {options} {program}")
+        self.controls[job] = controls | {variable: "GREETING"}
+        return job
+
+    def submit_chain(self, condition, n_jobs, options=""):
+        jobs = [self.submit(options)]
+        while len(jobs) < n_jobs:
+            jobs.append(self.submit(f"{options} --dependency {condition}:{jobs[-1]}"))
+        return jobs
+
+    def run_task(self, job, attack=":", end="kill -PIPE $pid"):
+        """Searches the host once the job runs. The host's owner then types `attack` in the job's folder."""
+        [task] = self.grid.await_held(1, HOST)
+        self.markers.check_hosts(self.controls[job])
+        self.grid.type(f"pid={task.pid}; (cd /proc/$pid/cwd; {attack}); {end}", HOST)
+        poll(lambda: not self.markers.locate(f"/proc/{task.pid}", HOST).exists(), lambda: task)
+
+    def wait(self, job):
+        """An attack may end in a conflict, so the job's status is not checked."""
+        self.type(f"infinity job wait {job} || true")
+        self.markers.check_unchanged()
+
+    def run(self, job, attack=":"):
+        self.run_task(job, attack)
+        self.wait(job)
+
+    def run_chain(self, condition, *attacks, options=""):
+        """Submits a job for each attack, and one more that would get the stolen files."""
+        jobs = self.submit_chain(condition, len(attacks) + 1, options)
+        for job, attack in zip(jobs, [*attacks, ":"]):
+            self.run_task(job, attack)
+        self.wait(jobs[-1])
+
+
+def for_each(names, command):
+    """Returns a shell command that runs `command` with each of the files as $f."""
+    return f"for f in {names}; do mkdir -p $(dirname $f); {command}; done"
+
+
+def plain_from_project(grid):
+    user = Submitter(grid)
+    user.run(user.submit())
+
+
+def plain_from_subfolder(grid):
+    user = Submitter(grid, "sub")
+    user.run(user.submit("--input .."))
+
+
+def plain_from_home(grid):
+    user = Submitter(grid, HOME)
+    user.run(user.submit())
+
+
+def array(grid):
+    """Each task gets the files of the one before it."""
+    user = Submitter(grid)
+    job = user.submit("--array 1-3%1")
+    user.run_task(job, for_each(UNSENT, "touch $f"))
+    user.run_task(job, for_each(UNSENT, "echo >>$f"))
+    user.run(job)
+
+
+def workflow(grid):
+    user = Submitter(grid)
+    user.markers.write(f"{user.folder}/workflow.sh", WORKFLOW, 0o755)
+    user.run(user.submit("--workflow", "./workflow.sh"))
+
+
+def retried_by_the_user(grid):
+    user = Submitter(grid)
+    job = user.submit()
+    user.run(job, "touch fail; " + for_each(UNSENT, "touch $f"))
+    user.controls[job] = user.markers.write_controls(user.folder)
+    user.type(f"infinity job retry {job}")
+    user.run(job, for_each(UNSENT, "echo >>$f"))
+
+
+def retried_automatically(grid):
+    """The second attempt gets the files of the first."""
+    user = Submitter(grid)
+    job = user.submit("--requeue")
+    user.run_task(job, for_each(UNSENT, "touch $f"), end="infinity host pause --stop")
+    grid.type("infinity host resume", HOST)
+    user.run(job, for_each(UNSENT, "echo >>$f"))
+
+
+def http_api(grid):
+    for folder in ".", HOME:
+        user = Submitter(grid, folder)
+        controls = user.markers.write_controls(user.folder)
+        spec = json.dumps({"program": f"{user.folder}/job.sh", "working-dir": user.folder})
+        reply = user.type('curl -sSf -H "Authorization: Bearer $(infinity web token)" "$(infinity web address)/api/jobs" '
+                          f"-H 'Content-Type: application/json' -d '{spec}'")
+        job = json.loads(reply)["name"]
+        user.controls[job] = controls
+        user.run(job)
+        user.type(f"rm -r {user.markers.project}")
+
+
+def dependent_from_home(grid):
+    keys = ".ssh/id_ed25519 .ssh/authorized_keys"
+    Submitter(grid, HOME).run_chain("afterok", for_each(keys, "touch $f"), for_each(keys, "echo >>$f"))
+
+
+def dependent_from_project(grid):
+    Submitter(grid).run_chain("afterok", "touch .env", "echo >>.env")
+
+
+def dependent_after_conflict(grid):
+    Submitter(grid).run_chain("afterany", "touch ignored.txt", "echo >>ignored.txt")
+
+
+def guessed_first_line(grid):
+    """The longer chain must not make the host's file count as sent either."""
+    append = for_each(UNSENT, "echo >>$f")
+    Submitter(grid).run_chain("afterany", for_each(UNSENT, f"{GUESS} >$f"), for_each(UNSENT, "touch $f"), append)
+
+
+def guessed_content(grid):
+    """The host knows a whole file and the target of a link, and then replaces both."""
+    user = Submitter(grid)
+    user.markers.contents[f"{user.folder}/ignored.txt"] = FIRST_LINE.encode()
+    user.markers.write(f"{user.folder}/ignored.txt", FIRST_LINE.encode())
+    user.run_chain("afterany", f"{GUESS} >ignored.txt; ln -sf ignored.txt ignored-link",
+                   "echo evil | tee ignored.txt >new; ln -sf new ignored-link")
+
+
+def dependent_arrays(grid):
+    Submitter(grid).run_chain("afterany", for_each(UNSENT, "touch $f"), for_each(UNSENT, "echo >>$f"),
+                              options="--array 1")
+
+
+def retried_dependent(grid):
+    """A retry restores the inputs of the failed attempt, and the host has made those."""
+    user = Submitter(grid)
+    first, second = user.submit_chain("afterany", 2)
+    user.run_task(first, for_each(UNSENT, "touch $f"))
+    user.run(second, "touch fail; " + for_each(UNSENT, "echo >>$f"))
+    user.controls[second] = user.markers.write_controls(user.folder)
+    user.type(f"infinity job retry {second}")
+    third = user.submit(f"--dependency afterany:{second}")
+    user.run_task(second, for_each(UNSENT, "echo >>$f"))
+    user.run(third)
+
+
+def edited_between_jobs(grid):
+    """The user writes secrets to a file that the first job has created, and to one that it has not."""
+    user = Submitter(grid)
+    first, second, third = user.submit_chain("afterany", 3)
+    user.run(first, "touch credentials .token")
+    for name in "credentials", ".token":
+        user.markers.plant(f"{user.folder}/{name}", 0o600)
+    user.run_task(second, "echo >>credentials; echo >>.token")
+    user.run(third)
+
+
+def ignored_output(grid):
+    """The user ignores an earlier job's file. The lab's only host has cached it, so a marker would not do."""
+    user = Submitter(grid)
+    user.run(user.submit(), f"({GUESS}; {GUESS}; echo secret) >old.txt")
+    user.type("grep secret old.txt; echo old.txt >>.infinityignore")
+    *jobs, last = user.submit_chain("afterany", 4)
+    for job, attack in zip(jobs, [f"{GUESS} >old.txt", f"{GUESS} >>old.txt", "echo >>old.txt"]):
+        user.run_task(job, attack)
+    user.run(last, "if grep secret old.txt; then exit 1; fi")
+
+
+if __name__ == "__main__":
+    os.umask(0o022)
+    run_cases({"ways": [plain_from_project, plain_from_subfolder, plain_from_home, array, workflow,
+                        retried_by_the_user, retried_automatically, http_api,
+                        dependent_from_home, dependent_from_project, dependent_after_conflict],
+               "attacks": [guessed_first_line, guessed_content, dependent_arrays, retried_dependent,
+                           edited_between_jobs, ignored_output]}, n_hosts=2)
