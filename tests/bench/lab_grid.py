@@ -63,6 +63,7 @@ class Lab:
 
     def __init__(self, build_dir, n_hosts=5, name=None, outside=None, bare=False, routers=()):
         self.infinity = os.path.join(os.path.abspath(build_dir), "cli", "infinity")
+        self._lab_program = os.path.join(os.path.abspath(build_dir), "tests", "lab", "infinity-lab")
         self.name = name or f"bench-{os.getpid()}"
         self.n_hosts = n_hosts
         self._routers = routers
@@ -105,7 +106,8 @@ class Lab:
 
     def command(self, host, *command):
         """Returns a command line that runs `command` in a host through `infinity lab exec`."""
-        return [self.infinity, "lab", "exec", "--name", self.name, host, "--", *command]
+        # Tests run thousands of these, and `infinity` would only start this program.
+        return [self._lab_program, "lab", "exec", "--name", self.name, host, "--", *command]
 
     def on(self, host, *command):
         return run(self.command(host, *command))
@@ -127,7 +129,7 @@ class Lab:
                 return
             if time.monotonic() > deadline:
                 sys.exit(f"the nodes disagree after {AGREEMENT_TIMEOUT_S} s: {dict(zip(nodes, views))}")
-            time.sleep(0.05)
+            time.sleep(0.2)
 
     def shares_folders(self):
         """Returns whether jobs can have a shared folder on this machine."""

@@ -46,7 +46,7 @@ client_node = executable('client-node', 'client-node.c', dependencies: client_te
 if xvfb_run.found() and dbus_run_session.found() and has_atspi
   test('client-accessible', desktop_session,
     args: [python_gi.full_path(), files('test-client-accessible.py'), infinity_client, client_node],
-    suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180)
+    suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180, priority: 1)
 endif
 
 # Run from tests/system.

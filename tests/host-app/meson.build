@@ -50,7 +50,7 @@ session_env.set('ADW_DISABLE_PORTAL', '1')
 if xvfb_run.found() and dbus_run_session.found() and has_atspi
   test('host-accessible', desktop_session,
     args: [python_gi.full_path(), files('test-host-accessible.py'), infinity_host, host_node],
-    suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180)
+    suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180, priority: 1)
 endif
 
 # This test starts its own session, because the bus must know where the app is installed.
