@@ -12,6 +12,8 @@ import subprocess
 import sys
 import time
 
+from changed_tests import list_changed_files, select_changed
+
 SOURCE_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 N_CORES = len(os.sched_getaffinity(0))
 NOT_BY_DEFAULT = {"long", "slow"}
@@ -30,6 +32,7 @@ def parse_options():
     parser.add_argument("--timeout-multiplier", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--no-namespaces", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("--list-targets", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--changed-since", help=argparse.SUPPRESS)
     parser.add_argument("--lacking", nargs=2, action="append", default=[], help=argparse.SUPPRESS)
     parser.add_argument("--all", action="store_true", help="include the suites 'long' and 'slow'")
     parser.add_argument("suites", nargs="*", metavar="SUITE", help="run only these suites, in full")
@@ -50,6 +53,8 @@ def select_tests(parser, options):
     for suite in options.suites:
         if suite not in known:
             parser.error(f"unknown suite '{suite}'; the suites are: {', '.join(sorted(known))}")
+    if options.changed_since:
+        tests = select_changed(tests, options.build_dir, list_changed_files(options.changed_since))
     if options.suites:
         return [test for test in tests if test["suite"] & set(options.suites)]
     return [test for test in tests if options.all or not test["suite"] & NOT_BY_DEFAULT]
@@ -57,8 +62,11 @@ def select_tests(parser, options):
 
 def list_targets(options, tests):
     """Returns the Ninja targets that the tests need."""
+    if not tests:
+        return []
     if any("slow" in test["suite"] for test in tests):
-        return ["all", "meson-test-prereq"]  # one of them installs everything
+        # One of them installs everything. Since Meson 1.7, "all" leaves out what only tests need.
+        return ["all", "meson-test-prereq"]
     needed = {target for test in tests for target in test["depends"]}
     return ["demo"] + [os.path.relpath(path, os.path.realpath(options.build_dir))
                        for target in introspect(options, "targets") if target["id"] in needed
@@ -159,7 +167,7 @@ def main():
             lacks[test["name"]] = lack
         else:
             groups.setdefault(group_of(test["suite"], options), []).append(test["name"])
-    if not groups:
+    if not groups and not options.changed_since:
         sys.exit(f"./dev test: none of these tests can run without {' and '.join(set(lacks.values()))}")
     if not options.all and not options.suites:
         os.environ.setdefault("INFINITY_TIMEOUT_SCALE", TIMEOUT_SCALE)

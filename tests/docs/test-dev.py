@@ -28,20 +28,22 @@ case "${0##*/} $*" in
   'ninja '*) seq -f '[%g/100] Compiling' 100; [ "$3" = -n ] || [ -z "$ERROR" ] || ! echo "$ERROR" ;;
 esac
 """
+TESTS = [{"name": "plain", "suite": ["unit"], "priority": 0, "depends": []},
+         {"name": "app", "suite": ["gui"], "priority": 0, "depends": []}]
 
 
 @unittest.skipUnless(shutil.which("dpkg"), "./dev installs only Debian packages")
 class Dev(unittest.TestCase):
     def setUp(self):
         self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in ["dev", "packages.txt", "meson.build", "tests/run-tests.py"]:
+        for name in ["dev", "packages.txt", "meson.build", "tests/run-tests.py", "tests/changed_tests.py"]:
             self.write(name, (ROOT / name).read_text())
         for name in ["bin/id", "bin/apt-get", "bin/apt-cache", "bin/dpkg-query", "bin/meson", "bin/ninja",
                      "build/infinity", "tests/fetch-checkers.sh", "tests/lab/vm/namespaces.sh"]:
             self.write(name, FAKE)
         self.write("installed", "")
-        self.write("meson-info/intro-tests.json", json.dumps([{"name": "plain", "suite": ["unit"], "priority": 0},
-                                                              {"name": "app", "suite": ["gui"], "priority": 0}]))
+        self.write("meson-info/intro-tests.json", json.dumps(TESTS))
+        self.write("meson-info/intro-targets.json", "[]")
         (self.dir / "build/meson-logs").mkdir()
 
     def write(self, name, text):
@@ -96,6 +98,10 @@ class Dev(unittest.TestCase):
         self.assertIn("the demo ran", self.dev("demo", 0, terminal, LACKING="user-mode-linux"))
         self.assertIn(f'"{self.dir.resolve()}/**"', self.read("loaded"))
         self.assertEqual([path.read_text() for path in self.dir.glob("infinity-" + "?" * 12)], [self.read("loaded")])
+
+    def test_check_needs_a_known_commit(self):
+        self.assertIn("cannot find 'origin/main'", self.dev("check", 2))
+        self.assertEqual(self.read("installed"), "")
 
     def test_lacking_package_skips_its_tests(self):
         self.assertIn("skipped: app (needs xdotool)\n1 passed, 0 failed, 1 skipped", self.dev("test", LACKING="xdotool"))

@@ -121,7 +121,7 @@ long = ['grid-accounts', 'grid-address-change', 'grid-administrators', 'grid-bat
   'grid-inputs', 'grid-internet', 'grid-join', 'grid-killed', 'grid-large-files', 'grid-node-loss', 'grid-outage',
   'grid-partition', 'grid-peers', 'grid-planning', 'grid-queue', 'grid-refusal', 'grid-requeue', 'grid-resume',
   'grid-retention', 'grid-sharing', 'grid-suspend', 'grid-udp-blocked']
-# Lab tests of batch jobs, which .ci/run repeats on the other Debian release.
+# Lab tests of batch jobs, which .ci/run --full repeats on the other Debian release.
 batch = ['grid-address-change', 'grid-batch-steps', 'grid-detached', 'grid-job-scripts']
 # Tests that skip some cases if the hosts cannot share a folder.
 fuse = ['grid-batch-steps', 'grid-checkpoint-copies', 'grid-detached', 'grid-job-scripts']

@@ -1,4 +1,4 @@
-# Refuses what a container refuses by default. .ci/run also runs the demo under it.
+# Refuses what a container refuses by default. .ci/run --full also runs the demo under it.
 refuse_namespaces = executable('refuse-namespaces', 'refuse-namespaces.c',
   dependencies: seccomp_dep)
 test('refused', find_program('test-refused.sh'), args: [refuse_namespaces, infinity_exe],
