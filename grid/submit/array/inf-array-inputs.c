@@ -137,7 +137,8 @@ add_files (InfArrayInputs *self, InfFileList *list, const InfTree *files)
                                      inf_tree_add (list->files, files->pdata[i])->path);
 }
 
-/* @files: sorted */
+/* The links must fail inf_output_rule_is_submitted(), because a host may have chosen their paths.
+ * @files: sorted */
 static void
 add_unsent_links (InfArrayInputs *self, InfTree *files)
 {
@@ -146,8 +147,8 @@ add_unsent_links (InfArrayInputs *self, InfTree *files)
 
   for (guint i = 0; files->len < all->len && i < all->len; i++)
     if (!inf_tree_lookup (files, inf_tree_get (all, i)->path))
-      inf_tree_add (links,
-                    &(InfTreeEntry){ inf_tree_get (all, i)->path, UNSENT_TARGET, INF_ENTRY_LINK });
+      inf_tree_add (links, &(InfTreeEntry){ inf_tree_get (all, i)->path, UNSENT_TARGET,
+                                            INF_ENTRY_LINK, .write_mode = INF_WRITE_UPDATED });
   g_ptr_array_extend_and_steal (files, links);
 }
 
