@@ -125,12 +125,12 @@ has_exported_version (Export *export, const Item *item, InfCopy *copy)
   return inf_object_equal (&found, exported);
 }
 
-/* Returns whether the local file of @item was neither sent nor delivered. By guessing its content,
- * a host must not gain the right to replace it with its next checkpoint, or in a retry. */
+/* Returns whether the local file or link of @item was neither sent nor delivered. By guessing its
+ * content, a host must not gain the right to replace it with its next checkpoint, or in a retry. */
 static gboolean
 is_unsent_own_file (Export *export, const Item *item)
 {
-  if (item->facts.kind != INF_ENTRY_FILE || inf_output_rule_is_submitted (item->input))
+  if (item->facts.kind == INF_ENTRY_DIRECTORY || inf_output_rule_is_submitted (item->input))
     return FALSE;
   g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
   return export->provenance && !inf_provenance_was_delivered (export->provenance, path);
