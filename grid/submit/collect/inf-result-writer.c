@@ -18,6 +18,7 @@
 #include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -456,6 +457,29 @@ is_written (Writing *writing)
   return TRUE;
 }
 
+/* A host chose the names of the inputs that earlier jobs delivered. In a destination other than the
+ * project, such a name may be that of a file that was not sent. */
+static void
+mark_delivered_inputs (Writing *writing)
+{
+  g_autofree char *project = realpath (inf_job_spec_get_project_dir (writing->spec), NULL);
+  g_autofree char *to = writing->spec->to ? realpath (writing->spec->to, NULL) : NULL;
+  const InfTree *files = writing->snapshot->files->files;
+
+  if (!project || !to || g_str_equal (project, to))
+    return;
+  g_autoptr (GHashTable) delivered
+      = inf_provenance_list_delivered (inf_results_get_provenance (writing->results), project);
+  for (guint i = 0; i < files->len; i++)
+    {
+      InfTreeEntry *file = files->pdata[i];
+      g_autofree char *path = g_build_filename (project, file->path, NULL);
+
+      if (g_hash_table_contains (delivered, path))
+        file->write_mode = INF_WRITE_UPDATED;
+    }
+}
+
 /* A lost input list is ignored, so that the outputs are still saved. */
 static void
 read_snapshot (Writing *writing)
@@ -465,6 +489,7 @@ read_snapshot (Writing *writing)
 
   if (!snapshot)
     return;
+  mark_delivered_inputs (writing);
   inf_set_strv (&writing->manifest->hidden_names, g_strdupv (snapshot->hidden_names));
   inf_set_strv (&writing->manifest->shell_scripts, g_strdupv (snapshot->shell_scripts));
   inf_set_strv (&writing->manifest->sent_paths, g_strdupv (snapshot->sent_paths));
