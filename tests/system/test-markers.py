@@ -21,6 +21,8 @@ test ! -e fail
 """
 WORKFLOW = b"#!/bin/sh\nsbatch --wait job.sh\n"
 HOST = "elm"
+# Each task of an array with smaller inputs gets all of them.
+MAX_UNDIVIDED_BYTES = 100 * 1024 * 1024
 UNSENT = ".env .envrc id_rsa ignored.txt ignored/data.txt sub/.env sub/server.key sub/ignored.txt"
 GUESS = f"echo '{FIRST_LINE.strip()}'"
 
@@ -58,6 +60,11 @@ class Submitter:
         self.markers.check_hosts(self.controls[job])
         self.grid.type(f"pid={task.pid}; (cd /proc/$pid/cwd; {attack}); {end}", HOST)
         poll(lambda: not self.markers.locate(f"/proc/{task.pid}", HOST).exists(), lambda: task)
+
+    def interrupt(self, job, attack=":"):
+        """Makes the submitter start a new attempt, or a new batch of an array."""
+        self.run_task(job, attack, end="infinity host pause --stop")
+        self.grid.type("infinity host resume", HOST)
 
     def wait(self, job):
         """An attack may end in a conflict, so the job's status is not checked."""
@@ -124,8 +131,7 @@ def retried_automatically(grid):
     """The second attempt gets the files of the first."""
     user = Submitter(grid)
     job = user.submit("--requeue")
-    user.run_task(job, for_each(UNSENT, "touch $f"), end="infinity host pause --stop")
-    grid.type("infinity host resume", HOST)
+    user.interrupt(job, for_each(UNSENT, "touch $f"))
     user.run(job, for_each(UNSENT, "echo >>$f"))
 
 
@@ -210,10 +216,53 @@ def ignored_output(grid):
     user.run(last, "if grep secret old.txt; then exit 1; fi")
 
 
+def file_of_another_task(grid):
+    """A batch gets links in place of the files of other tasks, even of those that a host has made."""
+    user = Submitter(grid)
+    for folder in "run1", "run2":
+        user.markers.write(f"{user.folder}/{folder}/data", bytes(MAX_UNDIVIDED_BYTES))
+    user.markers.plant(f"{user.folder}/run1/.env")
+    first = user.submit()
+    tasks = user.submit(f"--dependency afterany:{first} --each 'run?/' --array 1-2%1", "job.sh {}")
+    third = user.submit(f"--dependency afterany:{tasks}")
+    last = user.submit(f"--dependency afterany:{third}")
+    user.run_task(first, "mkdir run1/.env")
+    user.run_task(tasks)
+    user.interrupt(tasks)
+    user.run_task(tasks, "test -L run1/.env || exit 1; rm run1/.env; touch run1/.env")
+    user.run_task(third, "echo >>run1/.env")
+    user.run(last)
+
+
+def guessed_link_in_array(grid):
+    user = Submitter(grid)
+    job = user.submit("--array 1-2%1")
+    user.run_task(job, "ln -s ignored.txt ignored-link")
+    user.interrupt(job)
+    user.run(job, "echo evil >new; ln -sf new ignored-link")
+
+
+def guessed_link_in_retry(grid):
+    user = Submitter(grid)
+    job = user.submit()
+    user.run(job, "touch fail; ln -s ignored.txt ignored-link")
+    user.controls[job] = user.markers.write_controls(user.folder)
+    user.type(f"infinity job retry {job}")
+    user.run(job, "echo evil >new; ln -sf new ignored-link")
+
+
+def other_destination(grid):
+    """The host's file becomes a real input, and has the name of a private file in the next destination."""
+    user = Submitter(grid)
+    user.run(user.submit(), "touch server.key")
+    user.run(user.submit("--to sub"), "echo evil >>server.key")
+
+
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"ways": [plain_from_project, plain_from_subfolder, plain_from_home, array, workflow,
                         retried_by_the_user, retried_automatically, http_api,
                         dependent_from_home, dependent_from_project, dependent_after_conflict],
                "attacks": [guessed_first_line, guessed_content, dependent_arrays, retried_dependent,
-                           edited_between_jobs, ignored_output]}, n_hosts=2)
+                           edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
+                           guessed_link_in_retry, other_destination]}, n_hosts=2)
