@@ -137,17 +137,18 @@ is_unsent_own_file (Export *export, const Item *item)
 }
 
 /* Returns whether the input of @item came from a host, while the local file is the user's. Such an
- * input is only a guess, and gives no right to replace the file or to append to it. */
+ * input is only a guess, and gives no right to replace the file or to append to it.
+ * @content: (nullable): that of the local file, if it is known */
 static gboolean
-has_guessed_input (Export *export, const Item *item)
+has_guessed_input (Export *export, const Item *item, const InfObject *content)
 {
   if (!item->input || inf_output_rule_is_submitted (item->input))
     return FALSE;
   g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
-  /* Links are not recorded, but an export only creates those that lead to its own files. */
+  /* Links are not recorded, so one that leads to a delivered file counts as a job's. */
   if (item->input->kind == INF_ENTRY_LINK)
     return !inf_provenance_was_delivered (export->provenance, path);
-  if (inf_provenance_is_created (export->provenance, path, NULL))
+  if (inf_provenance_is_created (export->provenance, path, content))
     return FALSE;
   return inf_provenance_get_write_mode (export->provenance, path) != INF_WRITE_APPENDED;
 }
@@ -230,7 +231,6 @@ decide (Export *export, Item *item, InfCopy *copy)
   gboolean is_reachable = inf_tree_stat (export->to_fd, facts->path, &item->existing);
   mode_t mode = item->existing.st_mode;
   inf_autofd int fd = S_ISREG (mode) ? inf_result_file_open (export->to_fd, facts->path, NULL) : -1;
-  gboolean is_guess = has_guessed_input (export, item);
 
   if (mode == 0)
     facts->local = is_reachable ? INF_LOCAL_NOTHING : INF_LOCAL_BLOCKED;
@@ -238,8 +238,8 @@ decide (Export *export, Item *item, InfCopy *copy)
     facts->local = INF_LOCAL_SAME;
   else if (facts->kind == INF_ENTRY_DIRECTORY || !(S_ISREG (mode) || S_ISLNK (mode)))
     facts->local = INF_LOCAL_BLOCKED;
-  else if (input && !is_guess && input->kind == facts->kind
-           && is_identical (export, *input, input->path, copy))
+  else if (input && input->kind == facts->kind && is_identical (export, *input, input->path, copy)
+           && !has_guessed_input (export, item, &input->object))
     facts->local = INF_LOCAL_SENT;
   else
     facts->local = INF_LOCAL_DIFFERENT;
@@ -249,7 +249,8 @@ decide (Export *export, Item *item, InfCopy *copy)
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
   facts->local_version = (InfOutputVersion){ 0 };
   facts->was_appended = FALSE;
-  if (fd >= 0 && !is_guess && inf_output_rule_is_appended (facts->version, input))
+  if (fd >= 0 && inf_output_rule_is_appended (facts->version, input)
+      && !has_guessed_input (export, item, NULL))
     {
       g_autofree char *path = g_build_filename (export->real_directory, facts->path, NULL);
 
