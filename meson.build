@@ -78,8 +78,9 @@ configure_file(output: 'config.h', configuration: config)
 
 root_inc = include_directories('.')
 # Meson precompiles a header once for each target, so only libraries with many sources gain from it.
-gio_pch = meson.current_source_dir() / 'common/pch/inf-gio-pch.h'
-gtk_pch = meson.current_source_dir() / 'widgets/pch/inf-gtk-pch.h'
+# Use relative paths: with an absolute one, ccache could reuse nothing in another copy of the tree.
+gio_pch = 'common/pch/inf-gio-pch.h'
+gtk_pch = 'widgets/pch/inf-gtk-pch.h'
 # Without this, ccache would not notice a change in a header that was precompiled.
 add_project_arguments(cc.get_supported_arguments('-fpch-deps'), language: 'c')
 gnome = import('gnome')

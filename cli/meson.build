@@ -71,7 +71,7 @@ user_unit.set_quoted('INF_USER_UNIT',
 configure_file(output: 'inf-user-unit.h', configuration: user_unit)
 
 cli_lib = static_library('inf-cli', cli_src,
-  c_pch: gio_pch,
+  c_pch: '..' / gio_pch,
   include_directories: root_inc, dependencies: cli_deps)
 cli_dep = declare_dependency(
   link_with: cli_lib, include_directories: root_inc, dependencies: cli_deps)

@@ -41,7 +41,7 @@ client_lib = static_library('inf-client',
   'submit/inf-submit-call.c',
   'submit/inf-task-tiles.c',
   client_resources,
-  c_pch: gtk_pch,
+  c_pch: '..' / gtk_pch,
   dependencies: widgets_dep)
 
 client_dep = declare_dependency(

@@ -53,7 +53,7 @@ common_lib = static_library('inf-common',
   'record/inf-record-schema.c',
   'record/inf-socket-message.c',
   include_directories: root_inc,
-  c_pch: gio_pch,
+  c_pch: '..' / gio_pch,
   dependencies: [gio_dep, crypto_dep, json_dep])
 
 common_dep = declare_dependency(

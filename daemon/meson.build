@@ -93,7 +93,7 @@ daemon_lib = static_library('inf-daemon', http_resources,
   'owner/inf-owner-rules.c',
   'owner/inf-owner.c',
   'owner/inf-sensors.c',
-  c_pch: gio_pch,
+  c_pch: '..' / gio_pch,
   dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, membership_dep, registry_dep, dht_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 
 daemon_dep = declare_dependency(

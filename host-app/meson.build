@@ -20,7 +20,7 @@ host_lib = static_library('inf-host',
   'jobs/inf-lease-window.c',
   'inf-usage.c',
   host_resources,
-  c_pch: gtk_pch,
+  c_pch: '..' / gtk_pch,
   dependencies: widgets_dep)
 
 host_dep = declare_dependency(

@@ -16,7 +16,7 @@ results_lib = static_library('inf-results',
   'inf-results-deletion.c',
   'inf-results-export.c',
   'inf-results.c',
-  c_pch: gio_pch,
+  c_pch: '..' / gio_pch,
   dependencies: [identity_dep, db_dep, spec_dep, json_dep, archive_dep])
 
 results_dep = declare_dependency(

@@ -86,7 +86,7 @@ widgets_lib = static_library('inf-widgets',
   'preview/inf-preview-kind.c',
   'preview/inf-preview-load.c',
   widgets_resources,
-  c_pch: gtk_pch,
+  c_pch: '..' / gtk_pch,
   c_args: apps_args, include_directories: root_inc, dependencies: widgets_deps)
 
 widgets_dep = declare_dependency(

@@ -23,7 +23,7 @@ files_lib = static_library('inf-files',
   'swarm/inf-tracker.c',
   'swarm/inf-swarm-plan.c',
   'swarm/inf-swarm.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [rpc_dep, soup_dep, zstd_dep])
 
 files_dep = declare_dependency(

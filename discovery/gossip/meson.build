@@ -50,7 +50,7 @@ gossip_lib = static_library('inf-gossip',
   'swim/inf-swim-suspects.c',
   'swim/inf-swim-sync.c',
   'swim/inf-want-list.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [identity_dep, math_dep])
 
 gossip_dep = declare_dependency(

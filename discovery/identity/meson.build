@@ -22,7 +22,7 @@ identity_lib = static_library('inf-identity',
   'inf-statement-batch.c',
   'inf-statement-set.c',
   'inf-statement.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [common_dep, sodium_dep])
 
 identity_dep = declare_dependency(

@@ -41,7 +41,7 @@ link_lib = static_library('inf-link',
   'transport/inf-link-circuits.c',
   'transport/inf-link-dialer.c',
   'transport/inf-link-tcp.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [identity_dep, gio_dep, ssh_dep, threads_dep])
 
 link_dep = declare_dependency(

@@ -9,7 +9,7 @@ registry_lib = static_library('inf-registry',
   'file-search/inf-search.c',
   'file-search/inf-searcher.c',
   'inf-election.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [files_dep, gossip_dep])
 
 registry_dep = declare_dependency(

@@ -14,7 +14,7 @@ grid_chat_lib = static_library('inf-grid-chat',
   'inf-chat-session.c',
   'inf-chat-wire.c',
   'inf-chat.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [job_context_dep, grid_mpi_dep, rpc_dep, db_dep, sodium_dep])
 
 grid_chat_dep = declare_dependency(

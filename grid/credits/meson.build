@@ -10,7 +10,7 @@ grid_credits_lib = static_library('inf-grid-credits',
   'inf-ledger.c',
   'inf-pair-record.c',
   'inf-pair-sync.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [grid_lease_dep, dht_dep])
 
 grid_credits_dep = declare_dependency(

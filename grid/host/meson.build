@@ -32,7 +32,7 @@ grid_host_lib = static_library('inf-grid-host',
   'stage/inf-host-disk.c',
   'stage/inf-lease-dir.c',
   'stage/inf-lease-files.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [job_context_dep, grid_folder_dep, grid_internet_dep, grid_mpi_dep])
 
 grid_host_dep = declare_dependency(

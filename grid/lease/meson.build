@@ -13,7 +13,7 @@ grid_lease_lib = static_library('inf-grid-lease',
   'inf-stored-list.c',
   'inf-tree-download.c',
   'inf-voucher.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [grid_net_dep, files_dep, rpc_dep])
 
 grid_lease_dep = declare_dependency(

@@ -54,7 +54,7 @@ grid_software_lib = static_library('inf-grid-software', detect_resources,
   'detect/inf-source-file.c',
   'detect/inf-trust.c',
   c_args: '-DINF_MULTIARCH="@0@"'.format(multiarch),
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: grid_software_deps)
 
 grid_software_dep = declare_dependency(

@@ -58,7 +58,7 @@ grid_submit_lib = static_library('inf-grid-submit',
   'stage/inf-input-staging.c',
   'stage/inf-stored-output.c',
   'stage/inf-tree-upload.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: [job_context_dep, grid_job_dep, grid_mpi_dep])
 
 grid_submit_dep = declare_dependency(

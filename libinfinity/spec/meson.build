@@ -27,7 +27,7 @@ spec_lib = static_library('inf-spec',
   'inf-unsent-arguments.c',
   'inf-work-tree.c',
   'inf-workflow-files.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: views_dep)
 
 spec_dep = declare_dependency(

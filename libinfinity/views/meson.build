@@ -23,7 +23,7 @@ views_lib = static_library('inf-views',
   'host/inf-hours-text.c',
   'host/inf-remote.c',
   'host/inf-settings.c',
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: common_dep)
 
 views_dep = declare_dependency(

@@ -11,7 +11,7 @@ lab_lib = static_library('inf-lab',
   'inf-lab-rules.c',
   'inf-lab-text-fd.c',
   include_directories: root_inc,
-  c_pch: gio_pch,
+  c_pch: '../..' / gio_pch,
   dependencies: common_dep)
 
 lab_dep = declare_dependency(

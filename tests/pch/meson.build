@@ -22,7 +22,7 @@ foreach header, modules : test_headers
   # Other compilers name their precompiled headers differently.
   if cc.get_id() == 'gcc' and get_option('b_pch')
     name = fs.stem(header)
-    program = executable(name, 'empty.c', c_pch: header, dependencies: [flags, get_variable(modules[0] + '_dep')
+    program = executable(name, 'empty.c', c_pch: '../..' / header, dependencies: [flags, get_variable(modules[0] + '_dep')
       .partial_dependency(compile_args: true, includes: true)])
     flags = declare_dependency(
       compile_args: [test_args, '--include=tests/pch' / name + '.p' / fs.name(header)],

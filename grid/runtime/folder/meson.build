@@ -16,7 +16,7 @@ grid_folder_lib = static_library('inf-grid-folder',
   'inf-folder-wait.c',
   write_mark_source,
   include_directories: root_inc,
-  c_pch: gio_pch,
+  c_pch: '../../..' / gio_pch,
   dependencies: [glib_dep, threads_dep])
 
 grid_folder_dep = declare_dependency(

@@ -11,7 +11,7 @@ grid_sandbox_lib = static_library('inf-grid-sandbox',
   'inf-sandbox.c',
   'inf-tcp-syn.c',
   include_directories: root_inc,
-  c_pch: gio_pch,
+  c_pch: '../../..' / gio_pch,
   dependencies: [common_dep, grid_software_dep])
 
 grid_sandbox_dep = declare_dependency(
@@ -45,7 +45,7 @@ grid_sandbox_helper_lib = static_library('inf-grid-sandbox-helper',
   'helper/inf-system-tree.c',
   'helper/inf-trapped-call.c',
   include_directories: root_inc,
-  c_pch: gio_pch,
+  c_pch: '../../..' / gio_pch,
   dependencies: [common_dep, grid_folder_dep, mnl_dep, seccomp_dep, systemd_dep])
 
 grid_sandbox_helper_dep = declare_dependency(

@@ -17,7 +17,7 @@ grid_job_lib = static_library('inf-grid-job',
   'inf-run.c',
   'inf-task-catalog.c',
   'inf-task-form.c',
-  c_pch: gio_pch,
+  c_pch: '../../..' / gio_pch,
   dependencies: grid_software_dep)
 
 grid_job_dep = declare_dependency(
