@@ -438,6 +438,12 @@
       <arg name="copy" type="s" direction="in"/>
       <arg name="preview" type="a{sv}" direction="out"/>
     </method>
+    <!-- Saves the user's approval of OFFERS, which come from Preview, for all jobs of the project
+         of SPEC. Submit fails with NeedsApproval while a job has an offer that is not approved. -->
+    <method name="Approve">
+      <arg name="spec" type="a{sv}" direction="in"/>
+      <arg name="offers" type="aa{sv}" direction="in"/>
+    </method>
     <!-- Submits a job. It copies the program and the input files before it returns, so call it
          without a timeout. COPY is described in Copies1; closing the connection also cancels
          the call. N_SKIPPED entries of input folders were not sent, and SKIPPED lists the first

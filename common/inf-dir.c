@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 
 /* Does not follow @name if it is a link. Sets errno on failure. */
 DIR *
@@ -33,4 +34,29 @@ inf_dir_has_entry (const char *dir, const char *name)
   g_autofree char *path = g_build_filename (dir, name, NULL);
 
   return g_file_test (path, G_FILE_TEST_EXISTS);
+}
+
+/**
+ * inf_dir_identify:
+ * @dir_fd: where a relative @path starts, or `AT_FDCWD`
+ * @path: links are followed; "" is @dir_fd itself
+ *
+ * Tells a directory from a later one at the same path, by its inode and its birth time. The device
+ * is left out, because its number can change after a restart. Without birth times, inode numbers
+ * may not be stable either, as on FAT and many FUSE file systems, so all directories look alike.
+ *
+ * Returns: (transfer full) (nullable): a text to compare, or %NULL if @path is not a directory
+ */
+char *
+inf_dir_identify (int dir_fd, const char *path)
+{
+  struct statx info;
+
+  if (statx (dir_fd, path, AT_EMPTY_PATH, STATX_TYPE | STATX_INO | STATX_BTIME, &info) != 0
+      || !S_ISDIR (info.stx_mode))
+    return NULL;
+  if (!(info.stx_mask & STATX_BTIME))
+    return g_strdup ("unknown");
+  return g_strdup_printf ("%llu-%lld.%09u", (unsigned long long)info.stx_ino,
+                          (long long)info.stx_btime.tv_sec, info.stx_btime.tv_nsec);
 }

@@ -233,10 +233,9 @@ confirm_low_balance (const InfPlanView *plan, GError **error)
                         "--max-price to accept the risk");
 }
 
-/* Refuses a task's unsuitable input, warns about its large result, and asks before a large
- * directory is sent that the user did not name. */
+/* Refuses a task's unsuitable input, and warns about its large result. */
 static gboolean
-check_inputs (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
+check_inputs (const InfPlanView *plan, GError **error)
 {
   g_autofree char *result_size = inf_quantity_format_size (plan->large_result_bytes);
 
@@ -244,19 +243,7 @@ check_inputs (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID, "%s", plan->reason);
   if (plan->large_result_bytes > 0)
     inf_terminal_message ("Warning: the result will need about %s of disk space.", result_size);
-  if (inf_job_options.is_dry_run || !spec->is_folder_implied
-      || (spec->is_script && !spec->is_workflow) || plan->is_large_by_outputs
-      || !inf_project_folder_is_large (plan->n_input_files, plan->input_bytes))
-    return TRUE;
-  g_autofree char *amount = inf_job_report_describe_inputs (plan);
-  const char *folder = spec->project_dir ?: "the current directory";
-  g_autofree char *word = spec->project_dir ? g_shell_quote (folder) : g_strdup (".");
-  g_autofree char *question = g_strdup_printf ("Send %s, with %s?", folder, amount);
-  return inf_terminal_confirm (question)
-         || inf_error_set (
-             error, INF_ERROR_DENIED,
-             "%s has %s; add --input %s to send it, or exclude files in .infinityignore", folder,
-             amount, word);
+  return TRUE;
 }
 
 static gboolean
@@ -340,7 +327,7 @@ check_plan (InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  if (!plan || !check_inputs (spec, plan, error) || !warn_of_unknown_excluded (spec, error))
+  if (!plan || !check_inputs (plan, error) || !warn_of_unknown_excluded (spec, error))
     return NULL;
   /* With whole hosts, only the plan shows that the job is too small for its script. */
   if (!plan->is_possible && inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS)
@@ -383,7 +370,7 @@ run_dry (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  return plan && check_inputs (spec, plan, error) && inf_job_preview_print (spec, plan, error)
+  return plan && check_inputs (plan, error) && inf_job_preview_print (spec, plan, error)
              ? INF_EXIT_SUCCESS
              : fail_submission (spec, error);
 }
@@ -488,9 +475,6 @@ path_warnings_print (const InfJobSpec *spec, GError **error)
   if (!has_working_dir && !inf_list_options.is_quiet)
     inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "
                           "directory is a system directory or has an unprintable name.");
-  g_autofree char *project = inf_text_make_safe (inf_job_spec_get_project_dir (spec));
-  if (spec->project_dir && spec->is_folder_implied)
-    inf_terminal_message ("The project folder is %s, because the script changes to it.", project);
   if (inf_project_folder_sends_history (spec))
     inf_terminal_message ("Warning: .git sends the project's whole history to the hosts.");
   /* A directive can request this, so the command line may not show it. */

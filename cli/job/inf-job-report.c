@@ -812,13 +812,12 @@ inf_job_report_json (const InfJobView *job)
   inf_terminal_print (json);
 }
 
-/* Prints the inputs that were skipped. With --quiet, those are only the visible ones. */
+/* Prints the skipped inputs that the command or a script names. */
 void
 inf_job_report_skipped (const InfJobView *job)
 {
-  g_autofree char *names = inf_job_view_join_skipped (
-      job->skipped, inf_list_options.is_quiet ? job->n_skipped_visible : job->n_skipped,
-      MAX_SKIPPED);
+  g_autofree char *names
+      = inf_job_view_join_skipped (job->skipped, job->n_skipped_named, MAX_SKIPPED);
 
   if (names)
     inf_terminal_message ("Skipped %s (to send a skipped path, add it with --input).", names);

@@ -110,6 +110,29 @@ inf_job_spec_has_input (const InfJobSpec *spec, const char *path)
   return FALSE;
 }
 
+static gboolean
+is_in_chosen_input (const InfJobSpec *spec, const char *path)
+{
+  for (char **input = spec->chosen_inputs; input && *input; input++)
+    if (inf_path_is_within (path, *input))
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns: whether the canonical local @path is an input or lies in one. It may still be skipped */
+gboolean
+inf_job_spec_sends_path (const InfJobSpec *spec, const char *path)
+{
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (input->path && inf_path_is_within (path, input->path))
+        return TRUE;
+    }
+  return is_in_chosen_input (spec, path);
+}
+
 /* Returns: (transfer full) (nullable): the local path of the job's file @name */
 char *
 inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name)
@@ -125,7 +148,7 @@ inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name)
       if (inf_path_is_within (place, top))
         return g_build_filename (input->path, inf_path_get_below (place, top), NULL);
     }
-  return NULL;
+  return is_in_chosen_input (spec, place) ? g_steal_pointer (&place) : NULL;
 }
 
 /* Returns: whether @program, one of the job's programs, is a file on the submitter */

@@ -85,8 +85,8 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
-#define N_STORED_ONLY 13
-#define N_INTERNAL (N_STORED_ONLY + 6)
+#define N_STORED_ONLY 16
+#define N_INTERNAL (N_STORED_ONLY + 10)
 
 static const InfField fields[] = {
   { "sha256", INF_FIXED_BYTES (InfJobSpec, object.id.bytes) },
@@ -96,13 +96,21 @@ static const InfField fields[] = {
   { "script-notice", INF_STRING (InfJobSpec, script_notice), .flags = UNSET },
   { "skipped", INF_STRV (InfJobSpec, skipped), .flags = INF_FIELD_OPTIONAL },
   { "skipped-count", INF_UINT32 (InfJobSpec, n_skipped), .flags = INF_FIELD_OPTIONAL },
-  { "skipped-visible", INF_UINT32 (InfJobSpec, n_skipped_visible), .flags = INF_FIELD_OPTIONAL },
+  { "skipped-named", INF_UINT32 (InfJobSpec, n_skipped_named), .flags = INF_FIELD_OPTIONAL },
   { "git-head", INF_STRING (InfJobSpec, git_head), .flags = UNSET },
   { "divided-bytes", INF_UINT64 (InfJobSpec, divided_bytes), .flags = INF_FIELD_OPTIONAL },
   { "refreshed", INF_BOOLEAN (InfJobSpec, is_refreshed), .flags = INF_FIELD_OPTIONAL },
   { "changed", INF_STRV (InfJobSpec, changed), .flags = INF_FIELD_OPTIONAL },
   { "changed-count", INF_UINT32 (InfJobSpec, n_changed), .flags = INF_FIELD_OPTIONAL },
+  { "project-id", INF_STRING (InfJobSpec, project_id), .flags = UNSET },
+  { "chosen-inputs", INF_STRV (InfJobSpec, chosen_inputs), .flags = INF_FIELD_OPTIONAL },
+  { "chosen-software", INF_STRV (InfJobSpec, chosen_software), .flags = INF_FIELD_OPTIONAL },
 
+  { "implied-project", INF_BOOLEAN (InfJobSpec, is_project_implied), .flags = INF_FIELD_OPTIONAL },
+  { "named-files", INF_BOOLEAN (InfJobSpec, gets_named_files), .flags = INF_FIELD_OPTIONAL },
+  { "never-asks", INF_BOOLEAN (InfJobSpec, never_asks), .flags = INF_FIELD_OPTIONAL },
+  { "script-variables", INF_STRV (InfJobSpec, script_variables), .max = INF_JOB_SPEC_MAX_ENV,
+    .flags = INF_FIELD_OPTIONAL },
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
   { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },
   { "activate", INF_STRING (InfJobSpec, activate), .flags = UNSET | INF_FIELD_PATH,
@@ -151,14 +159,16 @@ static const InfField fields[] = {
     .parse_option = inf_option_parse_list, .help = "Do not run on these hosts" },
   { "inputs", INF_LIST (InfJobSpec, inputs, inf_job_input_type), .max = INF_JOB_SPEC_MAX_INPUTS,
     .option = "input", .short_option = 'i', .placeholder = "FILE[=NAME]",
-    .help = "Send a file or folder, to the same path or to NAME",
-    .default_help = "the project folder" },
+    .help = "Also send a file or folder, to the same path or to NAME" },
+  { "no-project", INF_BOOLEAN (InfJobSpec, no_project), .flags = INF_FIELD_OPTIONAL,
+    .option = "no-project",
+    .help = "Send only the inputs and the files that the command names, and ask nothing" },
   { "outputs", INF_STRV (InfJobSpec, outputs), .max = INF_JOB_SPEC_MAX_OUTPUTS, .key = "Outputs",
     .option = "output", .short_option = 'o', .placeholder = "PATTERN",
     .help = "Retrieve only matching output files, such as '*.txt'", .default_help = "all" },
   { "to", INF_STRING (InfJobSpec, to), .flags = UNSET | INF_FIELD_PATH, .key = "SaveTo",
     .option = "to", .placeholder = "DIR", .help = "Copy output files to DIR",
-    .default_help = "the project folder, if it is sent" },
+    .default_help = "the project, or the current directory" },
   { "replace", INF_BOOLEAN (InfJobSpec, replaces), .flags = INF_FIELD_OPTIONAL, .option = "force",
     .help = "Let output files overwrite files that differ, except programs and scripts" },
   { "name", INF_STRING (InfJobSpec, name), .flags = UNSET, .key = "Name", .option = "name",
@@ -285,6 +295,9 @@ clear_stored_only (gpointer record)
   g_clear_pointer (&((InfJobSpec *)record)->script_notice, g_free);
   g_clear_pointer (&((InfJobSpec *)record)->skipped, g_strfreev);
   g_clear_pointer (&((InfJobSpec *)record)->git_head, g_free);
+  g_clear_pointer (&((InfJobSpec *)record)->project_id, g_free);
+  g_clear_pointer (&((InfJobSpec *)record)->chosen_inputs, g_strfreev);
+  g_clear_pointer (&((InfJobSpec *)record)->chosen_software, g_strfreev);
 }
 
 const InfRecordType inf_job_spec_stored_type
@@ -472,6 +485,13 @@ gboolean
 inf_job_spec_can_add_software (const InfJobSpec *spec)
 {
   return spec->kind == INF_PROGRAM_OWN && !spec->no_software && !spec->image;
+}
+
+/* Returns: whether the job may get further paths, if the user approves them */
+gboolean
+inf_job_spec_may_ask (const InfJobSpec *spec)
+{
+  return !spec->no_project && !spec->never_asks;
 }
 
 /* Returns whether @spec describes many tasks. The specs of an array's batches do too. */

@@ -82,6 +82,7 @@ typedef struct
   char **hosts;        /* in order of preference; or NAME:SLOTS for each host, if @slots is 0 */
   char **excluded;
   GPtrArray *inputs; /* InfJobInput */
+  gboolean no_project;
   char **outputs;    /* empty for all output files */
   char *to;
   gboolean replaces;
@@ -127,8 +128,17 @@ typedef struct
   char **after;
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
-  gboolean has_time_limit;    /* not a field, so a copy loses it */
-  gboolean is_folder_implied; /* likewise; the project is sent without --input */
+  gboolean has_time_limit; /* not a field, so a copy loses it */
+
+  gboolean is_project_implied; /* the project is among @inputs, but the user has not named it */
+  gboolean gets_named_files;   /* the job also gets the files that its command names */
+  gboolean never_asks;         /* the client cannot ask the user, as over HTTP */
+  char **script_variables;     /* the names in @env that a job script's directives have set */
+
+  /* Set by inf_file_choice_make(). The lists have absolute paths. */
+  char *project_id;       /* from inf_dir_identify() */
+  char **chosen_inputs;   /* sent in addition to @inputs, each to its own path */
+  char **chosen_software; /* the approved places outside the shell's own software */
 
   char *script_notice;  /* from inf_batch_script_apply(), if infinityd called it */
   char *activate;       /* consumed by inf_activation_put() */
@@ -140,7 +150,7 @@ typedef struct
   GVariant *software; /* from inf_software_summarize(), if the job has a software environment */
   char **skipped;     /* the first of InfInputScan.skipped; set by infinityd, like the next two */
   guint n_skipped;
-  guint n_skipped_visible;
+  guint n_skipped_named;
   char *git_head;        /* the commit that was checked out at submission; set by infinityd */
   guint64 divided_bytes; /* set by infinityd, like the next three; see #InfJobView */
   gboolean is_refreshed;
@@ -185,6 +195,7 @@ gboolean inf_job_spec_is_array (const InfJobSpec *spec);
 gboolean inf_job_spec_is_one_process (const InfJobSpec *spec);
 gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);
+gboolean inf_job_spec_may_ask (const InfJobSpec *spec);
 
 /* inf-job-spec-paths.c */
 char *inf_job_spec_base_name (const InfJobSpec *spec);
@@ -193,6 +204,7 @@ const char *inf_job_spec_get_project_dir (const InfJobSpec *spec);
 const char *inf_job_spec_get_start_folder (const InfJobSpec *spec);
 void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
 gboolean inf_job_spec_has_input (const InfJobSpec *spec, const char *path);
+gboolean inf_job_spec_sends_path (const InfJobSpec *spec, const char *path);
 char *inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name);
 gboolean inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);

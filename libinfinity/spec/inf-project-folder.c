@@ -1,10 +1,10 @@
 #include "libinfinity/spec/inf-project-folder.h"
 
 #include "common/inf-dir.h"
+#include "common/inf-error.h"
 #include "libinfinity/spec/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
-#include "libinfinity/spec/inf-script-cd.h"
 #include "libinfinity/spec/inf-script-text.h"
 #include "libinfinity/spec/inf-unsent-arguments.h"
 
@@ -61,26 +61,54 @@ inf_project_folder_is_general (const char *folder)
   return inf_path_is_within (home, real) || *(inf_path_get_below (real, home) ?: "") == '.';
 }
 
-/* Returns: whether the working directory looks like a project, or has a program, the array's files,
- *   or any @names from the arguments */
+/* Another user could otherwise make a shared folder, with all that is in it, the project. */
 static gboolean
-is_used (const InfJobSpec *spec, char **names)
+has_own_entry (const char *dir, const char *name)
+{
+  g_autofree char *path = g_build_filename (dir, name, NULL);
+  struct stat info;
+
+  return lstat (path, &info) == 0 && info.st_uid == geteuid ();
+}
+
+/* Returns: (transfer full): the nearest folder from @dir upward that has a marker, or else @dir */
+static char *
+find_project (const char *dir)
+{
+  g_autofree char *folder = g_strdup (dir);
+
+  while (inf_project_folder_is_usable (folder) && !inf_project_folder_is_general (folder))
+    {
+      if (has_own_entry (folder, ".git") || has_own_entry (folder, INF_IGNORE_FILE_NAME))
+        return g_steal_pointer (&folder);
+      inf_set_string (&folder, g_path_get_dirname (folder));
+    }
+  return g_strdup (dir);
+}
+
+/* Returns: whether the working directory looks like a project, or the job uses a file of @project */
+static gboolean
+is_used (const InfJobSpec *spec, const char *project)
 {
   static const char *const markers[]
       = { ".git",     INF_IGNORE_FILE_NAME, "pyproject.toml", "pixi.toml",
           "Makefile", "makefile",           "GNUmakefile" };
   const char *list = spec->each ?: spec->each_line;
-  g_autofree char *path
+  g_autofree char *list_path
       = list && *list != '~' ? g_canonicalize_filename (list, spec->working_dir) : NULL;
 
+  /* A dependent job may name files that do not exist yet. */
+  if (spec->after[0])
+    return TRUE;
   for (guint i = 0; i < G_N_ELEMENTS (markers); i++)
-    if (inf_dir_has_entry (spec->working_dir, markers[i])
-        && !inf_project_folder_is_general (spec->working_dir))
+    if (inf_dir_has_entry (spec->working_dir, markers[i]))
       return TRUE;
   for (guint i = 0; i <= spec->commands->len; i++)
-    if (inf_path_is_within (inf_job_spec_get_program (spec, i), spec->working_dir))
+    if (inf_path_is_within (inf_job_spec_get_program (spec, i), project))
       return TRUE;
-  return names[0] || (path && inf_path_is_within (path, spec->working_dir));
+  if (list_path && inf_path_is_within (list_path, project))
+    return TRUE;
+  return inf_arguments_name_path_in (spec, project);
 }
 
 static gboolean
@@ -102,88 +130,11 @@ is_ignored (const char *path)
   return match == INF_IGNORE_EXCLUDED;
 }
 
-/* Returns: whether infinityd skips @path or one of its parents below @folder, whatever its mode */
+/* Returns: whether @path, which is in @folder, or one of its parents there is hidden or ignored */
 static gboolean
-is_skipped (const char *folder, const char *path)
+has_skipped_name (const char *folder, const char *path)
 {
-  g_autofree char *parent = g_path_get_dirname (path), *name = g_path_get_basename (path);
-
-  return !inf_path_is_within (folder, path)
-         && ((*name == '.' && !inf_file_name_is_metadata (name)) || inf_file_name_is_private (name)
-             || g_str_equal (name, "__pycache__") || inf_dir_has_entry (path, "pyvenv.cfg")
-             || is_ignored (path) || is_skipped (folder, parent));
-}
-
-static gboolean
-is_owner_only (const char *path, gboolean must_be_small)
-{
-  struct stat info;
-
-  return stat (path, &info) == 0
-         && inf_file_mode_is_private (info.st_mode, must_be_small ? (guint64)info.st_size : 0);
-}
-
-/* Returns: whether an input replaces the working directory, or would be sent with @folder anyway */
-static gboolean
-selects_files (const InfJobSpec *spec, const char *folder, char **names)
-{
-  g_autofree char *script = g_build_filename (spec->working_dir, names[0], NULL);
-  /* With umask 077, all files look private. */
-  gboolean ignores_modes = is_owner_only (spec->program, FALSE) || is_owner_only (script, FALSE);
-
-  for (guint i = 0; i < spec->inputs->len; i++)
-    {
-      const InfJobInput *input = spec->inputs->pdata[i];
-      g_autofree char *real = inf_path_resolve (input->path);
-
-      if (g_str_equal (input->name, INF_JOB_INPUT_TOP)
-          || (inf_path_is_within (input->path, folder) && !inf_project_folder_is_general (folder)
-              && !is_skipped (folder, input->path) && !is_skipped (folder, real)
-              && (ignores_modes || !is_owner_only (real, TRUE))))
-        return TRUE;
-    }
-  return FALSE;
-}
-
-/* An argument such as "Documents" or ".ssh/id_rsa" is no consent to send that path. */
-static void
-add_named_files (InfJobSpec *spec, gboolean is_selection)
-{
-  InfJobSpec command = *spec;
-
-  /* A job may have written an array's list, or a link. */
-  if (is_selection)
-    command.each = command.each_line = NULL;
-  g_auto (GStrv) names = inf_unsent_arguments_list_inside (&command);
-  for (char **name = names; *name; name++)
-    {
-      g_autofree char *path = g_build_filename (spec->working_dir, *name, NULL);
-
-      if (g_file_test (path, G_FILE_TEST_IS_REGULAR) && !is_skipped (spec->working_dir, path)
-          && !is_private (path) && !(is_selection && g_file_test (path, G_FILE_TEST_IS_SYMLINK)))
-        inf_job_spec_add_input (spec, *name, path);
-    }
-}
-
-/* Returns: (nullable): the outermost input that contains the working directory and can be a project
- */
-static const char *
-find_enclosing_input (const InfJobSpec *spec)
-{
-  const char *found = NULL;
-
-  for (guint i = 0; i < spec->inputs->len; i++)
-    {
-      const InfJobInput *input = spec->inputs->pdata[i];
-      g_autofree char *place = g_canonicalize_filename (input->name ?: ".", spec->working_dir);
-
-      if (g_strcmp0 (place, input->path) == 0
-          && inf_path_is_within (found ?: spec->working_dir, place)
-          && (g_str_equal (place, spec->working_dir) || access (place, W_OK) == 0)
-          && inf_project_folder_is_usable (place) && !inf_project_folder_is_general (place))
-        found = input->path;
-    }
-  return found;
+  return strstr (path + strlen (folder), "/.") || inf_project_folder_ignores (folder, path);
 }
 
 /* The folder comes first, because a later input replaces the files of an earlier one. */
@@ -210,48 +161,71 @@ anchor_patterns (char **patterns, const char *dir)
 /**
  * inf_project_folder_apply:
  * @spec: with its arguments, working directory and the inputs that the user named
- * @is_wanted: whether the job needs its folder whatever it names, as a job script does
+ * @is_wanted: whether the job needs its project whatever it names, as a job script does
  *
  * Decides on the job's project, adds it to the inputs, and makes it the default destination. See
- * "The project folder" in docs/concepts/jobs.md. A private folder is neither sent nor written to.
+ * "What a job gets" in docs/concepts/jobs.md. A private folder is neither sent nor written to.
+ * A second call changes nothing.
  */
 void
 inf_project_folder_apply (InfJobSpec *spec, gboolean is_wanted)
 {
   const char *dir = spec->working_dir;
 
-  if (!dir || !inf_project_folder_is_usable (dir))
+  if (!dir || !inf_project_folder_is_usable (dir) || spec->gets_named_files)
     return;
-  g_autoptr (GPtrArray) no_inputs = g_ptr_array_new ();
-  InfJobSpec command = *spec;
-  command.inputs = no_inputs;
-  g_auto (GStrv) names = is_wanted ? NULL : inf_unsent_arguments_list_inside (&command);
-  g_autofree char *script = inf_script_cd_find_script (spec);
-  g_autofree char *parent = inf_script_cd_find_parent (script, dir);
-  const char *named = find_enclosing_input (spec), *project = named ?: parent ?: dir;
-  gboolean is_sent = is_wanted || named || parent || is_used (spec, names);
+  g_autofree char *project = spec->never_asks ? g_strdup (dir) : find_project (dir);
+  gboolean has_project = !spec->no_project && !inf_project_folder_is_general (dir)
+                         && (is_wanted || is_used (spec, project));
+  const char *top = has_project ? project : dir;
 
-  if (!is_wanted && !named && selects_files (spec, project, names))
-    {
-      add_named_files (spec, TRUE);
-      return;
-    }
-  /* The arguments of a dependent job may name future outputs, so its own are copied back too. */
-  if ((is_sent || spec->after[0]) && (!spec->to || g_str_equal (spec->to, dir))
-      && access (project, W_OK) == 0)
-    inf_set_string (&spec->to, g_strdup (project));
-  spec->is_folder_implied = is_sent && !named && !inf_project_folder_is_general (dir);
-  if (spec->is_folder_implied)
-    add_folder (spec, project);
-  else if (is_sent && !named)
-    add_named_files (spec, FALSE);
-  inf_set_string (&spec->project_dir, g_str_equal (project, dir) ? NULL : g_strdup (project));
+  spec->gets_named_files = TRUE;
+  if ((!spec->to || g_str_equal (spec->to, dir)) && access (top, W_OK) == 0)
+    inf_set_string (&spec->to, g_strdup (top));
+  inf_set_string (&spec->project_dir, g_str_equal (top, dir) ? NULL : g_strdup (top));
+  if (!has_project)
+    return;
+  spec->is_project_implied = !spec->never_asks && !inf_job_spec_has_input (spec, project);
+  add_folder (spec, project);
   if (!spec->project_dir)
     return;
-  if (is_skipped (project, dir))
+  if (has_skipped_name (project, dir) || inf_dir_has_entry (dir, "pyvenv.cfg"))
     add_folder (spec, dir);
-  anchor_patterns (spec->outputs, parent ?: dir);
-  anchor_patterns (spec->checkpoint_files, parent ?: dir);
+  anchor_patterns (spec->outputs, dir);
+  anchor_patterns (spec->checkpoint_files, dir);
+}
+
+/**
+ * inf_project_folder_check_input:
+ * @spec: after inf_project_folder_apply()
+ * @path: the absolute path of an --input
+ * @error: #INF_ERROR_INVALID
+ *
+ * Refuses an input that the user may expect to be sent instead of the project. Only names decide,
+ * because a host can return files of any kind and mode.
+ */
+gboolean
+inf_project_folder_check_input (const InfJobSpec *spec, const char *path, GError **error)
+{
+  const char *below = spec->is_project_implied ? inf_path_get_below (path, spec->working_dir) : NULL;
+
+  if (!below || !*below || has_skipped_name (spec->working_dir, path))
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "'%s' is in the job's project, which is sent whole; drop that --input, or "
+                        "add --no-project to send only the named files",
+                        below);
+}
+
+/* Returns: whether an ignore file excludes @path, or one of its parents below @folder */
+gboolean
+inf_project_folder_ignores (const char *folder, const char *path)
+{
+  g_autofree char *parent = g_path_get_dirname (path);
+
+  if (inf_path_is_within (folder, path))
+    return FALSE;
+  return is_ignored (path) || inf_project_folder_ignores (folder, parent);
 }
 
 gboolean
@@ -263,7 +237,7 @@ inf_project_folder_sends_history (const InfJobSpec *spec)
   return FALSE;
 }
 
-/* Returns: whether the user must confirm before a program's folder of this size is sent */
+/* Returns: whether the user must confirm before a project of this size is first sent */
 gboolean
 inf_project_folder_is_large (guint64 n_files, guint64 size_bytes)
 {

@@ -2,7 +2,6 @@
 
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-script-text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +16,7 @@ typedef struct
   const char *working_dir;
   const char *aliases[2]; /* $PWD and $HOME, whose links the job has too; either may be NULL */
   gboolean uses_host_software;
-  gboolean is_inside_only; /* see inf_unsent_arguments_list_inside() */
+  const char *inside; /* the folder of inf_arguments_name_path_in(), or NULL */
   GPtrArray *present;      /* the absolute paths of the inputs and programs in the job */
   GPtrArray *outputs;      /* those of the output patterns */
   GPtrArray *unsent;
@@ -82,13 +81,13 @@ check_value (Search *search, const char *option, const char *value)
   struct stat info;
 
   /* The job always has its working directory, but not the files in it. */
-  if (search->is_inside_only && g_str_equal (place, search->working_dir) && *value == '.')
+  if (search->inside && g_str_equal (place, search->working_dir) && *value == '.')
     g_ptr_array_add (search->unsent, g_strdup ("."));
   if (!*value || stat (local, &info) != 0 || is_present (search, place)
       || g_strcmp0 (place, home) == 0 || !(S_ISDIR (info.st_mode) || S_ISREG (info.st_mode)))
     return;
-  if (search->is_inside_only)
-    value = inf_path_get_below (place, search->working_dir);
+  if (search->inside)
+    value = inf_path_get_below (place, search->inside);
   else if (S_ISREG (info.st_mode) && is_output (search, option, place))
     return;
   if (value && !g_ptr_array_find_with_equal_func (search->unsent, value, g_str_equal, NULL))
@@ -117,7 +116,7 @@ check_arguments (Search *search, char **args)
       if (!*args[i])
         continue;
       check_value (search, i > 0 ? args[i - 1] : "", args[i]);
-      if (search->is_inside_only && i > 0 && g_str_equal (args[i - 1], "-m"))
+      if (search->inside && i > 0 && g_str_equal (args[i - 1], "-m"))
         check_module (search, args[i]);
       /* A host can name an output "a=b", and the shell can match it. */
       g_autofree char *local = g_canonicalize_filename (args[i], search->local_dir);
@@ -145,7 +144,7 @@ check_tasks (Search *search, const InfJobSpec *spec, guint command)
     {
       const char *value = values->pdata[i];
       g_auto (GStrv) args
-          = search->is_inside_only
+          = search->inside
                 ? inf_array_list_words (spec, command, spec->each_line ? value : NULL)
                 : g_strdupv (inf_job_spec_get_args (spec, command));
 
@@ -157,7 +156,7 @@ check_tasks (Search *search, const InfJobSpec *spec, guint command)
         {
           g_autofree char *folder = inf_array_dup_folder (*arg);
 
-          if (folder && search->is_inside_only)
+          if (folder && search->inside)
             check_value (search, "", folder);
           inf_set_string (
               arg, inf_array_expand (*arg, value, spec->each || spec->each_line ? i + 1 : 0));
@@ -177,6 +176,8 @@ read_places (Search *search, const InfJobSpec *spec)
   for (guint i = 0; i < spec->inputs->len; i++)
     g_ptr_array_add (search->present,
                      locate (search, ((InfJobInput *)spec->inputs->pdata[i])->name ?: "."));
+  for (char **input = spec->chosen_inputs; input && *input; input++)
+    g_ptr_array_add (search->present, g_strdup (*input));
   for (guint i = *spec->program == '/' ? 0 : 1; i <= spec->commands->len; i++)
     g_ptr_array_add (search->present, locate (search, inf_job_spec_get_program (spec, i)));
   for (char **pattern = spec->outputs; *pattern; pattern++)
@@ -184,7 +185,7 @@ read_places (Search *search, const InfJobSpec *spec)
 }
 
 static char **
-list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_only)
+list_unsent (const InfJobSpec *spec, const char *local_dir, const char *inside)
 {
   g_autoptr (GPtrArray) present = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
@@ -192,22 +193,17 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_o
                     .working_dir = inf_job_spec_get_working_dir (spec),
                     .aliases = { g_environ_getenv (spec->env, "PWD"), spec->home_dir },
                     .uses_host_software = spec->no_software,
-                    .is_inside_only = is_inside_only,
+                    .inside = inside,
                     .present = present,
                     .outputs = outputs,
                     .unsent = g_ptr_array_new () };
 
-  read_places (&search, spec);
+  if (!inside)
+    read_places (&search, spec);
   for (guint i = 0; i <= spec->commands->len; i++)
     check_arguments (&search, inf_job_spec_get_args (spec, i));
   for (guint i = 0; inf_job_spec_is_array (spec) && i <= spec->commands->len; i++)
     check_tasks (&search, spec, i);
-  g_auto (GStrv) words = (spec->is_script || spec->is_workflow) && is_inside_only
-                             ? inf_script_text_read_paths (spec->program)
-                             : NULL;
-  for (char **word = words; word && *word; word++)
-    if (g_utf8_validate (*word, -1, NULL))
-      check_value (&search, "", *word);
   g_ptr_array_add (search.unsent, NULL);
   return (char **)g_ptr_array_free (search.unsent, FALSE);
 }
@@ -224,13 +220,15 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_o
 char **
 inf_unsent_arguments_list (const InfJobSpec *spec, const char *local_dir)
 {
-  return list_unsent (spec, local_dir, FALSE);
+  return list_unsent (spec, local_dir, NULL);
 }
 
-/* Like inf_unsent_arguments_list(), but returns only the paths in the working directory, relative
- * to it. They include earlier outputs, because a job can replace only the files that it gets. */
-char **
-inf_unsent_arguments_list_inside (const InfJobSpec *spec)
+/* Returns: whether an argument names an existing path in @dir, which contains the working
+ *   directory. Blocks */
+gboolean
+inf_arguments_name_path_in (const InfJobSpec *spec, const char *dir)
 {
-  return list_unsent (spec, spec->working_dir, TRUE);
+  g_auto (GStrv) names = list_unsent (spec, spec->working_dir, dir);
+
+  return names[0] != NULL;
 }

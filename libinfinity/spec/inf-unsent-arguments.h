@@ -3,4 +3,4 @@
 #include "libinfinity/spec/inf-job-spec.h"
 
 char **inf_unsent_arguments_list (const InfJobSpec *spec, const char *local_dir);
-char **inf_unsent_arguments_list_inside (const InfJobSpec *spec);
+gboolean inf_arguments_name_path_in (const InfJobSpec *spec, const char *dir);

@@ -106,7 +106,7 @@ typedef struct
   guint64 log_bytes;
   char **skipped;
   guint n_skipped;
-  guint n_skipped_visible;
+  guint n_skipped_named;
   guint64 divided_bytes;
   gboolean is_refreshed;
   char **changed;

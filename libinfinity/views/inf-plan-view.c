@@ -43,7 +43,7 @@ static const InfField plan_fields[] = {
   { "slow-folder", INF_BOOLEAN (InfPlanView, has_slow_folder),
     .help = "Whether they would share the job folder" },
   { "input-files", INF_UINT32 (InfPlanView, n_input_files),
-    .help = "The number of input files, up to 10,001 besides outputs; 0 for a built-in task" },
+    .help = "The number of input files, up to 10,001; 0 for a built-in task" },
   { "input-bytes", INF_UINT64 (InfPlanView, input_bytes), .unit = INF_UNIT_BYTES,
     .help = "The size of those files" },
   { "tasks", INF_UINT32 (InfPlanView, n_tasks),
@@ -57,8 +57,8 @@ static const InfField plan_fields[] = {
     .flags = INF_FIELD_OPTIONAL, .help = "The hosts' space for the files of those tasks" },
   { "large-result-bytes", INF_UINT64 (InfPlanView, large_result_bytes), .unit = INF_UNIT_BYTES,
     .help = "The estimated output of a built-in task if it exceeds 2 GiB, or 0" },
-  { "large-by-outputs", INF_BOOLEAN (InfPlanView, is_large_by_outputs), .flags = INF_FIELD_OPTIONAL,
-    .help = "Whether only earlier outputs take the inputs over 100 MiB or 10,000 files" },
+  { "project", INF_STRING (InfPlanView, project), .flags = INF_FIELD_OPTIONAL,
+    .help = "The project folder; empty if the job has none" },
   { "sends-no-files", INF_BOOLEAN (InfPlanView, sends_no_files), .flags = INF_FIELD_OPTIONAL,
     .help = "Whether the user's program starts in an empty folder" },
 };
@@ -73,6 +73,23 @@ static const InfField input_fields[] = {
 };
 const InfRecordType inf_input_view_type
     = { "previewed input", INF_FIELDS (InfInputView, input_fields), INF_RECORD_DICTIONARY };
+
+static const char *const offer_kind_names[]
+    = { "repository", "project", "named", "linked", "software", NULL };
+
+static const InfField offer_fields[] = {
+  { "path", INF_STRING (InfOfferView, path), .help = "An absolute path without symbolic links" },
+  { "kind", INF_ENUM (InfOfferView, kind, offer_kind_names), .help = "Why the job would get it" },
+  { "source", INF_STRING (InfOfferView, source),
+    .help = "The script, list or link that leads to it; empty for the command and for software" },
+  { "files", INF_UINT32 (InfOfferView, n_files), .help = "The number of files, up to 10,001" },
+  { "size-bytes", INF_UINT64 (InfOfferView, size_bytes), .unit = INF_UNIT_BYTES,
+    .help = "Their size" },
+  { "approved", INF_BOOLEAN (InfOfferView, is_approved),
+    .help = "Whether the user has approved it for this project" },
+};
+const InfRecordType inf_offer_view_type
+    = { "offer", INF_FIELDS (InfOfferView, offer_fields), INF_RECORD_DICTIONARY };
 
 static const InfField preview_fields[] = {
   { "software", INF_RECORD (InfPreviewView, software, inf_software_view_type),
@@ -91,6 +108,10 @@ static const InfField preview_fields[] = {
     .help = "The first 10,000 entries of input folders that are not sent" },
   { "unsent", INF_STRV (InfPreviewView, unsent),
     .help = "Local files that the arguments name, but that the job won't have" },
+  { "offers", INF_LIST (InfPreviewView, offers, inf_offer_view_type),
+    .help = "The paths that need the user's approval. The job is refused until all have it" },
+  { "approval-file", INF_STRING (InfPreviewView, approval_file),
+    .help = "The file with the project's approvals. Removing it withdraws them" },
   { "plan", INF_RECORD (InfPreviewView, plan, inf_plan_view_type),
     .help = "The plan, which also considers an image's architecture" },
   { "uses-mpi", INF_BOOLEAN (InfPreviewView, uses_mpi),

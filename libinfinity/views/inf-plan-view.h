@@ -35,7 +35,7 @@ typedef struct
   const char *first_file;
   guint n_input_files;
   guint64 input_bytes;
-  gboolean is_large_by_outputs;
+  const char *project;
   gboolean sends_no_files;
   guint64 large_result_bytes;
   gint64 unattended_us;
@@ -49,6 +49,26 @@ typedef struct
   guint64 size_bytes;
 } InfInputView;
 
+typedef enum
+{
+  INF_OFFER_REPOSITORY,
+  INF_OFFER_PROJECT,
+  INF_OFFER_NAMED,
+  INF_OFFER_LINKED,
+  INF_OFFER_SOFTWARE,
+} InfOfferKind;
+
+/* A path that a job gets only with the user's approval. */
+typedef struct
+{
+  const char *path;
+  InfOfferKind kind;
+  const char *source;
+  guint n_files;
+  guint64 size_bytes;
+  gboolean is_approved;
+} InfOfferView;
+
 /* Everything that a job would send to its hosts. */
 typedef struct
 {
@@ -61,12 +81,14 @@ typedef struct
   char **files;
   char **skipped;
   char **unsent;
+  GPtrArray *offers; /* of InfOfferView */
+  const char *approval_file;
   InfPlanView plan;
   gboolean uses_mpi;
 } InfPreviewView;
 
 extern const InfRecordType inf_plan_host_view_type, inf_plan_view_type, inf_input_view_type,
-    inf_preview_view_type;
+    inf_offer_view_type, inf_preview_view_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlanView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPreviewView, inf_record_unref)

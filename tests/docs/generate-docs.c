@@ -58,6 +58,7 @@ static const InfRecordType *const records[] = {
   &inf_plan_view_type,
   &inf_plan_host_view_type,
   &inf_input_view_type,
+  &inf_offer_view_type,
   &inf_preview_view_type,
   &inf_result_view_type,
   &inf_output_file_view_type,

@@ -322,7 +322,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .changed = spec->changed,
     .n_changed = spec->n_changed,
     .n_skipped = spec->n_skipped,
-    .n_skipped_visible = spec->n_skipped_visible,
+    .n_skipped_named = spec->n_skipped_named,
     .command = command,
     .folder = spec->working_dir,
     .git_head = spec->git_head,
@@ -342,6 +342,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
 GVariant *
 inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfInputCheck *inputs)
 {
+  const char *project = inf_job_spec_get_project_dir (spec);
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   /* If the job cannot start now, it may later run on several hosts. */
   gboolean may_span_hosts = plan->cause ? spec->nodes != 1 : plan->hosts->len > 1;
@@ -376,7 +377,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .first_file = inputs->first_file,
     .n_input_files = inputs->n_files,
     .input_bytes = inputs->size_bytes,
-    .is_large_by_outputs = inputs->is_large_by_outputs,
+    .project = spec->working_dir && inf_job_spec_has_input (spec, project) ? project : NULL,
     .sends_no_files = spec->kind != INF_PROGRAM_BUILTIN && spec->inputs->len == 0
                       && inputs->n_files == 0 && !spec->each && !spec->after[0],
     .large_result_bytes = inputs->large_result_bytes,

@@ -7,7 +7,6 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
-#include "libinfinity/spec/inf-script-cd.h"
 #include "libinfinity/spec/inf-script-text.h"
 
 #include <string.h>
@@ -194,20 +193,6 @@ check_directives (const char *script, GError **error)
                            script);
 }
 
-/* Clients also follow a script's cd to the project. */
-static gboolean
-check_project (const InfInputNames *self, GError **error)
-{
-  g_autofree char *script = inf_script_cd_find_script (self->spec);
-  g_autofree char *parent = inf_script_cd_find_parent (script, self->spec->working_dir);
-
-  return !parent || !inf_input_names_is_from_job (self, script)
-         || inf_error_set (error, INF_ERROR_INVALID,
-                           "a job wrote '%s', so its cd cannot choose the folder to send; check "
-                           "the script, and edit it to make it yours",
-                           script);
-}
-
 /* @task_values: (nullable): from inf_array_list_values() */
 InfInputNames *
 inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values,
@@ -226,8 +211,6 @@ inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values,
   if (spec->is_script && inf_input_names_is_from_job (self, spec->program))
     self->job_file = spec->program;
   if (self->job_file && !check_directives (spec->program, error))
-    return NULL;
-  if (spec->project_dir && spec->working_dir && !check_project (self, error))
     return NULL;
   /* A script's directives can set variables. */
   for (char **entry = spec->env; *entry && !self->job_file; entry++)

@@ -403,7 +403,7 @@ inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest, const InfJ
   inf_set_string (&spec->git_head, inf_work_tree_read_head (inf_job_spec_get_working_dir (spec)));
   spec->divided_bytes = scan->divided_bytes;
   spec->n_skipped = scan->skipped->len;
-  spec->n_skipped_visible = scan->n_skipped_visible;
+  spec->n_skipped_named = scan->n_skipped_visible;
   return g_steal_pointer (&snapshot);
 }
 
